@@ -16,31 +16,23 @@ func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []
 	t.send(l, write(nil, t.clock(published), wire.Mark{Number: o.Slot, Seq: seq}))
 }
 
-// onGap learns that l keeps nothing that we lack up to a mark.
-func (t *Tree) onGap(l *link, at instant, m wire.Mark) wire.Reason {
-	o, known := t.originOf(l, m.Number, false)
-	if !known || !l.clocked {
-		return wire.ReasonFrame
-	}
-	if o == nil || o.Own {
-		return ""
-	}
+// onGap learns that l keeps nothing that we lack up to seq, which was published at the given time.
+func (t *Tree) onGap(l *link, o *origin, seq uint64, at instant) {
 	v := &l.views[o.Slot]
-	v.learn(m.Seq)
-	v.gone, v.goneAt = m.Seq, min(at, t.now)
-	if m.Seq <= o.Upto {
-		return ""
+	v.learn(seq)
+	v.gone, v.goneAt = seq, at
+	if seq <= o.Upto {
+		return
 	}
 	l.progress = t.now
 	t.miss(o)
 	switch {
 	case t.giveUp(o):
 		t.found(o)
-	case o.from == l && m.Seq > o.passed:
+	case o.from == l && seq > o.passed:
 		o.patience = 0 // it has answered: the next one is grafted at once
 		t.arm(o, 0)
 	}
-	return ""
 }
 
 // giveUp decides whether what comes next of o is waited for any longer. If not, the next neighbor that goes on behind the

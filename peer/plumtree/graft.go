@@ -20,7 +20,7 @@ type missing struct {
 // offers reports whether l may have a message of o that we wait for.
 func (l *link) offers(o *origin) bool {
 	v := &l.views[o.Slot]
-	return (v.has > o.after() || v.claims > o.Upto) && v.gone < v.has
+	return (v.has > l.after(o) || v.claims > o.Upto) && v.gone < v.has
 }
 
 // offered reports whether any link does.
@@ -117,14 +117,9 @@ func (t *Tree) graft(l *link, o *origin) {
 		x.patience = min(max(graftPatience, 2*t.late.delay(t.now), 2*x.patience), patienceMax)
 		t.arm(x, x.patience)
 		t.out.Events = append(t.out.Events, Event{Kind: Grafted, Start: t.when(t.now), End: t.when(t.now), Conn: l.conn, Origin: x.ID, From: x.Upto + 1, Seq: l.views[x.Slot].has})
-		if x.Upto == 0 && !x.whole && t.now-x.since < 3*graftPatience {
-			continue // l knows when we started, and from where on to push
+		if x.Upto > 0 || x.whole || t.now-x.since >= 3*graftPatience { // or l knows where we begin
+			marks = t.lacks(l, x, min(l.after(x), l.views[x.Slot].has-1), marks)
 		}
-		from := x.Upto
-		if from == 0 { // a run that has begun goes on without a hole
-			from = min(x.passed, l.views[x.Slot].has-1)
-		}
-		marks = t.lacks(l, x, from, marks)
 	}
 	t.sendGraft(l, marks)
 }
@@ -148,13 +143,10 @@ func (t *Tree) sendGraft(l *link, marks []wire.Mark) {
 }
 
 // onGraft pushes what the far side lacks. Its marks say what it has where we may have it wrong.
-func (t *Tree) onGraft(l *link, marks []wire.Mark) wire.Reason {
+func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 	push := len(marks) == 0
 	for _, m := range marks {
-		o, known := t.originOf(l, m.Number, false)
-		if !known {
-			return wire.ReasonFrame
-		}
+		o := t.originOf(l, m.Number, false)
 		if o == nil {
 			continue
 		}
@@ -162,8 +154,12 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) wire.Reason {
 			t.fetch(o, m.Seq)
 			continue
 		}
-		push = push || o.Upto > m.Seq
 		v := &l.views[o.Slot]
+		if v.claims == 0 && m.Seq > 0 { // it may have the mark from a false SKIP, so we answer with our own
+			m.Seq = min(m.Seq, max(o.Upto, 1)-1)
+			v.begins = m.Seq
+		}
+		push = push || o.Upto > m.Seq
 		v.sent, v.whole = m.Seq, true // but it may have what comes later
 		if _, e := t.log.At(o.Last); e == nil && o.Upto > m.Seq {
 			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
@@ -175,7 +171,6 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) wire.Reason {
 		}
 		l.grafted, l.askedAt, l.rewind = true, t.now, true
 	}
-	return ""
 }
 
 // caughtUp ends the catch-ups.

@@ -8,10 +8,6 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Peers that publish faster than another one can take would push its messages out of the logs before it has them. Whoever
-// sees that a link is too far behind says HOLD to its other neighbors in the tree, and they to theirs. So all publishers
-// slow down until it has caught up. They never stop: a peer that takes nothing, or lies, costs the others little.
-
 // lags reports whether a link that gets messages is too far behind. History is not owed, and holds nobody back.
 func (t *Tree) lags(l *link) bool {
 	most := t.log.Limit / holdShare
@@ -57,7 +53,7 @@ func (t *Tree) hold() {
 }
 
 // paced reports whether a message may be published now. While somebody cannot keep up, all publishers together may say
-// holdRate.
+// holdRate. They never stop, so a peer that takes nothing, or lies, costs the others little.
 func (t *Tree) paced(size int) bool {
 	if !t.held || t.leaving {
 		return true

@@ -8,9 +8,6 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A peer that stops first hands on all that it has, since it may be the only one that has it. Its neighbors may be
-// stopping, too. So whoever answers a ping is answerable for what it got before: if it stops, it hands that on in turn.
-
 // asked is what the far side of a link had been sent when the last ping went out.
 type asked struct {
 	own uint64        // of our own messages

@@ -56,6 +56,8 @@ type view struct {
 	told   uint64  // it knows that we have everything up to told
 	gone   uint64  // it keeps nothing that we lack up to gone,
 	goneAt instant // which was published then, at the latest
+	owed   uint64  // its last SKIP ended with this message, which we are owed; zero if we are not
+	begins uint64  // it asked to begin after this message, and may have none at all
 	named  bool    // it knows our number for the origin
 	whole  bool    // it wants everything after sent, however old
 }

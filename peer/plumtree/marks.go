@@ -72,12 +72,9 @@ func (t *Tree) tell(l *link, all bool) {
 }
 
 // onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.
-func (t *Tree) onIHave(l *link, marks []wire.Mark) wire.Reason {
+func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	for _, m := range marks {
-		o, known := t.originOf(l, m.Number, false)
-		if !known {
-			return wire.ReasonFrame
-		}
+		o := t.originOf(l, m.Number, false)
 		if o == nil {
 			continue
 		}
@@ -85,23 +82,36 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) wire.Reason {
 			t.forged(o)
 			continue
 		}
-		v := &l.views[o.Slot]
-		if v.learn(m.Seq); m.Seq > o.Upto {
+		if m.Seq > o.Upto && o.from != nil && !l.offers(o) { // news does not wait long for a link that brings nothing
+			o.patience = min(o.patience, graftPatience)
+			t.arm(o, o.patience)
+		}
+		if l.views[o.Slot].learn(m.Seq); m.Seq > o.Upto {
 			t.miss(o)
 		}
 	}
 	if len(marks) == 0 && !l.ready {
 		t.begun(l)
 	}
-	return ""
+}
+
+// expects reports whether the far side has sent the ORIGIN and CLOCK frames that f depends on.
+func (l *link) expects(f *wire.Frame) bool {
+	unnamed := func(m wire.Mark) bool { return m.Number >= len(l.names) || l.names[m.Number].name == "" }
+	switch f.Verb {
+	case wire.VerbMsg:
+		return l.clocked && !unnamed(wire.Mark{Number: f.Msg.Number})
+	case wire.VerbGap, wire.VerbSkip:
+		return l.clocked && !unnamed(f.Marks[0])
+	case wire.VerbIHave, wire.VerbGraft:
+		return !slices.ContainsFunc(f.Marks, unnamed)
+	}
+	return true
 }
 
 // originOf is the origin that one of the far side's numbers stands for. It is nil if we do not know it, and have no room
 // for it: the table is full, or the link has announced its share of those of which no message has come.
-func (t *Tree) originOf(l *link, number int, speaks bool) (o *origin, known bool) {
-	if number >= len(l.names) || l.names[number].name == "" {
-		return nil, false
-	}
+func (t *Tree) originOf(l *link, number int, speaks bool) *origin {
 	n := &l.names[number]
 	if n.origin == nil || n.origin.forgotten {
 		n.origin = t.byName[n.name]
@@ -116,7 +126,7 @@ func (t *Tree) originOf(l *link, number int, speaks bool) (o *origin, known bool
 			n.origin.by = l
 		}
 	}
-	return n.origin, true
+	return n.origin
 }
 
 // onNamed learns what one of the far side's numbers stands for.
@@ -135,7 +145,7 @@ func (t *Tree) begun(l *link) {
 		if planted.On(planted.NoCatchUp) {
 			l.views[o.Slot].learn(o.Upto)
 		}
-		l.catchUp.Asked += max(l.views[o.Slot].has, o.after()) - o.after()
+		l.catchUp.Asked += max(l.views[o.Slot].has, l.after(o)) - l.after(o)
 	}
 	if l == t.way {
 		t.follow()

@@ -19,21 +19,21 @@ type origin struct {
 	touched   instant // when Upto last moved
 	awaited   instant // since when message Upto was known to be missing, before it came
 
-	// Messages up to and including passed need not be waited for: they have come, or are older than this peer, or nobody
-	// seems to have them.
+	// Messages up to and including passed need not be waited for: they have come, or no peer seems to have them.
 	passed uint64
 	past   *past // skipped messages that are being fetched; nil if there are none
-	whole  bool  // we are owed all messages from the first on
+	whole  bool  // a neighbor has skipped messages that we are owed
 
 	missing
 }
 
-// after is the message behind which we want what comes.
-func (o *origin) after() uint64 {
-	if o.Upto == 0 {
-		return o.passed
+// after is the number after which we want the messages of o from l. What other neighbors call too old for us is skipped
+// only if l agrees.
+func (l *link) after(o *origin) uint64 {
+	if owed := l.views[o.Slot].owed; o.Upto == 0 && (owed == 0 || owed > o.Skipped) {
+		return o.Skipped
 	}
-	return o.Upto // what comes next may not be gone after all
+	return o.Upto
 }
 
 // introduced has o no longer count as a stranger of the link that announced it.

@@ -38,7 +38,7 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	if o == nil || e.Seq <= v.sent || l.skips(int(e.Slot), e.Published) {
 		return 4
 	}
-	if e.Seq != v.sent+1 && !t.jump(l, o, e) {
+	if (e.Seq != v.sent+1 || v.sent > 0 && v.sent == v.begins) && !t.jump(l, o, e) {
 		return 4
 	}
 	v.sent, v.told = e.Seq, max(v.told, e.Seq)
@@ -67,7 +67,7 @@ func (t *Tree) jump(l *link, o *journal.Origin, e *journal.Entry) bool {
 	case p != nil && p.Seq > v.sent && !v.fresh():
 		l.again = true
 		return false
-	case v.fresh() || v.sent < o.Skipped:
+	case v.fresh() || v.sent < o.Skipped || e.Seq == v.sent+1:
 		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
 	default:
 		t.sendUpTo(l, wire.AppendGap, o, e.Seq-1, e.Before)

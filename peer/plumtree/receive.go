@@ -17,30 +17,27 @@ type arrival struct {
 }
 
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
-func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) wire.Reason {
-	o, known := t.originOf(l, m.Number, true)
-	if !known || !l.clocked {
-		return wire.ReasonFrame // ORIGIN and CLOCK come first
-	}
+func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
+	o := t.originOf(l, m.Number, true)
 	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.offset, at)}
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
 	}
 	if o == nil {
 		t.drop(&a, reasonOriginsFull)
-		return ""
+		return
 	}
 	if o.Own && !t.said(o, m.Seq, m.Body) {
 		t.forged(o)
-		return ""
+		return
 	}
 	v := &l.views[o.Slot]
 	a.pushed = m.Seq > v.has
 	v.learn(m.Seq)
-	if before := m.Seq - 1; before > o.after() && before > min(o.passed, v.gone) { // or the far side says itself that it is gone
+	if before := m.Seq - 1; before > l.after(o) && before > min(o.passed, v.gone) { // or the far side says itself that it is gone
 		t.drop(&a, reasonGap) // it comes again, behind what we lack
 		t.miss(o)
-		return ""
+		return
 	}
 	v.told = max(v.told, m.Seq)
 	switch p := o.past; {
@@ -51,7 +48,6 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) wire.Reason {
 	default:
 		t.onDuplicate(o, &a)
 	}
-	return ""
 }
 
 // onDuplicate counts a second copy.
@@ -82,6 +78,11 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		}
 		o.Skipped, o.SkippedAt = min(o.Skipped, m.Seq-1), before
 		l.catchUp.Asked -= min(l.catchUp.Asked, o.Skipped)
+		for _, x := range t.links { // a SKIP that we passed on may have been false
+			if x != l {
+				x.views[o.Slot].told = 0
+			}
+		}
 	}
 	if from := max(o.Upto, o.Skipped) + 1; from < m.Seq && before >= 0 { // what we pass over does not come any more
 		t.stats.Lost += m.Seq - from

@@ -20,34 +20,25 @@ type past struct {
 }
 
 // onSkip decides whether we are owed what l skips. If so, it has to push that after all.
-func (t *Tree) onSkip(l *link, at instant, m wire.Mark) wire.Reason {
-	o, known := t.originOf(l, m.Number, false)
-	if !known || !l.clocked {
-		return wire.ReasonFrame
-	}
-	if o == nil || o.Own || m.Seq <= o.Upto {
-		return ""
-	}
+func (t *Tree) onSkip(l *link, o *origin, seq uint64, at instant) {
 	v := &l.views[o.Slot]
-	v.has = max(v.has, m.Seq)
-	at = min(at, t.now)
+	v.has = max(v.has, seq)
 	read := t.readBy[journal.Publisher(o.ID)]
 	switch {
-	case o.Upto == 0 && (at < t.since || at < t.log.Since && m.Seq <= read): // a run that has begun goes on without a hole
-		if m.Seq > o.passed {
-			o.passed, o.Published = m.Seq, at
-			o.Skipped, o.SkippedAt = m.Seq, at
+	case o.Upto == 0 && (at < t.since || at < t.log.Since && seq <= read): // a run that has begun goes on without a hole
+		v.owed, o.Published = 0, at
+		if seq > o.Skipped {
+			o.Skipped, o.SkippedAt = seq, at
 			t.toldSoon()
 		}
 	case t.expired(at): // it was owed to us, and nobody keeps it
-		return t.onGap(l, at, m)
+		t.onGap(l, o, seq, at)
 	default:
-		if o.whole = true; o.Upto == 0 && at < t.log.Since && read > o.Skipped { // our run begins behind what our readers have
-			o.passed, o.Skipped, o.SkippedAt = max(o.passed, read), read, at
+		if v.owed, o.whole = seq, true; o.Upto == 0 && at < t.log.Since && read > o.Skipped { // our run begins behind what our readers have
+			o.Skipped, o.SkippedAt = read, at
 		}
 		t.miss(o)
 	}
-	return ""
 }
 
 // fetch has the skipped messages of o after seq fetched, for a neighbor or a reader. A neighbor does not wait for them

@@ -74,10 +74,10 @@ func TestNewcomerFetches(t *testing.T) {
 	c.msg(1, 'a', 3, 2*time.Minute)
 	c.say(2, "GRAFT a.1")
 	c.wait(time.Second)
-	c.want("when all have come, the older peer gets them as soon as it asks again", "2 MSG a2", "2 MSG a3", "2 MSG a4", "2 MSG a5")
+	c.want("when all have come, the older peer gets them as soon as it asks again", "2 SKIP a.1", "2 MSG a2", "2 MSG a3", "2 MSG a4", "2 MSG a5")
 	c.say(3, "GRAFT a.1")
 	c.wait(time.Second)
-	c.want("like anybody", "3 MSG a2", "3 MSG a3", "3 MSG a4", "3 MSG a5")
+	c.want("like anybody", "3 SKIP a.1", "3 MSG a2", "3 MSG a3", "3 MSG a4", "3 MSG a5")
 	c.say(3, "GRAFT a.0")
 	c.want("but not the first", "1 GRAFT a.0", "2 GRAFT a.0", "3 GRAFT a.0")
 }

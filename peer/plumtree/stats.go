@@ -34,13 +34,13 @@ func (t *Tree) Stats() Stats {
 	s := t.stats
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
 	for _, o := range t.behind {
-		most := o.after()
+		most := uint64(0)
 		for _, l := range t.links {
 			if l.offers(o) {
-				most = max(most, l.views[o.Slot].has)
+				most = max(most, max(l.views[o.Slot].has, l.after(o))-l.after(o))
 			}
 		}
-		s.Missing += most - o.after()
+		s.Missing += most
 	}
 	s.Retained, s.RetainedBytes = uint64(t.log.Messages), t.log.Bytes
 	s.Origins = len(t.origins)

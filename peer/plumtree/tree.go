@@ -114,23 +114,31 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	if l == nil {
 		return ""
 	}
+	if !l.expects(f) {
+		return wire.ReasonFrame
+	}
 	switch f.Verb {
 	case wire.VerbMsg:
-		return t.onMsg(l, &f.Msg, min(t.at(at), t.now))
+		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
 	case wire.VerbIHave:
-		return t.onIHave(l, f.Marks)
+		t.onIHave(l, f.Marks)
 	case wire.VerbGraft:
-		return t.onGraft(l, f.Marks)
+		t.onGraft(l, f.Marks)
 	case wire.VerbFollow:
 		t.onFollow(l)
 	case wire.VerbPrune:
 		t.onPrune(l)
 	case wire.VerbOrigin:
 		t.onNamed(l, f.Control.(*wire.Named))
-	case wire.VerbGap:
-		return t.onGap(l, f.Time+l.offset, f.Marks[0])
-	case wire.VerbSkip:
-		return t.onSkip(l, f.Time+l.offset, f.Marks[0])
+	case wire.VerbGap, wire.VerbSkip:
+		m, published := f.Marks[0], min(f.Time+l.offset, t.now)
+		switch o := t.originOf(l, m.Number, false); {
+		case o == nil || o.Own:
+		case f.Verb == wire.VerbGap:
+			t.onGap(l, o, m.Seq, published)
+		case m.Seq > o.Upto:
+			t.onSkip(l, o, m.Seq, published)
+		}
 	case wire.VerbHold:
 		l.holds = min(f.Hops, maxHold)
 	case wire.VerbClock:

@@ -1,0 +1,104 @@
+package plumtree
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// lie has the liar send a line to one of its neighbors. In the line, origin 0 is about, and the liar's clock shows an hour.
+func (liar *peer) lie(to, about *peer, line string) {
+	b := wire.AppendNamed(nil, wire.Named{Origin: about.origin, Name: about.name})
+	b = wire.AppendClock(b, time.Hour)
+	c := liar.cable(to)
+	c.flight = append(c.flight, packet{liar.net.now, fmt.Appendln(b, line)})
+}
+
+// Three peers are cut off from a publisher, and a neighbor tells them anything but messages. They pass some of it on in
+// good faith. When the network is whole again they get every message, whether the liar is still there or not.
+func TestLiarComesFirst(t *testing.T) {
+	for seed := range uint64(2000) {
+		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { liarComesFirst(newNetwork(t, seed)) }) {
+			break
+		}
+	}
+}
+
+func liarComesFirst(n *network) {
+	for range 5 {
+		n.start()
+	}
+	role := n.rng.Perm(5) // any of them may be the root
+	liar, speaker := n.peers[role[0]], n.peers[role[1]]
+	victims := []*peer{n.peers[role[2]], n.peers[role[3]], n.peers[role[4]]}
+	liar.paused = true // it says only what the test has it say
+	n.join(victims[0], victims[1])
+	n.join(victims[1], victims[2])
+	n.join(liar, victims[0])
+	n.join(liar, victims[1])
+	lies := func() {
+		for range 1 + n.rng.IntN(8) {
+			verbs := []string{"IHAVE", "GRAFT", "SKIP 0", "SKIP 3500000", "SKIP 3600000", "GAP 0", "GAP 3500000", "GAP 3600000"}
+			seqs := []uint64{1, 5, 9, 10, 11, 15, wire.MaxSeq}
+			line := fmt.Sprintf("%s 0.%d", verbs[n.rng.IntN(len(verbs))], seqs[n.rng.IntN(len(seqs))])
+			to := victims[n.rng.IntN(2)]
+			n.t.Logf("to %s: %s", to.name, line)
+			liar.lie(to, speaker, line)
+			n.run(2 * time.Second >> n.rng.IntN(16))
+		}
+	}
+	n.run(5 * time.Second)
+	if n.rng.IntN(4) == 0 { // they know the publisher already
+		n.join(speaker, victims[2])
+		speaker.say(2)
+		n.run(time.Second)
+		n.cut(speaker, victims[2])
+	}
+	speaker.say(10)
+	n.run(3 * time.Second)
+	lies()
+	if n.rng.IntN(2) == 0 {
+		n.kill(liar)
+	}
+	way := speaker
+	if n.rng.IntN(2) == 0 { // the only way leads through a newcomer
+		way = n.start()
+		n.join(way, speaker)
+	}
+	n.join(way, victims[n.rng.IntN(3)])
+	if !liar.dead {
+		lies()
+	}
+	n.run(time.Second)
+	speaker.say(10)
+	n.run(time.Minute)
+	for _, p := range victims {
+		if len(p.got[speaker.origin]) != len(speaker.texts) {
+			n.t.Fatalf("%s lacks messages of %s:\n%s", p.name, speaker.name, n.table(speaker))
+		}
+	}
+}
+
+// The root passes nothing on, and claims to have all that a publisher will ever say. Its neighbor asks it in vain, more
+// and more rarely, but does not wait for it when another neighbor has news.
+func TestLiarDelaysLittle(t *testing.T) {
+	for _, every := range []time.Duration{100 * time.Millisecond, 7 * time.Second} {
+		n := newNetwork(t, 1)
+		liar, speaker, victim := n.start(), n.start(), n.start()
+		liar.paused = true
+		n.random(2)
+		liar.lie(victim, speaker, fmt.Sprint("IHAVE 0.", uint64(wire.MaxSeq)))
+		for range 200 {
+			n.run(every)
+			speaker.say(1)
+		}
+		n.run(time.Minute)
+		for id, said := range speaker.when {
+			if took := victim.when[id].Sub(said); took < 0 || took > time.Second {
+				t.Fatalf("with a message every %v, one takes %v", every, took)
+			}
+		}
+	}
+}
