@@ -27,8 +27,8 @@
 // numbers in it. The position also has a time: of other origins, the reader is owed what was published since then.
 //
 // A message that is marked [Late] is kept for other peers, but no reader gets it. That is for those that had expired when
-// they came: their origin may have been forgotten, and they may have been read before. An origin that was forgotten, and
-// speaks again, goes on where it was: the log remembers the number and time of its last message.
+// they came: they may have been read before. An origin that was forgotten, and speaks again, goes on where it was: the
+// log remembers the last message of the 32,768 origins that were forgotten last, and of at most twice as many.
 //
 // # Invariants
 //

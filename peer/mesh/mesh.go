@@ -1,12 +1,3 @@
-// Package mesh is the whole protocol as one state machine: which links to keep (overlay), how a
-// message travels over them (plumtree), and when to announce oneself (trickle).
-//
-// It is pure: no sockets, clock, goroutines, locks or logger. Whoever drives it, the event loop of
-// package node, the simulator or a test, tells it what happened (Receive, Heard, Opened, Closed, …),
-// lets time pass (Advance, at Deadline or later), and then does what Effects says. With the same
-// seed and the same calls it does the same things.
-//
-// A Mesh is not safe for concurrent use: one goroutine owns it.
 package mesh
 
 import (

@@ -17,7 +17,8 @@
 //     passive view. Each has one back-off: after a dial without success it waits half a second, then twice as long each
 //     time, up to a minute, or 3 seconds while we have fewer than two links. What others say about it shortens the
 //     wait, at most once a minute, and only if a peer has answered there or the join list names it: anybody can invent
-//     an address, and have all of us dial it. A failed dial never removes a candidate.
+//     an address, and have all of us dial it. A failed dial never removes a candidate. A new one does when the passive
+//     view is full, and those that we know only by hearsay go first.
 //   - root: the root that we follow, the link that leads to it, and the newest beacon of each root that we have seen.
 //   - timers: when to ping, send a beacon or give up the root, build a bridge, search for other parts, shuffle, and
 //     exchange a link.
@@ -32,15 +33,15 @@
 // verdict: WELCOME makes a link, REFER names other peers, CLOSE gives a reason (handshake.go). The purposes:
 //
 //	link     an ordinary link
-//	urgent   a link for a peer that has none or one, and a free slot: a full peer gives up another link for it, whose
-//	         far side may take that slot
+//	urgent   the dialler has at most one link, and can serve one more. A full peer closes another link to make room, and
+//	         refers the far side of that link to the dialler
 //	bridge   a link to another part of the mesh: both sides give up another link if they are full
 //	probe    compare roots, then hang up
 //	verify   a dial-back: can this peer be dialled?
 //
 // Pair. Two peers have one link. If both dial at the same time, the dial of the lower ID wins. Otherwise the older link
-// stays if it answers a ping within half a second, since anybody can claim a neighbor's ID. Where IDs are proven, the
-// side that dialled the older link replaces it by a new one at once.
+// stays if it answers a ping within half a second, since anybody can claim a neighbor's ID. In a mesh with a key, IDs
+// are proven: the side that dialled the older link replaces it by a new one at once.
 //
 // Guests. A peer may take links and give none: it offers to serve fewer than it opens, or does not answer when we dial
 // it back. It is a guest. Guests share one in six of the incoming slots, and lose them first (room.go).
@@ -56,9 +57,9 @@
 // is newer than all that we have seen brings a root back.
 //
 // Parts. A split mesh has parts, each with its own root. A peer that names a beacon which has not reached us is in
-// another part, and we dial it as a bridge. We learn of such peers by their announcements and, where multicast does not
-// pass, by probing candidates. The root probes every two seconds, the others after a loss and then more and more rarely
-// (parts.go).
+// another part, unless the beacon comes while we wait: up to 300 ms at the root, up to three seconds elsewhere. Then we
+// dial that peer as a bridge. We learn of such peers by their announcements and, where multicast does not pass, by probing
+// candidates. The root probes every two seconds, the others after a loss and then more and more rarely (parts.go).
 //
 // Candidates. They come from announcements, referrals, the join list and shuffles, in which two neighbors exchange
 // samples (peers.go, shuffle.go). Once a peer has answered at an address, referrals and shuffles cannot name another
@@ -81,6 +82,6 @@
 //
 //   - There is at most one link to a neighbor, none to ourselves, and never more links than slots.
 //   - Each address is in the table of candidates once. Those with a link are marked so.
-//   - Every table has a bound. Where strangers can fill one, each source has a share. Beyond that, what it adds takes the
-//     place of its own entries, not of others'.
+//   - Every table has a bound. Where strangers can fill one, each source (an IP address or a link) has a share. Beyond
+//     that, what it adds takes the place of its own entries, not of others'.
 package overlay

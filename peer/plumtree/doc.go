@@ -8,58 +8,63 @@
 //
 // An origin is one run of one publisher; its messages are numbered from 1. A peer takes them in order, and the last number
 // is its mark. All that it takes goes into one log, as it relays it (package journal), bounded by bytes and by age (the
-// retention window). After three windows of silence an origin is forgotten, but not its mark: no message comes twice.
+// retention window). After three windows of silence an origin is forgotten, except for its mark, so that no message comes
+// twice. A peer that began in the middle of an origin also knows up to which number it has skipped.
 //
 // Everything that reads the log has a cursor in it: each [journal.Reader], and each link that carries messages. So new
 // messages, and what a neighbor lacks that is slow or was cut off, are sent in the same way. While the driver's queue for a
 // link is [Tree.Full], its cursor waits. A slow reader delays nobody: it misses what has left the log.
 //
 // For each link and origin, a peer remembers up to which number the far side says that it has all, and up to which it was
-// sent all. The first says where to ask for what we lack. The cursor passes over what comes up to either.
+// sent all. The first says where to ask for what we lack. The cursor sends only messages beyond both numbers. When a link
+// joins the tree or is grafted, its cursor moves back to the first message that the far side lacks.
 //
 // # Rules
 //
 // A peer takes only the next message of an origin: into the log, from where readers and links get it. A lower number is a
 // duplicate. A higher one is dropped: we ask for what is missing, and get it again after that.
 //
-// Eager links carry messages, lazy links only marks, as in Plumtree (Leitão, Pereira and Rodrigues, "Epidemic Broadcast
-// Trees", SRDS 2007). There, a link that brings a second copy becomes lazy, until a tree is left. Where much is said, second
-// copies come late, and peers cut a cycle in several places. Here the tree is that of the root beacon (package overlay):
+// Eager links carry messages, lazy links only marks until they are grafted, as in Plumtree (Leitão, Pereira and Rodrigues,
+// "Epidemic Broadcast Trees", SRDS 2007). There, a link that brings a duplicate becomes lazy, until a tree is left. Under
+// load, duplicates come late, and peers cut a cycle in several places. Here the tree is that of the root beacon (package overlay):
 //
 //   - Each peer follows the link that leads to the root. The links that peers follow are eager in both directions, and no
 //     others are. Before they push, both sides tell all their marks, since they may have got messages from others.
-//   - Lazy links are told our marks some milliseconds after a message came (4 ms, more where the processors are busy).
+//   - Lazy links are told our marks some milliseconds after a message came (2 ms, more where the processors are busy).
 //   - To graft a link is to ask its far side for all that we lack, of every origin, once. When a neighbor's mark is ahead of
-//     ours, the tree probably brings the rest. If it does not come in time (5 ms, up to 500 if the tree was slow lately), we
+//     ours, the tree probably brings the rest. If it does not come in time (2 ms, up to 500 if the tree was slow lately), we
 //     graft a neighbor that has it. If nothing comes for 200 ms, we graft the next; if an eager link is lost, at once.
 //   - If we graft a link twice within half a second, the tree is broken somewhere, and nobody has noticed. So the far side
 //     pushes new messages, too, for four seconds. We prune the link, which ends that, as soon as a message comes both over
 //     it and over the tree, or when the tree changes.
 //   - The overlay replaces a broken tree within four seconds. If we graft for longer in the same tree, it is whole, and only
-//     slower than another way. Then we wait longer before we graft.
+//     slower than another way. Then we wait more than twice as long before we graft, until our links or the tree change.
 //   - A new link begins with the marks of both sides. Neither pushes before it has those of the other.
 //
 // Since logs are bounded, messages may be gone for good. A neighbor that no longer has what we lack says GAP, and goes on
-// with what comes after it. We give the messages up when a second neighbor says the same, or after a second; but after 20 if
-// another says that it has them. What comes after them is only taken from a neighbor that has said GAP itself.
+// with what comes after it. We stop waiting when a second neighbor says the same, or after one second; but after 20
+// seconds if another says that it has them. That moves no mark: we still take them if they come. They are lost once we take
+// a later message, which we do only from a neighbor that has said GAP itself.
 //
 // A peer is owed what was published since it started. Its neighbors know its uptime from HELLO. Of an origin that is new to
-// it, they do not push what is older: they say SKIP, and begin with the first message that it is owed. So a newcomer knows
-// what it has skipped. An older peer may lack these messages, and have no way to them but through the newcomer. When it
-// grafts the newcomer, that first fetches them: it grafts its neighbors with the same mark. Its own readers get only what
-// they are owed. When all have come, the older peer gets them, and what follows, when it grafts again.
+// it, they do not push what is older: they say SKIP, and begin with the first message that it is owed. A neighbor says
+// SKIP even if we asked it to begin there. If its TIME shows that we are owed more, we graft that link from the start.
+//
+// An older peer may lack skipped messages, and have no way to them but through a newcomer. When it grafts the newcomer,
+// that fetches them: it grafts its neighbors with the older peer's mark, and keeps what comes, though the numbers are below
+// its own mark. The older peer gets them when it grafts again. If no neighbor has them, it asks until they expire.
 //
 // A reader may go on at any peer with a [journal.Position], the marks that it has read, and is owed what comes after them. A
 // peer that gets the position before it hears of an origin grafts with the position's mark, and begins there. One that has
 // begun with later messages fetches the earlier ones, as it does for a neighbor.
 //
-// Publishers may be faster than another peer. Whoever sees that the cursor of a link is a sixteenth of the log behind says
+// Publishers may be faster than another peer. A peer that sees that the cursor of a link is a sixteenth of the log behind says
 // HOLD to its other neighbors in the tree, and they to theirs, until the link has caught up. Meanwhile the publishers share
 // 1 MiB a second: each takes its part, by the number of those that spoke in the last second. So a burst may be larger than
 // any log.
 //
-// A peer that stops first hands on all that it has, since nobody else may have it: it sends each neighbor what that lacks,
-// then a ping. Whoever answers is answerable for all that came before the ping: if it stops, it hands that on in turn. So
+// A peer that stops first hands on all that it has, since no other may have it: it sends each neighbor what that is owed,
+// then a ping. A neighbor that answers is responsible for all before the ping: if it stops, it hands that on in turn. So
 // the peer may go when one neighbor has answered. If that neighbor says that it stops, too, its answer no longer counts. It
 // is pinged again, and of the two the one with the lower ID goes first.
 //
@@ -74,7 +79,7 @@
 //	IHAVE      I have everything up to these marks. Without any, on a new link: that was all
 //	GRAFT      push what I lack, once. A mark says what I have of an origin: push all after it, however old
 //	FOLLOW     you lead to the root: push what I lack from now on, and I do the same
-//	PRUNE      I no longer follow you, or need what I grafted: send marks, unless you follow me
+//	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
 //	GAP        I no longer have what you lack up to this mark. The last of it was published at TIME
 //	HOLD HOPS  a peer on my side cannot keep up: publish slowly, and tell the others in the tree, with one HOP less.
 //	           HOLD 0: all can keep up again
@@ -84,8 +89,8 @@
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order.
-//   - Only a message moves a mark, never a neighbor's word. So a false IHAVE costs time, and no messages. A forged message
-//     may replace a true one: a publisher that hears of it goes on as another origin.
+//   - Only a message moves a mark, never a neighbor's word. So a false IHAVE, GAP or SKIP costs only time. A forged
+//     message may replace a true one: a publisher that hears of it goes on as another origin.
 //   - Every message that we keep and the far side of an eager link lacks is at the link's cursor or after it, or the cursor
 //     is about to be moved back.
 //   - While a neighbor has what we lack, a time is set for the next graft.

@@ -81,7 +81,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.delivered = counter("hearsay.messages.delivered", "{message}", "Other peers' messages delivered here.")
 	m.duplicates = counter("hearsay.messages.duplicates", "{message}", "Copies of messages received beyond the first.")
 	m.relayed = counter("hearsay.messages.relayed", "{message}", "Copies of messages sent on.")
-	m.droppedMsgs = counter("hearsay.messages.dropped", "{message}", "Messages received and not delivered, by reason; slow-reader counts them for each reader.")
+	m.droppedMsgs = counter("hearsay.messages.dropped", "{message}", "Messages received and not delivered, by reason; slow-reader counts all that each reader missed, lost ones too; after gap they come again.")
 	m.lost = counter("hearsay.messages.lost", "{message}", "Messages that this peer has missed for good: no peer keeps them any more.")
 	m.grafts = counter("hearsay.grafts", "{graft}", "Grafts sent: a message was announced and did not come by itself.")
 	m.prunes = counter("hearsay.prunes", "{prune}", "Prunes sent: a neighbor is to send marks instead of messages.")

@@ -1,11 +1,3 @@
-// Package trickle paces what peers say to all others: the Trickle algorithm, RFC 6206.
-//
-// A peer that has something new to say says it soon, then at intervals that double; and it keeps
-// silent in an interval in which enough others have said the same. So news spreads at once, and a
-// network that is at rest is nearly quiet, however many peers it has.
-//
-// It is pure: it is handed the time and the source of randomness, and says when it wants to be called.
-// The names in quotation marks are the RFC's.
 package trickle
 
 import (
