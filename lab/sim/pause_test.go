@@ -28,7 +28,7 @@ func (s *slowest) Observe(w *World, h *Host, o *Observation) {
 // When peers are paused, the others hardly notice, though they take three seconds to find out. Nor do they when it happens
 // again and again.
 func TestPauseDelaysLittle(t *testing.T) {
-	for paused, most := range map[int]time.Duration{1: 25 * time.Millisecond, 3: 100 * time.Millisecond} {
+	for paused, most := range map[int]time.Duration{1: 12 * time.Millisecond, 3: 23 * time.Millisecond} {
 		var took []time.Duration
 		for seed := range uint64(20) {
 			took = append(took, pauses(t, seed+1, paused)...)

@@ -14,7 +14,7 @@ func (t *Tree) eager(l *link) bool { return l == t.way || l.follows || t.cfg.Flo
 // Follow says that conn leads to the root from now on. If it is zero, there is no link.
 func (t *Tree) Follow(now time.Time, conn wire.Conn) {
 	t.begin(now)
-	t.late.began = t.now
+	t.late.forget()
 	was := t.way
 	if t.way = t.link(conn); t.way != nil && t.way.ready {
 		t.follow()
@@ -73,6 +73,9 @@ type lateness struct {
 
 // lateHalf is how soon half of what was learned is forgotten.
 const lateHalf = 20 * time.Second
+
+// forget starts again when links or the tree change. Otherwise a few failures in a row look like one slow tree.
+func (s *lateness) forget() { s.excess, s.last = 0, unknown }
 
 // delay is how long to wait.
 func (s *lateness) delay(now instant) instant {

@@ -17,7 +17,7 @@ const (
 const (
 	// graftDelayMin and graftDelayMax bound how long an announced message may take before we graft. The delay between them
 	// is learned (see lateness). A busy machine's scheduling looks like loss below the first; a person notices the second.
-	graftDelayMin = 5 * time.Millisecond
+	graftDelayMin = 2 * time.Millisecond
 	graftDelayMax = 500 * time.Millisecond
 	// graftPatience is how long a grafted link may bring nothing before another is grafted. It doubles up to patienceMax.
 	// Tens of round trips on a LAN, and a small part of the time after which a silent link is dead.
@@ -38,7 +38,7 @@ const (
 	// lullMin is how long after a message links are told of our marks. Marks matter where a peer fails in silence, but cost
 	// as much as messages. So they wait until those are through, and ever longer while they are told more than lullLate
 	// after their time: then the processors are busy.
-	lullMin  = 4 * time.Millisecond
+	lullMin  = 2 * time.Millisecond
 	lullLate = 2 * time.Millisecond
 	// ihaveDelay is how long that gets at most.
 	ihaveDelay = 100 * time.Millisecond

@@ -102,6 +102,7 @@ func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 		views: make([]view, t.log.Slots()),
 	}
 	t.links = append(t.links, l)
+	t.late.forget()
 	t.tell(l, true)
 	t.send(l, wire.AppendIHave(nil, nil))
 }
@@ -111,6 +112,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.begin(now)
 	l := t.link(conn)
 	t.links = slices.DeleteFunc(t.links, func(x *link) bool { return x == l })
+	t.late.forget()
 	if t.eager(l) {
 		t.late.hurry = t.now + hurryFor
 	}

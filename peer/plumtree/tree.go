@@ -81,7 +81,7 @@ type Tree struct {
 func New(cfg Config, rng *rand.Rand) *Tree {
 	t := &Tree{
 		cfg: cfg, rng: rng, spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())),
-		log: journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain), fetchAt: never, ihaveAt: never, lull: lullMin, late: lateness{last: unknown}, beginsAt: -renewEvery,
+		log: journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain), fetchAt: never, ihaveAt: never, lull: lullMin, beginsAt: -renewEvery,
 	}
 	t.stats.Dropped = map[string]uint64{}
 	t.stats.Limits = map[string]uint64{}
