@@ -16,7 +16,7 @@ type Origin struct {
 
 	Upto      uint64        // the number of its last message here
 	Last      Place         // where that is
-	Published time.Duration // when that was published, or what came after it and is not waited for
+	Published time.Duration // when that was published
 
 	// Messages up to Skipped are older than this peer, so it does not have them. The last of them was published at
 	// SkippedAt, as far as we know.

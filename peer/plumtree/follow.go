@@ -13,7 +13,7 @@ func (t *Tree) eager(l *link) bool { return l == t.way || l.follows || t.cfg.Flo
 
 // Follow says that conn leads to the root from now on. If it is zero, there is no link.
 func (t *Tree) Follow(now time.Time, conn wire.Conn) {
-	t.begin(now)
+	t.Advance(now)
 	t.late.forget()
 	was := t.way
 	if t.way = t.link(conn); t.way != nil && t.way.ready {
@@ -71,9 +71,6 @@ type lateness struct {
 	hurry  instant // until then, nothing is waited for
 }
 
-// lateHalf is how soon half of what was learned is forgotten.
-const lateHalf = 20 * time.Second
-
 // forget starts again when links or the tree change. Otherwise a few failures in a row look like one slow tree.
 func (s *lateness) forget() { s.excess, s.last = 0, unknown }
 
@@ -85,16 +82,16 @@ func (s *lateness) delay(now instant) instant {
 	return graftDelayMin + s.excess>>min((now-s.raised)/lateHalf, 60)
 }
 
-// grafts notes that a link is grafted for what was missing for so long. A tree that is broken is replaced within graftFor.
+// grafts notes that a link is grafted for what was missing for so long. A tree that is broken is replaced within brokenFor.
 // One in which a peer grafts for longer is whole, and only slower than another way. By how much does not show: while the
 // other way brings messages, they go round the tree, and meet those that come over it elsewhere.
 func (s *lateness) grafts(after, now instant) {
-	if now-s.last > graftFor*5/4 {
+	if now-s.last > brokenFor/2 {
 		s.began = now
 	}
-	if s.last = now; now-s.began > graftFor {
+	if s.last = now; now-s.began > brokenFor {
 		s.began = now
-		s.tooSoon(2*after, now)
+		s.tooSoon(2*after+slowStep, now)
 	}
 }
 

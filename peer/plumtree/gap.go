@@ -1,6 +1,7 @@
 package plumtree
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/peer/journal"
@@ -19,6 +20,10 @@ func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []
 // onGap learns that l keeps nothing that we lack up to seq, which was published at the given time.
 func (t *Tree) onGap(l *link, o *origin, seq uint64, at instant) {
 	v := &l.views[o.Slot]
+	news := v.gone <= o.Upto // a gap that only grows is not waited for anew
+	if news {
+		v.goneSince = t.now
+	}
 	v.learn(seq)
 	v.gone, v.goneAt = seq, at
 	if seq <= o.Upto {
@@ -26,43 +31,28 @@ func (t *Tree) onGap(l *link, o *origin, seq uint64, at instant) {
 	}
 	l.progress = t.now
 	t.miss(o)
-	switch {
-	case t.giveUp(o):
-		t.found(o)
-	case o.from == l && seq > o.passed:
+	if news && o.from == l && !(l.offers(o) && t.believes(l, o)) {
 		o.patience = 0 // it has answered: the next one is grafted at once
 		t.arm(o, 0)
 	}
 }
 
-// giveUp decides whether what comes next of o is waited for any longer. If not, the next neighbor that goes on behind the
-// gap is followed. It reports whether there was something to give up.
-func (t *Tree) giveUp(o *origin) bool {
-	first, at, deny, claim := uint64(0), instant(0), 0, 0
-	for _, l := range t.links {
-		switch v := &l.views[o.Slot]; {
-		case v.gone > o.passed:
-			if deny++; deny == 1 || v.gone < first {
-				first, at = v.gone, v.goneAt
-			}
-		case v.claims > o.passed:
-			claim++
-		}
-	}
-	if deny == 0 {
-		return false
-	}
-	o.gone = min(o.gone, t.now)
-	waited := t.now - o.gone
-	at = max(at, o.Published) // what follows a message is no older
+// believes reports whether we may go on after what l says is gone of o. The answer is not stored, so one neighbor's lie
+// decides nothing about another link.
+func (t *Tree) believes(l *link, o *origin) bool {
+	v := &l.views[o.Slot]
+	published := max(v.goneAt, o.Published) // what follows a message is no older
+	waited := t.now - max(v.goneSince, o.touched)
 	switch {
-	case at < t.since, t.expired(at): // nobody owes it to us, or keeps it
-	case claim == 0 && (deny > 1 || waited >= gapPatience): // one neighbor's word is not enough
-	case waited >= claimPatience: // whoever claims to have it does not bring it
-	default:
-		t.arm(o, gapPatience)
-		return false
+	case v.gone <= o.Upto, published < t.since, t.expired(published): // nothing is gone that we are owed and a peer may keep
+		return true
+	case t.anyView(o, func(x *view) bool { return min(x.claims, v.gone) > max(x.gone, o.Upto) }): // another keeps some of it
+		return waited >= claimPatience
 	}
-	o.passed, o.Published = first, at // o.gone stays: if the gap grows, it is not waited for anew
-	return true
+	return waited >= gapPatience || t.anyView(o, func(x *view) bool { return x != v && x.gone > o.Upto })
+}
+
+// anyView reports whether f is true of what some neighbor has of o.
+func (t *Tree) anyView(o *origin, f func(*view) bool) bool {
+	return slices.ContainsFunc(t.links, func(l *link) bool { return f(&l.views[o.Slot]) })
 }

@@ -14,7 +14,6 @@ type missing struct {
 	due      instant // when to graft a link, or another one
 	from     *link   // that was grafted for it, nil if none was
 	patience instant // how long from may bring nothing
-	gone     instant // since when somebody says that what comes next is gone; never if nobody does
 }
 
 // offers reports whether l may have a message of o that we wait for.
@@ -31,7 +30,7 @@ func (t *Tree) offered(o *origin) bool {
 // miss notes that somebody has messages of o beyond ours. What does not come by itself is grafted.
 func (t *Tree) miss(o *origin) {
 	if !o.waiting {
-		o.missing = missing{waiting: true, since: t.now, due: never, gone: never}
+		o.missing = missing{waiting: true, since: t.now, due: never}
 		t.behind = append(t.behind, o)
 	}
 	if o.from == nil {
@@ -78,7 +77,6 @@ func (t *Tree) onDue(o *origin) {
 		t.arm(o, since+wait-t.now)
 		return
 	}
-	t.giveUp(o)
 	switch l := t.choose(o); {
 	case !t.offered(o):
 		t.found(o)
@@ -97,7 +95,7 @@ func (t *Tree) choose(o *origin) *link {
 	last := slices.Index(t.links, o.from)
 	for i := range t.links {
 		l := t.links[(last+1+i)%len(t.links)]
-		if l.offers(o) && l.views[o.Slot].gone <= o.passed {
+		if l.offers(o) && t.believes(l, o) {
 			return l
 		}
 	}
@@ -108,7 +106,7 @@ func (t *Tree) choose(o *origin) *link {
 func (t *Tree) graft(l *link, o *origin) {
 	t.late.grafts(t.now-o.since, t.now)
 	t.tell(l, true) // or it would push what we have got from others
-	marks := t.marks[:0]
+	var marks []wire.Mark
 	for _, x := range t.behind {
 		if x != o && (x.from != nil && x.from != l || !l.offers(x)) {
 			continue
@@ -117,7 +115,8 @@ func (t *Tree) graft(l *link, o *origin) {
 		x.patience = min(max(graftPatience, 2*t.late.delay(t.now), 2*x.patience), patienceMax)
 		t.arm(x, x.patience)
 		t.out.Events = append(t.out.Events, Event{Kind: Grafted, Start: t.when(t.now), End: t.when(t.now), Conn: l.conn, Origin: x.ID, From: x.Upto + 1, Seq: l.views[x.Slot].has})
-		if x.Upto > 0 || x.whole || t.now-x.since >= 3*graftPatience { // or l knows where we begin
+		owed := t.anyView(x, func(v *view) bool { return v.owed })
+		if x.Upto > 0 || owed || t.now-x.since >= 3*graftPatience { // or l knows where we begin
 			marks = t.lacks(l, x, min(l.after(x), l.views[x.Slot].has-1), marks)
 		}
 	}
@@ -132,7 +131,6 @@ func (t *Tree) lacks(l *link, o *origin, after uint64, marks []wire.Mark) []wire
 }
 
 func (t *Tree) sendGraft(l *link, marks []wire.Mark) {
-	t.marks = marks[:0]
 	for len(marks) > wire.MaxMarks {
 		t.send(l, wire.AppendGraft(nil, marks[:wire.MaxMarks]))
 		marks = marks[wire.MaxMarks:]
@@ -150,11 +148,12 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 		if o == nil {
 			continue
 		}
+		v := &l.views[o.Slot]
 		if m.Seq < o.Skipped && !t.expired(o.SkippedAt) {
+			v.lacked = t.now
 			t.fetch(o, m.Seq)
 			continue
 		}
-		v := &l.views[o.Slot]
 		if v.claims == 0 && m.Seq > 0 { // it may have the mark from a false SKIP, so we answer with our own
 			m.Seq = min(m.Seq, max(o.Upto, 1)-1)
 			v.begins = m.Seq

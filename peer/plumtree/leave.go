@@ -16,7 +16,7 @@ type asked struct {
 
 // Leaving says that this peer ends as soon as HandedOn. Until then every link gets all messages.
 func (t *Tree) Leaving(now time.Time) {
-	t.begin(now)
+	t.Advance(now)
 	t.leaving, t.due = true, t.log.End()
 	for _, l := range t.links {
 		l.rewind, l.rewindAt = true, t.now
@@ -54,11 +54,9 @@ func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 
 // Unasked returns a link on which a ping would now tell whether all is handed on, or zero.
 func (t *Tree) Unasked() wire.Conn {
-	if t.leaving {
-		for _, l := range t.links {
-			if !l.rewind && !l.again && !l.at.Before(t.due) && l.asked.all.Before(t.due) {
-				return l.conn
-			}
+	for _, l := range t.links {
+		if t.leaving && !l.rewind && !l.again && !l.at.Before(t.due) && l.asked.all.Before(t.due) {
+			return l.conn
 		}
 	}
 	return 0

@@ -72,7 +72,7 @@ func liarComesFirst(n *network) {
 		lies()
 	}
 	n.run(time.Second)
-	speaker.say(10)
+	speaker.say(10 * n.rng.IntN(2)) // it may stay silent
 	n.run(time.Minute)
 	for _, p := range victims {
 		if len(p.got[speaker.origin]) != len(speaker.texts) {
@@ -99,6 +99,65 @@ func TestLiarDelaysLittle(t *testing.T) {
 			if took := victim.when[id].Sub(said); took < 0 || took > time.Second {
 				t.Fatalf("with a message every %v, one takes %v", every, took)
 			}
+		}
+	}
+}
+
+// A newcomer is lied to, and is then the only way to a publisher for an older peer and for a reader that resumes.
+func TestLiarAtANewcomer(t *testing.T) {
+	for _, lines := range [][]string{{"SKIP 0 0.1"}, {"SKIP 0 0.15"}, {"GAP 0 0.10", "GRAFT 0.0"}} {
+		for more := range 2 {
+			n := newNetwork(t, 1)
+			speaker, older, liar := n.start(), n.start(), n.start()
+			liar.paused = true
+			reader := n.consume(speaker)
+			n.run(5 * time.Second)
+			speaker.say(10)
+			n.run(5 * time.Second)
+			newcomer := n.start()
+			honest, _ := n.join(speaker, newcomer)
+			n.join(newcomer, liar)
+			speaker.say(more)
+			n.run(time.Second)
+			honest.hold = true
+			for _, line := range lines {
+				liar.lie(newcomer, speaker, line)
+			}
+			n.run(2 * gapPatience)
+			honest.hold = false
+			n.kill(liar)
+			n.join(older, newcomer)
+			reader.goOn(newcomer)
+			n.run(time.Minute)
+			for reader.take() {
+			}
+			if got, read := len(older.got[speaker.origin]), int(reader.got[speaker.origin]); got != 10+more || read != got {
+				t.Errorf("after %q, the older peer has %d of %d messages, and the reader %d", lines, got, 10+more, read)
+			}
+		}
+	}
+}
+
+// A false GAP does not confirm the true one of a neighbor with a small log, while the publisher keeps everything.
+func TestLiarBesideASmallLog(t *testing.T) {
+	for _, line := range []string{"GAP 0 0.9999", "GAP 3600000 0.9999"} {
+		n := newNetwork(t, 1)
+		small := n.start(func(c *Config) { c.RetainBytes = 64 << 10 })
+		speaker, victim, liar := n.start(), n.start(), n.start()
+		liar.paused = true
+		n.join(small, speaker)
+		n.join(liar, victim)
+		for range 30 {
+			n.run(100 * time.Millisecond)
+			speaker.say(100)
+		}
+		liar.lie(victim, speaker, line)
+		n.run(2 * claimPatience)
+		n.join(victim, small)
+		n.join(victim, speaker)
+		n.run(time.Minute)
+		if got := len(victim.got[speaker.origin]); got != len(speaker.texts) {
+			t.Errorf("after %s, it has %d of %d messages", line, got, len(speaker.texts))
 		}
 	}
 }

@@ -19,14 +19,19 @@ const (
 	// is learned (see lateness). A busy machine's scheduling looks like loss below the first; a person notices the second.
 	graftDelayMin = 2 * time.Millisecond
 	graftDelayMax = 500 * time.Millisecond
+	lateHalf      = 20 * time.Second // after which half of what was learned is forgotten
 	// graftPatience is how long a grafted link may bring nothing before another is grafted. It doubles up to patienceMax.
 	// Tens of round trips on a LAN, and a small part of the time after which a silent link is dead.
 	graftPatience = 200 * time.Millisecond
 	patienceMax   = 5 * time.Second
-	// graftFor is how long a link that was grafted twice within graftAgain goes on with new messages. Then the overlay has
-	// replaced what failed in silence.
-	graftFor   = 4 * time.Second
+	// graftFor is how long a link that was grafted twice within graftAgain goes on with new messages. If the tree works
+	// again, they may be duplicates at peers further on, and we do not notice.
+	graftFor   = time.Second
 	graftAgain = 500 * time.Millisecond
+	// brokenFor is how long the overlay takes to replace a root that failed in silence. After grafts for so long, the
+	// delay doubles and grows by slowStep, which is more than a deep tree takes on a slow LAN.
+	brokenFor = 7 * time.Second
+	slowStep  = 30 * time.Millisecond
 	// hurryFor is how long after the loss of a link that brought messages a missing one is grafted at once.
 	hurryFor = 500 * time.Millisecond
 	// gapPatience is how long a message is waited for when only one neighbor says that it is gone. What comes after it
@@ -74,6 +79,8 @@ const (
 	// paceSlack is how long a publisher that is held back may have said less than its share, and make up for it.
 	paceSlack = 10 * time.Millisecond
 
+	// renewEvery is how often a new epoch may begin, since each costs every peer an entry in its table of origins.
+	renewEvery = time.Second
 	// sweepEvery is how often expired messages are looked for, at most: usually eight times in a window.
 	sweepEvery = time.Second
 )

@@ -54,12 +54,17 @@ type view struct {
 	claims uint64  // it says that it has everything up to claims
 	sent   uint64  // and with what we have sent it has everything up to sent
 	told   uint64  // it knows that we have everything up to told
-	gone   uint64  // it keeps nothing that we lack up to gone,
-	goneAt instant // which was published then, at the latest
-	owed   uint64  // its last SKIP ended with this message, which we are owed; zero if we are not
 	begins uint64  // it asked to begin after this message, and may have none at all
 	named  bool    // it knows our number for the origin
 	whole  bool    // it wants everything after sent, however old
+	lacked instant // when it last asked for messages that we skipped
+
+	gone      uint64  // it keeps nothing that we lack up to gone,
+	goneAt    instant // which was published then, at the latest
+	goneSince instant // when it first said so
+	skip      uint64  // its last SKIP ended with this message,
+	skipAt    instant // which was published then,
+	owed      bool    // and is owed to us
 }
 
 // fresh reports whether the far side has nothing of the origin. It is owed what was published since it started.
@@ -93,7 +98,7 @@ func (t *Tree) link(conn wire.Conn) *link {
 
 // LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
 func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
-	t.begin(now)
+	t.Advance(now)
 	if t.link(conn) != nil {
 		panic("plumtree: a link came up twice")
 	}
@@ -109,7 +114,7 @@ func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 
 // LinkDown says that a link is down. What it was grafted for is asked of others at once.
 func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
-	t.begin(now)
+	t.Advance(now)
 	l := t.link(conn)
 	t.links = slices.DeleteFunc(t.links, func(x *link) bool { return x == l })
 	t.late.forget()
@@ -133,7 +138,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 // Full says that what is queued for conn passed the shell's high mark, or has drained below its low mark. It changes no
 // effects, so it may be called while they are being performed.
 func (t *Tree) Full(now time.Time, conn wire.Conn, full bool) {
-	t.begin(now)
+	t.Advance(now)
 	if l := t.link(conn); l != nil {
 		l.full = full
 	}

@@ -40,11 +40,11 @@ func (t *Tree) tell(l *link, all bool) {
 		return
 	}
 	gets := l.grafted || t.eager(l)
-	marks := t.marks[:0]
+	var marks []wire.Mark
 	for _, o := range t.origins {
 		v := &l.views[o.Slot]
 		if o.Upto == 0 {
-			if o.Skipped > max(v.has, v.told) && !t.expired(o.SkippedAt) {
+			if knows := v.has >= o.Skipped && v.skipAt+startSlack >= o.SkippedAt; !knows && o.Skipped > v.told && !t.expired(o.SkippedAt) {
 				t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Skipped, o.SkippedAt)
 			}
 			continue
@@ -68,7 +68,6 @@ func (t *Tree) tell(l *link, all bool) {
 		t.stats.IHaves++
 		t.send(l, wire.AppendIHave(nil, list))
 	}
-	t.marks = marks[:0]
 }
 
 // onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.

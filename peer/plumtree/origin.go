@@ -18,11 +18,7 @@ type origin struct {
 	by        *link   // that brought message Upto, or announced the origin
 	touched   instant // when Upto last moved
 	awaited   instant // since when message Upto was known to be missing, before it came
-
-	// Messages up to and including passed need not be waited for: they have come, or no peer seems to have them.
-	passed uint64
-	past   *past // skipped messages that are being fetched; nil if there are none
-	whole  bool  // a neighbor has skipped messages that we are owed
+	past      *past   // skipped messages that are being fetched; nil if there are none
 
 	missing
 }
@@ -30,7 +26,7 @@ type origin struct {
 // after is the number after which we want the messages of o from l. What other neighbors call too old for us is skipped
 // only if l agrees.
 func (l *link) after(o *origin) uint64 {
-	if owed := l.views[o.Slot].owed; o.Upto == 0 && (owed == 0 || owed > o.Skipped) {
+	if v := &l.views[o.Slot]; o.Upto == 0 && (!v.owed || v.skip > o.Skipped) {
 		return o.Skipped
 	}
 	return o.Upto
@@ -70,7 +66,6 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	}
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, SkippedAt: unknown}, touched: t.now}
 	t.log.Meet(&o.Origin)
-	o.passed = o.Upto
 	for _, l := range t.links {
 		for len(l.views) < t.log.Slots() {
 			l.views = append(l.views, view{})

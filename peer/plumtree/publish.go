@@ -20,7 +20,7 @@ var (
 // parent's trace if that is valid, or else the first of a trace that follows from its number. Publish refuses rather than
 // drops: with ErrTooLong, or with ErrBusy while some peer cannot take more and before a new epoch may begin.
 func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
-	t.begin(now)
+	t.Advance(now)
 	if len(body) > wire.MaxBody {
 		return ErrTooLong
 	}
@@ -62,9 +62,6 @@ func (t *Tree) Next() uint64      { return t.self.Upto + 1 }
 // next would be taken for a duplicate, so the caller begins a new epoch with Renew.
 func (t *Tree) Forged() bool { return t.isForged }
 
-// renewEvery is how often a new epoch may begin, since each costs every peer an entry in its table of origins.
-const renewEvery = time.Second
-
 // forged notes that there is a message or mark of ours that is not ours. In a former epoch it does no harm.
 func (t *Tree) forged(o *origin) {
 	t.stats.Limits["forged"]++
@@ -93,7 +90,7 @@ func (t *Tree) said(o *origin, seq uint64, text []byte) bool {
 // good. If that one began within the last second, Publish refuses until the second is over. So a peer that forges all the
 // time makes messages late, and takes the place of few.
 func (t *Tree) Renew(now time.Time, self wire.Origin) {
-	t.begin(now)
+	t.Advance(now)
 	t.isForged, t.beginsAt = false, max(t.now, t.beginsAt+renewEvery)
 	if o := t.meet(self, t.cfg.Name); o != nil {
 		o.Own = true

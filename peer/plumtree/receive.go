@@ -16,6 +16,20 @@ type arrival struct {
 	span      wire.Context // this hop's, in the message's trace; zero if that is not recorded
 }
 
+// before is when the previous message of o was published, at the latest. Only the link that brings this one is believed.
+func (a *arrival) before(o *origin) instant {
+	switch v := &a.link.views[o.Slot]; a.Seq - 1 {
+	case 0:
+	case o.Upto:
+		return min(o.Published, a.published)
+	case v.gone:
+		return min(max(v.goneAt, o.Published), a.published)
+	case v.skip:
+		return min(v.skipAt, a.published)
+	}
+	return a.published
+}
+
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number, true)
@@ -34,7 +48,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	v := &l.views[o.Slot]
 	a.pushed = m.Seq > v.has
 	v.learn(m.Seq)
-	if before := m.Seq - 1; before > l.after(o) && before > min(o.passed, v.gone) { // or the far side says itself that it is gone
+	if before := m.Seq - 1; before > l.after(o) && (before > v.gone || !t.believes(l, o)) {
 		t.drop(&a, reasonGap) // it comes again, behind what we lack
 		t.miss(o)
 		return
@@ -71,18 +85,11 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 // accept takes the next message of an origin: into the log, from which local readers and links get it.
 func (t *Tree) accept(o *origin, a *arrival) {
 	l, m := a.link, a.Msg
-	before, begins := min(o.Published, a.published), o.Upto == 0
+	before, begins := a.before(o), o.Upto == 0
 	if begins {
-		if before == unknown {
-			before = a.published
-		}
-		o.Skipped, o.SkippedAt = min(o.Skipped, m.Seq-1), before
+		o.Skipped, o.SkippedAt = min(l.after(o), m.Seq-1), before
 		l.catchUp.Asked -= min(l.catchUp.Asked, o.Skipped)
-		for _, x := range t.links { // a SKIP that we passed on may have been false
-			if x != l {
-				x.views[o.Slot].told = 0
-			}
-		}
+		t.retell(o, l)
 	}
 	if from := max(o.Upto, o.Skipped) + 1; from < m.Seq && before >= 0 { // what we pass over does not come any more
 		t.stats.Lost += m.Seq - from
@@ -90,7 +97,6 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	}
 	o.introduced()
 	o.Upto, o.by = m.Seq, l
-	o.passed = m.Seq // or a neighbor's lie would let us pass over more
 	o.touched = t.now
 	o.taken++
 	if l.progress = t.now; t.now-a.published > graftDelayMin {
@@ -121,15 +127,13 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	if o.awaited = t.now; o.waiting {
 		o.awaited = o.since
 	}
-	o.since, o.gone = t.now, never
+	o.since = t.now
 	t.found(o)
-	if begins {
-		if t.offered(o) {
-			t.miss(o) // we have begun before something that we had passed over
-		}
-		if o.past != nil {
-			t.fetched(o)
-		}
+	if begins && t.offered(o) {
+		t.miss(o) // we have begun before something that we had passed over
+	}
+	if begins && o.past != nil {
+		t.fetched(o)
 	}
 }
 

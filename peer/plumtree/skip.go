@@ -2,7 +2,6 @@ package plumtree
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	"hearsay/peer/journal"
@@ -22,23 +21,33 @@ type past struct {
 // onSkip decides whether we are owed what l skips. If so, it has to push that after all.
 func (t *Tree) onSkip(l *link, o *origin, seq uint64, at instant) {
 	v := &l.views[o.Slot]
-	v.has = max(v.has, seq)
+	v.has, v.skip, v.skipAt, v.owed = max(v.has, seq), seq, at, false
 	read := t.readBy[journal.Publisher(o.ID)]
 	switch {
+	case seq <= o.Upto:
 	case o.Upto == 0 && (at < t.since || at < t.log.Since && seq <= read): // a run that has begun goes on without a hole
-		v.owed, o.Published = 0, at
-		if seq > o.Skipped {
-			o.Skipped, o.SkippedAt = seq, at
-			t.toldSoon()
+		if seq > o.Skipped || at > o.SkippedAt+startSlack {
+			o.Skipped, o.SkippedAt = max(o.Skipped, seq), max(o.SkippedAt, at)
+			t.retell(o, l)
 		}
 	case t.expired(at): // it was owed to us, and nobody keeps it
 		t.onGap(l, o, seq, at)
 	default:
-		if v.owed, o.whole = seq, true; o.Upto == 0 && at < t.log.Since && read > o.Skipped { // our run begins behind what our readers have
+		if v.owed = true; o.Upto == 0 && at < t.log.Since && read > o.Skipped { // our run begins behind what our readers have
 			o.Skipped, o.SkippedAt = read, at
 		}
 		t.miss(o)
 	}
+}
+
+// retell has all links but one told again where we stand with o. A SKIP that we passed on may have been false.
+func (t *Tree) retell(o *origin, but *link) {
+	for _, l := range t.links {
+		if l != but {
+			l.views[o.Slot].told = 0
+		}
+	}
+	t.toldSoon()
 }
 
 // fetch has the skipped messages of o after seq fetched, for a neighbor or a reader. A neighbor does not wait for them
@@ -71,7 +80,7 @@ func (t *Tree) ask() {
 	for _, l := range t.links {
 		if len(due) > 0 {
 			t.tell(l, true) // or it would push what we have got from others
-			marks := t.marks[:0]
+			var marks []wire.Mark
 			for _, o := range due {
 				marks = t.lacks(l, o, o.past.upto, marks)
 			}
@@ -83,7 +92,7 @@ func (t *Tree) ask() {
 // onFetched takes the next of the skipped messages.
 func (t *Tree) onFetched(o *origin, a *arrival) {
 	p := o.past
-	p.last = t.keep(o, journal.Entry{Seq: a.Seq, Published: a.published, Before: a.published, Prev: p.last}, a.Msg, wire.SpanID{})
+	p.last = t.keep(o, journal.Entry{Seq: a.Seq, Published: a.published, Before: a.before(o), Prev: p.last}, a.Msg, wire.SpanID{})
 	p.upto, p.moved, p.askAt = a.Seq, t.now, t.now+fetchEvery
 	t.fetched(o)
 }
@@ -92,9 +101,12 @@ func (t *Tree) onFetched(o *origin, a *arrival) {
 // wants them asks again: their last holder may be cut off. It reports whether it did.
 func (t *Tree) fetched(o *origin) bool {
 	p, idle := o.past, t.now-o.past.moved
-	gone := slices.ContainsFunc(t.links, func(l *link) bool { return l.views[o.Slot].gone >= o.Skipped })
+	gone := t.anyView(o, func(v *view) bool { return v.gone >= o.Skipped })
+	kept := t.anyView(o, func(v *view) bool { // by a neighbor that does not go on asking for them itself
+		return v.claims >= o.Skipped && v.gone < o.Skipped && v.lacked < p.moved+fetchEvery/2
+	})
 	switch {
-	case p.upto >= o.Skipped, gone && idle >= gapPatience:
+	case p.upto >= o.Skipped, gone && idle >= claimPatience, gone && idle >= gapPatience && !kept:
 		o.Skipped = min(o.Skipped, p.after)
 		t.log.Join(&o.Origin, p.last)
 		for _, l := range t.links {
@@ -112,7 +124,7 @@ func (t *Tree) fetched(o *origin) bool {
 // neighbor keeps it. A peer that has just started gets that at once from one neighbor; one that has begun with later
 // messages fetches the earlier ones.
 func (t *Tree) Resume(now time.Time, p *journal.Position, own bool) journal.Reader {
-	t.begin(now)
+	t.Advance(now)
 	r, read := t.log.Resume(now, p, own)
 	t.since = min(t.since, r.Since)
 	if t.readBy == nil {

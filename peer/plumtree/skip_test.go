@@ -141,3 +141,37 @@ func TestNewcomerCatchesUp(t *testing.T) {
 		t.Errorf("it has caught up with %q", c.caughtUp)
 	}
 }
+
+// The time that a newcomer passes on is that of the link on which it began, whatever others say in between.
+func TestSkipOfAnotherLink(t *testing.T) {
+	c := newTalk(t, 2)
+	c.say(1, "SKIP 70s a.20")
+	c.say(2, "SKIP 90s a.11")
+	c.msg(1, 'a', 21, 0)
+	if age := c.tree.now - c.tree.byName[letter('a')].SkippedAt; age != 70*time.Second {
+		t.Errorf("message 20 is said to be %v old", age)
+	}
+}
+
+// A peer that lacks a few messages does not make a newcomer fetch the whole history.
+func TestNewcomerFetchesNoMore(t *testing.T) {
+	n := newNetwork(t, 1)
+	speaker := n.start()
+	var last [2]*peer
+	for i, count := range []int{1000, 5} {
+		speaker.say(count)
+		n.run(5 * time.Second)
+		last[i] = n.start()
+		n.join(last[i], speaker)
+		if n.run(time.Second); i == 0 {
+			n.cut(last[i], speaker)
+		}
+	}
+	speaker.say(1)
+	n.run(time.Second)
+	n.join(last[0], last[1])
+	n.run(time.Minute)
+	if s := last[0].tree.Stats(); s.Delivered != 6 || s.Retained != 6 {
+		t.Errorf("it delivered %d messages and keeps %d, want 6", s.Delivered, s.Retained)
+	}
+}

@@ -74,7 +74,6 @@ type Tree struct {
 	stats Stats
 	out   Effects // since the last call of Effects,
 	given Effects // which returned these
-	marks []wire.Mark
 }
 
 // New returns the state of a peer that has published and heard nothing.
@@ -82,10 +81,8 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	t := &Tree{
 		cfg: cfg, rng: rng, spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())),
 		log: journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain), fetchAt: never, ihaveAt: never, lull: lullMin, beginsAt: -renewEvery,
+		byName: map[wire.Origin]*origin{}, stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
 	}
-	t.stats.Dropped = map[string]uint64{}
-	t.stats.Limits = map[string]uint64{}
-	t.byName = map[wire.Origin]*origin{}
 	t.self = t.meet(cfg.Self, cfg.Name)
 	t.self.Own = true
 	if cfg.History {
@@ -102,14 +99,14 @@ func (t *Tree) jitter(d instant) instant { return instant(t.rng.Int64N(int64(d) 
 
 func (t *Tree) expired(published instant) bool { return t.now-published > t.cfg.Retain }
 
-// begin is how every method that is told the time begins.
-func (t *Tree) begin(now time.Time) { t.now = max(t.now, t.at(now)) }
+// Advance lets time pass. Effects does what is due then. Every method that is told the time calls it first.
+func (t *Tree) Advance(now time.Time) { t.now = max(t.now, t.at(now)) }
 
 // Receive takes a frame from conn; at is when its bytes arrived. It keeps none of the frame's memory. A reason that is not
 // empty says what the far side did that no peer may; the caller closes the link. Frames from a link that is not up are
 // ignored, since they were under way when it went down.
 func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Time) wire.Reason {
-	t.begin(now)
+	t.Advance(now)
 	l := t.link(conn)
 	if l == nil {
 		return ""
@@ -136,7 +133,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		case o == nil || o.Own:
 		case f.Verb == wire.VerbGap:
 			t.onGap(l, o, m.Seq, published)
-		case m.Seq > o.Upto:
+		default:
 			t.onSkip(l, o, m.Seq, published)
 		}
 	case wire.VerbHold:
@@ -148,9 +145,6 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	}
 	return ""
 }
-
-// Advance lets time pass. Effects does what is due then.
-func (t *Tree) Advance(now time.Time) { t.begin(now) }
 
 // Deadline is when Advance must be called next.
 func (t *Tree) Deadline() time.Time {

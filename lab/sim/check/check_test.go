@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0xae9c28455372c538, 2: 0x17c94de7e69f3968, 3: 0x7e86ee04fc2f72e7}
+var digests = map[uint64]uint64{1: 0x39cdb8bb43b7d67e, 2: 0xd7e8681594901bf8, 3: 0x1ea753b91c3bbfb1}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
