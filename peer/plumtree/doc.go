@@ -43,8 +43,8 @@
 //
 // Since logs are bounded, messages may be gone for good. A neighbor that no longer has what we lack says GAP, and goes on
 // with what comes after it. We stop waiting when a second neighbor says the same, or after one second; but after 20
-// seconds if another says that it has them. That moves no mark: we still take them if they come. They are lost once we take
-// a later message, which we do only from a neighbor that has said GAP itself.
+// seconds if another claims them, unless it keeps asking for them itself. That moves no mark: we still take them if they
+// come. They are lost once we take a later message, which we do only from a neighbor that has said GAP itself.
 //
 // A peer is owed what was published since it started. Its neighbors know its uptime from HELLO. Of an origin that is new to
 // it, they do not push what is older: they say SKIP, and begin with the first message that it is owed. A neighbor says

@@ -24,6 +24,7 @@ func (t *Tree) Follow(now time.Time, conn wire.Conn) {
 			t.prune(l)
 		}
 		if l.rewind = true; !l.follows {
+			l.at = t.log.End()                              // where a lazy link once stood does not count as lag
 			l.rewindAt = max(l.rewindAt, t.now+marksWithin) // or we would push what it has just got from others
 		}
 	}

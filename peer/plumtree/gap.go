@@ -46,10 +46,15 @@ func (t *Tree) believes(l *link, o *origin) bool {
 	switch {
 	case v.gone <= o.Upto, published < t.since, t.expired(published): // nothing is gone that we are owed and a peer may keep
 		return true
-	case t.anyView(o, func(x *view) bool { return min(x.claims, v.gone) > max(x.gone, o.Upto) }): // another keeps some of it
+	case t.kept(o, o.Upto, v.gone):
 		return waited >= claimPatience
 	}
 	return waited >= gapPatience || t.anyView(o, func(x *view) bool { return x != v && x.gone > o.Upto })
+}
+
+// kept reports whether a neighbor seems to keep a message of o after one number and up to another.
+func (t *Tree) kept(o *origin, after, upto uint64) bool {
+	return t.anyView(o, func(v *view) bool { return min(v.claims, upto) > max(v.gone, after) && t.now >= v.stuck })
 }
 
 // anyView reports whether f is true of what some neighbor has of o.

@@ -149,8 +149,10 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 			continue
 		}
 		v := &l.views[o.Slot]
-		if m.Seq < o.Skipped && !t.expired(o.SkippedAt) {
-			v.lacked = t.now
+		if m.Seq < v.claims && v.asked == m.Seq+1 {
+			v.stuck = t.now + 2*fetchEvery
+		}
+		if v.asked = m.Seq + 1; m.Seq < o.Skipped && !t.expired(o.SkippedAt) {
 			t.fetch(o, m.Seq)
 			continue
 		}

@@ -63,6 +63,23 @@ func TestHeldFromTheStart(t *testing.T) {
 	}
 }
 
+// A burst waits for a new link, though that gets no messages yet.
+func TestHeldByANewLink(t *testing.T) {
+	for _, ready := range []bool{false, true} {
+		c := newTalk(t, 0)
+		c.up(1, time.Hour)
+		if c.follow(1); ready {
+			c.say(1, "IHAVE")
+		}
+		for range 5000 {
+			c.publish(strings.Repeat("x", 1000))
+		}
+		if s := c.tree.Stats(); s.Retained < s.Published {
+			t.Errorf("ready %v: %d of %d messages are left for the neighbor", ready, s.Retained, s.Published)
+		}
+	}
+}
+
 // crowd has so many invented publishers say something by way of link 2.
 func (c *talk) crowd(publishers int) {
 	rng := rand.New(rand.NewPCG(1, 1))

@@ -57,7 +57,8 @@ type view struct {
 	begins uint64  // it asked to begin after this message, and may have none at all
 	named  bool    // it knows our number for the origin
 	whole  bool    // it wants everything after sent, however old
-	lacked instant // when it last asked for messages that we skipped
+	asked  uint64  // the first message that its last GRAFT asked for
+	stuck  instant // until then it counts as fetching in vain, since it asked twice for a message below its own mark
 
 	gone      uint64  // it keeps nothing that we lack up to gone,
 	goneAt    instant // which was published then, at the latest

@@ -102,11 +102,8 @@ func (t *Tree) onFetched(o *origin, a *arrival) {
 func (t *Tree) fetched(o *origin) bool {
 	p, idle := o.past, t.now-o.past.moved
 	gone := t.anyView(o, func(v *view) bool { return v.gone >= o.Skipped })
-	kept := t.anyView(o, func(v *view) bool { // by a neighbor that does not go on asking for them itself
-		return v.claims >= o.Skipped && v.gone < o.Skipped && v.lacked < p.moved+fetchEvery/2
-	})
 	switch {
-	case p.upto >= o.Skipped, gone && idle >= claimPatience, gone && idle >= gapPatience && !kept:
+	case p.upto >= o.Skipped, gone && idle >= claimPatience, gone && idle >= gapPatience && !t.kept(o, p.upto, o.Skipped):
 		o.Skipped = min(o.Skipped, p.after)
 		t.log.Join(&o.Origin, p.last)
 		for _, l := range t.links {

@@ -181,20 +181,14 @@ func (t *Tree) Effects() *Effects {
 	}
 	t.tellMarks()
 	for _, l := range t.links {
-		if !t.pushes(l) {
-			l.lags = false
-			continue
+		open := t.pushes(l) && !l.full
+		if open && l.rewind && t.now >= l.rewindAt {
+			t.rewindLink(l)
 		}
-		if !l.full {
-			if l.rewind && t.now >= l.rewindAt {
-				t.rewindLink(l)
-			}
-			if l.rewind || t.now < l.pushAt {
-				continue
-			}
+		if open && !l.rewind && t.now >= l.pushAt {
 			t.push(l)
 		}
-		l.lags = t.lags(l)
+		l.lags = (t.eager(l) || t.pushes(l) && !l.rewind) && t.lags(l) // a new link of the tree, too, before it gets messages
 	}
 	t.hold()
 	t.out, t.given = t.given, t.out

@@ -19,6 +19,7 @@ const (
 	rmrWithin     = 20 * time.Second // hardly a duplicate
 	quietWithin   = 60 * time.Second // announcements are rare
 	settledWithin = 40 * time.Second // nobody waits for a message any more
+	directWithin  = 2 * time.Second  // a neighbor hears, though the tree is silent; less than it takes to notice that
 
 	// ringWithin, and ringEach for each peer, is added where peers open one link only: any loss leaves two parts then.
 	ringWithin = 15 * time.Second
@@ -41,7 +42,7 @@ const (
 // actTwo heals everything, and demands what is promised.
 func (p *play) actTwo() {
 	p.heal()
-	for _, demand := range []func() bool{p.remembered, p.whole, p.owed, p.newcomer, p.frugal, p.quiet, p.whole, p.counted, p.settled} {
+	for _, demand := range []func() bool{p.remembered, p.whole, p.owed, p.newcomer, p.frugal, p.quiet, p.whole, p.counted, p.settled, p.direct} {
 		if !demand() || p.stopped() {
 			return
 		}
@@ -156,5 +157,31 @@ func (p *play) settled() bool {
 			}
 		}
 		return nil
+	})
+}
+
+// direct pauses all peers but two neighbors, and demands that one hears the other, whether or not their link is in the tree.
+// It leaves the mesh like that, so it comes last. It applies where nothing else can make a message late.
+func (p *play) direct() bool {
+	h := p.honest()
+	if h == nil || p.s.Loss > 0 || p.w.Overflown() {
+		return true
+	}
+	i := slices.IndexFunc(p.hosts, func(x *sim.Host) bool { return x.Alive() && !p.siphoner(x) && x.LinkedTo(h) && h.LinkedTo(x) })
+	if i < 0 {
+		return true
+	}
+	neighbor := p.hosts[i]
+	for _, x := range p.hosts {
+		if x.Alive() && x != h && x != neighbor {
+			x.Pause()
+		}
+	}
+	before := neighbor.Status().Tree.Delivered
+	return p.say(h) && p.within(directWithin, func() *sim.Violation {
+		if neighbor.Status().Tree.Delivered > before || !neighbor.LinkedTo(h) {
+			return nil
+		}
+		return &sim.Violation{Rule: "direct", Host: neighbor, What: fmt.Sprintf("%s has not heard its neighbor %s, while the others are paused", neighbor.Name, h.Name)}
 	})
 }
