@@ -89,8 +89,9 @@
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order.
-//   - Only a message moves a mark, never a neighbor's word. So a false IHAVE, GAP or SKIP costs only time. A forged
-//     message may replace a true one: a publisher that hears of it goes on as another origin.
+//   - Only a message moves a mark, never a neighbor's word. So a false IHAVE, GAP or SKIP costs only time, as long as
+//     a neighbor has the messages. If none has them, a false GAP can end a fetch. A forged message may replace a true one:
+//     a publisher that hears of it goes on as another origin.
 //   - Every message that we keep and the far side of an eager link lacks is at the link's cursor or after it, or the cursor
 //     is about to be moved back.
 //   - While a neighbor has what we lack, a time is set for the next graft.
