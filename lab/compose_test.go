@@ -14,6 +14,7 @@ import (
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 )
 
 // A lab beside peers that others start, without an engine: it sees all and breaks nothing.
@@ -57,7 +58,7 @@ func startReplicas(t *testing.T, ring func() *keys.Ring) (at []string) {
 	t.Helper()
 	var join []string
 	for _, name := range []string{"peer-1", "peer-2", "peer-3"} {
-		n, err := node.Start(node.Config{Name: name, Keys: ring(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join})
+		n, err := node.Start(node.Config{Name: name, Keys: ring(), Listen: nodetest.Addr(t), NoMulticast: true, Join: join})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -66,6 +66,10 @@ func TestExplainAgreesWithThePeers(t *testing.T) {
 		return f.Meshed && f.Missing == f.Lost && f.Published == messages
 	})
 
+	if n := w.Figures().Unexpected; n > 0 {
+		t.Fatalf("%d deliveries should not have been; has a peer of another test joined this mesh?", n)
+	}
+
 	believed := map[int]uint64{} // deliveries, by peer, of its present run
 	began := map[int]time.Time{}
 	for _, p := range f.Peers() {

@@ -7,10 +7,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -21,6 +19,7 @@ import (
 
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 	"hearsay/peer/wire"
 )
 
@@ -32,15 +31,10 @@ func serve(t *testing.T, join ...string) (*node.Node, *Server) {
 
 func serveNode(t *testing.T, cfg node.Config) (*node.Node, *Server) {
 	t.Helper()
-	cfg.NoMulticast = true
-	var n *node.Node
-	for tries := 0; n == nil; tries++ {
-		// Other peers on this machine begin at port 49152, and would disturb the test when they look for a dead one there.
-		cfg.Listen = fmt.Sprintf("127.0.0.1:%d", 61000+rand.IntN(4500))
-		var err error
-		if n, err = node.Start(cfg); err != nil && tries == 9 {
-			t.Fatal(err)
-		}
+	cfg.Listen, cfg.NoMulticast = nodetest.Addr(t), true
+	n, err := node.Start(cfg)
+	if err != nil {
+		t.Fatal(err)
 	}
 	l, err := Listen("127.0.0.1:0")
 	if err != nil {

@@ -11,11 +11,12 @@ import (
 
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 )
 
 // One command joins the mesh, says one thing and leaves, with no peer of its own running.
 func TestSendOnce(t *testing.T) {
-	listener, err := node.Start(node.Config{Name: "listener", Listen: "127.0.0.1:0", NoMulticast: true})
+	listener, err := node.Start(node.Config{Name: "listener", Listen: nodetest.Addr(t), NoMulticast: true})
 	if err != nil {
 		t.Fatal(err)
 	}

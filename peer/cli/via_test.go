@@ -13,6 +13,7 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 	"hearsay/peer/wire"
 )
 
@@ -21,7 +22,7 @@ func TestVia(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	var nodes []*node.Node
 	for range 2 {
-		cfg := node.Config{Listen: "127.0.0.1:0", NoMulticast: true}
+		cfg := node.Config{Listen: nodetest.Addr(t), NoMulticast: true}
 		if len(nodes) > 0 {
 			cfg.Join = []string{nodes[0].Addr().String()}
 		}

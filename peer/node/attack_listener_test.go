@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 )
 
 // listen relays all that the victim and a newcomer say to each other. It reads the messages of an open mesh, and nothing of a
@@ -89,7 +90,7 @@ func (w *wiretap) heard(text string) bool {
 func (w *wiretap) open(t *testing.T) string {
 	t.Helper()
 	var err error
-	if w.l, err = net.Listen("tcp", node.QuietAddr()); err != nil {
+	if w.l, err = net.Listen("tcp", nodetest.Addr(t)); err != nil {
 		t.Fatal(err)
 	}
 	w.wg.Go(func() {

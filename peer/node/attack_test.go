@@ -14,6 +14,7 @@ import (
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 	"hearsay/peer/wire"
 )
 
@@ -124,7 +125,7 @@ func (v *victim) start(t *testing.T, cfg node.Config) *node.Node {
 		}
 		cfg.Keys = ring
 	}
-	cfg.Listen = node.QuietAddr()
+	cfg.Listen = nodetest.Addr(t)
 	n, err := node.Start(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"hearsay/peer/keys"
+	"hearsay/peer/node/nodetest"
 	"hearsay/peer/wire"
 )
 
@@ -46,7 +47,7 @@ func writeKeys(t *testing.T, path string, lines ...string) string {
 
 func start(t *testing.T, cfg Config) *Node {
 	t.Helper()
-	if cfg.Listen = QuietAddr(); cfg.Group == (netip.AddrPort{}) {
+	if cfg.Listen = nodetest.Addr(t); cfg.Group == (netip.AddrPort{}) {
 		cfg.NoMulticast = true
 	}
 	n, err := Start(cfg)

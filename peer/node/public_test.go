@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 )
 
 // start starts a node on the loopback interface that knows the given ones, and closes it when the test ends.
@@ -18,7 +19,7 @@ func start(t *testing.T, name string, join ...*node.Node) *node.Node {
 
 func startWith(t *testing.T, cfg node.Config, join ...*node.Node) *node.Node {
 	t.Helper()
-	cfg.Listen, cfg.NoMulticast = cmp.Or(cfg.Listen, node.QuietAddr()), true
+	cfg.Listen, cfg.NoMulticast = cmp.Or(cfg.Listen, nodetest.Addr(t)), true
 	for _, n := range join {
 		cfg.Join = append(cfg.Join, n.Addr().String())
 	}

@@ -23,6 +23,7 @@ import (
 	"hearsay/peer/api"
 	"hearsay/peer/discovery"
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 )
 
 func TestMain(m *testing.M) {
@@ -177,7 +178,7 @@ func (r *replica) end() {
 
 func start(t *testing.T, name string, join ...*replica) *replica {
 	t.Helper()
-	c := node.Config{Name: name, Listen: "127.0.0.1:0", NoMulticast: true}
+	c := node.Config{Name: name, Listen: nodetest.Addr(t), NoMulticast: true}
 	for _, other := range join {
 		c.Join = append(c.Join, other.node.Addr().String())
 	}
