@@ -65,6 +65,7 @@ type link struct {
 	nonce   uint64     // of the ping that is under way, sent at pinged
 	pinged  time.Time
 	rtt     time.Duration
+	meant   bool      // we dialled it, or its far side has gone on after it learned who we are
 	bridge  bool      // it joined two parts of the mesh
 	vouched bool      // the neighbor can be dialled, and serves as many links as it opens
 	words   bucket    // ROOT and SHUFFLE frames that it may still send

@@ -229,8 +229,11 @@ func (o *Overlay) retry(p *peer, dead bool) {
 		return
 	}
 	p.dead = dead
-	p.resume = o.now.Add(o.jitter(min(retryMax, retryMin<<min(p.tries, 7))))
-	p.tries++
+	wait := min(retryMax, retryMin<<min(p.tries, 7))
+	p.resume = o.now.Add(o.jitter(wait))
+	if o.degree() > 0 || wait < retryAlone { // if we reach nobody, the fault is probably on our side
+		p.tries++
+	}
 }
 
 // Seeking reports whether we lack links that a living peer could give us.

@@ -15,10 +15,11 @@
 //     outgoing ones and serve up to Serve incoming ones.
 //   - peers: the candidates, one for each address: neighbors, addresses of the join list, and up to 30 others, the
 //     passive view. Each has one back-off: after a dial without success it waits half a second, then twice as long each
-//     time, up to a minute, or 3 seconds while we have fewer than two links. What others say about it shortens the
-//     wait, at most once a minute, and only if a peer has answered there or the join list names it: anybody can invent
-//     an address, and have all of us dial it. A failed dial never removes a candidate. A new one does when the passive
-//     view is full, and those that we know only by hearsay go first.
+//     time, up to a minute. While we have no link, it stops at about 3 seconds. If a peer has answered there, or the join
+//     list names it, the wait is that short with one link, too, and what others say shortens it, at most once a minute.
+//     Not so for other addresses: anybody can invent one, and have all of us dial it.
+//     A failed dial never removes a candidate. A new one does when the passive view is full, and those that we know
+//     only by hearsay go first.
 //   - root: the root that we follow, the link that leads to it, and the newest beacon of each root that we have seen.
 //   - timers: when to ping, send a beacon or give up the root, build a bridge, search for other parts, shuffle, and
 //     exchange a link.
@@ -64,7 +65,8 @@
 // Candidates. They come from announcements, referrals, the join list and shuffles, in which two neighbors exchange
 // samples (peers.go, shuffle.go). Once a peer has answered at an address, referrals and shuffles cannot name another
 // one there. If another peer answers than we expected, it may belong to another mesh. We make no link to it unless the
-// join list, an announcement or a neighbor names it.
+// join list, an announcement or a neighbor names it. Likewise, we forget an unknown peer that dials us and hangs up
+// right after the handshake.
 //
 // Announcements. By these datagrams, most of them multicast, peers tell of themselves. Anybody can forge one, so none
 // ends a link. We look at a few in a second. A peer that seeks links gets an answer from those that have a slot, or, if

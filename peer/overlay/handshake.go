@@ -10,6 +10,7 @@ import (
 
 // receive handles a frame according to the state of its connection.
 func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
+	c.meant = c.meant || c.state == up && f.Verb != wire.VerbClose
 	switch {
 	case f.Verb == wire.VerbHello && (c.state == accepted || c.state == greeting && c.hello == nil):
 		o.onHello(c, f.Control.(*wire.Hello))

@@ -258,3 +258,23 @@ func TestOneLinkPerPair(t *testing.T) {
 		c.want("theirs wins", "hangup 1", "2 HELLO link", "2 WELCOME", "up 2 a", "dial a")
 	})
 }
+
+// A peer of another mesh dials the address of a dead one, which is ours now. It may hang up before it has read who we are.
+func TestDialledByMistake(t *testing.T) {
+	for name, end := range map[string]func(*talk, wire.Conn){
+		"it notices":        func(c *talk, conn wire.Conn) { c.says(conn, closing(wire.ReasonProbed)) },
+		"it needs no more":  func(c *talk, conn wire.Conn) { c.says(conn, closing(wire.ReasonFull)) },
+		"its CLOSE is lost": func(c *talk, conn wire.Conn) { c.closed(conn, wire.ReasonReset) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTalk(t)
+			conn := c.accept('n')
+			c.says(conn, hello('n'))
+			c.wantAmong("we cannot know", "up 1 n")
+			c.said = nil
+			end(c, conn)
+			c.pass(time.Minute)
+			c.wantNot("two meshes would become one", "dial n")
+		})
+	}
+}

@@ -62,7 +62,7 @@ func (o *Overlay) up(c *conn) {
 		c.slots.Out++
 	}
 	c.bridge = c.purpose == wire.PurposeBridge
-	c.vouched = c.vouched || c.out
+	c.vouched, c.meant = c.vouched || c.out, c.out
 	c.words = bucket{rate: wordsPerSecond, burst: wordsPerSecond}
 	o.refusals = 0
 	o.befriend(c)
@@ -81,8 +81,9 @@ func (o *Overlay) befriend(c *conn) {
 	switch {
 	case p == nil:
 		p = o.add(&peer{addr: c.addr, id: c.peer, by: "hello", teller: c.addr.Addr()})
-	case p.id != c.peer && (c.vouched || !p.met && !p.linked):
+	case p.id != c.peer && (c.vouched || !p.met && !p.linked), p.id == c.peer && p.foreign:
 		o.name(p, c.peer, c.name)
+		p.by = "hello"
 	}
 	for _, p := range o.peers {
 		if p.id == c.peer {
@@ -133,6 +134,7 @@ func (o *Overlay) down(c *conn, e ending) {
 
 // parted notes that p, which was a neighbor, no longer is, and when to dial it again.
 func (o *Overlay) parted(p *peer, c *conn, e ending) {
+	stranger := !c.meant && p.by == "hello" && !p.joined
 	p.linked, p.heard = false, c.heard
 	p.by, p.source = "passive", wire.Context{}
 	p.free = c.slots.Free()
@@ -143,8 +145,8 @@ func (o *Overlay) parted(p *peer, c *conn, e ending) {
 	case e.reason == wire.ReasonGoodbye && !e.ours:
 		o.left(p)
 		return
-	case e.reason == wire.ReasonProbed && !e.ours && !p.met:
-		o.remove(p) // it expected another peer at our address, and we knew nothing of it before
+	case stranger:
+		o.remove(p) // it may have expected another peer at our address, and belong to another mesh
 		return
 	case loud(e.reason):
 		// The process has probably died, but a link may also break while both ends live: we try once more at once,

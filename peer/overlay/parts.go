@@ -129,7 +129,7 @@ func (o *Overlay) search() {
 		}
 		var to *peer
 		for _, p := range o.peers {
-			rumour := !p.answered && !p.joined && o.now.Sub(p.dialed) < rumourEvery
+			rumour := !p.known() && o.now.Sub(p.dialed) < rumourEvery
 			if o.possible(p) && !rumour && !o.dialed(p, wire.PurposeVerify) && (to == nil || p.dialed.Before(to.dialed)) {
 				to = p
 			}

@@ -27,6 +27,7 @@ func TestSiphoners(t *testing.T) {
 		if e := c.seen[len(c.seen)-2]; e.Outcome != "verified" {
 			t.Errorf("the dial-back's event says %+v", e)
 		}
+		c.says(3, beacon('o', 1))
 		c.says(3, closing(wire.ReasonRotate))
 		c.said = nil
 		c.says(c.accept('o'), hello('o', wanted))
