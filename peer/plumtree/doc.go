@@ -52,7 +52,8 @@
 //
 // An older peer may lack skipped messages, and have no way to them but through a newcomer. When it grafts the newcomer,
 // that fetches them: it grafts its neighbors with the older peer's mark, and keeps what comes, though the numbers are below
-// its own mark. The older peer gets them when it grafts again. If no neighbor has them, it asks until they expire.
+// its own mark. The older peer gets them when it grafts again; a newcomer that keeps asking, at once. If no neighbor has
+// them, it asks until they expire, or until it believes a GAP. Then it answers with GAP itself, until it has a new link.
 //
 // A reader may go on at any peer with a [journal.Position], the marks that it has read, and is owed what comes after them. A
 // peer that gets the position before it hears of an origin grafts with the position's mark, and begins there. One that has
@@ -90,11 +91,12 @@
 //
 //   - A reader gets each message once, and those of an origin in order.
 //   - Only a message moves a mark, never a neighbor's word. So a false IHAVE, GAP or SKIP costs only time, as long as
-//     a neighbor has the messages. If none has them, a false GAP can end a fetch. A forged message may replace a true one:
-//     a publisher that hears of it goes on as another origin.
+//     the messages can be reached. Otherwise a false GAP ends a fetch, as a true one must. A forged message may replace a
+//     true one: a publisher that hears of it goes on as another origin.
 //   - Every message that we keep and the far side of an eager link lacks is at the link's cursor or after it, or the cursor
 //     is about to be moved back.
 //   - While a neighbor has what we lack, a time is set for the next graft.
 //   - A frame in the log is never changed, so that all links send the same bytes.
-//   - Everything that grows has a limit, in limits.go or package journal.
+//   - Everything that grows has a limit, in limits.go or package journal. The first origins whose messages a link brings
+//     get a seat in the table of origins: no number of invented ones pushes them out.
 package plumtree

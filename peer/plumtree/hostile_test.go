@@ -137,17 +137,13 @@ func TestTooManyOrigins(t *testing.T) {
 	if s := c.tree.Stats(); s.Origins != maxOrigins || s.Limits["origins"] == 0 {
 		t.Fatalf("got %+v, want the table full", s)
 	}
-	c.said = nil
+	c.invent(1, rng, maxShare)
 	c.msg(1, 'a', 1, 0)
 	c.msg(1, 'a', 2, 0)
 	c.want("there is room for one that speaks", "deliver a1", "deliver a2")
 	spoke := c.tree.byName[letter('a')]
 	spoke.taken = 0 // as if it had said less than the others
-	for range 2 * maxOrigins {
-		c.last['x'] = 0
-		c.bytes(1, wire.AppendNamed(nil, wire.Named{Number: 100, Origin: wire.NewOrigin(wire.NewID(rng), 1), Name: "x"}))
-		c.bytes(1, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(0), Hops: 1, Number: 100, Seq: 1}))
-	}
+	c.invent(1, rng, 2*maxOrigins)
 	if s := c.tree.Stats(); s.Origins != maxOrigins || !spoke.forgotten {
 		t.Fatalf("got %+v, want the table full of others", s)
 	}
@@ -155,6 +151,44 @@ func TestTooManyOrigins(t *testing.T) {
 	c.msg(1, 'a', 2, 0)
 	c.msg(1, 'a', 3, 0)
 	c.want("one that was forgotten goes on where it was", "deliver a3")
+}
+
+// invent has a link bring two messages each of so many new origins.
+func (c *talk) invent(link int, rng *rand.Rand, origins int) {
+	for range origins {
+		c.last['x'] = 0
+		c.bytes(link, wire.AppendNamed(nil, wire.Named{Number: 100, Origin: wire.NewOrigin(wire.NewID(rng), 1), Name: "x"}))
+		for seq := range uint64(2) {
+			c.bytes(link, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(0), Hops: 1, Number: 100, Seq: seq + 1}))
+		}
+	}
+	c.said = nil
+}
+
+// A neighbor invents more origins than a peer can even remember the marks of, and comes again and again.
+func TestEachLinkHasAShareOfOrigins(t *testing.T) {
+	c := newTalk(t, 2)
+	rng := rand.New(rand.NewPCG(1, 1))
+	c.msg(1, 'a', 1, 0) // before the flood, over the same link
+	c.invent(1, rng, maxOrigins)
+	c.msg(2, 'b', 1, 0) // after it, over another
+	c.down(1)
+	c.down(2)
+	for link := 3; link < 22; link++ {
+		c.up(link, time.Hour)
+		c.invent(link, rng, maxOrigins)
+		c.down(link)
+	}
+	c.up(22, time.Hour)
+	c.said = nil
+	c.msg(22, 'a', 1, 0)
+	c.msg(22, 'b', 1, 0)
+	c.msg(22, 'c', 1, 0)
+	c.want("nothing comes twice, and a new publisher is heard", "deliver c1")
+	c.wait(4 * c.tree.cfg.Retain)
+	if c.tree.seated != 0 {
+		t.Errorf("%d seats are still taken when all have long been silent", c.tree.seated)
+	}
 }
 
 // A neighbor that asks again and again is told once what we have.

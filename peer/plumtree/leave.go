@@ -8,12 +8,6 @@ import (
 	"hearsay/peer/wire"
 )
 
-// asked is what the far side of a link had been sent when the last ping went out.
-type asked struct {
-	own uint64        // of our own messages
-	all journal.Place // of the log
-}
-
 // Leaving says that this peer ends as soon as HandedOn. Until then every link gets all messages.
 func (t *Tree) Leaving(now time.Time) {
 	t.Advance(now)
@@ -27,9 +21,9 @@ func (t *Tree) Leaving(now time.Time) {
 func (t *Tree) Asked(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		lacks := t.self.Upto - min(t.self.Upto, l.views[t.self.Slot].sent)
-		l.asked = asked{own: t.stats.Published - lacks}
+		l.pinged, l.pingedOwn = journal.Place{}, t.stats.Published-lacks
 		if !l.rewind && !l.again {
-			l.asked.all = l.at
+			l.pinged = l.at
 		}
 	}
 }
@@ -37,9 +31,9 @@ func (t *Tree) Asked(conn wire.Conn) {
 // Answered says that the far side of conn has answered the last ping. If it stays longer than we do, what it has is safe.
 func (t *Tree) Answered(conn wire.Conn, stays bool) {
 	if l := t.link(conn); l != nil {
-		t.heard = max(t.heard, l.asked.own)
+		t.heard = max(t.heard, l.pingedOwn)
 		if stays {
-			l.safe = l.asked.all
+			l.safe = l.pinged
 		}
 	}
 }
@@ -55,7 +49,7 @@ func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 // Unasked returns a link on which a ping would now tell whether all is handed on, or zero.
 func (t *Tree) Unasked() wire.Conn {
 	for _, l := range t.links {
-		if t.leaving && !l.rewind && !l.again && !l.at.Before(t.due) && l.asked.all.Before(t.due) {
+		if t.leaving && !l.rewind && !l.again && !l.at.Before(t.due) && l.pinged.Before(t.due) {
 			return l.conn
 		}
 	}

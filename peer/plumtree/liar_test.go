@@ -106,7 +106,8 @@ func TestLiarDelaysLittle(t *testing.T) {
 // A newcomer is lied to, and is then the only way to a publisher for an older peer and for a reader that resumes.
 func TestLiarAtANewcomer(t *testing.T) {
 	for _, lines := range [][]string{{"SKIP 0 0.1"}, {"SKIP 0 0.15"}, {"GAP 0 0.10", "GRAFT 0.0"}} {
-		for more := range 2 {
+		for i := range 4 {
+			more, cut := i%2, i >= 2 // its link to the publisher is slow while it is lied to, or down
 			n := newNetwork(t, 1)
 			speaker, older, liar := n.start(), n.start(), n.start()
 			liar.paused = true
@@ -119,12 +120,16 @@ func TestLiarAtANewcomer(t *testing.T) {
 			n.join(newcomer, liar)
 			speaker.say(more)
 			n.run(time.Second)
-			honest.hold = true
+			if honest.hold = true; cut {
+				n.cut(speaker, newcomer)
+			}
 			for _, line := range lines {
 				liar.lie(newcomer, speaker, line)
 			}
 			n.run(2 * gapPatience)
-			honest.hold = false
+			if honest.hold = false; cut {
+				n.join(speaker, newcomer)
+			}
 			n.kill(liar)
 			n.join(older, newcomer)
 			reader.goOn(newcomer)
@@ -132,7 +137,7 @@ func TestLiarAtANewcomer(t *testing.T) {
 			for reader.take() {
 			}
 			if got, read := len(older.got[speaker.origin]), int(reader.got[speaker.origin]); got != 10+more || read != got {
-				t.Errorf("after %q, the older peer has %d of %d messages, and the reader %d", lines, got, 10+more, read)
+				t.Errorf("after %q (cut: %v), the older peer has %d of %d messages, and the reader %d", lines, cut, got, 10+more, read)
 			}
 		}
 	}
@@ -158,6 +163,34 @@ func TestLiarBesideASmallLog(t *testing.T) {
 		n.run(time.Minute)
 		if got := len(victim.got[speaker.origin]); got != len(speaker.texts) {
 			t.Errorf("after %s, it has %d of %d messages", line, got, len(speaker.texts))
+		}
+	}
+}
+
+// An older peer reaches a publisher only through a chain of newcomers. One of them is told that the messages are gone.
+func TestLiarAtAChainOfNewcomers(t *testing.T) {
+	for seed := range uint64(200) {
+		n, length := newNetwork(t, seed), 1+int(seed%8)
+		speaker, older, liar := n.start(), n.start(), n.start()
+		liar.paused = true
+		n.run(5 * time.Second)
+		speaker.say(10)
+		n.run(5 * time.Second)
+		last := speaker
+		for range length {
+			next := n.start()
+			n.join(last, next)
+			last = next
+		}
+		victim := n.peers[3+n.rng.IntN(length)]
+		n.join(victim, liar)
+		speaker.say(1)
+		n.run(time.Second)
+		liar.lie(victim, speaker, "GAP 0 0.10")
+		n.join(older, last)
+		n.run(time.Minute)
+		if got := len(older.got[speaker.origin]); got != 11 {
+			t.Errorf("seed %d: behind %d newcomers, the older peer has %d of 11 messages", seed, length, got)
 		}
 	}
 }

@@ -6,8 +6,10 @@ import "time"
 // overlay limits the links, and package journal the log.
 const (
 	// maxOrigins is the most origins remembered: "origins". At the limit, a new one takes the place of one out of
-	// roomDraws.
+	// roomDraws that have no seat. Each link gives maxShare seats, all together maxSeated, so that there is always room.
 	maxOrigins = 4096
+	maxSeated  = maxOrigins / 2
+	maxShare   = maxOrigins / 8
 	roomDraws  = 16
 	// maxStrangers is the most origins that one link may announce before a message of them has come: "strangers". What it
 	// announces beyond that comes along when the link is grafted.

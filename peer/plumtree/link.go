@@ -35,12 +35,14 @@ type link struct {
 
 	full bool // the shell's queue is past its mark: it gets nothing but small frames
 
-	asked    asked         // what it had been sent when the last ping went out
-	safe     journal.Place // up to which it has the log, and hands it on should it stop
-	progress instant       // when a message that we lacked last came
+	pinged    journal.Place // how much of the log it had been sent when the last ping went out,
+	pingedOwn uint64        // and how many of our own messages
+	safe      journal.Place // up to which it has the log, and hands it on should it stop
+	progress  instant       // when a message that we lacked last came
 
 	names     []named // what the far side's numbers stand for
 	strangers int     // origins that it announced, and of which no message has come
+	seats     *int    // origins that got a seat when it brought their message
 	offset    instant // from the far side's clock to ours
 	clocked   bool    // offset is known
 
@@ -100,12 +102,12 @@ func (t *Tree) link(conn wire.Conn) *link {
 // LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
 func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 	t.Advance(now)
-	if t.link(conn) != nil {
-		panic("plumtree: a link came up twice")
+	for _, o := range t.origins {
+		o.Skipped = max(o.Skipped, o.denied) // this neighbor may have what another called gone
 	}
 	l := &link{
 		conn: conn, since: t.now - min(uptime, wire.MaxTime) - startSlack, at: t.log.End(), rewind: true, clock: unknown, askedAt: unknown,
-		views: make([]view, t.log.Slots()),
+		views: make([]view, t.log.Slots()), seats: new(int),
 	}
 	t.links = append(t.links, l)
 	t.late.forget()

@@ -7,11 +7,9 @@ import (
 	"hearsay/peer/wire"
 )
 
-// toldSoon has every link told of our marks, once others have had time to do so.
-func (t *Tree) toldSoon() { t.toldWithin(t.lull + t.jitter(t.lull/2)) }
-
-// toldWithin has every link told of our marks within a time.
+// toldWithin has every link told of our marks within a time; toldSoon, once others have had time to tell theirs.
 func (t *Tree) toldWithin(d instant) { t.ihaveAt = min(t.ihaveAt, t.now+d) }
+func (t *Tree) toldSoon()            { t.toldWithin(t.lull + t.jitter(t.lull/2)) }
 
 // tellMarks tells every link of what its far side lacks, and does not get as a message.
 func (t *Tree) tellMarks() {
@@ -108,8 +106,8 @@ func (l *link) expects(f *wire.Frame) bool {
 	return true
 }
 
-// originOf is the origin that one of the far side's numbers stands for. It is nil if we do not know it, and have no room
-// for it: the table is full, or the link has announced its share of those of which no message has come.
+// originOf is the origin that one of the far side's numbers stands for. It is nil if we do not know it, it does not speak,
+// and the link has announced its share of those of which no message has come.
 func (t *Tree) originOf(l *link, number int, speaks bool) *origin {
 	n := &l.names[number]
 	if n.origin == nil || n.origin.forgotten {
@@ -120,10 +118,9 @@ func (t *Tree) originOf(l *link, number int, speaks bool) *origin {
 	case !speaks && l.strangers >= maxStrangers:
 		t.stats.Limits["strangers"]++
 	default:
-		if n.origin = t.meet(n.name, n.publisher); n.origin != nil {
-			l.strangers++
-			n.origin.by = l
-		}
+		n.origin = t.meet(n.name, n.publisher)
+		n.origin.by = l
+		l.strangers++
 	}
 	return n.origin
 }

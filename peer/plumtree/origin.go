@@ -15,10 +15,12 @@ type origin struct {
 	journal.Origin
 	forgotten bool
 	taken     int     // messages
+	share     *int    // counts its seat; nil if it has none. It outlives the link whose share it is.
 	by        *link   // that brought message Upto, or announced the origin
 	touched   instant // when Upto last moved
 	awaited   instant // since when message Upto was known to be missing, before it came
 	past      *past   // skipped messages that are being fetched; nil if there are none
+	denied    uint64  // what Skipped was before a GAP ended a fetch that had brought nothing
 
 	missing
 }
@@ -39,30 +41,33 @@ func (o *origin) introduced() {
 	}
 }
 
-// makeRoom forgets an origin for a new one. Whoever invents publishers must not keep others out. Of a few that are drawn it
-// takes the one of which the fewest messages have come, and of several the one that has been silent for longest. It reports
-// whether there was one.
-func (t *Tree) makeRoom() bool {
+// seat keeps o in the table until it has long been silent, if there is a seat left in the given share.
+func (t *Tree) seat(o *origin, share *int) {
+	if o.share == nil && *share < maxShare && t.seated < maxSeated {
+		o.share = share
+		*share++
+		t.seated++
+	}
+}
+
+// makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
+// come, and of several the one that has been silent for longest.
+func (t *Tree) makeRoom() {
 	var least *origin
-	for range roomDraws {
+	for i := 0; i < roomDraws || least == nil; i++ {
 		o := t.origins[t.rng.IntN(len(t.origins))]
-		if !o.Own && o.past == nil && (least == nil || o.taken < least.taken || o.taken == least.taken && o.touched < least.touched) {
+		if o != t.self && o.share == nil && (least == nil || o.taken < least.taken || o.taken == least.taken && o.touched < least.touched) {
 			least = o
 		}
 	}
-	if least != nil {
-		t.forget(least)
-	}
-	return least != nil
+	t.stats.Limits["origins"]++
+	t.forget(least)
 }
 
-// meet makes an entry for an origin that we do not know, or returns nil if there is no room for it.
+// meet makes an entry for an origin that we do not know.
 func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	if len(t.origins) >= maxOrigins {
-		t.stats.Limits["origins"]++
-		if !t.makeRoom() {
-			return nil
-		}
+		t.makeRoom()
 	}
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, SkippedAt: unknown}, touched: t.now}
 	t.log.Meet(&o.Origin)
@@ -79,6 +84,10 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 // forget drops what we know of an origin, its messages too.
 func (t *Tree) forget(o *origin) {
 	o.introduced()
+	if o.share != nil {
+		*o.share--
+		t.seated--
+	}
 	for _, l := range t.links {
 		l.views[o.Slot] = view{}
 	}

@@ -110,8 +110,7 @@ func (t *Tree) flush(l *link) {
 
 // rewindLink puts the cursor of l before everything that the far side lacks.
 func (t *Tree) rewindLink(l *link) {
-	l.rewind = false
-	l.at, l.again = t.log.End(), false
+	l.at, l.again, l.rewind = t.log.End(), false, false
 	steps := 0
 	for _, o := range t.origins {
 		for p, e := range t.log.Back(&o.Origin) {

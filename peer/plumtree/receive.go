@@ -37,10 +37,6 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
 	}
-	if o == nil {
-		t.drop(&a, reasonOriginsFull)
-		return
-	}
 	if o.Own && !t.said(o, m.Seq, m.Body) {
 		t.forged(o)
 		return
@@ -96,8 +92,8 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: from, Seq: m.Seq - 1})
 	}
 	o.introduced()
-	o.Upto, o.by = m.Seq, l
-	o.touched = t.now
+	t.seat(o, l.seats)
+	o.Upto, o.by, o.touched = m.Seq, l, t.now
 	o.taken++
 	if l.progress = t.now; t.now-a.published > graftDelayMin {
 		t.busy = t.now

@@ -104,10 +104,16 @@ func (t *Tree) fetched(o *origin) bool {
 	gone := t.anyView(o, func(v *view) bool { return v.gone >= o.Skipped })
 	switch {
 	case p.upto >= o.Skipped, gone && idle >= claimPatience, gone && idle >= gapPatience && !t.kept(o, p.upto, o.Skipped):
+		if o.denied = max(o.denied, o.Skipped); p.upto > p.after || o.Upto == 0 {
+			o.denied = 0
+		}
 		o.Skipped = min(o.Skipped, p.after)
 		t.log.Join(&o.Origin, p.last)
 		for _, l := range t.links {
-			t.tell(l, true) // they need not push our own run, too
+			t.tell(l, true)                                                                         // they need not push our own run, too
+			if v := &l.views[o.Slot]; t.now < v.stuck && o.Skipped < v.asked && v.asked <= p.upto { // before it believes a GAP
+				v.sent, v.whole, l.grafted, l.rewind = v.asked-1, true, true, true
+			}
 		}
 	case idle < claimPatience:
 		return false

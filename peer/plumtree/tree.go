@@ -46,6 +46,7 @@ type Tree struct {
 	log     journal.Log
 	origins []*origin // in the order in which we met them, since that of a map must not reach the wire
 	byName  map[wire.Origin]*origin
+	seated  int // origins that have a seat
 	self    *origin
 	links   []*link // in the order in which they came up
 	way     *link   // leads to the root; nil if there is none
