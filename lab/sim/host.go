@@ -288,7 +288,7 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })
 		h.linksChanged = true
 		h.linkedUntil = h.w.Now()
-		if h.local().Sub(o.Link.Since) >= time.Second && !h.Met(o.Link.ID) {
+		if o.Link.Out && h.local().Sub(o.Link.Since) >= time.Second && !h.Met(o.Link.ID) {
 			h.met = append(h.met, o.Link.ID)
 		}
 	case overlay.Resolve:
@@ -301,7 +301,8 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	}
 }
 
-// Met reports whether this run of the peer had a link with another for a second or more, which has ended.
+// Met reports whether this run of the peer had a link to another for a second or more, which has ended. Only the side
+// that dialled knows that both wanted the link.
 func (h *Host) Met(id wire.ID) bool { return slices.Contains(h.met, id) }
 
 // pipe is where the peer writes for conn, or nil if the connection has ended.

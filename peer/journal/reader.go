@@ -211,7 +211,9 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 		if published < r.Since {
 			return
 		}
-		m.seq = max(m.seq, m.origin.Skipped)
+		if m.origin.SkippedAt < r.Since {
+			m.seq = max(m.seq, m.origin.Skipped)
+		}
 	}
 	if seq > m.seq {
 		r.Missed += seq - m.seq

@@ -15,9 +15,9 @@
 //     outgoing ones and serve up to Serve incoming ones.
 //   - peers: the candidates, one for each address: neighbors, addresses of the join list, and up to 30 others, the
 //     passive view. Each has one back-off: after a dial without success it waits half a second, then twice as long each
-//     time, up to a minute. While we have no link, it stops at about 3 seconds. If a peer has answered there, or the join
-//     list names it, the wait is that short with one link, too, and what others say shortens it, at most once a minute.
-//     Not so for other addresses: anybody can invent one, and have all of us dial it.
+//     time, up to a minute. While we have no link, the wait is at most 3 seconds. An address is known if a peer has
+//     answered there or the join list names it. For a known address, one link is as bad as none, and news of the peer
+//     ends the wait, at most once a minute. Not so for others: anybody can invent one, and have all of us dial it.
 //     A failed dial never removes a candidate. A new one does when the passive view is full, and those that we know
 //     only by hearsay go first.
 //   - root: the root that we follow, the link that leads to it, and the newest beacon of each root that we have seen.
@@ -45,7 +45,8 @@
 // are proven: the side that dialled the older link replaces it by a new one at once.
 //
 // Guests. A peer may take links and give none: it offers to serve fewer than it opens, or does not answer when we dial
-// it back. It is a guest. Guests share one in six of the incoming slots, and lose them first (room.go).
+// it back. It is a guest. Guests share one in six of the incoming slots, and lose them first (room.go). One more
+// is refused as a "siphoner".
 //
 // Liveness. Each link is pinged every second, and ends after three seconds of silence. Any bytes are a sign of life. A
 // peer that ran late itself does not count that time against others (liveness.go).
@@ -57,10 +58,11 @@
 // Then it follows the next one, or becomes the root itself. Old beacons of a dead root may still go round: only one that
 // is newer than all that we have seen brings a root back.
 //
-// Parts. A split mesh has parts, each with its own root. A peer that names a beacon which has not reached us is in
-// another part, unless the beacon comes while we wait: up to 300 ms at the root, up to three seconds elsewhere. Then we
-// dial that peer as a bridge. We learn of such peers by their announcements and, where multicast does not pass, by probing
-// candidates. The root probes every two seconds, the others after a loss and then more and more rarely (parts.go).
+// Parts. A split mesh has parts, each with its own root. Announcements and HELLO name the sender's newest beacon. A peer
+// whose beacon has not reached us is in another part, unless the beacon comes while we wait: up to 300 ms at the root, up
+// to three seconds elsewhere. Then we dial that peer as a bridge. We learn of such peers by their announcements and,
+// where multicast does not pass, by probing candidates. The root probes every two seconds, the others after a loss and
+// then more and more rarely (parts.go).
 //
 // Candidates. They come from announcements, referrals, the join list and shuffles, in which two neighbors exchange
 // samples (peers.go, shuffle.go). Once a peer has answered at an address, referrals and shuffles cannot name another

@@ -38,22 +38,22 @@
 //     pushes new messages, too, for one second. We prune the link, which ends that, as soon as a message comes both over
 //     it and over the tree, or when the tree changes.
 //   - The overlay replaces a broken tree within seven seconds. If we graft for longer in the same tree, it is whole, and only
-//     slower than another way. Then we wait more than twice as long before we graft, until our links or the tree change.
+//     slower than another way. Then we more than double the wait before a graft, until our links or the tree change.
 //   - A new link begins with the marks of both sides. Neither pushes before it has those of the other.
 //
 // Since logs are bounded, messages may be gone for good. A neighbor that no longer has what we lack says GAP, and goes on
-// with what comes after it. We stop waiting when a second neighbor says the same, or after one second; but after 20
-// seconds if another claims them, unless it keeps asking for them itself. That moves no mark: we still take them if they
-// come. They are lost once we take a later message, which we do only from a neighbor that has said GAP itself.
+// with what comes after it. We believe it when a second neighbor says the same, or after one second. If another neighbor
+// claims the messages, and does not keep asking for them, we wait 20 seconds. Believing moves no mark: we still take them
+// if they come. They are lost once we take a later message, which we do only from a neighbor that has said GAP itself.
 //
 // A peer is owed what was published since it started. Its neighbors know its uptime from HELLO. Of an origin that is new to
-// it, they do not push what is older: they say SKIP, and begin with the first message that it is owed. A neighbor says
-// SKIP even if we asked it to begin there. If its TIME shows that we are owed more, we graft that link from the start.
+// it, they do not push what is older. Whenever they begin in the middle, they say SKIP first. If its TIME is before our
+// start, we take the message that follows as the first. Otherwise we graft that link from message 1.
 //
 // An older peer may lack skipped messages, and have no way to them but through a newcomer. When it grafts the newcomer,
 // that fetches them: it grafts its neighbors with the older peer's mark, and keeps what comes, though the numbers are below
-// its own mark. The older peer gets them when it grafts again; a newcomer that keeps asking, at once. If no neighbor has
-// them, it asks until they expire, or until it believes a GAP. Then it answers with GAP itself, until it has a new link.
+// its own mark. The older peer gets them when it grafts again. Other newcomers that have asked twice get them at once.
+// The newcomer asks until they expire, or until it believes a GAP. Then it tells those that asked GAP, for 20 seconds.
 //
 // A reader may go on at any peer with a [journal.Position], the marks that it has read, and is owed what comes after them. A
 // peer that gets the position before it hears of an origin grafts with the position's mark, and begins there. One that has
@@ -77,7 +77,7 @@
 //	ORIGIN     the number by which I call an origin from now on, the same on every link
 //	CLOCK TIME what my clock shows now, so that you can convert every TIME that follows
 //	MSG        a message, and the TIME at which it was published
-//	IHAVE      I have everything up to these marks. Without any, on a new link: that was all
+//	IHAVE      I have everything up to these marks, and no more. Without any, on a new link: that was all
 //	GRAFT      push what I lack, once. A mark says what I have of an origin: push all after it, however old
 //	FOLLOW     you lead to the root: push what I lack from now on, and I do the same
 //	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
@@ -90,13 +90,13 @@
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order.
-//   - Only a message moves a mark, never a neighbor's word. So a false IHAVE, GAP or SKIP costs only time, as long as
-//     the messages can be reached. Otherwise a false GAP ends a fetch, as a true one must. A forged message may replace a
-//     true one: a publisher that hears of it goes on as another origin.
+//   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long
+//     as the true ones can be reached. SECURITY.md says what else a liar can do. A forged message may replace a true one: a
+//     publisher that hears of it goes on as another origin.
 //   - Every message that we keep and the far side of an eager link lacks is at the link's cursor or after it, or the cursor
 //     is about to be moved back.
 //   - While a neighbor has what we lack, a time is set for the next graft.
 //   - A frame in the log is never changed, so that all links send the same bytes.
-//   - Everything that grows has a limit, in limits.go or package journal. The first origins whose messages a link brings
-//     get a seat in the table of origins: no number of invented ones pushes them out.
+//   - Everything that grows has a limit, in limits.go or package journal. The first 512 origins whose messages a link
+//     brings get a seat: a full table never forgets them to make room, not even when that link is gone.
 package plumtree

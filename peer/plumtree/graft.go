@@ -152,9 +152,13 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 		if m.Seq < v.claims && v.asked == m.Seq+1 {
 			v.stuck = t.now + 2*fetchEvery
 		}
-		if v.asked = m.Seq + 1; m.Seq < o.Skipped && !t.expired(o.SkippedAt) {
+		if v.asked = m.Seq + 1; m.Seq < o.Skipped && !t.expired(o.SkippedAt) && t.now >= v.denied {
 			t.fetch(o, m.Seq)
 			continue
+		}
+		if m.Seq >= o.Upto && o.Upto > 0 { // it expects too much of us
+			t.name(l, &o.Origin)
+			t.send(l, wire.AppendIHave(nil, []wire.Mark{{Number: o.Slot, Seq: o.Upto}}))
 		}
 		if v.claims == 0 && m.Seq > 0 { // it may have the mark from a false SKIP, so we answer with our own
 			m.Seq = min(m.Seq, max(o.Upto, 1)-1)

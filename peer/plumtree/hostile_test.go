@@ -312,3 +312,35 @@ func TestForgottenOriginGoesOn(t *testing.T) {
 		}
 	}
 }
+
+func TestInventedOriginsEndNoFetch(t *testing.T) {
+	c := newTalk(t, 2)
+	c.say(2, "SKIP 90s a.10")
+	p := journal.NewPosition(c.now, c.tree.cfg.Retain)
+	p.Read(letter('a'), 5, c.now)
+	c.tree.Resume(c.now, &p, false)
+	c.hear()
+	c.invent(1, rand.New(rand.NewPCG(1, 1)), maxOrigins+1000)
+	c.wait(3 * time.Second)
+	if !slices.Contains(c.said, "2 GRAFT a.5") {
+		t.Errorf("the fetch is dropped; origin known: %v", c.tree.byName[letter('a')] != nil)
+	}
+}
+
+func TestInventedOriginsSpareAFormerEpoch(t *testing.T) {
+	c := newTalk(t, 0)
+	rng := rand.New(rand.NewPCG(1, 1))
+	for l := 1; l <= maxSeated/maxShare; l++ {
+		c.up(l, time.Hour)
+		c.invent(l, rng, maxShare)
+		c.down(l)
+	}
+	c.publish("mine")
+	own := c.tree.self
+	c.tree.Renew(c.now, letter('t'))
+	c.up(5, time.Hour)
+	c.invent(5, rng, maxOrigins)
+	if own.forgotten {
+		t.Error("our own message is gone, and no peer has had it")
+	}
+}

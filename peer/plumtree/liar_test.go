@@ -194,3 +194,54 @@ func TestLiarAtAChainOfNewcomers(t *testing.T) {
 		}
 	}
 }
+
+// A newcomer believes a false GAP during a partition, which then heals elsewhere. A reader that comes later gets everything.
+func TestLiarIsNotRemembered(t *testing.T) {
+	n := newNetwork(t, 1)
+	speaker, liar := n.start(), n.start()
+	liar.paused = true
+	reader := n.consume(speaker)
+	n.run(5 * time.Second)
+	speaker.say(10)
+	n.run(5 * time.Second)
+	a, b := n.start(), n.start()
+	n.join(speaker, a)
+	n.join(a, b)
+	n.join(b, liar)
+	speaker.say(1)
+	n.run(time.Second)
+	n.cut(speaker, a)
+	liar.lie(b, speaker, "GAP 0 0.10")
+	liar.lie(b, speaker, "GRAFT 0.0")
+	n.run(30 * time.Second)
+	n.kill(liar)
+	n.join(speaker, a)
+	n.run(10 * time.Second)
+	reader.goOn(b)
+	n.run(time.Minute)
+	for reader.take() {
+	}
+	if f := reader.first[speaker.origin]; f != 1 {
+		t.Errorf("the reader begins at %d, missed %d", f, reader.missed)
+	}
+}
+
+// A publisher has the name that comes with its first message, whatever a neighbor has called it before.
+func TestLiarRenamesNobody(t *testing.T) {
+	n := newNetwork(t, 1)
+	speaker, near, far, liar := n.start(), n.start(), n.start(), n.start()
+	liar.paused = true
+	n.join(near, far)
+	n.join(near, liar)
+	n.run(5 * time.Second)
+	liar.lie(near, &peer{origin: speaker.origin, name: "somebody"}, "SKIP 3500000 0.1")
+	n.run(time.Second)
+	n.join(speaker, near)
+	speaker.say(3)
+	n.run(10 * time.Second)
+	for _, p := range []*peer{near, far} {
+		if name := p.tree.byName[speaker.origin].Name; name != speaker.name {
+			t.Errorf("%s calls %s %q", p.name, speaker.name, name)
+		}
+	}
+}

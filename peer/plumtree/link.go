@@ -61,6 +61,7 @@ type view struct {
 	whole  bool    // it wants everything after sent, however old
 	asked  uint64  // the first message that its last GRAFT asked for
 	stuck  instant // until then it counts as fetching in vain, since it asked twice for a message below its own mark
+	denied instant // until then it is told that what we have skipped is gone, since we fetched that in vain
 
 	gone      uint64  // it keeps nothing that we lack up to gone,
 	goneAt    instant // which was published then, at the latest
@@ -102,9 +103,6 @@ func (t *Tree) link(conn wire.Conn) *link {
 // LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
 func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 	t.Advance(now)
-	for _, o := range t.origins {
-		o.Skipped = max(o.Skipped, o.denied) // this neighbor may have what another called gone
-	}
 	l := &link{
 		conn: conn, since: t.now - min(uptime, wire.MaxTime) - startSlack, at: t.log.End(), rewind: true, clock: unknown, askedAt: unknown,
 		views: make([]view, t.log.Slots()), seats: new(int),

@@ -63,7 +63,6 @@ func (t *Tree) tell(l *link, all bool) {
 		marks = append(marks, wire.Mark{Number: o.Slot, Seq: o.Upto})
 	}
 	for list := range slices.Chunk(marks, wire.MaxMarks) {
-		t.stats.IHaves++
 		t.send(l, wire.AppendIHave(nil, list))
 	}
 }
@@ -83,6 +82,7 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 			o.patience = min(o.patience, graftPatience)
 			t.arm(o, o.patience)
 		}
+		l.views[o.Slot].has = l.views[o.Slot].claims // a mark replaces what a SKIP suggested
 		if l.views[o.Slot].learn(m.Seq); m.Seq > o.Upto {
 			t.miss(o)
 		}

@@ -437,7 +437,7 @@ func TestEverybodyGetsEverything(t *testing.T) {
 	for _, p := range n.peers {
 		n.wantAll(p, 1, 2, 3, 10)
 	}
-	t.Logf("duplicates %d delivered %d grafts %d prunes %d ihaves %d",
+	t.Logf("duplicates %d delivered %d grafts %d prunes %d",
 		n.total(func(s Stats) uint64 { return s.Duplicates }), n.total(func(s Stats) uint64 { return s.Delivered }),
-		n.total(func(s Stats) uint64 { return s.Grafts }), n.total(func(s Stats) uint64 { return s.Prunes }), n.total(func(s Stats) uint64 { return s.IHaves }))
+		n.total(func(s Stats) uint64 { return s.Grafts }), n.total(func(s Stats) uint64 { return s.Prunes }))
 }

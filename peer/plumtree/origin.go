@@ -20,7 +20,6 @@ type origin struct {
 	touched   instant // when Upto last moved
 	awaited   instant // since when message Upto was known to be missing, before it came
 	past      *past   // skipped messages that are being fetched; nil if there are none
-	denied    uint64  // what Skipped was before a GAP ended a fetch that had brought nothing
 
 	missing
 }
@@ -51,12 +50,13 @@ func (t *Tree) seat(o *origin, share *int) {
 }
 
 // makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
-// come, and of several the one that has been silent for longest.
+// come, and of several the one that has been silent for longest. It spares our own and those being fetched if it can.
 func (t *Tree) makeRoom() {
 	var least *origin
 	for i := 0; i < roomDraws || least == nil; i++ {
 		o := t.origins[t.rng.IntN(len(t.origins))]
-		if o != t.self && o.share == nil && (least == nil || o.taken < least.taken || o.taken == least.taken && o.touched < least.touched) {
+		stays := o == t.self || o.share != nil || i < roomDraws && (o.Own || o.past != nil)
+		if !stays && (least == nil || o.taken < least.taken || o.taken == least.taken && o.touched < least.touched) {
 			least = o
 		}
 	}

@@ -92,7 +92,6 @@ func (t *Tree) said(o *origin, seq uint64, text []byte) bool {
 func (t *Tree) Renew(now time.Time, self wire.Origin) {
 	t.Advance(now)
 	t.isForged, t.beginsAt = false, max(t.now, t.beginsAt+renewEvery)
-	t.seat(t.self, new(int))
 	t.self = t.meet(self, t.cfg.Name)
 	t.self.Own = true
 }

@@ -67,7 +67,7 @@ func (t *Tree) jump(l *link, o *journal.Origin, e *journal.Entry) bool {
 	case p != nil && p.Seq > v.sent && !v.fresh():
 		l.again = true
 		return false
-	case v.fresh() || v.sent < o.Skipped || e.Seq == v.sent+1:
+	case v.fresh() || v.sent < o.Skipped && t.now >= v.denied || e.Seq == v.sent+1:
 		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
 	default:
 		t.sendUpTo(l, wire.AppendGap, o, e.Seq-1, e.Before)

@@ -83,7 +83,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	l, m := a.link, a.Msg
 	before, begins := a.before(o), o.Upto == 0
 	if begins {
-		o.Skipped, o.SkippedAt = min(l.after(o), m.Seq-1), before
+		o.Skipped, o.SkippedAt, o.Name = min(l.after(o), m.Seq-1), before, l.names[m.Number].publisher
 		l.catchUp.Asked -= min(l.catchUp.Asked, o.Skipped)
 		t.retell(o, l)
 	}
@@ -121,9 +121,8 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		l.catchUp.Got++
 	}
 	if o.awaited = t.now; o.waiting {
-		o.awaited = o.since
+		o.awaited, o.since = o.since, t.now
 	}
-	o.since = t.now
 	t.found(o)
 	if begins && t.offered(o) {
 		t.miss(o) // we have begun before something that we had passed over

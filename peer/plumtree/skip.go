@@ -40,11 +40,11 @@ func (t *Tree) onSkip(l *link, o *origin, seq uint64, at instant) {
 	}
 }
 
-// retell has all links but one told again where we stand with o. A SKIP that we passed on may have been false.
+// retell has all links but one told again where we stand with o. A SKIP or name that we passed on may be false.
 func (t *Tree) retell(o *origin, but *link) {
 	for _, l := range t.links {
 		if l != but {
-			l.views[o.Slot].told = 0
+			l.views[o.Slot].told, l.views[o.Slot].named = 0, false
 		}
 	}
 	t.toldSoon()
@@ -104,14 +104,17 @@ func (t *Tree) fetched(o *origin) bool {
 	gone := t.anyView(o, func(v *view) bool { return v.gone >= o.Skipped })
 	switch {
 	case p.upto >= o.Skipped, gone && idle >= claimPatience, gone && idle >= gapPatience && !t.kept(o, p.upto, o.Skipped):
-		if o.denied = max(o.denied, o.Skipped); p.upto > p.after || o.Upto == 0 {
-			o.denied = 0
+		if p.upto > p.after || o.Upto == 0 { // a GAP alone changes nothing: whoever asks later has us fetch again
+			o.Skipped = min(o.Skipped, p.after)
+			t.log.Join(&o.Origin, p.last)
 		}
-		o.Skipped = min(o.Skipped, p.after)
-		t.log.Join(&o.Origin, p.last)
 		for _, l := range t.links {
-			t.tell(l, true)                                                                         // they need not push our own run, too
-			if v := &l.views[o.Slot]; t.now < v.stuck && o.Skipped < v.asked && v.asked <= p.upto { // before it believes a GAP
+			t.tell(l, true) // they need not push our own run, too
+			switch v := &l.views[o.Slot]; {
+			case v.asked <= p.after:
+			case v.asked <= o.Skipped:
+				v.denied = t.now + claimPatience
+			case v.asked <= p.upto && t.now < v.stuck: // it fetches, too, and is about to give up
 				v.sent, v.whole, l.grafted, l.rewind = v.asked-1, true, true, true
 			}
 		}

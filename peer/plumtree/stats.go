@@ -16,7 +16,6 @@ type Stats struct {
 	Lost       uint64 // owed to us, and no longer to be had
 	Grafts     uint64 // sent
 	Prunes     uint64 // sent
-	IHaves     uint64 // frames sent
 
 	Missing       uint64 // messages that were announced and have not come
 	Retained      uint64 // messages

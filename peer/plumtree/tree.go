@@ -26,21 +26,19 @@ type Config struct {
 // instant is a time as the core keeps it: since this peer started. What is older is negative.
 type instant = time.Duration
 
-// never is later than any time.
-const never instant = math.MaxInt64
-
-// unknown is the time of what we know no time of: long ago.
-const unknown instant = -never / 2
+const (
+	never   instant = math.MaxInt64 // later than any time
+	unknown instant = -never / 2    // long ago
+)
 
 // Tree is one peer's part in the broadcast. One goroutine owns it.
 //
 // Its driver says what happened, then takes Effects and performs them, and calls Advance at Deadline. Only Effects moves
 // the cursors of links, so it must be called after any of the others.
 type Tree struct {
-	cfg Config
-	rng *rand.Rand
-	// spans names spans. It is another source than rng, so that whether they are recorded decides nothing.
-	spans *rand.Rand
+	cfg   Config
+	rng   *rand.Rand
+	spans *rand.Rand // names spans; apart from rng, so that whether they are recorded decides nothing
 	now   instant
 
 	log     journal.Log

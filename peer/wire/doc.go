@@ -58,7 +58,7 @@
 //	HOPS       0 to 9999. MSG: links travelled. ROOT: links to the root, or 9999. HOLD: links that it has yet to go, or 0: it is over
 //	LENGTH     0 to 65536
 //	PURPOSE    link, urgent, bridge, probe or verify
-//	REASON     a word of Reasons
+//	REASON     a word such as full or goodbye; words.go lists them
 //	STATE      seeking, leaving, or - for neither
 //
 // Numbers are decimal, without sign or leading zeros. So there is exactly one way to write a value, and what is

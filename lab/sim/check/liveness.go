@@ -65,11 +65,11 @@ func (p *play) remembered() bool {
 	}
 	// By its address: somebody's old word may name who was there before.
 	forgot := func(h, other *sim.Host) bool {
-		return h.Met(other.ID()) && !slices.ContainsFunc(h.Status().Known, func(k wire.Candidate) bool { return k.Addr == other.Addr() })
+		return !slices.ContainsFunc(h.Status().Known, func(k wire.Candidate) bool { return k.Addr == other.Addr() })
 	}
 	for i, h := range p.hosts {
 		for _, other := range p.hosts[i+1:] {
-			if h.Alive() && other.Alive() && forgot(h, other) && forgot(other, h) {
+			if h.Alive() && other.Alive() && (h.Met(other.ID()) || other.Met(h.ID())) && forgot(h, other) && forgot(other, h) {
 				p.w.Violate(sim.Violation{Rule: "forgotten", Host: h, What: fmt.Sprintf("%s and %s were neighbors, and neither knows the other any more", h.Name, other.Name)})
 				return false
 			}
