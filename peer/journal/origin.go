@@ -89,10 +89,14 @@ func (g *Log) Fetched(o *Origin) {
 	g.fetches++
 }
 
-// Join puts skipped messages that have come before the others of their origin. The last of them is at a place.
+// Join puts skipped messages that have come before the others of their origin. The last of them is at a place. They
+// replace those that an earlier call put there, unless Skipped was lowered meanwhile.
 func (g *Log) Join(o *Origin, last Place) {
 	var first *Entry
 	for _, e := range g.Back(o) {
+		if e.Seq <= o.Skipped {
+			break
+		}
 		first = e
 	}
 	if first != nil {

@@ -128,7 +128,7 @@ func (o *Overlay) Relink(now time.Time, id wire.Conn) {
 func (o *Overlay) choose() *peer {
 	var class [3][]*peer
 	for _, p := range o.peers {
-		if !o.possible(p) || o.now.Before(o.resume(p)) || o.dialed(p, wire.PurposeBridge) {
+		if !o.mayDial(p) {
 			continue
 		}
 		switch {
@@ -151,6 +151,11 @@ func (o *Overlay) choose() *peer {
 		return a
 	}
 	return nil
+}
+
+// mayDial reports whether a candidate may be dialled for a link now.
+func (o *Overlay) mayDial(p *peer) bool {
+	return o.possible(p) && !o.now.Before(o.resume(p)) && !o.dialed(p, wire.PurposeBridge)
 }
 
 // resume is when a candidate may be dialled for a link again.

@@ -35,7 +35,7 @@
 //
 //	link     an ordinary link
 //	urgent   the dialler has at most one link, and can serve one more. A full peer closes another link to make room, and
-//	         refers the far side of that link to the dialler
+//	         refers the far side of that link to the dialler, which it tries first
 //	bridge   a link to another part of the mesh: both sides give up another link if they are full
 //	probe    compare roots, then hang up
 //	verify   a dial-back: can this peer be dialled?

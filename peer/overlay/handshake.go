@@ -20,6 +20,9 @@ func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 		r := f.Control.(*wire.Refer)
 		o.learn(r.Candidates, "referral", c.context, c.remote.Addr())
 		o.finish(c, ending{reason: r.Reason, referred: true})
+		if r.Reason == wire.ReasonRoom && c.out && len(r.Candidates) > 0 {
+			o.moveTo(o.at(plain(r.Candidates[0].Addr)))
+		}
 	case f.Verb == wire.VerbClose && c.state != dialling:
 		o.finish(c, ending{reason: f.Control.(*wire.Close).Reason})
 	case c.state != up:

@@ -60,6 +60,14 @@ func (o *Overlay) giveUp(victim, c *conn) bool {
 	return true
 }
 
+// moveTo dials the peer for which a neighbor gave up our link. That link may have been the only one between two parts, and
+// the way through this peer replaces it.
+func (o *Overlay) moveTo(p *peer) {
+	if p != nil && o.lacking() > 0 && o.mayDial(p) && o.dialing.take(o.now) {
+		o.dialPeer(p, wire.PurposeLink)
+	}
+}
+
 // spare picks the link in one direction that can be given up for another: the one whose far end has most links. New bridges
 // are kept, unless they hold so many slots already that whoever invents roots could get them all.
 func (o *Overlay) spare(out bool, purpose wire.Purpose) *conn {

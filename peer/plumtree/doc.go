@@ -53,7 +53,8 @@
 // An older peer may lack skipped messages, and have no way to them but through a newcomer. When it grafts the newcomer,
 // that fetches them: it grafts its neighbors with the older peer's mark, and keeps what comes, though the numbers are below
 // its own mark. The older peer gets them when it grafts again. Other newcomers that have asked twice get them at once.
-// The newcomer asks until they expire, or until it believes a GAP. Then it tells those that asked GAP, for 20 seconds.
+// If only some come, it hands those on after a second. It asks for the rest until they expire, or until it believes a GAP.
+// Then it says GAP to those that had asked, for 20 seconds; a later GRAFT begins a new fetch.
 //
 // A reader may go on at any peer with a [journal.Position], the marks that it has read, and is owed what comes after them. A
 // peer that gets the position before it hears of an origin grafts with the position's mark, and begins there. One that has

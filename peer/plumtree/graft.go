@@ -153,8 +153,9 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 			v.stuck = t.now + 2*fetchEvery
 		}
 		if v.asked = m.Seq + 1; m.Seq < o.Skipped && !t.expired(o.SkippedAt) && t.now >= v.denied {
-			t.fetch(o, m.Seq)
-			continue
+			if t.fetch(o, m.Seq); o.past == nil || m.Seq >= o.past.upto || t.now-o.past.moved <= fetchEvery {
+				continue // unless the fetch has stalled, and has brought some of what it lacks
+			}
 		}
 		if m.Seq >= o.Upto && o.Upto > 0 { // it expects too much of us
 			t.name(l, &o.Origin)

@@ -146,10 +146,7 @@ func (t *Tree) Full(now time.Time, conn wire.Conn, full bool) {
 }
 
 // Eager reports whether conn gets messages, and not only marks.
-func (t *Tree) Eager(conn wire.Conn) bool {
-	l := t.link(conn)
-	return l != nil && t.eager(l)
-}
+func (t *Tree) Eager(conn wire.Conn) bool { return t.link(conn) != nil && t.eager(t.link(conn)) }
 
 // pushes reports whether l gets messages now.
 func (t *Tree) pushes(l *link) bool { return l.ready && (l.grafted || t.leaving || t.eager(l)) }

@@ -101,12 +101,14 @@ func (t *Tree) onFetched(o *origin, a *arrival) {
 // wants them asks again: their last holder may be cut off. It reports whether it did.
 func (t *Tree) fetched(o *origin) bool {
 	p, idle := o.past, t.now-o.past.moved
+	if p.upto > p.after && (p.upto >= o.Skipped || t.now >= p.askAt) { // the rest may never come
+		t.log.Join(&o.Origin, p.last)
+	}
 	gone := t.anyView(o, func(v *view) bool { return v.gone >= o.Skipped })
 	switch {
 	case p.upto >= o.Skipped, gone && idle >= claimPatience, gone && idle >= gapPatience && !t.kept(o, p.upto, o.Skipped):
-		if p.upto > p.after || o.Upto == 0 { // a GAP alone changes nothing: whoever asks later has us fetch again
+		if p.upto >= o.Skipped || o.Upto == 0 { // a GAP changes nothing: whoever asks later has us fetch again
 			o.Skipped = min(o.Skipped, p.after)
-			t.log.Join(&o.Origin, p.last)
 		}
 		for _, l := range t.links {
 			t.tell(l, true) // they need not push our own run, too

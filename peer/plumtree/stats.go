@@ -41,8 +41,7 @@ func (t *Tree) Stats() Stats {
 		}
 		s.Missing += most
 	}
-	s.Retained, s.RetainedBytes = uint64(t.log.Messages), t.log.Bytes
-	s.Origins = len(t.origins)
+	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
 	return s
 }
 
