@@ -117,8 +117,11 @@ func (o *Overlay) meet(addr netip.AddrPort, a *wire.Announcement) {
 		p.by, p.told = "announcement", o.now
 		p.source = o.discovered(a, addr, "new-peer")
 	}
+	if p.heard.Before(p.hinted) {
+		p.hinted = time.Time{} // that was a guess, and this is its first sign of life since
+	}
 	if p.dead || p.free == 0 && a.Slots.Free() > 0 {
-		o.hint(p)
+		o.hint(p, heardWithin)
 	}
 	was := p.part
 	p.foreign, p.free, p.heard, p.part = false, a.Slots.Free(), o.now, o.partOf(a.Root, a.RootSeq, a.Slots)

@@ -209,7 +209,7 @@ func (o *Overlay) missed(c *conn, reason wire.Reason, outcome string) {
 		p.resume = o.now.Add(o.jitter(retryMin))
 	case outcome == "failed":
 		if o.retry(p, true); p.heard.After(c.since) { // it has started again meanwhile
-			o.hint(p)
+			o.hint(p, hintWithin)
 		}
 	case isLink(c.purpose) && outcome != "probed":
 		if reason == wire.ReasonFull {

@@ -17,7 +17,8 @@
 //     passive view. Each has one back-off: after a dial without success it waits half a second, then twice as long each
 //     time, up to a minute. While we have no link, the wait is at most 3 seconds. An address is known if a peer has
 //     answered there or the join list names it. For a known address, one link is as bad as none, and news of the peer
-//     ends the wait, at most once a minute. Not so for others: anybody can invent one, and have all of us dial it.
+//     ends the wait: what others say once a minute, and its own announcement once more. Not so for other addresses:
+//     anybody can invent one, and have all of us dial it.
 //     A failed dial never removes a candidate. A new one does when the passive view is full, and those that we know
 //     only by hearsay go first.
 //   - root: the root that we follow, the link that leads to it, and the newest beacon of each root that we have seen.

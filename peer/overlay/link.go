@@ -88,7 +88,7 @@ func (o *Overlay) befriend(c *conn) {
 	for _, p := range o.peers {
 		if p.id == c.peer {
 			p.linked, p.foreign, p.name, p.heard = true, false, c.name, o.now
-			p.tries, p.dead, p.resume = 0, false, time.Time{}
+			p.tries, p.dead, p.resume, p.hinted = 0, false, time.Time{}, time.Time{}
 		}
 	}
 }

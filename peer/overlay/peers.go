@@ -30,6 +30,8 @@ const (
 	hintEvery = time.Minute
 	// hintWithin spreads the dials to one peer of which many hear at the same time.
 	hintWithin = 300 * time.Millisecond
+	// heardWithin does so after its own announcement. It is short, since that is how a partition ends.
+	heardWithin = 10 * time.Millisecond
 )
 
 // peer is a candidate: an address, and what we know of the peer that listens there. The address is the key, because
@@ -176,10 +178,10 @@ func (p *peer) known() bool { return p.answered || p.joined }
 // hint shortens the wait before the next dial, because something says that the peer can be reached again. It does so
 // only for addresses at which a peer has answered, or which the join list names: anybody can invent the others, and would
 // have all of us dial a third party again and again.
-func (o *Overlay) hint(p *peer) {
+func (o *Overlay) hint(p *peer, within time.Duration) {
 	if p.known() && o.now.Before(p.resume) && (p.hinted.IsZero() || o.now.Sub(p.hinted) >= hintEvery) {
 		p.hinted = o.now
-		p.resume = earlier(p.resume, o.now.Add(o.between(0, hintWithin)))
+		p.resume = earlier(p.resume, o.now.Add(o.between(0, within)))
 	}
 }
 
@@ -203,14 +205,14 @@ func (o *Overlay) learn(candidates []wire.Candidate, by string, source wire.Cont
 				p.free = k.Free
 			}
 		case p.met || p.joined || p.linked:
-			o.hint(p) // perhaps it has been restarted: a dial will tell
+			o.hint(p, hintWithin) // perhaps it has been restarted: a dial will tell
 			continue
 		default:
 			o.name(p, k.ID, k.Name)
 			p.free = k.Free
 		}
 		if p.dead {
-			o.hint(p)
+			o.hint(p, hintWithin)
 		}
 		p.by, p.source, p.told = by, source, o.now
 	}

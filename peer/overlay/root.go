@@ -109,7 +109,7 @@ func (r *root) become(o *Overlay) {
 func (r *root) changed(o *Overlay) {
 	for _, p := range o.peers {
 		if p.dead && o.degree() > 0 {
-			o.hint(p)
+			o.hint(p, hintWithin)
 		}
 	}
 	o.shuffleSoon(o.jitter(shuffleMin))
