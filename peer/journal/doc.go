@@ -26,9 +26,9 @@
 // other, what was published since this peer started. A reader that goes on from a position is owed all that follows the
 // numbers in it. The position also has a time: of other origins, the reader is owed what was published since then.
 //
-// A message that is marked [Late] is kept for other peers, but no reader gets it. That is for those that had expired when
-// they came: they may have been read before. An origin that was forgotten, and speaks again, goes on where it was: the
-// log remembers the last message of the 32,768 origins that were forgotten last, and of at most twice as many.
+// A message that is marked [Late] is kept for other peers, but no reader gets it. That is for those that this peer was owed,
+// and that had expired when they came: they may have been read before. An origin that was forgotten, and speaks again, goes on
+// where it was: the log remembers the last message of the 32,768 origins that were forgotten last, and of at most twice as many.
 //
 // # Invariants
 //

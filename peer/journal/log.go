@@ -111,7 +111,10 @@ func (g *Log) Add(e Entry, m *wire.Msg, now time.Duration) Place {
 	if need := headMax + len(m.Body); c == nil || cap(c.buf)-len(c.buf) < need || now-c.opened > g.span {
 		c = g.open(need, now)
 	}
-	e.off, e.body = uint32(len(c.buf)), uint32(len(m.Body))
+	if m.Context.Valid() {
+		e.Flags |= Traced
+	}
+	e.Slot, e.off, e.body = uint16(m.Number), uint32(len(c.buf)), uint32(len(m.Body))
 	c.buf = wire.AppendMsg(c.buf, m)
 	e.size = uint32(len(c.buf)) - e.off
 	c.entries = append(c.entries, e)

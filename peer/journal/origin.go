@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"iter"
 	"time"
 
@@ -24,14 +25,29 @@ type Origin struct {
 	SkippedAt time.Duration
 	Fetching  bool // somebody wants them after all
 
+	// A neighbor has said that there are messages up to Rumor, and has not sent them. The last of them was published at
+	// RumorAt, or before.
+	Rumor   uint64
+	RumorAt time.Duration
+	Lost    uint64 // what has not come up to this one is counted as lost
+
 	born  Place  // messages in its slot before that are those of a forgotten origin
 	known uint64 // the number of its last message when it was forgotten itself; readers have had that
 }
 
-// mark is the number of an origin's last message, and when that was published.
+// Lacks is how many messages up to seq have not come, and are not yet counted as lost. It is 0 if the last of them was
+// published before this peer started.
+func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
+	if published < 0 {
+		return 0
+	}
+	return seq - min(seq, max(o.Upto, o.Skipped, o.Lost))
+}
+
+// mark is what is left of a forgotten Origin.
 type mark struct {
-	upto      uint64
-	published time.Duration
+	upto, lost uint64
+	published  time.Duration
 }
 
 // maxForgotten is how many origins that were forgotten are known again when they go on.
@@ -40,7 +56,8 @@ const maxForgotten = 1 << 16
 // Meet gives a slot to an origin. If it was here before, it goes on behind its last message.
 func (g *Log) Meet(o *Origin) {
 	o.born = g.End()
-	if m := g.forgotten(Publisher(o.ID)); m.upto > 0 {
+	m := g.forgotten(Publisher(o.ID))
+	if o.Lost = m.lost; m.upto > 0 {
 		o.Upto, o.Published, o.known = m.upto, m.published, m.upto
 	}
 	if n := len(g.free); n > 0 {
@@ -54,11 +71,11 @@ func (g *Log) Meet(o *Origin) {
 
 // Forget takes an origin's slot away. Its messages are no longer read.
 func (g *Log) Forget(o *Origin) {
-	if o.Upto > 0 {
+	if o.Upto > 0 || o.Lost > 0 {
 		if g.marks == nil || len(g.marks) == maxForgotten/2 {
 			g.former, g.marks = g.marks, map[uint64]mark{}
 		}
-		g.marks[Publisher(o.ID)] = mark{o.Upto, o.Published}
+		g.marks[Publisher(o.ID)] = mark{o.Upto, o.Lost, o.Published}
 	}
 	g.origins[o.Slot] = nil
 	g.free = append(g.free, o.Slot)
@@ -115,6 +132,17 @@ func (g *Log) Back(o *Origin) iter.Seq2[Place, *Entry] {
 			p = e.Prev
 		}
 	}
+}
+
+// Differs reports whether message seq of an origin is kept, and has another text.
+func (g *Log) Differs(o *Origin, seq uint64, text []byte) bool {
+	for p, e := range g.Back(o) {
+		if e.Seq == seq {
+			c, _ := g.At(p)
+			return !bytes.Equal(c.Text(e), text)
+		}
+	}
+	return false
 }
 
 // all yields every origin that has a slot.

@@ -195,7 +195,7 @@ func messageStatus(m *mesh.Status) MessageStatus {
 	t := &m.Tree
 	return MessageStatus{
 		Published: t.Published, Delivered: t.Delivered, Duplicates: t.Duplicates, Relayed: t.Relayed,
-		Missing: t.Missing, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
+		Missing: t.Missing + t.Gone, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
 		Grafts: t.Grafts, Prunes: t.Prunes, Delays: t.Delays,
 	}
 }

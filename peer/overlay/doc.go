@@ -38,8 +38,8 @@
 //	urgent   the dialler has at most one link, and can serve one more. A full peer closes another link to make room, and
 //	         refers the far side of that link to the dialler, which it tries first
 //	bridge   a link to another part of the mesh: both sides give up another link if they are full
-//	probe    compare roots, then hang up
-//	verify   a dial-back: can this peer be dialled?
+//	probe    compare roots, then hang up with the reason "probed"
+//	verify   a dial-back: can this peer be dialled? It ends like a probe
 //
 // Pair. Two peers have one link. If both dial at the same time, the dial of the lower ID wins. Otherwise the older link
 // stays if it answers a ping within half a second, since anybody can claim a neighbor's ID. In a mesh with a key, IDs

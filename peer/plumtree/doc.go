@@ -44,7 +44,12 @@
 // Since logs are bounded, messages may be gone for good. A neighbor that no longer has what we lack says GAP, and goes on
 // with what comes after it. We believe it when a second neighbor says the same, or after one second. If another neighbor
 // claims the messages, and does not keep asking for them, we wait 20 seconds. Believing moves no mark: we still take them
-// if they come. They are lost once we take a later message, which we do only from a neighbor that has said GAP itself.
+// if they come. They are lost once they expire or we take a later message, which we do only from a neighbor that has said
+// GAP itself. A mark whose message has left the log is told as a GAP, so that the loss of an origin's last messages shows.
+//
+// The mark of a GAP or SKIP that is beyond ours is a rumor. We pass it on once, as a SKIP with the present TIME, to each
+// neighbor that has some of the origin, but less. So a false mark reaches the publisher, with its next message at the latest.
+// A publisher that hears of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
 //
 // A peer is owed what was published since it started. Its neighbors know its uptime from HELLO. Of an origin that is new to
 // it, they do not push what is older. Whenever they begin in the middle, they say SKIP first. If its TIME is before our
@@ -61,9 +66,9 @@
 // begun with later messages fetches the earlier ones, as it does for a neighbor.
 //
 // Publishers may be faster than another peer. A peer that sees that the cursor of a link is a sixteenth of the log behind says
-// HOLD to its other neighbors in the tree, and they to theirs, until the link has caught up. Meanwhile the publishers share
+// HOLD to its other neighbors in the tree, and they to theirs, until half of that is left. Meanwhile the publishers share
 // 1 MiB a second: each takes its part, by the number of those that spoke in the last second. So a burst may be larger than
-// any log.
+// a log, if that has room for what is under way before the HOLD arrives: some megabytes for each link.
 //
 // A peer that stops first hands on all that it has, since no other may have it: it sends each neighbor what that is owed,
 // then a ping. A neighbor that answers is responsible for all before the ping: if it stops, it hands that on in turn. So
@@ -86,14 +91,13 @@
 //	HOLD HOPS  a peer on my side cannot keep up: publish slowly, and tell the others in the tree, with one HOP less.
 //	           HOLD 0: all can keep up again
 //	SKIP       I do not push what comes up to this mark. The last of it was published at TIME, before you started, or
-//	           before I did. If you are owed it, graft me
+//	           before I did; or it is a rumor. If you are owed it, graft me
 //
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order.
 //   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long
-//     as the true ones can be reached. SECURITY.md says what else a liar can do. A forged message may replace a true one: a
-//     publisher that hears of it goes on as another origin.
+//     as a neighbor keeps the true ones. A forged message may replace a true one. SECURITY.md says what else a liar can do.
 //   - Every message that we keep and the far side of an eager link lacks is at the link's cursor or after it, or the cursor
 //     is about to be moved back.
 //   - While a neighbor has what we lack, a time is set for the next graft.

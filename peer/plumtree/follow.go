@@ -54,12 +54,6 @@ func (t *Tree) prune(l *link) {
 	t.send(l, wire.AppendPrune(nil))
 }
 
-// onPrune sends no more messages.
-func (t *Tree) onPrune(l *link) {
-	l.follows, l.grafted = false, false
-	t.toldWithin(marksWithin) // instead
-}
-
 // lateness is how long it pays to wait for what was announced before it is grafted. On an idle LAN that is no time at all.
 // Where the processors are busy, or the tree is deep, messages are late; to graft them too soon makes duplicates, and so
 // more load. That a graft was too soon shows when the message comes the old way after all: then the next wait is longer

@@ -17,6 +17,31 @@ func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []
 	t.send(l, write(nil, t.clock(published), wire.Mark{Number: o.Slot, Seq: seq}))
 }
 
+// onUpTo takes a GAP or SKIP. Its mark is a rumor: tell passes it on, so that a false one reaches the publisher.
+func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
+	o := t.originOf(l, m.Number, false)
+	if o == nil || t.forged(o, m.Seq, nil) || o.Own {
+		return
+	}
+	if l.views[o.Slot].rumor = max(l.views[o.Slot].rumor, m.Seq); m.Seq > max(o.Rumor, o.Upto) {
+		o.Rumor, o.RumorAt = m.Seq, at
+		t.toldSoon()
+	}
+	if verb == wire.VerbGap {
+		t.onGap(l, o, m.Seq, at)
+	} else {
+		t.onSkip(l, o, m.Seq, at)
+	}
+}
+
+// lose counts what we lack up to seq as lost, if we are owed it.
+func (t *Tree) lose(o *origin, seq uint64, published instant) {
+	if n := o.Lacks(seq, published); n > 0 {
+		o.Lost, t.stats.Lost = seq, min(t.stats.Lost+n, wire.MaxSeq)
+		t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: seq - n + 1, Seq: seq})
+	}
+}
+
 // onGap learns that l keeps nothing that we lack up to seq, which was published at the given time.
 func (t *Tree) onGap(l *link, o *origin, seq uint64, at instant) {
 	v := &l.views[o.Slot]

@@ -56,6 +56,7 @@ type view struct {
 	claims uint64  // it says that it has everything up to claims
 	sent   uint64  // and with what we have sent it has everything up to sent
 	told   uint64  // it knows that we have everything up to told
+	rumor  uint64  // it knows that there are said to be messages up to rumor
 	begins uint64  // it asked to begin after this message, and may have none at all
 	named  bool    // it knows our number for the origin
 	whole  bool    // it wants everything after sent, however old

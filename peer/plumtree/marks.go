@@ -37,30 +37,34 @@ func (t *Tree) tell(l *link, all bool) {
 	if planted.On(planted.NoMarks) && l.ready || planted.On(planted.NoCatchUp) && all {
 		return
 	}
-	gets := l.grafted || t.eager(l)
 	var marks []wire.Mark
 	for _, o := range t.origins {
 		v := &l.views[o.Slot]
+		if v.sent > 0 && o.Rumor > max(v.sent, v.rumor) {
+			v.rumor = o.Rumor
+			t.tellClock(l)
+			t.name(l, &o.Origin)
+			t.send(l, wire.AppendSkip(nil, t.clock(t.now), wire.Mark{Number: o.Slot, Seq: o.Rumor}))
+		}
 		if o.Upto == 0 {
 			if knows := v.has >= o.Skipped && v.skipAt+startSlack >= o.SkippedAt; !knows && o.Skipped > v.told && !t.expired(o.SkippedAt) {
 				t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Skipped, o.SkippedAt)
 			}
 			continue
 		}
-		old := l.skips(o.Slot, o.Published)
-		if v.told >= o.Upto || !all && (v.sent >= o.Upto || gets && !old) {
-			continue
-		}
-		if _, e := t.log.At(o.Last); e == nil {
-			continue
-		}
-		if old {
+		_, last := t.log.At(o.Last)
+		switch old := l.skips(o.Slot, o.Published); {
+		case v.told >= o.Upto, !all && v.sent >= o.Upto:
+		case last == nil && (old || v.fresh() && o.taken == 0 && !o.Own): // or peers would remind each other of it for ever
+		case last == nil:
+			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
+		case old:
 			t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
-			continue
+		case all || !l.grafted && !t.eager(l):
+			t.name(l, &o.Origin)
+			v.told = o.Upto
+			marks = append(marks, wire.Mark{Number: o.Slot, Seq: o.Upto})
 		}
-		t.name(l, &o.Origin)
-		v.told = o.Upto
-		marks = append(marks, wire.Mark{Number: o.Slot, Seq: o.Upto})
 	}
 	for list := range slices.Chunk(marks, wire.MaxMarks) {
 		t.send(l, wire.AppendIHave(nil, list))
@@ -71,11 +75,7 @@ func (t *Tree) tell(l *link, all bool) {
 func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	for _, m := range marks {
 		o := t.originOf(l, m.Number, false)
-		if o == nil {
-			continue
-		}
-		if o.Own && m.Seq > o.Upto {
-			t.forged(o)
+		if o == nil || t.forged(o, m.Seq, nil) {
 			continue
 		}
 		if m.Seq > o.Upto && o.from != nil && !l.offers(o) { // news does not wait long for a link that brings nothing
@@ -123,14 +123,6 @@ func (t *Tree) originOf(l *link, number int, speaks bool) *origin {
 		l.strangers++
 	}
 	return n.origin
-}
-
-// onNamed learns what one of the far side's numbers stands for.
-func (t *Tree) onNamed(l *link, c *wire.Named) {
-	for c.Number >= len(l.names) {
-		l.names = append(l.names, named{})
-	}
-	l.names[c.Number] = named{name: c.Origin, publisher: c.Name, origin: t.byName[c.Origin]}
 }
 
 // begun is called when the far side of a new link has said what it has.

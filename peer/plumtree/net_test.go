@@ -72,6 +72,7 @@ type peer struct {
 	started time.Time
 	dead    bool
 	paused  bool
+	fooled  bool      // it may get forged messages
 	turnAt  time.Time // when it learns the way to the root; zero if it has
 	cables  []*cable
 	got     map[wire.Origin][]uint64
@@ -262,7 +263,7 @@ func (p *peer) deliver(d journal.Message) {
 	id := wire.MessageID(d.Origin, d.Seq)
 	p.when[id] = p.net.now
 	for _, q := range p.net.peers {
-		if q.origin == d.Origin {
+		if q.origin == d.Origin && !p.fooled {
 			q.hops[id] = max(q.hops[id], d.Hops)
 			if want, ok := q.texts[id]; !ok || want != string(d.Text) || d.Name != q.name {
 				p.net.t.Fatalf("%s got %q from %s as %s, want %q", p.name, d.Text, d.Name, id, want)

@@ -72,9 +72,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, SkippedAt: unknown}, touched: t.now}
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
-		for len(l.views) < t.log.Slots() {
-			l.views = append(l.views, view{})
-		}
+		l.views = append(l.views, make([]view, t.log.Slots()-len(l.views))...)
 	}
 	t.byName[name] = o
 	t.origins = append(t.origins, o)
@@ -94,9 +92,8 @@ func (t *Tree) forget(o *origin) {
 	t.found(o)
 	o.forgotten = true
 	delete(t.byName, o.ID)
-	last := len(t.origins) - 1
-	t.origins[slices.Index(t.origins, o)], t.origins[last] = t.origins[last], nil
-	t.origins = t.origins[:last]
+	i := slices.Index(t.origins, o)
+	t.origins = slices.Delete(t.origins, i, i+1)
 	t.log.Forget(&o.Origin)
 }
 
@@ -108,7 +105,11 @@ func (t *Tree) sweep() {
 		t.log.Expire(t.now - t.cfg.Retain)
 	}
 	for i := len(t.origins) - 1; i >= 0; i-- {
-		if o := t.origins[i]; o != t.self && t.now-o.touched > 3*t.cfg.Retain {
+		o := t.origins[i]
+		if t.expired(o.RumorAt) {
+			t.lose(o, o.Rumor, o.RumorAt)
+		}
+		if o != t.self && !o.waiting && t.now-max(o.touched, o.RumorAt) > 3*t.cfg.Retain {
 			t.forget(o)
 		}
 	}

@@ -1,7 +1,6 @@
 package plumtree
 
 import (
-	"bytes"
 	"errors"
 	"time"
 
@@ -62,27 +61,14 @@ func (t *Tree) Next() uint64      { return t.self.Upto + 1 }
 // next would be taken for a duplicate, so the caller begins a new epoch with Renew.
 func (t *Tree) Forged() bool { return t.isForged }
 
-// forged notes that there is a message or mark of ours that is not ours. In a former epoch it does no harm.
-func (t *Tree) forged(o *origin) {
-	t.stats.Limits["forged"]++
-	t.isForged = t.isForged || o == t.self
-}
-
-// said reports whether we published the text under that number. When another peer is quicker to use our next number, its
-// message and ours cross each other on the way. Of what is no longer recent, said believes it.
-func (t *Tree) said(o *origin, seq uint64, text []byte) bool {
-	if seq > o.Upto {
+// forged reports, and notes, that a mark or message in our name is not ours. When another peer is quicker to use our next
+// number, its message and ours cross on the way, so recent texts are compared. In a former epoch it does no harm.
+func (t *Tree) forged(o *origin, seq uint64, m *wire.Msg) bool {
+	if !o.Own || seq <= o.Upto && (m == nil || o.Upto-seq > rewindSteps || !t.log.Differs(&o.Origin, seq, m.Body)) {
 		return false
 	}
-	for p, e := range t.log.Back(&o.Origin) {
-		if e.Seq == seq {
-			c, _ := t.log.At(p)
-			return bytes.Equal(c.Text(e), text)
-		}
-		if o.Upto-e.Seq > rewindSteps {
-			break
-		}
-	}
+	t.stats.Limits["forged"]++
+	t.isForged = t.isForged || o == t.self
 	return true
 }
 

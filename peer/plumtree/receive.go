@@ -37,8 +37,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
 	}
-	if o.Own && !t.said(o, m.Seq, m.Body) {
-		t.forged(o)
+	if o.Own && t.forged(o, m.Seq, m) {
 		return
 	}
 	v := &l.views[o.Slot]
@@ -63,6 +62,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 // onDuplicate counts a second copy.
 func (t *Tree) onDuplicate(o *origin, a *arrival) {
 	t.stats.Duplicates++
+	t.toldSoon() // our mark may be false, and its publisher must hear of it
 	t.processed(a, Duplicate, "", 0)
 	// If one copy came over the tree, and the other over a link that we grafted, the tree works, and was only later than
 	// the other way by the time between them. Two that were grafted may both be needed, for other publishers.
@@ -87,10 +87,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		l.catchUp.Asked -= min(l.catchUp.Asked, o.Skipped)
 		t.retell(o, l)
 	}
-	if from := max(o.Upto, o.Skipped) + 1; from < m.Seq && before >= 0 { // what we pass over does not come any more
-		t.stats.Lost += m.Seq - from
-		t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: from, Seq: m.Seq - 1})
-	}
+	t.lose(o, m.Seq-1, before) // what we pass over does not come any more
 	o.introduced()
 	t.seat(o, l.seats)
 	o.Upto, o.by, o.touched = m.Seq, l, t.now
@@ -134,11 +131,8 @@ func (t *Tree) accept(o *origin, a *arrival) {
 
 // keep writes a message into the log as we relay it.
 func (t *Tree) keep(o *origin, e journal.Entry, m *wire.Msg, span wire.SpanID) journal.Place {
-	e.Slot, e.Hops = uint16(o.Slot), uint16(m.Hops)
+	e.Hops = uint16(m.Hops)
 	relayed := wire.Msg{Time: t.clock(e.Published), Hops: m.Hops + 1, Span: span, Number: o.Slot, Seq: m.Seq, Context: m.Context, Body: m.Body, Tail: m.Tail}
-	if m.Context.Valid() {
-		e.Flags |= journal.Traced
-	}
 	return t.log.Add(e, &relayed, t.now)
 }
 

@@ -88,7 +88,7 @@ func TestNewcomerBeginsEarlier(t *testing.T) {
 	c.say(1, "SKIP 90s a.5")
 	c.msg(2, 'a', 3, 2*time.Minute)
 	c.wait(2 * graftDelayMin)
-	c.want("the first neighbor has the rest", "1 GRAFT a.3", "1 MSG a3", "1 SKIP a.2")
+	c.want("the first neighbor has the rest", "1 GRAFT a.3", "1 MSG a3", "1 SKIP a.2", "2 SKIP a.5")
 }
 
 // Origins that say nothing any more are known to newcomers, too.

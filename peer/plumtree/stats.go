@@ -5,9 +5,10 @@ import (
 	"maps"
 
 	"hearsay/peer/journal"
+	"hearsay/peer/wire"
 )
 
-// Stats counts since the start, except for Missing, Retained, RetainedBytes and Origins, which are of now.
+// Stats counts since the start, except for Missing, Gone, Retained, RetainedBytes and Origins, which are of now.
 type Stats struct {
 	Published  uint64
 	Delivered  uint64
@@ -18,6 +19,7 @@ type Stats struct {
 	Prunes     uint64 // sent
 
 	Missing       uint64 // messages that were announced and have not come
+	Gone          uint64 // messages that no neighbor has; they count as Lost when they have expired
 	Retained      uint64 // messages
 	RetainedBytes int
 	Origins       int
@@ -32,14 +34,15 @@ type Stats struct {
 func (t *Tree) Stats() Stats {
 	s := t.stats
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
-	for _, o := range t.behind {
+	for _, o := range t.origins {
 		most := uint64(0)
 		for _, l := range t.links {
-			if l.offers(o) {
+			if o.waiting && l.offers(o) {
 				most = max(most, max(l.views[o.Slot].has, l.after(o))-l.after(o))
 			}
 		}
-		s.Missing += most
+		s.Missing = min(s.Missing+most, wire.MaxSeq)
+		s.Gone = min(s.Gone+max(o.Lacks(o.Rumor, o.RumorAt), most)-most, wire.MaxSeq-s.Missing)
 	}
 	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
 	return s

@@ -123,18 +123,14 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	case wire.VerbFollow:
 		t.onFollow(l)
 	case wire.VerbPrune:
-		t.onPrune(l)
+		l.follows, l.grafted = false, false
+		t.toldWithin(marksWithin) // instead of messages
 	case wire.VerbOrigin:
-		t.onNamed(l, f.Control.(*wire.Named))
+		c := f.Control.(*wire.Named)
+		l.names = append(l.names, make([]named, max(0, c.Number+1-len(l.names)))...)
+		l.names[c.Number] = named{name: c.Origin, publisher: c.Name}
 	case wire.VerbGap, wire.VerbSkip:
-		m, published := f.Marks[0], min(f.Time+l.offset, t.now)
-		switch o := t.originOf(l, m.Number, false); {
-		case o == nil || o.Own:
-		case f.Verb == wire.VerbGap:
-			t.onGap(l, o, m.Seq, published)
-		default:
-			t.onSkip(l, o, m.Seq, published)
-		}
+		t.onUpTo(l, f.Verb, f.Marks[0], min(f.Time+l.offset, t.now))
 	case wire.VerbHold:
 		l.holds = min(f.Hops, maxHold)
 	case wire.VerbClock:

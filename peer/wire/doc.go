@@ -55,7 +55,8 @@
 //	TIME       milliseconds by the sender's own clock, which CLOCK tells; 0 to 999999999999
 //	SEQ        0 to 2^63-1; in a MSG from 1
 //	NONCE      0 to 2^64-1
-//	HOPS       0 to 9999. MSG: links travelled. ROOT: links to the root, or 9999. HOLD: links that it has yet to go, or 0: it is over
+//	HOPS       0 to 9999. MSG: links travelled, from 1. ROOT: links to the root, or 9999 if the sender knows no way.
+//	           HOLD: links that it has yet to go, or 0: it is over
 //	LENGTH     0 to 65536
 //	PURPOSE    link, urgent, bridge, probe or verify
 //	REASON     a word such as full or goodbye; words.go lists them

@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x79542f25c24e1d3c, 2: 0x8decad2301e09f43, 3: 0xd70cdc9061c5e498}
+var digests = map[uint64]uint64{1: 0x794dbb43d79f36da, 2: 0x572870cbc95460d6, 3: 0x9074804575b7dcb2}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
