@@ -35,6 +35,13 @@ type Origin struct {
 	known uint64 // the number of its last message when it was forgotten itself; readers have had that
 }
 
+// Hear notes a rumor. If its time is not exact, its messages may be older than this peer, unless an earlier one was not.
+func (o *Origin) Hear(seq uint64, published time.Duration, exact bool) {
+	if o.Rumor = max(o.Rumor, seq); exact || o.Published >= 0 {
+		o.RumorAt = max(o.RumorAt, published)
+	}
+}
+
 // Lacks is how many messages up to seq have not come, and are not yet counted as lost. It is 0 if the last of them was
 // published before this peer started.
 func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {

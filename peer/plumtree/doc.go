@@ -47,9 +47,10 @@
 // if they come. They are lost once they expire or we take a later message, which we do only from a neighbor that has said
 // GAP itself. A mark whose message has left the log is told as a GAP, so that the loss of an origin's last messages shows.
 //
-// The mark of a GAP or SKIP that is beyond ours is a rumor. We pass it on once, as a SKIP with the present TIME, to each
-// neighbor that has some of the origin, but less. So a false mark reaches the publisher, with its next message at the latest.
-// A publisher that hears of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
+// The mark of a GAP or SKIP that is beyond ours is a rumor. So is our own, if a duplicate is newer than our last message.
+// We pass a rumor on, as a SKIP with the present TIME, to each neighbor that has some of the origin, but less: once, and again
+// after its next ORIGIN. So a false mark reaches the publisher, with its next message at the latest. A publisher that hears
+// of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
 //
 // A peer is owed what was published since it started. Its neighbors know its uptime from HELLO. Of an origin that is new to
 // it, they do not push what is older. Whenever they begin in the middle, they say SKIP first. If its TIME is before our

@@ -41,12 +41,6 @@ func (t *Tree) follow() {
 	t.send(l, wire.AppendFollow(nil))
 }
 
-// onFollow pushes what the far side lacks from now on.
-func (t *Tree) onFollow(l *link) {
-	l.follows, l.rewind = true, true
-	t.tell(l, true) // or it would push what we have got from others
-}
-
 // prune asks for marks instead of messages.
 func (t *Tree) prune(l *link) {
 	t.stats.Prunes++

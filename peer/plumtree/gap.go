@@ -19,19 +19,19 @@ func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []
 
 // onUpTo takes a GAP or SKIP. Its mark is a rumor: tell passes it on, so that a false one reaches the publisher.
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
-	o := t.originOf(l, m.Number, false)
+	take, share := t.onSkip, maxStrangers
+	if verb == wire.VerbGap {
+		take, share = t.onGap, maxStrangers/2 // what is gone leaves room for what can be had
+	}
+	o := t.originOf(l, m.Number, share)
 	if o == nil || t.forged(o, m.Seq, nil) || o.Own {
 		return
 	}
-	if l.views[o.Slot].rumor = max(l.views[o.Slot].rumor, m.Seq); m.Seq > max(o.Rumor, o.Upto) {
-		o.Rumor, o.RumorAt = m.Seq, at
+	if l.views[o.Slot].rumor = max(l.views[o.Slot].rumor, m.Seq); m.Seq > o.Upto {
+		o.Hear(m.Seq, at, verb == wire.VerbGap)
 		t.toldSoon()
 	}
-	if verb == wire.VerbGap {
-		t.onGap(l, o, m.Seq, at)
-	} else {
-		t.onSkip(l, o, m.Seq, at)
-	}
+	take(l, o, m.Seq, at)
 }
 
 // lose counts what we lack up to seq as lost, if we are owed it.

@@ -144,7 +144,7 @@ func (t *Tree) sendGraft(l *link, marks []wire.Mark) {
 func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 	push := len(marks) == 0
 	for _, m := range marks {
-		o := t.originOf(l, m.Number, false)
+		o := t.originOf(l, m.Number, maxStrangers)
 		if o == nil {
 			continue
 		}

@@ -74,7 +74,7 @@ func (t *Tree) tell(l *link, all bool) {
 // onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.
 func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	for _, m := range marks {
-		o := t.originOf(l, m.Number, false)
+		o := t.originOf(l, m.Number, maxStrangers)
 		if o == nil || t.forged(o, m.Seq, nil) {
 			continue
 		}
@@ -106,16 +106,16 @@ func (l *link) expects(f *wire.Frame) bool {
 	return true
 }
 
-// originOf is the origin that one of the far side's numbers stands for. It is nil if we do not know it, it does not speak,
-// and the link has announced its share of those of which no message has come.
-func (t *Tree) originOf(l *link, number int, speaks bool) *origin {
+// originOf is the origin that one of the far side's numbers stands for. It is nil if we do not know it, and the link has
+// announced the given share of those of which no message has come.
+func (t *Tree) originOf(l *link, number, share int) *origin {
 	n := &l.names[number]
 	if n.origin == nil || n.origin.forgotten {
 		n.origin = t.byName[n.name]
 	}
 	switch {
 	case n.origin != nil:
-	case !speaks && l.strangers >= maxStrangers:
+	case l.strangers >= share:
 		t.stats.Limits["strangers"]++
 	default:
 		n.origin = t.meet(n.name, n.publisher)

@@ -69,7 +69,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	if len(t.origins) >= maxOrigins {
 		t.makeRoom()
 	}
-	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, SkippedAt: unknown}, touched: t.now}
+	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, SkippedAt: unknown, RumorAt: unknown}, touched: t.now}
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
 		l.views = append(l.views, make([]view, t.log.Slots()-len(l.views))...)

@@ -32,7 +32,7 @@ func (a *arrival) before(o *origin) instant {
 
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
-	o := t.originOf(l, m.Number, true)
+	o := t.originOf(l, m.Number, maxOrigins) // there is always room for one that speaks
 	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.offset, at)}
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
@@ -62,7 +62,10 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 // onDuplicate counts a second copy.
 func (t *Tree) onDuplicate(o *origin, a *arrival) {
 	t.stats.Duplicates++
-	t.toldSoon() // our mark may be false, and its publisher must hear of it
+	if a.Seq < o.Upto && a.published > o.Published { // newer than a later one: our mark may be false
+		o.Rumor = max(o.Rumor, o.Upto)
+		t.toldSoon()
+	}
 	t.processed(a, Duplicate, "", 0)
 	// If one copy came over the tree, and the other over a link that we grafted, the tree works, and was only later than
 	// the other way by the time between them. Two that were grafted may both be needed, for other publishers.

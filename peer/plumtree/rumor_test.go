@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"hearsay/peer/wire"
 )
 
 // A liar moves a peer's mark far beyond the publisher's, by messages of any age, and leaves. The publisher hears of it with
@@ -35,6 +37,10 @@ func forgeMark(n *network) {
 	cut := n.rng.IntN(2 * len(line))
 	if cut+1 < len(line) {
 		n.cut(line[cut], line[cut+1])
+	}
+	if n.rng.IntN(8) == 0 { // the next peer has no room for what the victim announces
+		liar.invent(victim, maxStrangers)
+		n.run(time.Second)
 	}
 	published, first := []int{0, 3570000, 3600000}[n.rng.IntN(3)], 1
 	if verb := []string{"", "SKIP", "GAP"}[n.rng.IntN(3)]; verb != "" {
@@ -106,4 +112,47 @@ func TestAwaitedOriginIsNotForgotten(t *testing.T) {
 	c.say(1, "IHAVE a.2")
 	c.wait(100 * time.Millisecond)
 	c.want("it is grafted", "1 GRAFT a.1")
+}
+
+// invent has the liar bring a neighbor one expired message of each of so many publishers.
+func (liar *peer) invent(to *peer, publishers int) {
+	for range publishers {
+		liar.lie(to, &peer{origin: wire.NewOrigin(wire.NewID(liar.net.rng), 1), name: "x"}, "MSG 0 1 - 0 1 - 1\nx")
+	}
+}
+
+// A neighbor that names an origin anew had forgotten it, and may have had no room for the rumor.
+func TestRumorIsToldAgain(t *testing.T) {
+	c := newTalk(t, 2)
+	c.msg(1, 'a', 1, 0)
+	c.say(2, "GAP 0s a.99")
+	c.wait(time.Second)
+	c.said = nil
+	c.bytes(1, wire.AppendNamed(nil, wire.Named{Origin: letter('a'), Name: "peer-a"}))
+	c.msg(1, 'a', 2, 0)
+	c.wait(time.Second)
+	c.want("the rumor goes to the publisher's side", "deliver a2", "1 SKIP a.99")
+}
+
+// Hundreds of publishers whose messages are gone leave room for one whose message can be had.
+func TestGapsLeaveRoom(t *testing.T) {
+	c := newTalk(t, 1)
+	for i := range maxStrangers {
+		c.bytes(1, wire.AppendNamed(nil, wire.Named{Number: 100, Origin: wire.NewOrigin(letter('x').ID(), uint64(i)), Name: "x"}))
+		c.bytes(1, wire.AppendGap(nil, c.clock(0), wire.Mark{Number: 100, Seq: 1}))
+	}
+	c.say(1, "IHAVE a.1")
+	c.wait(100 * time.Millisecond)
+	c.want("it is asked for", "1 GRAFT")
+}
+
+// A rumor does not say how old its messages are. They may be history, which is never lost.
+func TestRumorOfHistory(t *testing.T) {
+	c := newTalk(t, 1, func(c *Config) { c.History = true })
+	c.msg(1, 'a', 1, 5*time.Minute)
+	c.say(1, "SKIP 0s a.50")
+	c.wait(time.Hour)
+	if lost := c.tree.Stats().Lost; lost > 0 {
+		t.Errorf("%d are lost", lost)
+	}
 }

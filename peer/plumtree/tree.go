@@ -121,7 +121,8 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	case wire.VerbGraft:
 		t.onGraft(l, f.Marks)
 	case wire.VerbFollow:
-		t.onFollow(l)
+		l.follows, l.rewind = true, true
+		t.tell(l, true) // or it would push what we have got from others
 	case wire.VerbPrune:
 		l.follows, l.grafted = false, false
 		t.toldWithin(marksWithin) // instead of messages
@@ -129,6 +130,9 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		c := f.Control.(*wire.Named)
 		l.names = append(l.names, make([]named, max(0, c.Number+1-len(l.names)))...)
 		l.names[c.Number] = named{name: c.Origin, publisher: c.Name}
+		if o := t.byName[c.Origin]; o != nil {
+			l.views[o.Slot].rumor = 0 // it may have forgotten the origin meanwhile
+		}
 	case wire.VerbGap, wire.VerbSkip:
 		t.onUpTo(l, f.Verb, f.Marks[0], min(f.Time+l.offset, t.now))
 	case wire.VerbHold:
