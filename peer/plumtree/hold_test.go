@@ -204,3 +204,18 @@ func TestWhoLeavesIsNotHeld(t *testing.T) {
 		}
 	}
 }
+
+// A lazy link is grafted for the end of a long log. To pass over the rest takes no time, in which publishers would be held back.
+func TestGraftAtTheEndOfALongLog(t *testing.T) {
+	c := newTalk(t, 1, func(c *Config) { c.RetainBytes = 64 << 20 })
+	c.say(1, "PRUNE")
+	for range 200_600 {
+		c.publish("x")
+	}
+	c.say(1, "IHAVE s.200000")
+	c.say(1, "GRAFT s.200000")
+	c.wait(slicePause)
+	if sent := c.tree.Stats().Relayed; sent != 600 || c.tree.held {
+		t.Errorf("%d of 600 messages are sent; publishers are held back: %v", sent, c.tree.held)
+	}
+}

@@ -11,7 +11,7 @@ import (
 
 // push sends l what comes next in the log and its far side lacks, up to sliceBytes.
 func (t *Tree) push(l *link) {
-	for left := sliceBytes; ; {
+	for left, relayed := sliceBytes, t.stats.Relayed; ; {
 		c, e := t.log.Next(&l.at)
 		if e == nil {
 			l.rewind = l.again
@@ -19,7 +19,7 @@ func (t *Tree) push(l *link) {
 			break
 		}
 		if left <= 0 {
-			if !t.eager(l) && !t.leaving {
+			if !t.eager(l) && !t.leaving && t.stats.Relayed > relayed {
 				l.pushAt = t.now + slicePause
 			}
 			break
