@@ -105,7 +105,7 @@ func New(started time.Time, limit int, retain time.Duration) Log {
 	return Log{Limit: limit, span: retain / chunkShare, first: 1, started: started, retain: retain}
 }
 
-// Add keeps a message, and evicts what must make room for it.
+// Add keeps a message, and evicts what must make room for it. It takes the slot and the flag Traced from m.
 func (g *Log) Add(e Entry, m *wire.Msg, now time.Duration) Place {
 	c := g.last()
 	if need := headMax + len(m.Body); c == nil || cap(c.buf)-len(c.buf) < need || now-c.opened > g.span {

@@ -25,8 +25,8 @@ type Origin struct {
 	SkippedAt time.Duration
 	Fetching  bool // somebody wants them after all
 
-	// A neighbor has said that there are messages up to Rumor, and has not sent them. The last of them was published at
-	// RumorAt, or before.
+	// Rumor is the highest number that may be false, such as one that a neighbor named without sending the message.
+	// What we lack up to it counts as published at RumorAt.
 	Rumor   uint64
 	RumorAt time.Duration
 	Lost    uint64 // what has not come up to this one is counted as lost
@@ -35,7 +35,8 @@ type Origin struct {
 	known uint64 // the number of its last message when it was forgotten itself; readers have had that
 }
 
-// Hear notes a rumor. If its time is not exact, its messages may be older than this peer, unless an earlier one was not.
+// Hear notes a rumor. A time that is not exact may be too late, and make history count as lost. So Hear uses it only if
+// the last message here was published after this peer started.
 func (o *Origin) Hear(seq uint64, published time.Duration, exact bool) {
 	if o.Rumor = max(o.Rumor, seq); exact || o.Published >= 0 {
 		o.RumorAt = max(o.RumorAt, published)

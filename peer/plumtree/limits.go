@@ -12,7 +12,7 @@ const (
 	maxShare   = maxOrigins / 8
 	roomDraws  = 16
 	// maxStrangers is the most origins that one link may announce before a message of them has come: "strangers". What it
-	// announces beyond that comes along when the link is grafted.
+	// announces beyond that comes along when the link is grafted. A GAP adds one only up to half of that.
 	maxStrangers = 256
 )
 
@@ -54,7 +54,7 @@ const (
 	// clockEvery is how often a busy link is told our clock. Between two frames clocks hardly drift.
 	clockEvery = 100 * time.Millisecond
 
-	// sliceBytes is how much of the log one link gets in one turn. One that was grafted waits for slicePause then: most
+	// sliceBytes is how much of the log one link gets in one turn. A grafted one that got any waits for slicePause: most
 	// times, the tree brings the same a little later, and the far side says that it needs no more.
 	sliceBytes = 64 << 10
 	slicePause = 4 * time.Millisecond
