@@ -87,13 +87,13 @@ func main() {
 	ends := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // as nohup has it
 		ends = append(ends, syscall.SIGHUP)
+		// A closed terminal sends SIGHUP twice, so it stays caught after stop. To ignore it then would not do:
+		// a signal that arrives during signal.Ignore can kill the process.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), ends...)
 	defer stop()
-	context.AfterFunc(ctx, func() {
-		signal.Ignore(syscall.SIGHUP) // a closed terminal sends it twice: once by the shell, once by the kernel
-		stop()                        // any other second signal ends the process at once; what it has started sees to itself
-	})
+	context.AfterFunc(ctx, stop) // a second Ctrl+C or SIGTERM ends the process at once
 	os.Exit(run(ctx, os.Args[1:], streams{os.Stdin, os.Stdout, os.Stderr}))
 }
 

@@ -13,7 +13,6 @@ import (
 	"os/signal"
 	"syscall"
 	"testing"
-	"time"
 
 	"hearsay/lab/fleet/role"
 )
@@ -96,11 +95,8 @@ func TestClosedTerminal(t *testing.T) {
 	lab, _ := startProcess(t, "")
 	ended := make(chan error, 1)
 	go func() { ended <- lab.Wait() }()
-	for again := time.Tick(time.Millisecond); ; <-again {
+	for len(ended) == 0 { // without a pause, to hit any moment in which the lab does not catch it
 		lab.Process.Signal(syscall.SIGHUP)
-		if len(ended) > 0 {
-			break
-		}
 	}
 	if err := <-ended; err != nil {
 		t.Errorf("the lab did not end cleanly: %v", err)
