@@ -156,3 +156,21 @@ func TestRumorOfHistory(t *testing.T) {
 		t.Errorf("%d are lost", lost)
 	}
 }
+
+// False marks can add up to more than a counter holds. The counters stop at their limit, and do not wrap around.
+func TestFalseMarksDoNotOverflowCounters(t *testing.T) {
+	for _, frame := range []string{"IHAVE", "GAP 1s"} {
+		c := newTalk(t, 1)
+		for _, origin := range []byte("abcd") {
+			c.msg(1, origin, 1, time.Second)
+			c.say(1, fmt.Sprintf("%s %c.%d", frame, origin, uint64(1<<62+1)))
+		}
+		if s := c.tree.Stats(); s.Missing+s.Gone != wire.MaxSeq {
+			t.Errorf("%s: %d are missing and %d gone, want the limit in all", frame, s.Missing, s.Gone)
+		}
+		c.wait(2 * c.tree.cfg.Retain)
+		if lost := c.tree.Stats().Lost; frame != "IHAVE" && lost != wire.MaxSeq {
+			t.Errorf("%s: %d are lost, want the limit", frame, lost)
+		}
+	}
+}
