@@ -35,8 +35,9 @@
 //     ours, the tree probably brings the rest. If it does not come in time (2 ms, up to 500 if the tree was slow lately), we
 //     graft a neighbor that has it. If nothing comes for 200 ms, we graft the next; if an eager link is lost, at once.
 //   - If we graft a link twice within half a second, the tree is broken somewhere, and nobody has noticed. So the far side
-//     pushes new messages, too, for one second. We prune the link, which ends that, as soon as a message comes both over
-//     it and over the tree, or when the tree changes.
+//     pushes new messages, too, for one second. We prune the link, which ends that, when the tree changes, or as soon as a
+//     message comes both over it and over the tree. Whichever copy was first, the wait before a graft then grows to a
+//     quarter more than the tree took. What it has grown by is halved every 20 seconds.
 //   - The overlay replaces a broken tree within seven seconds. If we graft for longer in the same tree, it is whole, and only
 //     slower than another way. Then we more than double the wait before a graft, until our links or the tree change.
 //   - A new link begins with the marks of both sides. Neither pushes before it has those of the other.

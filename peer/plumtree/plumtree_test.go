@@ -382,3 +382,37 @@ func TestGraftOfAFarNeighbor(t *testing.T) {
 		t.Errorf("a message took %v", slowest)
 	}
 }
+
+// A graft was too soon if the tree brings the message, too, whichever copy comes first.
+func TestGraftTooSoon(t *testing.T) {
+	const tree, lazy, late = 1, 2, 20 * time.Millisecond
+	for name, arrive := range map[string]func(*talk){
+		"the grafted link is first": func(c *talk) {
+			c.msg(lazy, 'a', 2, 0)
+			c.wait(late / 2)
+			c.msg(tree, 'a', 2, 0)
+		},
+		"the tree is first": func(c *talk) {
+			c.wait(late / 2)
+			c.msg(tree, 'a', 2, 0)
+			c.wait(5 * late) // a slow answer says nothing about the tree
+			c.msg(lazy, 'a', 2, 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTalk(t, 2)
+			c.say(lazy, "PRUNE")
+			c.msg(tree, 'a', 1, 0)
+			c.say(lazy, "IHAVE a.2")
+			c.wait(late / 2)
+			c.want("at first it hardly waits", "deliver a1", "2 IHAVE a.1", "2 GRAFT a.1")
+			arrive(c)
+			c.said = nil
+			c.say(lazy, "IHAVE a.3")
+			c.wait(late)
+			c.want("then it waits as long as the tree took")
+			c.wait(late)
+			c.want("but not twice as long", "2 GRAFT a.2")
+		})
+	}
+}

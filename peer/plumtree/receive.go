@@ -67,14 +67,14 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 		t.toldSoon()
 	}
 	t.processed(a, Duplicate, "", 0)
-	// If one copy came over the tree, and the other over a link that we grafted, the tree works, and was only later than
-	// the other way by the time between them. Two that were grafted may both be needed, for other publishers.
+	// If one copy came over the tree, and the other over a link that we grafted, the tree works, and we should have
+	// waited until its copy came. Two links that were grafted may both be needed, for other publishers.
 	if l := o.by; l != nil && t.eager(l) != t.eager(a.link) {
+		came := t.now
 		if t.eager(l) {
-			l = a.link
-		} else {
-			t.late.tooSoon(t.now-o.awaited, t.now)
+			l, came = a.link, o.touched
 		}
+		t.late.tooSoon(came-o.awaited, t.now)
 		if l.pulls {
 			t.prune(l)
 		}

@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x5c3473eb21e82f7f, 2: 0x10e41e670d5af7fb, 3: 0x3ac1ea9881be763}
+var digests = map[uint64]uint64{1: 0x2ce4bb91da561b26, 2: 0x10e41e670d5af7fb, 3: 0xd4dde96f82c4cb3b}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
