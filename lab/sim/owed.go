@@ -69,7 +69,7 @@ func (w *World) GivenUp() (count int) {
 			}
 			for seq := uint64(1); seq < owed; seq++ {
 				m := &s.Messages[seq-1]
-				due := h.options.History || m.At > h.begun()+w.drifted(w.Now()-m.At)
+				due := h.options.History || w.afterStart(h, m.At)
 				died := s.End >= 0 && m.Heard == 0 // with its publisher
 				if due && !died && !r.has(seq) {
 					count++
@@ -113,7 +113,7 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 	return uint64(sort.Search(len(s.Messages), func(i int) bool {
 		m := &s.Messages[i]
 		age := w.Now() - m.At
-		return (h.options.History || m.At > h.begun()+w.drifted(age)) && age <= w.window() && w.roomFor(m)
+		return (h.options.History || w.afterStart(h, m.At)) && age <= w.window() && w.roomFor(m)
 	})) + 1
 }
 
@@ -146,6 +146,13 @@ func (w *World) somebodyHas(k int, seq uint64) bool {
 
 // window is how long a message is owed: the retention window, less the error in peers' idea of its age.
 func (w *World) window() time.Duration { return w.cfg.Retain*9/10 - w.drifted(w.cfg.Retain) }
+
+// afterStart reports whether h can tell that a message was published after it started. Clocks drift apart while the message
+// ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance.
+func (w *World) afterStart(h *Host, published time.Duration) bool {
+	const clockEvery = 100 * time.Millisecond // as in package plumtree
+	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)
+}
 
 // drifted is by how much clocks of different speeds may differ about a duration.
 func (w *World) drifted(d time.Duration) time.Duration {
@@ -204,7 +211,7 @@ func (w *World) Uncounted() (h *Host, missed int) {
 					continue
 				}
 				for seq := g.first; seq <= g.last; seq++ {
-					if at := s.Messages[seq-1].At; at > h.begun()+w.drifted(w.Now()-at) {
+					if w.afterStart(h, s.Messages[seq-1].At) {
 						missed++
 					}
 				}

@@ -122,6 +122,29 @@ func TestOwed(t *testing.T) {
 	}
 }
 
+// Only clocks of different speeds excuse a newcomer for a message, and only just after its start.
+func TestOwedJustAfterTheStart(t *testing.T) {
+	for _, test := range []struct {
+		speed float64
+		after time.Duration
+		owed  bool
+	}{
+		{1, time.Microsecond, true},
+		{0.9999, 31 * time.Microsecond, true},
+		{0.9, 3 * time.Millisecond, false},
+		{0.9, 31 * time.Millisecond, true},
+	} {
+		w := peers(t, Config{}, 2)
+		w.hosts[1].Skew(test.speed)
+		h := w.Add(Options{})
+		h.Start()
+		w.Run(test.after)
+		if owed := w.afterStart(h, w.Now()); owed != test.owed {
+			t.Errorf("clock speed %v, %v after the start: owed is %v", test.speed, test.after, owed)
+		}
+	}
+}
+
 // A peer that wants to be woken at once, again and again, does not stop the clock for ever.
 func TestHang(t *testing.T) {
 	w := peers(t, Config{}, 2)
