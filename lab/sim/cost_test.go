@@ -20,7 +20,7 @@ func TestBytesForADelivery(t *testing.T) {
 func TestCopiesUnderChurn(t *testing.T) {
 	for _, every := range []time.Duration{time.Second, 200 * time.Millisecond} {
 		w := hundredWithASpeaker(t, 50*time.Millisecond, []byte("hello"))
-		copies, delivered := w.Counts.Copies, w.Ledger.Delivered
+		copies, history, delivered := w.Counts.Copies, w.Counts.History, w.Ledger.Delivered
 		w.every(every, func() {
 			if h := w.hosts[1+w.rng.IntN(99)]; h.Alive() {
 				h.Kill()
@@ -29,7 +29,8 @@ func TestCopiesUnderChurn(t *testing.T) {
 		})
 		w.Run(time.Minute)
 		each := float64(w.Counts.Copies-copies) / float64(w.Ledger.Delivered-delivered)
-		if t.Logf("a kill every %v: %.2f copies for each delivery", every, each); each > 1.1 {
+		old := float64(w.Counts.History-history) / float64(w.Ledger.Delivered-delivered)
+		if t.Logf("a kill every %v: %.2f copies for each delivery, and %.2f messages of history", every, each, old); each > 1.1 {
 			t.Error("that is more than 1.1")
 		}
 	}

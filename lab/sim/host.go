@@ -376,6 +376,7 @@ func (h *Host) receive(p *pipe, b []byte) {
 	got := h.mesh.Received()
 	w.Counts.Events += got.Frames - before.Frames
 	w.Counts.Frames += got.Frames - before.Frames
-	w.Counts.Copies += got.Messages - before.Messages
+	w.Counts.History += got.History - before.History
+	w.Counts.Copies += got.Messages - before.Messages - (got.History - before.History)
 	p.partial = append(p.partial[:0], b[used:]...)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/quantity"
+	"hearsay/peer/journal"
 )
 
 // What is owed to whom, as the promises have it: a message goes to every peer that was started before it was
@@ -138,10 +139,57 @@ func (w *World) owedLast(k int) uint64 {
 	return uint64(len(s.Messages))
 }
 
+// somebodyHas reports whether a living peer has delivered a message, or keeps it as history.
 func (w *World) somebodyHas(k int, seq uint64) bool {
-	return slices.ContainsFunc(w.hosts, func(h *Host) bool {
-		return h.alive && !h.firewalled && k < len(h.heard) && h.heard[k].has(seq)
-	})
+	return w.anyLiving(func(h *Host) bool { return k < len(h.heard) && h.heard[k].has(seq) }) ||
+		w.anyLiving(func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) })
+}
+
+func (w *World) anyLiving(so func(*Host) bool) bool {
+	return slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.alive && !h.firewalled && so(h) })
+}
+
+// kept lists the messages of a speaker that are in the host's log.
+func (h *Host) kept(s *Speaker) (list []uint64) {
+	g := h.mesh.Log()
+	for p := (journal.Place{}); ; p.Index++ {
+		_, e := g.Next(&p)
+		if e == nil {
+			return list
+		}
+		if o := g.Of(e); o != nil && o.ID == s.Origin {
+			list = append(list, e.Seq)
+		}
+	}
+}
+
+// Unkept is a violation if a peer does not keep a message that others keep, however young the peer is; or nil. It leaves out
+// a speaker of which a message has died with its holders: no peer takes what lies beyond such a hole.
+func (w *World) Unkept() *Violation {
+	for k, s := range w.Ledger.Speakers {
+		first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= w.window() })) + 1
+		last, all := uint64(0), map[uint64]bool{}
+		w.listeners(k, func(h *Host, _ hearing) {
+			for _, seq := range h.kept(s) {
+				if seq >= first {
+					last, all[seq] = max(last, seq), true
+				}
+			}
+		})
+		var v *Violation
+		w.listeners(k, func(h *Host, _ hearing) {
+			kept := h.kept(s)
+			for seq := first; v == nil && seq <= last && uint64(len(all)) == last-first+1; seq++ {
+				if _, ok := slices.BinarySearch(kept, seq); !ok {
+					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.Host.Name)}
+				}
+			}
+		})
+		if v != nil {
+			return v
+		}
+	}
+	return nil
 }
 
 // window is how long a message is owed: the retention window, less the error in peers' idea of its age.

@@ -61,7 +61,8 @@ type World struct {
 type Counts struct {
 	Events        uint64 // calls into peers' cores: a frame, an announcement, a timer, a dial's end
 	Frames        uint64 // received
-	Copies        uint64 // frames with a message in them, received
+	Copies        uint64 // messages received, except those of History
+	History       uint64 // messages that newcomers took to keep them for others, the first copy of each
 	Bytes         uint64 // received on connections
 	Dials         uint64
 	Announcements uint64 // sent to everybody

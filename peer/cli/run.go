@@ -41,7 +41,7 @@ type runCmd struct {
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
 	Retain      time.Duration `default:"10m" help:"How long messages are kept for those who missed them."`
 	RetainBytes byteSize      `default:"64MiB" help:"How many bytes of messages are kept at most."`
-	History     bool          `help:"Ask for what was said before this peer started, as far as others keep it."`
+	History     bool          `help:"Also print what was said before this peer started, as far as others keep it."`
 	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
 	Quiet       bool          `help:"Print no deliveries."`

@@ -4,10 +4,10 @@
 //
 // # State
 //
-// A Log holds what a peer has relayed lately, in the order in which it came, bounded by bytes and age. It consists of chunks
-// of memory, and evicts whole ones: always the one whose newest message is the oldest. So old messages that come late do not
-// push out new ones. Each message points to the one before it of the same [Origin]. Of each origin the log knows the last
-// message, so it finds them all, wherever they lie.
+// A Log holds what a peer has taken lately, bounded by bytes and age. New messages are appended, and history is put at its
+// start, the newest first. It consists of chunks of memory, and evicts whole ones: always the one whose newest message is the
+// oldest. So old messages that come late do not push out new ones. Each message points to the one before it of the same
+// [Origin]. Of each origin the log knows the last message, so it finds them all, wherever they lie.
 //
 // A [Reader] is a cursor: a place in the log, and for each origin the number of the last message that it has read. So any
 // number of readers, however slow, cost no copies. What it is owed, and leaves the log before it has read that, is counted
@@ -17,9 +17,8 @@
 //
 // # Rules
 //
-// The messages of an origin usually lie in the log in the order of their numbers. Not so if a peer began in the middle, and
-// somebody wanted the earlier ones after all: those are fetched, and added at the end of the log. A reader that is owed them
-// passes over the later ones at first. Once it is at the end of the log, and the earlier ones have come, it goes through the
+// A reader may be owed messages that history has yet to bring. While they are awaited, it passes over the later ones of that
+// origin, and reads those of others. When it is at the end of the log, and they have come or were given up, it goes through the
 // log again.
 //
 // A new reader is owed what comes from now on: of an origin that has spoken here, all that follows its last message; of any
@@ -33,6 +32,7 @@
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order.
+//   - The messages of an origin lie in the log in the order of their numbers.
 //   - A frame in the log is never changed, so that all links send the same bytes.
 //   - The log never holds more than its limit, unless one chunk alone is larger.
 package journal

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -10,28 +11,30 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Log holds messages as frames for other peers, in the order in which they came. They lie in chunks of memory: a frame is
-// written once and never changed, so that every link sends the same bytes, and frames that follow each other are sent as
-// one piece.
+// Log holds messages as frames for other peers. New messages are added at its end, and history at its start, so the messages
+// of an origin are always in order. They lie in chunks of memory: a frame is written once and never changed, so that every
+// link sends the same bytes, and frames that follow each other are sent as one piece.
 //
-// Whole chunks are evicted: always the one whose newest message is the oldest. So history that arrives late does not take
-// the place of newer messages.
+// Whole chunks are evicted: always the one whose newest message is the oldest. So history does not take the place of newer
+// messages.
 type Log struct {
 	Limit    int // in bytes
 	Bytes    int // of messages
 	Messages int
 	Since    time.Duration // readers are owed what was published since then
 
-	chunks  []*Chunk // chunks[i] has number first+i; nil once it is evicted
-	first   uint32
-	span    time.Duration // a chunk takes messages for so long, so that they expire together
-	written int           // like Bytes, with what was evicted
+	chunks      []*Chunk      // by their numbers
+	front, back uint32        // the numbers of the chunks that are being filled; none is used twice
+	span        time.Duration // a chunk takes messages for so long, so that they expire together
+	appended    int           // like Bytes, for all that was ever added at the end
 
 	started time.Time     // what times are counted from
 	retain  time.Duration // how long messages are kept
 	origins []*Origin     // by slot; nil where one was forgotten
 	free    []int         // slots that forgotten origins have left
-	fetches int           // how often skipped messages were fetched, or given up
+	met     uint32        // how many origins there have been
+
+	prepended, settled int // calls of Prepend and Settle, by which readers know when to look back
 
 	// How far forgotten origins had come, by Publisher: the newer half in marks, the older one in former.
 	marks, former map[uint64]mark
@@ -39,11 +42,13 @@ type Log struct {
 
 // Chunk is a part of the log, with frames side by side.
 type Chunk struct {
-	buf     []byte // its capacity never changes
-	entries []Entry
-	opened  time.Duration
-	newest  time.Duration // when the newest of its messages was published
-	written int           // Log.written when the chunk was begun
+	number   uint32  // below middle, it is filled backward with history
+	buf      []byte  // its capacity never changes
+	entries  []Entry // those before first are empty
+	first    uint32
+	opened   time.Duration
+	newest   time.Duration // when the newest of its messages was published
+	appended int           // Log.appended when the chunk was begun
 }
 
 // Entry is one message in the log.
@@ -54,7 +59,8 @@ type Entry struct {
 	Prev      Place         // of the message of its origin that came before it
 	off, size uint32        // its frame in buf
 	body      uint32        // length
-	Slot      uint16        // its origin's
+	serial    uint32        // its origin's,
+	Slot      uint16        // like this
 	Hops      uint16        // links travelled to here
 	Flags     Flags
 }
@@ -68,8 +74,9 @@ const (
 	Traced                   // it carries its publisher's context
 )
 
-// weight is how many bytes the messages count.
-func (c *Chunk) weight() int { return len(c.buf) + len(c.entries)*EntryBytes }
+// count is how many messages it has, and weight how many bytes they count.
+func (c *Chunk) count() int  { return len(c.entries) - int(c.first) }
+func (c *Chunk) weight() int { return len(c.buf) + c.count()*EntryBytes }
 
 // Text is what was published.
 func (c *Chunk) Text(e *Entry) []byte {
@@ -80,7 +87,7 @@ func (c *Chunk) Text(e *Entry) []byte {
 // Frame is the message as other peers get it.
 func (c *Chunk) Frame(e *Entry) []byte { return c.buf[e.off : e.off+e.size] }
 
-// Place is where a message is in the log. The zero Place is nowhere.
+// Place is where a message is in the log. The zero Place is before all messages.
 type Place struct{ chunk, Index uint32 }
 
 // Before reports whether p comes before q.
@@ -89,6 +96,9 @@ func (p Place) Before(q Place) bool {
 }
 
 const (
+	// middle divides the numbers of chunks: those of history count down from it, and the others up.
+	middle = 1 << 31
+
 	chunkMax = 256 << 10
 	chunkMin = 4 << 10
 	// headMax is the longest header of a MSG, and the newline after its body.
@@ -102,128 +112,176 @@ const (
 
 // New returns a log of so many bytes at most, for messages that are kept for so long. Its times count from when it started.
 func New(started time.Time, limit int, retain time.Duration) Log {
-	return Log{Limit: limit, span: retain / chunkShare, first: 1, started: started, retain: retain}
+	return Log{Limit: limit, span: retain / chunkShare, front: middle - 1, back: middle, started: started, retain: retain}
 }
 
-// Add keeps a message, and evicts what must make room for it. It takes the slot and the flag Traced from m.
-func (g *Log) Add(e Entry, m *wire.Msg, now time.Duration) Place {
-	c := g.last()
-	if need := headMax + len(m.Body); c == nil || cap(c.buf)-len(c.buf) < need || now-c.opened > g.span {
-		c = g.open(need, now)
+// Append keeps the next message of an origin at the end of the log. Of e it takes the times, hops and flags.
+func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	c := g.chunk(g.back)
+	if !g.takes(c, m, now) {
+		g.back++
+		c = g.open(g.back, c, m, now)
+		g.chunks = append(g.chunks, c)
 	}
+	e.Prev = o.Last
+	c.entries = append(c.entries, e)
+	o.Last, o.Published = Place{c.number, uint32(len(c.entries)) - 1}, e.Published
+	g.appended += g.write(o, c, o.Last, m)
+}
+
+// Prepend keeps the message before the first one of an origin at the start of the log.
+func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	c := g.chunk(g.front)
+	if !g.takes(c, m, now) || c.first == 0 {
+		g.front--
+		c = g.open(g.front, c, m, now)
+		c.entries, c.first = c.entries[:cap(c.entries)], uint32(cap(c.entries))
+		g.chunks = slices.Insert(g.chunks, 0, c)
+	}
+	c.first--
+	c.entries[c.first] = e
+	p := Place{c.number, c.first}
+	if o.Last == (Place{}) {
+		o.Last, o.Published = p, e.Published
+	} else if _, next := g.At(o.first); next != nil {
+		next.Prev, next.Before = p, e.Published
+	}
+	g.prepended++
+	g.write(o, c, p, m)
+}
+
+// write completes a new entry, and evicts what must make room for it. It returns how many bytes the message counts.
+func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg) (weight int) {
+	e := &c.entries[p.Index]
 	if m.Context.Valid() {
 		e.Flags |= Traced
 	}
-	e.Slot, e.off, e.body = uint16(m.Number), uint32(len(c.buf)), uint32(len(m.Body))
+	e.Seq, e.Slot, e.serial, e.off, e.body = m.Seq, uint16(o.Slot), o.serial, uint32(len(c.buf)), uint32(len(m.Body))
 	c.buf = wire.AppendMsg(c.buf, m)
 	e.size = uint32(len(c.buf)) - e.off
-	c.entries = append(c.entries, e)
 	c.newest = max(c.newest, e.Published)
-	weight := int(e.size) + EntryBytes
+	o.add(e, p)
+	weight = int(e.size) + EntryBytes
 	g.Bytes += weight
-	g.written += weight
 	g.Messages++
-	for g.Bytes > g.Limit && !planted.On(planted.KeepTooMuch) && g.evictOldest() {
+	for g.Bytes > g.Limit && len(g.chunks) > 1 && !planted.On(planted.KeepTooMuch) {
+		g.evictOldest()
 	}
-	return Place{g.first + uint32(len(g.chunks)) - 1, uint32(len(c.entries)) - 1}
+	return weight
 }
 
-// open begins a chunk. Chunks of a quiet mesh are small, since they are closed when they are old.
-func (g *Log) open(need int, now time.Duration) *Chunk {
+// takes reports whether a message may be added to c.
+func (g *Log) takes(c *Chunk, m *wire.Msg, now time.Duration) bool {
+	return c != nil && cap(c.buf)-len(c.buf) >= headMax+len(m.Body) && now-c.opened <= g.span
+}
+
+// open makes a chunk for twice as much as the one before it took. So those of a quiet mesh are small.
+func (g *Log) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration) *Chunk {
 	size, each := chunkMin, 256 // bytes of a message, to begin with
-	if c := g.last(); c != nil {
-		size, each = 2*len(c.buf), len(c.buf)/len(c.entries)
+	if before != nil {
+		size, each = 2*len(before.buf), len(before.buf)/before.count()
 	}
-	size = max(min(size, chunkMax, g.Limit/chunkShare), chunkMin, need)
-	c := &Chunk{buf: make([]byte, 0, size), entries: make([]Entry, 0, size/each+1), opened: now, newest: math.MinInt64, written: g.written}
-	g.chunks = append(g.chunks, c)
-	return c
+	size = max(min(size, chunkMax, g.Limit/chunkShare), chunkMin, headMax+len(m.Body))
+	return &Chunk{
+		number: number, buf: make([]byte, 0, size), entries: make([]Entry, 0, size/each+1),
+		opened: now, newest: math.MinInt64, appended: g.appended,
+	}
 }
 
-func (g *Log) last() *Chunk {
-	if len(g.chunks) == 0 {
-		return nil
+// find returns the index of the first chunk that has a number or a higher one. Most cursors are near the end.
+func (g *Log) find(number uint32) int {
+	if i := len(g.chunks) - 1 - int(g.back-number); i >= 0 && i < len(g.chunks) && g.chunks[i].number == number {
+		return i
 	}
-	return g.chunks[len(g.chunks)-1]
+	i, _ := slices.BinarySearchFunc(g.chunks, number, func(c *Chunk, n uint32) int { return cmp.Compare(c.number, n) })
+	return i
 }
 
-// evictOldest evicts the chunk whose newest message is the oldest, but never the last: its messages are on their way. It
-// reports whether there was one.
-func (g *Log) evictOldest() bool {
-	pick := -1
+// chunk is the one that has a number, or nil.
+func (g *Log) chunk(number uint32) *Chunk {
+	if i := g.find(number); i < len(g.chunks) && g.chunks[i].number == number {
+		return g.chunks[i]
+	}
+	return nil
+}
+
+// evictOldest evicts the chunk whose newest message is the oldest, but never the last: its messages are on their way.
+func (g *Log) evictOldest() {
+	pick := 0
 	for i, c := range g.chunks[:len(g.chunks)-1] {
-		if c != nil && (pick < 0 || c.newest < g.chunks[pick].newest) {
+		if c.newest < g.chunks[pick].newest {
 			pick = i
 		}
 	}
-	if pick >= 0 {
-		g.evict(pick)
-	}
-	return pick >= 0
+	g.evict(pick)
 }
 
 func (g *Log) evict(i int) {
-	c := g.chunks[i]
-	g.Bytes -= c.weight()
-	g.Messages -= len(c.entries)
-	g.chunks[i] = nil
-	gone := 0
-	for gone < len(g.chunks) && g.chunks[gone] == nil {
-		gone++
-	}
-	g.chunks = slices.Delete(g.chunks, 0, gone)
-	g.first += uint32(gone)
+	g.Bytes -= g.chunks[i].weight()
+	g.Messages -= g.chunks[i].count()
+	g.chunks = slices.Delete(g.chunks, i, i+1)
 }
 
 // Expire evicts chunks that hold nothing published since then.
 func (g *Log) Expire(then time.Duration) {
 	for i := len(g.chunks) - 1; i >= 0; i-- {
-		if i < len(g.chunks) && g.chunks[i] != nil && g.chunks[i].newest < then {
+		if g.chunks[i].newest < then {
 			g.evict(i)
 		}
 	}
 }
 
-// Start and End are the places of the first message and behind the last.
-func (g *Log) Start() Place { return Place{g.first, 0} }
-
+// End is the place behind the last message. All that is appended later comes at or after it, and all history before it.
 func (g *Log) End() Place {
-	if c := g.last(); c != nil {
-		return Place{g.first + uint32(len(g.chunks)) - 1, uint32(len(c.entries))}
+	if c := g.chunk(g.back); c != nil {
+		return Place{g.back, uint32(len(c.entries))}
 	}
-	return Place{g.first + uint32(len(g.chunks)), 0}
+	return Place{g.back + 1, 0}
 }
 
-// Behind is how many bytes are taken by the message at a place and all after it.
+// Behind is how many bytes are taken by the message at a place and all after it. For history it is those of the whole log.
 func (g *Log) Behind(p Place) int {
-	c, e := g.At(p)
-	if e == nil {
+	switch c, e := g.At(p); {
+	case e == nil:
 		return 0
+	case p.chunk < middle:
+		return g.Bytes
+	default:
+		return g.appended - c.appended - int(e.off) - int(p.Index)*EntryBytes
 	}
-	return g.written - c.written - int(e.off) - int(p.Index)*EntryBytes
 }
 
 // At is the message at a place, or nil if it is no longer kept.
 func (g *Log) At(p Place) (*Chunk, *Entry) {
-	i := p.chunk - g.first
-	if p.chunk < g.first || i >= uint32(len(g.chunks)) || g.chunks[i] == nil || p.Index >= uint32(len(g.chunks[i].entries)) {
-		return nil, nil
+	if c := g.chunk(p.chunk); c != nil && p.Index >= c.first && p.Index < uint32(len(c.entries)) {
+		return c, &c.entries[p.Index]
 	}
-	c := g.chunks[i]
-	return c, &c.entries[p.Index]
+	return nil, nil
 }
 
 // Next is the message at p or the first after it, to which it moves p; nil at the end of the log.
 func (g *Log) Next(p *Place) (*Chunk, *Entry) {
-	if p.chunk < g.first {
-		*p = g.Start()
-	}
-	for i := p.chunk - g.first; i < uint32(len(g.chunks)); i++ {
-		if c := g.chunks[i]; c != nil && p.Index < uint32(len(c.entries)) {
+	for _, c := range g.chunks[g.find(p.chunk):] {
+		if first := (Place{c.number, c.first}); p.Before(first) {
+			*p = first
+		}
+		if p.Index < uint32(len(c.entries)) {
 			return c, &c.entries[p.Index]
 		}
-		if i+1 < uint32(len(g.chunks)) {
-			*p = Place{p.chunk + 1, 0}
+	}
+	return nil, nil
+}
+
+// Previous is the last message before p, to which it moves p; nil at the start of the log.
+func (g *Log) Previous(p *Place) (*Chunk, *Entry) {
+	for i := min(g.find(p.chunk), len(g.chunks)-1); i >= 0; i-- {
+		c := g.chunks[i]
+		if end := (Place{c.number, uint32(len(c.entries))}); end.Before(*p) {
+			*p = end
+		}
+		if p.chunk == c.number && p.Index > c.first {
+			p.Index--
+			return c, &c.entries[p.Index]
 		}
 	}
 	return nil, nil
@@ -233,11 +291,8 @@ func (g *Log) Next(p *Place) (*Chunk, *Entry) {
 func (g *Log) Check(now, retain, grace time.Duration) error {
 	bytes, messages := 0, 0
 	for _, c := range g.chunks {
-		if c == nil {
-			continue
-		}
 		bytes += c.weight()
-		messages += len(c.entries)
+		messages += c.count()
 		if now-max(c.newest+retain, c.opened+g.span) > grace {
 			return fmt.Errorf("messages of %v ago are kept, and may be for %v", now-c.newest, retain)
 		}

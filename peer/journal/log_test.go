@@ -2,20 +2,23 @@ package journal
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"hearsay/peer/wire"
 )
 
-// put adds a message of 1000 bytes that was published some time after the start.
+// put adds a message of 1000 bytes that was published some time after the start. It has an origin of its own.
 func put(g *Log, seq uint64, published, now time.Duration) Place {
-	return g.Add(Entry{Seq: seq, Published: published}, &wire.Msg{Hops: 1, Seq: seq, Body: make([]byte, 1000)}, now)
+	var o Origin
+	g.Append(&o, Entry{Published: published}, &wire.Msg{Hops: 1, Seq: seq, Body: make([]byte, 1000)}, now)
+	return o.Last
 }
 
 // numbers are those of all messages in the log, in order.
 func numbers(g *Log) (list []uint64) {
-	for p := g.Start(); ; p.Index++ {
+	for p := (Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
 			return list
@@ -66,6 +69,40 @@ func TestLogKeepsTheNewest(t *testing.T) {
 		if !kept[seq] {
 			t.Fatalf("%d made room for older ones", seq)
 		}
+	}
+}
+
+// History goes to the start of the log. Cursors find all messages in order, in both directions, and a place whose message
+// was evicted never stands for another one.
+func TestLogGrowsAtBothEnds(t *testing.T) {
+	g := New(time.Time{}, 64<<10, time.Hour)
+	o := Origin{ID: run("a", 1)}
+	g.Meet(&o)
+	at := map[uint64]Place{}
+	for i := range uint64(100) {
+		up, down := 1001+i, 1000-i
+		g.Append(&o, Entry{Published: time.Duration(up)}, &wire.Msg{Hops: 1, Seq: up, Body: make([]byte, 500)}, 0)
+		g.Prepend(&o, Entry{Published: time.Duration(down)}, &wire.Msg{Hops: 1, Seq: down, Body: make([]byte, i)}, 0)
+		at[up], at[down] = o.Last, o.first
+		forward, backward := numbers(&g), []uint64{}
+		for p := g.End(); ; {
+			_, e := g.Previous(&p)
+			if e == nil {
+				break
+			}
+			backward = append(backward, e.Seq)
+		}
+		if slices.Reverse(backward); !slices.IsSorted(forward) || len(forward) != g.Messages || !slices.Equal(forward, backward) {
+			t.Fatalf("forward %d\nbackward %d", forward, backward)
+		}
+		for seq, p := range at {
+			if _, e := g.At(p); e != nil && e.Seq != seq {
+				t.Fatalf("at the place of %d is %d", seq, e.Seq)
+			}
+		}
+	}
+	if err := g.Check(0, time.Hour, 0); err != nil || g.Bytes < g.Limit/2 {
+		t.Errorf("%d bytes are kept: %v", g.Bytes, err)
 	}
 }
 

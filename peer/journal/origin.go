@@ -19,11 +19,12 @@ type Origin struct {
 	Last      Place         // where that is
 	Published time.Duration // when that was published
 
-	// Messages up to Skipped are older than this peer, so it does not have them. The last of them was published at
-	// SkippedAt, as far as we know.
-	Skipped   uint64
-	SkippedAt time.Duration
-	Fetching  bool // somebody wants them after all
+	// The run began behind message Floor, which was published at FloorAt at the latest. History lowers it. It is 0 if
+	// no more history is wanted.
+	Floor   uint64
+	FloorAt time.Duration
+	Awaited bool   // message Floor may still come, so a reader that is owed it waits
+	Early   uint64 // the messages up to this one were published before this peer started
 
 	// Rumor is the highest number that may be false, such as one that a neighbor named without sending the message.
 	// What we lack up to it counts as published at RumorAt.
@@ -31,8 +32,22 @@ type Origin struct {
 	RumorAt time.Duration
 	Lost    uint64 // what has not come up to this one is counted as lost
 
-	born  Place  // messages in its slot before that are those of a forgotten origin
-	known uint64 // the number of its last message when it was forgotten itself; readers have had that
+	first  Place  // of the message behind Floor
+	serial uint32 // tells its messages from those of a forgotten origin in the same slot
+	known  uint64 // the number of its last message when it was forgotten itself; readers have had that
+}
+
+// add notes a message that has been put into the log.
+func (o *Origin) add(e *Entry, p Place) {
+	if o.Upto == 0 || e.Seq == o.Floor {
+		o.Floor, o.FloorAt, o.Awaited, o.first = e.Seq-1, e.Before, e.Seq > 1, p
+	}
+	o.Upto = max(o.Upto, e.Seq)
+	if e.Published < 0 {
+		o.Early = max(o.Early, e.Seq)
+	} else if e.Before < 0 {
+		o.Early = max(o.Early, e.Seq-1)
+	}
 }
 
 // Hear notes a rumor. A time that is not exact may be too late, and make history count as lost. So Hear uses it only if
@@ -49,7 +64,7 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 	if published < 0 {
 		return 0
 	}
-	return seq - min(seq, max(o.Upto, o.Skipped, o.Lost))
+	return seq - min(seq, max(o.Upto, o.Lost))
 }
 
 // mark is what is left of a forgotten Origin.
@@ -63,7 +78,8 @@ const maxForgotten = 1 << 16
 
 // Meet gives a slot to an origin. If it was here before, it goes on behind its last message.
 func (g *Log) Meet(o *Origin) {
-	o.born = g.End()
+	g.met++
+	o.serial = g.met
 	m := g.forgotten(Publisher(o.ID))
 	if o.Lost = m.lost; m.upto > 0 {
 		o.Upto, o.Published, o.known = m.upto, m.published, m.upto
@@ -101,33 +117,21 @@ func (g *Log) forgotten(publisher uint64) mark {
 func (g *Log) Slots() int { return len(g.origins) }
 
 // Of is the origin of a message, or nil if it was forgotten.
-func (g *Log) Of(p Place, e *Entry) *Origin {
-	if o := g.origins[e.Slot]; o != nil && !p.Before(o.born) {
+func (g *Log) Of(e *Entry) *Origin {
+	if o := g.origins[e.Slot]; o != nil && o.serial == e.serial {
 		return o
 	}
 	return nil
 }
 
-// Fetched says that the skipped messages of an origin have come, or will not.
-func (g *Log) Fetched(o *Origin) {
-	o.Fetching = false
-	g.fetches++
+// Extends reports whether history would extend the run of an origin: its first message has not been evicted.
+func (g *Log) Extends(o *Origin) bool {
+	_, e := g.At(o.first)
+	return o.Floor > 0 && e != nil
 }
 
-// Join puts skipped messages that have come before the others of their origin. The last of them is at a place. They
-// replace those that an earlier call put there, unless Skipped was lowered meanwhile.
-func (g *Log) Join(o *Origin, last Place) {
-	var first *Entry
-	for _, e := range g.Back(o) {
-		if e.Seq <= o.Skipped {
-			break
-		}
-		first = e
-	}
-	if first != nil {
-		first.Prev = last
-	}
-}
+// Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.
+func (g *Log) Settle() { g.settled++ }
 
 // Back yields the messages of an origin, the last first.
 func (g *Log) Back(o *Origin) iter.Seq2[Place, *Entry] {

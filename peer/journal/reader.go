@@ -8,7 +8,7 @@ import (
 )
 
 // Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
-// It gets each message that it is owed once, and those of an origin in order, whatever their order in the log.
+// It gets each message that it is owed once, and those of an origin in order.
 type Reader struct {
 	Own    bool          // read what is published here, too
 	Missed uint64        // messages that it is owed and did not get, since they are no longer kept
@@ -19,9 +19,8 @@ type Reader struct {
 	marks map[uint64]uint64 // of the position from which it goes on, by Publisher
 	read  []readUpTo        // by Origin.Slot
 
-	again   bool // messages were passed over, since others that come before them are behind them in the log,
-	waits   bool // or are being fetched
-	fetched int  // Log.fetches, when it last went through the log
+	waited             bool // it passed over messages, since history had yet to bring those before them
+	prepended, settled int  // the log's, when it last looked for such history
 }
 
 // readUpTo is how far a reader has read one origin.
@@ -65,8 +64,8 @@ func (g *Log) Tail(own bool) Reader {
 	return r
 }
 
-// Resume returns a Reader that goes on from a position, and what that has read, by Publisher.
-func (g *Log) Resume(now time.Time, p *Position, own bool) (Reader, map[uint64]uint64) {
+// Resume returns a Reader that goes on from a position.
+func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 	p.kept = g.retain
 	r := Reader{Own: own, Since: p.since.Add(-slack / 2).Sub(g.started), marks: make(map[uint64]uint64, len(p.marks))}
 	for i, m := range p.marks {
@@ -78,7 +77,7 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) (Reader, map[uint64]u
 			r.Missed += upto - m.seq
 		}
 	}
-	return r, r.marks
+	return r
 }
 
 // Position is how far r has read, which was not resumed from another position. That of a reader of others' messages only
@@ -129,10 +128,10 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 			}
 			break
 		}
-		if r.at.Index == 0 {
+		if r.at.Index == c.first {
 			g.missed(r)
 		}
-		o := g.Of(r.at, e)
+		o := g.Of(e)
 		r.at.Index++
 		if o == nil || !g.reads(r, o, e) {
 			continue
@@ -180,17 +179,13 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 	if e.Seq <= m.seq || o.Own && !r.Own {
 		return false
 	}
-	if e.Seq != m.seq+1 {
-		if _, wanted := r.Wants(o); wanted && o.Fetching {
-			r.waits = true
-			return false
-		}
-		if _, before := g.At(e.Prev); before != nil && before.Seq > m.seq {
-			r.again = true
+	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
+		if _, before := g.At(e.Prev); before != nil && before.Seq > m.seq || o.Awaited && e.Seq == o.Floor+1 {
+			r.waited = true
 			return false
 		}
 	}
-	if m.marked || e.Published >= r.Since {
+	if r.owed(m, e.Published) {
 		r.miss(m, e.Seq-1, e.Before)
 		m.marked = true
 	}
@@ -198,22 +193,19 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 	return m.marked && e.Flags&Late == 0
 }
 
-// Wants reports whether r is owed skipped messages of o, and how far it has read.
-func (r *Reader) Wants(o *Origin) (read uint64, wanted bool) {
-	m := r.upTo(o)
-	return m.seq, !o.Own && o.Skipped > m.seq && (m.marked || o.SkippedAt >= r.Since)
+// owed reports whether r is owed a message that it has not read, and that was published at the given time.
+func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
+	return m.marked || published >= r.Since
 }
 
 // miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
 // given time.
 func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
-	if !m.marked {
-		if published < r.Since {
-			return
-		}
-		if m.origin.SkippedAt < r.Since {
-			m.seq = max(m.seq, m.origin.Skipped)
-		}
+	if !r.owed(m, published) {
+		return
+	}
+	if !m.marked && r.Since >= 0 {
+		m.seq = max(m.seq, m.origin.Early)
 	}
 	if seq > m.seq {
 		r.Missed += seq - m.seq
@@ -230,12 +222,27 @@ func (g *Log) missed(r *Reader) {
 	}
 }
 
-// rereads has r go through the log again, if there is something that it passed over and can read now.
+// rereads moves r from the end of the log back to its start, if history has brought messages that r is owed. While more is
+// coming, r goes back only when it has all that it waited for. So it reads history in order, and not once for each slice.
 func (g *Log) rereads(r *Reader) bool {
-	if !r.again && (!r.waits || r.fetched == g.fetches) {
+	settled := r.settled != g.settled
+	if !settled && (!r.waited || r.prepended == g.prepended) {
 		return false
 	}
-	r.again, r.waits, r.fetched = false, false, g.fetches
-	r.at = g.Start()
-	return true
+	r.prepended, r.settled = g.prepended, g.settled
+	ready := false
+	for o := range g.all {
+		switch m := r.upTo(o); {
+		case m.seq >= o.Upto || o.Own && !r.Own || !r.owed(m, o.Published):
+		case !o.Awaited || m.seq >= o.Floor || !r.owed(m, o.FloorAt):
+			ready = true
+		case !settled:
+			return false
+		}
+	}
+	if ready {
+		r.at, r.waited = Place{}, false
+		g.missed(r)
+	}
+	return ready
 }

@@ -106,7 +106,7 @@ func TestHandshake(t *testing.T) {
 
 // What is said in the clear tells an open peer from what is no peer.
 func TestInTheClear(t *testing.T) {
-	for said, want := range map[string]string{"HELLO 2 and so on\n": ErrOtherKey.Error(), "GET / HTTP/1.1\r\n": "key: it does not speak TLS: it is not a peer"} {
+	for said, want := range map[string]string{"HELLO 3 and so on\n": ErrOtherKey.Error(), "GET / HTTP/1.1\r\n": "key: it does not speak TLS: it is not a peer"} {
 		dialed, accepted := pipe(t)
 		io.WriteString(dialed, said)
 		if _, err := New(testKey()).Server(accepted).Read(make([]byte, 1)); err == nil || err.Error() != want {

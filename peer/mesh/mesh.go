@@ -154,10 +154,13 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 }
 
 // Received counts what came over connections since the start.
-func (m *Mesh) Received() Received { return m.received }
+func (m *Mesh) Received() Received {
+	m.received.History = m.tree.History()
+	return m.received
+}
 
-// Received is how many frames came, and how many of them were messages.
-type Received struct{ Frames, Messages uint64 }
+// Received is how many frames came, how many of them were messages, and how many of those were kept as history.
+type Received struct{ Frames, Messages, History uint64 }
 
 // Full says that what is queued for conn passed the shell's high mark (true), or has drained below
 // its low mark (false).
@@ -205,11 +208,6 @@ func (m *Mesh) Renew(now time.Time, epoch uint64) { m.tree.Renew(now, wire.NewOr
 
 // Log is what readers on this machine read.
 func (m *Mesh) Log() *journal.Log { return m.tree.Log() }
-
-// Resume returns a Reader that goes on from a position.
-func (m *Mesh) Resume(now time.Time, p *journal.Position, own bool) journal.Reader {
-	return m.tree.Resume(now, p, own)
-}
 
 // LeaveFor is how long a peer that stops tries to hand on what it has.
 const LeaveFor = 2 * time.Second

@@ -36,11 +36,11 @@ func TestAloneInTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 3 {
-			newer.Send([]byte("HEARSAY 3 and what no older peer understands"))
+			newer.Send([]byte("HEARSAY 4 and what no older peer understands"))
 			time.Sleep(time.Second)
 		}
 		says("another version of the protocol", 1)
-		says("version 3, ours is 2", 1)
+		says("version 4, ours is 3", 1)
 
 		l.start(2, 1, nil)
 		time.Sleep(time.Second)

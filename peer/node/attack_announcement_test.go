@@ -37,7 +37,7 @@ func announce(forge func(v *victim, line []byte) []byte) func(*testing.T, *victi
 	return func(t *testing.T, v *victim) {
 		stranger, member := netip.MustParseAddr("127.0.0.3"), netip.MustParseAddr("127.0.0.4")
 		line := func(id int) []byte {
-			return fmt.Appendf(nil, "HEARSAY 2 %032x stranger 65535 0/3 0/6 - 0 seeking -", id)
+			return fmt.Appendf(nil, "HEARSAY 3 %032x stranger 65535 0/3 0/6 - 0 seeking -", id)
 		}
 		hear := func(data []byte, from netip.Addr) {
 			v.ears.in <- discovery.Datagram{Data: data, From: netip.AddrPortFrom(from, 50000)}
@@ -52,7 +52,7 @@ func announce(forge func(v *victim, line []byte) []byte) func(*testing.T, *victi
 			t.Error("the victim dials or answers the stranger")
 		}
 		for _, k := range status(t, v.Node).Known {
-			if k.ID == string(line(1)[len("HEARSAY 2 "):][:32]) {
+			if k.ID == string(line(1)[len("HEARSAY 3 "):][:32]) {
 				t.Error("the victim knows the stranger")
 			}
 		}
@@ -62,7 +62,7 @@ func announce(forge func(v *victim, line []byte) []byte) func(*testing.T, *victi
 // echo sends the fresh announcement of a member again and again, from an address that is not the member's.
 func echo(t *testing.T, v *victim) {
 	victim := netip.MustParseAddr("127.0.0.3")
-	line := fmt.Appendf(nil, "HEARSAY 2 %032x member 65535 0/3 0/6 - 0 seeking -", 1)
+	line := fmt.Appendf(nil, "HEARSAY 3 %032x member 65535 0/3 0/6 - 0 seeking -", 1)
 	recorded, began := keys.New(v.key).Sign(time.Now(), line), time.Now()
 	for range 100_000 {
 		v.ears.in <- discovery.Datagram{Data: recorded, From: netip.AddrPortFrom(victim, 50000)}

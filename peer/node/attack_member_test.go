@@ -106,7 +106,7 @@ func (v *victim) link(t *testing.T) *neighbor {
 
 // sayHello asks for a link as a peer that nobody can dial.
 func sayHello(c net.Conn, id wire.ID) {
-	fmt.Fprintf(c, "HELLO 2 %s stranger 65535 0/3 0/6 - 0 3600000 urgent -\n", id)
+	fmt.Fprintf(c, "HELLO 3 %s stranger 65535 0/3 0/6 - 0 3600000 urgent -\n", id)
 }
 
 func takeID(t *testing.T, v *victim) {
@@ -221,7 +221,7 @@ func forgeRoot(t *testing.T, v *victim) {
 		time.Sleep(100 * time.Millisecond)
 		return status(t, v.Node).Root == root && status(t, far.Node).Root == root
 	})
-	line := fmt.Appendf(nil, "HEARSAY 2 %s far %d 0/3 1/18 %s %d - -", far.ID(), far.Addr().Port(), root, seq)
+	line := fmt.Appendf(nil, "HEARSAY 3 %s far %d 0/3 1/18 %s %d - -", far.ID(), far.Addr().Port(), root, seq)
 	v.ears.in <- discovery.Datagram{Data: line, From: netip.AddrPortFrom(far.Addr().Addr(), 50000)}
 	for {
 		if m, err := heard.next(t, 10*time.Second); err != nil {

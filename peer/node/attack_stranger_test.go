@@ -32,7 +32,7 @@ func TestStrangersAttack(t *testing.T) {
 		{"does not hang up", false, stay, closed(wire.ReasonVerb)},
 		{"silence", false, silence(""), limit("pending")},
 		{"silence to a keyed peer", true, silence(""), limit("pending")},
-		{"a byte a second", false, silence("HELLO 2 "), limit("pending")},
+		{"a byte a second", false, silence("HELLO 3 "), limit("pending")},
 		{"a byte a second to a keyed peer", true, silence("\x16\x03\x01\x02\x00\x01"), limit("pending")},
 		{"no certificate", true, shake(func(*testing.T, *victim) *tls.Config { return &tls.Config{} }), closed(wire.ReasonKey)},
 		{"a certificate of another key", true, shake(foreign), closed(wire.ReasonKey)},
@@ -150,7 +150,7 @@ func shake(config func(*testing.T, *victim) *tls.Config) func(*testing.T, *victi
 		for range 10 {
 			c := tls.Client(v.dial(t), cfg)
 			c.SetDeadline(time.Now().Add(10 * time.Second))
-			io.WriteString(c, "HELLO 2 "+strings.Repeat("f", 32)+" stranger 65535 0/3 0/6 - 0 3600000 urgent -\n")
+			io.WriteString(c, "HELLO 3 "+strings.Repeat("f", 32)+" stranger 65535 0/3 0/6 - 0 3600000 urgent -\n")
 			if answer, _ := io.ReadAll(c); len(answer) > 0 {
 				t.Errorf("the victim said %q", answer)
 			}

@@ -60,7 +60,7 @@ type Config struct {
 	// Retain and RetainBytes bound what is kept for those who missed it. Zero means the default.
 	Retain      time.Duration
 	RetainBytes int
-	// History asks for what was said before this node started, as far as others keep it.
+	// History delivers what was said before this node started, too, as far as others keep it.
 	History bool
 	// Log receives what an operator wants to know. Nil discards it.
 	Log *slog.Logger

@@ -45,8 +45,8 @@ func TestStrangersWhoSendNonsense(t *testing.T) {
 		{"an endless line", strings.Repeat("A", 5000), wire.ReasonLine},
 		{"a frame before HELLO", "PING 1 0/3 0/6\n", wire.ReasonHandshake},
 		{"a message before HELLO", "MSG 0 1 - 0 1 - 2\nhi\n", wire.ReasonHandshake},
-		{"a broken HELLO", "HELLO 2 xyz\n", wire.ReasonFrame},
-		{"another version", hello(stranger, func(h *wire.Hello) { h.Version = 3 }), wire.ReasonVersion},
+		{"a broken HELLO", "HELLO 3 xyz\n", wire.ReasonFrame},
+		{"another version", hello(stranger, func(h *wire.Hello) { h.Version++ }), wire.ReasonVersion},
 		{"our own ID", hello(a.ID(), nil), wire.ReasonSelf},
 		{"two HELLOs", hello(stranger, nil) + hello(stranger, nil), wire.ReasonHandshake},
 		{"a body too long", hello(stranger, nil) + "MSG 0 1 - 0 1 - 65537\n", wire.ReasonBody},
@@ -81,7 +81,7 @@ func TestStrangersWhoSendNonsense(t *testing.T) {
 	}
 
 	// Those who say nothing, or half of something, lose their connection in time and hold nobody up.
-	for _, half := range []string{"", "HELLO 2 "} {
+	for _, half := range []string{"", "HELLO 3 "} {
 		c, err := net.Dial("tcp", a.Addr().String())
 		if err != nil {
 			t.Fatal(err)

@@ -49,8 +49,7 @@ func (s *Subscription) locate() {
 
 // Resume begins a subscription to what other peers say, behind a position: that of an earlier subscription, at this node
 // or another one of the mesh. Each message since then comes once and in order, as far as any peer still keeps it.
-// Message.Missed says where some are missing. Call it right after Start, and the node asks for no more than is needed.
-// The error says that the text is no position.
+// Message.Missed says where some are missing. The error says that the text is no position.
 func (n *Node) Resume(position string) (*Subscription, error) { return n.resume(position, false) }
 
 // ResumeAll is Resume for what other peers and this one say.
@@ -65,7 +64,7 @@ func (n *Node) resume(text string, own bool) (*Subscription, error) {
 		n.log.Warn("a reader goes on from a position that is older than messages are kept; what was said in between may be missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
 	}
 	s := n.begin(func(s *Subscription, now time.Time) {
-		s.reader = n.mesh.Resume(now, &p, own)
+		s.reader = n.mesh.Log().Resume(now, &p, own)
 		s.position = &p
 		if !own {
 			s.position.Pass(n.mesh.Self())

@@ -66,6 +66,7 @@ type MessageStatus struct {
 	Published  uint64 `json:"published"`
 	Delivered  uint64 `json:"delivered"`  // from others
 	Duplicates uint64 `json:"duplicates"` // copies received beyond the first
+	History    uint64 `json:"history"`    // from before the start: kept for others, and not delivered
 	Relayed    uint64 `json:"relayed"`    // copies sent
 	Missing    uint64 `json:"missing"`    // known of and not here yet
 	Retained   uint64 `json:"retained"`   // kept for those who missed them
@@ -194,7 +195,7 @@ func (s *selfTest) word(multicast bool) string {
 func messageStatus(m *mesh.Status) MessageStatus {
 	t := &m.Tree
 	return MessageStatus{
-		Published: t.Published, Delivered: t.Delivered, Duplicates: t.Duplicates, Relayed: t.Relayed,
+		Published: t.Published, Delivered: t.Delivered, Duplicates: t.Duplicates, History: t.History, Relayed: t.Relayed,
 		Missing: t.Missing + t.Gone, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
 		Grafts: t.Grafts, Prunes: t.Prunes, Delays: t.Delays,
 	}

@@ -56,7 +56,7 @@ func (s *stranger) connect(victim *node.Node) {
 	}
 	s.conn, s.in = conn, bufio.NewReader(conn)
 	conn.SetDeadline(time.Now().Add(10 * time.Second))
-	fmt.Fprintf(conn, "HELLO 2 %s stranger 65535 0/3 0/6 - 0 3600000 urgent -\n", strings.Repeat("f", 32))
+	fmt.Fprintf(conn, "HELLO 3 %s stranger 65535 0/3 0/6 - 0 3600000 urgent -\n", strings.Repeat("f", 32))
 	for _, want := range []string{"HELLO", "WELCOME"} {
 		if line, err := s.in.ReadString('\n'); err != nil || !strings.HasPrefix(line, want) {
 			conn.Close()

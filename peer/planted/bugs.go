@@ -22,7 +22,7 @@ const (
 	NoGraft
 	NoCatchUp
 	NoMarks
-	NoFetch
+	NoHistory
 	NeverPrune
 	KeepTooMuch
 	KeepTooLong
@@ -55,7 +55,7 @@ var infos = [...]Info{
 	{NoGraft, "no-graft", "what was announced and does not come is never grafted"},
 	{NoCatchUp, "no-catch-up", "the two sides of a new link do not say what they have"},
 	{NoMarks, "no-marks", "lazy links are told nothing"},
-	{NoFetch, "no-fetch", "a newcomer does not fetch what it skipped for an older peer"},
+	{NoHistory, "no-history", "a newcomer does not take what was said before it started"},
 	{NeverPrune, "never-prune", "a link that no longer leads to the root goes on bringing messages"},
 	{KeepTooMuch, "keep-too-much", "the log grows beyond its bytes"},
 	{KeepTooLong, "keep-too-long", "the log keeps what has expired"},

@@ -107,6 +107,19 @@ func (c *talk) msgOver(hops, link int, origin byte, seq uint64, age time.Duratio
 	c.bytes(link, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(age), Hops: hops, Number: int(origin - 'a'), Seq: seq, Body: fmt.Appendf(nil, "%c%d", origin, seq)}))
 }
 
+// old sends a message as history. The one before it was published a second earlier.
+func (c *talk) old(link int, origin byte, seq uint64, age time.Duration) {
+	c.t.Helper()
+	c.bytes(link, wire.AppendOld(nil, c.clock(age+time.Second)))
+	c.msg(link, origin, seq, age)
+}
+
+// more ends a slice of history.
+func (c *talk) more(link int, more bool) {
+	c.t.Helper()
+	c.bytes(link, wire.AppendMore(nil, more))
+}
+
 // say sends a frame that is written VERB [AGE] MARKS.
 func (c *talk) say(link int, line string) {
 	c.t.Helper()
@@ -200,6 +213,8 @@ func (c *talk) heard(link int, f *wire.Frame) {
 	case wire.VerbMsg:
 		c.said = append(c.said, fmt.Sprintf("%d MSG %s", link, f.Msg.Body))
 	case wire.VerbClock:
+	case wire.VerbMore:
+		c.said = append(c.said, fmt.Sprint(link, " MORE ", f.More))
 	case wire.VerbHold:
 		c.said = append(c.said, fmt.Sprint(link, " HOLD ", f.Hops))
 	default:

@@ -6,23 +6,23 @@
 //
 // # State
 //
-// An origin is one run of one publisher; its messages are numbered from 1. A peer takes them in order, and the last number
-// is its mark. All that it takes goes into one log, as it relays it (package journal), bounded by bytes and by age (the
-// retention window). After three windows of silence an origin is forgotten, except for its mark, so that no message comes
-// twice. A peer that began in the middle of an origin also knows up to which number it has skipped.
+// An origin is one run of one publisher; its messages are numbered from 1. Of each, a peer holds one run of messages. The last
+// number is its mark, and the one before the first is its floor. The messages lie in one log, as the peer relays them (package
+// journal), bounded by bytes and by age (the retention window). After three windows of silence an origin is forgotten, except
+// for its mark, so that no message comes twice.
 //
 // Everything that reads the log has a cursor in it: each [journal.Reader], and each link that carries messages. So new
 // messages, and what a neighbor lacks that is slow or was cut off, are sent in the same way. While the driver's queue for a
 // link is [Tree.Full], its cursor waits. A slow reader delays nobody: it misses what has left the log.
 //
-// For each link and origin, a peer remembers up to which number the far side says that it has all, and up to which it was
-// sent all. The first says where to ask for what we lack. The cursor sends only messages beyond both numbers. When a link
-// joins the tree or is grafted, its cursor moves back to the first message that the far side lacks.
+// For each link and origin, a peer remembers the mark that the far side told, how far it was sent messages, and what it
+// says that it lacks. The cursor sends only messages beyond the first two. When a link joins the tree or is grafted, its
+// cursor moves back to the first message that the far side lacks.
 //
 // # Rules
 //
-// A peer takes only the next message of an origin: into the log, from where readers and links get it. A lower number is a
-// duplicate. A higher one is dropped: we ask for what is missing, and get it again after that.
+// Any message may begin a run. After that a peer takes only the one behind its mark, or as history the one at its floor. A
+// number between them is a duplicate. A higher one is dropped: we ask for what is missing, and get it again after that.
 //
 // Eager links carry messages, lazy links only marks until they are grafted, as in Plumtree (Leitão, Pereira and Rodrigues,
 // "Epidemic Broadcast Trees", SRDS 2007). There, a link that brings a duplicate becomes lazy, until a tree is left. Under
@@ -42,30 +42,29 @@
 //     slower than another way. Then we more than double the wait before a graft, until our links or the tree change.
 //   - A new link begins with the marks of both sides. Neither pushes before it has those of the other.
 //
-// Since logs are bounded, messages may be gone for good. A neighbor that no longer has what we lack says GAP, and goes on
-// with what comes after it. We believe it when a second neighbor says the same, or after one second. If another neighbor
-// claims the messages, and does not keep asking for them, we wait 20 seconds. Believing moves no mark: we still take them
-// if they come. They are lost once they expire or we take a later message, which we do only from a neighbor that has said
-// GAP itself. A mark whose message has left the log is told as a GAP, so that the loss of an origin's last messages shows.
+// A newcomer takes all that its neighbors keep, so every peer can serve every other, and none searches for another. Live
+// messages come first. Neighbors know its uptime from HELLO: of an origin that is new to it, they push only what was published
+// since it started, and say SKIP for the rest. Then it takes the history:
 //
-// The mark of a GAP or SKIP that is beyond ours is a rumor. So is our own, if a duplicate is newer than our last message.
-// We pass a rumor on, as a SKIP with the present TIME, to each neighbor that has some of the origin, but less: once, and again
-// after its next ORIGIN. So a false mark reaches the publisher, with its next message at the latest. A publisher that hears
-// of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
+//   - It names its floors to one neighbor. That goes backward through its log with a second cursor, and sends one slice for
+//     each request. It adds the origins of which the newcomer has nothing. Each message lowers a floor by one.
+//   - The next neighbor is asked when that one is done, is silent for a second, or has had five seconds.
+//   - The history of an origin ends with message 1, when it has expired, or when the log has no room for it.
+//   - Readers decide what they are owed. One that is owed messages below the floor waits for them, and no other does.
 //
-// A peer is owed what was published since it started. Its neighbors know its uptime from HELLO. Of an origin that is new to
-// it, they do not push what is older. Whenever they begin in the middle, they say SKIP first. If its TIME is before our
-// start, we take the message that follows as the first. Otherwise we graft that link from message 1.
+// A neighbor that lacks what we need says so, and goes on with what comes after it. It says FLOOR if its own history may still
+// bring the messages; then we wait until they expire, since their last holder may only be cut off. Otherwise it says GAP.
 //
-// An older peer may lack skipped messages, and have no way to them but through a newcomer. When it grafts the newcomer,
-// that fetches them: it grafts its neighbors with the older peer's mark, and keeps what comes, though the numbers are below
-// its own mark. The older peer gets them when it grafts again. Other newcomers that have asked twice get them at once.
-// If only some come, it hands those on after a second. It asks for the rest until they expire, or until it believes a GAP.
-// Then it says GAP to those that had asked, for 20 seconds; a later GRAFT begins a new fetch.
+// We believe a GAP when a second neighbor says the same, or after one second. If another neighbor claims the messages, or may
+// still get them, we wait 20 seconds. Believing moves no mark: we still take the messages if they come. They are lost once they
+// expire, or once we go on without them. Behind our mark, we go on only with a message of the neighbor that we believe. Below
+// our floor, readers stop waiting, and our FLOOR becomes a GAP. A mark whose message has left the log is told as a GAP, so
+// that the loss of an origin's last messages shows.
 //
-// A reader may go on at any peer with a [journal.Position], the marks that it has read, and is owed what comes after them. A
-// peer that gets the position before it hears of an origin grafts with the position's mark, and begins there. One that has
-// begun with later messages fetches the earlier ones, as it does for a neighbor.
+// The mark of a GAP, FLOOR or SKIP that is beyond ours is a rumor. So is our own, if a duplicate is newer than our last
+// message. We pass a rumor on, as a SKIP with the present TIME, to each neighbor that has some of the origin, but less: once,
+// and again after its next ORIGIN. So a false mark reaches the publisher, with its next message at the latest. A publisher
+// that hears of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
 //
 // Publishers may be faster than another peer. A peer that sees that the cursor of a link is a sixteenth of the log behind says
 // HOLD to its other neighbors in the tree, and they to theirs, until half of that is left. Meanwhile the publishers share
@@ -85,24 +84,27 @@
 //	ORIGIN     the number by which I call an origin from now on, the same on every link
 //	CLOCK TIME what my clock shows now, so that you can convert every TIME that follows
 //	MSG        a message, and the TIME at which it was published
-//	IHAVE      I have everything up to these marks, and no more. Without any, on a new link: that was all
-//	GRAFT      push what I lack, once. A mark says what I have of an origin: push all after it, however old
+//	IHAVE      these are my marks. Without any, on a new link: that was all
+//	GRAFT      push what lies behind my marks, once. Those that I list replace what you think of them
 //	FOLLOW     you lead to the root: push what I lack from now on, and I do the same
 //	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
-//	GAP        I no longer have what you lack up to this mark. The last of it was published at TIME
+//	SKIP       there are messages up to this mark, and I do not push them. The last of them was published at TIME
+//	GAP        I no longer have what you lack up to this mark; TIME likewise
+//	FLOOR      I do not have it yet, and tell you when that changes, by FLOOR or GAP
+//	HISTORY    I want the messages up to these marks, the newest first. Without any: send the next slice
+//	OLD TIME   the next MSG is history. The message before it was published at TIME
+//	MORE FLAG  the slice ends here. MORE 0: it was the last
 //	HOLD HOPS  a peer on my side cannot keep up: publish slowly, and tell the others in the tree, with one HOP less.
 //	           HOLD 0: all can keep up again
-//	SKIP       I do not push what comes up to this mark. The last of it was published at TIME, before you started, or
-//	           before I did; or it is a rumor. If you are owed it, graft me
 //
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order.
 //   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long
 //     as a neighbor keeps the true ones. A forged message may replace a true one. SECURITY.md says what else a liar can do.
-//   - Every message that we keep and the far side of an eager link lacks is at the link's cursor or after it, or the cursor
-//     is about to be moved back.
-//   - While a neighbor has what we lack, a time is set for the next graft.
+//   - The messages of an origin lie in the log in the order of their numbers.
+//   - Every message that an eager link has yet to push is at its cursor or after it, or the cursor is about to move back.
+//   - While a neighbor has what we lack, a time is set for the next graft, or the next request for history.
 //   - A frame in the log is never changed, so that all links send the same bytes.
 //   - Everything that grows has a limit, in limits.go or package journal. The first 512 origins whose messages a link
 //     brings get a seat: a full table never forgets them to make room, not even when that link is gone.

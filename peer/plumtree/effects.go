@@ -74,7 +74,7 @@ func (l *link) way(a *arrival) string {
 	switch {
 	case a.pushed:
 		return reasonEager
-	case l.catchUp.Asked > 0:
+	case a.old, l.catchUp.Asked > 0:
 		return reasonCatchUp
 	}
 	return reasonGraft

@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// sendUpTo sends a GAP or SKIP for all messages up to seq, which was published at the given time.
+// sendUpTo sends a GAP, FLOOR or SKIP for all messages up to seq, which was published at the given time.
 func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []byte, o *journal.Origin, seq uint64, published instant) {
 	t.tellClock(l)
 	t.name(l, o)
@@ -17,69 +17,113 @@ func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []
 	t.send(l, write(nil, t.clock(published), wire.Mark{Number: o.Slot, Seq: seq}))
 }
 
-// onUpTo takes a GAP or SKIP. Its mark is a rumor: tell passes it on, so that a false one reaches the publisher.
+// tellHole tells the far side that we lack the messages before e, if message next is among them. It reports whether it is.
+func (t *Tree) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint64) bool {
+	if _, before := t.log.At(e.Prev); before != nil && before.Seq >= next {
+		return false
+	}
+	t.tellFloor(l, o, e.Seq-1, e.Before)
+	return true
+}
+
+// tellFloor tells the far side that we lack the messages up to seq: by FLOOR if history may still bring them, otherwise by
+// GAP. After a FLOOR, tell says what becomes of it.
+func (t *Tree) tellFloor(l *link, o *journal.Origin, seq uint64, published instant) {
+	write, v := wire.AppendGap, &l.views[o.Slot]
+	if v.toldFloor = 0; o.Awaited && seq == o.Floor {
+		write, v.toldFloor = wire.AppendFloor, seq
+	}
+	t.sendUpTo(l, write, o, seq, published)
+}
+
+// onUpTo takes a GAP, FLOOR or SKIP. Its mark is a rumor: tell passes it on, so that a false one reaches the publisher.
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
-	take, share := t.onSkip, maxStrangers
+	share := maxStrangers
 	if verb == wire.VerbGap {
-		take, share = t.onGap, maxStrangers/2 // what is gone leaves room for what can be had
+		share /= 2 // what is gone leaves room for what can be had
 	}
 	o := t.originOf(l, m.Number, share)
 	if o == nil || t.forged(o, m.Seq, nil) || o.Own {
 		return
 	}
-	if l.views[o.Slot].rumor = max(l.views[o.Slot].rumor, m.Seq); m.Seq > o.Upto {
-		o.Hear(m.Seq, at, verb == wire.VerbGap)
+	v := &l.views[o.Slot]
+	if v.rumor = max(v.rumor, m.Seq); m.Seq > o.Upto {
+		o.Hear(m.Seq, at, verb != wire.VerbSkip)
 		t.toldSoon()
 	}
-	take(l, o, m.Seq, at)
+	if verb == wire.VerbSkip {
+		v.skip, v.skipAt = m.Seq, at
+	} else {
+		t.onFloor(l, o, m.Seq, at, verb == wire.VerbGap)
+	}
 }
 
 // lose counts what we lack up to seq as lost, if we are owed it.
 func (t *Tree) lose(o *origin, seq uint64, published instant) {
 	if n := o.Lacks(seq, published); n > 0 {
-		o.Lost, t.stats.Lost = seq, min(t.stats.Lost+n, wire.MaxSeq)
-		t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: seq - n + 1, Seq: seq})
+		o.Lost = seq
+		t.lost(o, n, seq)
 	}
 }
 
-// onGap learns that l keeps nothing that we lack up to seq, which was published at the given time.
-func (t *Tree) onGap(l *link, o *origin, seq uint64, at instant) {
+// lost counts n messages up to seq.
+func (t *Tree) lost(o *origin, n, seq uint64) {
+	t.stats.Lost = min(t.stats.Lost+n, wire.MaxSeq)
+	t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: seq - n + 1, Seq: seq})
+}
+
+// onFloor learns that l keeps nothing that we lack up to seq, which was published at the given time.
+func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 	v := &l.views[o.Slot]
-	news := v.gone <= o.Upto // a gap that only grows is not waited for anew
+	news := !v.gone || v.floor < o.next() // a gap that only grows is not waited for anew
 	if news {
 		v.goneSince = t.now
 	}
 	v.learn(seq)
-	v.gone, v.goneAt = seq, at
-	if seq <= o.Upto {
+	v.floor, v.floorAt, v.gone = seq, at, gone
+	if o.Floor > 0 || o.Upto == 0 {
+		t.askHistoryIn(0)
+	}
+	if v.has <= l.after(o) {
 		return
 	}
 	l.progress = t.now
 	t.miss(o)
-	if news && o.from == l && !(l.offers(o) && t.believes(l, o)) {
+	if o.from == l && (seq <= o.Upto || news && !(l.offers(o) && t.believes(l, o))) {
 		o.patience = 0 // it has answered: the next one is grafted at once
 		t.arm(o, 0)
 	}
 }
 
-// believes reports whether we may go on after what l says is gone of o. The answer is not stored, so one neighbor's lie
-// decides nothing about another link.
-func (t *Tree) believes(l *link, o *origin) bool {
-	v := &l.views[o.Slot]
-	published := max(v.goneAt, o.Published) // what follows a message is no older
-	waited := t.now - max(v.goneSince, o.touched)
-	switch {
-	case v.gone <= o.Upto, published < t.since, t.expired(published): // nothing is gone that we are owed and a peer may keep
-		return true
-	case t.kept(o, o.Upto, v.gone):
-		return waited >= claimPatience
+// next is the lowest number that we wait for.
+func (o *origin) next() uint64 {
+	if o.Floor > 0 {
+		return o.Floor
 	}
-	return waited >= gapPatience || t.anyView(o, func(x *view) bool { return x != v && x.gone > o.Upto })
+	return o.Upto + 1
 }
 
-// kept reports whether a neighbor seems to keep a message of o after one number and up to another.
-func (t *Tree) kept(o *origin, after, upto uint64) bool {
-	return t.anyView(o, func(v *view) bool { return min(v.claims, upto) > max(v.gone, after) && t.now >= v.stuck })
+// believes reports whether we may go on after what l lacks of o. The answer is not stored, so one neighbor's lie decides
+// nothing about another link.
+func (t *Tree) believes(l *link, o *origin) bool {
+	v := &l.views[o.Slot]
+	published := max(v.floorAt, o.Published) // what follows a message is no older
+	return o.Upto == 0 || v.floor <= o.Upto || t.expired(published) || t.isGone(o, v, o.Upto, v.floor, o.touched)
+}
+
+// isGone reports whether we believe a neighbor that the messages of o after one number and up to another are gone. The last
+// message before or after them came at the given time.
+func (t *Tree) isGone(o *origin, v *view, after, upto uint64, came instant) bool {
+	waited := t.now - max(v.goneSince, came)
+	switch {
+	case !v.gone || v.floor < upto:
+		return false
+	case t.anyView(o, func(x *view) bool {
+		return min(x.has, upto) > max(x.floor, after) || after == o.Upto && !x.gone && x.floor > after
+	}):
+		return waited >= claimPatience
+	}
+	return waited >= gapPatience || t.anyView(o, func(x *view) bool { return x != v && x.gone && x.floor > after })
 }
 
 // anyView reports whether f is true of what some neighbor has of o.

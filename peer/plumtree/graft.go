@@ -19,7 +19,7 @@ type missing struct {
 // offers reports whether l may have a message of o that we wait for.
 func (l *link) offers(o *origin) bool {
 	v := &l.views[o.Slot]
-	return (v.has > l.after(o) || v.claims > o.Upto) && v.gone < v.has
+	return v.has > max(l.after(o), v.floor)
 }
 
 // offered reports whether any link does.
@@ -83,7 +83,7 @@ func (t *Tree) onDue(o *origin) {
 	case l == nil || planted.On(planted.NoGraft): // all say that it is gone, and that is not settled yet
 		t.arm(o, gapPatience)
 	case t.now-o.since > t.cfg.Retain:
-		l.views[o.Slot].has, l.views[o.Slot].claims = o.Upto, o.Upto // it never had that
+		l.views[o.Slot].has = o.Upto // it never had that
 		t.arm(o, 0)
 	default:
 		t.graft(l, o)
@@ -115,22 +115,12 @@ func (t *Tree) graft(l *link, o *origin) {
 		x.patience = min(max(graftPatience, 2*t.late.delay(t.now), 2*x.patience), patienceMax)
 		t.arm(x, x.patience)
 		t.out.Events = append(t.out.Events, Event{Kind: Grafted, Start: t.when(t.now), End: t.when(t.now), Conn: l.conn, Origin: x.ID, From: x.Upto + 1, Seq: l.views[x.Slot].has})
-		owed := t.anyView(x, func(v *view) bool { return v.owed })
-		if x.Upto > 0 || owed || t.now-x.since >= 3*graftPatience { // or l knows where we begin
-			marks = t.lacks(l, x, min(l.after(x), l.views[x.Slot].has-1), marks)
+		if x.Upto > 0 || t.now-x.since >= 3*graftPatience { // or l knows where we begin
+			t.name(l, &x.Origin)
+			l.views[x.Slot].told = x.Upto
+			marks = append(marks, wire.Mark{Number: x.Slot, Seq: x.Upto})
 		}
 	}
-	t.sendGraft(l, marks)
-}
-
-// lacks adds to the marks of a GRAFT that we lack messages of o after a number.
-func (t *Tree) lacks(l *link, o *origin, after uint64, marks []wire.Mark) []wire.Mark {
-	t.name(l, &o.Origin)
-	l.views[o.Slot].told = after
-	return append(marks, wire.Mark{Number: o.Slot, Seq: after})
-}
-
-func (t *Tree) sendGraft(l *link, marks []wire.Mark) {
 	for len(marks) > wire.MaxMarks {
 		t.send(l, wire.AppendGraft(nil, marks[:wire.MaxMarks]))
 		marks = marks[wire.MaxMarks:]
@@ -148,25 +138,12 @@ func (t *Tree) onGraft(l *link, marks []wire.Mark) {
 		if o == nil {
 			continue
 		}
-		v := &l.views[o.Slot]
-		if m.Seq < v.claims && v.asked == m.Seq+1 {
-			v.stuck = t.now + 2*fetchEvery
-		}
-		if v.asked = m.Seq + 1; m.Seq < o.Skipped && !t.expired(o.SkippedAt) && t.now >= v.denied {
-			if t.fetch(o, m.Seq); o.past == nil || m.Seq >= o.past.upto || t.now-o.past.moved <= fetchEvery {
-				continue // unless the fetch has stalled, and has brought some of what it lacks
-			}
-		}
 		if m.Seq >= o.Upto && o.Upto > 0 { // it expects too much of us
 			t.name(l, &o.Origin)
 			t.send(l, wire.AppendIHave(nil, []wire.Mark{{Number: o.Slot, Seq: o.Upto}}))
 		}
-		if v.claims == 0 && m.Seq > 0 { // it may have the mark from a false SKIP, so we answer with our own
-			m.Seq = min(m.Seq, max(o.Upto, 1)-1)
-			v.begins = m.Seq
-		}
 		push = push || o.Upto > m.Seq
-		v.sent, v.whole = m.Seq, true // but it may have what comes later
+		l.views[o.Slot].sent = m.Seq
 		if _, e := t.log.At(o.Last); e == nil && o.Upto > m.Seq {
 			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
 		}

@@ -25,6 +25,8 @@ func TestLies(t *testing.T) {
 		{"SKIP 90s a." + all},
 		{"SKIP 1s a." + all},
 		{"SKIP 90s a." + all, "GRAFT a.5", "GAP 90s a." + all},
+		{"FLOOR 1s a." + all},
+		{"SKIP 90s a." + all, "IHAVE a." + all, "HISTORY a." + all},
 		{"GRAFT a." + all, "GRAFT s." + all},
 		{"GAP 1s s." + all, "SKIP 1s s." + all},
 	} {
@@ -209,16 +211,18 @@ func TestAskedAgain(t *testing.T) {
 	}
 }
 
-// Nor does a neighbor that wants ever more of what we have skipped have us ask others all the time.
-func TestFetchesAreFew(t *testing.T) {
+// Nor does a neighbor that wants what we lack make us ask others.
+func TestNoSearchForOthers(t *testing.T) {
 	c := newTalk(t, 2)
 	c.say(2, "SKIP 90s a.1000")
 	c.msg(2, 'a', 1001, 0)
 	c.said = nil
-	for seq := 999; seq >= 0; seq-- {
+	for seq := 999; seq > 0; seq-- {
 		c.say(1, fmt.Sprintf("GRAFT a.%d", seq))
 	}
-	c.want("it asks twice", "1 GRAFT a.999", "2 GRAFT a.999", "1 IHAVE a.1001", "2 IHAVE a.1001", "1 GRAFT a.0", "2 GRAFT a.0")
+	if i := slices.IndexFunc(c.said, func(s string) bool { return s != "1 FLOOR a.1000" && s != "1 MSG a1001" }); i >= 0 {
+		t.Errorf("it says %q", c.said[i])
+	}
 }
 
 func TestOutOfTurn(t *testing.T) {
@@ -256,13 +260,20 @@ func TestNonsense(t *testing.T) {
 		}
 		for range rapid.IntRange(1, 80).Draw(r, "steps") {
 			link := rapid.IntRange(1, 3).Draw(r, "link")
-			switch what := rapid.SampledFrom([]string{"MSG", "MSG", "MSG", "IHAVE", "GRAFT", "GAP", "SKIP", "PRUNE", "wait", "link", "full", "empty"}).Draw(r, "what"); what {
+			switch what := rapid.SampledFrom([]string{"MSG", "MSG", "MSG", "IHAVE", "GRAFT", "GAP", "SKIP", "FLOOR", "OLD", "OLD", "HISTORY", "HISTORY", "MORE", "PRUNE", "wait", "link", "full", "empty"}).Draw(r, "what"); what {
 			case "MSG":
 				d, _ := time.ParseDuration(age.Draw(r, "age"))
 				c.msg(link, rapid.SampledFrom([]byte("aabbcs")).Draw(r, "origin"), seq.Draw(r, "seq"), d)
+			case "OLD":
+				c.say(link, what+" "+age.Draw(r, "age"))
+			case "MORE":
+				c.more(link, rapid.Bool().Draw(r, "more"))
+			case "HISTORY":
+				c.say(link, what+mark())
+				c.say(link, what)
 			case "IHAVE", "GRAFT":
 				c.say(link, what+mark()+mark())
-			case "GAP", "SKIP":
+			case "GAP", "SKIP", "FLOOR":
 				c.say(link, what+" "+age.Draw(r, "age")+mark())
 			case "PRUNE":
 				c.say(link, what)
@@ -292,7 +303,7 @@ func TestForgottenOriginGoesOn(t *testing.T) {
 		c := newTalk(t, 1, func(c *Config) { c.History = history })
 		p := journal.NewPosition(c.now, c.tree.cfg.Retain)
 		p.Read(letter('a'), 1, c.now)
-		resumed, slow := c.tree.Resume(c.now, &p, false), c.tree.log.Tail(false)
+		resumed, slow := c.tree.log.Resume(c.now, &p, false), c.tree.log.Tail(false)
 		for seq := range uint64(5) {
 			c.msg(1, 'a', seq+1, 0)
 		}
@@ -302,7 +313,7 @@ func TestForgottenOriginGoesOn(t *testing.T) {
 		if c.tree.byName[letter('a')] != nil {
 			t.Fatal("it is not forgotten")
 		}
-		late := c.tree.Resume(c.now, &p, false)
+		late := c.tree.log.Resume(c.now, &p, false)
 		c.msg(1, 'a', 6, 0)
 		for r, missed := range map[*journal.Reader]uint64{&c.reader: 0, &resumed: 0, &slow: 4, &late: 4} {
 			c.tree.log.Read(r, nil, 10)
@@ -310,20 +321,6 @@ func TestForgottenOriginGoesOn(t *testing.T) {
 				t.Errorf("a reader is told that it missed %d messages, and not %d", r.Missed, missed)
 			}
 		}
-	}
-}
-
-func TestInventedOriginsEndNoFetch(t *testing.T) {
-	c := newTalk(t, 2)
-	c.say(2, "SKIP 90s a.10")
-	p := journal.NewPosition(c.now, c.tree.cfg.Retain)
-	p.Read(letter('a'), 5, c.now)
-	c.tree.Resume(c.now, &p, false)
-	c.hear()
-	c.invent(1, rand.New(rand.NewPCG(1, 1)), maxOrigins+1000)
-	c.wait(3 * time.Second)
-	if !slices.Contains(c.said, "2 GRAFT a.5") {
-		t.Errorf("the fetch is dropped; origin known: %v", c.tree.byName[letter('a')] != nil)
 	}
 }
 

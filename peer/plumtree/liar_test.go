@@ -40,7 +40,7 @@ func liarComesFirst(n *network) {
 	n.join(liar, victims[1])
 	lies := func() {
 		for range 1 + n.rng.IntN(8) {
-			verbs := []string{"IHAVE", "GRAFT", "SKIP 0", "SKIP 3500000", "SKIP 3600000", "GAP 0", "GAP 3500000", "GAP 3600000"}
+			verbs := []string{"IHAVE", "GRAFT", "SKIP 0", "SKIP 3500000", "SKIP 3600000", "GAP 0", "GAP 3500000", "GAP 3600000", "FLOOR 0", "FLOOR 3600000", "HISTORY"}
 			seqs := []uint64{1, 5, 9, 10, 11, 15, wire.MaxSeq}
 			line := fmt.Sprintf("%s 0.%d", verbs[n.rng.IntN(len(verbs))], seqs[n.rng.IntN(len(seqs))])
 			to := victims[n.rng.IntN(2)]

@@ -14,6 +14,7 @@ const (
 	// maxStrangers is the most origins that one link may announce before a message of them has come: "strangers". What it
 	// announces beyond that comes along when the link is grafted. A GAP adds one only up to half of that.
 	maxStrangers = 256
+	// "history" counts old messages that came in vain: the log was full, they had expired, or we had them.
 )
 
 const (
@@ -62,10 +63,14 @@ const (
 	// log, at most once in rewindEvery.
 	rewindSteps = 512
 	rewindEvery = 100 * time.Millisecond
-	// fetchEvery is how often a newcomer asks its neighbors for skipped messages that do not come.
-	fetchEvery = time.Second
-	// startSlack allows for what we know wrongly of when the far peer started.
-	startSlack = time.Second
+	// historyPause lies between two slices of history on one link, so a neighbor gets at most 64 MiB of it in a second.
+	historyPause = time.Millisecond
+	// historyPatience is how long a neighbor may take to send any history, and historyTurn how long it is asked before the
+	// next one is. Otherwise a liar could keep us busy with its inventions.
+	historyPatience = time.Second
+	historyTurn     = 5 * time.Second
+	// startSlack allows for the time that a neighbor's HELLO took. If it is too short, messages come as history.
+	startSlack = 20 * time.Millisecond
 
 	// holdShare of the log is how far a link may be behind before it holds publishers back: seconds before messages are
 	// lost, and so little that others do not wait long behind a burst.

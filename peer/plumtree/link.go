@@ -24,8 +24,15 @@ type link struct {
 	rewind   bool    // at is to be set anew,
 	rewindAt instant // but not before
 	pushAt   instant // it gets nothing before
-	again    bool    // messages were passed over, since others that come before them are behind them in the log
 	clock    instant // when it was last told our clock
+
+	// back is the cursor that goes backward through the log while the far side takes history. At other times it is zero.
+	back       journal.Place
+	wantsSlice bool    // the far side has asked for the next slice,
+	sliceAt    instant // and does not get it before
+	restsUntil instant // we do not ask it for history before
+	old        bool    // its next message is history,
+	oldBefore  instant // and follows one that was published then
 
 	frames journal.Frames // messages that are about to be sent: those that lie side by side in the log go as one
 
@@ -52,38 +59,33 @@ type link struct {
 
 // view is what a link's far side has of one origin.
 type view struct {
-	has    uint64  // it says that it has everything up to has, or can get it
-	claims uint64  // it says that it has everything up to claims
-	sent   uint64  // and with what we have sent it has everything up to sent
-	told   uint64  // it knows that we have everything up to told
+	has    uint64  // its mark, as it says
+	sent   uint64  // its mark, with what we have sent
+	told   uint64  // our mark, as it knows it
 	rumor  uint64  // it knows that there are said to be messages up to rumor
-	begins uint64  // it asked to begin after this message, and may have none at all
+	skip   uint64  // it does not push the messages up to skip,
+	skipAt instant // of which the last was published then
 	named  bool    // it knows our number for the origin
-	whole  bool    // it wants everything after sent, however old
-	asked  uint64  // the first message that its last GRAFT asked for
-	stuck  instant // until then it counts as fetching in vain, since it asked twice for a message below its own mark
-	denied instant // until then it is told that what we have skipped is gone, since we fetched that in vain
 
-	gone      uint64  // it keeps nothing that we lack up to gone,
-	goneAt    instant // which was published then, at the latest
-	goneSince instant // when it first said so
-	skip      uint64  // its last SKIP ended with this message,
-	skipAt    instant // which was published then,
-	owed      bool    // and is owed to us
+	floor     uint64  // it keeps nothing that we lack up to floor,
+	floorAt   instant // which was published then, at the latest
+	gone      bool    // and does not expect to get it,
+	goneSince instant // as it first said then
+
+	toldFloor uint64 // we told it that we have yet to get the messages up to toldFloor
+	wants     uint64 // the next message of history that it has asked for
 }
 
-// fresh reports whether the far side has nothing of the origin. It is owed what was published since it started.
-func (v *view) fresh() bool { return v.sent == 0 && !v.whole }
+// fresh reports whether the far side has nothing of the origin. It is pushed what was published since it started.
+func (v *view) fresh() bool { return v.sent == 0 }
 
 // skips reports whether a message of the origin in a slot is not pushed to the far side, since it is too old for it.
 func (l *link) skips(slot int, published instant) bool {
 	return published < l.since && l.views[slot].fresh()
 }
 
-// learn notes that the far side says to have everything up to seq.
-func (v *view) learn(seq uint64) {
-	v.has, v.claims, v.sent = max(v.has, seq), max(v.claims, seq), max(v.sent, seq)
-}
+// learn notes that the far side has come as far as message seq.
+func (v *view) learn(seq uint64) { v.has, v.sent = max(v.has, seq), max(v.sent, seq) }
 
 // named is what one of the far side's numbers stands for.
 type named struct {
@@ -122,6 +124,9 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.late.forget()
 	if t.eager(l) {
 		t.late.hurry = t.now + hurryFor
+	}
+	if l == t.history.from {
+		t.endHistory()
 	}
 	if l == t.way {
 		t.way = nil // until Follow says more

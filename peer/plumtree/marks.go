@@ -46,11 +46,8 @@ func (t *Tree) tell(l *link, all bool) {
 			t.name(l, &o.Origin)
 			t.send(l, wire.AppendSkip(nil, t.clock(t.now), wire.Mark{Number: o.Slot, Seq: o.Rumor}))
 		}
-		if o.Upto == 0 {
-			if knows := v.has >= o.Skipped && v.skipAt+startSlack >= o.SkippedAt; !knows && o.Skipped > v.told && !t.expired(o.SkippedAt) {
-				t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Skipped, o.SkippedAt)
-			}
-			continue
+		if v.toldFloor > 0 && (v.toldFloor != o.Floor || !o.Awaited) {
+			t.tellFloor(l, &o.Origin, o.Floor, o.FloorAt)
 		}
 		_, last := t.log.At(o.Last)
 		switch old := l.skips(o.Slot, o.Published); {
@@ -60,6 +57,7 @@ func (t *Tree) tell(l *link, all bool) {
 			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
 		case old:
 			t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
+			fallthrough
 		case all || !l.grafted && !t.eager(l):
 			t.name(l, &o.Origin)
 			v.told = o.Upto
@@ -82,9 +80,10 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 			o.patience = min(o.patience, graftPatience)
 			t.arm(o, o.patience)
 		}
-		l.views[o.Slot].has = l.views[o.Slot].claims // a mark replaces what a SKIP suggested
-		if l.views[o.Slot].learn(m.Seq); m.Seq > o.Upto {
+		if l.views[o.Slot].learn(m.Seq); m.Seq > l.after(o) {
 			t.miss(o)
+		} else if o.Upto == 0 {
+			t.askHistoryIn(0)
 		}
 	}
 	if len(marks) == 0 && !l.ready {
@@ -98,9 +97,11 @@ func (l *link) expects(f *wire.Frame) bool {
 	switch f.Verb {
 	case wire.VerbMsg:
 		return l.clocked && !unnamed(wire.Mark{Number: f.Msg.Number})
-	case wire.VerbGap, wire.VerbSkip:
+	case wire.VerbOld:
+		return l.clocked
+	case wire.VerbGap, wire.VerbSkip, wire.VerbFloor:
 		return l.clocked && !unnamed(f.Marks[0])
-	case wire.VerbIHave, wire.VerbGraft:
+	case wire.VerbIHave, wire.VerbGraft, wire.VerbHistory:
 		return !slices.ContainsFunc(f.Marks, unnamed)
 	}
 	return true
@@ -138,4 +139,5 @@ func (t *Tree) begun(l *link) {
 	if l == t.way {
 		t.follow()
 	}
+	t.askHistoryIn(0)
 }

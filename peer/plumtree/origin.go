@@ -19,16 +19,16 @@ type origin struct {
 	by        *link   // that brought message Upto, or announced the origin
 	touched   instant // when Upto last moved
 	awaited   instant // since when message Upto was known to be missing, before it came
-	past      *past   // skipped messages that are being fetched; nil if there are none
+	loweredAt instant // when Floor last moved
+	givenUp   bool    // readers were told not to wait for its history
 
 	missing
 }
 
-// after is the number after which we want the messages of o from l. What other neighbors call too old for us is skipped
-// only if l agrees.
+// after is the number after which we expect l to push the messages of o.
 func (l *link) after(o *origin) uint64 {
-	if v := &l.views[o.Slot]; o.Upto == 0 && (!v.owed || v.skip > o.Skipped) {
-		return o.Skipped
+	if o.Upto == 0 {
+		return l.views[o.Slot].skip
 	}
 	return o.Upto
 }
@@ -50,12 +50,12 @@ func (t *Tree) seat(o *origin, share *int) {
 }
 
 // makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
-// come, and of several the one that has been silent for longest. It spares our own and those being fetched if it can.
+// come, and of several the one that has been silent for longest. It spares our own if it can.
 func (t *Tree) makeRoom() {
 	var least *origin
 	for i := 0; i < roomDraws || least == nil; i++ {
 		o := t.origins[t.rng.IntN(len(t.origins))]
-		stays := o == t.self || o.share != nil || i < roomDraws && (o.Own || o.past != nil)
+		stays := o == t.self || o.share != nil || i < roomDraws && o.Own
 		if !stays && (least == nil || o.taken < least.taken || o.taken == least.taken && o.touched < least.touched) {
 			least = o
 		}
@@ -69,7 +69,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	if len(t.origins) >= maxOrigins {
 		t.makeRoom()
 	}
-	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, SkippedAt: unknown, RumorAt: unknown}, touched: t.now}
+	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, touched: t.now}
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
 		l.views = append(l.views, make([]view, t.log.Slots()-len(l.views))...)

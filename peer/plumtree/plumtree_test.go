@@ -51,12 +51,12 @@ func TestGraftTwice(t *testing.T) {
 	c.wait(2 * ihaveDelay)
 	c.want("a link that is not in the tree gets marks", "1 MSG one", "1 MSG two", "2 IHAVE s.2")
 	c.say(2, "GRAFT s.1")
-	c.want("a graft brings what comes after its mark", "2 SKIP s.1", "2 MSG two")
+	c.want("a graft brings what comes after its mark", "2 MSG two")
 	c.publish("three")
 	c.wait(2 * ihaveDelay)
 	c.want("and no more", "1 MSG three", "2 IHAVE s.3")
 	c.say(2, "GRAFT s.2")
-	c.want("a second one", "2 SKIP s.2", "2 MSG three")
+	c.want("a second one", "2 MSG three")
 	c.publish("four")
 	c.want("brings what is new, too", "1 MSG four", "2 MSG four")
 	c.say(2, "PRUNE")
@@ -213,7 +213,7 @@ func TestGapIsSaid(t *testing.T) {
 		c.publish(big)
 	}
 	c.said = nil
-	c.say(1, "GRAFT s.0")
+	c.say(1, "GRAFT s.1")
 	if len(c.said) < 2 || c.said[0] != "1 GAP s.6" {
 		t.Fatalf("got %.40q, want a gap and what is left", c.said)
 	}

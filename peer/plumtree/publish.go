@@ -27,27 +27,27 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 		return ErrBusy
 	}
 	o := t.self
-	if !planted.On(planted.ReuseSequence) || o.Upto%50 != 49 {
-		o.Upto++
+	m := wire.Msg{Time: t.clock(t.now), Hops: 1, Number: o.Slot, Seq: t.Next(), Body: body}
+	if planted.On(planted.ReuseSequence) && o.Upto%50 == 49 {
+		m.Seq--
 	}
-	m := wire.Msg{Seq: o.Upto, Body: body}
 	var ctx wire.Context
 	if t.cfg.Sample != nil || parent.Valid() {
-		ctx = wire.MessageContext(o.ID, o.Upto, parent)
+		ctx = wire.MessageContext(o.ID, m.Seq, parent)
 		ctx.Sampled = t.cfg.Sample != nil && t.cfg.Sample(parent, ctx.Trace)
 	}
 	if ctx.Sampled || parent.Valid() {
 		m.Context = ctx // its span is this hop's, too
 	}
-	o.Last = t.keep(o, journal.Entry{Seq: o.Upto, Published: t.now, Before: o.Published, Prev: o.Last, Flags: journal.Own}, &m, wire.SpanID{})
-	o.touched, o.Published = t.now, t.now
+	t.log.Append(&o.Origin, journal.Entry{Published: t.now, Before: o.Published, Flags: journal.Own}, &m, t.now)
+	o.touched = t.now
 	t.toldSoon()
 	t.due = t.log.End()
 	t.stats.Published++
 	if ctx.Sampled {
 		t.out.Events = append(t.out.Events, Event{
 			Kind: Published, Start: t.when(t.now), End: t.when(t.now), Context: ctx, Parent: parent,
-			Origin: o.ID, From: o.Upto, Seq: o.Upto, Size: len(body), Links: t.relays(o),
+			Origin: o.ID, From: o.Upto, Seq: o.Upto, Size: len(body), Links: t.relays(o, o.Upto),
 		})
 	}
 	return nil

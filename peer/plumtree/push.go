@@ -14,8 +14,7 @@ func (t *Tree) push(l *link) {
 	for left, relayed := sliceBytes, t.stats.Relayed; ; {
 		c, e := t.log.Next(&l.at)
 		if e == nil {
-			l.rewind = l.again
-			l.grafted = l.grafted && (l.again || t.now < l.until)
+			l.grafted = l.grafted && t.now < l.until
 			break
 		}
 		if left <= 0 {
@@ -24,9 +23,8 @@ func (t *Tree) push(l *link) {
 			}
 			break
 		}
-		o := t.log.Of(l.at, e)
 		l.at.Index++
-		left -= t.offer(l, o, c, e)
+		left -= t.offer(l, t.log.Of(e), c, e)
 	}
 	t.flush(l)
 }
@@ -38,8 +36,10 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	if o == nil || e.Seq <= v.sent || l.skips(int(e.Slot), e.Published) {
 		return 4
 	}
-	if (e.Seq != v.sent+1 || v.sent > 0 && v.sent == v.begins) && !t.jump(l, o, e) {
-		return 4
+	if v.fresh() && e.Seq > 1 {
+		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
+	} else if e.Seq != v.sent+1 {
+		t.tellHole(l, o, e, v.sent+1)
 	}
 	v.sent, v.told = e.Seq, max(v.told, e.Seq)
 	t.tellClock(l)
@@ -57,22 +57,6 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	}
 	t.stats.Relayed++
 	return len(frame)
-}
-
-// jump says why what comes before a message is not pushed. It reports false if that is to be pushed first, since it lies
-// behind the message in the log.
-func (t *Tree) jump(l *link, o *journal.Origin, e *journal.Entry) bool {
-	v := &l.views[e.Slot]
-	switch _, p := t.log.At(e.Prev); {
-	case p != nil && p.Seq > v.sent && !v.fresh():
-		l.again = true
-		return false
-	case v.fresh() || v.sent < o.Skipped && t.now >= v.denied || e.Seq == v.sent+1:
-		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
-	default:
-		t.sendUpTo(l, wire.AppendGap, o, e.Seq-1, e.Before)
-	}
-	return true
 }
 
 // clock is what our own clock shows at x. It began a retention window before we did, so that it has a time for all that is
@@ -110,7 +94,7 @@ func (t *Tree) flush(l *link) {
 
 // rewindLink puts the cursor of l before everything that the far side lacks.
 func (t *Tree) rewindLink(l *link) {
-	l.at, l.again, l.rewind = t.log.End(), false, false
+	l.at, l.rewind = t.log.End(), false
 	steps := 0
 	for _, o := range t.origins {
 		for p, e := range t.log.Back(&o.Origin) {
@@ -123,6 +107,6 @@ func (t *Tree) rewindLink(l *link) {
 		}
 	}
 	if steps == rewindSteps {
-		l.at, l.rewindAt = t.log.Start(), t.now+rewindEvery
+		l.at, l.rewindAt = journal.Place{}, t.now+rewindEvery
 	}
 }

@@ -13,18 +13,21 @@ type arrival struct {
 	at        instant // when it arrived
 	published instant
 	pushed    bool         // the far side had not announced it before
+	old       bool         // it comes as history
 	span      wire.Context // this hop's, in the message's trace; zero if that is not recorded
 }
 
 // before is when the previous message of o was published, at the latest. Only the link that brings this one is believed.
 func (a *arrival) before(o *origin) instant {
-	switch v := &a.link.views[o.Slot]; a.Seq - 1 {
-	case 0:
-	case o.Upto:
+	switch v := &a.link.views[o.Slot]; {
+	case a.Seq == 1:
+	case a.old:
+		return min(a.link.oldBefore, a.published)
+	case a.Seq-1 == o.Upto:
 		return min(o.Published, a.published)
-	case v.gone:
-		return min(max(v.goneAt, o.Published), a.published)
-	case v.skip:
+	case a.Seq-1 == v.floor:
+		return min(max(v.floorAt, o.Published), a.published)
+	case a.Seq-1 == v.skip:
 		return min(v.skipAt, a.published)
 	}
 	return a.published
@@ -33,7 +36,8 @@ func (a *arrival) before(o *origin) instant {
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number, maxOrigins) // there is always room for one that speaks
-	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.offset, at)}
+	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.offset, at), old: l.old}
+	l.old = false
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
 	}
@@ -41,20 +45,18 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 		return
 	}
 	v := &l.views[o.Slot]
-	a.pushed = m.Seq > v.has
+	a.pushed = m.Seq > v.has && !a.old
 	v.learn(m.Seq)
-	if before := m.Seq - 1; before > l.after(o) && (before > v.gone || !t.believes(l, o)) {
+	switch before := m.Seq - 1; {
+	case a.old:
+		t.onOld(o, &a)
+	case o.Upto > 0 && before > o.Upto && (before > v.floor || !t.believes(l, o)):
 		t.drop(&a, reasonGap) // it comes again, behind what we lack
 		t.miss(o)
-		return
-	}
-	v.told = max(v.told, m.Seq)
-	switch p := o.past; {
 	case m.Seq > o.Upto:
 		t.accept(o, &a)
-	case p != nil && m.Seq > p.upto && m.Seq <= max(p.upto+1, min(v.gone+1, o.Skipped)):
-		t.onFetched(o, &a)
 	default:
+		v.told = max(v.told, m.Seq)
 		t.onDuplicate(o, &a)
 	}
 }
@@ -81,26 +83,17 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 	}
 }
 
-// accept takes the next message of an origin: into the log, from which local readers and links get it.
+// accept takes the next message of an origin, or the one before its first: into the log, from which readers and links get it.
 func (t *Tree) accept(o *origin, a *arrival) {
 	l, m := a.link, a.Msg
-	before, begins := a.before(o), o.Upto == 0
-	if begins {
-		o.Skipped, o.SkippedAt, o.Name = min(l.after(o), m.Seq-1), before, l.names[m.Number].publisher
-		l.catchUp.Asked -= min(l.catchUp.Asked, o.Skipped)
-		t.retell(o, l)
+	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(m.Hops)}
+	begins, late := o.Upto == 0, a.old && o.givenUp
+	if !begins {
+		t.lose(o, m.Seq-1, e.Before) // what we pass over does not come any more
 	}
-	t.lose(o, m.Seq-1, before) // what we pass over does not come any more
-	o.introduced()
-	t.seat(o, l.seats)
-	o.Upto, o.by, o.touched = m.Seq, l, t.now
-	o.taken++
-	if l.progress = t.now; t.now-a.published > graftDelayMin {
-		t.busy = t.now
-	}
-	e := journal.Entry{Seq: m.Seq, Published: a.published, Before: before, Prev: o.Last}
 	switch {
-	case a.published < t.log.Since:
+	case a.published < t.log.Since || late:
+		t.stats.History++
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
 		e.Flags = journal.Late
 		t.drop(a, reasonExpired)
@@ -108,41 +101,71 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		t.stats.Delivered++
 		t.stats.Delays.Add(a.at - a.published)
 		if a.span.Sampled {
-			t.processed(a, Delivered, l.way(a), t.relays(o))
+			t.processed(a, Delivered, l.way(a), t.relays(o, m.Seq))
 		}
 	}
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
 		e.Flags = journal.Late
 	}
-	o.Last = t.keep(o, e, m, a.span.Span)
-	o.Published = a.published
-	t.toldSoon()
-	if !a.pushed {
-		l.catchUp.Got++
+	relayed := wire.Msg{Time: t.clock(a.published), Hops: m.Hops + 1, Span: a.span.Span, Number: o.Slot, Seq: m.Seq, Context: m.Context, Body: m.Body, Tail: m.Tail}
+	if a.old {
+		t.log.Prepend(&o.Origin, e, &relayed, t.now)
+	} else {
+		t.log.Append(&o.Origin, e, &relayed, t.now)
+	}
+	if begins || !a.old {
+		t.advanced(o, a, begins)
+	}
+}
+
+// advanced notes that a message has moved our mark.
+func (t *Tree) advanced(o *origin, a *arrival, begins bool) {
+	l := a.link
+	o.introduced()
+	t.seat(o, l.seats)
+	o.by, o.touched = l, t.now
+	o.taken++
+	if !a.old {
+		if l.progress = t.now; t.now-a.published > graftDelayMin {
+			t.busy = t.now
+		}
+		if !a.pushed {
+			l.catchUp.Got++
+		}
 	}
 	if o.awaited = t.now; o.waiting {
 		o.awaited, o.since = o.since, t.now
 	}
+	if begins {
+		t.begin(o, a)
+	}
+	l.views[o.Slot].told = max(l.views[o.Slot].told, a.Seq)
+	t.toldSoon()
 	t.found(o)
-	if begins && t.offered(o) {
-		t.miss(o) // we have begun before something that we had passed over
-	}
-	if begins && o.past != nil {
-		t.fetched(o)
-	}
 }
 
-// keep writes a message into the log as we relay it.
-func (t *Tree) keep(o *origin, e journal.Entry, m *wire.Msg, span wire.SpanID) journal.Place {
-	e.Hops = uint16(m.Hops)
-	relayed := wire.Msg{Time: t.clock(e.Published), Hops: m.Hops + 1, Span: span, Number: o.Slot, Seq: m.Seq, Context: m.Context, Body: m.Body, Tail: m.Tail}
-	return t.log.Add(e, &relayed, t.now)
+// begin notes that the first message of an origin has come. The name that comes with it is the publisher's.
+func (t *Tree) begin(o *origin, a *arrival) {
+	o.Name, o.loweredAt = a.link.names[a.Number].publisher, t.now
+	for _, l := range t.links {
+		l.views[o.Slot].named = false
+		l.rewind = l.rewind || a.old // it lies behind their cursors
+	}
+	if c := &a.link.catchUp; !a.old {
+		c.Asked -= min(c.Asked, o.Floor)
+	}
+	if t.offered(o) {
+		t.miss(o)
+	}
+	if o.Floor > 0 {
+		t.askHistoryIn(0)
+	}
 }
 
 // relays is how many links a message of o will go out on.
-func (t *Tree) relays(o *origin) (n int) {
+func (t *Tree) relays(o *origin, seq uint64) (n int) {
 	for _, l := range t.links {
-		if t.pushes(l) && l.views[o.Slot].sent < o.Upto {
+		if t.pushes(l) && l.views[o.Slot].sent < seq {
 			n++
 		}
 	}

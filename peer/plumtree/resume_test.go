@@ -1,7 +1,6 @@
 package plumtree
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -39,7 +38,7 @@ func (c *consumer) goOn(at *peer) {
 	if err != nil {
 		n.t.Fatalf("%v", err)
 	}
-	c.at, c.read, c.reader = at, &p, at.tree.Resume(n.now, &p, true)
+	c.at, c.read, c.reader = at, &p, at.tree.log.Resume(n.now, &p, true)
 	at.perform()
 }
 
@@ -147,81 +146,75 @@ func TestResumeWithHistory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c = newTalk(t, 0)
-	c.reader = c.tree.Resume(c.now, &q, false)
-	c.up(1, time.Hour)
+	c = newTalk(t, 1)
+	c.reader = c.tree.log.Resume(c.now, &q, false)
+	c.say(1, "SKIP 2m a.2")
+	c.say(1, "IHAVE a.2")
 	c.said = nil
-	c.say(1, "SKIP 90s a.5")
-	c.say(1, "SKIP 95s b.3")
-	c.wait(2 * graftDelayMin)
-	c.want("it wants what lies behind its marks", "1 GRAFT a.1 b.0")
-	c.msg(1, 'a', 2, 2*time.Minute)
-	c.msg(1, 'b', 1, 2*time.Minute)
-	c.want("and reads it", "deliver a2", "deliver b1")
+	c.old(1, 'a', 2, 2*time.Minute)
+	c.old(1, 'b', 1, 2*time.Minute)
+	c.old(1, 'a', 1, 2*time.Minute)
+	c.more(1, false)
+	c.want("it reads what lies behind its marks", "deliver a2", "deliver b1")
 }
 
-// A neighbor may push earlier messages than a resumed reader wants. Then the rest must follow without a hole.
-func TestResumeBehindTheMark(t *testing.T) {
+// A resumed reader waits for the history that it is owed, and no longer. Other readers do not wait for it.
+func TestResumeWaitsForHistory(t *testing.T) {
 	c := newTalk(t, 1)
-	for seq := range uint64(5) {
-		c.msg(1, 'a', seq+1, 0)
+	p := journal.NewPosition(time.Unix(1e9-60, 0), 10*time.Minute)
+	p.Read(letter('a'), 5, time.Unix(1e9-40, 0))
+	resumed := c.tree.log.Resume(c.now, &p, false)
+	want := func(why, texts string) {
+		t.Helper()
+		got := ""
+		for _, m := range c.tree.log.Read(&resumed, nil, 100) {
+			got += string(m.Text)
+		}
+		if got != texts || resumed.Missed > 0 {
+			t.Fatalf("%s: it reads %q and missed %d, want %q", why, got, resumed.Missed, texts)
+		}
 	}
-	p := c.tree.log.Position(&c.reader)
-	c = newTalk(t, 0)
-	c.reader = c.tree.Resume(c.now, &p, false)
-	c.up(1, time.Hour)
-	c.say(1, "IHAVE")
-	c.msg(1, 'a', 1, 0)
-	c.said = nil
-	c.say(1, "IHAVE a.9")
-	c.wait(2 * graftDelayMin)
-	c.want("it lacks all messages behind the first", "1 GRAFT a.1")
+	c.say(1, "SKIP 90s a.7")
+	c.msg(1, 'a', 8, 0)
+	c.want("the other reader goes on", "deliver a8", "1 HISTORY a.7", "1 HISTORY")
+	want("two messages are missing", "")
+	c.old(1, 'a', 7, 90*time.Second)
+	want("one is missing", "")
+	c.old(1, 'a', 6, 91*time.Second)
+	want("it does not wait for the rest", "a6a7a8")
+	c.old(1, 'a', 5, 100*time.Second)
+	c.more(1, false)
+	want("it has read that", "")
 }
 
-// Two readers come to a new peer, and one has read more than the other. That gets what it lacks, too.
-func TestResumeTwo(t *testing.T) {
-	c := newTalk(t, 0)
-	long, short := journal.NewPosition(time.Unix(1e9-60, 0), 10*time.Minute), journal.NewPosition(time.Unix(1e9-60, 0), 10*time.Minute)
-	long.Read(letter('a'), 5, time.Unix(1e9-30, 0))
-	short.Read(letter('b'), 5, time.Unix(1e9-30, 0))
-	c.tree.Resume(c.now, &long, false)
-	c.up(1, time.Hour)
-	c.say(1, "IHAVE")
-	c.say(1, "SKIP 80s a.10")
-	c.reader = c.tree.Resume(c.now, &short, false)
-	c.said = nil
-	c.say(1, "SKIP 79s a.11")
-	c.wait(2 * graftDelayMin)
-	if !slices.Contains(c.said, "1 GRAFT a.0") {
-		t.Errorf("the other reader's messages are not fetched: %q", c.said)
+// All peers are replaced, one after the other, while a reader is away and another peer is cut off. Both get everything.
+func TestAllPeersAreReplaced(t *testing.T) {
+	n := newNetwork(t, 1)
+	last, cutOff := n.start(), n.start()
+	reader := n.consume(last)
+	speakers := []*peer{}
+	for range 5 {
+		n.run(time.Second)
+		last.say(3000)
+		speakers = append(speakers, last)
+		n.run(time.Second)
+		next := n.start()
+		n.join(last, next)
+		n.run(time.Second)
+		n.kill(last)
+		last = next
 	}
-}
-
-// What a resumed reader has read elsewhere, another reader at the same peer may still be owed.
-func TestResumeBesideAnotherReader(t *testing.T) {
-	p := journal.NewPosition(time.Unix(1e9, 0), 10*time.Minute)
-	p.Read(letter('a'), 5, time.Unix(1e9+50, 0))
-	c := newTalk(t, 0)
-	c.tree.Resume(c.now, &p, false)
-	c.up(1, time.Hour)
-	c.say(1, "IHAVE a.6")
-	c.say(1, "IHAVE")
-	c.said = nil
-	c.wait(2 * graftDelayMin)
-	c.want("its neighbor knows what it is owed", "1 GRAFT")
-	c.say(1, "SKIP 90s a.3")
-	c.msg(1, 'a', 4, 30*time.Second)
-	c.want("the other reader gets what was published since this peer started", "deliver a4")
-}
-
-// Nor is that passed over since a newcomer skips it.
-func TestResumeBesideAnotherReaderAndANewcomer(t *testing.T) {
-	p := journal.NewPosition(time.Unix(1e9, 0), 10*time.Minute)
-	p.Read(letter('a'), 5, time.Unix(1e9+50, 0))
-	c := newTalk(t, 1)
-	c.tree.Resume(c.now, &p, false)
-	c.said = nil
-	c.say(1, "SKIP 10s a.5")
-	c.wait(2 * graftDelayMin)
-	c.want("the other reader is owed what was published since this peer started", "1 GRAFT a.0")
+	n.join(last, cutOff)
+	reader.goOn(last)
+	n.run(time.Second)
+	for reader.take() {
+	}
+	for _, p := range speakers {
+		if got := len(cutOff.got[p.origin]); got != 3000 || reader.first[p.origin] != 1 || reader.got[p.origin] != 3000 {
+			t.Errorf("of %s, the peer has %d messages, and the reader %d to %d", p.name, got, reader.first[p.origin], reader.got[p.origin])
+		}
+	}
+	if d := n.total(func(s Stats) uint64 { return s.Duplicates }); d > 0 {
+		t.Errorf("%d duplicates", d)
+	}
 }

@@ -43,7 +43,7 @@ func forgeMark(n *network) {
 		n.run(time.Second)
 	}
 	published, first := []int{0, 3570000, 3600000}[n.rng.IntN(3)], 1
-	if verb := []string{"", "SKIP", "GAP"}[n.rng.IntN(3)]; verb != "" {
+	if verb := []string{"", "SKIP", "GAP", "FLOOR"}[n.rng.IntN(4)]; verb != "" {
 		first = 1000
 		liar.lie(victim, speaker, verb+" 0 0.999")
 		n.run(2 * gapPatience)

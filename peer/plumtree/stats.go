@@ -12,6 +12,7 @@ import (
 type Stats struct {
 	Published  uint64
 	Delivered  uint64
+	History    uint64 // messages from before the start, kept for others and not delivered
 	Duplicates uint64 // copies received beyond the first
 	Relayed    uint64 // copies sent
 	Lost       uint64 // owed to us, and no longer to be had
@@ -41,12 +42,15 @@ func (t *Tree) Stats() Stats {
 				most = max(most, max(l.views[o.Slot].has, l.after(o))-l.after(o))
 			}
 		}
-		s.Missing = min(s.Missing+most, wire.MaxSeq)
+		s.Missing = min(min(s.Missing+most, wire.MaxSeq)+o.owedHistory(), wire.MaxSeq)
 		s.Gone = min(s.Gone+max(o.Lacks(o.Rumor, o.RumorAt), most)-most, wire.MaxSeq-s.Missing)
 	}
 	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
 	return s
 }
+
+// History is Stats().History, without the work for the rest.
+func (t *Tree) History() uint64 { return t.stats.History }
 
 // Check looks at what must hold between any two calls. It is for simulators and tests; an error is a bug of ours.
 func (t *Tree) Check() error {

@@ -16,7 +16,7 @@ type Config struct {
 	Started     time.Time     // when this peer started; it is owed what is published from then on
 	Retain      time.Duration // how long messages are kept for those who missed them
 	RetainBytes int           // and how many bytes of them; a message counts with what it takes to keep it
-	History     bool          // deliver what was published before Started, too, as far as it is kept
+	History     bool          // readers are owed what was published before Started, too
 	Flood       bool          // no link is ever pruned: what Plumtree is compared with
 	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone. Nil is
 	// never.
@@ -62,10 +62,8 @@ type Tree struct {
 	isForged bool    // a neighbor has messages of ours that are not ours
 	beginsAt instant // when this epoch began, or may begin
 
-	since  instant           // we are owed what was published since then: since we started, or a resumed reader did
-	readBy map[uint64]uint64 // what every resumed reader has read, by journal.Publisher; nil if there was none
+	history history
 
-	fetchAt instant // when to look at skipped messages that are being fetched
 	ihaveAt instant // when marks are due
 	lull    instant // how long after a message they are
 	sweepAt instant // when to look for what has expired
@@ -79,7 +77,7 @@ type Tree struct {
 func New(cfg Config, rng *rand.Rand) *Tree {
 	t := &Tree{
 		cfg: cfg, rng: rng, spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())),
-		log: journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain), fetchAt: never, ihaveAt: never, lull: lullMin, beginsAt: -renewEvery,
+		log: journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain), history: history{due: never}, ihaveAt: never, lull: lullMin, beginsAt: -renewEvery,
 		byName: map[wire.Origin]*origin{}, stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
 	}
 	t.self = t.meet(cfg.Self, cfg.Name)
@@ -87,7 +85,6 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	if cfg.History {
 		t.log.Since = unknown
 	}
-	t.since = t.log.Since
 	return t
 }
 
@@ -133,8 +130,14 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		if o := t.byName[c.Origin]; o != nil {
 			l.views[o.Slot].rumor = 0 // it may have forgotten the origin meanwhile
 		}
-	case wire.VerbGap, wire.VerbSkip:
+	case wire.VerbGap, wire.VerbSkip, wire.VerbFloor:
 		t.onUpTo(l, f.Verb, f.Marks[0], min(f.Time+l.offset, t.now))
+	case wire.VerbHistory:
+		t.onHistory(l, f.Marks)
+	case wire.VerbOld:
+		l.old, l.oldBefore = true, f.Time+l.offset
+	case wire.VerbMore:
+		t.onMore(l, f.More)
 	case wire.VerbHold:
 		l.holds = min(f.Hops, maxHold)
 	case wire.VerbClock:
@@ -147,7 +150,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 
 // Deadline is when Advance must be called next.
 func (t *Tree) Deadline() time.Time {
-	d := min(t.fetchAt, t.sweepAt, t.ihaveAt)
+	d := min(t.history.due, t.sweepAt, t.ihaveAt)
 	for _, o := range t.behind {
 		d = min(d, o.due)
 	}
@@ -155,6 +158,9 @@ func (t *Tree) Deadline() time.Time {
 		d = min(d, t.now)
 	}
 	for _, l := range t.links {
+		if l.wantsSlice && !l.full {
+			d = min(d, max(t.now, l.sliceAt))
+		}
 		if l.full || !t.pushes(l) {
 			continue
 		}
@@ -172,8 +178,8 @@ func (t *Tree) Deadline() time.Time {
 // call; the bytes that it refers to are good for ever.
 func (t *Tree) Effects() *Effects {
 	t.retry()
-	if t.now >= t.fetchAt {
-		t.ask()
+	if t.now >= t.history.due {
+		t.askHistory()
 	}
 	if t.now >= t.sweepAt {
 		t.sweep()
@@ -186,6 +192,9 @@ func (t *Tree) Effects() *Effects {
 		}
 		if open && !l.rewind && t.now >= l.pushAt {
 			t.push(l)
+		}
+		if l.wantsSlice && !l.full && t.now >= l.sliceAt {
+			t.sendHistory(l)
 		}
 		l.lags = (t.eager(l) || t.pushes(l) && !l.rewind) && t.lags(l) // a new link of the tree, too, before it gets messages
 	}

@@ -31,11 +31,11 @@ type metrics struct {
 	delays  atomic.Pointer[journal.Delays] // as of the newest status
 	begun   time.Time
 
-	links, known, root, alone, keys                        metric.Int64ObservableUpDownCounter
-	missing, unread, retained, retainedBytes               metric.Int64ObservableUpDownCounter
-	published, delivered, duplicates, relayed, droppedMsgs metric.Int64ObservableCounter
-	lost, grafts, prunes, announced, heard, otherKey       metric.Int64ObservableCounter
-	handshakes, closed, limits, droppedTel                 metric.Int64ObservableCounter
+	links, known, root, alone, keys                                 metric.Int64ObservableUpDownCounter
+	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
+	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
+	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
+	handshakes, closed, limits, droppedTel                          metric.Int64ObservableCounter
 
 	heal    metric.Float64Histogram
 	process metric.Float64Histogram
@@ -80,6 +80,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.published = counter("hearsay.messages.published", "{message}", "Messages published here.")
 	m.delivered = counter("hearsay.messages.delivered", "{message}", "Other peers' messages delivered here.")
 	m.duplicates = counter("hearsay.messages.duplicates", "{message}", "Copies of messages received beyond the first.")
+	m.history = counter("hearsay.messages.history", "{message}", "Messages from before this peer started, which it took to keep them for others.")
 	m.relayed = counter("hearsay.messages.relayed", "{message}", "Copies of messages sent on.")
 	m.droppedMsgs = counter("hearsay.messages.dropped", "{message}", "Messages received and not delivered, by reason; slow-reader counts all that each reader missed, lost ones too; after gap they come again.")
 	m.lost = counter("hearsay.messages.lost", "{message}", "Messages that this peer has missed for good: no peer keeps them any more.")
@@ -141,6 +142,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.retainedBytes, s.Messages.RetainedBytes)
 	o.ObserveInt64(m.published, int64(s.Messages.Published))
 	o.ObserveInt64(m.delivered, int64(s.Messages.Delivered))
+	o.ObserveInt64(m.history, int64(s.Messages.History))
 	o.ObserveInt64(m.duplicates, int64(s.Messages.Duplicates))
 	o.ObserveInt64(m.relayed, int64(s.Messages.Relayed))
 	o.ObserveInt64(m.lost, int64(s.Messages.Lost))

@@ -77,6 +77,18 @@ func decodeControl(line []byte, f *Frame) *Error {
 	case "SKIP":
 		f.Verb, f.Time, f.Marks = VerbSkip, c.time("the time"), append(f.Marks, c.mark())
 		return c.end()
+	case "FLOOR":
+		f.Verb, f.Time, f.Marks = VerbFloor, c.time("the time"), append(f.Marks, c.mark())
+		return c.end()
+	case "HISTORY":
+		f.Verb, f.Marks = VerbHistory, c.marks(f.Marks)
+		return c.end()
+	case "OLD":
+		f.Verb, f.Time = VerbOld, c.time("the time")
+		return c.end()
+	case "MORE":
+		f.Verb, f.More = VerbMore, c.number("the flag", 0, 1) == 1
+		return c.end()
 	case "GAP":
 		f.Verb, f.Time, f.Marks = VerbGap, c.time("the time"), append(f.Marks, c.mark())
 		return c.end()

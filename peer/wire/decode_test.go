@@ -16,7 +16,7 @@ const (
 // Each row breaks one rule of the grammar in doc.go.
 func TestDecodeRefuses(t *testing.T) {
 	hello := func(old, new string) string {
-		return strings.Replace("HELLO 2 "+idA+" peer-1 49152 2/3 1/6 "+idA+" 17 35410 urgent "+ctxA+"\n", old, new, 1)
+		return strings.Replace("HELLO 3 "+idA+" peer-1 49152 2/3 1/6 "+idA+" 17 35410 urgent "+ctxA+"\n", old, new, 1)
 	}
 	msg := func(old, new string) string {
 		return strings.Replace("MSG 310 1 "+spanA+" 17 4 "+ctxA+" 2\nhi\n", old, new, 1)
@@ -59,7 +59,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{"no overflow", "PONG 18446744073709551616\n", ReasonFrame},
 		{"however long", "PONG 118446744073709551616\n", ReasonFrame},
 
-		{"another version is named", "HELLO 3 whatever\x01\t may follow\n", ReasonVersion},
+		{"another version is named", "HELLO 4 whatever\x01\t may follow\n", ReasonVersion},
 		{"even with nothing after it", "HELLO 0\n", ReasonVersion},
 		{"a version is a number", "HELLO one\n", ReasonFrame},
 		{"of five digits", "HELLO 65536\n", ReasonFrame},
@@ -123,6 +123,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{"and no less", "GAP 5\n", ReasonFrame},
 		{"a clock has a time", "CLOCK\n", ReasonFrame},
 		{"and nothing else", "CLOCK 5 9.1\n", ReasonFrame},
+		{"a flag is 0 or 1", "MORE 2\n", ReasonFrame},
 		{"what is skipped has a mark", "SKIP 5\n", ReasonFrame},
 
 		{"a time has twelve digits", msg("310", "1000000000000"), ReasonFrame},
@@ -155,13 +156,13 @@ func TestDecodeRefuses(t *testing.T) {
 func TestDecodeOtherVersion(t *testing.T) {
 	var f Frame
 	_, err := Decode([]byte("HELLO 7 and so on\n"), &f)
-	if err == nil || err.Error() != "version: version 7, ours is 2" {
+	if err == nil || err.Error() != "version: version 7, ours is 3" {
 		t.Errorf("got error %v", err)
 	}
 	if h, ok := f.Control.(*Hello); !ok || h.Version != 7 {
 		t.Errorf("got %+v, want a Hello with version 7", f.Control)
 	}
-	if _, err := ParseAnnouncement([]byte("HEARSAY 7 and so on")); err == nil || err.Error() != "version: version 7, ours is 2" {
+	if _, err := ParseAnnouncement([]byte("HEARSAY 7 and so on")); err == nil || err.Error() != "version: version 7, ours is 3" {
 		t.Errorf("got error %v of an announcement", err)
 	}
 }
@@ -178,7 +179,7 @@ func TestDecodeRefusesAtOnce(t *testing.T) {
 }
 
 func TestAnnouncementRefuses(t *testing.T) {
-	good := "HEARSAY 2 " + idA + " peer-1 49152 2/3 1/6 " + idA + " 16 seeking " + ctxA
+	good := "HEARSAY 3 " + idA + " peer-1 49152 2/3 1/6 " + idA + " 16 seeking " + ctxA
 	if _, err := ParseAnnouncement([]byte(good)); err != nil {
 		t.Fatal(err)
 	}

@@ -27,6 +27,10 @@
 //	SKIP    TIME MARK
 //	CLOCK   TIME
 //	HOLD    HOPS
+//	FLOOR   TIME MARK
+//	HISTORY {MARK}
+//	OLD     TIME
+//	MORE    FLAG
 //
 // An announcement is one such line without the \n, of at most 512 bytes, to the multicast group 239.255.77.77:49152:
 //
@@ -57,6 +61,7 @@
 //	NONCE      0 to 2^64-1
 //	HOPS       0 to 9999. MSG: links travelled, from 1. ROOT: links to the root, or 9999 if the sender knows no way.
 //	           HOLD: links that it has yet to go, or 0: it is over
+//	FLAG       0 or 1
 //	LENGTH     0 to 65536
 //	PURPOSE    link, urgent, bridge, probe or verify
 //	REASON     a word such as full or goodbye; words.go lists them
@@ -73,14 +78,14 @@
 // The dialler (>) speaks first. The acceptor (<) answers with its own HELLO, which repeats the purpose, and then
 // WELCOME, REFER or CLOSE. After REFER or CLOSE the connection ends. Here peer-1 gives peer-2 a link. Both say what
 // they have, and peer-2, which has just started, asks for what it lacks, and for all that comes, since this link leads
-// to the root. It gets what was published since it started, and they talk. The message of peer-2 is traced, so it
-// carries its publisher's context and this hop's span; those of peer-1 are not. Then a neighbor of peer-2 cannot keep
-// up for a moment, so peer-2 asks for less. Later peer-2 itself takes nothing for so long that peer-1 no longer keeps
-// number 95. In the end peer-2 hears of a lower root, to which another link leads. Package plumtree says what the
-// frames from ORIGIN to HOLD mean.
+// to the root. It gets what was published since it started, and then the history, of which peer-1 keeps one message.
+// The message of peer-2 is traced, so it carries its publisher's context and this hop's span; those of peer-1 are not.
+// Then a neighbor of peer-2 cannot keep up for a moment, so peer-2 asks for less. Later peer-2 itself takes nothing for
+// so long that peer-1 no longer keeps number 95. In the end peer-2 hears of a lower root, to which another link leads.
+// Package plumtree says what the frames from ORIGIN to MORE mean.
 //
-//	> HELLO 2 c4f5a58656eef5109dcec3ad077dec6c peer-2 49153 0/3 0/6 - 0 812 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-3bf98798cae97950-01
-//	< HELLO 2 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 peer-1 49152 2/3 1/6 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 17 35410 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-6e1d0f2a9b8c7d55-01
+//	> HELLO 3 c4f5a58656eef5109dcec3ad077dec6c peer-2 49153 0/3 0/6 - 0 812 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-3bf98798cae97950-01
+//	< HELLO 3 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 peer-1 49152 2/3 1/6 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 17 35410 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-6e1d0f2a9b8c7d55-01
 //	< WELCOME
 //	< ROOT 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 17 0
 //	> IHAVE
@@ -95,6 +100,14 @@
 //	< hi
 //	< MSG 635100 1 - 0 94 - 13
 //	< good evening!
+//	> ORIGIN 1 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3.18e1f3a9c55 peer-1
+//	> HISTORY 1.92
+//	> HISTORY
+//	< GAP 601500 0.91
+//	< OLD 601500
+//	< MSG 611020 1 - 0 92 - 5
+//	< early
+//	< MORE 0
 //	> ORIGIN 0 c4f5a58656eef5109dcec3ad077dec6c.18e1f3aad02 peer-2
 //	> CLOCK 600830
 //	> MSG 600830 1 7a11c0ffee5eed01 0 1 00-5d4c3b2a190817263544536271809fae-1122334455667788-01 5
@@ -114,5 +127,5 @@
 //
 // This announcement had told peer-2 of peer-1, half a second before:
 //
-//	HEARSAY 2 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 peer-1 49152 2/3 1/6 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 16 - 00-9c8b7a695847362514031221304f5e6d-8877665544332211-00
+//	HEARSAY 3 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 peer-1 49152 2/3 1/6 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 16 - 00-9c8b7a695847362514031221304f5e6d-8877665544332211-00
 package wire

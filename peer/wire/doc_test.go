@@ -22,11 +22,11 @@ func TestDocSession(t *testing.T) {
 		seen[f.Verb] = true
 		session = session[n:]
 	}
-	for v := VerbHello; v <= VerbHold; v++ {
+	for v := VerbHello; v <= VerbMore; v++ {
 		if !strings.Contains(packageComment(t), "\n\t"+v.String()) {
 			t.Errorf("the grammar lacks %s", v)
 		}
-		if !seen[v] && v != VerbClose { // the session ends with REFER
+		if !seen[v] && v != VerbClose && v != VerbFloor { // the session ends with REFER, and only a newcomer says FLOOR
 			t.Errorf("the session lacks %s", v)
 		}
 	}
@@ -67,7 +67,7 @@ func docSession(t testing.TB) (frames, announcement []byte) {
 		switch {
 		case strings.HasPrefix(line, "> "), strings.HasPrefix(line, "< "):
 			frames = append(frames, line[2:]...)
-		case strings.HasPrefix(line, "HEARSAY 2"):
+		case strings.HasPrefix(line, "HEARSAY 3"):
 			announcement = []byte(strings.TrimSuffix(line, "\n"))
 		}
 	}

@@ -116,6 +116,27 @@ func AppendSkip(b []byte, at time.Duration, m Mark) []byte {
 	return appendMarks(appendTime(append(b, "SKIP "...), at), []Mark{m})
 }
 
+// AppendFloor appends a FLOOR frame.
+func AppendFloor(b []byte, at time.Duration, m Mark) []byte {
+	return appendMarks(appendTime(append(b, "FLOOR "...), at), []Mark{m})
+}
+
+// AppendHistory appends a HISTORY frame of at most MaxMarks.
+func AppendHistory(b []byte, marks []Mark) []byte { return appendMarks(append(b, "HISTORY"...), marks) }
+
+// AppendOld appends an OLD frame.
+func AppendOld(b []byte, before time.Duration) []byte {
+	return append(appendTime(append(b, "OLD "...), before), '\n')
+}
+
+// AppendMore appends a MORE frame.
+func AppendMore(b []byte, more bool) []byte {
+	if more {
+		return append(b, "MORE 1\n"...)
+	}
+	return append(b, "MORE 0\n"...)
+}
+
 // AppendClock appends a CLOCK frame.
 func AppendClock(b []byte, at time.Duration) []byte {
 	return append(appendTime(append(b, "CLOCK "...), at), '\n')

@@ -95,7 +95,7 @@ var (
 	})
 	genControl = rapid.Custom(func(t *rapid.T) Frame {
 		nonce := rapid.Uint64().Draw(t, "nonce")
-		switch v := Verb(rapid.IntRange(int(VerbHello), int(VerbClock)).Draw(t, "verb")); v {
+		switch v := Verb(rapid.IntRange(int(VerbHello), int(VerbMore)).Draw(t, "verb")); v {
 		case VerbHello:
 			return Frame{Verb: v, Control: genHello.Draw(t, "hello")}
 		case VerbRefer:
@@ -114,11 +114,13 @@ var (
 			return Frame{Verb: v, Control: &ShuffleReply{genList(genCandidate, MaxCandidates).Draw(t, "list")}}
 		case VerbOrigin:
 			return Frame{Verb: v, Control: &Named{genNumber.Draw(t, "number"), genOrigin.Draw(t, "origin"), genName.Draw(t, "name")}}
-		case VerbIHave, VerbGraft:
+		case VerbIHave, VerbGraft, VerbHistory:
 			return Frame{Verb: v, Marks: genList(genMark, MaxMarks).Draw(t, "list")}
-		case VerbGap, VerbSkip:
+		case VerbGap, VerbSkip, VerbFloor:
 			return Frame{Verb: v, Time: genTime.Draw(t, "time"), Marks: []Mark{genMark.Draw(t, "mark")}}
-		case VerbClock:
+		case VerbMore:
+			return Frame{Verb: v, More: rapid.Bool().Draw(t, "more")}
+		case VerbClock, VerbOld:
 			return Frame{Verb: v, Time: genTime.Draw(t, "time")}
 		case VerbHold:
 			return Frame{Verb: v, Hops: rapid.IntRange(0, MaxHops).Draw(t, "hops")}

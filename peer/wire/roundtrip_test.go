@@ -183,6 +183,14 @@ func appendFrame(b []byte, f *Frame) []byte {
 		return AppendGap(b, f.Time, f.Marks[0])
 	case VerbSkip:
 		return AppendSkip(b, f.Time, f.Marks[0])
+	case VerbFloor:
+		return AppendFloor(b, f.Time, f.Marks[0])
+	case VerbHistory:
+		return AppendHistory(b, f.Marks)
+	case VerbOld:
+		return AppendOld(b, f.Time)
+	case VerbMore:
+		return AppendMore(b, f.More)
 	case VerbClock:
 		return AppendClock(b, f.Time)
 	case VerbHold:

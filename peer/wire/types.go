@@ -7,7 +7,7 @@ import (
 
 // Version is the protocol version that announcements and HELLO carry. Peers of different versions
 // do not link; the refusal names both.
-const Version = 2
+const Version = 3
 
 // Limits of what is read from the network, checked before anything is allocated.
 const (
@@ -219,15 +219,20 @@ const (
 	VerbSkip
 	VerbClock
 	VerbHold
+	VerbFloor
+	VerbHistory
+	VerbOld
+	VerbMore
 )
 
 // Frame is one frame as decoded. Verb says which fields are set; the others say nothing.
 type Frame struct {
 	Verb    Verb
 	Msg     Msg           // VerbMsg
-	Marks   []Mark        // VerbIHave, VerbGraft, and VerbGap and VerbSkip, which have one; the next Decode uses its memory again
-	Time    time.Duration // VerbGap, VerbSkip, VerbClock; whole milliseconds
+	Marks   []Mark        // VerbIHave, VerbGraft, VerbHistory; one for VerbGap, VerbSkip, VerbFloor. The next Decode reuses its memory
+	Time    time.Duration // VerbGap, VerbSkip, VerbFloor, VerbOld, VerbClock; whole milliseconds
 	Hops    int           // VerbHold
+	More    bool          // VerbMore
 	Control any           // otherwise: *Hello, *Refer, *Close, *Ping, *Pong, *Root, *Shuffle, *ShuffleReply, *Named
 }
 

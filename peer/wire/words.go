@@ -22,6 +22,10 @@ var verbs = [...]string{
 	VerbSkip:         "SKIP",
 	VerbClock:        "CLOCK",
 	VerbHold:         "HOLD",
+	VerbFloor:        "FLOOR",
+	VerbHistory:      "HISTORY",
+	VerbOld:          "OLD",
+	VerbMore:         "MORE",
 }
 
 // String is the verb as it stands on the wire; "-" for none.

@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x2ce4bb91da561b26, 2: 0x10e41e670d5af7fb, 3: 0xd4dde96f82c4cb3b}
+var digests = map[uint64]uint64{1: 0x6deef6cc2dc028ec, 2: 0x395ac232b771c656, 3: 0xad7f17afc6d7cfa3}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

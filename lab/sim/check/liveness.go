@@ -42,7 +42,7 @@ const (
 // actTwo heals everything, and demands what is promised.
 func (p *play) actTwo() {
 	p.heal()
-	for _, demand := range []func() bool{p.remembered, p.whole, p.owed, p.newcomer, p.frugal, p.quiet, p.whole, p.counted, p.settled, p.direct} {
+	for _, demand := range []func() bool{p.remembered, p.whole, p.owed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole, p.counted, p.settled, p.direct} {
 		if !demand() || p.stopped() {
 			return
 		}
@@ -104,6 +104,11 @@ func (p *play) owed() bool {
 	}
 	p.w.Ledger.Through()
 	return true
+}
+
+// kept demands that every peer, the newcomer too, keeps all that is kept, if logs have room for it.
+func (p *play) kept() bool {
+	return p.w.Overflown() || p.within(owedWithin+p.ring()+p.lossy(), p.w.Unkept)
 }
 
 // heard demands that what was said since everything was healed is everywhere soon.
