@@ -83,8 +83,8 @@ peer-2   published
 ├─ peer-1    0.4 ms   eager
 └─ peer-3    0.5 ms   eager
 not heard by
-   peer-5    paused since 15:04:05.150 (50 ms before this was said); kept for it by 3 peers until 15:14:05.200
-   peer-6    the network between it and the peers that have it is cut since 15:04:05.170 (30 ms before this was said); kept for it by 3 peers until 15:14:05.200
+   peer-5    paused since 15:04:05.150 (50 ms before this was said); kept for it by 4 peers until 15:14:05.200
+   peer-6    the network between it and the peers that have it is cut since 15:04:05.170 (30 ms before this was said); kept for it by 4 peers until 15:14:05.200
 not owed to peer-4: started 30 ms after this was said
 trace 4bf92f3577b34da6a3ce929d0e020001
 `)

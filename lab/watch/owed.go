@@ -240,6 +240,7 @@ func (m *Model) kept(msg *message) (k keeping) {
 	if !until.After(m.now) {
 		return k
 	}
+	heirs := m.heirs(msg)
 	for _, p := range m.places {
 		c := p.current()
 		if c == nil || !p.Alive {
@@ -247,7 +248,9 @@ func (m *Model) kept(msg *message) (k keeping) {
 		}
 		self := runRef{p.Number, c.number}
 		ordinal := msg.ordinal
-		if self != msg.origin {
+		if slices.Contains(heirs, self) {
+			ordinal = 1 // history is evicted first
+		} else if self != msg.origin {
 			h := msg.hopTo(self)
 			if h == nil || !h.delivery() {
 				continue
@@ -262,6 +265,37 @@ func (m *Model) kept(msg *message) (k keeping) {
 		k.until = until
 	}
 	return k
+}
+
+// heirs are the runs that began after a message was said, and took it as history. No peer tells of that, so it is an
+// estimate: logs had room for the message, and a run that had it could be reached for a second.
+func (m *Model) heirs(msg *message) (list []runRef) {
+	type life struct {
+		ref runRef
+		*run
+	}
+	var had, later []life
+	for _, p := range m.places {
+		for i := range p.runs {
+			r := life{runRef{p.Number, p.runs[i].number}, &p.runs[i]}
+			if h := msg.hopTo(r.ref); r.ref == msg.origin || h != nil && h.delivery() {
+				had = append(had, r)
+			} else if r.began.After(msg.said) {
+				later = append(later, r)
+			}
+		}
+	}
+	slices.SortFunc(later, func(a, b life) int { return a.began.Compare(b.began) })
+	for _, r := range later {
+		until := r.began.Add(handedOn)
+		if m.messages.saidBetween(msg, until) < float64(m.cfg.RetainBytes)/2 && slices.ContainsFunc(had, func(h life) bool {
+			apart := func(n fleet.Network) bool { return n.Apart(h.ref.number, r.ref.number) }
+			return (h.ended.IsZero() || h.ended.After(until)) && !m.network.during(r.began, until, apart)
+		}) {
+			had, list = append(had, r), append(list, r.ref)
+		}
+	}
+	return list
 }
 
 // settle closes the messages that all peers have that are owed them, once their spans have come or had their time.

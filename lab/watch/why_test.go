@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,30 @@ func TestLossIsTheReason(t *testing.T) {
 	x.now(9400)
 	if a, err := x.m.Account("last"); err != nil || len(a.Tree) != 2 || a.Tree[1].Why != "100% of what peer-1 sends was lost for 8.0 s" {
 		t.Errorf("%+v, %v", a, err)
+	}
+}
+
+// A peer that starts later keeps a message, too, if it met one that had it.
+func TestNewcomersKeepAMessage(t *testing.T) {
+	x := six(t)
+	x.kill(150, 2)
+	x.kill(150, 3)
+	w := x.say(200, 1, "hello")
+	x.start(1000, 2)
+	x.kill(3000, 1)
+	x.kill(4000, 2)
+	x.start(5000, 3)
+	if a, _ := x.m.Account(w.ID); len(a.Missing[0].Kept) != 0 {
+		t.Errorf("kept by %v, which started when all holders were dead", a.Missing[0].Kept)
+	}
+	w = x.say(6000, 3, "again")
+	x.start(7000, 1)
+	x.kill(9000, 3)
+	x.start(10000, 2)
+	x.kill(12000, 1)
+	x.now(13000)
+	if a, _ := x.m.Account(w.ID); !slices.Equal(a.Missing[0].Kept, []int{2}) || a.Missing[0].Gone {
+		t.Errorf("got %+v, want it kept by peer 2", a.Missing[0])
 	}
 }
 
