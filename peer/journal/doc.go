@@ -18,8 +18,8 @@
 // # Rules
 //
 // A reader may be owed messages that history has yet to bring. While they are awaited, it passes over the later ones of that
-// origin, and reads those of others. When it is at the end of the log, and they have come or were given up, it goes through the
-// log again.
+// origin, and reads those of others. When it is at the end of the log, and they have come or were given up, it finds them by
+// their pointers, and reads them in the order of the log.
 //
 // A new reader is owed what comes from now on: of an origin that has spoken here, all that follows its last message; of any
 // other, what was published since this peer started. A reader that goes on from a position is owed all that follows the

@@ -34,7 +34,7 @@ type Log struct {
 	free    []int         // slots that forgotten origins have left
 	met     uint32        // how many origins there have been
 
-	prepended, settled int // calls of Prepend and Settle, by which readers know when to look back
+	prepended, settled, expired int // calls of Prepend, Settle and Expire, by which readers know when to look again
 
 	// How far forgotten origins had come, by Publisher: the newer half in marks, the older one in former.
 	marks, former map[uint64]mark
@@ -44,8 +44,7 @@ type Log struct {
 type Chunk struct {
 	number   uint32  // below middle, it is filled backward with history
 	buf      []byte  // its capacity never changes
-	entries  []Entry // those before first are empty
-	first    uint32
+	entries  []Entry // in the order in which they came
 	opened   time.Duration
 	newest   time.Duration // when the newest of its messages was published
 	appended int           // Log.appended when the chunk was begun
@@ -72,11 +71,27 @@ const (
 	Own    Flags = 1 << iota // it was published here
 	Late                     // it came when it had expired, and is not for local readers
 	Traced                   // it carries its publisher's context
+	Old                      // it came as history
 )
 
-// count is how many messages it has, and weight how many bytes they count.
-func (c *Chunk) count() int  { return len(c.entries) - int(c.first) }
-func (c *Chunk) weight() int { return len(c.buf) + c.count()*EntryBytes }
+// weight is how many bytes the messages count.
+func (c *Chunk) weight() int { return len(c.buf) + len(c.entries)*EntryBytes }
+
+// bounds are the place of its first message, and that behind its last. Indexes of history count down from middle.
+func (c *Chunk) bounds() (first, end Place) {
+	if n := uint32(len(c.entries)); c.number < middle {
+		return Place{c.number, middle - n}, Place{c.number, middle}
+	}
+	return Place{c.number, 0}, Place{c.number, uint32(len(c.entries))}
+}
+
+// entry is the message at a place within its bounds.
+func (c *Chunk) entry(p Place) *Entry {
+	if c.number < middle {
+		return &c.entries[middle-1-p.Index]
+	}
+	return &c.entries[p.Index]
+}
 
 // Text is what was published.
 func (c *Chunk) Text(e *Entry) []byte {
@@ -93,6 +108,10 @@ type Place struct{ chunk, Index uint32 }
 // Before reports whether p comes before q.
 func (p Place) Before(q Place) bool {
 	return p.chunk < q.chunk || p.chunk == q.chunk && p.Index < q.Index
+}
+
+func (p Place) compare(q Place) int {
+	return cmp.Or(cmp.Compare(p.chunk, q.chunk), cmp.Compare(p.Index, q.Index))
 }
 
 const (
@@ -132,15 +151,14 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 // Prepend keeps the message before the first one of an origin at the start of the log.
 func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	c := g.chunk(g.front)
-	if !g.takes(c, m, now) || c.first == 0 {
+	if !g.takes(c, m, now) {
 		g.front--
 		c = g.open(g.front, c, m, now)
-		c.entries, c.first = c.entries[:cap(c.entries)], uint32(cap(c.entries))
 		g.chunks = slices.Insert(g.chunks, 0, c)
 	}
-	c.first--
-	c.entries[c.first] = e
-	p := Place{c.number, c.first}
+	e.Flags |= Old
+	c.entries = append(c.entries, e)
+	p, _ := c.bounds()
 	if o.Last == (Place{}) {
 		o.Last, o.Published = p, e.Published
 	} else if _, next := g.At(o.first); next != nil {
@@ -152,7 +170,7 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 
 // write completes a new entry, and evicts what must make room for it. It returns how many bytes the message counts.
 func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg) (weight int) {
-	e := &c.entries[p.Index]
+	e := c.entry(p)
 	if m.Context.Valid() {
 		e.Flags |= Traced
 	}
@@ -179,7 +197,7 @@ func (g *Log) takes(c *Chunk, m *wire.Msg, now time.Duration) bool {
 func (g *Log) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration) *Chunk {
 	size, each := chunkMin, 256 // bytes of a message, to begin with
 	if before != nil {
-		size, each = 2*len(before.buf), len(before.buf)/before.count()
+		size, each = 2*len(before.buf), len(before.buf)/len(before.entries)
 	}
 	size = max(min(size, chunkMax, g.Limit/chunkShare), chunkMin, headMax+len(m.Body))
 	return &Chunk{
@@ -218,12 +236,13 @@ func (g *Log) evictOldest() {
 
 func (g *Log) evict(i int) {
 	g.Bytes -= g.chunks[i].weight()
-	g.Messages -= g.chunks[i].count()
+	g.Messages -= len(g.chunks[i].entries)
 	g.chunks = slices.Delete(g.chunks, i, i+1)
 }
 
 // Expire evicts chunks that hold nothing published since then.
 func (g *Log) Expire(then time.Duration) {
+	g.expired++
 	for i := len(g.chunks) - 1; i >= 0; i-- {
 		if g.chunks[i].newest < then {
 			g.evict(i)
@@ -253,8 +272,10 @@ func (g *Log) Behind(p Place) int {
 
 // At is the message at a place, or nil if it is no longer kept.
 func (g *Log) At(p Place) (*Chunk, *Entry) {
-	if c := g.chunk(p.chunk); c != nil && p.Index >= c.first && p.Index < uint32(len(c.entries)) {
-		return c, &c.entries[p.Index]
+	if c := g.chunk(p.chunk); c != nil {
+		if first, end := c.bounds(); p.Index >= first.Index && p.Index < end.Index {
+			return c, c.entry(p)
+		}
 	}
 	return nil, nil
 }
@@ -262,11 +283,12 @@ func (g *Log) At(p Place) (*Chunk, *Entry) {
 // Next is the message at p or the first after it, to which it moves p; nil at the end of the log.
 func (g *Log) Next(p *Place) (*Chunk, *Entry) {
 	for _, c := range g.chunks[g.find(p.chunk):] {
-		if first := (Place{c.number, c.first}); p.Before(first) {
+		first, end := c.bounds()
+		if p.Before(first) {
 			*p = first
 		}
-		if p.Index < uint32(len(c.entries)) {
-			return c, &c.entries[p.Index]
+		if p.Before(end) {
+			return c, c.entry(*p)
 		}
 	}
 	return nil, nil
@@ -276,12 +298,13 @@ func (g *Log) Next(p *Place) (*Chunk, *Entry) {
 func (g *Log) Previous(p *Place) (*Chunk, *Entry) {
 	for i := min(g.find(p.chunk), len(g.chunks)-1); i >= 0; i-- {
 		c := g.chunks[i]
-		if end := (Place{c.number, uint32(len(c.entries))}); end.Before(*p) {
+		first, end := c.bounds()
+		if end.Before(*p) {
 			*p = end
 		}
-		if p.chunk == c.number && p.Index > c.first {
+		if first.Before(*p) {
 			p.Index--
-			return c, &c.entries[p.Index]
+			return c, c.entry(*p)
 		}
 	}
 	return nil, nil
@@ -292,7 +315,7 @@ func (g *Log) Check(now, retain, grace time.Duration) error {
 	bytes, messages := 0, 0
 	for _, c := range g.chunks {
 		bytes += c.weight()
-		messages += c.count()
+		messages += len(c.entries)
 		if now-max(c.newest+retain, c.opened+g.span) > grace {
 			return fmt.Errorf("messages of %v ago are kept, and may be for %v", now-c.newest, retain)
 		}

@@ -23,7 +23,7 @@ type Origin struct {
 	// no more history is wanted.
 	Floor   uint64
 	FloorAt time.Duration
-	Awaited bool   // message Floor may still come, so a reader that is owed it waits
+	Awaited bool   // message Floor may still come, so a reader that is owed it waits. Once false, it stays so
 	Early   uint64 // the messages up to this one were published before this peer started
 
 	// Rumor is the highest number that may be false, such as one that a neighbor named without sending the message.
@@ -32,15 +32,20 @@ type Origin struct {
 	RumorAt time.Duration
 	Lost    uint64 // what has not come up to this one is counted as lost
 
-	first  Place  // of the message behind Floor
-	serial uint32 // tells its messages from those of a forgotten origin in the same slot
-	known  uint64 // the number of its last message when it was forgotten itself; readers have had that
+	first      Place  // of the message behind Floor
+	lostBefore uint64 // Lost, when the run began
+	serial     uint32 // tells its messages from those of a forgotten origin in the same slot
+	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
 }
 
 // add notes a message that has been put into the log.
 func (o *Origin) add(e *Entry, p Place) {
-	if o.Upto == 0 || e.Seq == o.Floor {
-		o.Floor, o.FloorAt, o.Awaited, o.first = e.Seq-1, e.Before, e.Seq > 1, p
+	if o.Upto == 0 {
+		o.Floor, o.Awaited, o.lostBefore = e.Seq, true, o.Lost
+	}
+	if e.Seq == o.Floor {
+		o.Floor, o.FloorAt, o.first = e.Seq-1, e.Before, p
+		o.Awaited = o.Awaited && o.Floor > 0
 	}
 	o.Upto = max(o.Upto, e.Seq)
 	if e.Published < 0 {
@@ -65,6 +70,14 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 		return 0
 	}
 	return seq - min(seq, max(o.Upto, o.Lost))
+}
+
+// Owed is how many awaited messages may have been published since this peer started, and are not yet counted as lost.
+func (o *Origin) Owed() uint64 {
+	if !o.Awaited || o.FloorAt < 0 {
+		return 0
+	}
+	return o.Floor - min(o.Floor, max(o.Early, o.lostBefore))
 }
 
 // mark is what is left of a forgotten Origin.

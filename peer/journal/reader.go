@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/peer/planted"
@@ -19,8 +20,10 @@ type Reader struct {
 	marks map[uint64]uint64 // of the position from which it goes on, by Publisher
 	read  []readUpTo        // by Origin.Slot
 
-	waited             bool // it passed over messages, since history had yet to bring those before them
-	prepended, settled int  // the log's, when it last looked for such history
+	waited  bool    // it passed over messages, since history had yet to bring those before them
+	backlog []Place // messages behind the cursor that it reads first: history that it is owed, and what waited for that
+
+	prepended, settled, expired int // the log's, when it last looked
 }
 
 // readUpTo is how far a reader has read one origin.
@@ -105,7 +108,8 @@ func (g *Log) Knows(p *Position) bool {
 }
 
 // Unread is how many messages wait for r.
-func (g *Log) Unread(r *Reader) (n uint64) {
+func (g *Log) Unread(r *Reader) uint64 {
+	n := uint64(len(r.backlog))
 	for at := r.at; ; at.Index++ {
 		_, e := g.Next(&at)
 		if e == nil {
@@ -119,20 +123,17 @@ func (g *Log) Unread(r *Reader) (n uint64) {
 
 // Read appends what r reads next to list, as long as there are less than most messages in it.
 func (g *Log) Read(r *Reader, list []Message, most int) []Message {
+	if r.expired != g.expired { // long before their origins are forgotten
+		r.expired = g.expired
+		g.missed(r)
+	}
 	first := len(list)
 	for len(list) < most {
-		c, e := g.Next(&r.at)
+		c, e := g.next(r)
 		if e == nil {
-			if g.rereads(r) {
-				continue
-			}
 			break
 		}
-		if r.at.Index == c.first {
-			g.missed(r)
-		}
 		o := g.Of(e)
-		r.at.Index++
 		if o == nil || !g.reads(r, o, e) {
 			continue
 		}
@@ -153,6 +154,28 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 		}
 	}
 	return list
+}
+
+// next moves r behind the next message that it has to look at, and returns that; nil if there is none.
+func (g *Log) next(r *Reader) (*Chunk, *Entry) {
+	for {
+		for len(r.backlog) > 0 {
+			c, e := g.At(r.backlog[0])
+			if r.backlog = r.backlog[1:]; e != nil {
+				return c, e
+			}
+		}
+		if c, e := g.Next(&r.at); e != nil {
+			if r.at.Index == 0 {
+				g.missed(r)
+			}
+			r.at.Index++
+			return c, e
+		}
+		if g.lookBack(r); len(r.backlog) == 0 {
+			return nil, nil
+		}
+	}
 }
 
 // upTo is how far r has read an origin.
@@ -222,27 +245,35 @@ func (g *Log) missed(r *Reader) {
 	}
 }
 
-// rereads moves r from the end of the log back to its start, if history has brought messages that r is owed. While more is
-// coming, r goes back only when it has all that it waited for. So it reads history in order, and not once for each slice.
-func (g *Log) rereads(r *Reader) bool {
+// lookBack fills the backlog of r, which is at the end of the log, if history has brought messages that r is owed. While more
+// is coming, it does so only when r has all that it waited for. So r reads history in the order of the log.
+func (g *Log) lookBack(r *Reader) {
 	settled := r.settled != g.settled
-	if !settled && (!r.waited || r.prepended == g.prepended) {
-		return false
+	if r.backlog = nil; !settled && (!r.waited || r.prepended == g.prepended) {
+		return
 	}
-	r.prepended, r.settled = g.prepended, g.settled
-	ready := false
+	r.prepended, r.settled, r.waited = g.prepended, g.settled, false
+	var ready []*Origin
 	for o := range g.all {
 		switch m := r.upTo(o); {
 		case m.seq >= o.Upto || o.Own && !r.Own || !r.owed(m, o.Published):
-		case !o.Awaited || m.seq >= o.Floor || !r.owed(m, o.FloorAt):
-			ready = true
-		case !settled:
-			return false
+		case o.Awaited && m.seq < o.Floor && r.owed(m, o.FloorAt):
+			r.waited = true
+		default:
+			ready = append(ready, o)
 		}
 	}
-	if ready {
-		r.at, r.waited = Place{}, false
-		g.missed(r)
+	if r.waited && !settled {
+		return
 	}
-	return ready
+	for _, o := range ready {
+		m := r.upTo(o)
+		for p, e := range g.Back(o) {
+			if r.backlog = append(r.backlog, p); e.Seq <= m.seq+1 || !r.owed(m, e.Before) {
+				break
+			}
+		}
+	}
+	slices.SortFunc(r.backlog, Place.compare)
+	g.missed(r)
 }

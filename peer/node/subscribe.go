@@ -190,6 +190,7 @@ func (s *Subscription) drain() bool {
 func (n *Node) fill(s *Subscription) {
 	s.mu.Lock()
 	before, missed := len(s.queue), s.reader.Missed
+	n.mesh.Log().Read(&s.reader, nil, 0) // counts what a reader with a full queue has missed
 	for !s.more {
 		had := len(s.queue)
 		if s.queue = n.mesh.Log().Read(&s.reader, s.queue, had+readStep); len(s.queue) == had {

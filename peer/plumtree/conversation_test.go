@@ -30,7 +30,7 @@ func newTalk(t fataler, links int, change ...func(*Config)) *talk {
 	for _, f := range change {
 		f(&cfg)
 	}
-	c := &talk{t: t, tree: New(cfg, rand.New(rand.NewPCG(1, 2))), now: cfg.Started.Add(time.Minute), names: map[[2]int]byte{}, last: map[byte]uint64{}}
+	c := &talk{t: t, tree: New(cfg, rand.New(rand.NewPCG(1, 2))), now: cfg.Started.Add(time.Minute - liveFirst), names: map[[2]int]byte{}, last: map[byte]uint64{}}
 	c.reader = c.tree.log.Tail(false)
 	for i := range links {
 		c.up(i+1, time.Hour)
@@ -39,6 +39,7 @@ func newTalk(t fataler, links int, change ...func(*Config)) *talk {
 		c.say(i+1, "FOLLOW")
 		c.said = nil
 	}
+	c.wait(liveFirst)
 	return c
 }
 
@@ -236,4 +237,9 @@ func (c *talk) want(why string, answers ...string) {
 	if !slices.Equal(got, answers) {
 		c.t.Fatalf("%s:\n got %q\nwant %q", why, got, answers)
 	}
+}
+
+// saw reports whether an answer since the last want begins with a text.
+func (c *talk) saw(prefix string) bool {
+	return slices.ContainsFunc(c.said, func(s string) bool { return strings.HasPrefix(s, prefix) })
 }

@@ -6,7 +6,7 @@
 //
 // # State
 //
-// An origin is one run of one publisher; its messages are numbered from 1. Of each, a peer holds one run of messages. The last
+// An origin is one life of one publisher; its messages are numbered from 1. Of each, a peer holds one run of messages. The last
 // number is its mark, and the one before the first is its floor. The messages lie in one log, as the peer relays them (package
 // journal), bounded by bytes and by age (the retention window). After three windows of silence an origin is forgotten, except
 // for its mark, so that no message comes twice.
@@ -21,7 +21,7 @@
 //
 // # Rules
 //
-// Any message may begin a run. After that a peer takes only the one behind its mark, or as history the one at its floor. A
+// Any message may begin a run. After that a peer takes only the one after its mark, or as history the one at its floor. A
 // number between them is a duplicate. A higher one is dropped: we ask for what is missing, and get it again after that.
 //
 // Eager links carry messages, lazy links only marks until they are grafted, as in Plumtree (Leitão, Pereira and Rodrigues,
@@ -33,7 +33,7 @@
 //   - Lazy links are told our marks some milliseconds after a message came (2 ms, more where the processors are busy).
 //   - To graft a link is to ask its far side for all that we lack, of every origin, once. When a neighbor's mark is ahead of
 //     ours, the tree probably brings the rest. If it does not come in time (2 ms, up to 500 if the tree was slow lately), we
-//     graft a neighbor that has it. If nothing comes for 200 ms, we graft the next; if an eager link is lost, at once.
+//     graft a neighbor that has it. If nothing comes for 200 ms, we graft the next.
 //   - If we graft a link twice within half a second, the tree is broken somewhere, and nobody has noticed. So the far side
 //     pushes new messages, too, for one second. We prune the link, which ends that, when the tree changes, or as soon as a
 //     message comes both over it and over the tree. Whichever copy was first, the wait before a graft then grows to a
@@ -44,12 +44,12 @@
 //
 // A newcomer takes all that its neighbors keep, so every peer can serve every other, and none searches for another. Live
 // messages come first. Neighbors know its uptime from HELLO: of an origin that is new to it, they push only what was published
-// since it started, and say SKIP for the rest. Then it takes the history:
+// since it started and did not come as history, and say SKIP for the rest. When a link is 20 ms old, it takes the history:
 //
 //   - It names its floors to one neighbor. That goes backward through its log with a second cursor, and sends one slice for
-//     each request. It adds the origins of which the newcomer has nothing. Each message lowers a floor by one.
+//     each request. Each message lowers a floor by one. An origin of which nothing was pushed begins with its last message.
 //   - The next neighbor is asked when that one is done, is silent for a second, or has had five seconds.
-//   - The history of an origin ends with message 1, when it has expired, or when the log has no room for it.
+//   - The history of an origin ends with message 1, when it has expired, when the log has no room for it, or at a GAP.
 //   - Readers decide what they are owed. One that is owed messages below the floor waits for them, and no other does.
 //
 // A neighbor that lacks what we need says so, and goes on with what comes after it. It says FLOOR if its own history may still
@@ -57,7 +57,7 @@
 //
 // We believe a GAP when a second neighbor says the same, or after one second. If another neighbor claims the messages, or may
 // still get them, we wait 20 seconds. Believing moves no mark: we still take the messages if they come. They are lost once they
-// expire, or once we go on without them. Behind our mark, we go on only with a message of the neighbor that we believe. Below
+// expire, or once we go on without them. Above our mark, we go on only with a message of the neighbor that we believe. Below
 // our floor, readers stop waiting, and our FLOOR becomes a GAP. A mark whose message has left the log is told as a GAP, so
 // that the loss of an origin's last messages shows.
 //
@@ -74,7 +74,7 @@
 // A peer that stops first hands on all that it has, since no other may have it: it sends each neighbor what that is owed,
 // then a ping. A neighbor that answers is responsible for all before the ping: if it stops, it hands that on in turn. So
 // the peer may go when one neighbor has answered. If that neighbor says that it stops, too, its answer no longer counts. It
-// is pinged again, and of the two the one with the lower ID goes first.
+// is pinged again, and of the two the one with the lower ID goes first. Nor does it count while it takes our history.
 //
 // # Frames
 //
@@ -85,7 +85,7 @@
 //	CLOCK TIME what my clock shows now, so that you can convert every TIME that follows
 //	MSG        a message, and the TIME at which it was published
 //	IHAVE      these are my marks. Without any, on a new link: that was all
-//	GRAFT      push what lies behind my marks, once. Those that I list replace what you think of them
+//	GRAFT      push what comes after my marks, once. Those that I list replace what you think of them
 //	FOLLOW     you lead to the root: push what I lack from now on, and I do the same
 //	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
 //	SKIP       there are messages up to this mark, and I do not push them. The last of them was published at TIME

@@ -66,6 +66,7 @@ const (
 	reasonCatchUp = "catch-up"
 
 	reasonExpired = "expired" // older than the retention window
+	reasonLate    = "late"    // readers had gone on without it, since a neighbor called it older than this peer
 	reasonGap     = "gap"     // one before it has not come; it comes again behind that
 )
 

@@ -55,9 +55,8 @@ func (t *Tree) prune(l *link) {
 type lateness struct {
 	excess instant // over graftDelayMin, when it was last raised
 	raised instant
-	began  instant // since when links have been grafted in this tree, without a longer break,
+	began  instant // since when links have been grafted in this tree, with no break of two seconds,
 	last   instant // and when one was last
-	hurry  instant // until then, nothing is waited for
 }
 
 // forget starts again when links or the tree change. Otherwise a few failures in a row look like one slow tree.
@@ -65,9 +64,6 @@ func (s *lateness) forget() { s.excess, s.last = 0, unknown }
 
 // delay is how long to wait.
 func (s *lateness) delay(now instant) instant {
-	if now < s.hurry {
-		return 0
-	}
 	return graftDelayMin + s.excess>>min((now-s.raised)/lateHalf, 60)
 }
 
@@ -75,7 +71,7 @@ func (s *lateness) delay(now instant) instant {
 // One in which a peer grafts for longer is whole, and only slower than another way. By how much does not show: while the
 // other way brings messages, they go round the tree, and meet those that come over it elsewhere.
 func (s *lateness) grafts(after, now instant) {
-	if now-s.last > brokenFor/2 {
+	if now-s.last > 2*graftFor {
 		s.began = now
 	}
 	if s.last = now; now-s.began > brokenFor {
@@ -87,7 +83,7 @@ func (s *lateness) grafts(after, now instant) {
 // tooSoon notes that what was grafted came the old way after so long. If that is longer than anybody should wait, it was
 // not too soon.
 func (s *lateness) tooSoon(after, now instant) {
-	if want := after + after/4; want <= graftDelayMax && want > s.delay(max(now, s.hurry)) {
+	if want := after + after/4; want <= graftDelayMax && want > s.delay(now) {
 		s.excess, s.raised = want-graftDelayMin, now
 	}
 }

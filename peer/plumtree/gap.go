@@ -11,10 +11,9 @@ import (
 // sendUpTo sends a GAP, FLOOR or SKIP for all messages up to seq, which was published at the given time.
 func (t *Tree) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []byte, o *journal.Origin, seq uint64, published instant) {
 	t.tellClock(l)
-	t.name(l, o)
 	v := &l.views[o.Slot]
 	v.told = max(v.told, seq)
-	t.send(l, write(nil, t.clock(published), wire.Mark{Number: o.Slot, Seq: seq}))
+	t.send(l, write(nil, t.clock(published), t.mark(l, o, seq)))
 }
 
 // tellHole tells the far side that we lack the messages before e, if message next is among them. It reports whether it is.
@@ -26,24 +25,29 @@ func (t *Tree) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint6
 	return true
 }
 
+// tellIfGone says GAP if the far side asks for a message that we had, and we keep none of that origin any more.
+func (t *Tree) tellIfGone(l *link, o *origin, seq uint64) {
+	if _, last := t.log.At(o.Last); last == nil && seq <= o.Upto {
+		t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
+	}
+}
+
 // tellFloor tells the far side that we lack the messages up to seq: by FLOOR if history may still bring them, otherwise by
-// GAP. After a FLOOR, tell says what becomes of it.
+// GAP. If that is our floor, tell says what becomes of it.
 func (t *Tree) tellFloor(l *link, o *journal.Origin, seq uint64, published instant) {
-	write, v := wire.AppendGap, &l.views[o.Slot]
-	if v.toldFloor = 0; o.Awaited && seq == o.Floor {
-		write, v.toldFloor = wire.AppendFloor, seq
+	write := wire.AppendGap
+	if v := &l.views[o.Slot]; seq == o.Floor {
+		if v.toldFloor, v.toldGone = seq, !o.Awaited; o.Awaited {
+			write = wire.AppendFloor
+		}
 	}
 	t.sendUpTo(l, write, o, seq, published)
 }
 
 // onUpTo takes a GAP, FLOOR or SKIP. Its mark is a rumor: tell passes it on, so that a false one reaches the publisher.
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
-	share := maxStrangers
-	if verb == wire.VerbGap {
-		share /= 2 // what is gone leaves room for what can be had
-	}
-	o := t.originOf(l, m.Number, share)
-	if o == nil || t.forged(o, m.Seq, nil) || o.Own {
+	o := t.originOf(l, m.Number)
+	if t.forged(o, m.Seq, nil) || o.Own {
 		return
 	}
 	v := &l.views[o.Slot]
@@ -58,33 +62,24 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
 	}
 }
 
-// lose counts what we lack up to seq as lost, if we are owed it.
-func (t *Tree) lose(o *origin, seq uint64, published instant) {
-	if n := o.Lacks(seq, published); n > 0 {
-		o.Lost = seq
-		t.lost(o, n, seq)
+// lose counts n messages up to seq as lost.
+func (t *Tree) lose(o *origin, n, seq uint64) {
+	if n > 0 {
+		o.Lost, t.stats.Lost = max(o.Lost, seq), min(t.stats.Lost+n, wire.MaxSeq)
+		t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: seq - n + 1, Seq: seq})
 	}
-}
-
-// lost counts n messages up to seq.
-func (t *Tree) lost(o *origin, n, seq uint64) {
-	t.stats.Lost = min(t.stats.Lost+n, wire.MaxSeq)
-	t.out.Events = append(t.out.Events, Event{Kind: Lost, Start: t.when(t.now), End: t.when(t.now), Origin: o.ID, From: seq - n + 1, Seq: seq})
 }
 
 // onFloor learns that l keeps nothing that we lack up to seq, which was published at the given time.
 func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 	v := &l.views[o.Slot]
-	news := !v.gone || v.floor < o.next() // a gap that only grows is not waited for anew
+	news := !v.gone || v.floor <= o.Upto && v.floor != seq // a gap that only grows is not waited for anew
 	if news {
 		v.goneSince = t.now
 	}
 	v.learn(seq)
 	v.floor, v.floorAt, v.gone = seq, at, gone
-	if o.Floor > 0 || o.Upto == 0 {
-		t.askHistoryIn(0)
-	}
-	if v.has <= l.after(o) {
+	if t.askHistoryIn(0); v.has <= l.after(o) {
 		return
 	}
 	l.progress = t.now
@@ -93,14 +88,6 @@ func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 		o.patience = 0 // it has answered: the next one is grafted at once
 		t.arm(o, 0)
 	}
-}
-
-// next is the lowest number that we wait for.
-func (o *origin) next() uint64 {
-	if o.Floor > 0 {
-		return o.Floor
-	}
-	return o.Upto + 1
 }
 
 // believes reports whether we may go on after what l lacks of o. The answer is not stored, so one neighbor's lie decides
@@ -112,7 +99,7 @@ func (t *Tree) believes(l *link, o *origin) bool {
 }
 
 // isGone reports whether we believe a neighbor that the messages of o after one number and up to another are gone. The last
-// message before or after them came at the given time.
+// message of their kind, live or history, came at the given time.
 func (t *Tree) isGone(o *origin, v *view, after, upto uint64, came instant) bool {
 	waited := t.now - max(v.goneSince, came)
 	switch {

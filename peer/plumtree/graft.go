@@ -77,7 +77,7 @@ func (t *Tree) onDue(o *origin) {
 		t.arm(o, since+wait-t.now)
 		return
 	}
-	switch l := t.choose(o); {
+	switch l := t.nextLink(o.from, func(l *link) bool { return l.offers(o) && t.believes(l, o) }); {
 	case !t.offered(o):
 		t.found(o)
 	case l == nil || planted.On(planted.NoGraft): // all say that it is gone, and that is not settled yet
@@ -88,18 +88,6 @@ func (t *Tree) onDue(o *origin) {
 	default:
 		t.graft(l, o)
 	}
-}
-
-// choose picks the link to graft for o: the next that offers something after the one that was grafted last.
-func (t *Tree) choose(o *origin) *link {
-	last := slices.Index(t.links, o.from)
-	for i := range t.links {
-		l := t.links[(last+1+i)%len(t.links)]
-		if l.offers(o) && t.believes(l, o) {
-			return l
-		}
-	}
-	return nil
 }
 
 // graft has l push all that we lack and it has.
@@ -115,45 +103,24 @@ func (t *Tree) graft(l *link, o *origin) {
 		x.patience = min(max(graftPatience, 2*t.late.delay(t.now), 2*x.patience), patienceMax)
 		t.arm(x, x.patience)
 		t.out.Events = append(t.out.Events, Event{Kind: Grafted, Start: t.when(t.now), End: t.when(t.now), Conn: l.conn, Origin: x.ID, From: x.Upto + 1, Seq: l.views[x.Slot].has})
-		if x.Upto > 0 || t.now-x.since >= 3*graftPatience { // or l knows where we begin
-			t.name(l, &x.Origin)
-			l.views[x.Slot].told = x.Upto
-			marks = append(marks, wire.Mark{Number: x.Slot, Seq: x.Upto})
-		}
+		marks = append(marks, t.mark(l, &x.Origin, x.Upto))
 	}
-	for len(marks) > wire.MaxMarks {
-		t.send(l, wire.AppendGraft(nil, marks[:wire.MaxMarks]))
-		marks = marks[wire.MaxMarks:]
-	}
-	t.send(l, wire.AppendGraft(nil, marks)) // with none it says: push what you think we lack
+	t.sendMarks(l, wire.AppendGraft, marks)
 	l.pulls = true
 	t.stats.Grafts++
 }
 
 // onGraft pushes what the far side lacks. Its marks say what it has where we may have it wrong.
 func (t *Tree) onGraft(l *link, marks []wire.Mark) {
-	push := len(marks) == 0
 	for _, m := range marks {
-		o := t.originOf(l, m.Number, maxStrangers)
-		if o == nil {
-			continue
-		}
-		if m.Seq >= o.Upto && o.Upto > 0 { // it expects too much of us
-			t.name(l, &o.Origin)
-			t.send(l, wire.AppendIHave(nil, []wire.Mark{{Number: o.Slot, Seq: o.Upto}}))
-		}
-		push = push || o.Upto > m.Seq
+		o := t.originOf(l, m.Number)
 		l.views[o.Slot].sent = m.Seq
-		if _, e := t.log.At(o.Last); e == nil && o.Upto > m.Seq {
-			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
-		}
+		t.tellIfGone(l, o, m.Seq+1)
 	}
-	if push {
-		if t.now-l.askedAt < graftAgain {
-			l.until = t.now + graftFor
-		}
-		l.grafted, l.askedAt, l.rewind = true, t.now, true
+	if t.now-l.askedAt < graftAgain {
+		l.until = t.now + graftFor
 	}
+	l.grafted, l.askedAt, l.rewind = true, t.now, true
 }
 
 // caughtUp ends the catch-ups.

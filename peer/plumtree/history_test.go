@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
 
@@ -25,10 +26,10 @@ func TestNewcomerIsSent(t *testing.T) {
 	c.say(2, "IHAVE")
 	c.say(2, "FOLLOW")
 	c.want("it gets what is new", "2 SKIP a.2", "2 MSG a3")
-	c.say(2, "HISTORY a.2")
+	c.say(2, "HISTORY a.2 b.1")
 	c.say(2, "HISTORY")
 	if got, want := strings.Join(c.said, ", "), "2 OLD, 2 MSG a2, 2 OLD, 2 MSG b1, 2 OLD, 2 MSG a1, 2 MORE false"; got != want {
-		t.Errorf("history comes backward, also of an origin that was not named:\n got %s\nwant %s", got, want)
+		t.Errorf("history comes backward, in the order of the log:\n got %s\nwant %s", got, want)
 	}
 }
 
@@ -145,7 +146,7 @@ func TestHistoryIsGone(t *testing.T) {
 	c.want("the reader goes on, and the neighbor that waits is told", "lost 1 to 3", "deliver a4", "2 GAP a.3")
 	c.up(3, time.Hour)
 	c.say(3, "IHAVE")
-	if !slices.Contains(c.said, "3 HISTORY a.3") {
+	if c.wait(liveFirst); !slices.Contains(c.said, "3 HISTORY a.3") {
 		t.Errorf("a new neighbor is not asked: %q", c.said)
 	}
 }
@@ -172,7 +173,7 @@ func TestHistoryKeepsTheOrder(t *testing.T) {
 	n := newNetwork(t, 1)
 	keeper := n.start()
 	var want []string
-	for i := range 2 * maxStrangers {
+	for i := range 500 {
 		p := n.start()
 		n.join(keeper, p)
 		n.run(50 * time.Millisecond)
@@ -217,11 +218,13 @@ func TestNewcomerCatchesUp(t *testing.T) {
 	c.follow(1)
 	c.say(1, "IHAVE a.94")
 	c.say(1, "IHAVE")
-	c.want("it asks at once, and its neighbor knows from where on", "1 IHAVE", "1 GRAFT", "1 FOLLOW")
+	c.want("it asks at once, and its neighbor knows from where on", "1 IHAVE", "1 GRAFT a.0", "1 FOLLOW")
 	c.say(1, "SKIP 90s a.92")
 	c.msg(1, 'a', 93, time.Second)
 	c.msg(1, 'a', 94, time.Second)
-	c.want("what it is owed", "deliver a93", "deliver a94", "1 HISTORY a.92", "1 HISTORY")
+	c.want("what it is owed", "deliver a93", "deliver a94")
+	c.wait(liveFirst)
+	c.want("and then the rest", "1 HISTORY a.92", "1 HISTORY")
 	if len(c.caughtUp) != 1 || c.caughtUp[0] != "2 of 2 on 1" {
 		t.Errorf("it has caught up with %q", c.caughtUp)
 	}
@@ -234,5 +237,154 @@ func TestSkipOfAnotherLink(t *testing.T) {
 	c.say(2, "SKIP 90s a.20")
 	if c.msg(1, 'a', 21, 0); slices.Contains(c.said, "deliver a21") {
 		t.Error("messages that the reader is owed are passed over")
+	}
+}
+
+// Hundreds of origins that have just expired do not hide one whose messages are kept.
+func TestHistoryBesideExpiredOrigins(t *testing.T) {
+	for _, short := range []int{1, 300} {
+		n := newNetwork(t, 1)
+		keeper := n.start()
+		for range short {
+			p := n.start()
+			n.join(keeper, p)
+			n.run(20 * time.Millisecond)
+			p.publish("once")
+			n.run(time.Millisecond)
+			n.kill(p)
+		}
+		n.run(9 * time.Minute)
+		speaker := n.start()
+		n.join(keeper, speaker)
+		n.run(time.Second)
+		speaker.say(10)
+		n.run(time.Second)
+		n.kill(speaker)
+		n.run(time.Minute)
+		p := n.start(func(c *Config) { c.History = true })
+		n.join(keeper, p)
+		n.run(5 * time.Minute)
+		if got := len(p.got[speaker.origin]); got != 10 {
+			s := p.tree.Stats()
+			t.Errorf("%d expired origins: got %d of 10; keeper retains %d; Lost %d Missing %d Missed %d", short, got, keeper.tree.Stats().Retained, s.Lost, s.Missing, p.reader.Missed)
+		}
+	}
+}
+
+// One neighbor has a small log. Another is sending history, and takes long to come to the messages that a reader waits for.
+func TestHistoryIsAwaitedWhileItComes(t *testing.T) {
+	c := newcomer(t, "5s")
+	c.say(2, "IHAVE a.4")
+	c.say(1, "GAP 5s a.3")
+	c.more(1, false)
+	for seq := uint64(1000); seq > 700; seq-- { // link 2 sends newer history first
+		c.old(2, 'b', seq, c.now.Sub(c.tree.cfg.Started)-58*time.Second)
+		c.more(2, true)
+		c.wait(100 * time.Millisecond)
+	}
+	if c.saw("lost") {
+		t.Errorf("Lost %d", c.tree.Stats().Lost)
+	}
+}
+
+// History that was counted as lost is not awaited again when the link that said GAP goes down.
+func TestHistoryIsGivenUpOnce(t *testing.T) {
+	c := newTalk(t, 1)
+	c.say(1, "SKIP 5s a.3")
+	c.msg(1, 'a', 4, 0)
+	c.say(1, "GAP 5s a.3")
+	c.more(1, false)
+	c.wait(5 * time.Second)
+	if !c.saw("lost 1 to 3") {
+		t.Fatalf("setup: %q", c.said)
+	}
+	c.down(1)
+	c.wait(time.Second)
+	p := journal.NewPosition(c.tree.cfg.Started, 10*time.Minute)
+	r := c.tree.log.Resume(c.now, &p, false)
+	c.up(2, time.Hour)
+	c.say(2, "IHAVE a.1")
+	c.say(2, "IHAVE")
+	c.say(2, "FOLLOW")
+	if c.saw("2 FLOOR") {
+		t.Errorf("an older neighbor is told to wait for what we counted as lost: FLOOR")
+	}
+	began := c.now
+	for len(c.tree.log.Read(&r, nil, 9)) == 0 {
+		c.wait(time.Second)
+	}
+	if d := c.now.Sub(began); d > claimPatience {
+		t.Errorf("a resumed reader waits %v for a4", d)
+	}
+}
+
+// Messages that were counted as lost before a run began are not counted again as its history.
+func TestLostBeforeTheFirstMessage(t *testing.T) {
+	c := newTalk(t, 1)
+	c.say(1, "GAP 5s a.100")
+	c.wait(12 * time.Minute)
+	c.say(1, "GAP 5s a.102")
+	c.msg(1, 'a', 103, 0)
+	c.wait(time.Minute)
+	if s := c.tree.Stats(); s.Lost != 102 {
+		t.Errorf("Lost %d of 102: %q", s.Lost, c.said)
+	}
+}
+
+// A peer that said GAP gets the history after all, and so does the peer behind it.
+func TestGapIsTakenBack(t *testing.T) {
+	n := newNetwork(t, 1)
+	a, small := n.start(), n.start(func(c *Config) { c.RetainBytes = 64 << 10 })
+	n.join(a, small)
+	n.run(time.Second)
+	for range 100 {
+		a.say(20)
+		n.run(10 * time.Millisecond)
+	}
+	n.cut(a, small)
+	n.run(time.Second)
+	x, y := n.start(), n.start()
+	n.join(small, x)
+	n.join(x, y)
+	n.run(5 * time.Second)
+	n.join(a, x)
+	n.run(5 * time.Minute)
+	if got, want := y.tree.Stats().Retained, x.tree.Stats().Retained; got != want {
+		t.Errorf("y keeps %d, its neighbor %d", got, want)
+	}
+}
+
+// Awaited history counts as lost when its origin has to make room.
+func TestForgottenHistoryIsCounted(t *testing.T) {
+	c := newcomer(t, "5s")
+	c.tree.forget(c.tree.byName[letter('a')]) // as makeRoom does
+	c.say(2, "IHAVE a.5")
+	c.msg(2, 'a', 5, 0)
+	c.wait(time.Minute)
+	if s := c.tree.Stats(); !c.saw("deliver a1") && s.Lost+s.Missing == 0 {
+		t.Errorf("a1 to a3 are neither delivered nor counted: Lost %d, Missed %d", s.Lost, c.reader.Missed)
+	}
+}
+
+// A peer that stops stays while a newcomer takes its history.
+func TestLeavingWaitsForHistory(t *testing.T) {
+	c := newTalk(t, 0)
+	for range 100 {
+		c.publish(strings.Repeat("x", 1000))
+	}
+	c.wait(time.Second)
+	c.up(1, 0)
+	c.say(1, "IHAVE")
+	c.say(1, "HISTORY s.100")
+	c.say(1, "HISTORY")
+	c.tree.Leaving(c.now)
+	c.hear()
+	c.tree.Asked(c.tree.Unasked())
+	if c.tree.Answered(1, true); c.tree.HandedOn() {
+		t.Error("it goes after the first slice")
+	}
+	c.say(1, "HISTORY")
+	if c.wait(historyPause); !c.tree.HandedOn() {
+		t.Error("it stays after the last slice")
 	}
 }

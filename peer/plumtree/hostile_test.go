@@ -3,6 +3,7 @@ package plumtree
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -110,7 +111,7 @@ func TestLieAboutAge(t *testing.T) {
 		c.said = nil
 		c.say(2, "IHAVE a.8")
 		c.wait(2 * graftDelayMin)
-		if !slices.Contains(c.said, "2 GRAFT") {
+		if !slices.Contains(c.said, "2 GRAFT a.0") {
 			t.Errorf("after %s, a neighbor that has messages is not asked for them: %q", lie, c.said)
 		}
 		c.said = nil
@@ -128,12 +129,9 @@ func TestTooManyOrigins(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for link := 1; link <= 20; link++ {
 		c.up(link, time.Hour)
-		for i := range maxStrangers + 10 {
+		for i := range maxShare {
 			c.bytes(link, wire.AppendNamed(nil, wire.Named{Number: 100 + i, Origin: wire.NewOrigin(wire.NewID(rng), 1), Name: "x"}))
 			c.bytes(link, wire.AppendIHave(nil, []wire.Mark{{Number: 100 + i, Seq: 1}}))
-		}
-		if s := c.tree.Stats(); link == 1 && (s.Origins != maxStrangers+1 || s.Limits["strangers"] != 10) {
-			t.Fatalf("one neighbor fills the table: %+v", s)
 		}
 	}
 	if s := c.tree.Stats(); s.Origins != maxOrigins || s.Limits["origins"] == 0 {
@@ -190,6 +188,21 @@ func TestEachLinkHasAShareOfOrigins(t *testing.T) {
 	c.wait(4 * c.tree.cfg.Retain)
 	if c.tree.seated != 0 {
 		t.Errorf("%d seats are still taken when all have long been silent", c.tree.seated)
+	}
+}
+
+// Announcements of invented origins push out no origin that has spoken, whether it has a seat or not.
+func TestAnnouncedOriginsGoFirst(t *testing.T) {
+	c := newTalk(t, 2)
+	rng := rand.New(rand.NewPCG(1, 1))
+	c.invent(2, rng, 2*maxShare)
+	spoke := slices.Clone(c.tree.origins)
+	for range 4 * maxOrigins {
+		c.bytes(1, wire.AppendNamed(nil, wire.Named{Number: 100, Origin: wire.NewOrigin(wire.NewID(rng), 1), Name: "x"}))
+		c.bytes(1, wire.AppendIHave(nil, []wire.Mark{{Number: 100, Seq: 1}}))
+	}
+	if slices.ContainsFunc(spoke, func(o *origin) bool { return o.forgotten }) {
+		t.Error("one is forgotten")
 	}
 }
 
@@ -339,5 +352,119 @@ func TestInventedOriginsSpareAFormerEpoch(t *testing.T) {
 	c.invent(5, rng, maxOrigins)
 	if own.forgotten {
 		t.Error("our own message is gone, and no peer has had it")
+	}
+}
+
+// A liar that announces ever new messages does not keep us from asking an honest neighbor for history.
+func TestLiarPostponesNoHistory(t *testing.T) {
+	c := newTalk(t, 2)
+	seq := 0
+	lie := func() {
+		seq++
+		c.say(2, fmt.Sprintf("IHAVE %c.%d", 'b'+seq%8, seq))
+		c.say(2, fmt.Sprintf("SKIP 20m %c.%d", 'b'+(seq+7)%8, seq))
+	}
+	lie()
+	c.say(1, "SKIP 5s a.3")
+	c.msg(1, 'a', 4, 0)
+	c.say(2, "GAP 5s a.3")
+	for range 600 {
+		lie()
+		c.wait(100 * time.Millisecond)
+		if c.saw("1 HISTORY") {
+			return
+		}
+	}
+	t.Errorf("the honest neighbor was not asked in a minute; Lost %d", c.tree.Stats().Lost)
+}
+
+// An old GAP about history does not make a new one believed sooner.
+func TestEachGapIsWaitedFor(t *testing.T) {
+	c := newcomer(t, "90s")
+	c.say(1, "GAP 90s a.3")
+	c.more(1, false)
+	c.say(2, "GAP 90s a.3")
+	c.more(2, false)
+	c.wait(time.Minute)
+	c.said = nil
+	c.say(2, "IHAVE a.11") // it has 4 to 11
+	c.say(1, "GAP 0s a.10")
+	c.msg(1, 'a', 11, 0)
+	if c.saw("lost") {
+		t.Errorf("with no wait, although link 2 has them: %q", c.said)
+	}
+}
+
+// Invented history sends no cursor back to the start of a long log.
+func TestInventedHistoryHoldsNoLinkUp(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		c := newTalk(t, 3, func(c *Config) { c.RetainBytes = 64 << 20 })
+		for seq := uint64(1); seq <= 100_000; seq++ {
+			c.msg(1, 'a', seq, 0)
+			c.said = nil
+		}
+		c.wait(time.Second)
+		rng := rand.New(rand.NewPCG(1, 1))
+		got := 0
+		step := func(link int, b []byte) {
+			for len(b) > 0 {
+				var f wire.Frame
+				k, _ := wire.Decode(b, &f)
+				c.tree.Receive(c.now, wire.Conn(link), &f, c.now)
+				b = b[k:]
+			}
+		}
+		for i := range 1000 { // one turn in a millisecond, for a second
+			c.now = c.now.Add(time.Millisecond)
+			b := wire.AppendNamed(nil, wire.Named{Number: 1, Origin: wire.NewOrigin(wire.NewID(rng), 1), Name: "b"})
+			if old {
+				b = wire.AppendOld(b, c.clock(0))
+			}
+			step(2, wire.AppendMsg(b, &wire.Msg{Time: c.clock(0), Hops: 1, Number: 1, Seq: 1, Body: []byte("x")}))
+			step(1, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(0), Hops: 1, Seq: uint64(100_001 + i), Body: []byte("honest")}))
+			for _, s := range c.tree.Effects().Sends {
+				if s.Conn == 3 {
+					got += strings.Count(string(s.Frames), "honest")
+				}
+			}
+		}
+		if got < 900 {
+			t.Errorf("old=%v: %d of 1000 honest messages were relayed", old, got)
+		}
+	}
+}
+
+// History of very different sizes takes little more memory than it counts.
+func TestHistoryIsBounded(t *testing.T) {
+	heap := func() int {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	const limit = 16 << 20
+	c := newTalk(t, 1, func(c *Config) { c.RetainBytes = limit })
+	before, seq := heap(), uint64(1_000_000)
+	for c.tree.log.Bytes < limit*9/10 {
+		for _, size := range []int{8000, 1, 1, 1, 1} {
+			c.bytes(1, wire.AppendOld(nil, c.clock(90*time.Second)))
+			c.bytes(1, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(90 * time.Second), Hops: 1, Seq: seq, Body: []byte(strings.Repeat("x", size))}))
+			seq--
+		}
+	}
+	if used := heap() - before; used > 3*limit {
+		t.Errorf("%d MiB of heap for a log of %d MiB", used>>20, c.tree.log.Bytes>>20)
+	}
+	runtime.KeepAlive(c)
+}
+
+// The first message of a publisher comes with a lie about the age of the one before it. The reader goes on; when the truth
+// comes, the message is counted.
+func TestLieAboutAgeIsCounted(t *testing.T) {
+	c := newcomer(t, "90s")
+	c.said = nil
+	c.old(2, 'a', 3, 5*time.Second)
+	if s := c.tree.Stats(); s.Dropped[reasonLate] != 1 || s.Delivered != 1 || c.saw("deliver") {
+		t.Errorf("got %+v after %q", s, c.said)
 	}
 }

@@ -11,9 +11,6 @@ const (
 	maxSeated  = maxOrigins / 2
 	maxShare   = maxOrigins / 8
 	roomDraws  = 16
-	// maxStrangers is the most origins that one link may announce before a message of them has come: "strangers". What it
-	// announces beyond that comes along when the link is grafted. A GAP adds one only up to half of that.
-	maxStrangers = 256
 	// "history" counts old messages that came in vain: the log was full, they had expired, or we had them.
 )
 
@@ -35,8 +32,6 @@ const (
 	// delay doubles and grows by slowStep, which is more than a deep tree takes on a slow LAN.
 	brokenFor = 7 * time.Second
 	slowStep  = 30 * time.Millisecond
-	// hurryFor is how long after the loss of a link that brought messages a missing one is grafted at once.
-	hurryFor = 500 * time.Millisecond
 	// gapPatience is how long a message is waited for when only one neighbor says that it is gone. What comes after it
 	// waits, too, and again at each peer behind us, which takes our word no sooner.
 	gapPatience = time.Second
@@ -63,6 +58,8 @@ const (
 	// log, at most once in rewindEvery.
 	rewindSteps = 512
 	rewindEvery = 100 * time.Millisecond
+	// liveFirst is how long a new link is not asked for history. By then all runs have begun, and one pass brings it in order.
+	liveFirst = 20 * time.Millisecond
 	// historyPause lies between two slices of history on one link, so a neighbor gets at most 64 MiB of it in a second.
 	historyPause = time.Millisecond
 	// historyPatience is how long a neighbor may take to send any history, and historyTurn how long it is asked before the

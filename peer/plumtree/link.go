@@ -19,17 +19,18 @@ type link struct {
 	askedAt instant // when it asked last
 	pulls   bool    // we asked
 
-	// at is the cursor of an eager link. Every message that the far side lacks, and that we keep, is at or behind it.
+	// at is the cursor of an eager link. Every message that the far side lacks, and that we keep, is at or after it.
 	at       journal.Place
 	rewind   bool    // at is to be set anew,
 	rewindAt instant // but not before
 	pushAt   instant // it gets nothing before
 	clock    instant // when it was last told our clock
 
-	// back is the cursor that goes backward through the log while the far side takes history. At other times it is zero.
+	// back is the cursor that goes backward through the log while the far side takes history; zero before it begins.
 	back       journal.Place
 	wantsSlice bool    // the far side has asked for the next slice,
 	sliceAt    instant // and does not get it before
+	takesUntil instant // it counts as taking history until then
 	restsUntil instant // we do not ask it for history before
 	old        bool    // its next message is history,
 	oldBefore  instant // and follows one that was published then
@@ -47,11 +48,10 @@ type link struct {
 	safe      journal.Place // up to which it has the log, and hands it on should it stop
 	progress  instant       // when a message that we lacked last came
 
-	names     []named // what the far side's numbers stand for
-	strangers int     // origins that it announced, and of which no message has come
-	seats     *int    // origins that got a seat when it brought their message
-	offset    instant // from the far side's clock to ours
-	clocked   bool    // offset is known
+	names   []named // what the far side's numbers stand for
+	seats   *int    // origins that got a seat when it brought their message
+	offset  instant // from the far side's clock to ours
+	clocked bool    // offset is known
 
 	views   []view // by origin.slot
 	catchUp Event  // that will say how what it had when it came up, and we had not, has come; empty if there was nothing
@@ -72,16 +72,17 @@ type view struct {
 	gone      bool    // and does not expect to get it,
 	goneSince instant // as it first said then
 
-	toldFloor uint64 // we told it that we have yet to get the messages up to toldFloor
+	toldFloor uint64 // our floor, if it was told that,
+	toldGone  bool   // and whether by GAP
 	wants     uint64 // the next message of history that it has asked for
 }
 
 // fresh reports whether the far side has nothing of the origin. It is pushed what was published since it started.
 func (v *view) fresh() bool { return v.sent == 0 }
 
-// skips reports whether a message of the origin in a slot is not pushed to the far side, since it is too old for it.
-func (l *link) skips(slot int, published instant) bool {
-	return published < l.since && l.views[slot].fresh()
+// skips reports whether a message is not pushed to the far side, which will take it as history.
+func (l *link) skips(e *journal.Entry) bool {
+	return l.views[e.Slot].fresh() && (e.Published < l.since || e.Flags&journal.Old != 0)
 }
 
 // learn notes that the far side has come as far as message seq.
@@ -103,12 +104,23 @@ func (t *Tree) link(conn wire.Conn) *link {
 	return nil
 }
 
+// nextLink returns the first link after the given one of which f is true, going round once; or nil.
+func (t *Tree) nextLink(after *link, f func(*link) bool) *link {
+	last := slices.Index(t.links, after)
+	for i := range t.links {
+		if l := t.links[(last+1+i)%len(t.links)]; f(l) {
+			return l
+		}
+	}
+	return nil
+}
+
 // LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
 func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 	t.Advance(now)
 	l := &link{
 		conn: conn, since: t.now - min(uptime, wire.MaxTime) - startSlack, at: t.log.End(), rewind: true, clock: unknown, askedAt: unknown,
-		views: make([]view, t.log.Slots()), seats: new(int),
+		views: make([]view, t.log.Slots()), seats: new(int), restsUntil: t.now + liveFirst,
 	}
 	t.links = append(t.links, l)
 	t.late.forget()
@@ -122,11 +134,8 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	l := t.link(conn)
 	t.links = slices.DeleteFunc(t.links, func(x *link) bool { return x == l })
 	t.late.forget()
-	if t.eager(l) {
-		t.late.hurry = t.now + hurryFor
-	}
 	if l == t.history.from {
-		t.endHistory()
+		t.history.from, t.history.due = nil, t.now
 	}
 	if l == t.way {
 		t.way = nil // until Follow says more

@@ -43,37 +43,39 @@ func (t *Tree) tell(l *link, all bool) {
 		if v.sent > 0 && o.Rumor > max(v.sent, v.rumor) {
 			v.rumor = o.Rumor
 			t.tellClock(l)
-			t.name(l, &o.Origin)
-			t.send(l, wire.AppendSkip(nil, t.clock(t.now), wire.Mark{Number: o.Slot, Seq: o.Rumor}))
+			t.send(l, wire.AppendSkip(nil, t.clock(t.now), t.mark(l, &o.Origin, o.Rumor)))
 		}
-		if v.toldFloor > 0 && (v.toldFloor != o.Floor || !o.Awaited) {
+		if v.toldFloor > 0 && (v.toldFloor != o.Floor || v.toldGone == o.Awaited) {
 			t.tellFloor(l, &o.Origin, o.Floor, o.FloorAt)
 		}
-		_, last := t.log.At(o.Last)
-		switch old := l.skips(o.Slot, o.Published); {
+		switch _, last := t.log.At(o.Last); {
 		case v.told >= o.Upto, !all && v.sent >= o.Upto:
-		case last == nil && (old || v.fresh() && o.taken == 0 && !o.Own): // or peers would remind each other of it for ever
+		case last == nil && v.fresh() && (o.Published < l.since || o.taken == 0 && !o.Own): // or peers would remind each other for ever
 		case last == nil:
 			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
-		case old:
+		case l.skips(last):
 			t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
 			fallthrough
-		case all || !l.grafted && !t.eager(l):
-			t.name(l, &o.Origin)
+		case all || !l.grafted && !t.eager(l) || !l.rewind && o.Last.Before(l.at):
 			v.told = o.Upto
-			marks = append(marks, wire.Mark{Number: o.Slot, Seq: o.Upto})
+			marks = append(marks, t.mark(l, &o.Origin, o.Upto))
 		}
 	}
+	t.sendMarks(l, wire.AppendIHave, marks)
+}
+
+// sendMarks sends as many frames of one kind as the marks need.
+func (t *Tree) sendMarks(l *link, write func([]byte, []wire.Mark) []byte, marks []wire.Mark) {
 	for list := range slices.Chunk(marks, wire.MaxMarks) {
-		t.send(l, wire.AppendIHave(nil, list))
+		t.send(l, write(nil, list))
 	}
 }
 
 // onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.
 func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	for _, m := range marks {
-		o := t.originOf(l, m.Number, maxStrangers)
-		if o == nil || t.forged(o, m.Seq, nil) {
+		o := t.originOf(l, m.Number)
+		if t.forged(o, m.Seq, nil) {
 			continue
 		}
 		if m.Seq > o.Upto && o.from != nil && !l.offers(o) { // news does not wait long for a link that brings nothing
@@ -107,21 +109,13 @@ func (l *link) expects(f *wire.Frame) bool {
 	return true
 }
 
-// originOf is the origin that one of the far side's numbers stands for. It is nil if we do not know it, and the link has
-// announced the given share of those of which no message has come.
-func (t *Tree) originOf(l *link, number, share int) *origin {
+// originOf is the origin that one of the far side's numbers stands for. It makes an entry if there is none.
+func (t *Tree) originOf(l *link, number int) *origin {
 	n := &l.names[number]
 	if n.origin == nil || n.origin.forgotten {
-		n.origin = t.byName[n.name]
-	}
-	switch {
-	case n.origin != nil:
-	case l.strangers >= share:
-		t.stats.Limits["strangers"]++
-	default:
-		n.origin = t.meet(n.name, n.publisher)
-		n.origin.by = l
-		l.strangers++
+		if n.origin = t.byName[n.name]; n.origin == nil {
+			n.origin = t.meet(n.name, n.publisher)
+		}
 	}
 	return n.origin
 }

@@ -16,11 +16,9 @@ type origin struct {
 	forgotten bool
 	taken     int     // messages
 	share     *int    // counts its seat; nil if it has none. It outlives the link whose share it is.
-	by        *link   // that brought message Upto, or announced the origin
+	by        *link   // that brought message Upto
 	touched   instant // when Upto last moved
 	awaited   instant // since when message Upto was known to be missing, before it came
-	loweredAt instant // when Floor last moved
-	givenUp   bool    // readers were told not to wait for its history
 
 	missing
 }
@@ -31,13 +29,6 @@ func (l *link) after(o *origin) uint64 {
 		return l.views[o.Slot].skip
 	}
 	return o.Upto
-}
-
-// introduced has o no longer count as a stranger of the link that announced it.
-func (o *origin) introduced() {
-	if o.taken == 0 && o.by != nil {
-		o.by.strangers--
-	}
 }
 
 // seat keeps o in the table until it has long been silent, if there is a seat left in the given share.
@@ -81,7 +72,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 
 // forget drops what we know of an origin, its messages too.
 func (t *Tree) forget(o *origin) {
-	o.introduced()
+	t.lose(o, o.Owed(), o.Floor)
 	if o.share != nil {
 		*o.share--
 		t.seated--
@@ -107,7 +98,7 @@ func (t *Tree) sweep() {
 	for i := len(t.origins) - 1; i >= 0; i-- {
 		o := t.origins[i]
 		if t.expired(o.RumorAt) {
-			t.lose(o, o.Rumor, o.RumorAt)
+			t.lose(o, o.Lacks(o.Rumor, o.RumorAt), o.Rumor)
 		}
 		if o != t.self && !o.waiting && t.now-max(o.touched, o.RumorAt) > 3*t.cfg.Retain {
 			t.forget(o)

@@ -117,7 +117,7 @@ func TestGraftTellsWhatWeHave(t *testing.T) {
 	c.want("it has that, and need not hear that we have it", "deliver a1")
 	c.say(2, "IHAVE b.1")
 	c.wait(2 * graftDelayMin)
-	c.want("until we ask it for something", "2 IHAVE a.1", "2 GRAFT")
+	c.want("until we ask it for something", "2 IHAVE a.1", "2 GRAFT b.0")
 }
 
 func TestLossGraftsAtOnce(t *testing.T) {
@@ -159,7 +159,7 @@ func TestNewLink(t *testing.T) {
 	c.say(2, "IHAVE")
 	c.wait(marksWithin)
 	c.want("then we follow, ask for what we lack, and push what it lacks",
-		"2 IHAVE s.4", "2 GRAFT", "2 FOLLOW", "2 MSG x", "2 MSG a1", "2 MSG new")
+		"2 IHAVE s.4", "2 GRAFT b.0", "2 FOLLOW", "2 MSG x", "2 MSG a1", "2 MSG new")
 }
 
 // A gap is messages that nobody keeps any more. One neighbor's word is not enough to give them up.

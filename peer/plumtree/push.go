@@ -33,7 +33,7 @@ func (t *Tree) push(l *link) {
 // message over costs something, too, so that no turn takes long.
 func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.Entry) (cost int) {
 	v := &l.views[e.Slot]
-	if o == nil || e.Seq <= v.sent || l.skips(int(e.Slot), e.Published) {
+	if o == nil || e.Seq <= v.sent || l.skips(e) {
 		return 4
 	}
 	if v.fresh() && e.Seq > 1 {
@@ -43,7 +43,7 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	}
 	v.sent, v.told = e.Seq, max(v.told, e.Seq)
 	t.tellClock(l)
-	t.name(l, o)
+	t.mark(l, o, e.Seq)
 	frame := c.Frame(e)
 	if planted.On(planted.CorruptResent) && t.now > e.Published+time.Second && len(c.Text(e)) > 0 {
 		b := bytes.Clone(frame)
@@ -63,12 +63,13 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 // kept.
 func (t *Tree) clock(x instant) time.Duration { return x + t.cfg.Retain + time.Millisecond - 1 }
 
-// name tells the far side our number for o, if it does not know it.
-func (t *Tree) name(l *link, o *journal.Origin) {
+// mark returns the mark for a message of o. First it tells the far side our number for o, if it does not know it.
+func (t *Tree) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
 	if v := &l.views[o.Slot]; !v.named {
 		v.named = true
 		t.send(l, wire.AppendNamed(nil, wire.Named{Number: o.Slot, Origin: o.ID, Name: o.Name}))
 	}
+	return wire.Mark{Number: o.Slot, Seq: seq}
 }
 
 // tellClock tells the far side our clock, if it was not told lately.
@@ -98,7 +99,7 @@ func (t *Tree) rewindLink(l *link) {
 	steps := 0
 	for _, o := range t.origins {
 		for p, e := range t.log.Back(&o.Origin) {
-			if e.Seq <= l.views[o.Slot].sent || steps == rewindSteps || l.skips(o.Slot, e.Published) {
+			if e.Seq <= l.views[o.Slot].sent || steps == rewindSteps || l.skips(e) {
 				break
 			}
 			if steps++; p.Before(l.at) {

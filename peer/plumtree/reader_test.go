@@ -2,6 +2,7 @@ package plumtree
 
 import (
 	"testing"
+	"time"
 
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -37,5 +38,23 @@ func TestReader(t *testing.T) {
 	}
 	if m := list[0]; m.Name != "peer-a" || m.Hops != 1 || m.Origin != letter('a') || m.ID() != wire.MessageID(letter('a'), m.Seq) || m.TraceID() == "" {
 		t.Errorf("got %+v", m)
+	}
+}
+
+// A reader takes nothing for so long that a publisher is forgotten. It is told of all that it missed.
+func TestSlowReaderCountsAForgottenOrigin(t *testing.T) {
+	c := newTalk(t, 1)
+	slow := c.tree.log.Tail(false)
+	c.msg(1, 'b', 1, 0)
+	for seq := uint64(1); seq <= 5; seq++ {
+		c.msg(1, 'a', seq, 0)
+	}
+	c.wait(20 * time.Minute)
+	c.tree.log.Read(&slow, nil, 0) // as the loop does for a reader whose queue is full
+	c.msg(1, 'b', 2, 0)
+	c.wait(15 * time.Minute)
+	c.msg(1, 'b', 3, 0)
+	if got := len(c.tree.log.Read(&slow, nil, 99)); got+int(slow.Missed) != 8 {
+		t.Errorf("it read %d and missed %d of 8", got, slow.Missed)
 	}
 }

@@ -1,6 +1,8 @@
 package plumtree
 
 import (
+	"time"
+
 	"hearsay/peer/journal"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
@@ -35,7 +37,7 @@ func (a *arrival) before(o *origin) instant {
 
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
-	o := t.originOf(l, m.Number, maxOrigins) // there is always room for one that speaks
+	o := t.originOf(l, m.Number)
 	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.offset, at), old: l.old}
 	l.old = false
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
@@ -87,12 +89,15 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 func (t *Tree) accept(o *origin, a *arrival) {
 	l, m := a.link, a.Msg
 	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(m.Hops)}
-	begins, late := o.Upto == 0, a.old && o.givenUp
+	begins := o.Upto == 0
 	if !begins {
-		t.lose(o, m.Seq-1, e.Before) // what we pass over does not come any more
+		t.lose(o, o.Lacks(m.Seq-1, e.Before), m.Seq-1) // what we pass over does not come any more
 	}
+	passed := a.old && m.Seq <= o.Early && !t.cfg.History // by readers
 	switch {
-	case a.published < t.log.Since || late:
+	case passed && a.published > time.Second: // more than peers can be wrong about a time
+		t.drop(a, reasonLate)
+	case a.published < t.log.Since, passed, a.old && !begins && !o.Awaited:
 		t.stats.History++
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
 		e.Flags = journal.Late
@@ -113,52 +118,39 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	} else {
 		t.log.Append(&o.Origin, e, &relayed, t.now)
 	}
-	if begins || !a.old {
-		t.advanced(o, a, begins)
+	if begins {
+		t.begin(o, a)
+	} else if a.old {
+		return
 	}
-}
-
-// advanced notes that a message has moved our mark.
-func (t *Tree) advanced(o *origin, a *arrival, begins bool) {
-	l := a.link
-	o.introduced()
 	t.seat(o, l.seats)
-	o.by, o.touched = l, t.now
+	o.by, o.touched, l.views[o.Slot].told = l, t.now, max(l.views[o.Slot].told, m.Seq)
 	o.taken++
-	if !a.old {
-		if l.progress = t.now; t.now-a.published > graftDelayMin {
-			t.busy = t.now
-		}
-		if !a.pushed {
-			l.catchUp.Got++
-		}
+	if l.progress = t.now; t.now-a.published > graftDelayMin && !a.old {
+		t.busy = t.now
+	}
+	if !a.pushed && !a.old {
+		l.catchUp.Got++
 	}
 	if o.awaited = t.now; o.waiting {
 		o.awaited, o.since = o.since, t.now
 	}
-	if begins {
-		t.begin(o, a)
-	}
-	l.views[o.Slot].told = max(l.views[o.Slot].told, a.Seq)
 	t.toldSoon()
 	t.found(o)
 }
 
 // begin notes that the first message of an origin has come. The name that comes with it is the publisher's.
 func (t *Tree) begin(o *origin, a *arrival) {
-	o.Name, o.loweredAt = a.link.names[a.Number].publisher, t.now
+	o.Name = a.link.names[a.Number].publisher
 	for _, l := range t.links {
 		l.views[o.Slot].named = false
-		l.rewind = l.rewind || a.old // it lies behind their cursors
 	}
-	if c := &a.link.catchUp; !a.old {
+	if c := &a.link.catchUp; !a.old && o.Floor > 0 {
 		c.Asked -= min(c.Asked, o.Floor)
+		t.history.came = t.now
 	}
-	if t.offered(o) {
+	if t.askHistoryIn(0); t.offered(o) {
 		t.miss(o)
-	}
-	if o.Floor > 0 {
-		t.askHistoryIn(0)
 	}
 }
 

@@ -38,8 +38,8 @@ func forgeMark(n *network) {
 	if cut+1 < len(line) {
 		n.cut(line[cut], line[cut+1])
 	}
-	if n.rng.IntN(8) == 0 { // the next peer has no room for what the victim announces
-		liar.invent(victim, maxStrangers)
+	if n.rng.IntN(8) == 0 { // the victim has much else to announce
+		liar.invent(victim, 256)
 		n.run(time.Second)
 	}
 	published, first := []int{0, 3570000, 3600000}[n.rng.IntN(3)], 1
@@ -107,7 +107,7 @@ func TestLastMessagesAreCounted(t *testing.T) {
 func TestAwaitedOriginIsNotForgotten(t *testing.T) {
 	c := newTalk(t, 1, func(c *Config) { c.Retain = 8 * time.Second })
 	c.msg(1, 'a', 1, 0)
-	c.wait(25*time.Second - time.Millisecond)
+	c.wait(25*time.Second - liveFirst - time.Millisecond)
 	c.said = nil
 	c.say(1, "IHAVE a.2")
 	c.wait(100 * time.Millisecond)
@@ -134,16 +134,16 @@ func TestRumorIsToldAgain(t *testing.T) {
 	c.want("the rumor goes to the publisher's side", "deliver a2", "1 SKIP a.99")
 }
 
-// Hundreds of publishers whose messages are gone leave room for one whose message can be had.
+// Thousands of publishers whose messages are gone leave room for one whose message can be had.
 func TestGapsLeaveRoom(t *testing.T) {
 	c := newTalk(t, 1)
-	for i := range maxStrangers {
+	for i := range maxOrigins {
 		c.bytes(1, wire.AppendNamed(nil, wire.Named{Number: 100, Origin: wire.NewOrigin(letter('x').ID(), uint64(i)), Name: "x"}))
 		c.bytes(1, wire.AppendGap(nil, c.clock(0), wire.Mark{Number: 100, Seq: 1}))
 	}
 	c.say(1, "IHAVE a.1")
 	c.wait(100 * time.Millisecond)
-	c.want("it is asked for", "1 GRAFT")
+	c.want("it is asked for", "1 GRAFT a.0")
 }
 
 // A rumor does not say how old its messages are. They may be history, which is never lost.

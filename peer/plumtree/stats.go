@@ -42,7 +42,7 @@ func (t *Tree) Stats() Stats {
 				most = max(most, max(l.views[o.Slot].has, l.after(o))-l.after(o))
 			}
 		}
-		s.Missing = min(min(s.Missing+most, wire.MaxSeq)+o.owedHistory(), wire.MaxSeq)
+		s.Missing = min(min(s.Missing+most, wire.MaxSeq)+o.Owed(), wire.MaxSeq)
 		s.Gone = min(s.Gone+max(o.Lacks(o.Rumor, o.RumorAt), most)-most, wire.MaxSeq-s.Missing)
 	}
 	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)

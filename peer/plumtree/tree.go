@@ -88,6 +88,9 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	return t
 }
 
+// Log is what readers on this machine read.
+func (t *Tree) Log() *journal.Log { return &t.log }
+
 // at converts a time; when converts it back.
 func (t *Tree) at(x time.Time) instant   { return x.Sub(t.cfg.Started) }
 func (t *Tree) when(x instant) time.Time { return t.cfg.Started.Add(x) }

@@ -92,7 +92,8 @@
 //	< ORIGIN 0 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3.18e1f3a9c55 peer-1
 //	< IHAVE 0.94
 //	< IHAVE
-//	> GRAFT
+//	> ORIGIN 1 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3.18e1f3a9c55 peer-1
+//	> GRAFT 1.0
 //	> FOLLOW
 //	< CLOCK 635410
 //	< SKIP 611020 0.92
@@ -100,7 +101,6 @@
 //	< hi
 //	< MSG 635100 1 - 0 94 - 13
 //	< good evening!
-//	> ORIGIN 1 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3.18e1f3a9c55 peer-1
 //	> HISTORY 1.92
 //	> HISTORY
 //	< GAP 601500 0.91
