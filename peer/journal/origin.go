@@ -143,6 +143,16 @@ func (g *Log) Extends(o *Origin) bool {
 	return o.Floor > 0 && e != nil
 }
 
+// Awaited is how many messages of history may still come, at most.
+func (g *Log) Awaited() (n uint64) {
+	for o := range g.all {
+		if o.Awaited {
+			n = min(n+o.Floor, wire.MaxSeq)
+		}
+	}
+	return n
+}
+
 // Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.
 func (g *Log) Settle() { g.settled++ }
 

@@ -78,12 +78,6 @@ func (p *Position) Read(o wire.Origin, seq uint64, published time.Time) {
 	}
 }
 
-// Unread moves the position back before a message that was not read yet.
-func (p *Position) Unread(o wire.Origin, seq uint64) {
-	m := &p.marks[p.find(o)]
-	m.seq = min(m.seq, seq-1)
-}
-
 // find returns the index of a publisher's mark, which it makes if there is none.
 func (p *Position) find(o wire.Origin) int {
 	if i, ok := p.index[o]; ok {

@@ -50,12 +50,6 @@ func TestPositionIsBounded(t *testing.T) {
 	for i := range 3 * maxReadMarks {
 		p.Read(run("a", i), All, start.Add(time.Duration(i)*time.Second))
 	}
-	last := run("a", 3*maxReadMarks-1)
-	p.Unread(run("b", 1), 5) // in the place of another
-	p.Read(last, All, start)
-	if p.marks[p.find(last)].seq != All || p.marks[p.find(run("b", 1))].seq != 0 {
-		t.Error("a mark moved that was not read")
-	}
 	p.Read(run("b", 1), All, start)
 	text := p.String()
 	if len(text) > 12<<10 {

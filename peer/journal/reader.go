@@ -83,15 +83,23 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 	return r
 }
 
-// Position is how far r has read, which was not resumed from another position. That of a reader of others' messages only
-// also passes over what is published here, when another peer has it.
-func (g *Log) Position(r *Reader) Position {
+// Position is how far r has read, which was not resumed from another position, less the messages that its owner has yet to
+// look at. That of a reader of others' messages only also passes over what is published here, when another peer has it.
+func (g *Log) Position(r *Reader, unread ...Message) Position {
+	before := map[wire.Origin]uint64{}
+	for _, m := range slices.Backward(unread) {
+		before[m.Origin] = m.Seq - 1
+	}
 	p := NewPosition(g.started.Add(r.Since), g.retain)
 	for o := range g.all {
-		if m := r.upTo(o); o.Own && !r.Own {
+		seq, ok := before[o.ID]
+		if !ok {
+			seq = r.upTo(o).seq
+		}
+		if o.Own && !r.Own {
 			p.Pass(o.ID)
-		} else if m.seq > 0 {
-			p.Read(o.ID, m.seq, g.started.Add(o.Published))
+		} else if seq > 0 {
+			p.Read(o.ID, seq, g.started.Add(o.Published))
 		}
 	}
 	return p
@@ -110,6 +118,15 @@ func (g *Log) Knows(p *Position) bool {
 // Unread is how many messages wait for r.
 func (g *Log) Unread(r *Reader) uint64 {
 	n := uint64(len(r.backlog))
+	for o := range g.all {
+		if r.waits(o) {
+			for p := range g.Back(o) {
+				if p.Before(r.at) {
+					n++
+				}
+			}
+		}
+	}
 	for at := r.at; ; at.Index++ {
 		_, e := g.Next(&at)
 		if e == nil {
@@ -221,6 +238,15 @@ func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
 	return m.marked || published >= r.Since
 }
 
+// waits reports whether r is owed history of o that may still come.
+func (r *Reader) waits(o *Origin) bool {
+	if !o.Awaited {
+		return false
+	}
+	m := r.upTo(o)
+	return m.seq < o.Floor && r.owed(m, o.FloorAt)
+}
+
 // miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
 // given time.
 func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
@@ -257,7 +283,7 @@ func (g *Log) lookBack(r *Reader) {
 	for o := range g.all {
 		switch m := r.upTo(o); {
 		case m.seq >= o.Upto || o.Own && !r.Own || !r.owed(m, o.Published):
-		case o.Awaited && m.seq < o.Floor && r.owed(m, o.FloorAt):
+		case r.waits(o):
 			r.waited = true
 		default:
 			ready = append(ready, o)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"hearsay/peer/journal"
@@ -32,12 +33,7 @@ func (s *Subscription) locate() {
 	find := func(time.Time) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		p := s.node.mesh.Log().Position(&s.reader)
-		for _, unread := range [][]Message{s.queue, s.lent[s.given:]} {
-			for i := range unread {
-				p.Unread(unread[i].Origin, unread[i].Seq)
-			}
-		}
+		p := s.node.mesh.Log().Position(&s.reader, slices.Concat(s.lent[s.given:], s.queue)...)
 		s.position, s.noted = &p, s.given
 	}
 	if s.node.call(context.Background(), find) != nil { // there is no loop any more

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/peer/wire"
 )
 
 // store is what a consumer keeps: its results, and with each its position.
@@ -249,5 +251,28 @@ func TestMissedIsTold(t *testing.T) {
 			t.Errorf("missed %d, the subscription says %d, the status %v (%v)", missed, sub.Missed(), status.Messages.Dropped, err)
 		}
 		l.close()
+	})
+}
+
+// More publishers than a position has room for wait in a reader's queue. They do not move its position.
+func TestPositionBeforeManyPublishers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, nil)
+		n := l.nodes[0]
+		sub := n.SubscribeAll()
+		for epoch := range uint64(600) {
+			time.Sleep(time.Second)
+			n.call(t.Context(), func(now time.Time) {
+				n.mesh.Renew(now, epoch+1)
+				n.mesh.Publish(now, []byte("hello"), wire.Context{})
+			})
+		}
+		resumed, err := n.ResumeAll(sub.Position())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := resumed.Next(t.Context()); len(got) != 600 {
+			t.Errorf("it reads %d messages of 600", len(got))
+		}
 	})
 }

@@ -69,6 +69,7 @@ type MessageStatus struct {
 	History    uint64 `json:"history"`    // from before the start: kept for others, and not delivered
 	Relayed    uint64 `json:"relayed"`    // copies sent
 	Missing    uint64 `json:"missing"`    // known of and not here yet
+	Awaited    uint64 `json:"awaited"`    // of History, not here yet; 0 when this peer has all that its neighbors keep
 	Retained   uint64 `json:"retained"`   // kept for those who missed them
 	Lost       uint64 `json:"lost"`       // owed to this peer, and no longer kept by anybody it could ask
 	Grafts     uint64 `json:"grafts"`     // links made eager, since a message did not come by itself
@@ -196,7 +197,7 @@ func messageStatus(m *mesh.Status) MessageStatus {
 	t := &m.Tree
 	return MessageStatus{
 		Published: t.Published, Delivered: t.Delivered, Duplicates: t.Duplicates, History: t.History, Relayed: t.Relayed,
-		Missing: t.Missing + t.Gone, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
+		Missing: t.Missing, Awaited: t.Awaited, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
 		Grafts: t.Grafts, Prunes: t.Prunes, Delays: t.Delays,
 	}
 }

@@ -49,7 +49,7 @@
 //   - It names its floors to one neighbor. That goes backward through its log with a second cursor, and sends one slice for
 //     each request. Each message lowers a floor by one. An origin of which nothing was pushed begins with its last message.
 //   - The next neighbor is asked when that one is done, is silent for a second, or has had five seconds.
-//   - The history of an origin ends with message 1, when it has expired, when the log has no room for it, or at a GAP.
+//   - The history of an origin ends with message 1, when all neighbors say GAP, or when the first message has left the log.
 //   - Readers decide what they are owed. One that is owed messages below the floor waits for them, and no other does.
 //
 // A neighbor that lacks what we need says so, and goes on with what comes after it. It says FLOOR if its own history may still
@@ -74,7 +74,7 @@
 // A peer that stops first hands on all that it has, since no other may have it: it sends each neighbor what that is owed,
 // then a ping. A neighbor that answers is responsible for all before the ping: if it stops, it hands that on in turn. So
 // the peer may go when one neighbor has answered. If that neighbor says that it stops, too, its answer no longer counts. It
-// is pinged again, and of the two the one with the lower ID goes first. Nor does it count while it takes our history.
+// is pinged again, and of the two the one with the lower ID goes first. Nor does a newcomer count before it has said DONE.
 //
 // # Frames
 //
@@ -94,6 +94,7 @@
 //	HISTORY    I want the messages up to these marks, the newest first. Without any: send the next slice
 //	OLD TIME   the next MSG is history. The message before it was published at TIME
 //	MORE FLAG  the slice ends here. MORE 0: it was the last
+//	DONE       I have taken all that I want of what you skipped
 //	HOLD HOPS  a peer on my side cannot keep up: publish slowly, and tell the others in the tree, with one HOP less.
 //	           HOLD 0: all can keep up again
 //

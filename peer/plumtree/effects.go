@@ -1,6 +1,7 @@
 package plumtree
 
 import (
+	"cmp"
 	"time"
 
 	"hearsay/peer/wire"
@@ -46,7 +47,7 @@ type Event struct {
 	Kind       EventKind
 	Start, End time.Time    // of Processed: arrival at this peer, and delivery or drop
 	Context    wire.Context // this span
-	Parent     wire.Context // its parent: of Processed the sending hop's span
+	Parent     wire.Context // its parent: of Processed the sending hop's span, or the publisher's if that hop made none
 	Link       wire.Context // of Processed the publisher's span
 	Conn       wire.Conn    // of Processed where it came from
 	Origin     wire.Origin
@@ -86,16 +87,12 @@ func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) 
 	if !a.span.Sampled {
 		return
 	}
-	e := Event{
+	t.out.Events = append(t.out.Events, Event{
 		Kind: Processed, Start: t.when(a.at), End: t.when(t.now), Context: a.span,
-		Parent: wire.Context{Trace: a.Context.Trace, Span: a.Span, Sampled: true}, Link: a.Context,
+		Parent: wire.Context{Trace: a.Context.Trace, Span: cmp.Or(a.Span, a.Context.Span), Sampled: true}, Link: a.Context,
 		Conn: a.link.conn, Origin: a.link.names[a.Number].name, From: a.Seq, Seq: a.Seq, Size: len(a.Body), Hops: a.Hops,
 		Outcome: outcome, Reason: reason, Links: links,
-	}
-	if a.Span == (wire.SpanID{}) {
-		e.Parent = a.Context // the sending hop did not record
-	}
-	t.out.Events = append(t.out.Events, e)
+	})
 }
 
 // drop counts a message that is not delivered.

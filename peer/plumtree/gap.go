@@ -56,10 +56,11 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
 		t.toldSoon()
 	}
 	if verb == wire.VerbSkip {
-		v.skip, v.skipAt = m.Seq, at
+		v.skip, v.skipAt, l.awaitsDone = m.Seq, at, true
 	} else {
 		t.onFloor(l, o, m.Seq, at, verb == wire.VerbGap)
 	}
+	t.askHistoryIn(0)
 }
 
 // lose counts n messages up to seq as lost.
@@ -79,7 +80,7 @@ func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 	}
 	v.learn(seq)
 	v.floor, v.floorAt, v.gone = seq, at, gone
-	if t.askHistoryIn(0); v.has <= l.after(o) {
+	if v.has <= l.after(o) {
 		return
 	}
 	l.progress = t.now
@@ -94,8 +95,8 @@ func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 // nothing about another link.
 func (t *Tree) believes(l *link, o *origin) bool {
 	v := &l.views[o.Slot]
-	published := max(v.floorAt, o.Published) // what follows a message is no older
-	return o.Upto == 0 || v.floor <= o.Upto || t.expired(published) || t.isGone(o, v, o.Upto, v.floor, o.touched)
+	expired := t.expired(max(v.floorAt, o.Published)) // what follows a message is no older
+	return o.Upto == 0 || v.floor <= o.Upto || expired || t.isGone(o, v, o.Upto, v.floor, o.touched)
 }
 
 // isGone reports whether we believe a neighbor that the messages of o after one number and up to another are gone. The last

@@ -24,11 +24,12 @@ func (t *Tree) askHistoryIn(d instant) {
 	}
 }
 
-// await gives up the history of o when it has expired or has no room in the log. If neighbors only say that it is gone,
-// readers go on, and we still take it from one that has it.
+// await lets readers go on without the history of o when neighbors say that it is gone, or has expired. That may be a lie,
+// so we go on asking for it, until our first message has left the log.
 func (t *Tree) await(o *origin) {
-	open := t.log.Extends(&o.Origin) && !t.expired(o.FloorAt)
-	if o.Awaited && (!open || t.anyView(o, func(v *view) bool { return t.isGone(o, v, o.Floor-1, o.Floor, t.history.came) })) {
+	open, came := t.log.Extends(&o.Origin), t.history.came
+	gone := t.anyView(o, func(v *view) bool { return t.isGone(o, v, o.Floor-1, o.Floor, came) })
+	if o.Awaited && (!open || gone || t.expired(o.FloorAt) && t.now-came >= claimPatience) {
 		t.lose(o, o.Owed(), o.Floor)
 		o.Awaited = false
 		t.toldSoon()
@@ -49,7 +50,7 @@ func (t *Tree) askHistory() {
 		}
 	}
 	t.log.Settle()
-	if !t.leaving && !planted.On(planted.NoHistory) {
+	if !planted.On(planted.NoHistory) {
 		t.nextLink(h.last, t.askLink)
 	}
 }
@@ -61,14 +62,23 @@ func (t *Tree) askLink(l *link) bool {
 		return false
 	}
 	var marks []wire.Mark
+	done := l.awaitsDone
 	for _, o := range t.origins {
-		if v := &l.views[o.Slot]; o.Floor > v.floor {
+		switch v := &l.views[o.Slot]; {
+		case o.Floor > v.floor:
 			marks = append(marks, t.mark(l, &o.Origin, o.Floor))
-		} else if o.Upto == 0 && v.floor < v.has && v.has <= v.skip && !t.expired(v.skipAt) { // none of it is pushed
+		case o.Upto > 0 || v.skip <= v.floor || t.expired(v.skipAt):
+		case v.floor < v.has && v.has <= v.skip: // none of it is pushed
 			marks = append(marks, t.mark(l, &o.Origin, v.has))
+		default: // the first message is on its way
+			done = false
 		}
 	}
 	if len(marks) == 0 {
+		if done && l.ready {
+			l.awaitsDone = false
+			t.send(l, wire.AppendDone(nil))
+		}
 		return false
 	}
 	t.sendMarks(l, wire.AppendHistory, marks)
@@ -102,7 +112,7 @@ func (t *Tree) onOld(o *origin, a *arrival) {
 func (t *Tree) onMore(l *link, more bool) {
 	switch h := &t.history; {
 	case l != h.from:
-	case more && t.now < h.until && !t.leaving:
+	case more && t.now < h.until:
 		h.due = t.now + historyPatience
 		t.send(l, wire.AppendHistory(nil, nil))
 	default:
@@ -143,7 +153,10 @@ func (t *Tree) sendHistory(l *link) {
 		if o == nil || v.wants == 0 || e.Seq < v.wants {
 			continue
 		}
-		if e.Seq == v.wants {
+		if t.expired(e.Published) {
+			t.sendUpTo(l, wire.AppendGap, o, e.Seq, e.Published)
+			v.wants = 0
+		} else if e.Seq == v.wants {
 			t.tellClock(l)
 			t.mark(l, o, e.Seq)
 			slice = append(wire.AppendOld(slice, t.clock(e.Before)), c.Frame(e)...)
@@ -153,9 +166,6 @@ func (t *Tree) sendHistory(l *link) {
 		if v.wants > 0 && t.tellHole(l, o, e, v.wants) {
 			v.wants = 0
 		}
-	}
-	if l.takesUntil = t.now; more {
-		l.takesUntil += graftPatience
 	}
 	t.send(l, wire.AppendMore(slice, more))
 }

@@ -56,7 +56,7 @@ func TestNewcomer(t *testing.T) {
 	c.old(1, 'a', 1, 92*time.Second)
 	c.more(1, false)
 	c.wait(time.Minute)
-	c.want("that was all")
+	c.want("that was all", "1 DONE")
 	if s := c.tree.Stats(); s.History != 3 || s.Retained != 5 || s.Delivered != 2 {
 		t.Errorf("got %+v", s)
 	}
@@ -143,7 +143,7 @@ func TestHistoryIsGone(t *testing.T) {
 	c.say(2, "GAP 5s a.3")
 	c.more(2, false)
 	c.wait(time.Minute)
-	c.want("the reader goes on, and the neighbor that waits is told", "lost 1 to 3", "deliver a4", "2 GAP a.3")
+	c.want("the reader goes on, and the neighbor that waits is told", "lost 1 to 3", "deliver a4", "2 GAP a.3", "1 DONE")
 	c.up(3, time.Hour)
 	c.say(3, "IHAVE")
 	if c.wait(liveFirst); !slices.Contains(c.said, "3 HISTORY a.3") {
@@ -366,25 +366,47 @@ func TestForgottenHistoryIsCounted(t *testing.T) {
 	}
 }
 
-// A peer that stops stays while a newcomer takes its history.
+// A peer that stops stays until a newcomer has the history, from whichever neighbor.
 func TestLeavingWaitsForHistory(t *testing.T) {
 	c := newTalk(t, 0)
-	for range 100 {
-		c.publish(strings.Repeat("x", 1000))
-	}
+	c.publish("only here")
 	c.wait(time.Second)
 	c.up(1, 0)
 	c.say(1, "IHAVE")
-	c.say(1, "HISTORY s.100")
-	c.say(1, "HISTORY")
 	c.tree.Leaving(c.now)
 	c.hear()
 	c.tree.Asked(c.tree.Unasked())
 	if c.tree.Answered(1, true); c.tree.HandedOn() {
-		t.Error("it goes after the first slice")
+		t.Error("it goes before the newcomer has anything")
 	}
-	c.say(1, "HISTORY")
-	if c.wait(historyPause); !c.tree.HandedOn() {
-		t.Error("it stays after the last slice")
+	if c.say(1, "DONE"); !c.tree.HandedOn() {
+		t.Error("it stays though the newcomer has all")
 	}
+}
+
+// A liar calls the history expired. It is taken from an honest neighbor all the same, and a reader waits for it.
+func TestHistoryIsNotCalledExpired(t *testing.T) {
+	c := newcomer(t, "20m", func(c *Config) { c.History = true })
+	c.wait(historyPatience)
+	if !c.saw("2 HISTORY a.3") || c.saw("deliver") || c.tree.Stats().Awaited != 3 || c.tree.log.Unread(&c.reader) != 1 {
+		t.Fatalf("got %q and %+v", c.said, c.tree.Stats())
+	}
+	for seq := uint64(3); seq > 0; seq-- {
+		c.old(2, 'a', seq, 90*time.Second)
+	}
+	if !c.saw("deliver a1") || c.tree.Stats().Awaited != 0 {
+		t.Errorf("got %q and %+v", c.said, c.tree.Stats())
+	}
+}
+
+// Expired messages that are still in the log are not sent as history.
+func TestExpiredHistoryIsGone(t *testing.T) {
+	c := newTalk(t, 2)
+	c.msg(1, 'a', 1, 9*time.Minute)
+	c.msg(1, 'a', 2, 0)
+	c.wait(2 * time.Minute)
+	c.said = nil
+	c.say(2, "HISTORY a.2")
+	c.say(2, "HISTORY")
+	c.want("the neighbor need not ask again", "2 OLD", "2 MSG a2", "2 GAP a.1", "2 MORE false")
 }

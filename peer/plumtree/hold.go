@@ -8,24 +8,21 @@ import (
 	"hearsay/peer/wire"
 )
 
-// lags reports whether a link that gets messages is too far behind. History is not owed, and holds nobody back.
-func (t *Tree) lags(l *link) bool {
+// measureLag notes whether a link that gets messages is too far behind. History is not owed, and holds nobody back.
+func (t *Tree) measureLag(l *link) {
 	most := t.log.Limit / holdShare
-	if l.lags {
+	if l.lags > 0 {
 		most /= 2 // or it would be too far behind again at once
 	}
-	_, e := t.log.Next(&l.at)
-	return e != nil && e.Published >= l.since && t.log.Behind(l.at) > most
+	if l.lags = 0; t.eager(l) || t.pushes(l) && !l.rewind { // a new link of the tree, too, before it gets messages
+		if _, e := t.log.Next(&l.at); e != nil && e.Published >= l.since && t.log.Behind(l.at) > most {
+			l.lags = maxHold
+		}
+	}
 }
 
-// slow returns over how many more links to tell that a peer at the far side of l, or beyond, cannot keep up. It is 0 if all
-// can.
-func (l *link) slow() int {
-	if l.lags {
-		return maxHold
-	}
-	return l.holds
-}
+// slow returns over how many more links to tell that a peer at the far side of l, or beyond, cannot keep up; 0 if all can.
+func (l *link) slow() int { return max(l.lags, l.holds) }
 
 // hold tells each neighbor in the tree whether a peer on our side cannot keep up, if that is news. In a circle the word
 // dies out, since it goes one link less far each time.

@@ -79,7 +79,7 @@ func TestLieAboutGap(t *testing.T) {
 	c.said = nil
 	c.say(3, "SKIP 90s a.3")
 	c.msg(3, 'a', 4, 0)
-	c.want("a newcomer begins later, and nothing is passed over")
+	c.want("a newcomer begins later, and nothing is passed over", "3 DONE")
 	c.say(2, "IHAVE a.4")
 	c.wait(10 * graftPatience)
 	if !slices.Contains(c.said, "2 GRAFT a.1") {

@@ -58,7 +58,7 @@ func (t *Tree) Unasked() wire.Conn {
 
 // HandedOn reports whether a neighbor that stays has everything that we are answerable for.
 func (t *Tree) HandedOn() bool {
-	return t.log.Messages == 0 || slices.ContainsFunc(t.links, func(l *link) bool { return !l.safe.Before(t.due) && t.now >= l.takesUntil })
+	return t.log.Messages == 0 || slices.ContainsFunc(t.links, func(l *link) bool { return !l.safe.Before(t.due) && !l.lacksOld })
 }
 
 // Unheard is how many of our own messages no other peer is known to have.

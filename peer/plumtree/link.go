@@ -30,16 +30,17 @@ type link struct {
 	back       journal.Place
 	wantsSlice bool    // the far side has asked for the next slice,
 	sliceAt    instant // and does not get it before
-	takesUntil instant // it counts as taking history until then
+	lacksOld   bool    // it was told SKIP, and has not said DONE since
+	awaitsDone bool    // and the same of us
 	restsUntil instant // we do not ask it for history before
 	old        bool    // its next message is history,
 	oldBefore  instant // and follows one that was published then
 
 	frames journal.Frames // messages that are about to be sent: those that lie side by side in the log go as one
 
-	lags  bool // it is too far behind
-	holds int  // the far side says that a peer there cannot keep up, and over how many links more that is told
-	held  int  // and that is what it was told of our side
+	lags  int // maxHold if it is too far behind, otherwise 0
+	holds int // the far side says that a peer there cannot keep up, and over how many links more that is told
+	held  int // and that is what it was told of our side
 
 	full bool // the shell's queue is past its mark: it gets nothing but small frames
 
@@ -96,10 +97,8 @@ type named struct {
 }
 
 func (t *Tree) link(conn wire.Conn) *link {
-	for _, l := range t.links {
-		if l.conn == conn {
-			return l
-		}
+	if i := slices.IndexFunc(t.links, func(l *link) bool { return l.conn == conn }); i >= 0 {
+		return t.links[i]
 	}
 	return nil
 }

@@ -55,6 +55,7 @@ func (t *Tree) tell(l *link, all bool) {
 			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
 		case l.skips(last):
 			t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
+			l.lacksOld = true
 			fallthrough
 		case all || !l.grafted && !t.eager(l) || !l.rewind && o.Last.Before(l.at):
 			v.told = o.Upto
@@ -99,8 +100,6 @@ func (l *link) expects(f *wire.Frame) bool {
 	switch f.Verb {
 	case wire.VerbMsg:
 		return l.clocked && !unnamed(wire.Mark{Number: f.Msg.Number})
-	case wire.VerbOld:
-		return l.clocked
 	case wire.VerbGap, wire.VerbSkip, wire.VerbFloor:
 		return l.clocked && !unnamed(f.Marks[0])
 	case wire.VerbIHave, wire.VerbGraft, wire.VerbHistory:

@@ -1,11 +1,9 @@
 package plumtree
 
 import (
-	"bytes"
 	"time"
 
 	"hearsay/peer/journal"
-	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -38,25 +36,19 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	}
 	if v.fresh() && e.Seq > 1 {
 		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
+		l.lacksOld = true
 	} else if e.Seq != v.sent+1 {
 		t.tellHole(l, o, e, v.sent+1)
 	}
 	v.sent, v.told = e.Seq, max(v.told, e.Seq)
 	t.tellClock(l)
 	t.mark(l, o, e.Seq)
-	frame := c.Frame(e)
-	if planted.On(planted.CorruptResent) && t.now > e.Published+time.Second && len(c.Text(e)) > 0 {
-		b := bytes.Clone(frame)
-		b[len(b)-2] ^= 1
-		t.send(l, b)
-		return len(frame)
-	}
 	if !l.frames.Add(c, e) {
 		t.flush(l)
 		l.frames.Add(c, e)
 	}
 	t.stats.Relayed++
-	return len(frame)
+	return len(c.Frame(e))
 }
 
 // clock is what our own clock shows at x. It began a retention window before we did, so that it has a time for all that is

@@ -22,7 +22,6 @@ type arrival struct {
 // before is when the previous message of o was published, at the latest. Only the link that brings this one is believed.
 func (a *arrival) before(o *origin) instant {
 	switch v := &a.link.views[o.Slot]; {
-	case a.Seq == 1:
 	case a.old:
 		return min(a.link.oldBefore, a.published)
 	case a.Seq-1 == o.Upto:
@@ -111,6 +110,9 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	}
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
 		e.Flags = journal.Late
+	}
+	if planted.On(planted.CorruptResent) && t.now > a.published+time.Second && len(m.Body) > 0 {
+		m.Body[0] ^= 1
 	}
 	relayed := wire.Msg{Time: t.clock(a.published), Hops: m.Hops + 1, Span: a.span.Span, Number: o.Slot, Seq: m.Seq, Context: m.Context, Body: m.Body, Tail: m.Tail}
 	if a.old {

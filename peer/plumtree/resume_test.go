@@ -155,7 +155,7 @@ func TestResumeWithHistory(t *testing.T) {
 	c.old(1, 'b', 1, 2*time.Minute)
 	c.old(1, 'a', 1, 2*time.Minute)
 	c.more(1, false)
-	c.want("it reads what lies behind its marks", "deliver a2", "deliver b1")
+	c.want("it reads what lies behind its marks", "deliver a2", "deliver b1", "1 DONE")
 }
 
 // A resumed reader waits for the history that it is owed, and no longer. Other readers do not wait for it.

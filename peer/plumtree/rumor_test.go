@@ -67,7 +67,7 @@ func forgeMark(n *network) {
 	}
 }
 
-// The last messages of a publisher leave all logs while two peers are cut off. Both count them as gone at once, as lost
+// The last messages of a publisher leave all logs while two peers are cut off. Both count them as missing at once, as lost
 // when no peer can keep them any more, and not again when the publisher goes on.
 func TestLastMessagesAreCounted(t *testing.T) {
 	n := newNetwork(t, 1)
@@ -90,8 +90,8 @@ func TestLastMessagesAreCounted(t *testing.T) {
 		n.run(after)
 		for _, p := range []*peer{near, far} {
 			s, ofBusy := p.tree.Stats(), uint64(3000-len(p.got[busy.origin]))
-			if s.Gone != gone || s.Lost-ofBusy != lost {
-				t.Errorf("%s counts %d as gone and %d as lost, want %d and %d", p.name, s.Gone, s.Lost-ofBusy, gone, lost)
+			if s.Missing != gone || s.Lost-ofBusy != lost {
+				t.Errorf("%s counts %d as missing and %d as lost, want %d and %d", p.name, s.Missing, s.Lost-ofBusy, gone, lost)
 			}
 		}
 	}
@@ -165,8 +165,8 @@ func TestFalseMarksDoNotOverflowCounters(t *testing.T) {
 			c.msg(1, origin, 1, time.Second)
 			c.say(1, fmt.Sprintf("%s %c.%d", frame, origin, uint64(1<<62+1)))
 		}
-		if s := c.tree.Stats(); s.Missing+s.Gone != wire.MaxSeq {
-			t.Errorf("%s: %d are missing and %d gone, want the limit in all", frame, s.Missing, s.Gone)
+		if s := c.tree.Stats(); s.Missing != wire.MaxSeq {
+			t.Errorf("%s: %d are missing, want the limit", frame, s.Missing)
 		}
 		c.wait(2 * c.tree.cfg.Retain)
 		if lost := c.tree.Stats().Lost; frame != "IHAVE" && lost != wire.MaxSeq {

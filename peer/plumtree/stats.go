@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Stats counts since the start, except for Missing, Gone, Retained, RetainedBytes and Origins, which are of now.
+// Stats counts since the start, except for Missing, Awaited, Retained, RetainedBytes and Origins, which are of now.
 type Stats struct {
 	Published  uint64
 	Delivered  uint64
@@ -19,8 +19,8 @@ type Stats struct {
 	Grafts     uint64 // sent
 	Prunes     uint64 // sent
 
-	Missing       uint64 // messages that were announced and have not come
-	Gone          uint64 // messages that no neighbor has; they count as Lost when they have expired
+	Missing       uint64 // messages that are owed to us, and are known to exist; they count as Lost when they have expired
+	Awaited       uint64 // messages of history that may still come
 	Retained      uint64 // messages
 	RetainedBytes int
 	Origins       int
@@ -36,15 +36,15 @@ func (t *Tree) Stats() Stats {
 	s := t.stats
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
 	for _, o := range t.origins {
-		most := uint64(0)
+		most := o.Lacks(o.Rumor, o.RumorAt)
 		for _, l := range t.links {
 			if o.waiting && l.offers(o) {
-				most = max(most, max(l.views[o.Slot].has, l.after(o))-l.after(o))
+				most = max(most, l.views[o.Slot].has-l.after(o))
 			}
 		}
 		s.Missing = min(min(s.Missing+most, wire.MaxSeq)+o.Owed(), wire.MaxSeq)
-		s.Gone = min(s.Gone+max(o.Lacks(o.Rumor, o.RumorAt), most)-most, wire.MaxSeq-s.Missing)
 	}
+	s.Awaited = t.log.Awaited()
 	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
 	return s
 }

@@ -141,6 +141,8 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		l.old, l.oldBefore = true, f.Time+l.offset
 	case wire.VerbMore:
 		t.onMore(l, f.More)
+	case wire.VerbDone:
+		l.lacksOld = false
 	case wire.VerbHold:
 		l.holds = min(f.Hops, maxHold)
 	case wire.VerbClock:
@@ -199,7 +201,7 @@ func (t *Tree) Effects() *Effects {
 		if l.wantsSlice && !l.full && t.now >= l.sliceAt {
 			t.sendHistory(l)
 		}
-		l.lags = (t.eager(l) || t.pushes(l) && !l.rewind) && t.lags(l) // a new link of the tree, too, before it gets messages
+		t.measureLag(l)
 	}
 	t.hold()
 	t.out, t.given = t.given, t.out

@@ -89,6 +89,9 @@ func decodeControl(line []byte, f *Frame) *Error {
 	case "MORE":
 		f.Verb, f.More = VerbMore, c.number("the flag", 0, 1) == 1
 		return c.end()
+	case "DONE":
+		f.Verb = VerbDone
+		return c.end()
 	case "GAP":
 		f.Verb, f.Time, f.Marks = VerbGap, c.time("the time"), append(f.Marks, c.mark())
 		return c.end()

@@ -31,6 +31,7 @@
 //	HISTORY {MARK}
 //	OLD     TIME
 //	MORE    FLAG
+//	DONE
 //
 // An announcement is one such line without the \n, of at most 512 bytes, to the multicast group 239.255.77.77:49152:
 //
@@ -82,7 +83,7 @@
 // The message of peer-2 is traced, so it carries its publisher's context and this hop's span; those of peer-1 are not.
 // Then a neighbor of peer-2 cannot keep up for a moment, so peer-2 asks for less. Later peer-2 itself takes nothing for
 // so long that peer-1 no longer keeps number 95. In the end peer-2 hears of a lower root, to which another link leads.
-// Package plumtree says what the frames from ORIGIN to MORE mean.
+// Package plumtree says what the frames from ORIGIN to DONE mean.
 //
 //	> HELLO 3 c4f5a58656eef5109dcec3ad077dec6c peer-2 49153 0/3 0/6 - 0 812 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-3bf98798cae97950-01
 //	< HELLO 3 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 peer-1 49152 2/3 1/6 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3 17 35410 urgent 00-c8d04605312f8088cbedc0dcb63ac19a-6e1d0f2a9b8c7d55-01
@@ -108,6 +109,7 @@
 //	< MSG 611020 1 - 0 92 - 5
 //	< early
 //	< MORE 0
+//	> DONE
 //	> ORIGIN 0 c4f5a58656eef5109dcec3ad077dec6c.18e1f3aad02 peer-2
 //	> CLOCK 600830
 //	> MSG 600830 1 7a11c0ffee5eed01 0 1 00-5d4c3b2a190817263544536271809fae-1122334455667788-01 5

@@ -22,7 +22,7 @@ func TestDocSession(t *testing.T) {
 		seen[f.Verb] = true
 		session = session[n:]
 	}
-	for v := VerbHello; v <= VerbMore; v++ {
+	for v := VerbHello; v <= VerbDone; v++ {
 		if !strings.Contains(packageComment(t), "\n\t"+v.String()) {
 			t.Errorf("the grammar lacks %s", v)
 		}

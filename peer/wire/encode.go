@@ -137,6 +137,9 @@ func AppendMore(b []byte, more bool) []byte {
 	return append(b, "MORE 0\n"...)
 }
 
+// AppendDone appends a DONE frame.
+func AppendDone(b []byte) []byte { return append(b, "DONE\n"...) }
+
 // AppendClock appends a CLOCK frame.
 func AppendClock(b []byte, at time.Duration) []byte {
 	return append(appendTime(append(b, "CLOCK "...), at), '\n')

@@ -95,7 +95,7 @@ var (
 	})
 	genControl = rapid.Custom(func(t *rapid.T) Frame {
 		nonce := rapid.Uint64().Draw(t, "nonce")
-		switch v := Verb(rapid.IntRange(int(VerbHello), int(VerbMore)).Draw(t, "verb")); v {
+		switch v := Verb(rapid.IntRange(int(VerbHello), int(VerbDone)).Draw(t, "verb")); v {
 		case VerbHello:
 			return Frame{Verb: v, Control: genHello.Draw(t, "hello")}
 		case VerbRefer:
@@ -124,7 +124,7 @@ var (
 			return Frame{Verb: v, Time: genTime.Draw(t, "time")}
 		case VerbHold:
 			return Frame{Verb: v, Hops: rapid.IntRange(0, MaxHops).Draw(t, "hops")}
-		case VerbWelcome, VerbFollow, VerbPrune:
+		case VerbWelcome, VerbFollow, VerbPrune, VerbDone:
 			return Frame{Verb: v}
 		}
 		return Frame{Verb: VerbPrune} // MSG has a test of its own

@@ -189,6 +189,8 @@ func appendFrame(b []byte, f *Frame) []byte {
 		return AppendHistory(b, f.Marks)
 	case VerbOld:
 		return AppendOld(b, f.Time)
+	case VerbDone:
+		return AppendDone(b)
 	case VerbMore:
 		return AppendMore(b, f.More)
 	case VerbClock:

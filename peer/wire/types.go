@@ -223,6 +223,7 @@ const (
 	VerbHistory
 	VerbOld
 	VerbMore
+	VerbDone
 )
 
 // Frame is one frame as decoded. Verb says which fields are set; the others say nothing.

@@ -26,6 +26,7 @@ var verbs = [...]string{
 	VerbHistory:      "HISTORY",
 	VerbOld:          "OLD",
 	VerbMore:         "MORE",
+	VerbDone:         "DONE",
 }
 
 // String is the verb as it stands on the wire; "-" for none.
