@@ -37,6 +37,7 @@ type Figures struct {
 	Stale    int     `json:"stale" says:"deliveries made after the time for which they had to be kept"`
 	GivenUp  int     `json:"given_up" says:"deliveries that were due and cannot be made any more: messages are kept for so long and no longer"`
 	Churned  int     `json:"churned" says:"peers were killed by turns and started again"`
+	History  uint64  `json:"history" says:"older messages that newcomers copied to keep them for others; rmr leaves them out"`
 	Bytes    uint64  `json:"bytes"` // received on connections, by all
 	Frames   uint64  `json:"frames"`
 	Dials    uint64  `json:"dials"`
@@ -87,6 +88,7 @@ func (r *Run) count() {
 	}
 	c := &w.Counts
 	f.VirtualMS, f.Events, f.Frames, f.Bytes, f.Dials = quantity.MS(w.Now()), c.Events, c.Frames, c.Bytes, c.Dials
+	f.History = c.History
 	f.Digest = fmt.Sprintf("%016x", w.Digest())
 	r.countSteady()
 }

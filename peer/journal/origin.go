@@ -72,12 +72,20 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 	return seq - min(seq, max(o.Upto, o.Lost))
 }
 
-// Owed is how many awaited messages may have been published since this peer started, and are not yet counted as lost.
-func (o *Origin) Owed() uint64 {
-	if !o.Awaited || o.FloorAt < 0 {
+// Pending is how many messages of history may still come, at most.
+func (o *Origin) Pending() uint64 {
+	if !o.Awaited {
 		return 0
 	}
-	return o.Floor - min(o.Floor, max(o.Early, o.lostBefore))
+	return o.Floor
+}
+
+// Owed is how many of them may have been published since this peer started, and are not yet counted as lost.
+func (o *Origin) Owed() uint64 {
+	if o.FloorAt < 0 {
+		return 0
+	}
+	return o.Pending() - min(o.Pending(), max(o.Early, o.lostBefore))
 }
 
 // mark is what is left of a forgotten Origin.
@@ -141,16 +149,6 @@ func (g *Log) Of(e *Entry) *Origin {
 func (g *Log) Extends(o *Origin) bool {
 	_, e := g.At(o.first)
 	return o.Floor > 0 && e != nil
-}
-
-// Awaited is how many messages of history may still come, at most.
-func (g *Log) Awaited() (n uint64) {
-	for o := range g.all {
-		if o.Awaited {
-			n = min(n+o.Floor, wire.MaxSeq)
-		}
-	}
-	return n
 }
 
 // Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.

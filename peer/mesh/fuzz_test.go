@@ -19,7 +19,7 @@ var phrases = []string{
 	"MSG 5000000 1 - 0 1 - 4\nlate\n", "MSG 5000000 1 - 1 %d - 2\nhi\n", "MSG 0 1 - 1 %d - 2\nhi\n",
 	"IHAVE\n", "IHAVE 0.%d\n", "IHAVE 1.%d 0.%d\n", "GRAFT\n", "GRAFT 0.%d\n", "GRAFT 1.%d\n", "PRUNE\n", "PRUNE\nPRUNE\n",
 	"GAP 5000000 0.%d\n", "GAP 0 0.%d\n", "GAP 5000000 1.%d\n", "SKIP 5000000 0.%d\n", "SKIP 0 1.%d\n",
-	"FLOOR 5000000 0.%d\n", "FLOOR 0 1.%d\n", "HISTORY\n", "HISTORY 0.%d\n", "OLD 0\n", "OLD 5000000\n", "MORE 0\n", "MORE 1\n", "DONE\n",
+	"FLOOR 5000000 0.%d\n", "FLOOR 0 1.%d\n", "HISTORY\n", "HISTORY 0.%d\n", "OLD 0\n", "OLD 5000000\n", "MORE 0\n", "MORE 1\n", "DONE 0\n", "DONE 1\n",
 	"PING %d 3/3 6/6\n", "PONG %d\n", "ROOT 00000000000000000000000000000000 %d 0\n", "ROOT 0000000000000000000000000000000a 7 %d\n",
 	"SHUFFLE\n", "SHUFFLE 0000000000000000000000000000000a honest 10.0.0.1:50000 %d\n", "SHUFFLEREPLY\n",
 	"WELCOME\n", dialled, "REFER full\n", "REFER full 0000000000000000000000000000000a honest 10.0.0.1:50000 %d\n", "CLOSE goodbye\n", "HELLO 3 0000000000000000000000000000000b hostile 50000 0/3 0/6 - 0 1 link -\n",

@@ -1,7 +1,7 @@
 // Package overlay decides which links a peer keeps.
 //
 // It is membership in the manner of HyParView (Leitão, Pereira and Rodrigues, DSN 2007). There are three differences. A
-// link has a direction: one peer opens it, the other serves it. Each peer offers to serve at least as many as it opens.
+// link has a direction: one peer opens it, the other serves it. An honest peer serves as many as it opens, or more.
 // A full peer refers a newcomer to others, and gives up a link only for a peer that needs it more. A root beacon,
 // flooded over links, shows when the mesh has split, and which way leads to the root.
 //
@@ -16,11 +16,11 @@
 //   - peers: the candidates, one for each address: neighbors, addresses of the join list, and up to 30 others, the
 //     passive view. Each has one back-off: after a dial without success it waits half a second, then twice as long each
 //     time, up to a minute. While we have no link, the wait is at most 3 seconds. An address is known if a peer has
-//     answered there or the join list names it. For a known address, one link is as bad as none, and news of the peer
-//     ends the wait: what others say once a minute, and its own announcement once more. Not so for other addresses:
-//     anybody can invent one, and have all of us dial it.
-//     A failed dial never removes a candidate. A new one does when the passive view is full, and those that we know
-//     only by hearsay go first.
+//     answered there or the join list names it. For a known address, the short wait also holds while we have one link.
+//     News of that peer ends the wait: what others say once a minute, and its own announcement once more. Not so for
+//     other addresses: anybody can invent one, and have all of us dial it.
+//     A failed dial never removes a candidate. A new candidate replaces an old one when the passive view is full, and
+//     those that we know only by hearsay go first.
 //   - root: the root that we follow, the link that leads to it, and the newest beacon of each root that we have seen.
 //   - timers: when to ping, send a beacon or give up the root, build a bridge, search for other parts, shuffle, and
 //     exchange a link.
@@ -36,38 +36,38 @@
 //
 //	link     an ordinary link
 //	urgent   the dialler has at most one link, and can serve one more. A full peer closes another link to make room, and
-//	         refers the far side of that link to the dialler, which it tries first
+//	         names the dialler to the neighbor that it dropped, which dials that first
 //	bridge   a link to another part of the mesh: both sides give up another link if they are full
 //	probe    compare roots, then hang up with the reason "probed"
 //	verify   a dial-back: can this peer be dialled? It ends like a probe
 //
 // Pair. Two peers have one link. If both dial at the same time, the dial of the lower ID wins. Otherwise the older link
 // stays if it answers a ping within half a second, since anybody can claim a neighbor's ID. In a mesh with a key, IDs
-// are proven: the side that dialled the older link replaces it by a new one at once.
+// are proven: a new dial by the peer that dialled the older link replaces it at once.
 //
 // Guests. A peer may take links and give none: it offers to serve fewer than it opens, or does not answer when we dial
-// it back. It is a guest. Guests share one in six of the incoming slots, and lose them first (room.go). One more
-// is refused as a "siphoner".
+// it back. It is a guest. Guests share one in six of the incoming slots, and lose them first (room.go). A guest
+// beyond that share is refused with the reason "siphoner".
 //
 // Liveness. Each link is pinged every second, and ends after three seconds of silence. Any bytes are a sign of life. A
-// peer that ran late itself does not count that time against others (liveness.go).
+// peer that was paused or busy does not count that time as its neighbors' silence (liveness.go).
 //
 // Root. The lowest ID is the root, and floods a numbered beacon every two seconds. Each peer passes on every new beacon
 // and follows the lowest root that it hears. A beacon says how many links its sender is away from the root, so that
-// each peer knows its shortest way there: messages take these ways (root.go). A peer gives up its root when its own
-// link to it breaks, when the neighbor that leads to it follows a higher one, or after six seconds without a beacon.
-// Then it follows the next one, or becomes the root itself. Old beacons of a dead root may still go round: only one that
-// is newer than all that we have seen brings a root back.
+// each peer knows its shortest way there, of several the one over the lowest ID: messages take these ways (root.go). A peer
+// gives up its root when a direct link to it breaks, when the neighbor that leads to it follows a higher one, or after six
+// seconds without a beacon. Then it follows the lowest other one, or becomes the root itself. Old beacons of a dead root may
+// still go round: only one that is newer than all that we have seen brings a root back.
 //
-// Parts. A split mesh has parts, each with its own root. Announcements and HELLO name the sender's newest beacon. A peer
-// whose beacon has not reached us is in another part, unless the beacon comes while we wait: up to 300 ms at the root, up
-// to three seconds elsewhere. Then we dial that peer as a bridge. We learn of such peers by their announcements and,
+// Parts. A split mesh has parts, each with its own root. Announcements and HELLO name the sender's newest beacon. If we
+// have not seen that beacon, and it does not come in time, the sender is in another part. We wait up to 300 ms at the root,
+// up to three seconds elsewhere. Then we dial that peer as a bridge. We learn of such peers by their announcements and,
 // where multicast does not pass, by probing candidates. The root probes every two seconds, the others after a loss and
 // then more and more rarely (parts.go).
 //
 // Candidates. They come from announcements, referrals, the join list and shuffles, in which two neighbors exchange
-// samples (peers.go, shuffle.go). Once a peer has answered at an address, referrals and shuffles cannot name another
-// one there. If another peer answers than we expected, it may belong to another mesh. We make no link to it unless the
+// samples (peers.go, shuffle.go). Once a peer has answered at an address, we ignore referrals and shuffles that give it
+// another ID. If another peer answers than we expected, it may belong to another mesh. We make no link to it unless the
 // join list, an announcement or a neighbor names it. Likewise, we forget an unknown peer that dials us and hangs up
 // right after the handshake.
 //
@@ -83,7 +83,7 @@
 //
 // # Invariants
 //
-// Check tests these between any two calls, except for the shares; the simulator calls it.
+// Check tests these between any two calls, except for the share of each source; the simulator calls it.
 //
 //   - There is at most one link to a neighbor, none to ourselves, and never more links than slots.
 //   - Each address is in the table of candidates once. Those with a link are marked so.

@@ -13,7 +13,7 @@ import (
 
 // talk is a conversation with one Tree: say something, and state what it should answer. Its neighbors are the
 // links 1, 2, 3, ..., and other origins are called a, b, c, ...; the tree's own is s. A mark is written a.5.
-// ORIGIN and CLOCK are said and heard where they belong, and are not written.
+// ORIGIN, CLOCK and DONE are said and heard where they belong, and are not written.
 type talk struct {
 	t        fataler
 	tree     *Tree
@@ -22,6 +22,7 @@ type talk struct {
 	said     []string        // answers not yet asked for
 	names    map[[2]int]byte // the tree's numbers for origins, by link
 	last     map[byte]uint64 // delivered
+	done     bool            // by the last DONE
 	caughtUp []string        // what catch-ups came to
 }
 
@@ -214,8 +215,10 @@ func (c *talk) heard(link int, f *wire.Frame) {
 	case wire.VerbMsg:
 		c.said = append(c.said, fmt.Sprintf("%d MSG %s", link, f.Msg.Body))
 	case wire.VerbClock:
+	case wire.VerbDone:
+		c.done = f.Flag
 	case wire.VerbMore:
-		c.said = append(c.said, fmt.Sprint(link, " MORE ", f.More))
+		c.said = append(c.said, fmt.Sprint(link, " MORE ", f.Flag))
 	case wire.VerbHold:
 		c.said = append(c.said, fmt.Sprint(link, " HOLD ", f.Hops))
 	default:

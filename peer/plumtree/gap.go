@@ -56,7 +56,7 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
 		t.toldSoon()
 	}
 	if verb == wire.VerbSkip {
-		v.skip, v.skipAt, l.awaitsDone = m.Seq, at, true
+		v.skip, v.skipAt = m.Seq, at
 	} else {
 		t.onFloor(l, o, m.Seq, at, verb == wire.VerbGap)
 	}

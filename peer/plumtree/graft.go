@@ -101,7 +101,7 @@ func (t *Tree) graft(l *link, o *origin) {
 		}
 		x.from = l
 		x.patience = min(max(graftPatience, 2*t.late.delay(t.now), 2*x.patience), patienceMax)
-		t.arm(x, x.patience)
+		x.due = t.now + x.patience
 		t.out.Events = append(t.out.Events, Event{Kind: Grafted, Start: t.when(t.now), End: t.when(t.now), Conn: l.conn, Origin: x.ID, From: x.Upto + 1, Seq: l.views[x.Slot].has})
 		marks = append(marks, t.mark(l, &x.Origin, x.Upto))
 	}

@@ -39,20 +39,37 @@ func (t *Tree) await(o *origin) {
 	}
 }
 
+// pending is how many messages of history may still come of o, at most.
+func (t *Tree) pending(o *origin) uint64 {
+	n := o.Pending()
+	for _, l := range t.links {
+		if v := &l.views[o.Slot]; o.Upto == 0 && v.skip > v.floor && !t.expired(v.skipAt) {
+			n = max(n, v.skip-v.floor)
+		}
+	}
+	return n
+}
+
 // askHistory asks the next link that may have history for us. If one is being asked, it has not answered in time.
 func (t *Tree) askHistory() {
-	h := &t.history
+	h, done := &t.history, true
 	h.from, h.due = nil, never
 	for _, o := range t.origins {
 		if o.Floor > 0 {
 			t.await(o)
+		}
+		if done = done && t.pending(o) == 0 && (o.Upto > 0 || !o.waiting); !done || o.Floor > 0 {
 			t.askHistoryIn(graftPatience)
 		}
 	}
 	t.log.Settle()
-	if !planted.On(planted.NoHistory) {
-		t.nextLink(h.last, t.askLink)
+	for _, l := range t.links {
+		if l.ready && l.toldDone != done {
+			l.toldDone = done
+			t.send(l, wire.AppendDone(nil, done))
+		}
 	}
+	t.nextLink(h.last, t.askLink)
 }
 
 // askLink asks l for the history that it may have, and reports whether it did.
@@ -62,23 +79,14 @@ func (t *Tree) askLink(l *link) bool {
 		return false
 	}
 	var marks []wire.Mark
-	done := l.awaitsDone
 	for _, o := range t.origins {
-		switch v := &l.views[o.Slot]; {
-		case o.Floor > v.floor:
+		if v := &l.views[o.Slot]; o.Floor > v.floor {
 			marks = append(marks, t.mark(l, &o.Origin, o.Floor))
-		case o.Upto > 0 || v.skip <= v.floor || t.expired(v.skipAt):
-		case v.floor < v.has && v.has <= v.skip: // none of it is pushed
+		} else if o.Upto == 0 && v.floor < v.has && v.has <= v.skip && !t.expired(v.skipAt) { // none of it is pushed
 			marks = append(marks, t.mark(l, &o.Origin, v.has))
-		default: // the first message is on its way
-			done = false
 		}
 	}
-	if len(marks) == 0 {
-		if done && l.ready {
-			l.awaitsDone = false
-			t.send(l, wire.AppendDone(nil))
-		}
+	if len(marks) == 0 || planted.On(planted.NoHistory) {
 		return false
 	}
 	t.sendMarks(l, wire.AppendHistory, marks)
@@ -98,7 +106,7 @@ func (t *Tree) onOld(o *origin, a *arrival) {
 		h.came, a.link.restsUntil = t.now, 0
 		t.toldWithin(ihaveDelay)
 	} else {
-		t.stats.Limits["history"]++
+		t.stats.Limits["history"]++ // the log is full, or the message has expired, or we have it
 	}
 	if t.askHistoryIn(slicePause); a.link == h.from {
 		if !fits {

@@ -50,14 +50,17 @@ func TestNewcomer(t *testing.T) {
 	c.old(1, 'a', 3, 90*time.Second)
 	c.more(1, true)
 	c.want("history is not delivered, and comes slice by slice", "1 HISTORY")
+	if c.done {
+		t.Error("it says DONE too soon")
+	}
 	c.msg(1, 'a', 5, 0)
 	c.want("live messages go on", "deliver a5", "2 MSG a5")
 	c.old(1, 'a', 2, 91*time.Second)
 	c.old(1, 'a', 1, 92*time.Second)
 	c.more(1, false)
 	c.wait(time.Minute)
-	c.want("that was all", "1 DONE")
-	if s := c.tree.Stats(); s.History != 3 || s.Retained != 5 || s.Delivered != 2 {
+	c.want("that was all")
+	if s := c.tree.Stats(); s.History != 3 || s.Retained != 5 || s.Delivered != 2 || !c.done {
 		t.Errorf("got %+v", s)
 	}
 }
@@ -143,7 +146,7 @@ func TestHistoryIsGone(t *testing.T) {
 	c.say(2, "GAP 5s a.3")
 	c.more(2, false)
 	c.wait(time.Minute)
-	c.want("the reader goes on, and the neighbor that waits is told", "lost 1 to 3", "deliver a4", "2 GAP a.3", "1 DONE")
+	c.want("the reader goes on, and the neighbor that waits is told", "lost 1 to 3", "deliver a4", "2 GAP a.3")
 	c.up(3, time.Hour)
 	c.say(3, "IHAVE")
 	if c.wait(liveFirst); !slices.Contains(c.said, "3 HISTORY a.3") {
@@ -366,24 +369,6 @@ func TestForgottenHistoryIsCounted(t *testing.T) {
 	}
 }
 
-// A peer that stops stays until a newcomer has the history, from whichever neighbor.
-func TestLeavingWaitsForHistory(t *testing.T) {
-	c := newTalk(t, 0)
-	c.publish("only here")
-	c.wait(time.Second)
-	c.up(1, 0)
-	c.say(1, "IHAVE")
-	c.tree.Leaving(c.now)
-	c.hear()
-	c.tree.Asked(c.tree.Unasked())
-	if c.tree.Answered(1, true); c.tree.HandedOn() {
-		t.Error("it goes before the newcomer has anything")
-	}
-	if c.say(1, "DONE"); !c.tree.HandedOn() {
-		t.Error("it stays though the newcomer has all")
-	}
-}
-
 // A liar calls the history expired. It is taken from an honest neighbor all the same, and a reader waits for it.
 func TestHistoryIsNotCalledExpired(t *testing.T) {
 	c := newcomer(t, "20m", func(c *Config) { c.History = true })
@@ -409,4 +394,26 @@ func TestExpiredHistoryIsGone(t *testing.T) {
 	c.say(2, "HISTORY a.2")
 	c.say(2, "HISTORY")
 	c.want("the neighbor need not ask again", "2 OLD", "2 MSG a2", "2 GAP a.1", "2 MORE false")
+}
+
+// History counts as awaited before the first message of its origin has come.
+func TestAwaitedCountsOriginsWithoutMessages(t *testing.T) {
+	n := newNetwork(t, 1)
+	a := n.start()
+	for range 200 {
+		p := n.start()
+		n.join(a, p)
+		n.run(10 * time.Millisecond)
+		p.publish(strings.Repeat("x", 10000))
+		n.run(10 * time.Millisecond)
+		n.kill(p)
+	}
+	n.run(time.Second)
+	b := n.start()
+	ab, _ := n.join(a, b)
+	ab.rate, ab.delay = 200<<10, 100*time.Millisecond
+	n.run(2500 * time.Millisecond)
+	if s := b.tree.Stats(); s.Awaited == 0 && s.Retained < 200 {
+		t.Errorf("awaited is 0 with %d of 200", s.Retained)
+	}
 }

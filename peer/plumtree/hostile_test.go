@@ -79,7 +79,7 @@ func TestLieAboutGap(t *testing.T) {
 	c.said = nil
 	c.say(3, "SKIP 90s a.3")
 	c.msg(3, 'a', 4, 0)
-	c.want("a newcomer begins later, and nothing is passed over", "3 DONE")
+	c.want("a newcomer begins later, and nothing is passed over")
 	c.say(2, "IHAVE a.4")
 	c.wait(10 * graftPatience)
 	if !slices.Contains(c.said, "2 GRAFT a.1") {
@@ -466,5 +466,59 @@ func TestLieAboutAgeIsCounted(t *testing.T) {
 	c.old(2, 'a', 3, 5*time.Second)
 	if s := c.tree.Stats(); s.Dropped[reasonLate] != 1 || s.Delivered != 1 || c.saw("deliver") {
 		t.Errorf("got %+v after %q", s, c.said)
+	}
+}
+
+// announce has a neighbor claim message 1 of so many invented origins.
+func announce(n *network, p *peer, conn wire.Conn, count int) {
+	rng := rand.New(rand.NewPCG(1, 7))
+	for i := range count {
+		b := wire.AppendNamed(nil, wire.Named{Number: i % 4096, Origin: wire.NewOrigin(wire.NewID(rng), 1), Name: "x"})
+		b = append(b, wire.AppendIHave(nil, []wire.Mark{{Number: i % 4096, Seq: 1}})...)
+		for len(b) > 0 {
+			var f wire.Frame
+			k, err := wire.Decode(b, &f)
+			if err != nil {
+				n.t.Fatalf("%v", err)
+			}
+			if r := p.tree.Receive(n.now, conn, &f, n.now); r != "" {
+				n.t.Fatalf("%s", r)
+			}
+			b = b[k:]
+		}
+	}
+}
+
+// Invented origins do not push out one whose history has yet to come.
+func TestAnnouncementsEraseNoHistory(t *testing.T) {
+	n := newNetwork(t, 1)
+	a := n.start()
+	for range 10 {
+		a.publish("x")
+	}
+	n.run(time.Second)
+	b, liar := n.start(func(c *Config) { c.History = true }), n.start()
+	n.join(a, b)
+	n.run(5 * time.Millisecond)
+	liar.paused = true
+	bl, _ := n.join(b, liar)
+	announce(n, b, bl.conn, 6000)
+	n.cut(b, liar)
+	n.kill(liar)
+	n.run(time.Minute)
+	if s := b.tree.Stats(); len(b.got[a.origin]) != 10 {
+		t.Errorf("got %d of 10; lost %d missing %d awaited %d reader missed %d", len(b.got[a.origin]), s.Lost, s.Missing, s.Awaited, b.reader.Missed)
+	}
+}
+
+// A neighbor announces a thousand origins, and sends none. It is asked for all of them together, and ever more rarely.
+func TestGraftsAreFew(t *testing.T) {
+	n := newNetwork(t, 1)
+	p, liar := n.start(), n.start()
+	liar.paused = true
+	link, _ := n.join(p, liar)
+	announce(n, p, link.conn, 1000)
+	if n.run(30 * time.Second); p.tree.Stats().Grafts > 20 {
+		t.Errorf("%d grafts", p.tree.Stats().Grafts)
 	}
 }

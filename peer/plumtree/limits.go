@@ -11,7 +11,6 @@ const (
 	maxSeated  = maxOrigins / 2
 	maxShare   = maxOrigins / 8
 	roomDraws  = 16
-	// "history" counts old messages that came in vain: the log was full, they had expired, or we had them.
 )
 
 const (

@@ -30,8 +30,8 @@ type link struct {
 	back       journal.Place
 	wantsSlice bool    // the far side has asked for the next slice,
 	sliceAt    instant // and does not get it before
-	lacksOld   bool    // it was told SKIP, and has not said DONE since
-	awaitsDone bool    // and the same of us
+	lacksOld   bool    // it may lack history that we have
+	toldDone   bool    // it knows that we await none
 	restsUntil instant // we do not ask it for history before
 	old        bool    // its next message is history,
 	oldBefore  instant // and follows one that was published then
@@ -50,7 +50,7 @@ type link struct {
 	progress  instant       // when a message that we lacked last came
 
 	names   []named // what the far side's numbers stand for
-	seats   *int    // origins that got a seat when it brought their message
+	seats   *int    // origins that got a seat when it spoke of them
 	offset  instant // from the far side's clock to ours
 	clocked bool    // offset is known
 
@@ -121,6 +121,7 @@ func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 		conn: conn, since: t.now - min(uptime, wire.MaxTime) - startSlack, at: t.log.End(), rewind: true, clock: unknown, askedAt: unknown,
 		views: make([]view, t.log.Slots()), seats: new(int), restsUntil: t.now + liveFirst,
 	}
+	l.lacksOld = l.since > 0 || uint64(t.log.Messages) > t.stats.Published // an older peer is pushed all our own messages
 	t.links = append(t.links, l)
 	t.late.forget()
 	t.tell(l, true)

@@ -55,7 +55,6 @@ func (t *Tree) tell(l *link, all bool) {
 			t.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
 		case l.skips(last):
 			t.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
-			l.lacksOld = true
 			fallthrough
 		case all || !l.grafted && !t.eager(l) || !l.rewind && o.Last.Before(l.at):
 			v.told = o.Upto
@@ -85,8 +84,6 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 		}
 		if l.views[o.Slot].learn(m.Seq); m.Seq > l.after(o) {
 			t.miss(o)
-		} else if o.Upto == 0 {
-			t.askHistoryIn(0)
 		}
 	}
 	if len(marks) == 0 && !l.ready {
@@ -116,6 +113,7 @@ func (t *Tree) originOf(l *link, number int) *origin {
 			n.origin = t.meet(n.name, n.publisher)
 		}
 	}
+	t.seat(n.origin, l.seats)
 	return n.origin
 }
 

@@ -36,7 +36,6 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	}
 	if v.fresh() && e.Seq > 1 {
 		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
-		l.lacksOld = true
 	} else if e.Seq != v.sent+1 {
 		t.tellHole(l, o, e, v.sent+1)
 	}

@@ -125,7 +125,6 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	} else if a.old {
 		return
 	}
-	t.seat(o, l.seats)
 	o.by, o.touched, l.views[o.Slot].told = l, t.now, max(l.views[o.Slot].told, m.Seq)
 	o.taken++
 	if l.progress = t.now; t.now-a.published > graftDelayMin && !a.old {

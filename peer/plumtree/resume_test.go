@@ -150,12 +150,13 @@ func TestResumeWithHistory(t *testing.T) {
 	c.reader = c.tree.log.Resume(c.now, &q, false)
 	c.say(1, "SKIP 2m a.2")
 	c.say(1, "IHAVE a.2")
-	c.said = nil
+	c.wait(graftPatience)
+	c.want("it asks for what is not pushed", "1 HISTORY a.2", "1 HISTORY")
 	c.old(1, 'a', 2, 2*time.Minute)
 	c.old(1, 'b', 1, 2*time.Minute)
 	c.old(1, 'a', 1, 2*time.Minute)
 	c.more(1, false)
-	c.want("it reads what lies behind its marks", "deliver a2", "deliver b1", "1 DONE")
+	c.want("it reads what lies behind its marks", "deliver a2", "deliver b1")
 }
 
 // A resumed reader waits for the history that it is owed, and no longer. Other readers do not wait for it.

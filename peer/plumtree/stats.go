@@ -42,9 +42,8 @@ func (t *Tree) Stats() Stats {
 				most = max(most, l.views[o.Slot].has-l.after(o))
 			}
 		}
-		s.Missing = min(min(s.Missing+most, wire.MaxSeq)+o.Owed(), wire.MaxSeq)
+		s.Missing, s.Awaited = min(min(s.Missing+most, wire.MaxSeq)+o.Owed(), wire.MaxSeq), min(s.Awaited+t.pending(o), wire.MaxSeq)
 	}
-	s.Awaited = t.log.Awaited()
 	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
 	return s
 }

@@ -63,7 +63,6 @@ type Tree struct {
 	beginsAt instant // when this epoch began, or may begin
 
 	history history
-
 	ihaveAt instant // when marks are due
 	lull    instant // how long after a message they are
 	sweepAt instant // when to look for what has expired
@@ -140,9 +139,9 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	case wire.VerbOld:
 		l.old, l.oldBefore = true, f.Time+l.offset
 	case wire.VerbMore:
-		t.onMore(l, f.More)
+		t.onMore(l, f.Flag)
 	case wire.VerbDone:
-		l.lacksOld = false
+		l.lacksOld = !f.Flag
 	case wire.VerbHold:
 		l.holds = min(f.Hops, maxHold)
 	case wire.VerbClock:

@@ -87,10 +87,10 @@ func decodeControl(line []byte, f *Frame) *Error {
 		f.Verb, f.Time = VerbOld, c.time("the time")
 		return c.end()
 	case "MORE":
-		f.Verb, f.More = VerbMore, c.number("the flag", 0, 1) == 1
+		f.Verb, f.Flag = VerbMore, c.number("the flag", 0, 1) == 1
 		return c.end()
 	case "DONE":
-		f.Verb = VerbDone
+		f.Verb, f.Flag = VerbDone, c.number("the flag", 0, 1) == 1
 		return c.end()
 	case "GAP":
 		f.Verb, f.Time, f.Marks = VerbGap, c.time("the time"), append(f.Marks, c.mark())

@@ -31,7 +31,7 @@
 //	HISTORY {MARK}
 //	OLD     TIME
 //	MORE    FLAG
-//	DONE
+//	DONE    FLAG
 //
 // An announcement is one such line without the \n, of at most 512 bytes, to the multicast group 239.255.77.77:49152:
 //
@@ -96,6 +96,7 @@
 //	> ORIGIN 1 0b7c9d2e51f04a68b3c7d2e9f0a1b2c3.18e1f3a9c55 peer-1
 //	> GRAFT 1.0
 //	> FOLLOW
+//	< DONE 1
 //	< CLOCK 635410
 //	< SKIP 611020 0.92
 //	< MSG 634900 1 - 0 93 - 2
@@ -109,7 +110,7 @@
 //	< MSG 611020 1 - 0 92 - 5
 //	< early
 //	< MORE 0
-//	> DONE
+//	> DONE 1
 //	> ORIGIN 0 c4f5a58656eef5109dcec3ad077dec6c.18e1f3aad02 peer-2
 //	> CLOCK 600830
 //	> MSG 600830 1 7a11c0ffee5eed01 0 1 00-5d4c3b2a190817263544536271809fae-1122334455667788-01 5

@@ -130,15 +130,17 @@ func AppendOld(b []byte, before time.Duration) []byte {
 }
 
 // AppendMore appends a MORE frame.
-func AppendMore(b []byte, more bool) []byte {
-	if more {
-		return append(b, "MORE 1\n"...)
-	}
-	return append(b, "MORE 0\n"...)
-}
+func AppendMore(b []byte, more bool) []byte { return appendFlag(append(b, "MORE"...), more) }
 
 // AppendDone appends a DONE frame.
-func AppendDone(b []byte) []byte { return append(b, "DONE\n"...) }
+func AppendDone(b []byte, done bool) []byte { return appendFlag(append(b, "DONE"...), done) }
+
+func appendFlag(b []byte, flag bool) []byte {
+	if flag {
+		return append(b, " 1\n"...)
+	}
+	return append(b, " 0\n"...)
+}
 
 // AppendClock appends a CLOCK frame.
 func AppendClock(b []byte, at time.Duration) []byte {

@@ -118,13 +118,13 @@ var (
 			return Frame{Verb: v, Marks: genList(genMark, MaxMarks).Draw(t, "list")}
 		case VerbGap, VerbSkip, VerbFloor:
 			return Frame{Verb: v, Time: genTime.Draw(t, "time"), Marks: []Mark{genMark.Draw(t, "mark")}}
-		case VerbMore:
-			return Frame{Verb: v, More: rapid.Bool().Draw(t, "more")}
+		case VerbMore, VerbDone:
+			return Frame{Verb: v, Flag: rapid.Bool().Draw(t, "more")}
 		case VerbClock, VerbOld:
 			return Frame{Verb: v, Time: genTime.Draw(t, "time")}
 		case VerbHold:
 			return Frame{Verb: v, Hops: rapid.IntRange(0, MaxHops).Draw(t, "hops")}
-		case VerbWelcome, VerbFollow, VerbPrune, VerbDone:
+		case VerbWelcome, VerbFollow, VerbPrune:
 			return Frame{Verb: v}
 		}
 		return Frame{Verb: VerbPrune} // MSG has a test of its own

@@ -190,9 +190,9 @@ func appendFrame(b []byte, f *Frame) []byte {
 	case VerbOld:
 		return AppendOld(b, f.Time)
 	case VerbDone:
-		return AppendDone(b)
+		return AppendDone(b, f.Flag)
 	case VerbMore:
-		return AppendMore(b, f.More)
+		return AppendMore(b, f.Flag)
 	case VerbClock:
 		return AppendClock(b, f.Time)
 	case VerbHold:

@@ -233,7 +233,7 @@ type Frame struct {
 	Marks   []Mark        // VerbIHave, VerbGraft, VerbHistory; one for VerbGap, VerbSkip, VerbFloor. The next Decode reuses its memory
 	Time    time.Duration // VerbGap, VerbSkip, VerbFloor, VerbOld, VerbClock; whole milliseconds
 	Hops    int           // VerbHold
-	More    bool          // VerbMore
+	Flag    bool          // VerbMore, VerbDone
 	Control any           // otherwise: *Hello, *Refer, *Close, *Ping, *Pong, *Root, *Shuffle, *ShuffleReply, *Named
 }
 

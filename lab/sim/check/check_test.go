@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0xe851e44652c1c8a5, 2: 0xba9df9f326e114a7, 3: 0xc943d4776b2556b6}
+var digests = map[uint64]uint64{1: 0x131eeea6a16911a5, 2: 0xd724e7ffcf54678d, 3: 0xeb9c193d9daef9ae}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

@@ -82,6 +82,7 @@ first_after.ms_to_all         1,200          and all of them
 caught_up_ms                  650            ms from the fault, or its end, until all that had been said by then was everywhere
 stale                         0              deliveries made after the time for which they had to be kept
 given_up                      0              deliveries that were due and cannot be made any more: messages are kept for so long and no longer
+history                       0              older messages that newcomers copied to keep them for others; rmr leaves them out
 events_per_s                  688,524        of real time
 digest                        00ff           of all that was sent: the same command gives the same
 `
