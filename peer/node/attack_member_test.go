@@ -35,6 +35,7 @@ func TestNeighborsAttack(t *testing.T) {
 		{"sends PRUNE all the time", true, flood("PRUNE\n"), nil},
 		{"sends GRAFT all the time", true, flood("GRAFT\n"), nil},
 		{"sends IHAVE all the time", true, flood("IHAVE\n"), nil},
+		{"sends HISTORY all the time", true, flood("HISTORY\n"), nil},
 		{"sends PING all the time", false, flood("PING 1 0/3 0/6\n"), nil},
 		{"asks for all history, again and again", true, askAgain, nil},
 		{"claims messages far ahead of their publisher", true, lie("IHAVE 7.9223372036854775807\n"), missing},
@@ -159,7 +160,7 @@ func askAgain(t *testing.T, v *victim) {
 	c.SetWriteDeadline(time.Now().Add(20 * time.Second))
 	fmt.Fprintf(c, "ORIGIN 7 %s forger\n", v.origin)
 	for range 1000 {
-		io.WriteString(c, "IHAVE\nGRAFT 7.0\n")
+		io.WriteString(c, "IHAVE\nGRAFT 7.0\nHISTORY 7.16\nHISTORY\n")
 		time.Sleep(time.Millisecond)
 	}
 }

@@ -276,3 +276,31 @@ func TestPositionBeforeManyPublishers(t *testing.T) {
 		}
 	})
 }
+
+// All peers are replaced while a reader is away. Each old one stops as soon as a new one has a link.
+func TestReaderOutlivesAllPeers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const count = 20_000
+		l := newLAN(t, 1, 3, nil)
+		l.until(2*time.Second, "one mesh", l.meshed)
+		position := l.nodes[1].sub.Position()
+		for i := range count {
+			l.say(l.nodes[0], i)
+		}
+		time.Sleep(time.Second)
+		for i := range 3 {
+			if err := l.start(4+i, 1, nil).WaitForPeer(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			l.nodes[0].Close()
+			l.nodes = l.nodes[1:]
+		}
+		reader := l.nodes[2]
+		var err error
+		if reader.sub, err = reader.Resume(position); err != nil {
+			t.Fatal(err)
+		}
+		l.until(5*time.Second, "the reader has all", func() bool { l.collect(); return len(reader.heard) >= count })
+		l.wantFrom(reader, "peer-1", count)
+	})
+}
