@@ -28,50 +28,52 @@ func (s *slowest) Observe(w *World, h *Host, o *Observation) {
 // When peers are paused, the others hardly notice, though they take three seconds to find out. Nor do they when it happens
 // again and again.
 func TestPauseDelaysLittle(t *testing.T) {
-	for paused, most := range map[int]time.Duration{1: 12 * time.Millisecond, 3: 23 * time.Millisecond} {
+	for _, paused := range []int{1, 3} {
 		var took []time.Duration
 		for seed := range uint64(20) {
-			took = append(took, pauses(t, seed+1, paused)...)
+			took = append(took, pauses(seed+1, paused)...)
 		}
 		slices.Sort(took)
 		at := func(percent int) time.Duration { return took[len(took)*percent/100] }
 		t.Logf("%d paused: the slowest message takes %v, and one time in twenty %v", paused, at(50), at(95))
-		if at(95) > most {
+		if at(95) > 12*time.Millisecond {
 			t.Errorf("%d peers of six are paused, and one time in twenty a message takes %v", paused, at(95))
 		}
 	}
 }
 
-// pauses pauses so many of six peers, and others when they have gone on for a while. It returns how long the slowest message
-// among the others takes each time.
-func pauses(t *testing.T, seed uint64, paused int) (took []time.Duration) {
-	w := New(Config{Seed: seed})
+// pauses does what TestMeasure of package integration does in containers. Again and again, it pauses so many of six peers while
+// the others talk, and lets them go on one after another. It returns how long the slowest message takes each time.
+func pauses(seed uint64, paused int) (took []time.Duration) {
+	w := New(Config{Seed: seed, Jitter: 0.5})
 	for range 6 {
 		w.Add(Options{}).Start()
 		w.Run(10 * time.Millisecond)
 	}
 	w.Run(3 * time.Second)
-	for _, h := range w.hosts {
-		w.Run(10 * time.Millisecond)
-		w.every(60*time.Millisecond, func() {
-			if h.running() {
-				h.Publish([]byte("hello"))
-			}
-		})
-	}
+	const every = 60 * time.Millisecond
 	for i := range 6 {
-		w.Run(2 * time.Second)
+		var hush []func()
+		for k := paused; k < 6; k++ {
+			hush = append(hush, w.every(every, func() { w.hosts[(i+k)%6].Publish([]byte("hello")) }))
+			w.Run(every / time.Duration(6-paused))
+		}
+		w.Run(time.Second)
 		s := &slowest{said: map[string]time.Duration{}}
 		w.Watch(s)
 		for k := range paused {
 			w.hosts[(i+k)%6].Pause()
 		}
-		w.Run(6 * time.Second)
+		w.Run(4 * time.Second)
+		for _, f := range hush {
+			f()
+		}
+		w.Run(100 * time.Millisecond)
 		took = append(took, s.took)
 		for k := range paused {
 			w.hosts[(i+k)%6].Resume()
+			w.Run(20 * time.Millisecond)
 		}
-		w.Run(3 * time.Second)
 	}
 	return took
 }

@@ -72,6 +72,7 @@ const (
 	Late                     // it came when it had expired, and is not for local readers
 	Traced                   // it carries its publisher's context
 	Old                      // it came as history
+	Detour                   // it was new, but did not come over the tree all the way
 )
 
 // weight is how many bytes the messages count.

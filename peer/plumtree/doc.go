@@ -33,14 +33,16 @@
 //     others are lazy. Before they push, both sides tell all their marks, since they may have got messages from others.
 //   - Lazy links are told our marks some milliseconds after a message came (2 ms, more where the processors are busy).
 //   - To graft a link is to ask its far side for all that we lack, of every origin, once. When a neighbor's mark is ahead of
-//     ours, the tree probably brings the rest. If it does not come in time (2 ms, up to 500 if the tree was slow lately), we
-//     graft a neighbor that has it. If nothing comes for 200 ms, we graft the next.
+//     ours, the tree probably brings the rest. If it does not within the delay (2 to 500 ms), we graft a neighbor that has it. We
+//     graft the next if nothing comes for 200 ms (doubling up to 5 s), or for the delay once that neighbor announces more.
 //   - Two GRAFTs on a link within half a second mean that the tree is broken, and no peer has noticed. So the far side pushes
 //     new messages, too, for one second. We prune the link, which ends that, when the tree changes, or when a message comes both
-//     over it and over the tree. The wait before a graft then becomes 1.25 times the time from the announcement to the tree's
-//     copy. The increase halves every 20 seconds.
-//   - The overlay replaces a broken tree within seven seconds. If we still graft after that in the same tree, it is slow, not
-//     broken. Then the wait before a graft becomes 1.25 × (twice the last wait + 30 ms), until our links or the tree change.
+//     over it and over an eager link.
+//   - A message is direct if an eager link brings it unannounced. Before we push any other that is less than 500 ms old, we
+//     announce our mark. So a copy that some peer has grafted is not direct further down the tree, either.
+//   - If a direct copy comes of a message that we grafted for, the tree works, and the delay doubles, once for each graft. The
+//     overlay replaces a broken tree within seven seconds. So if we graft for that long, with no break of two seconds, the tree
+//     is only slow: the delay doubles, plus 30 ms. The increase halves every 20 seconds, and ends when our links or the tree change.
 //
 // A newcomer takes all that its neighbors keep, so every peer can serve every other, and none searches for another. Live messages
 // come first. HELLO tells when a peer started. Of an origin that it lacks, a neighbor pushes only messages published since then.

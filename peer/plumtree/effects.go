@@ -72,14 +72,14 @@ const (
 )
 
 // way says how a message came.
-func (l *link) way(a *arrival) string {
+func (l *link) way(a *arrival, o *origin) string {
 	switch {
-	case a.pushed:
-		return reasonEager
-	case a.old, l.catchUp.Asked > 0:
+	case a.old, !a.pushed && l.catchUp.Asked > 0:
 		return reasonCatchUp
+	case !a.pushed && l == o.from:
+		return reasonGraft
 	}
-	return reasonGraft
+	return reasonEager
 }
 
 // processed tells what became of a message, if its trace is recorded.

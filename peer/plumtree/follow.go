@@ -48,10 +48,8 @@ func (t *Tree) prune(l *link) {
 	t.send(l, wire.AppendPrune(nil))
 }
 
-// lateness is how long it pays to wait for what was announced before it is grafted. On an idle LAN that is no time at all.
-// Where the processors are busy, or the tree is deep, messages are late; to graft them too soon makes duplicates, and so
-// more load. That a graft was too soon shows when the message comes the old way after all: then the next wait is longer
-// than this one would have had to be.
+// lateness is how long to wait for an announced message before it is grafted. On an idle LAN that is hardly any time. Where
+// the processors are busy, or the tree is deep, messages are late, and early grafts make duplicates and more load.
 type lateness struct {
 	excess instant // over graftDelayMin, when it was last raised
 	raised instant
@@ -67,23 +65,22 @@ func (s *lateness) delay(now instant) instant {
 	return graftDelayMin + s.excess>>min((now-s.raised)/lateHalf, 60)
 }
 
-// grafts notes that a link is grafted for what was missing for so long. A tree that is broken is replaced within brokenFor.
-// One in which a peer grafts for longer is whole, and only slower than another way. By how much does not show: while the
-// other way brings messages, they go round the tree, and meet those that come over it elsewhere.
-func (s *lateness) grafts(after, now instant) {
+// grafts notes that a link is grafted. A broken tree is replaced within brokenFor, so one in which a peer grafts for longer
+// is only slow. We may never see its copies: the grafted ones travel along the tree, and meet them at other peers.
+func (s *lateness) grafts(now instant) {
 	if now-s.last > 2*graftFor {
 		s.began = now
 	}
 	if s.last = now; now-s.began > brokenFor {
 		s.began = now
-		s.tooSoon(2*after+slowStep, now)
+		s.raise(slowStep, now)
 	}
 }
 
-// tooSoon notes that what was grafted came the old way after so long. If that is longer than anybody should wait, it was
-// not too soon.
-func (s *lateness) tooSoon(after, now instant) {
-	if want := after + after/4; want <= graftDelayMax && want > s.delay(now) {
-		s.excess, s.raised = want-graftDelayMin, now
+// raise doubles the delay and adds step, at most once for each graft. How late the tree was does not count. Otherwise a
+// neighbor that stalled once would delay the messages of the next fault for as long.
+func (s *lateness) raise(step, now instant) {
+	if s.last > s.raised {
+		s.excess, s.raised = min(2*s.delay(now)+step, graftDelayMax)-graftDelayMin, now
 	}
 }

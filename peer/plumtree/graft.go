@@ -34,8 +34,7 @@ func (t *Tree) miss(o *origin) {
 		t.behind = append(t.behind, o)
 	}
 	if o.from == nil {
-		// A random time is added, so that of many peers that miss the same, the first to graft passes it on to the others
-		// before they do.
+		// With a random time added, one of the peers that miss a message grafts first, and passes it on to the others.
 		wait := t.late.delay(t.now)
 		t.arm(o, wait+t.jitter(wait/2))
 	}
@@ -92,14 +91,16 @@ func (t *Tree) onDue(o *origin) {
 
 // graft has l push all that we lack and it has.
 func (t *Tree) graft(l *link, o *origin) {
-	t.late.grafts(t.now-o.since, t.now)
+	if o.from == nil { // later grafts say nothing about the tree
+		t.late.grafts(t.now)
+	}
 	t.tell(l, true) // or it would push what we have got from others
 	var marks []wire.Mark
 	for _, x := range t.behind {
 		if x != o && (x.from != nil && x.from != l || !l.offers(x)) {
 			continue
 		}
-		x.from = l
+		x.from, x.asked = l, l.after(x)+1
 		x.patience = min(max(graftPatience, 2*t.late.delay(t.now), 2*x.patience), patienceMax)
 		x.due = t.now + x.patience
 		t.out.Events = append(t.out.Events, Event{Kind: Grafted, Start: t.when(t.now), End: t.when(t.now), Conn: l.conn, Origin: x.ID, From: x.Upto + 1, Seq: l.views[x.Slot].has})

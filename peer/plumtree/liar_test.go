@@ -90,13 +90,13 @@ func TestLiarDelaysLittle(t *testing.T) {
 		liar.paused = true
 		n.random(2)
 		liar.lie(victim, speaker, fmt.Sprint("IHAVE 0.", uint64(wire.MaxSeq)))
-		for range 200 {
+		for range 600 { // a minute is long enough to raise the delay before a graft, if the liar could
 			n.run(every)
 			speaker.say(1)
 		}
 		n.run(time.Minute)
 		for id, said := range speaker.when {
-			if took := victim.when[id].Sub(said); took < 0 || took > time.Second {
+			if took := victim.when[id].Sub(said); took < 0 || took > 2*time.Second/3 {
 				t.Fatalf("with a message every %v, one takes %v", every, took)
 			}
 		}

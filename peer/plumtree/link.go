@@ -141,9 +141,6 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 		t.way = nil // until Follow says more
 	}
 	for _, o := range t.origins {
-		if o.by == l {
-			o.by = nil
-		}
 		if o.from == l {
 			o.from = nil
 			t.arm(o, 0)

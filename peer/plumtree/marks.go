@@ -79,7 +79,9 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 			continue
 		}
 		if m.Seq > o.Upto && o.from != nil && !l.offers(o) { // news does not wait long for a link that brings nothing
-			o.patience = min(o.patience, graftPatience)
+			if o.patience = min(o.patience, graftPatience); l == o.from { // it has answered, and pushes no more
+				o.patience = t.late.delay(t.now)
+			}
 			t.arm(o, o.patience)
 		}
 		if l.views[o.Slot].learn(m.Seq); m.Seq > l.after(o) {

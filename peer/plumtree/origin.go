@@ -14,11 +14,11 @@ type origin struct {
 	// it, never a neighbor's word. Slot is its place in every link's views, and its number on every link.
 	journal.Origin
 	forgotten bool
-	taken     int     // messages
-	share     *int    // counts its seat; nil if it has none. It outlives the link whose share it is.
-	by        *link   // that brought message Upto
-	touched   instant // when Upto last moved
-	awaited   instant // since when message Upto was known to be missing, before it came
+	taken     int       // messages
+	share     *int      // counts its seat; nil if it has none. It outlives the link whose share it is.
+	by        wire.Conn // that brought message Upto
+	touched   instant   // when Upto last moved
+	asked     uint64    // the first message that the last graft was for
 
 	missing
 }

@@ -102,7 +102,8 @@ func TestGraft(t *testing.T) {
 	c.want("if nothing comes, the next is grafted", "3 GRAFT a.1")
 	c.msg(3, 'a', 2, 0)
 	c.msg(3, 'a', 3, 0)
-	c.want("the messages go on like any others", "deliver a2", "deliver a3", "1 MSG a2", "1 MSG a3")
+	c.want("the messages go on, announced since they made a detour", "deliver a2", "deliver a3",
+		"1 IHAVE a.2", "1 MSG a2", "1 IHAVE a.3", "1 MSG a3")
 	c.wait(time.Minute)
 	c.want("nothing is missing")
 }
@@ -140,7 +141,7 @@ func TestOrder(t *testing.T) {
 	c.want("it is asked for again, behind that", "1 GRAFT a.1")
 	c.msg(1, 'a', 2, 0)
 	c.msg(1, 'a', 3, 0)
-	c.want("both come in order", "deliver a2", "deliver a3", "2 MSG a2", "2 MSG a3")
+	c.want("both come in order", "deliver a2", "deliver a3", "2 MSG a2", "2 MSG a3", "2 IHAVE a.2", "2 IHAVE a.3")
 }
 
 func TestNewLink(t *testing.T) {
@@ -383,36 +384,106 @@ func TestGraftOfAFarNeighbor(t *testing.T) {
 	}
 }
 
-// A graft was too soon if the tree brings the message, too, whichever copy comes first.
+// The wait before a graft doubles if the tree brings the message after all, and for no other reason.
 func TestGraftTooSoon(t *testing.T) {
-	const tree, lazy, late = 1, 2, 20 * time.Millisecond
-	for name, arrive := range map[string]func(*talk){
-		"the grafted link is first": func(c *talk) {
+	const tree, lazy = 1, 2
+	for _, tt := range []struct {
+		name   string
+		arrive func(*talk)
+		want   time.Duration
+	}{
+		{"the grafted link is first", func(c *talk) {
 			c.msg(lazy, 'a', 2, 0)
-			c.wait(late / 2)
 			c.msg(tree, 'a', 2, 0)
-		},
-		"the tree is first": func(c *talk) {
-			c.wait(late / 2)
+		}, 2 * graftDelayMin},
+		{"the tree is first", func(c *talk) {
 			c.msg(tree, 'a', 2, 0)
-			c.wait(5 * late) // a slow answer says nothing about the tree
 			c.msg(lazy, 'a', 2, 0)
-		},
+		}, 2 * graftDelayMin},
+		{"a later message was grafted meanwhile", func(c *talk) {
+			c.msg(lazy, 'a', 2, 0)
+			c.say(lazy, "IHAVE a.3")
+			c.wait(2 * graftDelayMin)
+			c.msg(lazy, 'a', 3, 0)
+			c.msg(tree, 'a', 2, 0)
+		}, 2 * graftDelayMin},
+		{"a neighbor stalls once, with messages of two publishers", func(c *talk) {
+			c.msg(lazy, 'a', 2, 0)
+			c.msg(lazy, 'b', 1, 0)
+			c.wait(100 * time.Millisecond)
+			c.msg(tree, 'a', 2, 0)
+			c.msg(tree, 'b', 1, 0)
+		}, 2 * graftDelayMin},
+		{"a neighbor in the tree has grafted it, too", func(c *talk) {
+			c.msg(lazy, 'a', 2, 0)
+			c.say(tree, "IHAVE a.2")
+			c.msg(tree, 'a', 2, 0)
+		}, graftDelayMin},
+		{"the tree brings another message twice", func(c *talk) {
+			c.msg(lazy, 'a', 2, 0)
+			c.msg(lazy, 'c', 1, 0)
+			c.msg(tree, 'c', 1, 0)
+		}, graftDelayMin},
+		{"the tree has changed meanwhile", func(c *talk) {
+			c.msg(lazy, 'a', 2, 0)
+			c.follow(tree)
+			c.msg(tree, 'a', 2, 0)
+		}, graftDelayMin},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(tt.name, func(t *testing.T) {
 			c := newTalk(t, 2)
 			c.say(lazy, "PRUNE")
 			c.msg(tree, 'a', 1, 0)
-			c.say(lazy, "IHAVE a.2")
-			c.wait(late / 2)
-			c.want("at first it hardly waits", "deliver a1", "2 IHAVE a.1", "2 GRAFT a.1")
-			arrive(c)
+			c.say(lazy, "IHAVE a.2 b.1")
+			c.wait(2 * graftDelayMin)
+			c.want("at first it hardly waits", "deliver a1", "2 IHAVE a.1", "2 GRAFT a.1 b.0")
+			tt.arrive(c)
 			c.said = nil
-			c.say(lazy, "IHAVE a.3")
-			c.wait(late)
-			c.want("then it waits as long as the tree took")
-			c.wait(late)
-			c.want("but not twice as long", "2 GRAFT a.2")
+			c.say(lazy, "IHAVE a.4")
+			if c.wait(tt.want - 1); c.saw("2 GRAFT") {
+				t.Fatalf("it grafts before %v", tt.want)
+			}
+			if c.wait(tt.want/2 + 1); !c.saw("2 GRAFT") {
+				t.Fatalf("it has not grafted after %v and a half as long", tt.want)
+			}
 		})
 	}
+}
+
+// A detour shows all the way down the tree, for one IHAVE, however many messages made it.
+func TestDetourIsPassedOn(t *testing.T) {
+	c := newTalk(t, 2)
+	c.msg(1, 'a', 1, 0)
+	c.want("a message of the tree", "deliver a1", "2 MSG a1")
+	c.full(2, true)
+	c.say(1, "IHAVE a.3")
+	c.msg(1, 'a', 2, 0)
+	c.msg(1, 'a', 3, 0)
+	c.msg(1, 'b', 1, 0)
+	c.full(2, false)
+	c.want("two that were announced, and one that was not", "deliver a2", "deliver a3", "deliver b1",
+		"2 IHAVE a.3", "2 MSG a2", "2 MSG a3", "2 MSG b1")
+	c.msg(1, 'a', 4, 0)
+	c.want("the tree works again", "deliver a4", "2 MSG a4")
+	c.say(1, "IHAVE c.1")
+	c.msg(1, 'c', 1, time.Second)
+	c.want("a catch-up is not announced, or a slow link would be grafted for it", "deliver c1", "2 MSG c1")
+}
+
+// A link that announces again has answered its graft, and is not waited for any longer.
+func TestAnsweredGraftIsNotWaitedFor(t *testing.T) {
+	c := newTalk(t, 2)
+	c.say(1, "PRUNE")
+	c.say(2, "PRUNE")
+	c.say(1, "IHAVE a.1")
+	c.wait(2 * graftDelayMin)
+	c.want("the first is grafted", "1 GRAFT a.0")
+	c.say(2, "IHAVE a.2")
+	c.msg(1, 'a', 1, 0)
+	c.wait(2 * graftDelayMin)
+	c.wait(slicePause)
+	c.want("it may have more, in its next slice", "deliver a1")
+	c.say(1, "IHAVE a.2")
+	c.wait(graftDelayMin)
+	c.want("it has not, so the second is grafted", "2 IHAVE a.1", "2 GRAFT a.1")
 }

@@ -39,6 +39,10 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	} else if e.Seq != v.sent+1 {
 		t.tellHole(l, o, e, v.sent+1)
 	}
+	if e.Flags&journal.Detour != 0 && v.told < e.Seq { // or the far side would think that the tree works, but slowly
+		v.told = o.Upto
+		t.send(l, wire.AppendIHave(nil, []wire.Mark{t.mark(l, o, o.Upto)}))
+	}
 	v.sent, v.told = e.Seq, max(v.told, e.Seq)
 	t.tellClock(l)
 	t.mark(l, o, e.Seq)

@@ -47,6 +47,9 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	}
 	v := &l.views[o.Slot]
 	a.pushed = m.Seq > v.has && !a.old
+	if a.pushed && m.Seq <= o.asked && t.eager(l) { // the tree works: we grafted too soon
+		t.late.raise(0, t.now)
+	}
 	v.learn(m.Seq)
 	switch before := m.Seq - 1; {
 	case a.old:
@@ -70,17 +73,11 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 		t.toldSoon()
 	}
 	t.processed(a, Duplicate, "", 0)
-	// If one copy came over the tree, and the other over a link that we grafted, the tree works, and we should have
-	// waited until its copy came. Two links that were grafted may both be needed, for other publishers.
-	if l := o.by; l != nil && t.eager(l) != t.eager(a.link) {
-		came := t.now
-		if t.eager(l) {
-			l, came = a.link, o.touched
-		}
-		t.late.tooSoon(came-o.awaited, t.now)
-		if l.pulls {
-			t.prune(l)
-		}
+	// If one copy came over an eager link, the grafted one is not needed. Two grafted links may be, for other publishers.
+	if by := t.link(o.by); by != nil && by.pulls && !t.eager(by) && t.eager(a.link) {
+		t.prune(by)
+	} else if by != nil && a.link.pulls && !t.eager(a.link) && t.eager(by) {
+		t.prune(a.link)
 	}
 }
 
@@ -88,6 +85,9 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 func (t *Tree) accept(o *origin, a *arrival) {
 	l, m := a.link, a.Msg
 	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(m.Hops)}
+	if (!a.pushed || !t.eager(l)) && t.now-a.published < graftDelayMax { // a catch-up is not announced: it would be grafted
+		e.Flags = journal.Detour
+	}
 	begins := o.Upto == 0
 	if !begins {
 		t.lose(o, o.Lacks(m.Seq-1, e.Before), m.Seq-1) // what we pass over does not come any more
@@ -99,17 +99,17 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	case a.published < t.log.Since, passed, a.old && !begins && !o.Awaited:
 		t.stats.History++
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
-		e.Flags = journal.Late
+		e.Flags |= journal.Late
 		t.drop(a, reasonExpired)
 	default:
 		t.stats.Delivered++
 		t.stats.Delays.Add(a.at - a.published)
 		if a.span.Sampled {
-			t.processed(a, Delivered, l.way(a), t.relays(o, m.Seq))
+			t.processed(a, Delivered, l.way(a, o), t.relays(o, m.Seq))
 		}
 	}
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
-		e.Flags = journal.Late
+		e.Flags |= journal.Late
 	}
 	if planted.On(planted.CorruptResent) && t.now > a.published+time.Second && len(m.Body) > 0 {
 		m.Body[0] ^= 1
@@ -125,16 +125,13 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	} else if a.old {
 		return
 	}
-	o.by, o.touched, l.views[o.Slot].told = l, t.now, max(l.views[o.Slot].told, m.Seq)
+	o.by, o.touched, o.since, l.views[o.Slot].told = l.conn, t.now, t.now, max(l.views[o.Slot].told, m.Seq)
 	o.taken++
 	if l.progress = t.now; t.now-a.published > graftDelayMin && !a.old {
 		t.busy = t.now
 	}
-	if !a.pushed && !a.old {
+	if !a.pushed && !a.old && l.catchUp.Got < l.catchUp.Asked {
 		l.catchUp.Got++
-	}
-	if o.awaited = t.now; o.waiting {
-		o.awaited, o.since = o.since, t.now
 	}
 	t.toldSoon()
 	t.found(o)

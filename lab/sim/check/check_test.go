@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x131eeea6a16911a5, 2: 0xd724e7ffcf54678d, 3: 0xeb9c193d9daef9ae}
+var digests = map[uint64]uint64{1: 0x93b2c6c25c4f6d32, 2: 0x5ebe8dd2348c3055, 3: 0xf88e40ef85f4ad5a}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
