@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 )
 
 // PublishAll publishes as many of the texts as there is room for, in one call, which no program can.
@@ -19,4 +20,16 @@ func (n *Node) PublishAll(texts [][]byte) (published int) {
 		published++
 	}
 	return published
+}
+
+// PublishAfterStall stalls the loop just before it takes what waits, as SIGSTOP may. At the end of the stall it publishes text,
+// and returns that time.
+func (n *Node) PublishAfterStall(stall time.Duration, text []byte) time.Time {
+	q := &n.outgoing
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.signal()
+	time.Sleep(stall)
+	q.add(publication{text: text})
+	return time.Now()
 }

@@ -50,7 +50,7 @@ func (n *Node) loop() {
 		if d := n.mesh.Deadline(); !d.IsZero() && !d.After(now) {
 			n.mesh.Advance(now)
 		}
-		n.publishQueued(now)
+		n.publishQueued()
 		n.perform()
 		if leave == nil && n.outgoing.left() == 0 && n.mesh.HandedOn() {
 			n.part()

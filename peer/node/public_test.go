@@ -92,3 +92,17 @@ func (r *reader) want(t *testing.T, prefix string, first, last int) {
 		}
 	}
 }
+
+// If a message had the time at which its peer was frozen, a peer that started meanwhile would take it for history, and not deliver it.
+func TestMessageIsNotOlderThanItsPublish(t *testing.T) {
+	n := start(t, "frozen")
+	own := &reader{node: n, sub: n.SubscribeAll()}
+	said := n.PublishAfterStall(100*time.Millisecond, []byte("hello"))
+	m, err := own.next(t, 10*time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if early := said.Sub(m.Published); early > 0 {
+		t.Errorf("the message is dated %v before it was published", early)
+	}
+}

@@ -165,17 +165,22 @@ func (q *outgoing) close() {
 
 // publishQueued publishes what waits, in order, until the core is busy. What is left is tried again after publishRetry, and
 // then goes out together with what came meanwhile.
-func (n *Node) publishQueued(now time.Time) {
+func (n *Node) publishQueued() {
 	wasBusy := len(n.outgoing.taken) > 0
-	if n.publishTaken(now) && wasBusy {
-		n.publishTaken(now)
+	if n.publishTaken() && wasBusy {
+		n.publishTaken()
 	}
 }
 
 // publishTaken publishes what take returns, and reports whether the core accepted all of it.
-func (n *Node) publishTaken(now time.Time) bool {
+func (n *Node) publishTaken() bool {
 	q := &n.outgoing
-	q.take()
+	if q.take(); len(q.taken) == 0 {
+		return true
+	}
+	// The clock is read after take, since the process may be frozen in between. With an earlier time, a peer that started
+	// meanwhile would take the messages for history.
+	now := n.clock.now()
 	for i, p := range q.taken {
 		err := n.mesh.Publish(now, p.text, p.parent)
 		if errors.Is(err, plumtree.ErrBusy) {
