@@ -5,14 +5,16 @@ import (
 	"time"
 )
 
-// A delivery of 100 bytes takes at most 170 on the wire, with all marks, pings and beacons.
+// A delivery of 100 bytes takes about 170 on the wire, with all marks, pings and beacons. At low rates these weigh more.
 func TestBytesForADelivery(t *testing.T) {
-	w := hundredWithASpeaker(t, 10*time.Millisecond, make([]byte, 100))
-	bytes, delivered := w.Counts.Bytes, w.Ledger.Delivered
-	w.Run(10 * time.Second)
-	each := float64(w.Counts.Bytes-bytes) / float64(w.Ledger.Delivered-delivered)
-	if t.Logf("%.0f bytes for each delivery", each); each > 170 {
-		t.Error("that is more than 170")
+	for _, tt := range []struct{ rate, most int }{{100, 170}, {40, 170}, {20, 180}} {
+		w := hundredWithASpeaker(t, time.Second/time.Duration(tt.rate), make([]byte, 100))
+		bytes, delivered := w.Counts.Bytes, w.Ledger.Delivered
+		w.Run(10 * time.Second)
+		each := float64(w.Counts.Bytes-bytes) / float64(w.Ledger.Delivered-delivered)
+		if t.Logf("%d messages a second: %.0f bytes for each delivery", tt.rate, each); each > float64(tt.most) {
+			t.Errorf("that is more than %d", tt.most)
+		}
 	}
 }
 
