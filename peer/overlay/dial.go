@@ -247,7 +247,8 @@ func (o *Overlay) Seeking() bool {
 	return !o.leaving && (o.degree() == 0 || (o.out < o.cfg.Links || o.degree() < 2) && o.someoneLeft())
 }
 
-// someoneLeft reports whether there is a candidate that has not failed to answer.
+// someoneLeft reports whether there is a candidate that has not failed to answer. To a peer with one link a stranger counts,
+// too: it may be a peer of ours that has started again, and only asking the neighbor shows that.
 func (o *Overlay) someoneLeft() bool {
-	return slices.ContainsFunc(o.peers, func(p *peer) bool { return !p.dead && o.possible(p) })
+	return slices.ContainsFunc(o.peers, func(p *peer) bool { return !p.dead && (o.possible(p) || p.foreign && o.degree() < 2) })
 }
