@@ -243,12 +243,14 @@ func (o *Overlay) retry(p *peer, dead bool) {
 
 // Seeking reports whether we lack links that a living peer could give us.
 func (o *Overlay) Seeking() bool {
-	// Two neighbors are the least: a peer with one is alone when that one dies.
-	return !o.leaving && (o.degree() == 0 || (o.out < o.cfg.Links || o.degree() < 2) && o.someoneLeft())
+	// Two neighbors are the least: a peer with one is alone when that one dies. So it seeks even if only strangers are left,
+	// which may be peers of ours that have started again.
+	stranger := func(p *peer) bool { return p.foreign && !p.dead }
+	few := o.degree() == 0 || o.degree() == 1 && slices.ContainsFunc(o.peers, stranger)
+	return !o.leaving && (few || (o.out < o.cfg.Links || o.degree() < 2) && o.someoneLeft())
 }
 
-// someoneLeft reports whether there is a candidate that has not failed to answer. To a peer with one link a stranger counts,
-// too: it may be a peer of ours that has started again, and only asking the neighbor shows that.
+// someoneLeft reports whether there is a candidate that has not failed to answer.
 func (o *Overlay) someoneLeft() bool {
-	return slices.ContainsFunc(o.peers, func(p *peer) bool { return !p.dead && (o.possible(p) || p.foreign && o.degree() < 2) })
+	return slices.ContainsFunc(o.peers, func(p *peer) bool { return !p.dead && o.possible(p) })
 }

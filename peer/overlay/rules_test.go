@@ -472,6 +472,23 @@ func TestHealing(t *testing.T) {
 	}
 }
 
+// A stranger may be a peer of ours that has started again, so a peer with one link goes on seeking. But it cannot dial the
+// stranger, so it does not wait for it when it stops.
+func TestOnlyAStrangerIsLeft(t *testing.T) {
+	c := newTalk(t)
+	c.dials('a', 1)
+	c.vouch('n')
+	c.knows('n').foreign = true
+	if !c.o.Seeking() {
+		t.Error("it has one link, and does not seek")
+	}
+	c.closed(1, wire.ReasonReset)
+	c.o.at(host('a')).dead = true
+	if !c.o.Forlorn() {
+		t.Error("it has no link, and counts on the stranger")
+	}
+}
+
 // A peer that announces itself and cannot be dialled costs next to nothing: its neighbors try it now and then, and do not
 // announce again for that.
 func TestPeerThatCannotBeDialled(t *testing.T) {
