@@ -38,9 +38,9 @@
 //   - Two GRAFTs on a link within half a second mean that the tree is broken, and no peer has noticed. So the far side pushes
 //     new messages, too, for one second. We prune the link, which ends that, when the tree changes, or when a message comes both
 //     over it and over an eager link.
-//   - A message is direct if an eager link brings it unannounced. Before we push any other that is less than 500 ms old, we
-//     announce our mark. So a copy that some peer has grafted is not direct further down the tree, either.
-//   - If a direct copy comes of a message that we grafted for, the tree works, and the delay doubles, once for each graft. The
+//   - A message is direct if an eager link brings it unannounced. If one is not direct, and less than 500 ms old, we announce
+//     our mark before we push it. So a copy that some peer has grafted is not direct further down the tree, either.
+//   - If a message that we grafted for also comes direct, the tree works, and the delay doubles, once for each graft. The
 //     overlay replaces a broken tree within seven seconds. So if we graft for that long, with no break of two seconds, the tree
 //     is only slow: the delay doubles, plus 30 ms. The increase halves every 20 seconds, and ends when our links or the tree change.
 //

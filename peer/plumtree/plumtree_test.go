@@ -384,7 +384,7 @@ func TestGraftOfAFarNeighbor(t *testing.T) {
 	}
 }
 
-// The wait before a graft doubles if the tree brings the message after all, and for no other reason.
+// The delay before a graft doubles if the tree brings the message after all. Other duplicates do not change it.
 func TestGraftTooSoon(t *testing.T) {
 	const tree, lazy = 1, 2
 	for _, tt := range []struct {

@@ -85,7 +85,7 @@ func (t *Tree) onDuplicate(o *origin, a *arrival) {
 func (t *Tree) accept(o *origin, a *arrival) {
 	l, m := a.link, a.Msg
 	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(m.Hops)}
-	if (!a.pushed || !t.eager(l)) && t.now-a.published < graftDelayMax { // a catch-up is not announced: it would be grafted
+	if (!a.pushed || !t.eager(l)) && t.now-a.published < graftDelayMax { // not a catch-up, or slow links would be grafted
 		e.Flags = journal.Detour
 	}
 	begins := o.Upto == 0
