@@ -308,9 +308,11 @@ func keepOldKey(t *testing.T, v *victim) {
 
 // invent speaks for more publishers than a peer remembers. One that is new is heard all the same, within a second.
 func invent(t *testing.T, v *victim) {
+	const publishers = 5000
+	v.keeps = 4 * publishers << 10 // four peers take them for real, and need about a kilobyte for each
 	c := v.link(t)
 	io.WriteString(c, "CLOCK 5000000\n")
-	for i := range 5000 {
+	for i := range publishers {
 		fmt.Fprintf(c, "ORIGIN %d %032x.1 nobody\nMSG 5000000 1 - %d 1 - 2\nhi\n", i, i+1, i)
 	}
 	waitFor(t, "the table is full", func() bool { return limit("origins")(status(t, v.Node)) > 0 })

@@ -35,6 +35,7 @@ type victim struct {
 	file              string      // the key file of a keyed mesh
 	key               keys.Key    // of a keyed mesh
 	ears              *ears
+	keeps             uint64 // bytes that the attack adds to the mesh for as long as messages are kept
 
 	mu    sync.Mutex
 	conns []net.Conn // the attacker's
@@ -69,6 +70,7 @@ func (a attack) runOn(t *testing.T, v *victim) {
 	if !raced && (took > 2*usual+unnoticed+crowded || took > 2*unnoticed+idle) {
 		t.Error("honest peers notice the attack")
 	}
+	before.bytes += v.keeps
 	before.again(t)
 }
 
@@ -192,8 +194,10 @@ type usage struct {
 // again waits until this process uses hardly more than before.
 func (before usage) again(t *testing.T) {
 	t.Helper()
+	var after usage
+	defer func() { t.Logf("this process uses %+v, and should use about %+v", after, before) }()
 	waitFor(t, "memory, goroutines and descriptors are free again", func() bool {
-		after := used()
+		after = used()
 		return after.bytes < before.bytes+20<<20 && after.goroutines < before.goroutines+20 && after.files < before.files+10
 	})
 }
