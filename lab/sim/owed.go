@@ -149,12 +149,13 @@ func (w *World) anyLiving(so func(*Host) bool) bool {
 	return slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.alive && !h.firewalled && so(h) })
 }
 
-// kept lists the messages of a speaker that are in the host's log.
+// kept lists the messages of a speaker that are in the host's log, by their numbers.
 func (h *Host) kept(s *Speaker) (list []uint64) {
 	g := h.mesh.Log()
 	for p := (journal.Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
+			slices.Sort(list)
 			return list
 		}
 		if o := g.Of(e); o != nil && o.ID == s.Origin {
@@ -164,22 +165,20 @@ func (h *Host) kept(s *Speaker) (list []uint64) {
 }
 
 // Unkept is a violation if a peer does not keep a message that others keep, however young the peer is; or nil. It leaves out
-// a speaker of which a message has died with its holders: no peer takes what lies beyond such a hole.
+// those that follow a message that has died with its holders: peers that wait for that one do not take them.
 func (w *World) Unkept() *Violation {
 	for k, s := range w.Ledger.Speakers {
 		first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= w.window() })) + 1
-		last, all := uint64(0), map[uint64]bool{}
+		all := map[uint64]bool{}
 		w.listeners(k, func(h *Host, _ hearing) {
 			for _, seq := range h.kept(s) {
-				if seq >= first {
-					last, all[seq] = max(last, seq), true
-				}
+				all[seq] = true
 			}
 		})
 		var v *Violation
 		w.listeners(k, func(h *Host, _ hearing) {
 			kept := h.kept(s)
-			for seq := first; v == nil && seq <= last && uint64(len(all)) == last-first+1; seq++ {
+			for seq := first; v == nil && all[seq]; seq++ {
 				if _, ok := slices.BinarySearch(kept, seq); !ok {
 					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.Host.Name)}
 				}

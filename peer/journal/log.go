@@ -11,9 +11,9 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Log holds messages as frames for other peers. New messages are added at its end, and history at its start, so the messages
-// of an origin are always in order. They lie in chunks of memory: a frame is written once and never changed, so that every
-// link sends the same bytes, and frames that follow each other are sent as one piece.
+// Log holds messages as frames for other peers. New messages are added at its end, and history at its start. They lie in
+// chunks of memory: a frame is written once and never changed, so that every link sends the same bytes, and frames that follow
+// each other are sent as one piece.
 //
 // Whole chunks are evicted: always the one whose newest message is the oldest. So history does not take the place of newer
 // messages.
@@ -149,7 +149,7 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	g.appended += g.write(o, c, o.Last, m)
 }
 
-// Prepend keeps the message before the first one of an origin at the start of the log.
+// Prepend keeps a message of history at the start of the log: the first that comes of an origin, or one that the log Wants.
 func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	c := g.chunk(g.front)
 	if !g.takes(c, m, now) {
@@ -157,13 +157,13 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		c = g.open(g.front, c, m, now)
 		g.chunks = slices.Insert(g.chunks, 0, c)
 	}
-	e.Flags |= Old
+	e.Flags, e.Seq = e.Flags|Old, m.Seq
 	c.entries = append(c.entries, e)
 	p, _ := c.bounds()
 	if o.Last == (Place{}) {
 		o.Last, o.Published = p, e.Published
-	} else if _, next := g.At(o.first); next != nil {
-		next.Prev, next.Before = p, e.Published
+	} else {
+		g.fill(o, c.entry(p), p)
 	}
 	g.prepended++
 	g.write(o, c, p, m)

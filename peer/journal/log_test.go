@@ -83,7 +83,7 @@ func TestLogGrowsAtBothEnds(t *testing.T) {
 		up, down := 1001+i, 1000-i
 		g.Append(&o, Entry{Published: time.Duration(up)}, &wire.Msg{Hops: 1, Seq: up, Body: make([]byte, 500)}, 0)
 		g.Prepend(&o, Entry{Published: time.Duration(down)}, &wire.Msg{Hops: 1, Seq: down, Body: make([]byte, i)}, 0)
-		at[up], at[down] = o.Last, o.first
+		at[up], at[down] = o.Last, o.Top().next
 		forward, backward := numbers(&g), []uint64{}
 		for p := g.End(); ; {
 			_, e := g.Previous(&p)

@@ -19,11 +19,7 @@ type Origin struct {
 	Last      Place         // where that is
 	Published time.Duration // when that was published
 
-	// The run began behind message Floor, which was published at FloorAt at the latest. History lowers it. It is 0 if
-	// no more history is wanted.
-	Floor   uint64
-	FloorAt time.Duration
-	Awaited bool   // message Floor may still come, so a reader that is owed it waits. Once false, it stays so
+	Changes int    // counts from 1 how often its holes have changed
 	Early   uint64 // the messages up to this one were published before this peer started
 
 	// Rumor is the highest number that may be false, such as one that a neighbor named without sending the message.
@@ -32,7 +28,8 @@ type Origin struct {
 	RumorAt time.Duration
 	Lost    uint64 // what has not come up to this one is counted as lost
 
-	first      Place  // of the message behind Floor
+	holes      []Hole // the highest first
+	splits     int    // how often one was split
 	lostBefore uint64 // Lost, when the run began
 	serial     uint32 // tells its messages from those of a forgotten origin in the same slot
 	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
@@ -40,12 +37,8 @@ type Origin struct {
 
 // add notes a message that has been put into the log.
 func (o *Origin) add(e *Entry, p Place) {
-	if o.Upto == 0 {
-		o.Floor, o.Awaited, o.lostBefore = e.Seq, true, o.Lost
-	}
-	if e.Seq == o.Floor {
-		o.Floor, o.FloorAt, o.first = e.Seq-1, e.Before, p
-		o.Awaited = o.Awaited && o.Floor > 0
+	if o.Upto == 0 && e.Seq > 1 {
+		o.holes, o.Changes, o.lostBefore = []Hole{{0, e.Seq - 1, e.Before, true, p}}, 1, o.Lost
 	}
 	o.Upto = max(o.Upto, e.Seq)
 	if e.Published < 0 {
@@ -70,22 +63,6 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 		return 0
 	}
 	return seq - min(seq, max(o.Upto, o.Lost))
-}
-
-// Pending is how many messages of history may still come, at most.
-func (o *Origin) Pending() uint64 {
-	if !o.Awaited {
-		return 0
-	}
-	return o.Floor
-}
-
-// Owed is how many of them may have been published since this peer started, and are not yet counted as lost.
-func (o *Origin) Owed() uint64 {
-	if o.FloorAt < 0 {
-		return 0
-	}
-	return o.Pending() - min(o.Pending(), max(o.Early, o.lostBefore))
 }
 
 // mark is what is left of a forgotten Origin.
@@ -143,12 +120,6 @@ func (g *Log) Of(e *Entry) *Origin {
 		return o
 	}
 	return nil
-}
-
-// Extends reports whether history would extend the run of an origin: its first message has not been evicted.
-func (g *Log) Extends(o *Origin) bool {
-	_, e := g.At(o.first)
-	return o.Floor > 0 && e != nil
 }
 
 // Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.

@@ -119,9 +119,9 @@ func (g *Log) Knows(p *Position) bool {
 func (g *Log) Unread(r *Reader) uint64 {
 	n := uint64(len(r.backlog))
 	for o := range g.all {
-		if r.waits(o) {
-			for p := range g.Back(o) {
-				if p.Before(r.at) {
+		if reach := r.reach(o); reach < o.Upto {
+			for p, e := range g.Back(o) {
+				if p.Before(r.at) && e.Seq > reach {
 					n++
 				}
 			}
@@ -220,7 +220,7 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 		return false
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
-		if _, before := g.At(e.Prev); before != nil && before.Seq > m.seq || o.Awaited && e.Seq == o.Floor+1 {
+		if _, before := g.At(e.Prev); before != nil && before.Seq > m.seq || o.Hole(e.Seq-1).Awaited {
 			r.waited = true
 			return false
 		}
@@ -238,13 +238,14 @@ func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
 	return m.marked || published >= r.Since
 }
 
-// waits reports whether r is owed history of o that may still come.
-func (r *Reader) waits(o *Origin) bool {
-	if !o.Awaited {
-		return false
+// reach is how far r may read o. Beyond that lies history that r is owed, and that may still come.
+func (r *Reader) reach(o *Origin) uint64 {
+	for h := range o.Awaited {
+		if m := r.upTo(o); m.seq < h.High && r.owed(m, h.At) {
+			return h.Low
+		}
 	}
-	m := r.upTo(o)
-	return m.seq < o.Floor && r.owed(m, o.FloorAt)
+	return o.Upto
 }
 
 // miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
@@ -281,25 +282,39 @@ func (g *Log) lookBack(r *Reader) {
 	r.prepended, r.settled, r.waited = g.prepended, g.settled, false
 	var ready []*Origin
 	for o := range g.all {
-		switch m := r.upTo(o); {
-		case m.seq >= o.Upto || o.Own && !r.Own || !r.owed(m, o.Published):
-		case r.waits(o):
-			r.waited = true
-		default:
-			ready = append(ready, o)
+		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && r.owed(m, o.Published) {
+			if r.waited = r.waited || r.reach(o) < o.Upto; r.reach(o) > m.seq {
+				ready = append(ready, o)
+			}
 		}
 	}
 	if r.waited && !settled {
 		return
 	}
+	var mixed []Place // of origins whose messages do not lie in order, since some have filled a hole
 	for _, o := range ready {
-		m := r.upTo(o)
-		for p, e := range g.Back(o) {
-			if r.backlog = append(r.backlog, p); e.Seq <= m.seq+1 || !r.owed(m, e.Before) {
-				break
-			}
+		if list := g.readable(r, o); slices.IsSortedFunc(list, Place.compare) {
+			r.backlog = append(r.backlog, list...)
+		} else {
+			mixed = append(mixed, list...)
 		}
 	}
 	slices.SortFunc(r.backlog, Place.compare)
+	r.backlog = append(r.backlog, mixed...)
 	g.missed(r)
+}
+
+// readable lists the messages of o that r may read next, in their order.
+func (g *Log) readable(r *Reader, o *Origin) (list []Place) {
+	m, reach := r.upTo(o), r.reach(o)
+	for p, e := range g.Back(o) {
+		if e.Seq > reach {
+			continue
+		}
+		if list = append(list, p); e.Seq <= m.seq+1 || !r.owed(m, e.Before) {
+			break
+		}
+	}
+	slices.Reverse(list)
+	return list
 }

@@ -6,10 +6,10 @@
 //
 // # State
 //
-// An origin is a publisher from its start to its end; its messages are numbered from 1. Of each, a peer holds one run of
-// messages. The last number is its mark, and the one before the first is its floor. The messages lie in one log, in the form in
-// which they are sent (package journal). The log is bounded by bytes and by age: a message expires after the retention window.
-// After three windows of silence an origin is forgotten, except for its mark, so that no message comes twice.
+// An origin is a publisher from its start to its end; its messages are numbered from 1. Of each, a peer holds a run of messages.
+// The last number is its mark. What it lacks before the run is a hole, whose last number is its floor. The messages lie in one log,
+// in the form in which they are sent (package journal). The log is bounded by bytes and by age: a message expires after the
+// retention window. After three windows of silence an origin is forgotten, except for its mark, so that no message comes twice.
 //
 // Everything that reads the log has a cursor in it: each [journal.Reader], and each link that carries messages. So a slow or
 // reconnected neighbor catches up through the same cursor that sends new messages. While the shell's queue for a link is
@@ -21,7 +21,7 @@
 //
 // # Rules
 //
-// Any message may begin a run. After that a peer takes only the one after its mark, or as history the one at its floor. A lower
+// Any message may begin a run. After that a peer takes only the one after its mark, and history (see below). A lower
 // number than the next is a duplicate. A higher one is dropped, unless we believe a GAP: it comes again after the missing ones.
 //
 // Eager links carry messages, lazy links only marks until they are grafted, as in Plumtree (Leitão, Pereira and Rodrigues,
@@ -51,15 +51,18 @@
 //   - It names its floors to one neighbor, whose link must be 20 ms old. Of an origin without any message, it names the mark of
 //     the SKIP. The neighbor goes backward through its log with a second cursor, and sends 64 KiB for each request.
 //   - The next neighbor is asked when that one has no more, is silent for a second, or has had five seconds.
-//   - A neighbor is not asked for what it says that it lacks. None is once our log has evicted the first message of the run.
-//   - Only readers that are owed messages below the floor wait for history.
+//   - A neighbor is not asked again for what it says that it lacks. None is once our log has evicted the message after the hole.
+//   - The message at the floor may have died with its holders. So a neighbor that lacks it announces the next lower one that it
+//     has. Once the origin has been silent for 200 ms (a living publisher would fill the hole), we ask a neighbor for the last that
+//     we await up to what it announced last. That splits the hole, 32 times at most. Each hole is awaited and given up on its own.
+//   - Only readers that are owed messages in a hole wait for them, and read up to there meanwhile.
 //
 // A neighbor that lacks what we need says so, and sends the later messages anyway. It says FLOOR if history may still bring it
 // the missing ones. Then we wait until they expire, since their last holder may only be cut off. Otherwise it says GAP.
 //
 // We believe a GAP when a second neighbor says the same, or after one second. If another neighbor claims the messages, or says
 // FLOOR for those above our mark, we wait 20 seconds instead. We still take them if they come. Above our mark, they are lost when
-// they expire, or when a neighbor that we believe sends a later one. Below our floor, readers stop waiting as soon as we believe,
+// they expire, or when a neighbor that we believe sends a later one. In a hole, readers stop waiting as soon as we believe,
 // and our FLOOR becomes a GAP. If an origin's last message has left our log, we say GAP instead of IHAVE, so that its loss shows.
 //
 // The mark of a GAP, FLOOR or SKIP that is beyond ours is a rumor. If a duplicate was published later than our last message, our
@@ -85,13 +88,13 @@
 //	ORIGIN     the number by which I call an origin from now on, the same on every link
 //	CLOCK TIME what my clock shows now. It comes before a frame with a TIME, at most every 100 ms
 //	MSG        a message, and the TIME at which it was published
-//	IHAVE      these are my marks. Without any, on a new link: that was all
+//	IHAVE      I have these messages; a mark never goes down. Without any, on a new link: those were all my marks
 //	GRAFT      push what I lack, once. Take these marks as mine, even if you have sent me more
 //	FOLLOW     you lead to the root: push what I lack from now on, and I do the same
 //	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
 //	SKIP       I have, or have heard of, messages up to this mark, and do not push them. The last was published at TIME
 //	GAP        I lack what you need up to this mark, and do not expect it. TIME is as in SKIP
-//	FLOOR      I lack it, but may get it. I send a lower FLOOR when I do, or GAP when I give up; then graft me again
+//	FLOOR      I lack it, but may get it. When history comes, or I give up, I say what I lack from 1 on; then graft me again
 //	HISTORY    I want the messages up to these marks, the newest first. Without any: send the next slice
 //	OLD TIME   the next MSG is history. The one with the next lower number was published at TIME, so readers know whether to wait
 //	MORE FLAG  the slice ends here. MORE 0: it was the last
@@ -101,12 +104,11 @@
 //
 // # Invariants
 //
-//   - A reader gets each message once, and those of an origin in order. They lie in the log in that order, too.
+//   - A reader gets each message once, and those of an origin in order. So does a link, though they may lie out of order.
 //   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long as a
 //     neighbor keeps the true ones. If a forged message comes first, the true one is a duplicate. SECURITY.md has the rest.
 //   - Every message that an eager link has yet to push is at its cursor or after it, or the cursor is about to move back.
 //   - While a neighbor has what we lack, a time is set for the next graft, or the next request for history.
-//   - A frame in the log is never changed, so that all links send the same bytes.
 //   - Everything that grows has a limit, in limits.go or package journal. The first 512 origins of which a link
 //     speaks get a seat: a full table of origins never forgets them to make room, not even when that link is gone.
 package plumtree

@@ -24,11 +24,11 @@ func (t *Tree) Follow(now time.Time, conn wire.Conn) {
 			t.prune(l)
 		}
 		if l.rewind = true; !l.follows {
-			l.at = t.log.End()                              // where a lazy link once stood does not count as lag
-			l.rewindAt = max(l.rewindAt, t.now+marksWithin) // or we would push what it has just got from others
+			l.at = t.log.End()                          // where a lazy link once stood does not count as lag
+			l.rewindAt = max(l.rewindAt, t.now+lullMin) // or we would push what it has just got from others
 		}
 	}
-	t.toldWithin(marksWithin)
+	t.toldWithin(lullMin)
 }
 
 // follow tells the far side of the link that leads to the root, and asks it for what we lack.

@@ -33,14 +33,13 @@ func (t *Tree) tellIfGone(l *link, o *origin, seq uint64) {
 }
 
 // tellFloor tells the far side that we lack the messages up to seq: by FLOOR if history may still bring them, otherwise by
-// GAP. If that is our floor, tell says what becomes of it.
+// GAP. When our holes change, tell says so.
 func (t *Tree) tellFloor(l *link, o *journal.Origin, seq uint64, published instant) {
 	write := wire.AppendGap
-	if v := &l.views[o.Slot]; seq == o.Floor {
-		if v.toldFloor, v.toldGone = seq, !o.Awaited; o.Awaited {
-			write = wire.AppendFloor
-		}
+	if o.Hole(seq).Awaited {
+		write = wire.AppendFloor
 	}
+	l.views[o.Slot].toldHole = o.Changes
 	t.sendUpTo(l, write, o, seq, published)
 }
 

@@ -55,19 +55,10 @@ func (t *Tree) found(o *origin) {
 	}
 }
 
-// retry looks at the origins whose time has come.
-func (t *Tree) retry() {
-	for i := len(t.behind) - 1; i >= 0; i-- { // some are found
-		if o := t.behind[i]; o.due <= t.now {
-			o.due = never
-			t.onDue(o)
-		}
-	}
-}
-
 // onDue grafts a link for o, unless what is missing has begun to come. While messages come late, it may wait behind them in
 // the queues of busy links, and to graft another link would bring all of them twice.
 func (t *Tree) onDue(o *origin) {
+	o.due = never
 	since, wait := min(max(o.since, t.busy), o.since+graftDelayMax), t.late.delay(t.now)
 	if o.from != nil {
 		since, wait = min(max(o.since, o.from.progress), o.since+patienceMax), o.patience

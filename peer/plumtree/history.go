@@ -24,19 +24,20 @@ func (t *Tree) askHistoryIn(d instant) {
 	}
 }
 
-// await lets readers go on without the history of o when neighbors say that it is gone, or has expired. That may be a lie,
-// so we go on asking for it, until our first message has left the log.
-func (t *Tree) await(o *origin) {
-	open, came := t.log.Extends(&o.Origin), t.history.came
-	gone := t.anyView(o, func(v *view) bool { return t.isGone(o, v, o.Floor-1, o.Floor, came) })
-	if o.Awaited && (!open || gone || t.expired(o.FloorAt) && t.now-came >= claimPatience) {
-		t.lose(o, o.Owed(), o.Floor)
-		o.Awaited = false
+// await lets readers go on without the messages of a hole when neighbors say that they are gone, or they have expired. That
+// may be a lie, so we go on asking for the highest hole, as long as the log can take it.
+func (t *Tree) await(o *origin, h *journal.Hole) {
+	gone := t.anyView(o, func(v *view) bool { return t.isGone(o, v, h.Low, h.High, t.history.came) })
+	if gone || t.log.Wants(&o.Origin, h.High) == 0 || t.expired(h.At) && t.now-t.history.came >= claimPatience {
+		t.lose(o, o.GiveUp(h), h.High)
 		t.toldSoon()
 	}
-	if !open {
-		o.Floor = 0
-	}
+}
+
+// splits reports whether history may bring message seq from anywhere in its hole. While the publisher speaks it can fill the
+// hole from the top, and history then lies in order.
+func (t *Tree) splits(o *origin, seq uint64) bool {
+	return o.Hole(seq).Awaited && t.now-o.touched >= graftPatience
 }
 
 // pending is how many messages of history may still come of o, at most.
@@ -55,10 +56,10 @@ func (t *Tree) askHistory() {
 	h, done := &t.history, true
 	h.from, h.due = nil, never
 	for _, o := range t.origins {
-		if o.Floor > 0 {
-			t.await(o)
+		for h := range o.Awaited {
+			t.await(o, h)
 		}
-		if done = done && t.pending(o) == 0 && (o.Upto > 0 || !o.waiting); !done || o.Floor > 0 {
+		if done = done && t.pending(o) == 0 && (o.Upto > 0 || !o.waiting); !done || t.log.Wants(&o.Origin, o.Upto) > 0 {
 			t.askHistoryIn(graftPatience)
 		}
 	}
@@ -80,9 +81,13 @@ func (t *Tree) askLink(l *link) bool {
 	}
 	var marks []wire.Mark
 	for _, o := range t.origins {
-		if v := &l.views[o.Slot]; o.Floor > v.floor {
-			marks = append(marks, t.mark(l, &o.Origin, o.Floor))
-		} else if o.Upto == 0 && v.floor < v.has && v.has <= v.skip && !t.expired(v.skipAt) { // none of it is pushed
+		v := &l.views[o.Slot]
+		switch top, below := t.log.Wants(&o.Origin, o.Upto), t.log.Wants(&o.Origin, v.below); {
+		case t.splits(o, below):
+			marks, v.below = append(marks, t.mark(l, &o.Origin, below)), 0
+		case top > v.floor:
+			marks = append(marks, t.mark(l, &o.Origin, top))
+		case o.Upto == 0 && v.floor < v.has && v.has <= v.skip && !t.expired(v.skipAt): // none of it is pushed
 			marks = append(marks, t.mark(l, &o.Origin, v.has))
 		}
 	}
@@ -97,21 +102,19 @@ func (t *Tree) askLink(l *link) bool {
 	return true
 }
 
-// onOld takes a message of history, if it is the one at our floor.
+// onOld takes a message of history, if it is the last of a hole, or may split one.
 func (t *Tree) onOld(o *origin, a *arrival) {
 	h := &t.history
-	fits := !t.expired(a.published) && (o.Upto == 0 || a.Seq == o.Floor && t.log.Extends(&o.Origin))
-	if fits {
+	a.link.views[o.Slot].below = a.Seq
+	lacks := t.log.Wants(&o.Origin, a.Seq) == a.Seq && (a.Seq == o.Hole(a.Seq).High || t.splits(o, a.Seq))
+	if !t.expired(a.published) && (o.Upto == 0 || lacks) {
 		t.accept(o, a)
 		h.came, a.link.restsUntil = t.now, 0
 		t.toldWithin(ihaveDelay)
-	} else {
-		t.stats.Limits["history"]++ // the log is full, or the message has expired, or we have it
+	} else if t.stats.Limits["history"]++; a.link == h.from { // the log is full, or the message has expired, or we have it
+		h.until = min(h.until, t.now) // it has to be told anew what we want
 	}
 	if t.askHistoryIn(slicePause); a.link == h.from {
-		if !fits {
-			h.until = min(h.until, t.now) // it has to be told anew what we want
-		}
 		h.due = min(t.now, h.until) + historyPatience
 	}
 }
@@ -137,10 +140,19 @@ func (t *Tree) onHistory(l *link, marks []wire.Mark) {
 		}
 	}
 	for _, m := range marks {
-		if o := t.originOf(l, m.Number); m.Seq <= o.Upto {
+		o := t.originOf(l, m.Number)
+		t.tellBelow(l, o, m.Seq)
+		if m.Seq <= o.Upto && (m.Seq > o.Top().Low || o.Had(m.Seq) == m.Seq) { // told of a lower hole, it would graft in vain
 			l.views[o.Slot].wants = m.Seq
 			t.tellIfGone(l, o, m.Seq)
 		}
+	}
+}
+
+// tellBelow announces the next lower message of o that we have, if we lack message seq.
+func (t *Tree) tellBelow(l *link, o *origin, seq uint64) {
+	if had := o.Had(seq); 0 < had && had < seq {
+		t.send(l, wire.AppendIHave(nil, []wire.Mark{t.mark(l, &o.Origin, had)}))
 	}
 }
 

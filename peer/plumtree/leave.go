@@ -22,7 +22,7 @@ func (t *Tree) Asked(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		lacks := t.self.Upto - min(t.self.Upto, l.views[t.self.Slot].sent)
 		l.pinged, l.pingedOwn = journal.Place{}, t.stats.Published-lacks
-		if !l.rewind {
+		if !l.rewind && !l.passed {
 			l.pinged = l.at
 		}
 	}
@@ -49,7 +49,7 @@ func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 // Unasked returns a link on which a ping would now tell whether all is handed on, or zero.
 func (t *Tree) Unasked() wire.Conn {
 	for _, l := range t.links {
-		if t.leaving && !l.rewind && !l.at.Before(t.due) && l.pinged.Before(t.due) {
+		if t.leaving && !l.rewind && !l.passed && !l.at.Before(t.due) && l.pinged.Before(t.due) {
 			return l.conn
 		}
 	}

@@ -37,15 +37,13 @@ const (
 	// claimPatience is how long it is waited for when another neighbor says that it has it.
 	claimPatience = 20 * time.Second
 
-	// lullMin is how long after a message links are told of our marks. Marks matter where a peer fails in silence, but cost
-	// as much as messages. So they wait until those are through, and ever longer while they are told more than lullLate
-	// after their time: then the processors are busy.
+	// lullMin is how long after a message, or a change of the tree, links are told of our marks. Marks matter where a peer
+	// fails in silence, but cost as much as messages. So they wait until those are through, and ever longer while they are
+	// told more than lullLate after their time: then the processors are busy.
 	lullMin  = 2 * time.Millisecond
 	lullLate = 2 * time.Millisecond
 	// ihaveDelay is how long that gets at most.
 	ihaveDelay = 100 * time.Millisecond
-	// marksWithin is how soon the far side of a link is told the newest marks when the link joins the tree, or leaves it.
-	marksWithin = 2 * time.Millisecond
 	// clockEvery is how often a busy link is told our clock. Between two frames clocks hardly drift.
 	clockEvery = 100 * time.Millisecond
 

@@ -23,6 +23,7 @@ type link struct {
 	at       journal.Place
 	rewind   bool    // at is to be set anew,
 	rewindAt instant // but not before
+	passed   bool    // at has passed a message whose turn had not come, and moves back from the end of the log
 	pushAt   instant // it gets nothing before
 	clock    instant // when it was last told our clock
 
@@ -73,9 +74,9 @@ type view struct {
 	gone      bool    // and does not expect to get it,
 	goneSince instant // as it first said then
 
-	toldFloor uint64 // our floor, if it was told that,
-	toldGone  bool   // and whether by GAP
-	wants     uint64 // the next message of history that it has asked for
+	toldHole int    // how often our holes had changed when it was last told what we lack; 0 if it was not
+	below    uint64 // it has this message, by its last IHAVE or OLD, and has not been asked for history up to it since
+	wants    uint64 // the next message of history that it has asked for
 }
 
 // fresh reports whether the far side has nothing of the origin. It is pushed what was published since it started.

@@ -45,8 +45,9 @@ func (t *Tree) tell(l *link, all bool) {
 			t.tellClock(l)
 			t.send(l, wire.AppendSkip(nil, t.clock(t.now), t.mark(l, &o.Origin, o.Rumor)))
 		}
-		if v.toldFloor > 0 && (v.toldFloor != o.Floor || v.toldGone == o.Awaited) {
-			t.tellFloor(l, &o.Origin, o.Floor, o.FloorAt)
+		if v.toldHole > 0 && v.toldHole != o.Changes {
+			t.tellFloor(l, &o.Origin, o.Hole(1).High, o.Hole(1).At)
+			t.tellBelow(l, o, o.Top().High)
 		}
 		switch _, last := t.log.At(o.Last); {
 		case v.told >= o.Upto, !all && v.sent >= o.Upto:
@@ -84,6 +85,7 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 			}
 			t.arm(o, o.patience)
 		}
+		l.views[o.Slot].below = m.Seq
 		if l.views[o.Slot].learn(m.Seq); m.Seq > l.after(o) {
 			t.miss(o)
 		}
@@ -105,18 +107,6 @@ func (l *link) expects(f *wire.Frame) bool {
 		return !slices.ContainsFunc(f.Marks, unnamed)
 	}
 	return true
-}
-
-// originOf is the origin that one of the far side's numbers stands for. It makes an entry if there is none.
-func (t *Tree) originOf(l *link, number int) *origin {
-	n := &l.names[number]
-	if n.origin == nil || n.origin.forgotten {
-		if n.origin = t.byName[n.name]; n.origin == nil {
-			n.origin = t.meet(n.name, n.publisher)
-		}
-	}
-	t.seat(n.origin, l.seats)
-	return n.origin
 }
 
 // begun is called when the far side of a new link has said what it has.

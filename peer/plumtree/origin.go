@@ -31,13 +31,19 @@ func (l *link) after(o *origin) uint64 {
 	return o.Upto
 }
 
-// seat keeps o in the table until it has long been silent, if there is a seat left in the given share.
-func (t *Tree) seat(o *origin, share *int) {
-	if o.share == nil && *share < maxShare && t.seated < maxSeated {
-		o.share = share
-		*share++
-		t.seated++
+// originOf is the origin that one of the far side's numbers stands for. It makes an entry if there is none. If the link's
+// share has a seat left, the origin gets it, and stays in the table until it has long been silent.
+func (t *Tree) originOf(l *link, number int) *origin {
+	n := &l.names[number]
+	if n.origin == nil || n.origin.forgotten {
+		if n.origin = t.byName[n.name]; n.origin == nil {
+			n.origin = t.meet(n.name, n.publisher)
+		}
 	}
+	if n.origin.share == nil && *l.seats < maxShare && t.seated < maxSeated {
+		n.origin.share, *l.seats, t.seated = l.seats, *l.seats+1, t.seated+1
+	}
+	return n.origin
 }
 
 // makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
@@ -72,7 +78,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 
 // forget drops what we know of an origin, its messages too.
 func (t *Tree) forget(o *origin) {
-	t.lose(o, o.Owed(), o.Floor)
+	t.lose(o, o.Owed(), o.Top().High)
 	if o.share != nil {
 		*o.share--
 		t.seated--
@@ -83,8 +89,7 @@ func (t *Tree) forget(o *origin) {
 	t.found(o)
 	o.forgotten = true
 	delete(t.byName, o.ID)
-	i := slices.Index(t.origins, o)
-	t.origins = slices.Delete(t.origins, i, i+1)
+	t.origins = slices.DeleteFunc(t.origins, func(x *origin) bool { return x == o })
 	t.log.Forget(&o.Origin)
 }
 

@@ -31,12 +31,12 @@ func TestTree(t *testing.T) {
 	c.want("the others get marks", "2 IHAVE s.1", "3 IHAVE s.1")
 	c.follow(2)
 	c.want("our way to the root is told so", "2 FOLLOW")
-	c.wait(marksWithin)
+	c.wait(lullMin)
 	c.want("it answers with what it has, and gets what it lacks", "2 MSG one")
 	c.publish("two")
 	c.want("and what is new", "1 MSG two", "2 MSG two")
 	c.follow(3)
-	c.wait(marksWithin)
+	c.wait(lullMin)
 	c.want("another way takes the place of the first", "2 PRUNE", "3 IHAVE s.2", "3 FOLLOW", "3 MSG one", "3 MSG two")
 	c.say(3, "PRUNE")
 	c.publish("three")
@@ -158,7 +158,7 @@ func TestNewLink(t *testing.T) {
 	c.want("it gets nothing before it has said what it has", "1 MSG new")
 	c.say(2, "IHAVE s.2 b.5")
 	c.say(2, "IHAVE")
-	c.wait(marksWithin)
+	c.wait(lullMin)
 	c.want("then we follow, ask for what we lack, and push what it lacks",
 		"2 IHAVE s.4", "2 GRAFT b.0", "2 FOLLOW", "2 MSG x", "2 MSG a1", "2 MSG new")
 }

@@ -12,7 +12,7 @@ func (t *Tree) push(l *link) {
 	for left, relayed := sliceBytes, t.stats.Relayed; ; {
 		c, e := t.log.Next(&l.at)
 		if e == nil {
-			l.grafted = l.grafted && t.now < l.until
+			l.grafted, l.rewind, l.passed = l.grafted && (l.passed || t.now < l.until), l.passed, false
 			break
 		}
 		if left <= 0 {
@@ -36,8 +36,9 @@ func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.En
 	}
 	if v.fresh() && e.Seq > 1 {
 		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
-	} else if e.Seq != v.sent+1 {
-		t.tellHole(l, o, e, v.sent+1)
+	} else if e.Seq != v.sent+1 && !t.tellHole(l, o, e, v.sent+1) { // the one before lies elsewhere in the log
+		l.passed = true
+		return 4
 	}
 	if e.Flags&journal.Detour != 0 && v.told < e.Seq { // or the far side would think that the tree works, but slowly
 		v.told = o.Upto

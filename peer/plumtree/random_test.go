@@ -196,7 +196,7 @@ func (n *network) lost(o *peer, since time.Time) uint64 {
 		_, seq, _ := wire.ParseMessageID(id)
 		if seq < first && !o.when[id].Before(since) && !slices.ContainsFunc(n.live(), func(p *peer) bool {
 			x := p.tree.byName[o.origin]
-			return x != nil && x.Floor < seq && seq <= x.Upto
+			return x != nil && x.Hole(seq).High == 0 && seq <= x.Upto
 		}) {
 			first = seq
 		}

@@ -96,7 +96,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	switch {
 	case passed && a.published > time.Second: // more than peers can be wrong about a time
 		t.drop(a, reasonLate)
-	case a.published < t.log.Since, passed, a.old && !begins && !o.Awaited:
+	case a.published < t.log.Since, passed, a.old && !begins && !o.Hole(m.Seq).Awaited:
 		t.stats.History++
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
 		e.Flags |= journal.Late
@@ -143,8 +143,8 @@ func (t *Tree) begin(o *origin, a *arrival) {
 	for _, l := range t.links {
 		l.views[o.Slot].named = false
 	}
-	if c := &a.link.catchUp; !a.old && o.Floor > 0 {
-		c.Asked -= min(c.Asked, o.Floor)
+	if c := &a.link.catchUp; !a.old && a.Seq > 1 {
+		c.Asked -= min(c.Asked, a.Seq-1)
 		t.history.came = t.now
 	}
 	if t.askHistoryIn(0); t.offered(o) {

@@ -53,9 +53,6 @@ func (t *Tree) History() uint64 { return t.stats.History }
 
 // Check looks at what must hold between any two calls. It is for simulators and tests; an error is a bug of ours.
 func (t *Tree) Check() error {
-	if err := t.log.Check(t.now, t.cfg.Retain, t.cfg.Retain/8+2*sweepEvery); err != nil {
-		return err
-	}
 	if len(t.origins) > maxOrigins {
 		return fmt.Errorf("%d origins, and there may be %d", len(t.origins), maxOrigins)
 	}
@@ -64,5 +61,5 @@ func (t *Tree) Check() error {
 			return fmt.Errorf("messages of %s are missing, and nobody will be asked for them", o.ID)
 		}
 	}
-	return nil
+	return t.log.Check(t.now, t.cfg.Retain, t.cfg.Retain/8+2*sweepEvery)
 }

@@ -18,8 +18,7 @@ type Config struct {
 	RetainBytes int           // and how many bytes of them; a message counts with what it takes to keep it
 	History     bool          // readers are owed what was published before Started, too
 	Flood       bool          // no link is ever pruned: what Plumtree is compared with
-	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone. Nil is
-	// never.
+	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone. Nil is never.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
 }
 
@@ -124,7 +123,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		t.tell(l, true) // or it would push what we have got from others
 	case wire.VerbPrune:
 		l.follows, l.grafted = false, false
-		t.toldWithin(marksWithin) // instead of messages
+		t.toldWithin(lullMin) // instead of messages
 	case wire.VerbOrigin:
 		c := f.Control.(*wire.Named)
 		l.names = append(l.names, make([]named, max(0, c.Number+1-len(l.names)))...)
@@ -181,7 +180,11 @@ func (t *Tree) Deadline() time.Time {
 // lacks. While one that is not full is behind, another call returns the next slice. What it returns is good until the next
 // call; the bytes that it refers to are good for ever.
 func (t *Tree) Effects() *Effects {
-	t.retry()
+	for i := len(t.behind) - 1; i >= 0; i-- { // some are found
+		if o := t.behind[i]; o.due <= t.now {
+			t.onDue(o)
+		}
+	}
 	if t.now >= t.history.due {
 		t.askHistory()
 	}

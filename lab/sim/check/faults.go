@@ -14,6 +14,10 @@ func (m *maker) episode() {
 		from = 0
 	}
 	at := m.time(from, m.End)
+	if m.chance(3) {
+		m.lastWords(at)
+		return
+	}
 	one(m, m.away, m.away, m.away, m.split, m.between, m.between, m.between)(at)
 }
 
@@ -103,5 +107,28 @@ func (m *maker) between(at time.Duration) {
 		m.add(s)
 		m.add(end)
 		at = m.late(at, time.Millisecond, 500*time.Millisecond)
+	}
+}
+
+// lastWords has a speaker go on where few hear it, and die with them just after newcomers have come. So the later of its
+// messages may survive, and some before them not, or only beyond a partition.
+func (m *maker) lastWords(at time.Duration) {
+	speaker := m.mortal(m.speaker())
+	if len(speaker) == 0 || m.orphans {
+		return
+	}
+	others := slices.DeleteFunc(m.mortal(m.some(m.Peers)), func(p int) bool { return p == speaker[0] })
+	m.rng.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	newcomers := m.number(1, len(others)/2)
+	death := at + m.time(time.Second, 2*time.Second)
+	m.add(Step{At: at, Verb: Send, Peers: speaker, Count: 50, Every: 40 * time.Millisecond, Bytes: 10})
+	m.add(Step{At: death, Verb: Kill, Peers: speaker})
+	for i, p := range others {
+		if peer := []int{p}; i < newcomers {
+			m.add(Step{At: death - m.soon(time.Millisecond, 300*time.Millisecond), Verb: Restart, Peers: peer})
+		} else {
+			m.add(Step{At: m.time(at, death), Verb: Cut, Peers: peer, Both: true})
+			m.add(Step{At: m.late(death, 300*time.Millisecond, 5*time.Second), Verb: Free, Peers: peer, Both: true})
+		}
 	}
 }

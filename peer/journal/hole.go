@@ -1,0 +1,119 @@
+package journal
+
+import (
+	"slices"
+	"time"
+)
+
+// Hole is a range of messages that history has yet to bring: those after Low, up to High.
+type Hole struct {
+	Low, High uint64
+	At        time.Duration // when message High was published, at the latest
+	Awaited   bool          // they may still come, so a reader that is owed one waits. Once false, it stays so
+	next      Place         // of the message after it
+}
+
+// maxSplits is how often the holes of one origin may be split. Each split may cost a cursor one more pass through the log.
+// At the limit, history brings only the last message of a hole.
+const maxSplits = 32
+
+// Top is the highest hole. It is zero if there is none.
+func (o *Origin) Top() Hole {
+	if len(o.holes) == 0 {
+		return Hole{}
+	}
+	return o.holes[0]
+}
+
+// Hole is the one in which a message lies. It is zero if there is none.
+func (o *Origin) Hole(seq uint64) Hole {
+	if i := o.below(seq); i >= 0 && seq <= o.holes[i].High {
+		return o.holes[i]
+	}
+	return Hole{}
+}
+
+// below is the index of the highest hole with a message up to seq, or -1.
+func (o *Origin) below(seq uint64) int {
+	return slices.IndexFunc(o.holes, func(h Hole) bool { return h.Low < seq })
+}
+
+// Had is the last message up to seq that lies in no hole, or 0.
+func (o *Origin) Had(seq uint64) uint64 {
+	if h := o.Hole(seq); h.High > 0 {
+		return h.Low
+	}
+	return min(seq, o.Upto)
+}
+
+// Awaited yields the holes that are awaited, the lowest first.
+func (o *Origin) Awaited(yield func(*Hole) bool) {
+	for i := len(o.holes) - 1; i >= 0; i-- {
+		if o.holes[i].Awaited && !yield(&o.holes[i]) {
+			return
+		}
+	}
+}
+
+// GiveUp no longer awaits a hole. It returns how many of its messages were Owed.
+func (o *Origin) GiveUp(h *Hole) (lost uint64) {
+	h.Awaited = false
+	o.Changes++
+	return o.owed(h)
+}
+
+// Pending is how many messages of history may still come, at most.
+func (o *Origin) Pending() (n uint64) {
+	for h := range o.Awaited {
+		n += h.High - h.Low
+	}
+	return n
+}
+
+// Owed is how many of them may have been published since this peer started, and are not yet counted as lost.
+func (o *Origin) Owed() (n uint64) {
+	for h := range o.Awaited {
+		n += o.owed(h)
+	}
+	return n
+}
+
+func (o *Origin) owed(h *Hole) uint64 {
+	if h.At < 0 {
+		return 0
+	}
+	return h.High - min(h.High, max(h.Low, o.Early, o.lostBefore))
+}
+
+// Wants returns the last message up to seq that Prepend can take, or 0. The message after its hole must still be kept.
+func (g *Log) Wants(o *Origin, seq uint64) uint64 {
+	i := o.below(seq)
+	if i < 0 {
+		return 0
+	}
+	h := o.holes[i]
+	if _, next := g.At(h.next); next == nil || seq < h.High && o.splits == maxSplits {
+		return 0
+	}
+	return min(seq, h.High)
+}
+
+// fill links a message at p to those before and after its hole, and leaves what remains of the hole on either side.
+func (g *Log) fill(o *Origin, e *Entry, p Place) {
+	i := o.below(e.Seq)
+	h := &o.holes[i]
+	if _, next := g.At(h.next); next != nil {
+		if e.Prev, next.Prev = next.Prev, p; e.Seq == h.High {
+			next.Before = e.Published
+		}
+	}
+	rest := Hole{h.Low, e.Seq - 1, e.Before, h.Awaited, p}
+	if o.Changes++; e.Seq == h.High {
+		*h = rest
+	} else {
+		h.Low = e.Seq
+		o.holes = slices.Insert(o.holes, i+1, rest)
+		o.splits++
+	}
+	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool { return h.Low == h.High })
+}
