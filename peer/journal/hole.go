@@ -14,7 +14,7 @@ type Hole struct {
 }
 
 // maxSplits is how often the holes of one origin may be split. Each split may cost a cursor one more pass through the log.
-// At the limit, history brings only the last message of a hole.
+// At the limit, which Log.Splintered counts, history brings only the last message of a hole.
 const maxSplits = 32
 
 // Top is the highest hole. It is zero if there is none.
@@ -113,7 +113,9 @@ func (g *Log) fill(o *Origin, e *Entry, p Place) {
 	} else {
 		h.Low = e.Seq
 		o.holes = slices.Insert(o.holes, i+1, rest)
-		o.splits++
+		if o.splits++; o.splits == maxSplits {
+			g.Splintered++
+		}
 	}
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool { return h.Low == h.High })
 }

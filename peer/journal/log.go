@@ -23,6 +23,8 @@ type Log struct {
 	Messages int
 	Since    time.Duration // readers are owed what was published since then
 
+	Splintered uint64 // origins whose holes have been split as often as they may be
+
 	chunks      []*Chunk      // by their numbers
 	front, back uint32        // the numbers of the chunks that are being filled; none is used twice
 	span        time.Duration // a chunk takes messages for so long, so that they expire together

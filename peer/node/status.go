@@ -224,7 +224,9 @@ func faultStatus(m *mesh.Status) FaultStatus {
 	}
 	for _, counts := range []map[string]uint64{m.Overlay.Limits, m.Tree.Limits} {
 		for name, count := range counts {
-			f.Limits[name] += count
+			if count > 0 {
+				f.Limits[name] += count
+			}
 		}
 	}
 	return f

@@ -50,7 +50,7 @@
 //
 //   - It names its floors to one neighbor, whose link must be 20 ms old. Of an origin without any message, it names the mark of
 //     the SKIP. The neighbor goes backward through its log with a second cursor, and sends 64 KiB for each request.
-//   - The next neighbor is asked when that one has no more, is silent for a second, or has had five seconds.
+//   - The next neighbor is asked when that one has no more, is silent for 1 s, or has had 5 s. One that sent none rests for 200 ms.
 //   - A neighbor is not asked again for what it says that it lacks. None is once our log has evicted the message after the hole.
 //   - The message at the floor may have died with its holders. So a neighbor that lacks it announces the next lower one that it
 //     has. Once the origin has been silent for 200 ms (a living publisher would fill the hole), we ask a neighbor for the last that

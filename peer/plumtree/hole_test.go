@@ -198,7 +198,7 @@ func TestHistoryInTheWrongOrder(t *testing.T) {
 	for seq := uint64(1); seq < 999; seq++ {
 		c.old(1, 'a', seq, 90*time.Second)
 	}
-	if s := c.tree.Stats(); s.History != 32 || s.Limits["history"] != 998-32 {
+	if s := c.tree.Stats(); s.History != 32 || s.Limits["history"] != 998-32 || s.Limits["splits"] != 1 {
 		t.Errorf("got %+v", s)
 	}
 }

@@ -35,6 +35,7 @@ type Stats struct {
 func (t *Tree) Stats() Stats {
 	s := t.stats
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
+	s.Limits["splits"] = t.log.Splintered
 	for _, o := range t.origins {
 		most := o.Lacks(o.Rumor, o.RumorAt)
 		for _, l := range t.links {
