@@ -189,7 +189,7 @@ func (p *pipe) arrive(w *World) {
 	}
 	if p.full && p.bytes <= lowMark {
 		p.full = false
-		if p.from.run == p.fromRun && p.from.alive { // one that is paused finds it so when it goes on
+		if p.from.run == p.fromRun && p.from.alive { // a paused writer too: it is not told again
 			p.from.mesh.Full(p.from.local(), p.fromConn, false)
 			p.from.perform()
 		}

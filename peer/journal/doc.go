@@ -10,7 +10,7 @@
 // the one whose newest message is the oldest. So old messages that come late do not push out new ones. Each message points to
 // the one before it of the same [Origin]. Of each origin the log knows the last message, so it finds them all, wherever they lie.
 //
-// What history has yet to bring of an origin is a list of holes ([Hole]). Mostly there is one, before the first message, and
+// What history has yet to bring of an origin is a list of holes ([Hole]). Usually there is one, before the first message, and
 // history takes its last message each time. If nobody has that one, history goes on with a lower one, which splits the hole.
 // The caller says when a hole is no longer awaited.
 //

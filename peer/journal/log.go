@@ -151,7 +151,7 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	g.appended += g.write(o, c, o.Last, m)
 }
 
-// Prepend keeps a message of history at the start of the log: the first that comes of an origin, or one that the log Wants.
+// Prepend keeps a message of history at the start of the log: the first that comes of an origin, or one that Wants returned.
 func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	c := g.chunk(g.front)
 	if !g.takes(c, m, now) {

@@ -19,7 +19,7 @@ type Origin struct {
 	Last      Place         // where that is
 	Published time.Duration // when that was published
 
-	Changes int    // counts from 1 how often its holes have changed
+	Changes int    // grows whenever its holes change; 0 if it never had one
 	Early   uint64 // the messages up to this one were published before this peer started
 
 	// Rumor is the highest number that may be false, such as one that a neighbor named without sending the message.

@@ -7,7 +7,7 @@
 // # State
 //
 // An origin is a publisher from its start to its end; its messages are numbered from 1. Of each, a peer holds a run of messages.
-// The last number is its mark. What it lacks before the run is a hole, whose last number is its floor. The messages lie in one log,
+// The last number is its mark. What it lacks before the run is a hole, which ends at its floor. The messages lie in one log,
 // in the form in which they are sent (package journal). The log is bounded by bytes and by age: a message expires after the
 // retention window. After three windows of silence an origin is forgotten, except for its mark, so that no message comes twice.
 //
@@ -53,9 +53,9 @@
 //   - The next neighbor is asked when that one has no more, is silent for 1 s, or has had 5 s. One that sent none rests for 200 ms.
 //   - A neighbor is not asked again for what it says that it lacks. None is once our log has evicted the message after the hole.
 //   - The message at the floor may have died with its holders. So a neighbor that lacks it announces the next lower one that it
-//     has. Once the origin has been silent for 200 ms (a living publisher would fill the hole), we ask a neighbor for the last that
-//     we await up to what it announced last. That splits the hole, 32 times at most. Each hole is awaited and given up on its own.
-//   - Only readers that are owed messages in a hole wait for them, and read up to there meanwhile.
+//     has. We ask for that one, or for the next lower one that we await, once the origin has been silent for 200 ms: a living
+//     publisher would fill the hole. This splits the hole, at most 32 times. Each hole is awaited and given up on its own.
+//   - Only readers that are owed messages in a hole wait for them. Meanwhile they read the messages before the hole.
 //
 // A neighbor that lacks what we need says so, and sends the later messages anyway. It says FLOOR if history may still bring it
 // the missing ones. Then we wait until they expire, since their last holder may only be cut off. Otherwise it says GAP.
@@ -94,7 +94,7 @@
 //	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
 //	SKIP       I have, or have heard of, messages up to this mark, and do not push them. The last was published at TIME
 //	GAP        I lack what you need up to this mark, and do not expect it. TIME is as in SKIP
-//	FLOOR      I lack it, but may get it. When history comes, or I give up, I say what I lack from 1 on; then graft me again
+//	FLOOR      I lack it, but may get it. When my holes change, I send FLOOR or GAP for the one from 1 on; then graft me again
 //	HISTORY    I want the messages up to these marks, the newest first. Without any: send the next slice
 //	OLD TIME   the next MSG is history. The one with the next lower number was published at TIME, so readers know whether to wait
 //	MORE FLAG  the slice ends here. MORE 0: it was the last
@@ -104,7 +104,7 @@
 //
 // # Invariants
 //
-//   - A reader gets each message once, and those of an origin in order. So does a link, though they may lie out of order.
+//   - A reader gets each message once, and those of an origin in order. A link is pushed them in order, too.
 //   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long as a
 //     neighbor keeps the true ones. If a forged message comes first, the true one is a duplicate. SECURITY.md has the rest.
 //   - Every message that an eager link has yet to push is at its cursor or after it, or the cursor is about to move back.

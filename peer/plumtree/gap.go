@@ -33,7 +33,7 @@ func (t *Tree) tellIfGone(l *link, o *origin, seq uint64) {
 }
 
 // tellFloor tells the far side that we lack the messages up to seq: by FLOOR if history may still bring them, otherwise by
-// GAP. When our holes change, tell says so.
+// GAP. When our holes change, the far side is told again.
 func (t *Tree) tellFloor(l *link, o *journal.Origin, seq uint64, published instant) {
 	write := wire.AppendGap
 	if o.Hole(seq).Awaited {

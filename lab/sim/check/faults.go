@@ -110,8 +110,8 @@ func (m *maker) between(at time.Duration) {
 	}
 }
 
-// lastWords has a speaker go on where few hear it, and die with them just after newcomers have come. So the later of its
-// messages may survive, and some before them not, or only beyond a partition.
+// lastWords cuts off some peers while a speaker goes on, restarts the others, and then kills the speaker. So its last
+// messages may survive at newcomers, while some earlier ones are gone or beyond a cut.
 func (m *maker) lastWords(at time.Duration) {
 	speaker := m.mortal(m.speaker())
 	if len(speaker) == 0 || m.orphans {
