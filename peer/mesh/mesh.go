@@ -28,6 +28,9 @@ type Config struct {
 	// Sample decides on a trace that begins here, or (with a valid parent) goes on here. It must be a
 	// function of its arguments alone. Nil never samples.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
+	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep
+	// state, to limit the rate of traces. Nil admits all.
+	Admit func(now time.Time) bool
 }
 
 // Mesh is one peer's protocol state.
@@ -77,6 +80,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	m.tree = plumtree.New(plumtree.Config{
 		Self: wire.NewOrigin(cfg.ID, cfg.Epoch), Name: cfg.Name, Started: now,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, Flood: cfg.Flood, Sample: cfg.Sample,
+		Admit: cfg.Admit,
 	}, rng)
 	m.announce = newAnnouncer(now, rng, cfg.Sample)
 	m.pump(now)

@@ -147,6 +147,9 @@ func Start(cfg Config) (*Node, error) {
 	if n.tel != nil {
 		mc.Sample = n.tel.Sample
 	}
+	if limiter, ok := n.tel.(TraceLimiter); ok {
+		mc.Admit = limiter.Admit
+	}
 	n.mesh = mesh.New(mc, now, rng)
 	n.outgoing.origin, n.outgoing.next = n.mesh.Self(), n.mesh.Next()
 	n.watch = watch{tell: cfg.Watch, reader: n.mesh.Log().Tail(true)}

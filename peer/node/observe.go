@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"go.opentelemetry.io/otel/trace"
 
@@ -19,6 +20,13 @@ type Telemetry interface {
 	Overlay(...overlay.Event)
 	Broadcast(...plumtree.Event)
 	Announced(...mesh.Announced)
+}
+
+// TraceLimiter is a Telemetry that limits how many messages are traced. The publisher decides, so that under load there
+// are fewer traces and each is whole.
+type TraceLimiter interface {
+	// Admit decides whether a message that is published now, and that Sample chose, is traced.
+	Admit(now time.Time) bool
 }
 
 func (n *Node) observe(e *mesh.Effects) {

@@ -58,6 +58,8 @@ type Event struct {
 	Reason     string // of Processed: one of the reasons below
 	Links      int    // links it went on to
 	Asked, Got uint64 // of CaughtUp: messages
+
+	Delay time.Duration // of Processed: from the publication to the arrival at this peer
 }
 
 // How a message came, and why one was dropped: Event.Reason and the keys of Stats.Dropped.
@@ -91,7 +93,7 @@ func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) 
 		Kind: Processed, Start: t.when(a.at), End: t.when(t.now), Context: a.span,
 		Parent: wire.Context{Trace: a.Context.Trace, Span: cmp.Or(a.Span, a.Context.Span), Sampled: true}, Link: a.Context,
 		Conn: a.link.conn, Origin: a.link.names[a.Number].name, From: a.Seq, Seq: a.Seq, Size: len(a.Body), Hops: a.Hops,
-		Outcome: outcome, Reason: reason, Links: links,
+		Outcome: outcome, Reason: reason, Links: links, Delay: a.at - a.published,
 	})
 }
 

@@ -35,6 +35,9 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 	if t.cfg.Sample != nil || parent.Valid() {
 		ctx = wire.MessageContext(o.ID, m.Seq, parent)
 		ctx.Sampled = t.cfg.Sample != nil && t.cfg.Sample(parent, ctx.Trace)
+		if ctx.Sampled && t.cfg.Admit != nil {
+			ctx.Sampled = t.cfg.Admit(now)
+		}
 	}
 	if ctx.Sampled || parent.Valid() {
 		m.Context = ctx // its span is this hop's, too

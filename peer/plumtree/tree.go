@@ -20,6 +20,9 @@ type Config struct {
 	Flood       bool          // no link is ever pruned: what Plumtree is compared with
 	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone. Nil is never.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
+	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep state, to
+	// limit the rate of traces. Nil admits all.
+	Admit func(now time.Time) bool
 }
 
 // instant is a time as the core keeps it: since this peer started. What is older is negative.
