@@ -1,0 +1,60 @@
+# What the scripts in this folder share. Source it: it changes to the top of the repository.
+
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+# The last release, which must keep working, and the one before it.
+released=d6d7fa9
+released_before=5c728ae
+
+# Tools and builds of earlier releases are kept here.
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/hearsay
+
+die() {
+	printf '%s: %s\n' "${0##*/}" "$*" >&2
+	exit 1
+}
+
+# need COMMAND...: ends the script with one line that says what to install, if a command is missing.
+need() {
+	local name
+	for name; do
+		command -v "$name" >/dev/null && continue
+		case $name in
+		go) die "there is no go command: install Go 1.26 or later (https://go.dev/dl)" ;;
+		docker) die "there is no docker command: install Docker Engine (https://docs.docker.com/engine/install)" ;;
+		*) die "there is no $name command: install it (on Debian and Ubuntu: apt-get install $name)" ;;
+		esac
+	done
+}
+
+need_engine() {
+	need docker
+	docker version >/dev/null 2>&1 ||
+		die "no Docker engine answers: start it (systemctl start docker), join the group docker, or set DOCKER_HOST"
+}
+
+# need_commit COMMIT: a shallow clone or an unpacked archive has no earlier commits.
+need_commit() {
+	need git
+	git rev-parse --git-dir >/dev/null 2>&1 || die "this check needs the project's history: run it in a git clone"
+	git cat-file -e "$1^{commit}" 2>/dev/null || die "this clone lacks commit $1: run 'git fetch --unshallow'"
+}
+
+# checkout COMMIT prints a folder with the files of that commit.
+checkout() {
+	local dir=$cache/releases/$1 unpacked
+	if [ ! -d "$dir" ]; then
+		mkdir -p "$cache/releases"
+		unpacked=$(mktemp -d "$dir.XXXXXX")
+		git archive "$1" | tar -x -C "$unpacked" || die "cannot unpack commit $1 into $unpacked"
+		mv "$unpacked" "$dir"
+	fi
+	echo "$dir"
+}
+
+# as_images_are_built: with these settings all checks share one set of compiled packages.
+as_images_are_built() {
+	need go
+	GOFLAGS="$(go env GOFLAGS) -trimpath"
+	export CGO_ENABLED=0 GOFLAGS
+}
