@@ -56,6 +56,9 @@ func New(ctx context.Context, c Config) (e *Engine, err error) {
 	if c.Name == "sim" {
 		return e, e.simulated(c, cfg)
 	}
+	if _, chosen := c.Flags[fleet.BroadcastFlag]; chosen {
+		return e, fleet.ErrOneBroadcast
+	}
 	if cfg.Flags, err = e.keyed(c); err != nil {
 		return e, err
 	}

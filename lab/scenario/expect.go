@@ -12,6 +12,7 @@ import (
 var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	"lost": readNone, "duplicated": readNone, "out-of-order": readNone, "unexpected": readNone,
 	"meshed": readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
+	"copies": readCopies,
 }
 
 // needs complains of an expectation that lacks what it must say.

@@ -35,7 +35,7 @@ func (m Mark) Took() time.Duration { return m.End - m.At }
 // breaks reports whether the step breaks something, and does not only mend or grow.
 func (m *Mark) breaks() bool {
 	switch m.Kind {
-	case begin, "heal", "resume", "start", "scale":
+	case begin, "heal", "resume", "start", "scale", broadcastKind:
 		return false
 	}
 	return true

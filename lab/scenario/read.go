@@ -15,6 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
@@ -115,6 +116,7 @@ func (s *Scenario) read(r *reader, root *yaml.Node) (known bool) {
 func (s *Scenario) readOptions(r *reader, n *yaml.Node) {
 	had := r.mapping(n, "options", fields{
 		"links": whole{&s.links, 1, 255}, "serve": whole{&s.serve, 1, 255}, "retain": new(time.Duration), "retain-bytes": new(quantity.Bytes),
+		fleet.BroadcastFlag: new(fleet.Broadcast),
 	})
 	for i := 0; i < len(n.Content) && len(had) > 0; i += 2 {
 		s.Options[n.Content[i].Value] = n.Content[i+1].Value

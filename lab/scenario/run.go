@@ -131,6 +131,9 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 			}
 		}
 	}
+	if err := s.canBroadcast(f); err != nil {
+		return err
+	}
 	if fleet.Foreign(f) {
 		return s.foreign()
 	}

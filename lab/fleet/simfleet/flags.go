@@ -17,6 +17,7 @@ const retainBytes = 64 << 20
 
 // flags are those of `peer` that mean something to a simulated one.
 var flags = map[string]func(c *sim.Config, value string) error{
+	"broadcast":    setBroadcast,
 	"links":        func(c *sim.Config, v string) (err error) { c.Links, err = strconv.Atoi(v); return err },
 	"serve":        func(c *sim.Config, v string) (err error) { c.Serve, err = strconv.Atoi(v); return err },
 	"retain":       func(c *sim.Config, v string) (err error) { c.Retain, err = time.ParseDuration(v); return err },

@@ -1,0 +1,33 @@
+package fleet
+
+import "fmt"
+
+// Broadcast is how peers spread messages.
+type Broadcast string
+
+const (
+	Plumtree Broadcast = "plumtree" // along a tree; the other links only announce messages
+	Flood    Broadcast = "flood"    // over every link
+)
+
+// BroadcastFlag names the Broadcast among Config.Flags. Only simulated peers have it.
+const BroadcastFlag = "broadcast"
+
+// UnmarshalText accepts plumtree and flood.
+func (b *Broadcast) UnmarshalText(text []byte) error {
+	read := Broadcast(text)
+	if read != Plumtree && read != Flood {
+		return fmt.Errorf("%.40q is no way to broadcast: write it as %s or %s", text, Plumtree, Flood)
+	}
+	*b = read
+	return nil
+}
+
+// Broadcaster is a fleet whose peers can change how they spread messages while they run.
+type Broadcaster interface {
+	Broadcast() Broadcast
+	SetBroadcast(Broadcast)
+}
+
+// ErrOneBroadcast is the ErrCannot of a fleet that is no Broadcaster.
+var ErrOneBroadcast = Cannot("only simulated peers can choose between flooding and the tree: use --engine sim")
