@@ -30,6 +30,9 @@ type Account struct {
 	Tree    []Telling `json:"tree"`
 	Missing []Missing `json:"missing"`
 	Others  []Other   `json:"others"`
+
+	MissingSpans MissingSpans `json:"missing_spans"`
+	Note         string       `json:"note,omitempty"` // MissingSpans as a sentence
 }
 
 // Telling is a line of the tree: one peer, beneath the peer that told it.
@@ -37,9 +40,9 @@ type Telling struct {
 	Depth int       `json:"depth"` // 0 is the publisher
 	Peer  int       `json:"peer"`
 	Name  string    `json:"name"`
-	From  int       `json:"from"` // 0 is not known
-	AtMS  float64   `json:"at_ms"`
-	How   string    `json:"how"` // published, eager, grafted, catch-up; empty if not known
+	From  int       `json:"from"`  // 0 is not known
+	AtMS  float64   `json:"at_ms"` // negative if the time of publication is unknown
+	How   string    `json:"how"`   // published, eager, grafted, catch-up; empty if not known
 	Why   string    `json:"why,omitempty"`
 	Hops  int       `json:"hops"`
 	Extra bool      `json:"extra,omitempty"` // it was not owed the message
@@ -87,7 +90,7 @@ func (m *Model) Account(what string) (*Account, error) {
 		case what == hasIt:
 			a.Heard++
 			h := msg.hopTo(runRef{p.Number, r.number})
-			a.TookMS, a.Hops = max(a.TookMS, sinceMS(msg.said, h.at)), max(a.Hops, h.links)
+			a.TookMS, a.Hops = max(a.TookMS, msg.since(h.at)), max(a.Hops, h.links)
 		case what.missing():
 			a.Missing = append(a.Missing, m.missing(msg, p, what))
 		case (what == notOwed || what == wasDue || what == diedWith) && p.seen:
@@ -95,6 +98,8 @@ func (m *Model) Account(what string) (*Account, error) {
 		}
 	})
 	a.Owed = a.Heard + len(a.Missing)
+	a.MissingSpans = msg.missingSpans()
+	a.Note = a.MissingSpans.String()
 	m.tree(a, msg)
 	return a, nil
 }
@@ -191,7 +196,7 @@ func (m *Model) teller(msg *message, h *hop) int {
 
 func (m *Model) telling(msg *message, h *hop, depth int) Telling {
 	t := Telling{
-		Depth: depth, Peer: h.to.number, Name: m.name(h.to.number), From: h.from.number, AtMS: sinceMS(msg.said, h.at),
+		Depth: depth, Peer: h.to.number, Name: m.name(h.to.number), From: h.from.number, AtMS: msg.since(h.at),
 		How: h.how.String(), Hops: h.links, Why: m.whyThisWay(msg, h),
 	}
 	if p := m.known(h.to.number); p != nil {
@@ -199,7 +204,7 @@ func (m *Model) telling(msg *message, h *hop, depth int) Telling {
 		t.Extra = what == hasExtra
 	}
 	for _, c := range h.copies {
-		t.More = append(t.More, Further{c.from.number, m.name(c.from.number), sinceMS(msg.said, c.at)})
+		t.More = append(t.More, Further{c.from.number, m.name(c.from.number), msg.since(c.at)})
 	}
 	return t
 }

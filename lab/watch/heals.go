@@ -79,6 +79,11 @@ func (m *Model) blame(h *Heal, start time.Time, lost []int) *Fault {
 
 // spanHealed takes the span of a mending, and has it link to the fault that made it necessary.
 func (m *Model) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
+	if a.text(attrOutcome) == "relinked" {
+		return // the sequel of a heal that is counted already
+	}
+	// The span begins with the neighbor's last sign of life, and the repair when the loss was noticed.
+	start = start.Add(a.ms(attrSilent))
 	lost, names := m.losses(a, s)
 	h := m.findHeal(by.number, end, end.Sub(start))
 	if h == nil || h.Trace != "" && h.Trace != hex.EncodeToString(s.TraceId) {

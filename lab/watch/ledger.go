@@ -30,6 +30,7 @@ type message struct {
 	origin         runRef
 	trace          otlp.TraceID
 	said           time.Time // by the publisher's clock if its span has come
+	dated          dating    // how said is known
 	heardOf        time.Time // when the fleet or the first span told us
 	sure           bool      // said is known: not only deliveries
 	spanned        bool      // the publisher's span has come
@@ -142,9 +143,7 @@ func (m *Model) saidBy(e *fleet.Event) {
 		}
 		m.identify(p, e.Message.Origin)
 	}
-	if !msg.spanned {
-		msg.said = e.At
-	}
+	m.dateByPublisher(msg, e)
 	m.publish(msg)
 	m.firstSaid(e.At)
 	m.messages.touch(msg, e.At)
@@ -183,6 +182,7 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 	if msg.text == "" {
 		m.describe(msg, e.Message)
 	}
+	msg.dateByReceiver(e)
 	if m.cfg.Own && msg.origin.number > 0 {
 		m.publish(msg) // whose publisher may have died before it could tell
 	}

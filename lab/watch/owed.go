@@ -358,7 +358,7 @@ func (m *Model) sample(msg *message) sample {
 	s := sample{took: -1, steady: m.steady(msg)}
 	for i := range msg.hops {
 		if h := &msg.hops[i]; h.delivery() {
-			s.took, s.hops = max(s.took, sinceMS(msg.said, h.at)), max(s.hops, h.links)
+			s.took, s.hops = max(s.took, msg.since(h.at)), max(s.hops, h.links)
 		}
 	}
 	return s

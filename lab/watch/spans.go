@@ -33,6 +33,8 @@ const (
 	attrHop      = "hearsay.hop"
 	attrHeld     = "hearsay.held_ms"
 	attrGraft    = "hearsay.graft_ms"
+	attrDelay    = "hearsay.delay_ms"
+	attrSilent   = "hearsay.silent_ms"
 	attrPurpose  = "hearsay.purpose"
 	attrBy       = "hearsay.by"
 	attrAsked    = "hearsay.asked"
@@ -74,7 +76,8 @@ func (m *Model) spanPublished(by runRef, a attrs, s *tracepb.Span, start time.Ti
 	}
 	msg := m.message(id, start)
 	m.publish(msg)
-	msg.said, msg.spanned, msg.origin = start, true, by
+	msg.date(start, bySpan)
+	msg.spanned, msg.origin = true, by
 	msg.trace = otlp.TraceID(s.TraceId)
 	if msg.size == 0 {
 		msg.size = int(a.number(attrSize))
@@ -89,6 +92,9 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 	}
 	msg := m.message(id, start)
 	msg.trace = otlp.TraceID(s.TraceId)
+	if a.value(attrDelay) != nil {
+		msg.date(start.Add(-a.ms(attrDelay)), byReceivers)
+	}
 	from := m.runs[a.text(attrPeer)]
 	m.messages.touch(msg, m.now)
 	h := m.hop(msg, by)

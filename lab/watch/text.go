@@ -25,7 +25,14 @@ func (a *Account) String() string {
 	if a.Probe {
 		from += " (the lab asks, to see whether messages flow)"
 	}
-	fmt.Fprintf(&b, "%s from %s, %s: heard by %d of %d", quantity.Quote(a.Text, 60), from, clock(a.Said), a.Heard, a.Owed)
+	when := clock(a.Said)
+	switch {
+	case a.MissingSpans.Undated:
+		when = "at an unknown time"
+	case a.MissingSpans.Estimated:
+		when = "about " + when
+	}
+	fmt.Fprintf(&b, "%s from %s, %s: heard by %d of %d", quantity.Quote(a.Text, 60), from, when, a.Heard, a.Owed)
 	if a.TookMS >= 0 {
 		fmt.Fprintf(&b, " in %s", quantity.Millis(a.TookMS))
 	}
@@ -44,6 +51,9 @@ func (a *Account) String() string {
 		}
 	}
 	writeOthers(&b, a.Others)
+	if a.Note != "" {
+		b.WriteString(a.Note + "\n")
+	}
 	if a.Trace != "" {
 		fmt.Fprintf(&b, "trace %s\n", a.Trace)
 	}
@@ -104,7 +114,7 @@ func (t *Telling) say() string {
 	case t.Why != "":
 		how += ": " + t.Why
 	}
-	s := fmt.Sprintf("%-8s %7s   %s", quantity.Plain(t.Name), quantity.Millis(t.AtMS), how)
+	s := fmt.Sprintf("%-8s %7s   %s", quantity.Plain(t.Name), millisOrUnknown(t.AtMS), how)
 	if t.Extra {
 		s += " (it asked for history)"
 	}
@@ -113,9 +123,16 @@ func (t *Telling) say() string {
 			s += fmt.Sprintf("      and %d more", len(t.More)-fewCopies)
 			break
 		}
-		s += fmt.Sprintf("      %s copy from %s at %s", ordinals[i], quantity.Plain(c.Name), quantity.Millis(c.AtMS))
+		s += fmt.Sprintf("      %s copy from %s at %s", ordinals[i], quantity.Plain(c.Name), millisOrUnknown(c.AtMS))
 	}
 	return s
+}
+
+func millisOrUnknown(ms float64) string {
+	if ms < 0 {
+		return "?"
+	}
+	return quantity.Millis(ms)
 }
 
 // ordinals are enough for fewCopies and one more.

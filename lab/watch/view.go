@@ -161,7 +161,7 @@ func (m *Model) viewMessage(msg *message) MessageView {
 		if !h.delivery() {
 			continue
 		}
-		at := sinceMS(msg.said, h.at)
+		at := msg.since(h.at)
 		v.Took = max(v.Took, at)
 		v.Traced = v.Traced && h.traced
 		v.Hops.To, v.Hops.From, v.Hops.At = append(v.Hops.To, h.to.number), append(v.Hops.From, h.from.number), append(v.Hops.At, at)
