@@ -78,6 +78,15 @@ func (p *Position) Read(o wire.Origin, seq uint64, published time.Time) {
 	}
 }
 
+// Advance moves the position behind a message that a Reader has returned.
+func (p *Position) Advance(m *Message) { p.Read(m.Origin, m.Seq, m.Published) }
+
+// Apply brings the position up to date with its reader. Nil changes nothing.
+func (p *Position) Apply(*Checkpoint) {}
+
+// Stamp notes the time, by the clock of the reader's peer, before the position is written.
+func (p *Position) Stamp(now time.Time) { p.Made = now }
+
 // find returns the index of a publisher's mark, which it makes if there is none.
 func (p *Position) find(o wire.Origin) int {
 	if i, ok := p.index[o]; ok {

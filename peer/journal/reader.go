@@ -13,10 +13,12 @@ import (
 type Reader struct {
 	Own    bool          // read what is published here, too
 	Missed uint64        // messages that it is owed and did not get, since they are no longer kept
+	Gaps   uint64        // how often it has learned that messages may be gone, and not how many
 	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
 
 	at    Place
 	told  uint64            // as much of Missed as messages have told
+	gap   bool              // the next message has Gap set
 	marks map[uint64]uint64 // of the position from which it goes on, by Publisher
 	read  []readUpTo        // by Origin.Slot
 
@@ -43,6 +45,7 @@ type Message struct {
 	Context   wire.Context // the publisher's; zero if the message is not traced
 	Text      []byte       // in the log's memory: read only
 	Missed    uint64       // how many messages the reader did not get before this one, since they are no longer kept
+	Gap       bool         // messages before this one may be missing, and their number is unknown
 }
 
 // ID names the message: no other has the same.
@@ -66,6 +69,23 @@ func (g *Log) Tail(own bool) Reader {
 	}
 	return r
 }
+
+// History returns a Reader of all that is kept, and then of what is delivered.
+func (g *Log) History(own bool) Reader {
+	return Reader{Own: own, Since: min(g.Since, -g.retain), settled: g.settled - 1, at: g.End()}
+}
+
+// FlagGap tells the reader that messages may be missing.
+func (r *Reader) FlagGap() {
+	r.Gaps++
+	r.gap = true
+}
+
+// Checkpoint is what a position must know of its reader besides the messages that it has read.
+type Checkpoint struct{}
+
+// Checkpoint is for a position that is behind all that Read has returned. It is nil if there is nothing to apply.
+func (r *Reader) Checkpoint() *Checkpoint { return nil }
 
 // Resume returns a Reader that goes on from a position.
 func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
@@ -156,6 +176,8 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 		}
 		d := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Published: g.started.Add(e.Published), Text: c.Text(e), Missed: r.Missed - r.told}
 		r.told = r.Missed
+		d.Gap = r.gap
+		r.gap = false
 		if e.Flags&Traced != 0 {
 			d.Context = wire.MsgContext(c.Frame(e))
 		}
