@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/lab/fleet"
@@ -15,18 +14,8 @@ import (
 	"hearsay/lab/watch"
 )
 
-const (
-	// mendWithin is how long we wait for the mesh to recover. It needs three seconds after a silent fault.
-	mendWithin = 15 * time.Second
-	// slotsWithin is how long we wait to see whether peers that lost links find others. Not every fault makes them.
-	slotsWithin = time.Second
-	// lateWithin is how long what a delayed peer says may take beyond its delay.
-	lateWithin = 3 * time.Second
-	// question is what we have a peer say after a fault: how soon it is everywhere is how soon messages flow.
-	question = "are you there?"
-	// churnFor is how long a churn lasts if nothing is said.
-	churnFor = "60s"
-)
+// churnFor is how long a churn lasts if nothing is said.
+const churnFor = "60s"
 
 // FaultRequest is something to be done to peers, or to the network between them.
 type FaultRequest struct {
@@ -48,12 +37,12 @@ type Outcome struct {
 }
 
 type action struct {
-	order string      // what was asked for
-	fault fleet.Fault // the last one, which the mesh has to recover from
-	said  string      // what was done, in a sentence without its full stop
-	root  bool        // the root was among its peers
-	cut   bool        // the network was cut before it
-	churn *churning   // of a churn
+	order  string      // what was asked for
+	fault  fleet.Fault // the last one, which the mesh has to recover from
+	said   string      // what was done, in a sentence without its full stop
+	root   bool        // the root was among its peers
+	number int         // of fault, as the watch counts
+	churn  *churning   // of a churn
 }
 
 func (a *action) outcome() *Outcome {
@@ -93,7 +82,7 @@ func (s *Server) do(q FaultRequest) (*action, error) {
 	if err != nil {
 		return nil, Misused(err)
 	}
-	a := &action{order: o.Fault, fault: faults[len(faults)-1], cut: len(s.cfg.Watch.State().Cut) > 0}
+	a := &action{order: o.Fault, fault: faults[len(faults)-1]}
 	roots := s.cfg.Watch.Figures().Roots
 	a.root = slices.Contains([]fleet.FaultKind{fleet.Kill, fleet.Stop, fleet.Pause}, faults[0].Kind) &&
 		slices.ContainsFunc(a.fault.Peers, func(n int) bool { return slices.Contains(roots, n) })
@@ -105,8 +94,15 @@ func (s *Server) do(q FaultRequest) (*action, error) {
 			return nil, err
 		}
 	}
+	a.number = s.numberOf(a.fault)
 	a.said = describe(o, a.fault, f.Peers(), roots)
 	return a, nil
+}
+
+// numberOf returns the watch's number for a fault that the fleet has just made.
+func (s *Server) numberOf(f fleet.Fault) (number int) {
+	s.cfg.Watch.Read(func(m *watch.Model) { number = m.Made(f) })
+	return number
 }
 
 // done is what was done to peers, behind their names.
@@ -149,154 +145,6 @@ func describe(o fleet.Order, f fleet.Fault, peers []fleet.Peer, roots []int) str
 		}
 	}
 	return names(peers, f.Peers) + done[o.Fault]
-}
-
-// beside is a peer on the side of the network on which a fault hit peers, if another one is there to hear it, or 0.
-func (s *Server) beside(hit []int) int {
-	peers := s.cfg.Fleet.Peers()
-	s.cfg.Watch.Read(func(m *watch.Model) {
-		peers = slices.DeleteFunc(peers, func(p fleet.Peer) bool { return p.Answers() != nil || len(hit) > 0 && m.Apart(p.Number, hit[0]) })
-	})
-	if len(peers) < 2 {
-		return 0
-	}
-	return peers[0].Number
-}
-
-// ask has a peer say something, to see how it fares, and returns the message's ID, or nothing if it cannot.
-func (s *Server) ask(ctx context.Context, from int) string {
-	p, err := s.cfg.Fleet.Publish(ctx, from, []byte(question))
-	if err != nil {
-		return ""
-	}
-	s.cfg.Watch.Probe(p.ID)
-	return p.ID
-}
-
-// aftermath waits until the mesh has recovered from an action, and says how.
-func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
-	o := a.outcome()
-	defer func() { s.say(o.Text) }()
-	switch a.fault.Kind {
-	case fleet.Delay:
-		s.late(ctx, a, o)
-		return o
-	case fleet.Loss:
-		return o
-	}
-	ends := a.fault.Kind == fleet.Kill || a.fault.Kind == fleet.Stop
-	breaks := ends || a.fault.Kind == fleet.Pause || a.fault.Cuts()
-	id := ""
-	if !a.fault.Cuts() {
-		id = s.ask(ctx, s.beside(a.fault.Peers))
-	}
-	ctx, cancel := context.WithTimeout(ctx, mendWithin)
-	defer cancel()
-	begun, why, none := time.Now(), "", false
-	where, cut := "everywhere", false
-	s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
-		f := m.Fault(a.fault.String())
-		if f == nil {
-			return false
-		}
-		o.Recovery, cut = f.Recovery, f.Cut
-		figures := m.Figures()
-		if cut || m.Running() < figures.Peers {
-			where = "at every peer that it can reach now"
-		}
-		if why, o.Root = figures.Why, 0; len(figures.Roots) == 1 {
-			o.Root = figures.Roots[0]
-		}
-		if none = breaks && m.Running() == 0; none {
-			return true
-		}
-		return !(breaks && f.Neighbors > 0 && f.Noticed < 0 || f.Healed < 0 || id != "" && f.Flowed < 0 ||
-			ends && f.Slots < 0 && time.Since(begun) < slotsWithin || a.root && ends && o.Root == 0 && len(m.Cut()) == 0)
-	})
-	if none {
-		o.Text += " No peer is running any more."
-		return o
-	}
-	o.OK = o.Healed >= 0 && (id == "" || o.Flowed >= 0)
-	var parts []string
-	add := func(format string, args ...any) { parts = append(parts, fmt.Sprintf(format, args...)) }
-	if breaks {
-		add("%s", a.noticed(o))
-	}
-	switch {
-	case id == "":
-	case o.Flowed < 0:
-		add("a message was not %s after %v", where, mendWithin)
-	case breaks:
-		add("messages flowed again after %s", quantity.Millis(o.Flowed))
-	default:
-		add("a message was %s after %s", where, quantity.Millis(o.Flowed))
-	}
-	switch healed := quantity.Millis(o.Healed); {
-	case o.Healed < 0:
-		add("the mesh was not whole after %v: %s", mendWithin, why)
-	case a.fault.Kind == fleet.Heal && o.Healed == 0 && !a.cut:
-		add("the mesh was whole already")
-	case ends && o.Slots >= 0:
-		add("every peer had its connections back after %s", quantity.Millis(o.Slots))
-	case ends:
-	case cut:
-		add("each side was whole after %s", healed)
-	default:
-		add("the mesh was whole after %s", healed)
-	}
-	if a.root && o.Root > 0 && !slices.Contains(a.fault.Peers, o.Root) {
-		add("%s is root", names(s.cfg.Fleet.Peers(), []int{o.Root}))
-	}
-	text := strings.Join(parts, "; ")
-	o.Text += " " + strings.ToUpper(text[:1]) + text[1:] + "."
-	return o
-}
-
-func (a *action) noticed(o *Outcome) string {
-	neighbors, took := "its "+quantity.Count(o.Neighbors, "neighbor"), quantity.Millis(o.Noticed)
-	if len(a.fault.Peers) != 1 {
-		neighbors = "their" + neighbors[3:]
-	}
-	switch {
-	case o.Neighbors == 0:
-		return "no link was lost"
-	case o.Noticed < 0:
-		return fmt.Sprintf("not all of %s noticed within %v", neighbors, mendWithin)
-	case a.fault.Cuts():
-		return fmt.Sprintf("the %s across were given up at both ends within %s", quantity.Count(o.Links, "link"), took)
-	}
-	return neighbors + " noticed in " + took
-}
-
-// late proves a delay: it has a delayed peer send a message, and measures how soon the first other peer receives it.
-func (s *Server) late(ctx context.Context, a *action, o *Outcome) {
-	by, peers := a.fault.By, s.cfg.Fleet.Peers()
-	i := slices.IndexFunc(peers, func(p fleet.Peer) bool { return p.Alive && !p.Paused && slices.Contains(a.fault.Peers, p.Number) })
-	if i < 0 || by.Mean == 0 {
-		return
-	}
-	id := s.ask(ctx, peers[i].Number)
-	most := by.Mean + by.By + lateWithin
-	ctx, cancel := context.WithTimeout(ctx, most)
-	defer cancel()
-	first, alone := -1.0, false
-	s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
-		alone = id == "" || m.Running() < 2
-		if account, err := m.Account(id); err == nil && len(account.Tree) > 1 {
-			first = account.Tree[1].AtMS
-		}
-		return alone || first >= 0
-	})
-	switch {
-	case alone:
-	case first < 0:
-		o.OK = false
-		o.Text += fmt.Sprintf(" No peer had received a message of %s %v later.", peers[i].Name, most)
-	default:
-		o.OK = first >= quantity.MS(by.Mean-by.By)/2
-		o.Text += fmt.Sprintf(" The first peer received a message of %s after %s.", peers[i].Name, quantity.Millis(first))
-	}
 }
 
 type churning struct {
@@ -360,6 +208,7 @@ func (s *Server) churn(ctx context.Context, a *action) *Outcome {
 		o.OK = err == nil || interrupted
 		return o
 	}
+	a.number = s.numberOf(a.fault)
 	a.said = fmt.Sprintf("%s killed and started again in %s", quantity.Count(c.killed, "peer"), quantity.Time(time.Since(begun)))
 	return s.aftermath(s.ctx, a)
 }

@@ -119,6 +119,8 @@ func Find(all []Peer, number int) (p Peer, known bool) {
 // Answers says why a peer cannot be asked anything now, if that is so.
 func (p Peer) Answers() error {
 	switch {
+	case p.OutOfReach:
+		return fmt.Errorf("%s is out of reach: the network to it is cut, or its machine is down", p.Name)
 	case !p.Alive:
 		return fmt.Errorf("%s has ended (start it again with: lab start %d)", p.Name, p.Number)
 	case p.Paused:

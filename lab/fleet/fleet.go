@@ -91,6 +91,8 @@ type Peer struct {
 	Alive   bool      `json:"alive"`
 	Paused  bool      `json:"paused"`
 	Started time.Time `json:"started"`
+	// OutOfReach says that Alive is false only because the lab cannot reach the peer. It may still run, behind a cut.
+	OutOfReach bool `json:"out_of_reach,omitempty"`
 }
 
 type Published = hook.Published
@@ -99,7 +101,7 @@ type Kind string
 
 const (
 	Started   Kind = "started"   // Peer has a new run, whose ID is Far
-	Ended     Kind = "ended"     // Peer's run has ended; Reason says how: kill, stop, crash, or Gone
+	Ended     Kind = "ended"     // Peer's run has ended; Reason says how: kill, stop, crash, Gone or Silent
 	Paused    Kind = "paused"    //
 	Resumed   Kind = "resumed"   //
 	Delivered Kind = "delivered" // Peer delivered Message of another peer
@@ -118,6 +120,9 @@ const (
 
 // Gone is how a run ended if that cannot be known.
 const Gone = "gone"
+
+// Silent ends the watching of a run that neither answers nor has closed its connections. The run itself may go on.
+const Silent = "silent"
 
 // Event is one thing that happened. It is a copy.
 type Event struct {

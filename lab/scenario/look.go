@@ -68,7 +68,7 @@ func (r *run) healed(ctx context.Context, by Mark) time.Duration {
 	defer cancel()
 	at := time.Duration(-1)
 	err := r.watch.Until(ctx, func(m *watch.Model) bool {
-		if f := m.Fault(string(fleet.Heal)); f != nil {
+		if f := m.FaultNumber(m.Made(fleet.Of(fleet.Heal))); f != nil {
 			at = time.UnixMicro(int64(f.At * 1000)).Sub(r.began)
 		}
 		return at >= by.At

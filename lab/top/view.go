@@ -138,6 +138,8 @@ func neighbors(links []watch.Link, n int) string {
 func State(p *watch.PeerView) string {
 	word := "runs"
 	switch {
+	case p.OutOfReach:
+		return "out of reach"
 	case !p.Alive:
 		return "ended"
 	case p.Paused:

@@ -42,7 +42,7 @@ func (m *Model) Flush(now time.Time) *Batch {
 	c := &m.changes
 	b := &Batch{State: State{
 		At: millis(now), Messages: m.changedMessages(), Events: c.events,
-		Discoveries: m.found.changed(), Heals: m.heals.changed(), Faults: m.faults.changed(),
+		Discoveries: m.found.changed(), Heals: m.heals.changed(), Faults: m.described(m.faults.changed()),
 	}}
 	c.events = nil
 	for _, p := range m.places {

@@ -27,6 +27,7 @@ const (
 	kindTwice      = "duplicated"
 	kindOrder      = "out-of-order"
 	kindUnexpected = "unexpected"
+	kindOutOfReach = "out-of-reach"
 	kindLog        = string(fleet.Log)
 )
 
@@ -71,8 +72,14 @@ func (m *Model) Event(e fleet.Event) {
 		if p.Run > 1 {
 			note.Text = "started again"
 		}
+		if n := len(p.runs); n > 1 && e.Far != "" && p.runs[n-2].id == e.Far {
+			note.Text = "answers again: it ran all the time"
+		}
 	case fleet.Ended:
 		note.Text = m.ended(p, &e)
+		if e.Reason == fleet.Silent {
+			note.Kind = kindOutOfReach
+		}
 	case fleet.Paused:
 		m.paused(p, e.At)
 		note.Text = "paused"
@@ -128,7 +135,11 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 	if how != fleet.Kill && how != fleet.Stop {
 		how = crash
 	}
+	if e.Reason == fleet.Silent {
+		how = silence
+	}
 	if p.Alive {
+		p.OutOfReach = how == silence
 		m.finish(p, e.At, string(how))
 		m.died(p, how, e.At)
 	}
@@ -137,6 +148,8 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 		return "was killed"
 	case how == fleet.Stop:
 		return "was stopped"
+	case how == silence:
+		return "is out of reach: the network to it is cut, or its machine is down"
 	case e.Reason == fleet.Gone:
 		return "has gone: nothing answers at its address"
 	}
@@ -145,9 +158,9 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 
 func healedText(e *fleet.Event) string {
 	switch e.Reason {
-	case "saturated":
+	case healSaturated:
 		return "has all the links there are to be had, " + quantity.Time(e.Took) + " after a loss"
-	case "alone":
+	case healAlone:
 		return "is alone: no peer is left to dial"
 	default:
 		return "has its links again, " + quantity.Time(e.Took) + " after a loss"

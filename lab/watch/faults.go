@@ -12,18 +12,25 @@ import (
 // crash is the fault of a peer that ended by itself.
 const crash fleet.FaultKind = "crash"
 
+// silence is the fault of a peer that the lab can no longer reach. It may still run.
+const silence fleet.FaultKind = "silence"
+
 // Fault is a fault, and how the mesh took it.
 type Fault struct {
 	Number int             `json:"n"`
 	At     float64         `json:"at"`
-	Kind   fleet.FaultKind `json:"kind"` // the fleet's, or crash
+	Kind   fleet.FaultKind `json:"kind"` // the fleet's, crash or silence
 	What   string          `json:"what"` // as a person would type it
 	Peers  []int           `json:"peers"`
 	Cut    bool            `json:"cut"` // since it, or still, the network is cut: then only each side can be whole
 	Recovery
 	Heals []int  `json:"heals"` // the healings that it caused
 	Trace string `json:"trace"`
+	Text  string `json:"text"` // how the mesh took it so far: see Aftermath
 
+	did     fleet.Fault // as the fleet made it; zero if it did not
+	wasCut  bool        // the network was cut before it
+	paused  bool        // a peer stayed paused through it
 	at      time.Time
 	lost    map[lostEnd]bool // ends of links that it breaks, at peers that have not noticed
 	near    map[int]bool     // the Neighbors
@@ -38,7 +45,7 @@ type Recovery struct {
 	Neighbors int     `json:"neighbors"`  // peers that were linked to those that it hit, and can notice
 	Links     int     `json:"links"`      // that it ended
 	Noticed   float64 `json:"noticed_ms"` // until the last of these neighbors knew
-	Slots     float64 `json:"slots_ms"`   // until the last healing that it caused was done
+	Slots     float64 `json:"slots_ms"`   // until the last healing that it caused had ended, with new links or without
 	Healed    float64 `json:"healed_ms"`  // until the mesh was whole again, or each side of it that is cut off on purpose
 	Flowed    float64 `json:"flowed_ms"`  // until the first message that was said after it was at every peer that can have it
 }
@@ -81,6 +88,7 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 			p.current().killedAt = at
 		}
 	}
+	wasCut := m.network.last().Cut()
 	if did.OfNetwork() {
 		m.network.add(at, m.network.last().With(did))
 		for k := range m.links {
@@ -91,7 +99,7 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 	if did.Kind == fleet.Start && !slices.ContainsFunc(m.places, func(p *place) bool { return p.current() != nil }) {
 		return // the first peers disturb no other
 	}
-	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), at: at}
+	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), at: at, did: did, wasCut: wasCut}
 	if did.Kind == fleet.Partition {
 		f.Peers = slices.Sorted(slices.Values(slices.Concat(did.Groups[1:]...)))
 	}
@@ -122,6 +130,9 @@ func (m *Model) openFault(f Fault) {
 	m.calm.end()
 	f.network = m.network.last()
 	f.Cut = f.network.Cut()
+	f.paused = slices.ContainsFunc(m.places, func(p *place) bool {
+		return p.Paused && (f.did.OfNetwork() || !slices.Contains(f.Peers, p.Number))
+	})
 	f.At, f.Recovery = millis(f.at), Unknown
 	if f.Peers == nil {
 		f.Peers = []int{}
@@ -153,7 +164,7 @@ func (f *Fault) done(m *Model) bool {
 		}
 		ok := true
 		switch f.Kind {
-		case fleet.Kill, fleet.Stop, crash:
+		case fleet.Kill, fleet.Stop, crash, silence:
 			ok = !p.Alive || p.Started.After(f.at)
 		case fleet.Start:
 			ok = p.Alive && !p.Started.Before(f.at.Add(-causeSlack))
@@ -173,8 +184,12 @@ func (f *Fault) done(m *Model) bool {
 func (f *Fault) shakes() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }
 
 // deadly reports whether the fault ends peers, and cuts whether it cuts the network.
-func (f *Fault) deadly() bool { return f.Kind == fleet.Kill || f.Kind == fleet.Stop || f.Kind == crash }
+func (f *Fault) deadly() bool { return deadly(f.Kind) }
 func (f *Fault) cuts() bool   { return f.Kind == fleet.Partition || f.Kind == fleet.Isolate }
+
+func deadly(k fleet.FaultKind) bool {
+	return k == fleet.Kill || k == fleet.Stop || k == crash || k == silence
+}
 
 // breaks reports whether the fault ends a link between two peers, of which the first can notice.
 func (f *Fault) breaks(near, far int) bool {
@@ -196,7 +211,11 @@ func (m *Model) markLost(f *Fault) {
 		}
 		for far := range p.ends {
 			if n := m.numberOf(far); n > 0 && f.breaks(p.Number, n) {
-				f.lost[lostEnd{p.Number, far}], f.near[p.Number] = true, true
+				f.lost[lostEnd{p.Number, far}] = true
+				// An isolated peer loses its links too, but it is not its own neighbor.
+				if f.Kind != fleet.Isolate || !slices.Contains(f.Peers, p.Number) {
+					f.near[p.Number] = true
+				}
 				links[pairOf(p.Number, n)] = true
 			}
 		}

@@ -29,7 +29,7 @@ type run struct {
 	number       int
 	id           string
 	began, ended time.Time // ended is zero while it lives
-	how          string    // it ended: kill, stop, crash
+	how          string    // it ended: kill, stop, crash, silence
 	killedAt     time.Time // when it was about to be killed, which may take a while; or zero
 }
 
@@ -125,6 +125,7 @@ func (m *Model) Peers(now time.Time, list []fleet.Peer) {
 		if c := p.current(); told.Run > 0 && (c == nil || told.Run > c.number) {
 			m.started(p, told.Run, told.Started)
 			p.Alive = told.Alive
+			p.OutOfReach = told.OutOfReach
 			if told.Paused {
 				m.paused(p, now)
 			}
@@ -153,6 +154,7 @@ func (m *Model) started(p *place, number int, at time.Time) {
 	p.runs = append(p.runs, run{number: number, began: at})
 	p.seen, p.Run, p.Alive, p.Paused, p.Started = true, number, true, false, at
 	p.ID, p.Addr, p.root, p.said, p.holds, p.counters, p.unreached = "", "", "", status{}, 0, Counters{}, false
+	p.OutOfReach = false
 	clear(p.seqs)
 	if at.After(m.measures.startedAt) {
 		m.measures.startedAt = at

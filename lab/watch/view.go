@@ -74,7 +74,7 @@ const (
 func (m *Model) State() *State {
 	s := m.Topology()
 	s.Messages, s.Events = m.newest(stateTrees), []Event{}
-	s.Discoveries, s.Heals, s.Faults = m.found.last(stateDiscoveries), m.heals.last(stateHeals), m.faults.last(stateFaults)
+	s.Discoveries, s.Heals, s.Faults = m.found.last(stateDiscoveries), m.heals.last(stateHeals), m.described(m.faults.last(stateFaults))
 	s.Events = append(s.Events, m.events.last(stateEvents)...)
 	s.Events = append(s.Events, m.logs.last(stateEvents/4)...)
 	slices.SortStableFunc(s.Events, func(a, b Event) int { return a.At.Compare(b.At) })
@@ -115,7 +115,7 @@ func (m *Model) viewPeer(p *place) PeerView {
 		Faults: m.network.last().On(p.Number), Part: m.parts.of[p.Number], Slots: p.said.slots,
 	}
 	v.Name = p.called()
-	if c := p.current(); c != nil && !p.Alive {
+	if c := p.current(); c != nil && !p.Alive && !p.OutOfReach {
 		v.Ended = c.how
 	}
 	return v
@@ -171,7 +171,7 @@ func (m *Model) viewMessage(msg *message) MessageView {
 	return v
 }
 
-// Fault is the newest fault that people write like that, or nil.
+// Fault is the newest fault that people write like that, or nil. To follow one fault, use Made and FaultNumber.
 func (m *Model) Fault(what string) *Fault {
 	for i := len(m.faults.list) - 1; i >= 0; i-- {
 		if f := &m.faults.list[i]; f.What == what {

@@ -253,6 +253,7 @@ func (b *Places[R]) Began(p *Place[R], r R, run int) {
 	b.Mu.Lock()
 	p.Run = r
 	p.Info.Run, p.Info.Alive, p.Info.Paused, p.Info.Started = run, true, false, time.Now()
+	p.Info.OutOfReach = false
 	e := fleet.Event{At: p.Info.Started, Kind: fleet.Started, Peer: p.Info.Number, Run: run, Far: p.Info.ID}
 	b.Mu.Unlock()
 	b.Emit(e)
@@ -266,6 +267,7 @@ func (b *Places[R]) Over(p *Place[R], run int, at time.Time, how string) {
 		return
 	}
 	p.Info.Alive, p.Info.Paused = false, false
+	p.Info.OutOfReach = how == fleet.Silent
 	b.Mu.Unlock()
 	b.Emit(fleet.Event{At: at, Kind: fleet.Ended, Peer: p.Info.Number, Run: run, Reason: how})
 }

@@ -2,8 +2,9 @@
 // compose project, and the neighbors that these report. It knows them by their HTTP APIs alone, so it is an eye without
 // a hand: nothing can be broken.
 //
-// A peer that answers has a place. One that no longer accepts connections has ended, and one that accepts them and does
-// not answer is paused. When what comes and goes is known to a quarter of a second, messages at once.
+// A peer that answers has a place. One that has closed its connections has ended. One that accepts connections and does
+// not answer is paused. One that does neither is out of reach.
+// When what comes and goes is known to a quarter of a second, messages at once.
 package replicas
 
 import (

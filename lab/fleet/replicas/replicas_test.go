@@ -379,7 +379,12 @@ func TestVanishes(t *testing.T) {
 	s.waitKind(fleet.Started, 2, 1)
 	two.gate.pause(true)
 	one.gate.vanish()
-	s.waitKind(fleet.Ended, 1, 1)
+	if e := s.waitKind(fleet.Ended, 1, 1); e.Reason != fleet.Silent || !s.Peers()[0].OutOfReach {
+		t.Errorf("it runs behind a cut, and the fleet says %+v of %+v", e, s.Peers()[0])
+	}
+	if _, err := s.Status(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "is out of reach") {
+		t.Errorf("asked for its status: %v", err)
+	}
 	s.waitKind(fleet.Paused, 2, 1)
 	two.gate.vanish()
 	s.waitKind(fleet.Ended, 2, 1)

@@ -54,18 +54,19 @@ func (f *Fleet) meet(ctx context.Context, at netip.AddrPort, waits *time.Time) {
 		return
 	}
 	*waits = time.Time{}
-	if ended := r.watch(ctx); ctx.Err() == nil {
+	ended, how := r.watch(ctx)
+	if ctx.Err() == nil {
 		f.Mu.Lock()
 		r.ended = ended
 		f.Mu.Unlock()
-		f.Over(r.place, r.run, ended, fleet.Gone) // how cannot be known
+		f.Over(r.place, r.run, ended, how)
 	}
 }
 
 func (r *run) told(e *hook.Event) { r.fleet.Emit(base.Event(r.number, r.run, e)) }
 
-// watch looks and listens until the run is over, and returns when that was.
-func (r *run) watch(ctx context.Context) time.Time {
+// watch looks and listens until the run is over, and returns when that was and how: fleet.Gone or fleet.Silent.
+func (r *run) watch(ctx context.Context) (time.Time, string) {
 	for {
 		streams, silent := context.WithCancel(ctx)
 		var listening sync.WaitGroup
@@ -75,12 +76,12 @@ func (r *run) watch(ctx context.Context) time.Time {
 			last = time.Now()
 			silent()
 		})
-		gone := r.look(streams)
+		how := r.look(streams)
 		at := time.Now()
 		r.eye.Hush()
 		listening.Wait()
-		if gone || ctx.Err() != nil {
-			return at
+		if how != "" || ctx.Err() != nil {
+			return at, how
 		}
 		// It has died, or we have read too slowly.
 		s, err := r.eye.Begin(ctx, acceptWithin)
@@ -89,15 +90,15 @@ func (r *run) watch(ctx context.Context) time.Time {
 				r.eye.Hush()
 				r.eye.Listen()
 			}
-			return last
+			return last, fleet.Gone
 		}
 		r.fleet.Emit(fleet.Event{At: time.Now(), Kind: fleet.Missed, Peer: r.number, Run: r.run, Count: 1})
 	}
 }
 
-// look looks until the peer's stream ends, which ends ctx, and reports whether the peer is known to have gone. A peer that
+// look looks until the peer's stream ends, which ends ctx, and returns how the run is over, if that is known. A peer that
 // accepts connections and does not answer is paused: it answers an open question as soon as it goes on.
-func (r *run) look(ctx context.Context) (gone bool) {
+func (r *run) look(ctx context.Context) (how string) {
 	for ctx.Err() == nil {
 		asked, cancel := context.WithTimeout(ctx, answerWithin)
 		s, err := r.eye.Look(asked)
@@ -110,18 +111,22 @@ func (r *run) look(ctx context.Context) (gone bool) {
 			r.fleet.Mu.Unlock()
 			r.fleet.setPaused(r, false)
 		case errors.Is(err, hook.ErrAnother):
-			return true
+			return fleet.Gone
 		case ctx.Err() != nil:
-			return false
+			return ""
 		case !r.accepts(ctx):
-			return ctx.Err() == nil
+			// A process that ends closes the stream. If the stream stays open, nothing says that the peer has ended.
+			if r.fleet.Sleep(ctx, acceptWithin) != nil {
+				return ""
+			}
+			return fleet.Silent
 		case late:
 			r.fleet.setPaused(r, true)
 			continue
 		}
 		r.fleet.Sleep(ctx, hook.LookEvery)
 	}
-	return false
+	return ""
 }
 
 // accepts reports whether the peer's kernel, at least, opens a connection.

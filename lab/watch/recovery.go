@@ -1,0 +1,128 @@
+package watch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// Aftermath is how the mesh took one fault. String turns it into the sentence that commands and the page show.
+type Aftermath struct {
+	Kind   fleet.FaultKind
+	Peers  int  // how many the fault hit
+	Cut    bool // the network was cut after the fault
+	WasCut bool // the network was cut before it
+	Paused bool // a peer stayed paused through it
+	Recovery
+	Saturated int // peers that found fewer peers to dial than they open links
+	Alone     int // peers that found none, and had no link left
+
+	// The rest is set by a caller that waited for the recovery.
+	Waited   time.Duration // the limit of the wait; zero leaves out what has not happened yet
+	Probed   bool          // the lab published a message to see whether messages flow
+	Deserted bool          // no peer is running
+	Flaw     string        // why the mesh is not whole
+	NewRoot  string        // the name of the peer that took the root's place
+}
+
+// Ends reports whether the fault ends peers.
+func (a Aftermath) Ends() bool { return deadly(a.Kind) }
+
+// Breaks reports whether the fault can break links.
+func (a Aftermath) Breaks() bool { return a.Ends() || a.cuts() || a.Kind == fleet.Pause }
+
+func (a Aftermath) cuts() bool { return fleet.Fault{Kind: a.Kind}.Cuts() }
+
+// Recovered reports whether the mesh is whole, as far as it can be, and messages flow.
+func (a Aftermath) Recovered() bool {
+	return a.Deserted || a.Healed >= 0 && (!a.Probed || a.Flowed >= 0)
+}
+
+// String describes the aftermath, in lower case and without a full stop. It is empty while nothing is known.
+func (a Aftermath) String() string {
+	if a.Deserted {
+		return "no peer is running any more"
+	}
+	clauses := []string{a.noticed(), a.flowed(), a.relinked(), a.whole()}
+	if a.NewRoot != "" {
+		clauses = append(clauses, a.NewRoot+" is root")
+	}
+	clauses = slices.DeleteFunc(clauses, func(c string) bool { return c == "" })
+	return strings.Join(clauses, "; ")
+}
+
+func (a Aftermath) noticed() string {
+	neighbors := "their " + quantity.Count(a.Neighbors, "neighbor")
+	if a.Peers == 1 {
+		neighbors = "its " + quantity.Count(a.Neighbors, "neighbor")
+	}
+	links := quantity.Count(a.Links, "link")
+	switch {
+	case !a.Breaks():
+		return ""
+	case a.Neighbors == 0 && a.Links == 0:
+		return "no link was lost"
+	case a.Neighbors == 0 && !a.cuts():
+		return "no neighbor is left to notice"
+	case a.Noticed < 0 && a.Waited == 0:
+		return ""
+	case a.Noticed < 0 && a.cuts():
+		return fmt.Sprintf("not all of the %s across were given up within %v", links, a.Waited)
+	case a.Noticed < 0:
+		return fmt.Sprintf("not all of %s noticed within %v", neighbors, a.Waited)
+	case a.cuts() && a.Links == 1:
+		return "the link across was given up at both ends within " + quantity.Millis(a.Noticed)
+	case a.cuts():
+		return fmt.Sprintf("the %s across were given up at both ends within %s", links, quantity.Millis(a.Noticed))
+	}
+	return neighbors + " noticed in " + quantity.Millis(a.Noticed)
+}
+
+func (a Aftermath) flowed() string {
+	where := "everywhere"
+	if a.Cut || a.Paused || a.Kind == fleet.Pause {
+		where = "at every peer that it can reach now"
+	}
+	switch {
+	case a.Flowed < 0 && a.Probed:
+		return fmt.Sprintf("a message was not %s after %v", where, a.Waited)
+	case a.Flowed < 0, a.cuts():
+		return ""
+	case a.Breaks():
+		return "messages flowed again after " + quantity.Millis(a.Flowed)
+	}
+	return fmt.Sprintf("a message was %s after %s", where, quantity.Millis(a.Flowed))
+}
+
+// relinked says how the search for new links ended. The end of a search is not always a success.
+func (a Aftermath) relinked() string {
+	switch {
+	case a.Alone > 0:
+		return quantity.Count(a.Alone, "peer") + " had no link left"
+	case !a.Ends() || a.Slots < 0:
+		return ""
+	case a.Saturated > 0:
+		return "peers had opened all the links that they could after " + quantity.Millis(a.Slots)
+	}
+	return "outgoing links were replaced after " + quantity.Millis(a.Slots)
+}
+
+func (a Aftermath) whole() string {
+	switch {
+	case a.Healed < 0 && a.Waited == 0:
+		return ""
+	case a.Healed < 0:
+		return fmt.Sprintf("the mesh was not whole after %v: %s", a.Waited, a.Flaw)
+	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
+		return "the mesh was whole already"
+	case a.Ends() && a.Waited > 0:
+		return "" // that messages flow again says it
+	case a.Cut:
+		return "each side was whole after " + quantity.Millis(a.Healed)
+	}
+	return "the mesh was whole after " + quantity.Millis(a.Healed)
+}
