@@ -26,7 +26,7 @@ type runCmd struct {
 	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Folders are kept of those that fail." placeholder:"A..B"`
 	Out    string         `help:"The folder for the evidence. One that holds an earlier run is made anew. Default: one among the system's temporary ones." placeholder:"DIR"`
 	openFlag
-	Image string `help:"With --engine docker: the containers' image. It may be of another system: see SCENARIOS.md." default:"${image}" placeholder:"IMAGE"`
+	Image string `help:"With --engine docker: the containers' image. It may be of another system: see docs/other-systems.md." default:"${image}" placeholder:"IMAGE"`
 	JSON  bool   `help:"The verdict as one JSON object on standard output; one for each run, if there are several."`
 }
 

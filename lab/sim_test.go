@@ -297,15 +297,15 @@ func TestCurve(t *testing.T) {
 	}
 }
 
-// What SIMULATOR.md shows of a command is what the command prints, but for the figures beneath it, of which some are of
+// What docs/simulator.md shows of a command is what the command prints, but for the figures beneath it, of which some are of
 // this machine. After a change of the protocol the command is run again, and what it says goes there.
 func TestTheManualShowsWhatIsPrinted(t *testing.T) {
 	t.Parallel()
-	b, err := os.ReadFile("SIMULATOR.md")
+	b, err := os.ReadFile("../docs/simulator.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown := regexp.MustCompile("(?m)^    go run \\./lab (sim .*)\n\n```\n((?s:.*?))```$").FindAllStringSubmatch(string(b), -1)
+	shown := regexp.MustCompile("(?m)^go run \\./lab (sim .*)\n```\n\n```text\n((?s:.*?))```$").FindAllStringSubmatch(string(b), -1)
 	if len(shown) == 0 {
 		t.Fatal("the manual shows nothing")
 	}
@@ -315,7 +315,7 @@ func TestTheManualShowsWhatIsPrinted(t *testing.T) {
 			code, out, _ := runLab(t, t.Context(), strings.Fields(m[1])...)
 			story, _, _ := strings.Cut(out, "\n\npublished")
 			if code != 0 || story+"\n" != m[2] {
-				t.Errorf("exit %d, and it prints\n%s\nwhere SIMULATOR.md has\n%s", code, story, m[2])
+				t.Errorf("exit %d, and it prints\n%s\nwhere docs/simulator.md has\n%s", code, story, m[2])
 			}
 		})
 	}

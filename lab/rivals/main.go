@@ -132,7 +132,7 @@ func (c choice) compare(ctx context.Context) error {
 		c.writeCuts(ctx, os.Stdout, rows)
 	}
 	if len(os.Args) == 1 { // the picture is of all systems, and of the cut of a minute
-		if _, err := plots.Write(".", c.picture(rows)); err != nil {
+		if _, err := plots.Write("../../docs/pictures", c.picture(rows)); err != nil {
 			return err
 		}
 	}

@@ -22,17 +22,17 @@ func TestForeign(t *testing.T) {
 	t.Run("ends", func(t *testing.T) { t.Parallel(); ends(t, helper) })
 }
 
-// documented builds the peer that SCENARIOS.md shows, from its text alone, and runs its scenario.
+// documented builds the peer that docs/other-systems.md shows, from its text alone, and runs its scenario.
 func documented(t *testing.T, helper string) {
-	text, err := os.ReadFile("../SCENARIOS.md")
+	text, err := os.ReadFile("../../docs/other-systems.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(text), "## Peers of another system")
+	_, section, _ := strings.Cut(string(text), "## An example")
 	block := func(language string) string {
 		m := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(section)
 		if m == nil {
-			t.Fatalf("SCENARIOS.md shows no %s for a peer of another system", language)
+			t.Fatalf("docs/other-systems.md shows no %s for a peer of another system", language)
 		}
 		return m[1]
 	}

@@ -1,4 +1,4 @@
-# Alerting rules for Prometheus. The table of all metrics is peer/telemetry/METRICS.md. Each mesh is a job of its own.
+# Alerting rules for Prometheus. docs/alerts.md says what to do at each. Each mesh is a job of its own.
 groups:
   - name: hearsay
     rules:

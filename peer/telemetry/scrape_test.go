@@ -14,7 +14,7 @@ import (
 	"hearsay/peer/overlay"
 )
 
-var update = flag.Bool("update", false, "write the table in METRICS.md anew")
+var update = flag.Bool("update", false, "write the table in docs/reference/metrics.md anew")
 
 // scraped is what a peer without any OTEL_ variable answers to GET /metrics.
 func scraped(t *testing.T) string {
@@ -35,7 +35,7 @@ func scraped(t *testing.T) string {
 
 // The table of all metrics is that of the instruments.
 func TestTableOfMetrics(t *testing.T) {
-	const path, head = "METRICS.md", "| metric | kind | labels | |\n|---|---|---|---|\n"
+	const path, head = "../../docs/reference/metrics.md", "| metric | kind | labels | |\n|---|---|---|---|\n"
 	page := scraped(t)
 	kinds, labels := map[string]string{}, map[string][]string{}
 	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+) (\S+)$`).FindAllStringSubmatch(page, -1) {

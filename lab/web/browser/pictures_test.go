@@ -21,9 +21,9 @@ import (
 	"hearsay/lab/watch"
 )
 
-// The pictures of the page that the README shows, of peers that are processes:
+// The pictures of the page that the manual shows, of peers that are processes:
 //
-//	go test -run TestPictures -pictures ../pictures .
+//	go test -run TestPictures -pictures ../../../docs/pictures .
 var pictures = flag.String("pictures", "", "write pictures of the page into this folder")
 
 func TestMain(m *testing.M) {

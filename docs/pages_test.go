@@ -1,0 +1,163 @@
+package docs
+
+import (
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/text"
+)
+
+// repo is the whole repository. All paths in these tests start at its top.
+var repo = os.DirFS("..")
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	content, err := fs.ReadFile(repo, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+// files lists the files beneath the folders whose names end with suffix.
+func files(t *testing.T, suffix string, folders ...string) []string {
+	t.Helper()
+	var found []string
+	for _, folder := range folders {
+		err := fs.WalkDir(repo, folder, func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() && strings.HasSuffix(name, suffix) {
+				found = append(found, name)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return found
+}
+
+// A page is what a Markdown file links to, and what can be linked to in it.
+type page struct {
+	links   []string
+	anchors []string
+}
+
+func parsePage(t *testing.T, name string) page {
+	t.Helper()
+	source := []byte(read(t, name))
+	parser := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser()
+	var p page
+	err := ast.Walk(parser.Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if !entering {
+			return ast.WalkContinue, nil
+		}
+		switch n := n.(type) {
+		case *ast.Link:
+			p.links = append(p.links, string(n.Destination))
+		case *ast.Image:
+			p.links = append(p.links, string(n.Destination))
+		case *ast.Heading:
+			p.anchors = append(p.anchors, anchor(string(n.Lines().Value(source)), p.anchors))
+		}
+		return ast.WalkContinue, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+var notInAnchor = regexp.MustCompile(`[^\pL\pN _-]`)
+
+// anchor is the one that GitHub gives a heading. A repeated one gets a number.
+func anchor(heading string, taken []string) string {
+	base := notInAnchor.ReplaceAllString(strings.ToLower(heading), "")
+	base = strings.ReplaceAll(base, " ", "-")
+	name := base
+	for i := 1; slices.Contains(taken, name); i++ {
+		name = fmt.Sprintf("%s-%d", base, i)
+	}
+	return name
+}
+
+// localLinks returns a page's links into the repository, with paths from its top.
+func localLinks(t *testing.T, name string) []*url.URL {
+	t.Helper()
+	var local []*url.URL
+	for _, link := range parsePage(t, name).links {
+		target, err := url.Parse(link)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if target.IsAbs() {
+			continue
+		}
+		if target.Path == "" {
+			target.Path = name
+		} else {
+			target.Path = path.Join(path.Dir(name), target.Path)
+		}
+		local = append(local, target)
+	}
+	return local
+}
+
+func allPages(t *testing.T) []string {
+	t.Helper()
+	return append(files(t, ".md", "docs"), "README.md", "SECURITY.md")
+}
+
+func TestLinksAndAnchorsResolve(t *testing.T) {
+	for _, name := range allPages(t) {
+		for _, target := range localLinks(t, name) {
+			if _, err := fs.Stat(repo, target.Path); err != nil {
+				t.Errorf("%s links to %s, which does not exist", name, target.Path)
+				continue
+			}
+			if target.Fragment != "" && !slices.Contains(parsePage(t, target.Path).anchors, target.Fragment) {
+				t.Errorf("%s links to %s, but that page has no such heading", name, target)
+			}
+		}
+	}
+}
+
+func TestREADMEListsEveryPage(t *testing.T) {
+	listed := map[string]bool{"README.md": true}
+	for _, target := range localLinks(t, "README.md") {
+		listed[target.Path] = true
+	}
+	for _, name := range allPages(t) {
+		if !listed[name] {
+			t.Errorf("add %s to the table of pages in README.md", name)
+		}
+	}
+}
+
+func TestNoPageLiesAmongTheCode(t *testing.T) {
+	for _, name := range files(t, ".md", "peer", "lab", "integration") {
+		t.Errorf("move %s into docs/", name)
+	}
+}
+
+func TestCodeNamesPagesThatExist(t *testing.T) {
+	pageName := regexp.MustCompile(`\bdocs/[\w/-]+\.md\b`)
+	names := append(files(t, ".go", "peer", "lab", "integration"), files(t, "", "peer/deploy")...)
+	for _, name := range names {
+		for _, named := range pageName.FindAllString(read(t, name), -1) {
+			if _, err := fs.Stat(repo, named); err != nil {
+				t.Errorf("%s names %s, which does not exist", name, named)
+			}
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package docs
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// This file finds out what the programs offer: from their help, their output and their source.
+
+// build builds peer or lab, and returns the program's path.
+func build(t *testing.T, name string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), name)
+	// The flags are those of the images, so that the build cache has the packages already.
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "hearsay/"+name)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", name, err, out)
+	}
+	return program
+}
+
+func output(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, out)
+	}
+	return string(out)
+}
+
+// matches returns the first group of each match, sorted and without repeats.
+func matches(pattern, text string) []string {
+	var found []string
+	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		found = append(found, m[1])
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+// A command is what --help says of one.
+type command struct {
+	name      string // such as "sim check"
+	flags     []string
+	variables []string
+}
+
+func commandsOf(t *testing.T, program string) []command {
+	t.Helper()
+	_, list, _ := strings.Cut(output(t, program, "--help"), "Commands:\n")
+	var all []command
+	for _, name := range matches(`(?m)^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*)`, list) {
+		help := output(t, program, append(strings.Fields(name), "--help")...)
+		c := command{name: name, variables: matches(`\$([A-Z][A-Z_]+)`, help)}
+		for _, flag := range matches(`(?m)^ {2,6}(?:-\w, )?--((?:\[no-\])?[a-z][a-z0-9-]*)`, help) {
+			plain, negatable := strings.CutPrefix(flag, "[no-]")
+			c.flags = append(c.flags, "--"+plain)
+			if negatable {
+				c.flags = append(c.flags, "--no-"+plain)
+			}
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// source is the Go code beneath some folders, without tests.
+type source []*ast.File
+
+func sourceOf(t *testing.T, folders ...string) source {
+	t.Helper()
+	var s source
+	for _, name := range files(t, ".go", folders...) {
+		// The programs in lab/rivals are other systems.
+		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "lab/rivals/") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, read(t, name), parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s = append(s, file)
+	}
+	return s
+}
+
+// nodes returns all nodes of one type.
+func nodes[N ast.Node](s source) []N {
+	var found []N
+	for _, file := range s {
+		for n := range ast.Preorder(file) {
+			if n, ok := n.(N); ok {
+				found = append(found, n)
+			}
+		}
+	}
+	return found
+}
+
+// literal returns the value of a string literal, and "" for anything else.
+func literal(e ast.Expr) string {
+	lit, ok := e.(*ast.BasicLit)
+	if !ok || lit.Kind != token.STRING {
+		return ""
+	}
+	value, err := strconv.Unquote(lit.Value)
+	if err != nil {
+		return ""
+	}
+	return value
+}
+
+// literals returns the string literals that match the pattern as a whole.
+func (s source) literals(pattern string) []string {
+	var lines []string
+	for _, lit := range nodes[*ast.BasicLit](s) {
+		lines = append(lines, strings.ReplaceAll(literal(lit), "\n", " "))
+	}
+	return matches(`(?m)^(`+pattern+`)$`, strings.Join(lines, "\n"))
+}
+
+// nameOf returns the last name in x or a.b.x.
+func nameOf(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.SelectorExpr:
+		return e.Sel.Name
+	}
+	return ""
+}
+
+// arguments returns the string literals that functions of these names get as their first argument.
+func (s source) arguments(functions ...string) []string {
+	var found []string
+	for _, call := range nodes[*ast.CallExpr](s) {
+		if slices.Contains(functions, nameOf(call.Fun)) && len(call.Args) > 0 && literal(call.Args[0]) != "" {
+			found = append(found, literal(call.Args[0]))
+		}
+	}
+	return found
+}
+
+// keys returns the string literals with which maps of this name are indexed.
+func (s source) keys(name string) []string {
+	var found []string
+	for _, index := range nodes[*ast.IndexExpr](s) {
+		if nameOf(index.X) == name && literal(index.Index) != "" {
+			found = append(found, literal(index.Index))
+		}
+	}
+	return found
+}
+
+// constants returns the string constants whose names match the pattern.
+func (s source) constants(pattern string) []string {
+	declared := map[string]ast.Expr{}
+	for _, spec := range nodes[*ast.ValueSpec](s) {
+		if len(spec.Values) == 1 {
+			declared[spec.Names[0].Name] = spec.Values[0]
+		}
+	}
+	var value func(ast.Expr) string
+	value = func(e ast.Expr) string {
+		switch e := e.(type) {
+		case *ast.BinaryExpr:
+			return value(e.X) + value(e.Y)
+		case *ast.Ident:
+			return literal(declared[e.Name])
+		}
+		return literal(e)
+	}
+	wanted := regexp.MustCompile(pattern)
+	var found []string
+	for name, e := range declared {
+		if wanted.MatchString(name) && value(e) != "" {
+			found = append(found, value(e))
+		}
+	}
+	return found
+}
+
+// unlisted returns the flags and commands that work, but that --help does not show.
+func (s source) unlisted(program string) []string {
+	var found []string
+	for _, field := range nodes[*ast.Field](s) {
+		if field.Tag == nil || len(field.Names) == 0 {
+			continue
+		}
+		tag := reflect.StructTag(literal(field.Tag))
+		prefix := "--"
+		if _, isCommand := tag.Lookup("cmd"); isCommand {
+			prefix = program + " "
+		}
+		for alias := range strings.FieldsFuncSeq(tag.Get("aliases"), func(r rune) bool { return r == ',' }) {
+			found = append(found, prefix+alias)
+		}
+		if _, hidden := tag.Lookup("hidden"); hidden {
+			found = append(found, prefix+flagName(field.Names[0].Name, tag))
+		}
+	}
+	return found
+}
+
+// flagName is what the command line calls a field.
+func flagName(field string, tag reflect.StructTag) string {
+	if name := tag.Get("name"); name != "" {
+		return name
+	}
+	return strings.ToLower(regexp.MustCompile(`([a-z])([A-Z])`).ReplaceAllString(field, "$1-$2"))
+}
+
+// jsonFields adds the JSON fields of a type to fields, under the name of the object that has them.
+func jsonFields(fields map[string][]string, object string, t reflect.Type) {
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct {
+		return
+	}
+	for _, field := range reflect.VisibleFields(t) {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if name == "" || name == "-" {
+			continue
+		}
+		fields[object] = append(fields[object], name)
+		jsonFields(fields, name, field.Type)
+	}
+}

@@ -1,0 +1,192 @@
+package docs
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// The table of metrics is generated from a peer's /metrics: TestTableOfMetrics, in peer/telemetry, checks it.
+
+// mentions reports whether the text has the name as code: alone, or before its arguments.
+func mentions(text, name string) bool {
+	return strings.Contains(text, "`"+name+"`") || strings.Contains(text, "`"+name+" ")
+}
+
+// wantAll fails for each name that the page does not mention.
+func wantAll(t *testing.T, page, what string, names []string) {
+	t.Helper()
+	if len(names) == 0 {
+		t.Errorf("no %s was found in the programs, so this test no longer sees them", what)
+	}
+	text := read(t, page)
+	for _, name := range names {
+		if !mentions(text, name) {
+			t.Errorf("%s lacks the %s `%s`", page, what, name)
+		}
+	}
+}
+
+// wantOnly fails for each of the documented names that the programs do not have.
+func wantOnly(t *testing.T, page, what string, documented, real []string) {
+	t.Helper()
+	for _, name := range documented {
+		if !slices.Contains(real, name) {
+			t.Errorf("%s has the %s `%s`, which does not exist", page, what, name)
+		}
+	}
+}
+
+// sections splits a page at its headings. The first section is what stands before them.
+func sections(text string) []string {
+	return regexp.MustCompile(`(?m)^## `).Split(text, -1)
+}
+
+func TestReferenceOfPeer(t *testing.T) {
+	t.Parallel()
+	checkCommands(t, "peer", build(t, "peer"), sourceOf(t, "peer/cli"))
+}
+
+func TestReferenceOfLab(t *testing.T) {
+	t.Parallel()
+	lab := build(t, "lab")
+	checkCommands(t, "lab", lab, sourceOf(t, "lab"))
+	checkTrace(t, lab)
+}
+
+// checkCommands wants each flag in a section that also names its command: --json of one command says nothing of another's.
+func checkCommands(t *testing.T, name, program string, code source) {
+	t.Helper()
+	page := "docs/reference/" + name + ".md"
+	text := read(t, page)
+	unlisted := code.unlisted(name)
+	var commands, flags, variables []string
+	for _, c := range commandsOf(t, program) {
+		full := name + " " + c.name
+		commands = append(commands, full)
+		flags = append(flags, c.flags...)
+		variables = append(variables, c.variables...)
+		parts := sections(text)
+		about := parts[0] // has the flags of all commands
+		for _, part := range parts[1:] {
+			if mentions(part, full) {
+				about += part
+			}
+		}
+		for _, flag := range c.flags {
+			if !mentions(about, flag) {
+				t.Errorf("%s lacks `%s` in a section that names `%s`", page, flag, full)
+			}
+		}
+	}
+	wantAll(t, page, "command", commands)
+	wantAll(t, page, "variable", variables)
+	wantAll(t, page, "hidden flag or command", unlisted)
+	wantOnly(t, page, "flag", matches("(?m)^\\| `(--[a-z-]+)`", text), append(flags, unlisted...))
+}
+
+// checkTrace looks for the spans, events and attributes of a simulated run, which has the peers' own code make them.
+func checkTrace(t *testing.T, lab string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "spans.json")
+	output(t, lab, "sim", "--peers", "20", "--messages", "5", "--kill", "30%", "--trace", file)
+	trace, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const page = "docs/reference/telemetry.md"
+	wantAll(t, page, "span or event", matches(`"name": ?"([a-z -]+)"`, string(trace)))
+	wantAll(t, page, "attribute", matches(`"key": ?"((?:hearsay|messaging|network|error)\.[^"]+)"`, string(trace)))
+}
+
+func TestReferenceOfSpans(t *testing.T) {
+	const page = "docs/reference/telemetry.md"
+	code := sourceOf(t, "peer/telemetry")
+	wantAll(t, page, "span", code.constants(`^name[A-Z]`))
+	wantAll(t, page, "event", code.constants(`^event[A-Z]`))
+	metrics := read(t, "docs/reference/metrics.md")
+	isLabel := func(key string) bool {
+		return regexp.MustCompile(`\b` + strings.ReplaceAll(key, ".", "_") + `\b`).MatchString(metrics)
+	}
+	wantAll(t, page, "attribute", slices.DeleteFunc(code.arguments("Key"), isLabel))
+}
+
+func TestReferenceOfVariables(t *testing.T) {
+	code := sourceOf(t, "peer", "lab")
+	variables := code.arguments("Getenv", "LookupEnv")
+	variables = append(variables, code.literals(`(?:OTEL|PEER|LAB)_[A-Z_]*[A-Z]`)...)
+	variables = append(variables, matches(`\$\{([A-Z_]+)`, read(t, "compose.yaml"))...)
+	var reference string
+	for _, page := range files(t, ".md", "docs/reference") {
+		reference += read(t, page)
+	}
+	for _, name := range variables {
+		if !mentions(reference, name) {
+			t.Errorf("docs/reference lacks the variable `%s`", name)
+		}
+	}
+}
+
+func TestReferenceOfRoutes(t *testing.T) {
+	const route = `(?:GET|HEAD|POST|PUT|PATCH|DELETE) /[\w/{}$.-]*`
+	for folder, page := range map[string]string{"peer": "docs/reference/http.md", "lab": "docs/reference/lab.md"} {
+		var routes []string
+		for _, pattern := range sourceOf(t, folder).literals(route) {
+			routes = append(routes, strings.TrimSuffix(pattern, "{$}"))
+		}
+		wantAll(t, page, "route", routes)
+		wantOnly(t, page, "route", matches("(?m)^\\| `("+route+")`", read(t, page)), routes)
+	}
+}
+
+func TestReferenceOfMessage(t *testing.T) {
+	fields := map[string][]string{}
+	jsonFields(fields, "", reflect.TypeFor[api.Message]())
+	jsonFields(fields, "", reflect.TypeFor[api.Published]())
+	wantAll(t, "docs/reference/http.md", "field", fields[""])
+}
+
+// Each object of the status has a section under its own name, which has its fields.
+func TestReferenceOfStatus(t *testing.T) {
+	const page = "docs/reference/status.md"
+	parts := sections(read(t, page))
+	about := map[string]string{"": parts[0]}
+	for _, part := range parts[1:] {
+		heading, _, _ := strings.Cut(part, "\n")
+		about[heading] = part
+	}
+	fields := map[string][]string{}
+	jsonFields(fields, "", reflect.TypeFor[node.Status]())
+	for object, names := range fields {
+		for _, name := range names {
+			if !mentions(about[object], name) && about[name] == "" {
+				t.Errorf("%s lacks the field `%s` in the section %q", page, name, object)
+			}
+		}
+	}
+
+	var reasons []string
+	for _, reason := range wire.Reasons() {
+		reasons = append(reasons, string(reason))
+	}
+	wantAll(t, page, "reason", reasons)
+	code := sourceOf(t, "peer")
+	wantAll(t, page, "limit", append(code.arguments("limit"), code.keys("Limits")...))
+}
+
+func TestEveryAlertHasARunbook(t *testing.T) {
+	const page = "docs/alerts.md"
+	alerts := matches(`alert: (\w+)`, read(t, "peer/deploy/alerts.yaml"))
+	runbooks := matches(`(?m)^## (Hearsay\w+)$`, read(t, page))
+	if len(alerts) == 0 || !slices.Equal(alerts, runbooks) {
+		t.Errorf("%s has sections for %v, and the alerts are %v", page, runbooks, alerts)
+	}
+}
