@@ -140,6 +140,9 @@ func TestReferenceOfRoutes(t *testing.T) {
 	for folder, page := range map[string]string{"peer": "docs/reference/http.md", "lab": "docs/reference/lab.md"} {
 		var routes []string
 		for _, pattern := range sourceOf(t, folder).literals(route) {
+			if pattern == "POST /" {
+				continue // only the start of a pattern: that of gRPC, whose rest is a constant of another module
+			}
 			routes = append(routes, strings.TrimSuffix(pattern, "{$}"))
 		}
 		wantAll(t, page, "route", routes)
