@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"time"
+
+	"hearsay/peer/wire"
 )
 
 // PublishAll publishes as many of the texts as there is room for, in one call, which no program can.
@@ -16,7 +18,7 @@ func (n *Node) PublishAll(texts [][]byte) (published int) {
 		if q.room != nil {
 			break
 		}
-		q.add(publication{text: text})
+		q.add(text, wire.Context{})
 		published++
 	}
 	return published
@@ -30,6 +32,6 @@ func (n *Node) PublishAfterStall(stall time.Duration, text []byte) time.Time {
 	defer q.mu.Unlock()
 	q.signal()
 	time.Sleep(stall)
-	q.add(publication{text: text})
+	q.add(text, wire.Context{})
 	return time.Now()
 }

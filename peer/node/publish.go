@@ -48,8 +48,8 @@ const (
 
 // publication is a message on its way to the loop.
 type publication struct {
-	text   []byte
-	parent wire.Context
+	from, to int // its text, in the texts of its batch
+	parent   wire.Context
 }
 
 // outgoing is where messages wait for the loop, which takes all at once. They are numbered as they come, so that
@@ -57,21 +57,23 @@ type publication struct {
 type outgoing struct {
 	mu      sync.Mutex
 	waiting []publication
-	bytes   int // in the log
-	most    int // of them
+	texts   []byte // of waiting, side by side
+	bytes   int    // in the log
+	most    int    // of them
 	origin  wire.Origin
 	next    uint64        // the number of the next message
 	room    chan struct{} // closed when there is room again; nil while there is
 	closed  bool
 	ready   chan struct{} // tells the loop
 
-	taken []publication // of the loop alone: not yet accepted by the core
+	taken      []publication // of the loop alone: not yet accepted by the core
+	takenTexts []byte        // of taken
 }
 
 // Publish sends text to every peer. It returns as soon as the message is numbered and kept, and waits only while
 // more is on its way than other peers can take. An error means that the message was not accepted: ErrTooLong,
-// ErrClosed, or the context's. The span in ctx, if there is one, becomes the parent of the message's. The node
-// keeps text: do not change it afterwards.
+// ErrClosed, or the context's. The span in ctx, if there is one, becomes the parent of the message's. Publish
+// copies text, so the caller may use it again at once.
 func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 	if len(text) > wire.MaxBody {
 		return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)
@@ -85,7 +87,7 @@ func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 		return Receipt{}, err
 	}
 	r := Receipt{q.origin, q.next, parent}
-	q.add(publication{text, parent})
+	q.add(text, parent)
 	q.mu.Unlock()
 	return r, nil
 }
@@ -112,10 +114,12 @@ func (q *outgoing) lock(ctx context.Context) error {
 }
 
 // add adds a message to the locked queue, and tells the loop of the first.
-func (q *outgoing) add(p publication) {
+func (q *outgoing) add(text []byte, parent wire.Context) {
 	q.next++
-	q.waiting = append(q.waiting, p)
-	q.bytes += len(p.text) + journal.EntryBytes
+	from := len(q.texts)
+	q.texts = append(q.texts, text...)
+	q.waiting = append(q.waiting, publication{from, len(q.texts), parent})
+	q.bytes += len(text) + journal.EntryBytes
 	if len(q.waiting) >= outgoingMost || q.bytes >= q.most {
 		q.room = make(chan struct{})
 	}
@@ -139,6 +143,7 @@ func (q *outgoing) take() {
 		return
 	}
 	q.taken, q.waiting = q.waiting, q.taken[:0]
+	q.takenTexts, q.texts = q.texts, q.takenTexts[:0]
 	q.bytes = 0
 	if q.room != nil {
 		close(q.room)
@@ -181,11 +186,11 @@ func (n *Node) publishTaken() bool {
 	// The clock is read after take, since the process may be frozen in between. With an earlier time, a peer that started
 	// meanwhile would take the messages for history.
 	now := n.clock.now()
-	for i, p := range q.taken {
-		err := n.mesh.Publish(now, p.text, p.parent)
+	for i := range q.taken {
+		p := &q.taken[i]
+		err := n.mesh.Publish(now, q.takenTexts[p.from:p.to], p.parent)
 		if errors.Is(err, plumtree.ErrBusy) {
 			rest := copy(q.taken, q.taken[i:])
-			clear(q.taken[rest:])
 			q.taken = q.taken[:rest]
 			return false
 		}
@@ -193,7 +198,6 @@ func (n *Node) publishTaken() bool {
 			panic("node: the core refused a message that was checked: " + err.Error())
 		}
 	}
-	clear(q.taken)
 	q.taken = q.taken[:0]
 	return true
 }
