@@ -18,14 +18,14 @@ type joining struct {
 	Group     string        `default:"239.255.77.77:49152" help:"Multicast group for discovery; none switches it off." placeholder:"ADDR"`
 	Interface []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join      []string      `help:"Addresses or DNS names of peers." placeholder:"HOST"`
-	Within    time.Duration `default:"10s" help:"How long to look for another peer."`
+	Within    time.Duration `default:"10s" help:"How long to look for a running peer, and then to wait until it has the messages."`
 }
 
-// join joins the mesh and returns what sends to it, and what leaves it. To leave is an error if no other peer is known
-// to have everything. What may be wrong with the network or the key is said on stderr.
+// join joins the mesh and returns what sends to it, and what leaves it. To leave is an error if no long-running peer is
+// known to have everything. What may be wrong with the network or the key is said on stderr.
 func (j *joining) join(keyFile *string, stderr io.Writer) (send sender, leave func() error, err error) {
 	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	cfg := node.Config{Name: j.Name, Interfaces: j.Interface, Join: j.Join, Log: log}
+	cfg := node.Config{Name: j.Name, Interfaces: j.Interface, Join: j.Join, SendOnly: true, Log: log}
 	err = setGroup(&cfg, j.Group)
 	if err == nil {
 		cfg.Keys, err = openKeys(keyFile)
@@ -51,8 +51,11 @@ func (j *joining) join(keyFile *string, stderr io.Writer) (send sender, leave fu
 		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID()}, nil
 	}
 	leave = func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), j.Within)
+		defer cancel()
+		_ = n.Flush(ctx) // Close says how many messages are left
 		if err := n.Close(); err != nil {
-			return fmt.Errorf("%w; it may still arrive", err)
+			return fmt.Errorf("%w; it may still arrive, if a long-running peer has it", err)
 		}
 		return nil
 	}

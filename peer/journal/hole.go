@@ -3,6 +3,8 @@ package journal
 import (
 	"slices"
 	"time"
+
+	"hearsay/peer/wire"
 )
 
 // Hole is a range of messages that history has yet to bring: those after Low, up to High.
@@ -16,6 +18,27 @@ type Hole struct {
 // maxSplits is how often the holes of one origin may be split. Each split may cost a cursor one more pass through the log.
 // At the limit, which Log.Splintered counts, history brings only the last message of a hole.
 const maxSplits = 32
+
+// MaySplit reports whether the origin may get one more hole.
+func (o *Origin) MaySplit() bool { return o.splits < maxSplits }
+
+// AppendBeyond is Append for a message that does not follow the last one of its origin. Those in between become a hole, which
+// is awaited. The origin must have a message, and MaySplit.
+func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	low := o.Upto
+	g.Append(o, e, m, now)
+	o.holes = slices.Insert(o.holes, 0, Hole{low, m.Seq - 1, e.Before, true, o.Last})
+	o.lostBefore = max(o.lostBefore, o.Lost)
+	o.Changes++
+	g.countSplit(o)
+}
+
+func (g *Log) countSplit(o *Origin) {
+	o.splits++
+	if o.splits == maxSplits {
+		g.Splintered++
+	}
+}
 
 // Top is the highest hole. It is zero if there is none.
 func (o *Origin) Top() Hole {
@@ -113,9 +136,7 @@ func (g *Log) fill(o *Origin, e *Entry, p Place) {
 	} else {
 		h.Low = e.Seq
 		o.holes = slices.Insert(o.holes, i+1, rest)
-		if o.splits++; o.splits == maxSplits {
-			g.Splintered++
-		}
+		g.countSplit(o)
 	}
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool { return h.Low == h.High })
 }

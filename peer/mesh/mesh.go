@@ -25,6 +25,7 @@ type Config struct {
 	RetainBytes int
 	History     bool // owed all that is retained, not only what is said from now on
 	Flood       bool // pass every message on to every neighbor, always
+	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
 	// Sample decides on a trace that begins here, or (with a valid parent) goes on here. It must be a
 	// function of its arguments alone. Nil never samples.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
@@ -75,12 +76,12 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	m := &Mesh{cfg: cfg, started: now, ran: now}
 	m.overlay = overlay.New(overlay.Config{
 		ID: cfg.ID, Name: cfg.Name, Port: cfg.Port, Links: cfg.Links, Serve: cfg.Serve,
-		Started: now, Join: cfg.Join, Proven: cfg.Proven, Sample: cfg.Sample,
+		Started: now, Join: cfg.Join, Proven: cfg.Proven, SendOnly: cfg.SendOnly, Sample: cfg.Sample,
 	}, now, rng)
 	m.tree = plumtree.New(plumtree.Config{
 		Self: wire.NewOrigin(cfg.ID, cfg.Epoch), Name: cfg.Name, Started: now,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, Flood: cfg.Flood, Sample: cfg.Sample,
-		Admit: cfg.Admit,
+		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
 	}, rng)
 	m.announce = newAnnouncer(now, rng, cfg.Sample)
 	m.pump(now)
@@ -223,10 +224,21 @@ func (m *Mesh) Leaving(now time.Time) {
 }
 
 // HandedOn reports whether another peer has all that this one is answerable for, or nobody is left who could take it.
-func (m *Mesh) HandedOn() bool { return m.tree.HandedOn() || m.Unheard() == 0 && m.overlay.Forlorn() }
+func (m *Mesh) HandedOn() bool { return m.tree.HandedOn() || m.Unsent() == 0 && m.overlay.Forlorn() }
 
 // Unheard is how many of this peer's own messages no other peer is known to have.
 func (m *Mesh) Unheard() uint64 { return m.tree.Unheard() }
+
+// Unsent is how many of this peer's own messages do not count as sent, once it is Leaving. Those of a short-lived peer count
+// only when a long-running one has them.
+func (m *Mesh) Unsent() uint64 { return m.tree.Unsent() }
+
+// Flush has the peer find out soon when a long-running peer has its first n messages.
+func (m *Mesh) Flush(now time.Time, n uint64) { m.tree.Flush(now, n) }
+
+// Published is how many messages this peer has published, and Confirmed how many of those a long-running peer is known to have.
+func (m *Mesh) Published() uint64 { return m.tree.Published() }
+func (m *Mesh) Confirmed() uint64 { return m.tree.Confirmed() }
 
 // Leave says goodbye to everybody. What it asks for is the last that should be done.
 func (m *Mesh) Leave(now time.Time) {
@@ -238,13 +250,14 @@ func (m *Mesh) Leave(now time.Time) {
 func (m *Mesh) Advance(now time.Time) {
 	m.wake(now)
 	m.overlay.Advance(now)
+	m.tree.Advance(now)
 	if conn := m.tree.Unasked(); conn != 0 {
 		m.overlay.Ask(now, conn)
 	}
 	m.pump(now)
-	m.tree.Advance(now)
 	crowded := now.Before(m.overlay.HearsFrom())
-	if why := m.announce.advance(now, m.overlay.Seeking(), crowded); why != "" {
+	quiet := crowded || m.cfg.SendOnly // a sender speaks only while it seeks
+	if why := m.announce.advance(now, m.overlay.Seeking(), quiet); why != "" {
 		m.say(now, why, netip.AddrPort{})
 	}
 }
@@ -315,6 +328,12 @@ func (m *Mesh) pump(now time.Time) {
 			continue
 		case overlay.Answers:
 			m.tree.Answers(e.Conn, e.Leaves)
+			continue
+		case overlay.SenderUp:
+			m.tree.SenderUp(now, e.Conn)
+			continue
+		case overlay.SenderDown:
+			m.tree.LinkDown(now, e.Conn)
 			continue
 		case overlay.Up:
 			m.tree.LinkUp(now, e.Conn, e.Link.Uptime)

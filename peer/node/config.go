@@ -62,6 +62,9 @@ type Config struct {
 	RetainBytes int
 	// History delivers what was said before this node started, too, as far as others keep it.
 	History bool
+	// SendOnly makes a node that only publishes. It links to one peer, takes no slot there, and neither receives, keeps nor
+	// relays the messages of others. Its subscriptions get only its own. Links and Serve do not apply.
+	SendOnly bool
 	// Log receives what an operator wants to know. Nil discards it.
 	Log *slog.Logger
 	// Telemetry is told what happens, and decides what is traced; telemetry.Start returns one. Nil traces nothing.
@@ -125,6 +128,8 @@ func (c Config) withDefaults() (Config, error) {
 		return fail("Serve", "%d is less than the %d links this peer opens: a peer serves at least as many as it takes, or the mesh runs out of slots", c.Serve, c.Links)
 	case c.Retain < time.Second || c.Retain > 24*time.Hour:
 		return fail("Retain", "%v is not between 1s and 24h", c.Retain)
+	case c.SendOnly && c.History:
+		return fail("History", "a node with SendOnly receives nothing: leave one of them out")
 	case c.RetainBytes < MinRetainBytes:
 		return fail("RetainBytes", "%d bytes are less than the %d that the largest messages need", c.RetainBytes, MinRetainBytes)
 	}

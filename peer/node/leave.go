@@ -4,7 +4,7 @@ import (
 	"fmt"
 )
 
-// UnsentError is returned by Close if no neighbor is known to have the last messages that this node published.
+// UnsentError is returned by Close if no peer that stays is known to have the last messages that this node published.
 type UnsentError struct {
 	Messages int // how many
 }
@@ -17,13 +17,16 @@ func (e *UnsentError) Error() string {
 // published, or has taken from others. Then it says goodbye, closes every socket and waits for every goroutine, which takes
 // about another second at most. The error is an *UnsentError if no neighbor is known to have all that was published. Close
 // may be called again.
+//
+// A node that has run for less than a second, or is SendOnly, relies only on a long-running peer, as Flush does. So programs
+// that start, publish and close at the same time do not take each other for the mesh.
 func (n *Node) Close() error {
 	n.stopOnce.Do(func() { close(n.leave) })
 	<-n.stop
 	n.wg.Wait()
 	n.after.Lock()
 	defer n.after.Unlock()
-	if left := int(n.mesh.Unheard()) + n.outgoing.left(); left > 0 {
+	if left := int(n.mesh.Unsent()) + n.outgoing.left(); left > 0 {
 		return &UnsentError{left}
 	}
 	return nil

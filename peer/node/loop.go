@@ -52,6 +52,7 @@ func (n *Node) loop() {
 		}
 		n.publishQueued()
 		n.perform()
+		n.endFlushes()
 		if leave == nil && n.outgoing.left() == 0 && n.mesh.HandedOn() {
 			n.part()
 			return

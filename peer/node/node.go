@@ -60,6 +60,7 @@ type Node struct {
 	open      int // connections whose reader has not ended, those included that were hung up
 	dirty     []*conn
 	subs      []*Subscription
+	flushes   []*flushWaiter
 	unread    uint64 // messages that readers missed
 	selfTest  selfTest
 	strangers strangers
@@ -142,7 +143,7 @@ func Start(cfg Config) (*Node, error) {
 	mc := mesh.Config{
 		ID: n.id, Epoch: newEpoch(), Name: cfg.Name, Port: n.addr.Port(),
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
-		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History,
+		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly,
 	}
 	if n.tel != nil {
 		mc.Sample = n.tel.Sample

@@ -16,6 +16,10 @@ const (
 	// places by a hash, and those in one place share it.
 	sourcePerSecond = 4
 	sourcePlaces    = 16
+	// creditPerDial is how many more announcements we look at for each peer that has dialled us from their address. A connection
+	// cannot be forged, and a short-lived program makes about so many from its start to its goodbye. Without it, such programs
+	// would use up their host's share, and then not find us.
+	creditPerDial = 8
 	// answersWanted is about how many peers answer one that seeks links. Each answers one source once in answerEvery.
 	answersWanted = 8
 	answerEvery   = time.Second
@@ -48,6 +52,13 @@ func (c *crowd) admit(now time.Time, from netip.AddrPort) bool {
 		c.next = c.all.next()
 	}
 	return ok
+}
+
+// credit notes that a peer has dialled us from an address.
+func (c *crowd) credit(now time.Time, from netip.AddrPort) {
+	c.sources[place(netip.AddrPortFrom(from.Addr(), 0), sourcePlaces)].add(now, creditPerDial)
+	c.all.add(now, creditPerDial)
+	c.next = time.Time{}
 }
 
 // place deals an address to one of n places.
@@ -93,7 +104,7 @@ func (o *Overlay) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement
 		}
 		return false
 	}
-	if o.linkTo(a.ID) == nil { // a link tells us more
+	if o.linkTo(a.ID) == nil && !onlySends(a.Slots) { // a link tells us more
 		o.meet(addr, a)
 	}
 	if a.Seeking {
@@ -141,16 +152,32 @@ func (o *Overlay) discovered(a *wire.Announcement, addr netip.AddrPort, reason w
 	return ctx
 }
 
+// answered is an answer to an announcement.
+type answered struct {
+	from netip.AddrPort
+	at   time.Time
+}
+
+// living is how many candidates have not failed to answer.
+func (o *Overlay) living() (n int) {
+	for _, p := range o.peers {
+		if !p.dead {
+			n++
+		}
+	}
+	return n
+}
+
 // answer answers a peer that seeks links, if we have a slot for it. A peer without any link is answered by full ones
 // too: they make room for it, or know where there is some.
 func (o *Overlay) answer(from netip.AddrPort, a *wire.Announcement) {
-	if o.linkTo(a.ID) != nil || o.Slots().Free() == 0 && a.Slots.Degree() > 0 {
+	if o.cfg.SendOnly || o.linkTo(a.ID) != nil || o.Slots().Free() == 0 && a.Slots.Degree() > 0 {
 		return
 	}
 	last := &o.answered[place(from, answerPlaces)]
-	if o.now.Sub(*last) < answerEvery || o.rng.IntN(len(o.peers)+1) >= answersWanted {
+	if last.from == from && o.now.Sub(last.at) < answerEvery || o.rng.IntN(o.living()+1) >= answersWanted {
 		return
 	}
-	*last = o.now
+	*last = answered{from, o.now}
 	o.effect(Effect{Action: Announce, Addr: from, Why: "answer"})
 }

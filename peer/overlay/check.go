@@ -11,8 +11,11 @@ import (
 // tests; an error is a bug of ours.
 func (o *Overlay) Check() error {
 	in, out, pending, dialBacks, dials := 0, 0, 0, 0, 0
+	senders := 0
 	for i, c := range o.conns {
 		switch {
+		case c.state == serving:
+			senders++
 		case c.state == up:
 			if c.out {
 				out++
@@ -64,6 +67,7 @@ func (o *Overlay) Check() error {
 		{"addresses of the join list", joined, maxJoin},
 		{"connections that shake hands", pending, maxPending + 1},
 		{"dial-backs at once", dialBacks, maxDialBacks},
+		{"senders", senders, maxSenders},
 		{"dials at once", dials, maxDialing},
 		{"roots remembered", len(o.root.seen), maxSeen},
 	} {

@@ -31,6 +31,7 @@ const (
 	challenged              // the far side dialled, and claims the ID of a neighbor, which we have pinged
 	held                    // the far side dialled, and we dial it back before we give the verdict
 	up                      // a link
+	serving                 // the far side dialled, and only sends: see sender.go
 	ended
 )
 
@@ -65,12 +66,16 @@ type link struct {
 	nonce   uint64     // of the ping that is under way, sent at pinged
 	pinged  time.Time
 	rtt     time.Duration
+	warned  bool      // it has been told that we stop
 	meant   bool      // we dialled it, or its far side has gone on after it learned who we are
 	bridge  bool      // it joined two parts of the mesh
 	vouched bool      // the neighbor can be dialled, and serves as many links as it opens
 	words   bucket    // ROOT and SHUFFLE frames that it may still send
 	beacon  wire.Root // the last that it brought of the root that we follow
 }
+
+// established reports whether the handshake is done, and the connection carries the frames of the broadcast.
+func (c *conn) established() bool { return c.state == up || c.state == serving }
 
 // isLink reports whether a dial for this purpose becomes a link if it succeeds.
 func isLink(p wire.Purpose) bool { return p <= wire.PurposeBridge }
@@ -103,7 +108,7 @@ func (o *Overlay) accept(remote netip.AddrPort) *conn {
 	pending := 0
 	var silent *conn
 	for _, c := range o.conns {
-		if !c.out && c.state != up {
+		if !c.out && !c.established() {
 			pending++
 			if silent == nil && c.state == accepted {
 				silent = c
@@ -128,7 +133,7 @@ func (o *Overlay) accept(remote netip.AddrPort) *conn {
 
 // expires is when a connection has been silent, or in its state, for too long.
 func (o *Overlay) expires(c *conn) time.Time {
-	if c.state == up {
+	if c.established() {
 		return c.heard.Add(o.patience())
 	}
 	return c.deadline
@@ -149,7 +154,7 @@ func (o *Overlay) expire() {
 			o.judge(c)
 		case held:
 			o.checked(c, false)
-		case up:
+		case up, serving:
 			o.close(c, wire.ReasonTimeout)
 		}
 	}
@@ -191,6 +196,8 @@ func (o *Overlay) finish(c *conn, e ending) {
 	switch {
 	case was == up:
 		o.down(c, e)
+	case was == serving:
+		o.senderDown(c, e)
 	default:
 		outcome := c.outcome(was, e)
 		o.told(c, outcome, e.reason)

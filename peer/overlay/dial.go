@@ -243,6 +243,9 @@ func (o *Overlay) retry(p *peer, dead bool) {
 
 // Seeking reports whether we lack links that a living peer could give us.
 func (o *Overlay) Seeking() bool {
+	if o.cfg.SendOnly {
+		return !o.leaving && o.degree() == 0
+	}
 	// Two neighbors are the least: a peer with one is alone when that one dies. So it seeks even if only strangers are left,
 	// which may be peers of ours that have started again.
 	stranger := func(p *peer) bool { return p.foreign && !p.dead }

@@ -49,6 +49,9 @@
 // it back. It is a guest. Guests share one in six of the incoming slots, and lose them first (room.go). A guest
 // beyond that share is refused with the reason "siphoner".
 //
+// Senders. A peer that only publishes has no slots at all. It dials one peer, which serves up to 64 of them beside its
+// links. A sender is no neighbor and no candidate (sender.go).
+//
 // Liveness. Each link is pinged every second, and ends after three seconds of silence. Any bytes are a sign of life. A
 // peer that was paused or busy does not count that time as its neighbors' silence (liveness.go).
 //

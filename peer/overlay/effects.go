@@ -37,6 +37,9 @@ const (
 	Inconsistent
 	// Resolve asks for the join list to be looked up; the shell answers with Joined.
 	Resolve
+	// SenderUp says that Conn brings the messages of a peer that only sends, and SenderDown that it has ended.
+	SenderUp
+	SenderDown
 )
 
 // Effect is one thing that the shell must do. Effects are performed in order.

@@ -12,6 +12,8 @@ import (
 func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 	c.meant = c.meant || c.state == up && f.Verb != wire.VerbClose
 	switch {
+	case c.state == serving:
+		return o.receiveFromSender(c, f)
 	case f.Verb == wire.VerbHello && (c.state == accepted || c.state == greeting && c.hello == nil):
 		o.onHello(c, f.Control.(*wire.Hello))
 	case f.Verb == wire.VerbWelcome && c.state == greeting && c.hello != nil && isLink(c.purpose):
@@ -32,6 +34,8 @@ func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 		o.onPing(c, f.Control.(*wire.Ping))
 	case f.Verb == wire.VerbPong:
 		o.onPong(c, f.Control.(*wire.Pong))
+	case f.Verb == wire.VerbRoot && o.cfg.SendOnly:
+		// A sender has no part in the tree.
 	case f.Verb == wire.VerbRoot, f.Verb == wire.VerbShuffle, f.Verb == wire.VerbShuffleReply:
 		if !c.words.take(o.now) {
 			o.counts.limit("words")
@@ -108,6 +112,9 @@ func (o *Overlay) onHello(c *conn, h *wire.Hello) {
 		o.sayHello(c) // so that the side of us that dialled knows whose address this is
 		o.close(c, wire.ReasonSelf)
 	default:
+		if isLink(c.purpose) {
+			o.crowd.credit(o.now, c.remote)
+		}
 		o.judge(c)
 	}
 }
@@ -155,6 +162,15 @@ func (o *Overlay) judge(c *conn) {
 	if !isLink(c.purpose) || c.purpose == wire.PurposeBridge && !o.apartFrom(c.hello) {
 		o.sayHello(c)
 		o.close(c, wire.ReasonProbed)
+		return
+	}
+	if o.cfg.SendOnly {
+		o.sayHello(c)
+		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
+		return
+	}
+	if onlySends(c.hello.Slots) {
+		o.judgeSender(c)
 		return
 	}
 	old, claim := o.rival(c)

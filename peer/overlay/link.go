@@ -68,6 +68,9 @@ func (o *Overlay) up(c *conn) {
 	o.befriend(c)
 	o.told(c, "linked", "")
 	o.effect(Effect{Action: Up, Conn: c.id, Link: o.describe(c)})
+	if o.cfg.SendOnly {
+		return
+	}
 	o.root.linked(o, c)
 	o.shuffleSoon(0)
 	if c.bridge {
@@ -100,11 +103,7 @@ func (o *Overlay) down(c *conn, e ending) {
 	} else {
 		o.in--
 	}
-	closed := o.counts.theirs
-	if e.ours {
-		closed = o.counts.ours
-	}
-	closed[e.reason]++
+	o.counts.closed(e)
 	o.event(Event{Kind: Lost, Start: o.now, End: o.now, Context: shown(c.context), Conn: c.id,
 		Peer: c.peer, Name: c.name, Addr: c.addr, Purpose: c.purpose, Reason: e.reason})
 	o.effect(Effect{Action: Down, Conn: c.id, Link: o.describe(c), Reason: e.reason})
@@ -113,7 +112,7 @@ func (o *Overlay) down(c *conn, e ending) {
 			o.parted(p, c, e)
 		}
 	}
-	if o.leaving {
+	if o.leaving || o.cfg.SendOnly {
 		return
 	}
 	o.root.lost(o, c, e.reason)

@@ -30,6 +30,7 @@ func (o *Overlay) ping(c *conn) {
 	slots := o.Slots()
 	if o.stopping {
 		slots = wire.Slots{}
+		c.warned = true
 	}
 	o.send(c, wire.AppendPing(nil, wire.Ping{Nonce: o.nonce, Slots: slots}))
 	o.effect(Effect{Action: Asked, Conn: c.id})
@@ -39,11 +40,23 @@ func (o *Overlay) ping(c *conn) {
 func (o *Overlay) onPing(c *conn, p *wire.Ping) {
 	was := c.stopping()
 	c.slots = p.Slots
-	o.send(c, wire.AppendPong(nil, wire.Pong{Nonce: p.Nonce}))
+	o.pong(c, p)
 	o.effect(Effect{Action: Answers, Conn: c.id, Leaves: c.stopping()})
-	if c.stopping() && !was {
+	switch {
+	case !c.stopping() || was:
+	case o.cfg.SendOnly:
+		o.close(c, wire.ReasonGoodbye) // its one link should be to a peer that stays
+	default:
 		o.ping(c)
 	}
+}
+
+// pong answers a ping. If we are about to stop, the far side learns that first, or it would rely on us for its messages.
+func (o *Overlay) pong(c *conn, p *wire.Ping) {
+	if o.stopping && !c.warned {
+		o.ping(c)
+	}
+	o.send(c, wire.AppendPong(nil, wire.Pong{Nonce: p.Nonce}))
 }
 
 func (c *conn) stopping() bool { return c.slots == wire.Slots{} }

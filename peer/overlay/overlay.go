@@ -18,6 +18,8 @@ type Config struct {
 	Started time.Time
 	Join    bool // there is a join list: the shell answers Resolve effects
 	Proven  bool // the shell has the far side of each connection prove its ID: nobody can claim another's
+	// SendOnly makes the peer a sender: it dials one peer, and takes no links. Links and Serve do not count. See sender.go.
+	SendOnly bool
 	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone.
 	// Nil records nothing.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
@@ -44,7 +46,7 @@ type Overlay struct {
 	root     root
 	heal     heal
 	crowd    crowd
-	answered [answerPlaces]time.Time // when a source was last answered, by a hash of its address
+	answered [answerPlaces]answered // the last answer to a source, by a hash of its address
 
 	searchWait  time.Duration // the pause after the next search
 	shuffleWait time.Duration // the pause after the next shuffle, while we need candidates
@@ -61,7 +63,10 @@ type Overlay struct {
 
 // New returns the membership of a peer that starts now and has no links.
 func New(cfg Config, now time.Time, rng *rand.Rand) *Overlay {
-	if cfg.Links < 1 || cfg.Serve < cfg.Links {
+	if cfg.SendOnly {
+		cfg.Links = 1
+		cfg.Serve = 0
+	} else if cfg.Links < 1 || cfg.Serve < cfg.Links {
 		panic("overlay: a peer wants one link or more, and serves at least as many")
 	}
 	o := &Overlay{cfg: cfg, rng: rng, spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())), now: now, changed: true}
@@ -70,8 +75,11 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Overlay {
 	o.crowd = newCrowd()
 	o.searchWait, o.shuffleWait = searchMin, shuffleMin
 	o.set(pingTimer, o.between(0, pingEvery))
-	o.set(rootTimer, aloneFor+o.between(0, electWithin))
 	o.set(searchTimer, 0)
+	if cfg.SendOnly {
+		return o
+	}
+	o.set(rootTimer, aloneFor+o.between(0, electWithin))
 	o.set(rotateTimer, o.jitter(rotateEvery))
 	return o
 }
@@ -117,7 +125,7 @@ func (o *Overlay) Slept(now time.Time) {
 	o.begin(now)
 	defer o.settle()
 	for _, c := range o.conns {
-		if c.state == up {
+		if c.established() {
 			o.close(c, wire.ReasonTimeout)
 		}
 	}
@@ -131,7 +139,7 @@ func (o *Overlay) Alive(now time.Time, id wire.Conn) (linked bool) {
 		return false
 	}
 	c.heard = now
-	return c.state == up
+	return c.established()
 }
 
 // Receive takes a frame that came on a connection. It reports whether the protocol allows that frame there.
@@ -172,7 +180,9 @@ func (o *Overlay) Leave(now time.Time) {
 	for _, c := range o.conns {
 		o.close(c, wire.ReasonGoodbye)
 	}
-	o.effect(Effect{Action: Announce, Why: "goodbye"})
+	if !o.cfg.SendOnly { // a sender is no candidate that others should drop
+		o.effect(Effect{Action: Announce, Why: "goodbye"})
+	}
 }
 
 // Advance lets time pass.

@@ -124,7 +124,7 @@ func (o *Overlay) search() {
 		}
 	}
 	for range probes {
-		if planted.On(planted.NeverProbe) || o.degree() == 0 {
+		if planted.On(planted.NeverProbe) || o.degree() == 0 || o.cfg.SendOnly {
 			return // without links, we dial all candidates anyway
 		}
 		var to *peer

@@ -9,6 +9,9 @@ import (
 
 // Slots is our load.
 func (o *Overlay) Slots() wire.Slots {
+	if o.cfg.SendOnly {
+		return wire.Slots{}
+	}
 	return wire.Slots{Out: o.out, Links: o.cfg.Links, In: o.in, Serve: o.cfg.Serve}
 }
 
@@ -39,6 +42,15 @@ func newCounts() counts {
 }
 
 func (n *counts) limit(what string) { n.limits[what]++ }
+
+// closed counts the end of a link, or of a sender's connection.
+func (n *counts) closed(e ending) {
+	if e.ours {
+		n.ours[e.reason]++
+	} else {
+		n.theirs[e.reason]++
+	}
+}
 
 // Stats returns a copy of the counters.
 func (o *Overlay) Stats() Stats {

@@ -113,6 +113,12 @@ func (b *bucket) take(now time.Time) bool {
 	return true
 }
 
+// add adds tokens, as far as there is room.
+func (b *bucket) add(now time.Time, tokens float64) {
+	b.ready(now)
+	b.level = min(b.burst, b.level+tokens)
+}
+
 // ready reports whether there is a token.
 func (b *bucket) ready(now time.Time) bool {
 	if b.filled.IsZero() {

@@ -37,6 +37,9 @@ const (
 	NeverNotice
 	NeverReplace
 	NeverQuiet
+	TrustShortLived
+	WaitWithoutLimit
+	DropBeyondHole
 	count
 )
 
@@ -70,6 +73,9 @@ var infos = [...]Info{
 	{NeverNotice, "never-notice", "a link may be silent for ever"},
 	{NeverReplace, "never-replace", "a lost link is not replaced"},
 	{NeverQuiet, "never-quiet", "announcements never become rarer"},
+	{TrustShortLived, "trust-short-lived", "a short-lived sender takes any neighbor for the mesh"},
+	{WaitWithoutLimit, "wait-without-limit", "a message that no peer has is awaited until it expires"},
+	{DropBeyondHole, "drop-beyond-hole", "a peer that waits for a message does not store later ones"},
 }
 
 // All lists the bugs.

@@ -58,7 +58,8 @@
 //   - Only readers that are owed messages in a hole wait for them. Meanwhile they read the messages before the hole.
 //
 // A neighbor that lacks what we need says so, and sends the later messages anyway. It says FLOOR if history may still bring it
-// the missing ones. Then we wait until they expire, since their last holder may only be cut off. Otherwise it says GAP.
+// the missing ones. After a second we take the later ones, and await the missing ones as a hole: their last holder may only be
+// cut off. That wait ends when they expire, and after ten minutes at the latest. Otherwise the neighbor says GAP.
 //
 // We believe a GAP when a second neighbor says the same, or after one second. If another neighbor claims the messages, or says
 // FLOOR for those above our mark, we wait 20 seconds instead. We still take them if they come. Above our mark, they are lost when

@@ -9,7 +9,9 @@ import (
 )
 
 // eager reports whether l gets every message at once: it leads to the root for one of its two ends.
-func (t *Tree) eager(l *link) bool { return l == t.way || l.follows || t.cfg.Flood }
+func (t *Tree) eager(l *link) bool {
+	return l == t.way || l.follows || t.cfg.Flood || t.cfg.SendOnly || l.sender
+}
 
 // Follow says that conn leads to the root from now on. If it is zero, there is no link.
 func (t *Tree) Follow(now time.Time, conn wire.Conn) {

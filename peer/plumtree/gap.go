@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -51,6 +52,9 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, at instant) {
 	}
 	v := &l.views[o.Slot]
 	if v.rumor = max(v.rumor, m.Seq); m.Seq > o.Upto {
+		if m.Seq > o.Rumor {
+			o.rumorSince = t.now
+		}
 		o.Hear(m.Seq, at, verb != wire.VerbSkip)
 		t.toldSoon()
 	}
@@ -77,6 +81,9 @@ func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 	if news {
 		v.goneSince = t.now
 	}
+	if v.floor <= o.Upto {
+		v.lackSince = t.now
+	}
 	v.learn(seq)
 	v.floor, v.floorAt, v.gone = seq, at, gone
 	if v.has <= l.after(o) {
@@ -93,7 +100,34 @@ func (t *Tree) onFloor(l *link, o *origin, seq uint64, at instant, gone bool) {
 // believes reports whether we may go on after what l lacks of o. The answer is not stored, so one neighbor's lie decides
 // nothing about another link.
 func (t *Tree) believes(l *link, o *origin) bool {
+	return t.givesUp(l, o) || t.goesAhead(l, o)
+}
+
+// goesAhead reports whether we take the messages after those that l lacks and still awaits. Then we await them too, as a hole.
+// Otherwise the later ones would die with their holders, and peers behind us would never get them.
+func (t *Tree) goesAhead(l *link, o *origin) bool {
 	v := &l.views[o.Slot]
+	if v.gone || !o.MaySplit() || planted.On(planted.DropBeyondHole) {
+		return false
+	}
+	waited := t.now - max(v.lackSince, o.touched)
+	if t.anyView(o, func(x *view) bool { return x.floor <= o.Upto && x.has > o.Upto }) {
+		return waited >= claimPatience
+	}
+	return waited >= gapPatience
+}
+
+// outwaited reports whether a wait for missing messages has lasted too long. It began at the given time.
+func (t *Tree) outwaited(since instant) bool {
+	return t.now-since > maxWait && !planted.On(planted.WaitWithoutLimit)
+}
+
+// givesUp reports whether the messages that l lacks of o, and we too, no longer come.
+func (t *Tree) givesUp(l *link, o *origin) bool {
+	v := &l.views[o.Slot]
+	if v.floor > o.Upto && t.outwaited(max(v.lackSince, o.touched)) {
+		return true
+	}
 	expired := t.expired(max(v.floorAt, o.Published)) // what follows a message is no older
 	return o.Upto == 0 || v.floor <= o.Upto || expired || t.isGone(o, v, o.Upto, v.floor, o.touched)
 }

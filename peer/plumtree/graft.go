@@ -72,7 +72,7 @@ func (t *Tree) onDue(o *origin) {
 		t.found(o)
 	case l == nil || planted.On(planted.NoGraft): // all say that it is gone, and that is not settled yet
 		t.arm(o, gapPatience)
-	case t.now-o.since > t.cfg.Retain:
+	case t.now-o.since > t.cfg.Retain || t.outwaited(o.since) && l.views[o.Slot].floor <= o.Upto:
 		l.views[o.Slot].has = o.Upto // it never had that
 		t.arm(o, 0)
 	default:

@@ -28,7 +28,7 @@ func (t *Tree) askHistoryIn(d instant) {
 // may be a lie, so we go on asking for the highest hole, as long as the log can take it.
 func (t *Tree) await(o *origin, h *journal.Hole) {
 	gone := t.anyView(o, func(v *view) bool { return t.isGone(o, v, h.Low, h.High, t.history.came) })
-	if gone || t.log.Wants(&o.Origin, h.High) == 0 || t.expired(h.At) && t.now-t.history.came >= claimPatience {
+	if gone || t.outwaited(o.holeSince) || t.log.Wants(&o.Origin, h.High) == 0 || t.expired(h.At) && t.now-t.history.came >= claimPatience {
 		t.lose(o, o.GiveUp(h), h.High)
 		t.toldSoon()
 	}
@@ -55,6 +55,9 @@ func (t *Tree) pending(o *origin) uint64 {
 func (t *Tree) askHistory() {
 	h, done := &t.history, true
 	h.from, h.due = nil, never
+	if t.cfg.SendOnly {
+		return
+	}
 	for _, o := range t.origins {
 		for h := range o.Awaited {
 			t.await(o, h)
@@ -82,6 +85,9 @@ func (t *Tree) askLink(l *link) bool {
 	var marks []wire.Mark
 	for _, o := range t.origins {
 		v := &l.views[o.Slot]
+		if l.sender && v.has == 0 {
+			continue
+		}
 		switch top, below := t.log.Wants(&o.Origin, o.Upto), t.log.Wants(&o.Origin, v.below); {
 		case t.splits(o, below):
 			marks, v.below = append(marks, t.mark(l, &o.Origin, below)), 0

@@ -131,10 +131,14 @@ func TestFloorIsWaitedFor(t *testing.T) {
 	c.say(2, "FLOOR 0s a.3")
 	c.wait(5 * time.Minute)
 	c.msg(1, 'a', 4, 0)
-	c.want("nothing is given up, or asked for in vain")
+	c.wait(time.Second)
+	c.want("the later one is kept and passed on, but nothing is delivered, given up, or asked for in vain", "2 MSG a4")
 	c.say(1, "FLOOR 5m a.1")
 	c.wait(2 * graftDelayMin)
-	c.want("until a neighbor has it", "1 GRAFT a.1")
+	c.want("until a neighbor has it", "1 HISTORY a.3", "1 HISTORY")
+	c.old(1, 'a', 3, 5*time.Minute)
+	c.old(1, 'a', 2, 5*time.Minute)
+	c.want("then all come in order", "deliver a2", "deliver a3", "deliver a4")
 }
 
 func TestHistoryIsGone(t *testing.T) {

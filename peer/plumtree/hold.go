@@ -10,6 +10,9 @@ import (
 
 // measureLag notes whether a link that gets messages is too far behind. History is not owed, and holds nobody back.
 func (t *Tree) measureLag(l *link) {
+	if l.sender {
+		return
+	}
 	most := t.log.Limit / holdShare
 	if l.lags > 0 {
 		most /= 2 // or it would be too far behind again at once

@@ -37,6 +37,10 @@ const (
 	// claimPatience is how long it is waited for when another neighbor says that it has it.
 	claimPatience = 20 * time.Second
 
+	// maxWait is how long a message is awaited that no neighbor has, if it does not expire before. Its last holder may only be
+	// cut off, but later messages of its publisher wait meanwhile. It is the default retention: an honest guess.
+	maxWait = 10 * time.Minute
+
 	// lullMin is how long after a message, or a change of the tree, links are told of our marks. Marks matter where a peer
 	// fails in silence, but cost as much as messages. So they wait until those are through, and ever longer while they are
 	// told more than lullLate after their time: then the processors are busy.
@@ -79,6 +83,10 @@ const (
 	maxPause = 500 * time.Millisecond
 	// paceSlack is how long a publisher that is held back may have said less than its share, and make up for it.
 	paceSlack = 10 * time.Millisecond
+
+	// longRunning is how long a peer must have run before short-lived ones rely on it. A program that starts, publishes and
+	// closes its node takes milliseconds, and a peer that has just started is ready within the two seconds that they wait.
+	longRunning = time.Second
 
 	// renewEvery is how often a new epoch may begin, since each costs every peer an entry in its table of origins.
 	renewEvery = time.Second

@@ -12,6 +12,8 @@ import (
 type link struct {
 	conn    wire.Conn
 	since   instant // the far peer is owed what was published since then, if it has nothing of an origin
+	started instant // when the far peer started, at the latest
+	sender  bool    // the far peer only sends
 	ready   bool    // the far side has said what it has
 	follows bool    // it leads to the root for the far side
 	grafted bool    // its far side asked for what it lacks: it gets messages to the end of the log,
@@ -45,10 +47,15 @@ type link struct {
 
 	full bool // the shell's queue is past its mark: it gets nothing but small frames
 
-	pinged    journal.Place // how much of the log it had been sent when the last ping went out,
-	pingedOwn uint64        // and how many of our own messages
-	safe      journal.Place // up to which it has the log, and hands it on should it stop
-	progress  instant       // when a message that we lacked last came
+	pinged      journal.Place // how much of the log it had been sent when the last ping went out,
+	pingedOwn   uint64        // and how many of our own messages
+	safe        journal.Place // up to which it has the log, and hands it on should it stop
+	awaitsPong  bool          // the last ping is not answered yet
+	pingedLate  bool          // the far peer had run for longRunning when it went out
+	answeredOwn uint64        // how many of our own messages the far peer has read
+	stopping    bool          // it has said that it stops
+	longRunning bool          // it has answered after it had run for longRunning, and before it began to stop
+	progress    instant       // when a message that we lacked last came
 
 	names   []named // what the far side's numbers stand for
 	seats   *int    // origins that got a seat when it spoke of them
@@ -73,6 +80,7 @@ type view struct {
 	floorAt   instant // which was published then, at the latest
 	gone      bool    // and does not expect to get it,
 	goneSince instant // as it first said then
+	lackSince instant // when it began to lack the message after our mark
 
 	toldHole int    // how often our holes had changed when it was last told what we lack; 0 if it was not
 	below    uint64 // it has this message, by its last IHAVE or OLD, and has not been asked for history up to it since
@@ -117,16 +125,25 @@ func (t *Tree) nextLink(after *link, f func(*link) bool) *link {
 
 // LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
 func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
-	t.Advance(now)
-	l := &link{
-		conn: conn, since: t.now - min(uptime, wire.MaxTime) - startSlack, at: t.log.End(), rewind: true, clock: unknown, askedAt: unknown,
-		views: make([]view, t.log.Slots()), seats: new(int), restsUntil: t.now + liveFirst,
-	}
+	l := t.addLink(now, conn, uptime)
 	l.lacksOld = l.since > 0 || uint64(t.log.Messages) > t.stats.Published // an older peer is pushed all our own messages
-	t.links = append(t.links, l)
 	t.late.forget()
 	t.tell(l, true)
 	t.send(l, wire.AppendIHave(nil, nil))
+	if t.cfg.SendOnly { // a far side that takes us for an ordinary peer must not hand its log on to us
+		t.send(l, wire.AppendDone(nil, false))
+	}
+}
+
+func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *link {
+	t.Advance(now)
+	started := t.now - min(uptime, wire.MaxTime)
+	l := &link{
+		conn: conn, started: started, since: started - startSlack, at: t.log.End(), rewind: true, clock: unknown, askedAt: unknown,
+		views: make([]view, t.log.Slots()), seats: new(int), restsUntil: t.now + liveFirst,
+	}
+	t.links = append(t.links, l)
+	return l
 }
 
 // LinkDown says that a link is down. What it was grafted for is asked of others at once.
@@ -134,7 +151,12 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.Advance(now)
 	l := t.link(conn)
 	t.links = slices.DeleteFunc(t.links, func(x *link) bool { return x == l })
-	t.late.forget()
+	if l == nil {
+		return
+	}
+	if !l.sender {
+		t.late.forget()
+	}
 	if l == t.history.from {
 		t.history.from, t.history.due = nil, t.now
 	}
@@ -162,4 +184,6 @@ func (t *Tree) Full(now time.Time, conn wire.Conn, full bool) {
 func (t *Tree) Eager(conn wire.Conn) bool { return t.link(conn) != nil && t.eager(t.link(conn)) }
 
 // pushes reports whether l gets messages now.
-func (t *Tree) pushes(l *link) bool { return l.ready && (l.grafted || t.leaving || t.eager(l)) }
+func (t *Tree) pushes(l *link) bool {
+	return l.ready && !l.sender && (l.grafted || t.leaving || t.eager(l))
+}

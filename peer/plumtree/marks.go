@@ -34,7 +34,7 @@ func (t *Tree) tellMarks() {
 // tell tells l our marks that its far side does not know and needs: those of what it lacks and does not get as a message;
 // or all, so that it does not send what we have got from others.
 func (t *Tree) tell(l *link, all bool) {
-	if planted.On(planted.NoMarks) && l.ready || planted.On(planted.NoCatchUp) && all {
+	if l.sender || planted.On(planted.NoMarks) && l.ready || planted.On(planted.NoCatchUp) && all {
 		return
 	}
 	var marks []wire.Mark
@@ -118,6 +118,9 @@ func (t *Tree) begun(l *link) {
 			l.views[o.Slot].learn(o.Upto)
 		}
 		l.catchUp.Asked += max(l.views[o.Slot].has, l.after(o)) - l.after(o)
+	}
+	if l.sender {
+		t.greetSender(l)
 	}
 	if l == t.way {
 		t.follow()

@@ -13,12 +13,14 @@ type origin struct {
 	// Upto is our mark: every message up to Upto has come, or was given up before a later one came. Only a message moves
 	// it, never a neighbor's word. Slot is its place in every link's views, and its number on every link.
 	journal.Origin
-	forgotten bool
-	taken     int       // messages
-	share     *int      // counts its seat; nil if it has none. It outlives the link whose share it is.
-	by        wire.Conn // that brought message Upto
-	touched   instant   // when Upto last moved
-	asked     uint64    // the first message that the last graft was for
+	forgotten  bool
+	taken      int       // messages
+	share      *int      // counts its seat; nil if it has none. It outlives the link whose share it is.
+	by         wire.Conn // that brought message Upto
+	touched    instant   // when Upto last moved
+	rumorSince instant   // when Rumor last grew
+	holeSince  instant   // when a hole last opened, or history last came for one
+	asked      uint64    // the first message that the last graft was for
 
 	missing
 }
@@ -102,12 +104,12 @@ func (t *Tree) sweep() {
 	}
 	for i := len(t.origins) - 1; i >= 0; i-- {
 		o := t.origins[i]
-		if t.expired(o.RumorAt) {
+		if t.expired(o.RumorAt) || t.outwaited(max(o.rumorSince, o.touched)) {
 			t.lose(o, o.Lacks(o.Rumor, o.RumorAt), o.Rumor)
 		}
 		if o != t.self && !o.waiting && t.now-max(o.touched, o.RumorAt) > 3*t.cfg.Retain {
 			t.forget(o)
 		}
 	}
-	t.sweepAt = t.now + max(t.cfg.Retain/8, sweepEvery)
+	t.sweepAt = t.now + max(min(t.cfg.Retain, maxWait)/8, sweepEvery)
 }

@@ -23,7 +23,7 @@ func TestAnythingMayHappen(t *testing.T) {
 			return time.Duration(n.rng.Int64N(int64(5 * time.Millisecond)))
 		}
 		for range rapid.IntRange(2, 7).Draw(r, "peers") {
-			n.start()
+			n.start(longRetention)
 		}
 		n.random(2)
 		for range rapid.IntRange(1, 60).Draw(r, "steps") {
@@ -31,16 +31,22 @@ func TestAnythingMayHappen(t *testing.T) {
 		}
 		n.mend()
 		n.run(20 * time.Second)
-		n.wantAlike()
+		if n.wantAlike() {
+			n.run(maxWait)
+			n.wantAllHeld()
+		}
 	})
 }
+
+// longRetention outlasts the wait for a missing message, so that those behind it are still kept when the wait ends.
+func longRetention(c *Config) { c.Retain = 2 * maxWait }
 
 var faults = []string{"publish", "publish", "publish", "burst", "run", "run", "start", "cut", "join", "kill", "pause", "resume", "hold", "let go", "split", "slow", "bridge"}
 
 func (n *network) fault(i int) {
 	live := n.live()
 	if len(live) == 0 {
-		n.start()
+		n.start(longRetention)
 		return
 	}
 	p, q := live[n.rng.IntN(len(live))], live[n.rng.IntN(len(live))]
@@ -53,7 +59,7 @@ func (n *network) fault(i int) {
 		n.run(time.Duration(n.rng.Int64N(int64(300 * time.Millisecond))))
 	case "start":
 		if len(n.peers) < 12 {
-			s := n.start()
+			s := n.start(longRetention)
 			for range 1 + n.rng.IntN(2) {
 				if l := live[n.rng.IntN(len(live))]; !n.linked(s, l) {
 					n.join(s, l)
@@ -91,7 +97,7 @@ func (n *network) fault(i int) {
 			n.split(live[:k], live[k:])
 			p.say(2)
 			n.run(20 * time.Millisecond)
-			s := n.start()
+			s := n.start(longRetention)
 			n.join(s, live[0])
 			n.run(time.Duration(n.rng.IntN(2)) * 10 * time.Millisecond)
 			n.join(s, live[k])
@@ -160,17 +166,22 @@ func (n *network) mend() {
 	}
 }
 
-// wantAlike checks that the living have what they are owed, as far as it is to be had.
-func (n *network) wantAlike() {
+// wantAlike checks that the living have what they are owed, as far as it is to be had. It reports whether some still wait
+// for a message that has died with its holders.
+func (n *network) wantAlike() (waiting bool) {
 	for _, o := range n.peers {
 		for _, p := range n.live() {
 			if p == o {
 				continue
 			}
-			lost := n.lost(o, p.started)
+			lost := n.lost(o, p, p.started)
 			for id := range o.texts {
 				at := o.when[id]
-				if _, seq, _ := wire.ParseMessageID(id); !p.started.After(at) && seq < lost && !p.has(o, seq) {
+				if _, seq, _ := wire.ParseMessageID(id); p.started.After(at) || p.has(o, seq) {
+					continue
+				} else if seq >= lost {
+					waiting = waiting || n.holds(o, seq)
+				} else {
 					n.t.Fatalf("%s, up since %v, lacks %d of %s, said at %v\n%s", p.name, p.started.Sub(time.Unix(1e9, 0)), seq, o.name, at.Sub(time.Unix(1e9, 0)), n.table(o))
 				}
 			}
@@ -186,18 +197,46 @@ func (n *network) wantAlike() {
 			n.t.Fatalf("%s gave up messages: %+v", p.name, s)
 		}
 	}
+	return waiting
 }
 
-// lost is the number of the first message of o, published since then, that no living peer has. Those who are owed it wait
-// for it, and with it for later ones, until it would have expired.
-func (n *network) lost(o *peer, since time.Time) uint64 {
+// wantAllHeld checks that the living have all that they are owed and one of them holds, whatever has died before it.
+func (n *network) wantAllHeld() {
+	for _, o := range n.peers {
+		for id, at := range o.when {
+			origin, seq, _ := wire.ParseMessageID(id)
+			if origin != o.origin || !n.holds(o, seq) {
+				continue
+			}
+			for _, p := range n.live() {
+				if p != o && !p.started.After(at) && !p.has(o, seq) {
+					n.t.Fatalf("%s still lacks %d of %s\n%s", p.name, seq, o.name, n.table(o))
+				}
+			}
+		}
+	}
+}
+
+// holds reports whether a living peer has a message of o.
+func (n *network) holds(o *peer, seq uint64) bool {
+	return slices.ContainsFunc(n.live(), func(p *peer) bool {
+		x := p.tree.byName[o.origin]
+		return x != nil && x.Hole(seq).High == 0 && seq <= x.Upto
+	})
+}
+
+// lost is the number of the first message of o that no living peer has, and for which p waits. Later ones wait with it.
+//
+// A peer waits for what was published since it started. It knows a message's age from its neighbors, without the time that
+// their frames were under way. So it may take a message from just before its start for a later one, and must then count it as
+// missing.
+func (n *network) lost(o, p *peer, since time.Time) uint64 {
 	first := uint64(math.MaxUint64)
+	x := p.tree.byName[o.origin]
 	for id := range o.texts {
 		_, seq, _ := wire.ParseMessageID(id)
-		if seq < first && !o.when[id].Before(since) && !slices.ContainsFunc(n.live(), func(p *peer) bool {
-			x := p.tree.byName[o.origin]
-			return x != nil && x.Hole(seq).High == 0 && seq <= x.Upto
-		}) {
+		countsAsMissing := x != nil && x.Owed() > 0 && x.Hole(seq).Awaited && x.Hole(seq).At >= 0
+		if seq < first && (!o.when[id].Before(since) || countsAsMissing) && !n.holds(o, seq) {
 			first = seq
 		}
 	}

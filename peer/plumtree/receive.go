@@ -89,7 +89,11 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		e.Flags = journal.Detour
 	}
 	begins := o.Upto == 0
-	if !begins {
+	beyond := !begins && m.Seq-1 > o.Upto && !t.givesUp(l, o)
+	if begins || beyond || a.old {
+		o.holeSince = t.now
+	}
+	if !begins && !beyond {
 		t.lose(o, o.Lacks(m.Seq-1, e.Before), m.Seq-1) // what we pass over does not come any more
 	}
 	passed := a.old && m.Seq <= o.Early && !t.cfg.History // by readers
@@ -115,9 +119,13 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		m.Body[0] ^= 1
 	}
 	relayed := wire.Msg{Time: t.clock(a.published), Hops: m.Hops + 1, Span: a.span.Span, Number: o.Slot, Seq: m.Seq, Context: m.Context, Body: m.Body, Tail: m.Tail}
-	if a.old {
+	switch {
+	case a.old:
 		t.log.Prepend(&o.Origin, e, &relayed, t.now)
-	} else {
+	case beyond:
+		t.log.AppendBeyond(&o.Origin, e, &relayed, t.now)
+		t.askHistoryIn(0)
+	default:
 		t.log.Append(&o.Origin, e, &relayed, t.now)
 	}
 	if begins {

@@ -95,7 +95,7 @@ func TestConsumerMoves(t *testing.T) {
 		for c.take() {
 		}
 		for _, o := range n.peers {
-			lost := n.lost(o, c.began)
+			lost := n.lost(o, c.at, c.began)
 			for id, at := range o.when {
 				origin, seq, _ := wire.ParseMessageID(id)
 				if origin == o.origin && at.After(c.began) && seq < lost && (c.first[o.origin] > seq || c.got[o.origin] < seq) {

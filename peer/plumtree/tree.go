@@ -18,6 +18,7 @@ type Config struct {
 	RetainBytes int           // and how many bytes of them; a message counts with what it takes to keep it
 	History     bool          // readers are owed what was published before Started, too
 	Flood       bool          // no link is ever pruned: what Plumtree is compared with
+	SendOnly    bool          // only publish: take nothing from others
 	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone. Nil is never.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
 	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep state, to
@@ -60,7 +61,11 @@ type Tree struct {
 	held    bool          // publishers are held back, since a peer cannot keep up
 	paceAt  instant       // while we are held back, nothing is published before
 
-	heard    uint64  // how many of our own messages some other peer has read
+	shortLived bool   // we stop, and have not run for longRunning
+	heard      uint64 // how many of our own messages some other peer has read
+	confirmed  uint64 // and how many a long-running one has
+	flushing   uint64 // and for how many a caller waits
+
 	isForged bool    // a neighbor has messages of ours that are not ours
 	beginsAt instant // when this epoch began, or may begin
 
@@ -114,6 +119,9 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	if !l.expects(f) {
 		return wire.ReasonFrame
 	}
+	if t.cfg.SendOnly && !t.concernsSender(l, f) {
+		return ""
+	}
 	switch f.Verb {
 	case wire.VerbMsg:
 		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
@@ -144,6 +152,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		t.onMore(l, f.Flag)
 	case wire.VerbDone:
 		l.lacksOld = !f.Flag
+		t.confirm(l)
 	case wire.VerbHold:
 		l.holds = min(f.Hops, maxHold)
 	case wire.VerbClock:
@@ -160,10 +169,8 @@ func (t *Tree) Deadline() time.Time {
 	for _, o := range t.behind {
 		d = min(d, o.due)
 	}
-	if t.Unasked() != 0 {
-		d = min(d, t.now)
-	}
 	for _, l := range t.links {
+		d = min(d, t.pingAt(l))
 		if l.wantsSlice && !l.full {
 			d = min(d, max(t.now, l.sliceAt))
 		}
