@@ -124,7 +124,7 @@ func (h *Host) resolved() {
 		n := len(w.hosts)
 		offset, stride := w.rng.IntN(n), w.stride(n)
 		for k := 0; k < n && len(addrs) < joinSample; k++ {
-			if o := w.hosts[(offset+k*stride)%n]; o.alive && !o.gone {
+			if o := w.hosts[(offset+k*stride)%n]; o.longRunning() && !o.gone {
 				addrs = append(addrs, o.Addr())
 			}
 		}

@@ -26,14 +26,14 @@ type Spoiling struct {
 // rule is what is wrong from a to b; the zero value is nothing.
 func (w *World) rule(a, b *Host) (r Spoiling) {
 	if w.ruled {
-		r = w.rules[pair{int32(a.Number), int32(b.Number)}]
+		r = w.rules[pair{int32(a.site.Number), int32(b.site.Number)}]
 	}
 	return r
 }
 
 // cut reports whether nothing passes from a to b.
 func (w *World) cut(a, b *Host) bool {
-	return w.groups && a.group != b.group || w.rule(a, b).Cut
+	return w.groups && a.site.group != b.site.group || w.rule(a, b).Cut
 }
 
 // stopped reports whether streams do not pass from a to b.
@@ -96,6 +96,7 @@ func (h *Host) leave() {
 	h.stopping = false
 	h.mesh.Leave(h.local())
 	h.perform()
+	h.judgeClose()
 	h.finish()
 	for _, e := range h.ends {
 		e.out.push(h.w, nil, wire.ReasonEOF)
@@ -104,6 +105,8 @@ func (h *Host) leave() {
 }
 
 func (h *Host) finish() {
+	h.w.noteEnd(h)
+	h.Unsubscribe()
 	if h.paused {
 		h.w.calm.paused--
 	}
@@ -115,6 +118,10 @@ func (h *Host) finish() {
 		life.Linked = life.End
 	}
 	h.links = nil
+	if len(h.w.readers) > 0 && h.sender == nil {
+		life.heard = h.heard
+	}
+	h.w.judgeCustody(h)
 }
 
 // Pause stops the process as SIGSTOP does. Its kernel still acknowledges, accepts and keeps what comes.
@@ -238,7 +245,7 @@ func (r Spoiling) slows() bool { return r.Bandwidth > 0 || r.Delay > 0 }
 // hasten lets what queued for a slow link from a to b, or for any, arrive as if it were sent now, if that is sooner.
 func (w *World) hasten(a, b *Host) {
 	w.slow = slices.DeleteFunc(w.slow, func(p *pipe) bool {
-		if a == nil || p.from == a && p.to == b {
+		if a == nil || p.from.site == a && p.to.site == b {
 			p.hasten(w)
 		}
 		p.slow = !p.dead && p.head < len(p.segments) && w.rule(p.from, p.to).slows()
@@ -249,6 +256,7 @@ func (w *World) hasten(a, b *Host) {
 // changed lets pass what may pass now. What must not any more is held when it is next looked at.
 func (w *World) changed() {
 	w.disturb()
+	w.noteFault()
 	w.held = slices.DeleteFunc(w.held, func(p *pipe) bool {
 		if !p.dead && w.stopped(p.from, p.to) {
 			return false
@@ -287,6 +295,9 @@ func (w *World) disturb() {
 		c.wrong = append(c.wrong, stretch{now, now})
 	} else {
 		c.wrong[n-1].to = now
+	}
+	if c.active {
+		w.lastSpoiled = now
 	}
 	c.active = w.groups || len(w.rules) > 0 || c.paused > 0
 	switch wrong := c.active; {

@@ -55,6 +55,14 @@ type Host struct {
 
 	linksChanged bool          // since they were checked
 	linkedUntil  time.Duration // when a link last went; negative if none has
+
+	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
+	beside     []*Host  // the machines of senders that have this one as their site
+	sender     *sending // nil for a long-running peer
+	subs       []*Subscription
+	subscribed bool          // a reader has begun at this run
+	clockError time.Duration // of its wall clock
+	startError time.Duration // what that was when this run started; it is a part of skew
 }
 
 // Options are what one peer differs in from the others.
@@ -76,6 +84,8 @@ type linked struct {
 	conn wire.Conn
 	id   wire.ID
 	out  bool
+
+	since time.Duration
 }
 
 // ID is the peer's, of its present run.
@@ -136,6 +146,7 @@ func (w *World) hostAt(addr netip.AddrPort) *Host {
 func (w *World) Add(o Options) *Host {
 	h := &Host{Number: len(w.hosts) + 1, w: w, options: o, speed: 1, firewalled: o.Firewalled}
 	h.Name = fmt.Sprintf("peer-%d", h.Number)
+	h.site = h
 	w.hosts, w.ignores = append(w.hosts, h), append(w.ignores, 0)
 	return h
 }
@@ -170,6 +181,9 @@ func (h *Host) Start() {
 	h.ends, h.dials, h.slow, h.links, h.met, h.heard = nil, nil, nil, nil, nil, nil
 	h.wet, h.backlog, h.inbox, h.answers, h.lookups = nil, nil, nil, nil, 0
 	h.started, h.linkedUntil = w.now, -1
+	h.subscribed = false
+	h.skew += h.clockError - h.startError
+	h.startError = h.clockError
 	rng := rand.New(rand.NewPCG(w.cfg.Seed+uint64(h.run)<<32, uint64(h.Number)))
 	h.id = wire.NewID(rng)
 	w.byID[h.id] = h
@@ -177,6 +191,7 @@ func (h *Host) Start() {
 		ID: h.id, Epoch: uint64(h.run), Name: h.Name, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,
 		Retain: w.cfg.Retain, RetainBytes: int(w.cfg.RetainBytes), History: h.options.History, Flood: w.cfg.Flood,
+		SendOnly: h.sendOnly(),
 	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
@@ -201,6 +216,9 @@ func (h *Host) perform() {
 		h.read = h.mesh.Log().Read(&h.reader, h.read[:0], math.MaxInt)
 		for i := range h.read {
 			w.deliver(h, &h.read[i])
+		}
+		for _, s := range h.subs {
+			s.fill()
 		}
 		if len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced)+len(b.Sends)+len(b.Events) == 0 {
 			break
@@ -236,6 +254,7 @@ func (h *Host) perform() {
 		}
 	}
 	w.checkHost(h)
+	h.goOn()
 	if h.stopping && h.mesh.HandedOn() {
 		h.leave()
 		return
@@ -282,7 +301,7 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	case overlay.Hangup:
 		h.end(o.Conn, wire.ReasonEOF)
 	case overlay.Up:
-		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out})
+		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
 		h.linksChanged = true
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })

@@ -31,6 +31,8 @@ type Ledger struct {
 	seed    maphash.Seed
 	bytes   quantity.Bytes // published, with what it takes to keep them
 	through quantity.Bytes // of these, how many had arrived everywhere when Through was called
+
+	inCustody []*Speaker // senders whose message no long-running peer has yet
 }
 
 type Life struct {
@@ -40,6 +42,12 @@ type Life struct {
 	End     time.Duration // negative while it lives
 	Linked  time.Duration // until when it had a link, once it has ended; negative if it never had one
 	speaker int           // in Speakers, or -1
+
+	name       string
+	begin      time.Duration
+	short      bool      // it is a sender's
+	closedWell bool      // it was closed, without an error
+	heard      []hearing // its host's, once it has ended; kept only where there are readers
 }
 
 // Speaker is a run that published, and what it said.
@@ -55,12 +63,16 @@ type Message struct {
 	MaxHops int           // to any of these
 	text    uint64
 	before  quantity.Bytes // that had been published before it, by all
+
+	lodged   bool // it was delivered at a long-running peer
+	reckoned bool // a peer of the whole mesh kept it
 }
 
 // hearing is what one run has heard of one speaker: all up to last, but for the gaps.
 type hearing struct {
 	last uint64
 	gaps []gap
+	at   time.Duration // when the last one came
 }
 
 type gap struct{ first, last uint64 }
@@ -70,7 +82,10 @@ func (h *hearing) has(seq uint64) bool {
 }
 
 func (l *Ledger) begin(h *Host) int {
-	l.runs = append(l.runs, &Life{Host: h, Run: h.run, Origin: wire.NewOrigin(h.id, uint64(h.run)), End: -1, speaker: -1})
+	l.runs = append(l.runs, &Life{
+		Host: h, Run: h.run, Origin: wire.NewOrigin(h.id, uint64(h.run)), End: -1, speaker: -1,
+		name: h.Name, begin: h.begun(), short: h.sender != nil,
+	})
 	return len(l.runs) - 1
 }
 
@@ -96,6 +111,9 @@ func (l *Ledger) publish(w *World, h *Host, seq uint64, text []byte) {
 		life.speaker = len(l.Speakers)
 		l.Speakers = append(l.Speakers, &Speaker{Life: life})
 		l.byName[life.Origin] = life.speaker
+		if life.short {
+			l.inCustody = append(l.inCustody, l.Speakers[life.speaker])
+		}
 	}
 	s := l.Speakers[life.speaker]
 	if seq != uint64(len(s.Messages))+1 {
@@ -122,7 +140,7 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	}
 	s := l.Speakers[k]
 	m := &s.Messages[d.Seq-1]
-	name := func() string { return fmt.Sprintf("number %d of %s", d.Seq, s.Host.Name) }
+	name := func() string { return fmt.Sprintf("number %d of %s", d.Seq, s.name) }
 	switch {
 	case s.Host == h && s.Run == h.run:
 		w.violateAt(h, s, d.Seq, "unexpected", fmt.Sprintf("%s delivered %s to itself", h.Name, name()))
@@ -154,6 +172,8 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 		}
 	}
 	r.last = d.Seq
+	r.at = at
+	m.lodged = m.lodged || h.sender == nil
 	if before := h.begun() - m.At; before > w.mistaken() && !h.options.History {
 		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was said %v before it started", h.Name, name(), before))
 		return

@@ -9,6 +9,7 @@ import (
 
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
+	"hearsay/peer/wire"
 )
 
 // What is owed to whom, as the promises have it: a message goes to every peer that was started before it was
@@ -31,7 +32,7 @@ type Missing struct {
 }
 
 func (m Missing) String() string {
-	return fmt.Sprintf("%s lacks number %d of %s", m.Host.Name, m.Seq, m.Speaker.Host.Name)
+	return fmt.Sprintf("%s lacks number %d of %s", m.Host.Name, m.Seq, m.Speaker.name)
 }
 
 // Missing lists what is owed to peers that run now and was not delivered to them, up to most of them; the
@@ -97,7 +98,7 @@ func (w *World) AllHeard() bool {
 func (w *World) listeners(k int, do func(*Host, hearing)) {
 	s := w.Ledger.Speakers[k]
 	for _, h := range w.hosts {
-		if !h.alive || h.firewalled || h == s.Host && h.run == s.Run {
+		if !h.longRunning() || h.firewalled || h == s.Host && h.run == s.Run {
 			continue
 		}
 		var r hearing
@@ -146,7 +147,7 @@ func (w *World) somebodyHas(k int, seq uint64) bool {
 }
 
 func (w *World) anyLiving(so func(*Host) bool) bool {
-	return slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.alive && !h.firewalled && so(h) })
+	return slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.longRunning() && !h.firewalled && so(h) })
 }
 
 // kept lists the messages of a speaker that are in the host's log, by their numbers.
@@ -164,23 +165,47 @@ func (h *Host) kept(s *Speaker) (list []uint64) {
 	}
 }
 
-// Unkept is a violation if a peer does not keep a message that others keep, however young the peer is; or nil. It leaves out
-// those that follow a message that has died with its holders: peers that wait for that one do not take them.
+// keeps lists all messages in the host's log, by their origins and numbers.
+func (h *Host) keeps() map[wire.Origin][]uint64 {
+	g := h.mesh.Log()
+	all := map[wire.Origin][]uint64{}
+	for p := (journal.Place{}); ; p.Index++ {
+		_, e := g.Next(&p)
+		if e == nil {
+			break
+		}
+		if o := g.Of(e); o != nil {
+			all[o.ID] = append(all[o.ID], e.Seq)
+		}
+	}
+	for _, list := range all {
+		slices.Sort(list)
+	}
+	return all
+}
+
+// Unkept is a violation if a peer does not keep a message that others keep, however young the peer is; or nil.
 func (w *World) Unkept() *Violation {
+	keeps := map[*Host]map[wire.Origin][]uint64{}
+	for _, h := range w.hosts {
+		if h.longRunning() {
+			keeps[h] = h.keeps()
+		}
+	}
 	for k, s := range w.Ledger.Speakers {
 		first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= w.window() })) + 1
 		all := map[uint64]bool{}
 		w.listeners(k, func(h *Host, _ hearing) {
-			for _, seq := range h.kept(s) {
+			for _, seq := range keeps[h][s.Origin] {
 				all[seq] = true
 			}
 		})
 		var v *Violation
 		w.listeners(k, func(h *Host, _ hearing) {
-			kept := h.kept(s)
-			for seq := first; v == nil && all[seq]; seq++ {
-				if _, ok := slices.BinarySearch(kept, seq); !ok {
-					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.Host.Name)}
+			kept := keeps[h][s.Origin]
+			for seq := first; v == nil && seq <= uint64(len(s.Messages)); seq++ {
+				if _, ok := slices.BinarySearch(kept, seq); all[seq] && !ok {
+					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.name)}
 				}
 			}
 		})
@@ -211,14 +236,20 @@ func (w *World) drifted(d time.Duration) time.Duration {
 // was through.
 func (w *World) roomFor(m *Message) bool {
 	l := &w.Ledger
+	if w.tableFull() {
+		return false
+	}
 	if m.before >= l.through {
 		return l.bytes-l.through <= w.cfg.RetainBytes
 	}
 	return l.bytes <= w.cfg.RetainBytes
 }
 
-// Overflown reports whether more was said than peers keep.
-func (w *World) Overflown() bool { return w.Ledger.bytes > w.cfg.RetainBytes }
+// Overflown reports whether more was said than peers keep, or by more publishers than they remember.
+func (w *World) Overflown() bool { return w.Ledger.bytes > w.cfg.RetainBytes || w.tableFull() }
+
+// tableFull reports whether peers may have forgotten publishers to make room. Each has an entry for itself, too.
+func (w *World) tableFull() bool { return len(w.Ledger.Speakers) >= tableOrigins }
 
 // Through says that all messages so far have arrived. Later ones are owed even if all together are more than peers keep.
 func (l *Ledger) Through() { l.through = l.bytes }
@@ -245,7 +276,7 @@ func (w *World) Uncounted() (h *Host, missed int) {
 		return nil, 0
 	}
 	for _, h := range w.hosts {
-		if !h.running() || h.firewalled {
+		if !h.running() || h.firewalled || h.sender != nil {
 			continue
 		}
 		missed := 0

@@ -49,6 +49,12 @@ type World struct {
 	calm   calm
 	drift  float64 // by how much the speed of any clock ever differed from 1
 
+	lastFault   time.Duration // when something was last done to the network or to a long-running peer
+	lastSpoiled time.Duration // when the network was last not whole, or a peer paused
+	wrongClocks bool          // some wall clock has been wrong
+	senders     int           // that were started
+	readers     []*Reader
+
 	Ledger Ledger
 	Counts Counts
 
@@ -88,11 +94,14 @@ type Watcher interface {
 func New(cfg Config) *World {
 	cfg.setDefaults()
 	return &World{
-		cfg:    cfg,
-		rng:    rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
-		byID:   map[wire.ID]*Host{},
-		rules:  map[pair]Spoiling{},
-		calm:   calm{since: -1},
+		cfg:   cfg,
+		rng:   rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
+		byID:  map[wire.ID]*Host{},
+		rules: map[pair]Spoiling{},
+		calm:  calm{since: -1},
+
+		lastSpoiled: -rtoMax,
+
 		digest: 14695981039346656037,
 		// The seed compares texts within one run only: it decides nothing.
 		Ledger: Ledger{byName: map[wire.Origin]int{}, seed: maphash.MakeSeed()},
@@ -251,6 +260,10 @@ type Observation struct {
 	Delivery  *journal.Message
 	Published uint64 // the number of a message that the peer has just published
 	Fault     string // not a peer's word: what was done to it, or to the network if there is no host
+
+	Told   string           // what a sender is told when it closes, or what Reader is told
+	Read   *journal.Message // what Reader reads
+	Reader *Reader          // set beside Told or Read
 }
 
 func (w *World) observe(h *Host, o *Observation) {
@@ -261,6 +274,9 @@ func (w *World) observe(h *Host, o *Observation) {
 
 func (w *World) note(h *Host, fault string) {
 	w.disturb()
+	if h == nil || h.sender == nil {
+		w.noteFault()
+	}
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Fault: fault})
 	}

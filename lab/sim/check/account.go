@@ -17,12 +17,14 @@ import (
 type Account struct {
 	lines  []happening
 	byName map[wire.ID]*sim.Host
+	names  map[wire.ID]string // a sender's machine has another name in each run
 }
 
 // happening is one line of the account.
 type happening struct {
 	at   time.Duration
 	host *sim.Host // nil for the network
+	who  string    // the host's name then
 	far  *sim.Host // of a link
 	from wire.ID   // whose message it is about
 	seq  uint64    // and its number
@@ -41,19 +43,36 @@ const (
 	links                  // links that came and went
 	trees                  // grafts, prunes, and what was given up
 	membership             // dials that came to nothing, roots, heals
+	told                   // what a sender or a reader was told
 )
 
 // maxLines is how many lines that matter are told, the last ones.
 const maxLines = 90
 
-func NewAccount() *Account { return &Account{byName: map[wire.ID]*sim.Host{}} }
+func NewAccount() *Account {
+	return &Account{byName: map[wire.ID]*sim.Host{}, names: map[wire.ID]string{}}
+}
 
 func (a *Account) Observe(w *sim.World, h *sim.Host, o *sim.Observation) {
 	l := happening{at: w.Now(), host: h}
 	switch {
 	case o.Fault == "start":
 		a.byName[h.ID()] = h
+		a.names[h.ID()] = h.Name
 		return
+	case o.Read != nil:
+		l.kind = heard
+		l.from = o.Read.Origin.ID()
+		l.seq = o.Read.Seq
+		l.text = fmt.Sprintf("gives %s number %d of %s", o.Reader.Name, l.seq, a.name(l.from))
+	case o.Reader != nil:
+		l.kind = told
+		l.text = o.Reader.Name + " " + o.Told
+	case o.Told != "":
+		l.kind = told
+		l.from = h.ID()
+		l.seq = 1
+		l.text = o.Told
 	case o.Published > 0:
 		l.kind, l.from, l.seq = said, h.ID(), o.Published
 		l.text = fmt.Sprintf("says number %d", o.Published)
@@ -77,14 +96,14 @@ func (a *Account) Observe(w *sim.World, h *sim.Host, o *sim.Observation) {
 	default:
 		return
 	}
+	if h != nil {
+		l.who = h.Name
+	}
 	a.lines = append(a.lines, l)
 }
 
 func (a *Account) name(id wire.ID) string {
-	if h := a.byName[id]; h != nil {
-		return h.Name
-	}
-	return id.Short()
+	return cmp.Or(a.names[id], id.Short())
 }
 
 func (a *Account) link(e *overlay.Effect) string {
@@ -138,6 +157,8 @@ func (a *Account) Around(v *sim.Violation) string {
 		switch l.kind {
 		case faults:
 			return true
+		case told:
+			return l.from == "" || about || l.host == v.Host
 		case said, heard:
 			return about || v.From == nil && v.At-l.at < time.Second
 		case trees:
@@ -162,11 +183,7 @@ func (a *Account) write(list []happening) string {
 	slices.SortStableFunc(list, func(x, y happening) int { return cmp.Compare(x.at, y.at) })
 	var b strings.Builder
 	for _, l := range list {
-		name := ""
-		if l.host != nil {
-			name = l.host.Name
-		}
-		fmt.Fprintf(&b, "%s  %-8s  %s\n", clock(l.at), name, l.text)
+		fmt.Fprintf(&b, "%s  %-8s  %s\n", clock(l.at), l.who, l.text)
 	}
 	return b.String()
 }

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/lab/sim"
@@ -32,10 +31,14 @@ type Outcome struct {
 	Digest    uint64
 	World     *sim.World
 	Healed    time.Duration // how long the mesh took to be whole, at most; 0 also if it never was
+	Programs  int           // senders and readers
 }
 
 // Idle reports whether nothing was at stake, so that the run proves nothing.
-func (o *Outcome) Idle() bool { return o.Faults == 0 || o.AtStake == 0 }
+func (o *Outcome) Idle() bool {
+	judged := o.Programs > 0 && o.Messages > 0
+	return !judged && (o.Faults == 0 || o.AtStake == 0)
+}
 
 type play struct {
 	s      *Schedule
@@ -46,6 +49,9 @@ type play struct {
 	over   bool // act one
 	stake  stake
 	healed time.Duration
+
+	readers  []*sim.Reader // by their numbers minus one; nil until a step names one
+	programs int           // senders and readers so far
 }
 
 // Run carries a schedule out. A panic of the peers' code is a violation of the rule "panic".
@@ -61,7 +67,7 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 		w := p.w
 		out = &Outcome{
 			Violation: v, Faults: len(p.stake), AtStake: p.stake.messages(w), Messages: w.Ledger.Published,
-			Events: w.Counts.Events, Virtual: w.Now(), Digest: w.Digest(), World: w, Healed: p.healed,
+			Events: w.Counts.Events, Virtual: w.Now(), Digest: w.Digest(), World: w, Healed: p.healed, Programs: p.programs,
 		}
 	}()
 	for _, watcher := range o.Watch {
@@ -122,8 +128,7 @@ func (p *play) actOne() bool {
 
 func (p *play) do(s *Step) {
 	if p.o.Account != nil {
-		_, what, _ := strings.Cut(s.String(), " ")
-		p.note(what)
+		p.note(s.action())
 	}
 	switch {
 	case s.Verb == Partition:
@@ -174,6 +179,14 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		h.Skew(s.Speed)
 	case Send:
 		p.send(h, 0, s)
+	case Job, Once:
+		p.runSenders(h, 0, s)
+	case Read, Recall:
+		p.reader(s).Read(h)
+	case Unread:
+		h.Unsubscribe()
+	case SetTime:
+		h.SetClock(s.Offset)
 	}
 }
 

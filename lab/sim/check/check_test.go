@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x2d9fb27cc6be9e0, 2: 0x27a19c070a20fb61, 3: 0x7518f7652ec6cfd4}
+var digests = map[uint64]uint64{1: 0x2d9fb27cc6be9e0, 2: 0x1de95598c6b844a7, 3: 0xf20aec4b80a049de}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

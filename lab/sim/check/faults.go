@@ -119,6 +119,7 @@ func (m *maker) lastWords(at time.Duration) {
 	}
 	others := slices.DeleteFunc(m.mortal(m.some(m.Peers)), func(p int) bool { return p == speaker[0] })
 	m.rng.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	m.holes = true
 	newcomers := m.number(1, len(others)/2)
 	death := at + m.time(time.Second, 2*time.Second)
 	m.add(Step{At: at, Verb: Send, Peers: speaker, Count: 50, Every: 40 * time.Millisecond, Bytes: 10})

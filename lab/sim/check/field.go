@@ -63,6 +63,12 @@ func (s *Step) fields() []field {
 		return []field{{"every", &s.Every, float64(time.Millisecond), end}, {"for", &s.For, 0, end}}
 	case Send:
 		return []field{{"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 0, wire.MaxBody}}
+	case Job, Once:
+		return []field{{"count", &s.Count, 1, maxSenders}, {"every", &s.Every, 0, end}, {"wait", &s.For, 0, float64(time.Minute)}}
+	case Read, Recall:
+		return []field{{"reader", &s.Reader, 1, maxReaders}}
+	case SetTime:
+		return []field{{"", &s.Offset, -float64(maxOffset), float64(maxOffset)}}
 	}
 	return nil
 }

@@ -42,7 +42,11 @@ const (
 // actTwo heals everything, and demands what is promised.
 func (p *play) actTwo() {
 	p.heal()
-	for _, demand := range []func() bool{p.remembered, p.whole, p.owed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole, p.counted, p.settled, p.direct} {
+	demands := []func() bool{
+		p.remembered, p.sendersGone, p.whole, p.readersBack, p.owed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
+		p.sendersHeard, p.counted, p.settled, p.told, p.direct,
+	}
+	for _, demand := range demands {
 		if !demand() || p.stopped() {
 			return
 		}

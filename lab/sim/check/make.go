@@ -17,6 +17,8 @@ type maker struct {
 	settled time.Duration
 	// orphans says that the peers of the join list may die, so that whoever starts later finds nobody.
 	orphans bool
+	// holes says that a message may die with its holders while later ones survive.
+	holes bool
 }
 
 // Make makes the schedule of a seed, of least to most peers.
@@ -34,6 +36,7 @@ func Make(seed uint64, least, most int) *Schedule {
 		m.episode()
 	}
 	m.survivors()
+	m.programs()
 	m.sort()
 	return m.Schedule
 }

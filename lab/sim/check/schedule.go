@@ -35,6 +35,10 @@ const (
 	maxCount = 1_000_000
 	maxSpeed = 2.0
 	maxLinks = 1000
+
+	maxSenders = 10_000 // of one step
+	maxReaders = 1000
+	maxOffset  = 10 * 365 * 24 * time.Hour
 )
 
 // Step is one thing that happens. Which fields mean something depends on the verb.
@@ -53,6 +57,9 @@ type Step struct {
 	Every time.Duration
 	For   time.Duration
 	Speed float64
+
+	Reader int           // its number, from 1
+	Offset time.Duration // of a wall clock
 }
 
 type Verb string
@@ -70,6 +77,14 @@ const (
 	Skew       Verb = "skew" // its clock runs at another speed
 	Send       Verb = "send"
 
+	// Programs beside the peers.
+	Job     Verb = "job"    // Go programs that start an ordinary node, publish and close it
+	Once    Verb = "once"   // the same with a send-only node, as `peer send --once` has
+	Read    Verb = "read"   // a reader begins at the peer, or resumes there
+	Recall  Verb = "recall" // likewise, but one that begins asks for the history
+	Unread  Verb = "unread" // the peer's readers go away
+	SetTime Verb = "clock"  // its wall clock is wrong by so much
+
 	Partition Verb = "partition"
 
 	// Between peers; Free ends them all.
@@ -84,6 +99,7 @@ const (
 
 var verbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition,
+	Job, Once, Read, Recall, Unread, SetTime,
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,
 }
 

@@ -54,6 +54,12 @@ func (s Step) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%v %s %s %s", s.At, s.Verb, whom, s.rest()))
 }
 
+// action is the step without its time.
+func (s Step) action() string {
+	_, what, _ := strings.Cut(s.String(), " ")
+	return what
+}
+
 // rest is what follows the peers.
 func (s Step) rest() string {
 	return quantity.Join(s.fields(), " ", func(f field) string { return strings.TrimSpace(f.name + " " + f.String()) })
@@ -203,6 +209,7 @@ func (s *Step) readPeers(text string, most int) (err error) {
 // readRest reads what follows the peers.
 func (s *Step) readRest(words []string) error {
 	example := Step{Verb: s.Verb, Speed: 1.02, Bytes: 100, Share: 0.3, Count: 20, Every: 50 * time.Millisecond, For: 3 * time.Second,
+		Reader: 1, Offset: -2 * time.Hour,
 		Delay: quantity.Spread{Mean: 50 * time.Millisecond, By: 10 * time.Millisecond}}.rest()
 	wrong := fmt.Errorf("after the peers comes %q", example)
 	if len(words) != len(strings.Fields(example)) {
@@ -230,6 +237,9 @@ func (s *Step) check() error {
 		if in[i] == in[i-1] {
 			return fmt.Errorf("peer %d is in two parts", in[i])
 		}
+	}
+	if s.Reader > 0 && len(s.Peers) > 1 {
+		return errors.New("a reader reads at one peer")
 	}
 	if len(s.To) == 1 && slices.Equal(s.To, s.Peers) {
 		return fmt.Errorf("there is nothing between peer %d and itself", s.To[0])

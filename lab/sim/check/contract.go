@@ -1,0 +1,119 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/lab/sim"
+)
+
+// The programs beside the peers, and what act two demands for them. Package sim has the judge.
+
+const (
+	// sendersWithin is longer than a sender waits for a link and then takes to close.
+	sendersWithin = 3 * time.Minute
+	// calmWithin is longer than it takes until the last fault counts as mended.
+	calmWithin = 10 * time.Second
+	// waitMost is the longest that a peer waits for a message that no peer has, however long messages are kept.
+	waitMost = 10 * time.Minute
+	// toldEvery is how often readers are looked at meanwhile.
+	toldEvery = time.Second
+)
+
+// runSenders starts sender i of a step beside a peer, and sees to the next.
+func (p *play) runSenders(h *sim.Host, i int, s *Step) {
+	for ; i < s.Count && !p.over; i++ {
+		p.runSender(h, i, s)
+		if s.Every > 0 {
+			p.w.After(s.Every, func() { p.runSenders(h, i+1, s) })
+			return
+		}
+	}
+}
+
+func (p *play) runSender(h *sim.Host, i int, s *Step) {
+	p.programs++
+	h.RunSender(sim.Sender{SendOnly: s.Verb == Once, Wait: s.For, Text: sim.Text(0, "%s beside %s %v %d", s.Verb, h.Name, s.At, i)})
+}
+
+// reader is the one that a step names.
+func (p *play) reader(s *Step) *sim.Reader {
+	for len(p.readers) < s.Reader {
+		p.readers = append(p.readers, nil)
+	}
+	if p.readers[s.Reader-1] == nil {
+		p.programs++
+		p.readers[s.Reader-1] = p.w.NewReader(fmt.Sprintf("reader-%d", s.Reader), s.Verb == Recall)
+	}
+	return p.readers[s.Reader-1]
+}
+
+// sendersGone waits until all senders have closed.
+func (p *play) sendersGone() bool {
+	return p.within(sendersWithin, func() *sim.Violation {
+		if !p.w.Sending() {
+			return nil
+		}
+		return &sim.Violation{Rule: "hang", What: "a sender still runs"}
+	})
+}
+
+// readersBack has the readers resume that are away.
+func (p *play) readersBack() bool {
+	for i, r := range p.readers {
+		if r == nil || !r.Away() {
+			continue
+		}
+		if h := p.honest(); h != nil {
+			p.note(fmt.Sprintf("read %d reader %d", h.Number, i+1))
+			r.Read(h)
+		}
+	}
+	p.w.Reckon()
+	return p.w.Failed() == nil
+}
+
+// overlapMost is how many senders of one step act two starts together.
+const overlapMost = 6
+
+// sendersHeard starts some senders of each step again, all together, now that nothing is wrong. It demands that all are told
+// "sent", and that their messages are everywhere.
+func (p *play) sendersHeard() bool {
+	steps := slices.DeleteFunc(slices.Clone(p.s.Steps), func(s Step) bool { return s.Verb != Job && s.Verb != Once })
+	if len(steps) == 0 || p.w.Until(calmWithin, lookEvery, p.w.Undisturbed) < 0 {
+		return p.w.Failed() == nil
+	}
+	for _, s := range steps {
+		s.At = p.w.Now()
+		s.Count = min(s.Count, overlapMost)
+		s.Every = 0
+		p.note(s.action())
+		for i := range s.Count {
+			p.runSender(p.hosts[s.Peers[i%len(s.Peers)]-1], i, &s)
+		}
+	}
+	return p.sendersGone() && p.whole() && p.heard()
+}
+
+// told demands that every reader has what it expects or has been told, and that none was alarmed for nothing.
+func (p *play) told() bool {
+	if len(p.readers) == 0 {
+		return true
+	}
+	most := waitMost
+	if p.s.Retain > 0 {
+		most = min(most, p.s.Retain)
+	}
+	// Peers look for what has expired eight times in a window.
+	most += most/8 + goneWithin
+	untold, hidden := p.w.Untold(), p.w.Hidden()
+	if !p.w.Demand(most, toldEvery, p.o.Stop, func() *sim.Violation { return cmp.Or(untold(), hidden()) }) {
+		return false
+	}
+	if v := p.w.FalseAlarm(); v != nil {
+		p.w.Violate(*v)
+	}
+	return p.w.Failed() == nil
+}

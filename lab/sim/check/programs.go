@@ -1,0 +1,125 @@
+package check
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// readersPercent of the schedules have readers.
+const readersPercent = 0
+
+// programs adds senders, readers, and the faults that concern them most. They have a source of chance of their own, so the
+// rest of a seed's schedule does not depend on them.
+func (m *maker) programs() {
+	m.rng = rand.New(rand.NewPCG(m.Seed, 0x70726f6772616d73))
+	if m.chance(20) {
+		m.senders()
+	}
+	if m.holes && m.Retain == 0 {
+		// A reader behind a hole waits until the message expires, or for ten minutes. That takes long to simulate.
+		m.Retain = one(m, 0, 30*time.Second, 30*time.Second, time.Minute, time.Hour)
+	}
+	if !m.chance(readersPercent) {
+		return
+	}
+	readers := m.number(1, 3)
+	for reader := 1; reader <= readers; reader++ {
+		m.reader(reader)
+	}
+	if m.chance(15) && !m.orphans {
+		m.blackout(m.number(1, readers))
+	}
+	if m.chance(20) {
+		m.wrongClocks()
+	}
+	if m.rng.IntN(crowdOneIn) == 0 && m.Peers <= fewEnough {
+		m.crowd(readers + 1)
+	}
+}
+
+// senders has short-lived senders overlap: a few, or many at one instant. Sometimes they come before any peer has started.
+func (m *maker) senders() {
+	at := m.time(0, m.End)
+	if m.chance(25) {
+		const head = 3 * time.Second
+		for i := range m.Steps {
+			m.Steps[i].At += head
+		}
+		m.End += head
+		m.settled += head
+		at = m.time(0, head)
+	}
+	for range m.number(1, 2) {
+		m.add(Step{
+			At: at, Verb: one(m, Job, Once), Peers: m.some(m.number(1, 2)), Count: m.number(1, 6),
+			Every: one(m, 0, time.Millisecond, 20*time.Millisecond, 500*time.Millisecond), For: one(m, 0, 3*time.Second),
+		})
+		at = m.late(at, time.Millisecond, time.Second)
+	}
+}
+
+// reader has a reader begin, and resume: at its peer whenever that starts again, or at other peers.
+func (m *maker) reader(number int) {
+	at := m.time(0, m.End/2)
+	peer := m.speaker()
+	if len(m.History) > 0 && m.chance(50) {
+		peer = []int{one(m, m.History...)}
+	}
+	m.add(Step{At: at, Verb: one(m, Read, Read, Read, Recall), Peers: peer, Reader: number})
+	if m.chance(40) {
+		for _, s := range m.Steps {
+			if (s.Verb == Start || s.Verb == Restart) && s.At >= at && slices.Contains(s.Peers, peer[0]) {
+				m.add(Step{At: s.At + one(m, 0, 0, time.Second), Verb: Read, Peers: peer, Reader: number})
+			}
+		}
+		return
+	}
+	for range m.number(1, 3) {
+		at = m.time(at, m.End)
+		m.add(Step{At: at, Verb: Unread, Peers: peer})
+		at = m.late(at, 10*time.Millisecond, m.End)
+		if m.chance(60) {
+			peer = m.speaker()
+		}
+		if m.chance(30) && !m.orphans { // as `peer --resume` does
+			m.add(Step{At: at, Verb: Restart, Peers: peer})
+		}
+		m.add(Step{At: at, Verb: Read, Peers: peer, Reader: number})
+	}
+}
+
+// blackout ends all peers while a reader is away, and starts them again.
+func (m *maker) blackout(reader int) {
+	all := m.some(m.Peers)
+	at := m.time(m.End/3, m.End)
+	m.add(Step{At: at - m.time(0, at/2), Verb: Unread, Peers: all})
+	m.add(Step{At: at, Verb: one(m, Kill, Crash, Stop), Peers: all})
+	at = m.late(at, 10*time.Millisecond, 5*time.Second)
+	m.add(Step{At: at, Verb: Start, Peers: all})
+	m.add(Step{At: m.late(at, time.Millisecond, 3*time.Second), Verb: Read, Peers: m.speaker(), Reader: reader})
+}
+
+// wrongClocks sets some wall clocks wrong, from the beginning or later.
+func (m *maker) wrongClocks() {
+	for range m.number(1, 2) {
+		by := one(m, 5*time.Second, time.Minute, 3*time.Hour, 3*time.Hour) * one[time.Duration](m, -1, 1)
+		step := Step{At: one(m, 0, m.time(0, m.End)), Verb: SetTime, Peers: m.few(), Offset: by}
+		m.Steps = slices.Insert(m.Steps, 0, step) // before a start at the same instant
+	}
+}
+
+// crowdOneIn is how rare a crowd is among the schedules with readers: it takes as long as a hundred others.
+const crowdOneIn = 500
+
+// crowd has more senders publish than a position names, and a reader resume among them.
+func (m *maker) crowd(reader int) {
+	const every = 10 * time.Millisecond
+	count := m.number(520, 600)
+	at := m.End
+	m.End += time.Duration(count)*every + time.Second
+	peer := m.speaker()
+	m.add(Step{At: at, Verb: Read, Peers: peer, Reader: reader})
+	m.add(Step{At: at, Verb: Once, Peers: m.speaker(), Count: count, Every: every, For: time.Second})
+	m.add(Step{At: m.End - m.time(time.Second, 2*time.Second), Verb: Unread, Peers: peer})
+}

@@ -1,0 +1,264 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// The contract, as a reader sees it: a message whose sender was told "sent" reaches every reader that expects it, or that reader
+// is told, by a count of missed messages or by a gap. And no gap is flagged where the mesh can plainly tell that nothing was
+// missed. The judge sees everything, and believes no peer.
+//
+// One loss is excused, since no protocol could notice it: a peer that ran when the message was published never got it, and no
+// trace of it has reached the reader. That peer truthfully says that it was there and saw nothing.
+
+const (
+	// tableOrigins is how many publishers a peer remembers, and positionOrigins how many a position surely names: of its 512
+	// places, some are for other uses.
+	tableOrigins    = 4096
+	positionOrigins = 480
+	// clockSlack is how much longer than a reader's absence a peer must have run to be plainly a witness of it.
+	clockSlack = 3 * time.Second
+)
+
+// evidence is what the judge knows of a reader's situation.
+type evidence struct {
+	// announced is, by speaker, the last message that a neighbor of the reader's peer had, over a link that worked.
+	announced map[int]uint64
+	// backfill is what the peers kept of the time before a reader of history began.
+	backfill []sentMessage
+	// unclear says that the reader began or resumed where the mesh may not be able to tell what it missed.
+	unclear bool
+	// unclearUntil is until when a fault makes its last resume unclear.
+	unclearUntil time.Duration
+}
+
+// sentMessage names a message in the ledger.
+type sentMessage struct {
+	speaker int
+	seq     uint64
+}
+
+// noteResume decides whether the mesh can plainly tell what the reader missed: its peer ran all the time, or has just started
+// on a sound LAN among peers that all did.
+func (r *Reader) noteResume(h *Host) {
+	w := r.w
+	witness := func(x *Host) bool { return x.begun() < r.left-clockSlack && !x.firewalled }
+	if w.Now()-r.left > w.cfg.Retain/2 {
+		r.unclear = true
+	}
+	if witness(h) {
+		return
+	}
+	witnesses := 0
+	for _, x := range w.hosts {
+		if x == h || !x.alive {
+			continue
+		}
+		if x.sender != nil || x.stopping || !witness(x) {
+			r.unclear = true
+		}
+		witnesses++
+	}
+	lan := w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && w.cfg.Latency.Max <= lanLatency && !w.cfg.NoMulticast && w.cfg.Domains == 1
+	if witnesses == 0 || !lan || h.firewalled || w.calm.stalled(w.Now()) > 0 {
+		r.unclear = true
+	}
+	r.unclearUntil = w.Now() + unrest
+}
+
+// noteFault notes something that was done to the network or to a long-running peer.
+func (w *World) noteFault() {
+	w.lastFault = w.Now()
+	for _, r := range w.readers {
+		r.unclear = r.unclear || w.Now() < r.unclearUntil
+	}
+}
+
+// noteEnd is called before a run ends. The readers at its neighbors must learn of all that it had for a second or more.
+func (w *World) noteEnd(h *Host) {
+	sound := w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && !w.calm.active && w.Now()-w.lastSpoiled > rtoMax
+	if !sound || h.sender != nil {
+		return
+	}
+	for _, r := range w.readers {
+		if r.at == nil || !slices.ContainsFunc(h.links, func(l linked) bool { return l.id == r.at.id && w.Now()-l.since > settled }) {
+			continue
+		}
+		for k, s := range w.Ledger.Speakers {
+			if k < len(h.heard) && h.heard[k].last > 0 && w.Now()-h.heard[k].at > settled && w.Now()-s.Messages[h.heard[k].last-1].At < w.window() {
+				r.announce(k, h.heard[k].last)
+			}
+		}
+	}
+}
+
+func (r *Reader) announce(speaker int, seq uint64) {
+	if r.announced == nil {
+		r.announced = map[int]uint64{}
+	}
+	r.announced[speaker] = max(r.announced[speaker], seq)
+}
+
+// Reckon is called when the mesh is whole, and every reader reads. From now on no loss is excused of which a peer has a trace.
+func (w *World) Reckon() {
+	if len(w.readers) == 0 {
+		return
+	}
+	for _, h := range w.hosts {
+		if !h.longRunning() || h.firewalled {
+			continue
+		}
+		keeps := h.keeps()
+		for k, s := range w.Ledger.Speakers {
+			for _, seq := range keeps[s.Origin] {
+				w.reckon(sentMessage{k, seq})
+			}
+		}
+	}
+}
+
+// reckon notes that a peer of the whole mesh keeps a message.
+func (w *World) reckon(x sentMessage) {
+	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
+	if m.reckoned || w.Now()-m.At > w.cfg.Retain/2 {
+		return
+	}
+	m.reckoned = true
+	for _, r := range w.readers {
+		r.announce(x.speaker, x.seq)
+		if r.history && !r.after(m) {
+			r.backfill = append(r.backfill, x)
+		}
+	}
+}
+
+// after reports whether a message was clearly published after the reader began.
+func (r *Reader) after(m *Message) bool {
+	const clockEvery = 100 * time.Millisecond // as in package plumtree
+	return m.At > r.began+r.w.drifted(r.w.Now()-m.At+clockEvery)
+}
+
+// sent reports whether the speaker's program was told "sent": by Publish at a long-running peer, or by Close.
+func (s *Speaker) sent() bool { return !s.short || s.closedWell }
+
+// reachedAll reports whether a message was delivered at every long-running peer that ran when it was published.
+func (w *World) reachedAll(x sentMessage) bool {
+	s := w.Ledger.Speakers[x.speaker]
+	at := s.Messages[x.seq-1].At
+	return !slices.ContainsFunc(w.Ledger.runs, func(run *Life) bool {
+		if run.short || run == s.Life || run.begin > at || run.End >= 0 && run.End < at {
+			return false
+		}
+		heard := run.heard
+		if run.End < 0 {
+			heard = run.Host.heard
+		}
+		return x.speaker >= len(heard) || !heard[x.speaker].has(x.seq)
+	})
+}
+
+// due lists the messages that the reader has not read, and must read or be told of.
+func (r *Reader) due() []sentMessage {
+	list := slices.Clone(r.backfill)
+	for k, s := range r.w.Ledger.Speakers {
+		traced := r.announced[k]
+		if k < len(r.heard) {
+			traced = max(traced, r.heard[k].last)
+		}
+		for i := range s.Messages {
+			x := sentMessage{k, uint64(i + 1)}
+			if s.sent() && r.after(&s.Messages[i]) && !r.has(k, x.seq) && (x.seq <= traced || r.w.reachedAll(x)) {
+				list = append(list, x)
+			}
+		}
+	}
+	return list
+}
+
+// Untold returns a function that is a violation as long as some reader lacks messages that are due now, and has not been told.
+// A gap tells of all that was published before it. A count tells of so many messages.
+func (w *World) Untold() func() *Violation {
+	due := make([][]sentMessage, len(w.readers))
+	for i, r := range w.readers {
+		if r.at != nil && !r.at.firewalled {
+			due[i] = r.due()
+		}
+	}
+	return func() *Violation {
+		for i, r := range w.readers {
+			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool {
+				return r.has(x.speaker, x.seq) || r.gapAt >= w.Ledger.Speakers[x.speaker].Messages[x.seq-1].At
+			})
+			if uint64(len(due[i])) <= r.missed {
+				continue
+			}
+			x := due[i][0]
+			s := w.Ledger.Speakers[x.speaker]
+			what := fmt.Sprintf("%s lacks %d messages, such as number %d of %s, and was told of %d and of no gap", r.Name, len(due[i]), x.seq, s.name, r.missed)
+			return &Violation{Rule: "silent", Host: r.at, From: s, Seq: x.seq, What: what}
+		}
+		return nil
+	}
+}
+
+// Hidden returns a function that is a violation as long as a reader lacks a message that is due now, and that its peer keeps.
+// A gap does not excuse that, so a wrong clock cannot hide a message behind one. A reader that was told of missed messages may
+// have passed it, and so may one whose position could not name all publishers.
+func (w *World) Hidden() func() *Violation {
+	due := make([][]sentMessage, len(w.readers))
+	for i, r := range w.readers {
+		if r.at == nil || r.at.firewalled || w.crowded() {
+			continue
+		}
+		keeps := r.at.keeps()
+		due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool {
+			s := w.Ledger.Speakers[x.speaker]
+			return !slices.Contains(keeps[s.Origin], x.seq) || w.Now()-s.Messages[x.seq-1].At > w.cfg.Retain/2
+		})
+	}
+	return func() *Violation {
+		for i, r := range w.readers {
+			j := slices.IndexFunc(due[i], func(x sentMessage) bool { return !r.has(x.speaker, x.seq) })
+			if j < 0 || r.missed > 0 {
+				continue
+			}
+			x := due[i][j]
+			s := w.Ledger.Speakers[x.speaker]
+			what := fmt.Sprintf("%s has not read number %d of %s, which %s keeps", r.Name, x.seq, s.name, r.at.Name)
+			return &Violation{Rule: "hidden", Host: r.at, From: s, Seq: x.seq, What: what}
+		}
+		return nil
+	}
+}
+
+// crowded reports whether more was published than peers keep, or by more publishers than a position surely names.
+func (w *World) crowded() bool { return w.Overflown() || len(w.Ledger.Speakers) >= positionOrigins }
+
+// FalseAlarm is a violation if a reader that has read everything was told of a gap, though the mesh could plainly tell; or nil.
+func (w *World) FalseAlarm() *Violation {
+	if w.crowded() || w.wrongClocks || w.drift > 0 || w.calm.stalled(w.Now()) > w.cfg.Retain/2 {
+		return nil
+	}
+	for _, r := range w.readers {
+		if r.gapAt >= 0 && !r.unclear && r.readAll() {
+			what := fmt.Sprintf("%s has read every message, and was told of a gap at %v, though peers had run all the time", r.Name, r.gapAt)
+			return &Violation{Rule: "alarm", Host: r.at, What: what}
+		}
+	}
+	return nil
+}
+
+// readAll reports whether the reader has every message that was published since a little before it began.
+func (r *Reader) readAll() bool {
+	for k, s := range r.w.Ledger.Speakers {
+		for i := range s.Messages {
+			m := &s.Messages[i]
+			if !r.has(k, uint64(i+1)) && (m.At >= r.began || !r.w.reachedAll(sentMessage{k, uint64(i + 1)})) {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,170 @@
+package sim
+
+import (
+	"fmt"
+	"hash/maphash"
+	"time"
+
+	"hearsay/peer/journal"
+)
+
+// Reader is a program that reads messages at a peer, and outlives it: it saves its position after every message, and resumes
+// from that at the same peer or another.
+//
+// What it has read and was told is kept here, apart from every peer's own accounts. contract.go judges it.
+type Reader struct {
+	Name string
+
+	w     *World
+	at    *Host // nil while it is away
+	sub   *Subscription
+	saved string // its position, while it is away
+
+	began   time.Duration
+	left    time.Duration // when it last went away
+	history bool          // it asked for what was published before it began
+	heard   []hearing     // by speaker
+	missed  uint64        // as it was told, at all peers together
+	counted uint64        // of these, at its present peer
+	gaps    uint64        // that its present peer has flagged
+	gapAt   time.Duration // when it was last told of a gap; negative if never
+
+	evidence
+}
+
+// NewReader returns a reader that has not begun. With history it asks for all that the peers keep.
+func (w *World) NewReader(name string, history bool) *Reader {
+	r := &Reader{Name: name, w: w, history: history, began: -1, gapAt: -1}
+	w.readers = append(w.readers, r)
+	return r
+}
+
+// Away reports whether the reader has begun, and reads at no peer now.
+func (r *Reader) Away() bool { return r.began >= 0 && r.at == nil }
+
+// Read has the reader begin at a peer, or resume there from its position. It does nothing if that peer does not run.
+func (r *Reader) Read(h *Host) {
+	if !h.running() || h.stopping {
+		return
+	}
+	r.leave()
+	if r.began < 0 {
+		r.begin(h)
+	} else if err := r.resume(h); err != nil {
+		r.violate(h, nil, 0, "position", fmt.Sprintf("cannot resume: %v", err))
+		return
+	}
+	r.at = h
+	r.counted = 0
+	r.gaps = 0
+	r.sub.notify = r.poll
+	r.poll()
+}
+
+// begin subscribes. The first subscription at a peer that asks for history gets it, however late it comes.
+func (r *Reader) begin(h *Host) {
+	r.began = r.w.Now()
+	r.history = r.history || h.options.History && !h.subscribed
+	r.unclear = r.history // no peer can tell what was published before the oldest one started
+	h.subscribed = true
+	if r.history {
+		r.sub = h.subscribe(h.mesh.Log().History(true))
+	} else {
+		r.sub = h.subscribe(h.mesh.Log().Tail(true))
+	}
+}
+
+func (r *Reader) resume(h *Host) (err error) {
+	r.noteResume(h)
+	r.sub, err = h.Subscribe(r.saved)
+	return err
+}
+
+// Unsubscribe has all readers at the host save their positions and go away.
+func (h *Host) Unsubscribe() {
+	for _, r := range h.w.readers {
+		if r.at == h {
+			r.leave()
+		}
+	}
+	h.subs = nil
+}
+
+func (r *Reader) leave() {
+	if r.at == nil {
+		return
+	}
+	r.saved = r.sub.Position()
+	r.sub.Close()
+	r.left = r.w.Now()
+	r.at = nil
+	r.announced = nil
+}
+
+// poll takes what has come.
+func (r *Reader) poll() {
+	if n := r.sub.Missed() - r.counted; n > 0 {
+		r.counted += n
+		r.missed += n
+		r.tell("is told that it missed %d", n)
+	}
+	if r.sub.Gaps() > r.gaps {
+		r.gaps = r.sub.Gaps()
+		r.gapAt = r.w.Now()
+		r.tell("is told of a gap")
+	}
+	batch := r.sub.Take()
+	for i := range batch {
+		r.receive(&batch[i])
+	}
+}
+
+// receive notes a message, which must have been published, be unchanged, and come once and in order.
+func (r *Reader) receive(m *journal.Message) {
+	l := &r.w.Ledger
+	k, known := l.byName[m.Origin]
+	if !known || m.Seq == 0 || m.Seq > uint64(len(l.Speakers[k].Messages)) {
+		r.violate(r.at, nil, 0, "unexpected", fmt.Sprintf("reads %s, which no peer published", m.ID()))
+		return
+	}
+	s := l.Speakers[k]
+	if k >= len(r.heard) {
+		r.heard = append(r.heard, make([]hearing, len(l.Speakers)-len(r.heard))...)
+	}
+	heard := &r.heard[k]
+	switch {
+	case s.Messages[m.Seq-1].text != maphash.Bytes(l.seed, m.Text):
+		r.violate(r.at, s, m.Seq, "unexpected", fmt.Sprintf("reads number %d of %s with another text", m.Seq, s.name))
+	case heard.has(m.Seq):
+		r.violate(r.at, s, m.Seq, "twice", fmt.Sprintf("reads number %d of %s twice", m.Seq, s.name))
+	case m.Seq < heard.last:
+		r.violate(r.at, s, m.Seq, "order", fmt.Sprintf("reads number %d of %s after number %d", m.Seq, s.name, heard.last))
+	case m.Seq > heard.last+1:
+		heard.gaps = append(heard.gaps, gap{heard.last + 1, m.Seq - 1})
+	}
+	heard.last = max(heard.last, m.Seq)
+	if len(r.w.watch) > 0 {
+		r.w.observe(r.at, &Observation{Reader: r, Read: m})
+	}
+}
+
+func (r *Reader) has(speaker int, seq uint64) bool {
+	return speaker < len(r.heard) && r.heard[speaker].has(seq)
+}
+
+func (r *Reader) tell(format string, args ...any) {
+	if len(r.w.watch) > 0 {
+		r.w.observe(r.at, &Observation{Reader: r, Told: fmt.Sprintf(format, args...)})
+	}
+}
+
+func (r *Reader) violate(h *Host, s *Speaker, seq uint64, rule, what string) {
+	r.w.violateAt(h, s, seq, rule, r.Name+" "+what)
+}
+
+// SetClock has the machine's wall clock be wrong by so much from now on; 0 sets it right. A peer reads the wall clock when
+// it starts, and a monotonic one afterwards. So one that runs does not notice.
+func (h *Host) SetClock(wrongBy time.Duration) {
+	h.clockError = wrongBy
+	h.w.wrongClocks = h.w.wrongClocks || wrongBy != 0
+}

@@ -1,0 +1,197 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Sender is a short-lived program that starts a peer, publishes one message and closes the peer again.
+type Sender struct {
+	// SendOnly makes it `peer send --once`. Otherwise it is a Go program with an ordinary node.
+	SendOnly bool
+	// Wait is how long it waits for a link before it gives up. One that is SendOnly then waits as long again, until a
+	// long-running peer has its message. With 0 it publishes and closes at once.
+	Wait time.Duration
+	Text []byte
+}
+
+// sending is how far a Sender has come.
+type sending struct {
+	Sender
+	waiting  bool // for a link
+	flushing bool // it has published, and waits until that is confirmed
+	inReach  bool // of a long-running peer, when it started
+}
+
+const (
+	// publishRetry is package node's: how soon a message is tried again while the core is busy.
+	publishRetry = time.Millisecond
+	// lanLatency is the longest latency at which a sender must get through in the two seconds that closing takes.
+	lanLatency = 5 * time.Millisecond
+)
+
+// RunSender starts a sender on a machine of its own beside h: it has h's multicast domain, join list and wall clock, and every
+// network fault of h is its fault too. The peer of h need not run.
+func (h *Host) RunSender(s Sender) {
+	w := h.w
+	x := h.spare()
+	x.sender = &sending{Sender: s, waiting: true}
+	x.sender.inReach = w.inReach(x)
+	x.clockError = h.clockError
+	x.Name = fmt.Sprintf("job-%d", w.senders+1)
+	if s.SendOnly {
+		x.Name = fmt.Sprintf("once-%d", w.senders+1)
+	}
+	w.senders++
+	x.Start()
+	if s.Wait == 0 {
+		x.sender.waiting = false
+		x.publishAndClose()
+		return
+	}
+	x.after(s.Wait, func() {
+		if x.sender.waiting {
+			x.Stop()
+		}
+	})
+}
+
+// spare is a machine beside h on which no sender runs.
+func (h *Host) spare() *Host {
+	w := h.w
+	if i := slices.IndexFunc(h.beside, func(x *Host) bool { return !x.alive }); i >= 0 {
+		return h.beside[i]
+	}
+	for {
+		x := w.Add(Options{Join: h.options.Join})
+		if w.sameDomain(x, h) { // the others stay empty
+			x.site = h
+			h.beside = append(h.beside, x)
+			return x
+		}
+	}
+}
+
+func (w *World) sameDomain(a, b *Host) bool { return (a.Number-b.Number)%w.cfg.Domains == 0 }
+
+// after calls f when d has passed, if this run of the peer lives that long.
+func (h *Host) after(d time.Duration, f func()) {
+	run := h.run
+	h.w.After(d, func() {
+		if h.run == run && h.alive {
+			f()
+		}
+	})
+}
+
+// goOn ends a sender's wait once it has a link, or its message is confirmed.
+func (h *Host) goOn() {
+	switch s := h.sender; {
+	case s == nil || h.stopping:
+	case s.waiting && len(h.links) > 0:
+		s.waiting = false
+		h.after(0, h.publishAndClose)
+	case s.flushing && h.mesh.Confirmed() == h.mesh.Published():
+		s.flushing = false
+		h.after(0, h.Stop)
+	}
+}
+
+func (h *Host) publishAndClose() {
+	s := h.sender
+	if _, err := h.Publish(s.Text); err != nil {
+		h.after(publishRetry, h.publishAndClose)
+		return
+	}
+	if !s.SendOnly || s.Wait == 0 {
+		h.Stop()
+		return
+	}
+	s.flushing = true
+	h.after(s.Wait, h.Stop)
+	h.mesh.Flush(h.local(), h.mesh.Published())
+	h.perform()
+}
+
+// Sending reports whether a sender runs.
+func (w *World) Sending() bool {
+	return slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.alive && h.sender != nil })
+}
+
+func (h *Host) sendOnly() bool { return h.sender != nil && h.sender.SendOnly }
+
+// longRunning reports whether the host has a peer that runs and is no sender.
+func (h *Host) longRunning() bool { return h.alive && h.sender == nil }
+
+// inReach reports whether a peer that starts at x now must find a long-running one at once.
+func (w *World) inReach(x *Host) bool {
+	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
+		return false
+	}
+	if w.cfg.Links == 1 && !x.sendOnly() {
+		return false // ordinary senders may spend their one link on each other, and then get an error
+	}
+	found := false
+	for _, h := range w.hosts {
+		if !h.longRunning() {
+			continue
+		}
+		if h.firewalled {
+			return false // a sender may dial it in vain, for as long as closing takes
+		}
+		named := w.cfg.Join || slices.Contains(x.options.Join, h.Number)
+		found = found || named || !w.cfg.NoMulticast && w.sameDomain(h, x)
+	}
+	return found
+}
+
+// Undisturbed reports whether no packet is lost or held back, and the last fault is so long ago that it has been mended.
+// Senders that come and go are no faults.
+func (w *World) Undisturbed() bool {
+	return w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && !w.calm.active && w.Now()-w.lastFault > unrest
+}
+
+// judgeClose notes what a program is told when it has closed its peer. A sender with a peer in reach must be told "sent".
+func (h *Host) judgeClose() {
+	w := h.w
+	life := w.Ledger.runs[h.origin]
+	life.closedWell = h.mesh.Unsent() == 0
+	if h.sender == nil {
+		return
+	}
+	sent := life.closedWell && life.speaker >= 0
+	if len(w.watch) > 0 {
+		w.observe(h, &Observation{Told: toldSender[sent]})
+	}
+	if !sent && h.sender.inReach && w.lastFault < h.begun() {
+		w.violateAt(h, nil, 0, "unsent", h.Name+" gets an error, though a peer runs in its reach and nothing is wrong")
+	}
+}
+
+var toldSender = map[bool]string{true: `closes, and is told "sent"`, false: "closes, and gets an error"}
+
+// judgeCustody is called when a run has ended. A sender's message is in the custody of senders until a long-running peer has
+// it. If the last one that holds it closes without an error, the message has vanished and nobody knows.
+func (w *World) judgeCustody(h *Host) {
+	l := &w.Ledger
+	life := l.runs[h.origin]
+	l.inCustody = slices.DeleteFunc(l.inCustody, func(s *Speaker) bool {
+		if s.Messages[0].lodged || w.Now()-s.Messages[0].At > w.window() || w.Overflown() {
+			return true
+		}
+		holds := func(x *Host) bool { return len(x.kept(s)) > 0 }
+		switch {
+		case s.Life != life && !holds(h):
+			return false
+		case h.sender == nil || !life.closedWell:
+			return true // it was killed, or its program knows
+		case slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.sendOnly() && holds(x) }):
+			return false
+		case s.End < 0:
+			return false // a send-only sender, which is yet to be told
+		}
+		w.violateAt(h, s, 1, "vanished", fmt.Sprintf(`%s was told "sent", and %s, the last that had its message, closes without an error`, s.name, h.Name))
+		return true
+	})
+}
