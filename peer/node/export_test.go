@@ -7,8 +7,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// PublishAll publishes as many of the texts as there is room for, in one call, which no program can.
-func (n *Node) PublishAll(texts [][]byte) (published int) {
+// PublishAtOnce publishes as many of the texts as there is room for, in one call, which no program can.
+func (n *Node) PublishAtOnce(texts [][]byte) (published int) {
 	q := &n.outgoing
 	if err := q.lock(context.Background()); err != nil {
 		panic(err)

@@ -9,7 +9,7 @@ func (c *meshChild) batch(n int) {
 		for i := range texts {
 			texts[i] = stamped()
 		}
-		n -= c.n.PublishAll(texts)
+		n -= c.n.PublishAtOnce(texts)
 	}
 }
 

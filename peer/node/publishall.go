@@ -1,0 +1,38 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"hearsay/peer/wire"
+)
+
+// ErrSlow once ended a subscription whose reader fell behind.
+//
+// Deprecated: Nothing returns it. A subscription is a cursor in the log, so a slow reader stays subscribed, and
+// [Subscription.Missed] counts the messages that left the log before it read them.
+var ErrSlow = errors.New("the reader is too slow: its queue of undelivered messages is full")
+
+// PublishAll publishes several texts in order, each as [Node.Publish] does. Messages of other goroutines may come between
+// them. If a text is too long, none is published. After any other error the receipts are those of the texts that were
+// accepted, which are the first ones.
+func (n *Node) PublishAll(ctx context.Context, texts [][]byte) ([]Receipt, error) {
+	for _, text := range texts {
+		if len(text) > wire.MaxBody {
+			return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)
+		}
+	}
+	if len(texts) == 0 {
+		return nil, nil
+	}
+	receipts := make([]Receipt, 0, len(texts))
+	for _, text := range texts {
+		receipt, err := n.Publish(ctx, text)
+		if err != nil {
+			return receipts, err
+		}
+		receipts = append(receipts, receipt)
+	}
+	return receipts, nil
+}
