@@ -161,15 +161,16 @@ func Load(dir string) (*Data, error) {
 		b, _ := io.ReadAll(io.LimitReader(f, maxRead))
 		return b
 	}
-	for name, v := range map[string]any{fileRun: d, fileVerdict: &d.Verdict} {
-		b := read(name)
-		if b == nil && name == fileVerdict {
-			return nil, fmt.Errorf("%s holds no run: there is no %s in it (a folder that lab run made has one)", dir, name)
-		}
-		if b != nil {
-			if err := json.Unmarshal(b, v); err != nil {
-				return nil, fmt.Errorf("%s: %w", name, err)
-			}
+	verdict := read(fileVerdict)
+	if verdict == nil {
+		return nil, fmt.Errorf("%s holds no run: there is no %s in it (a folder that lab run made has one)", dir, fileVerdict)
+	}
+	if err := json.Unmarshal(verdict, &d.Verdict); err != nil {
+		return nil, fmt.Errorf("%s: %w", fileVerdict, err)
+	}
+	if run := read(fileRun); run != nil {
+		if err := d.decodeRun(dir, run); err != nil {
+			return nil, fmt.Errorf("%s: %w", fileRun, err)
 		}
 	}
 	d.Dir, d.Source = dir, string(read(fileScenario))
