@@ -52,7 +52,7 @@ type cli struct {
 
 	Sim simCmd `cmd:"" help:"Run peers by the thousand in virtual time."`
 
-	Version kong.VersionFlag `help:"Print the version, and quit."`
+	Version kong.VersionFlag `help:"Print the release, the commit and the protocol version, and quit."`
 }
 
 func exitCode(err error) int {
@@ -84,6 +84,7 @@ type streams struct {
 func main() {
 	local.Main()  // a local peer is this program in another role,
 	docker.Main() // and so is the keeper of containers
+	programName = peer.CalledAs(os.Args[0], usualName)
 	ends := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // as nohup has it
 		ends = append(ends, syscall.SIGHUP)
@@ -101,17 +102,21 @@ func run(ctx context.Context, args []string, s streams) int {
 	var c cli
 	code := -1
 	parser, err := kong.New(&c,
-		kong.Name("lab"),
+		kong.Name(programName),
+		kong.PostBuild(func(k *kong.Kong) error { return helpWithName(programName, k.Model) }),
 		kong.Description("Start a mesh of peers, break it, watch it heal."),
 		kong.UsageOnError(),
 		kong.Writers(s.out, s.err),
 		kong.Exit(func(n int) { code = n }),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(s),
-		kong.Vars{"version": "hearsay " + peer.Version(), "port": strconv.Itoa(control.DefaultPort), "image": docker.DefaultImage, "cpus": strconv.Itoa(runtime.NumCPU())},
+		kong.Vars{"version": peer.VersionLine(), "port": strconv.Itoa(control.DefaultPort), "image": docker.DefaultImage, "cpus": strconv.Itoa(runtime.NumCPU())},
 	)
 	if err != nil {
 		panic(err) // the command line's description is wrong
+	}
+	if peer.Complete(parser.Model, args, s.out) {
+		return 0
 	}
 	k, err := parser.Parse(args)
 	if code >= 0 {
@@ -130,7 +135,8 @@ func run(ctx context.Context, args []string, s streams) int {
 		return 0
 	}
 	if text := err.Error(); text != "" {
-		fmt.Fprintln(s.err, "lab:", strings.ReplaceAll(text, "\n", "; and "))
+		text = withName(text, programName, parser.Model, args)
+		fmt.Fprintln(s.err, programName+":", strings.ReplaceAll(text, "\n", "; and "))
 	}
 	return exitCode(err)
 }
@@ -151,6 +157,9 @@ func plain(err error, args []string) error {
 	}
 	if m := noFlag.FindStringSubmatch(err.Error()); m != nil {
 		i := slices.IndexFunc(args, func(a string) bool { return strings.HasPrefix(a, m[1]) })
+		if i < 0 { // the digit follows a letter, as in -h5
+			return fmt.Errorf("there is no flag %s: lab --help lists them", m[1])
+		}
 		return fmt.Errorf("%s is below zero, and nothing here can be (a text that begins with a dash stands after --)", args[i])
 	}
 	if what, ok := strings.CutPrefix(err.Error(), `expected "<`); ok {

@@ -183,7 +183,7 @@ func (j *job) folder() (*report.Folder, error) {
 }
 
 func (c *runCmd) command(j job) []string {
-	return []string{"lab", "run", j.scenario.File, "--engine", c.Engine, "--seed", strconv.FormatUint(j.seed, 10)}
+	return []string{programName, "run", j.scenario.File, "--engine", c.Engine, "--seed", strconv.FormatUint(j.seed, 10)}
 }
 
 func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {

@@ -11,4 +11,7 @@ import (
 	"hearsay/peer/cli"
 )
 
-func main() { os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
+func main() {
+	name := cli.CalledAs(os.Args[0], "peer")
+	os.Exit(cli.MainAs(name, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+}

@@ -57,17 +57,19 @@ func Forget(pid int) {
 	}
 }
 
+// ErrNoPeer is what Find's error wraps if no peer of this user runs here.
+var ErrNoPeer = errors.New("no running peer found on this machine; start one, or name the address of another with --via")
+
 // Find returns the API address of the peer of this name that runs under this user on this machine, or of the only one if
 // the name is empty. With none or several it says so, and what to do.
 func Find(name string) (addr string, err error) {
-	const none = "no running peer found on this machine; start one, or name the address of another with --via"
 	dir, err := NoteDir()
 	if err != nil {
-		return "", fmt.Errorf(none+": %w", err)
+		return "", fmt.Errorf("%w: %w", ErrNoPeer, err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return "", fmt.Errorf(none+": %w", err)
+		return "", fmt.Errorf("%w: %w", ErrNoPeer, err)
 	}
 	var all, found []string
 	for _, e := range entries {
@@ -97,7 +99,7 @@ func Find(name string) (addr string, err error) {
 	case len(found) == 1:
 		return addr, nil
 	case len(all) == 0:
-		return "", errors.New(none)
+		return "", ErrNoPeer
 	case len(found) == 0:
 		return "", fmt.Errorf("no peer called %s runs here; there are %s", name, strings.Join(all, ", "))
 	default:

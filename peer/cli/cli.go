@@ -40,41 +40,49 @@ type commands struct {
 	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
 	Health healthCmd `cmd:"" help:"Exit 0 if a running peer answers that it is well."`
-	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: peer keygen > mesh.key"`
+	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: ${name} keygen > mesh.key"`
 	Hand   handCmd   `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
 
-	Version kong.VersionFlag `env:"-" help:"Print the version, and quit."`
+	Version kong.VersionFlag `env:"-" help:"Print the release, the commit and the protocol version, and quit."`
 }
 
 // Main runs `peer` with these arguments and streams, and returns its exit code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	return MainAs(usualName, args, stdin, stdout, stderr)
+}
+
+// MainAs is Main for a program that help and errors call by this name.
+func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var c commands
 	exited := -1
 	parser, err := kong.New(&c,
-		kong.Name("peer"),
+		kong.Name(name),
 		kong.Description("One peer of a self-healing mesh on a LAN."),
 		kong.DefaultEnvars("PEER"),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { exited = code }),
 		kong.Help(help),
-		kong.Vars{"version": "hearsay " + Version()},
+		kong.Vars{"version": VersionLine(), "name": name},
 	)
 	if err != nil {
 		panic(err) // the struct tags above are wrong
+	}
+	if Complete(parser.Model, args, stdout) {
+		return exitOK
 	}
 	k, err := parser.Parse(args)
 	if exited >= 0 { // --help, --version
 		return exited
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "peer: %v (peer --help lists the flags)\n", err)
+		fmt.Fprintf(stderr, "%s: %v (%s --help lists the flags)\n", name, err, name)
 		return exitBadUsage
 	}
-	err = k.Run(&streams{stdin, stdout, stderr})
+	err = k.Run(&streams{stdin, stdout, stderr, name})
 	if err == nil {
 		return exitOK
 	}
-	fmt.Fprintf(stderr, "peer: %s\n", strings.ReplaceAll(err.Error(), "\n", "; "))
+	fmt.Fprintf(stderr, "%s: %s\n", name, strings.ReplaceAll(withName(err.Error(), name), "\n", "; "))
 	if _, bad := errors.AsType[usageError](err); bad {
 		return exitBadUsage
 	}
@@ -98,4 +106,5 @@ func help(options kong.HelpOptions, ctx *kong.Context) error {
 type streams struct {
 	in       io.Reader
 	out, err io.Writer
+	program  string // the name by which it was called
 }

@@ -17,7 +17,7 @@ import (
 
 // target is how the client commands name the peer they talk to.
 type target struct {
-	Via     string  `aliases:"to" help:"Through which peer: the name of one that runs on this machine, or the address of its HTTP API. Default: PEER_HTTP, or the only one that runs here." placeholder:"NAME|ADDR"`
+	Via     string  `aliases:"to" help:"Through which peer: the name of one that runs on this machine, or the address of its HTTP API. Default: PEER_HTTP, the only one that runs here, or the system service." placeholder:"NAME|ADDR"`
 	KeyFile *string `help:"The peer's key file, if it has one." placeholder:"FILE"`
 }
 
@@ -34,11 +34,11 @@ func (t target) client() (*api.Client, error) {
 		t.Via = ""
 	}
 	if !strings.Contains(t.Via, ":") {
-		found, err := api.Find(t.Via)
+		found, err := t.find()
 		if err != nil {
 			return nil, usageError{err}
 		}
-		t.Via = found
+		t = found
 	}
 	ring, err := openKeys(t.KeyFile)
 	if err != nil {
@@ -110,7 +110,7 @@ func (c *sendCmd) sendLines(s *streams, send sender) error {
 			break
 		}
 		if size > wire.MaxBody {
-			fmt.Fprintf(s.err, "peer: line %d was not sent: it has %d bytes, the limit is %d\n", number, size, wire.MaxBody)
+			fmt.Fprintf(s.err, "%s: line %d was not sent: it has %d bytes, the limit is %d\n", s.program, number, size, wire.MaxBody)
 			continue
 		}
 		published, err := send(line)

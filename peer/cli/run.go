@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"net/netip"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"syscall"
@@ -104,7 +104,7 @@ func (c *runCmd) Run(s *streams) error {
 	signal.Ignore(syscall.SIGPIPE, sigTTIN)
 	logs := startLogWriter(s.err)
 	defer logs.close(flushFor)
-	stderr := c.stderrHandler(logs)
+	stderr := c.stderrHandler(logs, s.program)
 	telemetry.Quiet(slog.New(stderr))
 	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: Version()}, slog.New(stderr))
 	log := slog.New(stderr)
@@ -246,24 +246,16 @@ func nodeError(err error) error {
 }
 
 // stderrHandler logs to standard error at --log-level.
-func (c *runCmd) stderrHandler(stderr io.Writer) leveledHandler {
+func (c *runCmd) stderrHandler(stderr io.Writer, program string) leveledHandler {
 	var level slog.Level
 	level.UnmarshalText([]byte(strings.ToUpper(c.LogLevel))) // checked by its enum
-	return leveledHandler{telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level})), level}
+	return leveledHandler{telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: logWithName(program)})), level}
 }
 
 // leveledHandler is a handler that tells its level.
 type leveledHandler struct {
 	slog.Handler
 	level slog.Level
-}
-
-// Version is what the build says of itself: by Go's tools, from the state of the repository.
-func Version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
-	}
-	return "unknown"
 }
 
 // byteSize is a number of bytes: 67108864, 65536KiB or 64MiB.
@@ -279,7 +271,7 @@ func (b *byteSize) UnmarshalText(text []byte) error {
 		}
 	}
 	n, err := strconv.Atoi(digits)
-	if err != nil || n < 0 || n > (1<<40)/unit {
+	if err != nil || n < 0 || n > min(1<<40, math.MaxInt)/unit {
 		return fmt.Errorf("%q is not a size such as 64MiB, 512KiB or 1000000", text)
 	}
 	*b = byteSize(n * unit)

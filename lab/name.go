@@ -1,0 +1,48 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+// usualName is the program's name in a checkout and in the image, and the one that messages are written with.
+const usualName = "lab"
+
+// programName is the name by which the program was called: hearsay-lab once it is installed. Only main sets it.
+var programName = usualName
+
+// suggestion matches what may be a suggested command, such as "lab start", with the word before it if that is an article.
+var suggestion = regexp.MustCompile("(^|[ (`]|\\b(?:[Tt]he|[Aa]|[Nn]o) )" + usualName + ` (--help|[a-z]+)\b`)
+
+// withName gives the commands that text suggests the program's name. The packages that write these texts are libraries,
+// and do not know it. Whatever quotes one of the user's arguments stays as it is.
+func withName(text, name string, app *kong.Application, args []string) string {
+	return suggestion.ReplaceAllStringFunc(text, func(match string) string {
+		parts := suggestion.FindStringSubmatch(match)
+		before := parts[1]
+		word := parts[2]
+		isNoun := len(before) > 1
+		isCommand := word == "--help" || slices.ContainsFunc(app.Children, func(c *kong.Node) bool { return c.Name == word })
+		isQuoted := slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg, usualName+" "+word) })
+		if isNoun || !isCommand || isQuoted {
+			return match
+		}
+		return before + name + " " + word
+	})
+}
+
+// helpWithName applies withName to the help of every command, flag and argument.
+func helpWithName(name string, app *kong.Application) error {
+	return kong.Visit(app, func(part kong.Visitable, next kong.Next) error {
+		switch part := part.(type) {
+		case *kong.Node:
+			part.Help = withName(part.Help, name, app, nil)
+		case *kong.Value:
+			part.Help = withName(part.Help, name, app, nil)
+		}
+		return next(nil)
+	})
+}

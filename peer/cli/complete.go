@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+// completeWord is the first argument with which the shell completions in peer/deploy/package call a program. The words
+// typed so far follow it. The last of them is the one to complete, and may be empty.
+const completeWord = "__complete"
+
+// Complete answers a shell that asks for completions, and reports whether args were such a request. It prints one
+// candidate on each line. With none, the shell completes file names. The peer and the lab share it.
+func Complete(app *kong.Application, args []string, out io.Writer) bool {
+	if len(args) < 2 || args[0] != completeWord {
+		return false
+	}
+	typed := args[1 : len(args)-1]
+	partial := args[len(args)-1]
+	for _, word := range candidates(app.Node, typed, partial) {
+		if strings.HasPrefix(word, partial) {
+			_, _ = fmt.Fprintln(out, word) // the shell has stopped reading
+		}
+	}
+	return true
+}
+
+// candidates returns the words that may follow the typed ones.
+func candidates(command *kong.Node, typed []string, partial string) []string {
+	var awaitsValue *kong.Flag
+	for _, word := range typed {
+		switch {
+		case word == "--":
+			return nil
+		case word == "=": // bash makes three words of --flag=value
+		case awaitsValue != nil:
+			awaitsValue = nil
+		case strings.HasPrefix(word, "-"):
+			awaitsValue = flagWithValue(command, word)
+		default:
+			command = subcommand(command, word)
+		}
+	}
+	var words []string
+	switch {
+	case awaitsValue != nil:
+		if awaitsValue.Enum != "" {
+			words = awaitsValue.EnumSlice()
+		}
+	case strings.HasPrefix(partial, "-"):
+		for _, f := range visibleFlags(command) {
+			words = append(words, "--"+f.Name)
+		}
+	default:
+		for _, c := range command.Children {
+			if !c.Hidden {
+				words = append(words, c.Name)
+			}
+		}
+	}
+	return words
+}
+
+// subcommand returns the one that word names, or command itself if word is an argument.
+func subcommand(command *kong.Node, word string) *kong.Node {
+	for _, c := range command.Children {
+		if c.Name == word || slices.Contains(c.Aliases, word) {
+			return c
+		}
+	}
+	return command
+}
+
+// visibleFlags are those of the command, of its parents and of its default subcommand.
+func visibleFlags(command *kong.Node) []*kong.Flag {
+	if command.DefaultCmd != nil {
+		command = command.DefaultCmd
+	}
+	return slices.Concat(command.AllFlags(true)...)
+}
+
+// flagWithValue returns the flag that word names, if the next word is its value.
+func flagWithValue(command *kong.Node, word string) *kong.Flag {
+	for _, f := range visibleFlags(command) {
+		if word == "--"+f.Name && !f.IsBool() && !f.IsCounter() {
+			return f
+		}
+	}
+	return nil
+}

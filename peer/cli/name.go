@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"log/slog"
+	"path/filepath"
+	"strings"
+)
+
+// usualName is the program's name in a checkout and in the image, and the one that messages are written with.
+const usualName = "peer"
+
+// CalledAs returns the name by which a program was called, given the first of its os.Args. If that names nothing, it
+// returns usual.
+func CalledAs(arg0, usual string) string {
+	name := filepath.Base(arg0)
+	if ext := filepath.Ext(name); strings.EqualFold(ext, ".exe") {
+		name = strings.TrimSuffix(name, ext)
+	}
+	if name == "" || name == "." || name == string(filepath.Separator) {
+		return usual
+	}
+	return name
+}
+
+// withName gives the commands that a message suggests, such as `peer keygen`, the name by which the program was called.
+// The packages that write these messages are libraries, and do not know it.
+func withName(message, name string) string {
+	return strings.ReplaceAll(message, "`"+usualName+" ", "`"+name+" ")
+}
+
+// logWithName applies withName to the message of each log record. Attributes may hold users' text, and stay as they are.
+func logWithName(name string) func([]string, slog.Attr) slog.Attr {
+	return func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey && len(groups) == 0 {
+			return slog.String(a.Key, withName(a.Value.String(), name))
+		}
+		return a
+	}
+}
