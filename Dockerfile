@@ -1,4 +1,4 @@
-# One static binary, run by nobody in particular, and nothing else: no shell, no libc, no CA bundle.
+# One static binary, run by nobody in particular, and the CA bundle for https:// collectors: no shell, no libc.
 # It builds with BuildKit and with the classic builder, so it uses nothing that only one of them has.
 ARG GO_IMAGE=golang:1.26-alpine
 
@@ -28,10 +28,14 @@ RUN go build -trimpath \
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc \
 	go.opentelemetry.io/otel/exporters/prometheus
 COPY peer ./peer
+# The commit for --version: this argument, or what .git says. The pattern matches nothing in a source archive.
+ARG COMMIT
+COPY .ci/commit .gi[t] /git/
 # /etc/hosts knows a container's own address by its id alone. DNS first, and reverse DNS gives the
 # name that compose chose (PROJECT-peer-3), by which people know this peer.
-RUN mkdir -p /image/etc && echo 'hosts: dns files' >/image/etc/nsswitch.conf \
-	&& go build -trimpath -ldflags='-s -w' -o /image/peer ./peer
+RUN mkdir -p /image/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ \
+	&& echo 'hosts: dns files' >/image/etc/nsswitch.conf \
+	&& go build -trimpath -ldflags="-s -w -X hearsay/peer/cli.commit=${COMMIT:-$(sh /git/commit /git)}" -o /image/peer ./peer
 
 FROM base
 COPY --from=build /image /

@@ -2,11 +2,10 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# The last release, which must keep working, and the one before it.
+# The last release, which must keep working. integration/compat names it too.
 released=d6d7fa9
-released_before=5c728ae
 
-# Tools and builds of earlier releases are kept here.
+# Tools are kept here.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/hearsay
 
 die() {
@@ -40,16 +39,26 @@ need_commit() {
 	git cat-file -e "$1^{commit}" 2>/dev/null || die "this clone lacks commit $1: run 'git fetch --unshallow'"
 }
 
-# checkout COMMIT prints a folder with the files of that commit.
-checkout() {
-	local dir=$cache/releases/$1 unpacked
-	if [ ! -d "$dir" ]; then
-		mkdir -p "$cache/releases"
-		unpacked=$(mktemp -d "$dir.XXXXXX")
-		git archive "$1" | tar -x -C "$unpacked" || die "cannot unpack commit $1 into $unpacked"
-		mv "$unpacked" "$dir"
-	fi
-	echo "$dir"
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
+
+# eventually WHAT COMMAND...: waits until the command succeeds, for a minute at most.
+eventually() {
+	local what=$1 until=$((SECONDS + 60)) output
+	shift
+	until output=$("$@" 2>&1); do
+		[ $SECONDS -lt $until ] || die "not within a minute: $what${output:+: $output}"
+		sleep 0.2
+	done
+}
+
+# prints TEXT COMMAND...: succeeds if the command prints the text, whatever its exit code.
+prints() {
+	local text=$1 output
+	shift
+	output=$("$@" 2>&1) || true
+	[[ $output == *"$text"* ]] && return
+	echo "'$*' printed no '$text', but: $output" >&2
+	return 1
 }
 
 # as_images_are_built: with these settings all checks share one set of compiled packages.

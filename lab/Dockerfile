@@ -1,4 +1,4 @@
-# The lab as a service beside the peers: one static binary, and nothing else, as the peer's image. It is built from the
+# The lab as a service beside the peers: one static binary and a CA bundle, as the peer's image. It is built from the
 # whole repository, `docker build --file lab/Dockerfile .`, and begins as that one does, so that the two share what takes
 # long. It is a file of its own since the classic builder would build the lab for whoever wants a peer.
 ARG GO_IMAGE=golang:1.26-alpine
@@ -37,8 +37,13 @@ RUN go build -trimpath \
 	gonum.org/v1/plot/vg/vgsvg
 COPY peer ./peer
 COPY lab ./lab
+# The commit for --version: this argument, or what .git says. The pattern matches nothing in a source archive.
+ARG COMMIT
+COPY .ci/commit .gi[t] /git/
 # /tmp, since what compose mounts there has its mode, and not one that compose gives, once the container is started again.
-RUN mkdir -p /image && mkdir -m 1777 /image/tmp && go build -trimpath -ldflags='-s -w' -o /image/lab ./lab
+RUN mkdir -p /image/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ \
+	&& mkdir -m 1777 /image/tmp \
+	&& go build -trimpath -ldflags="-s -w -X hearsay/peer/cli.commit=${COMMIT:-$(sh /git/commit /git)}" -o /image/lab ./lab
 
 FROM base
 COPY --from=build /image /

@@ -11,9 +11,11 @@ concurrency:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0   # the checks build earlier releases
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
@@ -25,6 +27,8 @@ jobs:
         os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
+    env:
+      RAPID_SEED: "1"   # as in .ci/test
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6

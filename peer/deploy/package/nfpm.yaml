@@ -1,0 +1,38 @@
+# The .deb and .rpm packages. .ci/package fills in the variables.
+name: hearsay
+version: ${VERSION}
+version_schema: none
+release: "1"
+arch: ${ARCH}
+section: net
+priority: optional
+maintainer: The Hearsay authors
+license: Apache-2.0
+description: |
+  message bus without a server for one LAN
+  Peers find each other by multicast, and every message reaches all of them.
+  The package has the peer, its systemd service, and a lab that shows a mesh
+  break and heal.
+contents:
+  - {src: "${BIN}/hearsay", dst: /usr/bin/hearsay, expand: true, file_info: {mode: 0755}}
+  - {src: "${BIN}/hearsay-lab", dst: /usr/bin/hearsay-lab, expand: true, file_info: {mode: 0755}}
+  - {src: peer/deploy/package/hearsay.service, dst: /usr/lib/systemd/system/hearsay.service, file_info: &text {mode: 0644}}
+  - {src: peer/deploy/package/hearsay.env, dst: /etc/hearsay/hearsay.env, type: config|noreplace, file_info: *text}
+  - {src: peer/deploy/package/completion.bash, dst: /usr/share/bash-completion/completions/hearsay, file_info: *text}
+  - {src: peer/deploy/package/completion.bash, dst: /usr/share/bash-completion/completions/hearsay-lab, file_info: *text}
+  - {src: peer/deploy/package/completion.fish, dst: /usr/share/fish/vendor_completions.d/hearsay.fish, file_info: *text}
+  - {src: peer/deploy/package/completion.fish, dst: /usr/share/fish/vendor_completions.d/hearsay-lab.fish, file_info: *text}
+  - {src: peer/deploy/package/completion.zsh, dst: /usr/share/zsh/vendor-completions/_hearsay, packager: deb, file_info: *text}
+  - {src: peer/deploy/package/completion.zsh, dst: /usr/share/zsh/site-functions/_hearsay, packager: rpm, file_info: *text}
+  - {src: LICENSE, dst: /usr/share/doc/hearsay/copyright, file_info: *text}
+  - {src: lab/scenarios/*.yaml, dst: /usr/share/hearsay/scenarios/, file_info: *text}
+scripts:
+  postinstall: peer/deploy/package/postinstall
+  preremove: peer/deploy/package/preremove
+  postremove: peer/deploy/package/postremove
+overrides:
+  deb:
+    depends: [passwd]
+    recommends: [ca-certificates]
+  rpm:
+    depends: [/usr/sbin/useradd]
