@@ -1,0 +1,257 @@
+//go:build unix
+
+package compat_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/keys"
+	"hearsay/peer/node/nodetest"
+)
+
+const (
+	machines = 4
+	// sendEvery paces each machine's messages.
+	sendEvery = 10 * time.Millisecond
+	// whileDown is how many messages each other machine sends while one is down: its resume file must bring them.
+	whileDown = 20
+	// patience is how long a condition is waited for. It limits a failing test, and measures nothing.
+	patience = time.Minute
+)
+
+// machine runs one peer after another, under one name, with one resume file and one output file.
+type machine struct {
+	name    string
+	dir     string
+	apiAddr string
+	flags   []string
+	client  *api.Client
+
+	process     *exec.Cmd
+	sent        atomic.Int64 // its messages 1 to sent were accepted
+	stopSending func() error
+}
+
+// rollingUpgrade starts a mesh of old peers that find each other by multicast and send all the time, and replaces them one by
+// one with today's. Each machine must print each message of the others once, and in order.
+func rollingUpgrade(t *testing.T, old, current build, keyFile string) {
+	group := fmt.Sprintf("239.255.%d.%d:%d", rand.IntN(250), 1+rand.IntN(250), 20000+rand.IntN(12000))
+	var mesh []*machine
+	for i := range machines {
+		m := newMachine(t, fmt.Sprintf("machine-%d", i+1), group, keyFile)
+		m.start(t, old.peer)
+		mesh = append(mesh, m)
+	}
+	for _, m := range mesh {
+		m.awaitLink(t)
+	}
+	for _, m := range mesh {
+		m.startSending()
+	}
+	awaitTraffic(t, mesh)
+	awaitDelivery(t, mesh)
+
+	for _, m := range mesh {
+		m.stop(t)
+		awaitTraffic(t, slices.DeleteFunc(slices.Clone(mesh), func(other *machine) bool { return other == m }))
+		m.start(t, current.peer)
+		m.awaitLink(t)
+		m.startSending()
+		awaitTraffic(t, mesh)
+		awaitDelivery(t, mesh)
+
+		// The commands of each release talk to the peers of both.
+		for _, program := range []string{old.peer, current.peer} {
+			for _, target := range []*machine{m, mesh[machines-1]} {
+				output(t, program, append([]string{"status", "--via", target.apiAddr}, keyFlags(keyFile)...)...)
+			}
+		}
+	}
+	total := int64(0)
+	for _, m := range mesh {
+		must(t, m.stopSending())
+		total += m.sent.Load()
+	}
+	awaitDelivery(t, mesh)
+	t.Logf("%d messages, each printed once by each other machine", total)
+}
+
+func keyFlags(keyFile string) []string {
+	if keyFile == "" {
+		return nil
+	}
+	return []string{"--key-file", keyFile}
+}
+
+func newMachine(t *testing.T, name, group, keyFile string) *machine {
+	loopback := "lo"
+	if runtime.GOOS != "linux" {
+		loopback = "lo0"
+	}
+	m := &machine{name: name, dir: t.TempDir(), apiAddr: nodetest.Addr(t), stopSending: func() error { return nil }}
+	m.flags = append(keyFlags(keyFile), "--name", name, "--interface", loopback, "--group", group, "--listen", nodetest.Addr(t),
+		"--http", m.apiAddr, "--json", "--resume", filepath.Join(m.dir, "resume"))
+	m.client = api.NewClient(m.apiAddr)
+	if keyFile != "" {
+		ring, err := keys.Open(keyFile)
+		must(t, err)
+		m.client = m.client.Keyed(ring)
+	}
+	t.Cleanup(func() {
+		sendErr := m.stopSending()
+		if m.process != nil {
+			_ = m.process.Process.Kill() // it may have ended
+			_ = m.process.Wait()         // with an error, since it was killed
+		}
+		if t.Failed() {
+			log, err := os.ReadFile(filepath.Join(m.dir, "log"))
+			t.Logf("%s (%v):\n%s", name, errors.Join(sendErr, err), log)
+		}
+	})
+	return m
+}
+
+func (m *machine) start(t *testing.T, program string) {
+	open := func(name string) *os.File {
+		f, err := os.OpenFile(filepath.Join(m.dir, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+		must(t, err)
+		t.Cleanup(func() { must(t, f.Close()) })
+		return f
+	}
+	cmd := command(program, m.flags...)
+	cmd.Stdout = open("out")
+	cmd.Stderr = open("log")
+	must(t, cmd.Start())
+	m.process = cmd
+}
+
+// stop ends the peer as a service manager does.
+func (m *machine) stop(t *testing.T) {
+	must(t, m.stopSending())
+	must(t, m.process.Process.Signal(syscall.SIGTERM))
+	err := m.process.Wait()
+	m.process = nil
+	must(t, err)
+}
+
+func (m *machine) awaitLink(t *testing.T) {
+	eventually(t, m.name+" has a link", func() error {
+		answer, err := m.client.Status(t.Context())
+		if err != nil {
+			return err
+		}
+		var status struct{ Links []json.RawMessage }
+		must(t, json.Unmarshal(answer, &status))
+		if len(status.Links) == 0 {
+			return errors.New("it has none")
+		}
+		return nil
+	})
+}
+
+// startSending publishes numbered messages until stopSending is called, which returns the error that ended it early.
+func (m *machine) startSending() {
+	var stopped atomic.Bool
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for !stopped.Load() {
+			text := fmt.Appendf(nil, "%s %d", m.name, m.sent.Load()+1)
+			_, err = m.client.Send(context.Background(), text, "")
+			if err != nil {
+				return
+			}
+			m.sent.Add(1)
+			time.Sleep(sendEvery)
+		}
+	}()
+	m.stopSending = func() error {
+		stopped.Store(true)
+		<-done
+		return err
+	}
+}
+
+// printed returns the numbers of the messages in the machine's output, by the machine that sent them.
+func (m *machine) printed(t *testing.T) map[string][]int64 {
+	out, err := os.ReadFile(filepath.Join(m.dir, "out"))
+	must(t, err)
+	numbers := map[string][]int64{}
+	for line := range strings.Lines(string(out)) {
+		if !strings.HasSuffix(line, "\n") {
+			break // it is being written
+		}
+		var message struct{ Text string }
+		var sender string
+		var number int64
+		must(t, json.Unmarshal([]byte(line), &message))
+		if _, err := fmt.Sscan(message.Text, &sender, &number); err != nil {
+			t.Fatalf("%s printed %s, which nobody sent", m.name, line)
+		}
+		numbers[sender] = append(numbers[sender], number)
+	}
+	return numbers
+}
+
+func awaitTraffic(t *testing.T, senders []*machine) {
+	for _, m := range senders {
+		want := m.sent.Load() + whileDown
+		eventually(t, m.name+" sends", func() error {
+			if sent := m.sent.Load(); sent < want {
+				return fmt.Errorf("%d of %d messages were accepted", sent, want)
+			}
+			return nil
+		})
+	}
+}
+
+// awaitDelivery waits until each machine has printed all that the others have sent so far.
+func awaitDelivery(t *testing.T, mesh []*machine) {
+	for _, sender := range mesh {
+		sent := sender.sent.Load()
+		for _, reader := range mesh {
+			if reader == sender {
+				continue
+			}
+			eventually(t, reader.name+" has the messages of "+sender.name, func() error {
+				numbers := reader.printed(t)[sender.name]
+				for i, number := range numbers {
+					if number != int64(i+1) {
+						t.Fatalf("%s printed message %d of %s where %d was due", reader.name, number, sender.name, i+1)
+					}
+				}
+				if int64(len(numbers)) < sent {
+					return fmt.Errorf("it has %d of %d", len(numbers), sent)
+				}
+				return nil
+			})
+		}
+	}
+}
+
+func eventually(t *testing.T, what string, condition func() error) {
+	t.Helper()
+	deadline := time.Now().Add(patience)
+	for err := condition(); err != nil; err = condition() {
+		if time.Now().After(deadline) {
+			t.Fatalf("not within %v: %s: %v", patience, what, err)
+		}
+		time.Sleep(25 * time.Millisecond)
+	}
+}
