@@ -10,8 +10,8 @@ import (
 )
 
 func TestPublishAllKeepsTheOrderAndReturnsAReceiptForEach(t *testing.T) {
-	n := start(t, "batch")
-	own := &reader{node: n, sub: n.SubscribeAll()}
+	other := read(start(t, "reader"))
+	n := start(t, "batch", other.node)
 	texts := make([][]byte, 10_000) // more than may wait for the loop at once
 	for i := range texts {
 		texts[i] = fmt.Appendf(nil, "text-%d", i)
@@ -25,18 +25,18 @@ func TestPublishAllKeepsTheOrderAndReturnsAReceiptForEach(t *testing.T) {
 			t.Fatalf("receipt %d has number %d, want %d", i, r.Seq, want)
 		}
 	}
-	own.want(t, "text", 0, len(texts)-1)
+	other.want(t, "text", 0, len(texts)-1)
 }
 
 func TestPublishAllPublishesNothingIfOneTextIsTooLong(t *testing.T) {
-	n := start(t, "batch")
-	own := &reader{node: n, sub: n.SubscribeAll()}
+	other := read(start(t, "reader"))
+	n := start(t, "batch", other.node)
 	receipts, err := n.PublishAll(t.Context(), [][]byte{[]byte("refused"), make([]byte, wire.MaxBody+1)})
 	if !errors.Is(err, node.ErrTooLong) || len(receipts) != 0 {
 		t.Fatalf("%d receipts and %v, want none and ErrTooLong", len(receipts), err)
 	}
 	publish(t, n, "next-1")
-	own.want(t, "next", 1, 1)
+	other.want(t, "next", 1, 1)
 }
 
 func TestPublishAllFailsAfterClose(t *testing.T) {
