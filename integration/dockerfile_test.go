@@ -16,7 +16,7 @@ func TestDockerfile(t *testing.T) {
 	if os.Getenv("CI") == "" && os.Getenv("HEARSAY_DOCKERFILE") != "1" {
 		t.Skip("it takes minutes; HEARSAY_DOCKERFILE=1 runs it")
 	}
-	needCommand(t, "a Docker engine must answer", "docker", "info")
+	needDocker(t)
 	tag := "hearsay-integration-dockerfile:" + run
 	build := func(tag, dockerfile string) {
 		t.Helper()

@@ -59,7 +59,7 @@ var (
 // image builds the program's image when it is first needed.
 func (p *program) image(t testing.TB) string {
 	t.Helper()
-	needCommand(t, "a Docker engine must answer", "docker", "info")
+	needDocker(t)
 	p.once.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 		defer cancel()
