@@ -32,6 +32,7 @@ type announcer struct {
 	seeking    bool
 	first      bool // nothing was said yet
 	changed    bool // since the last announcement
+	news       news
 	rng        *rand.Rand
 	sample     func(wire.Context, wire.TraceID) bool
 }
@@ -87,12 +88,15 @@ func (a *announcer) advance(now time.Time, seeking, crowded bool) (why string) {
 	return why
 }
 
-// say makes one announcement, with a trace of its own that whoever learns from it will go on.
+// say makes one announcement. If it is news, it begins a trace that its receivers go on with. A repetition has no span,
+// and a receiver that learns from it begins the trace itself.
 func (m *Mesh) say(now time.Time, why string, to netip.AddrPort) {
 	a := m.overlay.Announcement()
 	a.Leaving = why == "goodbye"
 	ctx := wire.NewContext(m.announce.rng, false)
-	ctx.Sampled = m.cfg.Sample != nil && m.cfg.Sample(wire.Context{}, ctx.Trace)
+	if m.cfg.Sample != nil && m.announce.news.note(a, to) {
+		ctx.Sampled = m.cfg.Sample(wire.Context{}, ctx.Trace)
+	}
 	if ctx.Sampled {
 		a.Context = ctx
 	}

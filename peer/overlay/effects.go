@@ -96,4 +96,7 @@ type Event struct {
 	Outcome    string
 	Reason     wire.Reason
 	Priority   bool // room was made for it
+
+	LastHeard time.Time // of Healed: the lost neighbor's last sign of life; Start is when the loss was noticed
+	Neighbors int       // of Healed: links at its end
 }

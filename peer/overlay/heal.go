@@ -24,7 +24,7 @@ func (h *heal) lost(o *Overlay, c *conn) {
 	}
 	h.began, h.context = o.now, o.span(wire.Context{})
 	h.loss = Event{Kind: Healed, Start: o.now, Context: shown(h.context), Link: shown(c.context), Conn: c.id,
-		Peer: c.peer, Name: c.name, Addr: c.addr}
+		Peer: c.peer, Name: c.name, Addr: c.addr, LastHeard: c.heard}
 	o.news()
 }
 
@@ -45,6 +45,7 @@ func (h *heal) check(o *Overlay) {
 	}
 	e := h.loss
 	e.End, e.Outcome = o.now, outcome
+	e.Neighbors = o.degree()
 	o.event(e)
 	if o.degree() > 0 {
 		h.count++

@@ -94,8 +94,7 @@ func BenchmarkSample(b *testing.B) {
 func BenchmarkSpan(b *testing.B) {
 	tel := quick(encoder{})
 	defer tel.Shutdown(context.Background())
-	s := &spans{batch: newBatch(encoder{}, batchSettings{max: 512, delay: time.Hour, timeout: time.Second},
-		tel.guard("traces", newReporter(slog.Default(), time.Now)), me.describe(), "")}
+	s := &spans{batch: newBatch(tel.sender.settings, tel.sender.mesh), messages: newBatch(tel.sender.settings, tel.sender.messages)}
 	s.overlay(&overlay.Event{Kind: overlay.Dialled, Conn: hop.Conn, Peer: theirID, Name: "peer-2", Addr: theirAddr})
 	b.ReportAllocs()
 	begun := processorTime(b)

@@ -101,7 +101,7 @@ func TestDeadCollectorCostsOnlyItsData(t *testing.T) {
 			if n := strings.Count(log.String(), "events are being lost"); n > 1 {
 				t.Errorf("the overflow is logged %d times:\n%s", n, log)
 			}
-			if n := strings.Count(log.String(), "\n"); n > 4 {
+			if n := strings.Count(log.String(), "\n") - min(1, strings.Count(log.String(), "traces wait")); n > 4 {
 				t.Errorf("more than one line for each signal:\n%s", log)
 			}
 			if said := stdout(); said != "" {
@@ -167,23 +167,12 @@ func TestCollectorRestarts(t *testing.T) {
 
 	c.server.Stop()
 	tel.Overlay(overlay.Event{Kind: overlay.Dialled, Start: at(0), End: at(1), Context: ids(1, 2)})
-	// Long enough for the export to be given up, which is the harder case: it was not just slow.
-	begun := time.Now()
-	for !strings.Contains(log.String(), "traces are being lost") {
-		if time.Since(begun) > patience {
-			t.Fatalf("the loss is not said:\n%s", log)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Logf("given up after %v", time.Since(begun))
+	// Long enough for the export to fail, which is the harder case: it was not just slow.
+	c.until(t, "word that spans wait", func() bool { return strings.Contains(log.String(), "traces wait for the collector") })
+	tel.Broadcast(hop)
 
-	// The next may be lost too, while the client waits before it dials again.
 	again := collect(t, c.addr)
-	begun = time.Now()
-	again.until(t, "later span", func() bool {
-		tel.Overlay(overlay.Event{Kind: overlay.Accepted, Start: at(0), End: at(1), Context: ids(1, 3)})
-		return len(again.spans) > 0
-	})
-	t.Logf("back after %v", time.Since(begun))
-	again.until(t, "word of it", func() bool { return strings.Contains(log.String(), "traces reach the collector again") })
+	again.span(t, "dial")
+	again.span(t, "process mesh")
+	again.until(t, "word of it", func() bool { return strings.Contains(log.String(), `traces reach the collector again" lost=0`) })
 }

@@ -16,16 +16,33 @@ type guard struct {
 	report *reporter
 }
 
+// run exports n items once, and reports what is lost.
 func (g *guard) run(ctx context.Context, n int, export func(context.Context) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(g.life, cancel)()
-	if err := export(ctx); err != nil {
-		g.report.failed(g.signal, n, err)
+	if lost, err := g.try(ctx, n, export); err != nil {
+		g.report.failed(g.signal, lost, err)
 	} else {
 		g.report.worked(g.signal)
 	}
 	return nil
+}
+
+// try exports n items, and returns how many of them the collector did not take.
+func (g *guard) try(ctx context.Context, n int, export func(context.Context) error) (lost int, err error) {
+	if g.life.Err() != nil {
+		return n, context.Cause(g.life)
+	}
+	var a answer
+	ctx, cancel := context.WithCancel(context.WithValue(ctx, answerKey{}, &a))
+	defer cancel()
+	defer context.AfterFunc(g.life, cancel)()
+	err = export(ctx)
+	switch {
+	case err == nil, a.came && a.rejected <= 0: // a partial success that rejects nothing is only a warning
+		return 0, nil
+	case a.came:
+		return int(min(a.rejected, int64(n))), err
+	}
+	return n, err
 }
 
 type guardedMetrics struct {

@@ -45,7 +45,8 @@ func (n *neighbors) learn(e *overlay.Event) {
 		}
 		n.order = append(n.order, e.Conn)
 	}
-	attrs := []attribute.KeyValue{keyFrom.String(Instance(e.Name, e.Peer)), keyPeerID.String(string(e.Peer))}
+	instance := Instance(e.Name, e.Peer)
+	attrs := []attribute.KeyValue{keyFrom.String(instance), keyPeer.String(instance), keyPeerID.String(string(e.Peer))}
 	if e.Addr.IsValid() {
 		attrs = append(attrs, semconv.NetworkPeerAddress(e.Addr.Addr().String()), semconv.NetworkPeerPort(int(e.Addr.Port())))
 	}

@@ -25,11 +25,12 @@ const statusFor = time.Second
 
 // metrics makes the metrics. Nil makes none.
 type metrics struct {
-	life    context.Context
-	status  atomic.Pointer[func(context.Context) (node.Status, error)]
-	dropped func() map[string]uint64
-	delays  atomic.Pointer[journal.Delays] // as of the newest status
-	begun   time.Time
+	life     context.Context
+	status   atomic.Pointer[func(context.Context) (node.Status, error)]
+	dropped  func() map[string]uint64
+	delays   atomic.Pointer[journal.Delays] // as of the newest status
+	begun    time.Time
+	untraced *atomic.Uint64 // messages for which the trace limit was met
 
 	links, known, root, alone, keys                                 metric.Int64ObservableUpDownCounter
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
@@ -113,6 +114,9 @@ func (t *Telemetry) Observe(status func(context.Context) (node.Status, error)) {
 func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	for signal, n := range m.dropped() {
 		o.ObserveInt64(m.droppedTel, int64(n), metric.WithAttributes(keySignal.String(signal)))
+	}
+	if n := m.untraced.Load(); n > 0 {
+		o.ObserveInt64(m.limits, int64(n), metric.WithAttributes(keyLimit.String("traces")))
 	}
 	f := m.status.Load()
 	if f == nil {

@@ -82,7 +82,7 @@ func (q *queue) dropped() uint64 {
 	return q.overlay.dropped.Load() + q.announced.dropped.Load() + q.broadcast.dropped.Load()
 }
 
-var errFull = errors.New("more happens than spans can be made of; sample less (OTEL_TRACES_SAMPLER=parentbased_traceidratio)")
+var errFull = errors.New("more happens than spans can be made of; give all peers the same, lower " + traceLimitName)
 
 func (q *queue) sayDropped(rep *reporter) {
 	if n := q.dropped(); n != q.said {
@@ -128,6 +128,8 @@ func signal(c chan struct{}) {
 }
 
 func (r *ring[T]) len() int { return int(r.tail.Load() - r.head.Load()) }
+
+func (r *ring[T]) halfFull() bool { return r.len() > len(r.slots)/2 }
 
 // take calls f for what is there, at most chunk of it. F must not keep the pointers.
 func (r *ring[T]) take(f func(e *T)) {

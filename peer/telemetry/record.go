@@ -1,8 +1,6 @@
 package telemetry
 
 import (
-	"math"
-
 	"go.opentelemetry.io/otel/sdk/resource"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
@@ -17,8 +15,9 @@ import (
 // tests. It keeps them in memory, all on the caller's goroutine. Whoever calls it decides when there are
 // enough; Len says how many there are.
 type Recorder struct {
-	spans spans
-	batch *batch
+	spans    spans
+	batch    *batch
+	envelope *tracepb.ResourceSpans
 }
 
 // NewRecorder returns one for the peer r. Its spans tell nothing of this process or machine.
@@ -29,8 +28,8 @@ func NewRecorder(r Resource) *Recorder {
 		semconv.ServiceVersion(r.Version),
 		keyID.String(string(r.ID)),
 	)
-	b := newBatch(nil, batchSettings{max: math.MaxInt}, nil, res, r.Version)
-	return &Recorder{batch: b, spans: spans{batch: b}}
+	b := newBatch(batchSettings{}, nil)
+	return &Recorder{batch: b, spans: spans{batch: b, messages: b}, envelope: newEnvelope(res, r.Version)}
 }
 
 // Overlay takes what the overlay tells.
@@ -55,7 +54,7 @@ func (r *Recorder) Spans() *tracepb.ResourceSpans {
 	if err := proto.Unmarshal(r.batch.buf, known); err != nil {
 		panic("our own encoding is wrong: " + err.Error())
 	}
-	known.Scope, known.SchemaUrl = r.batch.scope.Scope, r.batch.scope.SchemaUrl
-	of := r.batch.request[0]
+	of := r.envelope
+	known.Scope, known.SchemaUrl = of.ScopeSpans[0].Scope, of.ScopeSpans[0].SchemaUrl
 	return &tracepb.ResourceSpans{Resource: of.Resource, ScopeSpans: []*tracepb.ScopeSpans{known}, SchemaUrl: of.SchemaUrl}
 }

@@ -16,6 +16,9 @@ type reporter struct {
 
 	mu      sync.Mutex
 	signals map[string]*trouble // four at most: events, traces, metrics, logs
+
+	untraced     uint64 // messages, as last logged
+	saidUntraced time.Time
 }
 
 // trouble is what one signal has lost.
@@ -33,16 +36,43 @@ func newReporter(log *slog.Logger, now func() time.Time) *reporter {
 func (r *reporter) failed(signal string, n int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := r.signals[signal]
-	if t == nil {
-		t = &trouble{}
-		r.signals[signal] = t
-	}
+	t := r.trouble(signal)
+	// The first loss is news, even if a delay was logged a moment ago.
+	first := t.lost == t.before
 	t.lost += uint64(n)
-	if now := r.now(); t.said.IsZero() || now.Sub(t.said) >= sayEvery {
+	if now := r.now(); first || now.Sub(t.said) >= sayEvery {
 		t.said = now
 		r.log.Warn("telemetry: "+signal+" are being lost; the peer goes on without", "lost", t.lost-t.before, "err", err)
 	}
+}
+
+// delayed says that the collector does not take signal now, and that it is kept.
+func (r *reporter) delayed(signal string, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if t := r.trouble(signal); t.said.IsZero() {
+		t.said = r.now()
+		r.log.Warn("telemetry: "+signal+" wait for the collector; the newest are kept until it answers", "err", err)
+	}
+}
+
+// limited says, now and then, that n messages so far were not traced.
+func (r *reporter) limited(n uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now := r.now(); n > r.untraced && now.Sub(r.saidUntraced) >= sayEvery {
+		r.untraced = n
+		r.saidUntraced = now
+		r.log.Info("telemetry: only some messages are traced: there are more than "+traceLimitName+" allows, or the collector is behind", "untraced", n)
+	}
+}
+
+// trouble returns that of signal. The caller holds mu.
+func (r *reporter) trouble(signal string) *trouble {
+	if r.signals[signal] == nil {
+		r.signals[signal] = &trouble{}
+	}
+	return r.signals[signal]
 }
 
 // worked ends the trouble with signal, if there was any.

@@ -21,6 +21,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/keepalive"
 
 	"hearsay/peer/wire"
 )
@@ -83,6 +84,7 @@ type settings struct {
 	scraped               bool          // metrics by GET /metrics
 	sampler               sampler       // of traces
 	batch                 batchSettings // of traces
+	traceLimit            float64       // messages a second
 }
 
 func (s settings) off() bool { return !s.traces && !s.metrics && !s.logs && !s.scraped }
@@ -110,6 +112,10 @@ func readSettings(getenv func(string) string) (s settings, warnings []string) {
 		if warning != "" {
 			warnings = append(warnings, warning)
 		}
+		s.traceLimit, warning = readTraceLimit(env)
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
 		batch, more := readBatch(env)
 		s.sampler, s.batch, warnings = sampler, batch, append(warnings, more...)
 		s.traces = !sampler.never() // or messages that others sample would make spans here
@@ -117,7 +123,16 @@ func readSettings(getenv func(string) string) (s settings, warnings []string) {
 	return s, warnings
 }
 
-// batchSettings are those of the specification's batching span processor, and its defaults.
+const (
+	// defaultQueue is four times the specification's default: a burst of traced messages arrives within one turn.
+	defaultQueue = 8192
+	// maxQueue bounds the queue, whose memory is taken at the start: about 64 MiB.
+	maxQueue = 1 << 18
+	// maxMillis bounds a delay or a timeout at a day.
+	maxMillis = 24 * 60 * 60 * 1000
+)
+
+// batchSettings are those of the specification's batching span processor.
 type batchSettings struct {
 	queue   int           // how many message events may wait
 	max     int           // how many spans are sent together
@@ -126,7 +141,7 @@ type batchSettings struct {
 }
 
 func readBatch(env func(string) string) (s batchSettings, warnings []string) {
-	number := func(name string, otherwise int) int {
+	number := func(name string, otherwise, most int) int {
 		value := env(name)
 		if value == "" {
 			return otherwise
@@ -136,12 +151,16 @@ func readBatch(env func(string) string) (s batchSettings, warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s=%s is ignored; set it to a whole number above 0, such as %d", name, value, otherwise))
 			return otherwise
 		}
+		if n > most {
+			warnings = append(warnings, fmt.Sprintf("%s=%s is too large, so %d is used; set it to that or less", name, value, most))
+			return most
+		}
 		return n
 	}
-	s.queue = number("OTEL_BSP_MAX_QUEUE_SIZE", 2048)
-	s.max = min(number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 512), s.queue)
-	s.delay = time.Duration(number("OTEL_BSP_SCHEDULE_DELAY", 5000)) * time.Millisecond
-	s.timeout = time.Duration(number("OTEL_BSP_EXPORT_TIMEOUT", 30000)) * time.Millisecond
+	s.queue = number("OTEL_BSP_MAX_QUEUE_SIZE", defaultQueue, maxQueue)
+	s.max = min(number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 512, maxQueue), s.queue)
+	s.delay = time.Duration(number("OTEL_BSP_SCHEDULE_DELAY", 5000, maxMillis)) * time.Millisecond
+	s.timeout = time.Duration(number("OTEL_BSP_EXPORT_TIMEOUT", 30000, maxMillis)) * time.Millisecond
 	return s, warnings
 }
 
@@ -189,7 +208,7 @@ type exporters struct {
 }
 
 // How long an export that failed is tried again, within OTEL_EXPORTER_OTLP_TIMEOUT: long enough for a
-// collector to be restarted. Meanwhile events wait, and beyond what can wait they are dropped.
+// collector to be restarted. Metrics and logs are dropped after that. Spans are kept, and the sender tries again.
 const (
 	retryFirst = 250 * time.Millisecond
 	retryLast  = 2 * time.Second
@@ -203,10 +222,17 @@ var connecting = grpc.WithConnectParams(grpc.ConnectParams{
 	MinConnectTimeout: 3 * time.Second,
 })
 
+// giveUp has Linux end a connection on which data is not acknowledged for five seconds. After a network fault the peer
+// may have another address, and TCP would try the old connection for a quarter of an hour. gRPC sets that timeout only
+// together with pings, which are made rarer than any server minds.
+var giveUp = grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: time.Hour, Timeout: 5 * time.Second})
+
+var dialOptions = []grpc.DialOption{connecting, giveUp, grpc.WithChainUnaryInterceptor(noteAnswer)}
+
 // exporters makes those that are on. None of them connects yet.
 func (s settings) exporters(ctx context.Context) (e exporters, err error) {
 	if s.traces {
-		x := otlptracegrpc.NewClient(otlptracegrpc.WithDialOption(connecting), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{
+		x := otlptracegrpc.NewClient(otlptracegrpc.WithDialOption(dialOptions...), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor,
 		}))
 		xerr := x.Start(ctx)
@@ -215,7 +241,7 @@ func (s settings) exporters(ctx context.Context) (e exporters, err error) {
 		}
 	}
 	if s.metrics {
-		x, xerr := otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithDialOption(connecting), otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig{
+		x, xerr := otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithDialOption(dialOptions...), otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor,
 		}))
 		if err = errors.Join(err, xerr); xerr == nil {
@@ -223,7 +249,7 @@ func (s settings) exporters(ctx context.Context) (e exporters, err error) {
 		}
 	}
 	if s.logs {
-		x, xerr := otlploggrpc.New(ctx, otlploggrpc.WithDialOption(connecting), otlploggrpc.WithRetry(otlploggrpc.RetryConfig{
+		x, xerr := otlploggrpc.New(ctx, otlploggrpc.WithDialOption(dialOptions...), otlploggrpc.WithRetry(otlploggrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor,
 		}))
 		if err = errors.Join(err, xerr); xerr == nil {

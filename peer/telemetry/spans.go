@@ -16,11 +16,14 @@ import (
 
 // spans turns events into spans. One goroutine owns it.
 type spans struct {
-	batch   *batch   // nil while traces are off
-	metrics *metrics // nil while metrics are off
-	conns   neighbors
-	links   recent[overlay.Event]  // what a heal tells of: Lost and Rooted
-	tree    recent[plumtree.Event] // what process and catch-up tell of: Grafted and Lost
+	batch    *batch   // of discovery and healing; nil while traces are off
+	messages *batch   // of publish and process; it may be the same batch
+	metrics  *metrics // nil while metrics are off
+	conns    neighbors
+	links    recent[overlay.Event]  // what a heal tells of: Lost, Rooted, and handshakes that made a link
+	tree     recent[plumtree.Event] // what process and catch-up tell of: Grafted and Lost
+
+	openHeals []openHeal // the oldest first
 }
 
 // overlay makes the span of an event, or remembers it for a later one.
@@ -31,9 +34,11 @@ func (s *spans) overlay(e *overlay.Event) {
 	case overlay.Dialled:
 		s.conns.learn(e)
 		s.dialled(e)
+		s.handshakeEnded(e)
 	case overlay.Accepted:
 		s.conns.learn(e)
 		s.accepted(e)
+		s.handshakeEnded(e)
 	case overlay.Healed:
 		s.metrics.healed(e)
 		s.healed(e)
@@ -62,7 +67,19 @@ func (s *spans) start(name string, kind tracepb.Span_SpanKind, ids wire.Context,
 	if s.batch == nil || !ids.Sampled || !ids.Valid() {
 		return nil
 	}
+	if name == namePublish || name == nameProcess {
+		return s.messages.span(name, kind, ids, at)
+	}
 	return s.batch.span(name, kind, ids, at)
+}
+
+// dueAt is when the next batch must go; the zero time means never.
+func (s *spans) dueAt() time.Time {
+	a, b := s.batch.dueAt(), s.messages.dueAt()
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
 }
 
 func (s *spans) announced(e *mesh.Announced) {
@@ -127,39 +144,6 @@ func (s *span) handshake(e *overlay.Event) {
 	s.end(e.End)
 }
 
-func (s *spans) healed(e *overlay.Event) {
-	span := s.start(nameHeal, tracepb.Span_SPAN_KIND_INTERNAL, e.Context, e.Start)
-	if span == nil {
-		return
-	}
-	span.parent(e.Parent, false)
-	span.link(e.Link)
-	span.peer(e)
-	// All that went wrong in this time, not only the loss that began it: often that is the whole story.
-	for l := range s.links.all {
-		if within(l.Start, e.Start, e.End) {
-			span.setback(l)
-		}
-	}
-	span.end(e.End)
-}
-
-// setback tells of a lost link or a change of root.
-func (s *span) setback(e *overlay.Event) {
-	name, peer := eventLost, keyPeerID
-	if e.Kind == overlay.Rooted {
-		name, peer = eventRooted, keyRoot
-	}
-	attrs := []attribute.KeyValue{peer.String(string(e.Peer))}
-	if e.Name != "" {
-		attrs = append(attrs, keyPeerName.String(e.Name))
-	}
-	if e.Reason != "" {
-		attrs = append(attrs, keyReason.String(string(e.Reason)))
-	}
-	s.event(name, e.Start, attrs...)
-}
-
 func (s *spans) published(e *plumtree.Event) {
 	span := s.start(namePublish, tracepb.Span_SPAN_KIND_PRODUCER, e.Context, e.Start)
 	if span == nil {
@@ -171,6 +155,10 @@ func (s *spans) published(e *plumtree.Event) {
 	span.message(e)
 	span.end(e.End)
 }
+
+// lateAfter is the delay from which a delivery is tagged as late: Jaeger compares tags for equality only, so nobody can
+// search for a delay above some value. A LAN takes milliseconds, and a graft well under a second.
+const lateAfter = time.Second
 
 func (s *spans) processed(e *plumtree.Event) {
 	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, e.Context, e.Start)
@@ -185,6 +173,10 @@ func (s *spans) processed(e *plumtree.Event) {
 	span.int(keyHop, e.Hops)
 	span.string(keyOutcome, outcome(e.Outcome))
 	span.string(keyReason, e.Reason)
+	span.double(keyDelay, ms(e.Delay))
+	if e.Outcome == plumtree.Delivered && e.Delay >= lateAfter {
+		span.bool(keyLate, true)
+	}
 	if ago, ok := s.grafted(e); ok {
 		span.double(keyGraft, ms(ago))
 	}
@@ -253,7 +245,19 @@ func (s *span) peer(e *overlay.Event) {
 	s.string(keyReason, string(e.Reason))
 	s.string(keyPeerID, string(e.Peer))
 	s.string(keyPeerName, e.Name)
+	if e.Peer != "" {
+		s.string(keyPeer, Instance(e.Name, e.Peer))
+	}
 	s.addr(e.Addr)
+}
+
+// otherPeer names the other peer in an event of a span.
+func otherPeer(e *overlay.Event) []attribute.KeyValue {
+	attrs := []attribute.KeyValue{keyPeerID.String(string(e.Peer)), keyPeer.String(Instance(e.Name, e.Peer))}
+	if e.Name != "" {
+		attrs = append(attrs, keyPeerName.String(e.Name))
+	}
+	return attrs
 }
 
 func (s *span) addr(a netip.AddrPort) {

@@ -98,14 +98,14 @@ func TestSpans(t *testing.T) {
 		Peer: theirID, Name: "peer-2", Addr: theirAddr, By: "announcement", Outcome: "linked",
 	}
 	peer := attrs{
-		"hearsay.peer.id": string(theirID), "hearsay.peer.name": "peer-2",
+		"hearsay.peer.id": string(theirID), "hearsay.peer.name": "peer-2", "hearsay.peer": "peer-2-7777",
 		"network.peer.address": "172.18.0.3", "network.peer.port": 49153,
 	}
 	message := attrs{
 		"messaging.system": "hearsay", "messaging.destination.name": "mesh",
 		"messaging.message.id": string(origin) + ".5", "messaging.message.body.size": 100,
 		"network.peer.address": "172.18.0.3", "network.peer.port": 49153,
-		"hearsay.from": "peer-2-7777", "hearsay.peer.id": string(theirID),
+		"hearsay.from": "peer-2-7777", "hearsay.peer": "peer-2-7777", "hearsay.peer.id": string(theirID), "hearsay.delay_ms": 0.0,
 		"messaging.operation.name": "process", "messaging.operation.type": "process",
 	}
 	with := func(base attrs, more attrs) attrs {
@@ -163,13 +163,14 @@ func TestSpans(t *testing.T) {
 				{Kind: overlay.Lost, Start: at(5), End: at(5), Peer: "too early"},
 				{Kind: overlay.Lost, Start: at(10), End: at(10), Peer: theirID, Name: "peer-2", Reason: wire.ReasonReset},
 				{Kind: overlay.Rooted, Start: at(15), End: at(15), Peer: "root"},
-				{Kind: overlay.Healed, Start: at(10), End: at(40), Context: ids(2, 1), Link: ids(1, 2), Outcome: "linked", Peer: theirID},
+				{Kind: overlay.Healed, Start: at(10), End: at(40), Context: ids(2, 1), Link: ids(1, 2), Outcome: "linked", Peer: theirID, Name: "peer-2", Neighbors: 4},
 			},
 			want: want{name: "heal", kind: tracepb.Span_SPAN_KIND_INTERNAL, ids: ids(2, 1), link: ids(1, 2), start: at(10), end: at(40),
-				attrs:  attrs{"hearsay.outcome": "linked", "hearsay.peer.id": string(theirID)},
+				attrs: attrs{"hearsay.outcome": "linked", "hearsay.peer.id": string(theirID), "hearsay.peer.name": "peer-2", "hearsay.peer": "peer-2-7777",
+					"hearsay.reason": "reset", "hearsay.neighbors": 4, "hearsay.explanation": "A new link has replaced the lost one."},
 				events: []string{"lost", "rooted"},
 				eventDetails: []attrs{
-					{"hearsay.peer.id": string(theirID), "hearsay.peer.name": "peer-2", "hearsay.reason": "reset"},
+					{"hearsay.peer.id": string(theirID), "hearsay.peer.name": "peer-2", "hearsay.peer": "peer-2-7777", "hearsay.reason": "reset"},
 					{"hearsay.root": "root"},
 				}},
 		},
@@ -198,6 +199,16 @@ func TestSpans(t *testing.T) {
 			},
 			want: want{name: "process mesh", kind: tracepb.Span_SPAN_KIND_CONSUMER, ids: ids(4, 5), parent: ids(4, 4), link: ids(4, 3), start: at(20), end: at(23),
 				attrs: with(message, attrs{"hearsay.hop": 2, "hearsay.outcome": "delivered", "hearsay.reason": "graft", "hearsay.links": 3, "hearsay.graft_ms": 2.0})},
+		},
+		"a late delivery says so": {
+			overlay: []overlay.Event{linked},
+			broadcast: []plumtree.Event{func() plumtree.Event {
+				e := hop
+				e.Delay = 13 * time.Second
+				return e
+			}()},
+			want: want{name: "process mesh", kind: tracepb.Span_SPAN_KIND_CONSUMER, ids: ids(4, 5), parent: ids(4, 4), link: ids(4, 3), start: at(20), end: at(23),
+				attrs: with(message, attrs{"hearsay.hop": 2, "hearsay.outcome": "delivered", "hearsay.reason": "eager", "hearsay.links": 3, "hearsay.delay_ms": 13000.0, "hearsay.late": true})},
 		},
 		"the first hop's parent is the publication": {
 			overlay: []overlay.Event{linked},
@@ -249,7 +260,7 @@ func TestSpans(t *testing.T) {
 				{Kind: plumtree.CaughtUp, Start: at(20), End: at(30), Context: ids(1, 9), Parent: ids(1, 2), Conn: 7, Asked: 5, Got: 2},
 			},
 			want: want{name: "catch-up", kind: tracepb.Span_SPAN_KIND_INTERNAL, ids: ids(1, 9), parent: ids(1, 2), start: at(20), end: at(30),
-				attrs: attrs{"hearsay.asked": 5, "hearsay.got": 2, "hearsay.from": "peer-2-7777", "hearsay.peer.id": string(theirID),
+				attrs: attrs{"hearsay.asked": 5, "hearsay.got": 2, "hearsay.from": "peer-2-7777", "hearsay.peer": "peer-2-7777", "hearsay.peer.id": string(theirID),
 					"network.peer.address": "172.18.0.3", "network.peer.port": 49153},
 				events: []string{"lost"},
 				eventDetails: []attrs{
@@ -260,7 +271,7 @@ func TestSpans(t *testing.T) {
 			overlay:   []overlay.Event{linked},
 			broadcast: []plumtree.Event{{Kind: plumtree.CaughtUp, Start: at(20), End: at(30), Context: ids(8, 9), Conn: 7, Asked: 5, Got: 5}},
 			want: want{name: "catch-up", kind: tracepb.Span_SPAN_KIND_INTERNAL, ids: ids(1, 9), parent: ids(1, 2), start: at(20), end: at(30),
-				attrs: attrs{"hearsay.asked": 5, "hearsay.got": 5, "hearsay.from": "peer-2-7777", "hearsay.peer.id": string(theirID),
+				attrs: attrs{"hearsay.asked": 5, "hearsay.got": 5, "hearsay.from": "peer-2-7777", "hearsay.peer": "peer-2-7777", "hearsay.peer.id": string(theirID),
 					"network.peer.address": "172.18.0.3", "network.peer.port": 49153}},
 		},
 		"a name that is no text costs only itself": {

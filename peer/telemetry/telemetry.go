@@ -1,8 +1,12 @@
 // Package telemetry sends what a peer does to an OpenTelemetry collector: traces, metrics and logs.
 //
 // Tracing watches and never steers. The event loop leaves events in a bounded buffer (queue.go), which
-// never blocks and counts what does not fit; a goroutine of our own makes spans of them (spans.go). A
-// collector that is slow, dead or not there costs its own data and nothing else.
+// never blocks and counts what does not fit; a goroutine of our own makes spans of them (spans.go). They
+// wait in a bounded backlog (backlog.go) until another goroutine has got them to the collector (sender.go),
+// so they outlast a network fault. A collector that is slow, dead or not there costs its own data and
+// nothing else.
+//
+// Under load the publisher traces fewer messages (limiter.go), so that each trace is whole.
 //
 // The core decides which spans there are, their ids and their times: a message carries its span's id
 // on before any span can be made, and the same seed must give the same trace. It asks Sample first.
@@ -40,13 +44,16 @@ const scope = "hearsay/peer"
 
 // Telemetry is one peer's. Nil and the zero value are switched off, and cost nothing.
 //
-// Overlay, Broadcast and Announced are for one goroutine, the event loop. All other methods may be
+// Admit, Overlay, Broadcast and Announced are for one goroutine, the event loop. All other methods may be
 // called by any.
 type Telemetry struct {
 	sampler sampler
 	version string
 	events  *queue   // nil unless traces or metrics are on
-	others  ration   // of spans that others ask for
+	sender  *sender  // nil unless traces are on
+	limiter limiter  // of messages that are traced
+	hops    ration   // of process spans, which others ask for
+	accepts ration   // likewise; separate, so that messages cannot use it up
 	metrics *metrics // nil unless metrics are on
 	scrape  http.Handler
 
@@ -96,10 +103,16 @@ func start(r Resource, s settings, e exporters, rep *reporter) *Telemetry {
 	}
 	if e.spans != nil {
 		t.traces = true
-		spans.batch = newBatch(e.spans, s.batch, t.guard("traces", rep), res, r.Version)
+		t.limiter.setLimit(s.traceLimit)
+		t.hops = messageRation(s.traceLimit)
+		t.sender = newSender(e.spans, s.batch, t.guard("traces", rep), newEnvelope(res, r.Version))
+		spans.batch = newBatch(s.batch, t.sender.mesh)
+		spans.messages = newBatch(s.batch, t.sender.messages)
+		go t.sender.run()
 	}
 	if measured {
 		t.metrics = &metrics{life: t.life, begun: time.Now(), dropped: func() map[string]uint64 { return t.dropped(rep) }}
+		t.metrics.untraced = &t.limiter.refused
 		options := []sdkmetric.Option{sdkmetric.WithResource(res)}
 		if e.metrics != nil {
 			reader := sdkmetric.NewPeriodicReader(guardedMetrics{e.metrics, t.guard("metrics", rep)}, sdkmetric.WithProducer(t.metrics))
@@ -142,6 +155,16 @@ func (t *Telemetry) Sample(parent wire.Context, trace wire.TraceID) bool {
 	return t != nil && t.traces && t.sampler.sample(parent, trace)
 }
 
+// Admit decides whether a message that is published now, and that Sample chose, is traced. It says no while the mesh
+// has more traced messages than PEER_TRACE_LIMIT allows, and while spans pile up at this peer.
+func (t *Telemetry) Admit(now time.Time) bool {
+	if t == nil || !t.traces {
+		return false
+	}
+	congested := t.sender.messages.halfFull() || t.events.broadcast.halfFull()
+	return t.limiter.admit(now, congested)
+}
+
 // Overlay takes what the overlay tells. It never blocks.
 func (t *Telemetry) Overlay(events ...overlay.Event) {
 	if t == nil || t.events == nil {
@@ -150,7 +173,7 @@ func (t *Telemetry) Overlay(events ...overlay.Event) {
 	// Unsampled ones too: they tell who is at the end of a connection, and how long a healing took.
 	for i := range events {
 		e := &events[i]
-		if e.Kind == overlay.Accepted && e.Context.Sampled && !t.others.take(e.End) {
+		if e.Kind == overlay.Accepted && e.Context.Sampled && !t.accepts.take(e.End) {
 			t.events.overlay.dropped.Add(1)
 			unsampled := *e
 			unsampled.Context = wire.Context{}
@@ -167,7 +190,10 @@ func (t *Telemetry) Broadcast(events ...plumtree.Event) {
 	}
 	for i := range events {
 		e := &events[i]
-		if e.Kind == plumtree.Processed && !t.others.take(e.End) {
+		if e.Kind == plumtree.Processed && e.Outcome == plumtree.Delivered {
+			t.limiter.observe(e.End)
+		}
+		if e.Kind == plumtree.Processed && !t.hops.take(e.End) {
 			t.events.broadcast.dropped.Add(1)
 			continue
 		}
@@ -190,20 +216,23 @@ func (t *Telemetry) Announced(events ...mesh.Announced) {
 // run makes spans and sends them, until Shutdown; and then what is left.
 func (t *Telemetry) run(s *spans, rep *reporter) {
 	defer close(t.stopped)
-	for t.events.wait(t.stop, s.batch.dueAt()) {
+	for t.events.wait(t.stop, s.dueAt()) {
 		t.drain(s, rep)
 		s.batch.sendDue(time.Now())
+		s.messages.sendDue(time.Now())
+		rep.limited(t.limiter.refused.Load())
 	}
 	t.drain(s, rep)
-	s.batch.close()
+	s.batch.send()
+	s.messages.send()
+	t.sender.close()
 }
 
-// drain makes spans of all that waits. Where a batch is full it waits for the collector, and meanwhile
-// the queue may get full too: that is the one place where events are dropped.
+// drain makes spans of all that waits. It never waits for the collector.
 func (t *Telemetry) drain(s *spans, rep *reporter) {
 	q := t.events
 	defer q.sayDropped(rep)
-	for q.waiting() && t.life.Err() == nil {
+	for q.waiting() {
 		// The overlay first: it says who is at the end of the connections that the broadcast names.
 		q.overlay.take(s.overlay)
 		q.announced.take(s.announced)

@@ -50,11 +50,24 @@ const (
 	keySignal    = attribute.Key("hearsay.signal")    // of metrics: events, traces, metrics or logs
 )
 
+// What makes spans easy to search and to read.
+const (
+	keyPeer        = attribute.Key("hearsay.peer")         // the other peer, spelled as its service.instance.id
+	keyDelay       = attribute.Key("hearsay.delay_ms")     // of process: from the publication to the arrival
+	keyLate        = attribute.Key("hearsay.late")         // of process: a delivery after lateAfter or more
+	keySilent      = attribute.Key("hearsay.silent_ms")    // of heal: from the last sign of life to the loss of the link
+	keyNeighbors   = attribute.Key("hearsay.neighbors")    // of heal: links at its end
+	keyFailedDials = attribute.Key("hearsay.failed_dials") // of a relinked heal: since the first heal span ended
+	keyExplanation = attribute.Key("hearsay.explanation")  // of heal: its outcome as a sentence
+)
+
 // Events of spans.
 const (
-	eventDuplicate = "duplicate" // a further copy came
-	eventLost      = "lost"      // of heal: a link ended; of catch-up: messages can no longer be had
-	eventRooted    = "rooted"    // another root is followed
+	eventDuplicate = "duplicate"  // a further copy came
+	eventLost      = "lost"       // of heal: a link ended; of catch-up: messages can no longer be had
+	eventLastHeard = "last-heard" // of heal: the lost neighbor's last sign of life
+	eventLinked    = "linked"     // of heal: a link came up
+	eventRooted    = "rooted"     // another root is followed
 )
 
 // Attributes that are always the same.

@@ -6,6 +6,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/lab/sim"
+	"hearsay/peer/telemetry"
 	"hearsay/peer/wire"
 )
 
@@ -49,7 +50,7 @@ func (t *Trace) fault(now time.Time, h *sim.Host, what string) {
 	}
 	if h != nil {
 		f.id = h.ID()
-		f.Attributes = append(f.Attributes, attributes("hearsay.peer.name", h.Name, "hearsay.peer.id", string(f.id))...)
+		f.Attributes = append(f.Attributes, attributes("hearsay.peer.name", h.Name, "hearsay.peer.id", string(f.id), "hearsay.peer", telemetry.Instance(h.Name, f.id))...)
 	}
 	if what == "partition" || what == "pause" {
 		f.EndTimeUnixNano = 0

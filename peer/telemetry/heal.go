@@ -1,0 +1,162 @@
+package telemetry
+
+import (
+	"slices"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+
+	"hearsay/peer/overlay"
+	"hearsay/peer/wire"
+)
+
+// A heal span lasts from a neighbor's last sign of life to the link that replaces the lost one. If no peer is left to
+// dial, the overlay ends the repair without a link, and its span goes out at once. The link may still come, for example
+// when the network is back. Then a second heal span in the same trace covers the whole time.
+
+const (
+	// maxOpenHeals is how many repairs without a link are remembered. Beyond it the oldest gets no second span.
+	maxOpenHeals = 16
+	// openHealFor is how long after such a repair a new link counts as its end: the default retention of messages.
+	openHealFor = 10 * time.Minute
+)
+
+// Outcomes of heal spans. The overlay has all but the last.
+const (
+	healLinked    = "linked"
+	healSaturated = "saturated"
+	healAlone     = "alone"
+	healRelinked  = "relinked"
+)
+
+// healExplanations say in the span itself what an outcome means.
+var healExplanations = map[string]string{
+	healLinked:    "A new link has replaced the lost one.",
+	healSaturated: "No peer is left to dial: all that answer are neighbors already. The other links carry the messages.",
+	healAlone:     "No link is left and no known peer answers. The peer goes on announcing and dialling.",
+	healRelinked:  "The repair had found no peer to dial. A new link came later.",
+}
+
+// openHeal is a repair that ended without a new link.
+type openHeal struct {
+	overlay.Event
+	failedDials int // since it ended
+}
+
+// healed makes the span of a repair that has ended.
+func (s *spans) healed(e *overlay.Event) {
+	heal := *e
+	for l := range s.links.all {
+		if l.Kind == overlay.Lost && l.Conn == e.Conn && l.Start.Equal(e.Start) {
+			heal.Reason = l.Reason
+		}
+	}
+	span := s.beginHeal(&heal)
+	if span == nil {
+		return
+	}
+	span.int(keyNeighbors, e.Neighbors)
+	span.end(e.End)
+	if e.Outcome == healLinked {
+		return
+	}
+	if len(s.openHeals) == maxOpenHeals {
+		s.openHeals = slices.Delete(s.openHeals, 0, 1)
+	}
+	s.openHeals = append(s.openHeals, openHeal{Event: heal})
+}
+
+// beginHeal begins a heal span, with all that happened to links in its time. It returns nil for what is not recorded.
+func (s *spans) beginHeal(e *overlay.Event) *span {
+	start := e.Start
+	if !e.LastHeard.IsZero() {
+		start = e.LastHeard
+	}
+	span := s.start(nameHeal, tracepb.Span_SPAN_KIND_INTERNAL, e.Context, start)
+	if span == nil {
+		return nil
+	}
+	span.parent(e.Parent, false)
+	span.link(e.Link)
+	span.peer(e)
+	span.string(keyExplanation, healExplanations[e.Outcome])
+	if !e.LastHeard.IsZero() {
+		span.double(keySilent, ms(e.Start.Sub(start)))
+		span.event(eventLastHeard, start, otherPeer(e)...)
+	}
+	for l := range s.links.all {
+		if at := changedAt(l); within(at, e.Start, e.End) {
+			span.linkChange(l, at)
+		}
+	}
+	return span
+}
+
+// changedAt is when a link came up or ended, or the root changed.
+func changedAt(e *overlay.Event) time.Time {
+	if e.Kind == overlay.Dialled || e.Kind == overlay.Accepted {
+		return e.End
+	}
+	return e.Start
+}
+
+// linkChange tells of a new link, a lost link or a change of root.
+func (s *span) linkChange(e *overlay.Event, at time.Time) {
+	switch e.Kind {
+	case overlay.Rooted:
+		s.event(eventRooted, at, keyRoot.String(string(e.Peer)))
+	case overlay.Lost:
+		s.event(eventLost, at, append(otherPeer(e), keyReason.String(string(e.Reason)))...)
+	default:
+		s.event(eventLinked, at, otherPeer(e)...)
+	}
+}
+
+// handshakeEnded takes a dial or an accept, and ends the open repairs whose link it brings.
+func (s *spans) handshakeEnded(e *overlay.Event) {
+	s.openHeals = slices.DeleteFunc(s.openHeals, func(h openHeal) bool { return e.End.Sub(h.End) > openHealFor })
+	if e.Kind == overlay.Dialled && e.Outcome == "failed" {
+		for i := range s.openHeals {
+			s.openHeals[i].failedDials++
+		}
+	}
+	if e.Outcome != "linked" {
+		return
+	}
+	s.links.remember(e)
+	var open []openHeal
+	for _, h := range s.openHeals {
+		samePeer := h.Peer == e.Peer || h.Addr == e.Addr
+		if samePeer || h.Outcome == healAlone {
+			s.relinked(h, e)
+		} else {
+			open = append(open, h)
+		}
+	}
+	// A link that we dialled fills one free slot, whichever peer it leads to.
+	if e.Kind == overlay.Dialled && len(open) > 0 && len(open) == len(s.openHeals) {
+		s.relinked(open[0], e)
+		open = open[1:]
+	}
+	s.openHeals = open
+}
+
+// relinked makes the second span of a repair. It links to the dial or accept that ended it.
+func (s *spans) relinked(h openHeal, link *overlay.Event) {
+	e := h.Event
+	e.Outcome = healRelinked
+	e.End = link.End
+	e.Parent = h.Context
+	e.Link = link.Context
+	e.Context.Span = secondSpanID(h.Context.Span)
+	span := s.beginHeal(&e)
+	span.int(keyFailedDials, h.failedDials)
+	span.end(e.End)
+}
+
+// secondSpanID follows from the first, so that the same seed gives the same trace. It is never zero, nor the first.
+func secondSpanID(id wire.SpanID) wire.SpanID {
+	id[0] ^= 0xff
+	id[len(id)-1] |= 1
+	return id
+}
