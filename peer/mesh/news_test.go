@@ -33,7 +33,8 @@ func TestOnlyAnnouncementsThatChangeSomethingAreTraced(t *testing.T) {
 			traced = append(traced, a.Why)
 		}
 	}
-	if want := []string{"start", "answer", "goodbye"}; !slices.Equal(traced, want) || len(all) < 10 {
+	// With its first beacon the peer becomes the root.
+	if want := []string{"start", "beacon", "answer", "goodbye"}; !slices.Equal(traced, want) || len(all) < 10 {
 		t.Errorf("of %d announcements %q are traced, want %q", len(all), traced, want)
 	}
 }
