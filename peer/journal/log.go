@@ -40,6 +40,9 @@ type Log struct {
 
 	// How far forgotten origins had come, by Publisher: the newer half in marks, the older one in former.
 	marks, former map[uint64]mark
+
+	byPublisher map[uint64]*Origin // those that have a slot
+	memory      memory
 }
 
 // Chunk is a part of the log, with frames side by side.
@@ -134,7 +137,10 @@ const (
 
 // New returns a log of so many bytes at most, for messages that are kept for so long. Its times count from when it started.
 func New(started time.Time, limit int, retain time.Duration) Log {
-	return Log{Limit: limit, span: retain / chunkShare, front: middle - 1, back: middle, started: started, retain: retain}
+	return Log{
+		Limit: limit, span: retain / chunkShare, front: middle - 1, back: middle, started: started, retain: retain,
+		byPublisher: map[uint64]*Origin{}, memory: newMemory(),
+	}
 }
 
 // Append keeps the next message of an origin at the end of the log. Of e it takes the times, hops and flags.
@@ -145,6 +151,7 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		c = g.open(g.back, c, m, now)
 		g.chunks = append(g.chunks, c)
 	}
+	g.noteArrival(e.Published, now)
 	e.Prev = o.Last
 	c.entries = append(c.entries, e)
 	o.Last, o.Published = Place{c.number, uint32(len(c.entries)) - 1}, e.Published
@@ -246,6 +253,7 @@ func (g *Log) evict(i int) {
 // Expire evicts chunks that hold nothing published since then.
 func (g *Log) Expire(then time.Duration) {
 	g.expired++
+	g.memory.reviewIn(0)
 	for i := len(g.chunks) - 1; i >= 0; i-- {
 		if g.chunks[i].newest < then {
 			g.evict(i)

@@ -33,6 +33,10 @@ type Origin struct {
 	lostBefore uint64 // Lost, when the run began
 	serial     uint32 // tells its messages from those of a forgotten origin in the same slot
 	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
+
+	publisher uint64 // see Publisher
+	claim     claim  // the highest message that a neighbor has named
+	givenUp   uint64 // readers were told that the messages up to this one do not come
 }
 
 // add notes a message that has been put into the log.
@@ -51,6 +55,7 @@ func (o *Origin) add(e *Entry, p Place) {
 // Hear notes a rumor. A time that is not exact may be too late, and make history count as lost. So Hear uses it only if
 // the last message here was published after this peer started.
 func (o *Origin) Hear(seq uint64, published time.Duration, exact bool) {
+	o.Announced(seq, published)
 	if o.Rumor = max(o.Rumor, seq); exact || o.Published >= 0 {
 		o.RumorAt = max(o.RumorAt, published)
 	}
@@ -69,6 +74,7 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 type mark struct {
 	upto, lost uint64
 	published  time.Duration
+	own        bool
 }
 
 // maxForgotten is how many origins that were forgotten are known again when they go on.
@@ -78,7 +84,10 @@ const maxForgotten = 1 << 16
 func (g *Log) Meet(o *Origin) {
 	g.met++
 	o.serial = g.met
-	m := g.forgotten(Publisher(o.ID))
+	o.publisher = Publisher(o.ID)
+	g.byPublisher[o.publisher] = o
+	m := g.forgotten(o.publisher)
+	o.givenUp = m.lost
 	if o.Lost = m.lost; m.upto > 0 {
 		o.Upto, o.Published, o.known = m.upto, m.published, m.upto
 	}
@@ -97,8 +106,10 @@ func (g *Log) Forget(o *Origin) {
 		if g.marks == nil || len(g.marks) == maxForgotten/2 {
 			g.former, g.marks = g.marks, map[uint64]mark{}
 		}
-		g.marks[Publisher(o.ID)] = mark{o.Upto, o.Lost, o.Published}
+		g.marks[o.publisher] = mark{o.Upto, o.Lost, o.Published, o.Own}
 	}
+	g.noteForgotten(o)
+	delete(g.byPublisher, o.publisher)
 	g.origins[o.Slot] = nil
 	g.free = append(g.free, o.Slot)
 }

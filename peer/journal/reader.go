@@ -14,6 +14,7 @@ type Reader struct {
 	Own    bool          // read what is published here, too
 	Missed uint64        // messages that it is owed and did not get, since they are no longer kept
 	Gaps   uint64        // how often it has learned that messages may be gone, and not how many
+	Cause  GapCause      // of the last gap
 	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
 
 	at    Place
@@ -26,6 +27,23 @@ type Reader struct {
 	backlog []Place // messages behind the cursor that it reads first: history that it is owed, and what waited for that
 
 	prepended, settled, expired int // the log's, when it last looked
+
+	start         time.Duration       // it is not told of absent messages that were published before,
+	unmarkedStart time.Duration       // nor of those before this, of a publisher of which it has no number
+	strict        bool                // start holds for messages that have left the log, too
+	cleared       time.Duration       // it has read, or was told of, the forgotten origins that spoke before
+	losses        int                 // how many of the log's it has looked at
+	reported      map[uint64]reported // by Publisher
+	from          *resumption         // nil unless it goes on from a position
+
+	started    time.Time   // the log's
+	tracked    bool        // a position follows it
+	clock      clock       // to which that refers,
+	clocked    bool        // once it is set
+	passed     []readMark  // see Checkpoint
+	changed    bool        // the next message carries a checkpoint
+	caughtUp   bool        // see readerState
+	checkpoint *Checkpoint // the last one that was made
 }
 
 // readUpTo is how far a reader has read one origin.
@@ -46,6 +64,8 @@ type Message struct {
 	Text      []byte       // in the log's memory: read only
 	Missed    uint64       // how many messages the reader did not get before this one, since they are no longer kept
 	Gap       bool         // messages before this one may be missing, and their number is unknown
+
+	checkpoint *Checkpoint // for Position.Advance; usually nil
 }
 
 // ID names the message: no other has the same.
@@ -61,7 +81,12 @@ func (m *Message) TraceID() string {
 
 // Tail returns a Reader of what is delivered from now on.
 func (g *Log) Tail(own bool) Reader {
-	r := Reader{Own: own, at: g.End(), Since: g.Since}
+	r := g.newReader(own, g.Since, g.memory.now)
+	if g.Since < 0 { // the history that is still to come counts as delivered
+		r.start = g.oldestExpected()
+	}
+	r.at = g.End()
+	r.losses = g.memory.absences.total()
 	for o := range g.all {
 		if m := r.upTo(o); o.Upto > 0 {
 			m.seq, m.marked = o.Upto, true
@@ -70,60 +95,42 @@ func (g *Log) Tail(own bool) Reader {
 	return r
 }
 
-// History returns a Reader of all that is kept, and then of what is delivered.
+// History returns a Reader of all that is kept, here or by other peers, and then of what is delivered. It is told of missing
+// messages unless they have expired.
 func (g *Log) History(own bool) Reader {
-	return Reader{Own: own, Since: min(g.Since, -g.retain), settled: g.settled - 1, at: g.End()}
-}
-
-// FlagGap tells the reader that messages may be missing.
-func (r *Reader) FlagGap() {
-	r.Gaps++
-	r.gap = true
-}
-
-// Checkpoint is what a position must know of its reader besides the messages that it has read.
-type Checkpoint struct{}
-
-// Checkpoint is for a position that is behind all that Read has returned. It is nil if there is nothing to apply.
-func (r *Reader) Checkpoint() *Checkpoint { return nil }
-
-// Resume returns a Reader that goes on from a position.
-func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
-	p.kept = g.retain
-	r := Reader{Own: own, Since: p.since.Add(-slack / 2).Sub(g.started), marks: make(map[uint64]uint64, len(p.marks))}
-	for i, m := range p.marks {
-		if m.seq == All { // an earlier run of the reader, which may have spoken until now
-			p.marks[i].published = now
+	if planted.On(planted.HistoryFromNow) {
+		return g.Tail(own)
+	}
+	r := g.newReader(own, g.memory.now-g.retain, g.oldestExpected())
+	r.strict = true
+	g.reportPast(&r)
+	flagged := r.gap
+	for o := range g.all {
+		if o.Upto == 0 || o.Pending() > 0 || o.Own && !own {
+			continue
 		}
-		r.marks[m.publisher] = m.seq
-		if upto := g.forgotten(m.publisher).upto; upto > m.seq {
-			r.Missed += upto - m.seq
+		m := r.upTo(o)
+		m.seq = o.Upto
+		m.marked = true
+		before := o.Published
+		for _, e := range g.Back(o) {
+			m.seq = e.Seq - 1
+			before = e.Before
+		}
+		if m.seq > 0 && before >= r.start {
+			r.flagOnce(GapGone, &flagged)
 		}
 	}
 	return r
 }
 
-// Position is how far r has read, which was not resumed from another position, less the messages that its owner has yet to
-// look at. That of a reader of others' messages only also passes over what is published here, when another peer has it.
-func (g *Log) Position(r *Reader, unread ...Message) Position {
-	before := map[wire.Origin]uint64{}
-	for _, m := range slices.Backward(unread) {
-		before[m.Origin] = m.Seq - 1
-	}
-	p := NewPosition(g.started.Add(r.Since), g.retain)
-	for o := range g.all {
-		seq, ok := before[o.ID]
-		if !ok {
-			seq = r.upTo(o).seq
-		}
-		if o.Own && !r.Own {
-			p.Pass(o.ID)
-		} else if seq > 0 {
-			p.Read(o.ID, seq, g.started.Add(o.Published))
-		}
-	}
-	return p
+func (g *Log) newReader(own bool, since, start time.Duration) Reader {
+	return Reader{Own: own, Since: since, start: start, unmarkedStart: longAgo, cleared: longAgo, started: g.started}
 }
+
+// oldestExpected is when the oldest message was published that a reader of history can count on. Older ones may expire while
+// they are copied.
+func (g *Log) oldestExpected() time.Duration { return g.memory.now - g.retain + g.retain/8 }
 
 // Knows reports whether an origin is known here that is in the position, or none is in it.
 func (g *Log) Knows(p *Position) bool {
@@ -137,6 +144,10 @@ func (g *Log) Knows(p *Position) bool {
 
 // Unread is how many messages wait for r.
 func (g *Log) Unread(r *Reader) uint64 {
+	if r.from != nil && !r.from.placed {
+		return 0
+	}
+	g.reportLosses(r)
 	n := uint64(len(r.backlog))
 	for o := range g.all {
 		if reach := r.reach(o); reach < o.Upto {
@@ -160,6 +171,9 @@ func (g *Log) Unread(r *Reader) uint64 {
 
 // Read appends what r reads next to list, as long as there are less than most messages in it.
 func (g *Log) Read(r *Reader, list []Message, most int) []Message {
+	if !g.prepare(r) {
+		return list
+	}
 	if r.expired != g.expired { // long before their origins are forgotten
 		r.expired = g.expired
 		g.missed(r)
@@ -167,6 +181,7 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	first := len(list)
 	for len(list) < most {
 		c, e := g.next(r)
+		r.caughtUp = e == nil && !r.waited && !g.memory.absences.lacking
 		if e == nil {
 			break
 		}
@@ -174,10 +189,8 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 		if o == nil || !g.reads(r, o, e) {
 			continue
 		}
-		d := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Published: g.started.Add(e.Published), Text: c.Text(e), Missed: r.Missed - r.told}
-		r.told = r.Missed
-		d.Gap = r.gap
-		r.gap = false
+		d := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Published: g.started.Add(e.Published), Text: c.Text(e)}
+		r.show(&d)
 		if e.Flags&Traced != 0 {
 			d.Context = wire.MsgContext(c.Frame(e))
 		}
@@ -224,11 +237,8 @@ func (r *Reader) upTo(o *Origin) *readUpTo {
 	}
 	m := &r.read[o.Slot]
 	if m.origin != o {
-		if old := m.origin; old != nil && (!old.Own || r.Own) { // it was forgotten, with what was not read
-			r.miss(m, old.Upto, old.Published)
-		}
 		*m = readUpTo{origin: o, seq: o.known}
-		if read := r.marks[Publisher(o.ID)]; read > 0 {
+		if read := r.marks[o.publisher]; read > 0 {
 			m.seq, m.marked = max(read, o.known), true
 		}
 	}
@@ -241,6 +251,12 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 	if e.Seq <= m.seq || o.Own && !r.Own {
 		return false
 	}
+	if !m.marked {
+		r.passesOver(e.Published)
+		if e.Seq > m.seq+1 {
+			r.passesOver(e.Before)
+		}
+	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
 		if _, before := g.At(e.Prev); before != nil && before.Seq > m.seq || o.Hole(e.Seq-1).Awaited {
 			r.waited = true
@@ -250,6 +266,9 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 	if r.owed(m, e.Published) {
 		r.miss(m, e.Seq-1, e.Before)
 		m.marked = true
+	}
+	if m.marked && e.Flags&Late != 0 && !planted.On(planted.DropMessage) {
+		r.miss(m, e.Seq, e.Published)
 	}
 	m.seq = e.Seq
 	return m.marked && e.Flags&Late == 0
@@ -273,14 +292,15 @@ func (r *Reader) reach(o *Origin) uint64 {
 // miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
 // given time.
 func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
-	if !r.owed(m, published) {
+	if !r.owed(m, published) || r.strict && !m.marked && published < r.start {
 		return
 	}
 	if !m.marked && r.Since >= 0 {
 		m.seq = max(m.seq, m.origin.Early)
 	}
 	if seq > m.seq {
-		r.Missed += seq - m.seq
+		r.Missed += r.uncounted(m.origin.publisher, m.seq, seq)
+		r.pass(m.origin.publisher, seq, published)
 		m.seq, m.marked = seq, true
 	}
 }
@@ -304,6 +324,9 @@ func (g *Log) lookBack(r *Reader) {
 	r.prepended, r.settled, r.waited = g.prepended, g.settled, false
 	var ready []*Origin
 	for o := range g.all {
+		if m := r.upTo(o); !m.marked && m.seq < o.Upto && !o.Own {
+			r.passesOver(o.Published)
+		}
 		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && r.owed(m, o.Published) {
 			if r.waited = r.waited || r.reach(o) < o.Upto; r.reach(o) > m.seq {
 				ready = append(ready, o)

@@ -45,6 +45,8 @@ type Mesh struct {
 	out      Effects
 	frame    wire.Frame // reused
 	received Received
+
+	noteLinks []*noteLink
 }
 
 // Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
@@ -83,6 +85,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, Flood: cfg.Flood, Sample: cfg.Sample,
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
 	}, rng)
+	m.Log().Join(m.Self())
 	m.announce = newAnnouncer(now, rng, cfg.Sample)
 	m.pump(now)
 	return m
@@ -144,6 +147,9 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 			m.received.Messages++
 		}
 		if linked && f.Verb >= wire.VerbOrigin {
+			if f.Verb != wire.VerbMsg && m.takeNote(conn, f, at) {
+				continue
+			}
 			if reason := m.tree.Receive(now, conn, f, at); reason != "" {
 				m.Break(now, conn, reason)
 				return used, &wire.Error{Reason: reason, Detail: "an unexpected " + f.Verb.String()}
@@ -271,16 +277,19 @@ func (m *Mesh) wake(now time.Time) {
 		m.pump(now)
 	}
 	m.ran = now
+	m.Log().Advance(now)
 }
 
 // Deadline is when Advance must be called next; the zero time means never.
 func (m *Mesh) Deadline() time.Time {
-	return earliest(m.overlay.Deadline(), earliest(m.tree.Deadline(), m.announce.deadline()))
+	broadcast := earliest(m.tree.Deadline(), m.Log().Deadline())
+	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
 }
 
 // Effects returns what is to be done since the last call.
 func (m *Mesh) Effects() *Effects {
 	m.out.Broadcast = m.tree.Effects()
+	m.shareNews()
 	return &m.out
 }
 
@@ -309,6 +318,7 @@ func (m *Mesh) Check() error {
 // runs after every call into the overlay, so that no message frame meets a link the broadcast does
 // not know.
 func (m *Mesh) pump(now time.Time) {
+	m.Log().Advance(now)
 	for _, e := range m.overlay.Effects() {
 		switch e.Action {
 		case overlay.Announce:
@@ -337,8 +347,12 @@ func (m *Mesh) pump(now time.Time) {
 			continue
 		case overlay.Up:
 			m.tree.LinkUp(now, e.Conn, e.Link.Uptime)
+			m.out.Overlay = append(m.out.Overlay, e)
+			m.notesUp(now, &e)
+			continue
 		case overlay.Down:
 			m.tree.LinkDown(now, e.Conn)
+			m.notesDown(e.Conn)
 		}
 		m.out.Overlay = append(m.out.Overlay, e)
 	}

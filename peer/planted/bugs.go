@@ -40,6 +40,13 @@ const (
 	TrustShortLived
 	WaitWithoutLimit
 	DropBeyondHole
+	TrustPosition
+	TrustWallClock
+	IgnoreGone
+	SilentForgetting
+	SilentCrowding
+	ForgetAnnounced
+	HistoryFromNow
 	count
 )
 
@@ -76,6 +83,13 @@ var infos = [...]Info{
 	{TrustShortLived, "trust-short-lived", "a short-lived sender takes any neighbor for the mesh"},
 	{WaitWithoutLimit, "wait-without-limit", "a message that no peer has is awaited until it expires"},
 	{DropBeyondHole, "drop-beyond-hole", "a peer that waits for a message does not store later ones"},
+	{TrustPosition, "trust-position", "a reader that resumes after all peers were restarted is not told of a gap"},
+	{TrustWallClock, "trust-wall-clock", "a position is placed by the wall clock alone, however wrong that is"},
+	{IgnoreGone, "ignore-gone", "a reader is not told of messages that are gone unless a later one of their publisher comes"},
+	{SilentForgetting, "silent-forgetting", "a reader is not told of messages that leave with a forgotten publisher"},
+	{SilentCrowding, "silent-crowding", "a position without room for all publishers hides messages without a gap"},
+	{ForgetAnnounced, "forget-announced", "messages that were announced and died with their holders are not reported"},
+	{HistoryFromNow, "history-from-now", "a reader of history gets only what comes after it began"},
 }
 
 // All lists the bugs.

@@ -164,6 +164,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 		t.way = nil // until Follow says more
 	}
 	for _, o := range t.origins {
+		o.Announced(l.views[o.Slot].has, t.now)
 		if o.from == l {
 			o.from = nil
 			t.arm(o, 0)

@@ -86,6 +86,7 @@ func (t *Tree) forget(o *origin) {
 		t.seated--
 	}
 	for _, l := range t.links {
+		o.Announced(l.views[o.Slot].has, t.now)
 		l.views[o.Slot] = view{}
 	}
 	t.found(o)
