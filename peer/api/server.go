@@ -69,6 +69,8 @@ type Message struct {
 	Position string `json:"position,omitempty"`
 	// Missed is how many messages are missing before this one, since they are no longer kept.
 	Missed uint64 `json:"missed,omitempty"`
+	// Gap says that messages before this one may be missing, and that their number is unknown.
+	Gap    bool   `json:"gap,omitempty"`
 	Base64 string `json:"base64,omitempty"` // the text's bytes, if it is not UTF-8
 }
 
@@ -76,7 +78,7 @@ type Message struct {
 func ToMessage(m *node.Message) Message {
 	out := Message{
 		ID: m.ID(), Origin: string(m.Origin.ID()), Name: m.Name, Seq: m.Seq, Hops: m.Hops,
-		TraceID: m.TraceID(), Time: m.Published.UTC().Format(time.RFC3339Nano), Text: string(m.Text), Missed: m.Missed,
+		TraceID: m.TraceID(), Time: m.Published.UTC().Format(time.RFC3339Nano), Text: string(m.Text), Missed: m.Missed, Gap: m.Gap,
 	}
 	if !utf8.Valid(m.Text) {
 		out.Base64 = base64.StdEncoding.EncodeToString(m.Text)

@@ -5,14 +5,15 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
 	"hearsay/peer/node"
 )
 
-// messages streams what is delivered and published here, until the client goes: from now on, or behind the position that
-// it names. The answer is JSON lines, or server-sent events with the same JSON, whose id is the position. So a browser's
+// messages streams what is delivered and published here, until the client goes: from now on, from the oldest message
+// that is kept, or behind the position that it names. The answer is JSON lines, or server-sent events with the same JSON, whose id is the position. So a browser's
 // EventSource misses nothing when it reconnects.
 func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 	select {
@@ -22,8 +23,13 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients read the messages already", maxStreams))
 		return
 	}
-	// A client that reconnects repeats its address, with the first position in it.
-	sub, err := s.subscribe(cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("after")))
+	history, err := strconv.ParseBool(cmp.Or(r.URL.Query().Get("history"), "false"))
+	if err != nil {
+		fail(w, http.StatusBadRequest, fmt.Sprintf("history is %q; it must be true or false", r.URL.Query().Get("history")))
+		return
+	}
+	// A client that reconnects repeats its address, with the first position or the wish for history in it.
+	sub, err := s.subscribe(cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("after")), history)
 	if err != nil {
 		fail(w, http.StatusBadRequest, err.Error()+"; without a position the stream begins with what is said from now on")
 		return
@@ -69,9 +75,9 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) subscribe(position string) (*node.Subscription, error) {
+func (s *Server) subscribe(position string, history bool) (*node.Subscription, error) {
 	if position == "" {
-		return s.node.SubscribeAll(), nil
+		return s.node.SubscribeWith(node.SubscribeOptions{Own: true, History: history}), nil
 	}
 	return s.node.ResumeAll(position)
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"time"
@@ -18,7 +17,7 @@ import (
 type printer struct {
 	log  *slog.Logger
 	done chan struct{}
-	err  error // why standard output can no longer be written; to be read after done
+	err  error // why standard output or the resume file can no longer be written; to be read after done
 }
 
 // startPrinter prints every message of a subscription until the node closes. When standard output can no
@@ -29,7 +28,7 @@ func startPrinter(sub *node.Subscription, out io.Writer, asJSON bool, file *resu
 	go func() {
 		defer close(p.done)
 		if err := printAll(sub, out, asJSON, file); err != nil {
-			p.err = fmt.Errorf("standard output: %w", err)
+			p.err = err
 			stop()
 		}
 	}()

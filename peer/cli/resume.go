@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"syscall"
 
 	"hearsay/peer/node"
 )
@@ -26,7 +27,9 @@ type resumeFile struct {
 	path   string
 	out    *os.File // standard output, if it is a regular file
 	found  string   // where the last run ended; empty if there was none
+	blank  bool     // the file is empty or has zeros, as after a power cut
 	log    *slog.Logger
+	write  func(name string, data []byte, mode fs.FileMode) error
 	failed bool // it could not be written, and the log says so
 }
 
@@ -41,7 +44,7 @@ func openResume(path string, out io.Writer) (*resumeFile, error) {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real // the file is replaced, and not the link
 	}
-	f := &resumeFile{path: path}
+	f := &resumeFile{path: path, write: os.WriteFile}
 	if file, ok := out.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 			f.out = file
@@ -50,6 +53,7 @@ func openResume(path string, out io.Writer) (*resumeFile, error) {
 	err := f.recover()
 	if err == nil {
 		f.found, err = readPosition(path)
+		f.blank = err == nil && f.found == ""
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, flagError("resume", err)
@@ -57,6 +61,7 @@ func openResume(path string, out io.Writer) (*resumeFile, error) {
 	return f, nil
 }
 
+// readPosition returns the position in a file. It is empty if the file is, or has blocks that were never written.
 func readPosition(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -71,7 +76,11 @@ func readPosition(path string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		found = resumeForm.FindSubmatch(data)
+		written := bytes.ReplaceAll(data, []byte{0}, nil)
+		found = resumeForm.FindSubmatch(written)
+		if found != nil && len(written) < len(data) {
+			return "", nil
+		}
 	}
 	if found == nil {
 		return "", fmt.Errorf("%s holds something else, and would be written over", path)
@@ -79,18 +88,20 @@ func readPosition(path string) (string, error) {
 	return string(found[1]), nil
 }
 
-// subscribe begins where the last run ended. Without a file, or with a damaged one, that is now.
-func (f *resumeFile) subscribe(n *node.Node, log *slog.Logger) *node.Subscription {
+// subscribe begins where the last run ended. Without a file that is now, or the oldest message if history is wanted. With a
+// damaged file it is the same, after a gap.
+func (f *resumeFile) subscribe(n *node.Node, history bool, log *slog.Logger) *node.Subscription {
 	if f == nil {
 		return n.Subscribe()
 	}
-	if f.log = log; f.found == "" {
+	f.log = log
+	if f.found == "" && !f.blank {
 		return n.Subscribe()
 	}
 	sub, err := n.Resume(f.found)
 	if err != nil {
-		log.Error("the resume file is damaged: what was said since the last run is not printed", "file", f.path, "err", err)
-		return n.Subscribe()
+		log.Error("the resume file is damaged: what was said since the last run may not be printed", "file", f.path, "err", err)
+		return n.SubscribeWith(node.SubscribeOptions{History: history, Gap: true})
 	}
 	return sub
 }
@@ -122,27 +133,51 @@ func (f *resumeFile) length() int64 {
 	return n
 }
 
-// print writes lines to out, and the position behind them to the file. The error is that of out.
+// print writes lines to out, and the position behind them to the file. After an error nothing more may be printed, or the
+// next run would print it again.
 func (f *resumeFile) print(out io.Writer, lines []byte, sub *node.Subscription) error {
 	if f == nil {
-		_, err := out.Write(lines)
-		return err
+		return writeLines(out, lines)
 	}
 	next := []byte(sub.Position())
 	if f.out != nil {
 		before := f.length()
 		next = fmt.Appendf(next, " %d %d", before, before+int64(len(lines)))
 	}
-	saved := os.WriteFile(f.next(), append(next, '\n'), 0o644)
+	if err := f.write(f.next(), append(next, '\n'), 0o644); err != nil {
+		if !f.isUnusable(err) {
+			return cannotSave(err)
+		}
+		if !f.failed {
+			f.log.Error("the resume file cannot be written: the next run will not know where this one ended", "err", err)
+		}
+		f.failed = true
+		return writeLines(out, lines)
+	}
+	f.failed = false
+	if err := writeLines(out, lines); err != nil {
+		return errors.Join(err, f.recover()) // it leaves no half line
+	}
+	if err := os.Rename(f.next(), f.path); err != nil {
+		return cannotSave(err)
+	}
+	return nil
+}
+
+// isUnusable reports whether the file has never been written and cannot be, as in a folder that does not exist. Then there is no
+// position from which the next run would repeat lines.
+func (f *resumeFile) isUnusable(writeErr error) bool {
+	_, err := os.Stat(f.path)
+	return err != nil && !errors.Is(writeErr, syscall.ENOSPC) && !errors.Is(writeErr, syscall.EDQUOT)
+}
+
+func cannotSave(err error) error {
+	return fmt.Errorf("the resume file cannot be written, so nothing more is printed; mend that and start again, and the peer goes on where it stopped: %w", err)
+}
+
+func writeLines(out io.Writer, lines []byte) error {
 	if _, err := out.Write(lines); err != nil {
-		return err
+		return fmt.Errorf("standard output: %w", err)
 	}
-	if saved == nil {
-		saved = os.Rename(f.next(), f.path)
-	}
-	if saved != nil && !f.failed {
-		f.log.Error("the resume file cannot be written: the next run will not know where this one ended", "err", saved)
-	}
-	f.failed = saved != nil
 	return nil
 }

@@ -176,7 +176,7 @@ func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, lab *hook.S
 		if c.Quiet {
 			return func() error { return nil }
 		}
-		return startPrinter(file.subscribe(n, log), s.out, c.JSON, file, log, stop).wait
+		return startPrinter(file.subscribe(n, c.History, log), s.out, c.JSON, file, log, stop).wait
 	}
 	lab.Serve(n)
 	go func() {

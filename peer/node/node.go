@@ -9,7 +9,7 @@
 //		fmt.Println(m.Name, string(m.Text))
 //	}
 //
-// All methods of Node and Subscription may be called from several goroutines at once.
+// All methods of Node may be called from several goroutines at once. A [Subscription] has one reader at a time.
 package node
 
 import (
@@ -62,6 +62,7 @@ type Node struct {
 	subs      []*Subscription
 	flushes   []*flushWaiter
 	unread    uint64 // messages that readers missed
+	gaps      uint64 // that readers were told of
 	selfTest  selfTest
 	strangers strangers
 	rejected  map[wire.Reason]uint64 // what the shell itself turned away
@@ -227,10 +228,10 @@ func (n *Node) shutdown() {
 	if n.udp != nil {
 		n.udp.Close()
 	}
+	close(n.stop) // first, or a reader that wakes would take the end for its own Close, and leave its backlog
 	for _, s := range n.subs {
 		s.end(ErrClosed)
 	}
-	close(n.stop)
 }
 
 // call runs f on the loop and waits until it has run.

@@ -16,15 +16,19 @@ func (s *Subscription) Position() string {
 		s.locate()
 	}
 	s.note()
-	s.position.Made = time.Now()
+	s.mu.Lock()
+	if s.given == len(s.lent) && len(s.queue) == 0 {
+		s.position.Apply(s.checkpoint)
+	}
+	s.mu.Unlock()
+	s.position.Stamp(s.node.clock.now())
 	return s.position.String()
 }
 
 // note moves the position behind what the reader has.
 func (s *Subscription) note() {
 	for ; s.position != nil && s.noted < s.given; s.noted++ {
-		m := &s.lent[s.noted]
-		s.position.Read(m.Origin, m.Seq, m.Published)
+		s.position.Advance(&s.lent[s.noted])
 	}
 }
 
@@ -45,7 +49,7 @@ func (s *Subscription) locate() {
 
 // Resume begins a subscription to what other peers say, behind a position: that of an earlier subscription, at this node
 // or another one of the mesh. Each message since then comes once and in order, as far as any peer still keeps it.
-// Message.Missed says where some are missing. The error says that the text is no position.
+// Message.Missed and Message.Gap say where some are missing. The error says that the text is no position.
 func (n *Node) Resume(position string) (*Subscription, error) { return n.resume(position, false) }
 
 // ResumeAll is Resume for what other peers and this one say.
@@ -57,7 +61,7 @@ func (n *Node) resume(text string, own bool) (*Subscription, error) {
 		return nil, err
 	}
 	if age := time.Since(p.Made); age > n.cfg.Retain {
-		n.log.Warn("a reader goes on from a position that is older than messages are kept; what was said in between may be missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
+		n.log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
 	}
 	s := n.begin(func(s *Subscription, now time.Time) {
 		s.reader = n.mesh.Log().Resume(now, &p, own)
@@ -65,13 +69,6 @@ func (n *Node) resume(text string, own bool) (*Subscription, error) {
 		if !own {
 			s.position.Pass(n.mesh.Self())
 		}
-	})
-	time.AfterFunc(sayAloneAfter, func() {
-		n.tell(func(time.Time) {
-			if p, _ := journal.ParsePosition(text); n.company.links > 0 && !n.mesh.Log().Knows(&p) {
-				n.log.Warn("a reader goes on from a position whose publishers are all unknown here: it is of another mesh, or they have been silent for long")
-			}
-		})
 	})
 	return s, nil
 }

@@ -75,6 +75,7 @@ type MessageStatus struct {
 	Grafts     uint64 `json:"grafts"`     // links made eager, since a message did not come by itself
 	Prunes     uint64 `json:"prunes"`     // times that another link led to the root
 	Unread     uint64 `json:"unread"`     // by the slowest reader on this machine
+	Gaps       uint64 `json:"gaps"`       // times that a reader on this machine was told that messages may be missing
 	// Delays are how long the delivered ones took.
 	Delays journal.Delays `json:"-"`
 	// RetainedBytes is the memory that Retained takes.
@@ -118,9 +119,23 @@ type AnnounceStatus struct {
 
 // Status returns a copy of the node's state.
 func (n *Node) Status(ctx context.Context) (Status, error) {
-	var s Status
-	err := n.call(ctx, func(now time.Time) { s = n.status(now) })
-	return s, err
+	// Not call, which waits for the loop once that has the function. The channel has room for an answer that comes too late.
+	answer := make(chan Status, 1)
+	select {
+	case n.calls <- func(now time.Time) { answer <- n.status(now) }:
+	case <-n.stop:
+		return Status{}, ErrClosed
+	case <-ctx.Done():
+		return Status{}, context.Cause(ctx)
+	}
+	select {
+	case s := <-answer:
+		return s, nil
+	case <-n.stop:
+		return Status{}, ErrClosed
+	case <-ctx.Done():
+		return Status{}, context.Cause(ctx)
+	}
 }
 
 func (n *Node) status(now time.Time) Status {
@@ -137,6 +152,7 @@ func (n *Node) status(now time.Time) Status {
 	for _, r := range n.subs {
 		s.Messages.Unread = max(s.Messages.Unread, n.mesh.Log().Unread(&r.reader)+r.waiting())
 	}
+	s.Messages.Gaps = n.gaps
 	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
 	return s
 }

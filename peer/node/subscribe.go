@@ -24,7 +24,18 @@ const (
 // reasonSlowReader is why messages were not delivered to a subscription, in MessageStatus.Dropped.
 const reasonSlowReader = "slow-reader"
 
-// Subscription is the messages delivered since it began, in order.
+// gapWarnings are what the log says of a gap.
+var gapWarnings = map[journal.GapCause]string{
+	journal.GapDamaged: "gap: a reader has lost its position, and may have missed messages",
+	journal.GapUnknown: "gap: a reader may have missed messages, since no peer in reach remembers the time of its position: all peers were restarted, or it is of another mesh",
+	journal.GapClock:   "gap: a reader may have missed messages, or get some again, since this machine's clock does not agree with its position; set the clock",
+	journal.GapGone:    "gap: a reader may have missed messages that no peer keeps any more; see --retain and --retain-bytes",
+	journal.GapCrowded: "gap: a reader may have missed messages, since its position had no room for all publishers; send through fewer, long-running peers",
+	journal.GapEarlier: "gap: a reader may have missed messages before it last stopped, and no message has shown that yet",
+}
+
+// Subscription is the messages delivered since it began, in order. Next, All, Buffered and Position belong to its reader:
+// one goroutine at a time may call them. Any goroutine may call Missed, Gaps and Close.
 type Subscription struct {
 	node *Node
 
@@ -33,8 +44,11 @@ type Subscription struct {
 	bytes  int  // of the texts in queue
 	more   bool // queue is full, and the log may have more
 	missed uint64
+	gaps   uint64
 	err    error
 	wake   chan struct{}
+
+	checkpoint *journal.Checkpoint // for a position that is behind all of queue
 
 	lent  []Message // what Next returned last: its memory is the next queue's
 	given int       // how many of lent the reader has
@@ -46,15 +60,40 @@ type Subscription struct {
 	warnAt uint64         // at how many missed messages the log is told again; likewise
 }
 
-// Subscribe begins a subscription to what other peers say. Close it when done with it.
-func (n *Node) Subscribe() *Subscription { return n.subscribe(false) }
+// SubscribeOptions say what a subscription gets.
+type SubscribeOptions struct {
+	// Own includes what this node publishes.
+	Own bool
+	// History begins with all that the mesh still keeps. Otherwise the subscription begins now, whatever Config.History says.
+	History bool
+	// Gap is for a reader that has lost its position. It is told of a gap, as if Resume had found one.
+	Gap bool
+}
 
-// SubscribeAll begins a subscription to what other peers and this one say.
-func (n *Node) SubscribeAll() *Subscription { return n.subscribe(true) }
+// Subscribe begins a subscription to what other peers say: from now on, or with Config.History all that is kept. Close it
+// when done with it.
+func (n *Node) Subscribe() *Subscription {
+	return n.SubscribeWith(SubscribeOptions{History: n.cfg.History})
+}
 
-func (n *Node) subscribe(own bool) *Subscription {
-	return n.begin(func(s *Subscription, _ time.Time) {
-		s.reader = n.mesh.Log().Tail(own)
+// SubscribeAll is Subscribe for what other peers and this one say.
+func (n *Node) SubscribeAll() *Subscription {
+	return n.SubscribeWith(SubscribeOptions{Own: true, History: n.cfg.History})
+}
+
+// SubscribeWith begins a subscription as the options say.
+func (n *Node) SubscribeWith(options SubscribeOptions) *Subscription {
+	return n.begin(func(s *Subscription, now time.Time) {
+		log := n.mesh.Log()
+		log.Advance(now)
+		if options.History {
+			s.reader = log.History(options.Own)
+		} else {
+			s.reader = log.Tail(options.Own)
+		}
+		if options.Gap {
+			s.reader.FlagGap()
+		}
 	})
 }
 
@@ -64,6 +103,7 @@ func (n *Node) begin(set func(s *Subscription, now time.Time)) *Subscription {
 	err := n.call(context.Background(), func(now time.Time) {
 		set(s, now)
 		n.subs = append(n.subs, s)
+		n.fill(s)
 	})
 	if err != nil { // there is no loop any more
 		n.after.Lock()
@@ -141,6 +181,14 @@ func (s *Subscription) Missed() uint64 {
 	return s.missed
 }
 
+// Gaps is how often the subscription has learned that messages may be missing, and not how many. It rises even if no message
+// follows. Message.Gap says where.
+func (s *Subscription) Gaps() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.gaps
+}
+
 // waiting is how many messages were taken from the log and not yet by the reader.
 func (s *Subscription) waiting() uint64 {
 	s.mu.Lock()
@@ -189,7 +237,7 @@ func (s *Subscription) drain() bool {
 // each turn, and when a reader has taken a queue that did not hold everything.
 func (n *Node) fill(s *Subscription) {
 	s.mu.Lock()
-	before, missed := len(s.queue), s.reader.Missed
+	before, missed, gaps := len(s.queue), s.missed, s.gaps
 	n.mesh.Log().Read(&s.reader, nil, 0) // counts what a reader with a full queue has missed
 	for !s.more {
 		had := len(s.queue)
@@ -202,10 +250,16 @@ func (n *Node) fill(s *Subscription) {
 		s.more = len(s.queue) >= readAhead || s.bytes >= readAheadBytes
 	}
 	s.missed = s.reader.Missed
+	s.gaps = s.reader.Gaps
+	s.checkpoint = s.reader.Checkpoint()
 	news := before == 0 && len(s.queue) > 0
 	s.mu.Unlock()
 	if news {
 		s.signal()
+	}
+	if s.reader.Gaps > gaps {
+		n.gaps += s.reader.Gaps - gaps
+		n.warn(gapWarnings[s.reader.Cause])
 	}
 	if lost := s.reader.Missed - missed; lost > 0 {
 		n.unread += lost

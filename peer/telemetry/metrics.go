@@ -36,7 +36,7 @@ type metrics struct {
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
 	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
 	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
-	handshakes, closed, limits, droppedTel                          metric.Int64ObservableCounter
+	handshakes, closed, limits, droppedTel, gaps                    metric.Int64ObservableCounter
 
 	heal    metric.Float64Histogram
 	process metric.Float64Histogram
@@ -85,6 +85,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.relayed = counter("hearsay.messages.relayed", "{message}", "Copies of messages sent on.")
 	m.droppedMsgs = counter("hearsay.messages.dropped", "{message}", "Messages received and not delivered, by reason; slow-reader counts all that each reader missed, lost ones too; after gap they come again.")
 	m.lost = counter("hearsay.messages.lost", "{message}", "Messages that this peer has missed for good: no peer keeps them any more.")
+	m.gaps = counter("hearsay.reader.gaps", "{gap}", "Times that a reader at this peer was told that messages may be missing, and not how many.")
 	m.grafts = counter("hearsay.grafts", "{graft}", "Grafts sent: a message was announced and did not come by itself.")
 	m.prunes = counter("hearsay.prunes", "{prune}", "Prunes sent: a neighbor is to send marks instead of messages.")
 	m.announced = counter("hearsay.announcements.sent", "{announcement}", "Announcements sent.")
@@ -150,6 +151,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.duplicates, int64(s.Messages.Duplicates))
 	o.ObserveInt64(m.relayed, int64(s.Messages.Relayed))
 	o.ObserveInt64(m.lost, int64(s.Messages.Lost))
+	o.ObserveInt64(m.gaps, int64(s.Messages.Gaps))
 	o.ObserveInt64(m.grafts, int64(s.Messages.Grafts))
 	o.ObserveInt64(m.prunes, int64(s.Messages.Prunes))
 	o.ObserveInt64(m.announced, int64(s.Announce.Sent))
