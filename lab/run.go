@@ -192,6 +192,9 @@ func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
 		return json.NewEncoder(s.out).Encode(v)
 	case j.quiet && v.OK:
 		fmt.Fprintf(s.out, "ok    %s, seed %d\n", v.Scenario, v.Seed)
+		if undelivered := v.Undelivered(); undelivered != "" {
+			fmt.Fprintf(s.out, "      only %s\n", undelivered)
+		}
 	case j.quiet:
 		fmt.Fprintf(s.out, "FAIL  %s, seed %d: %s\n", v.Scenario, v.Seed, strings.Join(c.command(j), " "))
 	}

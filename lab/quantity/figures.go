@@ -9,17 +9,19 @@ import (
 
 // Quality is how well a mesh did, live or simulated. Negative is unknown.
 type Quality struct {
+	Expired    int     `json:"expired" says:"deliveries never made: a cut or a pause outlasted the retention"`
+	Pending    int     `json:"pending" says:"deliveries that a cut, a pause or the lack of a link still holds up"`
 	Duplicated int     `json:"duplicated" says:"deliveries of what was delivered before"`
 	OutOfOrder int     `json:"out_of_order" says:"deliveries after a later one of the same publisher"`
 	Unexpected int     `json:"unexpected" says:"deliveries of what no peer said"`
 	NeverRead  int     `json:"never_read" says:"messages that died with their publisher"`
-	Reliable   float64 `json:"reliability" as:"share" says:"of the owed deliveries were made"`
+	Reliable   float64 `json:"reliability" as:"share" says:"of the deliveries to all living peers were made"`
 	RMR        float64 `json:"rmr" says:"duplicate copies for each delivery, nothing broken"`
 	LDHMean    float64 `json:"ldh_mean" says:"links to the last peer, on average, nothing broken"`
 	LDHMax     int     `json:"ldh_max" says:"links to the last peer, at most, nothing broken"`
-	LatencyP50 float64 `json:"latency_ms_p50" says:"from publishing to the last peer: half of the messages"`
+	LatencyP50 float64 `json:"latency_ms_p50" says:"from publishing to the last peer: half of the messages that reached all"`
 	LatencyP95 float64 `json:"latency_ms_p95" says:"95 in a hundred"`
-	LatencyMax float64 `json:"latency_ms_max" says:"all that came everywhere"`
+	LatencyMax float64 `json:"latency_ms_max" says:"the slowest delivery of any message"`
 	FormedMS   float64 `json:"formed_ms" says:"last start to a whole mesh"`
 	HealedMS   float64 `json:"healed_ms" says:"fault, or its end, to a whole mesh"`
 	FlowedMS   float64 `json:"flowed_ms" says:"fault, or its end, to the first message after it being everywhere"`

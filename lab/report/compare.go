@@ -73,7 +73,42 @@ func (c Comparison) figures() (list []line) {
 	}
 	for _, f := range all {
 		x, y := value(a, f.Name), value(b, f.Name)
-		list = append(list, line{Name: f.Name, A: x, B: y, Change: change(x, y)})
+		l := line{Name: f.Name, A: x, B: y, Change: change(x, y)}
+		if fewer := c.fewer(); fewer != "" && timesDeliveries(f.Name) {
+			l.Change = "not comparable: " + fewer
+		}
+		list = append(list, l)
+	}
+	return list
+}
+
+// timesDeliveries reports whether a figure is a time that only the deliveries which were made go into.
+func timesDeliveries(figure string) bool {
+	return strings.HasPrefix(figure, "latency_") || figure == "flowed_ms"
+}
+
+// fewer says which run left more deliveries undone, or nothing if neither did. The slowest deliveries are the ones that
+// are not made, so that run looks faster than it is.
+func (c Comparison) fewer() string {
+	a, b := c.A.deliveries(), c.B.deliveries()
+	switch {
+	case a.Undelivered() > b.Undelivered():
+		return "A left more undelivered"
+	case a.Undelivered() < b.Undelivered():
+		return "B left more undelivered"
+	case a.Lost != b.Lost, a.Expired != b.Expired, a.Undelivered() > 0 && a.Made != b.Made:
+		return "they left different deliveries undone"
+	}
+	return ""
+}
+
+// warnings are those of both runs, each with its run's letter.
+func (c Comparison) warnings() (list []string) {
+	for _, w := range c.A.Warnings() {
+		list = append(list, "A: "+w)
+	}
+	for _, w := range c.B.Warnings() {
+		list = append(list, "B: "+w)
 	}
 	return list
 }
@@ -122,6 +157,9 @@ func (c Comparison) Text(w io.Writer) error {
 			fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", l.Name, l.A, l.B, l.Change)
 		}
 	}
+	for _, warning := range c.warnings() {
+		fmt.Fprintln(t, warning)
+	}
 	return t.Flush()
 }
 
@@ -131,6 +169,10 @@ type Compared struct {
 	Worse  []string `json:"worse"`  // expectations that came true in A and not in B
 	Better []string `json:"better"` // and the other way round
 	OK     bool     `json:"ok"`     // B is not worse than A
+
+	// Warnings say what each run left undelivered. Incomparable says why their latencies cannot be compared.
+	Warnings     []string `json:"warnings,omitempty"`
+	Incomparable string   `json:"incomparable,omitempty"`
 }
 
 type Side struct {
@@ -148,6 +190,8 @@ func (c Comparison) Object() Compared {
 			o.Better = append(o.Better, l.Name)
 		}
 	}
+	o.Warnings = c.warnings()
+	o.Incomparable = c.fewer()
 	o.OK = len(o.Worse) == 0 && (c.B.Verdict.OK || !c.A.Verdict.OK)
 	return o
 }
@@ -156,9 +200,10 @@ func (c Comparison) Object() Compared {
 func (c Comparison) Page(w io.Writer) error {
 	v := struct {
 		Groups   []group
+		Warnings []string
 		Pictures []template.HTML
 		Views    []pair
-	}{Groups: c.groups()}
+	}{Groups: c.groups(), Warnings: c.warnings()}
 	for _, t := range topologies {
 		if a, b := inline(c.A.Topology[t]), inline(c.B.Topology[t]); a != "" && b != "" {
 			v.Views = append(v.Views, pair{t, a, b})

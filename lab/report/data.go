@@ -39,6 +39,8 @@ type Data struct {
 	Dir      string            `json:"-"`
 	Source   string            `json:"-"` // the scenario's file
 	Topology map[string]string `json:"-"` // SVG, by before, during and after
+
+	peersLost int // by the peers' own counters; only read where the verdict does not count what expired
 }
 
 type Message struct {
@@ -53,6 +55,25 @@ type Message struct {
 	Last    time.Duration `json:"last_ns"` // after it was said; negative: no peer had it
 	Hops    int           `json:"hops"`
 	Lacking string        `json:"lacking,omitempty"` // the first of the peers that lack it
+
+	// Living peers that Owed leaves out.
+	Expired   int `json:"expired,omitempty"`    // they lack it, and it is no longer kept
+	Pending   int `json:"pending,omitempty"`    // they lack it, and it is still kept
+	Unserved  int `json:"unserved,omitempty"`   // those of Expired and Pending that cannot be dialled
+	Extra     int `json:"extra,omitempty"`      // they have it, though it was not owed to them
+	ExtraSoon int `json:"extra_soon,omitempty"` // those of Extra that had it within a second
+}
+
+// Peers is how many peers could have had the message: those that have it, and the living ones that lack it.
+func (m Message) Peers() int { return m.Owed + m.Expired + m.Pending + m.Extra }
+
+// Reached is how many of Peers had it in the end, and ReachedSoon how many within a second.
+func (m Message) Reached() int     { return m.Made + m.Extra }
+func (m Message) ReachedSoon() int { return m.Soon + m.ExtraSoon }
+
+// Everywhere reports whether the message reached all living peers that can be dialled.
+func (m Message) Everywhere() bool {
+	return m.Owed > 0 && m.Made == m.Owed && m.Expired+m.Pending == m.Unserved
 }
 
 // Since is a time of the run, from its beginning.
@@ -79,10 +100,17 @@ func (f *Folder) Save(res *scenario.Result, command []string, started time.Time)
 		m := &res.Messages[i]
 		to := Message{
 			Number: m.Number, Peer: m.Peer, Trace: m.Trace, Said: d.Since(m.Said), Steady: m.Steady, Owed: m.Owed, Made: m.Owed - m.Missing,
-			Last: -1, Hops: m.Hops, Lacking: strings.Join(m.Lacking, " "),
+			Last: -1, Hops: m.Hops, Lacking: strings.Join(m.Lacking, " "), Expired: m.Expired, Pending: m.Pending, Unserved: m.Unserved,
 		}
 		for _, h := range m.Heard {
-			if !h.Extra && h.At.Sub(m.Said) <= time.Second {
+			soon := h.At.Sub(m.Said) <= time.Second
+			switch {
+			case h.Extra && soon:
+				to.Extra++
+				to.ExtraSoon++
+			case h.Extra:
+				to.Extra++
+			case soon:
 				to.Soon++
 			}
 		}
@@ -93,7 +121,7 @@ func (f *Folder) Save(res *scenario.Result, command []string, started time.Time)
 	}
 	write(writeJSON(f.Dir, fileVerdict, &d.Verdict))
 	write(writeJSON(f.Dir, fileRun, d))
-	write(writeJSON(f.Dir, "statuses.json", res.Statuses))
+	write(writeJSON(f.Dir, fileStatuses, res.Statuses))
 	write(WriteFile(filepath.Join(f.Dir, "junit.xml"), func(w io.Writer) error { return junit.Execute(w, d) }))
 	write(writeTables(d, res))
 	write(f.links.write(d))
@@ -152,6 +180,9 @@ const maxRead = 256 << 20
 // Load reads a folder. Only the verdict must be there: what is missing beside it is missing from the page.
 func Load(dir string) (*Data, error) {
 	d := &Data{Topology: map[string]string{}}
+	// Earlier versions did not measure these, which is not the same as zero.
+	d.Verdict.Figures.Expired = -1
+	d.Verdict.Figures.Pending = -1
 	read := func(name string) []byte {
 		f, err := os.Open(filepath.Join(dir, name))
 		if err != nil {
@@ -174,6 +205,9 @@ func Load(dir string) (*Data, error) {
 		}
 	}
 	d.Dir, d.Source = dir, string(read(fileScenario))
+	if d.Verdict.Figures.Expired < 0 {
+		d.peersLost = lostByPeers(read(fileStatuses))
+	}
 	for _, t := range topologies {
 		if b := read(topologyFile(t)); b != nil {
 			d.Topology[t] = string(b)
@@ -196,6 +230,9 @@ func (d *Data) files() (names []string) {
 func (d *Data) Summary() string {
 	var b strings.Builder
 	Summarize(&b, &d.Verdict)
+	if note := d.uncounted(); note != "" {
+		fmt.Fprintf(&b, "  ! %s\n", note)
+	}
 	for _, w := range d.Wrong[:min(5, len(d.Wrong))] {
 		fmt.Fprintf(&b, "  ! %s\n", w)
 	}
@@ -205,6 +242,9 @@ func (d *Data) Summary() string {
 func Summarize(w io.Writer, v *scenario.Verdict) {
 	for _, e := range v.Expectations {
 		fmt.Fprintf(w, "%-4s  %-12s %-28s %s\n", word(e.OK), e.Name, e.Want, e.Got)
+	}
+	if undelivered := v.Undelivered(); undelivered != "" {
+		fmt.Fprintf(w, "Only %s.\n", undelivered)
 	}
 	came := "came out as expected"
 	if !v.OK {

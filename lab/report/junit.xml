@@ -11,7 +11,8 @@
     <testcase name="{{x .Name}} {{x .Want}}" classname="hearsay.{{x $.Verdict.Engine}}" time="0">
       {{- if not .OK}}<failure message="got {{x .Got}}">want {{x .Want}}, got {{x .Got}}</failure>{{end}}</testcase>
 {{- end}}
-    <system-out>{{range .Wrong}}{{x .}}
+    <system-out>{{range .Warnings}}{{x .}}
+{{end}}{{range .Wrong}}{{x .}}
 {{end}}</system-out>
   </testsuite>
 </testsuites>

@@ -63,16 +63,20 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		Pictures        []template.HTML
 		Views           []pair
 		Missed, Slowest []Message
+		AllMissed       int
 		Files           []string
 	}{Data: d, Figures: quantity.Figures(&d.Verdict.Figures), Files: d.files()}
 	for _, m := range d.Messages {
-		switch {
-		case m.Made < m.Owed:
+		if m.Reached() < m.Peers() {
 			v.Missed = append(v.Missed, m)
-		case m.Owed > 0:
+		}
+		if m.Everywhere() {
 			v.Slowest = append(v.Slowest, m)
 		}
 	}
+	// What is lost comes before what only expired, so that it is among those shown.
+	slices.SortStableFunc(v.Missed, func(a, b Message) int { return cmp.Compare(min(1, b.Owed-b.Made), min(1, a.Owed-a.Made)) })
+	v.AllMissed = len(v.Missed)
 	slices.SortStableFunc(v.Slowest, func(a, b Message) int { return cmp.Compare(b.Last, a.Last) })
 	v.Missed, v.Slowest = v.Missed[:min(5*slowest, len(v.Missed))], v.Slowest[:min(slowest, len(v.Slowest))]
 	for _, t := range topologies {

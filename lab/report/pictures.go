@@ -21,7 +21,7 @@ func pictures(runs ...*Data) []plots.Chart {
 	}
 	log := func(after string) plots.Axis { return plots.Axis{Label: after, Unit: plots.Millis, Log: true} }
 	all := []plots.Chart{
-		{Name: "coverage", Title: "How many peers had each message, of those that it was owed to?", X: over, Y: share("peers")},
+		{Name: "coverage", Title: "How many peers had each message, of all that live?", X: over, Y: share("peers")},
 		{Name: "latency", Title: "How long did messages take?", X: log("from publishing to the last peer"), Y: share("messages")},
 		{Name: "healing", Title: "How long until it was mended?", X: log("after the fault, or the loss of a link"), Y: share("faults, or losses")},
 		{Name: "copies", Title: "How many copies came for each that was needed?", X: over, Y: plots.Axis{Label: "copies received for each delivery"}},
@@ -76,15 +76,15 @@ func (d *Data) marks() (list []plots.Mark) {
 // buckets is into how many pieces the time of a run is cut for curves.
 const buckets = 60
 
-// coverage is what share of the peers that messages were owed to had them, by when these were said.
+// coverage is what share of the living peers had messages, by when these were said.
 func (d *Data) coverage() []plots.Line {
 	width := max(d.Lasted/buckets, 100*time.Millisecond)
 	var owed, soon, made [buckets + 1]int
 	for _, m := range d.Messages {
 		b := min(buckets, max(0, int(m.Said/width)))
-		owed[b] += m.Owed
-		soon[b] += m.Soon
-		made[b] += m.Made
+		owed[b] += m.Peers()
+		soon[b] += m.ReachedSoon()
+		made[b] += m.Reached()
 	}
 	within, ever := plots.Line{Name: "within a second"}, plots.Line{Name: "in the end"}
 	for b := range owed {
@@ -109,7 +109,7 @@ func spread(name string, times []time.Duration) []plots.Line {
 func (d *Data) latencies() []plots.Line {
 	var calm, all []time.Duration
 	for _, m := range d.Messages {
-		if m.Owed > 0 && m.Made == m.Owed {
+		if m.Everywhere() {
 			all = append(all, m.Last)
 			if m.Steady {
 				calm = append(calm, m.Last)

@@ -179,7 +179,7 @@ func checkVerdict(t *testing.T, dir string, res *scenario.Result) {
 		return k
 	}
 	all, _ := json.Marshal(v)
-	if got := strings.Join(keys(all), " "); got != "engine expectations figures ok scenario seed version" {
+	if got := strings.Join(keys(all), " "); got != "counters engine expectations figures ok scenario seed version" {
 		t.Errorf("the verdict has %s", got)
 	}
 	var es []json.RawMessage
@@ -189,7 +189,7 @@ func checkVerdict(t *testing.T, dir string, res *scenario.Result) {
 	if got := strings.Join(keys(es[0]), " "); got != "got name ok want" {
 		t.Errorf("an expectation has %s", got)
 	}
-	want := `announcements_per_s delivered duplicated events flowed_ms formed_ms healed_ms latency_ms_max latency_ms_p50 latency_ms_p95 ldh_max ldh_mean lost never_read out_of_order peers published reliability rmr rss_bytes unexpected virtual_ms wall_ms`
+	want := `announcements_per_s delivered duplicated events expired flowed_ms formed_ms healed_ms latency_ms_max latency_ms_p50 latency_ms_p95 ldh_max ldh_mean lost never_read out_of_order peers pending published reliability rmr rss_bytes unexpected virtual_ms wall_ms`
 	if got := strings.Join(keys(v["figures"]), " "); got != want {
 		t.Errorf("the figures are\n%s\nwant\n%s", got, want)
 	}

@@ -46,14 +46,14 @@ func writeTable(dir, name, head string, rows func(emit func(...any))) error {
 
 // writeTables writes what a spreadsheet may want.
 func writeTables(d *Data, res *scenario.Result) error {
-	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error"
+	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error expired pending"
 	return errors.Join(writeTable(d.Dir, "messages.csv", messages, func(emit func(...any)) {
 		for i, m := range d.Messages {
 			f := &res.Messages[i]
-			emit(m.Number, f.ID, m.Trace, peerName(m.Peer), f.Run, m.Said, true, f.Size, m.Steady, m.Owed, m.Made, m.Soon, m.Last, m.Hops, m.Lacking, "")
+			emit(m.Number, f.ID, m.Trace, peerName(m.Peer), f.Run, m.Said, true, f.Size, m.Steady, m.Owed, m.Made, m.Soon, m.Last, m.Hops, m.Lacking, "", m.Expired, m.Pending)
 		}
 		for _, m := range res.Refused {
-			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err)
+			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err, 0, 0)
 		}
 	}), writeTable(d.Dir, "deliveries.csv", "message peer run after_ms hops", func(emit func(...any)) {
 		n := 0

@@ -10,8 +10,9 @@ import (
 )
 
 var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
-	"lost": readNone, "duplicated": readNone, "out-of-order": readNone, "unexpected": readNone,
-	"meshed": readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
+	"lost": readCount, "expired": readCount, "duplicated": readCount, "out-of-order": readCount, "unexpected": readCount,
+	"reliability": readReliability,
+	"meshed":      readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
 	"copies": readCopies,
 }
 
@@ -20,44 +21,6 @@ func (r *reader) needs(n *yaml.Node, kind, name, example string, f fields) {
 	if !r.mapping(n, kind, f)[name] && n.Kind == yaml.MappingNode {
 		r.fail(n.Line, fmt.Sprintf("%s has no %q", kind, name), "write %s: %s", kind, example)
 	}
-}
-
-// noneClaim is about what must not happen to messages, or not more often than so.
-type noneClaim struct {
-	kind string
-	most int
-}
-
-func readNone(r *reader, n *yaml.Node, kind string) claim {
-	c := &noneClaim{kind: kind}
-	r.value(n, kind, whole{&c.most, 0, maxDeliveries})
-	return c
-}
-
-func (c *noneClaim) want() string {
-	if c.most == 0 {
-		return "0"
-	}
-	return fmt.Sprintf("at most %d", c.most)
-}
-
-func (c *noneClaim) check(k *checker) { k.spoken() }
-
-func (c *noneClaim) judge(res *Result) (string, bool) {
-	f := &res.Verdict.Figures
-	n := map[string]int{"lost": f.Lost, "duplicated": f.Duplicated, "out-of-order": f.OutOfOrder, "unexpected": f.Unexpected}[c.kind]
-	got := fmt.Sprint(n)
-	if text := res.first[c.kind]; n > c.most && text != "" {
-		got += ": " + text
-	}
-	// Figures that lack events cannot prove anything, nor can those of nothing.
-	switch {
-	case res.Untold > 0:
-		return fmt.Sprintf("%s, but peers could not tell of %d events", got, res.Untold), false
-	case f.Reliable < 0:
-		return got + ", but no delivery was owed to any peer", false
-	}
-	return got, n <= c.most
 }
 
 // withinClaim is about how long something takes after each step of a kind: until the mesh is whole, or until all that was
@@ -124,11 +87,17 @@ func (c *withinClaim) judgeMeshed(res *Result, marks []*Mark) (string, bool) {
 
 func (c *withinClaim) judgeDelivered(res *Result, marks []*Mark) (string, bool) {
 	worst, owed := time.Duration(0), 0
+	expired := 0 // of the messages before the last mark
 	for _, m := range marks {
 		at := res.Began.Add(m.From())
+		expired = 0
 		for i := range res.Messages {
 			f := &res.Messages[i]
-			if f.Said.After(at) || f.Owed == 0 {
+			if f.Said.After(at) {
+				continue
+			}
+			expired += f.Expired
+			if f.Owed == 0 {
 				continue
 			}
 			owed += f.Owed
@@ -141,7 +110,7 @@ func (c *withinClaim) judgeDelivered(res *Result, marks []*Mark) (string, bool) 
 	if owed == 0 {
 		return fmt.Sprintf("nothing to deliver: no message was sent before %q that a peer which still lives should have", c.after), false
 	}
-	return quantity.Time(worst), worst <= c.within
+	return quantity.Time(worst) + butExpired(expired), worst <= c.within
 }
 
 // rmrClaim is about how many copies are received in vain.

@@ -173,13 +173,25 @@ func (r *run) look(ctx context.Context) {
 	}
 	worst := r.during
 	r.mu.Unlock()
-	// The worst while something was broken: the most parts, and of those the fewest links.
-	if last.breaks() && last.Kind != "" && (worst == nil || f.Parts > worst.Figures.Parts || f.Parts == worst.Figures.Parts && f.Links < worst.Figures.Links) {
+	if last.breaks() && last.Kind != "" && (worst == nil || showsMore(&f, &worst.Figures)) {
 		t := r.topology()
 		r.mu.Lock()
 		r.during = t
 		r.mu.Unlock()
 	}
+}
+
+// showsMore reports whether a is a better picture of a fault than b: it has more parts, or as many and fewer links. But a cut
+// is shown once each side has linked up. Before that, peers of one side that had no link to each other look like a further cut.
+func showsMore(a, b *watch.Figures) bool {
+	settled := func(f *watch.Figures) bool { return f.Sides > 1 && f.Meshed }
+	switch {
+	case settled(a) != settled(b):
+		return settled(a)
+	case a.Parts != b.Parts:
+		return a.Parts > b.Parts
+	}
+	return a.Links < b.Links
 }
 
 func (r *run) topology() (t *watch.State) {

@@ -121,7 +121,14 @@ func (r *reader) value(n *yaml.Node, what string, to any) {
 		return
 	}
 	s := n.Value
-	if n.Kind != yaml.ScalarNode || null(n) {
+	switch {
+	case n.Kind == yaml.MappingNode:
+		r.fail(n.Line, what+" takes one value, and not NAME: VALUE", "write the value alone after the colon")
+		return
+	case n.Kind == yaml.SequenceNode:
+		r.fail(n.Line, what+" takes one value, and not a list", "write the value alone after the colon")
+		return
+	case n.Kind != yaml.ScalarNode || null(n):
 		r.fail(n.Line, what+" has no value", "write one after the colon")
 		return
 	}

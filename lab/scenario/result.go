@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
@@ -25,6 +26,28 @@ type Verdict struct {
 	OK           bool       `json:"ok"`
 	Expectations []Outcome  `json:"expectations"`
 	Figures      sim.Common `json:"figures"`
+	// Counters is nil if the peers were not asked: they are of another system, or the run was interrupted.
+	Counters *Counters `json:"counters,omitempty"`
+}
+
+// Undelivered says which deliveries were not made, in a sentence without its full stop, or nothing if all were made.
+func (v *Verdict) Undelivered() string {
+	f := &v.Figures
+	var reasons []string
+	add := func(n int, reason string) {
+		if n > 0 {
+			reasons = append(reasons, quantity.Number(n)+" "+reason)
+		}
+	}
+	add(f.Lost, "lost")
+	add(f.Expired, "expired (peers were cut off for longer than messages are kept)")
+	add(f.Pending, "pending (peers were still cut off, paused or without a link)")
+	if len(reasons) == 0 {
+		return ""
+	}
+	all := f.Delivered + f.Lost + max(0, f.Expired) + max(0, f.Pending)
+	return fmt.Sprintf("%s of %s were made (reliability %s): %s",
+		quantity.Number(f.Delivered), quantity.Count(all, "delivery"), quantity.Percent(f.Reliable), strings.Join(reasons, ", "))
 }
 
 type Outcome struct {
@@ -58,6 +81,7 @@ type Result struct {
 	Spans                 []*tracepb.ResourceSpans `json:"-"`
 
 	first map[string]string // the first sentence in Wrong of each kind
+	audit audit
 }
 
 // wrong notes what is wrong with messages, in a sentence. There are at most maxWrong.
@@ -84,7 +108,7 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	res.Spans, res.NoRoom = store.Spans(), store.Forgotten()
 	var f watch.Figures
 	var flaws []watch.Event
-	r.watch.Read(func(m *watch.Model) {
+	res.audit = r.audit(ctx, func(m *watch.Model) {
 		f, res.Messages, res.Peers, res.After, flaws = m.Figures(), m.Fates(), m.Lives(), m.Topology(), m.Wrong()
 	})
 	for _, flaw := range flaws {
@@ -99,10 +123,9 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 			res.wrong("lost", fmt.Sprintf("%s lacks message %d of peer-%d", who, res.Messages[i].Number, res.Messages[i].Peer))
 		}
 	}
-	for _, p := range r.fleet.Peers() {
-		if st, err := r.fleet.Status(context.WithoutCancel(ctx), p.Number); err == nil {
-			res.Statuses = append(res.Statuses, st)
-		}
+	res.Statuses = res.audit.statuses
+	if c := res.audit.counters; c != nil && c.Agree {
+		r.say("the figures agree with the counters of %s", quantity.Count(c.Peers, "peer"))
 	}
 	res.flow()
 	res.judge(r, f, ctx.Err() == nil)
@@ -128,11 +151,18 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	if n := len(crashed); n > 0 {
 		add("crashed", "no peer", fmt.Sprintf("%d: %s; its log says why", n, crashed[0]), false)
 	}
+	v.Counters = res.audit.counters
+	if list := res.audit.disagreements; len(list) > 0 {
+		add("counters", "agree with the figures", fmt.Sprintf("%s: %s", quantity.Count(len(list), "disagreement"), list[0]), false)
+		for _, text := range list {
+			res.wrong("counters", text)
+		}
+	}
 	res.Verdict = v
 	expect := r.sc.Expect
 	if r.foreign && !slices.ContainsFunc(expect, func(e Expectation) bool { return e.Kind == "unexpected" }) {
 		// Its program may be wrong, and what it prints in vain is the first sign.
-		expect = append(slices.Clip(expect), Expectation{Kind: "unexpected", claim: &noneClaim{kind: "unexpected"}})
+		expect = append(slices.Clip(expect), Expectation{Kind: "unexpected", claim: &countClaim{kind: "unexpected"}})
 	}
 	for _, e := range expect {
 		got, ok := e.judge(res)
@@ -148,7 +178,7 @@ func (res *Result) flow() {
 		from := res.Began.Add(m.From())
 		for k := range res.Messages {
 			f := &res.Messages[k]
-			if f.Said.Before(from) || f.Owed == 0 || len(f.Lacking) > 0 {
+			if f.Said.Before(from) || !f.Everywhere() {
 				continue
 			}
 			if d := f.Last.Sub(from); m.Flowed < 0 || d < m.Flowed {
@@ -160,14 +190,11 @@ func (res *Result) flow() {
 
 func (res *Result) figures(r *run, w watch.Figures) sim.Common {
 	f := sim.Common{Peers: len(r.fleet.Peers()), Published: w.Published, Delivered: w.Delivered, Quality: w.Quality}
-	f.Reliable, f.FormedMS, f.HealedMS, f.FlowedMS = -1, -1, -1, -1
-	owed := 0
+	f.FormedMS, f.HealedMS, f.FlowedMS = -1, -1, -1
 	for i := range res.Messages {
-		owed, f.Lost = owed+res.Messages[i].Owed, f.Lost+res.Messages[i].Missing
+		f.Lost += res.Messages[i].Missing // the run is over: what is still on its way is lost too
 	}
-	if owed > 0 {
-		f.Reliable = float64(owed-f.Lost) / float64(owed)
-	}
+	f.Reliable = f.Deliveries().Reliability()
 	if len(res.Marks) > 0 {
 		f.FormedMS = quantity.MS(res.Marks[0].Meshed)
 	}

@@ -4,6 +4,7 @@
 //	parse.go, read.go   the file: strict, and every complaint is FILE:LINE: what; remedy
 //	step*.go            a step each: how it is written, checked and done
 //	expect.go           an expectation each: how it is written, checked and judged
+//	count.go, audit.go  expectations about deliveries, and the check of all figures against the peers' own counters
 //	run.go, speak.go    carrying out: steps in turn, while peers speak and the mesh is watched
 //
 // What happened to each message, and when the mesh was whole, package watch knows. It believes no peer: it hears what is

@@ -149,7 +149,7 @@ func TestVerdictCatches(t *testing.T) {
 		fails string // the names, in order
 	}{
 		{"the truth", func(*liar) {}, ""},
-		{"a delivery that nobody made", func(l *liar) { l.events = nthDelivery(50, func(fleet.Event, func(fleet.Event)) {}) }, "lost delivered"},
+		{"a delivery that nobody made", func(l *liar) { l.events = nthDelivery(50, func(fleet.Event, func(fleet.Event)) {}) }, "counters lost delivered"},
 		{"a delivery twice", func(l *liar) {
 			l.events = nthDelivery(50, func(e fleet.Event, tell func(fleet.Event)) { tell(e); tell(e) })
 		}, "duplicated"},

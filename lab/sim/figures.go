@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"hearsay/lab/quantity"
@@ -24,6 +23,11 @@ type Common struct {
 	RSS       int64   `json:"rss_bytes,omitempty" says:"memory of the simulator"`
 }
 
+// Deliveries returns those of the figures that reliability is made of.
+func (c *Common) Deliveries() quantity.Deliveries {
+	return quantity.Deliveries{Made: c.Delivered, Lost: c.Lost, Expired: c.Expired, Pending: c.Pending}
+}
+
 // Figures are what a run of the simulator alone comes to.
 type Figures struct {
 	Common
@@ -35,7 +39,7 @@ type Figures struct {
 	First    First   `json:"first_after"`
 	CaughtMS float64 `json:"caught_up_ms" says:"ms from the fault, or its end, until all that had been said by then was everywhere"` // -1 also if some of it was given up
 	Stale    int     `json:"stale" says:"deliveries made after the time for which they had to be kept"`
-	GivenUp  int     `json:"given_up" says:"deliveries that were due and cannot be made any more: messages are kept for so long and no longer"`
+	GivenUp  int     `json:"given_up" says:"those of expired that were due to peers that can be dialled"`
 	Churned  int     `json:"churned" says:"peers were killed by turns and started again"`
 	History  uint64  `json:"history" says:"older messages that newcomers copied to keep them for others; rmr leaves them out"`
 	Bytes    uint64  `json:"bytes"` // received on connections, by all
@@ -58,13 +62,13 @@ func (r *Run) count() {
 	w, f, l, t := r.World, &r.Figures, &r.World.Ledger, &r.Times
 	f.Seed, f.Peers, f.Living = w.cfg.Seed, r.Plan.Peers, w.living()
 	f.Published, f.Delivered = l.Published, l.Delivered
-	f.Lost, _ = w.Missing(0)
+	d := w.Deliveries()
+	f.Lost = d.Lost
+	f.Expired = d.Expired
+	f.Pending = d.Pending
+	f.Reliable = d.Reliability()
 	f.Duplicated, f.OutOfOrder, f.Unexpected, f.NeverRead = l.Duplicated, l.OutOfOrder, l.Unexpected, l.NeverRead()
 	f.Stale, f.GivenUp = l.Stale, w.GivenUp()
-	f.Reliable = -1
-	if due := f.Delivered + f.Lost + f.GivenUp; due > 0 {
-		f.Reliable = float64(f.Delivered) / float64(due)
-	}
 	f.Interrupted = r.Stopped
 	if v := w.Failed(); v != nil {
 		f.Violation = &Broken{Rule: v.Rule, What: v.What, AtMS: quantity.MS(v.At)}
@@ -91,12 +95,13 @@ func (r *Run) count() {
 	f.History = c.History
 	f.Digest = fmt.Sprintf("%016x", w.Digest())
 	r.countSteady()
+	f.latencies(w)
 }
 
 // countSteady counts the messages of the time before anything broke, and those after all was well again.
 func (r *Run) countSteady() {
 	f := &r.Figures
-	f.RMR, f.LDHMean, f.LDHMax, f.LatencyP50, f.LatencyP95, f.LatencyMax, f.RMRAfter = -1, -1, -1, -1, -1, -1, -1
+	f.RMR, f.LDHMean, f.LDHMax, f.RMRAfter = -1, -1, -1, -1
 	if list := r.steady.messages(r); r.Times.Said >= 0 && len(list) > 0 {
 		f.steady(list, r.steady.copies)
 	}
@@ -108,18 +113,14 @@ func (r *Run) countSteady() {
 // steady counts messages of which so many copies were received.
 func (f *Figures) steady(list []Message, copies uint64) {
 	hops := 0
-	var took []time.Duration
 	f.LDHMax = 0
 	for i := range list {
 		m := &list[i]
 		hops += m.MaxHops
 		f.LDHMax = max(f.LDHMax, m.MaxHops)
-		took = append(took, max(0, m.Last-m.At))
 	}
 	f.RMR = rmr(list, copies)
 	f.LDHMean = float64(hops) / float64(len(list))
-	slices.Sort(took)
-	f.LatencyP50, f.LatencyP95, f.LatencyMax = quantity.MS(quantity.Rank(took, 0.5)), quantity.MS(quantity.Rank(took, 0.95)), quantity.MS(took[len(took)-1])
 }
 
 // rmr is Plumtree's relative message redundancy: copies received for each delivery, minus the one that was

@@ -22,9 +22,10 @@ func TestSteadyFigures(t *testing.T) {
 	if f.LDHMean != 2.5 || f.LDHMax != 5 {
 		t.Errorf("the last hop is %v in the mean and %v at most, want 2.5 and 5", f.LDHMean, f.LDHMax)
 	}
-	// To the last peer, sorted: 0, 1, 3 and 9 ms; by nearest rank.
-	if f.LatencyP50 != 1 || f.LatencyP95 != 9 || f.LatencyMax != 9 {
-		t.Errorf("latencies are %v, %v and %v ms, want 1, 9 and 9", f.LatencyP50, f.LatencyP95, f.LatencyMax)
+	// To the last peer, sorted: 1, 3 and 9 ms; by nearest rank. What nobody heard took no time.
+	f.latencies(&World{Ledger: Ledger{Speakers: []*Speaker{{Messages: list}}}})
+	if f.LatencyP50 != 3 || f.LatencyP95 != 9 || f.LatencyMax != 9 {
+		t.Errorf("latencies are %v, %v and %v ms, want 3, 9 and 9", f.LatencyP50, f.LatencyP95, f.LatencyMax)
 	}
 	if got := rmr([]Message{{}}, 7); got != -1 {
 		t.Errorf("without a delivery rmr is %v, want -1", got)

@@ -283,7 +283,11 @@ func TestSiphonersAreNotWaitedFor(t *testing.T) {
 	for _, h := range r.World.hosts[p.Peers:] {
 		late = late || len(h.heard) > 0
 	}
-	if f := &r.Figures; !late || f.LatencyMax < 0 || f.LatencyMax > 100 {
-		t.Errorf("the last peer had a message after %v ms; a siphoner heard one: %v", f.LatencyMax, late)
+	slowest := time.Duration(-1) // before the fault
+	for _, m := range r.steady.messages(r) {
+		slowest = max(slowest, m.Last-m.At)
+	}
+	if !late || slowest < 0 || slowest > 100*time.Millisecond {
+		t.Errorf("the last peer had a message after %v; a siphoner heard one: %v", slowest, late)
 	}
 }

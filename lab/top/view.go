@@ -183,6 +183,9 @@ func Summary(st *control.Status) string {
 	if m := st.Last; m != nil {
 		parts = append(parts, fmt.Sprintf("last message %d/%d in %s", m.Heard, m.Owed, quantity.Millis(m.Took)))
 	}
+	if f.Lost+f.Expired > 0 {
+		parts = append(parts, fmt.Sprintf("deliveries: %s lost, %s expired", quantity.Number(f.Lost), quantity.Number(f.Expired)))
+	}
 	if f.Rate > 0 {
 		parts = append(parts, fmt.Sprintf("%.1f messages/s", f.Rate))
 	}

@@ -66,6 +66,8 @@ type Missing struct {
 	Later bool       `json:"later"` // it is paused or cut off, and cannot have it now
 	Until *time.Time `json:"kept_until,omitempty"`
 	Gone  bool       `json:"gone"` // no peer keeps it any more
+	// Expired says that the peer was cut off or paused for longer than the message was kept.
+	Expired bool `json:"expired,omitempty"`
 }
 
 type Other struct {
@@ -92,8 +94,13 @@ func (m *Model) Account(what string) (*Account, error) {
 			h := msg.hopTo(runRef{p.Number, r.number})
 			a.TookMS, a.Hops = max(a.TookMS, msg.since(h.at)), max(a.Hops, h.links)
 		case what.missing():
-			a.Missing = append(a.Missing, m.missing(msg, p, what))
-		case (what == notOwed || what == wasDue || what == diedWith) && p.seen:
+			x := m.missing(msg, p, what)
+			x.Expired = what == isExpired
+			if x.Expired && x.Gone {
+				x.Why = "expired: a cut or a pause lasted longer than peers keep messages"
+			}
+			a.Missing = append(a.Missing, x)
+		case (what == notOwed || what == wasDue || what == diedWith || what.unserved()) && p.seen:
 			a.Others = append(a.Others, Other{p.Number, p.called(), m.notOwed(msg, p, r, what)})
 		}
 	})

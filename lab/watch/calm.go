@@ -117,6 +117,16 @@ type Fate struct {
 	Missing   int      // of those owed
 	Lacking   []string // the first of the peers that should have it, and do not
 	Untraced  string   // why its trace is not one tree over all peers that have it; empty if it is
+
+	// Living peers that lack it, and are not counted in Owed.
+	Expired  int // they were cut off or paused for longer than it was kept
+	Pending  int // they still are, and it is still kept
+	Unserved int // those of Expired and Pending that cannot be dialled
+}
+
+// Everywhere reports whether the message reached all living peers that can be dialled.
+func (f *Fate) Everywhere() bool {
+	return f.Owed > 0 && f.Missing == 0 && f.Expired+f.Pending == f.Unserved
 }
 
 // Delivery is one delivery. One that was not owed is Extra.
@@ -155,6 +165,13 @@ func (m *Model) Fates() (list []Fate) {
 				if len(f.Lacking) < maxLacking {
 					f.Lacking = append(f.Lacking, p.called())
 				}
+			case isExpired, wasUnserved:
+				f.Expired++
+			case isBlocked, isUnserved:
+				f.Pending++
+			}
+			if what.unserved() {
+				f.Unserved++
 			}
 		})
 		list = append(list, f)

@@ -116,13 +116,13 @@ func (m *Model) changedMessages() (out []MessageView) {
 
 // look is what makes a message worth telling of again.
 type look struct {
-	heard, owed, further, hops, tellers int
-	took                                float64
-	probe, sure                         bool
+	heard, owed, expired, further, hops, tellers int
+	took                                         float64
+	probe, sure                                  bool
 }
 
 func (v *MessageView) look() look {
-	l := look{heard: v.Heard, owed: v.Owed, further: v.Further, hops: len(v.Hops.To), took: v.Took, probe: v.Probe, sure: true}
+	l := look{heard: v.Heard, owed: v.Owed, expired: v.Expired, further: v.Further, hops: len(v.Hops.To), took: v.Took, probe: v.Probe, sure: true}
 	for _, from := range v.Hops.From {
 		if from > 0 {
 			l.tellers++

@@ -9,6 +9,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
+	"hearsay/peer/wire"
 )
 
 // ledger is the messages that were said, the oldest first.
@@ -19,6 +20,8 @@ type ledger struct {
 	hops  int
 	open  []*message // not yet at all peers that should have them, or not yet fully traced
 	dirty map[*message]bool
+
+	forgottenUpTo map[wire.Origin]uint64 // the newest forgotten message of each publisher
 }
 
 type message struct {
@@ -103,6 +106,7 @@ func (m *Model) trim() {
 		return
 	}
 	for _, msg := range l.order[:n] {
+		m.forget(msg)
 		l.hops -= len(msg.hops)
 		delete(l.byID, msg.id)
 		delete(l.dirty, msg)
@@ -177,6 +181,10 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 	at := runRef{e.Peer, e.Run}
 	if at.run == 0 {
 		at.run = p.Run
+	}
+	if m.messages.forgot(e.Message.ID) {
+		m.deliveredForgotten(p)
+		return
 	}
 	msg := m.message(e.Message.ID, e.At)
 	if msg.text == "" {

@@ -19,6 +19,7 @@ type Figures struct {
 	Peers     int    `json:"peers"` // that live
 	Links     int    `json:"links"`
 	Parts     int    `json:"parts"`
+	Sides     int    `json:"sides"` // of the network that have running peers: more than one while it is cut
 	Meshed    bool   `json:"meshed"`
 	Why       string `json:"why,omitempty"`   // it is not meshed
 	Churn     string `json:"churn,omitempty"` // that goes on, in a sentence
@@ -26,15 +27,21 @@ type Figures struct {
 	Published int    `json:"published"`
 	Delivered int    `json:"delivered"`
 	Missing   int    `json:"missing"` // deliveries that are due
-	Lost      int    `json:"lost"`    // those of them that can no longer be had
+	Lost      int    `json:"lost"`    // those of them that are overdue, though nothing is in their way
 	quantity.Quality
 	Rate      float64 `json:"messages_per_s"`
 	Forgotten uint64  `json:"forgotten"` // messages, for those after them
 	Untold    uint64  `json:"untold"`    // events that peers had no room to tell of: then some of the above may be wrong
 }
 
+// Shape says how many peers, links and parts there are. Just after a cut, the peers of one side may not be linked with each
+// other yet: that is no further cut.
 func (f *Figures) Shape() string {
-	return quantity.Count(f.Peers, "peer") + ", " + quantity.Count(f.Links, "link") + ", " + quantity.Count(f.Parts, "part")
+	parts := quantity.Count(f.Parts, "part")
+	if f.Sides > 1 && f.Parts > f.Sides {
+		parts = quantity.Count(f.Sides, "side") + " of a cut, not yet linked within"
+	}
+	return quantity.Count(f.Peers, "peer") + ", " + quantity.Count(f.Links, "link") + ", " + parts
 }
 
 type measures struct {
@@ -48,6 +55,7 @@ type measures struct {
 	flowed    float64   // likewise
 
 	samples []sample // of closed messages, the newest
+	slowest float64  // delivery of any message that is closed or forgotten; negative until known
 }
 
 // sample is what one message came to that is everywhere.
@@ -61,13 +69,14 @@ func (x *measures) add(s sample, most int) {
 	if s.took < 0 {
 		return
 	}
+	x.slowest = max(x.slowest, s.took)
 	x.samples = append(x.samples, s)
 	x.samples = x.samples[max(0, len(x.samples)-most):]
 }
 
 // spread fills in latencies and hops: of the messages that were sent while nothing was broken, or of all if there are none.
 func (f *Figures) spread(samples []sample) {
-	f.LDHMean, f.LatencyP50, f.LatencyP95, f.LatencyMax = -1, -1, -1, -1
+	f.LDHMean, f.LatencyP50, f.LatencyP95 = -1, -1, -1
 	if len(samples) == 0 {
 		return
 	}
@@ -83,15 +92,15 @@ func (f *Figures) spread(samples []sample) {
 	}
 	slices.Sort(took)
 	f.LDHMean = quantity.Round3(float64(hops) / float64(of))
-	f.LatencyP50, f.LatencyP95, f.LatencyMax = quantity.Rank(took, 0.5), quantity.Rank(took, 0.95), took[len(took)-1]
+	f.LatencyP50, f.LatencyP95 = quantity.Rank(took, 0.5), quantity.Rank(took, 0.95)
 }
 
 func (m *Model) Figures() Figures {
 	x := &m.measures
 	f := Figures{
-		Links: len(m.links), Parts: len(m.Parts()), Roots: []int{}, Published: x.published, Delivered: x.delivered,
+		Links: len(m.links), Parts: len(m.Parts()), Sides: m.sides(), Roots: []int{}, Published: x.published, Delivered: x.delivered,
 		Churn: m.churn, Forgotten: m.forgotten, Untold: m.missedEvents, Quality: quantity.Quality{
-			Duplicated: x.duplicated, OutOfOrder: x.outOfOrder, Unexpected: x.unexpected, NeverRead: x.neverRead, Reliable: -1,
+			Duplicated: x.duplicated, OutOfOrder: x.outOfOrder, Unexpected: x.unexpected, NeverRead: x.neverRead, LatencyMax: x.slowest,
 			FormedMS: x.formed, HealedMS: x.healed, FlowedMS: x.flowed,
 		},
 	}
@@ -110,22 +119,30 @@ func (m *Model) Figures() Figures {
 	rmr, announced := m.calm.rates()
 	f.RMR, f.Announce = quantity.Round3(rmr), quantity.Round3(announced)
 	samples := slices.Clone(x.samples)
+	d := m.arrears()
+	d.Made = f.Delivered
+	f.Missing = d.Undelivered()
 	for _, msg := range m.messages.open {
-		heard, missing, due := m.coverage(msg)
-		if heard > 0 && missing == 0 {
-			samples = append(samples, m.sample(msg))
+		t := m.tally(msg)
+		s := m.sample(msg)
+		f.LatencyMax = max(f.LatencyMax, s.took)
+		if t[hasIt] > 0 && t.missing() == 0 && s.took >= 0 {
+			samples = append(samples, s)
 		}
-		f.Missing += missing
+		f.Missing += t.missing()
 		if m.neverRead(msg) {
 			f.NeverRead++
 		}
-		if due > 0 && (m.now.Sub(msg.said) > lateAfter || m.kept(msg).until.IsZero()) {
-			f.Lost += due
+		if t[isDue] > 0 && m.overdue(msg) {
+			d.Lost += t[isDue]
 		}
+		d.Expired += t.expired()
+		d.Pending += t.pending()
 	}
-	if f.Delivered > 0 {
-		f.Reliable = float64(f.Delivered) / float64(f.Delivered+f.Lost)
-	}
+	f.Lost = d.Lost
+	f.Expired = d.Expired
+	f.Pending = d.Pending
+	f.Reliable = d.Reliability()
 	for i := len(m.messages.order) - 1; i >= 0 && m.now.Sub(m.messages.order[i].heardOf) < rateFor; i-- {
 		f.Rate += 1 / rateFor.Seconds()
 	}

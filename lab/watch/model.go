@@ -121,6 +121,7 @@ func NewModel(cfg Config) *Model {
 	m.faults.ring.limit = MaxFaults
 	m.changes.peers, m.changes.links = map[int]PeerView{}, map[pair]Link{}
 	m.measures.formed, m.measures.healed, m.measures.flowed = -1, -1, -1
+	m.measures.slowest = -1
 	return m
 }
 

@@ -14,6 +14,8 @@ import (
 // that has ended, and to none if it died with its publisher, which had no time to hand it on. A peer that is paused or cut
 // off cannot have it yet, and if that lasts longer than messages are kept, it never will. A peer that cannot be dialled is
 // owed nothing.
+//
+// What is not owed is still counted. Each living peer that lacks a message is in one figure: lost, expired or pending.
 
 const (
 	// startGrace is for a peer that starts just when a message is sent: only the peers know exactly which was first.
@@ -30,16 +32,21 @@ const (
 type standing uint8
 
 const (
-	notOwed   standing = iota // it is not owed the message, and does not have it
-	isSelf                    // it said the message
-	hasIt                     // it was owed the message, and has or had it
-	hasExtra                  // it has the message though it was not owed it: it asked for history
-	isDue                     // it should have the message, and does not yet
-	isBlocked                 // likewise, but it is paused or cut off from all peers that have it
-	isExpired                 // it was paused or cut off for longer than the message was kept
-	wasDue                    // it ended before it had the message
-	diedWith                  // the message died with its publisher
+	notOwed     standing = iota // it is not owed the message, and does not have it
+	isSelf                      // it said the message
+	hasIt                       // it was owed the message, and has or had it
+	hasExtra                    // it has the message though it was not owed it: it asked for history
+	isDue                       // it should have the message, and does not yet
+	isBlocked                   // likewise, but it is paused or cut off from all peers that have it
+	isExpired                   // it was paused or cut off for longer than the message was kept
+	wasDue                      // it ended before it had the message
+	diedWith                    // the message died with its publisher
+	isUnserved                  // it cannot be dialled and lacks the message, which is still kept
+	wasUnserved                 // likewise, and the message is no longer kept
+	standings                   // how many there are
 )
+
+func (s standing) unserved() bool { return s == isUnserved || s == wasUnserved }
 
 func (s standing) missing() bool { return s == isDue || s == isBlocked || s == isExpired }
 
@@ -48,7 +55,7 @@ func (m *Model) stand(msg *message, do func(p *place, r *run, what standing)) {
 	var holders *holders
 	for _, p := range m.places {
 		r, what := m.owed(msg, p)
-		if what == isDue {
+		if what == isDue || what == isUnserved {
 			if holders == nil {
 				holders = m.holders(msg)
 			}
@@ -79,8 +86,10 @@ func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
 		return nil, notOwed
 	case !r.ended.IsZero():
 		return r, wasDue
-	case p.unreachable(), msg.said.Sub(r.began) < startGrace && m.old(msg, p, r):
+	case msg.said.Sub(r.began) < startGrace && m.old(msg, p, r):
 		return r, notOwed
+	case p.unreachable():
+		return r, isUnserved
 	}
 	return r, isDue
 }
@@ -139,6 +148,10 @@ func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 	switch {
 	case !h.any && !h.firm:
 		return diedWith
+	case p.unreachable() && m.now.Sub(msg.said) > m.cfg.Retain:
+		return wasUnserved
+	case p.unreachable():
+		return isUnserved
 	case m.expired(msg, p):
 		return isExpired
 	case p.Paused || !reach && !h.firm:
@@ -194,22 +207,6 @@ func (m *Model) publisher(msg *message) *run {
 		}
 	}
 	return nil
-}
-
-// coverage counts the peers that have a message they are owed, those that miss it, and those of them that should have it now.
-func (m *Model) coverage(msg *message) (heard, missing, due int) {
-	m.stand(msg, func(_ *place, _ *run, what standing) {
-		switch {
-		case what == hasIt:
-			heard++
-		case what == isDue:
-			due++
-			missing++
-		case what.missing():
-			missing++
-		}
-	})
-	return heard, missing, due
 }
 
 // neverRead reports whether a message died with its publisher, which alone had it.
@@ -323,11 +320,11 @@ const spansFor = 3 * time.Second
 
 // settled reports whether nothing more is to be expected of a message.
 func (m *Model) settled(msg *message, now time.Time) bool {
-	heard, missing, due := m.coverage(msg)
-	if heard > 0 && due == 0 && msg.sure {
+	t := m.tally(msg)
+	if t[hasIt] > 0 && t[isDue] == 0 && msg.sure {
 		m.flowed(msg)
 	}
-	if missing > 0 || !msg.sure {
+	if t.missing()+t.unserved() > 0 || !msg.sure {
 		msg.recheck = false
 		return false
 	}

@@ -35,6 +35,18 @@ func (m *Model) Cut() [][]int {
 	return list
 }
 
+// sides counts the sides of the network on which peers run.
+func (m *Model) sides() int {
+	net := m.network.last()
+	sides := map[int]bool{}
+	for _, p := range m.places {
+		if p.running() {
+			sides[net.Side(p.Number)] = true
+		}
+	}
+	return len(sides)
+}
+
 // partTable is the parts of the mesh: running peers that reach one another over links. They are numbered from 1 in the order
 // of their lowest members, so that a part keeps its number while others come and go behind it.
 type partTable struct {

@@ -10,16 +10,17 @@ import (
 
 type place struct {
 	fleet.Peer
-	seen     bool // the fleet told of it, in Peers or by an event
-	runs     []run
-	pauses   timeline[bool]
-	ends     map[string]*end // its links, by the far peer's ID
-	lost     ring[lostLink]
-	root     string // that it follows
-	said     status
-	seqs     map[string]heardSeq // by origin: what it delivered last
-	holds    uint64              // messages that the present run said or delivered
-	counters Counters            // of the present run
+	seen      bool // the fleet told of it, in Peers or by an event
+	runs      []run
+	pauses    timeline[bool]
+	ends      map[string]*end // its links, by the far peer's ID
+	lost      ring[lostLink]
+	root      string // that it follows
+	said      status
+	seqs      map[string]heardSeq // by origin: what it delivered last
+	holds     uint64              // messages that the present run said or delivered
+	counters  Counters            // of the present run
+	forgotten arrears             // likewise
 
 	shielded  bool // it was started so that it cannot be dialled
 	unreached bool // a peer dialled it back, and it did not answer
@@ -155,6 +156,7 @@ func (m *Model) started(p *place, number int, at time.Time) {
 	p.seen, p.Run, p.Alive, p.Paused, p.Started = true, number, true, false, at
 	p.ID, p.Addr, p.root, p.said, p.holds, p.counters, p.unreached = "", "", "", status{}, 0, Counters{}, false
 	p.OutOfReach = false
+	p.forgotten = arrears{}
 	clear(p.seqs)
 	if at.After(m.measures.startedAt) {
 		m.measures.startedAt = at

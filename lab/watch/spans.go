@@ -53,6 +53,9 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	start, end := unixNano(s.StartTimeUnixNano), unixNano(s.EndTimeUnixNano)
 	m.begin(end)
 	a := attrs(s.Attributes)
+	if m.messages.forgot(a.text(attrMessage)) {
+		return
+	}
 	switch s.Name {
 	case spanPublish:
 		m.spanPublished(by, a, s, start)

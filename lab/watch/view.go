@@ -28,6 +28,7 @@ type MessageView struct {
 	Text    string  `json:"text"`
 	Heard   int     `json:"heard"`
 	Owed    int     `json:"owed"`
+	Expired int     `json:"expired,omitempty"` // of Owed: peers that were cut off or paused for longer than it was kept
 	Took    float64 `json:"took_ms"`
 	Further int     `json:"copies"` // beyond the first
 	Traced  bool    `json:"traced"` // the sender of every delivery is known
@@ -152,9 +153,10 @@ func (m *Model) viewMessage(msg *message) MessageView {
 		Took: -1, Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
 	}
 	letters := make([]byte, 0, len(msg.hops))
-	missing := 0
-	v.Heard, missing, _ = m.coverage(msg)
-	v.Owed = v.Heard + missing
+	t := m.tally(msg)
+	v.Heard = t[hasIt]
+	v.Owed = v.Heard + t.missing()
+	v.Expired = t[isExpired]
 	for i := range msg.hops {
 		h := &msg.hops[i]
 		v.Further += len(h.copies)

@@ -141,6 +141,9 @@ func (m *Model) missing(msg *message, p *place, what standing) Missing {
 		x.Why, x.Gone = "the peers that had it have ended, or no longer keep it", true
 		if by := m.publisher(msg); by != nil && !by.ended.IsZero() && !msg.heard() {
 			x.Why = m.name(msg.origin.number) + ", the only peer that had it, is dead"
+			if by.how == string(silence) {
+				x.Why = m.name(msg.origin.number) + ", the only peer that had it, is out of reach"
+			}
 			since(by.ended)
 		}
 	case m.now.Sub(msg.said) < onItsWay:
@@ -188,6 +191,9 @@ func (m *Model) diedWith(msg *message) string {
 	if msg.heard() || by == nil || by.ended.IsZero() {
 		return "it died with " + name + ", and with all other peers that had it"
 	}
+	if by.how == string(silence) {
+		return "only " + name + " has it, which is out of reach"
+	}
 	how := ended(by.how)
 	if by.how == string(fleet.Kill) {
 		how = "was killed"
@@ -201,6 +207,8 @@ func ended(how string) string {
 		return "killed"
 	case fleet.Stop:
 		return "stopped"
+	case silence:
+		return "went out of reach"
 	}
 	return "ended"
 }

@@ -54,17 +54,19 @@ func TestAccount(t *testing.T) {
 published                     120            messages
 delivered                     1,040,000      deliveries
 lost                          0              deliveries that were owed and not made
+expired                       0              deliveries never made: a cut or a pause outlasted the retention
+pending                       0              deliveries that a cut, a pause or the lack of a link still holds up
 duplicated                    0              deliveries of what was delivered before
 out_of_order                  0              deliveries after a later one of the same publisher
 unexpected                    0              deliveries of what no peer said
 never_read                    1              messages that died with their publisher
-reliability                   100 %          of the owed deliveries were made
+reliability                   100 %          of the deliveries to all living peers were made
 rmr                           0.012          duplicate copies for each delivery, nothing broken
 ldh_mean                      15.25          links to the last peer, on average, nothing broken
 ldh_max                       16             links to the last peer, at most, nothing broken
-latency_ms_p50                40.1           from publishing to the last peer: half of the messages
+latency_ms_p50                40.1           from publishing to the last peer: half of the messages that reached all
 latency_ms_p95                41             95 in a hundred
-latency_ms_max                42.5           all that came everywhere
+latency_ms_max                42.5           the slowest delivery of any message
 formed_ms                     5              last start to a whole mesh
 healed_ms                     850            fault, or its end, to a whole mesh
 flowed_ms                     1,200          fault, or its end, to the first message after it being everywhere
@@ -81,7 +83,7 @@ first_after.ms_to_99_percent  300            99 % had it after so many ms
 first_after.ms_to_all         1,200          and all of them
 caught_up_ms                  650            ms from the fault, or its end, until all that had been said by then was everywhere
 stale                         0              deliveries made after the time for which they had to be kept
-given_up                      0              deliveries that were due and cannot be made any more: messages are kept for so long and no longer
+given_up                      0              those of expired that were due to peers that can be dialled
 history                       0              older messages that newcomers copied to keep them for others; rmr leaves them out
 events_per_s                  688,524        of real time
 digest                        00ff           of all that was sent: the same command gives the same

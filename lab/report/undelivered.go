@@ -1,0 +1,54 @@
+package report
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"hearsay/lab/quantity"
+	"hearsay/peer/node"
+)
+
+const fileStatuses = "statuses.json"
+
+// lostByPeers sums up the peers' own counters of lost messages. A file that is missing or damaged tells of none.
+func lostByPeers(statuses []byte) (lost int) {
+	var list []node.Status
+	if json.Unmarshal(statuses, &list) != nil {
+		return 0
+	}
+	for i := range list {
+		lost += int(list[i].Messages.Lost)
+	}
+	return lost
+}
+
+// deliveries are those of the run. Where its verdict does not count what expired, the peers' own counters stand in.
+func (d *Data) deliveries() quantity.Deliveries {
+	all := d.Verdict.Figures.Deliveries()
+	all.Pending = max(0, all.Pending)
+	if all.Expired < 0 {
+		all.Expired = max(0, d.peersLost-all.Lost)
+	}
+	return all
+}
+
+// uncounted warns of a verdict that leaves out deliveries which the peers missed, or is empty.
+func (d *Data) uncounted() string {
+	all := d.deliveries()
+	if d.Verdict.Figures.Expired >= 0 || all.Expired == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The lab that made this run did not count what expired. By the peers' own counters at least %s did, and reliability is at most %s.",
+		quantity.Count(all.Expired, "delivery"), quantity.Percent(all.Reliability()))
+}
+
+// Warnings are the sentences that stand beneath the verdict if not every delivery was made.
+func (d *Data) Warnings() (list []string) {
+	if undelivered := d.Verdict.Undelivered(); undelivered != "" {
+		list = append(list, "Only "+undelivered+".")
+	}
+	if note := d.uncounted(); note != "" {
+		list = append(list, note)
+	}
+	return list
+}

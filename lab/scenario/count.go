@@ -1,0 +1,128 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"hearsay/lab/quantity"
+	"hearsay/lab/watch"
+)
+
+// countClaim is about how many deliveries went wrong in one way.
+type countClaim struct {
+	kind  string
+	least int
+	most  int // noLimit if only least was given
+}
+
+const noLimit = -1
+
+// readCount reads a number, which is the most that is allowed, or {at-least: N, at-most: N} with one of them or both.
+func readCount(r *reader, n *yaml.Node, kind string) claim {
+	c := &countClaim{kind: kind}
+	most := whole{&c.most, 0, maxDeliveries}
+	if n.Kind != yaml.MappingNode {
+		r.value(n, kind, most)
+		return c
+	}
+	c.most = noLimit
+	r.mapping(n, kind, fields{"at-least": whole{&c.least, 0, maxDeliveries}, "at-most": most})
+	switch {
+	case len(n.Content) == 0:
+		r.fail(n.Line, kind+" has no limit", "write %s: 0, or %[1]s: {at-least: 1}", kind)
+	case c.most != noLimit && c.least > c.most:
+		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %d and at most %d", kind, c.least, c.most), "swap them, or leave one of them away")
+	}
+	return c
+}
+
+func (c *countClaim) want() string {
+	switch {
+	case c.most == noLimit:
+		return fmt.Sprintf("at least %d", c.least)
+	case c.least == c.most:
+		return fmt.Sprint(c.most)
+	case c.least == 0:
+		return fmt.Sprintf("at most %d", c.most)
+	}
+	return fmt.Sprintf("%d to %d", c.least, c.most)
+}
+
+func (c *countClaim) check(k *checker) { k.spoken() }
+
+func (c *countClaim) judge(res *Result) (string, bool) {
+	f := &res.Verdict.Figures
+	counts := map[string]int{
+		"lost": f.Lost, "expired": f.Expired, "duplicated": f.Duplicated, "out-of-order": f.OutOfOrder, "unexpected": f.Unexpected,
+	}
+	n := counts[c.kind]
+	tooMany := c.most != noLimit && n > c.most
+	got := fmt.Sprint(n)
+	if first := res.first[c.kind]; tooMany && first != "" {
+		got += ": " + first
+	}
+	if c.kind == "lost" {
+		got += butExpired(f.Expired)
+	}
+	// Figures that lack events cannot prove anything, nor can those of nothing.
+	owed := slices.ContainsFunc(res.Messages, func(m watch.Fate) bool { return m.Owed > 0 || c.kind == "expired" && m.Expired > 0 })
+	switch {
+	case res.Untold > 0:
+		return got + butUntold(res), false
+	case !owed:
+		return got + ", but no delivery was owed to any peer", false
+	}
+	return got, n >= c.least && !tooMany
+}
+
+// butExpired follows an outcome that leaves out what expired.
+func butExpired(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return " (not counting " + quantity.Count(n, "delivery") + " that expired)"
+}
+
+func butUntold(res *Result) string {
+	return fmt.Sprintf(", but peers could not tell of %d events", res.Untold)
+}
+
+// reliabilityClaim is about the share of deliveries that were made, of those to all living peers.
+type reliabilityClaim struct{ least, most quantity.Share }
+
+func readReliability(r *reader, n *yaml.Node, kind string) claim {
+	c := &reliabilityClaim{most: 1}
+	r.mapping(n, kind, fields{"at-least": &c.least, "at-most": &c.most})
+	switch {
+	case n.Kind == yaml.MappingNode && len(n.Content) == 0:
+		r.fail(n.Line, kind+" has no limit", "write %s: {at-least: 99%%}", kind)
+	case c.least > c.most:
+		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %v and at most %v", kind, c.least, c.most), "swap them, or leave one of them away")
+	}
+	return c
+}
+
+func (c *reliabilityClaim) want() string {
+	switch {
+	case c.most == 1:
+		return "at least " + c.least.String()
+	case c.least == 0:
+		return "at most " + c.most.String()
+	}
+	return c.least.String() + " to " + c.most.String()
+}
+
+func (c *reliabilityClaim) check(k *checker) { k.spoken() }
+
+func (c *reliabilityClaim) judge(res *Result) (string, bool) {
+	share := res.Verdict.Figures.Reliable
+	switch {
+	case share < 0:
+		return "never measured: no message had a peer to go to", false
+	case res.Untold > 0:
+		return quantity.Percent(share) + butUntold(res), false
+	}
+	return quantity.Percent(share), share >= float64(c.least) && share <= float64(c.most)
+}

@@ -1,0 +1,84 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/lab/quantity"
+)
+
+// Deliveries counts the deliveries to all living peers by the simulator's own ledger. It is for a network that is not cut:
+// what a cut still holds up counts as lost.
+func (w *World) Deliveries() quantity.Deliveries {
+	d := quantity.Deliveries{Made: w.Ledger.Delivered, Expired: w.GivenUp()}
+	d.Lost, _ = w.Missing(0)
+	w.lacking(func(h *Host, m *Message) {
+		switch {
+		case !h.firewalled: // counted above
+		case w.Now()-m.At > w.cfg.Retain:
+			d.Expired++
+		default:
+			d.Pending++
+		}
+	})
+	return d
+}
+
+// lacking calls do for each living peer and each message that it lacks, of those that were published after it started and
+// did not die with their publisher.
+func (w *World) lacking(do func(*Host, *Message)) {
+	for k, s := range w.Ledger.Speakers {
+		for _, h := range w.hosts {
+			if !h.alive || h == s.Host && h.run == s.Run {
+				continue
+			}
+			var r hearing
+			if k < len(h.heard) {
+				r = h.heard[k]
+			}
+			rest := gap{r.last + 1, uint64(len(s.Messages))}
+			for _, g := range append(slices.Clip(r.gaps), rest) {
+				for seq := g.first; seq <= g.last; seq++ {
+					m := &s.Messages[seq-1]
+					died := s.End >= 0 && m.Heard == 0
+					if !died && w.afterStart(h, m.At) {
+						do(h, m)
+					}
+				}
+			}
+		}
+	}
+}
+
+// latencies fills in how long messages took, those that a fault held up too, as a scenario counts them.
+func (f *Figures) latencies(w *World) {
+	incomplete := map[*Message]bool{}
+	w.lacking(func(h *Host, m *Message) {
+		if !h.firewalled {
+			incomplete[m] = true
+		}
+	})
+	slowest := time.Duration(-1)
+	var complete []time.Duration
+	for _, s := range w.Ledger.Speakers {
+		for i := range s.Messages {
+			m := &s.Messages[i]
+			if m.Heard == 0 {
+				continue
+			}
+			took := max(0, m.Last-m.At)
+			slowest = max(slowest, took)
+			if !incomplete[m] {
+				complete = append(complete, took)
+			}
+		}
+	}
+	f.LatencyMax = quantity.MS(slowest)
+	f.LatencyP50 = -1
+	f.LatencyP95 = -1
+	if len(complete) > 0 {
+		slices.Sort(complete)
+		f.LatencyP50 = quantity.MS(quantity.Rank(complete, 0.5))
+		f.LatencyP95 = quantity.MS(quantity.Rank(complete, 0.95))
+	}
+}
