@@ -6,3 +6,6 @@ scrape_configs:
   - job_name: hearsay
     dns_sd_configs:
       - {names: [peer], type: A, port: 9464, refresh_interval: 5s}
+  - job_name: otel-collector
+    static_configs:
+      - targets: ["otel-collector:8888"]

@@ -11,7 +11,6 @@ import (
 func TestSpansForOthers(t *testing.T) {
 	c := collect(t, "127.0.0.1:0")
 	t.Setenv("OTEL_BSP_MAX_QUEUE_SIZE", "100000")
-	t.Setenv(traceLimitName, "10")
 	tel, _ := begin(t, "http://"+c.addr)
 	const more = 100
 	for range rationSize + more {
@@ -47,5 +46,17 @@ func TestHandshakesHaveARation(t *testing.T) {
 	}
 	if sampled != rationSize || tel.events.dropped() != 1 {
 		t.Errorf("%d accepts have a span and %d are dropped, want %d and 1", sampled, tel.events.dropped(), rationSize)
+	}
+}
+
+func TestARationIsSavedUpForACatchUp(t *testing.T) {
+	r := messageRation(defaultTraceLimit)
+	r.take(at(0))
+	taken := 0
+	for r.take(at(3_600_000)) {
+		taken++
+	}
+	if taken != rationSaved*rationSize {
+		t.Errorf("after an hour of silence there are %d spans at once, want %d", taken, rationSaved*rationSize)
 	}
 }
