@@ -8,7 +8,8 @@ func (w *World) SetFlood(on bool) {
 	w.cfg.Flood = on
 	for _, h := range w.hosts {
 		if h.alive {
-			h.mesh.SetFlood(on)
+			h.mesh.SetFlood(h.local(), on)
+			h.perform()
 		}
 	}
 }

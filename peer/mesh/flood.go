@@ -1,7 +1,9 @@
 package mesh
 
+import "time"
+
 // SetFlood changes Config.Flood while the peer runs.
-func (m *Mesh) SetFlood(on bool) {
+func (m *Mesh) SetFlood(now time.Time, on bool) {
 	m.cfg.Flood = on
-	m.tree.SetFlood(on)
+	m.tree.SetFlood(now, on)
 }
