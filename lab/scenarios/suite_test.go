@@ -60,9 +60,6 @@ func one(t *testing.T, file, name, image string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if sc.Options["broadcast"] != "" && name != "sim" {
-		t.Skip("only simulated peers can flood")
-	}
 	cfg := sc.Engine(name, 1)
 	cfg.Image = image
 	e, err := engine.New(t.Context(), cfg)

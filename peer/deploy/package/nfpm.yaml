@@ -26,6 +26,7 @@ contents:
   - {src: peer/deploy/package/completion.zsh, dst: /usr/share/zsh/site-functions/_hearsay, packager: rpm, file_info: *text}
   - {src: LICENSE, dst: /usr/share/doc/hearsay/copyright, file_info: *text}
   - {src: lab/scenarios/*.yaml, dst: /usr/share/hearsay/scenarios/, file_info: *text}
+  - {src: lab/scenarios/sim/flooding.yaml, dst: /usr/share/hearsay/scenarios/sim/flooding.yaml, file_info: *text}
 scripts:
   postinstall: peer/deploy/package/postinstall
   preremove: peer/deploy/package/preremove
