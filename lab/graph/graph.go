@@ -22,6 +22,17 @@ type Graph struct {
 	Links []watch.Link
 }
 
+// pushes is whether messages go from From to To, and whether back.
+func pushes(l watch.Link) [2]bool {
+	if l.State != watch.LinkWhole {
+		return [2]bool{}
+	}
+	return l.Push
+}
+
+// directions are the arrowheads of DOT for each value of pushes. An edge itself leads from the peer that dialled.
+var directions = map[[2]bool]string{{false, false}: "none", {true, false}: "forward", {false, true}: "back", {true, true}: "both"}
+
 func (g *Graph) DOT() []byte {
 	// In a string of DOT only the quote and the backslash are special.
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ").Replace
@@ -49,7 +60,7 @@ func (g *Graph) DOT() []byte {
 		case l.Eager:
 			style = "solid"
 		}
-		fmt.Fprintf(&b, "\t%d -> %d [style=%s];\n", l.From, l.To, style)
+		fmt.Fprintf(&b, "\t%d -> %d [style=%s] [dir=%s];\n", l.From, l.To, style, directions[pushes(l)])
 	}
 	b.WriteString("}\n")
 	return b.Bytes()
@@ -69,7 +80,7 @@ const ink, soft, red, paper = "#222222", "#707070", "#C01C28", "#FFFFFF"
 var tints = []string{"#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9"}
 
 type (
-	line struct{ Path, Tip, Colour, Dashes string }
+	line struct{ Path, Tip, Colour, Dashes, Opacity string }
 	dot  struct {
 		X, Y, Foot                    float64
 		Fill, Edge, Dashes, Ring, Ink string
@@ -84,21 +95,28 @@ var picture = template.Must(template.New("mesh").Parse(source))
 
 func (g *Graph) SVG() ([]byte, error) {
 	places, w, h := g.layout()
-	width, height := math.Round(max(least, w*gap)), math.Round(h*gap+above+below)
-	left := (width - w*gap) / 2
+	unit := gap
+	var trees *forest
+	if g.isTree() {
+		unit = treeGap
+		trees = g.forest()
+	}
+	width, height := math.Round(max(least, w*unit)), math.Round(h*unit+above+below)
+	left := (width - w*unit) / 2
 	v := struct {
 		Title                          string
 		Width, Height, Legend, Legend2 float64
+		Tree                           bool
 		Lines                          []line
 		Dots                           []dot
-	}{Title: g.Title, Width: width, Height: height, Legend: height - 28, Legend2: height - 14}
+	}{Title: g.Title, Width: width, Height: height, Legend: height - 28, Legend2: height - 12, Tree: g.isTree()}
 	at := func(n int) (x, y float64) {
-		return math.Round(left + places[n].x*gap), math.Round(above + places[n].y*gap)
+		return math.Round(left + places[n].x*unit), math.Round(above + places[n].y*unit)
 	}
 	for _, l := range g.Links {
 		ax, ay := at(l.From)
 		bx, by := at(l.To)
-		v.Lines = append(v.Lines, arrow(l, ax, ay, bx, by))
+		v.Lines = append(v.Lines, arrow(l, place{ax, ay}, place{bx, by}, trees != nil && !trees.joins(l)))
 	}
 	for _, n := range g.Peers {
 		x, y := at(n.Number)
@@ -122,32 +140,53 @@ func (g *Graph) SVG() ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// arrow draws a link between two peers, clear of both, with a tip at the end that was dialled.
-func arrow(l watch.Link, ax, ay, bx, by float64) line {
-	long := max(1, math.Hypot(bx-ax, by-ay))
-	ux, uy := (bx-ax)/long, (by-ay)/long
-	point := func(from, aside float64) string {
-		return fmt.Sprintf("%.1f %.1f", bx-ux*from-uy*aside, by-uy*from+ux*aside)
+// arrow draws a link between two peers, clear of both, with a tip at each end to which messages go. A link across a tree
+// is faint, and bends: a straight one would run through the peers of a row.
+func arrow(l watch.Link, a, b place, across bool) line {
+	out := line{Colour: soft, Dashes: "5", Opacity: "1"}
+	control := place{(a.x + b.x) / 2, (a.y + b.y) / 2}
+	if across {
+		bend := min(0.3, 55/max(1, math.Hypot(b.x-a.x, b.y-a.y)))
+		control.x -= (b.y - a.y) * bend
+		control.y += (b.x - a.x) * bend
+		out.Opacity = "0.3"
 	}
-	a := line{
-		Path: "M" + point(long-radius, 0) + "L" + point(radius+10, 0), Colour: soft, Dashes: "5",
-		Tip: "M" + point(radius+2, 0) + "L" + point(radius+10, 3.2) + "L" + point(radius+10, -3.2) + "z",
+	// point lies so far from a peer's centre along the link, and so far to the side.
+	point := func(peer place, along, aside float64) string {
+		long := max(1, math.Hypot(control.x-peer.x, control.y-peer.y))
+		ux := (control.x - peer.x) / long
+		uy := (control.y - peer.y) / long
+		return fmt.Sprintf("%.1f %.1f", peer.x+ux*along-uy*aside, peer.y+uy*along+ux*aside)
 	}
+	var ends [2]string
+	for i, peer := range []place{b, a} {
+		ends[i] = point(peer, radius, 0)
+		if pushes(l)[i] {
+			ends[i] = point(peer, radius+10, 0)
+			out.Tip += "M" + point(peer, radius+2, 0) + "L" + point(peer, radius+10, 3.2) + "L" + point(peer, radius+10, -3.2) + "z"
+		}
+	}
+	out.Path = fmt.Sprintf("M%sQ%.1f %.1f %s", ends[1], control.x, control.y, ends[0])
 	switch {
 	case l.State != watch.LinkWhole:
-		a.Colour, a.Dashes = red, "2"
+		out.Colour = red
+		out.Dashes = "2"
 	case l.Eager:
-		a.Colour, a.Dashes = ink, ""
+		out.Colour = ink
+		out.Dashes = ""
 	}
-	return a
+	return out
 }
 
 // place is where a node is drawn: in units of the gap between neighbors on a circle.
 type place struct{ x, y float64 }
 
 // layout puts each part on a circle, by number, the largest first, and peers in no part below. So pictures of one mesh look
-// alike.
+// alike. Many peers are drawn as trees.
 func (g *Graph) layout() (places map[int]place, width, height float64) {
+	if g.isTree() {
+		return g.treeLayout()
+	}
 	parts := map[int][]int{}
 	var none []int
 	for _, n := range g.Peers {
