@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"hearsay/lab/control"
+	"hearsay/lab/fleet"
 )
 
 const (
@@ -28,6 +30,7 @@ const (
 
 // stream sends what happens: a State, and then Batches, with another State between if a reader is so slow that what it
 // needs next is no longer kept. A page that comes back begins with a State too: it may be another lab that answers.
+// A BroadcastChoice is sent whenever the peers begin or end flooding.
 func (p *page) stream(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
@@ -43,11 +46,17 @@ func (p *page) stream(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no")
 	seq, behind := uint64(0), true
+	told := fleet.Plumtree
 	for ctx.Err() == nil {
 		if behind {
 			state := p.cfg.Watch.State()
 			s.event("state", state)
 			seq = state.Seq
+		}
+		now := cmp.Or(p.broadcast(), told)
+		if now != told {
+			s.event("broadcast", BroadcastChoice{now})
+			told = now
 		}
 		if !s.flush() {
 			return

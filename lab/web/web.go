@@ -7,9 +7,10 @@
 //	GET /api/stream        server-sent events: one watch.State, and the watch.Batches that change it
 //	GET /api/replay        watch.Replay: ?at=MS&for=SECONDS
 //	GET /api/traces/ID     the spans of a trace
+//	POST /api/broadcast    BroadcastChoice: simulated peers flood, or use the tree
 //
 // What the page asks for beside that, package control answers, on the same mux, which also rejects clients that are not to
-// be served. Nothing here changes anything.
+// be served, and every POST without the lab's token.
 package web
 
 import (
@@ -54,6 +55,8 @@ type Info struct {
 	Why    string                     `json:"why"`   // nothing can be broken here
 	Jaeger string                     `json:"jaeger"`
 	Cannot map[fleet.FaultKind]string `json:"cannot"` // faults that cannot be made here, and why
+	// Broadcast is how the peers spread messages; empty where they have no choice.
+	Broadcast fleet.Broadcast `json:"broadcast,omitempty"`
 }
 
 type page struct {
@@ -72,10 +75,12 @@ func Routes(mux *http.ServeMux, c Config) {
 	control.Handle(mux, "GET /api/page", p.info)
 	control.Handle(mux, "GET /api/replay", p.replay)
 	control.Handle(mux, "GET /api/traces/{id}", p.trace)
+	control.Handle(mux, "POST /api/broadcast", p.setBroadcast)
 }
 
 func (p *page) info(r *http.Request) (any, error) {
 	i := Info{Boot: p.boot, Name: p.cfg.Name, Engine: p.cfg.Fleet.Engine(), Token: p.cfg.Token, Cannot: map[fleet.FaultKind]string{}}
+	i.Broadcast = p.broadcast()
 	if err := fleet.Watches(p.cfg.Fleet); err != nil {
 		i.Why = err.Error()
 	}

@@ -1,11 +1,11 @@
 // The way between two dots: a curve that is bent a little, so that lines do not run through the dots between.
 
-/** curve is from the rim of one dot to the rim of another. */
-export function curve(a, b, radius) {
+/** curve is from the rim of one dot to the rim of another. Its control point lies up to so many pixels aside. */
+export function curve(a, b, radius, aside = 14) {
   const dx = b.x - a.x;
   const dy = b.y - a.y;
   const d = Math.hypot(dx, dy) || 1;
-  const bend = Math.min(0.09, 14 / d);
+  const bend = Math.min(aside / 155, aside / d);
   const mid = { x: (a.x + b.x) / 2 - dy * bend, y: (a.y + b.y) / 2 + dx * bend };
   const rim = (from, extra) => {
     const ex = mid.x - from.x;

@@ -1,7 +1,8 @@
 // What is to be known of one thing: a message's tree with its times, a peer's links, a trace, a fault.
 
+import { deliveries } from "./deliveries.js";
 import { $, el, fill } from "./dom.js";
-import { clock, count, list, plain, short, span } from "./text.js";
+import { clock, count, ending, list, plain, short, span } from "./text.js";
 import { saidOfFault } from "./strip.js";
 import { read, waterfall } from "./waterfall.js";
 
@@ -12,10 +13,18 @@ export class Detail {
   #due = 0;
   #until = Infinity;
   #late = 0;
+  #log = false; // the user wants a logarithmic time axis
 
-  constructor(lab, store, dots) {
-    Object.assign(this, { lab, store, dots, shown: store, box: $("detail") });
+  constructor(lab, store, dots, route) {
+    Object.assign(this, { lab, store, dots, route, shown: store, box: $("detail") });
+    route.addEventListener("change", () => this.#dim());
     this.hint();
+  }
+
+  /** #dim has the rows step back that belong to a later hop than the picture shows. */
+  #dim() {
+    const peers = this.route.peers();
+    for (const row of this.box.querySelectorAll("[data-peer]")) row.classList.toggle("later", peers.get(Number(row.dataset.peer))?.state === "awaits");
   }
 
   /** #fill has the box hold that. A button that has the focus keeps it while the same thing is shown. */
@@ -26,6 +35,7 @@ export class Detail {
     fill(this.box, ...children);
     if (focus >= 0) ((thing === this.#filled && buttons()[focus]) || this.box).focus({ preventScroll: true });
     this.#filled = thing;
+    if (this.#what?.kind !== "message" || this.#what.newest) this.route.clear();
   }
 
   hint() {
@@ -57,7 +67,7 @@ export class Detail {
   changed(batch) {
     const w = this.#what;
     if (batch.messages?.length) this.#newest();
-    if (w?.kind === "message" && batch.messages?.some((m) => m.n === w.id)) this.#again();
+    if (w?.kind === "message" && (batch.peers || batch.cut || batch.messages?.some((m) => m.n === w.id))) this.#again();
     if (w?.kind === "peer" && (batch.links || batch.gone || batch.peers)) this.peer(w.id);
     if (w?.kind === "fault" && batch.faults?.some((f) => f.n === w.id)) this.fault(this.store.faults.get(w.id));
   }
@@ -76,14 +86,14 @@ export class Detail {
     if (this.#due) return;
     this.#due = setTimeout(() => {
       this.#due = 0;
-      const m = this.shown.messages.get(this.#what?.id);
+      const m = this.shown.messages.get(this.#what?.id) ?? this.#what?.m; // under traffic the store soon lets go of it
       if (this.#what?.kind === "message" && m) this.message(m, this.#what.newest);
     }, 250);
   }
 
   async message(m, newest = false) {
     const same = this.#what?.kind === "message" && this.#what.id === m.n;
-    this.#what = { kind: "message", id: m.n, newest };
+    this.#what = { kind: "message", id: m.n, m, newest };
     const asked = ++this.#asked;
     if (!same) this.#fill(el("h2", {}, short(m.text, 80)));
     let a;
@@ -91,18 +101,30 @@ export class Detail {
       a = await this.lab.explain(m.id);
       if (this.#until < Infinity) a = this.#then(a, m);
     } catch (e) {
-      if (asked === this.#asked) this.#fill(el("h2", {}, short(m.text, 80)), el("p.bad", {}, e.message));
-      return;
+      if (asked !== this.#asked) return;
+      this.#fill(el("h2", {}, short(m.text, 80)), el("p.bad", {}, e.message));
+      return this.route.clear();
     }
     if (asked !== this.#asked) return; // something else was chosen meanwhile
-    this.#fill(this.#head(a), this.#tree(a), this.#missing(a), this.#traceLink(a.trace, `“${short(a.text, 30)}”`));
+    this.#account(a);
+    if (!newest) this.route.show(a);
+  }
+
+  #account(a) {
+    const toggle = () => {
+      this.#log = !this.#log;
+      this.#account(a);
+      this.#dim();
+    };
+    const tree = deliveries(a, (n) => this.store.name(n), { log: this.#log, toggle });
+    this.#fill(this.#head(a), tree, this.#missing(a), this.#traceLink(a.trace, `“${short(a.text, 30)}”`));
   }
 
   /** #then is an account as it was at the moment that is shown, when the lab said m of the message. */
   #then(a, m) {
     const tree = a.tree.filter((t) => m.at + t.at_ms <= this.#until);
     const lacks = (p) => p.alive && !p.unreachable && Date.parse(p.started) <= m.at && !tree.some((t) => t.peer === p.number);
-    const missing = m.heard < m.owed ? [...this.shown.peers.values()].filter(lacks).map((p) => ({ name: p.name, why: "did not have it yet" })) : [];
+    const missing = m.heard < m.owed ? [...this.shown.peers.values()].filter(lacks).map((p) => ({ peer: p.number, name: p.name, why: "did not have it yet" })) : [];
     return { ...a, tree, missing, others: [], heard: m.heard, owed: m.owed, took_ms: m.took_ms, further: m.copies, traced: m.traced };
   }
 
@@ -111,60 +133,14 @@ export class Detail {
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");
-    return [el("h2", {}, short(a.text, 80)), el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replace(" ;", ";"))];
-  }
-
-  #tree(a) {
-    const end = firstRun(a.tree.map((t) => t.at_ms));
-    const at = new Map(a.tree.map((t) => [t.peer, t.at_ms]));
-    // However deep it is, there is room for a name like peer-50.
-    const deepest = Math.max(1, ...a.tree.map((t) => t.depth));
-    const step = Math.min(0.9, 6 / deepest);
-    const tree = el(
-      "ol.tree",
-      { "aria-label": "How the message travelled" },
-      a.tree.map((t) => {
-        const from = Math.min(1, (t.depth > 1 || t.from ? (at.get(t.from) ?? 0) : 0) / end);
-        const to = Math.min(1, t.at_ms / end);
-        const bar = el("span.run." + (t.how || "unknown") + (t.at_ms > end ? ".beyond" : ""));
-        const left = Math.min(from, t.at_ms > end ? 0.6 : 1);
-        bar.style.left = left * 100 + "%";
-        bar.style.width = Math.max(0.6, (to - left) * 100) + "%";
-        const how = t.depth === 0 ? "sent it" : (ways[t.how] ?? "?");
-        const why = [t.why, t.how || !t.depth ? "" : "sender unknown: its trace data is missing"].filter(Boolean).join("; ");
-        const name = el("span.name", {}, short(t.name, 24));
-        name.style.paddingLeft = t.depth * step + "em";
-        return el(
-          "li",
-          { title: t.from ? `told by ${short(t.peer === t.from ? "itself" : this.store.name(t.from), 30)}` : undefined },
-          name,
-          el("span.lane", {}, bar),
-          el("span.took", {}, t.depth ? span(t.at_ms) : ""),
-          el("span.how", {}, how),
-          why || t.copies?.length ? el("span.why", {}, why, copies(t.copies ?? [])) : null,
-        );
-      }),
-    );
-    tree.style.setProperty("--name", Math.max(8.5, deepest * step + 5) + "em");
-    return tree;
+    return [el("h2", {}, short(a.text, 80)), el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replace(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
   }
 
   #missing(a) {
     const out = [];
     if (a.missing.length) {
-      out.push(
-        el("h3", {}, "Not heard by"),
-        el(
-          "ul.missing",
-          {},
-          a.missing.map((x) => {
-            const since = x.since ? ` since ${clock(Date.parse(x.since), 1)}` : "";
-            const part = x.part?.length > 1 ? `; its part is ${list(x.part)}` : "";
-            const kept = x.kept_until ? `; kept for it by ${count(x.kept.length, "peer")} until ${clock(Date.parse(x.kept_until))}` : "; no peer keeps it any more";
-            return el("li", {}, el("b", {}, short(x.name, 30)), " " + plain(x.why) + (x.part ? since + part + kept : ""));
-          }),
-        ),
-      );
+      const rows = [...byReason(a.missing)].map(([reason, names]) => el("li", {}, el("b", {}, names.join(", ")), " " + reason));
+      out.push(el("h3", {}, "Not heard by"), el("ul.missing", {}, rows));
     }
     if (a.others.length) {
       out.push(el("ul.others", { "aria-label": "Not owed to" }, a.others.slice(0, 12).map((o) => el("li", {}, `not owed to ${short(o.name, 30)}: ${plain(o.why)}`))));
@@ -246,7 +222,7 @@ export class Detail {
     this.#what = { kind: "peer", id: n };
     this.#asked++;
     const links = [...this.shown.links.values()].filter((l) => l.from === n || l.to === n);
-    const state = !p.alive ? { kill: "killed", stop: "stopped" }[p.ended] ?? "ended" : p.paused ? "paused" : "runs";
+    const state = !p.alive ? ending(p) : p.paused ? "paused" : "runs";
     const words = [state, p.root && "is the root", p.unreachable && "cannot be dialled", ...(p.alive ? p.faults ?? [] : [])].filter(Boolean);
     if (!p.root && p.follows && p.alive) words.push("follows " + short(this.store.name(p.follows), 30));
     this.#fill(
@@ -266,9 +242,9 @@ export class Detail {
       return el(
         "tr",
         {},
-        el("td", {}, l.from === n ? "→" : "←"),
         el("td", {}, el("button", { type: "button", onclick: () => this.dots.select([far]) }, short(this.store.name(far), 24))),
         el("td." + (l.state === "dying" ? "bad" : ""), {}, mode),
+        el("td", {}, l.from === n ? "this peer" : "neighbor"),
         el("td", {}, l.rtt_us ? span(l.rtt_us / 1000) : "–"),
         el("td", {}, span(this.shown.at - l.since)),
       );
@@ -276,27 +252,27 @@ export class Detail {
     return el(
       "table.links",
       {},
-      el("thead", {}, el("tr", {}, ["", "neighbor", "carries", "round trip", "age"].map((h) => el("th", { scope: "col" }, h)))),
+      el("thead", {}, el("tr", {}, ["neighbor", "carries", "dialled by", "round trip", "age"].map((h) => el("th", { scope: "col" }, h)))),
       el("tbody", {}, links.sort((a, b) => a.from - b.from || a.to - b.to).map(row)),
     );
   }
 }
 
-/** ways are how a message came, in everyday words. */
-const ways = { eager: "at once", grafted: "asked for it", "catch-up": "caught up" };
+const namedApart = 3; // peers that lack a message; more of them share a line where they share the reason
 
-/** firstRun is when the last of those had a message who had it at once. Bars show that time: what came seconds later, over
- * a link that was new, would flatten them all. */
-function firstRun(times) {
-  const sorted = times.filter((t) => t > 0).sort((x, y) => x - y);
-  for (let i = 1; i < sorted.length; i++) if (sorted[i] > 50 && sorted[i] > sorted[i - 1] * 8) return sorted[i - 1];
-  return sorted.at(-1) ?? 1;
+/** byReason are pairs of a reason and the names of the peers that lack a message for it. */
+function byReason(missing) {
+  const pairs = missing.map((x) => [reason(x), [short(x.name, 30)]]);
+  if (pairs.length <= namedApart) return pairs;
+  const names = new Map();
+  for (const [why, name] of pairs) names.set(why, [...(names.get(why) ?? []), ...name]);
+  return names;
 }
 
-/** copies says which further copies came, a few of them one by one. */
-function copies(all) {
-  const few = all.length > 3 ? 2 : all.length;
-  const words = all.slice(0, few).map((c) => `another copy from ${short(c.name, 24)} at ${span(c.at_ms)}`);
-  if (all.length > few) words.push(`and ${all.length - few} more`);
-  return words.map((w) => el("span.copy", {}, " · " + w));
+function reason(x) {
+  if (!x.part || x.expired) return plain(x.why);
+  const since = x.since ? ` since ${clock(Date.parse(x.since), 1)}` : "";
+  const part = x.part.length > 8 ? `; its part has ${x.part.length} peers` : x.part.length > 1 ? `; its part is ${list(x.part)}` : "";
+  const kept = x.kept_until ? `; kept for it by ${count(x.kept.length, "peer")} until ${clock(Date.parse(x.kept_until))}` : "; no peer keeps it any more";
+  return plain(x.why) + since + part + kept;
 }

@@ -1,7 +1,17 @@
 // The peers: a button each, above the lines. So they have names for those who do not see them, and a focus.
 
 import { $, el, set } from "./dom.js";
-import { short } from "./text.js";
+import { count, ending, short } from "./text.js";
+
+// How a peer can stand to the selected message, in words.
+const standings = {
+  source: "published the message",
+  has: "has the message",
+  awaits: "gets the message at a later hop",
+  lacks: "does not have the message",
+  never: "will never get the message",
+  aside: "the message is not for it",
+};
 
 export class Dots extends EventTarget {
   selected = new Set();
@@ -18,7 +28,9 @@ export class Dots extends EventTarget {
   }
 
   /** show has the buttons be the peers, and stand where they should. */
-  show(store, layout) {
+  show(store, layout, route) {
+    const standing = route.peers();
+    const aside = route.account ? { state: "aside", copies: 0 } : null;
     const places = layout.places;
     this.box.style.setProperty("--r", layout.radius + "px");
     this.box.classList.toggle("small", layout.radius < 9);
@@ -35,7 +47,7 @@ export class Dots extends EventTarget {
       let b = this.#buttons.get(n);
       if (!b) this.#buttons.set(n, (b = this.#make(n)));
       this.#move(b, p);
-      this.#look(b, peer, store);
+      this.#look(b, peer, store, standing.get(n) ?? aside);
     }
     $("empty").hidden = places.size > 0;
   }
@@ -43,11 +55,12 @@ export class Dots extends EventTarget {
   #make(n) {
     const number = el("span.number", {}, n);
     const name = el("span.name");
-    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, name);
+    const badge = el("span.badge");
+    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, name, badge);
     // In the order of their numbers, which is the order of the Tab key.
     const after = [...this.#buttons.keys()].filter((m) => m > n).sort((a, b) => a - b)[0];
     this.box.insertBefore(button, after ? this.#buttons.get(after).button : null);
-    return { button, name, x: NaN, y: NaN, look: "" };
+    return { button, name, badge, x: NaN, y: NaN, look: "" };
   }
 
   #move(b, p) {
@@ -57,9 +70,9 @@ export class Dots extends EventTarget {
     b.button.style.transform = `translate(${p.x.toFixed(1)}px, ${p.y.toFixed(1)}px)`;
   }
 
-  #look(b, peer, store) {
+  #look(b, peer, store, standing) {
     const chosen = this.selected.has(peer.number);
-    const look = [peer.name, peer.alive, peer.paused, peer.root, peer.unreachable, peer.part, peer.ended, peer.faults, chosen, store.figures?.parts].join();
+    const look = [peer.name, peer.alive, peer.paused, peer.root, peer.unreachable, peer.part, peer.ended, peer.faults, chosen, store.figures?.parts, peer.out_of_reach, standing?.state, standing?.copies].join();
     if (look === b.look) return;
     b.look = look;
     const c = b.button.classList;
@@ -69,20 +82,24 @@ export class Dots extends EventTarget {
     c.toggle("unreachable", peer.unreachable);
     c.toggle("hurt", Boolean(peer.alive && peer.faults?.length));
     c.toggle("chosen", chosen);
+    for (const state of Object.keys(standings)) c.toggle(state, state === standing?.state);
+    set(b.badge, standing?.copies > 1 ? "×" + standing.copies : ({ lacks: "!", never: "✕" }[standing?.state] ?? ""));
     b.button.setAttribute("aria-pressed", String(chosen));
     // A name that says no more than the number does is not shown: the picture is full enough.
     set(b.name, peer.name === "peer-" + peer.number ? "" : short(peer.name, 14));
-    b.button.setAttribute("aria-label", this.#describe(peer, store));
+    b.button.setAttribute("aria-label", this.#describe(peer, store, standing));
   }
 
-  #describe(peer, store) {
+  #describe(peer, store, standing) {
     const words = [short(peer.name, 70)];
-    if (!peer.alive) words.push({ kill: "killed", stop: "stopped" }[peer.ended] ?? "ended");
+    if (!peer.alive) words.push(ending(peer));
     if (peer.paused) words.push("paused");
     if (peer.root) words.push("root");
     if (peer.unreachable) words.push("cannot be dialled");
     if (peer.alive) words.push(...(peer.faults ?? []));
     if (peer.part && store.figures?.parts > 1) words.push("part " + peer.part);
+    if (standing) words.push(standings[standing.state]);
+    if (standing?.copies > 1) words.push(count(standing.copies, "copy"));
     return words.join(", ");
   }
 

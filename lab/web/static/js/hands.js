@@ -17,12 +17,13 @@ const buttons = [
   { what: "loss", title: "5 % of what they send is lost", more: { share: "5%" }, can: (p) => p.alive },
 ];
 
-export class Hands {
+export class Hands extends EventTarget {
   #toggle = new Map();
   #past = false;
   #watching = 0; // the fault whose aftermath is told
 
   constructor(lab, store, dots) {
+    super();
     Object.assign(this, { lab, store, dots });
     for (const b of buttons) {
       const e = el("button", { type: "button", id: "do-" + b.what, title: b.title, onclick: () => this.befall(b.what) }, b.what);
@@ -98,7 +99,8 @@ export class Hands {
     if (why) return this.tell(why, true);
     box.value = ""; // before the answer: what is typed meanwhile is the next message
     try {
-      await this.lab.send($("say-from").value, text);
+      const sent = await this.lab.send($("say-from").value, text);
+      this.dispatchEvent(new CustomEvent("sent", { detail: sent.id }));
       this.tell("");
     } catch (e) {
       box.value ||= text;
@@ -150,12 +152,17 @@ export class Hands {
     return this.#do({ fault: "scale", count: alive + 1 });
   }
 
-  async #do(request) {
+  #do(request) {
+    return this.ask(() => this.lab.fault(request));
+  }
+
+  /** ask has the lab change something, unless that cannot be done now, and shows its answer. */
+  async ask(change) {
     const why = this.#why || (this.lab.connected ? (this.lab.info?.why ?? "") : "the lab does not answer");
     if (why) return this.tell(why, true);
     try {
       this.tell("");
-      const o = await this.lab.fault(request);
+      const o = await change();
       if (!$("outcome").textContent) this.tell(o.text); // else the mesh has got over it already, which says more
     } catch (e) {
       this.tell(e.message, true);

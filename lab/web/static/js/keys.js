@@ -2,10 +2,14 @@
 
 import { $, el } from "./dom.js";
 
-export function keys({ dots, hands, lists, replay }) {
+export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }) {
   const table = [
     ["?", "show this", () => $("help").showModal()],
     ["/", "say something", () => $("say-text").focus(), "says"],
+    ["b", "background traffic on or off", () => traffic.toggle(), "says"],
+    ["]", "the selected or newest message: one hop on", () => toolbar.step(1)],
+    ["[", "one hop back", () => toolbar.step(-1)],
+    ["t", "tree layout or ring", () => toolbar.arrange()],
     ["f", "filter the list", () => $("filter").focus()],
     ["1 2 3 4", "messages, events, discoveries, heals", null],
     ["← ↑ → ↓", "go from peer to peer", null],
@@ -20,6 +24,7 @@ export function keys({ dots, hands, lists, replay }) {
     ["c", "cut the mesh: the selected from the others, or in halves", () => hands.cut(), "does"],
     ["h", "heal the network", () => hands.heal(), "does"],
     ["+", "one more peer", () => hands.more(), "does"],
+    ["o", "flooding on or off (simulated peers)", () => broadcast.choose(), "does"],
     [",  .", "a second back, a second forward", null],
     ["space", "play the past", () => replay.play()],
     ["l", "back to now", () => replay.goLive()],

@@ -2,6 +2,7 @@
 
 export class Lab extends EventTarget {
   info = null;
+  broadcast = ""; // plumtree or flood, where the peers have the choice
   connected = false;
   trouble = ""; // why it is not, in the lab's own words if it says anything
   #source = null;
@@ -28,6 +29,7 @@ export class Lab extends EventTarget {
       }
       this.info = info;
       this.#tell("info");
+      this.#broadcasts(info.broadcast ? "plumtree" : ""); // the stream says so if they flood
     } catch {
       return this.#again();
     }
@@ -40,6 +42,7 @@ export class Lab extends EventTarget {
       this.#heard();
       this.store.batch(JSON.parse(e.data), performance.now());
     });
+    s.addEventListener("broadcast", (e) => this.#broadcasts(JSON.parse(e.data).broadcast));
     s.addEventListener("beat", () => this.#heard());
     s.addEventListener("error", async () => {
       if (s !== this.#source) return;
@@ -47,6 +50,12 @@ export class Lab extends EventTarget {
       const why = this.connected ? "" : await refusal("/api/stream");
       if (s === this.#source) this.#again(why);
     });
+  }
+
+  #broadcasts(kind) {
+    if (kind === this.broadcast) return;
+    this.broadcast = kind;
+    this.#tell("broadcast");
   }
 
   #heard() {
@@ -90,6 +99,10 @@ export class Lab extends EventTarget {
 
   fault(request) {
     return this.#post("/api/fault", request);
+  }
+
+  setBroadcast(broadcast) {
+    return this.#post("/api/broadcast", { broadcast });
   }
 
   #post(path, body) {

@@ -1,7 +1,12 @@
-// Where dots stand. A place depends on who there is and which parts there are, never on links: nobody likes a picture
-// that shuffles itself. Peers stand on rings, in the order of their numbers; when the mesh is in parts each part has
-// rings of its own, so that parts drift apart and come back to where they were.
+// Where dots stand. On rings a place depends on which peers and parts there are, never on links, so that the picture does
+// not shuffle itself. Peers stand in the order of their numbers; when the mesh is in parts each part has rings of its
+// own, so that parts drift apart and come back to where they were. The tree layout follows the eager links: see forest.js.
 
+import { forest, forestOfMessage, treePlaces } from "./forest.js";
+
+export const ringUpTo = 12; // peers; with more, the lines across a ring can no longer be followed
+const leastRadius = 4;
+const notice = 20; // pixels above the parts, for the line that says what they are
 const settle = 450; // ms that a division must last before dots move: parts come and go while peers start
 const drift = 750; // ms that a dot takes to its place
 
@@ -12,31 +17,78 @@ export class Layout {
   height = 0;
   places = new Map(); // by number: {x, y, from: {x, y}, to: {x, y}, began}
   cells = []; // of parts: {x, y, rx, ry, peers, part}
+  top = 0; // what lies above belongs to the toolbar
+  parents = new Map(); // by number, in the tree layout: the peer above it
+  #chosen = ""; // the kind that the user wants
+  #peers = 0;
+  #branches = new Map(); // by number: its parent in the mesh's own trees
+  #senders = new Map(); // by number: its parent in the way of the selected message
+  #hurry = false; // the user waits for the next arrangement
+  #seen = null; // what was worked out of a store, which holds until its next batch
   radius = 14;
   #shape = "";
   #waiting = "";
   #since = 0;
   #group = new Map(); // by number: which cell it was in, for those who are in no part now
 
+  /** kind is ring or tree. */
+  get kind() {
+    return this.#chosen || (this.#peers > ringUpTo ? "tree" : "ring");
+  }
+
+  choose(kind) {
+    this.#chosen = kind;
+    this.#hurry = true;
+    this.#seen = null;
+  }
+
+  /** follow takes the way of the selected message, which the tree layout shows where it differs from the mesh's tree. */
+  follow(senders) {
+    if (String([...senders]) === String([...this.#senders])) return;
+    this.#senders = senders;
+    this.#hurry = true;
+    this.#seen = null;
+  }
+
   /** clear forgets who stood where: another lab's peers may have the same numbers. */
   clear() {
     this.places.clear();
     this.#shape = "";
+    this.#seen = null;
   }
 
-  resize(width, height) {
-    if (width === this.width && height === this.height) return;
+  resize(width, height, top) {
+    if (width === this.width && height === this.height && top === this.top) return;
     this.width = width;
     this.height = height;
+    this.top = top;
     this.#shape = "";
   }
 
-  /** arrange has everybody stand where they should, now or after a drift. It says whether something has changed. */
+  /** #look finds the peers, parts and trees of a store, and their shape: a text that differs if places do. */
+  #look(store) {
+    if (this.#seen?.peers === store.peers && this.#seen.seq === store.seq) return this.#seen;
+    const numbers = [...store.peers.keys()].sort((a, b) => a - b);
+    this.#peers = numbers.length;
+    const parts = this.#parts(store);
+    const forests = this.kind === "tree" ? this.#forests(store, numbers, parts) : null;
+    const shape = JSON.stringify([numbers, parts, forests?.map((f) => [...f.parents].sort())]);
+    this.#seen = { peers: store.peers, seq: store.seq, numbers, parts, forests, shape };
+    return this.#seen;
+  }
+
+  #forests(store, numbers, parts) {
+    const forests = (parts.length ? parts : [numbers]).map((peers) => forest(store, peers, this.#branches));
+    this.#branches = new Map(forests.flatMap((f) => [...f.parents]));
+    return parts.length ? forests : [forestOfMessage(forests[0], this.#senders, numbers)];
+  }
+
+  /** arrange has every dot stand where it should, now or after a drift. It says whether something has changed. */
   arrange(store, now) {
     if (this.width < 10 || this.height < 10) return false;
-    const numbers = [...store.peers.keys()].sort((a, b) => a - b);
-    const parts = this.#parts(store);
-    const shape = numbers.join() + "|" + parts.map((p) => p.join()).join("/") + "|" + this.width + "x" + this.height;
+    const { numbers, parts, forests, shape } = this.#look(store);
+    const hurry = this.#hurry;
+    this.#hurry = false;
     if (shape === this.#shape) {
       this.#waiting = "";
       return false;
@@ -47,9 +99,9 @@ export class Layout {
       this.#since = now;
     }
     const sameFolk = numbers.length === this.places.size && numbers.every((n) => this.places.has(n));
-    if (!first && sameFolk && now - this.#since < settle) return false;
+    if (!first && sameFolk && !hurry && now - this.#since < settle) return false;
     this.#shape = shape;
-    this.#place(numbers, parts, first ? -Infinity : now);
+    this.#place(numbers, parts, forests, first ? -Infinity : now);
     return true;
   }
 
@@ -82,15 +134,38 @@ export class Layout {
     return groups.map((g) => g.sort((a, b) => a - b));
   }
 
-  #place(numbers, parts, now) {
-    const whole = { x: 0, y: 0, w: this.width, h: this.height };
+  #place(numbers, parts, forests, now) {
+    const whole = { x: 0, y: this.top, w: this.width, h: this.height };
     this.radius = size(numbers.length, this.width, this.height);
     this.cells = [];
-    const home = new Map();
-    rings(numbers.length, whole, this.radius).at.forEach((spot, i) => home.set(numbers[i], spot));
-    const at = parts.length > 1 ? this.#apart(parts, whole, home) : home;
+    this.parents = new Map(forests?.flatMap((f) => [...f.parents]));
+    const at = forests ? this.#trees(parts, forests, whole) : this.#rings(numbers, parts, whole);
     for (const [n, spot] of at) this.#send(n, spot, now);
     for (const n of this.places.keys()) if (!at.has(n)) this.places.delete(n);
+  }
+
+  #rings(numbers, parts, whole) {
+    const home = new Map();
+    rings(numbers.length, whole, this.radius).at.forEach((spot, i) => home.set(numbers[i], spot));
+    return parts.length > 1 ? this.#apart(parts, whole, home) : home;
+  }
+
+  /** #trees gives each part a cell for its tree, and shrinks the dots until all trees fit. */
+  #trees(parts, forests, whole) {
+    const below = { ...whole, y: whole.y + notice, h: whole.h - notice };
+    const cells = parts.length ? divide(parts.map((peers, part) => ({ peers, part })), below) : [{ ...whole, part: 0 }];
+    if (parts.length) this.cells = cells.map((c) => ({ x: c.x + c.w / 2, y: c.y + c.h / 2, rx: c.w / 2 - 4, ry: c.h / 2 - 2, peers: c.peers, part: c.part, square: true }));
+    this.radius = Math.max(this.radius, 10); // at which a number can be read
+    for (;;) {
+      const trees = cells.map((c) => treePlaces(forests[c.part], c, this.radius));
+      if (this.radius <= leastRadius || trees.every((t) => t.fits)) return new Map(trees.flatMap((t) => [...t.at]));
+      this.radius = Math.max(leastRadius, this.radius - 0.5);
+    }
+  }
+
+  /** isBranch reports whether the tree layout has one of two peers hang from the other. */
+  isBranch(a, b) {
+    return this.parents.get(a) === b || this.parents.get(b) === a;
   }
 
   /** #apart gives each part rings of its own, on the side where most of it is at home. */

@@ -6,12 +6,12 @@ import { clock, list, plain, short, span } from "./text.js";
 const shown = 150; // rows at most; older ones are found by the filter
 
 const kinds = {
-  messages: { all: () => true, "missed by a peer": (m) => m.heard < m.owed, "with duplicates": (m) => m.copies > 0 },
+  messages: { all: () => true, "missed by a peer": (m) => m.heard < m.owed, expired: (m) => m.expired > 0, "with duplicates": (m) => m.copies > 0 },
   events: {
     "all but links": (e) => !["link-up", "link-down", "eager", "lazy", "log"].includes(e.kind),
     everything: () => true,
     faults: (e) => e.kind === "fault",
-    "starts and ends": (e) => ["started", "ended", "paused", "resumed"].includes(e.kind),
+    "starts and ends": (e) => ["started", "ended", "paused", "resumed", "out-of-reach"].includes(e.kind),
     links: (e) => ["link-up", "link-down", "eager", "lazy"].includes(e.kind),
     roots: (e) => e.kind === "rooted",
     logs: (e) => e.kind === "log",
@@ -95,6 +95,11 @@ export class Lists extends EventTarget {
     this.redraw();
   }
 
+  /** unmark has no row of a tab look chosen. */
+  unmark(tab) {
+    if (this.#chosen.row?.startsWith(tab)) this.mark("", "");
+  }
+
   redraw() {
     if (!this.#asked) this.#asked = requestAnimationFrame(() => this.#draw());
   }
@@ -162,7 +167,7 @@ export class Lists extends EventTarget {
       { name: "who", text: m.probe ? "lab" : short(m.name, 20) },
       { name: "text", text: short(m.text, 160) },
       { name: "cover", text: `${m.heard}/${m.owed}`, class: all ? "" : "bad" },
-      { name: "took", text: m.took_ms >= 0 ? span(m.took_ms) : "" },
+      { name: "took", text: m.expired ? "expired" : m.took_ms >= 0 ? span(m.took_ms) : "", class: m.expired ? "bad" : "" },
       { name: "extra", text: m.traced && m.heard ? ((m.heard + m.copies) / m.heard).toFixed(1) + "×" : "" },
     ];
   }

@@ -1,5 +1,6 @@
 // The page: what is shown where, and who tells whom of changes.
 
+import { Broadcast } from "./broadcast.js";
 import { Detail } from "./detail.js";
 import { $, set } from "./dom.js";
 import { Dots } from "./dots.js";
@@ -9,22 +10,29 @@ import { Lab } from "./lab.js";
 import { Layout } from "./layout.js";
 import { Lists } from "./lists.js";
 import { Replay } from "./replay.js";
+import { Route } from "./route.js";
 import { Scene } from "./scene.js";
 import { Store } from "./store.js";
 import { Strip } from "./strip.js";
 import { short, span } from "./text.js";
+import { Toolbar } from "./toolbar.js";
+import { Traffic } from "./traffic.js";
 
 const now = new Store(); // live
 const lab = new Lab(now);
 const layout = new Layout();
 const dots = new Dots($("dots"));
-const scene = new Scene($("stage"), $("links"), $("moves"), layout, dots);
+const route = new Route();
+const scene = new Scene($("stage"), $("links"), $("moves"), layout, dots, route);
 const strip = new Strip($("figures"));
 const lists = new Lists(now);
-const detail = new Detail(lab, now, dots);
+const detail = new Detail(lab, now, dots, route);
 const hands = new Hands(lab, now, dots);
 const replay = new Replay(lab, now);
-keys({ dots, hands, lists, replay });
+const toolbar = new Toolbar({ scene, layout, route, detail, dots });
+const traffic = new Traffic(lab, now, hands);
+const broadcast = new Broadcast(lab, now, hands);
+keys({ dots, hands, lists, replay, toolbar, traffic, broadcast });
 scene.show(now);
 
 /** shown is the store that the picture shows. */
@@ -51,6 +59,7 @@ function write() {
   hands.show();
   hands.suggest();
   lists.redraw();
+  toolbar.show();
   legend();
   set($("wrong"), wrong(shown()));
 }
@@ -66,6 +75,26 @@ now.addEventListener("change", (e) => {
   now.heard = performance.now();
   detail.changed(e.detail.batch ?? e.detail);
   if (replay.live) hands.faults(e.detail.batch?.faults);
+  selectSent();
+});
+
+// What the user sends is selected if it would not be seen otherwise: in traffic, or beside another selected message.
+let sent = ""; // its ID, until the stream tells of it
+hands.addEventListener("sent", (e) => {
+  sent = traffic.on || route.account ? e.detail : "";
+  selectSent();
+});
+
+function selectSent() {
+  const m = sent && [...now.messages.values()].find((m) => m.id === sent);
+  if (!m) return;
+  sent = "";
+  detail.message(m);
+}
+
+route.addEventListener("change", () => {
+  if (route.account) lists.mark("messages", route.account.n);
+  else lists.unmark("messages");
 });
 
 lab.addEventListener("connection", connection);
@@ -131,16 +160,18 @@ $("stage").addEventListener("pointermove", (e) => {
   const box = $("stage").getBoundingClientRect();
   const x = e.clientX - box.left;
   const y = e.clientY - box.top;
-  const l = e.target.closest(".dot, .legend") ? null : scene.linkAt(x, y);
+  const l = e.target.closest(".dot, .legends, .toolbar") ? null : scene.linkAt(x, y);
   tip.hidden = !l;
   if (!l) return;
   const s = shown();
-  const mode = l.state !== "up" ? l.state : l.eager ? "sends messages" : "only announces them";
-  set(tip, `${short(s.name(l.from), 24)} → ${short(s.name(l.to), 24)}: ${mode}, ${span(s.at - l.since)} old` + (l.rtt_us ? `, round trip ${span(l.rtt_us / 1000)}` : ""));
+  const [from, to] = [l.from, l.to].map((n) => short(s.name(n), 24));
+  const arrow = l.state !== "up" || !l.eager ? "–" : l.push[0] && l.push[1] ? "↔" : l.push[0] ? "→" : "←";
+  const mode = l.state !== "up" ? l.state : l.eager ? "carries messages" : "only announces messages";
+  set(tip, `${from} ${arrow} ${to}: ${mode}; dialled by ${from} ${span(s.at - l.since)} ago` + (l.rtt_us ? `; round trip ${span(l.rtt_us / 1000)}` : ""));
   tip.style.transform = `translate(${Math.min(x + 12, box.width - tip.offsetWidth - 6)}px, ${Math.max(4, y - 32)}px)`;
 });
 $("stage").addEventListener("pointerleave", () => ($("tip").hidden = true));
-$("stage").addEventListener("click", (e) => e.target.closest(".dot, .legend") || dots.select([]));
+$("stage").addEventListener("click", (e) => e.target.closest(".dot, .legends, .toolbar") || dots.select([]));
 
 function legend() {
   const n = scene.pulses.slowed;
@@ -150,6 +181,6 @@ function legend() {
 setInterval(() => replay.tick(), 500);
 
 // For whoever measures the page from outside.
-window.hearsay = { scene, layout, store: now, lab, replay };
+window.hearsay = { scene, layout, store: now, lab, replay, route };
 
 lab.open();

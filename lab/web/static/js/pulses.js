@@ -44,6 +44,11 @@ export class Pulses {
     this.#trim();
   }
 
+  /** hop shows some deliveries on their way, all at once: a step of the selected message. */
+  hop(arrows, now) {
+    for (const { from, to, how } of arrows) this.#flying.push({ from, to, start: now, end: now + 2 * least, how: how[0], number: Infinity });
+  }
+
   #plan(s, m, now) {
     const order = m.hops.to.map((_, i) => i).filter((i) => !s.done.has(m.hops.to[i]));
     order.sort((a, b) => m.hops.at[a] - m.hops.at[b]);
@@ -54,7 +59,7 @@ export class Pulses {
       s.stretch = Math.min(slowest, wave / run);
       s.base = now;
       s.at.set(m.from, now);
-      this.slowed = s.stretch;
+      this.slowed = m.took_ms < 0 ? 0 : s.stretch; // without the time of publication there is no factor
     }
     let again = true;
     while (again) {

@@ -3,6 +3,7 @@
 
 import { key } from "./store.js";
 import { along, curve } from "./curve.js";
+import { ringUpTo } from "./layout.js";
 import { Pulses } from "./pulses.js";
 
 const newFor = 2600; // ms that a link looks new
@@ -20,12 +21,20 @@ export class Scene {
   #fresh = 0; // links that look new
   #colors = null;
 
-  constructor(stage, still, moving, layout, dots) {
-    Object.assign(this, { stage, still, moving, layout, dots });
+  constructor(stage, still, moving, layout, dots, route) {
+    Object.assign(this, { stage, still, moving, layout, dots, route });
     this.pulses = new Pulses(layout);
     this.pointed = 0; // the peer beneath the pointer: its links stand out, the others step far back
     this.chosen = new Set(); // those that are selected: the others' links step back a little
-    new ResizeObserver(() => this.resize()).observe(stage);
+    route.addEventListener("change", (e) => {
+      layout.follow(route.senders());
+      if (!route.whole) this.pulses.clear();
+      this.pulses.hop(e.detail, performance.now());
+      this.redraw();
+    });
+    const resized = new ResizeObserver(() => this.resize());
+    resized.observe(stage);
+    resized.observe(stage.querySelector(".legends"));
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.recolor());
     document.addEventListener("visibilitychange", () => this.redraw());
     this.resize();
@@ -49,9 +58,10 @@ export class Scene {
     }
     this.width = width;
     this.height = height;
-    // The legend stands at the bottom, and no dot beneath it.
-    const legend = this.stage.querySelector(".legend");
-    this.layout.resize(width, Math.max(10, height - (legend?.offsetHeight ?? 0) - 4));
+    // The toolbar stands at the top and the legend at the bottom, and no dot beneath them.
+    const top = this.stage.querySelector(".toolbar").offsetHeight;
+    const bottom = this.stage.querySelector(".legends").offsetHeight;
+    this.layout.resize(width, Math.max(10, height - top - bottom - 4), top);
     this.redraw();
   }
 
@@ -67,6 +77,7 @@ export class Scene {
       this.#colors = {
         eager: c("--eager"), lazy: c("--lazy"), fresh: c("--new"), dying: c("--dying"), pulse: c("--pulse"), graft: c("--graft"),
         catchup: c("--catch-up"), paper: c("--paper"), parts: [0, 1, 2, 3, 4, 5].map((i) => c("--part-" + i)), dim: c("--dim"),
+        duplicate: c("--duplicate"),
       };
     }
     return this.#colors;
@@ -76,9 +87,15 @@ export class Scene {
   changed({ batch, gone, messages, at }) {
     const now = performance.now();
     for (const l of gone) this.#gone.set(key(l.from, l.to), { ...l, at });
-    if (now - at < 1500) for (const m of messages) this.pulses.add(m, now); // replay: what is long over is not on its way
+    if (now - at < 1500) for (const m of messages.filter((m) => this.#animates(m))) this.pulses.add(m, now); // replay: what is long over is not on its way
     if (batch.links || batch.gone || batch.peers || batch.cut) this.#dirty = true;
     this.#ask();
+  }
+
+  /** #animates reports whether a message is shown on its way. Others would distract from a selected one. */
+  #animates(m) {
+    const selected = this.route.account;
+    return !selected || (selected.id === m.id && this.route.whole);
   }
 
   redraw() {
@@ -97,16 +114,16 @@ export class Scene {
     if (this.layout.arrange(this.store, now)) this.#dirty = true;
     const drifting = this.layout.step(now);
     if (drifting || (this.#dirty && now - this.#stillAt >= stillEvery)) {
-      this.dots.show(this.store, this.layout);
-      this.#drawStill(now);
-      this.#dirty = false;
+      this.dots.show(this.store, this.layout, this.route);
+      this.#drawStill(now, drifting);
+      this.#dirty = drifting; // what was left out is drawn when the dots rest
       this.#stillAt = now;
     }
     const moving = this.#drawMoving(now);
     if (drifting || moving || this.#dirty || this.layout.pending) this.#ask();
   }
 
-  #drawStill(now) {
+  #drawStill(now, drifting) {
     const g = this.still.getContext("2d");
     g.clearRect(0, 0, this.width, this.height);
     this.#drawParts(g);
@@ -114,18 +131,46 @@ export class Scene {
     const list = [];
     for (const l of this.store.links.values()) {
       if (now - l.born < newFor) continue;
+      if (drifting && look(l) === "lazy" && this.store.links.size > 100) continue; // dotted lines take most of a frame
       const shape = this.#shape(l.from, l.to);
       if (shape) list.push([look(l), l, shape]);
     }
     list.sort((a, b) => order[a[0]] - order[b[0]]);
-    for (const [how, l, shape] of list) this.#line(g, how, shape, this.#strength(l));
+    for (const [how, l, shape] of list) this.#line(g, how, shape, this.#strength(l), l.push);
+    g.globalAlpha = 1;
+    this.#drawRoute(g);
+  }
+
+  /** #drawRoute draws an arrow for each copy of the selected message, from its sender to its receiver. */
+  #drawRoute(g) {
+    const c = this.colors;
+    const small = this.layout.radius < 12;
+    const arrows = this.route.arrows();
+    g.lineCap = "butt";
+    for (const a of arrows) {
+      const s = this.#shape(a.from, a.to);
+      if (!s) continue;
+      const duplicate = a.how === "duplicate";
+      const size = duplicate ? (small ? 6 : 9) : small ? 9 : 13;
+      g.globalAlpha = duplicate && arrows.length > 50 ? 0.28 : 1;
+      g.strokeStyle = g.fillStyle = { duplicate: c.duplicate, grafted: c.graft, "catch-up": c.catchup }[a.how] ?? c.pulse;
+      g.lineWidth = duplicate ? 1.2 : small ? 2.2 : 3.2;
+      g.setLineDash({ grafted: [9, 3], "catch-up": [4, 3] }[a.how] ?? []);
+      trace(g, s, Math.max(0.1, 1 - (size * 0.7) / Math.hypot(s.b.x - s.a.x, s.b.y - s.a.y)));
+      head(g, s, size);
+    }
+    g.setLineDash([]);
     g.globalAlpha = 1;
   }
 
   #strength(l) {
     if (this.store.peers.has(this.pointed)) return l.from === this.pointed || l.to === this.pointed ? 1 : 0.14;
+    // In the tree layout the links across the tree would hide it.
+    const across = this.layout.parents.size > ringUpTo && l.state === "up" && !this.layout.isBranch(l.from, l.to);
+    if (this.route.account) return across ? 0.15 : 0.3;
+    if (this.chosen.has(l.from) || this.chosen.has(l.to)) return 1;
     const living = [...this.chosen].some((n) => this.store.peers.get(n)?.alive);
-    return !living || this.chosen.has(l.from) || this.chosen.has(l.to) ? 1 : 0.4;
+    return (living ? 0.4 : 1) * (across ? 0.5 : 1);
   }
 
   #drawParts(g) {
@@ -133,7 +178,8 @@ export class Scene {
       g.globalAlpha = 1;
       g.fillStyle = this.colors.parts[c.part % 6];
       g.beginPath();
-      g.ellipse(c.x, c.y, c.rx, c.ry, 0, 0, 2 * Math.PI);
+      if (c.square) g.roundRect(c.x - c.rx, c.y - c.ry, 2 * c.rx, 2 * c.ry, 14);
+      else g.ellipse(c.x, c.y, c.rx, c.ry, 0, 0, 2 * Math.PI);
       g.fill();
     }
   }
@@ -143,11 +189,14 @@ export class Scene {
     const a = this.layout.places.get(Math.min(from, to));
     const b = this.layout.places.get(Math.max(from, to));
     if (!a || !b || from === to) return null;
-    const s = curve(a, b, this.layout.radius);
-    return from < to ? s : { ...s, a: s.b, b: s.a };
+    // A branch is straight. Any other link of a tree bends far, or it would run through the dots of a row.
+    const aside = !this.layout.parents.size ? undefined : this.layout.isBranch(from, to) ? 0 : 60;
+    const s = curve(a, b, this.layout.radius, aside);
+    return from < to ? s : reverse(s);
   }
 
-  #line(g, how, s, strength) {
+  /** #line draws a link. push says whether messages go along the shape, and whether against it. */
+  #line(g, how, s, strength, push) {
     const c = this.colors;
     const small = this.layout.radius < 9;
     // The more there are, the less each counts: what is at work must stand out from what only waits.
@@ -180,7 +229,7 @@ export class Scene {
     trace(g, s);
     g.setLineDash([]);
     if (how === "dying") cross(g, s, c.dying);
-    else if (!small || how !== "lazy") head(g, s, small ? 4.5 : 7);
+    else if (how === "eager") heads(g, s, push, this.layout.radius < 12 ? 5.5 : 8.5);
   }
 
   /** #drawMoving draws what comes, goes and travels, and says whether there is any. */
@@ -207,7 +256,7 @@ export class Scene {
       g.lineWidth = 1.7 + 2.6 * shine;
       g.lineCap = "round";
       trace(g, s, stiller.matches ? 1 : Math.min(1, age / 260));
-      head(g, s, 7 + 3 * shine);
+      if (l.eager) heads(g, s, l.push, 8.5 + 3 * shine);
     }
     // Those that are no longer new are drawn with the links that rest.
     const aged = fresh < this.#fresh;
@@ -267,6 +316,14 @@ function trace(g, s, part = 1) {
     }
   }
   g.stroke();
+}
+
+const reverse = (s) => ({ ...s, a: s.b, b: s.a });
+
+/** heads draws an arrowhead at each end of a link to which the other end pushes messages. */
+function heads(g, s, push, size) {
+  if (push[0]) head(g, s, size);
+  if (push[1]) head(g, reverse(s), size);
 }
 
 function head(g, s, size) {

@@ -9,13 +9,16 @@ export class Strip {
     this.cells = {};
     this.names = {};
     for (const [k, title] of [
-      ["peers", "peers"], ["links", "links"], ["parts", "parts"], ["last", "last message"], ["copies", "copies"], ["healed", "healed in"],
+      ["peers", "peers"], ["links", "links"], ["parts", "parts"], ["last", "last message"], ["copies", "copies"],
+      ["lost", "lost"], ["expired", "expired"], ["healed", "healed in"],
     ]) {
       const dd = el("dd", { id: "figure-" + k });
       this.cells[k] = dd;
       box.append(el("div", { id: "cell-" + k }, (this.names[k] = el("dt", {}, title)), dd));
     }
-    this.cells.copies.parentElement.title = "copies that a peer receives of each message: 1 is the least";
+    this.cells.copies.parentElement.title = "copies that a peer received of each of the newest messages: 1 is the least";
+    this.cells.lost.parentElement.title = "deliveries that were due, and were not made";
+    this.cells.expired.parentElement.title = "deliveries that were never made, because a cut or a pause lasted longer than the peers keep messages";
     this.cells.healed.parentElement.title = "from the last fault until the mesh was whole again";
     this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took";
   }
@@ -28,15 +31,40 @@ export class Strip {
       set(this.cells[k], String(f[k]));
       set(this.names[k], f[k] === 1 ? k.slice(0, -1) : k);
     }
+    if (f.sides > 1 && f.parts > f.sides) {
+      // A side of the cut is still linking up inside.
+      set(this.cells.parts, String(f.sides));
+      set(this.names.parts, "sides");
+    }
+    for (const k of ["lost", "expired"]) {
+      set(this.cells[k], String(f[k] ?? 0));
+      this.cells[k].parentElement.classList.toggle("bad", f[k] > 0);
+    }
     this.cells.parts.parentElement.classList.toggle("bad", f.parts > 1);
     const cut = f.parts > 1 && store.cut.length > 1;
     this.cells.parts.parentElement.title = !f.meshed ? f.why : cut ? "the network is cut, and each side is a mesh" : "one mesh, and every peer has two neighbors";
     set(this.cells.last, m ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
     this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && m.heard < m.owed);
-    set(this.cells.copies, f.rmr > -1 ? (f.rmr + 1).toFixed(2) : "–");
+    const copies = copiesOf(newestTraced(store)) || f.rmr + 1;
+    set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
     set(this.names.healed, cut ? "each side whole in" : "healed in");
     set(this.cells.healed, span(f.healed_ms));
   }
+}
+
+const recentFor = 3000; // ms before the newest message in which others count as recent
+
+/** newestTraced are the recent messages whose copies are known. A mean since the start would hide a change for minutes. */
+function newestTraced(store) {
+  const traced = [...store.messages.values()].filter((m) => m.traced && m.heard);
+  const newest = Math.max(...traced.map((m) => m.at));
+  return traced.filter((m) => m.at > newest - recentFor);
+}
+
+/** copiesOf is how many copies of these messages a peer received on average; 0 if there are no deliveries. */
+export function copiesOf(messages) {
+  const heard = messages.reduce((sum, m) => sum + m.heard, 0);
+  return heard && 1 + messages.reduce((sum, m) => sum + m.copies, 0) / heard;
 }
 
 /** saidOfFault tells of a fault and how the mesh took it, in a sentence. */

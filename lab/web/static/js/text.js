@@ -44,5 +44,8 @@ export function count(n, thing) {
   return n + " " + (thing.endsWith("y") ? thing.slice(0, -1) + "ies" : thing + "s");
 }
 
+/** ending is what became of a peer that is not known to run. */
+export const ending = (peer) => (peer.out_of_reach ? "out of reach" : ({ kill: "killed", stop: "stopped" }[peer.ended] ?? "ended"));
+
 /** list is numbers as people type them. */
 export const list = (numbers) => numbers.join(", ");

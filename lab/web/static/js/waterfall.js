@@ -1,5 +1,6 @@
 // A trace's spans beneath each other, as bars in time.
 
+import { bar, linear, ruler } from "./axis.js";
 import { el } from "./dom.js";
 import { count, plain, short, span } from "./text.js";
 
@@ -32,16 +33,18 @@ export function waterfall(spans, open) {
   const start = Math.min(...spans.map((s) => s.start_us));
   const end = Math.max(...spans.map((s) => s.end_us), start + 1);
   const rows = tree(spans).slice(0, most);
+  const axis = linear((end - start) / 1000);
+  const ids = new Set(spans.map((s) => s.id));
+  const absent = new Set(spans.map((s) => s.parent).filter((id) => id && !ids.has(id)));
   return [
+    absent.size ? el("p.bad", {}, `The lab does not have ${count(absent.size, "parent span")} of this trace. Times count from the first span that it has.`) : null,
     el("p.dim", {}, `${count(spans.length, "span")} of ${count(new Set(spans.map((s) => s.who)).size, "peer")} in ${span((end - start) / 1000)}` + (spans.length > most ? `; the first ${most}` : "")),
-    el("ol.tree.spans", { "aria-label": "Spans" }, rows.map(([s, depth]) => row(s, depth, start, end, open))),
+    el("div.waterfall.of-spans", {}, ruler(axis), el("ol.tree.spans", { "aria-label": "Spans" }, rows.map(([s, depth]) => row(s, depth, start, axis, open)))),
   ];
 }
 
-function row(s, depth, start, end, open) {
-  const bar = el("span.run." + kind(s) + (s.error ? ".failed" : ""));
-  bar.style.left = (100 * (s.start_us - start)) / (end - start) + "%";
-  bar.style.width = Math.max(0.6, (100 * (s.end_us - s.start_us)) / (end - start)) + "%";
+function row(s, depth, start, axis, open) {
+  const run = bar(axis, (s.start_us - start) / 1000, (s.end_us - start) / 1000, kind(s) + (s.error ? ".failed" : ""));
   const name = el("span.name", {}, short(s.who, 24));
   name.style.paddingLeft = Math.min(depth, 14) * 0.7 + "em";
   const more = el("dl.more", { hidden: true });
@@ -57,7 +60,7 @@ function row(s, depth, start, end, open) {
       },
     },
     name,
-    el("span.lane", {}, bar),
+    el("span.lane", {}, run),
     el("span.took", { title: "when it began" }, "+" + span((s.start_us - start) / 1000)),
     el("span.how", {}, plain(s.name), outcome(s)),
   );
