@@ -29,7 +29,7 @@ func benchTree(links int) *Tree {
 func receiver(eager, lazy int) func() {
 	t := benchTree(1 + eager + lazy)
 	for _, l := range t.links[1+eager:] {
-		l.follows = false
+		l.push.child = false
 	}
 	frame := wire.Frame{Verb: wire.VerbMsg, Msg: wire.Msg{Hops: 1, Seq: 1, Body: bytes.Repeat([]byte("x"), 100)}}
 	now := t.cfg.Started

@@ -74,11 +74,11 @@ const (
 )
 
 // way says how a message came.
-func (l *link) way(a *arrival, o *origin) string {
+func (a *arrival) way(o *origin) string {
 	switch {
-	case a.old, !a.pushed && l.catchUp.Asked > 0:
+	case a.old, !a.unannounced && a.link.catchUp.Asked > 0:
 		return reasonCatchUp
-	case !a.pushed && l == o.from:
+	case !a.unannounced && a.link == o.repair.from:
 		return reasonGraft
 	}
 	return reasonEager
@@ -92,7 +92,7 @@ func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) 
 	t.out.Events = append(t.out.Events, Event{
 		Kind: Processed, Start: t.when(a.at), End: t.when(t.now), Context: a.span,
 		Parent: wire.Context{Trace: a.Context.Trace, Span: cmp.Or(a.Span, a.Context.Span), Sampled: true}, Link: a.Context,
-		Conn: a.link.conn, Origin: a.link.names[a.Number].name, From: a.Seq, Seq: a.Seq, Size: len(a.Body), Hops: a.Hops,
+		Conn: a.link.conn, Origin: a.link.in.names[a.Number].name, From: a.Seq, Seq: a.Seq, Size: len(a.Body), Hops: a.Hops,
 		Outcome: outcome, Reason: reason, Links: links, Delay: a.at - a.published,
 	})
 }

@@ -24,7 +24,7 @@ func (c *talk) lacks(link int, frames ...string) {
 func (c *talk) asks(link int) string {
 	c.t.Helper()
 	for range 2000 {
-		if l := c.tree.history.from; l != nil && int(l.conn) != link {
+		if l := c.tree.backfill.from; l != nil && int(l.conn) != link {
 			c.more(int(l.conn), false)
 		} else if l == nil {
 			c.wait(time.Millisecond)
@@ -107,7 +107,7 @@ func TestHistoryPassesThroughAHole(t *testing.T) {
 	c.want("it pushes up to the hole", "1 MSG a2", "1 FLOOR a.4", "1 MSG a5")
 	c.old(2, 'a', 4, 5*time.Second)
 	c.old(2, 'a', 3, 5*time.Second)
-	if c.wait(ihaveDelay); !c.saw("1 GAP a.0") {
+	if c.wait(ihaveDelayMax); !c.saw("1 GAP a.0") {
 		t.Fatalf("it does not take its FLOOR back: %q", c.said)
 	}
 	c.said = nil
@@ -124,7 +124,7 @@ func TestWhatCameBelowAHoleIsAnnounced(t *testing.T) {
 	c.say(2, "GRAFT a.4")
 	c.wait(graftPatience)
 	c.old(1, 'a', 5, time.Second)
-	if c.wait(ihaveDelay); !c.saw("2 FLOOR a.4") || !c.saw("2 IHAVE a.5") {
+	if c.wait(ihaveDelayMax); !c.saw("2 FLOOR a.4") || !c.saw("2 IHAVE a.5") {
 		t.Errorf("it says %q", c.said)
 	}
 }

@@ -2,65 +2,67 @@ package plumtree
 
 import (
 	"slices"
+	"time"
 
 	"hearsay/peer/journal"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
+// The table of origins.
+//
+//   - It has room for 4,096 ("origins"). The first 512 that each link names get a reserved entry, or seat, up to 2,048 in all. A
+//     full table never forgets those to make room, not even when the link is gone.
+//   - An origin is forgotten after three retention windows of silence, except for its mark, so that no message comes twice. A
+//     neighbor may have received its last message one window after us, and announce it for another. The third is for slow clocks.
+
+const (
+	// maxOrigins is the size of the table. At the limit, a new origin takes the place of one out of roomDraws that have no
+	// seat. Each link gives maxShare seats, all together maxSeated, so that there is always room.
+	maxOrigins = 4096
+	maxSeated  = maxOrigins / 2
+	maxShare   = maxOrigins / 8
+	roomDraws  = 16
+	// sweepEvery is how often expired messages are looked for, at most. Usually it is eight times in a window.
+	sweepEvery = time.Second
+)
+
 // origin is what we know of one publisher.
 type origin struct {
-	// Upto is our mark: every message up to Upto has come, or was given up before a later one came. Only a message moves
-	// it, never a neighbor's word. Slot is its place in every link's views, and its number on every link.
+	// Upto is our mark: every message up to Upto has come, lies in a hole, or was given up. Only a message moves it, never a
+	// neighbor's word. Slot is its place in every link's views, and its number on every link.
 	journal.Origin
-	forgotten  bool
-	taken      int       // messages
-	share      *int      // counts its seat; nil if it has none. It outlives the link whose share it is.
-	by         wire.Conn // that brought message Upto
-	touched    instant   // when Upto last moved
-	rumorSince instant   // when Rumor last grew
-	holeSince  instant   // when a hole last opened, or history last came for one
-	asked      uint64    // the first message that the last graft was for
+	movedAt   instant // when Upto last moved
+	taken     int     // how many messages have moved it
+	seats     *int    // the count of the link that gave it a seat; nil if it has none
+	forgotten bool
 
-	missing
+	repair   repairOrigin
+	backfill backfillOrigin
 }
 
-// after is the number after which we expect l to push the messages of o.
-func (l *link) after(o *origin) uint64 {
-	if o.Upto == 0 {
-		return l.views[o.Slot].skip
-	}
-	return o.Upto
+// table is the state of the table of origins, beside shared.origins.
+type table struct {
+	byName  map[wire.Origin]*origin
+	seated  int     // origins that have a seat
+	sweepAt instant // when to look for what has expired
 }
 
-// originOf is the origin that one of the far side's numbers stands for. It makes an entry if there is none. If the link's
-// share has a seat left, the origin gets it, and stays in the table until it has long been silent.
+// originOf is the origin that one of the far side's numbers stands for. It makes an entry if there is none.
 func (t *Tree) originOf(l *link, number int) *origin {
-	n := &l.names[number]
+	n := &l.in.names[number]
 	if n.origin == nil || n.origin.forgotten {
-		if n.origin = t.byName[n.name]; n.origin == nil {
-			n.origin = t.meet(n.name, n.publisher)
-		}
+		n.origin = t.byName[n.name]
 	}
-	if n.origin.share == nil && *l.seats < maxShare && t.seated < maxSeated {
-		n.origin.share, *l.seats, t.seated = l.seats, *l.seats+1, t.seated+1
+	if n.origin == nil {
+		n.origin = t.meet(n.name, n.publisher)
+	}
+	if n.origin.seats == nil && *l.seats < maxShare && t.seated < maxSeated {
+		n.origin.seats = l.seats
+		*l.seats++
+		t.seated++
 	}
 	return n.origin
-}
-
-// makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
-// come, and of several the one that has been silent for longest. It spares our own if it can.
-func (t *Tree) makeRoom() {
-	var least *origin
-	for i := 0; i < roomDraws || least == nil; i++ {
-		o := t.origins[t.rng.IntN(len(t.origins))]
-		stays := o == t.self || o.share != nil || i < roomDraws && o.Own
-		if !stays && (least == nil || o.taken < least.taken || o.taken == least.taken && o.touched < least.touched) {
-			least = o
-		}
-	}
-	t.stats.Limits["origins"]++
-	t.forget(least)
 }
 
 // meet makes an entry for an origin that we do not know.
@@ -68,7 +70,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	if len(t.origins) >= maxOrigins {
 		t.makeRoom()
 	}
-	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, touched: t.now}
+	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, movedAt: t.now}
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
 		l.views = append(l.views, make([]view, t.log.Slots()-len(l.views))...)
@@ -78,37 +80,54 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	return o
 }
 
+// makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
+// come, and of several the one that has been silent for longest. It spares our own former epochs if it can.
+func (t *Tree) makeRoom() {
+	var least *origin
+	for i := 0; i < roomDraws || least == nil; i++ {
+		o := t.origins[t.rng.IntN(len(t.origins))]
+		if o == t.self || o.seats != nil || i < roomDraws && o.Own {
+			continue
+		}
+		if least == nil || o.taken < least.taken || o.taken == least.taken && o.movedAt < least.movedAt {
+			least = o
+		}
+	}
+	t.stats.Limits["origins"]++
+	t.forget(least)
+}
+
 // forget drops what we know of an origin, its messages too.
 func (t *Tree) forget(o *origin) {
 	t.lose(o, o.Owed(), o.Top().High)
-	if o.share != nil {
-		*o.share--
+	if o.seats != nil {
+		*o.seats--
 		t.seated--
 	}
 	for _, l := range t.links {
-		o.Announced(l.views[o.Slot].has, t.now)
-		l.views[o.Slot] = view{}
+		o.Announced(l.view(o).has, t.now)
+		*l.view(o) = view{}
 	}
-	t.found(o)
+	t.repair.settle(o)
 	o.forgotten = true
 	delete(t.byName, o.ID)
 	t.origins = slices.DeleteFunc(t.origins, func(x *origin) bool { return x == o })
 	t.log.Forget(&o.Origin)
 }
 
-// sweep evicts what has expired and forgets origins that have long been silent. They are remembered for three windows after
-// their last message, so that none comes twice. A neighbor may have received that one window after us, and announce it for
-// another; the third is for slow clocks.
+// sweep evicts what has expired and forgets origins that have long been silent, if that is due.
 func (t *Tree) sweep() {
+	if t.now < t.sweepAt {
+		return
+	}
 	if !planted.On(planted.KeepTooLong) {
 		t.log.Expire(t.now - t.cfg.Retain)
 	}
 	for i := len(t.origins) - 1; i >= 0; i-- {
 		o := t.origins[i]
-		if t.expired(o.RumorAt) || t.outwaited(max(o.rumorSince, o.touched)) {
-			t.lose(o, o.Lacks(o.Rumor, o.RumorAt), o.Rumor)
-		}
-		if o != t.self && !o.waiting && t.now-max(o.touched, o.RumorAt) > 3*t.cfg.Retain {
+		t.repair.expireRumor(o)
+		silentFor := t.now - max(o.movedAt, o.RumorAt)
+		if o != t.self && !t.repair.waitsFor(o) && silentFor > 3*t.cfg.Retain {
 			t.forget(o)
 		}
 	}

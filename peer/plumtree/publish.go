@@ -15,6 +15,21 @@ var (
 	ErrBusy    = errors.New("other peers cannot take more just now")
 )
 
+// A publisher that hears of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
+
+const (
+	// renewEvery is how often a new epoch may begin, since each costs every peer an entry in its table of origins.
+	renewEvery = time.Second
+	// forgeryWindow is how many of our latest messages are compared with copies that come back.
+	forgeryWindow = 512
+)
+
+// epoch is the state of the origin as which we publish.
+type epoch struct {
+	beginsAt instant // when it began, or may begin
+	forged   bool    // a neighbor has messages of it that are not ours
+}
+
 // Publish sends body to every peer, as the next message of this one: number Next of origin Self. Its context is a span in
 // parent's trace if that is valid, or else the first of a trace that follows from its number. Publish refuses rather than
 // drops: with ErrTooLong, or with ErrBusy while some peer cannot take more and before a new epoch may begin.
@@ -23,7 +38,10 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 	if len(body) > wire.MaxBody {
 		return ErrTooLong
 	}
-	if t.now < t.beginsAt || !t.paced(len(body)) {
+	if t.now < t.epoch.beginsAt {
+		return ErrBusy
+	}
+	if !t.handoff.leaving && !t.flow.admit(len(body)) {
 		return ErrBusy
 	}
 	o := t.self
@@ -43,14 +61,14 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 		m.Context = ctx // its span is this hop's, too
 	}
 	t.log.Append(&o.Origin, journal.Entry{Published: t.now, Before: o.Published, Flags: journal.Own}, &m, t.now)
-	o.touched = t.now
-	t.toldSoon()
-	t.due = t.log.End()
+	o.movedAt = t.now
+	t.repair.announce.soon()
+	t.handoff.takeResponsibility()
 	t.stats.Published++
 	if ctx.Sampled {
 		t.out.Events = append(t.out.Events, Event{
 			Kind: Published, Start: t.when(t.now), End: t.when(t.now), Context: ctx, Parent: parent,
-			Origin: o.ID, From: o.Upto, Seq: o.Upto, Size: len(body), Links: t.relays(o, o.Upto),
+			Origin: o.ID, From: o.Upto, Seq: o.Upto, Size: len(body), Links: t.push.relays(o, o.Upto),
 		})
 	}
 	return nil
@@ -62,16 +80,24 @@ func (t *Tree) Next() uint64      { return t.self.Upto + 1 }
 
 // Forged reports whether somebody speaks in our name: a neighbor has messages of ours that we never published. What we say
 // next would be taken for a duplicate, so the caller begins a new epoch with Renew.
-func (t *Tree) Forged() bool { return t.isForged }
+func (t *Tree) Forged() bool { return t.epoch.forged }
 
 // forged reports, and notes, that a mark or message in our name is not ours. When another peer is quicker to use our next
 // number, its message and ours cross on the way, so recent texts are compared. In a former epoch it does no harm.
 func (t *Tree) forged(o *origin, seq uint64, m *wire.Msg) bool {
-	if !o.Own || seq <= o.Upto && (m == nil || o.Upto-seq > rewindSteps || !t.log.Differs(&o.Origin, seq, m.Body)) {
+	if !o.Own {
 		return false
 	}
+	if seq <= o.Upto {
+		recent := m != nil && o.Upto-seq <= forgeryWindow
+		if !recent || !t.log.Differs(&o.Origin, seq, m.Body) {
+			return false
+		}
+	}
 	t.stats.Limits["forged"]++
-	t.isForged = t.isForged || o == t.self
+	if o == t.self {
+		t.epoch.forged = true
+	}
 	return true
 }
 
@@ -80,7 +106,7 @@ func (t *Tree) forged(o *origin, seq uint64, m *wire.Msg) bool {
 // time makes messages late, and takes the place of few.
 func (t *Tree) Renew(now time.Time, self wire.Origin) {
 	t.Advance(now)
-	t.isForged, t.beginsAt = false, max(t.now, t.beginsAt+renewEvery)
+	t.epoch = epoch{beginsAt: max(t.now, t.epoch.beginsAt+renewEvery)}
 	t.self = t.meet(self, t.cfg.Name)
 	t.self.Own = true
 }

@@ -7,103 +7,284 @@ import (
 	"hearsay/peer/wire"
 )
 
-// push sends l what comes next in the log and its far side lacks, up to sliceBytes.
-func (t *Tree) push(l *link) {
-	for left, relayed := sliceBytes, t.stats.Relayed; ; {
-		c, e := t.log.Next(&l.at)
+// push sends messages. Each link has a cursor in the log, so new messages, those that a reconnected neighbor missed, and those
+// that a slow one has yet to take all go the same way.
+//
+//   - A link is eager if it is the parent link of one of its two ends. We say FOLLOW on our parent link. An eager link gets
+//     every message at once, in both directions. A lazy link gets none.
+//   - Nothing is pushed before the far side has told its marks. Then it gets only messages above its mark and above the last
+//     that we sent. So a message never goes back to where it came from.
+//   - Of an origin that the far side does not know, it gets only what was published since it started, and nothing that we got
+//     as history. SKIP comes before the first such message, unless that is number 1.
+//   - If we lack the next message that the far side needs, it gets FLOOR or GAP, and then the later ones.
+//   - A GRAFT has a lazy link pushed all that its far side lacks, of every origin, once. A second GRAFT within half a second
+//     means that the tree is broken, so the link also gets new messages for one second. PRUNE ends both, and a FOLLOW.
+//   - A message that came by a detour is announced before it is pushed. Otherwise the far side would think that the tree works.
+//   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits.
+//   - When we are about to stop, every link is pushed everything.
+type push struct {
+	*shared
+	parent *link // nil if we are the root, or have no link
+	toAll  bool  // lazy links get messages too
+}
+
+// pushLink is the cursor of one link.
+type pushLink struct {
+	child bool // this is the parent link of the far side
+
+	grafted    bool    // the far side asked for what it lacks: it gets messages to the end of the log
+	graftedAt  instant // when it last did
+	graftUntil instant // until when it gets new messages as well
+
+	// at is the cursor. Every message that the far side lacks, and that we keep, is at or after it, unless rewind is set.
+	at       journal.Place
+	rewind   bool    // at is to be set anew
+	rewindAt instant // the earliest time for that
+	passed   bool    // at has passed a message whose turn had not come, and is set anew when it reaches the end of the log
+	pushAt   instant // the earliest time for the next slice
+}
+
+const (
+	// sliceBytes is how much of the log one link gets in one turn.
+	sliceBytes = 64 << 10
+	// skipCost is what it costs of a slice to pass a message over, so that no turn takes long.
+	skipCost = 4
+	// slicePause lies between two slices on a grafted link. Most times the tree brings the same a little later, and the far
+	// side says that it needs no more.
+	slicePause = 4 * time.Millisecond
+	// graftFor is how long a link that was grafted twice within graftAgain goes on with new messages. If the tree works
+	// again, they may be duplicates at peers further on, and we do not notice.
+	graftFor   = time.Second
+	graftAgain = 500 * time.Millisecond
+	// settleFor is how long a cursor waits after the tree has changed, until the far side has told what it got from others.
+	settleFor = 2 * time.Millisecond
+	// rewindSteps is how far a cursor is moved back message by message. One that must go farther begins at the start of the
+	// log, at most once in rewindEvery.
+	rewindSteps = 512
+	rewindEvery = 100 * time.Millisecond
+)
+
+// eager reports whether l carries every message at once.
+func (p *push) eager(l *link) bool {
+	return l == p.parent || l.push.child || l.sender || p.cfg.Flood || p.cfg.SendOnly
+}
+
+// open reports whether l gets messages now.
+func (p *push) open(l *link) bool {
+	return l.ready && !l.sender && (l.push.grafted || p.toAll || p.eager(l))
+}
+
+// brings reports whether the cursor of l will bring the far side the last message of o.
+func (p *push) brings(l *link, o *origin) bool {
+	c := &l.push
+	return (c.grafted || p.eager(l)) && (c.rewind || !o.Last.Before(c.at))
+}
+
+// relays is how many links a message of o will go out on.
+func (p *push) relays(o *origin, seq uint64) (n int) {
+	for _, l := range p.links {
+		if p.open(l) && l.view(o).sent < seq {
+			n++
+		}
+	}
+	return n
+}
+
+// reached is the place before which the far side of l was sent all that it lacked. It is zero if that is not known.
+func (p *push) reached(l *link) journal.Place {
+	if l.push.rewind || l.push.passed {
+		return journal.Place{}
+	}
+	return l.push.at
+}
+
+// backlog is how many bytes of the log l has yet to pass. It is 0 for a link that gets no messages, and for history.
+func (p *push) backlog(l *link) int {
+	c := &l.push
+	moving := p.open(l) && !c.rewind
+	if l.sender || !moving && !p.eager(l) { // a new link of the tree counts before it gets messages
+		return 0
+	}
+	_, next := p.log.Next(&c.at)
+	if next == nil || next.Published < l.since() {
+		return 0
+	}
+	return p.log.Behind(c.at)
+}
+
+func (p *push) linkUp(l *link) {
+	l.push = pushLink{at: p.log.End(), rewind: true, graftedAt: unknown}
+}
+
+func (p *push) linkDown(l *link) {
+	if l == p.parent {
+		p.parent = nil // until the overlay names another
+	}
+}
+
+// setParent makes l the parent link, which may be nil, and returns the former one.
+func (p *push) setParent(l *link) (former *link) {
+	former = p.parent
+	p.parent = l
+	for _, l := range p.links {
+		c := &l.push
+		c.rewind = true
+		if !c.child {
+			c.at = p.log.End() // where a lazy link once stood is no backlog
+			c.rewindAt = max(c.rewindAt, p.now+settleFor)
+		}
+	}
+	return former
+}
+
+// floodFrom prepares a lazy link to be flooded, from a time on.
+func (p *push) floodFrom(l *link, at instant) {
+	l.push.at = p.log.End() // where a lazy link once stood is no backlog
+	l.push.rewind = true
+	l.push.rewindAt = max(l.push.rewindAt, at)
+}
+
+// drain has every link pushed all that its far side lacks, from now on.
+func (p *push) drain() {
+	p.toAll = true
+	for _, l := range p.links {
+		l.push.rewind = true
+		l.push.rewindAt = p.now
+	}
+}
+
+func (p *push) onFollow(l *link) {
+	l.push.child = true
+	l.push.rewind = true
+}
+
+func (p *push) onPrune(l *link) {
+	l.push.child = false
+	l.push.grafted = false
+}
+
+// onGraftMark takes one mark of a GRAFT. It says what the far side has, where we may have that wrong.
+func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
+	l.view(o).sent = seq
+	p.tellIfGone(l, o, seq+1)
+}
+
+func (p *push) onGraft(l *link) {
+	c := &l.push
+	if p.now-c.graftedAt < graftAgain {
+		c.graftUntil = p.now + graftFor
+	}
+	c.grafted = true
+	c.graftedAt = p.now
+	c.rewind = true
+}
+
+// deadline is when the cursor of l can move next.
+func (p *push) deadline(l *link) instant {
+	c := &l.push
+	if l.full || !p.open(l) {
+		return never
+	}
+	if c.rewind {
+		return c.rewindAt
+	}
+	_, next := p.log.Next(&c.at)
+	if next == nil {
+		return never
+	}
+	return max(p.now, c.pushAt)
+}
+
+// advance gives l its turn.
+func (p *push) advance(l *link) {
+	c := &l.push
+	if l.full || !p.open(l) {
+		return
+	}
+	if c.rewind && p.now >= c.rewindAt {
+		p.rewind(l)
+	}
+	if !c.rewind && p.now >= c.pushAt {
+		p.sendSlice(l)
+		p.flush(l)
+	}
+}
+
+// sendSlice sends l what comes next in the log and its far side lacks, up to sliceBytes.
+func (p *push) sendSlice(l *link) {
+	c := &l.push
+	relayedBefore := p.stats.Relayed
+	for left := sliceBytes; ; {
+		chunk, e := p.log.Next(&c.at)
 		if e == nil {
-			l.grafted, l.rewind, l.passed = l.grafted && (l.passed || t.now < l.until), l.passed, false
-			break
+			p.reachEnd(c)
+			return
 		}
 		if left <= 0 {
-			if !t.eager(l) && !t.leaving && t.stats.Relayed > relayed {
-				l.pushAt = t.now + slicePause
-			}
 			break
 		}
-		l.at.Index++
-		left -= t.offer(l, t.log.Of(e), c, e)
+		c.at.Index++
+		left -= p.offer(l, chunk, e)
 	}
-	t.flush(l)
+	if !p.eager(l) && !p.toAll && p.stats.Relayed > relayedBefore {
+		c.pushAt = p.now + slicePause
+	}
 }
 
-// offer sends a message of o from the log if the far side lacks it. It returns what that costs of a slice; to pass a
-// message over costs something, too, so that no turn takes long.
-func (t *Tree) offer(l *link, o *journal.Origin, c *journal.Chunk, e *journal.Entry) (cost int) {
+// reachEnd is called when a cursor is at the end of the log.
+func (p *push) reachEnd(c *pushLink) {
+	if !c.passed && p.now >= c.graftUntil {
+		c.grafted = false
+	}
+	c.rewind = c.passed
+	c.passed = false
+}
+
+// offer sends a message from the log if the far side lacks it. It returns what that costs of a slice.
+func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int) {
+	o := p.log.Of(e)
 	v := &l.views[e.Slot]
 	if o == nil || e.Seq <= v.sent || l.skips(e) {
-		return 4
+		return skipCost
 	}
 	if v.fresh() && e.Seq > 1 {
-		t.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
-	} else if e.Seq != v.sent+1 && !t.tellHole(l, o, e, v.sent+1) { // the one before lies elsewhere in the log
-		l.passed = true
-		return 4
+		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
+	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
+		l.push.passed = true // the one before lies elsewhere in the log
+		return skipCost
 	}
-	if e.Flags&journal.Detour != 0 && v.told < e.Seq { // or the far side would think that the tree works, but slowly
+	if e.Flags&journal.Detour != 0 && v.told < e.Seq {
 		v.told = o.Upto
-		t.send(l, wire.AppendIHave(nil, []wire.Mark{t.mark(l, o, o.Upto)}))
+		p.sendIHave(l, o, o.Upto)
 	}
-	v.sent, v.told = e.Seq, max(v.told, e.Seq)
-	t.tellClock(l)
-	t.mark(l, o, e.Seq)
-	if !l.frames.Add(c, e) {
-		t.flush(l)
-		l.frames.Add(c, e)
-	}
-	t.stats.Relayed++
-	return len(c.Frame(e))
+	v.sent = e.Seq
+	v.told = max(v.told, e.Seq)
+	p.tellClock(l)
+	p.mark(l, o, e.Seq)
+	p.sendMessage(l, chunk, e)
+	p.stats.Relayed++
+	return len(chunk.Frame(e))
 }
 
-// clock is what our own clock shows at x. It began a retention window before we did, so that it has a time for all that is
-// kept.
-func (t *Tree) clock(x instant) time.Duration { return x + t.cfg.Retain + time.Millisecond - 1 }
-
-// mark returns the mark for a message of o. First it tells the far side our number for o, if it does not know it.
-func (t *Tree) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
-	if v := &l.views[o.Slot]; !v.named {
-		v.named = true
-		t.send(l, wire.AppendNamed(nil, wire.Named{Number: o.Slot, Origin: o.ID, Name: o.Name}))
-	}
-	return wire.Mark{Number: o.Slot, Seq: seq}
-}
-
-// tellClock tells the far side our clock, if it was not told lately.
-func (t *Tree) tellClock(l *link) {
-	if t.now-l.clock >= clockEvery {
-		l.clock = t.now
-		t.send(l, wire.AppendClock(nil, t.now+t.cfg.Retain))
-	}
-}
-
-// send sends a small frame, in its place among the messages.
-func (t *Tree) send(l *link, frame []byte) {
-	t.flush(l)
-	t.out.Sends = append(t.out.Sends, Send{l.conn, frame})
-}
-
-// flush sends the messages that offer has gathered.
-func (t *Tree) flush(l *link) {
-	if b := l.frames.Take(); b != nil {
-		t.out.Sends = append(t.out.Sends, Send{l.conn, b})
-	}
-}
-
-// rewindLink puts the cursor of l before everything that the far side lacks.
-func (t *Tree) rewindLink(l *link) {
-	l.at, l.rewind = t.log.End(), false
+// rewind puts the cursor of l before everything that the far side lacks.
+func (p *push) rewind(l *link) {
+	c := &l.push
+	c.at = p.log.End()
+	c.rewind = false
 	steps := 0
-	for _, o := range t.origins {
-		for p, e := range t.log.Back(&o.Origin) {
-			if e.Seq <= l.views[o.Slot].sent || steps == rewindSteps || l.skips(e) {
+	for _, o := range p.origins {
+		for place, e := range p.log.Back(&o.Origin) {
+			if e.Seq <= l.view(o).sent || steps == rewindSteps || l.skips(e) {
 				break
 			}
-			if steps++; p.Before(l.at) {
-				l.at = p
+			steps++
+			if place.Before(c.at) {
+				c.at = place
 			}
 		}
 	}
 	if steps == rewindSteps {
-		l.at, l.rewindAt = journal.Place{}, t.now+rewindEvery
+		c.at = journal.Place{}
+		c.rewindAt = p.now + rewindEvery
 	}
 }

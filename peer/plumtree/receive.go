@@ -8,164 +8,268 @@ import (
 	"hearsay/peer/wire"
 )
 
+// This file passes each frame to the machines that it concerns, and takes messages into the log.
+//
+//   - Any message may be the first that we have of its origin. After that we take the one after our mark, and history that
+//     backfill wants.
+//   - A lower number is a duplicate. A higher one is dropped, unless repair believes that we may go on. It comes again.
+
+// Receive takes a frame from conn; at is when its bytes arrived. It keeps none of the frame's memory. A reason that is not
+// empty says what the far side did that no peer may; the caller closes the link. Frames from a link that is not up are
+// ignored, since they were under way when it went down.
+func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Time) wire.Reason {
+	t.Advance(now)
+	l := t.link(conn)
+	if l == nil {
+		return ""
+	}
+	if !l.in.expects(f) {
+		return wire.ReasonFrame
+	}
+	if t.cfg.SendOnly && !t.concernsSender(l, f) {
+		return ""
+	}
+	switch f.Verb {
+	case wire.VerbOrigin:
+		t.onOrigin(l, f.Control.(*wire.Named))
+	case wire.VerbClock:
+		l.in.clocked = true
+		l.in.offset = min(t.at(at), t.now) - f.Time
+	case wire.VerbMsg:
+		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
+	case wire.VerbIHave:
+		t.onIHave(l, f.Marks)
+	case wire.VerbGraft:
+		for _, m := range f.Marks {
+			t.push.onGraftMark(l, t.originOf(l, m.Number), m.Seq)
+		}
+		t.push.onGraft(l)
+	case wire.VerbFollow:
+		t.push.onFollow(l)
+		t.repair.announce.tellAll(l)
+	case wire.VerbPrune:
+		t.push.onPrune(l)
+		t.repair.announce.afterTreeChange()
+	case wire.VerbGap, wire.VerbSkip, wire.VerbFloor:
+		t.onUpTo(l, f.Verb, f.Marks[0], min(f.Time+l.in.offset, t.now))
+	case wire.VerbHistory:
+		t.backfill.onHistory(l, len(f.Marks) > 0)
+		for _, m := range f.Marks {
+			t.backfill.onHistoryMark(l, t.originOf(l, m.Number), m.Seq)
+		}
+	case wire.VerbOld:
+		l.in.old = true
+		l.in.oldBefore = f.Time + l.in.offset
+	case wire.VerbMore:
+		t.backfill.onMore(l, f.Flag)
+	case wire.VerbDone:
+		t.handoff.onDone(l, f.Flag)
+	case wire.VerbHold:
+		t.flow.onHold(l, f.Hops)
+	default:
+		return wire.ReasonFrame
+	}
+	return ""
+}
+
+func (t *Tree) onOrigin(l *link, n *wire.Named) {
+	l.in.name(n)
+	if o := t.byName[n.Origin]; o != nil {
+		l.view(o).repair.rumor = 0 // it may have forgotten the origin meanwhile
+	}
+}
+
+// onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.
+func (t *Tree) onIHave(l *link, marks []wire.Mark) {
+	for _, m := range marks {
+		o := t.originOf(l, m.Number)
+		if !t.forged(o, m.Seq, nil) {
+			t.backfill.onIHave(l, o, m.Seq)
+			t.repair.onIHave(l, o, m.Seq)
+		}
+	}
+	if len(marks) == 0 && !l.ready {
+		t.onReady(l)
+	}
+}
+
+// onReady is called when the far side of a new link has told its marks.
+func (t *Tree) onReady(l *link) {
+	l.ready = true
+	if planted.On(planted.NoCatchUp) {
+		for _, o := range t.origins {
+			l.view(o).learn(o.Upto)
+		}
+	}
+	t.beginCatchUp(l)
+	if l.sender {
+		t.greetSender(l)
+	}
+	if l == t.push.parent {
+		t.repair.follow(l)
+	}
+	t.backfill.askIn(0)
+}
+
+// onUpTo takes a GAP, FLOOR or SKIP. The frame does not say whether it answers a GRAFT or a HISTORY, so both machines see it.
+func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
+	o := t.originOf(l, m.Number)
+	if t.forged(o, m.Seq, nil) || o.Own {
+		return
+	}
+	t.repair.onRumor(l, o, m.Seq, published, verb != wire.VerbSkip)
+	if verb == wire.VerbSkip {
+		v := l.view(o)
+		v.skip = m.Seq
+		v.skipAt = published
+	} else {
+		said := lack{upto: m.Seq, published: published, gone: verb == wire.VerbGap, goneSince: t.now}
+		t.backfill.onLack(l, o, said)
+		t.repair.onLack(l, o, said)
+	}
+	t.backfill.askIn(0)
+}
+
 // arrival is a message on its way in.
 type arrival struct {
 	*wire.Msg
-	link      *link
-	at        instant // when it arrived
-	published instant
-	pushed    bool         // the far side had not announced it before
-	old       bool         // it comes as history
-	span      wire.Context // this hop's, in the message's trace; zero if that is not recorded
+	link        *link
+	at          instant // when it arrived
+	published   instant
+	unannounced bool         // the far side pushed it without an IHAVE before
+	old         bool         // it comes as history
+	span        wire.Context // this hop's, in the message's trace; zero if that is not recorded
 }
 
 // before is when the previous message of o was published, at the latest. Only the link that brings this one is believed.
 func (a *arrival) before(o *origin) instant {
-	switch v := &a.link.views[o.Slot]; {
+	v := a.link.view(o)
+	previous := a.Seq - 1
+	switch {
 	case a.old:
-		return min(a.link.oldBefore, a.published)
-	case a.Seq-1 == o.Upto:
+		return min(a.link.in.oldBefore, a.published)
+	case previous == o.Upto:
 		return min(o.Published, a.published)
-	case a.Seq-1 == v.floor:
-		return min(max(v.floorAt, o.Published), a.published)
-	case a.Seq-1 == v.skip:
+	case previous == v.repair.lack.upto:
+		return min(max(v.repair.lack.published, o.Published), a.published)
+	case previous == v.skip:
 		return min(v.skipAt, a.published)
 	}
 	return a.published
 }
 
+// jumps reports whether a live message is neither the first of o that we get, nor at most the one after our mark.
+func (a *arrival) jumps(o *origin) bool { return o.Upto > 0 && a.Seq-1 > o.Upto }
+
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number)
-	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.offset, at), old: l.old}
-	l.old = false
+	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.in.offset, at), old: l.in.old}
+	l.in.old = false
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
 	}
 	if o.Own && t.forged(o, m.Seq, m) {
 		return
 	}
-	v := &l.views[o.Slot]
-	a.pushed = m.Seq > v.has && !a.old
-	if a.pushed && m.Seq <= o.asked && t.eager(l) { // the tree works: we grafted too soon
-		t.late.raise(0, t.now)
-	}
+	v := l.view(o)
+	a.unannounced = m.Seq > v.has && !a.old
+	t.repair.onMessage(o, &a)
 	v.learn(m.Seq)
-	switch before := m.Seq - 1; {
+	switch {
 	case a.old:
-		t.onOld(o, &a)
-	case o.Upto > 0 && before > o.Upto && (before > v.floor || !t.believes(l, o)):
-		t.drop(&a, reasonGap) // it comes again, behind what we lack
-		t.miss(o)
+		taken := t.backfill.takes(o, &a)
+		if taken {
+			t.accept(o, &a)
+		}
+		t.backfill.onOld(o, &a, taken)
+	case a.jumps(o) && (m.Seq-1 > v.repair.lack.upto || !t.repair.believes(l, o)):
+		t.drop(&a, reasonGap)
+		t.repair.miss(o)
 	case m.Seq > o.Upto:
 		t.accept(o, &a)
 	default:
 		v.told = max(v.told, m.Seq)
-		t.onDuplicate(o, &a)
+		t.stats.Duplicates++
+		t.processed(&a, Duplicate, "", 0)
+		t.repair.onDuplicate(o, &a)
 	}
 }
 
-// onDuplicate counts a second copy.
-func (t *Tree) onDuplicate(o *origin, a *arrival) {
-	t.stats.Duplicates++
-	if a.Seq < o.Upto && a.published > o.Published { // newer than a later one: our mark may be false
-		o.Rumor = max(o.Rumor, o.Upto)
-		t.toldSoon()
-	}
-	t.processed(a, Duplicate, "", 0)
-	// If one copy came over an eager link, the grafted one is not needed. Two grafted links may be, for other publishers.
-	if by := t.link(o.by); by != nil && by.pulls && !t.eager(by) && t.eager(a.link) {
-		t.prune(by)
-	} else if by != nil && a.link.pulls && !t.eager(a.link) && t.eager(by) {
-		t.prune(a.link)
-	}
-}
-
-// accept takes the next message of an origin, or the one before its first: into the log, from which readers and links get it.
+// accept takes a message into the log, from which readers and links get it.
 func (t *Tree) accept(o *origin, a *arrival) {
-	l, m := a.link, a.Msg
-	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(m.Hops)}
-	if (!a.pushed || !t.eager(l)) && t.now-a.published < graftDelayMax { // not a catch-up, or slow links would be grafted
+	first := o.Upto == 0
+	opensHole := a.jumps(o) && !t.repair.givesUp(a.link, o)
+	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(a.Hops)}
+	if t.repair.isDetour(a) {
 		e.Flags = journal.Detour
 	}
-	begins := o.Upto == 0
-	beyond := !begins && m.Seq-1 > o.Upto && !t.givesUp(l, o)
-	if begins || beyond || a.old {
-		o.holeSince = t.now
+	if a.jumps(o) && !opensHole {
+		t.lose(o, o.Lacks(a.Seq-1, e.Before), a.Seq-1)
 	}
-	if !begins && !beyond {
-		t.lose(o, o.Lacks(m.Seq-1, e.Before), m.Seq-1) // what we pass over does not come any more
+	e.Flags |= t.count(o, a)
+	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
+		e.Flags |= journal.Late
 	}
-	passed := a.old && m.Seq <= o.Early && !t.cfg.History // by readers
+	if planted.On(planted.CorruptResent) && t.now > a.published+time.Second && len(a.Body) > 0 {
+		a.Body[0] ^= 1
+	}
+	relayed := wire.Msg{Time: t.clock(a.published), Hops: a.Hops + 1, Span: a.span.Span, Number: o.Slot, Seq: a.Seq, Context: a.Context, Body: a.Body, Tail: a.Tail}
 	switch {
-	case passed && a.published > time.Second: // more than peers can be wrong about a time
+	case a.old:
+		t.log.Prepend(&o.Origin, e, &relayed, t.now)
+	case opensHole:
+		t.log.AppendBeyond(&o.Origin, e, &relayed, t.now)
+		t.backfill.onHole(o)
+	default:
+		t.log.Append(&o.Origin, e, &relayed, t.now)
+	}
+	if first {
+		t.onFirst(o, a)
+	} else if a.old {
+		return
+	}
+	o.movedAt = t.now
+	o.taken++
+	v := a.link.view(o)
+	v.told = max(v.told, a.Seq)
+	countCatchUp(a, first)
+	t.repair.onMarkMoved(o, a)
+}
+
+// clockError is more than peers can be wrong about the time of a message.
+const clockError = time.Second
+
+// count counts what becomes of a message that we take, and returns the flags that readers need.
+func (t *Tree) count(o *origin, a *arrival) journal.Flags {
+	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
+	givenUp := a.old && o.Upto > 0 && !o.Hole(a.Seq).Awaited
+	switch {
+	case readersPassed && a.published > clockError:
 		t.drop(a, reasonLate)
-	case a.published < t.log.Since, passed, a.old && !begins && !o.Hole(m.Seq).Awaited:
+	case a.published < t.log.Since, readersPassed, givenUp:
 		t.stats.History++
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
-		e.Flags |= journal.Late
 		t.drop(a, reasonExpired)
+		return journal.Late
 	default:
 		t.stats.Delivered++
 		t.stats.Delays.Add(a.at - a.published)
 		if a.span.Sampled {
-			t.processed(a, Delivered, l.way(a, o), t.relays(o, m.Seq))
+			t.processed(a, Delivered, a.way(o), t.push.relays(o, a.Seq))
 		}
 	}
-	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
-		e.Flags |= journal.Late
-	}
-	if planted.On(planted.CorruptResent) && t.now > a.published+time.Second && len(m.Body) > 0 {
-		m.Body[0] ^= 1
-	}
-	relayed := wire.Msg{Time: t.clock(a.published), Hops: m.Hops + 1, Span: a.span.Span, Number: o.Slot, Seq: m.Seq, Context: m.Context, Body: m.Body, Tail: m.Tail}
-	switch {
-	case a.old:
-		t.log.Prepend(&o.Origin, e, &relayed, t.now)
-	case beyond:
-		t.log.AppendBeyond(&o.Origin, e, &relayed, t.now)
-		t.askHistoryIn(0)
-	default:
-		t.log.Append(&o.Origin, e, &relayed, t.now)
-	}
-	if begins {
-		t.begin(o, a)
-	} else if a.old {
-		return
-	}
-	o.by, o.touched, o.since, l.views[o.Slot].told = l.conn, t.now, t.now, max(l.views[o.Slot].told, m.Seq)
-	o.taken++
-	if l.progress = t.now; t.now-a.published > graftDelayMin && !a.old {
-		t.busy = t.now
-	}
-	if !a.pushed && !a.old && l.catchUp.Got < l.catchUp.Asked {
-		l.catchUp.Got++
-	}
-	t.toldSoon()
-	t.found(o)
+	return 0
 }
 
-// begin notes that the first message of an origin has come. The name that comes with it is the publisher's.
-func (t *Tree) begin(o *origin, a *arrival) {
-	o.Name = a.link.names[a.Number].publisher
+// onFirst is called for the first message of an origin that we take. The name that comes with it is the publisher's.
+func (t *Tree) onFirst(o *origin, a *arrival) {
+	o.Name = a.link.in.names[a.Number].publisher
 	for _, l := range t.links {
-		l.views[o.Slot].named = false
+		l.view(o).named = false
 	}
-	if c := &a.link.catchUp; !a.old && a.Seq > 1 {
-		c.Asked -= min(c.Asked, a.Seq-1)
-		t.history.came = t.now
+	t.backfill.onFirst(o, a)
+	if t.repair.offered(o) {
+		t.repair.miss(o)
 	}
-	if t.askHistoryIn(0); t.offered(o) {
-		t.miss(o)
-	}
-}
-
-// relays is how many links a message of o will go out on.
-func (t *Tree) relays(o *origin, seq uint64) (n int) {
-	for _, l := range t.links {
-		if t.pushes(l) && l.views[o.Slot].sent < seq {
-			n++
-		}
-	}
-	return n
 }

@@ -22,7 +22,7 @@ func (t *Tree) SenderUp(now time.Time, conn wire.Conn) {
 func (t *Tree) greetSender(l *link) {
 	var marks []wire.Mark
 	for _, o := range t.origins {
-		if l.views[o.Slot].has > 0 && o.Upto > 0 {
+		if l.view(o).has > 0 && o.Upto > 0 {
 			marks = append(marks, t.mark(l, &o.Origin, o.Upto))
 		}
 	}
@@ -39,7 +39,7 @@ func (t *Tree) concernsSender(l *link, f *wire.Frame) bool {
 		if len(f.Marks) == 0 {
 			return true
 		}
-		f.Marks = slices.DeleteFunc(f.Marks, func(m wire.Mark) bool { return t.byName[l.names[m.Number].name] == nil })
+		f.Marks = slices.DeleteFunc(f.Marks, func(m wire.Mark) bool { return t.byName[l.in.names[m.Number].name] == nil })
 		return len(f.Marks) > 0
 	}
 	return true

@@ -37,13 +37,9 @@ func (t *Tree) Stats() Stats {
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
 	s.Limits["splits"] = t.log.Splintered
 	for _, o := range t.origins {
-		most := o.Lacks(o.Rumor, o.RumorAt)
-		for _, l := range t.links {
-			if o.waiting && l.offers(o) {
-				most = max(most, l.views[o.Slot].has-l.after(o))
-			}
-		}
-		s.Missing, s.Awaited = min(min(s.Missing+most, wire.MaxSeq)+o.Owed(), wire.MaxSeq), min(s.Awaited+t.pending(o), wire.MaxSeq)
+		s.Missing = min(s.Missing+t.repair.missing(o), wire.MaxSeq)
+		s.Missing = min(s.Missing+o.Owed(), wire.MaxSeq)
+		s.Awaited = min(s.Awaited+t.backfill.pending(o), wire.MaxSeq)
 	}
 	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
 	return s
@@ -57,8 +53,8 @@ func (t *Tree) Check() error {
 	if len(t.origins) > maxOrigins {
 		return fmt.Errorf("%d origins, and there may be %d", len(t.origins), maxOrigins)
 	}
-	for _, o := range t.behind {
-		if !o.waiting || o.due == never {
+	for _, o := range t.repair.behind {
+		if !o.repair.waiting || o.repair.due == never {
 			return fmt.Errorf("messages of %s are missing, and nobody will be asked for them", o.ID)
 		}
 	}

@@ -1,8 +1,8 @@
 package plumtree
 
 import (
-	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"hearsay/peer/journal"
@@ -26,66 +26,43 @@ type Config struct {
 	Admit func(now time.Time) bool
 }
 
-// instant is a time as the core keeps it: since this peer started. What is older is negative.
-type instant = time.Duration
-
-const (
-	never   instant = math.MaxInt64 // later than any time
-	unknown instant = -never / 2    // long ago
-)
-
 // Tree is one peer's part in the broadcast. One goroutine owns it.
 //
 // Its driver says what happened, then takes Effects and performs them, and calls Advance at Deadline. Only Effects moves
 // the cursors of links, so it must be called after any of the others.
 type Tree struct {
-	cfg   Config
-	rng   *rand.Rand
-	spans *rand.Rand // names spans; apart from rng, so that whether they are recorded decides nothing
-	now   instant
+	shared
+	table
+	epoch epoch
 
-	log     journal.Log
-	origins []*origin // in the order in which we met them, since that of a map must not reach the wire
-	byName  map[wire.Origin]*origin
-	seated  int // origins that have a seat
-	self    *origin
-	links   []*link // in the order in which they came up
-	way     *link   // leads to the root; nil if there is none
+	push     push
+	repair   repair
+	backfill backfill
+	flow     flow
+	handoff  handoff
 
-	behind []*origin // of which something is missing
-	late   lateness
-	busy   instant // when a message last came that was late
-
-	leaving bool          // we stop once all that comes before due is handed on
-	due     journal.Place // the end of what we are answerable for in the log
-	held    bool          // publishers are held back, since a peer cannot keep up
-	paceAt  instant       // while we are held back, nothing is published before
-
-	shortLived bool   // we stop, and have not run for longRunning
-	heard      uint64 // how many of our own messages some other peer has read
-	confirmed  uint64 // and how many a long-running one has
-	flushing   uint64 // and for how many a caller waits
-
-	isForged bool    // a neighbor has messages of ours that are not ours
-	beginsAt instant // when this epoch began, or may begin
-
-	history history
-	ihaveAt instant // when marks are due
-	lull    instant // how long after a message they are
-	sweepAt instant // when to look for what has expired
-
-	stats Stats
-	out   Effects // since the last call of Effects,
-	given Effects // which returned these
+	given Effects // what the last call of Effects returned
 }
 
 // New returns the state of a peer that has published and heard nothing.
 func New(cfg Config, rng *rand.Rand) *Tree {
 	t := &Tree{
-		cfg: cfg, rng: rng, spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())),
-		log: journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain), history: history{due: never}, ihaveAt: never, lull: lullMin, beginsAt: -renewEvery,
-		byName: map[wire.Origin]*origin{}, stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
+		shared: shared{
+			cfg:   cfg,
+			rng:   rng,
+			spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())),
+			log:   journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain),
+			stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
+		},
+		table: table{byName: map[wire.Origin]*origin{}},
+		epoch: epoch{beginsAt: -renewEvery},
 	}
+	s := &t.shared
+	t.push = push{shared: s}
+	t.repair = repair{shared: s, push: &t.push, announce: announcer{shared: s, push: &t.push, due: never, delay: ihaveDelayMin}}
+	t.backfill = backfill{shared: s, repair: &t.repair, due: never}
+	t.flow = flow{shared: s, push: &t.push}
+	t.handoff = handoff{shared: s, push: &t.push}
 	t.self = t.meet(cfg.Self, cfg.Name)
 	t.self.Own = true
 	if cfg.History {
@@ -97,91 +74,93 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 // Log is what readers on this machine read.
 func (t *Tree) Log() *journal.Log { return &t.log }
 
-// at converts a time; when converts it back.
-func (t *Tree) at(x time.Time) instant   { return x.Sub(t.cfg.Started) }
-func (t *Tree) when(x instant) time.Time { return t.cfg.Started.Add(x) }
-func (t *Tree) jitter(d instant) instant { return instant(t.rng.Int64N(int64(d) + 1)) }
-
-func (t *Tree) expired(published instant) bool { return t.now-published > t.cfg.Retain }
-
 // Advance lets time pass. Effects does what is due then. Every method that is told the time calls it first.
 func (t *Tree) Advance(now time.Time) { t.now = max(t.now, t.at(now)) }
 
-// Receive takes a frame from conn; at is when its bytes arrived. It keeps none of the frame's memory. A reason that is not
-// empty says what the far side did that no peer may; the caller closes the link. Frames from a link that is not up are
-// ignored, since they were under way when it went down.
-func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Time) wire.Reason {
+// LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
+func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
+	l := t.addLink(now, conn, uptime)
+	t.handoff.linkUp(l)
+	t.repair.linkUp(l)
+	if t.cfg.SendOnly { // a far side that takes us for an ordinary peer must not hand its log on to us
+		t.send(l, wire.AppendDone(nil, false))
+	}
+}
+
+func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *link {
+	t.Advance(now)
+	l := &link{
+		conn:    conn,
+		started: t.now - min(uptime, wire.MaxTime),
+		views:   make([]view, t.log.Slots()),
+		seats:   new(int),
+		out:     outbound{clockAt: unknown},
+	}
+	t.links = append(t.links, l)
+	t.push.linkUp(l)
+	t.backfill.linkUp(l)
+	return l
+}
+
+// LinkDown says that a link is down. What it was asked for is asked of others at once.
+func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.Advance(now)
 	l := t.link(conn)
 	if l == nil {
-		return ""
+		return
 	}
-	if !l.expects(f) {
-		return wire.ReasonFrame
+	t.links = slices.DeleteFunc(t.links, func(x *link) bool { return x == l })
+	for _, o := range t.origins {
+		o.Announced(l.view(o).has, t.now) // so that readers are told if those messages never come
 	}
-	if t.cfg.SendOnly && !t.concernsSender(l, f) {
-		return ""
-	}
-	switch f.Verb {
-	case wire.VerbMsg:
-		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
-	case wire.VerbIHave:
-		t.onIHave(l, f.Marks)
-	case wire.VerbGraft:
-		t.onGraft(l, f.Marks)
-	case wire.VerbFollow:
-		l.follows, l.rewind = true, true
-		t.tell(l, true) // or it would push what we have got from others
-	case wire.VerbPrune:
-		l.follows, l.grafted = false, false
-		t.toldWithin(lullMin) // instead of messages
-	case wire.VerbOrigin:
-		c := f.Control.(*wire.Named)
-		l.names = append(l.names, make([]named, max(0, c.Number+1-len(l.names)))...)
-		l.names[c.Number] = named{name: c.Origin, publisher: c.Name}
-		if o := t.byName[c.Origin]; o != nil {
-			l.views[o.Slot].rumor = 0 // it may have forgotten the origin meanwhile
+	t.push.linkDown(l)
+	t.repair.linkDown(l)
+	t.backfill.linkDown(l)
+}
+
+// Follow says that conn leads to the root from now on. If it is zero, there is no link.
+func (t *Tree) Follow(now time.Time, conn wire.Conn) {
+	t.Advance(now)
+	parent := t.link(conn)
+	former := t.push.setParent(parent)
+	t.repair.onNewParent(parent, former)
+}
+
+// floodAfter is how long a lazy link waits before it begins to flood: time for the far side's marks, on a slow LAN too.
+const floodAfter = 100 * time.Millisecond
+
+// SetFlood changes Config.Flood while the peer runs. The tree is kept up during flooding, so it is there when flooding ends.
+// It is meant for all peers at the same time, paused ones too, and so does not let time pass.
+func (t *Tree) SetFlood(now time.Time, on bool) {
+	for _, l := range t.links {
+		if on && l.ready && !t.push.open(l) {
+			t.repair.announce.tellAll(l) // or the far side would push old messages again
+			t.push.floodFrom(l, t.at(now)+floodAfter)
 		}
-	case wire.VerbGap, wire.VerbSkip, wire.VerbFloor:
-		t.onUpTo(l, f.Verb, f.Marks[0], min(f.Time+l.offset, t.now))
-	case wire.VerbHistory:
-		t.onHistory(l, f.Marks)
-	case wire.VerbOld:
-		l.old, l.oldBefore = true, f.Time+l.offset
-	case wire.VerbMore:
-		t.onMore(l, f.Flag)
-	case wire.VerbDone:
-		l.lacksOld = !f.Flag
-		t.confirm(l)
-	case wire.VerbHold:
-		l.holds = min(f.Hops, maxHold)
-	case wire.VerbClock:
-		l.clocked, l.offset = true, min(t.at(at), t.now)-f.Time
-	default:
-		return wire.ReasonFrame
 	}
-	return ""
+	t.cfg.Flood = on
+}
+
+// Full says that what is queued for conn passed the shell's high mark, or has drained below its low mark. It changes no
+// effects, so it may be called while they are being performed.
+func (t *Tree) Full(now time.Time, conn wire.Conn, full bool) {
+	t.Advance(now)
+	if l := t.link(conn); l != nil {
+		l.full = full
+	}
+}
+
+// Eager reports whether conn gets messages, and not only marks.
+func (t *Tree) Eager(conn wire.Conn) bool {
+	l := t.link(conn)
+	return l != nil && t.push.eager(l)
 }
 
 // Deadline is when Advance must be called next.
 func (t *Tree) Deadline() time.Time {
-	d := min(t.history.due, t.sweepAt, t.ihaveAt)
-	for _, o := range t.behind {
-		d = min(d, o.due)
-	}
+	d := min(t.repair.deadline(), t.backfill.due, t.sweepAt)
 	for _, l := range t.links {
-		d = min(d, t.pingAt(l))
-		if l.wantsSlice && !l.full {
-			d = min(d, max(t.now, l.sliceAt))
-		}
-		if l.full || !t.pushes(l) {
-			continue
-		}
-		if l.rewind {
-			d = min(d, l.rewindAt)
-		} else if _, e := t.log.Next(&l.at); e != nil { // it did not get everything in its last turn
-			d = min(d, max(t.now, l.pushAt))
-		}
+		d = min(d, t.push.deadline(l), t.backfill.serveAt(l), t.handoff.pingAt(l))
 	}
 	return t.when(d)
 }
@@ -190,35 +169,20 @@ func (t *Tree) Deadline() time.Time {
 // lacks. While one that is not full is behind, another call returns the next slice. What it returns is good until the next
 // call; the bytes that it refers to are good for ever.
 func (t *Tree) Effects() *Effects {
-	for i := len(t.behind) - 1; i >= 0; i-- { // some are found
-		if o := t.behind[i]; o.due <= t.now {
-			t.onDue(o)
-		}
-	}
-	if t.now >= t.history.due {
-		t.askHistory()
-	}
-	if t.now >= t.sweepAt {
-		t.sweep()
-	}
-	t.tellMarks()
+	t.repair.advance()
+	t.backfill.advance()
+	t.sweep()
+	t.repair.announce.advance()
 	for _, l := range t.links {
-		open := t.pushes(l) && !l.full
-		if open && l.rewind && t.now >= l.rewindAt {
-			t.rewindLink(l)
-		}
-		if open && !l.rewind && t.now >= l.pushAt {
-			t.push(l)
-		}
-		if l.wantsSlice && !l.full && t.now >= l.sliceAt {
-			t.sendHistory(l)
-		}
-		t.measureLag(l)
+		t.push.advance(l)
+		t.backfill.serve(l)
+		t.flow.measure(l)
 	}
-	t.hold()
+	t.flow.advance()
 	t.out, t.given = t.given, t.out
 	clear(t.out.Sends)
 	clear(t.out.Events)
-	t.out.Sends, t.out.Events = t.out.Sends[:0], t.out.Events[:0]
+	t.out.Sends = t.out.Sends[:0]
+	t.out.Events = t.out.Events[:0]
 	return &t.given
 }

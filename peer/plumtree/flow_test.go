@@ -184,7 +184,7 @@ func TestNobodyIsHeldForEver(t *testing.T) {
 		}
 		n.run(20 * time.Second)
 		for _, p := range n.peers {
-			if p.tree.held {
+			if p.tree.flow.held {
 				t.Errorf("seed %d: %s is held back", seed, p.name)
 			}
 		}
@@ -215,7 +215,22 @@ func TestGraftAtTheEndOfALongLog(t *testing.T) {
 	c.say(1, "IHAVE s.200000")
 	c.say(1, "GRAFT s.200000")
 	c.wait(slicePause)
-	if sent := c.tree.Stats().Relayed; sent != 600 || c.tree.held {
-		t.Errorf("%d of 600 messages are sent; publishers are held back: %v", sent, c.tree.held)
+	if sent := c.tree.Stats().Relayed; sent != 600 || c.tree.flow.held {
+		t.Errorf("%d of 600 messages are sent; publishers are held back: %v", sent, c.tree.flow.held)
 	}
+}
+
+// A HOLD goes to all peers of the tree, and stays until all can keep up.
+func TestHold(t *testing.T) {
+	c := newTalk(t, 3)
+	c.hold(1, 7)
+	c.want("it is passed on, with a link less to go, and not back to where it came from", "2 HOLD 6", "3 HOLD 6")
+	c.hold(2, 6)
+	c.want("there is another slow peer, and the first link has not heard of that", "1 HOLD 5")
+	c.hold(1, 0)
+	c.want("one of them can keep up again", "2 HOLD 0", "3 HOLD 5")
+	c.hold(2, 1)
+	c.want("the word goes no further", "1 HOLD 0", "3 HOLD 0")
+	c.hold(2, 0)
+	c.want("all know already")
 }

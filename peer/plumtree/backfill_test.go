@@ -116,7 +116,7 @@ func TestOlderPeerBehindANewcomer(t *testing.T) {
 	c.want("not yet", "2 FLOOR a.3", "2 MSG a4")
 	c.old(1, 'a', 3, 90*time.Second)
 	c.old(1, 'a', 2, 91*time.Second)
-	c.wait(ihaveDelay)
+	c.wait(ihaveDelayMax)
 	c.want("now", "2 FLOOR a.1")
 	c.say(2, "GRAFT a.1")
 	c.want("they come in order", "2 MSG a2", "2 MSG a3", "2 MSG a4")

@@ -1,0 +1,125 @@
+package plumtree
+
+import (
+	"time"
+
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// announcer is the part of repair that tells neighbors what we have.
+//
+//   - A new link is told all our marks, and then an empty IHAVE. All marks are also told before a FOLLOW or a GRAFT, and in
+//     answer to a FOLLOW, or the far side would push what we have got from others.
+//   - Otherwise a link is told only the marks of what its far side lacks and will not be pushed. So these go to lazy links.
+//   - That happens 2 to 3 ms after a message came, and later where the processors are busy.
+//   - If the far side would take our last message of an origin as history, SKIP comes before the IHAVE. If that message has
+//     left our log, we say GAP instead, so that its loss shows.
+//   - A neighbor that was told FLOOR or GAP is told again when our holes change.
+//   - A rumor is a mark above ours that came in a GAP, FLOOR or SKIP. We pass it on as a SKIP, once, to each neighbor that has
+//     some of the origin, but less. So a false mark reaches the publisher.
+type announcer struct {
+	*shared
+	push  *push
+	due   instant // when marks are told next
+	delay instant // how long after a message that is
+}
+
+const (
+	// ihaveDelayMin is how long after a message, or a change of the tree, links are told our marks. Marks matter where a peer
+	// fails in silence, but cost as much as messages. So they wait until those are through.
+	ihaveDelayMin = 2 * time.Millisecond
+	// ihaveLate is how long after their time marks must be told to show that the processors are busy. Then the delay grows.
+	ihaveLate = 2 * time.Millisecond
+	// ihaveDelayMax is the longest that it gets.
+	ihaveDelayMax = 100 * time.Millisecond
+)
+
+// within has marks told within a time.
+func (a *announcer) within(d instant) { a.due = min(a.due, a.now+d) }
+
+// soon has marks told once the tree has had time to bring the messages.
+func (a *announcer) soon() { a.within(a.delay + a.jitter(a.delay/2)) }
+
+// afterTreeChange has marks told in a moment. afterHistory has them told when no more history is likely to follow.
+func (a *announcer) afterTreeChange() { a.within(ihaveDelayMin) }
+func (a *announcer) afterHistory()    { a.within(ihaveDelayMax) }
+
+// advance tells marks if they are due.
+func (a *announcer) advance() {
+	if a.now < a.due {
+		return
+	}
+	if a.now-a.due > ihaveLate {
+		a.delay = min(a.delay+a.delay/4, ihaveDelayMax)
+	} else {
+		a.delay = max(a.delay-a.delay/256, ihaveDelayMin)
+	}
+	a.due = never
+	for _, l := range a.links {
+		if l.full {
+			a.soon()
+		} else {
+			a.tell(l, false)
+		}
+	}
+}
+
+// tellAll tells l every mark of ours that its far side does not know.
+func (a *announcer) tellAll(l *link) { a.tell(l, true) }
+
+func (a *announcer) tell(l *link, all bool) {
+	if l.sender || planted.On(planted.NoMarks) && l.ready || planted.On(planted.NoCatchUp) && all {
+		return
+	}
+	var marks []wire.Mark
+	for _, o := range a.origins {
+		a.tellRumor(l, o)
+		a.tellChangedHoles(l, o)
+		if a.prepareMark(l, o, all) {
+			l.view(o).told = o.Upto
+			marks = append(marks, a.mark(l, &o.Origin, o.Upto))
+		}
+	}
+	a.sendMarks(l, wire.AppendIHave, marks)
+}
+
+// prepareMark reports whether the far side is to be told our mark of o. It sends the SKIP before it, or the GAP instead of it.
+func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
+	v := l.view(o)
+	if v.told >= o.Upto || !all && v.sent >= o.Upto {
+		return false
+	}
+	_, last := a.log.At(o.Last)
+	if last == nil {
+		// A peer that never had the origin is not told of its loss, or peers would remind each other for ever.
+		notDue := o.Published < l.since() || o.taken == 0 && !o.Own
+		if !v.fresh() || !notDue {
+			a.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
+		}
+		return false
+	}
+	if l.skips(last) {
+		a.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
+		return true
+	}
+	return all || !a.push.brings(l, o)
+}
+
+func (a *announcer) tellRumor(l *link, o *origin) {
+	v := l.view(o)
+	if v.sent > 0 && o.Rumor > max(v.sent, v.repair.rumor) {
+		v.repair.rumor = o.Rumor
+		a.tellClock(l)
+		a.send(l, wire.AppendSkip(nil, a.clock(a.now), a.mark(l, &o.Origin, o.Rumor)))
+	}
+}
+
+func (a *announcer) tellChangedHoles(l *link, o *origin) {
+	told := l.view(o).toldHoles
+	if told > 0 && told != o.Changes {
+		lowest := o.Hole(1)
+		a.tellLack(l, &o.Origin, lowest.High, lowest.At)
+		a.tellBelow(l, o, o.Top().High)
+	}
+}

@@ -1,0 +1,406 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// backfill fills holes: the history that a newcomer lacks, and messages that repair went ahead of. A newcomer takes all that
+// its neighbors keep, so every peer can serve every other, and none searches for another.
+//
+// Ask.
+//   - We ask one neighbor at a time, whose link must be 20 ms old. HISTORY names the top of our highest hole of each origin, or
+//     the mark of the SKIP if we have nothing of it. An empty HISTORY then asks for a slice, and another follows each MORE 1.
+//   - The next neighbor is asked when that one says MORE 0, is silent for 1 s, or has had 5 s. One that sent nothing rests
+//     for 200 ms.
+//   - A neighbor is not asked for what it says that it lacks. None is once our log has evicted the message above the hole.
+//   - The message at the top of a hole may have died with its holders. So a neighbor that lacks it announces the next lower one
+//     that it has. We ask for that one once the origin has been silent for 200 ms, since a living publisher would fill the hole
+//     from the top. This splits the hole, at most 32 times for an origin ("splits").
+//   - Neighbors are told DONE 1 when we await no history, and DONE 0 when we do again.
+//
+// Give up. Readers that are due messages in a hole wait for them. We give a hole up, and count what was due as lost:
+//   - when a neighbor said GAP for it a second ago, or two neighbors did. It takes 20 s while another claims to have some of it;
+//   - when it has expired and no history has come for 20 s, or after ten minutes without progress.
+//
+// We still take its messages if they come, but our FLOOR for it becomes a GAP.
+//
+// Serve. A second cursor goes backward through the log. Each request gets 64 KiB, every message after an OLD, and then MORE.
+// Where we lack the next message, we say FLOOR or GAP and send no more of that origin.
+type backfill struct {
+	*shared
+	repair *repair
+
+	from     *link   // the link that is being asked; nil if none is
+	turnEnds instant // when its turn ends
+	last     *link   // the link that was asked last
+	cameAt   instant // when a message last came that opened or narrowed a hole at the start of an origin
+	due      instant // when to ask the next link, or to look at what is awaited
+}
+
+// backfillLink is what backfill knows of one link.
+type backfillLink struct {
+	restsUntil instant // we do not ask it before
+	toldDone   bool    // it knows that we await no history
+
+	at         journal.Place // the cursor that serves it; zero before it begins
+	wantsSlice bool          // it has asked for the next slice
+	sliceAt    instant       // the earliest time for that
+}
+
+// backfillView is what backfill knows of one origin at one neighbor.
+type backfillView struct {
+	lack  lack   // what it has no history of
+	below uint64 // it has this message, by its last IHAVE or OLD, and has not been asked for it since
+	wants uint64 // the next message that it has asked us for
+}
+
+// backfillOrigin is what backfill knows of one origin.
+type backfillOrigin struct {
+	progressAt instant // when a hole last opened, or history last came for one
+}
+
+const (
+	// liveFirst is how long a new link is not asked for history. By then it has pushed the first message of each origin, and
+	// one pass brings the rest in order.
+	liveFirst = 20 * time.Millisecond
+	// historyBytes is the size of a slice. Live messages never wait behind more than one.
+	historyBytes = 64 << 10
+	// historySkipCost is what it costs of a slice to look at a message, so that no turn takes long.
+	historySkipCost = 4
+	// historyPause lies between two slices on one link, so a neighbor gets at most 64 MiB in a second.
+	historyPause = time.Millisecond
+	// historyPatience is how long a neighbor may take to send any history, and historyTurn how long it is asked before the
+	// next one is. Otherwise a liar could keep us busy with its inventions.
+	historyPatience = time.Second
+	historyTurn     = 5 * time.Second
+	// historyRest is how long a neighbor that sent nothing is left alone: tens of round trips.
+	historyRest = 200 * time.Millisecond
+	// holeCheckEvery is how often we look at holes that remain.
+	holeCheckEvery = 200 * time.Millisecond
+	// holeCheckAfter is how soon we do so after history that we had not asked for.
+	holeCheckAfter = 4 * time.Millisecond
+	// splitAfter is how long an origin must be silent before one of its holes is split.
+	splitAfter = 200 * time.Millisecond
+	// holePatience is how long a hole is awaited when one neighbor says that it is gone, and holeClaimPatience when another
+	// says that it has some of it.
+	holePatience      = time.Second
+	holeClaimPatience = 20 * time.Second
+)
+
+// askIn has the next link asked within a time, unless one is being asked.
+func (b *backfill) askIn(d instant) {
+	if b.from == nil {
+		b.due = min(b.due, b.now+d)
+	}
+}
+
+// pending is how many messages of history may still come of o, at most.
+func (b *backfill) pending(o *origin) uint64 {
+	n := o.Pending()
+	if o.Upto > 0 {
+		return n
+	}
+	for _, l := range b.links {
+		v := l.view(o)
+		lacks := v.backfill.lack.upto
+		if v.skip > lacks && !b.expired(v.skipAt) {
+			n = max(n, v.skip-lacks)
+		}
+	}
+	return n
+}
+
+func (b *backfill) linkUp(l *link) { l.backfill.restsUntil = b.now + liveFirst }
+
+func (b *backfill) linkDown(l *link) {
+	if l == b.from {
+		b.endTurn()
+	}
+}
+
+func (b *backfill) endTurn() {
+	b.from = nil
+	b.due = b.now
+}
+
+// onIHave takes one mark of an IHAVE.
+func (b *backfill) onIHave(l *link, o *origin, seq uint64) { l.view(o).backfill.below = seq }
+
+// onLack takes a GAP or FLOOR.
+func (b *backfill) onLack(l *link, o *origin, said lack) {
+	l.view(o).backfill.lack.update(said, o.Upto)
+}
+
+// onFirst is called for the first message of an origin that we take.
+func (b *backfill) onFirst(o *origin, a *arrival) {
+	if !a.old && a.Seq > 1 {
+		b.cameAt = b.now
+	}
+	b.onHole(o)
+}
+
+// onHole is called when o may have got a hole.
+func (b *backfill) onHole(o *origin) {
+	o.backfill.progressAt = b.now
+	b.askIn(0)
+}
+
+// advance asks the next link that may have history for us, if that is due. A link that is being asked has not answered in time.
+func (b *backfill) advance() {
+	if b.now < b.due {
+		return
+	}
+	b.from = nil
+	b.due = never
+	if b.cfg.SendOnly {
+		return
+	}
+	done := b.reviewHoles()
+	b.log.Settle()
+	for _, l := range b.links {
+		if l.ready && l.backfill.toldDone != done {
+			l.backfill.toldDone = done
+			b.send(l, wire.AppendDone(nil, done))
+		}
+	}
+	b.nextLink(b.last, b.ask)
+}
+
+// reviewHoles gives up the holes that no longer come, and reports whether we await no history.
+func (b *backfill) reviewHoles() (done bool) {
+	done = true
+	for _, o := range b.origins {
+		for h := range o.Awaited {
+			if b.hopeless(o, h) {
+				b.lose(o, o.GiveUp(h), h.High)
+				b.repair.announce.soon()
+			}
+		}
+		if b.pending(o) > 0 || o.Upto == 0 && b.repair.waitsFor(o) {
+			done = false
+		}
+		// A GAP may be a lie, so we go on asking for the highest hole, as long as the log can take it.
+		if !done || b.log.Wants(&o.Origin, o.Upto) > 0 {
+			b.askIn(holeCheckEvery)
+		}
+	}
+	return done
+}
+
+// hopeless reports whether readers should go on without the messages of a hole.
+func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
+	switch {
+	case b.outwaited(o.backfill.progressAt):
+		return true
+	case b.log.Wants(&o.Origin, h.High) == 0:
+		return true
+	case b.expired(h.At) && b.now-b.cameAt >= holeClaimPatience:
+		return true
+	}
+	return b.anyView(o, func(v *view) bool { return b.believes(v, o, h) })
+}
+
+// believes reports whether a neighbor says that a hole is gone, and we believe it.
+func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
+	said := &v.backfill.lack
+	if !said.gone || said.upto < h.High {
+		return false
+	}
+	waited := b.now - max(said.goneSince, b.cameAt)
+	claims := func(other *view) bool { return min(other.has, h.High) > max(other.backfill.lack.upto, h.Low) }
+	if b.anyView(o, claims) {
+		return waited >= holeClaimPatience
+	}
+	agrees := func(other *view) bool {
+		return other != v && other.backfill.lack.gone && other.backfill.lack.upto > h.Low
+	}
+	return waited >= holePatience || b.anyView(o, agrees)
+}
+
+// splits reports whether message seq may come from anywhere in its hole.
+func (b *backfill) splits(o *origin, seq uint64) bool {
+	return o.Hole(seq).Awaited && b.now-o.movedAt >= splitAfter
+}
+
+// ask asks l for the history that it may have, and reports whether it did.
+func (b *backfill) ask(l *link) bool {
+	if b.now < l.backfill.restsUntil {
+		b.askIn(l.backfill.restsUntil - b.now)
+		return false
+	}
+	var marks []wire.Mark
+	for _, o := range b.origins {
+		seq := b.wantedFrom(l, o)
+		if seq > 0 {
+			marks = append(marks, b.mark(l, &o.Origin, seq))
+		}
+	}
+	if len(marks) == 0 || planted.On(planted.NoHistory) {
+		return false
+	}
+	b.sendMarks(l, wire.AppendHistory, marks)
+	b.send(l, wire.AppendHistory(nil, nil))
+	b.from = l
+	b.last = l
+	b.turnEnds = b.now + historyTurn
+	b.due = b.now + historyPatience
+	l.backfill.restsUntil = b.now + historyRest // unless it brings something
+	return true
+}
+
+// wantedFrom returns the newest message of o to ask l for, or 0.
+func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
+	v := l.view(o)
+	if l.sender && v.has == 0 {
+		return 0
+	}
+	below := b.log.Wants(&o.Origin, v.backfill.below)
+	if b.splits(o, below) {
+		v.backfill.below = 0
+		return below
+	}
+	lacks := v.backfill.lack.upto
+	top := b.log.Wants(&o.Origin, o.Upto)
+	if top > lacks {
+		return top
+	}
+	nonePushed := o.Upto == 0 && v.has <= v.skip
+	if nonePushed && lacks < v.has && !b.expired(v.skipAt) {
+		return v.has
+	}
+	return 0
+}
+
+// takes reports whether we take a message that comes as history: the first of its origin, the top of a hole, or one that may
+// split a hole.
+func (b *backfill) takes(o *origin, a *arrival) bool {
+	if b.expired(a.published) {
+		return false
+	}
+	if o.Upto == 0 {
+		return true
+	}
+	return b.log.Wants(&o.Origin, a.Seq) == a.Seq && (a.Seq == o.Hole(a.Seq).High || b.splits(o, a.Seq))
+}
+
+// onOld is called after a message has come as history, whether it was taken or not ("history").
+func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
+	l := a.link
+	l.view(o).backfill.below = a.Seq
+	if taken {
+		b.cameAt = b.now
+		o.backfill.progressAt = b.now
+		l.backfill.restsUntil = 0
+		b.repair.announce.afterHistory()
+	} else {
+		b.stats.Limits["history"]++
+	}
+	if l != b.from {
+		b.askIn(holeCheckAfter)
+		return
+	}
+	if !taken { // it has to be told anew what we want
+		b.turnEnds = min(b.turnEnds, b.now)
+	}
+	b.due = min(b.now, b.turnEnds) + historyPatience
+}
+
+// onMore asks for the next slice, if there is one and the link's turn goes on.
+func (b *backfill) onMore(l *link, more bool) {
+	if l != b.from {
+		return
+	}
+	if !more || b.now >= b.turnEnds {
+		b.endTurn()
+		return
+	}
+	b.due = b.now + historyPatience
+	b.send(l, wire.AppendHistory(nil, nil))
+}
+
+// onHistory takes a HISTORY frame, before its marks. One without marks asks for a slice, and one with marks begins anew.
+func (b *backfill) onHistory(l *link, hasMarks bool) {
+	c := &l.backfill
+	c.wantsSlice = !hasMarks
+	if hasMarks && c.at != (journal.Place{}) {
+		c.at = journal.Place{}
+		for i := range l.views {
+			l.views[i].backfill.wants = 0
+		}
+	}
+}
+
+// onHistoryMark takes one mark of a HISTORY frame.
+func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
+	b.tellBelow(l, o, seq)
+	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // told of that, it would graft in vain
+	if seq <= o.Upto && !inLowerHole {
+		l.view(o).backfill.wants = seq
+		b.tellIfGone(l, o, seq)
+	}
+}
+
+// serveAt is when l gets its next slice.
+func (b *backfill) serveAt(l *link) instant {
+	if !l.backfill.wantsSlice || l.full {
+		return never
+	}
+	return max(b.now, l.backfill.sliceAt)
+}
+
+// serve sends l a slice of the history that its far side wants, if that is due.
+func (b *backfill) serve(l *link) {
+	if b.now < b.serveAt(l) {
+		return
+	}
+	c := &l.backfill
+	c.wantsSlice = false
+	c.sliceAt = b.now + historyPause
+	if c.at == (journal.Place{}) {
+		c.at = b.log.End()
+	}
+	var slice []byte
+	more := slices.ContainsFunc(l.views, func(v view) bool { return v.backfill.wants > 0 })
+	for left := historyBytes; more && left > len(slice); left -= historySkipCost {
+		chunk, e := b.log.Previous(&c.at)
+		if e == nil {
+			more = false
+			break
+		}
+		slice = b.appendOld(slice, l, chunk, e)
+	}
+	b.send(l, wire.AppendMore(slice, more))
+}
+
+// appendOld adds a message to a slice if it is the next that the far side wants.
+func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *journal.Entry) []byte {
+	o := b.log.Of(e)
+	v := &l.views[e.Slot]
+	wants := &v.backfill.wants
+	if o == nil || *wants == 0 || e.Seq < *wants {
+		return slice
+	}
+	if b.expired(e.Published) {
+		b.sendUpTo(l, wire.AppendGap, o, e.Seq, e.Published)
+		*wants = 0
+		return slice
+	}
+	if e.Seq == *wants {
+		b.tellClock(l)
+		b.mark(l, o, e.Seq)
+		slice = wire.AppendOld(slice, b.clock(e.Before))
+		slice = append(slice, chunk.Frame(e)...)
+		b.stats.Relayed++
+		v.sent = max(v.sent, e.Seq)
+		*wants = e.Seq - 1
+	}
+	if *wants > 0 && b.tellHole(l, o, e, *wants) {
+		*wants = 0
+	}
+	return slice
+}

@@ -1,0 +1,123 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// This file writes the frames that more than one machine sends.
+//
+//   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame with a TIME.
+//   - If the far side needs messages that we lack, we say FLOOR while backfill may still bring them, and GAP otherwise.
+
+// clockEvery is how often a busy link is told our clock. Between two frames clocks hardly drift.
+const clockEvery = 100 * time.Millisecond
+
+// outbound is what we need to write frames to a far side.
+type outbound struct {
+	clockAt  instant        // when it was last told our clock
+	messages journal.Frames // about to be sent: those that lie side by side in the log go as one piece
+}
+
+// clock is what our own clock shows at x. It began a retention window before we did, so that it has a time for all that is
+// kept.
+func (s *shared) clock(x instant) time.Duration { return x + s.cfg.Retain + time.Millisecond - 1 }
+
+// tellClock tells the far side our clock, if it was not told lately.
+func (s *shared) tellClock(l *link) {
+	if s.now-l.out.clockAt >= clockEvery {
+		l.out.clockAt = s.now
+		s.send(l, wire.AppendClock(nil, s.now+s.cfg.Retain))
+	}
+}
+
+// mark returns the mark for a message of o. First it tells the far side our number for o, if it does not know it.
+func (s *shared) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
+	v := &l.views[o.Slot]
+	if !v.named {
+		v.named = true
+		s.send(l, wire.AppendNamed(nil, wire.Named{Number: o.Slot, Origin: o.ID, Name: o.Name}))
+	}
+	return wire.Mark{Number: o.Slot, Seq: seq}
+}
+
+// send sends a small frame, in its place among the messages.
+func (s *shared) send(l *link, frame []byte) {
+	s.flush(l)
+	s.out.Sends = append(s.out.Sends, Send{l.conn, frame})
+}
+
+// sendMessage sends a message from the log, at the next flush.
+func (s *shared) sendMessage(l *link, c *journal.Chunk, e *journal.Entry) {
+	if !l.out.messages.Add(c, e) {
+		s.flush(l)
+		l.out.messages.Add(c, e)
+	}
+}
+
+// flush sends the messages that sendMessage has gathered.
+func (s *shared) flush(l *link) {
+	frames := l.out.messages.Take()
+	if frames != nil {
+		s.out.Sends = append(s.out.Sends, Send{l.conn, frames})
+	}
+}
+
+// sendMarks sends as many frames of one kind as the marks need.
+func (s *shared) sendMarks(l *link, write func([]byte, []wire.Mark) []byte, marks []wire.Mark) {
+	for list := range slices.Chunk(marks, wire.MaxMarks) {
+		s.send(l, write(nil, list))
+	}
+}
+
+// sendIHave announces one message of o.
+func (s *shared) sendIHave(l *link, o *journal.Origin, seq uint64) {
+	s.send(l, wire.AppendIHave(nil, []wire.Mark{s.mark(l, o, seq)}))
+}
+
+// sendUpTo sends a GAP, FLOOR or SKIP for all messages up to seq, which was published at the given time.
+func (s *shared) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []byte, o *journal.Origin, seq uint64, published instant) {
+	s.tellClock(l)
+	v := &l.views[o.Slot]
+	v.told = max(v.told, seq)
+	s.send(l, write(nil, s.clock(published), s.mark(l, o, seq)))
+}
+
+// tellLack tells the far side that we lack the messages up to seq. When our holes change, repair tells it again.
+func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published instant) {
+	write := wire.AppendGap
+	if o.Hole(seq).Awaited {
+		write = wire.AppendFloor
+	}
+	l.views[o.Slot].toldHoles = o.Changes
+	s.sendUpTo(l, write, o, seq, published)
+}
+
+// tellHole tells the far side that we lack the messages before e, if message next is among them. It reports whether it is.
+func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint64) bool {
+	_, before := s.log.At(e.Prev)
+	if before != nil && before.Seq >= next {
+		return false
+	}
+	s.tellLack(l, o, e.Seq-1, e.Before)
+	return true
+}
+
+// tellIfGone says GAP if the far side asks for a message that we had, and we keep none of that origin any more.
+func (s *shared) tellIfGone(l *link, o *origin, seq uint64) {
+	_, last := s.log.At(o.Last)
+	if last == nil && seq <= o.Upto {
+		s.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
+	}
+}
+
+// tellBelow announces the next lower message of o that we have, if we lack message seq.
+func (s *shared) tellBelow(l *link, o *origin, seq uint64) {
+	had := o.Had(seq)
+	if 0 < had && had < seq {
+		s.sendIHave(l, &o.Origin, had)
+	}
+}
