@@ -133,7 +133,7 @@ func TestCompose(t *testing.T) {
 // The variables that compose.yaml names move the pages, and what ends by itself is started again.
 func TestComposeSettings(t *testing.T) {
 	t.Parallel()
-	needCommand(t, ".ci/offline/build gets it", "docker", "compose", "version")
+	needCompose(t)
 	c := command{env: []string{"LAB_PORT=17700", "JAEGER_PORT=26686", "PROMETHEUS_PORT=19090"}}
 	var project struct {
 		Services map[string]struct {
@@ -165,7 +165,7 @@ func TestComposeSettings(t *testing.T) {
 // composeProject returns what makes a compose command for a project of these files, which ends with the test.
 func composeProject(t *testing.T, name string, files ...string) (c command, compose []string) {
 	t.Helper()
-	needCommand(t, ".ci/offline/build gets it", "docker", "compose", "version")
+	needComposeImages(t)
 	sweep(t)
 	c = command{env: []string{"PEER_IMAGE=" + peer.image(t), "LAB_IMAGE=" + lab.image(t)}}
 	compose = []string{"compose", "--project-name", name}
