@@ -87,7 +87,8 @@ func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown in
 		if own.Published != uint64(b.Published) {
 			disagree("published", own.Published, b.Published)
 		}
-		if own.Delivered != uint64(b.Delivered) {
+		// An unexpected delivery has its own figure. The peer may have counted it, if it took an old message for a new one.
+		if own.Delivered < uint64(b.Delivered) || own.Delivered > uint64(b.Delivered+b.Unexpected) {
 			disagree("delivered", own.Delivered, b.Delivered)
 		}
 		if own.Lost > uint64(b.Lacking+b.Excused+unknown) {

@@ -223,3 +223,19 @@ func TestACutIsDrawnWithItsSides(t *testing.T) {
 		t.Error("no side ever fell apart, so this proves nothing: choose other seeds")
 	}
 }
+
+// A restarted peer can deliver a message of its earlier run, or one that a lossy network made look newer than its start.
+func TestCountersAgreeAfterRestarts(t *testing.T) {
+	sc := mustParse(t, `
+name: a
+peers: 6
+steps: [wait: meshed, send, restart: all, sleep: 900ms, loss: 20%, sleep: 4s, restart: any, sleep: 4s, restart: any, sleep: 2500ms]
+expect: [duplicated: 0]
+`)
+	for seed := uint64(1); seed <= 4; seed++ {
+		v := mustRun(t, sc, newEngine(t, sc, seed)).Verdict
+		if !v.OK || v.Counters.Peers != 6 {
+			t.Errorf("seed %d: %+v", seed, v.Expectations)
+		}
+	}
+}

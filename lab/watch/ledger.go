@@ -196,6 +196,7 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 	}
 	if why := m.unexpected(p, at, msg, e); why != "" {
 		m.measures.unexpected++
+		p.unexpected++
 		m.note(Event{At: e.At, Kind: kindUnexpected, Peer: e.Peer, Text: "delivered " + quantity.Quote(e.Message.Text, 40) + ", " + why})
 		return
 	}

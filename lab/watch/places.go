@@ -10,17 +10,18 @@ import (
 
 type place struct {
 	fleet.Peer
-	seen      bool // the fleet told of it, in Peers or by an event
-	runs      []run
-	pauses    timeline[bool]
-	ends      map[string]*end // its links, by the far peer's ID
-	lost      ring[lostLink]
-	root      string // that it follows
-	said      status
-	seqs      map[string]heardSeq // by origin: what it delivered last
-	holds     uint64              // messages that the present run said or delivered
-	counters  Counters            // of the present run
-	forgotten arrears             // likewise
+	seen       bool // the fleet told of it, in Peers or by an event
+	runs       []run
+	pauses     timeline[bool]
+	ends       map[string]*end // its links, by the far peer's ID
+	lost       ring[lostLink]
+	root       string // that it follows
+	said       status
+	seqs       map[string]heardSeq // by origin: what it delivered last
+	holds      uint64              // messages that the present run said or delivered
+	counters   Counters            // of the present run
+	forgotten  arrears             // likewise
+	unexpected int                 // deliveries of the present run that should not have been made
 
 	shielded  bool // it was started so that it cannot be dialled
 	unreached bool // a peer dialled it back, and it did not answer
@@ -157,6 +158,7 @@ func (m *Model) started(p *place, number int, at time.Time) {
 	p.ID, p.Addr, p.root, p.said, p.holds, p.counters, p.unreached = "", "", "", status{}, 0, Counters{}, false
 	p.OutOfReach = false
 	p.forgotten = arrears{}
+	p.unexpected = 0
 	clear(p.seqs)
 	if at.After(m.measures.startedAt) {
 		m.measures.startedAt = at

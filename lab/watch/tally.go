@@ -48,12 +48,13 @@ func later(a, b time.Time) time.Time {
 
 // Balance is the lab's count for the present run of one peer. The peer's own counters must agree with it.
 type Balance struct {
-	Peer      int
-	Published int
-	Delivered int
-	Lacking   int // messages that the figures count as lost, expired or pending at this peer
-	Skipped   int // those that it lacks between two that it delivered of the same publisher: it must know of them
-	Excused   int // other messages that it lacks: they are older than its run, or died with their publisher
+	Peer       int
+	Published  int
+	Delivered  int
+	Unexpected int // further deliveries, which should not have been made
+	Lacking    int // messages that the figures count as lost, expired or pending at this peer
+	Skipped    int // those that it lacks between two that it delivered of the same publisher: it must know of them
+	Excused    int // other messages that it lacks: they are older than its run, or died with their publisher
 }
 
 // Balances returns one for each peer that is running, from the messages that are remembered.
@@ -65,14 +66,15 @@ func (m *Model) Balances() []Balance {
 			continue
 		}
 		_, seq, err := wire.ParseMessageID(msg.id)
-		m.stand(msg, func(p *place, r *run, what standing) {
+		m.stand(msg, func(p *place, _ *run, what standing) {
 			b := &all[p.Number-1]
+			present := runRef{p.Number, p.Run}
+			// A message from the instant of a restart can be at both runs, of which stand tells of one.
+			h := msg.hopTo(present)
 			switch {
-			case msg.origin == runRef{p.Number, p.Run}:
+			case msg.origin == present:
 				b.Published++
-			case r != p.current():
-				b.Excused++
-			case what == hasIt, what == hasExtra:
+			case h != nil && h.delivery() && (h.event || !m.cfg.Own):
 				b.Delivered++
 				if err == nil { // peers of another system do not number their messages
 					s := stream{msg.origin, p.Number}
@@ -90,6 +92,7 @@ func (m *Model) Balances() []Balance {
 	}
 	for i := range all {
 		all[i].Peer = i + 1
+		all[i].Unexpected = m.places[i].unexpected
 	}
 	return slices.DeleteFunc(all, func(b Balance) bool { return !m.known(b.Peer).running() })
 }
