@@ -131,6 +131,7 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		m.wake(now)
 	}
 	linked := m.overlay.Alive(now, conn)
+	m.tree.Reading(now, conn, len(b))
 	f := &m.frame
 	for used < len(b) {
 		n, err := wire.Decode(b[used:], f)

@@ -1,6 +1,7 @@
 package plumtree
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/peer/planted"
@@ -12,7 +13,11 @@ import (
 //   - A new link is told all our marks, and then an empty IHAVE. All marks are also told before a FOLLOW or a GRAFT, and in
 //     answer to a FOLLOW, or the far side would push what we have got from others.
 //   - Otherwise a link is told only the marks of what its far side lacks and will not be pushed. So these go to lazy links.
-//   - That happens 2 to 3 ms after a message came, and later where the processors are busy.
+//   - That happens 2 to 3 ms after a lone message came, and later where the processors are busy.
+//   - Messages of one origin that come within 50 ms of each other are a stream. Its marks are told only every 100 ms, since an
+//     IHAVE costs as much as a message. Instead the peer that misses a message speaks up: when the next one is overdue, by half
+//     of the usual pause and 2 ms, it tells its mark on all lazy links, even if they know it. That ends the stream.
+//   - An IHAVE that is behind our mark is answered at once with the marks that the far side lacks.
 //   - If the far side would take our last message of an origin as history, SKIP comes before the IHAVE. If that message has
 //     left our log, we say GAP instead, so that its loss shows.
 //   - A neighbor that was told FLOOR or GAP is told again when our holes change.
@@ -20,9 +25,17 @@ import (
 //     some of the origin, but less. So a false mark reaches the publisher.
 type announcer struct {
 	*shared
-	push  *push
-	due   instant // when marks are told next
-	delay instant // how long after a message that is
+	push    *push
+	due     instant   // when marks are told next
+	delay   instant   // how long after a lone message that is
+	streams []*origin // of which the next message is expected
+}
+
+// stream is the pace of an origin's messages.
+type stream struct {
+	running   bool    // the origin is in announcer.streams
+	pause     instant // the longest pause between its recent messages
+	overdueAt instant // when the next one is overdue
 }
 
 const (
@@ -33,6 +46,10 @@ const (
 	ihaveLate = 2 * time.Millisecond
 	// ihaveDelayMax is the longest that it gets.
 	ihaveDelayMax = 100 * time.Millisecond
+	// streamPause is the longest pause within a stream. With longer ones, marks every ihaveDelayMax would save little.
+	streamPause = ihaveDelayMax / 2
+	// maxStreams bounds the streams, which each turn looks through ("streams"). Further origins have lone messages.
+	maxStreams = 128
 )
 
 // within has marks told within a time.
@@ -45,8 +62,87 @@ func (a *announcer) soon() { a.within(a.delay + a.jitter(a.delay/2)) }
 func (a *announcer) afterTreeChange() { a.within(ihaveDelayMin) }
 func (a *announcer) afterHistory()    { a.within(ihaveDelayMax) }
 
+// onMessage is called when a message has moved our mark of o, before o.movedAt is set. It is direct if the tree brought it.
+func (a *announcer) onMessage(o *origin, direct bool) {
+	s := &o.repair.stream
+	pause := a.now - o.movedAt
+	if pause == 0 && s.running {
+		return // it came in one piece with the one before
+	}
+	if o.Upto <= 1 || pause > streamPause {
+		s.pause = 0
+		a.soon()
+		return
+	}
+	last := a.now
+	if direct || s.pause == 0 {
+		s.pause = max(pause, s.pause-s.pause/8)
+	} else { // it was held up, which says nothing about the next one
+		last = max(o.Published, a.now-s.pause)
+	}
+	s.overdueAt = last + s.pause + s.pause/2 + a.delay
+	if s.running {
+		a.within(ihaveDelayMax)
+		return
+	}
+	a.soon()
+	if len(a.streams) == maxStreams {
+		a.stats.Limits["streams"]++
+		return
+	}
+	s.running = true
+	a.streams = append(a.streams, o)
+}
+
+// onBehind is called when an IHAVE of l has a mark below ours.
+func (a *announcer) onBehind(l *link) {
+	if l.ready && !l.full && a.now >= l.repair.answerAt {
+		l.repair.answerAt = a.now + a.delay // or two peers would answer each other for as long as messages flow
+		a.tell(l, false)
+	}
+}
+
+func (a *announcer) deadline() instant {
+	d := a.due
+	for _, o := range a.streams {
+		d = min(d, o.repair.stream.overdueAt)
+	}
+	return d
+}
+
+// endOverdueStreams tells lazy links the marks of the streams whose next message is overdue.
+func (a *announcer) endOverdueStreams() {
+	var overdue []*origin
+	a.streams = slices.DeleteFunc(a.streams, func(o *origin) bool {
+		s := &o.repair.stream
+		s.running = a.now < s.overdueAt && !o.forgotten
+		if !s.running && !o.forgotten {
+			overdue = append(overdue, o)
+		}
+		return !s.running
+	})
+	if len(overdue) == 0 || planted.On(planted.NoMarks) {
+		return
+	}
+	for _, l := range a.links {
+		if !l.ready || l.full || a.push.eager(l) {
+			continue
+		}
+		var marks []wire.Mark
+		for _, o := range overdue {
+			v := l.view(o)
+			if a.prepareMark(l, o, false) || !v.fresh() && max(v.told, v.sent) >= o.Upto {
+				v.told = max(v.told, o.Upto)
+				marks = append(marks, a.mark(l, &o.Origin, o.Upto))
+			}
+		}
+		a.sendMarks(l, wire.AppendIHave, marks)
+	}
+}
+
 // advance tells marks if they are due.
 func (a *announcer) advance() {
+	a.endOverdueStreams()
 	if a.now < a.due {
 		return
 	}

@@ -61,8 +61,8 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 		m.Context = ctx // its span is this hop's, too
 	}
 	t.log.Append(&o.Origin, journal.Entry{Published: t.now, Before: o.Published, Flags: journal.Own}, &m, t.now)
+	t.repair.announce.onMessage(o, true)
 	o.movedAt = t.now
-	t.repair.announce.soon()
 	t.handoff.takeResponsibility()
 	t.stats.Published++
 	if ctx.Sampled {

@@ -72,6 +72,14 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	return ""
 }
 
+// Reading says that n bytes have come on conn, whole frames or not. The shell calls it before it hands the frames to Receive.
+func (t *Tree) Reading(now time.Time, conn wire.Conn, n int) {
+	t.Advance(now)
+	if l := t.link(conn); l != nil {
+		t.repair.onBytes(l, n)
+	}
+}
+
 func (t *Tree) onOrigin(l *link, n *wire.Named) {
 	l.in.name(n)
 	if o := t.byName[n.Origin]; o != nil {
@@ -81,12 +89,18 @@ func (t *Tree) onOrigin(l *link, n *wire.Named) {
 
 // onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.
 func (t *Tree) onIHave(l *link, marks []wire.Mark) {
+	behind := false
 	for _, m := range marks {
 		o := t.originOf(l, m.Number)
-		if !t.forged(o, m.Seq, nil) {
-			t.backfill.onIHave(l, o, m.Seq)
-			t.repair.onIHave(l, o, m.Seq)
+		if t.forged(o, m.Seq, nil) {
+			continue
 		}
+		t.backfill.onIHave(l, o, m.Seq)
+		t.repair.onIHave(l, o, m.Seq)
+		behind = behind || m.Seq < o.Upto
+	}
+	if behind {
+		t.repair.announce.onBehind(l)
 	}
 	if len(marks) == 0 && !l.ready {
 		t.onReady(l)
@@ -229,6 +243,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	} else if a.old {
 		return
 	}
+	t.repair.announce.onMessage(o, e.Flags&journal.Detour == 0)
 	o.movedAt = t.now
 	o.taken++
 	v := a.link.view(o)

@@ -16,6 +16,8 @@ import (
 //     origin that it has more of.
 //   - We graft the next such neighbor if nothing comes for 200 ms, doubling up to 5 s. We wait only for the graft delay once the
 //     grafted neighbor announces more, and not at all if its link goes down or it says that it lacks the messages.
+//   - While eager links bring bytes, what we miss is probably behind them, as on a slow line. So each 64 bytes put a graft off by
+//     a millisecond, up to 250 ms ahead, and up to 500 ms after our mark last moved.
 //   - A new parent link is grafted at once if it has what we lack.
 //
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
@@ -30,17 +32,19 @@ import (
 // The second becomes 20 seconds while another neighbor claims to have them. It does so for a GAP if another says FLOOR, too.
 type repair struct {
 	*shared
-	push     *push
-	announce announcer
-	delay    graftDelay
-	behind   []*origin // of which a neighbor has more than we do
-	lateAt   instant   // when a message last came that was late: queues are long then
+	push      *push
+	announce  announcer
+	delay     graftDelay
+	behind    []*origin // of which a neighbor has more than we do
+	lateAt    instant   // when a message last came that was late: queues are long then
+	busyUntil instant   // until when the bytes that eager links brought put a graft off
 }
 
 // repairLink is what repair knows of one link.
 type repairLink struct {
 	grafted    bool    // we have grafted it, and not pruned it since
 	progressAt instant // when it last brought a message that we lacked, or said that it lacks one
+	answerAt   instant // the earliest time at which an IHAVE of its far side is answered again
 }
 
 // repairView is what repair knows of one origin at one neighbor.
@@ -55,6 +59,7 @@ type repairOrigin struct {
 	by         wire.Conn // the link that brought the last message
 	asked      uint64    // the first message that the last graft was for
 	rumorSince instant   // when the rumor last grew
+	stream     stream
 	missing
 }
 
@@ -72,6 +77,10 @@ const (
 	// Tens of round trips on a LAN, and a small part of the time after which a silent link is dead.
 	graftPatience    = 200 * time.Millisecond
 	graftPatienceMax = 5 * time.Second
+	// slowRate is the rate in bytes a second from which on a tree counts as slow and not as broken: half a megabit.
+	slowRate = 64 << 10
+	// busyMax is how far ahead bytes put a graft off. It outlasts one retransmission timeout of TCP, which is 200 ms on Linux.
+	busyMax = 250 * time.Millisecond
 	// gapPatience is how long a message is waited for when one neighbor says that it lacks it. What comes after it waits too,
 	// and again at each peer behind us, which takes our word no sooner.
 	gapPatience = time.Second
@@ -113,6 +122,7 @@ func (r *repair) linkUp(l *link) {
 func (r *repair) linkDown(l *link) {
 	if !l.sender {
 		r.delay.reset()
+		r.busyUntil = 0 // those bytes may have been this link's
 	}
 	for _, o := range r.behind {
 		if o.repair.from == l {
@@ -207,6 +217,18 @@ func (r *repair) onLack(l *link, o *origin, said lack) {
 	}
 }
 
+// onBytes is called when l has brought bytes. They add up only while something is missing.
+func (r *repair) onBytes(l *link, n int) {
+	if !r.push.eager(l) {
+		return
+	}
+	from := r.now
+	if len(r.behind) > 0 {
+		from = max(from, r.busyUntil)
+	}
+	r.busyUntil = min(from+instant(n)*time.Second/slowRate, r.now+busyMax)
+}
+
 // onMessage looks at any message that comes.
 func (r *repair) onMessage(o *origin, a *arrival) {
 	if a.unannounced && a.Seq <= o.repair.asked && r.push.eager(a.link) {
@@ -229,7 +251,6 @@ func (r *repair) onMarkMoved(o *origin, a *arrival) {
 	if r.now-a.published > graftDelayMin && !a.old {
 		r.lateAt = r.now
 	}
-	r.announce.soon()
 	r.settle(o)
 }
 
@@ -281,7 +302,7 @@ func (r *repair) settle(o *origin) {
 }
 
 func (r *repair) deadline() instant {
-	d := r.announce.due
+	d := r.announce.deadline()
 	for _, o := range r.behind {
 		d = min(d, o.repair.due)
 	}
@@ -303,7 +324,7 @@ func (r *repair) advance() {
 func (r *repair) graftAt(o *origin) instant {
 	m := &o.repair
 	if m.from == nil {
-		return min(max(m.since, r.lateAt), m.since+graftDelayMax) + r.delay.at(r.now)
+		return min(max(m.since, r.lateAt, r.busyUntil), m.since+graftDelayMax) + r.delay.at(r.now)
 	}
 	return min(max(m.since, m.from.repair.progressAt), m.since+graftPatienceMax) + m.patience
 }
