@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x2d9fb27cc6be9e0, 2: 0x1de95598c6b844a7, 3: 0xf20aec4b80a049de}
+var digests = map[uint64]uint64{1: 0xc350066fbde5cd11, 2: 0x9e2ae91cf2be35bf, 3: 0xf04c70070e810b5b}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
