@@ -45,6 +45,9 @@ type machine struct {
 	process     *exec.Cmd
 	sent        atomic.Int64 // its messages 1 to sent were accepted
 	stopSending func() error
+
+	readUpTo int64            // in the output file
+	printed  map[string]int64 // by sender: its messages 1 to this one were printed
 }
 
 // rollingUpgrade starts a mesh of old peers that find each other by multicast and send all the time, and replaces them one by
@@ -104,6 +107,7 @@ func newMachine(t *testing.T, name, group, keyFile string) *machine {
 		loopback = "lo0"
 	}
 	m := &machine{name: name, dir: t.TempDir(), apiAddr: nodetest.Addr(t), stopSending: func() error { return nil }}
+	m.printed = map[string]int64{}
 	m.flags = append(keyFlags(keyFile), "--name", name, "--interface", loopback, "--group", group, "--listen", nodetest.Addr(t),
 		"--http", m.apiAddr, "--json", "--resume", filepath.Join(m.dir, "resume"))
 	m.client = api.NewClient(m.apiAddr)
@@ -188,15 +192,15 @@ func (m *machine) startSending() {
 	}
 }
 
-// printed returns the numbers of the messages in the machine's output, by the machine that sent them.
-func (m *machine) printed(t *testing.T) map[string][]int64 {
+// readOutput reads the lines that are new, and fails if a message of another machine is skipped, repeated or out of order.
+func (m *machine) readOutput(t *testing.T) {
 	out, err := os.ReadFile(filepath.Join(m.dir, "out"))
 	must(t, err)
-	numbers := map[string][]int64{}
-	for line := range strings.Lines(string(out)) {
+	for line := range strings.Lines(string(out[m.readUpTo:])) {
 		if !strings.HasSuffix(line, "\n") {
 			break // it is being written
 		}
+		m.readUpTo += int64(len(line))
 		var message struct{ Text string }
 		var sender string
 		var number int64
@@ -204,9 +208,11 @@ func (m *machine) printed(t *testing.T) map[string][]int64 {
 		if _, err := fmt.Sscan(message.Text, &sender, &number); err != nil {
 			t.Fatalf("%s printed %s, which nobody sent", m.name, line)
 		}
-		numbers[sender] = append(numbers[sender], number)
+		if due := m.printed[sender] + 1; sender != m.name && number != due {
+			t.Fatalf("%s printed message %d of %s where %d was due", m.name, number, sender, due)
+		}
+		m.printed[sender] = number
 	}
-	return numbers
 }
 
 func awaitTraffic(t *testing.T, senders []*machine) {
@@ -230,14 +236,9 @@ func awaitDelivery(t *testing.T, mesh []*machine) {
 				continue
 			}
 			eventually(t, reader.name+" has the messages of "+sender.name, func() error {
-				numbers := reader.printed(t)[sender.name]
-				for i, number := range numbers {
-					if number != int64(i+1) {
-						t.Fatalf("%s printed message %d of %s where %d was due", reader.name, number, sender.name, i+1)
-					}
-				}
-				if int64(len(numbers)) < sent {
-					return fmt.Errorf("it has %d of %d", len(numbers), sent)
+				reader.readOutput(t)
+				if printed := reader.printed[sender.name]; printed < sent {
+					return fmt.Errorf("it has %d of %d", printed, sent)
 				}
 				return nil
 			})
