@@ -1,3 +1,5 @@
+//go:build unix
+
 package telemetry
 
 import (
@@ -6,6 +8,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -97,11 +100,11 @@ func BenchmarkSpan(b *testing.B) {
 	s := &spans{batch: newBatch(tel.sender.settings, tel.sender.mesh), messages: newBatch(tel.sender.settings, tel.sender.messages)}
 	s.overlay(&overlay.Event{Kind: overlay.Dialled, Conn: hop.Conn, Peer: theirID, Name: "peer-2", Addr: theirAddr})
 	b.ReportAllocs()
-	begun := processorTime(b)
+	begun := processorTime()
 	for b.Loop() {
 		s.broadcast(&hop)
 	}
-	b.ReportMetric(float64(processorTime(b)-begun)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(processorTime()-begun)/float64(b.N), "cpu-ns/op")
 }
 
 // Two event loops on two cores that handle a delivery in 1.5 µs, first with nothing else to do, then
@@ -124,7 +127,7 @@ func BenchmarkOneInHundred(b *testing.B) {
 	slice := func(tell bool) (cost float64) {
 		var total atomic.Int64
 		var wg sync.WaitGroup
-		begun := processorTime(b)
+		begun := processorTime()
 		end := time.Now().Add(500 * time.Millisecond)
 		for i := range tels {
 			wg.Go(func() {
@@ -140,7 +143,7 @@ func BenchmarkOneInHundred(b *testing.B) {
 		}
 		wg.Wait()
 		time.Sleep(3 * gather) // what was put off is paid for too
-		return float64(processorTime(b)-begun) / float64(total.Load())
+		return float64(processorTime()-begun) / float64(total.Load())
 	}
 	var with, without float64
 	for b.Loop() {
@@ -159,4 +162,12 @@ func (encoder) Stop(context.Context) error  { return nil }
 func (encoder) UploadTraces(_ context.Context, spans []*tracepb.ResourceSpans) error {
 	_, err := proto.Marshal(&coltrace.ExportTraceServiceRequest{ResourceSpans: spans})
 	return err
+}
+
+func processorTime() time.Duration {
+	var u syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+		panic(err)
+	}
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
