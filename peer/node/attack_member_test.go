@@ -259,6 +259,7 @@ func TestSamplerAttack(t *testing.T) {
 func sampleAll(t *testing.T, v *victim) {
 	c := v.link(t)
 	io.WriteString(c, "CLOCK 5000000\nORIGIN 8 ffffffffffffffffffffffffffffffff.1 stranger\n")
+	v.keeps = 20_000 * 512 // the spans that it does make wait for the collector
 	for i := range 20_100 {
 		fmt.Fprintf(c, "MSG 5000000 1 %016x 8 %d 00-%032x-%016x-01 2\nhi\n", i+1, i+1, i+1, i+1)
 	}
