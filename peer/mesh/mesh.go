@@ -131,7 +131,6 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		m.wake(now)
 	}
 	linked := m.overlay.Alive(now, conn)
-	m.tree.Reading(now, conn, len(b))
 	f := &m.frame
 	for used < len(b) {
 		n, err := wire.Decode(b[used:], f)
@@ -162,6 +161,7 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		m.pump(now)
 		linked = m.overlay.Alive(now, conn)
 	}
+	m.tree.Partial(now, conn, used < len(b))
 	return used, nil
 }
 

@@ -60,7 +60,7 @@ func TestAMarkThatIsBehindIsAnswered(t *testing.T) {
 func TestATreeThatBringsBytesIsNotGrafted(t *testing.T) {
 	c := streaming(t, 1)
 	for range 100 { // one long message on a line of 4 Mbit/s
-		c.tree.Reading(c.now, 1, 1500)
+		c.tree.Partial(c.now, 1, true)
 		c.say(2, "IHAVE a.50")
 		c.wait(3 * time.Millisecond)
 	}

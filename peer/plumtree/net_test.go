@@ -340,7 +340,6 @@ func (c *cable) arrive() {
 		f := c.flight[0]
 		c.flight = c.flight[1:]
 		c.check()
-		p.tree.Reading(n.now, c.to.conn, len(f.data))
 		for b := f.data; len(b) > 0; {
 			var frame wire.Frame
 			k, err := wire.Decode(b, &frame)

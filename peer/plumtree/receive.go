@@ -72,11 +72,11 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	return ""
 }
 
-// Reading says that n bytes have come on conn, whole frames or not. The shell calls it before it hands the frames to Receive.
-func (t *Tree) Reading(now time.Time, conn wire.Conn, n int) {
+// Partial says whether what has just come on conn ended within a frame.
+func (t *Tree) Partial(now time.Time, conn wire.Conn, partial bool) {
 	t.Advance(now)
 	if l := t.link(conn); l != nil {
-		t.repair.onBytes(l, n)
+		t.repair.onPartial(l, partial)
 	}
 }
 

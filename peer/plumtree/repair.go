@@ -16,8 +16,8 @@ import (
 //     origin that it has more of.
 //   - We graft the next such neighbor if nothing comes for 200 ms, doubling up to 5 s. We wait only for the graft delay once the
 //     grafted neighbor announces more, and not at all if its link goes down or it says that it lacks the messages.
-//   - While eager links bring bytes, what we miss is probably behind them, as on a slow line. So each 64 bytes put a graft off by
-//     a millisecond, up to 250 ms ahead, and up to 500 ms after our mark last moved.
+//   - While eager links bring bytes, what we miss is probably behind them, as on a slow line. So each 64 bytes of messages put a
+//     graft off by a millisecond, up to 250 ms ahead, and half a frame does so by 250 ms. That ends 500 ms after our mark last moved.
 //   - A new parent link is grafted at once if it has what we lack.
 //
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
@@ -37,14 +37,15 @@ type repair struct {
 	delay     graftDelay
 	behind    []*origin // of which a neighbor has more than we do
 	lateAt    instant   // when a message last came that was late: queues are long then
-	busyUntil instant   // until when the bytes that eager links brought put a graft off
+	busyUntil instant   // until when the messages that eager links brought put a graft off
 }
 
 // repairLink is what repair knows of one link.
 type repairLink struct {
-	grafted    bool    // we have grafted it, and not pruned it since
-	progressAt instant // when it last brought a message that we lacked, or said that it lacks one
-	answerAt   instant // the earliest time at which an IHAVE of its far side is answered again
+	grafted      bool    // we have grafted it, and not pruned it since
+	progressAt   instant // when it last brought a message that we lacked, or said that it lacks one
+	partialUntil instant // while it is in the middle of a frame: until when that puts a graft off
+	answerAt     instant // the earliest time at which an IHAVE of its far side is answered again
 }
 
 // repairView is what repair knows of one origin at one neighbor.
@@ -79,7 +80,9 @@ const (
 	graftPatienceMax = 5 * time.Second
 	// slowRate is the rate in bytes a second from which on a tree counts as slow and not as broken: half a megabit.
 	slowRate = 64 << 10
-	// busyMax is how far ahead bytes put a graft off. It outlasts one retransmission timeout of TCP, which is 200 ms on Linux.
+	// headerBytes is about what a MSG takes beside its body.
+	headerBytes = 32
+	// busyMax is how far ahead the tree puts a graft off. It outlasts one retransmission timeout of TCP, which is 200 ms on Linux.
 	busyMax = 250 * time.Millisecond
 	// gapPatience is how long a message is waited for when one neighbor says that it lacks it. What comes after it waits too,
 	// and again at each peer behind us, which takes our word no sooner.
@@ -217,21 +220,43 @@ func (r *repair) onLack(l *link, o *origin, said lack) {
 	}
 }
 
-// onBytes is called when l has brought bytes. They add up only while something is missing.
-func (r *repair) onBytes(l *link, n int) {
-	if !r.push.eager(l) {
-		return
+// onPartial is called when l has brought bytes, and says whether they ended within a frame.
+func (r *repair) onPartial(l *link, partial bool) {
+	l.repair.partialUntil = 0
+	if partial {
+		l.repair.partialUntil = r.now + busyMax
 	}
+}
+
+// creditTree puts grafts off for a message that the tree has brought. Credits add up only while something is missing. The
+// length of the frame does not count, or tracing would change what a peer does.
+func (r *repair) creditTree(a *arrival) {
 	from := r.now
 	if len(r.behind) > 0 {
 		from = max(from, r.busyUntil)
 	}
-	r.busyUntil = min(from+instant(n)*time.Second/slowRate, r.now+busyMax)
+	credit := instant(len(a.Body)+headerBytes) * time.Second / slowRate
+	r.busyUntil = min(from+credit, r.now+busyMax)
+}
+
+// treeBusyUntil is until when what the tree brings puts a graft off.
+func (r *repair) treeBusyUntil() instant {
+	until := max(r.lateAt, r.busyUntil)
+	for _, l := range r.links {
+		if r.push.eager(l) {
+			until = max(until, l.repair.partialUntil)
+		}
+	}
+	return until
 }
 
 // onMessage looks at any message that comes.
 func (r *repair) onMessage(o *origin, a *arrival) {
-	if a.unannounced && a.Seq <= o.repair.asked && r.push.eager(a.link) {
+	if !r.push.eager(a.link) {
+		return
+	}
+	r.creditTree(a)
+	if a.unannounced && a.Seq <= o.repair.asked {
 		r.delay.raise(0, r.now) // the tree works, so we grafted too soon
 	}
 }
@@ -324,7 +349,7 @@ func (r *repair) advance() {
 func (r *repair) graftAt(o *origin) instant {
 	m := &o.repair
 	if m.from == nil {
-		return min(max(m.since, r.lateAt, r.busyUntil), m.since+graftDelayMax) + r.delay.at(r.now)
+		return min(max(m.since, r.treeBusyUntil()), m.since+graftDelayMax) + r.delay.at(r.now)
 	}
 	return min(max(m.since, m.from.repair.progressAt), m.since+graftPatienceMax) + m.patience
 }
