@@ -1,0 +1,159 @@
+package loopback
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"os"
+	"runtime/pprof"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// A child is the test binary, started again with these variables.
+const (
+	envSystem   = "LOOPBACK_SYSTEM"
+	envUpstream = "LOOPBACK_UPSTREAM" // the addresses to connect to
+	envLogBytes = "LOOPBACK_LOG_BYTES"
+	envProfile  = "LOOPBACK_PROFILE" // a folder into which each child writes a CPU profile
+)
+
+func TestMain(m *testing.M) {
+	system := os.Getenv(envSystem)
+	if system == "" {
+		os.Exit(m.Run())
+	}
+	runChild(system, strings.Fields(os.Getenv(envUpstream)))
+}
+
+// member is one process of a system.
+type member interface {
+	addr() string
+	publish(message []byte)
+	flush() // sends what publish may have buffered
+}
+
+// order is what the benchmark tells a child. The child answers twice: when it is ready, and with a report.
+type order struct {
+	Publish int           // so many messages, after a second order
+	Expect  int           // so many from others
+	Size    int           // of a message, in bytes
+	Every   time.Duration // between two messages, which are timed then; zero is as fast as can be
+}
+
+// report is what a child did for an order.
+type report struct {
+	LastAt    int64   // when the last message came, in Unix nanoseconds
+	Latencies []int64 // of timed messages
+	CPU       time.Duration
+}
+
+// counter counts the messages of a round.
+type counter struct {
+	mu     sync.Mutex
+	order  order
+	count  int
+	report report
+	done   chan struct{}
+}
+
+func (c *counter) begin(o order) <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.order = o
+	c.count = 0
+	c.report = report{}
+	c.done = make(chan struct{})
+	if o.Expect == 0 {
+		close(c.done)
+	}
+	return c.done
+}
+
+// add counts n messages. Each is what message returns for its index.
+func (c *counter) add(n int, message func(int) []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.order.Every > 0 {
+		now := time.Now().UnixNano()
+		for i := range n {
+			sent := int64(binary.BigEndian.Uint64(message(i)))
+			c.report.Latencies = append(c.report.Latencies, now-sent)
+		}
+	}
+	c.count += n
+	if n > 0 && c.count == c.order.Expect {
+		c.report.LastAt = time.Now().UnixNano()
+		close(c.done)
+	}
+}
+
+func runChild(system string, upstream []string) {
+	defer profile()()
+	var heard counter
+	m := systems[system](upstream, &heard)
+	fmt.Println(m.addr())
+	in := json.NewDecoder(os.Stdin)
+	out := json.NewEncoder(os.Stdout)
+	for {
+		var o order
+		if in.Decode(&o) != nil {
+			return
+		}
+		done := heard.begin(o)
+		began := cpuTime()
+		must(out.Encode(report{}))
+		if o.Publish > 0 {
+			must(in.Decode(&order{}))
+			publish(m, o)
+		}
+		<-done
+		must(out.Encode(heard.report))
+		must(in.Decode(&order{})) // all others are done, too
+		must(out.Encode(report{CPU: cpuTime() - began}))
+	}
+}
+
+// publish makes one call for each message.
+func publish(m member, o order) {
+	message := make([]byte, o.Size)
+	began := time.Now()
+	for i := range o.Publish {
+		if o.Every == 0 {
+			m.publish(message)
+			continue
+		}
+		time.Sleep(time.Until(began.Add(time.Duration(i) * o.Every)))
+		binary.BigEndian.PutUint64(message, uint64(time.Now().UnixNano()))
+		m.publish(message)
+		m.flush()
+	}
+	m.flush()
+}
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	must(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// profile profiles the child if envProfile asks for it, and returns what ends that.
+func profile() (stop func()) {
+	folder := os.Getenv(envProfile)
+	if folder == "" {
+		return func() {}
+	}
+	file, err := os.CreateTemp(folder, os.Getenv(envSystem)+"-*.pprof")
+	must(err)
+	must(pprof.StartCPUProfile(file))
+	return pprof.StopCPUProfile
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}

@@ -1,0 +1,8 @@
+// Package loopback has benchmarks of hearsay beside NATS and a bare TCP relay tree: one process for each peer, on loopback, with
+// the same messages in the same run. They need Linux.
+//
+//	cd lab/rivals && go test ./loopback -run '^$' -bench . -benchtime 5x -timeout 1h
+//
+// The tree does the least that any broadcast must do. It reads, writes and counts, and knows nothing of duplicates, order, loss or
+// healing. NATS is core NATS with one server, which is its fastest arrangement, and a client in each process.
+package loopback

@@ -1,0 +1,178 @@
+package loopback
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// formFor is how long a mesh gets to form, and its tree to settle.
+const formFor = 3 * time.Second
+
+// process is a child.
+type process struct {
+	pid     int
+	addr    string
+	orders  *json.Encoder
+	reports *json.Decoder
+}
+
+// group is the processes of one system.
+type group struct {
+	b       *testing.B
+	members []*process
+	server  *process // nil if the system has none
+}
+
+func startProcess(b *testing.B, system string, upstream, env []string) *process {
+	check := func(err error) {
+		if err != nil {
+			b.Fatalf("%s: %v", system, err)
+		}
+	}
+	cmd := exec.Command(os.Args[0])
+	cmd.Env = slices.Concat(os.Environ(), env, []string{envSystem + "=" + system, envUpstream + "=" + strings.Join(upstream, " ")})
+	cmd.Stderr = os.Stderr
+	in, err := cmd.StdinPipe()
+	check(err)
+	out, err := cmd.StdoutPipe()
+	check(err)
+	check(cmd.Start())
+	b.Cleanup(func() {
+		_ = in.Close() // which ends it
+		if b.Failed() {
+			_ = cmd.Process.Kill()
+		}
+		_ = cmd.Wait()
+	})
+	lines := bufio.NewReader(out)
+	addr, err := lines.ReadString('\n')
+	check(err)
+	return &process{cmd.Process.Pid, strings.TrimSpace(addr), json.NewEncoder(in), json.NewDecoder(lines)}
+}
+
+func startGroup(b *testing.B, system string, size int, env ...string) *group {
+	g := &group{b: b}
+	if system == "nats" {
+		g.server = startProcess(b, "nats-server", nil, env)
+	}
+	for i := range size {
+		g.members = append(g.members, startProcess(b, system, g.upstream(system, i), env))
+	}
+	if system == "hearsay" {
+		time.Sleep(formFor)
+	}
+	g.run(round{messages: 20, size: 100, every: 10 * time.Millisecond, publishers: 1})
+	return g
+}
+
+// upstream is what member i connects to.
+func (g *group) upstream(system string, i int) (addrs []string) {
+	switch {
+	case system == "nats":
+		return []string{g.server.addr}
+	case i == 0:
+		return nil
+	case system == "tree":
+		return []string{g.members[(i-1)/treeFanout].addr}
+	}
+	for _, p := range g.members[:min(i, 3)] {
+		addrs = append(addrs, p.addr)
+	}
+	return addrs
+}
+
+// round is what the first publishers of a group publish together.
+type round struct {
+	messages, size, publishers int
+	every                      time.Duration
+}
+
+// result is how a round went.
+type result struct {
+	deliveries int
+	took       time.Duration // until the last process had everything
+	cpu        time.Duration // of all processes
+	latency    time.Duration // to the last process, the median of the timed messages
+}
+
+func (r result) rate() float64 { return float64(r.deliveries) / r.took.Seconds() }
+
+func (g *group) tell(p *process, o order) {
+	if err := p.orders.Encode(o); err != nil {
+		g.b.Fatal(err)
+	}
+}
+
+func (g *group) hear(p *process) (r report) {
+	if err := p.reports.Decode(&r); err != nil {
+		g.b.Fatal(err)
+	}
+	return r
+}
+
+func (g *group) all() []*process {
+	if g.server == nil {
+		return g.members
+	}
+	return append(slices.Clip(g.members), g.server)
+}
+
+func (g *group) run(r round) (res result) {
+	each := r.messages / r.publishers
+	for i, p := range g.all() {
+		o := order{Expect: each * r.publishers, Size: r.size, Every: r.every}
+		if i < r.publishers {
+			o.Publish = each
+			o.Expect -= each
+		}
+		if p == g.server {
+			o.Expect = 0
+		}
+		res.deliveries += o.Expect
+		g.tell(p, o)
+		g.hear(p)
+	}
+	began := time.Now()
+	for _, p := range g.members[:r.publishers] {
+		g.tell(p, order{})
+	}
+	var lastAt int64
+	latest := make([]int64, each)
+	for _, p := range g.all() {
+		report := g.hear(p)
+		lastAt = max(lastAt, report.LastAt)
+		for i, latency := range report.Latencies {
+			latest[i] = max(latest[i], latency)
+		}
+	}
+	for _, p := range g.all() {
+		g.tell(p, order{})
+		res.cpu += g.hear(p).CPU
+	}
+	res.took = time.Duration(lastAt - began.UnixNano())
+	res.latency = time.Duration(median(latest))
+	return res
+}
+
+// peakMiB is the most memory that a process has had resident.
+func (g *group) peakMiB(p *process) float64 {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
+	if err != nil {
+		g.b.Fatal(err)
+	}
+	_, line, _ := strings.Cut(string(status), "VmHWM:")
+	var kib float64
+	if _, err := fmt.Sscan(line, &kib); err != nil {
+		g.b.Fatal(err)
+	}
+	return kib / 1024
+}
+
+func median[T int64 | float64](of []T) T { return slices.Sorted(slices.Values(of))[len(of)/2] }
