@@ -17,9 +17,20 @@ groups:
         annotations:
           summary: "{{ $labels.service_instance_id }} has had no link for {{ $value | humanizeDuration }}"
           description: Can its UDP port for discovery and the TCP ports of the others be reached? Has it the right key?
+      # Each run of a peer has series of its own, and increase() does not count the first value of a series. A reader is told
+      # right after a restart, before the first scrape. So a new series that is above 0 counts too.
       - alert: HearsayMessagesLost
-        expr: increase(hearsay_messages_lost_total[10m]) > 0 or increase(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[10m]) > 0
+        expr: >-
+          increase(hearsay_messages_lost_total[10m]) > 0
+          or (last_over_time(hearsay_messages_lost_total[10m]) > 0 unless last_over_time(hearsay_messages_lost_total[1d] offset 10m))
+          or increase(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[10m]) > 0
+          or (last_over_time(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[10m]) > 0
+              unless last_over_time(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[1d] offset 10m))
+          or increase(hearsay_reader_gaps_total[10m]) > 0
+          or (last_over_time(hearsay_reader_gaps_total[10m]) > 0 unless last_over_time(hearsay_reader_gaps_total[1d] offset 10m))
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.service_instance_id }} missed messages"
-          description: It was away, or its reader was slow, for longer than messages are kept. See --retain and --retain-bytes.
+          summary: "{{ $labels.service_instance_id }} missed messages, or may have"
+          description: >-
+            It was away, or its reader was slow, for longer than messages are kept: see --retain and --retain-bytes. Or a reader
+            was told of a gap, as after a restart of all peers: the peer's log has the cause.

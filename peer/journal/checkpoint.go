@@ -72,6 +72,7 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 func (r *Reader) show(m *Message) {
 	m.Missed = r.Missed - r.told
 	m.Gap = r.gap
+	m.early = r.behind
 	r.told = r.Missed
 	r.gap = false
 	if r.changed {
@@ -121,6 +122,9 @@ func (g *Log) Position(r *Reader, unread ...Message) Position {
 // completeTo is the time up to which r has read all that is here.
 func (g *Log) completeTo(r *Reader) time.Duration {
 	complete := g.memory.now
+	if r.strict && g.expectsHistory(r) {
+		return r.Since
+	}
 	for o := range g.all {
 		if m := r.upTo(o); r.Own || !o.Own {
 			for _, e := range g.Back(o) {
@@ -171,7 +175,11 @@ func (p *Position) Advance(m *Message) {
 	if m.Gap && p.gaps > 0 {
 		p.gaps--
 	}
+	complete := p.complete
 	p.Read(m.Origin, m.Seq, m.Published)
+	if m.early && complete.Before(p.complete) {
+		p.complete = complete
+	}
 }
 
 // Apply brings a position up to date that is behind all that its Reader has returned. Nil changes nothing.

@@ -30,6 +30,9 @@ const (
 // maxReported is for how many publishers a reader remembers what it was told. At the limit it forgets all, and may be told again.
 const maxReported = 4096
 
+// oneGap is how long findings of absent messages count as the same gap.
+const oneGap = time.Second
+
 // reported is what a reader was told of messages that never came here: those after low, up to high.
 type reported struct {
 	low, high uint64
@@ -47,11 +50,11 @@ func (r *Reader) flag(cause GapCause) {
 	r.gap = true
 }
 
-// flagOnce is flag for a gap that many findings show.
-func (r *Reader) flagOnce(cause GapCause, flagged *bool) {
-	if !*flagged {
-		*flagged = true
-		r.flag(cause)
+// flagGone flags a gap for absent messages. Those that are found together are one gap, unless a message comes between.
+func (g *Log) flagGone(r *Reader) {
+	if !r.gap || g.memory.now-r.goneAt > oneGap {
+		r.flag(GapGone)
+		r.goneAt = g.memory.now
 	}
 }
 
@@ -62,16 +65,15 @@ func (g *Log) reportLosses(r *Reader) {
 	if r.losses == all.total() {
 		return
 	}
-	flagged := false
 	if r.losses < all.trimmed {
 		r.losses = all.trimmed
-		r.flagOnce(GapGone, &flagged)
+		g.flagGone(r)
 	}
 	for _, a := range all.losses[r.losses-all.trimmed:] {
 		if a.forgotten != nil {
 			g.reportForgotten(r, a.forgotten)
 		} else {
-			g.reportAbsent(r, a, &flagged)
+			g.reportAbsent(r, a)
 		}
 	}
 	r.losses = all.total()
@@ -79,13 +81,12 @@ func (g *Log) reportLosses(r *Reader) {
 
 // reportPast tells a reader that begins in the past of what has gone before it came.
 func (g *Log) reportPast(r *Reader) {
-	flagged := r.gap
 	for _, a := range g.forgottenSince(r.start, r.Own) {
 		read := r.marks[a.publisher]
-		r.report(a, read, read > 0, &flagged)
+		g.report(r, a, read)
 	}
 	for _, a := range g.memory.absences.gone {
-		g.reportAbsent(r, a, &flagged)
+		g.reportAbsent(r, a)
 	}
 	r.losses = g.memory.absences.total()
 }
@@ -115,16 +116,17 @@ func (g *Log) reportForgotten(r *Reader, o *Origin) {
 }
 
 // reportAbsent tells r of messages that never came here. Those up to the last one that did are counted as r passes them.
-func (g *Log) reportAbsent(r *Reader, a absence, flagged *bool) {
+func (g *Log) reportAbsent(r *Reader, a absence) {
 	had := g.had(a.publisher)
 	if a.seq > had {
-		low := max(had, r.marks[a.publisher])
-		r.report(a, low, low > 0, flagged)
+		g.report(r, a, max(had, r.marks[a.publisher]))
 	}
 }
 
-// report tells r of the messages after low and up to an absent one, if it expects that one. If exact, it expects all of them.
-func (r *Reader) report(a absence, low uint64, exact bool, flagged *bool) {
+// report tells r of the messages after low and up to an absent one, if it expects that one. With a low of 0 it is
+// unknown how many of them r expects.
+func (g *Log) report(r *Reader, a absence, low uint64) {
+	exact := low > 0
 	before := r.reportedOf(a.publisher)
 	expected := a.published >= r.start && (exact || a.published >= r.unmarkedStart)
 	if !expected || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
@@ -134,7 +136,7 @@ func (r *Reader) report(a absence, low uint64, exact bool, flagged *bool) {
 	if now.counted {
 		r.Missed += a.seq - max(low, before.high)
 	} else {
-		r.flagOnce(GapGone, flagged)
+		g.flagGone(r)
 	}
 	if before.counted {
 		now.low = before.low

@@ -32,6 +32,7 @@ type Reader struct {
 	unmarkedStart time.Duration       // nor of those before this, of a publisher of which it has no number
 	strict        bool                // start holds for messages that have left the log, too
 	cleared       time.Duration       // it has read, or was told of, the forgotten origins that spoke before
+	goneAt        time.Duration       // when it was last told of a gap for absent messages
 	losses        int                 // how many of the log's it has looked at
 	reported      map[uint64]reported // by Publisher
 	from          *resumption         // nil unless it goes on from a position
@@ -42,6 +43,8 @@ type Reader struct {
 	clocked    bool        // once it is set
 	passed     []readMark  // see Checkpoint
 	changed    bool        // the next message carries a checkpoint
+	behind     bool        // history is still to come that it is owed
+	lookedAt   int         // the log's settled, when it last looked for that
 	caughtUp   bool        // see readerState
 	checkpoint *Checkpoint // the last one that was made
 }
@@ -66,6 +69,7 @@ type Message struct {
 	Gap       bool         // messages before this one may be missing, and their number is unknown
 
 	checkpoint *Checkpoint // for Position.Advance; usually nil
+	early      bool        // older messages are still to come for its reader
 }
 
 // ID names the message: no other has the same.
@@ -104,7 +108,6 @@ func (g *Log) History(own bool) Reader {
 	r := g.newReader(own, g.memory.now-g.retain, g.oldestExpected())
 	r.strict = true
 	g.reportPast(&r)
-	flagged := r.gap
 	for o := range g.all {
 		if o.Upto == 0 || o.Pending() > 0 || o.Own && !own {
 			continue
@@ -118,14 +121,14 @@ func (g *Log) History(own bool) Reader {
 			before = e.Before
 		}
 		if m.seq > 0 && before >= r.start {
-			r.flagOnce(GapGone, &flagged)
+			g.flagGone(&r)
 		}
 	}
 	return r
 }
 
 func (g *Log) newReader(own bool, since, start time.Duration) Reader {
-	return Reader{Own: own, Since: since, start: start, unmarkedStart: longAgo, cleared: longAgo, started: g.started}
+	return Reader{Own: own, Since: since, start: start, unmarkedStart: longAgo, cleared: longAgo, goneAt: longAgo, started: g.started}
 }
 
 // oldestExpected is when the oldest message was published that a reader of history can count on. Older ones may expire while
@@ -181,7 +184,7 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	first := len(list)
 	for len(list) < most {
 		c, e := g.next(r)
-		r.caughtUp = e == nil && !r.waited && !g.memory.absences.lacking
+		r.caughtUp = e == nil && !r.behind && !r.waited && !g.memory.absences.lacking
 		if e == nil {
 			break
 		}
@@ -223,6 +226,9 @@ func (g *Log) next(r *Reader) (*Chunk, *Entry) {
 			}
 			r.at.Index++
 			return c, e
+		}
+		if r.at == (Place{}) { // history comes newest first, so it is left to lookBack
+			r.at = g.End()
 		}
 		if g.lookBack(r); len(r.backlog) == 0 {
 			return nil, nil
@@ -336,6 +342,7 @@ func (g *Log) lookBack(r *Reader) {
 	if r.waited && !settled {
 		return
 	}
+	r.behind = r.strict && g.expectsHistory(r)
 	var mixed []Place // of origins whose messages do not lie in order, since some have filled a hole
 	for _, o := range ready {
 		if list := g.readable(r, o); slices.IsSortedFunc(list, Place.compare) {
@@ -347,6 +354,18 @@ func (g *Log) lookBack(r *Reader) {
 	slices.SortFunc(r.backlog, Place.compare)
 	r.backlog = append(r.backlog, mixed...)
 	g.missed(r)
+}
+
+// expectsHistory reports whether messages have yet to come that r is owed, and that were published before this peer started.
+func (g *Log) expectsHistory(r *Reader) bool {
+	for o := range g.all {
+		a, claimed := o.claimed()
+		m := r.upTo(o)
+		if claimed && a.published < 0 && a.seq > m.seq && r.owed(m, a.published) || r.reach(o) < o.Upto {
+			return true
+		}
+	}
+	return false
 }
 
 // readable lists the messages of o that r may read next, in their order.

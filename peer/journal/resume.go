@@ -41,7 +41,7 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 	g.Advance(now)
 	p.kept = g.retain
 	p.resumed = true
-	r := Reader{Own: own, Missed: p.missed, marks: make(map[uint64]uint64, len(p.marks)), started: g.started, tracked: true, strict: true}
+	r := Reader{Own: own, Missed: p.missed, marks: make(map[uint64]uint64, len(p.marks)), started: g.started, tracked: true, strict: true, goneAt: longAgo}
 	r.from = &resumption{
 		made: p.Made, since: p.since, start: p.start, complete: p.complete, clock: p.clock, zero: p.zero, crowded: p.crowded,
 		resumedAt: g.memory.now,
@@ -70,6 +70,10 @@ func (g *Log) prepare(r *Reader) bool {
 	g.reportLosses(r)
 	if r.from != nil && g.memory.late.arrived+lateAfter >= r.from.doubt && g.memory.late.published < r.Since {
 		r.doubtCrowded()
+	}
+	if r.strict && r.lookedAt != g.settled {
+		r.lookedAt = g.settled
+		r.behind = r.behind || g.expectsHistory(r)
 	}
 	if r.tracked {
 		g.followClock(r)
@@ -107,6 +111,9 @@ func (g *Log) place(r *Reader) bool {
 		r.flag(GapClock)
 	} else if !trusted {
 		r.flag(GapUnknown)
+	}
+	if !trusted {
+		r.goneAt = mem.now // what has gone is part of this gap
 	}
 	from.placed = true
 	g.reportPast(r)
@@ -182,4 +189,10 @@ func (r *Reader) passesOver(published time.Duration) {
 	}
 }
 
-func (r *Reader) doubtCrowded() { r.flagOnce(GapCrowded, &r.from.doubted) }
+// doubtCrowded flags the gap of a crowded position, once.
+func (r *Reader) doubtCrowded() {
+	if !r.from.doubted {
+		r.from.doubted = true
+		r.flag(GapCrowded)
+	}
+}

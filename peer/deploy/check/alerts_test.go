@@ -1,0 +1,17 @@
+package check
+
+import (
+	"os/exec"
+	"testing"
+)
+
+// Prometheus itself evaluates the rules on the cases in alerts_test.yaml.
+func TestAlerts(t *testing.T) {
+	promtool, err := exec.LookPath("promtool")
+	if err != nil {
+		t.Skip("promtool, which comes with Prometheus, is not installed")
+	}
+	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", "alerts_test.yaml").CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}

@@ -1,0 +1,36 @@
+# Cases for `promtool test rules`, which TestAlerts runs.
+rule_files: [../alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: a counter that is above 0 at its first scrape fires for ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_messages_lost_total{service_instance_id="lost"}', values: '_x20 3x30'}
+      - {series: 'hearsay_messages_dropped_total{service_instance_id="missed", hearsay_reason="slow-reader"}', values: '_x20 20x30'}
+      - {series: 'hearsay_reader_gaps_total{service_instance_id="gap"}', values: '_x20 1x30'}
+      - {series: 'hearsay_reader_gaps_total{service_instance_id="stopped"}', values: '_x20 1 stale'}
+    promql_expr_test:
+      - expr: count by (service_instance_id) (ALERTS{alertname="HearsayMessagesLost", alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{service_instance_id="lost"}', value: 1}
+          - {labels: '{service_instance_id="missed"}', value: 1}
+          - {labels: '{service_instance_id="gap"}', value: 1}
+          - {labels: '{service_instance_id="stopped"}', value: 1}
+      - {expr: ALERTS, eval_time: 32m, exp_samples: []}
+  - name: a counter that rises fires
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_reader_gaps_total{service_instance_id="gap"}', values: '0x20 1x30'}
+      - {series: 'hearsay_messages_lost_total{service_instance_id="gap"}', values: '0x20 1x30'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 19m, exp_samples: []}
+      - {expr: count(ALERTS), eval_time: 22m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: zeros, other reasons and an old loss behind a pause in scraping do not fire
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_reader_gaps_total{service_instance_id="new"}', values: '_x40 0x20'}
+      - {series: 'hearsay_messages_dropped_total{service_instance_id="new", hearsay_reason="gap"}', values: '_x40 5x20'}
+      - {series: 'hearsay_messages_lost_total{service_instance_id="old"}', values: '7x15 _x25 7x20'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 45m, exp_samples: []}

@@ -1,0 +1,427 @@
+package journal
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+const testRetain = 10 * time.Minute
+
+// peer is a log with a wall clock, which may be wrong.
+type peer struct {
+	Log
+	t     *testing.T
+	now   *time.Time // the true time, which all peers share
+	skew  time.Duration
+	known map[wire.Origin]*Origin
+}
+
+// firstPeer founds a mesh, and runs for a minute.
+func firstPeer(t *testing.T) *peer {
+	now := time.Unix(1e9, 0)
+	p := (&peer{t: t, now: &now}).another(0)
+	p.wait(time.Minute)
+	return p
+}
+
+// another starts a peer that has no link yet.
+func (p *peer) another(skew time.Duration) *peer {
+	q := &peer{t: p.t, now: p.now, skew: skew, known: map[wire.Origin]*Origin{}}
+	q.Log = New(q.wall(), 64<<20, testRetain)
+	q.Join(run("f", int(q.wall().Unix())))
+	return q
+}
+
+func (p *peer) wall() time.Time { return p.now.Add(p.skew) }
+
+// wait lets time pass, and sweeps.
+func (p *peer) wait(d time.Duration) {
+	*p.now = p.now.Add(d)
+	p.Advance(p.wall())
+	p.Expire(p.memory.now - testRetain)
+	p.News()
+}
+
+// learnFrom takes a neighbor's notes by way of their frames.
+func (p *peer) learnFrom(neighbor *peer) {
+	p.Advance(p.wall())
+	neighbor.Advance(neighbor.wall())
+	for _, note := range neighbor.Notes() {
+		var f wire.Frame
+		if _, err := wire.Decode(wire.AppendNote(nil, note), &f); err != nil {
+			p.t.Fatal(err)
+		}
+		decoded, _ := f.Note()
+		p.Learn(decoded, p.wall())
+	}
+}
+
+func (p *peer) origin(id wire.Origin) *Origin {
+	if p.known[id] == nil {
+		p.known[id] = &Origin{ID: id, Published: longAgo, RumorAt: longAgo}
+		p.Meet(p.known[id])
+	}
+	return p.known[id]
+}
+
+// receive takes the next message of a publisher, which was published at a true time.
+func (p *peer) receive(id wire.Origin, text string, published time.Time) {
+	p.Advance(p.wall())
+	o := p.origin(id)
+	e := Entry{Published: p.instant(published.Add(p.skew)), Before: o.Published}
+	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.memory.now)
+}
+
+// cursor is a reader with its position, kept as a shell keeps it.
+type cursor struct {
+	at       *peer
+	reader   Reader
+	position Position
+}
+
+func (p *peer) tail() *cursor {
+	c := &cursor{at: p, reader: p.Tail(true)}
+	c.position = p.Position(&c.reader)
+	return c
+}
+
+func (p *peer) resume(text string) *cursor {
+	p.t.Helper()
+	position, err := ParsePosition(text)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	c := &cursor{at: p, position: position}
+	c.reader = p.Resume(p.wall(), &c.position, true)
+	return c
+}
+
+// read returns the texts of so many messages at most, each after what it says of those before it.
+func (c *cursor) read(most int) string {
+	var got []string
+	for _, m := range c.at.Read(&c.reader, nil, most) {
+		if m.Gap {
+			got = append(got, "GAP")
+		}
+		if m.Missed > 0 {
+			got = append(got, fmt.Sprint("MISSED ", m.Missed))
+		}
+		got = append(got, string(m.Text))
+		c.position.Advance(&m)
+	}
+	return strings.Join(got, ", ")
+}
+
+func (c *cursor) want(want string) {
+	c.at.t.Helper()
+	if got := c.read(math.MaxInt); got != want {
+		c.at.t.Fatalf("the reader gets %q, want %q", got, want)
+	}
+}
+
+func (c *cursor) save() string {
+	c.position.Apply(c.reader.Checkpoint())
+	c.position.Stamp(c.at.wall())
+	return c.position.String()
+}
+
+// withoutTrailer is the position as a peer writes it that knows no trailer.
+func (c *cursor) withoutTrailer() string {
+	p := Position{Made: c.at.wall(), since: c.position.since, marks: c.position.marks}
+	return p.String()
+}
+
+func TestWrongClockHidesNothing(t *testing.T) {
+	for _, skew := range []time.Duration{-50 * 365 * 24 * time.Hour, -time.Hour, -20 * time.Second, 0, 20 * time.Second, time.Hour} {
+		first := firstPeer(t)
+		before := *first.now
+		first.wait(10 * time.Second)
+		second := first.another(0)
+		second.learnFrom(first)
+		position := second.tail().save()
+		first.wait(5 * time.Second)
+		away := *first.now
+		first.wait(30 * time.Second)
+
+		wrong := first.another(skew)
+		c := wrong.resume(position)
+		wrong.learnFrom(first)
+		wrong.receive(run("a", 1), "before the reader", before)
+		wrong.receive(run("b", 1), "away", away)
+		wrong.receive(run("c", 1), "live", *first.now)
+		c.want("away, live")
+
+		// What it writes by its wrong clock is good at a peer whose clock is right.
+		back := first.resume(c.save())
+		first.receive(run("a", 1), "before the reader", before)
+		first.receive(run("b", 1), "away", away)
+		first.receive(run("d", 1), "next", *first.now)
+		back.want("next")
+	}
+}
+
+// A position without a trailer is placed by the wall clock, unless that is plainly wrong.
+func TestPositionWithoutTrailer(t *testing.T) {
+	for name, test := range map[string]struct {
+		skew    time.Duration
+		restart bool
+		want    string
+	}{
+		"the clock is right":       {0, false, "away"},
+		"the clock is behind":      {-time.Hour, false, "GAP, away"},
+		"all peers have restarted": {0, true, "GAP, away"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			first := firstPeer(t)
+			c := first.tail()
+			read := *first.now
+			first.receive(run("a", 1), "read", read)
+			c.want("read")
+			position := c.withoutTrailer()
+			first.wait(time.Minute)
+			second := first.another(test.skew)
+			if !test.restart {
+				second.learnFrom(first)
+			}
+			c = second.resume(position)
+			second.receive(run("a", 1), "read", read)
+			second.receive(run("b", 1), "away", first.now.Add(-time.Second))
+			second.wait(holdFor)
+			c.want(test.want)
+		})
+	}
+}
+
+// A neighbor that sends no notes vouches for its uptime, and for no more than the retention.
+func TestNeighborWithoutNotes(t *testing.T) {
+	for _, test := range []struct {
+		away, uptime time.Duration
+		want         string
+	}{
+		{time.Minute, time.Hour, "next"},
+		{time.Minute, 59 * time.Second, "GAP, next"},
+		{testRetain + time.Second, time.Hour, "GAP, next"},
+	} {
+		first := firstPeer(t)
+		position := first.tail().save()
+		first.wait(test.away)
+		second := first.another(0)
+		c := second.resume(position)
+		second.LearnUptime(second.wall().Add(-test.uptime))
+		second.wait(holdFor)
+		second.receive(run("a", 1), "next", *first.now)
+		c.want(test.want)
+	}
+}
+
+// A reader that stops again before the mesh has been found does not lose the gap.
+func TestGapOutlivesAShortRun(t *testing.T) {
+	first := firstPeer(t)
+	c := first.tail()
+	for _, position := range []string{c.save(), c.withoutTrailer()} {
+		first.wait(time.Minute)
+		second := first.another(0)
+		second.wait(holdFor / 2)
+		position = second.resume(position).save()
+		second.wait(evidenceFor)
+		if again := second.resume(position); again.reader.Gaps != 1 || again.reader.Cause != GapUnknown {
+			t.Errorf("%d gaps, for the cause %q", again.reader.Gaps, again.reader.Cause)
+		}
+	}
+}
+
+func TestCrowdedPosition(t *testing.T) {
+	const count, read = 1000, 600
+	for _, test := range []struct {
+		apart time.Duration
+		gaps  uint64
+	}{{2 * time.Millisecond, 0}, {10 * time.Microsecond, 1}} {
+		p := firstPeer(t)
+		c := p.tail()
+		for i := range count {
+			*p.now = p.now.Add(test.apart)
+			p.receive(run("a", i), "hello", *p.now)
+		}
+		c.read(read)
+		again := p.resume(c.save())
+		got := strings.Count(again.read(count), "hello")
+		if again.reader.Gaps != test.gaps || got > count-read || got < count-read && test.gaps == 0 {
+			t.Errorf("%v apart: %d of the %d unread messages, and %d gaps", test.apart, got, count-read, again.reader.Gaps)
+		}
+
+		c.read(count)
+		p.wait(time.Second)
+		again = p.resume(c.save())
+		p.receive(run("b", 1), "next", *p.now)
+		again.want("next")
+	}
+}
+
+// An old message comes from the other side of a partition while a reader with a crowded position is away.
+func TestLateMessageBehindACrowdedPosition(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	p.wait(time.Second)
+	published := *p.now
+	for i := range 1000 {
+		*p.now = p.now.Add(10 * time.Millisecond)
+		p.receive(run("a", i), "hello", *p.now)
+	}
+	c.read(1000)
+	position := c.save()
+	p.wait(time.Second)
+	p.receive(run("b", 1), "late", published)
+	newcomer := p.another(0)
+	newcomer.learnFrom(p)
+	for _, at := range []*peer{p, newcomer} {
+		again := at.resume(position)
+		at.receive(run("c", 1), "next", *p.now)
+		again.want("GAP, next")
+	}
+}
+
+// Messages are announced and never come. The reader is told, also at a peer that only heard of them.
+func TestAnnouncedMessagesThatNeverCome(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	p.receive(run("a", 1), "one", *p.now)
+	c.want("one")
+	position := c.save()
+	p.origin(run("a", 1)).Announced(4, p.memory.now)
+	p.wait(time.Second)
+	heir := p.another(0)
+	heir.learnFrom(p)
+	moved := heir.resume(position)
+	c.want("")
+	if c.reader.Missed > 0 {
+		t.Fatal("the messages are given up while they may come")
+	}
+	p.wait(testRetain)
+	heir.wait(0)
+	for _, c := range []*cursor{c, moved} {
+		c.want("")
+		if c.reader.Missed != 3 {
+			t.Errorf("the reader has missed %d, want 3", c.reader.Missed)
+		}
+	}
+
+	// A neighbor's word hides no message that comes after all.
+	again := p.resume(c.save())
+	p.receive(run("a", 1), "two", *p.now)
+	c.want("MISSED 3, two")
+	again.want("MISSED 3, two")
+}
+
+// A reader that takes nothing is told of the messages that leave with their origins.
+func TestForgottenOriginsAreCounted(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	for i := range 3 {
+		p.receive(run("a", i), "unread", *p.now)
+		p.Forget(p.origin(run("a", i)))
+	}
+	p.receive(run("b", 1), "next", *p.now)
+	c.want("MISSED 3, next")
+}
+
+// oldMarks reads a position as peers do that know no trailer, and returns how many marks it has.
+func oldMarks(t *testing.T, text string) (marks int) {
+	t.Helper()
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	body := len(b) - 4
+	if err != nil || b[0] != 1 || crc32.ChecksumIEEE(b[:body]) != binary.BigEndian.Uint32(b[body:]) {
+		t.Fatalf("%q is not of form 1", text)
+	}
+	b = b[1:body]
+	for range 2 {
+		_, n := binary.Varint(b)
+		b = b[n:]
+	}
+	for ; len(b) > 0; marks++ {
+		seq, n := binary.Uvarint(b[8:])
+		if n <= 0 || seq == 0 || seq > wire.MaxSeq {
+			t.Fatalf("mark %d has the number %d", marks, seq)
+		}
+		b = b[8+n:]
+	}
+	return marks
+}
+
+func TestLongestPositionIsOfFormOne(t *testing.T) {
+	p := Position{clock: math.MaxUint64, missed: All, gaps: 1, crowded: true}
+	for i := range 2 * maxReadMarks {
+		p.Read(run("a", i), All-1, time.Unix(1e9+int64(i), 0))
+	}
+	p.since = time.Unix(1<<35, 0)
+	p.kept = time.Hour
+	if marks := oldMarks(t, p.String()); marks <= maxPublishers || marks > maxReadMarks {
+		t.Errorf("it has %d marks", marks)
+	}
+}
+
+// A peer that knows no trailer keeps it as marks. It no longer counts then, since the position has moved on.
+func TestStaleTrailerIsIgnored(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	c.save()
+	old := Position{Made: c.position.Made.Add(time.Second), since: c.position.since, marks: c.position.trailer()}
+	if got, err := ParsePosition(old.String()); err != nil || got.clock != 0 {
+		t.Errorf("the position has the clock %x (%v)", got.clock, err)
+	}
+}
+
+// Whatever a neighbor notes, the memory stays within its limits, and keeps the clock that most positions refer to.
+func TestMemoryIsBounded(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	position := c.save()
+	for i := range uint64(3 * maxLosses) {
+		p.Advance(p.wall().Add(time.Duration(i) * time.Millisecond))
+		for _, kind := range []wire.NoteKind{wire.NoteUsed, wire.NoteGone, wire.NoteLacks, wire.NoteLate} {
+			p.Learn(wire.Note{Kind: kind, Subject: i<<8 | uint64(len(kind)), Count: 1}, p.wall().Add(time.Hour))
+		}
+	}
+	if notes, news, losses := len(p.Notes()), len(p.News()), len(p.memory.absences.losses); notes > MaxNotes || news > maxNews || losses > maxLosses {
+		t.Errorf("%d notes, %d of them news, and %d losses", notes, news, losses)
+	}
+	if !p.resume(position).reader.from.byClock {
+		t.Error("the oldest clock is forgotten")
+	}
+	c.want("")
+	if c.reader.Gaps != 1 {
+		t.Errorf("a reader that has not looked for so long has %d gaps", c.reader.Gaps)
+	}
+}
+
+// Any trailer with a good checksum is refused, or gives a position that works.
+func FuzzTrailer(f *testing.F) {
+	f.Add([]byte("12345678\x03\x05\x02\x04\x06"))
+	f.Add([]byte("12345678\xff\xff\xff\xff\xff\xff\xff\xff"))
+	f.Fuzz(func(t *testing.T, trailer []byte) {
+		trailer = append(trailer, make([]byte, 8-len(trailer)%8)...)
+		raw := NewPosition(time.Unix(1e9, 0), testRetain)
+		for i := 0; i < len(trailer); i += 8 {
+			raw.marks = append(raw.marks, readMark{publisher: binary.BigEndian.Uint64(trailer[i:]), seq: 1})
+		}
+		raw.marks = append(raw.marks, readMark{publisher: raw.seal(0, trailer), seq: uint64(len(raw.marks))})
+		text := raw.String()
+		if _, err := ParsePosition(text); err != nil {
+			return
+		}
+		p := firstPeer(t)
+		c := p.resume(text)
+		p.receive(run("a", 1), "live", *p.now)
+		if got := c.read(1); !strings.HasSuffix(got, "live") {
+			t.Errorf("the reader gets %q", got)
+		}
+		p.resume(c.save())
+	})
+}
