@@ -20,8 +20,7 @@ type readerState struct {
 
 	// A position from which the reader went on takes these once.
 	shift time.Duration // from its times to this peer's
-	reset bool          // its times mean nothing here,
-	since time.Time     // and this takes their place
+	reset bool          // its times mean nothing here
 
 	missed   uint64 // that no message has shown yet
 	gap      bool   // likewise
@@ -37,7 +36,6 @@ func (r *Reader) Checkpoint() *Checkpoint {
 	if r.from != nil {
 		state.shift = r.from.shift
 		state.reset = r.from.reset
-		state.since = r.started.Add(r.from.resumedAt)
 	}
 	if r.checkpoint == nil || r.checkpoint.readerState != state {
 		r.checkpoint = &Checkpoint{state, slices.Clip(r.passed)}
@@ -231,12 +229,12 @@ func (p *Position) move(c *Checkpoint) {
 		*t = t.Add(c.shift)
 	}
 	for i, m := range p.marks {
-		if m.seq != All {
+		if !m.published.Equal(forever) && !m.published.Equal(p.resumedAt) {
 			p.marks[i].published = m.published.Add(c.shift)
 		}
 	}
 	if c.reset {
-		p.since = c.since.Add(-p.kept)
+		p.since = p.resumedAt.Add(-p.kept)
 		p.start = p.since
 		p.crowded = false
 	}

@@ -232,7 +232,10 @@ func TestGapOutlivesAShortRun(t *testing.T) {
 		second.wait(holdFor / 2)
 		position = second.resume(position).save()
 		second.wait(evidenceFor)
-		if again := second.resume(position); again.reader.Gaps != 1 || again.reader.Cause != GapUnknown {
+		again := second.resume(position)
+		second.wait(newsFor)
+		again.want("")
+		if again.reader.Gaps != 1 || again.reader.Cause != GapUnknown {
 			t.Errorf("%d gaps, for the cause %q", again.reader.Gaps, again.reader.Cause)
 		}
 	}
@@ -263,6 +266,42 @@ func TestCrowdedPosition(t *testing.T) {
 		p.receive(run("b", 1), "next", *p.now)
 		again.want("next")
 	}
+}
+
+// A reader that runs only for moments, as from cron, works off a long backlog of publishers. Each run adds a mark of its own.
+func TestManyShortRuns(t *testing.T) {
+	const count = 1500
+	p := firstPeer(t)
+	position := p.tail().save()
+	for i := range count {
+		*p.now = p.now.Add(100 * time.Millisecond)
+		p.receive(run("a", i), fmt.Sprint(i), *p.now)
+	}
+	for i := 0; i < count; i += 5 {
+		c := p.resume(position)
+		c.position.Pass(run("b", i))
+		if got, want := c.read(5), fmt.Sprintf("%d, %d, %d, %d, %d", i, i+1, i+2, i+3, i+4); got != want {
+			t.Fatalf("the reader gets %q, want %q", got, want)
+		}
+		c.position.Stamp(p.wall())
+		position = c.position.String()
+		p.wait(100 * time.Millisecond)
+	}
+}
+
+// The position's clock reaches the next peer a moment after the reader does.
+func TestReaderFasterThanItsClock(t *testing.T) {
+	first := firstPeer(t)
+	second := first.another(0)
+	second.wait(time.Minute)
+	c := first.resume(second.tail().save())
+	first.receive(run("a", 1), "next", *first.now)
+	c.want("")
+	if due := first.Deadline().Sub(first.wall()); due <= 0 || due > newsFor {
+		t.Errorf("the reader is looked at again in %v", due)
+	}
+	first.learnFrom(second)
+	c.want("next")
 }
 
 // An old message comes from the other side of a partition while a reader with a crowded position is away.
@@ -418,6 +457,7 @@ func FuzzTrailer(f *testing.F) {
 		}
 		p := firstPeer(t)
 		c := p.resume(text)
+		p.wait(newsFor)
 		p.receive(run("a", 1), "live", *p.now)
 		if got := c.read(1); !strings.HasSuffix(got, "live") {
 			t.Errorf("the reader gets %q", got)

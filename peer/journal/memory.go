@@ -19,10 +19,11 @@ type memory struct {
 	mixed  bool          // a peer without notes has taken part, so a position's clock may have been lost on the way
 	late   lateArrival
 
-	news     []fact        // for the neighbors
-	reviewAt time.Duration // when to look for absent messages, and send the news
-	syncAt   time.Duration // when the neighbors are next told the oldest clock
-	awaited  bool          // a resumed reader waits for evidence
+	news         []fact        // for the neighbors
+	reviewAt     time.Duration // when to look for absent messages, and send the news
+	syncAt       time.Duration // when the neighbors are next told the oldest clock
+	awaited      bool          // a resumed reader has waited for evidence,
+	awaitedUntil time.Duration // and waits at least until then
 }
 
 // fact is a note with times as the log keeps them.
@@ -80,10 +81,12 @@ func bounded(d time.Duration) time.Duration { return min(max(d, -century), centu
 func (g *Log) Deadline() time.Time {
 	mem := &g.memory
 	next := mem.reviewAt
-	if mem.awaited && mem.now < holdFor {
-		next = min(next, holdFor)
-	} else if mem.awaited && mem.now < evidenceFor {
-		next = min(next, evidenceFor)
+	if mem.awaited {
+		for _, at := range []time.Duration{mem.awaitedUntil, holdFor, evidenceFor} {
+			if mem.now < at {
+				next = min(next, at)
+			}
+		}
 	}
 	if next == never {
 		return time.Time{}

@@ -33,9 +33,10 @@ type Position struct {
 	missed uint64 // messages that the reader missed, and that no message has shown it yet
 	gaps   int    // likewise
 
-	resumed  bool        // a reader goes on from it, and its times are still those of the earlier peer
-	caughtUp bool        // the next Stamp moves complete
-	taken    *Checkpoint // the last one
+	resumed   bool        // a reader goes on from it, and its times are still those of the earlier peer
+	resumedAt time.Time   // by the clock of the later peer
+	caughtUp  bool        // the next Stamp moves complete
+	taken     *Checkpoint // the last one
 }
 
 // readMark is how far a reader has read one publisher, and when that was published, or later.
@@ -197,7 +198,7 @@ var errPosition = errors.New("this is no position, or a damaged one")
 func (p *Position) String() string {
 	p.expire()
 	p.trim(maxPublishers)
-	if len(p.marks) >= ageStep {
+	if len(p.marks) >= groupSize {
 		p.sort()
 	}
 	b := make([]byte, 0, 96+12*len(p.marks))

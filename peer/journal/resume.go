@@ -12,6 +12,8 @@ const (
 	holdFor = time.Second
 	// evidenceFor is how long after its peer's start such a reader is told of a gap, if no message has come.
 	evidenceFor = 5 * time.Second
+	// newsFor is how long after it has resumed any such reader waits. Its clock may be on the way from the peer that it left.
+	newsFor = 200 * time.Millisecond
 	// timeError is how much two peers may differ about when a message was published, if they share a clock.
 	timeError = 500 * time.Millisecond
 	// reorder is how much later than a newer message an older one may come, other than as a late arrival.
@@ -41,6 +43,7 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 	g.Advance(now)
 	p.kept = g.retain
 	p.resumed = true
+	p.resumedAt = now
 	r := Reader{Own: own, Missed: p.missed, marks: make(map[uint64]uint64, len(p.marks)), started: g.started, tracked: true, strict: true, goneAt: longAgo}
 	r.from = &resumption{
 		made: p.Made, since: p.since, start: p.start, complete: p.complete, clock: p.clock, zero: p.zero, crowded: p.crowded,
@@ -50,7 +53,7 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 		r.from.start = p.Made.Add(-g.retain)
 	}
 	for i, m := range p.marks {
-		if m.seq == All { // an earlier run of the reader, which may have spoken until now
+		if m.seq == All && !m.published.Before(p.Made) { // an earlier run of the reader, which may have spoken until now
 			p.marks[i].published = now
 		}
 		r.marks[m.publisher] = m.seq
@@ -100,6 +103,7 @@ func (g *Log) place(r *Reader) bool {
 	trusted := covered || !mem.joined || planted.On(planted.TrustPosition)
 	if !trusted && g.mayLearnMore(r) {
 		mem.awaited = true
+		mem.awaitedUntil = max(mem.awaitedUntil, from.resumedAt+newsFor)
 		return false
 	}
 	if wrongClock || broken && mem.joined {
@@ -122,8 +126,11 @@ func (g *Log) place(r *Reader) bool {
 
 // mayLearnMore reports whether r waits for neighbors that this peer has yet to find.
 func (g *Log) mayLearnMore(r *Reader) bool {
-	if now := g.memory.now; now < holdFor || now >= evidenceFor {
-		return now < holdFor
+	switch now := g.memory.now; {
+	case now < holdFor || now < r.from.resumedAt+newsFor:
+		return true
+	case now >= evidenceFor:
+		return false
 	}
 	for o := range g.all {
 		if o.Upto > 0 && (r.Own || !o.Own) {

@@ -17,13 +17,41 @@ const (
 	trailerTag = 0x74726c31
 	// maxTrailerMarks is room for the longest trailer.
 	maxTrailerMarks = 16
-	// ageStep says for which marks the trailer has a time: every so many, the oldest first. Without any, a position that was
-	// read from its text could not tell which publishers to drop, nor how old they are.
-	ageStep = 64
+	// groupSize is how many marks share a time in the trailer, unless more have the same. Without times, a position that was
+	// read from its text could not tell which publishers to drop. One with fewer marks drops none soon, and has no groups.
+	groupSize = 128
 
 	flagGap     = 1
 	flagCrowded = 2
 )
+
+// group is so many marks in a row, of which none was published later than a time.
+type group struct {
+	marks     int
+	published time.Time
+}
+
+// groups sums up the times of the marks, which are sorted. Marks with the same time stay together. Otherwise times would creep
+// up whenever a position is read and written.
+func (p *Position) groups() []group {
+	var groups []group
+	if len(p.marks) < groupSize {
+		return nil
+	}
+	for rest := p.marks; len(rest) > 0 && rest[0].published.Before(forever); {
+		same := group{1, rest[0].published}
+		for same.marks < len(rest) && rest[same.marks].published.UnixMilli() == same.published.UnixMilli() {
+			same.marks++
+		}
+		rest = rest[same.marks:]
+		if last := len(groups) - 1; last >= 0 && groups[last].marks+same.marks <= groupSize {
+			groups[last] = group{groups[last].marks + same.marks, same.published}
+		} else {
+			groups = append(groups, same)
+		}
+	}
+	return groups
+}
 
 // trailer returns the marks that follow the position's own.
 func (p *Position) trailer() []readMark {
@@ -40,12 +68,12 @@ func (p *Position) trailer() []readMark {
 	b := binary.BigEndian.AppendUint64(nil, p.clock)
 	b = binary.AppendUvarint(b, flags)
 	b = binary.AppendUvarint(b, p.missed)
-	times := []time.Time{p.zero, p.start, p.complete}
-	for i := ageStep - 1; i < len(p.marks); i += ageStep {
-		times = append(times, p.marks[i].published)
+	for _, t := range []time.Time{p.zero, p.start, p.complete} {
+		b = p.appendTime(b, t)
 	}
-	for _, t := range times {
-		b = binary.AppendVarint(b, boundedMillis(t.UnixMilli()-p.since.UnixMilli()))
+	for _, g := range p.groups() {
+		b = binary.AppendUvarint(b, uint64(g.marks))
+		b = p.appendTime(b, g.published)
 	}
 	b = append(b, make([]byte, -len(b)&7)...)
 	var marks []readMark
@@ -53,6 +81,10 @@ func (p *Position) trailer() []readMark {
 		marks = append(marks, readMark{publisher: binary.BigEndian.Uint64(piece), seq: 1})
 	}
 	return append(marks, readMark{publisher: p.seal(len(p.marks), b), seq: uint64(len(marks))})
+}
+
+func (p *Position) appendTime(b []byte, t time.Time) []byte {
+	return binary.AppendVarint(b, boundedMillis(t.UnixMilli()-p.since.UnixMilli()))
 }
 
 func boundedMillis(ms int64) int64 {
@@ -91,42 +123,50 @@ func (p *Position) readTrailer() bool {
 		return true
 	}
 	p.clock = binary.BigEndian.Uint64(b)
-	b = b[8:]
-	var flags uint64
-	for _, to := range []*uint64{&flags, &p.missed} {
-		value, n := binary.Uvarint(b)
-		if n <= 0 {
-			return false
-		}
-		*to = min(value, All)
-		b = b[n:]
-	}
+	r := trailerReader{rest: b[8:], since: p.since}
+	flags := r.number()
 	p.crowded = flags&flagCrowded != 0
 	if flags&flagGap != 0 {
 		p.gaps = 1
 	}
-	times := make([]time.Time, 3+len(p.marks)/ageStep)
-	for i := range times {
-		ms, n := binary.Varint(b)
-		if n <= 0 {
-			return false
+	p.missed = min(r.number(), All)
+	p.zero = r.time()
+	p.start = r.time()
+	p.complete = r.time()
+	for undated := p.marks; len(r.rest) > 0 && r.rest[0] != 0; { // zeros fill the last piece
+		marks := min(r.number(), uint64(len(undated)))
+		published := r.time()
+		for i := range marks {
+			undated[i].published = published
 		}
-		times[i] = p.since.Add(time.Duration(boundedMillis(ms)) * time.Millisecond)
-		b = b[n:]
+		undated = undated[marks:]
 	}
-	p.zero = times[0]
-	p.start = times[1]
-	p.complete = times[2]
-	p.dateMarks(times[3:])
-	return true
+	return !r.short
 }
 
-// dateMarks gives each mark the time of the last one in its step. The newest marks keep the position's time.
-func (p *Position) dateMarks(steps []time.Time) {
-	for i := 0; i < len(p.marks) && len(steps) > 0; i++ {
-		step := steps[min(i/ageStep, len(steps)-1)]
-		if i/ageStep < len(steps) || step.After(p.Made) {
-			p.marks[i].published = step
-		}
+// trailerReader takes a trailer apart.
+type trailerReader struct {
+	rest  []byte
+	since time.Time
+	short bool // it ended too soon
+}
+
+func (r *trailerReader) number() uint64 {
+	value, n := binary.Uvarint(r.rest)
+	r.skip(n)
+	return value
+}
+
+func (r *trailerReader) time() time.Time {
+	ms, n := binary.Varint(r.rest)
+	r.skip(n)
+	return r.since.Add(time.Duration(boundedMillis(ms)) * time.Millisecond)
+}
+
+func (r *trailerReader) skip(n int) {
+	if n <= 0 {
+		r.short = true
+		n = len(r.rest)
 	}
+	r.rest = r.rest[n:]
 }
