@@ -14,6 +14,9 @@ x-locked-down: &locked-down
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  logging:   # a peer prints every message, which would fill the disk
+    driver: json-file
+    options: {max-size: 10m, max-file: "2"}
 
 services:
   peer:
@@ -25,6 +28,9 @@ services:
     environment:
       OTEL_EXPORTER_OTLP_ENDPOINT: http://otel-collector:4317
       OTEL_BSP_SCHEDULE_DELAY: "200"   # milliseconds: a trace can be read as soon as it has been made
+      # Messages a second that are traced in the whole mesh, after a burst of 1,000. Jaeger forgets its oldest trace for each
+      # new one; at this rate it keeps a heal for more than ten minutes, whatever the load.
+      PEER_TRACE_LIMIT: ${PEER_TRACE_LIMIT:-10}
       GOMEMLIMIT: 160MiB   # garbage is collected before the limit below is met
       # So that the lab sees the peers. Whoever is in this network can have a link with any of them, and so hear and say
       # all that its API lets him.
@@ -35,14 +41,14 @@ services:
       interval: 5s   # a check costs a tenth of a second of one core
       timeout: 2s
       start_period: 5s
-      start_interval: 500ms   # from Docker 25 on; older ones wait for the first interval
+      # No start_interval: Compose v2 refuses it where the engine is older than 25.
     stop_grace_period: 5s
     depends_on: [otel-collector]
     deploy:
       replicas: 6
       resources:
         limits:
-          memory: 192M   # 64 MiB of retained messages, 32 that a slow reader has not printed, and the rest
+          memory: 192M   # 64 MiB of retained messages, 32 that a slow reader has not printed, 18 of spans, and the rest
 
   otel-collector:
     <<: *locked-down
@@ -50,6 +56,8 @@ services:
     configs:
       - source: otel-collector
         target: /etc/otelcol-contrib/config.yaml
+    environment:
+      GOMEMLIMIT: 128MiB   # below the point at which its memory limiter refuses data
     depends_on: [jaeger]
     deploy:
       resources:
@@ -59,15 +67,18 @@ services:
   jaeger:
     <<: *locked-down
     image: jaegertracing/jaeger:2.13.0
-    # Not its own traces among ours, and no more of ours than fit into the memory below.
+    # Not its own traces among ours, and no more of ours than fit into the memory below. It counts traces, and a message's
+    # trace has a span for each peer: keep JAEGER_TRACES times the number of peers below 500,000.
     command:
       - --set=extensions.jaeger_query.enable_tracing=false
-      - --set=extensions.jaeger_storage.backends.some_storage.memory.max_traces=20000
+      - --set=extensions.jaeger_storage.backends.some_storage.memory.max_traces=${JAEGER_TRACES:-10000}
+    environment:
+      GOMEMLIMIT: 1700MiB
     ports: ["127.0.0.1:${JAEGER_PORT:-16686}:16686"]
     deploy:
       resources:
         limits:
-          memory: 1G
+          memory: 2G
 
   # It looks at the peers by their API, and gets its traces from the collector. To break something it needs the Docker
   # socket, and to be root to open it: then the lab has power over this machine, and whoever has the address that its log
@@ -92,7 +103,6 @@ services:
       interval: 5s
       timeout: 2s
       start_period: 5s
-      start_interval: 500ms
     stop_grace_period: 5s
     deploy:
       resources:

@@ -6,7 +6,7 @@ receivers:
         endpoint: 0.0.0.0:4317
 
 processors:
-  # First in every pipeline: at the limit it refuses data, and the peers drop or retry; nobody waits.
+  # First in every pipeline: at the limit it refuses data, and the peers keep their spans and try again.
   memory_limiter:
     check_interval: 1s
     limit_mib: 192
@@ -22,6 +22,9 @@ processors:
   # Short, so that a person who has just sent a message finds its trace.
   batch:
     timeout: 200ms
+    # Spans of about 500 bytes. Without a maximum a batch outgrows the 4 MiB that gRPC takes, and all of it is lost.
+    send_batch_size: 1024
+    send_batch_max_size: 1024
 
 exporters:
   otlp_grpc:
@@ -31,19 +34,24 @@ exporters:
     retry_on_failure:
       initial_interval: 1s
       max_interval: 5s
-      max_elapsed_time: 60s
+      max_elapsed_time: 0s   # for ever: the queue is the bound
+    # Both queues count spans, and together they stay below the memory limit. So a dead Jaeger does not cost the lab its
+    # spans, nor the other way round. Beyond a queue's size the newest are dropped and counted.
     sending_queue:
-      queue_size: 1000   # batches; beyond it the newest are refused
+      num_consumers: 2
+      sizer: items
+      queue_size: 30000
   # The lab may not be there: what it does not take at once is gone, and Jaeger has its own queue. By HTTP, since gRPC
   # would stay away from one that comes back for up to two minutes.
   otlp_http/lab:
     endpoint: http://lab:4318
-    timeout: 1s
+    timeout: 5s
     retry_on_failure:
       enabled: false
     sending_queue:
       num_consumers: 1
-      queue_size: 20
+      sizer: items
+      queue_size: 15000
   debug:
     verbosity: basic
 
@@ -54,6 +62,12 @@ extensions:
 service:
   extensions: [health_check]
   telemetry:
+    # What it drops: otelcol_exporter_enqueue_failed_spans and otelcol_exporter_send_failed_spans, at :8888/metrics.
+    metrics:
+      readers:
+        - pull:
+            exporter:
+              prometheus: {host: 0.0.0.0, port: 8888}
     logs:
       # Without a lab, or without Jaeger, each batch that is not taken would say so in forty lines.
       disable_stacktrace: true

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -96,6 +97,9 @@ func (s *service) logs() string {
 	return out
 }
 
+// withDefault matches ${NAME:-default} in compose.yaml.
+var withDefault = regexp.MustCompile(`\$\{\w+:-([^}]*)\}`)
+
 // traced is six peers that report to a collector, and that to Jaeger: with the images, the commands and the configuration
 // that compose.yaml gives them.
 func traced(t *testing.T, flags ...string) (m *mesh, collector, jaeger *service) {
@@ -112,6 +116,7 @@ func traced(t *testing.T, flags ...string) (m *mesh, collector, jaeger *service)
 	}
 	body, err := os.ReadFile(filepath.Join(repo, "compose.yaml"))
 	must(t, "read compose.yaml", err)
+	body = withDefault.ReplaceAll(body, []byte("$1"))
 	must(t, "read compose.yaml", yaml.Unmarshal(body, &compose))
 	create := func(name, port string) *service {
 		from := compose.Services[name]
