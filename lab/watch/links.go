@@ -186,6 +186,7 @@ func (m *Model) Status(question Asked, s *node.Status) {
 		c.began = began
 	}
 	p.said = status{at: asked, slots: s.Slots}
+	m.learnRetention(&s.Messages)
 	// The sum keeps what runs said last that have ended.
 	now := Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent}
 	m.counters, p.counters = m.counters.plus(now.minus(p.counters)), now
@@ -196,6 +197,15 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	m.reconcile(p, asked, s.Links)
 	m.recheck(m.measures.shaken) // its slots say how many links it needs
 	m.lookCalm(asked)
+}
+
+// learnRetention takes a peer's word for how long and how much peers keep: a lab that only attaches does not know their
+// flags. It assumes that all have the same. Peers of earlier versions do not tell.
+func (m *Model) learnRetention(s *node.MessageStatus) {
+	if s.RetainMS > 0 && s.RetainBytes > 0 {
+		m.cfg.Retain = time.Duration(s.RetainMS) * time.Millisecond
+		m.cfg.RetainBytes = s.RetainBytes
+	}
 }
 
 // reconcile has the ends of p be those of its status.

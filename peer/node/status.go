@@ -80,6 +80,9 @@ type MessageStatus struct {
 	Delays journal.Delays `json:"-"`
 	// RetainedBytes is the memory that Retained takes.
 	RetainedBytes int64 `json:"retained_bytes"`
+	// RetainMS and RetainBytes are the limits of Retained: Config's Retain and RetainBytes.
+	RetainMS    int64 `json:"retain_ms,omitempty"`
+	RetainBytes int64 `json:"retain_bytes,omitempty"`
 	// Dropped counts messages that were not delivered, by reason.
 	Dropped map[string]uint64 `json:"dropped,omitempty"`
 }
@@ -153,6 +156,8 @@ func (n *Node) status(now time.Time) Status {
 		s.Messages.Unread = max(s.Messages.Unread, n.mesh.Log().Unread(&r.reader)+r.waiting())
 	}
 	s.Messages.Gaps = n.gaps
+	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
+	s.Messages.RetainBytes = int64(n.cfg.RetainBytes)
 	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
 	return s
 }
