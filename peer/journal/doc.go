@@ -18,8 +18,16 @@
 // number of readers, however slow, cost no copies. What it is owed, and leaves the log before it has read that, is counted
 // as missed.
 //
-// A [Position] is how far a reader has read, as a text: those numbers, and a time by the wall clock. With it, the reader goes on
-// at any peer.
+// A [Position] is how far a reader has read, as a text: those numbers, a time, and the clock by which that time is told. With
+// it, the reader goes on at any peer.
+//
+// The log also has a memory of what it does not hold. Neighbors exchange it as notes ([Log.Notes], [Log.Learn], [Log.News]):
+//
+//   - Clocks. Each peer begins with its own, and takes the oldest that it hears of. A clock outlives its peer, and ends only
+//     when all peers stop. Younger clocks are remembered if a position refers to them.
+//   - Absences: the last message of a publisher, if it has expired, was evicted or forgotten, or was announced and has not come.
+//   - How far back these are complete. A neighbor that sends no notes vouches for its uptime, up to the retention window.
+//   - Late arrivals, which may lie before the time of a position that has dropped publishers.
 //
 // # Rules
 //
@@ -31,9 +39,18 @@
 // origin, and reads the rest. Once they have come or were given up, and the reader is at the end of the log, it goes back for
 // them and for those that it passed over. It finds them by their pointers, and reads them in the order of the log where it can.
 //
-// A message is marked [Late] if it had expired when it came. No reader gets it, since it may have been read before. It is kept so
-// that the run has no hole. An origin that was forgotten, and speaks again, goes on where it was: the log remembers the last
-// number of the 32,768 to 65,536 origins that were forgotten last.
+// A reader is told of what it is owed and does not get. If it has a number of the publisher, the messages are counted as missed.
+// Otherwise the next message shows a gap ([GapCause]). A position keeps what its reader was told, so nothing is told twice, and
+// what no message has shown yet, so nothing is forgotten.
+//
+// A peer that knows a position's clock places the position by it, and knows that a chain of linked peers leads back to it. If it
+// does not, there is a gap, and the reader gets all that is kept and that its numbers do not cover. The wall clock places only
+// positions without a clock, and those whose clock may have been lost among peers without notes. Right after its start a peer
+// has no evidence yet, so a resumed reader waits for that for a moment.
+//
+// A message is marked [Late] if it had expired when it came. No reader gets it, since it may have been read before: it counts
+// as missed. It is kept so that the run has no hole. An origin that was forgotten, and speaks again, goes on where it was: the log
+// remembers the last number of the 32,768 to 65,536 origins that were forgotten last.
 //
 // # Invariants
 //

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
+)
+
+// A power cut leaves a file empty, or with blocks of zeros. The peer starts, and its first message shows a gap.
+func TestBlankResumeFileIsAGap(t *testing.T) {
+	t.Parallel()
+	for name, content := range map[string]string{"empty": "", "zeros": strings.Repeat("\x00", 47), "half": "AaBbCc\x00\x00\x00"} {
+		t.Run(name, func(t *testing.T) {
+			group, path := freeGroup(), filepath.Join(t.TempDir(), "position")
+			if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			ann := startPeer(t, group, "ann")
+			bob := startPeer(t, group, "bob", "--resume", path, "--json")
+			until(t, patience, "a link", func() bool { return len(ann.status().Links) == 1 })
+			until(t, patience, "the gap is logged", func() bool {
+				log := bob.stderr.String()
+				return strings.Contains(log, "the resume file is damaged") && strings.Contains(log, "gap: ")
+			})
+			if _, err := fmt.Fprint(ann.stdin, "one\ntwo\n"); err != nil {
+				t.Fatal(err)
+			}
+			for _, gap := range []bool{true, false} {
+				line, err := bob.stdout.ReadString('\n')
+				if err != nil || strings.Contains(line, `"gap":true`) != gap {
+					t.Errorf("it prints %q (%v), and a gap is expected: %v", line, err, gap)
+				}
+			}
+		})
+	}
+}
+
+// fullDisk takes so many bytes more, and then fails.
+type fullDisk struct {
+	*os.File
+	room int
+}
+
+func (d *fullDisk) Write(p []byte) (int, error) {
+	n, err := d.File.Write(p[:min(len(p), d.room)])
+	d.room -= n
+	if n < len(p) {
+		err = errors.Join(err, syscall.ENOSPC)
+	}
+	return n, err
+}
+
+// Whichever of the two files meets the full disk, the output has each line once after the next run.
+func TestFullDiskRepeatsNothing(t *testing.T) {
+	t.Parallel()
+	const count = 1000
+	for name, test := range map[string]struct{ positions, bytes int }{
+		"the position": {3, 1 << 20},
+		"the output":   {count, 2*linesAtOnce + 105},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, err := node.Start(node.Config{Name: "ann", Listen: nodetest.Addr(t), NoMulticast: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			sub := n.SubscribeAll()
+			var want bytes.Buffer
+			for i := range count {
+				if _, err := n.Publish(t.Context(), fmt.Append(nil, i)); err != nil {
+					t.Fatal(err)
+				}
+				fmt.Fprintf(&want, "ann: %d\n", i)
+			}
+			_ = n.Close() // no other peer has the messages; the subscriptions still get them
+
+			dir := t.TempDir()
+			out, err := os.OpenFile(filepath.Join(dir, "out"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer func() { _ = out.Close() }()
+			open := func() *resumeFile {
+				file, err := openResume(filepath.Join(dir, "position"), out)
+				if err != nil {
+					t.Fatal(err)
+				}
+				file.log = slog.New(slog.DiscardHandler)
+				return file
+			}
+
+			file := open()
+			file.write = func(name string, data []byte, mode fs.FileMode) error {
+				if test.positions == 0 {
+					return errors.Join(os.WriteFile(name, nil, mode), syscall.ENOSPC)
+				}
+				test.positions--
+				return os.WriteFile(name, data, mode)
+			}
+			if err := printAll(sub, &fullDisk{out, test.bytes}, false, file); !errors.Is(err, syscall.ENOSPC) {
+				t.Fatalf("the first run ends with %v", err)
+			}
+
+			file = open()
+			if sub, err = n.ResumeAll(file.found); err != nil {
+				t.Fatal(err)
+			}
+			if err := printAll(sub, out, false, file); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := os.ReadFile(out.Name()); err != nil || !bytes.Equal(got, want.Bytes()) {
+				t.Errorf("the output has %d lines of %d (%v)", bytes.Count(got, []byte("\n")), count, err)
+			}
+		})
+	}
+}
