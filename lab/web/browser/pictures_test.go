@@ -114,26 +114,55 @@ func TestPictures(t *testing.T) {
 	}
 	l := startLocal(t, 6)
 	l.warm()
-	p := l.open(screen{width: 1120, height: 700})
+	p := l.open(screen{width: 1280, height: 740})
 	p.drawn(6)
 	p.sleep(4 * time.Second)
 	l.say(2, "are you there?")
-	p.until("on its way", `hearsay.scene.pulses.slowed > 0`)
-	p.click("#list .item")
-	p.sleep(350 * time.Millisecond)
+	p.pick("are you there?")
+	p.arrowheads("pulse", 1, 3, 4, 5, 6)
+	p.sleep(3 * time.Second)
 	p.keep("message")
 	must(t, l.fleet.Do(t.Context(), fleet.Split([]int{1, 2, 3}, []int{4, 5, 6})))
 	l.until("apart for good", func(s *watch.State) bool { return s.Faults[len(s.Faults)-1].Healed > 0 })
 	l.say(2, "only half hears this")
 	p.sleep(1700 * time.Millisecond)
-	p.click("#list .item")
-	p.sleep(500 * time.Millisecond)
+	p.pick("only half hears this")
+	p.sleep(1500 * time.Millisecond)
 	p.keep("split")
 	p.quiet()
 	for _, m := range l.watch.State().Messages {
 		if m.From == 0 {
 			t.Fatal("peers of another lab on this machine have joined: take the pictures again")
 		}
+	}
+}
+
+// TestPicturesOfSimulated shows flooding, and a message on its way through a tree of thirty.
+func TestPicturesOfSimulated(t *testing.T) {
+	if *pictures == "" {
+		t.Skip("no -pictures FOLDER")
+	}
+	for name, peers := range map[string]int{"flooding": 6, "tree": 30} {
+		t.Run(name, func(t *testing.T) {
+			l := start(t, 0, peers)
+			l.settled(peers)
+			p := l.open(screen{width: 1280, height: 740})
+			p.drawn(peers)
+			l.traced(4, "along the tree", peers-1)
+			p.pick("along the tree")
+			if name == "flooding" {
+				p.click("#broadcast-flood")
+				p.until("flooding", `hearsay.lab.broadcast === "flood"`)
+				must(t, l.fleet.Sleep(t.Context(), time.Second))
+				l.traced(4, "over every link", peers-1)
+				p.pick("over every link")
+			} else {
+				eval[bool](p, `(hearsay.route.go(3), true)`)
+			}
+			p.sleep(3 * time.Second)
+			p.keep(name)
+			p.quiet()
+		})
 	}
 }
 

@@ -1,7 +1,7 @@
 // The strip of figures at the top.
 
 import { el, set } from "./dom.js";
-import { count, span } from "./text.js";
+import { span } from "./text.js";
 
 export class Strip {
   constructor(box) {
@@ -68,12 +68,4 @@ export function copiesOf(messages) {
 }
 
 /** saidOfFault tells of a fault and how the mesh took it, in a sentence. */
-export function saidOfFault(f) {
-  const words = [];
-  if (f.noticed_ms >= 0 && f.neighbors) words.push(`${count(f.neighbors, "neighbor")} noticed in ${span(f.noticed_ms)}`);
-  if (f.slots_ms >= 0) words.push("every peer had its connections back after " + span(f.slots_ms));
-  if (f.healed_ms >= 0) words.push((f.cut ? "each side whole " : "whole ") + (f.healed_ms < 0.05 ? "at once" : "after " + span(f.healed_ms)));
-  if (f.flowed_ms >= 0) words.push("messages flowed after " + span(f.flowed_ms));
-  return words.join("; ");
-}
-
+export const saidOfFault = (f) => f.text ?? "";
