@@ -67,7 +67,7 @@ func (g *Graph) DOT() []byte {
 }
 
 const (
-	gap    = 62.0 // between neighbors on a circle
+	gap    = 80.0 // between neighbors on a circle
 	radius = 15.0 // of a peer
 	above  = 30.0 // for the title
 	below  = 46.0 // for the legend
@@ -200,7 +200,7 @@ func (g *Graph) layout() (places map[int]place, width, height float64) {
 		return cmp.Or(cmp.Compare(len(parts[b]), len(parts[a])), cmp.Compare(a, b))
 	})
 	places = map[int]place{}
-	const free = 1.0 // about a circle
+	const free = 0.6 // about a circle
 	x := 0.0
 	for _, part := range order {
 		members := parts[part]

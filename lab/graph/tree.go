@@ -39,15 +39,20 @@ func (g *Graph) forest() *forest {
 		part[p.Number] = p.Part
 	}
 	branches := map[int][]branch{}
+	eager := map[int]int{} // links of each peer: a part that has no root yet hangs from the peer with most
 	for _, l := range g.Links {
 		if part[l.From] > 0 && part[l.From] == part[l.To] {
 			branches[l.From] = append(branches[l.From], branch{l.From, l.To, l.Eager})
 			branches[l.To] = append(branches[l.To], branch{l.To, l.From, l.Eager})
 		}
+		if l.Eager {
+			eager[l.From]++
+			eager[l.To]++
+		}
 	}
 	rank := map[bool]int{true: 0, false: 1}
 	slices.SortStableFunc(members, func(a, b watch.PeerView) int {
-		return cmp.Or(cmp.Compare(a.Part, b.Part), cmp.Compare(rank[a.Root], rank[b.Root]))
+		return cmp.Or(cmp.Compare(a.Part, b.Part), cmp.Compare(rank[a.Root], rank[b.Root]), cmp.Compare(eager[b.Number], eager[a.Number]))
 	})
 	f := &forest{parent: map[int]int{}, children: map[int][]int{}}
 	for _, p := range members {

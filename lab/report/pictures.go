@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"html/template"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,11 +43,27 @@ func pictures(runs ...*Data) []plots.Chart {
 		}
 	}
 	for i := range all {
+		if all[i].Name == "copies" {
+			all[i].Y.Max = mostCopies(all[i].Lines)
+		}
 		if all[i].Subtitle = strings.Join(subs, "; "); all[i].X.Label == over.Label && len(runs) == 1 {
 			all[i].Marks = runs[0].marks()
 		}
 	}
 	return all
+}
+
+// mostCopies ends the axis of copies, which then begins at 0: otherwise one copy would look like none.
+func mostCopies(lines []plots.Line) float64 {
+	most := 1.0
+	for _, l := range lines {
+		for _, p := range l.Points {
+			if p.Y > most && !math.IsInf(p.Y, 1) {
+				most = p.Y
+			}
+		}
+	}
+	return math.Floor(most) + 1
 }
 
 // undoes says which step ends what others began.
@@ -59,6 +76,9 @@ func (d *Data) marks() (list []plots.Mark) {
 			continue
 		}
 		mark := plots.Mark{At: quantity.MS(m.At), Until: quantity.MS(m.End), Name: m.Kind}
+		if m.Kind == "broadcast" {
+			mark.Name = m.Text
+		}
 		if end := undoes[m.Kind]; end != "" {
 			mark.Until = quantity.MS(d.Lasted)
 			for _, later := range d.Marks[i+1:] {
@@ -123,7 +143,7 @@ func (d *Data) latencies() []plots.Line {
 func (d *Data) mending() []plots.Line {
 	var whole, flowed []time.Duration
 	for _, m := range d.Marks {
-		if m.Kind != "begin" {
+		if m.Kind != "begin" && m.Kind != "broadcast" {
 			whole, flowed = append(whole, m.Meshed), append(flowed, m.Flowed)
 		}
 	}

@@ -52,7 +52,7 @@ export class Strip {
   }
 }
 
-const recentFor = 3000; // ms before the newest message in which others count as recent
+const recentFor = 1500; // ms before the newest message in which others count as recent
 
 /** newestTraced are the recent messages whose copies are known. A mean since the start would hide a change for minutes. */
 function newestTraced(store) {
