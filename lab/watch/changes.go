@@ -73,6 +73,12 @@ func (m *Model) Flush(now time.Time) *Batch {
 	if now.Sub(c.figuresAt) >= figuresEvery {
 		c.figuresAt = now
 		if f := m.Figures(); !reflect.DeepEqual(f, c.figures) {
+			if f.Expired != c.figures.Expired {
+				// Time alone expires a message, and no event says which. The next batch has those that look different.
+				for _, msg := range m.messages.open {
+					m.messages.dirty[msg] = true
+				}
+			}
 			b.Figures, c.figures = f, f
 		}
 	}

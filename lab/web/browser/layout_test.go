@@ -76,6 +76,7 @@ func TestAFloodedMessageHasItsOwnTree(t *testing.T) {
 	for _, row := range a.Tree {
 		p.until("beneath its sender", fmt.Sprintf(`hearsay.layout.parents.get(%d) === %d`, row.Peer, row.From))
 	}
+	p.until("the first flooded message is counted", `Number(document.getElementById("copies-flood").textContent) > 3`)
 	p.readable()
 	p.quiet()
 }

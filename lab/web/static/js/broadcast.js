@@ -14,7 +14,7 @@ export class Broadcast {
     Object.assign(this, { lab, store, hands });
     for (const kind of kinds) $("broadcast-" + kind).addEventListener("click", () => this.choose(kind));
     lab.addEventListener("broadcast", () => {
-      this.#since = Infinity;
+      this.#since = lab.connected ? store.at : Infinity; // or from the first state on
       this.#show();
     });
     lab.addEventListener("another", () => this.#recent.forEach((messages) => messages.clear()));
