@@ -106,7 +106,9 @@ func (d *Data) coverage() []plots.Line {
 		soon[b] += m.ReachedSoon()
 		made[b] += m.Reached()
 	}
-	within, ever := plots.Line{Name: "within a second"}, plots.Line{Name: "in the end"}
+	// In steps: a slope would invent a recovery where nothing was published.
+	within := plots.Line{Name: "within a second", Step: true}
+	ever := plots.Line{Name: "in the end", Step: true}
 	for b := range owed {
 		if owed[b] > 0 {
 			x := quantity.MS(width) * (float64(b) + 0.5)
@@ -128,15 +130,25 @@ func spread(name string, times []time.Duration) []plots.Line {
 
 func (d *Data) latencies() []plots.Line {
 	var calm, all []time.Duration
+	incomplete := 0
 	for _, m := range d.Messages {
-		if m.Everywhere() {
+		switch {
+		case m.Everywhere():
 			all = append(all, m.Last)
 			if m.Steady {
 				calm = append(calm, m.Last)
 			}
+		case m.Made < m.Owed, m.Expired+m.Pending > m.Unserved:
+			incomplete++
 		}
 	}
-	return append(spread("while nothing was broken", calm), spread("all messages", all)...)
+	lines := spread("while nothing was broken", calm)
+	if incomplete == 0 || len(all) == 0 {
+		return append(lines, spread("all messages", all)...)
+	}
+	// The curve ends below 100 %, or a run would look faster for the messages that it lost.
+	name := fmt.Sprintf("all messages (%d; %d never reached all peers)", len(all)+incomplete, incomplete)
+	return append(lines, plots.Times(name, all, len(all)+incomplete))
 }
 
 // mending are how long the mesh took to be whole, and peers to have their links again.

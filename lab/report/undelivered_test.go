@@ -70,6 +70,10 @@ func TestWhatExpiredIsShown(t *testing.T) {
 	if lowest != 2.0/3 {
 		t.Errorf("coverage falls to %v, want two of three peers", lowest)
 	}
+	lines := expired.latencies()
+	if points := lines[len(lines)-1].Points; points[len(points)-1].Y != 0.25 {
+		t.Errorf("10 of 40 messages reached all peers, and the latency curve ends at %+v", points[len(points)-1])
+	}
 	if len(kept.Warnings()) > 0 || kept.Verdict.Figures.LatencyMax <= expired.Verdict.Figures.LatencyMax {
 		t.Errorf("the run that kept all should be the slower one, without a warning: %+v", kept.Verdict)
 	}
