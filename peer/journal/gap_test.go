@@ -304,6 +304,22 @@ func TestReaderFasterThanItsClock(t *testing.T) {
 	c.want("next")
 }
 
+// A reader that had read everything, and has not looked since, is not taken for up to date.
+func TestStalledReaderWithACrowdedPosition(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	for i := range 600 {
+		p.receive(run("a", i), "hello", *p.now)
+	}
+	c.read(math.MaxInt)
+	p.receive(run("b", 1), "unread", *p.now)
+	p.wait(time.Second)
+	c.read(0)
+	again := p.resume(c.save())
+	p.receive(run("c", 1), "next", *p.now)
+	again.want("GAP, next")
+}
+
 // An old message comes from the other side of a partition while a reader with a crowded position is away.
 func TestLateMessageBehindACrowdedPosition(t *testing.T) {
 	p := firstPeer(t)

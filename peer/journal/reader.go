@@ -174,6 +174,7 @@ func (g *Log) Unread(r *Reader) uint64 {
 
 // Read appends what r reads next to list, as long as there are less than most messages in it.
 func (g *Log) Read(r *Reader, list []Message, most int) []Message {
+	r.caughtUp = false
 	if !g.prepare(r) {
 		return list
 	}
