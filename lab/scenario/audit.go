@@ -55,7 +55,7 @@ func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 			balances = m.Balances()
 			unknown = max(0, r.said-r.skipped-m.Figures().Published)
 		})
-		if r.foreign || ctx.Err() != nil {
+		if r.foreign || ctx.Err() != nil || len(balances) == 0 {
 			return a
 		}
 		a.counters, a.disagreements = compare(balances, byPeer, unknown)

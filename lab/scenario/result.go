@@ -26,7 +26,7 @@ type Verdict struct {
 	OK           bool       `json:"ok"`
 	Expectations []Outcome  `json:"expectations"`
 	Figures      sim.Common `json:"figures"`
-	// Counters is nil if the peers were not asked: they are of another system, or the run was interrupted.
+	// Counters is nil if the peers were not asked: none runs, they are of another system, or the run was interrupted.
 	Counters *Counters `json:"counters,omitempty"`
 }
 
