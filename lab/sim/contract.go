@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"hearsay/peer/wire"
 )
 
 // The contract, as a reader sees it: a message whose sender was told "sent" reaches every reader that expects it, or that reader
@@ -24,7 +26,7 @@ const (
 
 // evidence is what the judge knows of a reader's situation.
 type evidence struct {
-	// announced is, by speaker, the last message that a neighbor of the reader's peer had, over a link that worked.
+	// announced is, by speaker, the last message that a neighbor has named to the reader's present peer.
 	announced map[int]uint64
 	// backfill is what the peers kept of the time before a reader of history began.
 	backfill []sentMessage
@@ -38,6 +40,14 @@ type evidence struct {
 type sentMessage struct {
 	speaker int
 	seq     uint64
+}
+
+// noteLeave decides whether the mesh can know the position that the reader takes along: its peer needs a link, and a second to
+// tell the others of the reader.
+func (r *Reader) noteLeave() {
+	if len(r.at.links) == 0 || r.w.Now()-r.arrived < settled {
+		r.unclear = true
+	}
 }
 
 // noteResume decides whether the mesh can plainly tell what the reader missed: its peer ran all the time, or has just started
@@ -76,20 +86,41 @@ func (w *World) noteFault() {
 	}
 }
 
-// noteEnd is called before a run ends. The readers at its neighbors must learn of all that it had for a second or more.
-func (w *World) noteEnd(h *Host) {
-	sound := w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && !w.calm.active && w.Now()-w.lastSpoiled > rtoMax
-	if !sound || h.sender != nil {
+// overhear reads the whole frames that a peer has received. Its readers must learn of every message that these name.
+func (w *World) overhear(p *pipe, frames []byte) {
+	var f wire.Frame
+	for len(frames) > 0 {
+		n, err := wire.Decode(frames, &f)
+		if err != nil || n == 0 {
+			return
+		}
+		frames = frames[n:]
+		switch f.Verb {
+		case wire.VerbOrigin:
+			named := f.Control.(*wire.Named)
+			if p.names == nil {
+				p.names = map[int]wire.Origin{}
+			}
+			p.names[named.Number] = named.Origin
+		case wire.VerbMsg:
+			w.named(p, wire.Mark{Number: f.Msg.Number, Seq: f.Msg.Seq})
+		case wire.VerbIHave, wire.VerbGap, wire.VerbFloor, wire.VerbSkip:
+			for _, m := range f.Marks {
+				w.named(p, m)
+			}
+		}
+	}
+}
+
+// named notes that a frame has named a message. On a connection that is not a link, or no longer, the peer may ignore it.
+func (w *World) named(p *pipe, m wire.Mark) {
+	k, known := w.Ledger.byName[p.names[m.Number]]
+	if !known || !slices.ContainsFunc(p.to.links, func(l linked) bool { return l.conn == p.toConn }) {
 		return
 	}
 	for _, r := range w.readers {
-		if r.at == nil || !slices.ContainsFunc(h.links, func(l linked) bool { return l.id == r.at.id && w.Now()-l.since > settled }) {
-			continue
-		}
-		for k, s := range w.Ledger.Speakers {
-			if k < len(h.heard) && h.heard[k].last > 0 && w.Now()-h.heard[k].at > settled && w.Now()-s.Messages[h.heard[k].last-1].At < w.window() {
-				r.announce(k, h.heard[k].last)
-			}
+		if r.at == p.to {
+			r.announce(k, m.Seq)
 		}
 	}
 }

@@ -105,7 +105,6 @@ func (h *Host) leave() {
 }
 
 func (h *Host) finish() {
-	h.w.noteEnd(h)
 	h.Unsubscribe()
 	if h.paused {
 		h.w.calm.paused--
@@ -295,9 +294,6 @@ func (w *World) disturb() {
 		c.wrong = append(c.wrong, stretch{now, now})
 	} else {
 		c.wrong[n-1].to = now
-	}
-	if c.active {
-		w.lastSpoiled = now
 	}
 	c.active = w.groups || len(w.rules) > 0 || c.paused > 0
 	switch wrong := c.active; {

@@ -84,8 +84,6 @@ type linked struct {
 	conn wire.Conn
 	id   wire.ID
 	out  bool
-
-	since time.Duration
 }
 
 // ID is the peer's, of its present run.
@@ -301,7 +299,7 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	case overlay.Hangup:
 		h.end(o.Conn, wire.ReasonEOF)
 	case overlay.Up:
-		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
+		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out})
 		h.linksChanged = true
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })
@@ -391,6 +389,9 @@ func (h *Host) receive(p *pipe, b []byte) {
 	if err != nil {
 		w.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
 		return
+	}
+	if len(w.readers) > 0 {
+		w.overhear(p, b[:used])
 	}
 	got := h.mesh.Received()
 	w.Counts.Events += got.Frames - before.Frames

@@ -72,7 +72,6 @@ type Message struct {
 type hearing struct {
 	last uint64
 	gaps []gap
-	at   time.Duration // when the last one came
 }
 
 type gap struct{ first, last uint64 }
@@ -172,7 +171,6 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 		}
 	}
 	r.last = d.Seq
-	r.at = at
 	m.lodged = m.lodged || h.sender == nil
 	if before := h.begun() - m.At; before > w.mistaken() && !h.options.History {
 		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was said %v before it started", h.Name, name(), before))

@@ -26,6 +26,7 @@ type pipe struct {
 	dead     bool  // nothing comes out of it any more
 	slow     bool  // it is in the World's list
 	partial  []byte
+	names    map[int]wire.Origin // by the numbers that its writer gave them; kept only where there are readers
 }
 
 // segment is what one write handed over: a frame, a piece of one, or an end.

@@ -21,6 +21,7 @@ type Reader struct {
 	saved string // its position, while it is away
 
 	began   time.Duration
+	arrived time.Duration // at its present peer
 	left    time.Duration // when it last went away
 	history bool          // it asked for what was published before it began
 	heard   []hearing     // by speaker
@@ -32,7 +33,8 @@ type Reader struct {
 	evidence
 }
 
-// NewReader returns a reader that has not begun. With history it asks for all that the peers keep.
+// NewReader returns a reader that has not begun. With history it asks for all that the peers keep. The judge overhears
+// links only while there are readers, so it is best to make them before peers start.
 func (w *World) NewReader(name string, history bool) *Reader {
 	r := &Reader{Name: name, w: w, history: history, began: -1, gapAt: -1}
 	w.readers = append(w.readers, r)
@@ -55,6 +57,7 @@ func (r *Reader) Read(h *Host) {
 		return
 	}
 	r.at = h
+	r.arrived = r.w.Now()
 	r.counted = 0
 	r.gaps = 0
 	r.sub.notify = r.poll
@@ -67,6 +70,7 @@ func (r *Reader) begin(h *Host) {
 	r.history = r.history || h.options.History && !h.subscribed
 	r.unclear = r.history // no peer can tell what was published before the oldest one started
 	h.subscribed = true
+	h.mesh.Log().Advance(h.local())
 	if r.history {
 		r.sub = h.subscribe(h.mesh.Log().History(true))
 	} else {
@@ -94,6 +98,7 @@ func (r *Reader) leave() {
 	if r.at == nil {
 		return
 	}
+	r.noteLeave()
 	r.saved = r.sub.Position()
 	r.sub.Close()
 	r.left = r.w.Now()
@@ -111,7 +116,7 @@ func (r *Reader) poll() {
 	if r.sub.Gaps() > r.gaps {
 		r.gaps = r.sub.Gaps()
 		r.gapAt = r.w.Now()
-		r.tell("is told of a gap")
+		r.tell("is told of a gap: %v", r.sub.cursor.Cause)
 	}
 	batch := r.sub.Take()
 	for i := range batch {

@@ -27,6 +27,8 @@ type sending struct {
 const (
 	// publishRetry is package node's: how soon a message is tried again while the core is busy.
 	publishRetry = time.Millisecond
+	// defaultLinks is package node's. A peer serves twice as many.
+	defaultLinks = 3
 	// lanLatency is the longest latency at which a sender must get through in the two seconds that closing takes.
 	lanLatency = 5 * time.Millisecond
 )
@@ -129,8 +131,9 @@ func (w *World) inReach(x *Host) bool {
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
 		return false
 	}
-	if w.cfg.Links == 1 && !x.sendOnly() {
-		return false // ordinary senders may spend their one link on each other, and then get an error
+	fewSlots := w.cfg.Links < defaultLinks || w.cfg.Serve < 2*defaultLinks
+	if fewSlots && !x.sendOnly() {
+		return false // ordinary senders may spend them all on each other, and then get an error
 	}
 	found := false
 	for _, h := range w.hosts {

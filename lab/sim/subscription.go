@@ -19,6 +19,7 @@ type Subscription struct {
 // Subscribe begins a subscription at a running peer: behind a position, or from now on if that is empty.
 func (h *Host) Subscribe(position string) (*Subscription, error) {
 	if position == "" {
+		h.mesh.Log().Advance(h.local())
 		return h.subscribe(h.mesh.Log().Tail(true)), nil
 	}
 	p, err := journal.ParsePosition(position)
@@ -28,7 +29,7 @@ func (h *Host) Subscribe(position string) (*Subscription, error) {
 	s := &Subscription{host: h, position: p}
 	s.cursor = h.mesh.Log().Resume(h.local(), &s.position, true)
 	h.subs = append(h.subs, s)
-	s.fill()
+	h.perform()
 	return s, nil
 }
 
@@ -36,7 +37,7 @@ func (h *Host) subscribe(cursor journal.Reader) *Subscription {
 	s := &Subscription{host: h, cursor: cursor}
 	s.position = h.mesh.Log().Position(&s.cursor)
 	h.subs = append(h.subs, s)
-	s.fill()
+	h.perform()
 	return s
 }
 

@@ -50,7 +50,6 @@ type World struct {
 	drift  float64 // by how much the speed of any clock ever differed from 1
 
 	lastFault   time.Duration // when something was last done to the network or to a long-running peer
-	lastSpoiled time.Duration // when the network was last not whole, or a peer paused
 	wrongClocks bool          // some wall clock has been wrong
 	senders     int           // that were started
 	readers     []*Reader
@@ -94,14 +93,11 @@ type Watcher interface {
 func New(cfg Config) *World {
 	cfg.setDefaults()
 	return &World{
-		cfg:   cfg,
-		rng:   rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
-		byID:  map[wire.ID]*Host{},
-		rules: map[pair]Spoiling{},
-		calm:  calm{since: -1},
-
-		lastSpoiled: -rtoMax,
-
+		cfg:    cfg,
+		rng:    rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
+		byID:   map[wire.ID]*Host{},
+		rules:  map[pair]Spoiling{},
+		calm:   calm{since: -1},
 		digest: 14695981039346656037,
 		// The seed compares texts within one run only: it decides nothing.
 		Ledger: Ledger{byName: map[wire.Origin]int{}, seed: maphash.MakeSeed()},

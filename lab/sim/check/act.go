@@ -50,7 +50,7 @@ type play struct {
 	stake  stake
 	healed time.Duration
 
-	readers  []*sim.Reader // by their numbers minus one; nil until a step names one
+	readers  []*sim.Reader // by their numbers minus one; nil where no step names one
 	programs int           // senders and readers so far
 }
 
@@ -77,6 +77,7 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 		p.w.Watch(o.Account)
 	}
 	p.addPeers()
+	p.addReaders()
 	if p.actOne() {
 		p.actTwo()
 	}
@@ -182,7 +183,7 @@ func (p *play) apply(s *Step, h *sim.Host) {
 	case Job, Once:
 		p.runSenders(h, 0, s)
 	case Read, Recall:
-		p.reader(s).Read(h)
+		p.readers[s.Reader-1].Read(h)
 	case Unread:
 		h.Unsubscribe()
 	case SetTime:

@@ -38,16 +38,17 @@ func (p *play) runSender(h *sim.Host, i int, s *Step) {
 	h.RunSender(sim.Sender{SendOnly: s.Verb == Once, Wait: s.For, Text: sim.Text(0, "%s beside %s %v %d", s.Verb, h.Name, s.At, i)})
 }
 
-// reader is the one that a step names.
-func (p *play) reader(s *Step) *sim.Reader {
-	for len(p.readers) < s.Reader {
-		p.readers = append(p.readers, nil)
+// addReaders makes the readers that steps name. Its first step says whether one asks for history.
+func (p *play) addReaders() {
+	for _, s := range p.s.Steps {
+		for len(p.readers) < s.Reader {
+			p.readers = append(p.readers, nil)
+		}
+		if s.Reader > 0 && p.readers[s.Reader-1] == nil {
+			p.readers[s.Reader-1] = p.w.NewReader(fmt.Sprintf("reader-%d", s.Reader), s.Verb == Recall)
+			p.programs++
+		}
 	}
-	if p.readers[s.Reader-1] == nil {
-		p.programs++
-		p.readers[s.Reader-1] = p.w.NewReader(fmt.Sprintf("reader-%d", s.Reader), s.Verb == Recall)
-	}
-	return p.readers[s.Reader-1]
 }
 
 // sendersGone waits until all senders have closed.
@@ -75,19 +76,22 @@ func (p *play) readersBack() bool {
 	return p.w.Failed() == nil
 }
 
-// overlapMost is how many senders of one step act two starts together.
-const overlapMost = 6
+// Act two starts overlapEach senders of each of overlapSteps steps together: twelve at most.
+const (
+	overlapEach  = 6
+	overlapSteps = 2
+)
 
-// sendersHeard starts some senders of each step again, all together, now that nothing is wrong. It demands that all are told
+// sendersHeard starts some senders of the schedule again, all together, now that nothing is wrong. It demands that all are told
 // "sent", and that their messages are everywhere.
 func (p *play) sendersHeard() bool {
 	steps := slices.DeleteFunc(slices.Clone(p.s.Steps), func(s Step) bool { return s.Verb != Job && s.Verb != Once })
 	if len(steps) == 0 || p.w.Until(calmWithin, lookEvery, p.w.Undisturbed) < 0 {
 		return p.w.Failed() == nil
 	}
-	for _, s := range steps {
+	for _, s := range steps[:min(len(steps), overlapSteps)] {
 		s.At = p.w.Now()
-		s.Count = min(s.Count, overlapMost)
+		s.Count = min(s.Count, overlapEach)
 		s.Every = 0
 		p.note(s.action())
 		for i := range s.Count {

@@ -3,6 +3,8 @@
 package check
 
 import (
+	"os"
+	"path/filepath"
 	"runtime"
 	"testing"
 
@@ -11,6 +13,9 @@ import (
 
 // within is how many schedules may pass until a planted bug is found.
 const within = 2000
+
+// tooRare are the bugs that need more than random schedules often have. TestPlantedBugsInKeptSchedules finds them.
+var tooRare = map[planted.Bug]bool{planted.SilentForgetting: true, planted.SilentCrowding: true}
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
 //
@@ -21,6 +26,9 @@ func TestPlantedBugs(t *testing.T) {
 		t.Errorf("only %d bugs are planted", len(planted.All()))
 	}
 	for _, info := range planted.All() {
+		if tooRare[info.Bug] {
+			continue
+		}
 		planted.Plant(info.Bug)
 		var first *Found
 		tried := uint64(0)
@@ -35,6 +43,40 @@ func TestPlantedBugs(t *testing.T) {
 			continue
 		}
 		t.Logf("%-16s found by %-11s after %4d schedules: %s", info.Name, first.Violation.Rule, tried, info.What)
+	}
+}
+
+// Each schedule that is kept for a fault of the contract fails when that fault is back.
+func TestPlantedBugsInKeptSchedules(t *testing.T) {
+	defer planted.Plant(planted.None)
+	for _, c := range []struct {
+		bug        planted.Bug
+		file, rule string
+	}{
+		{planted.TrustShortLived, "jobs_take_each_other_for_the_mesh", "vanished"},
+		{planted.TrustShortLived, "last_job_to_leave", "vanished"},
+		{planted.WaitWithoutLimit, "waited_for_an_hour", "silent"},
+		{planted.DropBeyondHole, "waited_for_an_hour", "unkept"},
+		{planted.TrustPosition, "resumed_after_all_peers_restarted", "silent"},
+		{planted.TrustWallClock, "resumed_with_the_clock_behind", "silent"},
+		{planted.TrustWallClock, "position_from_a_clock_ahead", "silent"},
+		{planted.IgnoreGone, "resumed_after_the_retention", "silent"},
+		{planted.SilentCrowding, "more_publishers_than_a_position_names", "silent"},
+		{planted.SilentForgetting, "more_publishers_than_the_table_holds", "silent"},
+		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
+	} {
+		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := Parse(string(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		planted.Plant(c.bug)
+		if v := s.Run(Options{}).Violation; v == nil || v.Rule != c.rule {
+			t.Errorf("with %v, %s breaks %v, want %s", c.bug, c.file, v, c.rule)
+		}
 	}
 }
 

@@ -6,9 +6,6 @@ import (
 	"time"
 )
 
-// readersPercent of the schedules have readers.
-const readersPercent = 0
-
 // programs adds senders, readers, and the faults that concern them most. They have a source of chance of their own, so the
 // rest of a seed's schedule does not depend on them.
 func (m *maker) programs() {
@@ -20,7 +17,7 @@ func (m *maker) programs() {
 		// A reader behind a hole waits until the message expires, or for ten minutes. That takes long to simulate.
 		m.Retain = one(m, 0, 30*time.Second, 30*time.Second, time.Minute, time.Hour)
 	}
-	if !m.chance(readersPercent) {
+	if m.chance(60) {
 		return
 	}
 	readers := m.number(1, 3)

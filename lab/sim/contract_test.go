@@ -1,0 +1,119 @@
+package sim
+
+import (
+	"testing"
+	"time"
+)
+
+// readingMesh is three peers that have run for ten seconds, and a reader at the last.
+func readingMesh() (*World, []*Host, *Reader) {
+	w := New(Config{Seed: 1})
+	hosts := []*Host{w.Add(Options{}), w.Add(Options{}), w.Add(Options{})}
+	for _, h := range hosts {
+		h.Start()
+	}
+	w.Run(10 * time.Second)
+	r := w.NewReader("reader-1", false)
+	r.Read(hosts[2])
+	w.Run(time.Second)
+	return w, hosts, r
+}
+
+func publishTwo(t *testing.T, h *Host) {
+	t.Helper()
+	for _, text := range []string{"one", "two"} {
+		if _, err := h.Publish([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h.w.Run(time.Second)
+}
+
+func ruleOf(v *Violation) string {
+	if v == nil {
+		return ""
+	}
+	return v.Rule
+}
+
+func TestAReaderMustBeToldOfAllThatItLacks(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		missed         uint64
+		gapAt          time.Duration
+		untold, hidden string
+	}{
+		{"told nothing", 0, -1, "silent", "hidden"},
+		{"told of too few", 1, -1, "silent", ""},
+		{"told of both", 2, -1, "", ""},
+		{"a gap before them", 0, 10 * time.Second, "silent", "hidden"},
+		{"a gap after them", 0, 12 * time.Second, "", "hidden"},
+	} {
+		w, hosts, r := readingMesh()
+		publishTwo(t, hosts[0])
+		r.heard = nil
+		r.missed = c.missed
+		r.gapAt = c.gapAt
+		if untold, hidden := ruleOf(w.Untold()()), ruleOf(w.Hidden()()); untold != c.untold || hidden != c.hidden {
+			t.Errorf("%s: %q and %q, want %q and %q", c.name, untold, hidden, c.untold, c.hidden)
+		}
+	}
+}
+
+func TestALossWithoutATraceIsExcused(t *testing.T) {
+	w, hosts, r := readingMesh()
+	w.Partition([]int{2, 3}, []int{1})
+	publishTwo(t, hosts[0])
+	hosts[0].Crash()
+	w.Heal()
+	w.Run(10 * time.Second)
+	w.Reckon()
+	if v := w.Untold()(); v != nil || r.has(0, 1) {
+		t.Errorf("%v; the reader has the message: %v", v, r.has(0, 1))
+	}
+}
+
+func TestAGapIsAFalseAlarmOnlyWhereTheMeshCanTell(t *testing.T) {
+	for _, restartAll := range []bool{false, true} {
+		w, hosts, r := readingMesh()
+		publishTwo(t, hosts[0])
+		for _, h := range hosts {
+			if restartAll || h == hosts[2] {
+				h.Kill()
+				h.Start()
+			}
+		}
+		r.Read(hosts[2])
+		w.Run(10 * time.Second)
+		r.gapAt = w.Now()
+		if alarm := ruleOf(w.FalseAlarm()) == "alarm"; alarm == restartAll {
+			t.Errorf("all peers restarted: %v; false alarm: %v", restartAll, alarm)
+		}
+	}
+}
+
+func TestASenderSharesTheFaultsOfItsPeer(t *testing.T) {
+	w, hosts, r := readingMesh()
+	w.Partition([]int{2, 3}, []int{1})
+	hosts[0].Kill()
+	hosts[0].RunSender(Sender{SendOnly: true, Text: []byte("cut off")})
+	hosts[1].RunSender(Sender{SendOnly: true, Text: []byte("in reach")})
+	w.Run(5 * time.Second)
+	for k, want := range []bool{false, true} {
+		if s := w.Ledger.Speakers[k]; s.sent() != want || r.has(k, 1) != want {
+			t.Errorf("%s: sent %v, read %v, want %v", s.name, s.sent(), r.has(k, 1), want)
+		}
+	}
+	if w.Failed() != nil || w.Sending() {
+		t.Errorf("%v; a sender still runs: %v", w.Failed(), w.Sending())
+	}
+}
+
+func TestASenderInReachMustBeToldSent(t *testing.T) {
+	w, hosts, _ := readingMesh()
+	hosts[0].RunSender(Sender{SendOnly: true, Text: []byte("hello")})
+	hosts[0].beside[0].leave() // before it has a link
+	if got := ruleOf(w.Failed()); got != "unsent" {
+		t.Errorf("the rule is %q", got)
+	}
+}
