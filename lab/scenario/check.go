@@ -15,6 +15,8 @@ type checker struct {
 	peers   int      // how many places there can be here
 	sent    bool     // something was sent before
 	sending bool     // and goes on
+	read    bool     // the reader has begun
+	reading bool     // and has a peer
 	kinds   []string // begin, and those of the steps so far that shake the mesh, each once: the last one is the last
 }
 

@@ -72,6 +72,7 @@ type Result struct {
 	Skipped     int            `json:"skipped,omitempty"` // messages that were due and not said
 	Untold      uint64         `json:"untold,omitempty"`  // events that peers could not tell
 	NoRoom      uint64         `json:"no_room,omitempty"` // traces that there was no room for
+	Reader      *ReaderAccount `json:"reader,omitempty"`  // nil if no step reads
 	Samples     []Sample       `json:"samples"`
 	Messages    []watch.Fate   `json:"-"`
 	Refused     []Refused      `json:"-"`
@@ -127,6 +128,7 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	if c := res.audit.counters; c != nil && c.Agree {
 		r.say("the figures agree with the counters of %s", quantity.Count(c.Peers, "peer"))
 	}
+	res.Reader = r.subscriber.account()
 	res.flow()
 	res.judge(r, f, ctx.Err() == nil)
 	return res

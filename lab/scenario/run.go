@@ -53,6 +53,8 @@ type run struct {
 	endLife context.CancelFunc
 	fails   []Failure
 
+	subscriber *subscriber // nil if no step reads
+
 	mu          sync.Mutex // of what follows; the fleet is never called with it held
 	marks       []Mark
 	speakers    []*speaker
@@ -104,6 +106,8 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	r.life, r.endLife = context.WithCancel(context.Background())
 	defer r.endLife()
 	w.Follow(f)
+	r.subscriber = newSubscriber(sc, f)
+	defer r.subscriber.close()
 	stop := r.lookOn(ctx)
 	defer stop()
 	wall := time.Now()
@@ -132,6 +136,9 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 		}
 	}
 	if err := s.canBroadcast(f); err != nil {
+		return err
+	}
+	if err := s.canRead(f); err != nil {
 		return err
 	}
 	if fleet.Foreign(f) {
@@ -233,7 +240,7 @@ func (r *run) late() (why string) {
 		return quantity.Count(queued, "message") + " wait to be said"
 	}
 	r.watch.Read(func(m *watch.Model) { why = m.Late() })
-	return why
+	return cmp.Or(why, r.subscriber.late())
 }
 
 // pass lets time pass until then. In virtual time it speaks, and looks at the mesh, on the way.

@@ -33,6 +33,7 @@ const (
 	DoDial    = "dial"    // open a TCP connection to Addr within Patience, and close it
 	DoPublish = "publish" // publish Text
 	DoStatus  = "status"
+	DoRead    = "read" // answer what the subscription of Cursor has got
 )
 
 // A Hand speaks the same language, for a peer that runs already: it is a process beside the peer, in its network
@@ -50,6 +51,7 @@ type Request struct {
 	Patience    time.Duration `json:"patience_ns,omitempty"`
 	Text        []byte        `json:"text,omitempty"`
 	Traceparent string        `json:"traceparent,omitempty"`
+	Cursor      *Cursor       `json:"cursor,omitempty"`
 }
 
 // Line is one line to the lab: one of its fields is set.
@@ -80,6 +82,7 @@ type Reply struct {
 	Heard     []string        `json:"heard,omitempty"` // addresses where those listen who sent the token
 	Published *Published      `json:"published,omitempty"`
 	Status    json.RawMessage `json:"status,omitempty"` // a node.Status
+	Batch     *Batch          `json:"batch,omitempty"`
 }
 
 // Published is the answer to DoPublish.

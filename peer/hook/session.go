@@ -33,6 +33,7 @@ type Session struct {
 	self    Hello
 	out     *writer
 	network network
+	reader  labReader
 
 	siphoner atomic.Bool
 	going    chan struct{} // closed when the lab says go
@@ -118,7 +119,7 @@ func obey(in io.Reader, out *writer, do func(*Request, *Reply) error) {
 			out.line(Line{Reply: reply})
 		}
 		switch r.Do {
-		case DoGo, DoHeard, DoDial, DoPublish, DoStatus:
+		case DoGo, DoHeard, DoDial, DoPublish, DoStatus, DoRead:
 			go one()
 		default:
 			one()
@@ -162,6 +163,10 @@ func (s *Session) do(r *Request, reply *Reply) error {
 		return nil
 	case DoPublish:
 		return publish(n, r, reply)
+	case DoRead:
+		batch, err := s.reader.read(n, r.Cursor)
+		reply.Batch = batch
+		return err
 	case DoStatus:
 		ctx, cancel := context.WithTimeout(context.Background(), publishFor)
 		defer cancel()

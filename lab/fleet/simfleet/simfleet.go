@@ -49,6 +49,7 @@ type place struct {
 	sent    uint64          // announcements, of this run
 	eager   map[string]bool // links, as they were looked at last
 	spans   *recorder       // likewise; nil while there are none
+	sub     subscription    // of a reader
 }
 
 // New returns a fleet without peers, whose time passes in Sleep. Spans are told to spans, which may be nil.

@@ -1,0 +1,43 @@
+package simfleet
+
+import (
+	"context"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/sim"
+)
+
+// subscription is the one that a reader has at a peer.
+type subscription struct {
+	*sim.Subscription
+	number int
+}
+
+// Read is fleet.Readable's.
+func (f *Fleet) Read(_ context.Context, peer int, c fleet.Cursor) (*fleet.Batch, error) {
+	defer f.tell()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p, err := f.running(peer)
+	if err != nil {
+		return nil, err
+	}
+	if p.sub.Subscription == nil || p.sub.number != c.Subscription {
+		sub, err := p.host.Subscribe(c.Position)
+		if err != nil {
+			return nil, err
+		}
+		if p.sub.Subscription != nil {
+			p.sub.Close()
+		}
+		p.sub = subscription{sub, c.Subscription}
+	}
+	b := &fleet.Batch{}
+	for _, m := range p.sub.Take() {
+		b.Messages = append(b.Messages, *message(m))
+	}
+	b.Position = p.sub.Position()
+	b.Missed = p.sub.Missed()
+	b.Gaps = p.sub.Gaps()
+	return b, nil
+}
