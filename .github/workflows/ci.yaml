@@ -19,6 +19,8 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
+      # Some tests make network namespaces without root, which Ubuntu's AppArmor rules may forbid.
+      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/run
   elsewhere:
     strategy:
