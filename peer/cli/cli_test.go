@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -425,9 +426,12 @@ func TestReadLine(t *testing.T) {
 }
 
 func TestByteSize(t *testing.T) {
-	for text, want := range map[string]byteSize{"64MiB": 64 << 20, "1KiB": 1024, "7": 7, "2GiB": 2 << 30} {
+	for text, want := range map[string]int64{"64MiB": 64 << 20, "1KiB": 1024, "7": 7, "2GiB": 2 << 30} {
+		if want > math.MaxInt {
+			continue // a 32-bit processor
+		}
 		var b byteSize
-		if err := b.UnmarshalText([]byte(text)); err != nil || b != want {
+		if err := b.UnmarshalText([]byte(text)); err != nil || int64(b) != want {
 			t.Errorf("%s is %d (%v), want %d", text, b, err, want)
 		}
 	}

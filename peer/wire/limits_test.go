@@ -64,7 +64,7 @@ func TestLongestFramesFit(t *testing.T) {
 // What only grows too high is cut to its limit.
 func TestEncodersCut(t *testing.T) {
 	for _, test := range []struct{ got, want string }{
-		{string(AppendPing(nil, Ping{0, Slots{-1, 256, 1 << 40, 0}})), "PING 0 0/255 255/0\n"},
+		{string(AppendPing(nil, Ping{0, Slots{-1, 256, math.MaxInt, 0}})), "PING 0 0/255 255/0\n"},
 		{string(AppendMsg(nil, &Msg{Time: -time.Second, Hops: 1, Seq: 1})), "MSG 0 1 - 0 1 - 0\n\n"},
 		{string(AppendMsg(nil, &Msg{Time: math.MaxInt64, Hops: 1 << 30, Seq: 1})), "MSG 999999999999 9999 - 0 1 - 0\n\n"},
 		{string(AppendClock(nil, 1999*time.Microsecond)), "CLOCK 1\n"},

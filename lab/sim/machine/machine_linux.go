@@ -16,7 +16,7 @@ func Resident() int64 {
 	if unix.Getrusage(unix.RUSAGE_SELF, &u) != nil {
 		return RuntimeBytes()
 	}
-	return u.Maxrss << 10
+	return int64(u.Maxrss) << 10
 }
 
 // limitedMemory is what of the available memory this process may take, in a container (control groups, version 2).
