@@ -1,0 +1,182 @@
+package integration_test
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The commands of the README and the tutorial, as they are written.
+//
+//	docker compose …  ─►  a compose project of the page's own
+//	all others        ─►  a network namespace of the page's own
+//
+// Only the environment differs from a reader's: the project's name, free ports for the pages, and the images that these
+// tests build. With -v it prints each block's output, from which the pages' examples are taken.
+func TestManual(t *testing.T) {
+	t.Parallel()
+	for _, page := range runPages {
+		name := strings.ToLower(strings.TrimSuffix(filepath.Base(page), ".md"))
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			steps := stepsOf(t, page)
+			r := newPageRun(t, "hearsay-compose-"+run+"-"+name)
+			for _, step := range steps {
+				r.do(t, fmt.Sprintf("%s:%d", page, step.line), step)
+			}
+			for _, j := range r.running {
+				if j.ended() {
+					t.Errorf("a command that should keep running has ended (%v):\n%s", j.err, j.output())
+				}
+			}
+		})
+	}
+}
+
+// A pageRun is the state of a reader who follows one page.
+type pageRun struct {
+	term    *terminal
+	project string
+	running []*job // the blocks that keep running
+}
+
+func newPageRun(t *testing.T, project string) *pageRun {
+	t.Helper()
+	file, err := filepath.Abs(filepath.Join(repo, "compose.yaml"))
+	must(t, "find compose.yaml", err)
+	files := []string{file, composeOverride(t)}
+	c, _ := composeProject(t, project, files...)
+	env := append(c.env, "COMPOSE_PROJECT_NAME="+project, "COMPOSE_FILE="+strings.Join(files, ":"))
+	return &pageRun{term: newTerminal(t, env...), project: project}
+}
+
+func (r *pageRun) do(t *testing.T, where string, step manualStep) {
+	t.Helper()
+	begun := time.Now()
+	var out string
+	var err error
+	switch step.kind {
+	case jaegerHas:
+		eventually(t, patience, where, func() error { return traceWith(r.jaeger(t), strings.Fields(step.text)) })
+	case keepsRunning:
+		j := r.term.start(t.Context(), t, step)
+		r.running = append(r.running, j)
+		eventually(t, blockTimeout, where, func() error {
+			if j.ended() {
+				t.Fatalf("%s has ended (%v):\n%s", where, j.err, j.output())
+			}
+			return j.printed(step.text)
+		})
+		out = j.output()
+	case printsSoon:
+		eventually(t, patience, where, func() error {
+			out, err = r.term.run(t, step, step.text)
+			return err
+		})
+	case delivers:
+		out, err = r.term.run(t, step, "")
+		must(t, where, err)
+		eventually(t, patience, where, func() error {
+			if !slices.ContainsFunc(r.running, func(j *job) bool { return j.printed(step.text) == nil }) {
+				return fmt.Errorf("no running command has printed %q", step.text)
+			}
+			return nil
+		})
+	default:
+		out, err = r.term.run(t, step, step.text)
+		must(t, where, err)
+	}
+	t.Logf("%s, %.1f s\n%s\n%s", where, time.Since(begun).Seconds(), step.script, out)
+	for _, m := range traceAddress.FindAllStringSubmatch(out, -1) {
+		r.follow(t, m[1])
+	}
+}
+
+var traceAddress = regexp.MustCompile(`http://127\.0\.0\.1:16686/trace/(\w+)`)
+
+func (r *pageRun) jaeger(t *testing.T) jaeger {
+	t.Helper()
+	address := command{}.must(t, "docker", "compose", "--project-name", r.project, "port", "jaeger", "16686")
+	return jaeger{"http://" + strings.TrimSpace(address)}
+}
+
+// follow checks that an address which a command printed leads to a message's tree over all peers.
+func (r *pageRun) follow(t *testing.T, id string) {
+	t.Helper()
+	j := r.jaeger(t)
+	peers := len(runningReplicas(t, r.project))
+	var trace Trace
+	eventually(t, patience, "the trace whose address was printed", func() (err error) {
+		trace, err = j.trace(id)
+		if err != nil {
+			return err
+		}
+		var services []string
+		for _, s := range trace.Spans {
+			services = append(services, s.Service)
+		}
+		slices.Sort(services)
+		services = slices.Compact(services)
+		root := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == publishSpan })
+		if root < 0 || len(services) != peers {
+			return fmt.Errorf("it is not yet of all %d peers: %v", peers, trace)
+		}
+		return messageTree(trace, trace.Spans[root].Service, services, "")
+	})
+	t.Logf("in Jaeger:\n%s", outline(trace))
+}
+
+// traceWith returns an error unless Jaeger has a trace with spans of all these names.
+func traceWith(j jaeger, names []string) error {
+	services, err := j.services()
+	if err != nil {
+		return err
+	}
+	for _, service := range services {
+		traces, err := j.search(service, names[0])
+		if err != nil {
+			return err
+		}
+		for _, trace := range traces {
+			lacks := func(name string) bool {
+				return !slices.ContainsFunc(trace.Spans, func(s Span) bool { return s.Name == name })
+			}
+			if !slices.ContainsFunc(names, lacks) {
+				return nil
+			}
+		}
+	}
+	return errors.New("no trace has the spans " + strings.Join(names, ", "))
+}
+
+// outline writes a trace as a tree, with the time at which each span began.
+func outline(trace Trace) string {
+	spans := slices.SortedFunc(slices.Values(trace.Spans), func(a, b Span) int { return cmp.Compare(a.Start, b.Start) })
+	children := map[string][]Span{}
+	for _, s := range spans {
+		children[s.parent()] = append(children[s.parent()], s)
+	}
+	var b strings.Builder
+	var write func(s Span, branch, indent string)
+	write = func(s Span, branch, indent string) {
+		ms := float64(s.Start-spans[0].Start) / 1000
+		fmt.Fprintf(&b, "%-26s %s %5.1f ms  %s\n", branch+s.Service, s.Name, ms, s.tag("hearsay.outcome"))
+		for i, child := range children[s.SpanID] {
+			if i == len(children[s.SpanID])-1 {
+				write(child, indent+"└─ ", indent+"   ")
+			} else {
+				write(child, indent+"├─ ", indent+"│  ")
+			}
+		}
+	}
+	for _, root := range children[""] {
+		write(root, "", "")
+	}
+	return b.String()
+}
