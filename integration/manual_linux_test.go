@@ -32,7 +32,7 @@ func TestManual(t *testing.T) {
 			}
 			for _, j := range r.running {
 				if j.ended() {
-					t.Errorf("a command that should keep running has ended (%v):\n%s", j.err, j.output())
+					t.Errorf("a command that should keep running has ended with code %d:\n%s", j.code, j.output())
 				}
 			}
 		})
@@ -69,7 +69,7 @@ func (r *pageRun) do(t *testing.T, where string, step manualStep) {
 		r.running = append(r.running, j)
 		eventually(t, blockTimeout, where, func() error {
 			if j.ended() {
-				t.Fatalf("%s has ended (%v):\n%s", where, j.err, j.output())
+				t.Fatalf("%s has ended with code %d:\n%s", where, j.code, j.output())
 			}
 			return j.printed(step.text)
 		})

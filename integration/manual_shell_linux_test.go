@@ -99,8 +99,8 @@ func privateLAN(t *testing.T) (enter []string) {
 // A job is a block that was started.
 type job struct {
 	log  string        // the file with its standard output and error
-	done chan struct{} // closed when it has ended, with err
-	err  error
+	done chan struct{} // closed when it has ended, with code
+	code int           // its exit code; -1 after a signal
 }
 
 // start starts a block. When ctx ends, its processes get SIGINT, as from Ctrl+C.
@@ -123,7 +123,8 @@ func (term *terminal) start(ctx context.Context, t *testing.T, step manualStep) 
 	must(t, "start bash", errors.Join(cmd.Start(), log.Close()))
 	j := &job{log: log.Name(), done: make(chan struct{})}
 	go func() {
-		j.err = cmd.Wait()
+		_ = cmd.Wait() // the exit code says it all
+		j.code = cmd.ProcessState.ExitCode()
 		close(j.done)
 	}()
 	t.Cleanup(func() { <-j.done })
@@ -155,15 +156,19 @@ func (j *job) printed(text string) error {
 	return nil
 }
 
-// run runs a block to its end. The error says if it failed or did not print the text.
+// run runs a block to its end. The error says if it had the wrong exit code or did not print the text.
 func (term *terminal) run(t *testing.T, step manualStep, text string) (output string, err error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), blockTimeout)
 	defer cancel()
 	j := term.start(ctx, t, step)
 	<-j.done
-	if j.err != nil {
-		return "", fmt.Errorf("%w:\n%s", j.err, j.output())
+	want := 0
+	if step.kind == fails {
+		want = 1
+	}
+	if j.code != want {
+		return "", fmt.Errorf("exit code %d, want %d:\n%s", j.code, want, j.output())
 	}
 	return j.output(), j.printed(text)
 }

@@ -21,6 +21,7 @@ var runPages = []string{"README.md", "docs/tutorial.md"}
 const (
 	notRun       = "not run"       // TEXT is the reason
 	prints       = "prints"        // the block prints TEXT
+	fails        = "fails"         // the block prints TEXT, and exits with 1
 	printsSoon   = "prints soon"   // the block is repeated until it prints TEXT
 	keepsRunning = "keeps running" // the block prints TEXT, and runs until the end of the page
 	delivers     = "delivers"      // a block that keeps running prints TEXT
@@ -47,7 +48,7 @@ func (s manualStep) usesDocker() bool { return dockerInLine.MatchString(s.script
 
 // check says why the step cannot be run.
 func (s manualStep) check() error {
-	if !slices.Contains([]string{"", notRun, prints, printsSoon, keepsRunning, delivers}, s.kind) {
+	if !slices.Contains([]string{"", notRun, prints, fails, printsSoon, keepsRunning, delivers}, s.kind) {
 		return fmt.Errorf("line %d: %q is not a comment that this test knows for a block", s.line, s.kind)
 	}
 	if s.kind == notRun || !s.usesDocker() {
