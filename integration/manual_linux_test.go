@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,8 +18,8 @@ import (
 //	docker compose …  ─►  a compose project of the page's own
 //	all others        ─►  a network namespace of the page's own
 //
-// Only the environment differs from a reader's: the project's name, free ports for the pages, and the images that these
-// tests build. With -v it prints each block's output, from which the pages' examples are taken.
+// Only the environment differs from a reader's: the project's name, free ports for the pages, longer health checks, and
+// the images that these tests build. With -v it prints each block's output, from which the pages' examples are taken.
 func TestManual(t *testing.T) {
 	t.Parallel()
 	for _, page := range runPages {
@@ -50,10 +51,22 @@ func newPageRun(t *testing.T, project string) *pageRun {
 	t.Helper()
 	file, err := filepath.Abs(filepath.Join(repo, "compose.yaml"))
 	must(t, "find compose.yaml", err)
-	files := []string{file, composeOverride(t)}
+	files := []string{file, composeOverride(t), patientHealthChecks(t)}
 	c, _ := composeProject(t, project, files...)
 	env := append(c.env, "COMPOSE_PROJECT_NAME="+project, "COMPOSE_FILE="+strings.Join(files, ":"))
 	return &pageRun{term: newTerminal(t, env...), project: project}
+}
+
+// patientHealthChecks writes an override for a machine that runs other tests too. There, docker exec alone can take
+// longer than the timeout of compose.yaml, and `up --wait` would fail.
+func patientHealthChecks(t *testing.T) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "health.yaml")
+	must(t, "write the override", os.WriteFile(file, []byte(`services:
+  peer: {healthcheck: {timeout: 30s}}
+  lab: {healthcheck: {timeout: 30s}}
+`), 0o644))
+	return file
 }
 
 func (r *pageRun) do(t *testing.T, where string, step manualStep) {
