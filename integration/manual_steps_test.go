@@ -38,7 +38,7 @@ type manualStep struct {
 
 var (
 	stepComment  = regexp.MustCompile(`^<!-- ([a-z ]+): (\S.*) -->\s*$`)
-	commandLine  = regexp.MustCompile(`(?m)^\s*(\$|go|docker|make|curl|sudo|peer|lab|hearsay) \S`)
+	commandLine  = regexp.MustCompile(`(?m)^\s*(\$|go|docker|make|curl|sudo) \S`)
 	dockerLine   = regexp.MustCompile(`^(export \w+=|(\w+=\S* )*docker )`)
 	dockerInLine = regexp.MustCompile(`(?m)^(\w+=\S* )*docker `)
 )
