@@ -419,7 +419,9 @@ func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 		read++
 	}
 	obstacle.mu.Unlock()
-	<-closed // with an error, since no other peer has the messages
+	if err := <-closed; err == nil {
+		t.Error("Close reports nothing, though no other peer has the messages")
+	}
 	if read != count {
 		t.Errorf("the reader gets %d of %d messages", read, count)
 	}
