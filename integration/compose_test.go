@@ -174,7 +174,7 @@ func composeProject(t *testing.T, name string, files ...string) (c command, comp
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			logs, _ := c.run(context.Background(), "docker", append(slices.Clone(compose), "logs", "--timestamps")...)
+			logs, _ := c.run(context.Background(), "docker", append(slices.Clone(compose), "logs", "--timestamps", "--tail", "500")...)
 			t.Log(logs)
 		}
 		c.always(t, "docker", append(slices.Clone(compose), "down", "--volumes", "--timeout", "5")...)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/lab/control"
+	"hearsay/peer/node"
 )
 
 var loadFor = flag.Duration("load.for", 15*time.Second, "how long each load of TestLoad lasts")
@@ -47,6 +48,7 @@ func TestLoad(t *testing.T) {
 func testLoad(t *testing.T, l load) {
 	s := startStack(t, fmt.Sprint("load", l.peers), l.peers+1)
 	earlier := s.killOne()
+	defer s.wantNoRestart()
 
 	begun := time.Now()
 	var typists sync.WaitGroup
@@ -61,12 +63,18 @@ func testLoad(t *testing.T, l load) {
 	}
 	slowest := s.keepAsking(begun.Add(*loadFor))
 	typists.Wait()
+	typed := time.Since(begun)
 	quiet := s.peers[len(s.peers)-1]
 	sent := s.send(quiet, "a person's message")
 	messages := each * l.publishers
-	eventually(t, 4*patience, "every peer has every message", func() error { return s.allHave(messages + 1) })
+	t.Logf("%d messages were typed in %v; the slowest answer of Jaeger or the lab took %v", messages, typed.Round(time.Second), slowest.Round(time.Millisecond))
+	s.awaitEach("every message", func(status node.Status) error {
+		if m := status.Messages; m.Published+m.Delivered != uint64(messages+1) {
+			return fmt.Errorf("it has published %d and delivered %d of %d", m.Published, m.Delivered, messages+1)
+		}
+		return nil
+	})
 	took := time.Since(begun)
-	t.Logf("%d messages reached all peers in %v; the slowest answer of Jaeger or the lab took %v", messages, took.Round(time.Second), slowest.Round(time.Millisecond))
 
 	s.awaitWhole(sent.TraceID)
 	var traces int
@@ -84,7 +92,6 @@ func testLoad(t *testing.T, l load) {
 			t.Errorf("a heal or dial from before the load is gone: %v", err)
 		}
 	}
-	s.wantNoRestart()
 }
 
 // killOne kills the peer that the most others have dialled, and returns the traces of heals and dials so far.
@@ -92,7 +99,7 @@ func (s *stack) killOne() (traces []string) {
 	s.t.Helper()
 	victim := slices.MaxFunc(s.peers, func(a, b replica) int { return a.status.Slots.In - b.status.Slots.In })
 	s.docker.must(s.t, "docker", "kill", victim.id)
-	s.peers = awaitReplicas(s.t, s.project, len(s.peers)-1)
+	s.peers = slices.DeleteFunc(s.peers, func(p replica) bool { return p.id == victim.id })
 	for _, operation := range []string{"heal", "dial"} {
 		eventually(s.t, patience, "a trace of a "+operation, func() error {
 			before := len(traces)
@@ -159,19 +166,6 @@ func (s *stack) keepAsking(until time.Time) (slowest time.Duration) {
 		ask("the lab", func() error { return s.lab.get("/api/status", &control.Status{}) })
 	}
 	return slowest
-}
-
-// allHave says which peer has not published or delivered n messages.
-func (s *stack) allHave(n int) error {
-	if err := askReplicas(s.t, s.peers, len(s.peers)); err != nil {
-		return err
-	}
-	for _, p := range s.peers {
-		if m := p.status.Messages; m.Published+m.Delivered != uint64(n) {
-			return fmt.Errorf("%s has published %d and delivered %d of %d", p.status.Name, m.Published, m.Delivered, n)
-		}
-	}
-	return nil
 }
 
 // wholeTraces counts the traces of messages, and says if one is not whole. It looks for them at the publishers and at one

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/lab/control"
 	"hearsay/peer/api"
+	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 	"hearsay/peer/wire"
 )
@@ -24,17 +26,52 @@ type stack struct {
 	lab     labPage
 }
 
-// startStack starts compose.yaml with so many peers, and waits until they are one mesh and Jaeger answers.
+// startStack starts compose.yaml with so many peers, and waits until they are one mesh.
 func startStack(t *testing.T, name string, peers int) *stack {
 	t.Helper()
 	s := &stack{t: t, project: "hearsay-compose-" + run + "-" + name}
 	s.docker, s.compose = composeProject(t, s.project, "compose.yaml", composeOverride(t))
 	s.do("up", "--detach", "--no-build", "--scale", fmt.Sprintf("peer=%d", peers))
-	s.peers = awaitReplicas(t, s.project, peers)
 	s.jaeger = jaeger{"http://" + strings.TrimSpace(s.do("port", "jaeger", "16686"))}
 	s.lab = labPage{"http://" + strings.TrimSpace(s.do("port", "lab", "7700"))}
-	s.lab.awaitPeers(t, peers)
+	s.awaitMesh(peers)
 	return s
+}
+
+// awaitMesh waits until so many peers are one mesh. It asks the lab: a docker exec in each of twenty containers takes so
+// long on a busy machine that their answers are not of one moment.
+func (s *stack) awaitMesh(peers int) {
+	s.t.Helper()
+	eventually(s.t, 4*patience, fmt.Sprintf("the lab sees a mesh of %d", peers), func() error {
+		var status control.Status
+		if err := s.lab.get("/api/status", &status); err != nil {
+			return err
+		}
+		if f := status.Figures; f.Peers != peers || !f.Meshed {
+			return fmt.Errorf("it sees %d (%s)", f.Peers, f.Why)
+		}
+		return nil
+	})
+	s.peers = runningReplicas(s.t, s.project)
+	s.awaitEach("a status", func(node.Status) error { return nil })
+}
+
+// awaitEach reads the status of each peer until it is as wanted.
+func (s *stack) awaitEach(what string, want func(node.Status) error) {
+	s.t.Helper()
+	for i := range s.peers {
+		p := &s.peers[i]
+		eventually(s.t, 4*patience, fmt.Sprintf("%s at replica %d", what, p.number), func() error {
+			out, err := s.docker.run(s.t.Context(), "docker", "exec", p.id, "/peer", "status")
+			if err != nil {
+				return err
+			}
+			if err := json.Unmarshal([]byte(out), &p.status); err != nil {
+				return err
+			}
+			return want(p.status)
+		})
+	}
 }
 
 // do runs docker compose.
