@@ -80,7 +80,8 @@ func (m *Model) blame(h *Heal, start time.Time, lost []int) *Fault {
 // spanHealed takes the span of a mending, and has it link to the fault that made it necessary.
 func (m *Model) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	if a.text(attrOutcome) == "relinked" {
-		return // the sequel of a heal that is counted already
+		m.spanRelinked(s)
+		return
 	}
 	// The span begins with the neighbor's last sign of life, and the repair when the loss was noticed.
 	start = start.Add(a.ms(attrSilent))
@@ -100,7 +101,21 @@ func (m *Model) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.
 		}
 	}
 	m.heals.touch(h.Number)
-	f := m.blame(h, start, lost)
+	linkToFault(s, m.blame(h, start, lost))
+}
+
+// spanRelinked takes the second span of a heal that is counted already. It has the same cause as the first.
+func (m *Model) spanRelinked(s *tracepb.Span) {
+	trace := hex.EncodeToString(s.TraceId)
+	for _, h := range slices.Backward(m.heals.list) {
+		if h.Trace == trace {
+			linkToFault(s, m.faults.at(h.Fault))
+			return
+		}
+	}
+}
+
+func linkToFault(s *tracepb.Span, f *Fault) {
 	if f == nil || f.span == (SpanRef{}) {
 		return
 	}

@@ -133,6 +133,14 @@ func (t *Trace) explain(now time.Time, e *overlay.Event) {
 	}
 }
 
+// causeOf is the fault behind a heal span, or nil. A heal's second span is beneath its first, and has the same cause.
+func (t *Trace) causeOf(s *tracepb.Span) *fault {
+	if s.Name == "heal" && len(s.ParentSpanId) > 0 {
+		return t.healing[wire.SpanID(s.ParentSpanId)]
+	}
+	return t.healing[wire.SpanID(s.SpanId)]
+}
+
 // Write writes the trace as one line of OTLP's JSON: the peers' spans, then those of the faults.
 func (t *Trace) Write(w io.Writer) error {
 	all := append(t.older, t.newer()...)
@@ -140,7 +148,7 @@ func (t *Trace) Write(w io.Writer) error {
 	for _, r := range all {
 		for _, s := range r.ScopeSpans[0].Spans {
 			end = max(end, s.EndTimeUnixNano)
-			if f := t.healing[wire.SpanID(s.SpanId)]; f != nil {
+			if f := t.causeOf(s); f != nil {
 				s.Links = append(s.Links, &tracepb.Span_Link{TraceId: f.TraceId, SpanId: f.SpanId, Flags: 1, Attributes: attributes("hearsay.reason", "fault")})
 			}
 		}
