@@ -21,6 +21,9 @@ const (
 	envProfile  = "LOOPBACK_PROFILE" // a folder into which each child writes a CPU profile
 )
 
+// roundFor is how long a child waits for the messages of a round.
+const roundFor = 2 * time.Minute
+
 func TestMain(m *testing.M) {
 	system := os.Getenv(envSystem)
 	if system == "" {
@@ -110,7 +113,11 @@ func runChild(system string, upstream []string) {
 			must(in.Decode(&order{}))
 			publish(m, o)
 		}
-		<-done
+		select {
+		case <-done:
+		case <-time.After(roundFor):
+			must(fmt.Errorf("%s did not get all %d messages within %v", system, o.Expect, roundFor))
+		}
 		must(out.Encode(heard.report))
 		must(in.Decode(&order{})) // all others are done, too
 		must(out.Encode(report{CPU: cpuTime() - began}))

@@ -3,6 +3,7 @@ package loopback
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"strconv"
@@ -39,6 +40,10 @@ func startPeer(join []string, heard *counter) member {
 		for {
 			messages, err := sub.Next(context.Background())
 			must(err)
+			if missed := sub.Missed(); missed > 0 {
+				status, _ := n.Status(context.Background())
+				must(fmt.Errorf("the reader missed %d messages: %+v", missed, status))
+			}
 			heard.add(len(messages), func(i int) []byte { return messages[i].Text })
 		}
 	}()
