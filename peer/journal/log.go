@@ -29,6 +29,7 @@ type Log struct {
 	front, back uint32        // the numbers of the chunks that are being filled; none is used twice
 	span        time.Duration // a chunk takes messages for so long, so that they expire together
 	appended    int           // like Bytes, for all that was ever added at the end
+	evicted     uint64        // and for all that has left
 
 	started time.Time     // what times are counted from
 	retain  time.Duration // how long messages are kept
@@ -245,10 +246,14 @@ func (g *Log) evictOldest() {
 }
 
 func (g *Log) evict(i int) {
+	g.evicted += uint64(g.chunks[i].weight())
 	g.Bytes -= g.chunks[i].weight()
 	g.Messages -= len(g.chunks[i].entries)
 	g.chunks = slices.Delete(g.chunks, i, i+1)
 }
+
+// Evicted is how many bytes have left the log since it began.
+func (g *Log) Evicted() uint64 { return g.evicted }
 
 // Expire evicts chunks that hold nothing published since then.
 func (g *Log) Expire(then time.Duration) {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -17,6 +18,8 @@ const (
 	// comes has a smaller buffer.
 	readSize   = 64 << 10
 	readLittle = 4 << 10
+	// quickBytes is the most that a turn writes itself. Larger pieces are worth a second processor.
+	quickBytes = 4 << 10
 	// headroom is room before what is read, for the beginning of a frame that the read before has left.
 	headroom = wire.MaxLine
 	// lingerFor is how long a connection that we gave up may take to drain, so that the far side reads
@@ -62,6 +65,11 @@ type conn struct {
 	known   bool   // its first frame has been checked: see checkKey
 	abrupt  bool   // it does not linger; set before it is told to hang up
 	name    string // the neighbor's
+	quick   quickWriter
+	joined  []byte // the outbox in one piece, for quick
+
+	// handedOver counts reads on their way to the loop. A later one must not overtake them by quickTurn.
+	handedOver atomic.Int32
 
 	mu      sync.Mutex
 	pending queue // handed over, not yet taken by the writer
@@ -73,7 +81,9 @@ type conn struct {
 }
 
 func newConn(id wire.Conn, c net.Conn) *conn {
-	return &conn{id: id, net: c, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	made := &conn{id: id, net: c, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	made.quick.attach(c)
+	return made
 }
 
 // frames returns what was read, behind the beginning of a frame that the read before has left.
@@ -98,6 +108,9 @@ func (c *conn) keep(rest []byte) {
 
 // flush hands the outbox to the writer. It reports how much is queued now.
 func (c *conn) flush(hangup bool) (queued int) {
+	if !hangup && c.writeQuickly() {
+		return 0
+	}
 	if hangup {
 		c.net.SetWriteDeadline(time.Now().Add(lingerFor)) // the writer may be stuck
 	}
@@ -111,6 +124,26 @@ func (c *conn) flush(hangup bool) (queued int) {
 	default:
 	}
 	return queued
+}
+
+// writeQuickly writes a small outbox at once, if the writer has nothing to do, and reports whether all of it went. To wake the
+// writer costs more than the write.
+func (c *conn) writeQuickly() bool {
+	if c.outbox.bytes > quickBytes {
+		return false
+	}
+	c.mu.Lock()
+	idle := c.pending.bytes == 0 && c.writing == 0 && !c.hangup
+	c.mu.Unlock()
+	if !idle {
+		return false
+	}
+	c.joined = c.joined[:0]
+	for _, b := range c.outbox.slices {
+		c.joined = append(c.joined, b...)
+	}
+	c.outbox.drop(c.quick.write(c.joined))
+	return c.outbox.bytes == 0
 }
 
 // write is the writer: it writes all that is queued at once, and again. It ends when it was told to
@@ -176,7 +209,7 @@ func (c *conn) part() {
 // read is the reader: it hands over what comes, one chunk for each read, and ends with one that says why.
 // Handing over blocks while the loop is behind, which holds the far side back by TCP's own means. It stops
 // early when the node does.
-func (c *conn) read(inbox chan<- *input, clock *clock, stop <-chan struct{}) {
+func (c *conn) read(quickTurn func(*input) bool, inbox chan<- *input, clock *clock, stop <-chan struct{}) {
 	defer close(c.done)
 	defer c.net.Close()
 	pool, late := &little, 0
@@ -196,6 +229,10 @@ func (c *conn) read(inbox chan<- *input, clock *clock, stop <-chan struct{}) {
 			b.end = endOf(err)
 			b.err, _ = errors.AsType[*wire.Error](err)
 		}
+		if quickTurn(b) {
+			continue
+		}
+		c.handedOver.Add(1)
 		select {
 		case inbox <- b:
 		case <-stop:

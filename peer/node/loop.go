@@ -16,48 +16,78 @@ const (
 	turnCalls = 16
 )
 
-// loop is the only goroutine that touches n.mesh, n.conns and n.dialling. A turn takes what has come,
-// lets the core think, and does what it asks for.
+// loop owns n.mesh, n.conns and n.dialling. A turn takes what has come, lets the core think, and does what it asks for. While
+// the loop waits, it lends all that to a reader: see quickTurn.
 func (n *Node) loop() {
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
+	defer n.timer.Stop()
 	leave := n.leave
 	var patience <-chan time.Time
-	n.perform()
+	n.endTurn()
 	for {
-		timer.Reset(n.untilDeadline())
+		var b *input
+		var call func(time.Time)
+		n.turn.Unlock()
 		select {
 		case <-leave:
-			leave, patience = nil, time.After(mesh.LeaveFor)
-			n.outgoing.close()
-			n.mesh.Leaving(n.clock.now())
+			leave = nil
 		case <-patience:
+			n.turn.Lock()
 			n.part()
 			return
-		case b := <-n.inbox:
-			n.clock.check()
-			n.takeTurn(b)
-		case f := <-n.calls:
-			n.clock.check()
-			f(n.clock.now())
-			n.callMore()
+		case b = <-n.inbox:
+		case call = <-n.calls:
 		case <-n.outgoing.ready:
-			n.clock.check()
-		case <-timer.C:
-			n.clock.check()
+		case <-n.timer.C:
 		}
-		now := n.clock.now()
-		if d := n.mesh.Deadline(); !d.IsZero() && !d.After(now) {
-			n.mesh.Advance(now)
+		n.turn.Lock()
+		n.clock.check()
+		switch {
+		case b != nil:
+			n.takeTurn(b)
+		case call != nil:
+			call(n.clock.now())
+			n.callMore()
+		case leave == nil && !n.leaving:
+			n.leaving = true
+			patience = time.After(mesh.LeaveFor)
+			n.outgoing.close()
+			n.mesh.Leaving(n.clock.now())
 		}
-		n.publishQueued()
-		n.perform()
-		n.endFlushes()
-		if leave == nil && n.outgoing.left() == 0 && n.mesh.HandedOn() {
+		n.endTurn()
+		if n.leaving && n.outgoing.left() == 0 && n.mesh.HandedOn() {
 			n.part()
 			return
 		}
 	}
+}
+
+// quickTurn takes a turn for a small read on the reader's own goroutine, if the loop is waiting. It reports whether it did. To
+// wake the loop costs more than such a turn, and a message would pay for it at every hop.
+func (n *Node) quickTurn(b *input) bool {
+	if b.n >= readLittle/2 || b.end != "" || b.conn.handedOver.Load() > 0 || !n.turn.TryLock() {
+		return false
+	}
+	defer n.turn.Unlock()
+	if n.leaving { // only the loop can end
+		return false
+	}
+	n.clock.check()
+	n.take(b)
+	n.endTurn()
+	return true
+}
+
+// endTurn does what is due, and what the core asks for.
+func (n *Node) endTurn() {
+	now := n.clock.now()
+	if d := n.mesh.Deadline(); !d.IsZero() && !d.After(now) {
+		n.mesh.Advance(now)
+	}
+	n.publishQueued()
+	n.perform()
+	n.endFlushes()
+	n.noteEvicted()
+	n.timer.Reset(n.untilDeadline())
 }
 
 func (n *Node) untilDeadline() time.Duration {
@@ -76,6 +106,7 @@ func (n *Node) untilDeadline() time.Duration {
 func (n *Node) takeTurn(b *input) {
 	for size := 0; ; {
 		size += max(b.n, readLittle)
+		b.conn.handedOver.Add(-1)
 		n.take(b)
 		if size >= turnSize {
 			return

@@ -53,7 +53,11 @@ type Node struct {
 	outgoing outgoing
 	once     once
 
-	// Of the loop alone.
+	// Of the loop alone, which holds turn except while it waits, and for good once it has ended.
+	turn      sync.Mutex
+	timer     *time.Timer
+	leaving   bool
+	collector collector
 	mesh      *mesh.Mesh
 	conns     map[wire.Conn]*conn
 	dialling  map[wire.Conn]context.CancelFunc
@@ -158,6 +162,10 @@ func Start(cfg Config) (*Node, error) {
 	n.company.found = make(chan struct{})
 	n.alone(now)
 	n.selfTest.begin(now, n.udp != nil)
+	n.turn.Lock()
+	n.timer = time.NewTimer(time.Hour)
+	n.collector.requests = make(chan struct{}, 1)
+	n.wg.Go(n.collect)
 	n.wg.Go(n.accept)
 	if n.udp != nil {
 		n.wg.Go(n.hear)

@@ -1,5 +1,7 @@
 package node
 
+import "slices"
+
 // The marks of a link's queue, in bytes that were handed to its writer and are not yet written.
 const (
 	// highMark is where a link counts as full: the core stops sending it payload. It holds a burst of a
@@ -36,6 +38,20 @@ func (q *queue) push(b []byte) {
 		}
 	}
 	q.slices = append(q.slices, b)
+}
+
+// drop removes the first n bytes.
+func (q *queue) drop(n int) {
+	q.bytes -= n
+	whole := 0
+	for whole < len(q.slices) && len(q.slices[whole]) <= n {
+		n -= len(q.slices[whole])
+		whole++
+	}
+	q.slices = slices.Delete(q.slices, 0, whole)
+	if n > 0 {
+		q.slices[0] = q.slices[0][n:]
+	}
 }
 
 // moveTo appends all of q to dst and empties q, which keeps its memory.

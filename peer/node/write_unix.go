@@ -1,0 +1,46 @@
+//go:build unix
+
+package node
+
+import (
+	"net"
+	"syscall"
+)
+
+// quickWriter writes to a socket without waiting. The zero value writes nothing.
+type quickWriter struct {
+	socket  syscall.RawConn
+	attempt func(fd uintptr) bool // made once, so that a write allocates nothing
+	data    []byte
+	written int
+}
+
+// attach has w write to c, if that is a plain TCP connection.
+func (w *quickWriter) attach(c net.Conn) {
+	tcp, ok := c.(*net.TCPConn)
+	if !ok {
+		return
+	}
+	socket, err := tcp.SyscallConn()
+	if err != nil {
+		return
+	}
+	w.socket = socket
+	w.attempt = func(fd uintptr) bool {
+		n, _ := syscall.Write(int(fd), w.data) // after an error the writer tries again, and reports it
+		w.written = max(n, 0)
+		return true
+	}
+}
+
+// write writes as much of b as the kernel takes at once, and returns how much that was.
+func (w *quickWriter) write(b []byte) int {
+	if w.socket == nil {
+		return 0
+	}
+	w.data = b
+	w.written = 0
+	_ = w.socket.Write(w.attempt) // likewise
+	w.data = nil
+	return w.written
+}
