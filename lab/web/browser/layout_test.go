@@ -107,6 +107,7 @@ func TestMeasureAHundredPeers(t *testing.T) {
 	frames("background traffic")
 	p.click("#step-newest")
 	p.until("a message is selected", `hearsay.route.account !== null`)
+	worked := p.work()
 	steps := eval[[]float64](p, `(async () => {
 		const took = [];
 		const frame = () => new Promise(requestAnimationFrame);
@@ -121,6 +122,7 @@ func TestMeasureAHundredPeers(t *testing.T) {
 	})()`)
 	slices.Sort(steps)
 	t.Logf("from a click on next until it is drawn: median %.0f ms, worst of %d %.0f ms", steps[len(steps)/2], len(steps), steps[len(steps)-1])
+	t.Logf("a step takes %.1f ms of the page's thread", 1000*(p.work()-worked)/float64(len(steps)))
 	p.click("#step-close")
 	p.click("#broadcast-flood")
 	frames("background traffic with flooding")
