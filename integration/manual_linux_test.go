@@ -58,13 +58,13 @@ func newPageRun(t *testing.T, project string) *pageRun {
 }
 
 // patientHealthChecks writes an override for a machine that runs other tests too. There, docker exec alone can take
-// longer than the timeout of compose.yaml, and `up --wait` would fail.
+// longer than the timeout of compose.yaml, a start can outlast three checks, and `up --wait` would fail.
 func patientHealthChecks(t *testing.T) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "health.yaml")
 	must(t, "write the override", os.WriteFile(file, []byte(`services:
-  peer: {healthcheck: {timeout: 30s}}
-  lab: {healthcheck: {timeout: 30s}}
+  peer: {healthcheck: {timeout: 30s, retries: 20}}
+  lab: {healthcheck: {timeout: 30s, retries: 20}}
 `), 0o644))
 	return file
 }
