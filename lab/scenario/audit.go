@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/node"
 )
@@ -32,6 +33,16 @@ type audit struct {
 	statuses      []*node.Status
 	counters      *Counters // nil if nothing was compared
 	disagreements []string
+	lacking       int // messages that the compared peers lack, in all
+}
+
+// checkTotal sees that the figures leave out nothing that the peers lack. They may count more: paused peers are not asked.
+func (a *audit) checkTotal(d quantity.Deliveries) {
+	if a.counters == nil || d.Undelivered() >= a.lacking {
+		return
+	}
+	a.counters.Agree = false
+	a.disagreements = append(a.disagreements, fmt.Sprintf("the peers lack %d messages, and the figures count %d", a.lacking, d.Undelivered()))
 }
 
 // audit compares the lab's count for each running peer with that peer's counters, until they agree or have had their time.
@@ -59,6 +70,9 @@ func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 			return a
 		}
 		a.counters, a.disagreements = compare(balances, byPeer, unknown)
+		for _, b := range balances {
+			a.lacking += b.Lacking
+		}
 		if a.counters.Agree || r.virtual || r.fleet.Now().After(deadline) {
 			return a
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/lab/engine"
+	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
 
@@ -35,5 +36,15 @@ func TestOnlyALastingDisagreementFails(t *testing.T) {
 				t.Errorf("after a disagreement of %v: %+v", lasts, v)
 			}
 		})
+	}
+}
+
+func TestFiguresMustCountAllThatPeersLack(t *testing.T) {
+	for expired, agree := range map[int]bool{0: false, 239: false, 240: true} {
+		a := audit{counters: &Counters{Agree: true}, lacking: 240}
+		a.checkTotal(quantity.Deliveries{Made: 712, Expired: expired})
+		if a.counters.Agree != agree || (len(a.disagreements) == 0) != agree {
+			t.Errorf("with %d expired: %+v", expired, a)
+		}
 	}
 }

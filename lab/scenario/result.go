@@ -125,9 +125,6 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 		}
 	}
 	res.Statuses = res.audit.statuses
-	if c := res.audit.counters; c != nil && c.Agree {
-		r.say("the figures agree with the counters of %s", quantity.Count(c.Peers, "peer"))
-	}
 	res.Reader = r.subscriber.account()
 	res.flow()
 	res.judge(r, f, ctx.Err() == nil)
@@ -153,7 +150,11 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	if n := len(crashed); n > 0 {
 		add("crashed", "no peer", fmt.Sprintf("%d: %s; its log says why", n, crashed[0]), false)
 	}
+	res.audit.checkTotal(v.Figures.Deliveries())
 	v.Counters = res.audit.counters
+	if v.Counters != nil && v.Counters.Agree {
+		r.say("the figures agree with the counters of %s", quantity.Count(v.Counters.Peers, "peer"))
+	}
 	if list := res.audit.disagreements; len(list) > 0 {
 		add("counters", "agree with the figures", fmt.Sprintf("%s: %s", quantity.Count(len(list), "disagreement"), list[0]), false)
 		for _, text := range list {
@@ -193,7 +194,11 @@ func (res *Result) flow() {
 func (res *Result) figures(r *run, w watch.Figures) sim.Common {
 	f := sim.Common{Peers: len(r.fleet.Peers()), Published: w.Published, Delivered: w.Delivered, Quality: w.Quality}
 	f.FormedMS, f.HealedMS, f.FlowedMS = -1, -1, -1
+	f.Expired = 0
+	f.Pending = 0
 	for i := range res.Messages {
+		f.Expired += res.Messages[i].Expired
+		f.Pending += res.Messages[i].Pending
 		f.Lost += res.Messages[i].Missing // the run is over: what is still on its way is lost too
 	}
 	f.Reliable = f.Deliveries().Reliability()
