@@ -30,6 +30,8 @@ type evidence struct {
 	announced map[int]uint64
 	// backfill is what the peers kept of the time before a reader of history began.
 	backfill []sentMessage
+	// acquainted are the peers that must know the position with which the reader went away.
+	acquainted []wire.ID
 	// unclear says that the reader began or resumed where the mesh may not be able to tell what it missed.
 	unclear bool
 	// unclearUntil is until when a fault makes its last resume unclear.
@@ -42,11 +44,21 @@ type sentMessage struct {
 	seq     uint64
 }
 
-// noteLeave decides whether the mesh can know the position that the reader takes along: its peer needs a link, and a second to
-// tell the others of the reader.
+// noteLeave notes which peers must know the position that the reader takes along: its own, and those that were linked to that,
+// directly or not, for long enough to hear of the reader.
 func (r *Reader) noteLeave() {
-	if len(r.at.links) == 0 || r.w.Now()-r.arrived < settled {
-		r.unclear = true
+	w := r.w
+	r.acquainted = []wire.ID{r.at.id}
+	justMended := w.calm.stalled(w.Now()) > 0 && w.Now()-w.lastFault < settled
+	if w.Now()-r.arrived < settled || w.calm.active || justMended || w.cfg.Loss > 0 {
+		return
+	}
+	for i := 0; i < len(r.acquainted); i++ {
+		for _, l := range w.byID[r.acquainted[i]].links {
+			if w.byID[l.id].id == l.id && w.Now()-l.since > settled && !slices.Contains(r.acquainted, l.id) {
+				r.acquainted = append(r.acquainted, l.id)
+			}
+		}
 	}
 }
 
@@ -54,7 +66,9 @@ func (r *Reader) noteLeave() {
 // on a sound LAN among peers that all did.
 func (r *Reader) noteResume(h *Host) {
 	w := r.w
-	witness := func(x *Host) bool { return x.begun() < r.left-clockSlack && !x.firewalled }
+	witness := func(x *Host) bool {
+		return x.begun() < r.left-clockSlack && !x.firewalled && slices.Contains(r.acquainted, x.id)
+	}
 	if w.Now()-r.left > w.cfg.Retain/2 {
 		r.unclear = true
 	}

@@ -81,9 +81,10 @@ type end struct {
 
 // linked is a link that the core has told us of.
 type linked struct {
-	conn wire.Conn
-	id   wire.ID
-	out  bool
+	conn  wire.Conn
+	id    wire.ID
+	out   bool
+	since time.Duration
 }
 
 // ID is the peer's, of its present run.
@@ -299,7 +300,7 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	case overlay.Hangup:
 		h.end(o.Conn, wire.ReasonEOF)
 	case overlay.Up:
-		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out})
+		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
 		h.linksChanged = true
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })

@@ -15,7 +15,7 @@ import (
 const within = 2000
 
 // tooRare are the bugs that need more than random schedules often have. TestPlantedBugsInKeptSchedules finds them.
-var tooRare = map[planted.Bug]bool{planted.SilentForgetting: true, planted.SilentCrowding: true}
+var tooRare = map[planted.Bug]bool{planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true}
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
 //
@@ -63,6 +63,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.IgnoreGone, "resumed_after_the_retention", "silent"},
 		{planted.SilentCrowding, "more_publishers_than_a_position_names", "silent"},
 		{planted.SilentForgetting, "more_publishers_than_the_table_holds", "silent"},
+		{planted.ForgetAnnounced, "announced_and_dead", "silent"},
 		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))

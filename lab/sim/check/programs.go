@@ -30,7 +30,9 @@ func (m *maker) programs() {
 	if m.chance(20) {
 		m.wrongClocks()
 	}
-	if m.rng.IntN(crowdOneIn) == 0 && m.Peers <= fewEnough {
+	if m.chance(3) && !m.orphans {
+		m.slowDeath(readers + 1)
+	} else if m.rng.IntN(crowdOneIn) == 0 && m.Peers <= fewEnough {
 		m.crowd(readers + 1)
 	}
 }
@@ -95,6 +97,26 @@ func (m *maker) blackout(reader int) {
 	at = m.late(at, 10*time.Millisecond, 5*time.Second)
 	m.add(Step{At: at, Verb: Start, Peers: all})
 	m.add(Step{At: m.late(at, time.Millisecond, 3*time.Second), Verb: Read, Peers: m.speaker(), Reader: reader})
+}
+
+// slowDeath has a publisher that was cut off announce its messages over slow links, and die before they are through.
+func (m *maker) slowDeath(reader int) {
+	publisher := m.mortal(m.speaker())
+	if len(publisher) == 0 {
+		return
+	}
+	if m.Retain == 0 {
+		m.Retain = time.Minute // the reader is told when they expire
+	}
+	at := m.End
+	back := at + 4*time.Second
+	m.End = back + m.time(2*time.Second, 6*time.Second)
+	m.add(Step{At: at, Verb: Read, Peers: m.speaker(), Reader: reader})
+	m.add(Step{At: at, Verb: Cut, Peers: publisher, Both: true})
+	m.add(Step{At: back, Verb: Send, Peers: publisher, Count: 20, Bytes: 2 << 10})
+	m.add(Step{At: back, Verb: Free, Peers: publisher, Both: true})
+	m.add(Step{At: back, Verb: Slow, Peers: publisher, Bytes: 4 << 10})
+	m.add(Step{At: m.End, Verb: Crash, Peers: publisher})
 }
 
 // wrongClocks sets some wall clocks wrong, from the beginning or later.
