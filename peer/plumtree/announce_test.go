@@ -67,7 +67,7 @@ func TestATreeThatBringsBytesIsNotGrafted(t *testing.T) {
 	if c.saw("2 GRAFT") {
 		t.Fatalf("it grafts while the tree is busy: %q", c.said)
 	}
-	c.wait(busyMax + 2*graftDelayMin)
+	c.wait(busyMax)
 	if !c.saw("2 GRAFT a.1") {
 		t.Errorf("it does not graft when the tree has fallen silent: %q", c.said)
 	}
@@ -97,5 +97,17 @@ func TestAPausedParentDelaysAStreamLittle(t *testing.T) {
 	}
 	if longest < graftDelayMin || longest > 15*time.Millisecond {
 		t.Errorf("the slowest message took %v, want a graft within 15 ms", longest)
+	}
+}
+
+func TestAnotherOriginsTrafficPutsNoGraftOff(t *testing.T) {
+	c := streaming(t, 1)
+	c.say(2, "IHAVE b.1")
+	for seq := range uint64(100) { // 10,000 messages a second, all on time
+		c.msg(1, 'a', seq+2, 0)
+		c.wait(100 * time.Microsecond)
+	}
+	if !c.saw("2 GRAFT b.0") {
+		t.Errorf("no graft after 10 ms: %q", c.said)
 	}
 }

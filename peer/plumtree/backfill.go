@@ -138,6 +138,9 @@ func (b *backfill) onLack(l *link, o *origin, said lack) {
 
 // onFirst is called for the first message of an origin that we take.
 func (b *backfill) onFirst(o *origin, a *arrival) {
+	if a.link.sender && a.Seq == 1 {
+		return // there is no hole, and to look at all origins would make each sender cost more than the one before
+	}
 	if !a.old && a.Seq > 1 {
 		b.cameAt = b.now
 	}

@@ -118,6 +118,7 @@ func (t *Tree) onReady(l *link) {
 	t.beginCatchUp(l)
 	if l.sender {
 		t.greetSender(l)
+		return
 	}
 	if l == t.push.parent {
 		t.repair.follow(l)

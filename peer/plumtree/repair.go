@@ -16,8 +16,9 @@ import (
 //     origin that it has more of.
 //   - We graft the next such neighbor if nothing comes for 200 ms, doubling up to 5 s. We wait only for the graft delay once the
 //     grafted neighbor announces more, and not at all if its link goes down or it says that it lacks the messages.
-//   - While eager links bring bytes, what we miss is probably behind them, as on a slow line. So each 64 bytes of messages put a
-//     graft off by a millisecond, up to 250 ms ahead, and half a frame does so by 250 ms. That ends 500 ms after our mark last moved.
+//   - On a slow line the rest is only queued. So a graft is put off while eager links bring messages that we were waiting for,
+//     by a millisecond for each 64 bytes, and while an eager or the grafted link is in the middle of a frame. It is put off by
+//     250 ms at most, plus four times as long as we have been behind, and never by more than 2.5 s.
 //   - A new parent link is grafted at once if it has what we lack.
 //
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
@@ -32,12 +33,13 @@ import (
 // The second becomes 20 seconds while another neighbor claims to have them. It does so for a GAP if another says FLOOR, too.
 type repair struct {
 	*shared
-	push      *push
-	announce  announcer
-	delay     graftDelay
-	behind    []*origin // of which a neighbor has more than we do
-	lateAt    instant   // when a message last came that was late: queues are long then
-	busyUntil instant   // until when the messages that eager links brought put a graft off
+	push        *push
+	announce    announcer
+	delay       graftDelay
+	behind      []*origin // of which a neighbor has more than we do
+	behindSince instant   // since when there have been any
+	lateAt      instant   // when a message last came that was late: queues are long then
+	busyUntil   instant   // until when the messages that eager links brought put a graft off
 }
 
 // repairLink is what repair knows of one link.
@@ -78,12 +80,6 @@ const (
 	// Tens of round trips on a LAN, and a small part of the time after which a silent link is dead.
 	graftPatience    = 200 * time.Millisecond
 	graftPatienceMax = 5 * time.Second
-	// slowRate is the rate in bytes a second from which on a tree counts as slow and not as broken: half a megabit.
-	slowRate = 64 << 10
-	// headerBytes is about what a MSG takes beside its body.
-	headerBytes = 32
-	// busyMax is how far ahead the tree puts a graft off. It outlasts one retransmission timeout of TCP, which is 200 ms on Linux.
-	busyMax = 250 * time.Millisecond
 	// gapPatience is how long a message is waited for when one neighbor says that it lacks it. What comes after it waits too,
 	// and again at each peer behind us, which takes our word no sooner.
 	gapPatience = time.Second
@@ -220,42 +216,14 @@ func (r *repair) onLack(l *link, o *origin, said lack) {
 	}
 }
 
-// onPartial is called when l has brought bytes, and says whether they ended within a frame.
-func (r *repair) onPartial(l *link, partial bool) {
-	l.repair.partialUntil = 0
-	if partial {
-		l.repair.partialUntil = r.now + busyMax
-	}
-}
-
-// creditTree puts grafts off for a message that the tree has brought. Credits add up only while something is missing. The
-// length of the frame does not count, or tracing would change what a peer does.
-func (r *repair) creditTree(a *arrival) {
-	from := r.now
-	if len(r.behind) > 0 {
-		from = max(from, r.busyUntil)
-	}
-	credit := instant(len(a.Body)+headerBytes) * time.Second / slowRate
-	r.busyUntil = min(from+credit, r.now+busyMax)
-}
-
-// treeBusyUntil is until when what the tree brings puts a graft off.
-func (r *repair) treeBusyUntil() instant {
-	until := max(r.lateAt, r.busyUntil)
-	for _, l := range r.links {
-		if r.push.eager(l) {
-			until = max(until, l.repair.partialUntil)
-		}
-	}
-	return until
-}
-
 // onMessage looks at any message that comes.
 func (r *repair) onMessage(o *origin, a *arrival) {
 	if !r.push.eager(a.link) {
 		return
 	}
-	r.creditTree(a)
+	if o.repair.waiting { // one that is on time shows no backlog, and says nothing about other origins
+		r.creditTree(a)
+	}
 	if a.unannounced && a.Seq <= o.repair.asked {
 		r.delay.raise(0, r.now) // the tree works, so we grafted too soon
 	}
@@ -270,6 +238,9 @@ func (r *repair) isDetour(a *arrival) bool {
 
 // onMarkMoved is called when a message has raised our mark of o.
 func (r *repair) onMarkMoved(o *origin, a *arrival) {
+	if a.unannounced && r.push.eager(a.link) {
+		o.repair.from = nil // the tree works again
+	}
 	o.repair.by = a.link.conn
 	o.repair.since = r.now
 	a.link.repair.progressAt = r.now
@@ -302,6 +273,9 @@ func (r *repair) onDuplicate(o *origin, a *arrival) {
 func (r *repair) miss(o *origin) {
 	if !o.repair.waiting {
 		o.repair.missing = missing{waiting: true, since: r.now, due: never}
+		if len(r.behind) == 0 {
+			r.behindSince = r.now
+		}
 		r.behind = append(r.behind, o)
 	}
 	if o.repair.from == nil {
@@ -322,6 +296,7 @@ func (r *repair) settle(o *origin) {
 	o.repair.missing = missing{due: never}
 	r.behind = slices.DeleteFunc(r.behind, func(x *origin) bool { return x == o })
 	if len(r.behind) == 0 {
+		r.busyUntil = 0
 		r.endCatchUps()
 	}
 }
@@ -349,9 +324,12 @@ func (r *repair) advance() {
 func (r *repair) graftAt(o *origin) instant {
 	m := &o.repair
 	if m.from == nil {
-		return min(max(m.since, r.treeBusyUntil()), m.since+graftDelayMax) + r.delay.at(r.now)
+		late := min(r.lateAt, m.since+graftDelayMax)
+		busy := min(r.treeBusyUntil(), m.since+busyMax)
+		return max(m.since, late, busy) + r.delay.at(r.now)
 	}
-	return min(max(m.since, m.from.repair.progressAt), m.since+graftPatienceMax) + m.patience
+	progress := max(m.since, m.from.repair.progressAt, m.from.repair.partialUntil)
+	return min(progress, m.since+graftPatienceMax) + m.patience
 }
 
 // onDue grafts a link for o, unless what is missing has begun to come.
