@@ -25,7 +25,8 @@ import (
 //
 // Give up. Readers that are due messages in a hole wait for them. We give a hole up, and count what was due as lost:
 //   - when a neighbor said GAP for it a second ago, or two neighbors did. It takes 20 s while another claims to have some of it;
-//   - when it has expired and no history has come for 20 s, or after ten minutes without progress.
+//   - just before it expires, if no neighbor has any of it. Otherwise when it has expired and no history has come for 20 s;
+//   - after ten minutes without progress.
 //
 // We still take its messages if they come, but our FLOOR for it becomes a GAP.
 //
@@ -82,6 +83,9 @@ const (
 	historyRest = 200 * time.Millisecond
 	// holeCheckEvery is how often we look at holes that remain.
 	holeCheckEvery = 200 * time.Millisecond
+	// lastCall is how long before it expires a hole is given up that no neighbor has. The messages above it may expire at the
+	// same moment, and readers must get those first. It spans one check.
+	lastCall = holeCheckEvery + 50*time.Millisecond
 	// holeCheckAfter is how soon we do so after history that we had not asked for.
 	holeCheckAfter = 4 * time.Millisecond
 	// splitAfter is how long an origin must be silent before one of its holes is split.
@@ -204,8 +208,15 @@ func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 		return true
 	case b.expired(h.At) && b.now-b.cameAt >= holeClaimPatience:
 		return true
+	case b.expired(h.At-lastCall) && !b.claimed(o, h):
+		return true
 	}
 	return b.anyView(o, func(v *view) bool { return b.believes(v, o, h) })
+}
+
+// claimed reports whether some neighbor may have a message of a hole.
+func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
+	return b.anyView(o, func(v *view) bool { return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low) })
 }
 
 // believes reports whether a neighbor says that a hole is gone, and we believe it.
@@ -215,8 +226,7 @@ func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 		return false
 	}
 	waited := b.now - max(said.goneSince, b.cameAt)
-	claims := func(other *view) bool { return min(other.has, h.High) > max(other.backfill.lack.upto, h.Low) }
-	if b.anyView(o, claims) {
+	if b.claimed(o, h) {
 		return waited >= holeClaimPatience
 	}
 	agrees := func(other *view) bool {

@@ -73,3 +73,15 @@ func TestAFloorAloneDoesNotMoveTheMarkAtOnce(t *testing.T) {
 		t.Errorf("the next message from another neighbor should be delivered: %q", c.said)
 	}
 }
+
+func TestWhatFollowsAHoleIsDeliveredBeforeItExpires(t *testing.T) {
+	c := newTalk(t, 1, retainFor(5*time.Second))
+	c.msg(1, 'a', 1, 0)
+	c.say(1, "FLOOR 0s a.3")
+	c.wait(gapPatience)
+	c.msg(1, 'a', 4, gapPatience)
+	c.wait(time.Minute)
+	if !slices.Contains(c.said, "lost 2 to 3") || !slices.Contains(c.said, "deliver a4") {
+		t.Errorf("the missing ones should be counted, and the later one delivered: %q", c.said)
+	}
+}
