@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // Trace is a trace as Jaeger's API gives it.
@@ -114,7 +113,7 @@ func (j jaeger) services() ([]string, error) {
 }
 
 func (j jaeger) ask(path string, answer any) error {
-	client := http.Client{Timeout: 10 * time.Second}
+	client := http.Client{Timeout: patience}
 	resp, err := client.Get(j.url + path)
 	if err != nil {
 		return err

@@ -2,10 +2,12 @@ package integration_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
+	"net/url"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -77,11 +79,7 @@ func testLoad(t *testing.T, l load) {
 	took := time.Since(begun)
 
 	s.awaitWhole(sent.TraceID)
-	var traces int
-	eventually(t, 2*patience, "every trace is whole", func() (err error) {
-		traces, err = s.wholeTraces(quiet, s.peers[:l.publishers], begun, begun.Add(took))
-		return err
-	})
+	traces := s.awaitAllWhole(quiet, s.peers[:l.publishers], begun, begun.Add(took))
 	t.Logf("%d messages have a trace, and each is whole", traces)
 	// Publishers that begin together each spend the burst until they hear of the others' traces.
 	if most := traceBurst*3/2 + traceLimit*int(took.Seconds()); traces < min(messages, traceBurst) || traces > most {
@@ -168,34 +166,34 @@ func (s *stack) keepAsking(until time.Time) (slowest time.Duration) {
 	return slowest
 }
 
-// wholeTraces counts the traces of messages, and says if one is not whole. It looks for them at the publishers and at one
-// receiver, so that it also finds a fragment that lacks either.
-func (s *stack) wholeTraces(receiver replica, publishers []replica, from, to time.Time) (int, error) {
+// awaitAllWhole waits until every trace of a message is whole, and counts them. It looks for them at the publishers and at
+// one receiver, so that it also finds a fragment that lacks either.
+func (s *stack) awaitAllWhole(receiver replica, publishers []replica, from, to time.Time) int {
+	s.t.Helper()
 	// Jaeger builds an answer in memory, so each is for a few seconds only.
-	const window, most = 5 * time.Second, 5000
+	const window, most = 2 * time.Second, 5000
 	queries := []query{{service: receiver.service(), operation: processSpan}}
 	for _, p := range publishers {
 		queries = append(queries, query{service: p.service(), operation: publishSpan})
 	}
 	seen := map[string]bool{}
+	check := func(search url.Values) error {
+		traces, err := s.jaeger.get("/api/traces?" + search.Encode())
+		for _, t := range traces {
+			seen[t.TraceID] = true
+			err = cmp.Or(err, whole(t, len(s.peers)))
+		}
+		return err
+	}
 	for at := from; at.Before(to); at = at.Add(window) {
 		for _, q := range queries {
-			v := q.values(most)
-			v.Set("start", strconv.FormatInt(at.UnixMicro(), 10))
-			v.Set("end", strconv.FormatInt(at.Add(window).UnixMicro(), 10))
-			traces, err := s.jaeger.get("/api/traces?" + v.Encode())
-			if err != nil {
-				return 0, err
-			}
-			for _, t := range traces {
-				if err := whole(t, len(s.peers)); err != nil {
-					return 0, err
-				}
-				seen[t.TraceID] = true
-			}
+			search := q.values(most)
+			search.Set("start", strconv.FormatInt(at.UnixMicro(), 10))
+			search.Set("end", strconv.FormatInt(at.Add(window).UnixMicro(), 10))
+			eventually(s.t, 2*patience, "every trace is whole", func() error { return check(search) })
 		}
 	}
-	return len(seen), nil
+	return len(seen)
 }
 
 // wantNoRestart fails for each container that has ended or was started again, and logs the memory of all.
