@@ -196,9 +196,11 @@ func (w *World) reachedAll(x sentMessage) bool {
 		if run.short || run == s.Life || run.begin > at || run.End >= 0 && run.End < at {
 			return false
 		}
-		heard := run.heard
+		var heard []hearing
 		if run.End < 0 {
 			heard = run.Host.heard
+		} else if run.heard != nil {
+			heard = *run.heard
 		}
 		return x.speaker >= len(heard) || !heard[x.speaker].has(x.seq)
 	})

@@ -118,7 +118,7 @@ func (h *Host) finish() {
 	}
 	h.links = nil
 	if len(h.w.readers) > 0 && h.sender == nil {
-		life.heard = h.heard
+		life.heard = new(h.heard)
 	}
 	h.w.judgeCustody(h)
 }

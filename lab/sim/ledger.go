@@ -45,9 +45,9 @@ type Life struct {
 
 	name       string
 	begin      time.Duration
-	short      bool      // it is a sender's
-	closedWell bool      // it was closed, without an error
-	heard      []hearing // its host's, once it has ended; kept only where there are readers
+	short      bool       // it is a sender's
+	closedWell bool       // it was closed, without an error
+	heard      *[]hearing // its host's, once it has ended; kept only where there are readers. A pointer keeps Life comparable
 }
 
 // Speaker is a run that published, and what it said.
