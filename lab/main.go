@@ -106,6 +106,7 @@ func run(ctx context.Context, args []string, s streams) int {
 		kong.PostBuild(func(k *kong.Kong) error { return helpWithName(programName, k.Model) }),
 		kong.Description("Start a mesh of peers, break it, watch it heal."),
 		kong.UsageOnError(),
+		peer.Units(),
 		kong.Writers(s.out, s.err),
 		kong.Exit(func(n int) { code = n }),
 		kong.BindTo(ctx, (*context.Context)(nil)),

@@ -12,6 +12,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
+	"hearsay/peer/units"
 )
 
 // churnFor is how long a churn lasts if nothing is said.
@@ -178,7 +179,7 @@ func (s *Server) beginChurn(q FaultRequest) (*action, error) {
 	if q.Rate == nil {
 		return nil, Misused(errors.New("churn: say how often: 1/s"))
 	}
-	lasts, err := time.ParseDuration(cmp.Or(q.For, churnFor))
+	lasts, err := units.ParseDuration(cmp.Or(q.For, churnFor))
 	if err != nil || lasts <= 0 || lasts > 24*time.Hour {
 		return nil, Misused(errors.New(quantity.Quote(q.For, 40) + " is no length of time: write it as 60s or 5m (up to a day)"))
 	}

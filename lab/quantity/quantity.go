@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"hearsay/peer/units"
 )
 
 // Share is a part of a whole: 0.8, written 80%.
@@ -85,8 +87,8 @@ func (r Range) String() string {
 // twoTimes reads a duration, or two with sep between them.
 func twoTimes(text, sep string) (a, b time.Duration, two bool, err error) {
 	first, second, two := strings.Cut(text, sep)
-	if a, err = time.ParseDuration(strings.TrimSpace(first)); err == nil && two {
-		b, err = time.ParseDuration(strings.TrimSpace(second))
+	if a, err = units.ParseDuration(strings.TrimSpace(first)); err == nil && two {
+		b, err = units.ParseDuration(strings.TrimSpace(second))
 	}
 	return a, b, two, err
 }
@@ -137,27 +139,16 @@ func (s Spread) String() string {
 	return s.Mean.String() + "±" + s.By.String()
 }
 
-// Bytes is a size: written 100B, 64KiB, 16MiB.
+// Bytes is a size: written 100B, 64KiB, 16MiB, or as else units.ParseSize reads it.
 type Bytes int64
 
 func (n *Bytes) UnmarshalText(b []byte) error {
-	t := strings.TrimSpace(string(b))
-	for _, u := range []struct {
-		name string
-		size float64
-	}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}} {
-		v, ok := strings.CutSuffix(t, u.name)
-		if !ok {
-			continue
-		}
-		f, err := strconv.ParseFloat(strings.TrimSpace(v), 64)
-		if err != nil || math.IsNaN(f) || f < 0 || f*u.size > 1<<50 {
-			break
-		}
-		*n = Bytes(math.Round(f * u.size))
-		return nil
+	size, err := units.ParseSize(string(b))
+	if err != nil {
+		return err
 	}
-	return fmt.Errorf("%q is no size: write it as 100B, 64KiB or 16MiB", t)
+	*n = Bytes(size)
+	return nil
 }
 
 func (n Bytes) String() string {

@@ -35,7 +35,7 @@ func TestRead(t *testing.T) {
 			t.Errorf("%q is read as %v", s, spread)
 		}
 	}
-	for s, want := range map[string]Bytes{"100B": 100, "64KiB": 65536, "1.5MiB": 3 << 19, "2GiB": 2 << 30} {
+	for s, want := range map[string]Bytes{"100B": 100, "100": 100, "1kB": 1000, "64KiB": 65536, "1.5MiB": 3 << 19, "2GiB": 2 << 30} {
 		if !read(&size, s) || size != want {
 			t.Errorf("%q is read as %d", s, int64(size))
 		}
@@ -53,7 +53,7 @@ func TestRefused(t *testing.T) {
 		{new(Span), []string{"", "x", "3..1", "-1", "1..x"}, "6..12"},
 		{new(Range), []string{"", "20ms..1ms", "5", "-1ms", "1h"}, "1ms..20ms"},
 		{new(Spread), []string{"", "10ms±50ms", "5", "-1ms", "1h"}, "50ms±10ms"},
-		{new(Bytes), []string{"", "100", "-1B", "1kB", "NaNB", "9999999GiB"}, "100B"},
+		{new(Bytes), []string{"", "1.5", "-1B", "1xB", "NaNB", "9999999GiB"}, "100B"},
 	} {
 		for _, s := range c.bad {
 			if err := c.into.UnmarshalText([]byte(s)); err == nil {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"hearsay/peer/units"
 )
 
 // reader goes through the nodes of a file, and collects all that is wrong with it.
@@ -137,8 +139,9 @@ func (r *reader) value(n *yaml.Node, what string, to any) {
 	case *string:
 		*to = s
 	case *bool:
-		*to, remedy = s == "true", "it is true or false"
-		ok = *to || s == "false"
+		on, err := units.ParseSwitch(s)
+		*to, remedy = on, "it is true or false"
+		ok = err == nil
 	case whole:
 		v, err := strconv.Atoi(s)
 		if ok = err == nil && v >= to.least && v <= to.most; ok {
@@ -150,7 +153,7 @@ func (r *reader) value(n *yaml.Node, what string, to any) {
 		*to, remedy = v, "it is a number from 0 to 1000"
 		ok = err == nil && v >= 0 && v <= 1000
 	case *time.Duration:
-		d, err := time.ParseDuration(s)
+		d, err := units.ParseDuration(s)
 		*to, remedy = d, fmt.Sprintf("write a time with its unit, such as 500ms, 20s or 5m (up to %v)", maxFor)
 		ok = err == nil && d > 0 && d <= maxFor
 	case encoding.TextUnmarshaler:

@@ -8,6 +8,7 @@ import (
 
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
+	"hearsay/peer/units"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -47,7 +48,7 @@ func readWait(r *reader, n *yaml.Node, kind string) action {
 	if n.Kind == yaml.MappingNode {
 		r.mapping(n, kind, fields{"meshed": &w.meshed, "delivered": &w.delivered, "timeout": &w.timeout})
 	}
-	if _, err := time.ParseDuration(n.Value); err == nil {
+	if _, err := units.ParseDuration(n.Value); err == nil {
 		r.fail(n.Line, fmt.Sprintf("wait needs a condition, and %q is a time", n.Value), "write sleep: %s", n.Value)
 	} else if !w.meshed && !w.delivered {
 		what := "wait has no condition"

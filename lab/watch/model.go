@@ -18,6 +18,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
+	"hearsay/peer/units"
 )
 
 // The bounds of what is remembered. Where one is reached the oldest goes; Figures.Forgotten counts the messages.
@@ -64,7 +65,7 @@ type Config struct {
 
 // Peers takes from the peers' flags how long they keep messages. Flags that cannot be read are theirs to refuse.
 func (c *Config) Peers(flags map[string]string) {
-	c.Retain, _ = time.ParseDuration(flags["retain"])
+	c.Retain, _ = units.ParseDuration(flags["retain"])
 	var kept quantity.Bytes
 	if kept.UnmarshalText([]byte(flags["retain-bytes"])) == nil {
 		c.RetainBytes = int64(kept)

@@ -62,6 +62,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { exited = code }),
 		kong.Help(help),
+		Units(),
 		kong.Vars{"version": VersionLine(), "name": name},
 	)
 	if err != nil {
@@ -70,7 +71,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	if Complete(parser.Model, args, stdout) {
 		return exitOK
 	}
-	k, err := parser.Parse(args)
+	k, err := parser.Parse(markNumbers(parser.Model, args))
 	if exited >= 0 { // --help, --version
 		return exited
 	}

@@ -303,7 +303,7 @@ func TestBadUsage(t *testing.T) {
 		{[]string{"--retain", "0s"}, "--retain"},
 		{[]string{"--retain", "-1m"}, "--retain"},
 		{[]string{"--retain-bytes", "12"}, "--retain-bytes"},
-		{[]string{"--retain-bytes", "64MB"}, "--retain-bytes"},
+		{[]string{"--retain-bytes", "64XB"}, "--retain-bytes"},
 		{[]string{"--name", "two words"}, "--name"},
 		{[]string{"--name", strings.Repeat("n", 64)}, "--name"},
 		{[]string{"--listen", ":80"}, "--listen"},
@@ -426,7 +426,7 @@ func TestReadLine(t *testing.T) {
 }
 
 func TestByteSize(t *testing.T) {
-	for text, want := range map[string]int64{"64MiB": 64 << 20, "1KiB": 1024, "7": 7, "2GiB": 2 << 30} {
+	for text, want := range map[string]int64{"64MiB": 64 << 20, "1KiB": 1024, "7": 7, "1.5MiB": 3 << 19, "1 MiB": 1 << 20, "64mb": 64e6, "2GiB": 2 << 30} {
 		if want > math.MaxInt {
 			continue // a 32-bit processor
 		}
@@ -435,7 +435,7 @@ func TestByteSize(t *testing.T) {
 			t.Errorf("%s is %d (%v), want %d", text, b, err, want)
 		}
 	}
-	for _, text := range []string{"", "MiB", "-1", "1.5MiB", "9999999GiB", "1 MiB", "64mb", "1x"} {
+	for _, text := range []string{"", "MiB", "-1", "2TiB", "9999999GiB", "1x"} {
 		var b byteSize
 		if err := b.UnmarshalText([]byte(text)); err == nil {
 			t.Errorf("%q is taken for %d", text, b)

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,6 +53,7 @@ type sendCmd struct {
 	JSON   bool     `name:"json" help:"Print each answer as JSON."`
 	ID     string   `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent." placeholder:"ID"`
 	Lines  bool     `help:"Send each line of standard input as a message."`
+	Raw    bool     `help:"Send standard input as one message, byte for byte."`
 	Once   bool     `help:"Need no running peer: join the mesh, send the text and leave."`
 	Text   []string `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
 
@@ -61,7 +61,11 @@ type sendCmd struct {
 }
 
 func (c *sendCmd) Run(s *streams) (err error) {
-	if c.Lines == (len(c.Text) > 0) {
+	fromInput := len(c.Text) == 1 && c.Text[0] == "-" || c.Raw && len(c.Text) == 0
+	if c.Raw && (c.Lines || !fromInput) {
+		return usageError{errors.New("--raw sends standard input as one message: give no text, and no --lines")}
+	}
+	if c.Lines == (len(c.Text) > 0 || c.Raw) {
 		return usageError{errors.New("send: give a text, or - for that on standard input, or --lines for a message from each of its lines")}
 	}
 	send, leave, err := c.open(s)
@@ -72,15 +76,14 @@ func (c *sendCmd) Run(s *streams) (err error) {
 	if c.Lines {
 		return c.sendLines(s, send)
 	}
-	text := []byte(strings.Join(c.Text, " "))
-	if len(c.Text) == 1 && c.Text[0] == "-" {
-		if text, err = io.ReadAll(io.LimitReader(s.in, wire.MaxBody+1)); err != nil {
+	text := joinWords(c.Text)
+	if fromInput {
+		if text, err = readMessage(s.in, c.Raw); err != nil {
 			return err
 		}
-		text = bytes.TrimSuffix(text, []byte("\n"))
 	}
 	if len(text) > wire.MaxBody {
-		return usageError{fmt.Errorf("the text is longer than %d bytes", wire.MaxBody)}
+		return errTooLong
 	}
 	sent, err := send(text)
 	if err != nil {
@@ -99,14 +102,14 @@ func (c *sendCmd) Run(s *streams) (err error) {
 // sendLines sends each line, as soon as it comes. One that is too long it names and leaves out, as a peer does with its own
 // standard input.
 func (c *sendCmd) sendLines(s *streams, send sender) error {
-	in := bufio.NewReader(s.in)
+	in := bufio.NewReader(decodeText(s.in))
 	sent, number := 0, 1
 	for ; ; number++ {
 		line, size, end := readLine(in)
+		if end != nil && !errors.Is(end, io.EOF) {
+			return fmt.Errorf("standard input, after %d lines were sent: %w", sent, end)
+		}
 		if end != nil && size == 0 {
-			if !errors.Is(end, io.EOF) {
-				return fmt.Errorf("standard input, after %d lines were sent: %w", sent, end)
-			}
 			break
 		}
 		if size > wire.MaxBody {

@@ -15,9 +15,13 @@ import (
 // publishLines publishes each line of in. Its end is not the peer's. A line that is too long is named
 // and left out, whole.
 func publishLines(ctx context.Context, n *node.Node, in io.Reader, log *slog.Logger) {
-	r := bufio.NewReaderSize(in, 64<<10)
+	r := bufio.NewReaderSize(decodeText(in), 64<<10)
 	for number := 1; ; number++ {
 		line, size, err := readLine(r)
+		if err != nil && !errors.Is(err, io.EOF) { // the line may be cut short
+			log.Warn("standard input is not published any more", "line", number, "err", err)
+			return
+		}
 		if size > wire.MaxBody {
 			log.Error("a line of standard input is too long and was not published", "line", number, "bytes", size, "limit", wire.MaxBody)
 		} else if err == nil || size > 0 {
@@ -27,9 +31,6 @@ func publishLines(ctx context.Context, n *node.Node, in io.Reader, log *slog.Log
 			}
 		}
 		if err != nil {
-			if !errors.Is(err, io.EOF) {
-				log.Warn("standard input", "err", err)
-			}
 			return
 		}
 	}

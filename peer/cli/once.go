@@ -26,7 +26,7 @@ type joining struct {
 func (j *joining) join(keyFile *string, stderr io.Writer) (send sender, leave func() error, err error) {
 	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	cfg := node.Config{Name: j.Name, Interfaces: j.Interface, Join: j.Join, SendOnly: true, Log: log}
-	err = setGroup(&cfg, j.Group)
+	err = errors.Join(checkName(j.Name), setGroup(&cfg, j.Group))
 	if err == nil {
 		cfg.Keys, err = openKeys(keyFile)
 	}

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
 	"net"
 	"net/netip"
 	"os"
 	"os/signal"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -46,7 +44,7 @@ type runCmd struct {
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
 	Quiet       bool          `help:"Print no deliveries."`
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
-	LogLevel    string        `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
+	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
 }
 
 // flushFor is how long the last spans may take to leave, and how long the standard streams may take to
@@ -210,7 +208,10 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 			return cfg, flagError(flag, errors.New("0 is not possible"))
 		}
 	}
-	var err error
+	err := checkName(c.Name)
+	if err != nil {
+		return cfg, err
+	}
 	if cfg.Keys, err = openKeys(c.KeyFile); err != nil {
 		return cfg, err
 	}
@@ -248,7 +249,7 @@ func nodeError(err error) error {
 // stderrHandler logs to standard error at --log-level.
 func (c *runCmd) stderrHandler(stderr io.Writer, program string) leveledHandler {
 	var level slog.Level
-	level.UnmarshalText([]byte(strings.ToUpper(c.LogLevel))) // checked by its enum
+	level.UnmarshalText([]byte(c.LogLevel)) // checked by its enum
 	return leveledHandler{telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: logWithName(program)})), level}
 }
 
@@ -256,26 +257,6 @@ func (c *runCmd) stderrHandler(stderr io.Writer, program string) leveledHandler 
 type leveledHandler struct {
 	slog.Handler
 	level slog.Level
-}
-
-// byteSize is a number of bytes: 67108864, 65536KiB or 64MiB.
-type byteSize int
-
-// UnmarshalText parses a size. Units are binary: KiB, MiB and GiB.
-func (b *byteSize) UnmarshalText(text []byte) error {
-	digits, unit := string(text), 1
-	for suffix, u := range map[string]int{"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30} {
-		if d, ok := strings.CutSuffix(digits, suffix); ok {
-			digits, unit = d, u
-			break
-		}
-	}
-	n, err := strconv.Atoi(digits)
-	if err != nil || n < 0 || n > min(1<<40, math.MaxInt)/unit {
-		return fmt.Errorf("%q is not a size such as 64MiB, 512KiB or 1000000", text)
-	}
-	*b = byteSize(n * unit)
-	return nil
 }
 
 // traceURL is where Jaeger shows a trace.

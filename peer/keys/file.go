@@ -79,7 +79,7 @@ func isSecret(path string) bool {
 // windows takes away what Windows adds to ASCII: a byte order mark and, as PowerShell writes it, a zero beside each letter.
 var windows = strings.NewReplacer("\ufeff", "", "\xff\xfe", "", "\xfe\xff", "", "\x00", "")
 
-// ParseFile reads the contents of a key file: one key on each line. Empty lines, those that begin with #, and a key that
+// ParseFile reads the contents of a key file: one key on each line. Empty lines, comments from # on, and a key that
 // was there before are skipped.
 func ParseFile(data []byte) ([]Key, error) {
 	var keys []Key
@@ -93,7 +93,8 @@ func ParseFile(data []byte) ([]Key, error) {
 		if strings.Count(line, prefix) > 1 { // as when the first had no newline behind it
 			return nil, fmt.Errorf("line %d: there are several keys on it; each needs a line of its own", number)
 		}
-		k, err := Parse(line)
+		text, _, _ := strings.Cut(line, "#")
+		k, err := Parse(strings.TrimSpace(text))
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		}

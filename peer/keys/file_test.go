@@ -31,6 +31,7 @@ func TestKeyFiles(t *testing.T) {
 		{"one key four times", strings.Repeat(key+"\n", 4), 1, ""},
 		{"four keys", key + "\n" + others + key + "\n" + Generate(), 0, "line 5: there are more than 3 keys; remove the oldest"},
 		{"empty", "", 0, "there is no key in it; copy the file from another peer, or make the first key with `peer keygen`"},
+		{"a comment after a key", key + "  # since May\n", 1, ""},
 		{"comments alone", "# a\n", 0, "there is no key in it; copy the file from another peer, or make the first key with `peer keygen`"},
 		{"cut short", key + "\n" + key[:60], 0, "line 2: a key has 70 characters, and this one has 60; copy the line again"},
 		{"two on a line", key + " " + key, 0, "line 1: there are several keys on it; each needs a line of its own"},

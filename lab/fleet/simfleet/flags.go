@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
+	"hearsay/peer/units"
 )
 
 // retainBytes is the peers' default for --retain-bytes. The simulator's own is for thousands of peers.
@@ -20,7 +20,7 @@ var flags = map[string]func(c *sim.Config, value string) error{
 	"broadcast":    setBroadcast,
 	"links":        func(c *sim.Config, v string) (err error) { c.Links, err = strconv.Atoi(v); return err },
 	"serve":        func(c *sim.Config, v string) (err error) { c.Serve, err = strconv.Atoi(v); return err },
-	"retain":       func(c *sim.Config, v string) (err error) { c.Retain, err = time.ParseDuration(v); return err },
+	"retain":       func(c *sim.Config, v string) (err error) { c.Retain, err = units.ParseDuration(v); return err },
 	"retain-bytes": func(c *sim.Config, v string) error { return c.RetainBytes.UnmarshalText([]byte(v)) },
 }
 

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"hearsay/peer/units"
 )
 
 // Peers is how many there are. They are called peer-1 to peer-6, in the network too.
@@ -41,7 +43,7 @@ func Others(port int) (addrs []string) {
 
 // Retain is how long the lab has peers keep messages, as far as they can be told.
 func Retain() time.Duration {
-	if d, err := time.ParseDuration(os.Getenv("PEER_RETAIN")); err == nil {
+	if d, err := units.ParseDuration(os.Getenv("PEER_RETAIN")); err == nil {
 		return d
 	}
 	return 10 * time.Minute

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/lab/quantity"
+	"hearsay/peer/units"
 	"hearsay/peer/wire"
 )
 
@@ -113,7 +114,7 @@ func (f field) read(text string) (err error) {
 	case *float64:
 		*to, err = strconv.ParseFloat(text, 64)
 	case *time.Duration:
-		*to, err = time.ParseDuration(text)
+		*to, err = units.ParseDuration(text)
 	}
 	v := f.value()
 	if v.Kind() == reflect.Struct {

@@ -1,0 +1,128 @@
+package cli
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/peer/wire"
+)
+
+// sendTo runs `peer send` against an API that only records, and returns the bodies that it got.
+func sendTo(t *testing.T, stdin string, args ...string) (bodies []string, code int, stderr string) {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			t.Error(err)
+		}
+		bodies = append(bodies, string(body))
+		_, _ = io.WriteString(w, "{}")
+	}))
+	var errs bytes.Buffer
+	code = Main(append([]string{"send", "--via", server.URL}, args...), strings.NewReader(stdin), io.Discard, &errs)
+	server.Close()
+	return bodies, code, errs.String()
+}
+
+func TestSendTakesInputAsItIsSaved(t *testing.T) {
+	longest := strings.Repeat("x", wire.MaxBody)
+	for _, test := range []struct {
+		name, args, stdin string
+		want              []string
+		code              int
+	}{
+		{"a byte order mark", "--lines", "\ufeffa 1\r\na 2\r\n", []string{"a 1", "a 2"}, exitOK},
+		{"UTF-16", "--lines", "\xff\xfe\xfc\x00\r\x00\n\x00\x3d\xd8\x00\xde\r\x00\n\x00", []string{"ü", "😀"}, exitOK},
+		{"big-endian UTF-16", "-", "\xfe\xff\x00a\x00\r\x00\n", []string{"a"}, exitOK},
+		{"UTF-16 cut short", "--lines", "\xff\xfea\x00\n\x00b\x00c", []string{"a"}, exitFailed},
+		{"half a surrogate pair", "--lines", "\xff\xfe\x3d\xd8", nil, exitFailed},
+		{"binary that begins like UTF-16", "-", "\xff\xfe\x01", []string{"\xff\xfe\x01"}, exitOK},
+		{"CRLF", "-", "one\r\ntwo\r\n", []string{"one\r\ntwo"}, exitOK},
+		{"raw", "--raw", "\xff\xfe\r\n", []string{"\xff\xfe\r\n"}, exitOK},
+		{"raw with a hyphen", "--raw -", "\x00\x01\n", []string{"\x00\x01\n"}, exitOK},
+		{"raw with a text", "--raw hello", "", nil, exitBadUsage},
+		{"raw lines", "--raw --lines", "a\n", nil, exitBadUsage},
+		{"raw and too long", "--raw", longest + "\n", nil, exitBadUsage},
+		{"the longest", "-", longest + "\r\n", []string{longest}, exitOK},
+		{"the longest in UTF-16", "-", "\xff\xfe" + strings.Repeat("x\x00", wire.MaxBody) + "\r\x00\n\x00", []string{longest}, exitOK},
+		{"more after a newline at the limit", "-", longest + "\nmore", nil, exitBadUsage},
+		{"a negative number", "temp -18.5", "", []string{"temp -18.5"}, exitOK},
+		{"numbers and flags", "--json -3°C -.5 --lines=off", "", []string{"-3°C -.5"}, exitOK},
+		{"after two hyphens", "-- -1 --json", "", []string{"-1 --json"}, exitOK},
+		{"an unknown flag", "temp -x", "", nil, exitBadUsage},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got, code, stderr := sendTo(t, test.stdin, strings.Fields(test.args)...)
+			if code != test.code || !slices.Equal(got, test.want) {
+				t.Errorf("exit %d and %.40q, want %d and %.40q; %s", code, got, test.code, test.want, stderr)
+			}
+		})
+	}
+}
+
+func TestPeerDecodesItsInput(t *testing.T) {
+	t.Parallel()
+	group := freeGroup()
+	ann := startPeer(t, group, "ann")
+	bob := startPeer(t, group, "bob")
+	until(t, patience, "a link", func() bool { return len(ann.status().Links) > 0 && len(bob.status().Links) > 0 })
+	if _, err := io.WriteString(ann.stdin, "\xff\xfeh\x00i\x00\r\x00\n\x00"); err != nil {
+		t.Fatal(err)
+	}
+	bob.wantLine("ann: hi")
+}
+
+// unreadable fails the test of an input that must not be waited for.
+type unreadable struct{ t *testing.T }
+
+func (u unreadable) Read([]byte) (int, error) {
+	u.t.Error("it waits for more input")
+	return 0, io.EOF
+}
+
+func TestShortFirstLineIsNotHeldBack(t *testing.T) {
+	for _, line := range []string{"\n", "a\n", "\xef\n", "\xff\n"} {
+		got := make([]byte, len(line))
+		_, err := io.ReadFull(decodeText(io.MultiReader(strings.NewReader(line), unreadable{t})), got)
+		if err != nil || string(got) != line {
+			t.Errorf("%q is read as %q (%v)", line, got, err)
+		}
+	}
+}
+
+func TestFlagsAsPeopleTypeThem(t *testing.T) {
+	t.Setenv("PEER_HISTORY", "on")
+	t.Setenv("PEER_QUIET", "OFF")
+	t.Setenv("PEER_LOG_LEVEL", "WARNING")
+	var c runCmd
+	parser, err := kong.New(&c, kong.DefaultEnvars("PEER"), Units())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := parser.Parse([]string{"--retain", "1d", "--retain-bytes", "1.5 GiB", "--json"}); err != nil {
+		t.Fatal(err)
+	}
+	if c.Retain != 24*time.Hour || c.RetainBytes != 3<<29 || !c.History || c.Quiet || !c.JSON || c.LogLevel != "warn" {
+		t.Errorf("the flags are read as %+v", c)
+	}
+}
+
+func TestRefusedNameComesWithOneThatWouldDo(t *testing.T) {
+	for name, want := range map[string]string{"Kasse 3": "Kasse-3", "Büro": "Buro", " Straße  1 ": "Strasse-1", "東京": "peer"} {
+		for _, command := range [][]string{{"run", "--http", "none"}, {"send", "--once", "hello"}} {
+			var errs bytes.Buffer
+			code := Main(append(command, "--interface", "lo", "--name", name), nil, io.Discard, &errs)
+			if code != exitBadUsage || !strings.Contains(errs.String(), `"`+want+`" would do`) {
+				t.Errorf("%s as %q: exit %d, %s", command[0], name, code, errs.String())
+			}
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"hearsay/peer/wire"
+)
+
+// maxInput bounds what is read for one message: the longest body in UTF-16, with a byte order mark and CRLF.
+const maxInput = 2 * (1 + wire.MaxBody + 2)
+
+var (
+	errTooLong = usageError{fmt.Errorf("the text is longer than %d bytes", wire.MaxBody)}
+	errUTF16   = errors.New("it begins as UTF-16, and is cut short or damaged; save it as UTF-8")
+)
+
+// readMessage reads all of in as one message. Unless it is raw, it is decoded and loses its last line end.
+func readMessage(in io.Reader, raw bool) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(in, maxInput+1))
+	if err != nil {
+		return nil, fmt.Errorf("standard input: %w", err)
+	}
+	if len(data) > maxInput {
+		return nil, errTooLong
+	}
+	if raw {
+		return data, nil
+	}
+	text, err := io.ReadAll(decodeText(bytes.NewReader(data)))
+	if err != nil { // it is binary, and only begins like UTF-16
+		text = data
+	}
+	text, ended := bytes.CutSuffix(text, []byte("\n"))
+	if ended {
+		text = bytes.TrimSuffix(text, []byte("\r"))
+	}
+	return text, nil
+}
+
+// decodeText returns in without its byte order mark, and as UTF-8 if the mark is that of UTF-16. All other input stays as it is.
+// It waits for the first byte.
+func decodeText(in io.Reader) io.Reader {
+	r := bufio.NewReader(in)
+	first, err := r.Peek(1)
+	if err != nil {
+		return failedReader{err}
+	}
+	switch {
+	case first[0] < 0xef:
+		return r
+	case skipMark(r, "\xff\xfe"):
+		return &utf16Reader{in: r, order: binary.LittleEndian}
+	case skipMark(r, "\xfe\xff"):
+		return &utf16Reader{in: r, order: binary.BigEndian}
+	}
+	skipMark(r, "\ufeff")
+	return r
+}
+
+// skipMark drops mark if r begins with it. It waits for no more bytes than it takes to tell, so a short line is not held back.
+func skipMark(r *bufio.Reader, mark string) bool {
+	for size := 1; size <= len(mark); size++ {
+		head, _ := r.Peek(size) // after an error it is too short
+		if string(head) != mark[:size] {
+			return false
+		}
+	}
+	_, _ = r.Discard(len(mark)) // they are buffered
+	return true
+}
+
+// failedReader repeats an error. A terminal tells of its end only once.
+type failedReader struct{ err error }
+
+func (f failedReader) Read([]byte) (int, error) { return 0, f.err }
+
+// utf16Reader turns UTF-16 into UTF-8. Damage is an error, where common decoders put U+FFFD without a word.
+type utf16Reader struct {
+	in      io.Reader
+	order   binary.ByteOrder
+	decoded bytes.Buffer
+}
+
+func (u *utf16Reader) Read(p []byte) (int, error) {
+	if u.decoded.Len() == 0 {
+		r, err := u.readRune()
+		if err != nil {
+			return 0, err
+		}
+		u.decoded.WriteRune(r)
+	}
+	return u.decoded.Read(p)
+}
+
+func (u *utf16Reader) readRune() (rune, error) {
+	high, err := u.readUnit()
+	if err != nil || !utf16.IsSurrogate(high) {
+		return high, err
+	}
+	low, err := u.readUnit()
+	if err != nil && !errors.Is(err, io.EOF) {
+		return 0, err
+	}
+	r := utf16.DecodeRune(high, low)
+	if r == utf8.RuneError {
+		return 0, errUTF16
+	}
+	return r, nil
+}
+
+func (u *utf16Reader) readUnit() (rune, error) {
+	var unit [2]byte
+	_, err := io.ReadFull(u.in, unit[:])
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return 0, errUTF16
+	}
+	return rune(u.order.Uint16(unit[:])), err
+}

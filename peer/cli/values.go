@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/alecthomas/kong"
+	"golang.org/x/text/unicode/norm"
+
+	"hearsay/peer/units"
+	"hearsay/peer/wire"
+)
+
+// Units has a command line read durations and switches by package units. The peer and the lab share it.
+func Units() kong.Option {
+	return kong.OptionFunc(func(k *kong.Kong) error {
+		err := kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)).Apply(k)
+		if err != nil {
+			return err
+		}
+		return kong.TypeMapper(reflect.TypeFor[bool](), switchMapper{}).Apply(k)
+	})
+}
+
+func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
+	token, err := ctx.Scan.PopValue("duration")
+	if err != nil {
+		return err
+	}
+	d, err := units.ParseDuration(token.String())
+	target.SetInt(int64(d))
+	return err
+}
+
+// switchMapper reads a flag that needs no value, and may have one: --json, --json=off.
+type switchMapper struct{}
+
+func (switchMapper) IsBool() bool { return true }
+
+func (switchMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) error {
+	if ctx.Scan.Peek().Type != kong.FlagValueToken {
+		target.SetBool(true)
+		return nil
+	}
+	on, err := units.ParseSwitch(ctx.Scan.Pop().String())
+	target.SetBool(on)
+	return err
+}
+
+// maxByteSize is 1 TiB, or what an int holds.
+const maxByteSize = min(1<<40, math.MaxInt)
+
+// byteSize is a number of bytes that fits into memory.
+type byteSize int
+
+// UnmarshalText parses a size.
+func (b *byteSize) UnmarshalText(text []byte) error {
+	size, err := units.ParseSize(string(text))
+	if err != nil {
+		return err
+	}
+	if size > maxByteSize {
+		return fmt.Errorf("%q is too large: the limit is %d bytes", text, maxByteSize)
+	}
+	*b = byteSize(size)
+	return nil
+}
+
+// logLevel is the name of a level, in lower case.
+type logLevel string
+
+// UnmarshalText takes any case, and warning for warn. The flag's enum checks the rest.
+func (l *logLevel) UnmarshalText(text []byte) error {
+	*l = logLevel(strings.ToLower(strings.TrimSpace(string(text))))
+	if *l == "warning" {
+		*l = "warn"
+	}
+	return nil
+}
+
+// textMark stands before a word of a message that the parser would take for a flag. No argument of a process can hold it.
+const textMark = "\x00"
+
+// negativeNumber matches the beginning of -18.5, -.5 and -3°C. No flag begins so.
+var negativeNumber = regexp.MustCompile(`^-[.,]?[0-9]`)
+
+// markNumbers puts textMark before the negative numbers in the text of `peer send`. Flags may still follow the text.
+func markNumbers(app *kong.Application, args []string) []string {
+	if len(args) == 0 || args[0] != "send" {
+		return args
+	}
+	send := subcommand(app.Node, args[0])
+	marked := slices.Clone(args)
+	for i := 1; i < len(args) && args[i] != "--"; i++ {
+		if negativeNumber.MatchString(args[i]) && flagWithValue(send, args[i-1]) == nil {
+			marked[i] = textMark + args[i]
+		}
+	}
+	return marked
+}
+
+// joinWords is the text of the words that markNumbers has seen.
+func joinWords(words []string) []byte {
+	plain := make([]string, len(words))
+	for i, word := range words {
+		plain[i] = strings.TrimPrefix(word, textMark)
+	}
+	return []byte(strings.Join(plain, " "))
+}
+
+// checkName refuses a name that the wire cannot carry, and offers one that it can. Empty is the default name.
+func checkName(name string) error {
+	err := wire.CheckName(name)
+	if name == "" || err == nil {
+		return nil
+	}
+	return flagError("name", fmt.Errorf("%q: %w; %q would do", name, err, asciiName(name)))
+}
+
+// latinLetters spells those that are no ASCII letter with an accent.
+var latinLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "Ae", "œ", "oe", "Œ", "Oe", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "ı", "i")
+
+// asciiName is a valid name that resembles the given one.
+func asciiName(name string) string {
+	dropAccent := func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return r
+	}
+	plain := strings.Map(dropAccent, norm.NFKD.String(latinLetters.Replace(name)))
+	words := strings.FieldsFunc(plain, func(r rune) bool { return r <= ' ' || r > '~' })
+	return wire.SanitizeName(strings.Join(words, "-"))
+}
