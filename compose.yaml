@@ -35,6 +35,7 @@ services:
       # So that the lab sees the peers. Whoever is in this network can have a link with any of them, and so hear and say
       # all that its API lets him.
       PEER_HTTP: 0.0.0.0:7070
+      PEER_ALLOW_HOST: peer   # for Node's fetch in another service, which looks like a browser
       PEER_METRICS: 0.0.0.0:9464
     healthcheck:
       test: ["CMD", "/peer", "health"]

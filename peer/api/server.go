@@ -47,6 +47,13 @@ type Server struct {
 	done    chan struct{}
 	streams chan struct{} // one place for each reader of GET /messages
 	log     *slog.Logger
+	options *Options
+}
+
+// Options are what an operator may choose about the API.
+type Options struct {
+	// Hosts are the names by which it may be called, beside localhost and addresses.
+	Hosts Hosts
 }
 
 // Published is the answer to POST /messages.
@@ -97,7 +104,12 @@ func Listen(addr string) (net.Listener, error) {
 
 // Serve serves the API on l until Close. That of a keyed node serves only members of its mesh, by TLS.
 func Serve(n *node.Node, l net.Listener, log *slog.Logger) *Server {
-	s := &Server{node: n, l: l, done: make(chan struct{}), streams: make(chan struct{}, maxStreams), log: log}
+	return ServeWith(n, l, log, Options{})
+}
+
+// ServeWith is Serve with options.
+func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) *Server {
+	s := &Server{node: n, l: l, done: make(chan struct{}), streams: make(chan struct{}, maxStreams), log: log, options: &options}
 	s.mux.HandleFunc("GET /healthz", s.health)
 	s.mux.HandleFunc("GET /readyz", s.ready)
 	s.mux.HandleFunc("GET /status", s.status)
@@ -176,8 +188,8 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			return
 		}
 		if origin := r.Header.Get("Origin"); origin != "" {
-			if u, err := url.Parse(origin); err != nil || u.Host != r.Host {
-				fail(w, http.StatusForbidden, "requests of another origin's page are not served")
+			if u, err := url.Parse(origin); err != nil || u.Host != r.Host && !s.options.Hosts.hasOrigin(u) {
+				fail(w, http.StatusForbidden, "requests of another origin's page are not served"+allowHint)
 				return
 			}
 		}
@@ -187,17 +199,21 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			fail(w, http.StatusForbidden, "requests of another site's page are not served")
 			return
 		}
-		if local && !localHost(r.Host) {
-			fail(w, http.StatusForbidden, "this API is served on loopback: call it as localhost or by its address, not as "+r.Host)
+		trusted := localHost(r.Host) || s.options.Hosts.hasName(r.Host)
+		if local && !trusted {
+			fail(w, http.StatusForbidden, "this API is served on loopback: call it as localhost or by its address, not as "+r.Host+allowHint)
 			return
 		}
-		if fromBrowser(r) && !localHost(r.Host) {
-			fail(w, http.StatusForbidden, "a browser calls this API by its address, not as "+r.Host)
+		if fromBrowser(r) && !trusted {
+			fail(w, http.StatusForbidden, "a browser calls this API by its address, not as "+r.Host+allowHint)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
+
+// allowHint ends a refusal that the operator can lift.
+const allowHint = "; if that name is yours, add it to the peer's --allow-host"
 
 // admits reports whether the client still has one of the node's keys. It had one when it connected.
 func (s *Server) admits(r *http.Request) bool {

@@ -315,6 +315,7 @@ func TestBadUsage(t *testing.T) {
 		{[]string{"--join", "a b"}, "--join"},
 		{[]string{"--http", taken.Addr().String()}, "--http"},
 		{[]string{"--http", "nonsense"}, "--http"},
+		{[]string{"--allow-host", "http://bus.example"}, "--allow-host"},
 		{[]string{"--log-level", "loud"}, "--log-level"},
 		{[]string{"--key-file", ""}, "--key-file"},
 		{[]string{"--key-file", "no-such-file"}, "--key-file (PEER_KEY_FILE): no-such-file does not exist"},

@@ -36,6 +36,7 @@ type runCmd struct {
 	Links       int           `default:"3" help:"Outgoing links wanted."`
 	Serve       int           `default:"6" help:"Incoming links served; not less than --links."`
 	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"Address of the HTTP API; none switches it off." placeholder:"ADDR"`
+	AllowHost   api.Hosts     `help:"DNS names by which the HTTP API may be called, as behind a proxy; with the port, if the address of your page has one." placeholder:"NAME"`
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
 	Retain      time.Duration `default:"10m" help:"How long messages are kept for those who missed them."`
 	RetainBytes byteSize      `default:"64MiB" help:"How many bytes of messages are kept at most."`
@@ -132,7 +133,7 @@ func (c *runCmd) Run(s *streams) error {
 
 	said := c.talk(ctx, n, s, lab, file, log, stop)
 	if apiListener != nil {
-		server := api.Serve(n, apiListener, log)
+		server := api.ServeWith(n, apiListener, log, api.Options{Hosts: c.AllowHost})
 		defer server.Close()
 		server.Handle("GET /metrics", tel.Metrics())
 		defer api.Note(n.Name(), server.Addr())()
@@ -211,6 +212,9 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 	err := checkName(c.Name)
 	if err != nil {
 		return cfg, err
+	}
+	if err := c.AllowHost.Check(); err != nil {
+		return cfg, flagError("allow-host", err)
 	}
 	if cfg.Keys, err = openKeys(c.KeyFile); err != nil {
 		return cfg, err
