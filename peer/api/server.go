@@ -54,6 +54,8 @@ type Server struct {
 type Options struct {
 	// Hosts are the names by which it may be called, beside localhost and addresses.
 	Hosts Hosts
+
+	keepAlive time.Duration // zero is keepAliveEvery
 }
 
 // Published is the answer to POST /messages.

@@ -2,6 +2,8 @@ package api
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,16 +18,18 @@ import (
 // that is kept, or behind the position that it names. The answer is JSON lines, or server-sent events with the same JSON, whose id is the position. So a browser's
 // EventSource misses nothing when it reconnects.
 func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
+	events := strings.Contains(r.Header.Get("Accept"), "text/event-stream")
 	select {
 	case s.streams <- struct{}{}:
 		defer func() { <-s.streams }()
 	default:
-		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients read the messages already", maxStreams))
+		refuseStream(w, events && fromBrowser(r))
 		return
 	}
-	history, err := strconv.ParseBool(cmp.Or(r.URL.Query().Get("history"), "false"))
-	if err != nil {
-		fail(w, http.StatusBadRequest, fmt.Sprintf("history is %q; it must be true or false", r.URL.Query().Get("history")))
+	history, historyErr := querySwitch(r, "history")
+	blankLines, keepAliveErr := querySwitch(r, "keepalive")
+	if err := cmp.Or(historyErr, keepAliveErr); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	// A client that reconnects repeats its address, with the first position or the wish for history in it.
@@ -38,9 +42,7 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 	rc := http.NewResponseController(w)
 	rc.SetReadDeadline(time.Time{}) // the stream outlives the time for a request
 	rc.SetWriteDeadline(time.Now().Add(streamFor))
-	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Last-Event-ID", sub.Position())
-	events := strings.Contains(r.Header.Get("Accept"), "text/event-stream")
+	setStreamHeaders(w.Header(), r, sub.Position(), events)
 	if events {
 		w.Header().Set("Content-Type", "text/event-stream")
 		fmt.Fprintf(w, "id: %s\n\n", sub.Position())
@@ -49,12 +51,31 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusOK)
 	}
 	rc.Flush()
+	keepAlive := "" // an empty line would trip a reader of JSON lines that has not asked for it
+	if events {
+		keepAlive = ":\n\n"
+	} else if blankLines {
+		keepAlive = "\n"
+	}
+	for s.relay(w, r, sub, events) && s.admits(r) {
+		rc.SetWriteDeadline(time.Now().Add(streamFor))
+		if _, err := io.WriteString(w, keepAlive); err != nil || rc.Flush() != nil {
+			return
+		}
+	}
+}
+
+// relay writes messages until a keep-alive is due, and reports whether the stream goes on.
+func (s *Server) relay(w http.ResponseWriter, r *http.Request, sub *node.Subscription, events bool) bool {
+	ctx, cancel := context.WithTimeout(r.Context(), cmp.Or(s.options.keepAlive, keepAliveEvery))
+	defer cancel()
+	rc := http.NewResponseController(w)
 	enc := NewEncoder(w)
 	flushed := true
-	for m := range sub.All(r.Context()) {
+	for m := range sub.All(ctx) {
 		if flushed {
 			if !s.admits(r) {
-				return
+				return false
 			}
 			rc.SetWriteDeadline(time.Now().Add(streamFor))
 		}
@@ -64,15 +85,38 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprintf(w, "id: %s\ndata: ", line.Position)
 		}
 		if enc.Encode(line) != nil {
-			return
+			return false
 		}
 		if events {
 			io.WriteString(w, "\n")
 		}
 		if flushed = sub.Buffered() == 0; flushed && rc.Flush() != nil {
-			return
+			return false
 		}
 	}
+	return errors.Is(ctx.Err(), context.DeadlineExceeded)
+}
+
+// refuseStream says that all places for streams are taken. An EventSource gives up for good at any status but 200, so it gets
+// a stream that ends at once, and asks again.
+func refuseStream(w http.ResponseWriter, eventSource bool) {
+	why := fmt.Sprintf("%d clients read the messages already", maxStreams)
+	if !eventSource {
+		fail(w, http.StatusServiceUnavailable, why)
+		return
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Content-Type", "text/event-stream")
+	fmt.Fprintf(w, ": %s\nretry: %d\n", why, retryAfter.Milliseconds())
+}
+
+func querySwitch(r *http.Request, name string) (bool, error) {
+	value := r.URL.Query().Get(name)
+	on, err := strconv.ParseBool(cmp.Or(value, "false"))
+	if err != nil {
+		return false, fmt.Errorf("%s is %q; it must be true or false", name, value)
+	}
+	return on, nil
 }
 
 func (s *Server) subscribe(position string, history bool) (*node.Subscription, error) {
