@@ -324,7 +324,7 @@ func (s *Server) publish(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(ctx, publishFor)
 	defer cancel()
 	publish := s.node.Publish
-	if key := r.Header.Get("Idempotency-Key"); len(key) > node.MaxKey {
+	if key := unquoteKey(r.Header.Get("Idempotency-Key")); len(key) > node.MaxKey {
 		fail(w, http.StatusBadRequest, fmt.Sprintf("the Idempotency-Key is longer than %d bytes", node.MaxKey))
 		return
 	} else if key != "" {
