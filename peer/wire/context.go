@@ -70,13 +70,22 @@ func nonZero(r *rand.Rand) uint64 {
 // MUST set those to zero.")
 func ParseContext[T string | []byte](s T) (Context, error) {
 	var own [ContextLen]byte
-	if copy(own[:], s) != len(s) || len(s) != ContextLen {
+	if copy(own[:], s) != ContextLen {
 		return Context{}, errContext
+	}
+	// A later version begins as ours does, and may have more fields (section 3.2.4).
+	version := string(own[:2])
+	later := version != "00" && version != "ff" && isHex(own[:2])
+	if len(s) > ContextLen && (!later || s[ContextLen] != '-') {
+		return Context{}, errContext
+	}
+	if later {
+		copy(own[:], "00")
 	}
 	flags, err := strconv.ParseUint(string(own[53:]), 16, 8)
 	own[53], own[54] = '0', '0'|byte(flags&1)
 	var c Context
-	if err != nil || !isHex([]byte(s[53:])) || !c.parse(own[:]) {
+	if err != nil || !isHex([]byte(s[53:ContextLen])) || !c.parse(own[:]) {
 		return Context{}, errContext
 	}
 	return c, nil
