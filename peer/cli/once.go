@@ -1,15 +1,19 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"time"
 
 	"hearsay/peer/api"
 	"hearsay/peer/node"
+	"hearsay/peer/telemetry"
+	"hearsay/peer/wire"
 )
 
 // joining is what a peer needs to know that joins a mesh for one message.
@@ -33,24 +37,28 @@ func (j *joining) join(keyFile *string, stderr io.Writer) (send sender, leave fu
 	if err != nil {
 		return nil, nil, err
 	}
+	tel := startTraces(&cfg)
 	n, err := node.Start(cfg)
 	if err != nil {
+		shutdown(tel, log)
 		return nil, nil, nodeError(err)
 	}
 	ctx, cancel := context.WithTimeoutCause(context.Background(), j.Within, errors.New("no other peer was found"))
 	defer cancel()
 	if err = n.WaitForPeer(ctx); err != nil {
 		n.Close()
+		shutdown(tel, log)
 		return nil, nil, fmt.Errorf("not sent: %w within %v", err, j.Within)
 	}
 	send = func(text []byte) (api.Published, error) {
-		receipt, err := n.Publish(context.Background(), text)
+		receipt, err := n.Publish(callersTrace(), text)
 		if err != nil {
 			return api.Published{}, fmt.Errorf("not sent: %w", err)
 		}
 		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID()}, nil
 	}
 	leave = func() error {
+		defer shutdown(tel, log)
 		ctx, cancel := context.WithTimeout(context.Background(), j.Within)
 		defer cancel()
 		_ = n.Flush(ctx) // Close says how many messages are left
@@ -60,4 +68,29 @@ func (j *joining) join(keyFile *string, stderr io.Writer) (send sender, leave fu
 		return nil
 	}
 	return send, leave, nil
+}
+
+// startTraces has the node's spans sent to the collector, if the environment names one.
+func startTraces(cfg *node.Config) *telemetry.Telemetry {
+	cfg.ID = node.NewID()
+	if cfg.Keys != nil {
+		cfg.ID = cfg.Keys.ID()
+	}
+	host, _ := os.Hostname() // without one it is called peer
+	name := cmp.Or(cfg.Name, wire.SanitizeName(host))
+	telemetry.Quiet(cfg.Log)
+	tel := telemetry.StartTraces(telemetry.Resource{ID: cfg.ID, Name: name, Version: Version()}, cfg.Log)
+	if tel.Enabled() {
+		cfg.Telemetry = tel
+	}
+	return tel
+}
+
+// callersTrace is in the trace that TRACEPARENT names. One that is not valid is ignored, as the API ignores it.
+func callersTrace() context.Context {
+	parent, err := wire.ParseContext(os.Getenv("TRACEPARENT"))
+	if err != nil {
+		return context.Background()
+	}
+	return node.InTrace(context.Background(), parent)
 }

@@ -77,6 +77,11 @@ type Telemetry struct {
 // The log must not lead to LogHandler, or trouble with the collector would be sent to the collector.
 func Start(r Resource, log *slog.Logger) *Telemetry {
 	s, warnings := readSettings(os.Getenv)
+	return startAsSet(r, s, warnings, log)
+}
+
+// startAsSet is Start with the environment read.
+func startAsSet(r Resource, s settings, warnings []string, log *slog.Logger) *Telemetry {
 	for _, w := range warnings {
 		log.Warn(w)
 	}
