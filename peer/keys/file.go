@@ -20,8 +20,8 @@ const (
 	maxFile = 16 << 10
 )
 
-// secretsDir is where containers mount secrets. Who may read there is decided outside of the container.
-const secretsDir = "/run/secrets/"
+// secretsDirs are where containers mount secrets. Who may read there is decided outside of the container.
+var secretsDirs = []string{"/run/secrets", "/var/run/secrets"}
 
 // ReadFile returns the keys of a key file. An error names the file and says what to do.
 func ReadFile(path string) ([]Key, error) {
@@ -53,7 +53,7 @@ func read(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() { // a pipe could be read only once, and would block
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	if open := info.Mode().Perm() & 0o077; open != 0 && runtime.GOOS != "windows" && !isSecret(path) {
+	if info.Mode().Perm()&forbiddenModes(path) != 0 && runtime.GOOS != "windows" {
 		return nil, fmt.Errorf("%s can be read by other users; `chmod 600 %s` closes it", path, path)
 	}
 	f, err := os.Open(path)
@@ -71,9 +71,25 @@ func read(path string) ([]byte, error) {
 	return data, err
 }
 
+// forbiddenModes are the permissions that a key file at path must not have.
+func forbiddenModes(path string) fs.FileMode {
+	switch {
+	case isSecret(path):
+		return 0
+	case beneath(os.Getenv("CREDENTIALS_DIRECTORY"), path), beneath("/run/credentials", path):
+		// systemd's LoadCredential= admits the service's user by an ACL, whose mask shows as the group's right to read.
+		return 0o037
+	}
+	return 0o077
+}
+
 func isSecret(path string) bool {
+	return slices.ContainsFunc(secretsDirs, func(dir string) bool { return beneath(dir, path) })
+}
+
+func beneath(dir, path string) bool {
 	abs, err := filepath.Abs(path)
-	return err == nil && strings.HasPrefix(abs, secretsDir)
+	return err == nil && dir != "" && strings.HasPrefix(abs, filepath.Clean(dir)+"/")
 }
 
 // windows takes away what Windows adds to ASCII: a byte order mark and, as PowerShell writes it, a zero beside each letter.
