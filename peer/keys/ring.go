@@ -41,6 +41,9 @@ func Open(path string) (*Ring, error) {
 	}
 	r := New(keys...)
 	r.path = path
+	if err := r.checkKeyExchange(); err != nil {
+		return nil, err
+	}
 	return r, nil
 }
 
