@@ -138,6 +138,9 @@ type sender func(text []byte) (api.Published, error)
 
 // open returns what sends, and what is to be done after the last message.
 func (c *sendCmd) open(s *streams) (send sender, leave func() error, err error) {
+	if c.ID != "" && c.ID == os.Getenv(envOf("id")) {
+		fmt.Fprintf(s.err, "%s: %s is set, and counts as --id: a text that was sent with it before is not published again; unset it if it is meant for another program\n", s.program, envOf("id"))
+	}
 	if c.ID != "" && (c.Once || c.Lines) {
 		return nil, nil, usageError{errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")}
 	}

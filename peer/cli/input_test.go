@@ -126,3 +126,14 @@ func TestRefusedNameComesWithOneThatWouldDo(t *testing.T) {
 		}
 	}
 }
+
+func TestIDFromTheEnvironmentIsNamed(t *testing.T) {
+	if _, _, stderr := sendTo(t, "", "--id", "7", "hello"); stderr != "" {
+		t.Errorf("--id is warned of: %s", stderr)
+	}
+	t.Setenv("PEER_ID", "7")
+	got, code, stderr := sendTo(t, "", "hello")
+	if code != exitOK || len(got) != 1 || !strings.Contains(stderr, "PEER_ID is set") {
+		t.Errorf("exit %d, sent %q, and said %q", code, got, stderr)
+	}
+}
