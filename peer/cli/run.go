@@ -52,9 +52,9 @@ type runCmd struct {
 // be read.
 const flushFor = 2 * time.Second
 
-// Run runs the peer until SIGINT, SIGTERM or the end of its standard output.
+// Run runs the peer until one of endSignals, or the end of its standard output.
 func (c *runCmd) Run(s *streams) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), c.endSignals()...)
 	defer stop()
 	cfg, err := c.config(ctx)
 	if err != nil {
@@ -156,6 +156,17 @@ func (c *runCmd) Run(s *streams) error {
 	err = said()
 	shutdown(tel, log)
 	return err
+}
+
+// endSignals are those at which the peer says goodbye. SIGHUP is one, unless the peer has a key file or runs under nohup.
+func (c *runCmd) endSignals() []os.Signal {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if c.KeyFile != nil || signal.Ignored(syscall.SIGHUP) {
+		return signals
+	}
+	// A terminal that closes may send two, and the second must not cut the goodbye short.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	return append(signals, syscall.SIGHUP)
 }
 
 // listening is a Network whose listener for links is open already.
