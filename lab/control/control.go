@@ -14,7 +14,6 @@ package control
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -24,12 +23,12 @@ import (
 	"os"
 	"strconv"
 	"sync"
-	"syscall"
 	"time"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
+	"hearsay/peer/node"
 )
 
 const (
@@ -112,7 +111,7 @@ func listen(addr netip.Addr, port int) (net.Listener, error) {
 		if err == nil {
 			return l, nil
 		}
-		if port == last || !errors.Is(err, syscall.EADDRINUSE) && !errors.Is(err, syscall.EACCES) {
+		if port == last || !node.PortTaken(err) {
 			return nil, fmt.Errorf("port %d is taken (%w): choose another with --port, or leave it out for the next free one", port, err)
 		}
 	}

@@ -2,12 +2,10 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"strconv"
-	"syscall"
 	"time"
 
 	"hearsay/peer/discovery"
@@ -70,7 +68,7 @@ func (realNetwork) Listen(addr string) (net.Listener, error) {
 		if err == nil {
 			return l, nil
 		}
-		if !errors.Is(err, syscall.EADDRINUSE) && !errors.Is(err, syscall.EACCES) {
+		if !PortTaken(err) {
 			return nil, fmt.Errorf("%s: %w", addr, err)
 		}
 	}

@@ -1,0 +1,19 @@
+package node
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+)
+
+// Winsock has numbers of its own. On Windows, syscall.EADDRINUSE and syscall.EACCES are invented ones that no socket returns.
+const (
+	winsockAccess    = syscall.Errno(10013) // WSAEACCES, as for the ranges that Hyper-V reserves
+	winsockAddrInUse = syscall.Errno(10048) // WSAEADDRINUSE
+)
+
+// PortTaken reports whether listening failed for its port alone, so that another port may do.
+func PortTaken(err error) bool {
+	errno, ok := errors.AsType[syscall.Errno](err)
+	return ok && slices.Contains([]syscall.Errno{syscall.EADDRINUSE, syscall.EACCES, winsockAddrInUse, winsockAccess}, errno)
+}

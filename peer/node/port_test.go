@@ -1,0 +1,18 @@
+package node
+
+import (
+	"net"
+	"os"
+	"syscall"
+	"testing"
+)
+
+func TestPortTaken(t *testing.T) {
+	const winsockNotAvailable = 10049
+	for errno, want := range map[syscall.Errno]bool{syscall.EADDRINUSE: true, 10048: true, 10013: true, syscall.EADDRNOTAVAIL: false, winsockNotAvailable: false} {
+		err := &net.OpError{Op: "listen", Err: os.NewSyscallError("bind", errno)}
+		if got := PortTaken(err); got != want {
+			t.Errorf("error %d: %v, want %v", errno, got, want)
+		}
+	}
+}
