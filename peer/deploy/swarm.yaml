@@ -20,4 +20,6 @@ services:
       endpoint_mode: dnsrr
       resources: {limits: {memory: 192M}}
 secrets:
-  mesh.key: {file: mesh.key}
+  mesh.key:
+    file: mesh.key
+    name: ${PEER_KEY_SECRET:-}   # a secret cannot change: each new content of the file needs a new name
