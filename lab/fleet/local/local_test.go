@@ -382,8 +382,7 @@ func TestIsolatePauseDelayAndLoss(t *testing.T) {
 	id = m.say(1, "through the noise")
 	m.until(30*time.Second, "all have it", heard(id, 1, 2, 3, 4, 5))
 	m.must(m.Do(ctx, fleet.Of(fleet.Heal)))
-	begun = time.Now()
-	id = m.say(1, "quick")
+	id = m.say(1, "after the heal")
 	m.until(10*time.Second, "all have it", heard(id, 1, 2, 3, 4, 5))
 }
 
