@@ -10,13 +10,13 @@ import (
 
 // announcer is the part of repair that tells neighbors what we have.
 //
-//   - A new link is told all our marks, and then an empty IHAVE. All marks are also told before a FOLLOW or a GRAFT, and in
-//     answer to a FOLLOW, or the far side would push what we have got from others.
+//   - A new link is told all our marks, and then an empty IHAVE. Before a FOLLOW or a GRAFT, and in answer to a FOLLOW, it is
+//     told all that it does not know yet. Otherwise the far side would push what we have got from others.
 //   - Otherwise a link is told only the marks of what its far side lacks and will not be pushed. So these go to lazy links.
 //   - That happens 2 to 3 ms after a lone message came, and later where the processors are busy.
 //   - Messages of one origin that come within 50 ms of each other are a stream. Its marks are told only every 100 ms, since an
-//     IHAVE costs as much as a message. Instead the peer that misses a message speaks up: when the next one is overdue, by half
-//     of the usual pause and 2 ms, it tells its mark on all lazy links, even if they know it. That ends the stream.
+//     IHAVE costs as much as a message. Instead the peer that misses a message speaks up: when the next one is late by half
+//     of the usual pause plus 2 ms, it tells its mark on all lazy links, even if they know it. That ends the stream.
 //   - An IHAVE that is behind our mark is answered at once with the marks that the far side lacks.
 //   - If the far side would take our last message of an origin as history, SKIP comes before the IHAVE. If that message has
 //     left our log, we say GAP instead, so that its loss shows.

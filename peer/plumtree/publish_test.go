@@ -7,14 +7,14 @@ import (
 
 func TestForgedEpoch(t *testing.T) {
 	c := newTalk(t, 2)
-	c.publish("one")
+	c.mustPublish("one")
 	c.say(1, "IHAVE s.9")
 	if !c.tree.Forged() {
 		t.Fatal("a mark of ours beyond our own is not noticed")
 	}
 	c.said = nil
 	c.tree.Renew(c.now, letter('r'))
-	c.publish("two")
+	c.mustPublish("two")
 	c.want("we go on as another origin", "1 MSG two", "2 MSG two")
 	if c.tree.Self() != letter('r') || c.tree.Next() != 2 || c.tree.Forged() {
 		t.Fatalf("now %s, next %d", c.tree.Self(), c.tree.Next())
@@ -36,7 +36,7 @@ func TestForgedEpoch(t *testing.T) {
 // Another peer speaks in our name, and its message crosses ours on the way.
 func TestForgedMessageCrosses(t *testing.T) {
 	c := newTalk(t, 2)
-	c.publish("one")
+	c.mustPublish("one")
 	c.msg(1, 's', 1, 0)
 	if !c.tree.Forged() {
 		t.Fatal("another text under a number of ours is not noticed")
@@ -47,7 +47,7 @@ func TestForgedMessageCrosses(t *testing.T) {
 	if c.tree.Forged() {
 		t.Fatal("what is said of the former epoch makes another one")
 	}
-	c.publish("r1")
+	c.mustPublish("r1")
 	c.msg(1, 'r', 1, 0)
 	if c.tree.Forged() {
 		t.Fatal("a second copy is taken for a forged one")

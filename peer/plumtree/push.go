@@ -17,9 +17,10 @@ import (
 //   - Of an origin that the far side does not know, it gets only what was published since it started, and nothing that we got
 //     as history. SKIP comes before the first such message, unless that is number 1.
 //   - If we lack the next message that the far side needs, it gets FLOOR or GAP, and then the later ones.
-//   - A GRAFT has a lazy link pushed all that its far side lacks, of every origin, once. A second GRAFT within half a second
+//   - A GRAFT has a lazy link pushed all that its far side lacks, of every origin, to the end of the log. A second GRAFT within half a second
 //     means that the tree is broken, so the link also gets new messages for one second. PRUNE ends both, and a FOLLOW.
-//   - A message that came by a detour is announced before it is pushed. Otherwise the far side would think that the tree works.
+//   - A message is a detour if it came announced or on a lazy link, and is less than 500 ms old. We announce it before we push it.
+//     Otherwise the far side would think that the tree works.
 //   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits.
 //   - When we are about to stop, every link is pushed everything.
 type push struct {

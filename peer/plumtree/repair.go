@@ -19,13 +19,13 @@ import (
 //   - On a slow line the rest is only queued. So a graft is put off while eager links bring messages that we were waiting for,
 //     by a millisecond for each 64 bytes, and while an eager or the grafted link is in the middle of a frame. It is put off by
 //     250 ms at most, plus four times as long as we have been behind, and never by more than 2.5 s.
-//   - A new parent link is grafted at once if it has what we lack.
+//   - A new parent link is grafted at once, before the FOLLOW, if it has what we lack.
 //
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
 // we prune the former one and all that we grafted.
 //
-// Go on. A neighbor that lacks our next message says FLOOR or GAP, and sends the later ones anyway. We drop those, and graft
-// again, until one of these holds:
+// Go on. A neighbor that lacks our next message says FLOOR or GAP, and sends the later ones anyway. We drop those, and do not
+// graft that neighbor for them until one of these holds:
 //   - It said FLOOR a second ago. We take the later messages, and backfill awaits the missing ones as a hole.
 //   - It said GAP a second ago, or a second neighbor says GAP too. The missing ones are lost.
 //   - The missing ones have expired, or we have waited ten minutes. They are lost.
