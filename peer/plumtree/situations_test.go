@@ -80,6 +80,7 @@ func TestTheRulesPredictWhatIsSent(t *testing.T) {
 	})
 	t.Run("what follows a floor is taken after a second, and not delivered", func(t *testing.T) {
 		c := situation(t, 1)
+		c.say(3, "IHAVE a.1")
 		c.say(1, "FLOOR 0s a.3")
 		c.msg(1, 'a', 4, 0)
 		c.wait(moment)
