@@ -91,6 +91,6 @@ func TestTheRulesPredictWhatIsSent(t *testing.T) {
 		}
 		c.said = nil
 		c.msg(1, 'a', 4, 0)
-		c.want("", "2 FLOOR a.3", "2 IHAVE a.4", "2 MSG a4")
+		c.want("", "2 FLOOR a.3", "2 IHAVE a.4", "2 MSG a4", "2 HISTORY a.3", "2 HISTORY")
 	})
 }
