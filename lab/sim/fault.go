@@ -82,6 +82,9 @@ func (h *Host) Stop() {
 	}
 	h.w.note(h, "stop")
 	h.stopping = true
+	if h.sender != nil {
+		h.sender.stayed = !h.sender.SendOnly && h.w.Now()-h.begun() >= longRunning
+	}
 	h.mesh.Leaving(h.local())
 	run := h.run
 	h.w.After(mesh.LeaveFor, func() {

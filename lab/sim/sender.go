@@ -21,6 +21,7 @@ type sending struct {
 	Sender
 	waiting  bool // for a link
 	flushing bool // it has published, and waits until that is confirmed
+	stayed   bool // it is ordinary, and ran for longRunning before it began to close
 	inReach  bool // of a long-running peer, when it started
 }
 
@@ -29,6 +30,8 @@ const (
 	publishRetry = time.Millisecond
 	// defaultLinks is package node's. A peer serves twice as many.
 	defaultLinks = 3
+	// longRunning is package plumtree's: after so long an ordinary node counts as a peer that stays.
+	longRunning = time.Second
 	// lanLatency is the longest latency at which a sender must get through in the two seconds that closing takes.
 	lanLatency = 5 * time.Millisecond
 )
@@ -163,7 +166,8 @@ func (h *Host) judgeClose() {
 	if h.sender == nil {
 		return
 	}
-	sent := life.closedWell && life.speaker >= 0
+	life.closedWell = life.closedWell && life.speaker >= 0 // one that found no peer has failed, too
+	sent := life.closedWell
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Told: toldSender[sent]})
 	}
@@ -187,8 +191,8 @@ func (w *World) judgeCustody(h *Host) {
 		switch {
 		case s.Life != life && !holds(h):
 			return false
-		case h.sender == nil || !life.closedWell:
-			return true // it was killed, or its program knows
+		case h.sender == nil || h.sender.stayed || !life.closedWell:
+			return true // it counts as long-running, was killed, or its program knows
 		case slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.sendOnly() && holds(x) }):
 			return false
 		case s.End < 0:

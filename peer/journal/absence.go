@@ -118,6 +118,10 @@ func (g *Log) learnGone(a absence) {
 	if !g.isAbsent(a) || all.gone.has(a) {
 		return
 	}
+	if o := g.byPublisher[a.publisher]; o != nil && o.claim.seq == a.seq {
+		// A neighbor whose clock runs fast makes the message older than it is, and a reader might not expect it then.
+		a.published = max(a.published, o.claim.published)
+	}
 	all.addLoss(a)
 	if all.gone.add(a) {
 		g.memory.share(a.fact(wire.NoteGone))

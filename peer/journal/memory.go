@@ -54,6 +54,9 @@ const (
 	newsDelay = 50 * time.Millisecond
 	// syncEvery is how often neighbors compare the oldest clock. Quartz clocks drift apart by some 60 ms in that time.
 	syncEvery = 10 * time.Minute
+	// lackingEvery is how often messages that are still to come are looked at, so that the wait for them ends on time. The
+	// caller's sweeps are too rare for that where the retention is long.
+	lackingEvery = 10 * time.Second
 	// lateAfter is how long a message may take before it counts as a late arrival.
 	lateAfter = time.Second
 )
@@ -123,6 +126,9 @@ func (g *Log) News() []wire.Note {
 	mem.reviewAt = never
 	if again {
 		mem.reviewIn(shareAfter)
+	}
+	if mem.absences.lacking {
+		mem.reviewIn(lackingEvery)
 	}
 	return notes
 }

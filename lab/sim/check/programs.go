@@ -139,6 +139,6 @@ func (m *maker) crowd(reader int) {
 	m.End += time.Duration(count)*every + time.Second
 	peer := m.speaker()
 	m.add(Step{At: at, Verb: Read, Peers: peer, Reader: reader})
-	m.add(Step{At: at, Verb: Once, Peers: m.speaker(), Count: count, Every: every, For: time.Second})
+	m.add(Step{At: at, Verb: Once, Peers: m.speaker(), Count: count, Every: every, For: 10 * time.Second})
 	m.add(Step{At: m.End - m.time(time.Second, 2*time.Second), Verb: Unread, Peers: peer})
 }
