@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,13 +27,15 @@ const (
 type Resolver struct {
 	// Lookup returns the IPv4 and IPv6 addresses of a name. Nil means net.DefaultResolver.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
+	// Timeout is how long all names together may take. Zero means two seconds.
+	Timeout time.Duration
 }
 
 // Resolve returns the addresses of all targets, sorted and each once, at most MaxResolved. Names are
 // looked up at the same time. What can be found is returned even when the error is not nil; that names
 // each target which could not be.
 func (r *Resolver) Resolve(ctx context.Context, targets []Target) ([]netip.AddrPort, error) {
-	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Timeout, resolveTimeout))
 	defer cancel()
 	found := make([][]netip.Addr, len(targets))
 	errs := make([]error, len(targets))

@@ -93,6 +93,6 @@ func (realNetwork) Resolve(ctx context.Context, join []string) ([]netip.AddrPort
 	if err != nil {
 		return nil, err
 	}
-	var r discovery.Resolver
+	r := discovery.Resolver{Timeout: resolveSlowlyFor}
 	return r.Resolve(ctx, targets)
 }

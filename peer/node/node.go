@@ -74,6 +74,7 @@ type Node struct {
 	warned    map[string]ration      // of the log, by the text of the warning
 	links     ration                 // of the log, for links that come up and go down
 	resolving bool
+	slowDNS   bool   // the last look-up took resolveFor or longer
 	joinFull  uint64 // how often the join list stood for more addresses than we take
 	watch     watch
 	company   company

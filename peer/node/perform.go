@@ -17,8 +17,11 @@ const (
 	// dialFor is how long a dial may take. On a LAN an answer takes a millisecond; a lost SYN is sent
 	// again after one second (RFC 6298 section 2), so that twice that gives it a second chance.
 	dialFor = 2 * time.Second
-	// resolveFor is how long a look-up of the join list may take.
+	// resolveFor is how long a look-up of the join list may take at first: a silent name must not hold up the others.
 	resolveFor = 2 * time.Second
+	// resolveSlowlyFor is the limit after a look-up that took so long. It outlasts the system's own failover, which waits
+	// five seconds for each of three name servers.
+	resolveSlowlyFor = 20 * time.Second
 )
 
 // perform does what the core asks for. It never blocks. Telling the core that a link is full or closed may make it
@@ -262,12 +265,19 @@ func (n *Node) resolve() {
 		return
 	}
 	n.resolving = true
+	limit := resolveFor
+	if n.slowDNS {
+		limit = resolveSlowlyFor
+	}
 	n.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(n.life, resolveFor)
+		begun := time.Now()
+		ctx, cancel := context.WithTimeout(n.life, limit)
 		defer cancel()
 		addrs, err := n.network.Resolve(ctx, n.cfg.Join)
+		slow := time.Since(begun) >= resolveFor
 		n.tell(func(now time.Time) {
 			n.resolving = false
+			n.slowDNS = slow
 			if len(addrs) == discovery.MaxResolved {
 				n.joinFull++
 			}
@@ -275,6 +285,9 @@ func (n *Node) resolve() {
 				n.warn("--join: not all names can be resolved; will go on trying", "err", err)
 			}
 			n.mesh.Joined(now, addrs)
+			if slow && limit == resolveFor {
+				n.resolve()
+			}
 		})
 	})
 }
