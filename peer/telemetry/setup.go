@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -80,11 +80,12 @@ func host() []attribute.KeyValue {
 
 // settings is what the environment says, as far as we and not the SDK must read it.
 type settings struct {
-	traces, metrics, logs bool          // to a collector
-	scraped               bool          // metrics by GET /metrics
-	sampler               sampler       // of traces
-	batch                 batchSettings // of traces
-	traceLimit            float64       // messages a second
+	traces, metrics, logs bool             // to a collector
+	routes                map[string]route // of the signals, by their word in variables
+	scraped               bool             // metrics by GET /metrics
+	sampler               sampler          // of traces
+	batch                 batchSettings    // of traces
+	traceLimit            float64          // messages a second
 }
 
 func (s settings) off() bool { return !s.traces && !s.metrics && !s.logs && !s.scraped }
@@ -97,14 +98,16 @@ func readSettings(getenv func(string) string) (s settings, warnings []string) {
 		return settings{}, nil
 	}
 	s.scraped = true
+	s.routes = map[string]route{}
 	for _, signal := range []struct {
 		name string
 		on   *bool
 	}{{"TRACES", &s.traces}, {"METRICS", &s.metrics}, {"LOGS", &s.logs}} {
-		on, warning := readSignal(env, signal.name)
+		route, on, warning := readRoute(env, signal.name)
+		s.routes[signal.name] = route
 		*signal.on = on
 		if warning != "" {
-			warnings = append(warnings, strings.ToLower(signal.name)+" are off: "+warning)
+			warnings = append(warnings, warning)
 		}
 	}
 	if s.traces {
@@ -164,32 +167,6 @@ func readBatch(env func(string) string) (s batchSettings, warnings []string) {
 	return s, warnings
 }
 
-// readSignal says whether a signal is on, or why it is not although somebody asked for it.
-func readSignal(env func(string) string, signal string) (on bool, warning string) {
-	name, endpoint := first(env, "OTEL_EXPORTER_OTLP_"+signal+"_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT")
-	if endpoint == "" {
-		return false, ""
-	}
-	exporterName, exporter := first(env, "OTEL_"+signal+"_EXPORTER")
-	switch exporter {
-	case "", "otlp":
-	case "none":
-		return false, ""
-	default:
-		// The console exporter would write among the messages on standard output.
-		return false, fmt.Sprintf("%s=%s is not known; set it to otlp or none", exporterName, exporter)
-	}
-	protocolName, protocol := first(env, "OTEL_EXPORTER_OTLP_"+signal+"_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL")
-	if protocol != "" && protocol != "grpc" {
-		return false, fmt.Sprintf("%s=%s is not spoken here; set it to grpc, and the endpoint to the collector's port for that, usually 4317", protocolName, protocol)
-	}
-	// The SDK takes "collector:4317" for a scheme and no host, and then fails in words nobody understands.
-	if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return false, fmt.Sprintf("%s=%s is no address; write it as http://host:4317, or https:// for TLS", name, endpoint)
-	}
-	return true, ""
-}
-
 // first returns the first of the variables that is set.
 func first(env func(string) string, names ...string) (name, value string) {
 	for _, name = range names {
@@ -229,29 +206,53 @@ var giveUp = grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: time.Hour
 
 var dialOptions = []grpc.DialOption{connecting, giveUp, grpc.WithChainUnaryInterceptor(noteAnswer)}
 
+// dial returns the options for a signal's exporter. If those for HTTP cannot be made, every export fails with the reason.
+func (s settings) dial(signal string) []grpc.DialOption {
+	r := s.routes[signal]
+	if !r.http {
+		return dialOptions
+	}
+	p, err := newPoster(os.Getenv, signal, r.url)
+	intercept := p.intercept
+	if err != nil {
+		intercept = func(context.Context, string, any, any, *grpc.ClientConn, grpc.UnaryInvoker, ...grpc.CallOption) error {
+			return err
+		}
+	}
+	return append(slices.Clone(dialOptions), grpc.WithChainUnaryInterceptor(intercept))
+}
+
+// withEndpoint adds the option for a route's address, unless the exporter reads that from the environment.
+func withEndpoint[Option any](r route, endpoint func(string) Option, options ...Option) []Option {
+	if r.url == "" {
+		return options
+	}
+	return append(options, endpoint(r.url))
+}
+
 // exporters makes those that are on. None of them connects yet.
 func (s settings) exporters(ctx context.Context) (e exporters, err error) {
 	if s.traces {
-		x := otlptracegrpc.NewClient(otlptracegrpc.WithDialOption(dialOptions...), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{
+		x := otlptracegrpc.NewClient(withEndpoint(s.routes["TRACES"], otlptracegrpc.WithEndpointURL, otlptracegrpc.WithDialOption(s.dial("TRACES")...), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor,
-		}))
+		}))...)
 		xerr := x.Start(ctx)
 		if err = errors.Join(err, xerr); xerr == nil {
 			e.spans = x
 		}
 	}
 	if s.metrics {
-		x, xerr := otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithDialOption(dialOptions...), otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig{
+		x, xerr := otlpmetricgrpc.New(ctx, withEndpoint(s.routes["METRICS"], otlpmetricgrpc.WithEndpointURL, otlpmetricgrpc.WithDialOption(s.dial("METRICS")...), otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor,
-		}))
+		}))...)
 		if err = errors.Join(err, xerr); xerr == nil {
 			e.metrics = x
 		}
 	}
 	if s.logs {
-		x, xerr := otlploggrpc.New(ctx, otlploggrpc.WithDialOption(dialOptions...), otlploggrpc.WithRetry(otlploggrpc.RetryConfig{
+		x, xerr := otlploggrpc.New(ctx, withEndpoint(s.routes["LOGS"], otlploggrpc.WithEndpointURL, otlploggrpc.WithDialOption(s.dial("LOGS")...), otlploggrpc.WithRetry(otlploggrpc.RetryConfig{
 			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor,
-		}))
+		}))...)
 		if err = errors.Join(err, xerr); xerr == nil {
 			e.logs = x
 		}

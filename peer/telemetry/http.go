@@ -1,0 +1,132 @@
+package telemetry
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+)
+
+const (
+	protobufType = "application/x-protobuf"
+	// maxReply bounds what is read of a collector's answer, which is a count and a sentence.
+	maxReply = 64 << 10
+	// idleFor is how long an unused connection is kept.
+	idleFor = 30 * time.Second
+)
+
+// poster sends the requests of a gRPC exporter as OTLP/HTTP, whose messages are the same. The SDK's HTTP exporters do not
+// export their errors, so with them we could tell neither a failure that passes from one that stays, nor how much of a
+// batch was rejected. This way both protocols share retries, timeouts, headers and counters.
+type poster struct {
+	url    string
+	gzip   bool
+	client http.Client
+}
+
+func newPoster(env func(string) string, signal, url string) (*poster, error) {
+	setting := func(name string) string {
+		_, value := first(env, "OTEL_EXPORTER_OTLP_"+signal+"_"+name, "OTEL_EXPORTER_OTLP_"+name)
+		return value
+	}
+	config, err := loadTLS(setting("CERTIFICATE"), setting("CLIENT_CERTIFICATE"), setting("CLIENT_KEY"))
+	if err != nil {
+		return nil, fmt.Errorf("the certificates for %s: %w", url, err)
+	}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, IdleConnTimeout: idleFor}
+	// A redirect could turn the POST into a GET, whose success would hide that nothing was taken.
+	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &poster{url: url, gzip: setting("COMPRESSION") == "gzip", client: http.Client{Transport: transport, CheckRedirect: stay}}, nil
+}
+
+// loadTLS reads the files that are named. Without an authority's, the system's are trusted.
+func loadTLS(authority, certificate, key string) (*tls.Config, error) {
+	config := &tls.Config{}
+	if authority != "" {
+		pem, err := os.ReadFile(authority)
+		if err != nil {
+			return nil, err
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("%s holds no certificate in PEM", authority)
+		}
+	}
+	if certificate != "" || key != "" {
+		pair, err := tls.LoadX509KeyPair(certificate, key)
+		if err != nil {
+			return nil, err
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// intercept takes the place of the gRPC call, so the exporter never dials.
+func (p *poster) intercept(ctx context.Context, _ string, request, reply any, _ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption) error {
+	post, err := p.newRequest(ctx, request.(proto.Message))
+	if err != nil {
+		return err
+	}
+	response, err := p.client.Do(post)
+	if err != nil {
+		return status.Error(codes.Unavailable, err.Error())
+	}
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxReply))
+	switch response.StatusCode {
+	case http.StatusOK, http.StatusAccepted, http.StatusNoContent:
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return status.Errorf(codes.Unavailable, "%s answers %s", post.URL.Redacted(), response.Status)
+	default:
+		return status.Errorf(codes.Unknown, "%s answers %s", post.URL.Redacted(), response.Status)
+	}
+	if err != nil || response.Header.Get("Content-Type") != protobufType {
+		return err
+	}
+	return proto.Unmarshal(body, reply.(proto.Message))
+}
+
+func (p *poster) newRequest(ctx context.Context, message proto.Message) (*http.Request, error) {
+	body, err := proto.Marshal(message)
+	if err == nil && p.gzip {
+		body, err = compress(body)
+	}
+	if err != nil {
+		return nil, err
+	}
+	post, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	headers, _ := metadata.FromOutgoingContext(ctx) // those of OTEL_EXPORTER_OTLP_HEADERS
+	for name, values := range headers {
+		post.Header[http.CanonicalHeaderKey(name)] = values
+	}
+	post.Header.Set("Content-Type", protobufType)
+	if p.gzip {
+		post.Header.Set("Content-Encoding", "gzip")
+	}
+	return post, nil
+}
+
+func compress(data []byte) ([]byte, error) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err := w.Write(data)
+	err = errors.Join(err, w.Close())
+	return packed.Bytes(), err
+}

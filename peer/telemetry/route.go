@@ -1,0 +1,81 @@
+package telemetry
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// The ports of OTLP.
+const (
+	grpcPort = "4317"
+	httpPort = "4318"
+)
+
+// A route is how one signal reaches the collector.
+type route struct {
+	url  string // for gRPC only if the exporter would not find it in the environment
+	http bool   // http/protobuf, and not gRPC
+}
+
+// otherExporters are those of the specification that a peer does not have. The console exporter would write among the
+// messages on standard output.
+var otherExporters = []string{"console", "logging", "zipkin", "jaeger", "prometheus", "otlp/stdout"}
+
+// readRoute says whether a signal is on, and how it is sent. The warning says why it is off although somebody asked for it,
+// or what was ignored: the specification asks that of a value that is not known.
+func readRoute(env func(string) string, signal string) (r route, on bool, warning string) {
+	lower := strings.ToLower(signal)
+	off := func(format string, args ...any) (route, bool, string) {
+		return route{}, false, lower + " are off: " + fmt.Sprintf(format, args...)
+	}
+	ownEndpoint := "OTEL_EXPORTER_OTLP_" + signal + "_ENDPOINT"
+	endpointName, endpoint := first(env, ownEndpoint, "OTEL_EXPORTER_OTLP_ENDPOINT")
+	exporterName, exporter := first(env, "OTEL_"+signal+"_EXPORTER")
+	exporter = strings.ToLower(strings.ReplaceAll(exporter, " ", ""))
+	asked := slices.Contains(strings.Split(exporter, ","), "otlp")
+	var ignored []string
+	switch {
+	case exporter == "none", endpoint == "" && !asked:
+		return route{}, false, ""
+	case slices.Contains(otherExporters, exporter):
+		return off("%s=%s is not supported; set it to otlp or none", exporterName, exporter)
+	case exporter != "" && exporter != "otlp":
+		ignored = append(ignored, fmt.Sprintf("%s=%s is taken for otlp; set it to otlp or none", exporterName, exporter))
+	}
+
+	protocolName, protocol := first(env, "OTEL_EXPORTER_OTLP_"+signal+"_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL")
+	protocol = strings.ToLower(protocol)
+	switch protocol {
+	case "", "grpc", "http/protobuf":
+	case "http/json":
+		return off("%s=%s is not spoken here; set it to http/protobuf, or to grpc with the port for that, usually 4317", protocolName, protocol)
+	default:
+		ignored = append(ignored, fmt.Sprintf("%s=%s is ignored; set it to grpc or http/protobuf", protocolName, protocol))
+	}
+
+	_, insecure := first(env, "OTEL_EXPORTER_OTLP_"+signal+"_INSECURE", "OTEL_EXPORTER_OTLP_INSECURE")
+	address := endpoint
+	switch {
+	case endpoint == "" && protocol == "http/protobuf":
+		address = "http://localhost:" + httpPort
+	case endpoint == "":
+		address = "http://localhost:" + grpcPort
+	case !strings.Contains(endpoint, "://") && strings.EqualFold(insecure, "true"):
+		address = "http://" + endpoint
+	}
+	// The SDK takes "collector:4317" for a scheme and no host, and then fails in words nobody understands.
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return off("%s=%s is no address; write it as http://host:4317, or https:// for TLS", endpointName, endpoint)
+	}
+	r.http = protocol == "http/protobuf" || protocol != "grpc" && u.Port() == httpPort
+	switch {
+	case r.http && endpointName != ownEndpoint:
+		r.url = u.JoinPath("v1", lower).String()
+	case r.http, address != endpoint:
+		r.url = address
+	}
+	return r, true, strings.Join(ignored, "; ")
+}
