@@ -40,6 +40,7 @@ func (o *Overlay) fill() {
 				o.close(c, wire.ReasonFull)
 			}
 		}
+		o.seekOneThatStays()
 		return
 	}
 	if planted.On(planted.NeverReplace) && !o.heal.began.IsZero() && o.degree() > 0 {

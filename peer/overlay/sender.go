@@ -84,6 +84,23 @@ func (o *Overlay) receiveFromSender(c *conn, f *wire.Frame) bool {
 	return true
 }
 
+// seekOneThatStays exchanges a link if we are about to stop and so are all our neighbors. Short-lived programs that start
+// together fill their slots with each other, and each needs a link to a long-running peer.
+func (o *Overlay) seekOneThatStays() {
+	if !o.stopping {
+		return
+	}
+	for _, c := range o.conns {
+		if c.state == up && !c.stopping() || c.state != up && c.swap {
+			return
+		}
+	}
+	p := o.choose()
+	if p != nil && o.dialing.take(o.now) {
+		o.dialPeer(p, wire.PurposeLink).swap = true
+	}
+}
+
 // senderDown is the end of a sender's connection.
 func (o *Overlay) senderDown(c *conn, e ending) {
 	o.counts.closed(e)
