@@ -40,7 +40,7 @@ services:
     healthcheck:
       test: ["CMD", "/peer", "health"]
       interval: 5s   # a check costs a tenth of a second of one core
-      timeout: 2s
+      timeout: 10s   # a busy machine takes seconds to start the check
       start_period: 5s
       # No start_interval: Compose v2 refuses it where the engine is older than 25.
     stop_grace_period: 5s
@@ -102,7 +102,7 @@ services:
     healthcheck:
       test: ["CMD", "/lab", "status"]
       interval: 5s
-      timeout: 2s
+      timeout: 10s   # a busy machine takes seconds to start the check
       start_period: 5s
     stop_grace_period: 5s
     deploy:
