@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -28,12 +27,12 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 	}
 	history, historyErr := querySwitch(r, "history")
 	blankLines, keepAliveErr := querySwitch(r, "keepalive")
-	if err := cmp.Or(historyErr, keepAliveErr); err != nil {
+	wantsNotices, noticesErr := querySwitch(r, "notices")
+	if err := cmp.Or(historyErr, keepAliveErr, noticesErr); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	// A client that reconnects repeats its address, with the first position or the wish for history in it.
-	sub, err := s.subscribe(cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("after")), history)
+	sub, err := s.subscribe(r, history)
 	if err != nil {
 		fail(w, http.StatusBadRequest, err.Error()+"; without a position the stream begins with what is said from now on")
 		return
@@ -57,7 +56,11 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 	} else if blankLines {
 		keepAlive = "\n"
 	}
-	for s.relay(w, r, sub, events) && s.admits(r) {
+	var notices *notifier
+	if wantsNotices {
+		notices = &notifier{sub: sub, events: events}
+	}
+	for s.relay(w, r, sub, notices, events) && s.admits(r) {
 		rc.SetWriteDeadline(time.Now().Add(streamFor))
 		if _, err := io.WriteString(w, keepAlive); err != nil || rc.Flush() != nil {
 			return
@@ -65,10 +68,15 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// relay writes messages until a keep-alive is due, and reports whether the stream goes on.
-func (s *Server) relay(w http.ResponseWriter, r *http.Request, sub *node.Subscription, events bool) bool {
+// relay writes messages until a keep-alive or a notice is due, and reports whether the stream goes on.
+func (s *Server) relay(w http.ResponseWriter, r *http.Request, sub *node.Subscription, notices *notifier, events bool) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), cmp.Or(s.options.keepAlive, keepAliveEvery))
 	defer cancel()
+	ctx, stop := notices.untilLoss(ctx)
+	defer stop()
+	if !notices.tell(w) {
+		return false
+	}
 	rc := http.NewResponseController(w)
 	enc := NewEncoder(w)
 	flushed := true
@@ -78,6 +86,9 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, sub *node.Subscri
 				return false
 			}
 			rc.SetWriteDeadline(time.Now().Add(streamFor))
+		}
+		if !notices.tell(w) {
+			return false
 		}
 		line := ToMessage(&m)
 		line.Position = sub.Position()
@@ -94,7 +105,7 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, sub *node.Subscri
 			return false
 		}
 	}
-	return errors.Is(ctx.Err(), context.DeadlineExceeded)
+	return ctx.Err() != nil && r.Context().Err() == nil
 }
 
 // refuseStream says that all places for streams are taken. An EventSource gives up for good at any status but 200, so it gets
@@ -119,9 +130,13 @@ func querySwitch(r *http.Request, name string) (bool, error) {
 	return on, nil
 }
 
-func (s *Server) subscribe(position string, history bool) (*node.Subscription, error) {
+func (s *Server) subscribe(r *http.Request, history bool) (*node.Subscription, error) {
+	query := r.URL.Query()
+	// A client that reconnects repeats its address, with the first position or the wish for history in it.
+	position := cmp.Or(r.Header.Get("Last-Event-ID"), query.Get("after"))
 	if position == "" {
-		return s.node.SubscribeWith(node.SubscribeOptions{Own: true, History: history}), nil
+		// A client that names an empty position has lost its own.
+		return s.node.SubscribeWith(node.SubscribeOptions{Own: true, History: history, Gap: query.Has("after")}), nil
 	}
 	return s.node.ResumeAll(position)
 }

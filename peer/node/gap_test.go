@@ -143,6 +143,23 @@ func (l *readerLAN) leave() string {
 	return position
 }
 
+// A peer that finds no neighbor cannot know why, so its log names that cause too.
+func TestGapWithoutANeighborSaysSo(t *testing.T) {
+	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
+		position := l.leave()
+		for len(l.nodes) > 0 {
+			l.kill(l.nodes[0])
+		}
+		sub := l.resume(l.add(nil), position)
+		<-sub.Losses()
+		l.want(sub)
+		l.wantTold(sub, 1, 0)
+		if !l.log.has("no neighbor was reached in time") {
+			l.t.Error("the log does not name the missing neighbor")
+		}
+	})
+}
+
 func TestRestartOfAllPeersIsAGap(t *testing.T) {
 	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
 		position := l.leave()

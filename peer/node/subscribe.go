@@ -27,7 +27,7 @@ const reasonSlowReader = "slow-reader"
 // gapWarnings are what the log says of a gap.
 var gapWarnings = map[journal.GapCause]string{
 	journal.GapDamaged: "gap: a reader has lost its position, and may have missed messages",
-	journal.GapUnknown: "gap: a reader may have missed messages, since no peer in reach remembers the time of its position: all peers were restarted, or it is of another mesh",
+	journal.GapUnknown: "gap: a reader may have missed messages, since no peer in reach remembers the time of its position: no neighbor was reached in time, or all peers were restarted, or the position is of another mesh",
 	journal.GapClock:   "gap: a reader may have missed messages, or get some again, since this machine's clock does not agree with its position; set the clock",
 	journal.GapGone:    "gap: a reader may have missed messages that no peer keeps any more; see --retain and --retain-bytes",
 	journal.GapCrowded: "gap: a reader may have missed messages, since its position had no room for all publishers; send through fewer, long-running peers",
@@ -35,7 +35,7 @@ var gapWarnings = map[journal.GapCause]string{
 }
 
 // Subscription is the messages delivered since it began, in order. Next, All, Buffered and Position belong to its reader:
-// one goroutine at a time may call them. Any goroutine may call Missed, Gaps and Close.
+// one goroutine at a time may call them. Any goroutine may call Missed, Gaps, Losses and Close.
 type Subscription struct {
 	node *Node
 
@@ -47,6 +47,7 @@ type Subscription struct {
 	gaps   uint64
 	err    error
 	wake   chan struct{}
+	losses chan struct{} // holds a token when missed or gaps has risen
 
 	checkpoint *journal.Checkpoint // for a position that is behind all of queue
 
@@ -99,7 +100,7 @@ func (n *Node) SubscribeWith(options SubscribeOptions) *Subscription {
 
 // begin begins a subscription; set says where, on the loop.
 func (n *Node) begin(set func(s *Subscription, now time.Time)) *Subscription {
-	s := &Subscription{node: n, wake: make(chan struct{}, 1)}
+	s := &Subscription{node: n, wake: make(chan struct{}, 1), losses: make(chan struct{}, 1)}
 	err := n.call(context.Background(), func(now time.Time) {
 		set(s, now)
 		n.subs = append(n.subs, s)
@@ -189,6 +190,10 @@ func (s *Subscription) Gaps() uint64 {
 	return s.gaps
 }
 
+// Losses receives a value after Missed or Gaps has risen, even if no message follows. Rises that nobody has received yet
+// are one value. The channel is never closed.
+func (s *Subscription) Losses() <-chan struct{} { return s.losses }
+
 // waiting is how many messages were taken from the log and not yet by the reader.
 func (s *Subscription) waiting() uint64 {
 	s.mu.Lock()
@@ -256,6 +261,12 @@ func (n *Node) fill(s *Subscription) {
 	s.mu.Unlock()
 	if news {
 		s.signal()
+	}
+	if s.reader.Gaps > gaps || s.reader.Missed > missed {
+		select {
+		case s.losses <- struct{}{}:
+		default:
+		}
 	}
 	if s.reader.Gaps > gaps {
 		n.gaps += s.reader.Gaps - gaps

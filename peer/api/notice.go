@@ -1,0 +1,70 @@
+package api
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// notice is a line of GET /messages?notices=true that tells of a loss, without waiting for a message.
+type notice struct {
+	Missed uint64 `json:"missed,omitempty"` // since the last notice
+	Gap    bool   `json:"gap,omitempty"`
+}
+
+// notifier writes the notices of one stream. Nil writes none.
+type notifier struct {
+	sub    *node.Subscription
+	events bool   // the stream is server-sent events
+	missed uint64 // as much of the subscription's as notices have told
+	gaps   uint64 // likewise
+}
+
+// tell writes a notice if there is a new loss, and reports whether the stream goes on.
+func (n *notifier) tell(w http.ResponseWriter) bool {
+	if n == nil {
+		return true
+	}
+	gaps := n.sub.Gaps()
+	news := notice{Missed: n.sub.Missed() - n.missed, Gap: gaps > n.gaps}
+	if news == (notice{}) {
+		return true
+	}
+	n.missed += news.Missed
+	n.gaps = gaps
+	rc := http.NewResponseController(w)
+	_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
+	// A write that fails makes Flush fail.
+	if n.events {
+		_, _ = io.WriteString(w, "event: loss\ndata: ")
+	}
+	_ = NewEncoder(w).Encode(news)
+	if n.events {
+		_, _ = io.WriteString(w, "\n")
+	}
+	return rc.Flush() == nil
+}
+
+// untilLoss returns a context that also ends at the next loss. Once stop has returned, a later call sees all further losses.
+func (n *notifier) untilLoss(parent context.Context) (ctx context.Context, stop func()) {
+	if n == nil {
+		return parent, func() {}
+	}
+	ctx, cancel := context.WithCancel(parent)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		select {
+		case <-n.sub.Losses():
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() {
+		cancel()
+		<-done
+	}
+}
