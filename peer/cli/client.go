@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -51,7 +52,7 @@ type sendCmd struct {
 	target
 	Jaeger string   `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print where the trace is shown." placeholder:"URL"`
 	JSON   bool     `name:"json" help:"Print each answer as JSON."`
-	ID     string   `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent." placeholder:"ID"`
+	ID     string   `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
 	Lines  bool     `help:"Send each line of standard input as a message."`
 	Raw    bool     `help:"Send standard input as one message, byte for byte."`
 	Once   bool     `help:"Need no running peer: join the mesh, send the text and leave."`
@@ -61,8 +62,7 @@ type sendCmd struct {
 }
 
 func (c *sendCmd) Run(s *streams) (err error) {
-	fromInput := len(c.Text) == 1 && c.Text[0] == "-" || c.Raw && len(c.Text) == 0
-	if c.Raw && (c.Lines || !fromInput) {
+	if c.Raw && (c.Lines || !c.readsInput()) {
 		return usageError{errors.New("--raw sends standard input as one message: give no text, and no --lines")}
 	}
 	if c.Lines == (len(c.Text) > 0 || c.Raw) {
@@ -72,12 +72,28 @@ func (c *sendCmd) Run(s *streams) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, leave()) }()
+	// The result says that the message was sent, so it waits for the confirmation.
+	var result bytes.Buffer
+	err = c.sendAll(s, send, &result)
+	if unconfirmed := leave(); unconfirmed != nil {
+		return errors.Join(err, unconfirmed)
+	}
+	_, unwritten := result.WriteTo(s.out)
+	return errors.Join(err, unwritten)
+}
+
+// readsInput reports whether standard input is the one message.
+func (c *sendCmd) readsInput() bool {
+	return len(c.Text) == 1 && c.Text[0] == "-" || c.Raw && len(c.Text) == 0
+}
+
+// sendAll sends the text or the lines, and writes to result what is to be printed at the end.
+func (c *sendCmd) sendAll(s *streams, send sender, result io.Writer) (err error) {
 	if c.Lines {
-		return c.sendLines(s, send)
+		return c.sendLines(s, send, result)
 	}
 	text := joinWords(c.Text)
-	if fromInput {
+	if c.readsInput() {
 		if text, err = readMessage(s.in, c.Raw); err != nil {
 			return err
 		}
@@ -90,18 +106,18 @@ func (c *sendCmd) Run(s *streams) (err error) {
 		return err
 	}
 	if c.JSON {
-		return json.NewEncoder(s.out).Encode(sent)
+		return json.NewEncoder(result).Encode(sent)
 	}
-	fmt.Fprintf(s.out, "id    %s\ntrace %s\n", sent.ID, sent.TraceID)
+	fmt.Fprintf(result, "id    %s\ntrace %s\n", sent.ID, sent.TraceID)
 	if c.Jaeger != "" {
-		fmt.Fprintln(s.out, traceURL(c.Jaeger, sent.TraceID))
+		fmt.Fprintln(result, traceURL(c.Jaeger, sent.TraceID))
 	}
 	return nil
 }
 
 // sendLines sends each line, as soon as it comes. One that is too long it names and leaves out, as a peer does with its own
 // standard input.
-func (c *sendCmd) sendLines(s *streams, send sender) error {
+func (c *sendCmd) sendLines(s *streams, send sender, result io.Writer) error {
 	in := bufio.NewReader(decodeText(s.in))
 	sent, number := 0, 1
 	for ; ; number++ {
@@ -125,7 +141,7 @@ func (c *sendCmd) sendLines(s *streams, send sender) error {
 		}
 	}
 	if !c.JSON {
-		fmt.Fprintf(s.out, "%d sent\n", sent)
+		fmt.Fprintf(result, "%d sent\n", sent)
 	}
 	if left := number - 1 - sent; left > 0 {
 		return fmt.Errorf("lines that were too long, and not sent: %d", left)
@@ -148,7 +164,7 @@ func (c *sendCmd) open(s *streams) (send sender, leave func() error, err error) 
 		return nil, nil, usageError{errors.New("--via names a running peer, and --once needs none: leave one of them out")}
 	}
 	if c.Once {
-		return c.join(c.KeyFile, s.err)
+		return c.join(c.KeyFile, s)
 	}
 	client, err := c.client()
 	if err != nil {

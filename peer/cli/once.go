@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"time"
@@ -26,10 +25,12 @@ type joining struct {
 }
 
 // join joins the mesh and returns what sends to it, and what leaves it. To leave is an error if no long-running peer is
-// known to have everything. What may be wrong with the network or the key is said on stderr.
-func (j *joining) join(keyFile *string, stderr io.Writer) (send sender, leave func() error, err error) {
-	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	cfg := node.Config{Name: j.Name, Interfaces: j.Interface, Join: j.Join, SendOnly: true, Log: log}
+// known to have everything. What may be wrong with the network or the key is said on standard error.
+func (j *joining) join(keyFile *string, s *streams) (send sender, leave func() error, err error) {
+	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: logWithName(s.program)}))
+	host, _ := os.Hostname() // without one it is called peer
+	name := cmp.Or(j.Name, wire.SanitizeName(host))
+	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: true, Log: log}
 	err = errors.Join(checkName(j.Name), setGroup(&cfg, j.Group))
 	if err == nil {
 		cfg.Keys, err = openKeys(keyFile)
@@ -76,10 +77,8 @@ func startTraces(cfg *node.Config) *telemetry.Telemetry {
 	if cfg.Keys != nil {
 		cfg.ID = cfg.Keys.ID()
 	}
-	host, _ := os.Hostname() // without one it is called peer
-	name := cmp.Or(cfg.Name, wire.SanitizeName(host))
 	telemetry.Quiet(cfg.Log)
-	tel := telemetry.StartTraces(telemetry.Resource{ID: cfg.ID, Name: name, Version: Version()}, cfg.Log)
+	tel := telemetry.StartTraces(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: Version()}, cfg.Log)
 	if tel.Enabled() {
 		cfg.Telemetry = tel
 	}

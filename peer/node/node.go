@@ -135,10 +135,10 @@ func Start(cfg Config) (*Node, error) {
 			return nil, multicastError(err)
 		}
 	}
-	if cfg.Keys == nil {
-		n.log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
-	} else {
+	if cfg.Keys != nil {
 		n.logKeys("this mesh has a key")
+	} else if !cfg.SendOnly { // a sender would warn at each run, of what the peers have chosen
+		n.log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
 	}
 	n.clock = newClock()
 	now := n.clock.now()
