@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"syscall"
 
 	"hearsay/peer/node"
 )
@@ -164,11 +163,11 @@ func (f *resumeFile) print(out io.Writer, lines []byte, sub *node.Subscription) 
 	return nil
 }
 
-// isUnusable reports whether the file has never been written and cannot be, as in a folder that does not exist. Then there is no
+// isUnusable reports whether the file is not there and cannot be written, as when its folder was removed. Then there is no
 // position from which the next run would repeat lines.
 func (f *resumeFile) isUnusable(writeErr error) bool {
 	_, err := os.Stat(f.path)
-	return err != nil && !errors.Is(writeErr, syscall.ENOSPC) && !errors.Is(writeErr, syscall.EDQUOT)
+	return err != nil && !isDiskFull(writeErr)
 }
 
 func cannotSave(err error) error {

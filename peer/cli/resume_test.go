@@ -131,7 +131,7 @@ func TestResumeWithinLine(t *testing.T) {
 	}
 }
 
-// A damaged resume file, and one that cannot be written, are reported, and the peer goes on.
+// A damaged resume file, and one whose folder is removed, are reported, and the peer goes on.
 func TestBadResumeFile(t *testing.T) {
 	t.Parallel()
 	group, damaged := freeGroup(), filepath.Join(t.TempDir(), "position")
@@ -140,7 +140,15 @@ func TestBadResumeFile(t *testing.T) {
 	}
 	a := startPeer(t, group, "ann")
 	b := startPeer(t, group, "bob", "--resume", damaged)
-	c := startPeer(t, group, "cat", "--resume", filepath.Join(t.TempDir(), "no", "folder"))
+	folder := t.TempDir()
+	c := startPeer(t, group, "cat", "--resume", filepath.Join(folder, "position"))
+	until(t, patience, "the first position", func() bool {
+		_, err := os.Stat(filepath.Join(folder, "position"))
+		return err == nil
+	})
+	if err := os.RemoveAll(folder); err != nil {
+		t.Fatal(err)
+	}
 	until(t, patience, "links", func() bool { return len(a.status().Links) == 2 })
 	fmt.Fprintln(a.stdin, "hello")
 	for _, test := range []struct {
@@ -148,6 +156,7 @@ func TestBadResumeFile(t *testing.T) {
 		want string
 	}{{b, "the resume file is damaged"}, {c, "the resume file cannot be written"}} {
 		test.p.wantLine("ann: hello")
+		until(t, patience, test.want, func() bool { return strings.Contains(test.p.stderr.String(), test.want) })
 		if n := strings.Count(test.p.stderr.String(), test.want); n != 1 {
 			t.Errorf("%d lines with %q:\n%s", n, test.want, test.p.stderr.String())
 		}

@@ -60,10 +60,15 @@ func (c *runCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	file, err := openResume(c.Resume, s.out)
-	if err == nil && file != nil && c.Quiet {
-		err = usageError{errors.New("--resume keeps how far this peer has printed, and with --quiet it prints nothing")}
+	if c.Resume != "" && c.Quiet {
+		return usageError{errors.New("--resume keeps how far this peer has printed, and with --quiet it prints nothing")}
 	}
+	release, err := claimResume(c.Resume, s)
+	if err != nil {
+		return err
+	}
+	defer release()
+	file, err := openResume(c.Resume, s.out)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+const (
+	// lockFor is how long a peer waits for the lock of its resume file. A killed peer holds it until the kernel has ended
+	// the process, which is a little after kill returns.
+	lockFor = 2 * time.Second
+	// lockEvery is how often it tries meanwhile.
+	lockEvery = 20 * time.Millisecond
+)
+
+var (
+	errLocked  = errors.New("the file is locked")
+	errNoLocks = errors.New("the file system has no locks")
+)
+
+// claimResume makes sure that this peer can write the resume file, and that no other peer does until release is called or
+// the process ends. An empty path is no file.
+//
+// The lock is on a file beside it, since each write replaces the resume file. That file is never removed: a peer that had
+// just opened it would lock a file that the next one cannot see.
+func claimResume(path string, s *streams) (release func(), err error) {
+	if path == "" {
+		return func() {}, nil
+	}
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	// No lock file is left beside what is no resume file.
+	if _, err := readPosition(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, flagError("resume", err)
+	}
+	var lock io.Closer
+	err = checkWritable(filepath.Dir(path))
+	if err == nil {
+		lock, err = waitForLock(path + ".lock")
+	}
+	switch {
+	case err == nil:
+		return func() { _ = lock.Close() }, nil
+	case errors.Is(err, errNoLocks):
+		_, _ = fmt.Fprintf(s.err, "%s: %v; make sure that no other peer uses %s\n", s.program, err, path)
+		return func() {}, nil
+	case errors.Is(err, errLocked):
+		return nil, flagError("resume", fmt.Errorf("another running peer uses %s, and one of the two would lose messages; stop that peer, or give each its own file", path))
+	case isDiskFull(err):
+		return nil, cannotSave(err)
+	}
+	return nil, flagError("resume", fmt.Errorf("the position cannot be kept in the folder %s; create the folder, let this user write to it, or name another: %w", filepath.Dir(path), err))
+}
+
+// checkWritable makes a file in a folder, and removes it.
+func checkWritable(folder string) error {
+	probe, err := os.CreateTemp(folder, ".hearsay-")
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
+		return failed.Err // the probe's name would only confuse
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+func waitForLock(path string) (io.Closer, error) {
+	deadline := time.Now().Add(lockFor)
+	for {
+		lock, err := tryLock(path)
+		if !errors.Is(err, errLocked) || time.Now().After(deadline) {
+			return lock, err
+		}
+		time.Sleep(lockEvery)
+	}
+}
+
+func isDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
