@@ -25,6 +25,10 @@ contents:
   - {src: peer/deploy/package/completion.zsh, dst: /usr/share/zsh/vendor-completions/_hearsay, packager: deb, file_info: *text}
   - {src: peer/deploy/package/completion.zsh, dst: /usr/share/zsh/site-functions/_hearsay, packager: rpm, file_info: *text}
   - {src: LICENSE, dst: /usr/share/doc/hearsay/copyright, file_info: *text}
+  - {src: README.md, dst: /usr/share/doc/hearsay/README.md, file_info: *text}
+  - {src: SECURITY.md, dst: /usr/share/doc/hearsay/SECURITY.md, file_info: *text}
+  - {src: docs/*.md, dst: /usr/share/doc/hearsay/docs/, file_info: *text}
+  - {src: docs/reference/*.md, dst: /usr/share/doc/hearsay/docs/reference/, file_info: *text}
   - {src: lab/scenarios/*.yaml, dst: /usr/share/hearsay/scenarios/, file_info: *text}
   - {src: lab/scenarios/sim/flooding.yaml, dst: /usr/share/hearsay/scenarios/sim/flooding.yaml, file_info: *text}
 scripts:
