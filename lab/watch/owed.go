@@ -161,6 +161,7 @@ func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 }
 
 // expired reports whether a peer was paused or cut off from a message's publisher for longer than the message is kept.
+// A cut lasts until the peers have linked again.
 func (m *Model) expired(msg *message, p *place) bool {
 	paused := func(paused bool) bool { return paused }
 	apart := func(n fleet.Network) bool { return n.Apart(p.Number, msg.origin.number) }
@@ -168,7 +169,7 @@ func (m *Model) expired(msg *message, p *place) bool {
 	until := msg.said.Add(handedOn)
 	for again := true; again; {
 		again = false
-		spells := []*spell{p.pauses.spell(until, paused), m.network.spell(until, apart)}
+		spells := []*spell{p.pauses.spell(until, paused), m.network.spell(until, apart), m.relinking(msg, p, until)}
 		if by := m.known(msg.origin.number); by != nil {
 			spells = append(spells, by.pauses.spell(until, paused))
 		}
