@@ -54,12 +54,16 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 	}
 	jobs := c.jobs(all)
 	var bad []string
+	ran := 0 // to their end, or until they had failed
 	for _, j := range jobs {
 		v, err := c.carryOut(ctx, s, j)
 		if err != nil {
 			return err
 		}
-		if !v.OK {
+		if !v.Interrupted || v.Failed() {
+			ran++
+		}
+		if v.Failed() {
 			bad = append(bad, fmt.Sprintf("%s (seed %d)", j.scenario.Name, j.seed))
 		}
 		if ctx.Err() != nil {
@@ -67,6 +71,9 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 		}
 	}
 	if len(jobs) > 1 && !c.JSON {
+		if ran < len(jobs) {
+			fmt.Fprintf(s.out, "interrupted after %d of ", ran)
+		}
 		fmt.Fprintf(s.out, "%d runs, %d not as expected", len(jobs), len(bad))
 		if len(bad) > 0 {
 			fmt.Fprintf(s.out, ": %s", strings.Join(bad[:min(10, len(bad))], "; "))
@@ -195,7 +202,7 @@ func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
 		if undelivered := v.Undelivered(); undelivered != "" {
 			fmt.Fprintf(s.out, "      only %s\n", undelivered)
 		}
-	case j.quiet:
+	case j.quiet && v.Failed():
 		fmt.Fprintf(s.out, "FAIL  %s, seed %d: %s\n", v.Scenario, v.Seed, strings.Join(c.command(j), " "))
 	}
 	if !j.quiet || !v.OK {

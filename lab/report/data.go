@@ -246,9 +246,15 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	if undelivered := v.Undelivered(); undelivered != "" {
 		fmt.Fprintf(w, "Only %s.\n", undelivered)
 	}
+	if len(v.Unjudged) > 0 {
+		fmt.Fprintf(w, "Not judged: %s.\n", strings.Join(v.Unjudged, ", "))
+	}
 	came := "came out as expected"
-	if !v.OK {
+	switch {
+	case v.Failed():
 		came = "did NOT come out as expected"
+	case v.Interrupted:
+		came = "was interrupted"
 	}
 	fmt.Fprintf(w, "%q %s: engine %s, seed %d, %s\n", v.Scenario, came, v.Engine, v.Seed, v.Version)
 }

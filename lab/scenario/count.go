@@ -52,13 +52,20 @@ func (c *countClaim) want() string {
 
 func (c *countClaim) check(k *checker) { k.spoken() }
 
-func (c *countClaim) judge(res *Result) (string, bool) {
+func (c *countClaim) count(res *Result) int {
 	f := &res.Verdict.Figures
 	counts := map[string]int{
 		"lost": f.Lost, "expired": f.Expired, "duplicated": f.Duplicated, "out-of-order": f.OutOfOrder, "unexpected": f.Unexpected,
 	}
-	n := counts[c.kind]
-	tooMany := c.most != noLimit && n > c.most
+	return counts[c.kind]
+}
+
+func (c *countClaim) tooMany(res *Result) bool { return c.most != noLimit && c.count(res) > c.most }
+
+func (c *countClaim) judge(res *Result) (string, bool) {
+	f := &res.Verdict.Figures
+	n := c.count(res)
+	tooMany := c.tooMany(res)
 	got := fmt.Sprint(n)
 	if first := res.first[c.kind]; tooMany && first != "" {
 		got += ": " + first

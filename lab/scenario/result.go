@@ -28,6 +28,9 @@ type Verdict struct {
 	Figures      sim.Common `json:"figures"`
 	// Counters is nil if the peers were not asked: none runs, they are of another system, or the run was interrupted.
 	Counters *Counters `json:"counters,omitempty"`
+	// Interrupted says that the run was cut short. Unjudged are the expectations that it left open.
+	Interrupted bool     `json:"interrupted,omitempty"`
+	Unjudged    []string `json:"unjudged,omitempty"`
 }
 
 // Undelivered says which deliveries were not made, in a sentence without its full stop, or nothing if all were made.
@@ -41,7 +44,11 @@ func (v *Verdict) Undelivered() string {
 	}
 	add(f.Lost, "lost")
 	add(f.Expired, "expired (peers were cut off for longer than messages are kept)")
-	add(f.Pending, "pending (peers were still cut off, paused or without a link)")
+	if v.Interrupted {
+		add(f.Pending, "pending (held up or on their way when the run was interrupted)")
+	} else {
+		add(f.Pending, "pending (peers were still cut off, paused or without a link)")
+	}
 	if len(reasons) == 0 {
 		return ""
 	}
@@ -102,7 +109,7 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	r.look(context.WithoutCancel(ctx))
 	r.lookMarks(ctx)
 	res := &Result{
-		Scenario: r.sc, Interrupted: ctx.Err() != nil, Failures: r.fails, Began: r.began, Lasted: r.since(), Wall: time.Since(wall),
+		Scenario: r.sc, Failures: r.fails, Began: r.began, Lasted: r.since(), Wall: time.Since(wall),
 		Marks: r.marks, Samples: r.samples, Skipped: r.skipped, Refused: r.refused, Before: r.before, During: r.during, first: map[string]string{},
 	}
 	store := r.watch.Store()
@@ -119,6 +126,10 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 		res.Before = res.After
 	}
 	res.Untold = f.Untold
+	res.Interrupted = ctx.Err() != nil
+	if res.Interrupted {
+		res.excuseUnderWay()
+	}
 	for i := range res.Messages {
 		for _, who := range res.Messages[i].Lacking {
 			res.wrong("lost", fmt.Sprintf("%s lacks message %d of peer-%d", who, res.Messages[i].Number, res.Messages[i].Peer))
@@ -127,12 +138,12 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	res.Statuses = res.audit.statuses
 	res.Reader = r.subscriber.account()
 	res.flow()
-	res.judge(r, f, ctx.Err() == nil)
+	res.judge(r, f, !res.Interrupted)
 	return res
 }
 
 func (res *Result) judge(r *run, f watch.Figures, ok bool) {
-	v := Verdict{Scenario: r.sc.Name, Engine: r.fleet.Engine(), Seed: r.cfg.Seed, Version: r.cfg.Version, OK: ok}
+	v := Verdict{Scenario: r.sc.Name, Engine: r.fleet.Engine(), Seed: r.cfg.Seed, Version: r.cfg.Version, OK: ok, Interrupted: res.Interrupted}
 	v.Figures = res.figures(r, f)
 	add := func(name, want, got string, ok bool) {
 		v.Expectations = append(v.Expectations, Outcome{name, want, got, ok})
@@ -168,6 +179,10 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 		expect = append(slices.Clip(expect), Expectation{Kind: "unexpected", claim: &countClaim{kind: "unexpected"}})
 	}
 	for _, e := range expect {
+		if res.Interrupted && !res.refuted(e) {
+			v.Unjudged = append(v.Unjudged, e.Kind)
+			continue
+		}
 		got, ok := e.judge(res)
 		add(e.Kind, e.want(), got, ok)
 	}

@@ -116,6 +116,7 @@ type Fate struct {
 	Hops      int
 	Missing   int      // of those owed
 	Lacking   []string // the first of the peers that should have it, and do not
+	Overdue   bool     // those that are missing have had their time
 	Untraced  string   // why its trace is not one tree over all peers that have it; empty if it is
 
 	// Living peers that lack it, and are not counted in Owed.
@@ -174,6 +175,7 @@ func (m *Model) Fates() (list []Fate) {
 				f.Unserved++
 			}
 		})
+		f.Overdue = f.Missing > 0 && m.overdue(msg)
 		list = append(list, f)
 	}
 	return list
