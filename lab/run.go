@@ -202,6 +202,9 @@ func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
 		if undelivered := v.Undelivered(); undelivered != "" {
 			fmt.Fprintf(s.out, "      only %s\n", undelivered)
 		}
+		if died := v.Died(); died != "" {
+			_, _ = fmt.Fprintf(s.out, "      %s\n", died)
+		}
 	case j.quiet && v.Failed():
 		fmt.Fprintf(s.out, "FAIL  %s, seed %d: %s\n", v.Scenario, v.Seed, strings.Join(c.command(j), " "))
 	}

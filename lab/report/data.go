@@ -246,6 +246,9 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	if undelivered := v.Undelivered(); undelivered != "" {
 		fmt.Fprintf(w, "Only %s.\n", undelivered)
 	}
+	if died := v.Died(); died != "" {
+		fmt.Fprintln(w, died)
+	}
 	if len(v.Unjudged) > 0 {
 		fmt.Fprintf(w, "Not judged: %s.\n", strings.Join(v.Unjudged, ", "))
 	}

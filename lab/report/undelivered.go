@@ -47,6 +47,9 @@ func (d *Data) Warnings() (list []string) {
 	if undelivered := d.Verdict.Undelivered(); undelivered != "" {
 		list = append(list, "Only "+undelivered+".")
 	}
+	if died := d.Verdict.Died(); died != "" {
+		list = append(list, died)
+	}
 	if note := d.uncounted(); note != "" {
 		list = append(list, note)
 	}

@@ -102,3 +102,22 @@ func TestAFolderWithoutExpiredOpens(t *testing.T) {
 	}
 	wantNoneFaster(t, cutFor(t, "1m"), d, "B left more undelivered")
 }
+
+func TestWhatDiedWithItsPublisherIsShown(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "run")
+	write(t, dir, 1, `
+name: Last words
+peers: 4
+steps: [wait: meshed, send: {from: 1, count: 2}, wait: delivered, isolate: 4, send: {from: 4, count: 10}, sleep: 5s, kill: 4, heal: all]
+expect: [lost: 0]
+`, nil)
+	d, err := Load(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{d.Summary(), readFile(t, dir, fileReport)} {
+		if !d.Verdict.OK || !strings.Contains(text, "10 of 12 accepted messages died with the publisher") {
+			t.Errorf("it is not told in %.600s", text)
+		}
+	}
+}

@@ -57,6 +57,16 @@ func (v *Verdict) Undelivered() string {
 		quantity.Number(f.Delivered), quantity.Count(all, "delivery"), quantity.Percent(f.Reliable), strings.Join(reasons, ", "))
 }
 
+// Died says how many messages died with their publisher, in a sentence, or nothing if none did.
+func (v *Verdict) Died() string {
+	n := v.Figures.NeverRead
+	if n <= 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s of %s died with the publisher before any other peer had a copy (never_read). Neither lost nor reliability counts that.",
+		quantity.Number(n), quantity.Count(v.Figures.Published, "accepted message"))
+}
+
 type Outcome struct {
 	Name string `json:"name"`
 	Want string `json:"want"`

@@ -180,7 +180,13 @@ func Summary(st *control.Status) string {
 	if st.Churn != "" {
 		parts = append(parts, st.Churn)
 	}
-	if m := st.Last; m != nil {
+	switch m := st.Last; {
+	case m == nil:
+	case m.Died:
+		parts = append(parts, "last message died with its publisher")
+	case m.Took < 0:
+		parts = append(parts, fmt.Sprintf("last message %d/%d", m.Heard, m.Owed))
+	default:
 		parts = append(parts, fmt.Sprintf("last message %d/%d in %s", m.Heard, m.Owed, quantity.Millis(m.Took)))
 	}
 	if f.Lost+f.Expired > 0 {

@@ -30,6 +30,7 @@ type Account struct {
 	Tree    []Telling `json:"tree"`
 	Missing []Missing `json:"missing"`
 	Others  []Other   `json:"others"`
+	Died    bool      `json:"died,omitempty"` // with its publisher, which alone had it
 
 	MissingSpans MissingSpans `json:"missing_spans"`
 	Note         string       `json:"note,omitempty"` // MissingSpans as a sentence
@@ -105,6 +106,7 @@ func (m *Model) Account(what string) (*Account, error) {
 		}
 	})
 	a.Owed = a.Heard + len(a.Missing)
+	a.Died = m.diedUnread(msg)
 	a.MissingSpans = msg.missingSpans()
 	a.Note = a.MissingSpans.String()
 	m.tree(a, msg)

@@ -124,11 +124,11 @@ func (m *Model) changedMessages() (out []MessageView) {
 type look struct {
 	heard, owed, expired, further, hops, tellers int
 	took                                         float64
-	probe, sure                                  bool
+	probe, sure, died                            bool
 }
 
 func (v *MessageView) look() look {
-	l := look{heard: v.Heard, owed: v.Owed, expired: v.Expired, further: v.Further, hops: len(v.Hops.To), took: v.Took, probe: v.Probe, sure: true}
+	l := look{heard: v.Heard, owed: v.Owed, expired: v.Expired, further: v.Further, hops: len(v.Hops.To), took: v.Took, probe: v.Probe, sure: true, died: v.Died}
 	for _, from := range v.Hops.From {
 		if from > 0 {
 			l.tellers++

@@ -219,6 +219,12 @@ func (m *Model) neverRead(msg *message) bool {
 	return !h.any && !h.firm
 }
 
+// diedUnread is neverRead for a publisher that is known to have ended: one that is out of reach may come back.
+func (m *Model) diedUnread(msg *message) bool {
+	by := m.publisher(msg)
+	return by != nil && by.how != string(silence) && m.neverRead(msg)
+}
+
 func (msg *message) heard() bool {
 	return slices.ContainsFunc(msg.hops, func(h hop) bool { return h.delivery() })
 }

@@ -32,7 +32,11 @@ func (a *Account) String() string {
 	case a.MissingSpans.Estimated:
 		when = "about " + when
 	}
-	fmt.Fprintf(&b, "%s from %s, %s: heard by %d of %d", quantity.Quote(a.Text, 60), from, when, a.Heard, a.Owed)
+	fate := fmt.Sprintf("heard by %d of %d", a.Heard, a.Owed)
+	if a.Died {
+		fate = "died with its publisher"
+	}
+	fmt.Fprintf(&b, "%s from %s, %s: %s", quantity.Quote(a.Text, 60), from, when, fate)
 	if a.TookMS >= 0 {
 		fmt.Fprintf(&b, " in %s", quantity.Millis(a.TookMS))
 	}

@@ -29,6 +29,7 @@ type MessageView struct {
 	Heard   int     `json:"heard"`
 	Owed    int     `json:"owed"`
 	Expired int     `json:"expired,omitempty"` // of Owed: peers that were cut off or paused for longer than it was kept
+	Died    bool    `json:"died,omitempty"`    // with its publisher, which alone had it
 	Took    float64 `json:"took_ms"`
 	Further int     `json:"copies"` // beyond the first
 	Traced  bool    `json:"traced"` // the sender of every delivery is known
@@ -157,6 +158,7 @@ func (m *Model) viewMessage(msg *message) MessageView {
 	v.Heard = t[hasIt]
 	v.Owed = v.Heard + t.missing()
 	v.Expired = t[isExpired]
+	v.Died = m.diedUnread(msg)
 	for i := range msg.hops {
 		h := &msg.hops[i]
 		v.Further += len(h.copies)

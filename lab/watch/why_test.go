@@ -120,7 +120,7 @@ func TestNeverRead(t *testing.T) {
 	x.kill(2200, 2)
 	x.now(2300)
 	x.want("last words", `
-"last words" from peer-2, 15:04:05.200: heard by 0 of 0
+"last words" from peer-2, 15:04:05.200: died with its publisher
 peer-2   published
 not owed to peer-1: it died with peer-2, which was killed 2.0 s after this was said
 not owed to peer-4: killed 100 ms before this was said
@@ -134,6 +134,9 @@ trace 4bf92f3577b34da6a3ce929d0e020001
 		}
 	}
 	figures(0, 1)
+	if !x.m.State().Messages[0].Died {
+		t.Error("the state does not say that it died")
+	}
 	// It got out to one, after all, whose word comes late: then it is owed to all who live.
 	x.hear(2350, 3, 2, "eager", w)
 	x.now(2400)

@@ -129,7 +129,7 @@ export class Detail {
   }
 
   #head(a) {
-    const words = [`from ${short(a.name, 30)}${a.probe ? ", which the lab had ask to see whether messages flow," : ""} at ${clock(Date.parse(a.said), 3)}: heard by ${a.heard} of ${a.owed}`];
+    const words = [`from ${short(a.name, 30)}${a.probe ? ", which the lab had ask to see whether messages flow," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? "died with its publisher" : `heard by ${a.heard} of ${a.owed}`}`];
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");

@@ -43,7 +43,7 @@ export class Strip {
     this.cells.parts.parentElement.classList.toggle("bad", f.parts > 1);
     const cut = f.parts > 1 && store.cut.length > 1;
     this.cells.parts.parentElement.title = !f.meshed ? f.why : cut ? "the network is cut, and each side is a mesh" : "one mesh, and every peer has two neighbors";
-    set(this.cells.last, m ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
+    set(this.cells.last, m?.died ? "died" : m ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
     this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && m.heard < m.owed);
     const copies = copiesOf(newestTraced(store)) || f.rmr + 1;
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
