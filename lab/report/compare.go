@@ -82,9 +82,9 @@ func (c Comparison) figures() (list []line) {
 	return list
 }
 
-// timesDeliveries reports whether a figure is a time that only the deliveries which were made go into.
+// timesDeliveries reports whether a figure is a time or a distance that only the deliveries which were made go into.
 func timesDeliveries(figure string) bool {
-	return strings.HasPrefix(figure, "latency_") || figure == "flowed_ms"
+	return strings.HasPrefix(figure, "latency_") || strings.HasPrefix(figure, "ldh_") || figure == "flowed_ms"
 }
 
 // fewer says which run left more deliveries undone, or nothing if neither did. The slowest deliveries are the ones that

@@ -42,13 +42,13 @@ func wantNoneFaster(t *testing.T, a, b *Data, why string) {
 	if err := (Comparison{a, b}).Text(&out); err != nil {
 		t.Fatal(err)
 	}
-	lines := regexp.MustCompile(`(?m)^  (latency_|flowed_).*`).FindAllString(out.String(), -1)
+	lines := regexp.MustCompile(`(?m)^  (latency_|ldh_|flowed_).*`).FindAllString(out.String(), -1)
 	for _, l := range lines {
 		if !strings.HasSuffix(l, "not comparable: "+why) {
 			t.Errorf("want %q in %q", why, l)
 		}
 	}
-	if len(lines) != 4 || !strings.Contains(out.String(), "  expired ") {
+	if len(lines) != 6 || !strings.Contains(out.String(), "  expired ") {
 		t.Errorf("the comparison is\n%s", &out)
 	}
 }

@@ -74,24 +74,26 @@ func (x *measures) add(s sample, most int) {
 	x.samples = x.samples[max(0, len(x.samples)-most):]
 }
 
-// spread fills in latencies and hops: of the messages that were sent while nothing was broken, or of all if there are none.
+// spread fills in the latencies of all messages, and the hops of those that were sent while nothing was broken.
 func (f *Figures) spread(samples []sample) {
 	f.LDHMean, f.LatencyP50, f.LatencyP95 = -1, -1, -1
+	f.LDHMax = -1
 	if len(samples) == 0 {
 		return
 	}
-	steady := slices.ContainsFunc(samples, func(s sample) bool { return s.steady })
 	var took []float64
 	hops, of := 0, 0
 	for _, s := range samples {
 		took = append(took, s.took)
-		if s.steady || !steady {
+		if s.steady {
 			hops, of = hops+s.hops, of+1
 			f.LDHMax = max(f.LDHMax, s.hops)
 		}
 	}
 	slices.Sort(took)
-	f.LDHMean = quantity.Round3(float64(hops) / float64(of))
+	if of > 0 {
+		f.LDHMean = quantity.Round3(float64(hops) / float64(of))
+	}
 	f.LatencyP50, f.LatencyP95 = quantity.Rank(took, 0.5), quantity.Rank(took, 0.95)
 }
 

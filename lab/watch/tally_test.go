@@ -78,3 +78,16 @@ func TestASideThatIsNotLinkedIsNoFurtherCut(t *testing.T) {
 		t.Errorf("%d parts are called %q", f.Parts, f.Shape())
 	}
 }
+
+func TestHopsAreOfSteadyMessagesAlone(t *testing.T) {
+	var f Figures
+	caughtUp := sample{took: 8000, hops: 7}
+	f.spread([]sample{caughtUp})
+	if f.LDHMean != -1 || f.LDHMax != -1 || f.LatencyP50 != 8000 {
+		t.Errorf("without a steady message: %+v", f)
+	}
+	f.spread([]sample{caughtUp, {took: 1, hops: 2, steady: true}})
+	if f.LDHMean != 2 || f.LDHMax != 2 {
+		t.Errorf("with one: %+v", f)
+	}
+}
