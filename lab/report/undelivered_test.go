@@ -121,3 +121,11 @@ expect: [lost: 0]
 		}
 	}
 }
+
+// The peer that was cut off need not learn of all that expired.
+func TestThePageSaysWhatWasCheckedOfCounters(t *testing.T) {
+	page := readFile(t, cutFor(t, "2s").Dir, fileReport)
+	if !strings.Contains(page, "published and delivered match the lab's count") || strings.Contains(page, "what expired is among") {
+		t.Errorf("the page says %s", regexp.MustCompile(`sub counters.*`).FindString(page))
+	}
+}

@@ -23,7 +23,7 @@ type Counters struct {
 	Peers     int    `json:"peers"`
 	Published uint64 `json:"published"`
 	Delivered uint64 `json:"delivered"`
-	Lost      uint64 `json:"lost"`    // known to exist, and never received: what expired is among them
+	Lost      uint64 `json:"lost"`    // known to exist, and never received: what expired unheard of is not among them
 	Dropped   uint64 `json:"dropped"` // received too late to be delivered
 	Agree     bool   `json:"agree"`   // with the figures, peer by peer
 }
