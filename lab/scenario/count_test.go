@@ -98,6 +98,8 @@ func TestEveryLivingPeerIsCounted(t *testing.T) {
 	}{
 		"a cut that is not healed":      {"retain: 1m", "isolate: 4, send: {count: 30}, wait: delivered", 4, false, true},
 		"a long cut that is not healed": {"retain: 2s", "isolate: 4, send: {count: 30}, wait: delivered, sleep: 5s", 4, true, false},
+		"total loss that is not healed": {"retain: 1m", "send: {count: 2}, wait: delivered, loss: 100% 1, send: {from: 1, count: 5}, sleep: 4s", 4, false, true},
+		"a long total loss":             {"retain: 2s", "send: {count: 2}, wait: delivered, loss: 100% 1, send: {from: 1, count: 5}, sleep: 8s, heal: all, wait: meshed", 4, true, false},
 		"a long pause":                  {"retain: 2s", "pause: 4, sleep: 5s, send: {count: 30}, sleep: 9s, resume: 4, sleep: 5s", 4, true, false},
 		"a log that is too small":       {"retain-bytes: 1MiB", "isolate: 4, sleep: 5s, send: {from: 1, size: 32KiB, count: 200, rate: 100/s}, sleep: 4s, heal: all, sleep: 9s", 4, true, false},
 		"peers that find no slot":       {"links: 2, serve: 2", "scale: {to: 10, unreachable: true}, sleep: 5s, send: {count: 30}, wait: delivered", 10, false, true},

@@ -100,6 +100,14 @@ func (m *Model) old(msg *message, p *place, r *run) bool {
 	return h == nil || h.drop == "" || h.drop == "old"
 }
 
+// side is the side of the network that a peer is on. One that loses all that it sends is cut off like an isolated one.
+func side(n fleet.Network, peer int) int {
+	if n.Loss[peer] >= 1 {
+		return -peer
+	}
+	return n.Side(peer)
+}
+
 // holders are the peers from which a message can still be had.
 type holders struct {
 	any   bool         // a living peer has it
@@ -113,7 +121,7 @@ func (m *Model) holders(msg *message) *holders {
 	add := func(r runRef) {
 		if p := m.known(r.number); p != nil && p.Alive && p.Run == r.run && !p.unreachable() {
 			h.any = true
-			h.sides[net.Side(p.Number)] = h.sides[net.Side(p.Number)] || !p.Paused
+			h.sides[side(net, p.Number)] = h.sides[side(net, p.Number)] || !p.Paused
 		}
 	}
 	add(msg.origin)
@@ -144,7 +152,7 @@ func (m *Model) holders(msg *message) *holders {
 
 // blocked says how a peer stands to a message that it lacks.
 func (m *Model) blocked(msg *message, p *place, h *holders) standing {
-	reach := h.sides[m.network.last().Side(p.Number)]
+	reach := h.sides[side(m.network.last(), p.Number)]
 	switch {
 	case !h.any && !h.firm:
 		return diedWith
@@ -164,7 +172,7 @@ func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 // A cut lasts until the peers have linked again.
 func (m *Model) expired(msg *message, p *place) bool {
 	paused := func(paused bool) bool { return paused }
-	apart := func(n fleet.Network) bool { return n.Apart(p.Number, msg.origin.number) }
+	apart := func(n fleet.Network) bool { return side(n, p.Number) != side(n, msg.origin.number) }
 	// A message that was said just before may meet what is in its way.
 	until := msg.said.Add(handedOn)
 	for again := true; again; {

@@ -23,7 +23,7 @@ func (m *Model) relinking(msg *message, p *place, t time.Time) *spell {
 	if s == nil {
 		return nil
 	}
-	apart := func(n fleet.Network) bool { return n.Apart(p.Number, msg.origin.number) }
+	apart := func(n fleet.Network) bool { return side(n, p.Number) != side(n, msg.origin.number) }
 	end := s.until
 	if end.IsZero() {
 		end = m.now
