@@ -236,6 +236,9 @@ func (d *Data) Summary() string {
 	for _, w := range d.Wrong[:min(5, len(d.Wrong))] {
 		fmt.Fprintf(&b, "  ! %s\n", w)
 	}
+	if len(d.Wrong) > 5 {
+		b.WriteString("  ! and more: see " + fileReport + "\n")
+	}
 	return b.String()
 }
 

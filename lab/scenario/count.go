@@ -101,9 +101,13 @@ type reliabilityClaim struct{ least, most quantity.Share }
 
 func readReliability(r *reader, n *yaml.Node, kind string) claim {
 	c := &reliabilityClaim{most: 1}
+	if n.Kind != yaml.MappingNode {
+		r.fail(n.Line, kind+" needs at-least or at-most", "write %s: {at-least: 99%%}", kind)
+		return c
+	}
 	r.mapping(n, kind, fields{"at-least": &c.least, "at-most": &c.most})
 	switch {
-	case n.Kind == yaml.MappingNode && len(n.Content) == 0:
+	case len(n.Content) == 0:
 		r.fail(n.Line, kind+" has no limit", "write %s: {at-least: 99%%}", kind)
 	case c.least > c.most:
 		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %v and at most %v", kind, c.least, c.most), "swap them, or leave one of them away")

@@ -200,7 +200,7 @@ func TestBadLimitsGetATrueError(t *testing.T) {
 		"lost: {at-least: 3, at-most: 2}":            "lost cannot be at least 3 and at most 2",
 		"lost: [1, 2]":                               "lost takes one value, and not a list",
 		"meshed: {within: {at-most: 5s}}":            "within takes one value, and not NAME: VALUE",
-		"reliability: 1":                             "reliability is not written as NAME: VALUE; it has: at-least, at-most",
+		"reliability: 1":                             "reliability needs at-least or at-most; write reliability: {at-least: 99%}",
 		"reliability: {at-least: 90%, at-most: 10%}": "reliability cannot be at least 90% and at most 10%",
 	} {
 		_, err := Parse("a.yaml", []byte("name: a\npeers: 4\nsteps: [send]\nexpect: ["+expect+"]"))
@@ -239,5 +239,16 @@ expect: [duplicated: 0]
 		if !v.OK || v.Counters.Peers != 6 {
 			t.Errorf("seed %d: %+v", seed, v.Expectations)
 		}
+	}
+}
+
+func TestWhatIsWrongSaysHowMuchItLeavesOut(t *testing.T) {
+	res := &Result{first: map[string]string{}}
+	for range 6 {
+		res.lacking(&watch.Fate{Missing: 15, Lacking: make([]string, 10)})
+	}
+	res.closeWrong()
+	if len(res.Wrong) != maxWrong+1 || res.Wrong[maxWrong] != "and 40 more" {
+		t.Errorf("of 90 it tells %q", res.Wrong)
 	}
 }

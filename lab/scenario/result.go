@@ -98,8 +98,9 @@ type Result struct {
 	Before, During, After *watch.State             `json:"-"`
 	Spans                 []*tracepb.ResourceSpans `json:"-"`
 
-	first map[string]string // the first sentence in Wrong of each kind
-	audit audit
+	first    map[string]string // the first sentence in Wrong of each kind
+	audit    audit
+	unlisted int // things that are wrong, and have no sentence in Wrong
 }
 
 // wrong notes what is wrong with messages, in a sentence. There are at most maxWrong.
@@ -109,6 +110,23 @@ func (res *Result) wrong(kind, text string) {
 	}
 	if len(res.Wrong) < maxWrong {
 		res.Wrong = append(res.Wrong, text)
+	} else {
+		res.unlisted++
+	}
+}
+
+// lacking notes which peers lack a message that they are owed.
+func (res *Result) lacking(f *watch.Fate) {
+	for _, who := range f.Lacking {
+		res.wrong("lost", fmt.Sprintf("%s lacks message %d of peer-%d", who, f.Number, f.Peer))
+	}
+	res.unlisted += f.Missing - len(f.Lacking)
+}
+
+// closeWrong ends the list with how much it leaves out.
+func (res *Result) closeWrong() {
+	if res.unlisted > 0 {
+		res.Wrong = append(res.Wrong, "and "+quantity.Number(res.unlisted)+" more")
 	}
 }
 
@@ -141,14 +159,13 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 		res.excuseUnderWay()
 	}
 	for i := range res.Messages {
-		for _, who := range res.Messages[i].Lacking {
-			res.wrong("lost", fmt.Sprintf("%s lacks message %d of peer-%d", who, res.Messages[i].Number, res.Messages[i].Peer))
-		}
+		res.lacking(&res.Messages[i])
 	}
 	res.Statuses = res.audit.statuses
 	res.Reader = r.subscriber.account()
 	res.flow()
 	res.judge(r, f, !res.Interrupted)
+	res.closeWrong()
 	return res
 }
 

@@ -133,10 +133,13 @@ func (m *Model) find(what string) (*message, error) {
 	if msg := l.byID[what]; msg != nil {
 		return msg, nil
 	}
-	var found *message
+	var found, probe *message
 	for _, msg := range slices.Backward(l.order) {
-		if msg.trace.String() == what || msg.text == what {
+		if msg.trace.String() == what || msg.text == what && !msg.probe {
 			return msg, nil
+		}
+		if msg.text == what && probe == nil {
+			probe = msg
 		}
 		if len(what) >= 4 && strings.HasPrefix(msg.id, what) {
 			if found != nil {
@@ -145,6 +148,7 @@ func (m *Model) find(what string) (*message, error) {
 			found = msg
 		}
 	}
+	found = cmp.Or(found, probe)
 	if found == nil {
 		return nil, fmt.Errorf("no message %s is known: name one by its id, its trace id or its text, or say last (the newest %d are remembered)", quantity.Quote(what, 60), MaxMessages)
 	}

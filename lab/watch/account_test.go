@@ -302,3 +302,14 @@ func TestFlowCountsFromTheFault(t *testing.T) {
 		t.Errorf("messages flow again after %v ms", f.Flowed)
 	}
 }
+
+func TestATextNamesTheUsersMessageBeforeAProbe(t *testing.T) {
+	const text = "are you there?"
+	x := six(t)
+	own := x.say(200, 1, text)
+	probe := x.say(300, 2, text)
+	x.m.message(probe.ID, at(300)).probe = true
+	if a, err := x.m.Account(text); err != nil || a.ID != own.ID {
+		t.Errorf("%+v, %v", a, err)
+	}
+}
