@@ -20,3 +20,15 @@ func TestSummaryOfAMessageThatNoPeerHas(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatTheLabMissedIsNotCalledLost(t *testing.T) {
+	var st control.Status
+	st.Figures.Lost = 300
+	if got := Summary(&st); !strings.Contains(got, "300 lost") {
+		t.Errorf("with all events: %s", got)
+	}
+	st.Figures.Untold = 400
+	if got := Summary(&st); !strings.Contains(got, "the lab lost count: it missed 400 events, and cannot confirm 300 deliveries") {
+		t.Errorf("without some: %s", got)
+	}
+}

@@ -189,7 +189,11 @@ func Summary(st *control.Status) string {
 	default:
 		parts = append(parts, fmt.Sprintf("last message %d/%d in %s", m.Heard, m.Owed, quantity.Millis(m.Took)))
 	}
-	if f.Lost+f.Expired > 0 {
+	switch {
+	case f.Untold > 0 && f.Lost+f.Expired > 0:
+		parts = append(parts, fmt.Sprintf("the lab lost count: it missed %s, and cannot confirm %s",
+			quantity.Count(int(f.Untold), "event"), quantity.Count(f.Lost+f.Expired, "delivery")))
+	case f.Lost+f.Expired > 0:
 		parts = append(parts, fmt.Sprintf("deliveries: %s lost, %s expired", quantity.Number(f.Lost), quantity.Number(f.Expired)))
 	}
 	if f.Rate > 0 {

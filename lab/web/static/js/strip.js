@@ -37,8 +37,10 @@ export class Strip {
       set(this.names.parts, "sides");
     }
     for (const k of ["lost", "expired"]) {
-      set(this.cells[k], String(f[k] ?? 0));
-      this.cells[k].parentElement.classList.toggle("bad", f[k] > 0);
+      const unsure = f.untold > 0 && f[k] > 0; // the lab missed events, which may have told of these deliveries
+      set(this.cells[k], unsure ? "?" : String(f[k] ?? 0));
+      this.cells[k].title = unsure ? `the lab lost count: it missed ${f.untold} events` : this.cells[k].parentElement.title;
+      this.cells[k].parentElement.classList.toggle("bad", f[k] > 0 && !unsure);
     }
     this.cells.parts.parentElement.classList.toggle("bad", f.parts > 1);
     const cut = f.parts > 1 && store.cut.length > 1;
