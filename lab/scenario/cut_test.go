@@ -63,3 +63,18 @@ expect: [lost: 0]
 		t.Errorf("the verdict is %+v", res.Verdict)
 	}
 }
+
+// Simulated peers are meshed a few milliseconds after their start.
+func TestTheFirstMessageCountsForPeersThatWereMeshed(t *testing.T) {
+	sc := mustParse(t, `
+name: a
+peers: 4
+options: {retain: 2s}
+steps: [wait: meshed, isolate: 4, send: {from: 1, count: 5}, sleep: 6s, heal: all, wait: meshed]
+expect: [lost: 0]
+`)
+	v := mustRun(t, sc, newEngine(t, sc, 1)).Verdict
+	if f := v.Figures; !v.OK || f.Delivered != 10 || f.Expired != 5 {
+		t.Errorf("the verdict is %+v", v)
+	}
+}

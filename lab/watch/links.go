@@ -54,6 +54,9 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 		return // no peer has so many: an engine tells nonsense
 	}
 	p.ends[far] = &end{out: out, since: at}
+	if r := p.current(); r != nil && r.linked.IsZero() {
+		r.linked = at
+	}
 	m.relink(p.Number, m.numberOf(far))
 	m.shaken(at)
 }

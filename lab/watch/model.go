@@ -102,6 +102,7 @@ type Model struct {
 	forgotten uint64
 	churn     string // that goes on
 
+	virtual      bool   // time is simulated, so all events are dated exactly
 	missedEvents uint64 // that a peer had no room to tell of
 }
 

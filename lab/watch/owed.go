@@ -96,6 +96,9 @@ func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
 
 // old reports whether a peer that has just started may rightly take a message for older than itself.
 func (m *Model) old(msg *message, p *place, r *run) bool {
+	if m.virtual && !r.linked.IsZero() && r.linked.Before(msg.said) {
+		return false // it had a link by then, so it was up
+	}
 	h := msg.hopTo(runRef{p.Number, r.number})
 	return h == nil || h.drop == "" || h.drop == "old"
 }

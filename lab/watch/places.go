@@ -33,6 +33,7 @@ type run struct {
 	began, ended time.Time // ended is zero while it lives
 	how          string    // it ended: kill, stop, crash, silence
 	killedAt     time.Time // when it was about to be killed, which may take a while; or zero
+	linked       time.Time // when its first link came up; or zero
 }
 
 type runRef struct{ number, run int }

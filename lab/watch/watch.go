@@ -83,6 +83,7 @@ func (w *Watch) Follow(f fleet.Fleet) {
 	w.follow.Do(func() {
 		w.mu.Lock()
 		w.fleet = f
+		w.model.virtual = fleet.Virtual(f)
 		w.mu.Unlock()
 		w.cancel = f.Watch(w.event)
 		w.Look(f.Now(), f.Peers())
