@@ -96,6 +96,8 @@ func TestWatch(t *testing.T) {
 	if a.Heard != 5 || a.Owed != 5 || len(a.Tree) != 6 || a.Tree[0].Peer != 2 || a.Trace == "" {
 		t.Errorf("%+v", a)
 	}
+	// The model sees a span before the store keeps it.
+	l.until("stored", func(*watch.State) bool { return len(l.spans(a.Trace)) >= 6 })
 	if spans := l.spans(a.Trace); len(spans) < 6 || spans[0].Name != "publish mesh" {
 		t.Errorf("the trace is %+v", spans)
 	}
