@@ -27,7 +27,7 @@ const reasonSlowReader = "slow-reader"
 // gapWarnings are what the log says of a gap.
 var gapWarnings = map[journal.GapCause]string{
 	journal.GapDamaged: "gap: a reader has lost its position, and may have missed messages",
-	journal.GapUnknown: "gap: a reader may have missed messages, since no peer in reach remembers the time of its position: no neighbor was reached in time, or all peers were restarted, or the position is of another mesh",
+	journal.GapUnknown: "gap: a reader may have missed messages, since no peer in reach remembers the time of its position: no neighbor was reached in time, or all peers were restarted, or it is of another mesh",
 	journal.GapClock:   "gap: a reader may have missed messages, or get some again, since this machine's clock does not agree with its position; set the clock",
 	journal.GapGone:    "gap: a reader may have missed messages that no peer keeps any more; see --retain and --retain-bytes",
 	journal.GapCrowded: "gap: a reader may have missed messages, since its position had no room for all publishers; send through fewer, long-running peers",
