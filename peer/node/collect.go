@@ -6,13 +6,14 @@ import (
 )
 
 // Messages that leave the log are garbage, since readers and writers may still hold them. Go collects garbage when there is as
-// much of it as of live memory, so a full log would take twice its size. But a log has few pointers, and to collect takes about
-// a millisecond. So the node asks for that sooner, unless the program around it has much memory of its own.
+// much of it as of live memory, so a full log would take twice its size. But a log has few pointers, and to collect takes a few
+// milliseconds. So the node asks for that sooner, unless the program around it has much memory of its own.
 
 const (
-	// garbageShare of the log's limit may be evicted between two collections, and garbageMin at least.
+	// garbageShare of the log's limit may be evicted between two collections, and garbageMin at least. With half
+	// as much, collecting took a quarter of the CPU time of a burst.
 	garbageShare = 10
-	garbageMin   = 8 << 20
+	garbageMin   = 16 << 20
 	// scanShare of the log's limit is the most memory with pointers that a program may have, for a collection to be cheap.
 	scanShare = 8
 )

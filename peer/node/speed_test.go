@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -30,17 +29,14 @@ import (
 	"hearsay/peer/telemetry"
 )
 
-// The mesh beside a bare TCP relay tree: the same number of processes on loopback, the same messages,
-// in the same run. The tree does the least that any broadcast must do, read and write, and knows
-// nothing of duplicates, order, loss or healing; the ratio to it says what those cost.
+// Meshes of processes on loopback, compared with each other in one run. lab/rivals/loopback compares with other systems.
 //
 //	go test ./peer/node -run '^$' -bench Speed -benchtime 10x
 
 const (
-	speedFanout = 3   // of the tree: what a node's own links are
-	speedSize   = 100 // bytes of a message
-	speedRole   = "HEARSAY_SPEED_ROLE"
-	speedUp     = "HEARSAY_SPEED_UP" // the addresses that a child connects to
+	speedSize = 100 // bytes of a message
+	speedRole = "HEARSAY_SPEED_ROLE"
+	speedUp   = "HEARSAY_SPEED_UP" // the addresses that a child connects to
 )
 
 func TestMain(m *testing.M) {
@@ -64,8 +60,6 @@ func speedChild() {
 	}
 	var s speaker
 	switch role := os.Getenv(speedRole); role {
-	case "tree":
-		s = startRelay(up)
 	case "mesh":
 		s = startMeshChild(up)
 	default:
@@ -95,7 +89,7 @@ func speedChild() {
 	}
 }
 
-// speaker is one process of either kind.
+// speaker is one process.
 type speaker interface {
 	burst(n int)
 	take(n int) taken
@@ -124,104 +118,6 @@ func (t *taken) add(at int64, m []byte) {
 	if t.Count <= latenciesMost {
 		t.Latencies = append(t.Latencies, at-int64(binary.BigEndian.Uint64(m)))
 	}
-}
-
-// relay passes on to its other neighbors what it reads, and no more.
-type relay struct {
-	mu  sync.Mutex
-	all []*relayEnd
-	got chan []byte
-}
-
-type relayEnd struct {
-	mu sync.Mutex
-	net.Conn
-}
-
-func startRelay(up []string) *relay {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		panic(err)
-	}
-	r := &relay{got: make(chan []byte, 1024)}
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			r.add(c)
-		}
-	}()
-	if len(up) > 0 {
-		c, err := net.Dial("tcp", up[0])
-		if err != nil {
-			panic(err)
-		}
-		r.add(c)
-	}
-	fmt.Println(l.Addr())
-	return r
-}
-
-func (r *relay) add(c net.Conn) {
-	end := &relayEnd{Conn: c}
-	r.mu.Lock()
-	r.all = append(r.all, end)
-	r.mu.Unlock()
-	go func() {
-		var rest []byte
-		for {
-			buf := make([]byte, 64<<10)
-			n := copy(buf, rest)
-			k, err := c.Read(buf[n:])
-			if err != nil {
-				return
-			}
-			n += k
-			whole := n - n%speedSize
-			rest = append(rest[:0], buf[whole:n]...)
-			r.write(buf[:whole], end)
-			r.got <- buf[:whole]
-		}
-	}()
-}
-
-func (r *relay) write(b []byte, from *relayEnd) {
-	r.mu.Lock()
-	all := r.all
-	r.mu.Unlock()
-	for _, c := range all {
-		if c != from {
-			c.mu.Lock()
-			c.Write(b)
-			c.mu.Unlock()
-		}
-	}
-}
-
-func (r *relay) burst(n int) {
-	// As a program would that writes many: through a buffer.
-	buf := make([]byte, 0, 64<<10)
-	for range n {
-		buf = append(buf, stamped()...)
-		if len(buf)+speedSize > cap(buf) {
-			r.write(buf, nil)
-			buf = buf[:0]
-		}
-	}
-	r.write(buf, nil)
-}
-
-func (r *relay) take(n int) (t taken) {
-	for t.Count < n {
-		b := <-r.got
-		at := time.Now().UnixNano()
-		for ; len(b) > 0; b = b[speedSize:] {
-			t.add(at, b)
-		}
-	}
-	return t
 }
 
 // meshChild is a node.
@@ -280,13 +176,7 @@ func startSpeedGroup(b *testing.B, role string, peers int, env ...string) *speed
 	b.Helper()
 	g := &speedGroup{b: b}
 	for i := range peers {
-		var up []string
-		switch {
-		case i > 0 && role == "tree":
-			up = []string{g.addrs[(i-1)/speedFanout]}
-		case role == "mesh":
-			up = g.addrs[:min(i, 3)]
-		}
+		up := g.addrs[:min(i, 3)]
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = append(os.Environ(), speedRole+"="+role, speedUp+"="+strings.Join(up, ","))
 		cmd.Env = append(cmd.Env, env...)
@@ -365,57 +255,6 @@ func (g *speedGroup) run(how string, count, speakers int) (took time.Duration, l
 func median[T interface{ ~int64 | ~float64 }](of []T) T {
 	sorted := slices.Sorted(slices.Values(of))
 	return sorted[len(sorted)/2]
-}
-
-// warm fills the logs, and then once more the memory that the garbage collector lets them take. From then on a peer uses
-// the same memory again; until then each message costs new memory, and so page faults.
-func (g *speedGroup) warm() {
-	for range 3 {
-		g.run("burst", 400_000, 1)
-	}
-}
-
-// BenchmarkSpeedRate compares deliveries a second, with one speaker at full rate and with all at once.
-func BenchmarkSpeedRate(b *testing.B) {
-	for _, peers := range []int{6, 16, 50} {
-		for _, speakers := range []int{1, peers} {
-			b.Run(fmt.Sprintf("peers=%d/speakers=%d", peers, speakers), func(b *testing.B) {
-				count := 300_000 / peers * min(peers, 6) / speakers * speakers
-				tree, mesh := startSpeedGroup(b, "tree", peers), startSpeedGroup(b, "mesh", peers)
-				tree.warm()
-				mesh.warm()
-				var ratios, rates []float64
-				for b.Loop() {
-					t, _ := tree.run("burst", count, speakers)
-					m, _ := mesh.run("burst", count, speakers)
-					ratios = append(ratios, t.Seconds()/m.Seconds())
-					rates = append(rates, float64(count*(peers-1))/m.Seconds())
-				}
-				b.ReportMetric(median(ratios), "of-tree")
-				b.ReportMetric(median(rates), "deliveries/s")
-				b.ReportMetric(0, "ns/op")
-			})
-		}
-	}
-}
-
-// BenchmarkSpeedLatency compares the time until the last node has a message, at 100 messages a second.
-func BenchmarkSpeedLatency(b *testing.B) {
-	for _, peers := range []int{6, 16, 50} {
-		b.Run(fmt.Sprintf("peers=%d", peers), func(b *testing.B) {
-			tree, mesh := startSpeedGroup(b, "tree", peers), startSpeedGroup(b, "mesh", peers)
-			var ratios, micros []float64
-			for b.Loop() {
-				_, t := tree.run("pace", 200, 1)
-				_, m := mesh.run("pace", 200, 1)
-				ratios = append(ratios, float64(median(m))/float64(median(t)))
-				micros = append(micros, float64(median(m).Microseconds()))
-			}
-			b.ReportMetric(median(ratios), "of-tree")
-			b.ReportMetric(median(micros), "µs-to-last")
-			b.ReportMetric(0, "ns/op")
-		})
-	}
 }
 
 // spanSink is a collector that counts spans and throws them away. It looks at lengths only: what is measured
