@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,8 @@ import (
 //	│ ╳ │ ╳ │
 //	4 ─ 5 ─ 6 ◄── stingy, stingy: can be dialled, and serve no one
 //
-// They get little, the honest stay one mesh, and a seventh honest peer gets in.
+// They claim to have no link, and so get the slots that are free. The honest stay one mesh, and the siphoners make room for a
+// seventh honest peer.
 func TestSiphoners(t *testing.T) {
 	t.Parallel()
 	m := start(t, 6)
@@ -38,22 +40,43 @@ func TestSiphoners(t *testing.T) {
 
 	m.chatter(100*time.Millisecond, m.alive()...)
 	m.WaitMeshed(healTime)
+	// honestLinks counts a peer's links to the others, and those that it opened.
+	honestLinks := func(n int) (all, opened int) {
+		for _, l := range m.status(n).Links {
+			if slices.Contains(ids, l.ID) {
+				continue
+			}
+			all++
+			if l.Dir == "out" {
+				opened++
+			}
+		}
+		return all, opened
+	}
+	eventually(t, patience, "the siphoners have filled a peer", func() error {
+		for _, n := range m.alive() {
+			if slots := m.status(n).Slots; slots.In == slots.Serve {
+				return nil
+			}
+		}
+		return errors.New("every peer has a free slot")
+	})
 	for begun := time.Now(); time.Since(begun) < 10*time.Second; time.Sleep(poll) {
 		for _, n := range m.alive() {
-			taken := 0
-			for _, l := range m.status(n).Links {
-				if slices.Contains(ids, l.ID) {
-					taken++
-				}
-			}
-			if taken > 1 {
-				t.Fatalf("peer-%d has given %d of its slots to siphoners", n, taken)
+			if all, _ := honestLinks(n); all < 2 {
+				t.Fatalf("peer-%d has %d honest neighbors left", n, all)
 			}
 		}
 	}
 	m.stay(time.Second, []int{1, 2, 3, 4, 5, 6})
 	m.chatter(100*time.Millisecond, m.Add(1)...)
 	t.Logf("a seventh honest peer is in after %v", m.WaitMeshed(healTime))
+	eventually(t, patience, "the seventh has all the links that it wants", func() error {
+		if all, opened := honestLinks(7); opened < m.status(7).Slots.Links && all < 6 {
+			return fmt.Errorf("it has opened %d", opened)
+		}
+		return nil
+	})
 	m.hush()
 	m.waitAllHeard(healTime)
 	for _, s := range all {

@@ -14,9 +14,6 @@ import (
 // boundsEvery is how many events of one peer pass between two looks at all of its tables.
 const boundsEvery = 64
 
-// guestPart is the overlay's own: siphoners hold at most one in six of a peer's slots.
-const guestPart = 6
-
 func (w *World) checkHost(h *Host) {
 	h.turns++
 	if h.linksChanged {
@@ -34,7 +31,6 @@ func (w *World) checkLinks(h *Host) {
 	if out > links || in > serve {
 		w.violateAt(h, nil, 0, "slots", fmt.Sprintf("%s has %d of %d outgoing links and %d of %d incoming ones", h.Name, out, links, in, serve))
 	}
-	siphoners := 0
 	for i, l := range h.links {
 		if l.id == h.id {
 			w.violateAt(h, nil, 0, "pair", fmt.Sprintf("%s has a link to itself", h.Name))
@@ -44,12 +40,6 @@ func (w *World) checkLinks(h *Host) {
 				w.violateAt(h, nil, 0, "pair", fmt.Sprintf("%s has two links to %s", h.Name, w.nameOf(l.id)))
 			}
 		}
-		if far := w.byID[l.id]; far != nil && !l.out && far.options.Firewalled {
-			siphoners++
-		}
-	}
-	if most := max(1, serve/guestPart); siphoners > most && !h.options.Firewalled {
-		w.violateAt(h, nil, 0, "siphoner", fmt.Sprintf("%s gives %d of its %d slots to peers that cannot be dialled, and may give %d", h.Name, siphoners, serve, most))
 	}
 }
 

@@ -225,6 +225,9 @@ func (h *Host) perform() {
 		for i := range e.Overlay {
 			h.performOverlay(&e.Overlay[i])
 		}
+		for i := range e.Events {
+			w.checkRefusal(h, &e.Events[i])
+		}
 		for i := range e.Datagrams {
 			w.send(h, &e.Datagrams[i])
 		}

@@ -171,7 +171,8 @@ func (o *Overlay) living() (n int) {
 // answer answers a peer that seeks links, if we have a slot for it. A peer without any link is answered by full ones
 // too: they make room for it, or know where there is some.
 func (o *Overlay) answer(from netip.AddrPort, a *wire.Announcement) {
-	if o.cfg.SendOnly || o.linkTo(a.ID) != nil || o.Slots().Free() == 0 && a.Slots.Degree() > 0 {
+	full := o.Slots().Free() == 0 && o.spareGuest() == nil
+	if o.cfg.SendOnly || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
 		return
 	}
 	last := &o.answered[place(from, answerPlaces)]

@@ -68,6 +68,9 @@ func filling(c *conn) bool {
 // lacking is how many more dials the free outgoing slots call for. A dial counts for a slot until its hedge.
 func (o *Overlay) lacking() int {
 	lacking, dials := o.cfg.Links-o.out, 0
+	if o.shutOut {
+		lacking = 1 // so that each dial is urgent: only then does another guest make room
+	}
 	for _, c := range o.conns {
 		if filling(c) {
 			dials++
@@ -204,6 +207,9 @@ func (o *Overlay) dialDeadline(a *alarm) {
 // missed draws the consequences of a dial that did not become a link.
 func (o *Overlay) missed(c *conn, reason wire.Reason, outcome string) {
 	p := o.at(c.addr)
+	if p != nil && c.hello == nil && outcome != "cancelled" {
+		p.vacant = reason != wire.ReasonUnreached
+	}
 	switch {
 	case p == nil, outcome == "cancelled":
 	case reason == wire.ReasonDuplicate:
@@ -221,9 +227,7 @@ func (o *Overlay) missed(c *conn, reason wire.Reason, outcome string) {
 		o.suspect(p, true)
 	}
 	if c.checks != 0 {
-		if claimant := o.conn(c.checks); claimant != nil {
-			o.checked(claimant, outcome == "verified" && c.peer == claimant.peer)
-		}
+		o.dialledBack(c, outcome == "verified")
 	}
 }
 

@@ -22,6 +22,9 @@ func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 		r := f.Control.(*wire.Refer)
 		o.learn(r.Candidates, "referral", c.context, c.remote.Addr())
 		o.finish(c, ending{reason: r.Reason, referred: true})
+		if r.Reason == wire.ReasonSiphoner && c.out {
+			o.dismissed(c)
+		}
 		if r.Reason == wire.ReasonRoom && c.out && len(r.Candidates) > 0 {
 			o.moveTo(o.at(plain(r.Candidates[0].Addr)))
 		}
@@ -47,6 +50,7 @@ func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 		case *wire.Shuffle:
 			o.onShuffle(c, v)
 		case *wire.ShuffleReply:
+			o.onAdvertised(c, v.Candidates)
 			o.learn(v.Candidates, "shuffle", wire.Context{}, c.remote.Addr())
 		}
 	case f.Verb >= wire.VerbOrigin:
@@ -88,7 +92,7 @@ func (o *Overlay) urgency() wire.Purpose {
 
 func (o *Overlay) sayHello(c *conn) {
 	o.send(c, wire.AppendHello(nil, wire.Hello{
-		Version: wire.Version, ID: o.cfg.ID, Name: o.cfg.Name, Port: o.cfg.Port, Slots: o.Slots(),
+		Version: wire.Version, ID: o.cfg.ID, Name: o.cfg.Name, Port: o.helloPort(), Slots: o.Slots(),
 		Root: o.root.id, RootSeq: o.root.seq, Uptime: o.now.Sub(o.cfg.Started),
 		Purpose: c.purpose, Context: c.context,
 	}))
@@ -141,6 +145,7 @@ func (o *Overlay) met(c *conn, expected wire.ID) {
 		p.tries, p.resume = 0, time.Time{} // it lives: from now on only its refusals count
 	}
 	p.answered, p.met, p.foreign, p.dead = true, true, foreign, false
+	p.vacant = c.peer == o.cfg.ID
 	p.name, p.free, p.heard, p.part = c.name, c.hello.Slots.Free(), o.now, o.partOf(c.hello.Root, c.hello.RootSeq, c.hello.Slots)
 	switch {
 	case c.peer == o.cfg.ID:
@@ -175,6 +180,7 @@ func (o *Overlay) judge(c *conn) {
 	}
 	old, claim := o.rival(c)
 	c.vouched = c.vouched || o.isVouched(c)
+	beyondShare := !c.vouched && o.guestsFull(old)
 	switch {
 	case claim == duplicate:
 		o.sayHello(c)
@@ -182,9 +188,13 @@ func (o *Overlay) judge(c *conn) {
 	case claim == doubtful:
 		o.hold(c, challenged)
 		o.ping(old)
-	case !c.vouched && o.guestsFull(old):
+	case beyondShare && !c.unverified:
 		o.hold(c, held)
 		o.dialBack(c)
+	case beyondShare && !o.roomForGuest(c, old):
+		o.counts.limit("guests")
+		o.sayHello(c)
+		o.refer(c, wire.ReasonSiphoner, o.referral(c.peer, nil))
 	case !o.roomFor(c, old):
 		o.counts.limit("serve")
 		o.sayHello(c)
@@ -197,7 +207,7 @@ func (o *Overlay) judge(c *conn) {
 			o.send(c, wire.AppendShuffleReply(nil, wire.ShuffleReply{Candidates: o.sample(c)}))
 		}
 		o.up(c)
-		if !c.vouched {
+		if !c.vouched && !c.unverified {
 			o.dialBack(c)
 		}
 	}

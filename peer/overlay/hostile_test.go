@@ -68,16 +68,8 @@ func TestSiphonersCannotKeepANewcomerOut(t *testing.T) {
 				}
 				hammer()
 				w.run(3 * time.Second)
-				for _, n := range w.nodes {
-					guests := 0
-					for _, l := range n.ups {
-						if !l.Out && l.Name == "villain" {
-							guests++
-						}
-					}
-					if guests > max(1, s[1]/6) {
-						w.fatalf("%v serves %d siphoners", n, guests)
-					}
+				if !w.whole() {
+					w.fatalf("the siphoners have split the mesh")
 				}
 				before := w.now
 				newcomer := w.add(slots(s[0], s[1]))

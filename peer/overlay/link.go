@@ -65,12 +65,14 @@ func (o *Overlay) up(c *conn) {
 	c.vouched, c.meant = c.vouched || c.out, c.out
 	c.words = bucket{rate: wordsPerSecond, burst: wordsPerSecond}
 	o.refusals = 0
+	o.shutOut = false
 	o.befriend(c)
 	o.told(c, "linked", "")
 	o.effect(Effect{Action: Up, Conn: c.id, Link: o.describe(c)})
 	if o.cfg.SendOnly {
 		return
 	}
+	o.advertise(c)
 	o.root.linked(o, c)
 	o.shuffleSoon(0)
 	if c.bridge {

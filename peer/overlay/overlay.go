@@ -20,6 +20,11 @@ type Config struct {
 	Proven  bool // the shell has the far side of each connection prove its ID: nobody can claim another's
 	// SendOnly makes the peer a sender: it dials one peer, and takes no links. Links and Serve do not count. See sender.go.
 	SendOnly bool
+	// Advertise is where others can dial us, if not at Port on the host that our connections come from. Its host may be
+	// invalid and its port zero: then that part is as usual. See dialback.go.
+	Advertise netip.AddrPort
+	// JoinPorts is how many ports are tried, from wire.MinPort up, at a host of the join list. Zero means one.
+	JoinPorts int
 	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone.
 	// Nil records nothing.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
@@ -38,6 +43,7 @@ type Overlay struct {
 	last     wire.Conn // the newest name of a connection
 	in, out  int       // links by direction. Invariant: in <= Serve, out <= Links
 	refusals int       // dials refused by full peers since the last link came up
+	shutOut  bool      // we have no link, and were turned away as a guest
 
 	peers   []*peer // the candidates, neighbors included; see peers.go
 	dialing bucket  // dials for links that may still be made

@@ -47,6 +47,7 @@ type peer struct {
 	linked   bool // it is a neighbor
 	met      bool // it was this one that answered: rumours do not replace it
 	foreign  bool // another peer answered than we expected, which may belong to another mesh
+	vacant   bool // its host answered our last dial, and no other peer of this mesh did
 
 	by     string       // by whose word we know it
 	teller netip.Addr   // the address of who said so
@@ -231,6 +232,7 @@ func (o *Overlay) Joined(now time.Time, addrs []netip.AddrPort) {
 		o.counts.limit("join")
 		addrs = addrs[:maxJoin]
 	}
+	addrs = o.withNextPorts(addrs)
 	for _, p := range o.peers {
 		p.joined = false
 	}
@@ -258,11 +260,12 @@ func (o *Overlay) Known() []wire.Candidate {
 
 // list returns the neighbors and the other candidates, without the peer with the given ID. For the ears of others it leaves
 // out candidates that did not answer, and neighbors that dialled us and have not spoken yet: such a one may find that we are
-// not the peer that it expected.
+// not the peer that it expected. It also leaves out known guests, whose free slots would put them first in each referral.
 func (o *Overlay) list(forOthers bool, but wire.ID) []wire.Candidate {
 	var list []wire.Candidate
 	for _, c := range o.conns {
-		if c.state == up && c.peer != but && (!forOthers || c.out || c.heard.After(c.since)) {
+		useful := c.out || c.heard.After(c.since) && !c.unverified
+		if c.state == up && c.peer != but && (!forOthers || useful) {
 			list = append(list, wire.Candidate{ID: c.peer, Name: c.name, Addr: c.addr, Free: c.slots.Free()})
 		}
 	}

@@ -8,27 +8,17 @@ import (
 	"hearsay/peer/wire"
 )
 
-const (
-	// bridgeFor is how long we keep a link that joined two parts rather than another one: until the parts have mixed,
-	// others may depend on it.
-	bridgeFor = time.Minute
-	// guestPart is the part of the incoming slots for guests: peers that take links and may give none, because nobody
-	// can dial them, or because they serve less than they open.
-	guestPart = 6
-	// maxDialBacks is the most dial-backs at one time. One more takes the place of the oldest: an honest peer answers
-	// in a millisecond.
-	maxDialBacks = 16
-)
+// bridgeFor is how long we keep a link that joined two parts rather than another one: until the parts have mixed,
+// others may depend on it.
+const bridgeFor = time.Minute
 
 // roomFor reports whether there is an incoming slot for c, and gives up another link for it if c needs one more.
 func (o *Overlay) roomFor(c, old *conn) bool {
 	if o.taken(old) < o.cfg.Serve || planted.On(planted.IgnoreCapacity) {
 		return true
 	}
-	for _, l := range o.conns {
-		if l.state == up && !l.out && !l.vouched && o.now.Sub(l.since) > dialFor && c.vouched {
-			return o.giveUp(l, c) // a guest that had the time to prove itself
-		}
+	if guest := o.spareGuest(); guest != nil {
+		return o.giveUp(guest, c)
 	}
 	urgent := c.purpose == wire.PurposeUrgent && c.hello.Slots.Degree() < 2 && c.hello.Slots.Free() > 0
 	if (urgent || c.purpose == wire.PurposeBridge) && !planted.On(planted.TurnAway) {
@@ -108,64 +98,4 @@ func (o *Overlay) referral(to wire.ID, first *conn) []wire.Candidate {
 		list = slices.Insert(list, 0, wire.Candidate{ID: first.peer, Name: first.name, Addr: first.addr, Free: first.hello.Slots.Free()})
 	}
 	return list[:min(len(list), wire.MaxCandidates)]
-}
-
-// isVouched reports whether the far side of c is no guest: it has answered at its address, and serves as many links as it
-// opens.
-func (o *Overlay) isVouched(c *conn) bool {
-	p := o.at(c.addr)
-	return p != nil && p.met && p.id == c.peer && c.serves() || planted.On(planted.ServeSiphoners)
-}
-
-func (c *conn) serves() bool { return c.hello.Slots.Serve >= c.hello.Slots.Links }
-
-// guestsFull reports whether guests have their part of the slots, or there is no free slot.
-func (o *Overlay) guestsFull(old *conn) bool {
-	guests := 0
-	for _, l := range o.conns {
-		if l.state == up && !l.out && !l.vouched && l != old {
-			guests++
-		}
-	}
-	return o.taken(old) >= o.cfg.Serve || guests >= max(1, o.cfg.Serve/guestPart)
-}
-
-// dialBack finds out whether anybody can dial the far side of c.
-func (o *Overlay) dialBack(c *conn) {
-	if !dialable(c.addr) || !c.serves() {
-		o.checked(c, false)
-		return
-	}
-	n := 0
-	var oldest *conn
-	for _, v := range o.conns {
-		if v.out && v.purpose == wire.PurposeVerify {
-			if n++; oldest == nil {
-				oldest = v
-			}
-		}
-	}
-	if n == maxDialBacks {
-		o.counts.limit("verifying")
-		o.close(oldest, wire.ReasonBusy)
-	}
-	v := o.dial(c.addr, wire.PurposeVerify, c.context)
-	v.peer, v.name, v.by, v.checks = c.peer, c.name, "hello", c.id
-}
-
-// checked is the end of a dial-back.
-func (o *Overlay) checked(c *conn, ok bool) {
-	switch {
-	case c.state == up:
-		if c.vouched = ok; ok {
-			o.befriend(c) // another process may have answered there before
-		}
-	case c.state == held && ok:
-		c.vouched = true
-		o.judge(c)
-	case c.state == held:
-		o.counts.limit("guests")
-		o.sayHello(c)
-		o.refer(c, wire.ReasonSiphoner, o.referral(c.peer, nil))
-	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestSiphoners(t *testing.T) {
 	six := slots(3, 6)
-	wanted := with(wire.Slots{Links: 3, Serve: 6})
+	wanted := with(wire.Slots{Out: 1, Links: 3, Serve: 6}) // they have a link: guest_test.go has those without
 	t.Run("dial-back", func(t *testing.T) {
 		c := newTalk(t, six)
 		c.says(c.accept('n'), hello('n', wanted))
@@ -61,7 +61,7 @@ func TestSiphoners(t *testing.T) {
 	})
 	t.Run("serves less than it opens", func(t *testing.T) {
 		c := newTalk(t, six)
-		less := with(wire.Slots{Links: 3, Serve: 2})
+		less := with(wire.Slots{Out: 1, Links: 3, Serve: 2})
 		c.says(c.accept('n'), hello('n', less))
 		c.want("it gets the guests' slot, and no dial-back can change what it is", "1 HELLO link", "1 WELCOME", "up 1 n")
 		c.says(c.accept('o'), hello('o', less))

@@ -173,21 +173,15 @@ func TestLateComer(t *testing.T) {
 	}
 }
 
-func TestSiphonersShareOneSlot(t *testing.T) {
+func TestSiphonersGetIn(t *testing.T) {
 	s := newStage(t, 4, nil, 4)
 	shielded := fleet.New(s.Peers(), 3)
 	shielded.Unreachable = true
 	s.must(s.Do(t.Context(), shielded))
 	s.sleep(20 * time.Second)
-	for n := 1; n <= 4; n++ {
-		guests := 0
-		for _, l := range s.status(n).Links {
-			if slices.Contains(shielded.Peers, int(l.Name[len("peer-")]-'0')) {
-				guests++
-			}
-		}
-		if guests > 1 {
-			t.Errorf("peer-%d serves %d siphoners", n, guests)
+	for _, n := range shielded.Peers {
+		if slots := s.status(n).Slots; slots.Out == 0 || slots.In > 0 {
+			t.Errorf("peer-%d cannot be dialled, and has opened %d links and serves %d", n, slots.Out, slots.In)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (p *play) actTwo() {
 	p.heal()
 	demands := []func() bool{
 		p.remembered, p.sendersGone, p.whole, p.readersBack, p.owed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
-		p.sendersHeard, p.counted, p.settled, p.told, p.direct,
+		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, p.direct,
 	}
 	for _, demand := range demands {
 		if !demand() || p.stopped() {

@@ -1,0 +1,55 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/peer/overlay"
+	"hearsay/peer/wire"
+)
+
+// guestKnownAfter is when a peer knows that a neighbor cannot be dialled: a dial-back takes a second, on a clock that may run
+// at half speed.
+const guestKnownAfter = 3 * time.Second
+
+// checkRefusal demands that guests make room: no peer is full for one that serves while a guest has one of its slots.
+func (w *World) checkRefusal(h *Host, e *overlay.Event) {
+	if e.Kind != overlay.Accepted || e.Outcome != "referred" || e.Reason != wire.ReasonFull {
+		return
+	}
+	refused := w.byID[e.Peer]
+	if refused == nil || refused.options.Firewalled || refused.sendOnly() {
+		return
+	}
+	for _, l := range h.links {
+		guest := w.byID[l.id]
+		if guest != nil && guest.options.Firewalled && !l.out && w.Now()-l.since > guestKnownAfter {
+			what := fmt.Sprintf("%s has no slot for %s, and gives one to %s, which cannot be dialled", h.Name, refused.Name, guest.Name)
+			w.violateAt(h, nil, 0, "siphoner", what)
+			return
+		}
+	}
+}
+
+// ShutOut is a violation if a peer that cannot be dialled has no link while a peer that it knows has a free slot, or nil.
+func (w *World) ShutOut() *Violation {
+	for _, guest := range w.hosts {
+		if !guest.alive || !guest.firewalled || len(guest.links) > 0 || guest.sendOnly() {
+			continue
+		}
+		known := guest.Status().Known
+		for _, h := range w.hosts {
+			if !h.alive || h.firewalled || h.sendOnly() {
+				continue
+			}
+			_, serve := w.slots(h)
+			_, in := h.Degree()
+			if in < serve && slices.ContainsFunc(known, func(k wire.Candidate) bool { return k.ID == h.id }) {
+				what := fmt.Sprintf("%s cannot be dialled and has no link, though %s has a free slot", guest.Name, h.Name)
+				return &Violation{Rule: "shut-out", Host: guest, What: what}
+			}
+		}
+	}
+	return nil
+}
