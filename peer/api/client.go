@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -21,8 +23,9 @@ import (
 
 // Client talks to a running peer.
 type Client struct {
-	base string
-	http http.Client
+	base   string
+	socket string // the path, if it is called by a Unix socket
+	http   http.Client
 }
 
 // callFor is how long a call may take: longer than the server's own patience with a publication.
@@ -50,7 +53,7 @@ func (c *Client) By(t http.RoundTripper) *Client {
 
 // Keyed has the client prove that it is a member of the peer's mesh. Nil is for an open mesh.
 func (c *Client) Keyed(r *keys.Ring) *Client {
-	if r == nil {
+	if r == nil || c.socket != "" {
 		return c
 	}
 	t := http.DefaultTransport.(*http.Transport).Clone()
@@ -124,7 +127,7 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.base+path, err)
+		return nil, fmt.Errorf("%s: %w", c.where()+path, err)
 	}
 	if resp.StatusCode != http.StatusOK {
 		var e struct{ Error string }
@@ -134,7 +137,7 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 		if strings.Contains(string(data), "HTTP request to an HTTPS server") { // as net/http answers it
 			e.Error = hasKey
 		}
-		return nil, fmt.Errorf("the peer at %s: %s", c.base, e.Error)
+		return nil, fmt.Errorf("the peer at %s: %s", c.where(), e.Error)
 	}
 	return data, nil
 }
@@ -153,9 +156,15 @@ func (c *Client) unanswered(err error) error {
 		return fmt.Errorf("the peer at %s has none of the keys in this key file; name its own with --key-file (PEER_KEY_FILE)", c.base)
 	}
 	if strings.Contains(err.Error(), "malformed HTTP") { // as from the port for links
-		return fmt.Errorf("%s is not the address of a peer's API, which its log names", c.base)
+		return fmt.Errorf("%s is not the address of a peer's API, which its log names", c.where())
 	}
-	return fmt.Errorf("no peer answers at %s: %w", c.base, err)
+	if cause, ok := errors.AsType[*url.Error](err); ok && c.socket != "" {
+		err = cause.Err // its URL names no socket
+	}
+	if c.socket != "" && errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("this user may not use the socket %s: run as its owner or as a member of its group", c.socket)
+	}
+	return fmt.Errorf("no peer answers at %s: %w", c.where(), err)
 }
 
 // Stream is a peer's deliveries and own publications, as they come.
@@ -177,7 +186,7 @@ func (c *Client) Messages(ctx context.Context) (*Stream, error) {
 	}
 	if resp.StatusCode != http.StatusOK {
 		resp.Body.Close()
-		return nil, fmt.Errorf("the peer at %s: %s", c.base, resp.Status)
+		return nil, fmt.Errorf("the peer at %s: %s", c.where(), resp.Status)
 	}
 	return &Stream{resp.Body, json.NewDecoder(resp.Body)}, nil
 }

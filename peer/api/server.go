@@ -104,7 +104,8 @@ func Listen(addr string) (net.Listener, error) {
 	return l, nil
 }
 
-// Serve serves the API on l until Close. That of a keyed node serves only members of its mesh, by TLS.
+// Serve serves the API on l until Close. That of a keyed node serves only members of its mesh, by TLS, unless l is a
+// Unix socket: see [ListenSocket].
 func Serve(n *node.Node, l net.Listener, log *slog.Logger) *Server {
 	return ServeWith(n, l, log, Options{})
 }
@@ -117,7 +118,7 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("GET /status", s.status)
 	s.mux.HandleFunc("POST /messages", s.publish)
 	s.mux.HandleFunc("GET /messages", s.messages)
-	if k := n.Keys(); k != nil {
+	if k := n.Keys(); k != nil && !s.onSocket() {
 		l = tls.NewListener(l, k.TLS())
 	}
 	s.start(s.guard(&s.mux), l)
@@ -158,6 +159,9 @@ func (s *Server) Addr() string { return s.l.Addr().String() }
 
 // URL is Addr with its scheme.
 func (s *Server) URL() string {
+	if s.onSocket() {
+		return "unix://" + s.Addr()
+	}
 	if s.node.Keys() != nil {
 		return "https://" + s.Addr()
 	}
@@ -220,7 +224,7 @@ const allowHint = "; if that name is yours, add it to the peer's --allow-host"
 // admits reports whether the client still has one of the node's keys. It had one when it connected.
 func (s *Server) admits(r *http.Request) bool {
 	k := s.node.Keys()
-	if k == nil {
+	if k == nil || s.onSocket() {
 		return true
 	}
 	_, err := k.Member(r.TLS.PeerCertificates)

@@ -298,6 +298,7 @@ func TestClientErrors(t *testing.T) {
 }
 
 func TestFind(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	if _, err := Find(""); err == nil || !strings.Contains(err.Error(), "--via") {
 		t.Errorf("with nobody here: %v", err)

@@ -9,43 +9,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"hearsay/peer/api"
 	"hearsay/peer/wire"
 )
-
-// target is how the client commands name the peer they talk to.
-type target struct {
-	Via     string  `aliases:"to" help:"Through which peer: the name of one that runs on this machine, or the address of its HTTP API. Default: PEER_HTTP, the only one that runs here, or the system service." placeholder:"NAME|ADDR"`
-	KeyFile *string `help:"The peer's key file, if it has one." placeholder:"FILE"`
-}
-
-// client finds the peer.
-func (t target) client() (*api.Client, error) {
-	if t.Via == "" {
-		// In a container PEER_HTTP is set for the peer itself, and so for whoever is run beside it.
-		t.Via = os.Getenv("PEER_HTTP")
-	}
-	if t.Via == "none" {
-		return nil, usageError{errors.New("PEER_HTTP is none: the peer has no API to talk to; name one with --via")}
-	}
-	if strings.HasSuffix(t.Via, ":0") {
-		t.Via = ""
-	}
-	if !strings.Contains(t.Via, ":") {
-		found, err := t.find()
-		if err != nil {
-			return nil, usageError{err}
-		}
-		t = found
-	}
-	ring, err := openKeys(t.KeyFile)
-	if err != nil {
-		return nil, err
-	}
-	return api.NewClient(t.Via).Keyed(ring), nil
-}
 
 // sendCmd publishes a text at a running peer.
 type sendCmd struct {

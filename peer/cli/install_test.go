@@ -91,8 +91,9 @@ func TestCompletionOffersCommandsFlagsAndChoices(t *testing.T) {
 func withService(t *testing.T, settings string) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	t.Setenv("TMPDIR", t.TempDir())
-	usual := serviceSettings
-	t.Cleanup(func() { serviceSettings = usual })
+	usual, usualSocket := serviceSettings, serviceSocket
+	t.Cleanup(func() { serviceSettings, serviceSocket = usual, usualSocket })
+	serviceSocket = filepath.Join(t.TempDir(), api.SocketName)
 	serviceSettings = filepath.Join(t.TempDir(), "hearsay.env")
 	if err := os.WriteFile(serviceSettings, []byte(settings), 0o600); err != nil {
 		t.Fatal(err)

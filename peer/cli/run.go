@@ -35,7 +35,7 @@ type runCmd struct {
 	RequireKey  bool          `help:"Refuse to start without a key."`
 	Links       int           `default:"3" help:"Outgoing links wanted."`
 	Serve       int           `default:"6" help:"Incoming links served; not less than --links."`
-	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"Address of the HTTP API; none switches it off." placeholder:"ADDR"`
+	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API; with none it is only on the socket." placeholder:"ADDR"`
 	AllowHost   api.Hosts     `help:"DNS names by which the HTTP API may be called, as behind a proxy; with the port, if the address of your page has one." placeholder:"NAME"`
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
 	Retain      time.Duration `default:"10m" help:"How long messages are kept for those who missed them."`
@@ -46,6 +46,8 @@ type runCmd struct {
 	Quiet       bool          `help:"Print no deliveries."`
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
 	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
+
+	socketFlags
 }
 
 // flushFor is how long the last spans may take to leave, and how long the standard streams may take to
@@ -79,6 +81,11 @@ func (c *runCmd) Run(s *streams) error {
 		}
 		defer apiListener.Close()
 	}
+	unix, err := c.openSocket(!c.Lab) // a lab reaches its peers otherwise, and kills them often
+	if err != nil {
+		return err
+	}
+	defer unix.close()
 	var probeListener net.Listener
 	if c.Metrics != "none" {
 		if probeListener, err = api.Listen(c.Metrics); err != nil {
@@ -137,22 +144,12 @@ func (c *runCmd) Run(s *streams) error {
 	log.Info("listening", "name", n.Name(), "id", n.ID().Short(), "addr", n.Addr().String())
 
 	said := c.talk(ctx, n, s, lab, file, log, stop)
-	if apiListener != nil {
-		server := api.ServeWith(n, apiListener, log, api.Options{Hosts: c.AllowHost})
-		defer server.Close()
-		server.Handle("GET /metrics", tel.Metrics())
-		defer api.Note(n.Name(), server.Addr())()
-		log.Info("API", "addr", server.URL())
-		if at, err := netip.ParseAddrPort(server.Addr()); err == nil && !at.Addr().IsLoopback() && cfg.Keys == nil {
-			log.Warn("the API is open: whoever reaches it can read and send messages (a key closes it, and so does --http 127.0.0.1:0)", "addr", server.Addr())
-		}
-	}
-
+	defer c.serveAPI(n, apiListener, unix, tel.Metrics(), log)()
 	if probeListener != nil {
 		defer api.ServeProbes(n, probeListener, tel.Metrics(), log).Close()
 	}
 
-	<-ctx.Done()
+	c.waitForEnd(ctx, n, log)
 	stop() // a second signal ends the process at once
 	log.Info("leaving")
 	if err := n.Close(); err != nil {

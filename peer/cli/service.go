@@ -12,20 +12,50 @@ import (
 	"hearsay/peer/api"
 )
 
-// serviceSettings is the settings file of the packaged system service. It is a variable for tests.
-var serviceSettings = "/etc/hearsay/hearsay.env"
+// The settings file and the socket of the packaged system service. They are variables for tests.
+var (
+	serviceSettings = "/etc/hearsay/hearsay.env"
+	serviceSocket   = "/run/hearsay/" + api.SocketName
+)
 
 // serviceAnswersWithin is how long the service may take to accept a connection from its own machine.
 const serviceAnswersWithin = time.Second
 
-// find resolves a peer's name, or no name, to an address. A user's own peers come first. The system service runs as
-// another user, whose notes cannot be read, so its address and its key file are taken from its settings.
+// find resolves a peer's name, or no name. A user's own peers come first, then the system service: by its socket, or by
+// its address if this user may not use that.
 func (t target) find() (target, error) {
-	addr, err := api.Find(t.Via)
-	if t.Via != "" || !errors.Is(err, api.ErrNoPeer) {
-		t.Via = addr
+	own, err := api.FindLocal(t.Via)
+	if err == nil {
+		return t.at(own), nil
+	}
+	if t.Via == "" && !errors.Is(err, api.ErrNoPeer) {
 		return t, err
 	}
+	service, socketErr := api.Identify(serviceSocket)
+	bySocket := target{Socket: serviceSocket}
+	if t.Via != "" {
+		if socketErr == nil && service.Name == t.Via {
+			return bySocket, nil
+		}
+		return t, err
+	}
+	if socketErr == nil && t.KeyFile == nil {
+		return bySocket, nil
+	}
+	byAddress, err := t.serviceAddress(err)
+	switch {
+	case err == nil:
+		return byAddress, nil
+	case socketErr == nil:
+		return bySocket, nil
+	case errors.Is(socketErr, fs.ErrPermission):
+		return t, fmt.Errorf("this user may not use the service's socket %s: use sudo, or join its group (sudo usermod -aG hearsay $USER) and log in again", serviceSocket)
+	}
+	return t, err
+}
+
+// serviceAddress takes the service's address and key file from its settings. Err says that the user runs no peer.
+func (t target) serviceAddress(err error) (target, error) {
 	data, readErr := os.ReadFile(serviceSettings)
 	if errors.Is(readErr, fs.ErrNotExist) {
 		return t, err

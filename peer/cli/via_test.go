@@ -19,7 +19,7 @@ import (
 
 // Two peers of one machine have different names, by which a command finds the one that it wants.
 func TestVia(t *testing.T) {
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	withService(t, "")
 	var nodes []*node.Node
 	for range 2 {
 		cfg := node.Config{Listen: nodetest.Addr(t), NoMulticast: true}

@@ -1,0 +1,67 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+
+	"hearsay/peer/internal/socket"
+)
+
+// SocketName is the name of the default socket of the first peer in a folder.
+const SocketName = "peer.sock"
+
+// furtherSocketName is that of any other peer.
+func furtherSocketName(pid int) string { return fmt.Sprintf("peer.%d.sock", pid) }
+
+// ListenSocket opens a Unix socket for [Serve]. Whoever may write to it can use the API, without a key. The group may be nil.
+// An empty path is the default place, in a folder of this user's alone.
+func ListenSocket(path string, mode fs.FileMode, group *int) (net.Listener, error) {
+	access := socket.Access{Mode: mode, Group: group}
+	if path != "" {
+		return socket.Listen(path, access)
+	}
+	var failures []error
+	for _, dir := range ownFolders() {
+		l, err := listenIn(dir, access)
+		if err == nil {
+			return l, nil
+		}
+		failures = append(failures, err)
+	}
+	return nil, errors.Join(failures...)
+}
+
+func listenIn(dir string, access socket.Access) (net.Listener, error) {
+	if err := makePrivate(dir); err != nil {
+		return nil, err
+	}
+	l, err := socket.Listen(filepath.Join(dir, SocketName), access)
+	if errors.Is(err, socket.ErrInUse) {
+		return socket.Listen(filepath.Join(dir, furtherSocketName(os.Getpid())), access)
+	}
+	return l, err
+}
+
+// onSocket reports whether the file system has admitted this server's clients.
+func (s *Server) onSocket() bool { return s.l.Addr().Network() == "unix" }
+
+// NewSocketClient returns a client of the peer whose API is on the Unix socket at path.
+func NewSocketClient(path string) *Client {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return socket.Dial(ctx, path) }
+	transport := &http.Transport{DialContext: dial, IdleConnTimeout: callFor}
+	return &Client{base: "http://localhost", socket: path, http: http.Client{Timeout: callFor, Transport: transport}}
+}
+
+// where names the peer in errors.
+func (c *Client) where() string {
+	if c.socket != "" {
+		return c.socket
+	}
+	return c.base
+}

@@ -1,0 +1,172 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"os/user"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/socket"
+	"hearsay/peer/internal/systemd"
+	"hearsay/peer/node"
+)
+
+// readyEvery is how often a starting peer is asked whether it is ready.
+const readyEvery = 20 * time.Millisecond
+
+// socketFlags say where a peer's Unix socket is, and who may use it.
+type socketFlags struct {
+	Socket      string `help:"Path of a Unix socket for the HTTP API, which needs no key; none switches it off. Default: hearsay/peer.sock in XDG_RUNTIME_DIR, or else hearsay-UID/peer.sock in the temporary folder." placeholder:"PATH"`
+	SocketMode  string `help:"Permissions of --socket, in octal: whoever may write to it can read and send messages. Default: 600, or 660 with --socket-group." placeholder:"MODE"`
+	SocketGroup string `help:"Name or number of the group of --socket." placeholder:"GROUP"`
+}
+
+// apiSocket is a peer's Unix socket, if it has one.
+type apiSocket struct {
+	listener net.Listener
+	missing  error // why the default place could not be used
+}
+
+// openSocket opens the socket. Only one that was asked for by its path must succeed.
+func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
+	if f.Socket == "none" || f.Socket == "" && !byDefault {
+		return apiSocket{}, nil
+	}
+	mode, group, err := f.access()
+	if err != nil {
+		return apiSocket{}, err
+	}
+	if f.Socket == "" {
+		l, err := api.ListenSocket("", mode, group)
+		return apiSocket{l, err}, nil
+	}
+	// A peer that was just killed, or is leaving, still has the socket.
+	for end := time.Now().Add(lockFor); ; time.Sleep(lockEvery) {
+		l, err := api.ListenSocket(f.Socket, mode, group)
+		if err == nil {
+			return apiSocket{listener: l}, nil
+		}
+		if !errors.Is(err, socket.ErrInUse) || time.Now().After(end) {
+			return apiSocket{}, flagError("socket", fmt.Errorf("%w; name a free path in a folder that this user can write to, or none", err))
+		}
+	}
+}
+
+func (f socketFlags) access() (mode fs.FileMode, group *int, err error) {
+	if f.Socket == "" && f.SocketMode+f.SocketGroup != "" {
+		return 0, nil, flagError("socket", errors.New("--socket-mode and --socket-group need a path, since the default folder is closed to other users"))
+	}
+	mode = 0o600
+	if f.SocketGroup != "" {
+		id, err := groupID(f.SocketGroup)
+		if err != nil {
+			return 0, nil, flagError("socket-group", err)
+		}
+		mode = 0o660
+		group = &id
+	}
+	if f.SocketMode != "" {
+		bits, err := strconv.ParseUint(f.SocketMode, 8, 9)
+		if err != nil || bits&0o200 == 0 {
+			return 0, nil, flagError("socket-mode", fmt.Errorf("%q is not a mode that lets the owner write, such as 600 or 660", f.SocketMode))
+		}
+		mode = fs.FileMode(bits)
+	}
+	return mode, group, nil
+}
+
+func groupID(name string) (int, error) {
+	if id, err := strconv.ParseUint(name, 10, 31); err == nil {
+		return int(id), nil
+	}
+	group, err := user.LookupGroup(name)
+	if err != nil {
+		return 0, fmt.Errorf("%w; give a name from /etc/group, or a number", err)
+	}
+	return strconv.Atoi(group.Gid)
+}
+
+func (s apiSocket) close() {
+	if s.listener != nil {
+		_ = s.listener.Close() // its server may have done so
+	}
+}
+
+// serveAPI serves the API on a TCP listener, which may be nil, and on the socket. Commands find it until stop is called.
+func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metrics http.Handler, log *slog.Logger) (stop func()) {
+	var servers []*api.Server
+	serve := func(l net.Listener) *api.Server {
+		server := api.ServeWith(n, l, log, api.Options{Hosts: c.AllowHost})
+		server.Handle("GET /metrics", metrics)
+		servers = append(servers, server)
+		return server
+	}
+	self := api.Local{Name: n.Name()}
+	var url string
+	if unix.listener != nil {
+		self.Socket = serve(unix.listener).Addr()
+	}
+	if tcp != nil {
+		url = serve(tcp).URL()
+		self.Addr = tcp.Addr().String()
+	}
+	unregister := func() {}
+	if len(servers) > 0 {
+		unregister = api.Register(self)
+	}
+
+	if self.Socket != "" {
+		log.Info("socket", "path", self.Socket)
+	} else if unix.missing != nil {
+		log.Info("no socket, since its default folder cannot be used; name a path with --socket", "err", strings.ReplaceAll(unix.missing.Error(), "\n", "; "))
+	}
+	if tcp != nil {
+		log.Info("API", "addr", url)
+	}
+	if at, err := netip.ParseAddrPort(self.Addr); err == nil && !at.Addr().IsLoopback() && n.Keys() == nil {
+		log.Warn("the API is open: whoever reaches it can read and send messages (a key closes it, and so does --http 127.0.0.1:0)", "addr", self.Addr)
+	}
+	return func() {
+		unregister()
+		for _, server := range servers {
+			server.Close()
+		}
+	}
+}
+
+// waitForEnd returns when ctx ends. Meanwhile it tells systemd when /readyz would answer 200, and then that the peer stops.
+func (c *runCmd) waitForEnd(ctx context.Context, n *node.Node, log *slog.Logger) {
+	if c.Lab || !systemd.Listens() { // a lab's peers inherit its environment
+		<-ctx.Done()
+		return
+	}
+	if becomesReady(ctx, n) {
+		if err := systemd.Ready("running as " + n.Name()); err != nil {
+			log.Warn("systemd cannot be told that the peer is ready, and may stop it", "err", err)
+		}
+	}
+	<-ctx.Done()
+	_ = systemd.Stopping() // it sees the end of the process in any case
+}
+
+func becomesReady(ctx context.Context, n *node.Node) bool {
+	for {
+		if status, err := n.Status(ctx); err == nil && status.Ready {
+			return true
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(readyEvery):
+		}
+	}
+}

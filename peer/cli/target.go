@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"hearsay/peer/api"
+)
+
+// target is how the client commands name the peer they talk to.
+type target struct {
+	Via     string  `aliases:"to" help:"Through which peer: the name of one that runs on this machine, the address of its HTTP API, or the path of its socket. Default: --socket, PEER_HTTP, the only one that runs here, or the system service." placeholder:"NAME|ADDR"`
+	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
+	KeyFile *string `help:"The peer's key file, if it has one and is called by its address." placeholder:"FILE"`
+
+	found string // the name of the user's own peer, if a search has led here
+}
+
+// client finds the peer.
+func (t target) client() (*api.Client, error) {
+	t, err := t.resolve()
+	if err != nil {
+		return nil, err
+	}
+	return t.connect()
+}
+
+// resolve returns a target that has either an address or a socket.
+func (t target) resolve() (target, error) {
+	if path, ok := socketPath(t.Via); ok {
+		return target{Socket: path}, nil
+	}
+	if t.Via == "" && t.Socket != "" && t.Socket != "none" {
+		return target{Socket: t.Socket}, nil
+	}
+	t.Socket = ""
+	if t.Via == "" {
+		// In a container PEER_HTTP is set for the peer itself, and so for whoever is run beside it.
+		t.Via = os.Getenv("PEER_HTTP")
+	}
+	noTCP := t.Via == "none"
+	if noTCP || strings.HasSuffix(t.Via, ":0") {
+		t.Via = ""
+	}
+	if strings.Contains(t.Via, ":") {
+		return t, nil
+	}
+	found, err := t.find()
+	if noTCP && errors.Is(err, api.ErrNoPeer) {
+		err = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")
+	}
+	if err != nil {
+		return t, usageError{err}
+	}
+	return found, nil
+}
+
+// socketPath tells a path from a name and an address.
+func socketPath(via string) (path string, ok bool) {
+	if path, ok := strings.CutPrefix(via, "unix://"); ok {
+		return path, true
+	}
+	if path, ok := strings.CutPrefix(via, "unix:/"); ok {
+		return "/" + path, true
+	}
+	return via, filepath.IsAbs(via) || strings.HasPrefix(via, "./") || strings.HasPrefix(via, "../")
+}
+
+// at is the target for a peer of the user's. A key file says which mesh is meant, and only TLS can check that.
+func (t target) at(peer api.Local) target {
+	if peer.Socket == "" || t.KeyFile != nil && peer.Addr != "" {
+		return target{Via: peer.Addr, KeyFile: t.KeyFile, found: peer.Name}
+	}
+	return target{Socket: peer.Socket, found: peer.Name}
+}
+
+// connect returns the client of a resolved target.
+func (t target) connect() (*api.Client, error) {
+	if t.Socket != "" {
+		return api.NewSocketClient(t.Socket), nil
+	}
+	ring, err := openKeys(t.KeyFile)
+	if err != nil {
+		return nil, err
+	}
+	return api.NewClient(t.Via).Keyed(ring), nil
+}

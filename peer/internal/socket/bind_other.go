@@ -1,0 +1,32 @@
+//go:build !unix
+
+package socket
+
+import (
+	"errors"
+	"net"
+	"syscall"
+)
+
+// errRefused is WSAECONNREFUSED, for which package syscall has no name.
+const errRefused = syscall.Errno(10061)
+
+// bind leaves the socket with the access rules of its folder, since Windows has no modes.
+func bind(path string, access Access) (net.Listener, error) {
+	if access.Group != nil || access.Mode&0o077 != 0 {
+		return nil, errors.New("this system has no group and mode for a socket; set the access rules of its folder")
+	}
+	if len(path) > maxPath {
+		return nil, errTooLong(path)
+	}
+	return net.Listen("unix", path)
+}
+
+func shorten(path string) (short string, release func(), err error) {
+	if len(path) > maxPath {
+		return "", nil, errTooLong(path)
+	}
+	return path, func() {}, nil
+}
+
+func lockFolder(string) (unlock func()) { return func() {} }

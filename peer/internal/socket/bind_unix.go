@@ -1,0 +1,110 @@
+//go:build unix
+
+package socket
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"time"
+)
+
+const (
+	errRefused = syscall.ECONNREFUSED
+	// lockFor bounds the wait for the lock of a folder. In one that all users share, any of them could hold it for ever.
+	lockFor = 2 * time.Second
+	// backlog is cut to the system's limit.
+	backlog = 4096
+)
+
+// bind sets the group and the mode before it listens, so that no other user gets in meanwhile, whatever the umask is.
+func bind(path string, access Access) (net.Listener, error) {
+	// Through a root, a symbolic link that is put in the socket's place cannot lead chmod out of the folder.
+	folder, err := os.OpenRoot(filepath.Dir(path))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = folder.Close() }()
+	short, release, err := shorten(path)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	file, err := newSocket()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // the listener has a copy
+	fd := int(file.Fd())
+	if err := syscall.Bind(fd, &syscall.SockaddrUnix{Name: short}); err != nil {
+		return nil, err
+	}
+	name := filepath.Base(path)
+	err = restrict(folder, name, access)
+	if err == nil {
+		err = syscall.Listen(fd, backlog)
+	}
+	if err != nil {
+		return nil, errors.Join(err, folder.Remove(name))
+	}
+	return net.FileListener(file)
+}
+
+func newSocket() (*os.File, error) {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return nil, os.NewSyscallError("socket", err)
+	}
+	syscall.CloseOnExec(fd)
+	return os.NewFile(uintptr(fd), "socket"), nil
+}
+
+func restrict(folder *os.Root, name string, access Access) error {
+	if access.Group != nil {
+		if err := folder.Lchown(name, -1, *access.Group); err != nil {
+			return fmt.Errorf("it cannot be given to group %d, of which this user must be a member: %w", *access.Group, err)
+		}
+	}
+	return folder.Chmod(name, access.Mode)
+}
+
+// shorten returns a path to the same file that fits the address of a socket, and is good until release is called.
+func shorten(path string) (short string, release func(), err error) {
+	if len(path) <= maxPath {
+		return path, func() {}, nil
+	}
+	if runtime.GOOS != "linux" {
+		return "", nil, errTooLong(path)
+	}
+	folder, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return "", nil, err
+	}
+	release = func() { _ = folder.Close() }
+	short = fmt.Sprintf("/proc/self/fd/%d/%s", folder.Fd(), filepath.Base(path))
+	if _, err := os.Stat(filepath.Dir(short)); err != nil || len(short) > maxPath {
+		release()
+		return "", nil, errTooLong(path)
+	}
+	return short, release, nil
+}
+
+// lockFolder locks a folder if it can. That leaves no lock file behind.
+func lockFolder(path string) (unlock func()) {
+	folder, err := os.Open(path)
+	if err != nil {
+		return func() {}
+	}
+	for end := time.Now().Add(lockFor); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+		if err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
+			break
+		}
+	}
+	return func() { _ = folder.Close() }
+}

@@ -1,0 +1,50 @@
+// Package systemd tells the service manager how the peer is, for a unit with Type=notify: see sd_notify(3).
+// Without NOTIFY_SOCKET in the environment its functions do nothing.
+package systemd
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"time"
+)
+
+// notifyFor bounds the wait for a manager that does not read its socket.
+const notifyFor = time.Second
+
+// Listens reports whether a service manager waits for notifications.
+func Listens() bool { return os.Getenv("NOTIFY_SOCKET") != "" }
+
+// Ready says that the start is complete. The status is what `systemctl status` shows.
+func Ready(status string) error { return notify("READY=1", statusLine(status)) }
+
+// Stopping says that the peer is leaving.
+func Stopping() error { return notify("STOPPING=1", statusLine("leaving")) }
+
+// Progress says that a long start is getting on, and that the next notification may take so long.
+func Progress(status string, next time.Duration) error {
+	return notify(statusLine(status), fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", next.Microseconds()))
+}
+
+// statusLine keeps the status on one line, since a second one would be another assignment.
+func statusLine(status string) string {
+	return "STATUS=" + strings.Join(strings.Fields(status), " ")
+}
+
+func notify(lines ...string) error {
+	if !Listens() {
+		return nil
+	}
+	// Package net takes a leading @ for the abstract namespace, as systemd does.
+	conn, err := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
+	if err != nil {
+		return fmt.Errorf("NOTIFY_SOCKET: %w", err)
+	}
+	defer func() { _ = conn.Close() }()
+	_ = conn.SetWriteDeadline(time.Now().Add(notifyFor))
+	if _, err := conn.Write([]byte(strings.Join(lines, "\n") + "\n")); err != nil {
+		return fmt.Errorf("NOTIFY_SOCKET: %w", err)
+	}
+	return nil
+}
