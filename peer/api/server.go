@@ -19,6 +19,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -274,8 +275,14 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	health := map[string]any{"status": "ok", "alone_since_ms": st.AloneMS}
+	// No warning fails the probe: a restart does not mend a network, and would lose what the peer retains.
+	if len(st.Warnings) > 0 {
+		health["warning"] = st.Warnings[0].Text + "; " + st.Warnings[0].Remedy
+		health["warnings"] = st.Warnings
+	}
 	// It is well all the same: a restart would not give it the others' key, and two meshes may share a network for good.
-	if st.AloneMS > 0 && st.Announce.OtherKey+st.Faults.Turned[wire.ReasonKey] > 0 {
+	otherCause := len(st.Warnings) > 0 && st.Warnings[0].Cause != string(doctor.OtherKey)
+	if st.AloneMS > 0 && !otherCause && st.Announce.OtherKey+st.Faults.Turned[wire.ReasonKey] > 0 {
 		health["warning"] = "it is alone, and shares no key with other peers here; if they belong to its mesh, give it their key file"
 	}
 	answer(w, http.StatusOK, health)

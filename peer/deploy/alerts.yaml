@@ -16,7 +16,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service_instance_id }} has had no link for {{ $value | humanizeDuration }}"
-          description: Can its UDP port for discovery and the TCP ports of the others be reached? Has it the right key?
+          description: Its log and `peer health` say what it has seen. `peer doctor` on its machine checks the way to the mesh.
+      # The metric stays at 1 for a minute after the last loss, so a fault that has passed does not fire.
+      - alert: HearsayLinksFlapping
+        expr: hearsay_links_flapping > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The links of {{ $labels.service_instance_id }} come and go"
+          description: >-
+            Messages may not reach it. Often the path drops large frames: run `peer doctor` on its machine, and compare the MTU.
       # Each run of a peer has series of its own, and increase() does not count the first value of a series. A reader is told
       # right after a restart, before the first scrape. So a new series that is above 0 counts too.
       - alert: HearsayMessagesLost

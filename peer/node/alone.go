@@ -2,11 +2,10 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"strings"
+	"slices"
 	"time"
 
-	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
 )
 
 // sayAloneAfter is how long a peer is alone before it says so. Others on one LAN are found within a second.
@@ -15,9 +14,9 @@ const sayAloneAfter = 5 * time.Second
 // company is whether this peer has links, for those that wait for one and those that watch over it.
 type company struct {
 	links int
-	since time.Time     // when it became alone; zero while it has links
-	found chan struct{} // closed with the next link
-	said  bool          // the log says that it is alone
+	since time.Time      // when it became alone; zero while it has links
+	found chan struct{}  // closed with the next link
+	said  []doctor.Cause // why it is alone, as far as the log says it
 }
 
 // WaitForPeer returns once this node has a link to another peer, so that what it publishes is heard. The error is the
@@ -49,7 +48,7 @@ func (n *Node) linked() {
 	if c.links > 1 {
 		return
 	}
-	if c.said {
+	if len(c.said) > 0 {
 		n.log.Info("found another peer", "after", time.Since(c.since).Round(time.Millisecond))
 	}
 	close(c.found)
@@ -63,39 +62,43 @@ func (n *Node) unlinked() {
 	}
 }
 
-// alone notes that this peer has no links, and has the log say so if that lasts.
+// alone notes that this peer has no links, and has the log say why if that lasts.
 func (n *Node) alone(now time.Time) {
 	n.company.since = now
+	n.explainSoon(now)
+}
+
+// explainSoon looks at the evidence after sayAloneAfter, and again for as long as the peer has been alone since that time. The
+// log gets each cause once.
+func (n *Node) explainSoon(since time.Time) {
 	time.AfterFunc(sayAloneAfter, func() {
 		n.tell(func(time.Time) {
-			if c := &n.company; c.since == now && !c.said {
-				c.said = true
-				if time.Now().UnixNano()-n.strangers.named.Load() > int64(complainEvery) { // else the log has the reason
-					n.log.Warn(n.unfound())
+			c := &n.company
+			if c.since != since {
+				return
+			}
+			for _, f := range n.whyAlone() {
+				if slices.Contains(c.said, f.Cause) {
+					continue
+				}
+				c.said = append(c.said, f.Cause)
+				if !n.justLogged(f.Cause) {
+					n.logFinding(f)
 				}
 			}
+			n.explainSoon(since)
 		})
 	})
 }
 
-// unfound says where no other peer is found, and what may be the reason.
-func (n *Node) unfound() string {
-	if n.udp == nil {
-		if len(n.cfg.Join) == 0 {
-			return "no other peer found: without multicast, others must have this one in their --join"
-		}
-		return "no other peer found: are the names in --join right, and can their TCP ports be reached?"
+// justLogged reports whether the log has told of this cause in other words, when the stranger was heard.
+func (n *Node) justLogged(cause doctor.Cause) bool {
+	var at time.Time
+	switch cause {
+	case doctor.OtherKey:
+		at = time.Unix(0, n.strangers.named.Load())
+	case doctor.OtherVersion:
+		at = n.warned[otherVersionText].began
 	}
-	on := n.cfg.Interfaces
-	if m, ok := n.udp.(*discovery.Multicast); ok {
-		on = nil
-		for _, i := range m.Joined() {
-			on = append(on, i.Name)
-		}
-	}
-	where := strings.Join(on, ", ")
-	if where == "" {
-		where = "this network"
-	}
-	return fmt.Sprintf("no other peer found on %s: is this the only one, or is UDP port %d blocked?", where, n.cfg.Group.Port())
+	return time.Since(at) <= complainEvery
 }

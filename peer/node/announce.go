@@ -99,9 +99,12 @@ func (n *Node) hear() {
 	}
 }
 
+const otherVersionText = "a peer here speaks another version of the protocol; messages do not pass between it and this one"
+
 // otherVersion logs that a peer speaks another version of the protocol.
 func (n *Node) otherVersion(from netip.AddrPort, err error) {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Reason == wire.ReasonVersion {
-		n.warn("a peer here speaks another version of the protocol; messages do not pass between it and this one", "addr", from.Addr().String(), "err", err)
+		n.noteOtherVersion(from, e)
+		n.warn(otherVersionText, "addr", from.Addr().String(), "err", err)
 	}
 }

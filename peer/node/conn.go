@@ -62,9 +62,10 @@ type conn struct {
 	dirty   bool   // outbox is in the loop's list of those to hand over
 	full    bool   // as the core was told
 	hungup  bool
-	known   bool   // its first frame has been checked: see checkKey
-	abrupt  bool   // it does not linger; set before it is told to hang up
-	name    string // the neighbor's
+	known   bool     // its first frame has been checked: see checkKey
+	abrupt  bool     // it does not linger; set before it is told to hang up
+	name    string   // the neighbor's
+	checkup *checkup // nil unless `peer doctor` asks
 	quick   quickWriter
 	joined  []byte // the outbox in one piece, for quick
 

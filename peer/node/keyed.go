@@ -98,7 +98,8 @@ func (n *Node) heardStranger(from netip.AddrPort, announcement []byte, err error
 		return
 	}
 	n.strangers.otherKey.Add(1)
-	if _, err := wire.ParseAnnouncement(announcement); err == nil {
+	if a, err := wire.ParseAnnouncement(announcement); err == nil {
+		n.noteOtherKey(from, &a)
 		n.nameStranger(from, false)
 	}
 }

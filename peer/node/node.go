@@ -78,6 +78,8 @@ type Node struct {
 	joinFull  uint64 // how often the join list stood for more addresses than we take
 	watch     watch
 	company   company
+	evidence  evidence
+	checkups  checkups
 
 	stop     chan struct{} // closed when the loop has ended
 	after    sync.Mutex    // of what is the loop's, from then on

@@ -29,6 +29,7 @@ const (
 func (n *Node) perform() {
 	for again := true; again; {
 		e := n.mesh.Effects()
+		n.noteEvents(e.Events)
 		for i := range e.Overlay {
 			n.performOverlay(&e.Overlay[i])
 		}
@@ -58,7 +59,7 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 	case overlay.Send:
 		n.send(e.Conn, e.Frame)
 	case overlay.Hangup:
-		n.hangup(e.Conn)
+		n.finish(e.Conn)
 	case overlay.Up:
 		if c := n.conns[e.Conn]; c != nil {
 			c.name = e.Link.Name
@@ -70,6 +71,7 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 		n.unlinked()
 		n.watch.linked(e)
 		n.logLink(e)
+		n.noteLoss(e)
 		if e.Reason == wire.ReasonKey && n.cfg.Keys != nil {
 			n.nameStranger(e.Link.Addr, true)
 		}
@@ -187,6 +189,7 @@ func (n *Node) dial(id wire.Conn, addr netip.AddrPort) {
 			delete(n.dialling, id)
 			if err != nil {
 				n.log.Debug("dial failed", "addr", addr.String(), "err", err)
+				n.noteDialError(id, err)
 				n.mesh.Closed(now, id, dialReason(err))
 				return
 			}
@@ -284,6 +287,7 @@ func (n *Node) resolve() {
 			if err != nil {
 				n.warn("--join: not all names can be resolved; will go on trying", "err", err)
 			}
+			n.evidence.solitude.Resolved(err)
 			n.mesh.Joined(now, addrs)
 			if slow && limit == resolveFor {
 				n.resolve()

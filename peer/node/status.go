@@ -33,6 +33,7 @@ type Status struct {
 	Healed   HealStatus     `json:"healed"`
 	Faults   FaultStatus    `json:"faults"`
 	Announce AnnounceStatus `json:"announcements"`
+	Warnings []Warning      `json:"warnings,omitempty"`
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
@@ -152,6 +153,7 @@ func (n *Node) status(now time.Time) Status {
 	s.Announce.OtherKey, s.Announce.Replayed = n.strangers.otherKey.Load(), n.strangers.replayed.Load()
 	s.Keys = n.cfg.Keys.Fingerprints()
 	n.addFaults(&s.Faults)
+	s.Warnings = n.warnings(now)
 	for _, r := range n.subs {
 		s.Messages.Unread = max(s.Messages.Unread, n.mesh.Log().Unread(&r.reader)+r.waiting())
 	}
@@ -227,6 +229,9 @@ func messageStatus(m *mesh.Status) MessageStatus {
 func (n *Node) addFaults(f *FaultStatus) {
 	for reason, count := range n.rejected {
 		f.Closed[reason] += count
+	}
+	if n.checkups.declined > 0 {
+		f.Limits["checkups"] = n.checkups.declined
 	}
 	if n.joinFull > 0 {
 		f.Limits["join"] = n.joinFull

@@ -32,7 +32,7 @@ type metrics struct {
 	begun    time.Time
 	untraced *atomic.Uint64 // messages for which the trace limit was met
 
-	links, known, root, alone, keys                                 metric.Int64ObservableUpDownCounter
+	links, known, root, alone, keys, flapping                       metric.Int64ObservableUpDownCounter
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
 	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
 	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
@@ -74,6 +74,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.root = level("hearsay.mesh.root", "{peer}", "1 for the root that this peer follows. If peers follow different roots, the mesh is split.")
 	m.keys = level("hearsay.keys", "{key}", "1 for each key that this peer has, by its fingerprint; nothing in an open mesh.")
 	m.alone = level("hearsay.alone", "s", "How long this peer has had no link; 0 while it has one.")
+	m.flapping = level("hearsay.links.flapping", "{peer}", "1 while this peer's links come and go, as behind a path that drops large frames; else 0.")
 	m.missing = level("hearsay.messages.missing", "{message}", "Messages that were announced and have not come yet.")
 	m.unread = level("hearsay.messages.unread", "{message}", "Messages that the slowest reader at this peer has yet to read.")
 	m.retained = level("hearsay.retained.messages", "{message}", "Messages kept for peers that missed them.")
@@ -135,6 +136,11 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.links, int64(s.Slots.In), metric.WithAttributes(keyDirection.String("in")))
 	o.ObserveInt64(m.known, int64(len(s.Known)))
 	o.ObserveInt64(m.alone, s.AloneMS/1000)
+	var flapping int64
+	if s.Flapping() {
+		flapping = 1
+	}
+	o.ObserveInt64(m.flapping, flapping)
 	if s.Root != "" {
 		o.ObserveInt64(m.root, 1, metric.WithAttributes(keyRoot.String(s.Root)))
 	}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"os"
 	"os/exec"
 	"testing"
 )
@@ -8,6 +9,9 @@ import (
 // Prometheus itself evaluates the rules on the cases in alerts_test.yaml.
 func TestAlerts(t *testing.T) {
 	promtool, err := exec.LookPath("promtool")
+	if err != nil && os.Getenv("CI") != "" {
+		t.Fatal("not skipped, since this is CI: it needs promtool, from Debian's package prometheus")
+	}
 	if err != nil {
 		t.Skip("promtool, which comes with Prometheus, is not installed")
 	}

@@ -34,3 +34,12 @@ tests:
       - {series: 'hearsay_messages_lost_total{service_instance_id="old"}', values: '7x15 _x25 7x20'}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 45m, exp_samples: []}
+  - name: links that go on flapping fire, and a fault that passes does not
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_links_flapping{service_instance_id="lasts"}', values: '0x4 1x10'}
+      - {series: 'hearsay_links_flapping{service_instance_id="passes"}', values: '0x5 1 1 0x7'}
+    promql_expr_test:
+      - expr: count by (service_instance_id) (max_over_time(ALERTS{alertname="HearsayLinksFlapping", alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples: [{labels: '{service_instance_id="lasts"}', value: 1}]

@@ -1,0 +1,106 @@
+package field_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// wantWarning waits until the log, the status and the health of a peer have the cause. The peer must stay healthy.
+func (p *process) wantWarning(cause, words string) {
+	t := p.host.t
+	t.Helper()
+	p.waitLog("WARN.*" + regexp.QuoteMeta(words) + ".*cause=" + cause + " remedy=")
+	if warnings := p.status().Warnings; len(warnings) == 0 || warnings[0].Cause != cause {
+		t.Errorf("the status has the warnings %+v, want %s", warnings, cause)
+	}
+	if out, code := p.host.run("peer", "health", "--via", p.name); code != 0 || !strings.HasPrefix(out, "ok, but ") {
+		t.Errorf("health exits with %d and says %q, want 0 and a warning", code, out)
+	}
+}
+
+// blackHole has the switch drop frames of over 1400 bytes to and from a host. Its hosts must not send merged segments, which pass.
+func (l lan) blackHole(behind *host, others ...*host) {
+	for _, h := range append(others, behind) {
+		h.sh("ip link set eth0 gso_max_segs 1")
+	}
+	l.bridge.sh("ip link set dev %s-eth0 mtu 1400", behind.name)
+}
+
+// Both hosts let UDP 49152 in, and no TCP.
+func TestAPeerThatHearsAndCannotDialSaysSo(t *testing.T) {
+	t.Parallel()
+	lan := newLAN(t)
+	a, b := lan.host("a", "10.9.0.1/24"), lan.host("b", "10.9.0.2/24")
+	a.denyIncoming("udp dport 49152")
+	b.denyIncoming("udp dport 49152")
+	pa, pb := a.peer("a"), b.peer("b")
+	pa.wantWarning("dial-timeout", "heard b at 10.9.0.2:49152, but TCP to that address times out")
+
+	b.sh("nft delete table inet firewall")
+	exchange(pa, pb)
+	if warnings := pa.status().Warnings; len(warnings) > 0 {
+		t.Errorf("with a link it still warns: %+v", warnings)
+	}
+}
+
+func TestAPeerSaysWhyItsJoinListFails(t *testing.T) {
+	t.Parallel()
+	lan := newLAN(t)
+	a, b := lan.host("a", "10.9.0.1/24"), lan.host("b", "10.9.0.2/24")
+	a.resolvConf("nameserver 10.9.0.2") // which refuses
+	b.peer("paused", "--group", "none", "--listen", ":50001").pause()
+	b.peer("web", "--group", "none", "--listen", ":50009", "--http", "10.9.0.2:50002")
+	joining := func(name, target string) *process { return a.peer(name, "--group", "none", "--join", target) }
+	refused := joining("refused", "10.9.0.2:50000")
+	unanswered := joining("unanswered", "10.9.0.2:50001")
+	misled := joining("misled", "10.9.0.2:50002")
+	unrouted := joining("unrouted", "10.8.0.1:50000")
+	unresolved := joining("unresolved", "peers.shop.test")
+
+	refused.wantWarning("dial-refused", "--join leads to 10.9.0.2:50000, but TCP to that address is refused")
+	unanswered.wantWarning("no-answer", "TCP connects, but no answer comes")
+	misled.wantWarning("not-a-peer", "is not a peer")
+	unrouted.wantWarning("dial-timeout", "network is unreachable")
+	unresolved.wantWarning("name-unresolved", "peers.shop.test")
+	unresolved.waitLog("TCP port 49152 is taken.*cause=port-moved")
+}
+
+func (p *process) pause() {
+	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		p.host.t.Fatal(err)
+	}
+}
+
+// The switch drops large frames to c. After one long message, each new link of c sticks at that message.
+//
+//	a, b ── switch ─(1400)─ c
+func TestLinksThatComeAndGoAreAWarning(t *testing.T) {
+	t.Parallel()
+	lan := newLAN(t)
+	a, b, c := lan.host("a", "10.9.0.1/24"), lan.host("b", "10.9.0.2/24"), lan.host("c", "10.9.0.3/24")
+	lan.blackHole(c, a, b)
+	pa, _, pc := a.peer("a"), b.peer("b"), c.peer("c", "--metrics", "127.0.0.1:9464")
+	exchange(pa, pc)
+	wantFlapping := func(value int) {
+		t.Helper()
+		metrics := c.sh("curl -sf 127.0.0.1:9464/metrics")
+		if !regexp.MustCompile(fmt.Sprintf(`(?m)^hearsay_links_flapping(\{.*\})? %d$`, value)).MatchString(metrics) {
+			t.Errorf("hearsay_links_flapping is not %d:\n%s", value, metrics)
+		}
+	}
+	wantFlapping(0)
+
+	pa.publish(strings.Repeat("x", 3000))
+	pa.publish("short")
+	pc.wantWarning("flapping", "links come and go")
+	wantFlapping(1)
+	if health := c.sh("curl -sf 127.0.0.1:9464/healthz"); !strings.Contains(health, `"status":"ok"`) || !strings.Contains(health, "MTU") {
+		t.Errorf("/healthz is %s, want ok with a warning that names the MTU", health)
+	}
+
+	lan.bridge.sh("ip link set dev c-eth0 mtu 1500")
+	pc.waitOutput("a: short")
+}

@@ -1,0 +1,88 @@
+// Package doctor says what is wrong between a peer and its mesh: observations go in, and findings with a remedy come out.
+//
+// It is pure. A running peer keeps a [Solitude] and a [Flaps] for its warnings. For `peer doctor`, package probe collects
+// [Observations], and [Judge] reads them. Both explain a failed dial in the same words.
+package doctor
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Level says how bad a finding is.
+type Level string
+
+// The levels.
+const (
+	OK      Level = "ok"
+	Warning Level = "warning" // a peer works, or the check could not decide
+	Problem Level = "problem"
+)
+
+// Cause is the stable word for a kind of trouble. docs/troubleshooting.md lists them.
+type Cause string
+
+// The causes.
+const (
+	NoNetwork         Cause = "no-network"
+	NoInterface       Cause = "no-interface"
+	ManyInterfaces    Cause = "many-interfaces"
+	MulticastDeaf     Cause = "multicast-deaf"
+	MulticastIn       Cause = "multicast-in"
+	MulticastOut      Cause = "multicast-out"
+	NobodyHeard       Cause = "nobody-heard"
+	PortTaken         Cause = "port-taken"
+	PortMoved         Cause = "port-moved"
+	NameUnresolved    Cause = "name-unresolved"
+	NameSlow          Cause = "name-slow"
+	DialTimeout       Cause = "dial-timeout"
+	DialRefused       Cause = "dial-refused"
+	NoAnswer          Cause = "no-answer"
+	NotAPeer          Cause = "not-a-peer"
+	NoSlot            Cause = "no-slot"
+	NoDialBack        Cause = "no-dial-back"
+	LargeFrames       Cause = "large-frames"
+	Flapping          Cause = "flapping"
+	KeyFile           Cause = "key-file"
+	OtherKey          Cause = "other-key"
+	OtherVersion      Cause = "other-version"
+	ClockOffset       Cause = "clock-offset"
+	CollectorSettings Cause = "collector-settings"
+	CollectorDown     Cause = "collector-down"
+)
+
+// Finding is one result of a check. Unless its level is OK, it has a cause and a remedy.
+type Finding struct {
+	Check  string `json:"check"`
+	Level  Level  `json:"level"`
+	Cause  Cause  `json:"cause,omitempty"`
+	Text   string `json:"text"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+func good(format string, args ...any) Finding {
+	return Finding{Level: OK, Text: fmt.Sprintf(format, args...)}
+}
+
+func warning(cause Cause, format string, args ...any) Finding {
+	return Finding{Level: Warning, Cause: cause, Text: fmt.Sprintf(format, args...)}
+}
+
+func problem(cause Cause, format string, args ...any) Finding {
+	return Finding{Level: Problem, Cause: cause, Text: fmt.Sprintf(format, args...)}
+}
+
+func (f Finding) withRemedy(format string, args ...any) Finding {
+	f.Remedy = fmt.Sprintf(format, args...)
+	return f
+}
+
+// maxListed is how many names a sentence lists. It counts the others.
+const maxListed = 5
+
+func list(names []string) string {
+	if len(names) <= maxListed {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
+}

@@ -1,0 +1,129 @@
+package doctor
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+const (
+	// evidenceFor is how long an observation counts. A peer without links repeats its dials every three seconds, and its
+	// announcements and look-ups every ten.
+	evidenceFor = 30 * time.Second
+	// maxDials is how many failed dials are remembered. One more takes the place of the oldest.
+	maxDials = 32
+)
+
+// Setting is how a running peer looks for others.
+type Setting struct {
+	Keyed      bool
+	Join       bool
+	GroupPort  uint16   // 0 without multicast
+	Interfaces []string // on which it has joined the group
+	Deaf       bool     // it does not hear its own announcements
+	MovedTo    uint16   // its TCP port, if it wanted the first one and that was taken
+}
+
+// Solitude is what a peer has seen of others, to say why it has no link. The zero value has seen nothing.
+type Solitude struct {
+	dials     []seen[Dial] // the oldest first
+	strangers map[wire.Reason]seen[Stranger]
+	lookup    string // the error of the last look-up
+}
+
+type seen[T any] struct {
+	what T
+	at   time.Time
+}
+
+func (s seen[T]) fresh(now time.Time) bool { return now.Sub(s.at) < evidenceFor }
+
+// Dialled notes how a dial ended.
+func (s *Solitude) Dialled(now time.Time, d Dial) {
+	s.dials = slices.DeleteFunc(s.dials, func(old seen[Dial]) bool { return old.what.Addr == d.Addr })
+	switch d.Reason {
+	case "", wire.ReasonSelf, wire.ReasonProbed, wire.ReasonDuplicate, wire.ReasonGoodbye:
+		return // nothing is wrong with the way there
+	}
+	if len(s.dials) == maxDials {
+		s.dials = slices.Delete(s.dials, 0, 1)
+	}
+	s.dials = append(s.dials, seen[Dial]{d, now})
+}
+
+// Heard notes the announcement of a stranger.
+func (s *Solitude) Heard(now time.Time, stranger Stranger) {
+	if s.strangers == nil {
+		s.strangers = map[wire.Reason]seen[Stranger]{}
+	}
+	s.strangers[stranger.Reason] = seen[Stranger]{stranger, now}
+}
+
+// Resolved notes the result of a look-up of the join list.
+func (s *Solitude) Resolved(err error) {
+	s.lookup = ""
+	if err != nil {
+		s.lookup = strings.ReplaceAll(err.Error(), "\n", "; ")
+	}
+}
+
+// Explain returns one finding for each cause that it has seen. If it has seen no other peer, the cause is NobodyHeard.
+func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
+	var found []Finding
+	add := func(f Finding) {
+		if !slices.ContainsFunc(found, func(other Finding) bool { return other.Cause == f.Cause }) {
+			found = append(found, f)
+		}
+	}
+	for _, d := range s.freshDials(now) {
+		add(d.explain(set.Keyed))
+	}
+	if s.lookup != "" {
+		add(unresolved(s.lookup))
+	}
+	for _, reason := range []wire.Reason{wire.ReasonKey, wire.ReasonVersion} {
+		if stranger, ok := s.strangers[reason]; ok && stranger.fresh(now) {
+			add(stranger.what.explain(set.Keyed))
+		}
+	}
+	if len(found) == 0 {
+		add(set.nobody())
+	}
+	if set.MovedTo != 0 {
+		add(portMoved(set.MovedTo))
+	}
+	return found
+}
+
+// freshDials are sorted by address, so that the same one stands for its cause each time.
+func (s *Solitude) freshDials(now time.Time) (dials []Dial) {
+	for _, d := range s.dials {
+		if d.fresh(now) {
+			dials = append(dials, d.what)
+		}
+	}
+	slices.SortFunc(dials, func(a, b Dial) int { return netip.AddrPort.Compare(a.Addr, b.Addr) })
+	return dials
+}
+
+// nobody is for a peer that has no sign of any other.
+func (set *Setting) nobody() Finding {
+	where := cmp.Or(list(set.Interfaces), "this network")
+	switch {
+	case set.GroupPort == 0 && set.Join:
+		return warning(NobodyHeard, "no other peer found: --join leads to no other peer, and none has dialled this one").withRemedy(
+			"nothing, if this is the first peer; otherwise name another one in --join")
+	case set.GroupPort == 0:
+		return warning(NobodyHeard, "no other peer found: without multicast, others must have this one in their --join").withRemedy(
+			"nothing, if this is the first peer; otherwise run `peer doctor` where the others are")
+	case set.Deaf:
+		return problem(MulticastDeaf, "no other peer found on %s: this peer does not even hear its own announcements", where).withRemedy(
+			"open UDP port %d in this machine's firewall, or name peers with --join; --interface lo serves peers on one machine", set.GroupPort)
+	}
+	return warning(NobodyHeard, "no other peer found on %s: is this the only one, or is UDP port %d blocked? No other announcement has come", where, set.GroupPort).withRemedy(
+		"nothing, if this is the first peer; otherwise run `peer doctor`, or name a peer with --join")
+}

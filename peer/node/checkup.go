@@ -1,0 +1,98 @@
+package node
+
+import (
+	"bufio"
+	"context"
+	"net/netip"
+	"time"
+
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/overlay"
+	"hearsay/peer/wire"
+)
+
+// maxCheckups is how many dial-backs for `peer doctor` run at one time: "checkups". One more is told that the peer is busy.
+const maxCheckups = 8
+
+// checkup is a question of `peer doctor`. Package doctor describes the exchange, in which the core has no part beyond its HELLO.
+type checkup struct {
+	purpose wire.Purpose
+	port    uint16
+}
+
+// checkups counts the dial-backs for the doctor.
+type checkups struct {
+	running  int
+	declined uint64 // at maxCheckups
+}
+
+func (n *Node) noteCheckup(e *overlay.Event) {
+	if c := n.conns[e.Conn]; c != nil {
+		c.checkup = &checkup{e.Purpose, e.Addr.Port()}
+	}
+}
+
+// finish hangs up a connection that the core is done with, after the answer if it is the doctor's.
+func (n *Node) finish(id wire.Conn) {
+	c := n.conns[id]
+	switch {
+	case c == nil || c.checkup == nil:
+		n.hangup(id)
+	case c.checkup.purpose == wire.PurposeVerify:
+		// Only the address that the question came from is dialled, as in the core's own dial-back.
+		n.reply(id, netip.AddrPortFrom(remoteOf(c.net).Addr(), c.checkup.port))
+	default:
+		n.send(id, doctor.Padding())
+		n.hangup(id)
+	}
+}
+
+// reply dials the doctor back, tells it the result, and hangs up.
+func (n *Node) reply(id wire.Conn, back netip.AddrPort) {
+	status := n.mesh.Status(n.clock.now())
+	r := doctor.Reply{Dialled: back, Reason: wire.ReasonBusy}
+	for _, l := range status.Links {
+		r.Neighbors = append(r.Neighbors, wire.Candidate{ID: l.ID, Name: l.Name, Addr: l.Addr})
+	}
+	send := func() {
+		r.Time = time.Now()
+		n.send(id, r.Append(nil))
+		n.hangup(id)
+	}
+	if n.checkups.running == maxCheckups {
+		n.checkups.declined++
+		send()
+		return
+	}
+	n.checkups.running++
+	self := status.Self
+	hello := wire.Hello{Version: wire.Version, ID: self.ID, Name: self.Name, Port: self.Port, Slots: self.Slots, Purpose: wire.PurposeProbe}
+	n.wg.Go(func() {
+		r.Answered, r.Reason = n.dialBack(back, hello)
+		n.tell(func(time.Time) {
+			n.checkups.running--
+			send()
+		})
+	})
+}
+
+// dialBack says hello at addr. It returns who answered, or why TCP did not connect.
+func (n *Node) dialBack(addr netip.AddrPort, hello wire.Hello) (wire.ID, wire.Reason) {
+	ctx, cancel := context.WithTimeout(n.life, doctor.DialBackFor)
+	defer cancel()
+	raw, err := n.network.Dial(ctx, addr)
+	if err != nil {
+		return "", dialReason(err)
+	}
+	context.AfterFunc(ctx, func() { _ = raw.Close() })
+	c := n.cfg.Keys.Client(raw)
+	if _, err := c.Write(wire.AppendHello(nil, hello)); err != nil {
+		return "", ""
+	}
+	line, _ := bufio.NewReaderSize(c, wire.MaxLine).ReadSlice('\n') // a part of a line is no frame
+	var f wire.Frame
+	if used, _ := wire.Decode(line, &f); used == 0 || f.Verb != wire.VerbHello {
+		return "", ""
+	}
+	return f.Control.(*wire.Hello).ID, ""
+}

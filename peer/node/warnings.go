@@ -1,0 +1,156 @@
+package node
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/overlay"
+	"hearsay/peer/wire"
+)
+
+// Warning is a trouble between a node and its mesh that lasts: why it has no link, or that its links come and go.
+type Warning struct {
+	Cause  string `json:"cause"` // a stable word, such as dial-timeout or flapping
+	Text   string `json:"text"`
+	Remedy string `json:"remedy"`
+}
+
+// Flapping reports whether the node's links come and go.
+func (s *Status) Flapping() bool {
+	return slices.ContainsFunc(s.Warnings, func(w Warning) bool { return w.Cause == string(doctor.Flapping) })
+}
+
+// evidence is what the warnings are made of. It is the loop's, except for otherKey.
+type evidence struct {
+	solitude  doctor.Solitude
+	flaps     doctor.Flaps
+	details   map[wire.Conn]string // the system's words for dials that failed in this turn
+	otherKey  atomic.Pointer[heardStranger]
+	flapLines ration // of the log
+}
+
+type heardStranger struct {
+	doctor.Stranger
+	at time.Time
+}
+
+// noteEvents learns from the handshakes of a turn. It comes before their effects, while their connections are still known.
+func (n *Node) noteEvents(events []overlay.Event) {
+	for i := range events {
+		switch e := &events[i]; {
+		case e.Kind == overlay.Dialled && e.Outcome != "cancelled" && e.Purpose != wire.PurposeVerify:
+			d := doctor.Dial{Name: e.Name, Addr: e.Addr, By: e.By, Reason: e.Reason, Detail: n.evidence.details[e.Conn]}
+			n.evidence.solitude.Dialled(time.Now(), d)
+		case e.Kind == overlay.Accepted && e.Outcome == "probed" && e.Name == doctor.Caller:
+			n.noteCheckup(e)
+		}
+	}
+	clear(n.evidence.details)
+}
+
+// noteDialError keeps what the system said of a dial, for the event that follows.
+func (n *Node) noteDialError(id wire.Conn, err error) {
+	errno, ok := errors.AsType[syscall.Errno](err)
+	if !ok {
+		return
+	}
+	if n.evidence.details == nil {
+		n.evidence.details = map[wire.Conn]string{}
+	}
+	n.evidence.details[id] = errno.Error()
+}
+
+// noteOtherKey notes the announcement of a peer that has none of our keys. Any goroutine may call it.
+func (n *Node) noteOtherKey(from netip.AddrPort, a *wire.Announcement) {
+	if a.Slots == (wire.Slots{}) {
+		return // a sender or a doctor, which could give no link
+	}
+	stranger := doctor.Stranger{Name: a.Name, Addr: netip.AddrPortFrom(from.Addr(), a.Port), Reason: wire.ReasonKey}
+	n.evidence.otherKey.Store(&heardStranger{stranger, time.Now()})
+}
+
+// noteOtherVersion notes an announcement of another protocol version.
+func (n *Node) noteOtherVersion(from netip.AddrPort, err *wire.Error) {
+	n.evidence.solitude.Heard(time.Now(), doctor.Stranger{Addr: from, Reason: err.Reason, Detail: err.Detail})
+}
+
+// noteLoss notes the end of a link, and warns if links come and go.
+func (n *Node) noteLoss(e *overlay.Effect) {
+	if !doctor.Broke(e.Reason) {
+		return
+	}
+	now := n.clock.now()
+	tree := n.mesh.Status(now).Tree
+	n.evidence.flaps.Lost(doctor.Loss{
+		Peer: e.Link.ID, Name: e.Link.Name, Addr: e.Link.Addr, Reason: e.Reason, Up: e.Link.Since, Down: now,
+		Missing: tree.Missing + tree.Awaited, Received: tree.Delivered + tree.History,
+	})
+	f, flapping := n.evidence.flaps.Explain(now)
+	if !flapping {
+		return
+	}
+	if due, _ := n.evidence.flapLines.take(now, 1); due {
+		n.logFinding(f)
+	}
+}
+
+func (n *Node) logFinding(f doctor.Finding) {
+	n.log.Warn(f.Text, "cause", string(f.Cause), "remedy", f.Remedy)
+}
+
+// whyAlone says what this peer has seen that keeps it from a link.
+func (n *Node) whyAlone() []doctor.Finding {
+	if heard := n.evidence.otherKey.Swap(nil); heard != nil {
+		n.evidence.solitude.Heard(heard.at, heard.Stranger)
+	}
+	found := n.evidence.solitude.Explain(time.Now(), n.setting())
+	for i := range found {
+		if f := &found[i]; !strings.HasPrefix(f.Text, "no other peer found") {
+			f.Text = "this peer has no link: " + f.Text
+		}
+	}
+	return found
+}
+
+func (n *Node) setting() doctor.Setting {
+	set := doctor.Setting{Keyed: n.cfg.Keys != nil, Join: len(n.cfg.Join) > 0, Interfaces: n.cfg.Interfaces, Deaf: n.selfTest.failed}
+	if n.udp != nil {
+		set.GroupPort = n.cfg.Group.Port()
+	}
+	if m, ok := n.udp.(*discovery.Multicast); ok {
+		set.Interfaces = nil
+		for _, i := range m.Joined() {
+			set.Interfaces = append(set.Interfaces, i.Name)
+		}
+	}
+	_, port, _ := net.SplitHostPort(n.cfg.Listen) // Start has checked it
+	if port == "0" && n.addr.Port() != wire.MinPort && !n.cfg.SendOnly {
+		set.MovedTo = n.addr.Port()
+	}
+	return set
+}
+
+// warnings are those of the status. To be the only peer is none.
+func (n *Node) warnings(now time.Time) (all []Warning) {
+	var found []doctor.Finding
+	if f, flapping := n.evidence.flaps.Explain(now); flapping {
+		found = append(found, f)
+	}
+	if since := n.company.since; !since.IsZero() && now.Sub(since) >= sayAloneAfter {
+		found = append(found, n.whyAlone()...)
+	}
+	for _, f := range found {
+		if f.Level == doctor.Problem {
+			all = append(all, Warning{Cause: string(f.Cause), Text: f.Text, Remedy: f.Remedy})
+		}
+	}
+	return all
+}
