@@ -47,6 +47,7 @@ const (
 	SilentCrowding
 	ForgetAnnounced
 	HistoryFromNow
+	AckBeforeSync
 	count
 )
 
@@ -90,6 +91,7 @@ var infos = [...]Info{
 	{SilentCrowding, "silent-crowding", "a position without room for all publishers hides messages without a gap"},
 	{ForgetAnnounced, "forget-announced", "messages that were announced and died with their holders are not reported"},
 	{HistoryFromNow, "history-from-now", "a reader of history gets only what comes after it began"},
+	{AckBeforeSync, "acknowledge-before-sync", "a message is acknowledged when it is written, and not when it is synced"},
 }
 
 // All lists the bugs.

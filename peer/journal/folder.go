@@ -1,0 +1,216 @@
+package journal
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Disk is a folder of files. The node has a real one, and the simulator one that loses what was not synced.
+type Disk interface {
+	// List returns the regular files, in any order.
+	List() ([]File, error)
+	// ReadAt reads from a file, as io.ReaderAt does.
+	ReadAt(name string, p []byte, offset int64) (int, error)
+	// Create makes a new, empty file.
+	Create(name string) error
+	// Append writes to the file that was created last. After an error any part of p may be there.
+	Append(name string, p []byte) error
+	// Sync returns once the file's bytes and its name would survive a power cut.
+	Sync(name string) error
+	// Remove deletes a file.
+	Remove(name string) error
+}
+
+// File is an entry of a Disk.
+type File struct {
+	Name string
+	Size int64
+}
+
+// Segment is what reading a file of records has shown.
+type Segment struct {
+	File
+	Messages int
+	Damaged  int64 // bytes that belong to no intact record
+	Torn     int64 // bytes of an unfinished write at the end, which was never acknowledged
+	Missing  int   // how many segments before this one were deleted, and not by a peer
+	Err      error // why some of it cannot be read
+
+	id     segmentID
+	header header        // zero if it is damaged
+	step   time.Duration // of its run, at the end
+	opened time.Time     // in the core's time, like newest
+	newest time.Time     // of its messages; zero if it has none
+	weight int64
+}
+
+// ErrLaterFormat is returned for a folder to which a later release has written.
+var ErrLaterFormat = errors.New("a later release wrote this folder")
+
+// clockJump is so long that a wrong clock is the likelier cause than an outage: twice the longest retention.
+const clockJump = 180 * 24 * time.Hour
+
+// folder reads the segments of a Disk.
+type folder struct {
+	segments []Segment // in the order in which they were written
+	scanner  scanner
+	decoder  decoder
+}
+
+// ReadFolder shows visit every intact record, in the order of the files and with the times that were saved. The record is lent.
+// It writes nothing, so a peer may run meanwhile.
+func ReadFolder(disk Disk, visit func(segment string, r *Record)) ([]Segment, error) {
+	f, err := openFolder(disk)
+	if err != nil {
+		return nil, err
+	}
+	for i := range f.segments {
+		s := &f.segments[i]
+		f.read(s, func(saved time.Time) time.Time { return saved }, func(r *Record) { visit(s.Name, r) })
+	}
+	return f.segments, nil
+}
+
+// openFolder lists the segments, and reads their headers.
+func openFolder(disk Disk) (*folder, error) {
+	files, err := disk.List()
+	if err != nil {
+		return nil, err
+	}
+	f := &folder{scanner: scanner{disk: disk}}
+	for _, file := range files {
+		id, ok := parseSegmentName(file.Name)
+		if ok && id.version > formatVersion {
+			return nil, fmt.Errorf("%w: %s has format %d, and this release reads format %d; upgrade, or name another folder", ErrLaterFormat, file.Name, id.version, formatVersion)
+		}
+		if ok && id.version == formatVersion {
+			f.segments = append(f.segments, Segment{File: file, id: id})
+		}
+	}
+	slices.SortFunc(f.segments, func(a, b Segment) int {
+		return cmp.Or(cmp.Compare(a.id.number, b.id.number), cmp.Compare(a.Name, b.Name))
+	})
+	steps := map[uint64]time.Duration{}
+	for i := range f.segments {
+		s := &f.segments[i]
+		if err := f.readHeader(s); err != nil {
+			return nil, err
+		}
+		steps[s.header.run] = max(steps[s.header.run], s.header.step)
+		if i > 0 && s.id.number > f.segments[i-1].id.number { // peers delete only the first
+			s.Missing = int(min(s.id.number-f.segments[i-1].id.number-1, math.MaxInt32))
+		}
+	}
+	for i := range f.segments {
+		f.segments[i].step = steps[f.segments[i].header.run]
+	}
+	return f, nil
+}
+
+// readHeader fails only for a file that this user may not read. To start without its messages would hide a mistake.
+func (f *folder) readHeader(s *Segment) error {
+	const headerMost = 512
+	trial := *s // damage is counted when all is read
+	f.scanner.begin(&trial, headerMost)
+	if e := f.scanner.record(); e != nil {
+		s.header, _ = e.header()
+	}
+	if errors.Is(trial.Err, fs.ErrPermission) {
+		return trial.Err
+	}
+	return nil
+}
+
+// read visits the messages and notes of a segment. Their times go through convert.
+func (f *folder) read(s *Segment, convert func(saved time.Time) time.Time, visit func(*Record)) {
+	var r Record
+	f.scanner.begin(s, s.Size)
+	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
+		s.weight += e.weight()
+		at := convert(e.time().Add(s.step))
+		switch e.kind() {
+		case kindHeader:
+			s.opened = at
+		case kindNote:
+			r = Record{Note: true, Published: at, Body: e.body()}
+			visit(&r)
+		case kindMessage:
+			if !f.decoder.message(e, at, &r) {
+				s.Damaged += int64(len(e))
+				continue
+			}
+			s.Messages++
+			s.newest = later(s.newest, at)
+			visit(&r)
+		}
+	}
+	s.weight += s.Damaged + s.Torn
+}
+
+// damage returns the fingerprints of the damaged segments, as many as a header holds, once all are read. It reports whether
+// the last run did not know of one.
+func (f *folder) damage() (fingerprints string, isNew bool) {
+	known := ""
+	for i := range f.segments {
+		if h := &f.segments[i].header; !h.opened.IsZero() {
+			known = h.damage
+		}
+	}
+	var all []byte
+	for i := range f.segments {
+		s := &f.segments[i]
+		if s.Damaged == 0 && s.Missing == 0 {
+			continue
+		}
+		sum := crc32.Checksum(fmt.Append(nil, s.Name, s.Damaged, s.Missing), castagnoli)
+		fingerprint := binary.LittleEndian.AppendUint32(nil, sum)
+		isNew = isNew || !strings.Contains(known, string(fingerprint))
+		if len(all)+len(fingerprint) <= math.MaxUint8 {
+			all = append(all, fingerprint...)
+		}
+	}
+	return string(all), isNew
+}
+
+// lastTime is the time at which the folder was last written. Segments that are far in the future of now count only if all are:
+// then it is the present clock that is wrong, and otherwise it was an earlier one.
+func (f *folder) lastTime(now time.Time) time.Time {
+	var plausible, all time.Time
+	for _, s := range slices.Backward(f.segments) {
+		if !all.IsZero() && s.header.opened.Sub(now) > clockJump {
+			continue
+		}
+		var last time.Time
+		f.scanner.begin(&s, s.Size)
+		for e := f.scanner.record(); e != nil; e = f.scanner.record() {
+			last = later(last, e.time().Add(s.step))
+		}
+		all = later(all, last)
+		if last.Sub(now) > clockJump {
+			continue
+		}
+		plausible = later(plausible, last)
+		if !s.header.opened.IsZero() {
+			break
+		}
+	}
+	if plausible.IsZero() {
+		return all
+	}
+	return plausible
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
