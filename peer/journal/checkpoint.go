@@ -11,7 +11,8 @@ import (
 // position may be kept on another goroutine than the log.
 type Checkpoint struct {
 	readerState
-	passed []readMark // what the reader was told that it missed, since the last message
+	passed []readMark // what the reader was told that it missed, or has passed over, since the last message
+	newest time.Time  // when the newest message was published that it has passed over
 }
 
 type readerState struct {
@@ -32,13 +33,14 @@ func (r *Reader) Checkpoint() *Checkpoint {
 	if !r.tracked || r.from != nil && !r.from.placed {
 		return nil
 	}
+	r.passSkipped()
 	state := readerState{clock: r.clock.id, zero: r.started.Add(r.clock.zero), missed: r.Missed - r.told, gap: r.gap, caughtUp: r.caughtUp}
 	if r.from != nil {
 		state.shift = r.from.shift
 		state.reset = r.from.reset
 	}
 	if r.checkpoint == nil || r.checkpoint.readerState != state {
-		r.checkpoint = &Checkpoint{state, slices.Clip(r.passed)}
+		r.checkpoint = &Checkpoint{state, slices.Clip(r.passed), r.selection.newest}
 	}
 	return r.checkpoint
 }
@@ -97,8 +99,10 @@ func (g *Log) Position(r *Reader, unread ...Message) Position {
 	complete := g.completeTo(r)
 	before := map[uint64]uint64{}
 	for _, m := range slices.Backward(unread) {
-		before[Publisher(m.Origin)] = m.Seq - 1
-		complete = min(complete, g.instant(m.Published))
+		if logged := m.logged(); logged.seq > 0 {
+			before[Publisher(logged.origin)] = logged.seq - 1
+			complete = min(complete, g.instant(logged.published))
+		}
 		p.missed += m.Missed
 		if m.Gap {
 			p.gaps++
@@ -114,6 +118,7 @@ func (g *Log) Position(r *Reader, unread ...Message) Position {
 	}
 	p.marks = marks
 	p.trim(maxPublishers)
+	g.skipAll(r)
 	return p
 }
 
@@ -174,7 +179,8 @@ func (p *Position) Advance(m *Message) {
 		p.gaps--
 	}
 	complete := p.complete
-	p.Read(m.Origin, m.Seq, m.Published)
+	logged := m.logged()
+	p.Read(logged.origin, logged.seq, logged.published)
 	if m.early && complete.Before(p.complete) {
 		p.complete = complete
 	}
@@ -218,6 +224,9 @@ func (p *Position) take(c *Checkpoint) {
 	}
 	p.clock = c.clock
 	p.zero = c.zero
+	if c.newest.After(p.newest) {
+		p.newest = c.newest
+	}
 	for _, m := range c.passed {
 		p.marks[p.findPublisher(m.publisher)].raise(m.seq, m.published)
 	}

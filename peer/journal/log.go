@@ -44,6 +44,8 @@ type Log struct {
 
 	byPublisher map[uint64]*Origin // those that have a slot
 	memory      memory
+	table       table
+	topics      *[1024]string // see simpleTopic
 }
 
 // Chunk is a part of the log, with frames side by side.
@@ -67,6 +69,7 @@ type Entry struct {
 	serial    uint32        // its origin's,
 	Slot      uint16        // like this
 	Hops      uint16        // links travelled to here
+	head      uint16        // length of the body's wire.Head; 0 if it has none
 	Flags     Flags
 }
 
@@ -79,6 +82,7 @@ const (
 	Traced                   // it carries its publisher's context
 	Old                      // it came as history
 	Detour                   // it was new, but did not come over the tree all the way
+	parsed                   // its head is more than a simple topic
 )
 
 // weight is how many bytes the messages count.
@@ -190,6 +194,7 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg) (weight int) {
 	e.size = uint32(len(c.buf)) - e.off
 	c.newest = max(c.newest, e.Published)
 	o.add(e, p)
+	g.unseal(o, e, p, m)
 	weight = int(e.size) + EntryBytes
 	g.Bytes += weight
 	g.Messages++

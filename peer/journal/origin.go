@@ -35,6 +35,8 @@ type Origin struct {
 	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
 
 	publisher uint64 // see Publisher
+	sealer    wire.Sealer
+	carries   bool   // it has brought a kept value
 	claim     claim  // the highest message that a neighbor has named
 	givenUp   uint64 // readers were told that the messages up to this one do not come
 }
@@ -85,6 +87,7 @@ func (g *Log) Meet(o *Origin) {
 	g.met++
 	o.serial = g.met
 	o.publisher = Publisher(o.ID)
+	o.sealer = wire.NewSealer(o.ID)
 	g.byPublisher[o.publisher] = o
 	m := g.forgotten(o.publisher)
 	o.givenUp = m.lost
@@ -109,6 +112,7 @@ func (g *Log) Forget(o *Origin) {
 		g.marks[o.publisher] = mark{o.Upto, o.Lost, o.Published, o.Own}
 	}
 	g.noteForgotten(o)
+	g.table.orphans = g.table.orphans || o.carries
 	delete(g.byPublisher, o.publisher)
 	g.origins[o.Slot] = nil
 	g.free = append(g.free, o.Slot)

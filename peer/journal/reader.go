@@ -47,6 +47,8 @@ type Reader struct {
 	lookedAt   int         // the log's settled, when it last looked for that
 	caughtUp   bool        // see readerState
 	checkpoint *Checkpoint // the last one that was made
+
+	selection selection
 }
 
 // readUpTo is how far a reader has read one origin.
@@ -54,6 +56,8 @@ type readUpTo struct {
 	origin *Origin
 	seq    uint64
 	marked bool // it is owed all that comes behind seq
+
+	skippedAt int // the origin's index in selection.skipped, if it is there
 }
 
 // Message is a message that is delivered here: once, and in its origin's order.
@@ -64,12 +68,20 @@ type Message struct {
 	Hops      int    // links travelled: 1 at the publisher's neighbors, 0 for our own
 	Published time.Time
 	Context   wire.Context // the publisher's; zero if the message is not traced
-	Text      []byte       // in the log's memory: read only
+	Text      []byte       // the payload, in the log's memory: read only
 	Missed    uint64       // how many messages the reader did not get before this one, since they are no longer kept
 	Gap       bool         // messages before this one may be missing, and their number is unknown
 
+	Kept    bool // it sets its topic's value, or deletes that if Text is empty
+	Current bool // it is a value from the table, and not the next message of its publisher
+	Copy    bool // it repeats a value, to keep that in the log; only a raw reader gets such a message
+	early   bool // older messages are still to come for its reader
+
+	Topic   string        // empty for a plain message
+	Headers []wire.Header // read only
+
 	checkpoint *Checkpoint // for Position.Advance; usually nil
-	early      bool        // older messages are still to come for its reader
+	carrier    *carrier    // likewise
 }
 
 // ID names the message: no other has the same.
@@ -90,6 +102,7 @@ func (g *Log) Tail(own bool) Reader {
 		r.start = g.oldestExpected()
 	}
 	r.at = g.End()
+	r.selection.revision = g.table.revision
 	r.losses = g.memory.absences.total()
 	for o := range g.all {
 		if m := r.upTo(o); o.Upto > 0 {
@@ -172,7 +185,7 @@ func (g *Log) Unread(r *Reader) uint64 {
 	}
 }
 
-// Read appends what r reads next to list, as long as there are less than most messages in it.
+// Read appends what r reads next to list, as long as there are less than most messages in it. A batch of a [Router] comes whole.
 func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	r.caughtUp = false
 	if !g.prepare(r) {
@@ -182,25 +195,27 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 		r.expired = g.expired
 		g.missed(r)
 	}
+	list = g.restate(r, list, most, r.selection.opening)
 	first := len(list)
+	if len(list) < most && r.selection.router.inStep(r) {
+		list = g.readBatch(r, list)
+	}
 	for len(list) < most {
 		c, e := g.next(r)
 		r.caughtUp = e == nil && !r.behind && !r.waited && !g.memory.absences.lacking
 		if e == nil {
+			if !r.behind && !r.waited && r.prepended == g.prepended { // or the log would yet show what the table has
+				list = g.restate(r, list, most, g.table.revision)
+			}
 			break
 		}
 		o := g.Of(e)
 		if o == nil || !g.reads(r, o, e) {
 			continue
 		}
-		d := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Published: g.started.Add(e.Published), Text: c.Text(e)}
-		r.show(&d)
-		if e.Flags&Traced != 0 {
-			d.Context = wire.MsgContext(c.Frame(e))
-		}
-		list = append(list, d)
+		list = g.present(r, list, o, c, e)
 		if planted.On(planted.DeliverTwice) && e.Seq%16 == 0 {
-			list = append(list, d)
+			list = g.present(r, list, o, c, e)
 		}
 	}
 	for i := first + 1; planted.On(planted.SwapDeliveries) && i < len(list); i++ {

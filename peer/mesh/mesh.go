@@ -26,6 +26,7 @@ type Config struct {
 	History     bool // owed all that is retained, not only what is said from now on
 	Flood       bool // pass every message on to every neighbor, always
 	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
+	Saves       bool // the shell saves the log to a disk
 	// Sample decides on a trace that begins here, or (with a valid parent) goes on here. It must be a
 	// function of its arguments alone. Nil never samples.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
@@ -47,6 +48,8 @@ type Mesh struct {
 	received Received
 
 	noteLinks []*noteLink
+	keeper    keeper
+	sealer    wire.Sealer // of Self
 }
 
 // Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
@@ -86,6 +89,8 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
 	}, rng)
 	m.Log().Join(m.Self())
+	m.keeper = newKeeper(m.Self(), now)
+	m.sealer = wire.NewSealer(m.Self())
 	m.announce = newAnnouncer(now, rng, cfg.Sample)
 	m.pump(now)
 	return m
@@ -216,7 +221,10 @@ func (m *Mesh) Next() uint64      { return m.tree.Next() }
 func (m *Mesh) Forged() bool { return m.tree.Forged() }
 
 // Renew begins a new epoch of this peer's messages.
-func (m *Mesh) Renew(now time.Time, epoch uint64) { m.tree.Renew(now, wire.NewOrigin(m.cfg.ID, epoch)) }
+func (m *Mesh) Renew(now time.Time, epoch uint64) {
+	m.tree.Renew(now, wire.NewOrigin(m.cfg.ID, epoch))
+	m.sealer = wire.NewSealer(m.Self())
+}
 
 // Log is what readers on this machine read.
 func (m *Mesh) Log() *journal.Log { return m.tree.Log() }
@@ -226,6 +234,7 @@ const LeaveFor = 2 * time.Second
 
 // Leaving has the peer hand on all that it has. Leave should come as soon as HandedOn, and after LeaveFor in any case.
 func (m *Mesh) Leaving(now time.Time) {
+	m.keeper.leaving = true
 	m.overlay.Leaving()
 	m.tree.Leaving(now)
 }
@@ -284,6 +293,7 @@ func (m *Mesh) wake(now time.Time) {
 // Deadline is when Advance must be called next; the zero time means never.
 func (m *Mesh) Deadline() time.Time {
 	broadcast := earliest(m.tree.Deadline(), m.Log().Deadline())
+	broadcast = earliest(broadcast, m.keeper.deadline)
 	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
 }
 
@@ -291,6 +301,7 @@ func (m *Mesh) Deadline() time.Time {
 func (m *Mesh) Effects() *Effects {
 	m.out.Broadcast = m.tree.Effects()
 	m.shareNews()
+	m.keepValues()
 	return &m.out
 }
 

@@ -20,6 +20,8 @@ type noteLink struct {
 	// opening is what it noted before it was ready. A neighbor vouches for the mesh's memory only together with its marks.
 	// Otherwise a link that breaks between the two would leave a promise without the messages.
 	opening []receivedNote
+
+	keeperLink
 }
 
 type receivedNote struct {
@@ -32,8 +34,9 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 	if m.cfg.SendOnly {
 		return
 	}
-	m.noteLinks = append(m.noteLinks, &noteLink{conn: e.Conn, started: now.Add(-min(e.Link.Uptime, wire.MaxTime))})
-	m.sendNotes(e.Conn, m.Log().Notes())
+	l := &noteLink{conn: e.Conn, started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
+	m.noteLinks = append(m.noteLinks, l)
+	m.sendNotes(e.Conn, append(m.Log().Notes(), m.valueNotes(l)...))
 }
 
 // notesDown ends the exchange. What the neighbor has announced may never come now.
@@ -56,6 +59,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	l := m.noteLinks[i]
 	l.upgraded = l.upgraded || isNote
 	switch {
+	case isNote && l.takeValueNote(note, at):
 	case isNote && l.ready:
 		m.Log().Learn(note, at)
 	case isNote && len(l.opening) < journal.MaxNotes:

@@ -3,6 +3,7 @@ package mesh
 import (
 	"time"
 
+	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
 	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
@@ -16,6 +17,7 @@ type Status struct {
 	Known   []wire.Candidate
 	Overlay overlay.Stats
 	Tree    plumtree.Stats
+	Values  journal.ValueStats
 	Ready   bool // it has a link, or has been alone long enough to be the first
 	Seeking bool
 	IsRoot  bool
@@ -41,7 +43,7 @@ func (m *Mesh) Eager(conn wire.Conn) bool { return m.tree.Eager(conn) }
 func (m *Mesh) Status(now time.Time) Status {
 	s := Status{
 		Started: m.started, Self: m.overlay.Announcement(), Known: m.overlay.Known(),
-		Overlay: m.overlay.Stats(), Tree: m.tree.Stats(),
+		Overlay: m.overlay.Stats(), Tree: m.tree.Stats(), Values: m.Log().ValueStats(),
 		Seeking: m.overlay.Seeking(), IsRoot: m.overlay.IsRoot(),
 	}
 	for _, l := range m.overlay.Links() {

@@ -85,6 +85,7 @@ func (n *Node) endTurn() {
 	}
 	n.publishQueued()
 	n.perform()
+	n.tendValues()
 	n.endFlushes()
 	n.noteEvicted()
 	n.timer.Reset(n.untilDeadline())

@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
@@ -64,6 +65,8 @@ type Node struct {
 	open      int // connections whose reader has not ended, those included that were hung up
 	dirty     []*conn
 	subs      []*Subscription
+	router    journal.Router // for those with filters
+	values    values
 	flushes   []*flushWaiter
 	unread    uint64 // messages that readers missed
 	gaps      uint64 // that readers were told of
@@ -160,8 +163,9 @@ func Start(cfg Config) (*Node, error) {
 		mc.Admit = limiter.Admit
 	}
 	n.mesh = mesh.New(mc, now, rng)
-	n.outgoing.origin, n.outgoing.next = n.mesh.Self(), n.mesh.Next()
-	n.watch = watch{tell: cfg.Watch, reader: n.mesh.Log().Tail(true)}
+	n.outgoing.number(n.mesh.Self(), n.mesh.Next())
+	n.values.known = make(chan struct{})
+	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.mesh.Log())}
 	n.company.found = make(chan struct{})
 	n.alone(now)
 	n.selfTest.begin(now, n.udp != nil)

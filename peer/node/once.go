@@ -41,6 +41,11 @@ func newOnce() once {
 // message under the same key, it publishes nothing, and returns that message's receipt, or ErrKeyUsed if its text was another
 // one. It remembers the last 4096 keys. Other nodes do not know them.
 func (n *Node) PublishOnce(ctx context.Context, key string, text []byte) (Receipt, error) {
+	return n.sendOnce(ctx, &Post{Key: key, Text: text})
+}
+
+func (n *Node) sendOnce(ctx context.Context, p *Post) (Receipt, error) {
+	key := p.Key
 	if len(key) > MaxKey {
 		return Receipt{}, fmt.Errorf("the key has %d bytes, the limit is %d", len(key), MaxKey)
 	}
@@ -51,13 +56,13 @@ func (n *Node) PublishOnce(ctx context.Context, key string, text []byte) (Receip
 	case <-ctx.Done():
 		return Receipt{}, context.Cause(ctx)
 	}
-	hash := maphash.Bytes(o.seed, text)
+	hash := maphash.Bytes(o.seed, p.identity())
 	if before, ok := o.published[key]; ok && before.text == hash {
 		return before.receipt, nil
 	} else if ok {
 		return Receipt{}, ErrKeyUsed
 	}
-	r, err := n.Publish(ctx, text)
+	r, err := n.post(ctx, p)
 	if err != nil {
 		return r, err
 	}

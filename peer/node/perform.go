@@ -47,9 +47,7 @@ func (n *Node) perform() {
 		n.mesh.Done()
 		again = n.flush() || again
 	}
-	for _, s := range n.subs {
-		n.fill(s)
-	}
+	n.fillAll()
 }
 
 func (n *Node) performOverlay(e *overlay.Effect) {

@@ -50,7 +50,16 @@ const (
 type publication struct {
 	from, to int // its text, in the texts of its batch
 	parent   wire.Context
+	kind     publicationKind
 }
+
+type publicationKind uint8
+
+const (
+	plainMessage  publicationKind = iota
+	headedMessage                 // its head is sealed on the loop, where its ID is final
+	copyOfValue                   // likewise
+)
 
 // outgoing is where messages wait for the loop, which takes all at once. They are numbered as they come, so that
 // nobody waits for the loop to learn a number.
@@ -61,6 +70,7 @@ type outgoing struct {
 	bytes   int    // in the log
 	most    int    // of them
 	origin  wire.Origin
+	sealer  wire.Sealer   // of origin
 	next    uint64        // the number of the next message
 	room    chan struct{} // closed when there is room again; nil while there is
 	closed  bool
@@ -78,18 +88,40 @@ func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 	if len(text) > wire.MaxBody {
 		return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)
 	}
-	var parent wire.Context
-	if c := trace.SpanContextFromContext(ctx); c.IsValid() {
-		parent = wire.Context{Trace: wire.TraceID(c.TraceID()), Span: wire.SpanID(c.SpanID()), Sampled: c.IsSampled()}
-	}
+	return n.enqueue(ctx, nil, text)
+}
+
+// enqueue numbers a message and hands it to the loop. A plain one has no head.
+func (n *Node) enqueue(ctx context.Context, head *wire.Head, text []byte) (Receipt, error) {
+	parent := parentOf(ctx)
 	q := &n.outgoing
 	if err := q.lock(ctx); err != nil {
 		return Receipt{}, err
 	}
-	r := Receipt{q.origin, q.next, parent}
-	q.add(text, parent)
-	q.mu.Unlock()
-	return r, nil
+	defer q.mu.Unlock()
+	if head == nil && q.sealer.HeadLen(text, q.next) > 0 { // the caller has worked the seal out: an empty head keeps the text plain
+		head = &wire.Head{}
+		if room := wire.MaxBody - len(wire.AppendHead(nil, head)); len(text) > room {
+			return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d for one that begins with its own seal", ErrTooLong, len(text), room)
+		}
+	}
+	return q.add(head, text, parent), nil
+}
+
+// parentOf is the span in ctx, if there is one.
+func parentOf(ctx context.Context) wire.Context {
+	c := trace.SpanContextFromContext(ctx)
+	if !c.IsValid() {
+		return wire.Context{}
+	}
+	return wire.Context{Trace: wire.TraceID(c.TraceID()), Span: wire.SpanID(c.SpanID()), Sampled: c.IsSampled()}
+}
+
+// number sets the ID of the next message.
+func (q *outgoing) number(origin wire.Origin, next uint64) {
+	q.origin = origin
+	q.sealer = wire.NewSealer(origin)
+	q.next = next
 }
 
 // lock locks the queue once there is room.
@@ -113,14 +145,38 @@ func (q *outgoing) lock(ctx context.Context) error {
 	}
 }
 
-// add adds a message to the locked queue, and tells the loop of the first.
-func (q *outgoing) add(text []byte, parent wire.Context) {
-	q.next++
-	from := len(q.texts)
+// add adds a message to the locked queue.
+func (q *outgoing) add(head *wire.Head, text []byte, parent wire.Context) Receipt {
+	r := Receipt{q.origin, q.next, parent}
+	p := publication{from: len(q.texts), parent: parent}
+	if head != nil {
+		p.kind = headedMessage
+		q.texts = wire.AppendHead(q.texts, head)
+	}
 	q.texts = append(q.texts, text...)
-	q.waiting = append(q.waiting, publication{from, len(q.texts), parent})
-	q.bytes += len(text) + journal.EntryBytes
-	if len(q.waiting) >= outgoingMost || q.bytes >= q.most {
+	q.push(p)
+	return r
+}
+
+// addCopies adds copies of values. They may overfill the queue by half: a program that keeps it full must not starve them.
+func (q *outgoing) addCopies(appendCopy func([]byte) ([]byte, bool)) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for more := !q.closed; more && q.bytes < q.most+q.most/2; {
+		p := publication{from: len(q.texts), kind: copyOfValue}
+		if q.texts, more = appendCopy(q.texts); more {
+			q.push(p)
+		}
+	}
+}
+
+// push numbers the message at the end of texts, and tells the loop of the first.
+func (q *outgoing) push(p publication) {
+	q.next++
+	p.to = len(q.texts)
+	q.waiting = append(q.waiting, p)
+	q.bytes += p.to - p.from + journal.EntryBytes
+	if q.room == nil && (len(q.waiting) >= outgoingMost || q.bytes >= q.most) {
 		q.room = make(chan struct{})
 	}
 	if len(q.waiting) == 1 {
@@ -187,8 +243,7 @@ func (n *Node) publishTaken() bool {
 	// meanwhile would take the messages for history.
 	now := n.clock.now()
 	for i := range q.taken {
-		p := &q.taken[i]
-		err := n.mesh.Publish(now, q.takenTexts[p.from:p.to], p.parent)
+		err := n.publishOne(now, &q.taken[i])
 		if errors.Is(err, plumtree.ErrBusy) {
 			rest := copy(q.taken, q.taken[i:])
 			q.taken = q.taken[:rest]
@@ -200,6 +255,17 @@ func (n *Node) publishTaken() bool {
 	}
 	q.taken = q.taken[:0]
 	return true
+}
+
+func (n *Node) publishOne(now time.Time, p *publication) error {
+	body := n.outgoing.takenTexts[p.from:p.to]
+	switch p.kind {
+	case headedMessage:
+		return n.mesh.PublishHeaded(now, body, p.parent)
+	case copyOfValue:
+		return n.mesh.PublishCopy(now, body)
+	}
+	return n.mesh.Publish(now, body, p.parent)
 }
 
 // renew begins a new epoch, since somebody speaks in this peer's name, as c has shown. What waits is published in it too,
@@ -214,7 +280,7 @@ func (n *Node) renew(now time.Time, c *conn) {
 	q := &n.outgoing
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.origin, q.next = n.mesh.Self(), n.mesh.Next()+uint64(len(q.taken)+len(q.waiting))
+	q.number(n.mesh.Self(), n.mesh.Next()+uint64(len(q.taken)+len(q.waiting)))
 }
 
 // newEpoch returns one that nobody can guess: whoever could would speak in it first.

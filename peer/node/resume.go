@@ -56,6 +56,15 @@ func (n *Node) Resume(position string) (*Subscription, error) { return n.resume(
 func (n *Node) ResumeAll(position string) (*Subscription, error) { return n.resume(position, true) }
 
 func (n *Node) resume(text string, own bool) (*Subscription, error) {
+	start, err := n.startAt(text, own)
+	if err != nil {
+		return nil, err
+	}
+	return n.begin(start), nil
+}
+
+// startAt returns what sets the reader of a subscription that goes on from a position.
+func (n *Node) startAt(text string, own bool) (func(*Subscription, time.Time), error) {
 	p, err := journal.ParsePosition(text)
 	if err != nil {
 		return nil, err
@@ -63,12 +72,11 @@ func (n *Node) resume(text string, own bool) (*Subscription, error) {
 	if age := time.Since(p.Made); age > n.cfg.Retain {
 		n.log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
 	}
-	s := n.begin(func(s *Subscription, now time.Time) {
+	return func(s *Subscription, now time.Time) {
 		s.reader = n.mesh.Log().Resume(now, &p, own)
 		s.position = &p
 		if !own {
 			s.position.Pass(n.mesh.Self())
 		}
-	})
-	return s, nil
+	}, nil
 }

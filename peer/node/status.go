@@ -34,6 +34,7 @@ type Status struct {
 	Faults   FaultStatus    `json:"faults"`
 	Announce AnnounceStatus `json:"announcements"`
 	Warnings []Warning      `json:"warnings,omitempty"`
+	Values   ValueStatus    `json:"values"`
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
@@ -176,6 +177,7 @@ func StatusOf(m *mesh.Status, now time.Time) Status {
 		Messages: messageStatus(m),
 		Healed:   HealStatus{m.Overlay.Healed, m.Overlay.HealedLast.Milliseconds()},
 		Faults:   faultStatus(m),
+		Values:   m.Values,
 	}
 	for _, l := range m.Links {
 		s.Links = append(s.Links, LinkStatus{

@@ -84,7 +84,12 @@ func (n *Node) SubscribeAll() *Subscription {
 
 // SubscribeWith begins a subscription as the options say.
 func (n *Node) SubscribeWith(options SubscribeOptions) *Subscription {
-	return n.begin(func(s *Subscription, now time.Time) {
+	return n.begin(n.startFresh(options))
+}
+
+// startFresh returns what sets the reader of a subscription that has no position.
+func (n *Node) startFresh(options SubscribeOptions) func(*Subscription, time.Time) {
+	return func(s *Subscription, now time.Time) {
 		log := n.mesh.Log()
 		log.Advance(now)
 		if options.History {
@@ -95,7 +100,7 @@ func (n *Node) SubscribeWith(options SubscribeOptions) *Subscription {
 		if options.Gap {
 			s.reader.FlagGap()
 		}
-	})
+	}
 }
 
 // begin begins a subscription; set says where, on the loop.
@@ -104,6 +109,7 @@ func (n *Node) begin(set func(s *Subscription, now time.Time)) *Subscription {
 	err := n.call(context.Background(), func(now time.Time) {
 		set(s, now)
 		n.subs = append(n.subs, s)
+		n.router.Add(&s.reader)
 		n.fill(s)
 	})
 	if err != nil { // there is no loop any more
@@ -205,6 +211,7 @@ func (s *Subscription) waiting() uint64 {
 func (s *Subscription) Close() {
 	s.node.tell(func(time.Time) {
 		s.node.subs = slices.DeleteFunc(s.node.subs, func(x *Subscription) bool { return x == s })
+		s.node.router.Remove(&s.reader)
 	})
 	s.end(ErrClosed)
 }

@@ -48,6 +48,11 @@ const (
 	ForgetAnnounced
 	HistoryFromNow
 	AckBeforeSync
+	LastArrivalWins
+	VersionByClock
+	NeverCopy
+	ForgetDeletions
+	ShowLosers
 	count
 )
 
@@ -92,6 +97,11 @@ var infos = [...]Info{
 	{ForgetAnnounced, "forget-announced", "messages that were announced and died with their holders are not reported"},
 	{HistoryFromNow, "history-from-now", "a reader of history gets only what comes after it began"},
 	{AckBeforeSync, "acknowledge-before-sync", "a message is acknowledged when it is written, and not when it is synced"},
+	{LastArrivalWins, "last-arrival-wins", "of two values of a topic, a peer keeps the one that comes last"},
+	{VersionByClock, "version-by-clock", "a value's version is the time, so a peer whose clock is behind cannot replace one"},
+	{NeverCopy, "never-copy", "a value is lost with the last message that has it"},
+	{ForgetDeletions, "forget-deletions", "a deleted value comes back with a peer that was away"},
+	{ShowLosers, "show-losers", "a reader gets an old value after a newer one"},
 }
 
 // All lists the bugs.

@@ -60,6 +60,7 @@ type Event struct {
 	Asked, Got uint64 // of CaughtUp: messages
 
 	Delay time.Duration // of Processed: from the publication to the arrival at this peer
+	Topic string        // of Published and Processed; empty for a plain message
 }
 
 // How a message came, and why one was dropped: Event.Reason and the keys of Stats.Dropped.
@@ -94,7 +95,17 @@ func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) 
 		Parent: wire.Context{Trace: a.Context.Trace, Span: cmp.Or(a.Span, a.Context.Span), Sampled: true}, Link: a.Context,
 		Conn: a.link.conn, Origin: a.link.in.names[a.Number].name, From: a.Seq, Seq: a.Seq, Size: len(a.Body), Hops: a.Hops,
 		Outcome: outcome, Reason: reason, Links: links, Delay: a.at - a.published,
+		Topic: topicOf(a.link.in.names[a.Number].name, a.Seq, a.Body),
 	})
+}
+
+// topicOf is the topic of a message, for its spans.
+func topicOf(o wire.Origin, seq uint64, body []byte) string {
+	if len(body) == 0 || body[0] != '@' {
+		return ""
+	}
+	h, _ := wire.ParseHead(body[:wire.NewSealer(o).HeadLen(body, seq)]) // without a head it is zero
+	return h.Topic
 }
 
 // drop counts a message that is not delivered.

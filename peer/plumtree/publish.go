@@ -34,6 +34,15 @@ type epoch struct {
 // parent's trace if that is valid, or else the first of a trace that follows from its number. Publish refuses rather than
 // drops: with ErrTooLong, or with ErrBusy while some peer cannot take more and before a new epoch may begin.
 func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
+	return t.publish(now, body, parent, t.cfg.Sample != nil || parent.Valid())
+}
+
+// PublishUntraced is Publish for a message that is never traced.
+func (t *Tree) PublishUntraced(now time.Time, body []byte) error {
+	return t.publish(now, body, wire.Context{}, false)
+}
+
+func (t *Tree) publish(now time.Time, body []byte, parent wire.Context, mayTrace bool) error {
 	t.Advance(now)
 	if len(body) > wire.MaxBody {
 		return ErrTooLong
@@ -50,7 +59,7 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 		m.Seq--
 	}
 	var ctx wire.Context
-	if t.cfg.Sample != nil || parent.Valid() {
+	if mayTrace {
 		ctx = wire.MessageContext(o.ID, m.Seq, parent)
 		ctx.Sampled = t.cfg.Sample != nil && t.cfg.Sample(parent, ctx.Trace)
 		if ctx.Sampled && t.cfg.Admit != nil {
@@ -69,6 +78,7 @@ func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 		t.out.Events = append(t.out.Events, Event{
 			Kind: Published, Start: t.when(t.now), End: t.when(t.now), Context: ctx, Parent: parent,
 			Origin: o.ID, From: o.Upto, Seq: o.Upto, Size: len(body), Links: t.push.relays(o, o.Upto),
+			Topic: topicOf(o.ID, m.Seq, body),
 		})
 	}
 	return nil

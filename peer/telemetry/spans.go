@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"net/netip"
 	"time"
 
@@ -195,6 +196,7 @@ func (s *spans) processed(e *plumtree.Event) {
 }
 
 func (s *span) message(e *plumtree.Event) {
+	s.string(semconv.MessagingDestinationNameKey, cmp.Or(e.Topic, destination))
 	s.string(semconv.MessagingMessageIDKey, wire.MessageID(e.Origin, e.Seq))
 	s.int(semconv.MessagingMessageBodySizeKey, e.Size)
 	s.int(keyLinks, e.Links)

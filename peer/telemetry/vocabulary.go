@@ -19,7 +19,7 @@ const (
 	nameProcess  = "process " + destination
 )
 
-// destination is where messages go.
+// destination is where plain messages go. Span names and metrics have it for all messages, since topics are without number.
 const destination = "mesh"
 
 // What the conventions have no word for.
@@ -78,13 +78,11 @@ var (
 		semconv.MessagingSystemKey.String("hearsay"),
 		semconv.MessagingOperationName("publish"),
 		semconv.MessagingOperationTypeSend,
-		semconv.MessagingDestinationName(destination),
 	)
 	processing = encoded(
 		semconv.MessagingSystemKey.String("hearsay"),
 		semconv.MessagingOperationName("process"),
 		semconv.MessagingOperationTypeProcess,
-		semconv.MessagingDestinationName(destination),
 	)
 )
 

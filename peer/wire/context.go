@@ -145,5 +145,7 @@ func (t TraceID) String() string { return hex.EncodeToString(t[:]) }
 func (s SpanID) String() string { return hex.EncodeToString(s[:]) }
 
 func appendHex64(b []byte, n uint64) []byte {
-	return hex.AppendEncode(b, binary.BigEndian.AppendUint64(nil, n))
+	var raw [8]byte
+	binary.BigEndian.PutUint64(raw[:], n)
+	return hex.AppendEncode(b, raw[:])
 }

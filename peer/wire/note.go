@@ -33,6 +33,8 @@ const (
 	NoteGone   NoteKind = "gone"   // message Count of publisher Subject, published Age ago, is no longer to be had
 	NoteLacks  NoteKind = "lacks"  // that message exists, and has not come yet
 	NoteLate   NoteKind = "late"   // a message published Age ago reached a peer only Count milliseconds ago
+	NoteKeeps  NoteKind = "keeps"  // the sender keeps messages for Age, and Count bytes of them
+	NoteValues NoteKind = "values" // the digest of the sender's kept values is Subject
 )
 
 // noteOrigin is how the origin of a note begins.

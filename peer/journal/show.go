@@ -1,0 +1,282 @@
+package journal
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// This file decides what a reader is shown of the messages that it reads. Its cursor moves over the others, and so does its
+// position. Of a topic's values a reader gets only rising ones, and in the end the table's.
+
+// selection is what a reader wants, and what it has had of values.
+type selection struct {
+	filters []wire.Filter // nil selects all
+	raw     bool          // it gets every message of the log as it is, and nothing from the table
+	current bool          // it gets the values that the table has, too
+
+	seen     map[string]stamp // the last value that it got of each topic
+	revision uint64           // of the table: it has looked at the changes up to this one
+	opening  uint64           // it looks at those up to this one before it reads the log
+
+	skips   bool      // it has passed over a message
+	skipped []skipped // origins in which its position has yet to pass over messages
+	newest  time.Time // when the newest of those was published
+
+	routed []Place // of the messages in Router's last batch that match
+	router *Router // nil unless it is in one
+}
+
+type skipped struct {
+	origin    *Origin
+	seq       uint64
+	published time.Duration
+}
+
+// carrier is the message of the log that brought a value, where that is a copy.
+type carrier struct {
+	origin    wire.Origin
+	seq       uint64
+	published time.Time
+}
+
+// logged is the message by which a position moves behind m. Its seq is 0 if m is from the table.
+func (m *Message) logged() carrier {
+	switch {
+	case m.Current:
+		return carrier{}
+	case m.carrier != nil:
+		return *m.carrier
+	}
+	return carrier{m.Origin, m.Seq, m.Published}
+}
+
+// Raw has r get copies of values and values that have lost, too: every message that the peer has taken, and no other.
+func (r *Reader) Raw() { r.selection.raw = true }
+
+// Select has r get only messages whose topic matches a filter, or all if there is none. With current, it gets the values of
+// those topics first.
+func (g *Log) Select(r *Reader, filters []wire.Filter, current bool) {
+	s := &r.selection
+	s.filters = filters
+	s.current = current
+	if current {
+		s.revision = 0
+		s.opening = g.table.revision
+	}
+}
+
+func matches(filters []wire.Filter, topic string) bool {
+	return len(filters) == 0 || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
+}
+
+// headOf returns the head of a message. It is zero for a plain one.
+func (g *Log) headOf(c *Chunk, e *Entry) wire.Head {
+	head := c.Text(e)[:e.head]
+	if e.Flags&parsed == 0 {
+		return wire.Head{Topic: g.simpleTopic(head)}
+	}
+	h, _ := wire.ParseHead(head) // it was parsed when it came
+	return h
+}
+
+// simpleTopic returns the topic of a head that has nothing else. Topics repeat, so it keeps some, which spares an allocation.
+func (g *Log) simpleTopic(head []byte) string {
+	if len(head) == 0 {
+		return ""
+	}
+	topic := wire.SimpleTopic(head)
+	hash := uint(len(topic))
+	for _, c := range topic {
+		hash = hash*31 + uint(c)
+	}
+	if g.topics == nil {
+		g.topics = new([1024]string)
+	}
+	known := &g.topics[hash%uint(len(g.topics))]
+	if *known != string(topic) {
+		*known = string(topic)
+	}
+	return *known
+}
+
+// present appends a message that r reads to list, if r is shown it.
+func (g *Log) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) []Message {
+	if e.head == 0 && r.selection.filters != nil {
+		r.skip(o, e)
+		return list
+	}
+	list = append(list, Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Published: g.started.Add(e.Published), Text: c.Text(e)})
+	m := &list[len(list)-1]
+	if e.Flags&Traced != 0 {
+		m.Context = wire.MsgContext(c.Frame(e))
+	}
+	if e.head > 0 && !g.selects(r, m, c, e) {
+		*m = Message{}
+		r.skip(o, e)
+		return list[:len(list)-1]
+	}
+	r.show(m)
+	return list
+}
+
+// selects completes a message that has a head, and reports whether r is shown it.
+func (g *Log) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
+	h := g.headOf(c, e)
+	m.Text = m.Text[e.head:]
+	m.Topic = h.Topic
+	m.Headers = h.Headers
+	m.Kept = h.Version > 0
+	if r.selection.raw {
+		m.Copy = h.Of.Seq > 0
+		return true
+	}
+	return matches(r.selection.filters, h.Topic) && (!m.Kept || g.selectsValue(r, m, &h, e))
+}
+
+// selectsValue reports whether a kept message is news to r. A copy then appears as the message that it copies.
+func (g *Log) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry) bool {
+	s := stampOf(h, m.Origin, m.Seq)
+	last, seen := r.selection.seen[h.Topic]
+	if seen && !s.beats(last) && !planted.On(planted.ShowLosers) {
+		return false
+	}
+	v := g.table.byTopic[h.Topic]
+	wins := v != nil && v.stamp == s
+	if h.Of.Seq > 0 {
+		if !wins || !seen && (r.hasRead(v) || !g.isAt(e, v.wonAt)) {
+			return false
+		}
+		copied := m.logged()
+		*m = v.message(g.started)
+		m.carrier = &copied
+	} else if lost := v != nil && !wins; lost && !seen && (v.revision <= r.selection.revision || r.hasRead(v)) {
+		return false // the winner lies behind r
+	}
+	g.see(r, h.Topic, s)
+	return true
+}
+
+func (g *Log) isAt(e *Entry, p Place) bool {
+	_, there := g.At(p)
+	return there == e
+}
+
+// hasRead reports whether the message that set a value lies before the position from which r goes on.
+func (r *Reader) hasRead(v *value) bool {
+	return len(r.marks) > 0 && r.marks[Publisher(v.origin)] >= v.seq
+}
+
+// see notes the value that r has of a topic.
+func (g *Log) see(r *Reader, topic string, s stamp) {
+	if r.selection.seen == nil {
+		r.selection.seen = map[string]stamp{}
+	}
+	seen := r.selection.seen
+	if len(seen) > 2*len(g.table.byTopic)+MaxValues { // the table has dropped or forgotten most of them
+		maps.DeleteFunc(seen, func(topic string, _ stamp) bool { return g.table.byTopic[topic] == nil })
+	}
+	seen[topic] = s
+}
+
+// restate appends the values up to a revision that r needs and that the log has not shown it: they came before r began, or as
+// history, or r was too slow.
+func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Message {
+	s := &r.selection
+	if s.revision >= revision || s.raw {
+		return list
+	}
+	if !s.current && len(s.seen) == 0 {
+		s.revision = revision
+		return list
+	}
+	for _, v := range g.table.since(s.revision) {
+		if v.revision > revision {
+			break
+		}
+		if len(list) >= most {
+			return list
+		}
+		s.revision = v.revision
+		if !v.replaced && g.needs(r, v) {
+			list = append(list, v.message(g.started))
+			m := &list[len(list)-1]
+			m.Current = true
+			r.show(m)
+		}
+	}
+	s.revision = revision
+	return list
+}
+
+// needs reports whether r is shown a value of the table, and notes that it has it.
+func (g *Log) needs(r *Reader, v *value) bool {
+	s := &r.selection
+	last, seen := s.seen[v.topic]
+	if seen && !v.beats(last) || !seen && (!s.current || v.deleted() || !matches(s.filters, v.topic)) {
+		return false
+	}
+	g.see(r, v.topic, v.stamp)
+	return s.current || r.Own || !v.own
+}
+
+// skip notes that r has passed over a message. The next checkpoint moves its position.
+func (r *Reader) skip(o *Origin, e *Entry) {
+	r.selection.skips = true
+	if r.tracked {
+		r.skipTo(o, e.Seq, e.Published)
+	}
+}
+
+func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
+	s := &r.selection
+	m := r.upTo(o)
+	if m.skippedAt >= len(s.skipped) || s.skipped[m.skippedAt].origin != o {
+		m.skippedAt = len(s.skipped)
+		s.skipped = append(s.skipped, skipped{})
+	}
+	s.skipped[m.skippedAt] = skipped{o, seq, published}
+	r.changed = true
+}
+
+// skipAll has a position that was just made move to where r is, once its owner has looked at all that r has returned.
+func (g *Log) skipAll(r *Reader) {
+	for o := range g.all {
+		if m := r.upTo(o); r.selection.skips && m.seq > 0 && (r.Own || !o.Own) {
+			r.skipTo(o, m.seq, o.Published)
+		}
+	}
+}
+
+// passSkipped hands what r has passed over to its next checkpoint.
+func (r *Reader) passSkipped() {
+	s := &r.selection
+	for _, k := range s.skipped {
+		if len(r.passed) >= 2*maxReadMarks {
+			r.passed = lastOfEach(r.passed)
+		}
+		r.pass(k.origin.publisher, k.seq, k.published)
+		if published := r.started.Add(k.published); published.After(s.newest) {
+			s.newest = published
+		}
+	}
+	clear(s.skipped)
+	s.skipped = s.skipped[:0]
+}
+
+// lastOfEach returns a new list with the last mark of each publisher.
+func lastOfEach(marks []readMark) []readMark {
+	var last []readMark
+	listed := map[uint64]bool{}
+	for _, m := range slices.Backward(marks) {
+		if !listed[m.publisher] {
+			listed[m.publisher] = true
+			last = append(last, m)
+		}
+	}
+	slices.Reverse(last)
+	return last
+}

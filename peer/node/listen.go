@@ -1,0 +1,75 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/peer/journal"
+)
+
+// ListenOptions say what a subscription gets, and where it begins. The zero value is what other peers publish from now on.
+type ListenOptions struct {
+	// Topics are filters, with MQTT's + and #. The subscription gets messages that match one of them, and so no plain ones.
+	// Without filters it gets everything.
+	Topics []string
+	// Own includes what this node publishes.
+	Own bool
+	// History begins with all that the mesh still keeps.
+	History bool
+	// Current begins with the kept values that match, which have Message.Current set. Nothing is missed between them and the
+	// changes that follow.
+	Current bool
+	// Gap is for a reader that has lost its position. It is told of a gap, as if Resume had found one.
+	Gap bool
+	// Position is where an earlier subscription ended: see Resume. It takes the place of History.
+	Position string
+}
+
+// Listen begins a subscription. The error says what is wrong with the options. Message.Missed and Message.Gap may be about
+// any topic, since nobody knows the topic of a message that is gone.
+//
+// Of one topic's kept values, a subscription gets none after a newer one, and it ends on the one that all peers agree on.
+func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
+	filters, err := parseFilters(options.Topics)
+	if err != nil {
+		return nil, err
+	}
+	if options.Current && n.cfg.SendOnly {
+		return nil, errNoValues
+	}
+	start := n.startFresh(SubscribeOptions{Own: options.Own, History: options.History})
+	if options.Position != "" {
+		if start, err = n.startAt(options.Position, options.Own); err != nil {
+			return nil, err
+		}
+	}
+	if options.Current {
+		if err := n.awaitValues(context.Background()); err != nil && !errors.Is(err, ErrClosed) {
+			return nil, err
+		}
+	}
+	return n.begin(func(s *Subscription, now time.Time) {
+		start(s, now)
+		n.mesh.Log().Select(&s.reader, filters, options.Current)
+		if options.Gap {
+			s.reader.FlagGap()
+		}
+	}), nil
+}
+
+// fillAll gives each subscription what comes next.
+func (n *Node) fillAll() {
+	n.router.Route(n.mesh.Log())
+	for _, s := range n.subs {
+		n.fill(s)
+	}
+	n.router.Done()
+}
+
+// rawReader is a reader for Config.Watch, which sees every message that the node takes.
+func rawReader(log *journal.Log) journal.Reader {
+	r := log.Tail(true)
+	r.Raw()
+	return r
+}

@@ -1,0 +1,240 @@
+package wire
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// Head is a message's topic and headers. It travels at the start of the body, so a peer that knows no topics relays it unharmed:
+//
+//	@TOPIC {KEY=VALUE} ~SEAL PAYLOAD
+//
+// In topic, key and value, the bytes up to space, DEL, %, = and ~ are written %XX. Keys that begin with $ are the protocol's,
+// and unknown ones are ignored. A head without a topic marks a plain message whose own text has a valid seal.
+type Head struct {
+	Topic   string
+	Headers []Header
+	Version uint64 // $keep: the message sets its topic's value; 0 if it does not
+	Of      Source // $of, $by and $age: the message is a copy of a value; zero if it is not
+}
+
+// Header is one header of a message. Headers keep their order, and a key may repeat.
+type Header struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+// Source is the message that set a value.
+type Source struct {
+	Origin Origin
+	Seq    uint64
+	Name   string        // its publisher's
+	Age    time.Duration // how long before the copy it was published, in milliseconds
+}
+
+const (
+	// MaxHead is the most bytes that a topic and its headers take in a body. Every peer parses them for every message.
+	MaxHead = 4096
+	// MaxHeaders is the most headers of a message. Each becomes a variable of a command's environment.
+	MaxHeaders = 64
+	// KeptRoom is what a kept message leaves free of MaxBody, for its version and for the Source of a copy.
+	KeptRoom = 384
+	// MaxVersion is the highest version of a value.
+	MaxVersion = 1 << 62
+
+	maxWireHead = MaxHead + KeptRoom
+	// maxAge keeps sums of times from overflowing.
+	maxAge = 50 * 365 * 24 * time.Hour
+)
+
+// Check says why no message can have this topic and these headers. Otherwise it returns how many bytes they take.
+func (h *Head) Check() (size int, err error) {
+	if !isSimpleTopic(h.Topic) {
+		if err := CheckTopic(h.Topic); err != nil {
+			return 0, err
+		}
+	}
+	if len(h.Headers) > MaxHeaders {
+		return 0, topicError(fmt.Sprintf("the message has %d headers, the limit is %d", len(h.Headers), MaxHeaders))
+	}
+	size = len("@") + escapedLen(h.Topic) + len(unsealed)
+	for _, header := range h.Headers {
+		if err := header.check(); err != nil {
+			return 0, err
+		}
+		size += len(" =") + escapedLen(header.Key) + escapedLen(header.Value)
+	}
+	if size > MaxHead {
+		return 0, topicError(fmt.Sprintf("the topic and headers take %d bytes, the limit is %d: put long texts into the payload", size, MaxHead))
+	}
+	return size, nil
+}
+
+func (h Header) check() error {
+	switch {
+	case h.Key == "":
+		return topicError("a header has no key: give KEY=VALUE")
+	case h.Key[0] == '$':
+		return badTopic("header", h.Key, "begins with $, which is reserved: take another key")
+	case !utf8.ValidString(h.Key) || !utf8.ValidString(h.Value):
+		return badTopic("header", h.Key, "is not UTF-8: put binary data into the payload")
+	case strings.Contains(h.Key, "\x00") || strings.Contains(h.Value, "\x00"):
+		return badTopic("header", h.Key, "has a NUL character: put binary data into the payload")
+	}
+	return nil
+}
+
+// AppendHead appends a head that Check has accepted, or the zero Head. The payload follows, and [Sealer.Seal] completes it.
+func AppendHead(b []byte, h *Head) []byte {
+	b = appendEscaped(append(b, '@'), h.Topic)
+	for _, header := range h.Headers {
+		b = appendEscaped(append(b, ' '), header.Key)
+		b = appendEscaped(append(b, '='), header.Value)
+	}
+	if h.Version > 0 {
+		b = strconv.AppendUint(append(b, " $keep="...), h.Version, 10)
+	}
+	if h.Of.Seq > 0 {
+		b = append(append(b, " $of="...), MessageID(h.Of.Origin, h.Of.Seq)...)
+		b = appendEscaped(append(b, " $by="...), h.Of.Name)
+		b = strconv.AppendInt(append(b, " $age="...), min(max(h.Of.Age, 0), maxAge).Milliseconds(), 10)
+	}
+	return append(b, unsealed...)
+}
+
+// SimpleTopic returns the topic of a head that has nothing else, and whose topic stands there as it is. Otherwise it returns
+// nil, and the head is for ParseHead. It takes the bytes that [Sealer.HeadLen] has counted, and allocates nothing.
+func SimpleTopic(head []byte) []byte {
+	if topic := head[1 : len(head)-len(unsealed)]; isSimpleTopic(topic) {
+		return topic
+	}
+	return nil
+}
+
+// ParseHead takes apart the bytes that [Sealer.HeadLen] has counted. If they are malformed, the whole body is a plain message.
+func ParseHead(head []byte) (h Head, ok bool) {
+	if len(head) <= len(unsealed) || head[0] != '@' {
+		return Head{}, false
+	}
+	text := string(head[1 : len(head)-len(unsealed)]) // the one allocation, which topic and headers share
+	if text == "" {
+		return Head{}, true
+	}
+	topic, words, more := strings.Cut(text, " ")
+	h.Topic, ok = unescape(topic)
+	for ok && more {
+		var word string
+		word, words, more = strings.Cut(words, " ")
+		ok = h.take(word)
+	}
+	if !ok || !h.wellFormed() {
+		return Head{}, false
+	}
+	return h, true
+}
+
+// take takes one KEY=VALUE, and reports whether it is well-formed.
+func (h *Head) take(word string) bool {
+	rawKey, rawValue, found := strings.Cut(word, "=")
+	key, keyOK := unescape(rawKey)
+	value, valueOK := unescape(rawValue)
+	if !found || !keyOK || !valueOK {
+		return false
+	}
+	switch key {
+	case "$keep":
+		version, err := strconv.ParseUint(value, 10, 64)
+		h.Version = version
+		return err == nil && version > 0 && version <= MaxVersion
+	case "$of":
+		var err error
+		h.Of.Origin, h.Of.Seq, err = ParseMessageID(value)
+		return err == nil
+	case "$by":
+		h.Of.Name = value
+	case "$age":
+		ms, err := strconv.ParseUint(value, 10, 64)
+		h.Of.Age = time.Duration(min(ms, uint64(maxAge.Milliseconds()))) * time.Millisecond
+		return err == nil
+	default:
+		if !strings.HasPrefix(key, "$") {
+			h.Headers = append(h.Headers, Header{key, value})
+		}
+	}
+	return true
+}
+
+func (h *Head) wellFormed() bool {
+	if _, err := h.Check(); err != nil {
+		return false
+	}
+	return h.Of == Source{} || h.Version > 0 && h.Of.Seq > 0 && CheckName(h.Of.Name) == nil
+}
+
+// isSimpleTopic reports whether a text is a topic of ASCII characters, none of which is escaped.
+func isSimpleTopic[T string | []byte](topic T) bool {
+	for i := range len(topic) {
+		if !simple[topic[i]] {
+			return false
+		}
+	}
+	return len(topic) > 0 && len(topic) <= MaxTopic
+}
+
+var simple = func() (table [256]bool) {
+	for c := range byte(utf8.RuneSelf) {
+		table[c] = !mustEscape(c) && c != '+' && c != '#'
+	}
+	return table
+}()
+
+func mustEscape(c byte) bool { return c <= ' ' || c == 0x7f || c == '%' || c == '=' || c == '~' }
+
+func escapedLen(text string) int {
+	size := len(text)
+	for i := range len(text) {
+		if !simple[text[i]] && mustEscape(text[i]) {
+			size += 2
+		}
+	}
+	return size
+}
+
+func appendEscaped(b []byte, text string) []byte {
+	const digits = "0123456789ABCDEF"
+	from := 0
+	for i := range len(text) {
+		if c := text[i]; !simple[c] && mustEscape(c) {
+			b = append(append(b, text[from:i]...), '%', digits[c>>4], digits[c&15])
+			from = i + 1
+		}
+	}
+	return append(b, text[from:]...)
+}
+
+func unescape(text string) (string, bool) {
+	if !strings.Contains(text, "%") {
+		return text, true
+	}
+	var plain bytes.Buffer
+	for {
+		before, after, found := strings.Cut(text, "%")
+		plain.WriteString(before)
+		if !found {
+			return plain.String(), true
+		}
+		if len(after) < 2 {
+			return "", false
+		}
+		c, err := strconv.ParseUint(after[:2], 16, 8)
+		if err != nil {
+			return "", false
+		}
+		plain.WriteByte(byte(c))
+		text = after[2:]
+	}
+}

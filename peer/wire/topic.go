@@ -1,0 +1,100 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// MaxTopic is the longest topic or filter, in bytes. A topic is an attribute of spans and a key of every peer's table of values.
+const MaxTopic = 255
+
+// ErrBadTopic is what every error about a topic, a filter or a header wraps.
+var ErrBadTopic = errors.New("bad topic, filter or header")
+
+// topicError is an ErrBadTopic in its own words.
+type topicError string
+
+func (e topicError) Error() string { return string(e) }
+func (e topicError) Unwrap() error { return ErrBadTopic }
+
+func badTopic(what, text, why string) error {
+	return topicError(fmt.Sprintf("the %s %.64q %s", what, text, why))
+}
+
+// CheckTopic says why a message cannot have this topic. A topic is UTF-8 text without control characters and wildcards,
+// in levels that a slash divides (MQTT 5, section 4.7).
+func CheckTopic(topic string) error {
+	if err := checkLevels("topic", topic); err != nil {
+		return err
+	}
+	if strings.ContainsAny(topic, "+#") {
+		return badTopic("topic", topic, "has a wildcard: + and # are for filters alone")
+	}
+	return nil
+}
+
+// checkLevels checks what topics and filters have in common.
+func checkLevels(what, text string) error {
+	switch {
+	case text == "":
+		return topicError("the " + what + " is empty: give one such as prices/eu")
+	case len(text) > MaxTopic:
+		return badTopic(what, text, fmt.Sprintf("has %d bytes, the limit is %d", len(text), MaxTopic))
+	case !utf8.ValidString(text):
+		return badTopic(what, text, "is not UTF-8: convert it")
+	case strings.ContainsFunc(text, unicode.IsControl):
+		return badTopic(what, text, "has a control character: remove it")
+	}
+	return nil
+}
+
+// Filter selects topics as in MQTT. The level + matches any one level. The last level may be #, which matches its parent and
+// all beneath that. A wildcard at the start does not match a topic that begins with $. The zero Filter matches nothing.
+type Filter struct{ text string }
+
+// ParseFilter checks that text is a filter.
+func ParseFilter(text string) (Filter, error) {
+	if err := checkLevels("filter", text); err != nil {
+		return Filter{}, err
+	}
+	for level := range strings.SplitSeq(text, "/") {
+		if len(level) > 1 && strings.ContainsAny(level, "+#") {
+			return Filter{}, badTopic("filter", text, "has a wildcard within a level: it must stand alone, as in prices/+/milk or prices/#")
+		}
+	}
+	if strings.Contains(text, "#/") {
+		return Filter{}, badTopic("filter", text, "goes on after #, which must be the last level: + matches one level")
+	}
+	return Filter{text}, nil
+}
+
+// String is the filter's text.
+func (f Filter) String() string { return f.text }
+
+// Match reports whether the filter selects a topic. A plain message has the empty topic, which no filter selects.
+func (f Filter) Match(topic string) bool {
+	if topic == "" || f.text == "" {
+		return false
+	}
+	if topic[0] == '$' && f.text[0] != '$' {
+		return false
+	}
+	for filter := f.text; filter != "#"; {
+		want, filterRest, filterGoesOn := strings.Cut(filter, "/")
+		level, topicRest, topicGoesOn := strings.Cut(topic, "/")
+		switch {
+		case want != level && want != "+":
+			return false
+		case !topicGoesOn:
+			return !filterGoesOn || filterRest == "#"
+		case !filterGoesOn:
+			return false
+		}
+		filter = filterRest
+		topic = topicRest
+	}
+	return true
+}
