@@ -15,6 +15,9 @@ type absence struct {
 	published time.Duration // at the latest
 	since     time.Duration // when this peer began to wait for it
 	forgotten *Origin       // if it was here, and left with its origin
+
+	unlikely bool   // it is gone at a neighbor that keeps less than this peer
+	had      uint64 // the publisher's last message here, when the wait for an unlikely one began
 }
 
 // absences are the messages that a peer knows of and cannot give to its readers.
@@ -47,6 +50,8 @@ const (
 	shareAfter = time.Second
 	// maxAbsent is how long an announced message is waited for, unless it expires sooner.
 	maxAbsent = 10 * time.Minute
+	// unlikelyFor is how long one is waited for that is gone at a neighbor, while nothing of its publisher comes.
+	unlikelyFor = 30 * time.Second
 )
 
 func (a absence) fact(kind wire.NoteKind) fact {
@@ -169,6 +174,12 @@ func (g *Log) noteForgotten(o *Origin) {
 // reviewAbsences gives up the messages that have been waited for long enough. It reports whether to look again soon.
 func (g *Log) reviewAbsences() (again bool) {
 	all := &g.memory.absences
+	for i, a := range all.expected {
+		if a.unlikely && a.had != g.had(a.publisher) {
+			all.expected[i].had = g.had(a.publisher)
+			all.expected[i].since = g.memory.now
+		}
+	}
 	all.expected = slices.DeleteFunc(all.expected, func(a absence) bool {
 		if g.isOverdue(a) {
 			g.learnGone(a)
@@ -184,7 +195,8 @@ func (g *Log) reviewAbsences() (again bool) {
 }
 
 func (g *Log) isOverdue(a absence) bool {
-	return g.hasExpired(a.published) || g.memory.now-a.since > maxAbsent
+	waited := g.memory.now - a.since
+	return g.hasExpired(a.published) || waited > maxAbsent || a.unlikely && waited > unlikelyFor
 }
 
 // reviewClaim looks at what was announced of one origin. It reports whether to look again soon.

@@ -23,6 +23,8 @@ type readerState struct {
 	shift time.Duration // from its times to this peer's
 	reset bool          // its times mean nothing here
 
+	jumped time.Duration // how far the clock by which it was placed has jumped since
+
 	missed   uint64 // that no message has shown yet
 	gap      bool   // likewise
 	caughtUp bool   // the reader has read all that its peer knows of
@@ -38,6 +40,7 @@ func (r *Reader) Checkpoint() *Checkpoint {
 	if r.from != nil {
 		state.shift = r.from.shift
 		state.reset = r.from.reset
+		state.jumped = r.from.jump.by
 	}
 	if r.checkpoint == nil || r.checkpoint.readerState != state {
 		r.checkpoint = &Checkpoint{state, slices.Clip(r.passed), r.selection.newest}
@@ -151,7 +154,7 @@ func (g *Log) readMarks(r *Reader, before map[uint64]uint64) []readMark {
 		}
 		if o.Own && !r.Own {
 			marks = append(marks, readMark{o.publisher, All, forever})
-		} else if seq > 0 {
+		} else if seq > 0 && (r.upTo(o).marked || !g.isPast(o)) {
 			marks = append(marks, readMark{o.publisher, seq, g.started.Add(o.Published)})
 		}
 	}
@@ -222,6 +225,9 @@ func (p *Position) take(c *Checkpoint) {
 		p.resumed = false
 		p.move(c)
 	}
+	p.since = p.since.Add(p.jumped - c.jumped)
+	p.start = p.start.Add(p.jumped - c.jumped)
+	p.jumped = c.jumped
 	p.clock = c.clock
 	p.zero = c.zero
 	if c.newest.After(p.newest) {

@@ -20,6 +20,8 @@ type clock struct {
 type clocks struct {
 	oldest clock   // new positions refer to it
 	used   []clock // earlier positions may refer to these
+
+	dormant []clock // from a disk that has been off for longer than the retention; neighbors are not told of them
 }
 
 const (
@@ -40,6 +42,17 @@ func (cs *clocks) index(id uint64) int {
 
 // find returns the clock with an ID, and whether it is known.
 func (cs *clocks) find(id uint64) (clock, bool) {
+	if c, ok := cs.shared(id); ok {
+		return c, true
+	}
+	if i := slices.IndexFunc(cs.dormant, func(c clock) bool { return c.id == id }); i >= 0 {
+		return cs.dormant[i], true
+	}
+	return clock{}, false
+}
+
+// shared is find for the clocks that neighbors are told of.
+func (cs *clocks) shared(id uint64) (clock, bool) {
 	if id == cs.oldest.id {
 		return cs.oldest, id != 0
 	}

@@ -157,7 +157,7 @@ func (r *Reader) reportedOf(publisher uint64) reported {
 		return before
 	}
 	high := r.marks[reportKey(publisher)]
-	return reported{high: high, counted: high > 0}
+	return reported{high: high, counted: high > 0 && publisher != outage}
 }
 
 // uncounted is how many of a publisher's messages after low, up to high, are not in Missed yet.

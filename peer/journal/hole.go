@@ -2,6 +2,7 @@ package journal
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/peer/wire"
@@ -17,10 +18,14 @@ type Hole struct {
 
 // maxSplits is how often the holes of one origin may be split. Each split may cost a cursor one more pass through the log.
 // At the limit, which Log.Splintered counts, history brings only the last message of a hole.
-const maxSplits = 32
+// Where peers have disks the limit is maxSavedSplits, since each damaged record makes a hole.
+const (
+	maxSplits      = 32
+	maxSavedSplits = 4096
+)
 
 // MaySplit reports whether the origin may get one more hole.
-func (o *Origin) MaySplit() bool { return o.splits < maxSplits }
+func (o *Origin) MaySplit() bool { return o.splits < maxSplits || o.roomy && o.splits < maxSavedSplits }
 
 // AppendBeyond is Append for a message that does not follow the last one of its origin. Those in between become a hole, which
 // is awaited. The origin must have a message, and MaySplit.
@@ -35,7 +40,7 @@ func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 
 func (g *Log) countSplit(o *Origin) {
 	o.splits++
-	if o.splits == maxSplits {
+	if !o.MaySplit() {
 		g.Splintered++
 	}
 }
@@ -58,7 +63,11 @@ func (o *Origin) Hole(seq uint64) Hole {
 
 // below is the index of the highest hole with a message up to seq, or -1.
 func (o *Origin) below(seq uint64) int {
-	return slices.IndexFunc(o.holes, func(h Hole) bool { return h.Low < seq })
+	i := sort.Search(len(o.holes), func(i int) bool { return o.holes[i].Low < seq })
+	if i == len(o.holes) {
+		return -1
+	}
+	return i
 }
 
 // Had is the last message up to seq that lies in no hole, or 0.
@@ -115,7 +124,7 @@ func (g *Log) Wants(o *Origin, seq uint64) uint64 {
 		return 0
 	}
 	h := o.holes[i]
-	if _, next := g.At(h.next); next == nil || seq < h.High && o.splits == maxSplits {
+	if _, next := g.At(h.next); next == nil || seq < h.High && !o.MaySplit() {
 		return 0
 	}
 	return min(seq, h.High)

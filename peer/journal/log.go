@@ -46,6 +46,8 @@ type Log struct {
 	memory      memory
 	table       table
 	topics      *[1024]string // see simpleTopic
+	disk        disk
+	appends     tally // of all that was ever added at the end
 }
 
 // Chunk is a part of the log, with frames side by side.
@@ -56,6 +58,7 @@ type Chunk struct {
 	opened   time.Duration
 	newest   time.Duration // when the newest of its messages was published
 	appended int           // Log.appended when the chunk was begun
+	before   tally         // the messages that were added at its end of the log before it was begun
 }
 
 // Entry is one message in the log.
@@ -145,6 +148,7 @@ func New(started time.Time, limit int, retain time.Duration) Log {
 	return Log{
 		Limit: limit, span: retain / chunkShare, front: middle - 1, back: middle, started: started, retain: retain,
 		byPublisher: map[uint64]*Origin{}, memory: newMemory(),
+		disk: disk{end: Place{middle + 1, 0}, disklessAt: longAgo, lastSaved: longAgo},
 	}
 }
 
@@ -154,7 +158,12 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	if !g.takes(c, m, now) {
 		g.back++
 		c = g.open(g.back, c, m, now)
+		c.before = g.appends
 		g.chunks = append(g.chunks, c)
+	}
+	g.appends.all++
+	if e.Flags&Own != 0 {
+		g.appends.own++
 	}
 	g.noteArrival(e.Published, now)
 	e.Prev = o.Last
@@ -169,12 +178,14 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	if !g.takes(c, m, now) {
 		g.front--
 		c = g.open(g.front, c, m, now)
+		c.before.all = uint64(g.prepended)
 		g.chunks = slices.Insert(g.chunks, 0, c)
 	}
 	e.Flags, e.Seq = e.Flags|Old, m.Seq
 	c.entries = append(c.entries, e)
 	p, _ := c.bounds()
 	if o.Last == (Place{}) {
+		g.noteHistory(e.Published, now)
 		o.Last, o.Published = p, e.Published
 	} else {
 		g.fill(o, c.entry(p), p)
@@ -195,6 +206,7 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg) (weight int) {
 	c.newest = max(c.newest, e.Published)
 	o.add(e, p)
 	g.unseal(o, e, p, m)
+	o.jumps = g.memory.jumps
 	weight = int(e.size) + EntryBytes
 	g.Bytes += weight
 	g.Messages++

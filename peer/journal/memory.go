@@ -18,7 +18,9 @@ type memory struct {
 	covers time.Duration // since then, each message is either to be had or known to be absent
 	mixed  bool          // a peer without notes has taken part, so a position's clock may have been lost on the way
 	late   lateArrival
+	jumps  int // how often a clock has jumped
 
+	shared       int           // how many facts were shared
 	news         []fact        // for the neighbors
 	reviewAt     time.Duration // when to look for absent messages, and send the news
 	syncAt       time.Duration // when the neighbors are next told the oldest clock
@@ -47,7 +49,7 @@ const (
 	longAgo               = -century
 
 	// MaxNotes is the most that Notes returns.
-	MaxNotes = 3 + maxClocks + 2*maxAbsences
+	MaxNotes = 5 + maxClocks + 2*maxAbsences
 	// maxNews is how many notes are passed on at a time, and newsDelay how long they are gathered. So a neighbor that
 	// invents notes cannot flood the mesh. What does not fit is told on the next new link only.
 	maxNews   = MaxNotes
@@ -104,6 +106,7 @@ func (mem *memory) reviewIn(d time.Duration) { mem.reviewAt = min(mem.reviewAt, 
 
 // share has the neighbors told a fact.
 func (mem *memory) share(f fact) {
+	mem.shared++
 	if mem.joined && len(mem.news) < maxNews {
 		mem.news = append(mem.news, f)
 		mem.reviewIn(newsDelay)
@@ -117,6 +120,7 @@ func (g *Log) News() []wire.Note {
 		return nil
 	}
 	again := g.reviewAbsences()
+	doubting := g.reviewDoubt()
 	if mem.now >= mem.syncAt {
 		mem.syncAt = mem.now + syncEvery
 		mem.share(mem.clocks.oldest.fact(wire.NoteClock))
@@ -127,6 +131,9 @@ func (g *Log) News() []wire.Note {
 	if again {
 		mem.reviewIn(shareAfter)
 	}
+	if doubting {
+		mem.reviewIn(evidenceFor - mem.now)
+	}
 	if mem.absences.lacking {
 		mem.reviewIn(lackingEvery)
 	}
@@ -136,10 +143,8 @@ func (g *Log) News() []wire.Note {
 // Notes returns all that a new neighbor is told.
 func (g *Log) Notes() []wire.Note {
 	mem := &g.memory
-	facts := []fact{mem.clocks.oldest.fact(wire.NoteClock), mem.coverage()}
-	if mem.now-mem.late.arrived < 2*g.retain {
-		facts = append(facts, mem.late.fact())
-	}
+	facts := append(g.diskFacts(), mem.clocks.oldest.fact(wire.NoteClock), mem.coverage())
+	facts = append(facts, g.lateFacts()...)
 	for _, c := range mem.clocks.used {
 		facts = append(facts, c.fact(wire.NoteUsed))
 	}
@@ -174,8 +179,10 @@ func (g *Log) Learn(note wire.Note, arrived time.Time) {
 	then := now - time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds())))*time.Millisecond
 	switch note.Kind {
 	case wire.NoteClock:
+		g.noteJump(note.Kind, clock{id: note.Subject, zero: at})
 		mem.learnClock(clock{id: note.Subject, zero: at})
 	case wire.NoteUsed:
+		g.noteJump(note.Kind, clock{id: note.Subject, zero: at, used: then})
 		mem.keepClock(clock{id: note.Subject, zero: at, used: then})
 	case wire.NoteCovers:
 		mem.cover(at, note.Count > 0)
@@ -185,7 +192,24 @@ func (g *Log) Learn(note wire.Note, arrived time.Time) {
 		g.expect(absence{publisher: note.Subject, seq: note.Count, published: at})
 	case wire.NoteLate:
 		g.arrivedLate(at, then)
+	case wire.NoteDisk:
+		g.learnDisks()
+	case wire.NoteDiskless:
+		g.learnDiskless(at)
 	}
+}
+
+// LearnGoneThere is Learn for a note that a message is gone, from a neighbor that keeps less than this peer. Another one may have
+// the message, so readers are told only if it does not come soon.
+func (g *Log) LearnGoneThere(note wire.Note, arrived time.Time) {
+	a := absence{publisher: note.Subject, seq: note.Count, published: min(g.instant(arrived), g.memory.now) - note.Age}
+	if a.publisher == outage || g.hasExpired(a.published) {
+		g.learnGone(a)
+		return
+	}
+	a.unlikely = true
+	a.had = g.had(a.publisher)
+	g.expect(a)
 }
 
 // LearnUptime takes all that a neighbor without notes tells: when it started. It says nothing of what has expired.
@@ -215,6 +239,22 @@ func (g *Log) noteArrival(published, now time.Duration) {
 	if published >= 0 && now-published > lateAfter {
 		g.arrivedLate(published, now)
 	}
+}
+
+// noteHistory looks at the first message of an origin, which has come now as history. Where peers have disks it is a late
+// arrival, unless this peer has just started and did not run at its time.
+func (g *Log) noteHistory(published, now time.Duration) {
+	if g.disk.inMesh && (published < g.disk.lastSaved || now > unlikelyFor) && now-published > lateAfter {
+		g.arrivedLate(published, now)
+	}
+}
+
+// lateFacts are the late arrivals that may still matter to a position.
+func (g *Log) lateFacts() []fact {
+	if mem := &g.memory; mem.now-mem.late.arrived < 2*g.retain {
+		return []fact{mem.late.fact()}
+	}
+	return nil
 }
 
 // arrivedLate adds to the late arrivals. Those that are more than a retention window apart do not add up.

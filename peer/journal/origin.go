@@ -30,6 +30,7 @@ type Origin struct {
 
 	holes      []Hole // the highest first
 	splits     int    // how often one was split
+	roomy      bool   // some peer has a disk, so they may be split more often
 	lostBefore uint64 // Lost, when the run began
 	serial     uint32 // tells its messages from those of a forgotten origin in the same slot
 	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
@@ -39,6 +40,9 @@ type Origin struct {
 	carries   bool   // it has brought a kept value
 	claim     claim  // the highest message that a neighbor has named
 	givenUp   uint64 // readers were told that the messages up to this one do not come
+
+	restored bool // its first messages came from the disk
+	jumps    int  // the memory's, when its last message came
 }
 
 // add notes a message that has been put into the log.
@@ -86,6 +90,7 @@ const maxForgotten = 1 << 16
 func (g *Log) Meet(o *Origin) {
 	g.met++
 	o.serial = g.met
+	o.roomy = g.disk.inMesh
 	o.publisher = Publisher(o.ID)
 	o.sealer = wire.NewSealer(o.ID)
 	g.byPublisher[o.publisher] = o

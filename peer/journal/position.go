@@ -37,6 +37,8 @@ type Position struct {
 	resumedAt time.Time   // by the clock of the later peer
 	caughtUp  bool        // the next Stamp moves complete
 	taken     *Checkpoint // the last one
+
+	jumped time.Duration // by how much since and start have followed the jumps of the clock
 }
 
 // readMark is how far a reader has read one publisher, and when that was published, or later.

@@ -106,11 +106,15 @@ func (g *Log) Tail(own bool) Reader {
 	r.losses = g.memory.absences.total()
 	for o := range g.all {
 		if m := r.upTo(o); o.Upto > 0 {
-			m.seq, m.marked = o.Upto, true
+			m.seq, m.marked = o.Upto, !g.isPast(o)
 		}
 	}
 	return r
 }
+
+// isPast reports whether an origin was restored, and has not published since this peer started. What it published while this
+// peer was off is history, and not the next message for a new reader.
+func (g *Log) isPast(o *Origin) bool { return o.restored && o.Published < g.Since }
 
 // History returns a Reader of all that is kept, here or by other peers, and then of what is delivered. It is told of missing
 // messages unless they have expired.
@@ -298,7 +302,7 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 
 // owed reports whether r is owed a message that it has not read, and that was published at the given time.
 func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
-	return m.marked || published >= r.Since
+	return m.marked || published >= r.sinceFor(m.origin)
 }
 
 // reach is how far r may read o. Beyond that lies history that r is owed, and that may still come.

@@ -31,7 +31,8 @@ type resumption struct {
 	placed    bool          // the reader's times are set, and it reads
 	byClock   bool          // they are set by the position's clock, and so for good
 	shift     time.Duration // from the position's times to this peer's
-	reset     bool          // they could not be placed, so the reader gets all that is kept and has no mark
+	jump      jump
+	reset     bool // they could not be placed, so the reader gets all that is kept and has no mark
 
 	// Of a crowded position: the reader may or may not have read what was published from doubt to Reader.Since.
 	doubt   time.Duration
@@ -44,6 +45,7 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 	p.kept = g.retain
 	p.resumed = true
 	p.resumedAt = now
+	p.jumped = 0
 	r := Reader{Own: own, Missed: p.missed, marks: make(map[uint64]uint64, len(p.marks)), started: g.started, tracked: true, strict: true, goneAt: longAgo}
 	r.from = &resumption{
 		made: p.Made, since: p.since, start: p.start, complete: p.complete, clock: p.clock, zero: p.zero, crowded: p.crowded,
@@ -69,6 +71,9 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 func (g *Log) prepare(r *Reader) bool {
 	if r.from != nil && !r.from.byClock && !g.place(r) {
 		return false
+	}
+	if r.from != nil && r.from.byClock {
+		g.followJumps(r)
 	}
 	g.reportLosses(r)
 	if r.from != nil && g.memory.late.arrived+lateAfter >= r.from.doubt && g.memory.late.published < r.Since {
@@ -146,6 +151,7 @@ func (g *Log) placeByClock(r *Reader, c clock) {
 	guess := r.Since
 	g.setTimes(r, g.started.Add(c.zero).Sub(from.zero), timeError)
 	from.byClock = true
+	from.jump = jump{zero: c.zero, seen: g.memory.jumps}
 	if !from.placed {
 		from.placed = true
 		g.reportPast(r)

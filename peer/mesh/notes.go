@@ -17,6 +17,8 @@ type noteLink struct {
 	ready    bool      // it has said what it has
 	stale    bool      // it missed news while it was not ready
 
+	savesFor time.Duration // how long its disk keeps messages; 0 if it has none
+
 	// opening is what it noted before it was ready. A neighbor vouches for the mesh's memory only together with its marks.
 	// Otherwise a link that breaks between the two would leave a promise without the messages.
 	opening []receivedNote
@@ -61,7 +63,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	switch {
 	case isNote && l.takeValueNote(note, at):
 	case isNote && l.ready:
-		m.Log().Learn(note, at)
+		m.learn(l, note, at)
 	case isNote && len(l.opening) < journal.MaxNotes:
 		l.opening = append(l.opening, receivedNote{note, at})
 	case endsMarks && !l.ready:
@@ -74,7 +76,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 func (m *Mesh) notesReady(l *noteLink) {
 	l.ready = true
 	for _, note := range l.opening {
-		m.Log().Learn(note.Note, note.at)
+		m.learn(l, note.Note, note.at)
 	}
 	l.opening = nil
 	if !l.upgraded {
@@ -87,6 +89,7 @@ func (m *Mesh) notesReady(l *noteLink) {
 
 // shareNews tells the neighbors what the log has learned.
 func (m *Mesh) shareNews() {
+	m.meetNeighbors()
 	news := m.Log().News()
 	if len(news) == 0 {
 		return

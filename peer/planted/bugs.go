@@ -53,6 +53,8 @@ const (
 	NeverCopy
 	ForgetDeletions
 	ShowLosers
+	ReuseEpoch
+	IgnoreJumps
 	count
 )
 
@@ -102,6 +104,8 @@ var infos = [...]Info{
 	{NeverCopy, "never-copy", "a value is lost with the last message that has it"},
 	{ForgetDeletions, "forget-deletions", "a deleted value comes back with a peer that was away"},
 	{ShowLosers, "show-losers", "a reader gets an old value after a newer one"},
+	{ReuseEpoch, "reuse-epoch", "a peer with a disk goes on with the numbers of its last run"},
+	{IgnoreJumps, "ignore-jumps", "a reader passes over messages that look older since a wall clock jumped in a power cut"},
 }
 
 // All lists the bugs.

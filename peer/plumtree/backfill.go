@@ -41,6 +41,7 @@ type backfill struct {
 	last     *link   // the link that was asked last
 	cameAt   instant // when a message last came that opened or narrowed a hole at the start of an origin
 	due      instant // when to ask the next link, or to look at what is awaited
+	linkedAt instant // when a neighbor last told its marks on a new link
 }
 
 // backfillLink is what backfill knows of one link.
@@ -202,7 +203,7 @@ func (b *backfill) reviewHoles() (done bool) {
 // hopeless reports whether readers should go on without the messages of a hole.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 	switch {
-	case b.outwaited(o.backfill.progressAt):
+	case b.outwaited(o.backfill.progressAt), b.unclaimedTooLong(o, h):
 		return true
 	case b.log.Wants(&o.Origin, h.High) == 0:
 		return true

@@ -44,6 +44,7 @@ type origin struct {
 // table is the state of the table of origins, beside shared.origins.
 type table struct {
 	byName  map[wire.Origin]*origin
+	room    int     // for how many origins
 	seated  int     // origins that have a seat
 	sweepAt instant // when to look for what has expired
 }
@@ -67,7 +68,7 @@ func (t *Tree) originOf(l *link, number int) *origin {
 
 // meet makes an entry for an origin that we do not know.
 func (t *Tree) meet(name wire.Origin, publisher string) *origin {
-	if len(t.origins) >= maxOrigins {
+	if len(t.origins) >= t.room {
 		t.makeRoom()
 	}
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, movedAt: t.now}

@@ -123,6 +123,7 @@ func (t *Tree) onReady(l *link) {
 	if l == t.push.parent {
 		t.repair.follow(l)
 	}
+	t.backfill.linkedAt = t.now
 	t.backfill.askIn(0)
 }
 
@@ -138,7 +139,8 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 		v.skip = m.Seq
 		v.skipAt = published
 	} else {
-		said := lack{upto: m.Seq, published: published, gone: verb == wire.VerbGap, goneSince: t.now}
+		gone := verb == wire.VerbGap && !t.expiredOnlyAt(l, published)
+		said := lack{upto: m.Seq, published: published, gone: gone, goneSince: t.now}
 		t.backfill.onLack(l, o, said)
 		t.repair.onLack(l, o, said)
 	}

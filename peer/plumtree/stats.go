@@ -50,8 +50,8 @@ func (t *Tree) History() uint64 { return t.stats.History }
 
 // Check looks at what must hold between any two calls. It is for simulators and tests; an error is a bug of ours.
 func (t *Tree) Check() error {
-	if len(t.origins) > maxOrigins {
-		return fmt.Errorf("%d origins, and there may be %d", len(t.origins), maxOrigins)
+	if len(t.origins) > t.room {
+		return fmt.Errorf("%d origins, and there may be %d", len(t.origins), t.room)
 	}
 	for _, o := range t.repair.behind {
 		if !o.repair.waiting || o.repair.due == never {

@@ -54,13 +54,13 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 			log:   journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain),
 			stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
 		},
-		table: table{byName: map[wire.Origin]*origin{}},
+		table: table{byName: map[wire.Origin]*origin{}, room: maxOrigins},
 		epoch: epoch{beginsAt: -renewEvery},
 	}
 	s := &t.shared
 	t.push = push{shared: s}
 	t.repair = repair{shared: s, push: &t.push, announce: announcer{shared: s, push: &t.push, due: never, delay: ihaveDelayMin}}
-	t.backfill = backfill{shared: s, repair: &t.repair, due: never}
+	t.backfill = backfill{shared: s, repair: &t.repair, due: never, linkedAt: unknown}
 	t.flow = flow{shared: s, push: &t.push}
 	t.handoff = handoff{shared: s, push: &t.push}
 	t.self = t.meet(cfg.Self, cfg.Name)

@@ -1,0 +1,133 @@
+package journal
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// Restored tells what became of the records of a disk. Duplicates do not count.
+type Restored struct {
+	Messages   int // that are in the log
+	Publishers int // whose messages entered it
+	Holes      int // between two messages of a publisher
+	Expired    int // messages older than the retention
+	Evicted    int // messages for which the log had no room
+	Forgotten  int // messages of the oldest publishers, for which the table of origins had no room
+}
+
+// Table is the caller's table of origins, as Restore needs it.
+type Table struct {
+	Room  int                                         // for how many more origins
+	Meet  func(id wire.Origin, name string) *Origin   // makes an entry, and passes it to Log.Meet
+	Clock func(published time.Duration) time.Duration // the TIME of a frame
+}
+
+// restoredHops is the hops of a restored message, which records do not keep.
+const restoredHops = 1
+
+// Restore fills a new log from a disk, before it has readers or neighbors, and uses s up. From now on the log belongs to a
+// peer that saves.
+//
+// The messages are appended in the order in which they were published, so chunks expire as they would have. Numbers that are
+// missing become holes.
+func (g *Log) Restore(s *Saved, table Table) Restored {
+	var did Restored
+	newest := longAgo
+	for _, run := range s.runs {
+		run.order(g.started)
+		newest = max(newest, run.last().published)
+	}
+	g.recall(s, newest)
+	runs := g.dropExpired(s.runs, &did)
+	runs = g.dropCrowd(runs, table.Room, &did)
+	total := 0
+	for _, run := range runs {
+		run.origin = table.Meet(run.id, run.name)
+		run.origin.restored = true
+		total += len(run.messages)
+	}
+	for h := newByNextMessage(runs); len(h) > 0; {
+		run, m := h.take()
+		g.restore(run.origin, m, table.Clock(m.published))
+	}
+	for _, run := range runs {
+		did.Holes += g.arrangeHoles(run.origin)
+	}
+	did.Messages = g.Messages
+	did.Publishers = len(runs)
+	did.Evicted = total - g.Messages
+	g.disk.end = g.End()
+	g.disk.restored = g.appends.all
+	*s = Saved{}
+	return did
+}
+
+// leaveOut takes the saved messages of an origin that do not enter the log.
+func (g *Log) leaveOut(run *savedRun, messages []runMessage) {
+	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
+	// neighbors still have them.
+	if len(messages) == len(run.messages) {
+		g.learnGone(absence{publisher: Publisher(run.id), seq: run.last().seq, published: run.last().published})
+	}
+}
+
+// dropExpired returns the runs that have messages left.
+func (g *Log) dropExpired(runs []*savedRun, did *Restored) []*savedRun {
+	return slices.DeleteFunc(runs, func(run *savedRun) bool {
+		n := sort.Search(len(run.messages), func(i int) bool { return !g.hasExpired(run.messages[i].published) })
+		g.leaveOut(run, run.messages[:n])
+		did.Expired += n
+		run.messages = run.messages[n:]
+		return len(run.messages) == 0
+	})
+}
+
+// dropCrowd returns as many runs as there is room for: those that published last. The others are forgotten origins.
+func (g *Log) dropCrowd(runs []*savedRun, room int, did *Restored) []*savedRun {
+	slices.SortFunc(runs, func(a, b *savedRun) int {
+		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
+	})
+	extra := max(len(runs)-room, 0)
+	for _, run := range runs[:extra] {
+		g.leaveOut(run, run.messages)
+		did.Forgotten += len(run.messages)
+		o := &Origin{ID: run.id}
+		g.Meet(o)
+		o.Upto = run.last().seq
+		o.Published = run.last().published
+		g.Forget(o)
+	}
+	return runs[extra:]
+}
+
+// restore appends a saved message. Until arrangeHoles, the holes of its origin lie the lowest first.
+func (g *Log) restore(o *Origin, m *runMessage, at time.Duration) {
+	msg := wire.Msg{Time: at, Hops: restoredHops + 1, Number: o.Slot, Seq: m.seq, Body: m.body}
+	if m.context != nil {
+		msg.Context = *m.context
+	}
+	low := o.Upto
+	g.Append(o, Entry{Published: m.published, Before: m.before, Hops: restoredHops}, &msg, m.published)
+	if low > 0 && m.seq > low+1 {
+		o.holes = append(o.holes, Hole{low, m.seq - 1, m.before, true, o.Last})
+		o.Changes++
+	}
+}
+
+// arrangeHoles drops the holes of a restored origin that have expired or have no room, as they would be gone from a log that
+// had never stopped. It returns how many holes are left between messages. These do not count as splits: records bound them.
+func (g *Log) arrangeHoles(o *Origin) int {
+	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool {
+		_, next := g.At(h.next)
+		return next == nil || g.hasExpired(h.At)
+	})
+	slices.Reverse(o.holes)
+	if o.Hole(1).High > 0 {
+		return len(o.holes) - 1
+	}
+	return len(o.holes)
+}

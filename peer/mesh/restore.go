@@ -1,0 +1,40 @@
+package mesh
+
+import (
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// Restore gives the peer what its disk has saved, and uses s up. A peer with a disk calls it once, even if the disk is empty:
+// right after New, before it has links or readers. From then on it saves what [journal.Log.NextUnsaved] yields.
+func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
+	m.ran = now
+	m.Log().Advance(now)
+	return m.tree.Restore(now, s)
+}
+
+// learn takes a note of a neighbor. That a message is gone there says little if this peer would keep it longer.
+func (m *Mesh) learn(l *noteLink, note wire.Note, at time.Time) {
+	if note.Kind == wire.NoteDisk {
+		l.savesFor = time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
+	}
+	if note.Kind == wire.NoteGone && m.Log().Saves() && l.savesFor < m.cfg.Retain.Truncate(time.Millisecond) {
+		m.Log().LearnGoneThere(note, at)
+		return
+	}
+	m.Log().Learn(note, at)
+}
+
+// meetNeighbors tells the log of a peer with a disk who takes part.
+func (m *Mesh) meetNeighbors() {
+	if !m.Log().Saves() {
+		return
+	}
+	for _, l := range m.noteLinks {
+		if l.ready {
+			m.Log().Met(l.savesFor > 0)
+		}
+	}
+}

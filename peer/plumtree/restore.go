@@ -1,0 +1,81 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// A peer with a disk begins with what it has saved. That is history to it: readers get it only if they resume, or ask for
+// history. It keeps messages for days, so it differs from other peers in this:
+//
+//   - Its table has room for 10,000 origins.
+//   - A neighbor with a shorter retention cannot know that a message is gone. Its GAP for what only it takes for expired counts as
+//     FLOOR. So the messages become a hole, which a later neighbor can fill.
+//   - After a power cut all peers may await the same hole. One that no neighbor has is given up after 30 seconds without news.
+//   - It takes 5 seconds if the peer had no neighbor before it stopped, or if the hole is the beginning of an origin and the log is
+//     more than half full: then the beginning was evicted.
+
+const (
+	// maxSavedOrigins is the size of the table at a peer with a disk: as many as frames can number.
+	maxSavedOrigins = wire.MaxNumber + 1
+	// unclaimedPatience is how long a peer with a disk awaits a hole that no neighbor has: an honest guess at how far apart
+	// machines boot. briefPatience is how long if the hole is unlikely to be filled: enough to find the peers that run.
+	unclaimedPatience = 30 * time.Second
+	briefPatience     = 5 * time.Second
+)
+
+// Restore fills the log from a disk, and uses s up. It is called once, before anything else happens.
+func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
+	t.Advance(now)
+	meet := func(id wire.Origin, name string) *journal.Origin {
+		o := t.byName[id]
+		if o == nil {
+			o = t.meet(id, name)
+		}
+		return &o.Origin
+	}
+	t.room = maxSavedOrigins
+	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})
+	for _, o := range t.origins {
+		if o.Upto > 0 {
+			o.movedAt = o.Published
+			o.taken = int(min(o.Upto-min(o.Upto, o.Pending()), maxSavedOrigins))
+			t.backfill.onHole(o)
+		}
+	}
+	if did.Forgotten > 0 {
+		t.stats.Limits["origins"]++
+	}
+	return did
+}
+
+// retention is how long the far side keeps messages, and whether it has told that: its clock began so long before it did.
+func (l *link) retention() (time.Duration, bool) { return l.started - l.in.offset, l.in.clocked }
+
+// expiredOnlyAt reports whether this peer has a disk, and would keep a message that is too old for the far side of l.
+func (s *shared) expiredOnlyAt(l *link, published instant) bool {
+	retention, known := l.retention()
+	shorter := known && retention < s.cfg.Retain-s.cfg.Retain/8
+	return s.log.Saves() && shorter && s.now-published > retention-clockError && !s.expired(published)
+}
+
+// unclaimedTooLong reports whether a peer with a disk has awaited a hole long enough that no neighbor has.
+func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
+	if !b.log.Saves() {
+		return false
+	}
+	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
+	evicted := h.Low == 0 && b.log.Bytes > b.log.Limit/2
+	patience := unclaimedPatience
+	switch {
+	case evicted, !linked && !b.log.WasLinked() && b.linkedAt == unknown:
+		patience = briefPatience
+	case !linked:
+		return false
+	}
+	// New links do not put it off for ever: maxWait counts from the last progress.
+	return b.now-max(o.backfill.progressAt, b.linkedAt) >= patience && !b.claimed(o, h)
+}
