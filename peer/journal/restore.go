@@ -68,6 +68,9 @@ func (g *Log) Restore(s *Saved, table Table) Restored {
 
 // leaveOut takes the saved messages of an origin that do not enter the log.
 func (g *Log) leaveOut(run *savedRun, messages []runMessage) {
+	for _, m := range messages {
+		g.offerUnkept(run.id, run.name, m.seq, m.published, m.body)
+	}
 	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
 	// neighbors still have them.
 	if len(messages) == len(run.messages) {

@@ -49,7 +49,7 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 		}
 		*r = Record{
 			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: g.started.Add(e.Published), Before: g.started.Add(bounded(e.Before)),
-			Body: c.body(e),
+			Body: c.Text(e),
 		}
 		if e.Flags&Traced != 0 {
 			r.Context = wire.MsgContext(c.Frame(e))
@@ -64,12 +64,6 @@ func (g *Log) UnsavedBytes(u *Unsaved) int {
 	at := u.at
 	g.Next(&at)
 	return g.Behind(at)
-}
-
-// body is all that a message carries.
-func (c *Chunk) body(e *Entry) []byte {
-	end := e.off + e.size - 1
-	return c.buf[end-e.body : end : end]
 }
 
 // nextAppended moves u behind the next new message, and returns that; nil if there is none.

@@ -11,6 +11,7 @@ import (
 // right after New, before it has links or readers. From then on it saves what [journal.Log.NextUnsaved] yields.
 func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	m.ran = now
+	m.cfg.Saves = true
 	m.Log().Advance(now)
 	return m.tree.Restore(now, s)
 }
