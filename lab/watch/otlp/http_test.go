@@ -74,7 +74,7 @@ func TestReceiveHTTP(t *testing.T) {
 		body                       []byte
 		code                       int
 	}{
-		{"JSON", "/v1/traces", "application/json", "", []byte("{}"), 415},
+		{"JSON", "/v1/traces", "application/json", "", []byte("{}"), 200},
 		{"what a form sends", "/v1/traces", "text/plain", "", good, 415},
 		{"no protobuf", "/v1/traces", protobuf, "", []byte("hello"), 400},
 		{"not zipped", "/v1/traces", protobuf, "gzip", good, 400},

@@ -14,10 +14,8 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"mime"
 	"net"
 	"net/http"
 	"sync"
@@ -27,7 +25,6 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/grpc"
 	_ "google.golang.org/grpc/encoding/gzip" // what OTEL_EXPORTER_OTLP_COMPRESSION=gzip sends
-	"google.golang.org/protobuf/proto"
 
 	"hearsay/peer/api"
 )
@@ -78,7 +75,8 @@ func Listen(cfg Config) (*Receiver, error) {
 	coltrace.RegisterTraceServiceServer(r.grpc, r)
 	mux := http.NewServeMux()
 	mux.Handle("POST /"+coltrace.TraceService_ServiceDesc.ServiceName+"/", r.grpc)
-	mux.HandleFunc("POST /v1/traces", r.post)
+	mux.HandleFunc("/v1/traces", r.post)
+	mux.HandleFunc("/", notFound)
 	r.http = &http.Server{
 		Handler: mux, ReadTimeout: requestFor, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
 		Protocols: new(http.Protocols), HTTP2: &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
@@ -136,34 +134,6 @@ func (r *Receiver) Export(_ context.Context, req *coltrace.ExportTraceServiceReq
 		}
 	}
 	return answer, nil
-}
-
-func (r *Receiver) post(w http.ResponseWriter, q *http.Request) {
-	const protobuf = "application/x-protobuf"
-	if kind, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type")); kind != protobuf {
-		http.Error(w, "spans are taken as "+protobuf, http.StatusUnsupportedMediaType)
-		return
-	}
-	var req coltrace.ExportTraceServiceRequest
-	data, err := readBody(q)
-	if err == nil {
-		err = proto.Unmarshal(data, &req)
-	}
-	if err != nil {
-		code := http.StatusBadRequest
-		if errors.Is(err, errLarge) {
-			code = http.StatusRequestEntityTooLarge
-		}
-		http.Error(w, err.Error(), code)
-		return
-	}
-	answer, _ := r.Export(q.Context(), &req)
-	out, err := proto.Marshal(answer)
-	if err != nil {
-		panic("an answer cannot be encoded: " + err.Error())
-	}
-	w.Header().Set("Content-Type", protobuf)
-	w.Write(out)
 }
 
 var errLarge = fmt.Errorf("a request has at most %d bytes", maxRequest)
