@@ -44,7 +44,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 // allows says why a request is not allowed, or returns nil. A name that was made to point at this machine shows in the Host (DNS
 // rebinding). Any other program lacks the token, which only our page and this user can read.
 func (s *Server) allows(r *http.Request) error {
-	if !s.serves(r.RemoteAddr) {
+	if !s.serves(r.RemoteAddr) && !fromOwnAddress(r) {
 		return forbidden("the lab serves the machine that it runs on, and not others of its network")
 	}
 	if !loopbackHost(r.Host) {
@@ -75,17 +75,30 @@ func (s *Server) allows(r *http.Request) error {
 
 // OfAnother reports whether a request comes from another user of this machine. The administrator counts as ours.
 func OfAnother(r *http.Request) bool {
-	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if local == nil {
-		return false
-	}
-	here, errHere := netip.ParseAddrPort(local.String())
-	there, errThere := netip.ParseAddrPort(r.RemoteAddr)
-	if errHere != nil || errThere != nil || !there.Addr().Unmap().IsLoopback() {
+	here, there, ok := ends(r)
+	if !ok || !there.Addr().Unmap().IsLoopback() && !fromOwnAddress(r) {
 		return false // from outside of a container, where users cannot be told apart
 	}
 	uid := socketOwner(there, here)
 	return uid != 0 && uid != os.Getuid()
+}
+
+// ends returns our address of a request's connection, and the caller's.
+func ends(r *http.Request) (here, there netip.AddrPort, ok bool) {
+	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	if local == nil {
+		return here, there, false
+	}
+	here, errHere := netip.ParseAddrPort(local.String())
+	there, errThere := netip.ParseAddrPort(r.RemoteAddr)
+	return here, there, errHere == nil && errThere == nil
+}
+
+// fromOwnAddress reports whether a request comes from the address that it went to. Only a process in our own network namespace
+// can open such a connection. Rootless Podman forwards published ports by one.
+func fromOwnAddress(r *http.Request) bool {
+	here, there, ok := ends(r)
+	return ok && here.Addr().Unmap() == there.Addr().Unmap()
 }
 
 // serves reports whether a connection comes from this machine. To a container, that is its default gateway.
