@@ -33,7 +33,7 @@ type process struct {
 	host   *host
 	name   string
 	cmd    *exec.Cmd
-	stdin  io.Writer
+	stdin  io.WriteCloser
 	stdout transcript
 	stderr transcript
 }

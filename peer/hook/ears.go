@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"strconv"
+	"sync"
 
 	"golang.org/x/net/ipv4"
 )
@@ -17,6 +18,9 @@ var earsGroup = &net.UDPAddr{IP: net.IPv4(239, 255, 77, 78), Port: 23177}
 type ears struct {
 	conn *net.UDPConn
 	done chan struct{}
+
+	mu     sync.Mutex
+	joined map[int]bool // by the interfaces' index
 }
 
 func (e *ears) open(h *heard) error {
@@ -24,22 +28,43 @@ func (e *ears) open(h *heard) error {
 	if err != nil {
 		return fmt.Errorf("listen for probes: %w", err)
 	}
+	e.conn, e.done = conn, make(chan struct{})
+	e.joined = map[int]bool{}
 	names, err := devices()
-	for _, name := range names {
-		var i *net.Interface
-		if i, err = net.InterfaceByName(name); err == nil {
-			err = ipv4.NewPacketConn(conn).JoinGroup(i, earsGroup)
-		}
-		if err != nil {
-			break
-		}
+	if err == nil {
+		err = e.follow(names)
 	}
 	if err != nil {
 		conn.Close()
-		return fmt.Errorf("listen for probes: %w", err)
+		return err
 	}
-	e.conn, e.done = conn, make(chan struct{})
 	go e.listen(h)
+	return nil
+}
+
+// follow joins the group on these interfaces, and leaves it on all others.
+func (e *ears) follow(names []string) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	p := ipv4.NewPacketConn(e.conn)
+	present := map[int]bool{}
+	for _, name := range names {
+		i, err := net.InterfaceByName(name)
+		if err == nil && !e.joined[i.Index] {
+			err = p.JoinGroup(i, earsGroup)
+		}
+		if err != nil {
+			return fmt.Errorf("listen for probes: %w", err)
+		}
+		e.joined[i.Index] = true
+		present[i.Index] = true
+	}
+	for index := range e.joined {
+		if !present[index] {
+			p.LeaveGroup(&net.Interface{Index: index}, earsGroup) // it counts against the socket's limit until then
+		}
+	}
+	e.joined = present
 	return nil
 }
 
@@ -63,8 +88,12 @@ func (e *ears) listen(h *heard) {
 }
 
 // shout goes out on every interface: the default route alone would not do for a container with two.
-func (e *ears) shout(devices []string, addr, token string) error {
+func (e *ears) shout(addr, token string) error {
 	self, err := netip.ParseAddrPort(addr)
+	if err != nil {
+		return err
+	}
+	names, err := devices()
 	if err != nil {
 		return err
 	}
@@ -74,7 +103,7 @@ func (e *ears) shout(devices []string, addr, token string) error {
 	}
 	defer conn.Close()
 	p := ipv4.NewPacketConn(conn)
-	for _, name := range devices {
+	for _, name := range names {
 		i, err := net.InterfaceByName(name)
 		if err != nil {
 			return err

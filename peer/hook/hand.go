@@ -29,12 +29,11 @@ const NoAPI = "none"
 
 // Hand is what a lab has beside a peer that it did not start.
 type Hand struct {
-	eye     *Onlooker
-	out     *writer
-	ears    ears
-	heard   heard
-	self    Hello
-	devices []string
+	eye   *Onlooker
+	out   *writer
+	ears  ears
+	heard heard
+	self  Hello
 
 	listener net.Listener // of standIn
 
@@ -65,12 +64,15 @@ func RunHand(addr string, ring *keys.Ring, in io.Reader, out io.Writer) error {
 
 // prepare finds the peer, and what can be done here.
 func (h *Hand) prepare() error {
-	var err error
-	if h.devices, err = devices(); err != nil {
+	names, err := devices()
+	if err != nil {
 		return err
 	}
+	if len(names) == 0 {
+		return errors.New("there is no interface but loopback")
+	}
 	if h.self.API == NoAPI {
-		err = h.standIn()
+		err = h.standIn(names[0])
 	} else {
 		err = h.meet()
 	}
@@ -80,7 +82,7 @@ func (h *Hand) prepare() error {
 	if err := filter.Clear(); err != nil {
 		return fmt.Errorf("this kernel, or this container, cannot filter: %w", err)
 	}
-	if err := filter.SetDelay("lo", time.Microsecond, 0); err != nil {
+	if err := filter.SetDelay("lo", time.Microsecond, 0); err != nil && !errors.Is(err, filter.ErrForeignQueue) {
 		h.self.NoDelay = err.Error()
 	} else if err := filter.SetDelay("lo", 0, 0); err != nil {
 		return err
@@ -99,8 +101,8 @@ func (h *Hand) meet() error {
 
 // standIn listens in place of a peer whose ports are not known, so that other hands can try whether they reach it. The
 // kernel answers them.
-func (h *Hand) standIn() error {
-	i, err := net.InterfaceByName(h.devices[0])
+func (h *Hand) standIn(device string) error {
+	i, err := net.InterfaceByName(device)
 	if err != nil {
 		return err
 	}
@@ -117,7 +119,7 @@ func (h *Hand) standIn() error {
 			return err
 		}
 	}
-	return fmt.Errorf("%s has no IPv4 address", h.devices[0])
+	return fmt.Errorf("%s has no IPv4 address", device)
 }
 
 // find waits for the peer's first answer.
@@ -139,7 +141,8 @@ func (h *Hand) status() (*node.Status, error) {
 // mend undoes everything.
 func (h *Hand) mend() {
 	filter.Clear()
-	for _, d := range h.devices {
+	names, _ := devices()
+	for _, d := range names {
 		filter.SetDelay(d, 0, 0)
 	}
 }
@@ -155,7 +158,7 @@ func (h *Hand) do(r *Request, reply *Reply) (err error) {
 		}
 		return h.obey(r.Rules)
 	case DoProbe:
-		return h.ears.shout(h.devices, h.self.Addr, r.Token)
+		return h.ears.shout(h.self.Addr, r.Token)
 	case DoHeard:
 		reply.Heard = h.heard.wait(r.Token, r.From, r.Patience, h.ctx.Done())
 		return nil
@@ -191,10 +194,17 @@ func (h *Hand) obey(r *Rules) error {
 		}
 		drops = append(drops, filter.Drop{From: mac, Share: share})
 	}
-	if err := filter.Set(h.devices, drops); err != nil {
+	names, err := devices()
+	if err != nil {
 		return err
 	}
-	for _, d := range h.devices {
+	if err := h.ears.follow(names); err != nil {
+		return err
+	}
+	if err := filter.Set(names, drops); err != nil {
+		return err
+	}
+	for _, d := range names {
 		if err := filter.SetDelay(d, r.Delay, r.Jitter); err != nil {
 			return err
 		}
@@ -233,7 +243,7 @@ func (h *Hand) look() {
 	}
 }
 
-// devices are this namespace's interfaces, but loopback.
+// devices are this namespace's interfaces, but loopback. A container that is reconnected has new ones.
 func devices() (names []string, err error) {
 	all, err := net.Interfaces()
 	if err != nil {
@@ -243,9 +253,6 @@ func devices() (names []string, err error) {
 		if i.Flags&net.FlagLoopback == 0 && len(i.HardwareAddr) == 6 {
 			names = append(names, i.Name)
 		}
-	}
-	if len(names) == 0 {
-		return nil, errors.New("there is no interface but loopback")
 	}
 	return names, nil
 }

@@ -2,7 +2,13 @@
 // there, no tool and no module but nf_tables, and what it did ends with the namespace.
 package filter
 
-import "net"
+import (
+	"errors"
+	"net"
+)
+
+// ErrForeignQueue means that a delay would replace a queueing discipline, which could not be put back.
+var ErrForeignQueue = errors.New("a queueing discipline that the lab did not set")
 
 // Drop is a station of which nothing more is heard, or not all.
 type Drop struct {

@@ -18,10 +18,13 @@ const (
 	netemJitter64  = 11
 	netemLimit     = 10000      // packets that may wait: more than a second of a busy gigabit
 	handleRoot     = 0xFFFFFFFF // TC_H_ROOT
+	// handleOurs marks the queueing discipline that we set: "4853:" in tc's output, for the letters HS. The kernel changes or
+	// deletes one only if it has the handle of the request, so one that the administrator set is safe.
+	handleOurs = 0x4853 << 16
 )
 
 // SetDelay makes late what goes out of an interface. Zero is not late at all. The error says so if this kernel
-// has no netem.
+// has no netem. It is ErrForeignQueue if the interface has a queueing discipline of another program.
 func SetDelay(device string, delay, jitter time.Duration) error {
 	i, err := net.InterfaceByName(device)
 	if err != nil {
@@ -30,7 +33,7 @@ func SetDelay(device string, delay, jitter time.Duration) error {
 	if delay == 0 {
 		err := traffic(unix.RTM_DELQDISC, 0, i.Index, nil)
 		if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.EINVAL) {
-			return nil // there was none
+			return nil // there was none of ours
 		}
 		return err
 	}
@@ -39,7 +42,10 @@ func SetDelay(device string, delay, jitter time.Duration) error {
 	options = append(options, attribute(netemLatency64, binary.NativeEndian.AppendUint64(nil, uint64(delay)))...)
 	options = append(options, attribute(netemJitter64, binary.NativeEndian.AppendUint64(nil, uint64(jitter)))...)
 	body := append(str(unix.TCA_KIND, "netem"), attribute(unix.TCA_OPTIONS, options)...)
-	err = traffic(unix.RTM_NEWQDISC, unix.NLM_F_CREATE|unix.NLM_F_REPLACE, i.Index, body)
+	err = traffic(unix.RTM_NEWQDISC, unix.NLM_F_CREATE, i.Index, body)
+	if errors.Is(err, unix.EEXIST) {
+		return fmt.Errorf("%s has %w; remove it with `tc qdisc del dev %s root`, or do without the delay", device, ErrForeignQueue, device)
+	}
 	if errors.Is(err, unix.ENOENT) {
 		return fmt.Errorf("this kernel has no netem (module sch_netem), which makes packets late: %w", err)
 	}
@@ -54,7 +60,7 @@ func traffic(kind uint16, flags uint16, index int, attributes []byte) error {
 	m = append(m, make([]byte, 8)...)
 	m = append(m, unix.AF_UNSPEC, 0, 0, 0) // struct tcmsg
 	m = binary.NativeEndian.AppendUint32(m, uint32(index))
-	m = binary.NativeEndian.AppendUint32(m, 0)
+	m = binary.NativeEndian.AppendUint32(m, handleOurs)
 	m = binary.NativeEndian.AppendUint32(m, handleRoot)
 	m = binary.NativeEndian.AppendUint32(m, 0)
 	m = append(m, attributes...)
