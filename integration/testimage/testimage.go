@@ -19,6 +19,8 @@ import (
 
 	"github.com/moby/moby/api/types/build"
 	"github.com/moby/moby/client"
+
+	"hearsay/lab/fleet/docker"
 )
 
 // removeWithin is how long the engine may take to remove an image.
@@ -44,7 +46,7 @@ type File struct {
 
 // Make makes an image of files, which have a Dockerfile among them, by the stage of that name; empty is the last.
 func Make(ctx context.Context, name, stage string, files []File) error {
-	c, err := client.New(client.FromEnv)
+	c, err := docker.NewClient()
 	if err != nil {
 		return err
 	}
@@ -128,7 +130,7 @@ func fileSystem(ctx context.Context, program string) ([]File, error) {
 
 // Remove removes an image.
 func Remove(name string) {
-	c, err := client.New(client.FromEnv)
+	c, err := docker.NewClient()
 	if err != nil {
 		return
 	}

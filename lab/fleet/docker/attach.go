@@ -140,6 +140,7 @@ func (f *Fleet) followEngine(ctx context.Context) {
 		f.Doing.Lock()
 		if found, err := f.replicas(ctx); err == nil {
 			f.compare(ctx, found)
+			f.followReconnects(ctx)
 		}
 		f.Doing.Unlock()
 	}

@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 // engine is the Docker engine. Without one the test is skipped, but not in CI.
 func engine(t *testing.T) *client.Client {
 	t.Helper()
-	c, err := client.New(client.FromEnv)
+	c, err := docker.NewClient()
 	if err == nil {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()

@@ -35,7 +35,7 @@ const (
 const connectWithin = 10 * time.Second
 
 func dial(ctx context.Context) (*client.Client, error) {
-	docker, err := client.New(client.FromEnv)
+	docker, err := NewClient()
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func dial(ctx context.Context) (*client.Client, error) {
 func connect(ctx context.Context, cfg Config) (*Fleet, error) {
 	docker, err := dial(ctx)
 	if err != nil {
-		return nil, fleet.Cannot("no Docker engine answers (%w): start it, set DOCKER_HOST, or use --engine local", err)
+		return nil, fleet.Cannot("no Docker engine answers (%w): start it, choose one with DOCKER_HOST or `docker context use`, or use --engine local", err)
 	}
 	host, _ := os.Hostname()
 	f := &Fleet{cfg: cfg, docker: docker, stop: func() {}, labels: map[string]string{

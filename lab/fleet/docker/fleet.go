@@ -66,6 +66,7 @@ type Fleet struct {
 	texts   texts             // likewise: what they said
 	keeper  *keeper           // of ours
 	noDelay string            // why nothing can be made late
+	stale   bool              // a peer was reconnected, and not all helpers have the new rules
 
 	stop   context.CancelFunc
 	follow sync.WaitGroup
@@ -112,6 +113,9 @@ func (f *Fleet) Begin(ctx context.Context, all []*place) error {
 
 // Obey is base.Engine's. The helper of a paused peer obeys at once, and the peer itself when it resumes.
 func (f *Fleet) Obey(ctx context.Context) error {
+	if _, err := f.relocate(ctx); err != nil {
+		return err
+	}
 	return base.Each(f.Present(), startsAtOnce, func(p *place) error { return p.Run.Obey(ctx) })
 }
 

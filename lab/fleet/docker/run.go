@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -29,6 +28,7 @@ type run struct {
 	api      string // where the peer serves HTTP, in its own namespace
 	keyFile  string // in its container; empty for an open mesh
 	mac      string
+	endpoint string   // the engine's ID of its connection to the network
 	talk     *session // with the peer, or with a helper that speaks for it
 	began    bool     // it is ours, and was let begin
 	once     sync.Once
@@ -163,15 +163,12 @@ func (r *run) locate(ctx context.Context) error {
 			r.keyFile = path
 		}
 	}
-	networks := c.NetworkSettings.Networks
-	endpoint := networks[r.fleet.network]
-	if names := slices.Sorted(maps.Keys(networks)); endpoint == nil && len(names) > 0 {
-		endpoint = networks[names[0]]
-	}
-	if endpoint == nil || !endpoint.IPAddress.IsValid() {
+	endpoint := r.fleet.endpointOf(c.NetworkSettings.Networks)
+	if endpoint == nil {
 		return errors.New("it is in no network")
 	}
 	r.mac = endpoint.MacAddress.String()
+	r.endpoint = endpoint.EndpointID
 	r.fleet.Mu.Lock()
 	defer r.fleet.Mu.Unlock()
 	info := &r.place.Info

@@ -1,0 +1,73 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	mobynet "github.com/moby/moby/api/types/network"
+	"github.com/moby/moby/client"
+)
+
+// A container that is disconnected from its network and connected again has a new interface. It may have another IP address,
+// and from Docker 28 on it always has another MAC address, by which helpers filter.
+
+// endpointOf picks a container's endpoint in the fleet's network, or else its first. It returns nil if there is none.
+func (f *Fleet) endpointOf(networks map[string]*mobynet.EndpointSettings) *mobynet.EndpointSettings {
+	endpoint := networks[f.network]
+	if names := slices.Sorted(maps.Keys(networks)); endpoint == nil && len(names) > 0 {
+		endpoint = networks[names[0]]
+	}
+	if endpoint == nil || !endpoint.IPAddress.IsValid() {
+		return nil
+	}
+	return endpoint
+}
+
+// relocate notes the present addresses of all peers, and reports whether any was reconnected. The caller holds Doing.
+func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
+	present := f.Present()
+	if len(present) == 0 {
+		return false, nil
+	}
+	which := make(client.Filters)
+	for _, p := range present {
+		which.Add("id", p.Key)
+	}
+	list, err := f.docker.ContainerList(ctx, client.ContainerListOptions{Filters: which})
+	if err != nil {
+		return false, fmt.Errorf("ask the engine for the peers' addresses: %w", err)
+	}
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	for _, c := range list.Items {
+		i := slices.IndexFunc(present, func(p *place) bool { return p.Key == c.ID })
+		if i < 0 || c.NetworkSettings == nil {
+			continue
+		}
+		p, endpoint := present[i], f.endpointOf(c.NetworkSettings.Networks)
+		if endpoint == nil || endpoint.EndpointID == p.Run.endpoint {
+			continue
+		}
+		moved = true
+		p.Run.endpoint = endpoint.EndpointID
+		p.Run.mac = endpoint.MacAddress.String()
+		if old, err := netip.ParseAddrPort(p.Info.Addr); err == nil {
+			p.Info.Addr = netip.AddrPortFrom(endpoint.IPAddress, old.Port()).String()
+		}
+	}
+	return moved, nil
+}
+
+// followReconnects keeps the faults of the network in force at peers that were reconnected. The caller holds Doing.
+func (f *Fleet) followReconnects(ctx context.Context) {
+	if f.Network.Whole() {
+		return // the next fault looks for itself
+	}
+	moved, _ := f.relocate(ctx) // the next look tries again
+	if moved || f.stale {
+		f.stale = f.Obey(ctx) != nil
+	}
+}
