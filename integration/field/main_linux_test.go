@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,15 +22,18 @@ import (
 const isolated = "HEARSAY_FIELD_ISOLATED"
 
 var (
-	// binDir holds `peer`, a link to this test binary. So nothing is built twice, and `go test` knows when the peer has changed.
+	// binDir holds `peer` and `nameserver`, links to this test binary. So nothing is built twice, and `go test` knows when the peer has changed.
 	binDir string
 	// unavailable says why there can be no hosts here.
 	unavailable error
 )
 
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) == "peer" {
+	switch filepath.Base(os.Args[0]) {
+	case "peer":
 		os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	case "nameserver":
+		log.Fatal(serveNames())
 	}
 	binDir = os.Getenv(isolated)
 	if binDir == "" {
@@ -62,8 +66,10 @@ func runIsolated() (int, error) {
 		return 0, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if err := os.Symlink(self, filepath.Join(dir, "peer")); err != nil {
-		return 0, err
+	for _, program := range []string{"peer", "nameserver"} {
+		if err := os.Symlink(self, filepath.Join(dir, program)); err != nil {
+			return 0, err
+		}
 	}
 	cmd := exec.Command(self, os.Args[1:]...)
 	cmd.Env = append(os.Environ(), isolated+"="+dir)

@@ -28,6 +28,7 @@ const sigTTIN = syscall.Signal(21)
 type runCmd struct {
 	Name        string        `help:"What people see: 1 to 63 printable ASCII characters without spaces. Default: the replica's or the host's name, with the port from the second peer on a machine on." placeholder:"NAME"`
 	Listen      string        `default:":0" help:"TCP address for links; port 0 is the first free one from 49152 up." placeholder:"ADDR"`
+	Advertise   string        `help:"Where others can dial this peer behind NAT or a published port: IP:PORT, IP or :PORT, with a port from 49152 up." placeholder:"ADDR"`
 	Group       string        `default:"239.255.77.77:49152" help:"Multicast group for discovery, such as [ff12::4d4d]:49152 where there is only IPv6; none switches it off." placeholder:"ADDR"`
 	Interface   []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join        []string      `help:"Addresses or DNS names of peers to begin with; looked up again for as long as this peer lives." placeholder:"HOST"`
@@ -212,7 +213,7 @@ func shutdown(tel *telemetry.Telemetry, log *slog.Logger) {
 // config turns flags into a node's configuration.
 func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 	cfg := node.Config{
-		Name: c.Name, Listen: c.Listen, Interfaces: c.Interface, Join: c.Join,
+		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
 		Links:   c.Links, Serve: c.Serve, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
 	}
@@ -252,7 +253,7 @@ func setGroup(cfg *node.Config, group string) (err error) {
 
 // flagOf tells which flag sets a field of node.Config.
 var flagOf = map[string]string{
-	"Name": "name", "Listen": "listen", "Group": "group", "Interfaces": "interface", "Join": "join",
+	"Name": "name", "Listen": "listen", "Advertise": "advertise", "Group": "group", "Interfaces": "interface", "Join": "join",
 	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes",
 }
 

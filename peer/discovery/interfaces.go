@@ -26,14 +26,13 @@ func (p *place) same(q *place) bool {
 	return p.Index == q.Index && p.Name == q.Name && slices.Equal(p.addrs, q.addrs)
 }
 
-// places returns the interfaces to be joined now: the named ones that are up and have an address, or
-// all that suit. More than MaxInterfaces may be returned.
-func places(names []string, v6 bool) ([]place, error) {
+// upWithAddress returns the interfaces that are up and have an address of the family, by index.
+func upWithAddress(v6 bool) ([]place, error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(ifi net.Interface) bool { return !eligible(ifi, names) })
+	all = slices.DeleteFunc(all, func(ifi net.Interface) bool { return ifi.Flags&net.FlagUp == 0 })
 	var addrs map[int][]netip.Addr
 	if v6 {
 		addrs = ipv6Addrs(all)
@@ -47,14 +46,11 @@ func places(names []string, v6 bool) ([]place, error) {
 		}
 	}
 	slices.SortFunc(found, func(a, b place) int { return a.Index - b.Index })
-	if len(names) == 0 {
-		found = distinct(found)
-	}
 	return found, nil
 }
 
-// eligible leaves out loopback unless it is named: an announcement that came from 127.0.0.1 would be
-// handed on to other machines as that address. Linux's lo lacks the multicast flag, but can.
+// eligible leaves out loopback unless it is named: other machines have no use for a peer that we know
+// as 127.0.0.1. See choice.loopback for the exceptions. Linux's lo lacks the multicast flag, but can.
 func eligible(ifi net.Interface, names []string) bool {
 	if ifi.Flags&net.FlagUp == 0 {
 		return false

@@ -16,6 +16,10 @@ import (
 // longer lists are a mistake, and an error.
 const MaxTargets = 64
 
+// JoinPorts is how many ports a peer tries, from wire.MinPort up, at a host that is named without one and has no peer at the
+// first. Some systems keep the first six for services of their own.
+const JoinPorts = 8
+
 // Target is an item of a join list: where to begin when multicast does not pass.
 type Target struct {
 	Host string // a DNS name or an IP address

@@ -37,8 +37,8 @@ const (
 	// DefaultRescan is how often the interfaces are looked at. A reconnected container is heard again
 	// within this time, and a look costs well under a millisecond on a machine with few.
 	DefaultRescan = 2 * time.Second
-	// MaxInterfaces is how many interfaces are joined, those with the lowest index first: what Linux
-	// allows one socket unless told otherwise (igmp_max_memberships). Others are logged and left.
+	// MaxInterfaces is on how many interfaces Linux lets one socket join, unless told otherwise
+	// (igmp_max_memberships). Further ones take a socket each, up to a hundred interfaces in all.
 	MaxInterfaces = 20
 	// receiveQueue is how many datagrams wait for the reader of Receive. Any more are dropped and
 	// counted, since announcements are said again. A quarter of a megabyte at the very most.
@@ -62,8 +62,12 @@ type Config struct {
 	Group netip.AddrPort
 	// Interfaces are the names of those to use, such as eth0, or lo to stay on this machine. They must
 	// exist when Open is called; one that goes is waited for. None means every interface that is up,
-	// has an address of the group's family and can multicast, apart from loopback, now or at any time later.
+	// has an address of the group's family and can multicast, now or at any time later. Loopback is
+	// used only while none of those has a carrier, or if Source is there.
 	Interfaces []string
+	// Source is the address at which the peer listens, if it does so at only one. On the interface that has
+	// it, announcements come from this address. That works on Linux; elsewhere the system chooses.
+	Source netip.Addr
 	// Rescan is the time between two looks at the interfaces. Zero means DefaultRescan.
 	Rescan time.Duration
 	// Log receives what an operator wants to know. Nil discards it.
@@ -74,7 +78,7 @@ type Config struct {
 // goroutines.
 type Multicast struct {
 	group    netip.AddrPort
-	names    []string
+	choice   choice
 	rescan   time.Duration
 	log      *slog.Logger
 	opened   time.Time
@@ -106,7 +110,8 @@ func Open(cfg Config) (*Multicast, error) {
 	}
 	m := &Multicast{
 		group:    group,
-		names:    cfg.Interfaces,
+		choice:   choice{names: cfg.Interfaces, group: group, source: cfg.Source},
+		watcher:  watcher{holders: map[int]packetConn{}},
 		rescan:   cfg.Rescan,
 		log:      cfg.Log,
 		opened:   time.Now(),
@@ -121,7 +126,7 @@ func Open(cfg Config) (*Multicast, error) {
 	if m.log == nil {
 		m.log = slog.New(slog.DiscardHandler)
 	}
-	if err := checkNames(m.names); err != nil {
+	if err := checkNames(cfg.Interfaces); err != nil {
 		return nil, err
 	}
 	if err := m.openSockets(); err != nil {
@@ -130,7 +135,7 @@ func Open(cfg Config) (*Multicast, error) {
 	m.members.Store(new([]*member))
 	m.watch()
 	if len(m.joined()) == 0 {
-		m.log.Warn("no network interface can multicast now; waiting for one", "group", m.group, "interfaces", m.names)
+		m.log.Warn("no network interface can multicast now; waiting for one", "group", m.group, "interfaces", cfg.Interfaces)
 	}
 
 	m.close = sync.OnceValue(m.shut)
@@ -149,6 +154,9 @@ func (m *Multicast) shut() error {
 	// Closing the sockets ends both readers, and leaves the group on every interface.
 	err := errors.Join(m.shared.Close(), m.own.Close())
 	m.running.Wait()
+	for _, holder := range m.watcher.holders {
+		err = errors.Join(err, holder.Close())
+	}
 	close(m.received)
 	return err
 }

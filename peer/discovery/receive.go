@@ -31,7 +31,7 @@ type Datagram struct {
 }
 
 // Receive returns the datagrams heard, in the order of hearing: announcements to the group, our own
-// among them, and answers to us. At most 256 wait; more are dropped and counted. The channel is closed
+// among them, and answers to us. Another peer of this machine is heard on one interface only. At most 256 wait; more are dropped and counted. The channel is closed
 // by Close.
 func (m *Multicast) Receive() <-chan Datagram { return m.received }
 
@@ -40,6 +40,7 @@ func (m *Multicast) Receive() <-chan Datagram { return m.received }
 func (m *Multicast) read(c packetConn, unicast bool) {
 	// One byte more than an announcement can have, to tell one that has more.
 	buf := make([]byte, wire.MaxAnnouncement+1)
+	var copies copies
 	for {
 		n, cm, src, err := c.ReadFrom(buf)
 		switch {
@@ -71,6 +72,9 @@ func (m *Multicast) read(c packetConn, unicast bool) {
 		}
 		d.Own = !unicast && m.isOwn(members, d)
 		d.Data = slices.Clone(buf[:n])
+		if copies.repeats(members, d, time.Now()) {
+			continue
+		}
 		select {
 		case m.received <- d:
 			m.counters.received.Add(1)

@@ -29,10 +29,12 @@ type member struct {
 
 // watcher is what the goroutine that watches the interfaces remembers between two looks.
 type watcher struct {
-	failed  map[string]string // interfaces of the last look that could not be joined, and why
-	surplus int               // interfaces beyond MaxInterfaces at the last look
-	broken  bool              // the last look failed
-	mended  time.Duration     // when others were last told because an interface was deaf
+	failed  map[string]string  // interfaces of the last look that could not be joined, and why
+	surplus int                // interfaces beyond maxJoined at the last look
+	offline bool               // at the last look, loopback stood in for the network
+	holders map[int]packetConn // sockets that hold one membership, by the index of its interface
+	broken  bool               // the last look failed
+	mended  time.Duration      // when others were last told because an interface was deaf
 }
 
 // Joined returns the interfaces on which the group is joined now, by index.
@@ -42,9 +44,11 @@ func (m *Multicast) Joined() []Interface {
 	for i, p := range members {
 		out[i] = Interface{Name: p.Name, Index: p.Index, Addr: p.addrs[0], Hears: p.hears.Load()}
 	}
+	slices.SortFunc(out, func(a, b Interface) int { return a.Index - b.Index })
 	return out
 }
 
+// joined returns the members, the most promising first.
 func (m *Multicast) joined() []*member { return *m.members.Load() }
 
 func (m *Multicast) watchInterfaces() {
@@ -82,6 +86,10 @@ func (m *Multicast) watch() (tell bool) {
 		// Rather keep what we have than leave everything because the kernel was short of memory.
 		return false
 	}
+	position := make(map[int]int, len(found))
+	for i, p := range found {
+		position[p.Index] = i
+	}
 	now := m.uptime()
 	failed := make(map[string]string)
 	next := make([]*member, 0, len(found))
@@ -112,14 +120,14 @@ func (m *Multicast) watch() (tell bool) {
 		}
 	}
 	m.watcher.failed = failed
-	slices.SortFunc(next, func(a, b *member) int { return a.Index - b.Index })
+	slices.SortFunc(next, func(a, b *member) int { return position[a.Index] - position[b.Index] })
 	m.members.Store(&next)
 	return tell
 }
 
 // survey lists the interfaces that should be joined now, and logs what keeps it from that.
 func (m *Multicast) survey() ([]place, error) {
-	found, err := places(m.names, m.group.Addr().Is6())
+	found, err := m.choice.places()
 	if err != nil {
 		m.counters.errors.Add(1)
 		if !m.watcher.broken {
@@ -129,11 +137,16 @@ func (m *Multicast) survey() ([]place, error) {
 		return nil, err
 	}
 	m.watcher.broken = false
-	surplus := max(0, len(found)-MaxInterfaces)
+	surplus := max(0, len(found)-maxJoined)
 	if surplus > m.watcher.surplus {
-		m.log.Warn("too many network interfaces; name those to use", "used", MaxInterfaces, "left", surplus)
+		m.log.Warn("too many network interfaces; name those to use", "used", maxJoined, "left", surplus)
 	}
 	m.watcher.surplus = surplus
+	offline := len(m.choice.names) == 0 && !m.choice.source.IsLoopback() && slices.ContainsFunc(found, place.isLoopback)
+	if offline && !m.watcher.offline {
+		m.log.Warn("no network that can multicast is connected; until one is, announcements reach only the peers of this machine")
+	}
+	m.watcher.offline = offline
 	return found[:len(found)-surplus], nil
 }
 
@@ -169,20 +182,6 @@ func (m *Multicast) tryJoin(p place, patience time.Duration, failed map[string]s
 	}
 	return nil
 }
-
-// join joins, if need be after leaving: a membership may have outlived its interface.
-func (m *Multicast) join(ifi net.Interface) error {
-	err := m.shared.JoinGroup(&ifi, m.groupAddr())
-	if err != nil {
-		m.leave(ifi)
-		err = m.shared.JoinGroup(&ifi, m.groupAddr())
-	}
-	return err
-}
-
-// leave leaves. That fails on some systems when the interface is gone, and is needed on Linux, where
-// its membership counts against the socket's limit until it is left by its old index.
-func (m *Multicast) leave(ifi net.Interface) { _ = m.shared.LeaveGroup(&ifi, m.groupAddr()) }
 
 func (m *Multicast) groupAddr() *net.UDPAddr { return net.UDPAddrFromAddrPort(m.group) }
 

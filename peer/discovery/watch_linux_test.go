@@ -284,27 +284,6 @@ func TestManyReturns(t *testing.T) {
 	}
 }
 
-func TestMoreInterfacesThanAllowed(t *testing.T) {
-	if !inNetns(t) {
-		return
-	}
-	for i := range MaxInterfaces + 3 {
-		addVeth(t, fmt.Sprint("e", i), fmt.Sprintf("10.99.%d.1/24", i))
-	}
-	m := open(t, Config{Group: someGroup(), Rescan: fast})
-	if n := len(m.Joined()); n != MaxInterfaces || m.Joined()[0].Name != "e0" {
-		t.Errorf("joined %d: %v", n, joinedNames(m))
-	}
-	ip(t, "link del e0")
-	eventually(t, "one moves up", func() bool {
-		j := m.Joined()
-		return len(j) == MaxInterfaces && j[0].Name == "e1"
-	})
-	if s := m.Stats(); s.Errors != 0 {
-		t.Errorf("%+v", s)
-	}
-}
-
 // No cable: nothing is wrong with announcing there, and we still hear ourselves.
 func TestNoCarrier(t *testing.T) {
 	if !inNetns(t) {

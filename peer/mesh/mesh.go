@@ -27,6 +27,9 @@ type Config struct {
 	Flood       bool // pass every message on to every neighbor, always
 	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
 	Saves       bool // the shell saves the log to a disk
+	// Advertise is where others can dial this peer, and JoinPorts how many ports it tries at a host of the join list.
+	Advertise netip.AddrPort
+	JoinPorts int
 	// Sample decides on a trace that begins here, or (with a valid parent) goes on here. It must be a
 	// function of its arguments alone. Nil never samples.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
@@ -82,6 +85,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	m.overlay = overlay.New(overlay.Config{
 		ID: cfg.ID, Name: cfg.Name, Port: cfg.Port, Links: cfg.Links, Serve: cfg.Serve,
 		Started: now, Join: cfg.Join, Proven: cfg.Proven, SendOnly: cfg.SendOnly, Sample: cfg.Sample,
+		Advertise: cfg.Advertise, JoinPorts: cfg.JoinPorts,
 	}, now, rng)
 	m.tree = plumtree.New(plumtree.Config{
 		Self: wire.NewOrigin(cfg.ID, cfg.Epoch), Name: cfg.Name, Started: now,

@@ -45,6 +45,10 @@ type Config struct {
 	// first free one from 49152 up. Empty means ":0". Without a host it is all addresses of this machine, or only
 	// loopback's if Interfaces names no other.
 	Listen string
+	// Advertise is where others can dial the node, if NAT or a published port leads to Listen: "192.168.1.5:50000", or
+	// only the IP address or the port. The port must be 49152 or more. By default the port is that of Listen, and the
+	// host is that of Listen or else the one that others see the node's connections come from.
+	Advertise string
 	// Group is the multicast group. The zero value means discovery.DefaultGroup; see NoMulticast.
 	Group netip.AddrPort
 	// NoMulticast leaves discovery to Join.
@@ -132,6 +136,9 @@ func (c Config) withDefaults() (Config, error) {
 		return fail("History", "a node with SendOnly receives nothing: leave one of them out")
 	case c.RetainBytes < MinRetainBytes:
 		return fail("RetainBytes", "%d bytes are less than the %d that the largest messages need", c.RetainBytes, MinRetainBytes)
+	}
+	if _, err := parseAdvertise(c.Advertise); err != nil {
+		return c, &ConfigError{"Advertise", err}
 	}
 	if _, err := discovery.ParseJoin(c.Join); err != nil {
 		return c, &ConfigError{"Join", err}

@@ -76,12 +76,13 @@ func (realNetwork) Listen(addr string) (net.Listener, error) {
 }
 
 func (realNetwork) Dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: -1, Control: controlConn}
+	d := net.Dialer{KeepAlive: -1, Control: controlConn, LocalAddr: sourceFor(ctx, addr.Addr())}
 	return d.DialContext(ctx, "tcp", addr.String())
 }
 
 func (realNetwork) Multicast(cfg Config) (Multicast, error) {
-	m, err := discovery.Open(discovery.Config{Group: cfg.Group, Interfaces: cfg.Interfaces, Log: cfg.Log})
+	listener, _ := netip.ParseAddrPort(cfg.Listen) // without a host, there is no one source
+	m, err := discovery.Open(discovery.Config{Group: cfg.Group, Interfaces: cfg.Interfaces, Source: listener.Addr(), Log: cfg.Log})
 	if err != nil {
 		return nil, err
 	}

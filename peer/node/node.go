@@ -134,6 +134,10 @@ func Start(cfg Config) (*Node, error) {
 		cfg.Name = NameAt(host, n.addr)
 		n.cfg.Name = cfg.Name
 	}
+	if host := n.boundHost(); host.IsValid() {
+		cfg.Listen = n.addr.String() // its host may have been a name
+		n.life = withSource(n.life, host)
+	}
 	if !cfg.NoMulticast {
 		if n.udp, err = n.network.Multicast(cfg); err != nil {
 			n.listener.Close()
@@ -153,6 +157,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	mc := mesh.Config{
 		ID: n.id, Epoch: newEpoch(), Name: cfg.Name, Port: n.addr.Port(),
+		Advertise: n.advertised(), JoinPorts: joinPorts(cfg.Join),
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly,
 	}
