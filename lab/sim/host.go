@@ -56,6 +56,9 @@ type Host struct {
 	linksChanged bool          // since they were checked
 	linkedUntil  time.Duration // when a link last went; negative if none has
 
+	copier       copier
+	valueReaders []*valueReader
+
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
 	beside     []*Host  // the machines of senders that have this one as their site
 	sender     *sending // nil for a long-running peer
@@ -199,6 +202,9 @@ func (h *Host) Start() {
 	h.origin = w.Ledger.begin(h)
 	h.mesh = mesh.New(c, h.local(), rng)
 	h.reader = h.mesh.Log().Tail(false)
+	h.reader.Raw()
+	h.copier = copier{}
+	h.valueReaders = nil
 	w.note(h, "start")
 	h.perform()
 }
@@ -219,7 +225,11 @@ func (h *Host) perform() {
 		for _, s := range h.subs {
 			s.fill()
 		}
+		h.readValues()
 		if len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced)+len(b.Sends)+len(b.Events) == 0 {
+			if h.publishCopies() {
+				continue
+			}
 			break
 		}
 		for i := range e.Overlay {

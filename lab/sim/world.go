@@ -53,6 +53,7 @@ type World struct {
 	wrongClocks bool          // some wall clock has been wrong
 	senders     int           // that were started
 	readers     []*Reader
+	values      *valueJudge // nil unless values are judged
 
 	Ledger Ledger
 	Counts Counts

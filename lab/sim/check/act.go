@@ -76,6 +76,9 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 	if o.Account != nil {
 		p.w.Watch(o.Account)
 	}
+	if s.keepsValues() {
+		p.w.JudgeValues()
+	}
 	p.addPeers()
 	p.addReaders()
 	if p.actOne() {
@@ -180,6 +183,8 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		h.Skew(s.Speed)
 	case Send:
 		p.send(h, 0, s)
+	case Keep:
+		p.keep(h, 0, s)
 	case Job, Once:
 		p.runSenders(h, 0, s)
 	case Read, Recall:

@@ -64,6 +64,8 @@ func (s *Step) fields() []field {
 		return []field{{"every", &s.Every, float64(time.Millisecond), end}, {"for", &s.For, 0, end}}
 	case Send:
 		return []field{{"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 0, wire.MaxBody}}
+	case Keep:
+		return []field{{"topic", &s.Topic, 1, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 0, wire.MaxBody / 2}}
 	case Job, Once:
 		return []field{{"count", &s.Count, 1, maxSenders}, {"every", &s.Every, 0, end}, {"wait", &s.For, 0, float64(time.Minute)}}
 	case Read, Recall:

@@ -46,6 +46,9 @@ func (p *play) actTwo() {
 		p.remembered, p.sendersGone, p.whole, p.readersBack, p.owed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
 		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, p.direct,
 	}
+	if p.s.keepsValues() {
+		demands = p.valueDemands()
+	}
 	for _, demand := range demands {
 		if !demand() || p.stopped() {
 			return

@@ -37,6 +37,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	}
 	m.survivors()
 	m.programs()
+	m.values()
 	m.sort()
 	return m.Schedule
 }

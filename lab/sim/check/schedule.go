@@ -59,6 +59,7 @@ type Step struct {
 	Speed float64
 
 	Reader int           // its number, from 1
+	Topic  int           // likewise
 	Offset time.Duration // of a wall clock
 }
 
@@ -76,6 +77,7 @@ const (
 	Unfirewall Verb = "unfirewall"
 	Skew       Verb = "skew" // its clock runs at another speed
 	Send       Verb = "send"
+	Keep       Verb = "keep" // it sets the value of a topic, or deletes it with a size of 0
 
 	// Programs beside the peers.
 	Job     Verb = "job"    // Go programs that start an ordinary node, publish and close it
@@ -98,7 +100,7 @@ const (
 )
 
 var verbs = []Verb{
-	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition,
+	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Partition,
 	Job, Once, Read, Recall, Unread, SetTime,
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,
 }

@@ -1,0 +1,106 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/lab/quantity"
+	"hearsay/lab/sim"
+	"hearsay/peer/wire"
+)
+
+// Kept values in schedules: how they are drawn, set, and judged in act two. Package sim has the judge.
+
+const (
+	// valuesOneIn is how rare schedules with values are, and maxTopics how many topics a schedule may name.
+	valuesOneIn = 6
+	maxTopics   = 1000
+	// agreeWithin is how long peers may take to agree once the mesh is whole: they may have to compare digests first.
+	agreeWithin = 20 * time.Second
+	// outliveUpTo is the longest retention that a run waits out, to see that values outlive it.
+	outliveUpTo = 20 * time.Second
+	// keepRetry is how soon a value is set again at a peer that still waits for those of the mesh.
+	keepRetry = 100 * time.Millisecond
+)
+
+// values has peers set and delete the values of a few topics, and so compete. Half of these schedules have a retention that is
+// shorter than their faults.
+func (m *maker) values() {
+	m.rng = rand.New(rand.NewPCG(m.Seed, 0x76616c756573))
+	if m.rng.IntN(valuesOneIn) > 0 {
+		return
+	}
+	if m.Retain == 0 && m.chance(50) {
+		m.Retain = m.time(5*time.Second, 8*time.Second)
+	}
+	topics := m.number(1, 3)
+	for range m.number(3, 10) {
+		step := Step{
+			At: m.time(0, m.End), Verb: Keep, Peers: m.speaker(), Topic: m.number(1, topics), Count: one(m, 1, 1, 3),
+			Every: one(m, 0, time.Millisecond, 300*time.Millisecond), Bytes: quantity.Bytes(m.number(1, 200)),
+		}
+		if m.chance(25) {
+			step.Bytes = 0
+		}
+		m.add(step)
+		if m.chance(30) { // a rival, at the same instant
+			step.Peers = m.speaker()
+			step.Bytes = 10
+			m.add(step)
+		}
+	}
+	if m.chance(30) {
+		m.wrongClocks()
+	}
+}
+
+func (s *Schedule) keepsValues() bool {
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == Keep })
+}
+
+// keep sets value i of a step, and sees to the next. A size of 0 deletes.
+func (p *play) keep(h *sim.Host, i int, s *Step) {
+	for ; i < s.Count && !p.over; i++ {
+		var value []byte
+		if s.Bytes > 0 {
+			value = text(h, s.At, i, int(s.Bytes))
+		}
+		_, err := h.Post(wire.Head{Topic: fmt.Sprint("topic/", s.Topic)}, true, value) // what a peer refuses was never accepted
+		if errors.Is(err, sim.ErrValuesUnknown) {
+			p.w.After(keepRetry, func() { p.keep(h, i, s) })
+			return
+		}
+		if s.Every > 0 {
+			p.w.After(s.Every, func() { p.keep(h, i+1, s) })
+			return
+		}
+	}
+}
+
+// valueDemands are act two of a schedule with values. Copies go on for ever, so the mesh never comes to rest.
+func (p *play) valueDemands() []func() bool {
+	var disagreement func() *sim.Violation
+	note := func() bool {
+		disagreement = p.w.Disagreement()
+		return true
+	}
+	agreed := func() bool {
+		most := agreeWithin + p.ring() + p.lossy()
+		if p.w.Overflown() {
+			most += goneWithin
+		}
+		return p.within(most, disagreement)
+	}
+	return []func() bool{p.sendersGone, note, p.whole, p.readersBack, agreed, p.outlived, agreed}
+}
+
+// outlived lets the retention pass, and then has a newcomer start, which must get the values too.
+func (p *play) outlived() bool {
+	if p.s.Retain > 0 && p.s.Retain <= outliveUpTo && !p.w.Pass(p.w.Now()+p.s.Retain*3/2, p.o.Stop) {
+		return false
+	}
+	return p.newcomer()
+}
