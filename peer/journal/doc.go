@@ -29,6 +29,9 @@
 //   - How far back these are complete. A neighbor that sends no notes vouches for its uptime, up to the retention window.
 //   - Late arrivals, which may lie before the time of a position that has dropped publishers.
 //
+// The log feeds a table of kept values (values.go), and says which of them are due for a copy (value_copy.go). A reader may
+// select topics (show.go), and a [Router] finds the readers of each new message.
+//
 // # Rules
 //
 // A new reader gets no message that is already here. Of an origin that has spoken here, it is owed all that follows the last

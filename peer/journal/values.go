@@ -36,14 +36,14 @@ var ErrTooManyValues = errors.New("the table of kept values is full")
 
 // ValueStats counts kept values.
 type ValueStats struct {
-	Count     int    `json:"count"`       // topics that have a value
-	Deletions int    `json:"deletions"`   // topics whose deletion is remembered
-	Bytes     int    `json:"bytes"`       // of both
-	Limit     int    `json:"limit_bytes"` // beyond which this peer refuses to set more
-	Copied    uint64 `json:"copied"`      // copies that this peer has published
-	Lost      uint64 `json:"superseded"`  // kept messages that came after a newer value of their topic
-	Refused   uint64 `json:"refused"`     // values that this peer refused to set, at a limit
-	Dropped   uint64 `json:"dropped"`     // values of other peers for which the table had no room
+	Count      int    `json:"count"`       // topics that have a value
+	Deletions  int    `json:"deletions"`   // topics whose deletion is remembered
+	Bytes      int    `json:"bytes"`       // of both
+	Limit      int    `json:"limit_bytes"` // beyond which this peer refuses to set more
+	Copied     uint64 `json:"copied"`      // copies that this peer has published
+	Superseded uint64 `json:"superseded"`  // kept messages that came after a newer value of their topic
+	Refused    uint64 `json:"refused"`     // values that this peer refused to set, at a limit
+	Dropped    uint64 `json:"dropped"`     // values of other peers for which the table had no room
 }
 
 // stamp orders the values of a topic: by version, and then by the ID of the message that set them.
@@ -175,7 +175,7 @@ func (g *Log) offer(h *wire.Head, o *Origin, e *Entry, m *wire.Msg, size int) *v
 	}
 	if v.stamp != s {
 		if h.Of.Seq == 0 {
-			t.stats.Lost++
+			t.stats.Superseded++
 		}
 		return nil
 	}

@@ -21,6 +21,8 @@
 // A peer that has not run for half the retention window, and at least three seconds, closes all its links. Messages that
 // waited in the kernel meanwhile would look new.
 //
+// A peer copies kept values forward before the log loses them: see values.go. The driver asks for the copies with AppendCopy.
+//
 // # Frames
 //
 // Receive decodes frames with package wire. On a link, those from ORIGIN to HOLD go to the broadcast. All others go to the

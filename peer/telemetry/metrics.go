@@ -38,6 +38,8 @@ type metrics struct {
 	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
 	handshakes, closed, limits, droppedTel, gaps                    metric.Int64ObservableCounter
 
+	values valueMetrics
+
 	heal    metric.Float64Histogram
 	process metric.Float64Histogram
 }
@@ -96,6 +98,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.closed = counter("hearsay.links.closed", "{link}", "Links closed, by reason and by which side.")
 	m.limits = counter("hearsay.limits.met", "{event}", "How often a limit was met, by its name.")
 	m.droppedTel = counter("hearsay.telemetry.dropped", "{item}", "Traces, metrics and logs that did not reach the collector, and events for which there was no room.")
+	m.values = newValueMetrics(level, counter)
 	m.heal = histogram("hearsay.heal.duration", "From the loss of a link to its slot filled again.", healBuckets)
 	m.process = histogram("messaging.process.duration", "How long this peer took to handle a message. Traced messages only.", processBuckets)
 	_, err := meter.RegisterCallback(m.observe, all...)
@@ -132,6 +135,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 		return nil // it is stopping, or too busy for this
 	}
 	m.delays.Store(&s.Messages.Delays)
+	m.values.observe(o, &s.Values)
 	o.ObserveInt64(m.links, int64(s.Slots.Out), metric.WithAttributes(keyDirection.String("out")))
 	o.ObserveInt64(m.links, int64(s.Slots.In), metric.WithAttributes(keyDirection.String("in")))
 	o.ObserveInt64(m.known, int64(len(s.Known)))
