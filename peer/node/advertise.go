@@ -63,8 +63,9 @@ func (n *Node) advertised() netip.AddrPort {
 func joinPorts(join []string) int {
 	items := strings.Split(strings.Join(join, ","), ",")
 	withoutPort := func(item string) bool {
+		item = strings.TrimSpace(item)
 		_, _, err := net.SplitHostPort(item)
-		return err != nil && strings.TrimSpace(item) != ""
+		return err != nil && item != ""
 	}
 	if slices.ContainsFunc(items, withoutPort) {
 		return discovery.JoinPorts
