@@ -41,7 +41,9 @@ func TestPartitionAfterAReconnect(t *testing.T) {
 	m.Partition([]int{1, 3}, []int{2, 4})
 	id := m.Say(1, "on this side")
 	m.WaitMeshed(time.Minute)
-	m.WaitHeard(m.Say(1, "and this"), time.Minute)
+	for deadline := time.Now().Add(time.Minute); len(m.Heard(id)) < 2 && time.Now().Before(deadline); {
+		time.Sleep(50 * time.Millisecond)
+	}
 	if got := m.Heard(id); !slices.Equal(got, []int{1, 3}) {
 		t.Errorf("the message came to %v, want 1 and 3", got)
 	}
