@@ -7,8 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
+
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/filelock"
 )
 
 const (
@@ -17,11 +19,6 @@ const (
 	lockFor = 2 * time.Second
 	// lockEvery is how often it tries meanwhile.
 	lockEvery = 20 * time.Millisecond
-)
-
-var (
-	errLocked  = errors.New("the file is locked")
-	errNoLocks = errors.New("the file system has no locks")
 )
 
 // claimResume makes sure that this peer can write the resume file, and that no other peer does until release is called or
@@ -43,17 +40,17 @@ func claimResume(path string, s *streams) (release func(), err error) {
 	var lock io.Closer
 	err = checkWritable(filepath.Dir(path))
 	if err == nil {
-		lock, err = waitForLock(path + ".lock")
+		lock, err = filelock.Lock(path+".lock", lockFor)
 	}
 	switch {
 	case err == nil:
 		return func() { _ = lock.Close() }, nil
-	case errors.Is(err, errNoLocks):
+	case errors.Is(err, filelock.ErrUnsupported):
 		_, _ = fmt.Fprintf(s.err, "%s: %v; make sure that no other peer uses %s\n", s.program, err, path)
 		return func() {}, nil
-	case errors.Is(err, errLocked):
+	case errors.Is(err, filelock.ErrLocked):
 		return nil, flagError("resume", fmt.Errorf("another running peer uses %s, and one of the two would lose messages; stop that peer, or give each its own file", path))
-	case isDiskFull(err):
+	case disk.IsFull(err):
 		return nil, cannotSave(err)
 	}
 	return nil, flagError("resume", fmt.Errorf("the position cannot be kept in the folder %s; create the folder, let this user write to it, or name another: %w", filepath.Dir(path), err))
@@ -69,19 +66,4 @@ func checkWritable(folder string) error {
 		return err
 	}
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
-}
-
-func waitForLock(path string) (io.Closer, error) {
-	deadline := time.Now().Add(lockFor)
-	for {
-		lock, err := tryLock(path)
-		if !errors.Is(err, errLocked) || time.Now().After(deadline) {
-			return lock, err
-		}
-		time.Sleep(lockEvery)
-	}
-}
-
-func isDiskFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 
+	"hearsay/peer/internal/disk"
 	"hearsay/peer/node"
 )
 
@@ -167,7 +168,7 @@ func (f *resumeFile) print(out io.Writer, lines []byte, sub *node.Subscription) 
 // position from which the next run would repeat lines.
 func (f *resumeFile) isUnusable(writeErr error) bool {
 	_, err := os.Stat(f.path)
-	return err != nil && !isDiskFull(writeErr)
+	return err != nil && !disk.IsFull(writeErr)
 }
 
 func cannotSave(err error) error {

@@ -39,8 +39,9 @@ type runCmd struct {
 	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API; with none it is only on the socket." placeholder:"ADDR"`
 	AllowHost   api.Hosts     `help:"DNS names by which the HTTP API may be called, as behind a proxy; with the port, if the address of your page has one." placeholder:"NAME"`
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
-	Retain      time.Duration `default:"10m" help:"How long messages are kept for those who missed them."`
+	Retain      time.Duration `help:"How long messages are kept for those who missed them. Default: 10m, or 7d with --data." placeholder:"DURATION"`
 	RetainBytes byteSize      `default:"64MiB" help:"How many bytes of messages are kept at most."`
+	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped." placeholder:"DIR"`
 	History     bool          `help:"Also print what was said before this peer started, as far as others keep it."`
 	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
@@ -153,7 +154,9 @@ func (c *runCmd) Run(s *streams) error {
 	c.waitForEnd(ctx, n, log)
 	stop() // a second signal ends the process at once
 	log.Info("leaving")
-	if err := n.Close(); err != nil {
+	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
+		log.Error("not all was saved", "err", err)
+	} else if err != nil {
 		log.Warn("not all was sent", "err", err)
 	}
 	err = said()
@@ -215,7 +218,7 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 	cfg := node.Config{
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
-		Links:   c.Links, Serve: c.Serve, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
+		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
 	}
 	// The library takes zero for the default; here every value was meant.
 	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": c.RetainBytes == 0} {
@@ -254,7 +257,7 @@ func setGroup(cfg *node.Config, group string) (err error) {
 // flagOf tells which flag sets a field of node.Config.
 var flagOf = map[string]string{
 	"Name": "name", "Listen": "listen", "Advertise": "advertise", "Group": "group", "Interfaces": "interface", "Join": "join",
-	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes",
+	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes", "Data": "data",
 }
 
 func nodeError(err error) error {

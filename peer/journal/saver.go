@@ -12,8 +12,8 @@ import (
 const (
 	// syncInterval is the least time between two syncs for which nobody waits. It spares SD cards.
 	syncInterval = time.Second
-	// retryInterval is how soon a new segment is tried after a failure.
-	retryInterval = 2 * time.Second
+	// RetryInterval is how soon a new segment is tried after a failure.
+	RetryInterval = 2 * time.Second
 	// maxSegment bounds a segment, and so what is held in memory until it is synced.
 	maxSegment = 16 << 20
 	// clockStepMin is the least change of the wall clock that is followed. Smaller ones are drift.
@@ -189,7 +189,7 @@ func (s *Saver) FollowClock(now, wall time.Time) {
 // The error says why not all can be saved; the saver tries again at its Deadline.
 func (s *Saver) Step(now time.Time, waiting bool) error {
 	s.trim.observe(now, s.added)
-	if s.status.Err == nil || now.Sub(s.syncedAt) >= retryInterval {
+	if s.status.Err == nil || now.Sub(s.syncedAt) >= RetryInterval {
 		if err := s.save(now, waiting); err != nil {
 			s.fail(now, err)
 		}
@@ -303,7 +303,7 @@ func (s *Saver) Deadline() time.Time {
 	var next time.Time
 	switch {
 	case s.status.Err != nil:
-		next = s.syncedAt.Add(retryInterval)
+		next = s.syncedAt.Add(RetryInterval)
 	case len(s.pending) > 0 || s.renew:
 		next = later(s.syncedAt.Add(syncInterval), s.trim.started)
 	}

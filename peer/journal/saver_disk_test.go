@@ -119,6 +119,7 @@ func startSaver(t *testing.T, disk *fakeDisk, now time.Time) *saverRun {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_ = r.Step(now, false) // there is nothing to save yet
 	return r
 }
 

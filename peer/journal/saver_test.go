@@ -75,7 +75,7 @@ func TestAFailureIsRetriedInANewSegment(t *testing.T) {
 				t.Fatalf("%d are saved, in %v", r.Saved(), disk.names())
 			}
 			disk.failAppend, disk.failSync = nil, nil
-			r.wait(retryInterval)
+			r.wait(RetryInterval)
 			if r.Saved() != 9 || r.Status().Err != nil {
 				t.Fatalf("%d are saved: %v", r.Saved(), r.Status().Err)
 			}

@@ -18,7 +18,8 @@ const (
 // trimming is what a Saver knows to decide on deletions. It deletes only the first segment, so any other that is missing
 // was deleted by somebody else.
 type trimming struct {
-	started     time.Time
+	started     time.Time // of the first step, since a restore may take long
+	stepped     bool
 	weightFound int64
 	settling    bool   // settleTime is over,
 	settledAt   uint64 // and so many records had been added by then
@@ -26,6 +27,10 @@ type trimming struct {
 }
 
 func (t *trimming) observe(now time.Time, added uint64) {
+	if !t.stepped {
+		t.stepped = true
+		t.started = now
+	}
 	if !t.settling && now.Sub(t.started) >= settleTime {
 		t.settling = true
 		t.settledAt = added

@@ -2,11 +2,8 @@ package journal
 
 import (
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 	"hash/crc32"
-	"regexp"
-	"strconv"
 	"time"
 
 	"hearsay/peer/wire"
@@ -41,10 +38,7 @@ const (
 	contextSize = len(wire.TraceID{}) + len(wire.SpanID{}) + 1
 )
 
-var (
-	castagnoli  = crc32.MakeTable(crc32.Castagnoli)
-	segmentForm = regexp.MustCompile(`^([0-9]{8,18})-([0-9a-f]{16})\.v([0-9]{1,9})\.seg$`)
-)
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // segmentID is what the name of a segment says.
 type segmentID struct {
@@ -59,16 +53,13 @@ func (id segmentID) name() string {
 
 // parseSegmentName reports false for a file that is no segment.
 func parseSegmentName(name string) (segmentID, bool) {
-	parts := segmentForm.FindStringSubmatch(name)
-	if parts == nil {
+	var id segmentID
+	var salt []byte
+	if _, err := fmt.Sscanf(name, "%18d-%16x.v%d.seg", &id.number, &salt, &id.version); err != nil {
 		return segmentID{}, false
 	}
-	// The pattern admits only what these calls take.
-	var id segmentID
-	id.number, _ = strconv.ParseUint(parts[1], 10, 64)
-	_, _ = hex.Decode(id.salt[:], []byte(parts[2]))
-	id.version, _ = strconv.Atoi(parts[3])
-	return id, true
+	copy(id.salt[:], salt)
+	return id, id.name() == name
 }
 
 // AppendRecord appends a record in the form that [Saver.Add] takes. It leaves the salt and the checksum to the saver, which

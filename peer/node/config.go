@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/wire"
 )
@@ -23,6 +24,10 @@ const (
 	MaxServe = 255
 	// DefaultRetain is how long a partition may last before something is lost.
 	DefaultRetain = 10 * time.Minute
+	// DefaultRetainWithData covers a machine that is off for a long weekend, with days to spare.
+	DefaultRetainWithData = 7 * 24 * time.Hour
+	// MaxRetainWithData is the longest retention with Config.Data. Without it the longest is a day.
+	MaxRetainWithData = 90 * 24 * time.Hour
 	// DefaultRetainBytes is what a peer in a small container can keep.
 	DefaultRetainBytes = 64 << 20
 	// MinRetainBytes is what the largest messages need to pass through at all.
@@ -64,6 +69,11 @@ type Config struct {
 	// Retain and RetainBytes bound what is kept for those who missed it. Zero means the default.
 	Retain      time.Duration
 	RetainBytes int
+	// Data is a folder in which the node saves the messages that it keeps, and from which it restores them at its start. It is
+	// made if need be, and no two nodes may use it at once. Node.Sync waits for the disk. Empty saves nothing.
+	Data string
+	// Restoring is told how much of Data has been read, every few megabytes, if it is set. Start calls it.
+	Restoring func(percent int)
 	// History delivers what was said before this node started, too, as far as others keep it.
 	History bool
 	// SendOnly makes a node that only publishes. It links to one peer, takes no slot there, and neither receives, keeps nor
@@ -80,6 +90,8 @@ type Config struct {
 	Network Network
 	// Seed makes the node's draws repeatable, for tests. Zero draws a seed.
 	Seed uint64
+
+	wrapDisk func(journal.Disk) journal.Disk // lets a test make the disk fail
 }
 
 // ConfigError says which field of a Config cannot be used, and why.
@@ -118,6 +130,9 @@ func (c Config) withDefaults() (Config, error) {
 	c.Listen = c.ListenAddr()
 	c.Links = orDefault(c.Links, DefaultLinks)
 	c.Serve = orDefault(c.Serve, max(DefaultServe, min(c.Links, MaxServe)))
+	if c.Data != "" {
+		c.Retain = orDefault(c.Retain, DefaultRetainWithData)
+	}
 	c.Retain = orDefault(c.Retain, DefaultRetain)
 	c.RetainBytes = orDefault(c.RetainBytes, DefaultRetainBytes)
 	if c.Log == nil {
@@ -130,8 +145,12 @@ func (c Config) withDefaults() (Config, error) {
 		return fail("Serve", "%d is more than %d", c.Serve, MaxServe)
 	case c.Serve < c.Links:
 		return fail("Serve", "%d is less than the %d links this peer opens: a peer serves at least as many as it takes, or the mesh runs out of slots", c.Serve, c.Links)
-	case c.Retain < time.Second || c.Retain > 24*time.Hour:
-		return fail("Retain", "%v is not between 1s and 24h", c.Retain)
+	case c.Data == "" && (c.Retain < time.Second || c.Retain > 24*time.Hour):
+		return fail("Retain", "%v is not between 1s and 24h; with a data folder it may be up to 90 days", c.Retain)
+	case c.Retain < time.Second || c.Retain > MaxRetainWithData:
+		return fail("Retain", "%v is not between 1s and 90 days", c.Retain)
+	case c.SendOnly && c.Data != "":
+		return fail("Data", "a node with SendOnly keeps nothing for others: leave one of them out")
 	case c.SendOnly && c.History:
 		return fail("History", "a node with SendOnly receives nothing: leave one of them out")
 	case c.RetainBytes < MinRetainBytes:

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 )
 
@@ -16,7 +17,7 @@ func (e *UnsentError) Error() string {
 // Close ends the node. First it waits, for two seconds at most, until a neighbor that stays has everything that this node
 // published, or has taken from others. Then it says goodbye, closes every socket and waits for every goroutine, which takes
 // about another second at most. The error is an *UnsentError if no neighbor is known to have all that was published. Close
-// may be called again.
+// may be called again. With Config.Data it also syncs all that the node has, and fails with ErrNotSaved if it cannot.
 //
 // A node that has run for less than a second, or is SendOnly, relies only on a long-running peer, as Flush does. So programs
 // that start, publish and close at the same time do not take each other for the mesh.
@@ -27,9 +28,12 @@ func (n *Node) Close() error {
 	n.after.Lock()
 	defer n.after.Unlock()
 	if left := int(n.mesh.Unsent()) + n.outgoing.left(); left > 0 {
+		if err := n.unsavedAtClose(); err != nil {
+			return errors.Join(&UnsentError{left}, err)
+		}
 		return &UnsentError{left}
 	}
-	return nil
+	return n.unsavedAtClose()
 }
 
 // part says goodbye to the neighbors. It is the last thing that the loop does.

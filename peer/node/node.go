@@ -46,7 +46,8 @@ type Node struct {
 	addr     netip.AddrPort // of the listener
 	network  Network
 	listener net.Listener
-	udp      Multicast // nil when there is none
+	udp      Multicast   // nil when there is none
+	store    *dataFolder // nil without Config.Data
 
 	// The loop's inputs. Each is bounded; whoever finds one full waits, or is held back by TCP.
 	inbox    chan *input // without a buffer: a link waits with one read, so one that says much does not hold up the others
@@ -102,8 +103,8 @@ const (
 	maxConns = 1024
 )
 
-// Start opens the sockets and runs the node until Close. An error is a *ConfigError where a field of
-// the Config is to blame.
+// Start restores what Config.Data holds, opens the sockets and runs the node until Close. An error is a *ConfigError
+// where a field of the Config is to blame.
 func Start(cfg Config) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -122,34 +123,20 @@ func Start(cfg Config) (*Node, error) {
 	if n.network == nil {
 		n.network = realNetwork{}
 	}
-	if n.listener, err = n.network.Listen(cfg.Listen); err != nil {
-		return nil, &ConfigError{"Listen", err}
+	n.clock = newClock()
+	saved, err := n.readData() // first, so that no peer waits for this one meanwhile
+	if err != nil {
+		return nil, err
 	}
-	if n.addr, err = netip.ParseAddrPort(n.listener.Addr().String()); err != nil {
-		n.listener.Close()
-		return nil, fmt.Errorf("listener's address: %w", err)
-	}
-	if cfg.Name == "" {
-		host, _ := os.Hostname()
-		cfg.Name = NameAt(host, n.addr)
-		n.cfg.Name = cfg.Name
-	}
-	if host := n.boundHost(); host.IsValid() {
-		cfg.Listen = n.addr.String() // its host may have been a name
-		n.life = withSource(n.life, host)
-	}
-	if !cfg.NoMulticast {
-		if n.udp, err = n.network.Multicast(cfg); err != nil {
-			n.listener.Close()
-			return nil, multicastError(err)
-		}
+	if err := n.openSockets(&cfg); err != nil {
+		n.abandonData()
+		return nil, err
 	}
 	if cfg.Keys != nil {
 		n.logKeys("this mesh has a key")
 	} else if !cfg.SendOnly { // a sender would warn at each run, of what the peers have chosen
 		n.log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
 	}
-	n.clock = newClock()
 	now := n.clock.now()
 	rng := rand.New(rand.NewPCG(seeds(cfg.Seed)))
 	if n.id = cfg.ID; n.id == "" {
@@ -159,7 +146,7 @@ func Start(cfg Config) (*Node, error) {
 		ID: n.id, Epoch: newEpoch(), Name: cfg.Name, Port: n.addr.Port(),
 		Advertise: n.advertised(), JoinPorts: joinPorts(cfg.Join),
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
-		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly,
+		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly, Saves: n.Saves(),
 	}
 	if n.tel != nil {
 		mc.Sample = n.tel.Sample
@@ -168,6 +155,7 @@ func Start(cfg Config) (*Node, error) {
 		mc.Admit = limiter.Admit
 	}
 	n.mesh = mesh.New(mc, now, rng)
+	n.restore(now, saved)
 	n.outgoing.number(n.mesh.Self(), n.mesh.Next())
 	n.values.known = make(chan struct{})
 	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.mesh.Log())}
@@ -185,11 +173,41 @@ func Start(cfg Config) (*Node, error) {
 	if n.cfg.Keys != nil {
 		n.wg.Go(n.renewKeys)
 	}
+	if n.Saves() {
+		n.wg.Go(n.runWriter)
+	}
 	go func() {
 		n.loop()
 		n.shutdown()
 	}()
 	return n, nil
+}
+
+// openSockets opens the listener and the multicast group, and completes cfg by what it learns.
+func (n *Node) openSockets(cfg *Config) (err error) {
+	if n.listener, err = n.network.Listen(cfg.Listen); err != nil {
+		return &ConfigError{"Listen", err}
+	}
+	if n.addr, err = netip.ParseAddrPort(n.listener.Addr().String()); err != nil {
+		n.listener.Close()
+		return fmt.Errorf("listener's address: %w", err)
+	}
+	if cfg.Name == "" {
+		host, _ := os.Hostname()
+		cfg.Name = NameAt(host, n.addr)
+		n.cfg.Name = cfg.Name
+	}
+	if host := n.boundHost(); host.IsValid() {
+		cfg.Listen = n.addr.String() // its host may have been a name
+		n.life = withSource(n.life, host)
+	}
+	if !cfg.NoMulticast {
+		if n.udp, err = n.network.Multicast(*cfg); err != nil {
+			n.listener.Close()
+			return multicastError(err)
+		}
+	}
+	return nil
 }
 
 // NameAt is the name of a peer that was given none: its machine's, and from the second peer of a machine on its port

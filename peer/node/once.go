@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+
+	"hearsay/peer/journal"
 )
 
 const (
@@ -27,8 +29,9 @@ type once struct {
 }
 
 type publishedOnce struct {
-	text    uint64 // its hash
-	receipt Receipt
+	text     uint64 // its hash
+	receipt  Receipt
+	restored *journal.Record // with no more of its body than the head; nil if this run has saved it
 }
 
 func newOnce() once {
@@ -40,6 +43,9 @@ func newOnce() once {
 // PublishOnce is Publish for a caller that does not know whether an earlier try succeeded. If this node has published a
 // message under the same key, it publishes nothing, and returns that message's receipt, or ErrKeyUsed if its text was another
 // one. It remembers the last 4096 keys. Other nodes do not know them.
+//
+// With Config.Data the keys outlive a restart, and the message is synced before other peers get it. While the disk fails, a new
+// key is refused with ErrNotSaved.
 func (n *Node) PublishOnce(ctx context.Context, key string, text []byte) (Receipt, error) {
 	return n.sendOnce(ctx, &Post{Key: key, Text: text})
 }
@@ -58,21 +64,33 @@ func (n *Node) sendOnce(ctx context.Context, p *Post) (Receipt, error) {
 	}
 	hash := maphash.Bytes(o.seed, p.identity())
 	if before, ok := o.published[key]; ok && before.text == hash {
+		n.saveAgain(key, before, p.Text)
 		return before.receipt, nil
 	} else if ok {
 		return Receipt{}, ErrKeyUsed
+	}
+	if err := n.refuseKey(); err != nil {
+		return Receipt{}, err
 	}
 	r, err := n.post(ctx, p)
 	if err != nil {
 		return r, err
 	}
-	if len(o.keys) < onceMost {
+	o.remember(key, publishedOnce{text: hash, receipt: r})
+	return r, nil
+}
+
+// remember notes what was published under a key, and forgets the oldest key if there is no room.
+func (o *once) remember(key string, p publishedOnce) {
+	_, known := o.published[key]
+	o.published[key] = p
+	switch {
+	case known:
+	case len(o.keys) < onceMost:
 		o.keys = append(o.keys, key)
-	} else {
+	default:
 		delete(o.published, o.keys[o.oldest])
 		o.keys[o.oldest] = key
 		o.oldest = (o.oldest + 1) % onceMost
 	}
-	o.published[key] = publishedOnce{hash, r}
-	return r, nil
 }

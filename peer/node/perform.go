@@ -47,6 +47,7 @@ func (n *Node) perform() {
 		n.mesh.Done()
 		again = n.flush() || again
 	}
+	n.save()
 	n.fillAll()
 }
 

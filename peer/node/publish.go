@@ -73,11 +73,16 @@ type outgoing struct {
 	sealer  wire.Sealer   // of origin
 	next    uint64        // the number of the next message
 	room    chan struct{} // closed when there is room again; nil while there is
+	count   uint64        // of all messages since the start
 	closed  bool
 	ready   chan struct{} // tells the loop
 
 	taken      []publication // of the loop alone: not yet accepted by the core
 	takenTexts []byte        // of taken
+
+	waitingKeys []queuedKey // only with a data folder
+	takenKeys   []queuedKey // until they are written
+	lastValue   uint64      // count, when a value was last queued
 }
 
 // Publish sends text to every peer. It returns as soon as the message is numbered and kept, and waits only while
@@ -88,11 +93,11 @@ func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 	if len(text) > wire.MaxBody {
 		return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)
 	}
-	return n.enqueue(ctx, nil, text)
+	return n.enqueue(ctx, nil, text, "")
 }
 
 // enqueue numbers a message and hands it to the loop. A plain one has no head.
-func (n *Node) enqueue(ctx context.Context, head *wire.Head, text []byte) (Receipt, error) {
+func (n *Node) enqueue(ctx context.Context, head *wire.Head, text []byte, key string) (Receipt, error) {
 	parent := parentOf(ctx)
 	q := &n.outgoing
 	if err := q.lock(ctx); err != nil {
@@ -105,7 +110,9 @@ func (n *Node) enqueue(ctx context.Context, head *wire.Head, text []byte) (Recei
 			return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d for one that begins with its own seal", ErrTooLong, len(text), room)
 		}
 	}
-	return q.add(head, text, parent), nil
+	receipt := q.add(head, text, parent)
+	n.noteKey(key)
+	return receipt, nil
 }
 
 // parentOf is the span in ctx, if there is one.
@@ -173,6 +180,7 @@ func (q *outgoing) addCopies(appendCopy func([]byte) ([]byte, bool)) {
 // push numbers the message at the end of texts, and tells the loop of the first.
 func (q *outgoing) push(p publication) {
 	q.next++
+	q.count++
 	p.to = len(q.texts)
 	q.waiting = append(q.waiting, p)
 	q.bytes += p.to - p.from + journal.EntryBytes
@@ -200,6 +208,7 @@ func (q *outgoing) take() {
 	}
 	q.taken, q.waiting = q.waiting, q.taken[:0]
 	q.takenTexts, q.texts = q.texts, q.takenTexts[:0]
+	q.takenKeys, q.waitingKeys = q.waitingKeys, nil
 	q.bytes = 0
 	if q.room != nil {
 		close(q.room)
@@ -238,6 +247,9 @@ func (n *Node) publishTaken() bool {
 	q := &n.outgoing
 	if q.take(); len(q.taken) == 0 {
 		return true
+	}
+	if n.waitsForDisk() {
+		return false
 	}
 	// The clock is read after take, since the process may be frozen in between. With an earlier time, a peer that started
 	// meanwhile would take the messages for history.

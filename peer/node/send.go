@@ -80,11 +80,11 @@ func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
 	}
 	switch {
 	case p.Topic == "":
-		return n.Publish(ctx, p.Text)
+		return n.enqueue(ctx, nil, p.Text, p.Key)
 	case p.Keep:
 		return n.keep(ctx, p)
 	}
-	return n.enqueue(ctx, p.head(), p.Text)
+	return n.enqueue(ctx, p.head(), p.Text, p.Key)
 }
 
 // keep sets a value. Its version comes from the table, so it is queued on the loop, when all before it is in the table.
@@ -111,7 +111,7 @@ func (n *Node) keep(ctx context.Context, p *Post) (Receipt, error) {
 func (n *Node) queueValue(ctx context.Context, now time.Time, p *Post) (Receipt, error) {
 	n.publishQueued()
 	q := &n.outgoing
-	if len(q.taken) > 0 {
+	if len(q.taken) > 0 && !n.valueMayQueue() {
 		return Receipt{}, nil
 	}
 	head := p.head()
@@ -124,7 +124,10 @@ func (n *Node) queueValue(ctx context.Context, now time.Time, p *Post) (Receipt,
 	if q.closed {
 		return Receipt{}, ErrClosed
 	}
-	return q.add(head, p.Text, parentOf(ctx)), nil
+	receipt := q.add(head, p.Text, parentOf(ctx))
+	n.noteKey(p.Key)
+	q.lastValue = q.count
+	return receipt, nil
 }
 
 // identity is the same for two posts if they say the same.

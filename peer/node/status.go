@@ -35,6 +35,7 @@ type Status struct {
 	Announce AnnounceStatus `json:"announcements"`
 	Warnings []Warning      `json:"warnings,omitempty"`
 	Values   ValueStatus    `json:"values"`
+	Disk     *DiskStatus    `json:"disk,omitempty"` // nil without Config.Data
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
@@ -155,6 +156,7 @@ func (n *Node) status(now time.Time) Status {
 	s.Keys = n.cfg.Keys.Fingerprints()
 	n.addFaults(&s.Faults)
 	s.Warnings = n.warnings(now)
+	n.addDisk(&s)
 	for _, r := range n.subs {
 		s.Messages.Unread = max(s.Messages.Unread, n.mesh.Log().Unread(&r.reader)+r.waiting())
 	}

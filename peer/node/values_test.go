@@ -154,7 +154,7 @@ func TestADeletedValueDoesNotComeBack(t *testing.T) {
 func TestAValueReplacesOneFromAClockThatIsAhead(t *testing.T) {
 	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
 		ahead := &wire.Head{Topic: "t", Version: uint64(time.Now().Add(5 * time.Hour).UnixMilli())}
-		if _, err := l.nodes[0].enqueue(l.t.Context(), ahead, []byte("early")); err != nil {
+		if _, err := l.nodes[0].enqueue(l.t.Context(), ahead, []byte("early"), ""); err != nil {
 			l.t.Fatal(err)
 		}
 		time.Sleep(time.Second)

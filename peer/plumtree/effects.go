@@ -29,6 +29,7 @@ const (
 	CaughtUp                       // the span "catch-up": what a new link had and we lacked has come, or is gone
 	Grafted                        // counted, and told as a span event: we asked Conn for Origin's messages up to Seq
 	Lost                           // messages From to Seq of Origin, owed to us, can no longer be had
+	Synced                         // the span "sync disk", which only the shell makes: an own message was saved
 )
 
 // Outcome says what became of a received message.

@@ -1,4 +1,4 @@
-package cli
+package filelock
 
 import (
 	"errors"
@@ -11,8 +11,8 @@ import (
 // errSharingViolation is ERROR_SHARING_VIOLATION, for which package syscall has no name.
 const errSharingViolation = syscall.Errno(32)
 
-// tryLock locks a file, which it makes if need be, until the result is closed or the process ends.
-func tryLock(path string) (io.Closer, error) {
+// try locks a file, which it makes if need be, until the result is closed or the process ends.
+func try(path string) (io.Closer, error) {
 	name, err := syscall.UTF16PtrFromString(path)
 	if err != nil {
 		return nil, err
@@ -20,7 +20,7 @@ func tryLock(path string) (io.Closer, error) {
 	const shareNothing = 0
 	handle, err := syscall.CreateFile(name, syscall.GENERIC_WRITE, shareNothing, nil, syscall.OPEN_ALWAYS, syscall.FILE_ATTRIBUTE_NORMAL, 0)
 	if errors.Is(err, errSharingViolation) {
-		return nil, errLocked
+		return nil, ErrLocked
 	}
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: path, Err: err}

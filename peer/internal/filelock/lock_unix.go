@@ -1,6 +1,6 @@
 //go:build unix
 
-package cli
+package filelock
 
 import (
 	"errors"
@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// tryLock locks a file, which it makes if need be, until the result is closed or the process ends.
-func tryLock(path string) (io.Closer, error) {
+// try locks a file, which it makes if need be, until the result is closed or the process ends.
+func try(path string) (io.Closer, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644) // NFS locks only what is open for writing
 	if errors.Is(err, fs.ErrPermission) {
 		file, err = os.Open(path) // another user's run has made it
@@ -26,7 +26,7 @@ func tryLock(path string) (io.Closer, error) {
 	}
 	_ = file.Close()
 	if errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EINTR) {
-		return nil, errLocked
+		return nil, ErrLocked
 	}
-	return nil, fmt.Errorf("%w: %w", errNoLocks, err)
+	return nil, fmt.Errorf("%w: %w", ErrUnsupported, err)
 }

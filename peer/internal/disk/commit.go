@@ -1,0 +1,97 @@
+package disk
+
+import (
+	"slices"
+	"time"
+)
+
+// remindEvery is how often the log repeats that the disk fails.
+const remindEvery = 10 * time.Minute
+
+// commit gives the batch to the saver, lets it write, and tells those who wait what has come of it.
+func (w *Writer) commit(now time.Time, urgent bool) {
+	batch, wasFull, waited, wallAhead := w.take()
+	if wasFull {
+		w.wakeLoop()
+	}
+	w.saver.Add(batch)
+	w.saver.FollowClock(now, now.Add(wallAhead))
+	err := w.saver.Step(now, waited || urgent)
+	sync := Sync{Start: now, End: w.now(), waited: waited}
+	before, wake := w.settle(sync, err)
+	if wake {
+		w.wakeLoop()
+	}
+	w.report(now, before, err)
+}
+
+// take takes the batch, unless the saver has no room. It reports whether somebody waits for what the saver then has.
+func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.saver.Full() {
+		wasFull = Batch{w}.Full()
+		batch = w.batch
+		w.batch = w.spare[:0]
+		w.spare = batch
+		w.taken = w.handed
+	}
+	waited = w.saved.own < w.held && w.held <= w.taken.own
+	waited = waited || slices.ContainsFunc(w.waiters, func(x waiter) bool { return w.taken.covers(x.until) })
+	return batch, wasFull, waited, w.wallAhead
+}
+
+// settle notes the outcome of a step. It returns the error of the step before, and whether the loop should be woken.
+func (w *Writer) settle(sync Sync, err error) (before error, wakeLoop bool) {
+	status := w.saver.Status()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	before = w.status.Err
+	if status.Syncs > w.status.Syncs {
+		w.status.SyncTime += sync.End.Sub(sync.Start)
+	}
+	w.status.SaverStatus = status
+	wasHeld := w.saved.own < w.held
+	if w.saver.Saved() == w.saver.Added() {
+		w.saved = w.taken
+	}
+	if wasHeld && w.saved.own >= w.held {
+		w.heldSync = sync
+		wakeLoop = true
+	}
+	w.release(func(x waiter) (bool, error) {
+		if w.saved.covers(x.until) {
+			return true, nil
+		}
+		return err != nil, err
+	})
+	if before != nil && err == nil {
+		w.signal() // the batch may have waited for room
+	}
+	traced := w.endTraces(sync)
+	return before, wakeLoop || traced || (before == nil) != (err == nil)
+}
+
+// report logs when the disk begins to fail, and when it works again.
+func (w *Writer) report(now time.Time, before, err error) {
+	switch {
+	case err != nil && (before == nil || now.Sub(w.logged) >= remindEvery):
+		w.logged = now
+		w.log.Error("messages cannot be saved, so senders get errors; relaying goes on, and saving resumes by itself", "err", err, "remedy", Remedy(err))
+	case err == nil && before != nil:
+		w.log.Info("messages are being saved again")
+	}
+	deleteErr := w.status.DeleteErr // only this goroutine writes it
+	if deleteErr != nil && !w.stalled {
+		w.log.Warn("an old segment cannot be deleted, so the data folder grows; let this user delete files there", "err", deleteErr)
+	}
+	w.stalled = deleteErr != nil
+}
+
+// Remedy says what to do about an error of the disk.
+func Remedy(err error) string {
+	if IsFull(err) {
+		return "make room on the disk, or lower --retain-bytes"
+	}
+	return "check that the data folder is there and can be written, and look for disk errors in the system's log"
+}

@@ -1,0 +1,30 @@
+// Package filelock keeps two processes from using the same files.
+package filelock
+
+import (
+	"errors"
+	"io"
+	"time"
+)
+
+// The errors of Lock, besides those of opening the file.
+var (
+	ErrLocked      = errors.New("the file is locked")
+	ErrUnsupported = errors.New("the file system has no locks")
+)
+
+// retryEvery is how often Lock tries while it waits.
+const retryEvery = 20 * time.Millisecond
+
+// Lock locks a file, which it makes if need be, until the result is closed or the process ends. It waits so long for
+// another process to let go.
+func Lock(path string, wait time.Duration) (io.Closer, error) {
+	deadline := time.Now().Add(wait)
+	for {
+		lock, err := try(path)
+		if !errors.Is(err, ErrLocked) || time.Now().After(deadline) {
+			return lock, err
+		}
+		time.Sleep(retryEvery)
+	}
+}

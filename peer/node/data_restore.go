@@ -1,0 +1,161 @@
+package node
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/journal"
+)
+
+// progressEvery is how often a long restore logs how far it is.
+const progressEvery = time.Second
+
+// restoring is a data folder between being read and entering the core.
+type restoring struct {
+	saved journal.Saved
+	found journal.Found
+	began time.Time
+}
+
+// readData locks the data folder and reads it. It returns nil without Config.Data.
+func (n *Node) readData() (*restoring, error) {
+	if n.cfg.Data == "" {
+		return nil, nil
+	}
+	folder, err := disk.Open(n.cfg.Data)
+	if err != nil {
+		return nil, &ConfigError{"Data", err}
+	}
+	if !folder.Locked() {
+		n.log.Warn("the file system of the data folder has no locks; make sure that no other peer uses it", "folder", n.cfg.Data)
+	}
+	var files journal.Disk = folder
+	if n.cfg.wrapDisk != nil {
+		files = n.cfg.wrapDisk(files)
+	}
+	r := &restoring{began: time.Now()}
+	progress := &restoreProgress{Disk: files, node: n, logged: r.began}
+	cfg := journal.SaverConfig{Retain: n.cfg.Retain, RetainBytes: n.cfg.RetainBytes}
+	saver, err := journal.OpenSaver(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *journal.Record) {
+		progress.messages++
+		r.saved.Add(record)
+		if record.Key != "" {
+			n.once.restore(record)
+		}
+	})
+	if err != nil {
+		folder.Close()
+		return nil, &ConfigError{"Data", fmt.Errorf("%s: %w", n.cfg.Data, err)}
+	}
+	r.found = saver.Found()
+	r.saved.Damaged = r.found.NewDamage
+	n.store = &dataFolder{folder: folder, writer: disk.NewWriter(saver, n.cfg.RetainBytes, n.clock.now, n.outgoing.signal, n.log)}
+	return r, nil
+}
+
+// abandonData unlocks the folder of a node that does not start.
+func (n *Node) abandonData() {
+	if n.store != nil {
+		n.store.folder.Close()
+	}
+}
+
+// restoreProgress is a disk that tells how far it has been read.
+type restoreProgress struct {
+	journal.Disk
+	node     *Node
+	starts   map[string]int64 // of each file, if all lay side by side
+	total    int64
+	messages int
+	logged   time.Time
+}
+
+func (p *restoreProgress) List() ([]journal.File, error) {
+	files, err := p.Disk.List()
+	p.starts = map[string]int64{}
+	for _, file := range files {
+		p.starts[file.Name] = p.total
+		p.total += file.Size
+	}
+	return files, err
+}
+
+func (p *restoreProgress) ReadAt(name string, b []byte, offset int64) (int, error) {
+	percent := 0
+	if p.messages > 0 { // before that the saver jumps about, to find the time
+		percent = int(100 * (p.starts[name] + offset) / p.total)
+	}
+	if tell := p.node.cfg.Restoring; tell != nil {
+		tell(percent)
+	}
+	if time.Since(p.logged) >= progressEvery {
+		p.logged = time.Now()
+		p.node.log.Info("restoring saved messages", "percent", percent, "messages", p.messages)
+	}
+	return p.Disk.ReadAt(name, b, offset)
+}
+
+// restore puts what was read into the new core, and says what was wrong with it.
+func (n *Node) restore(now time.Time, r *restoring) {
+	if r == nil {
+		return
+	}
+	restored := n.mesh.Restore(now, &r.saved)
+	s := n.store
+	s.cursor = n.mesh.Log().Unsaved()
+	s.lastOwn = now
+	s.found.Restored = uint64(restored.Messages)
+	n.logDamage(&r.found)
+	n.logClock(&r.found)
+	if restored.Evicted > 0 {
+		n.log.Info("the oldest saved messages do not fit into --retain-bytes, and are left out", "messages", restored.Evicted)
+	}
+	if restored.Forgotten > 0 {
+		n.log.Warn("the data folder has more publishers than a peer can know, so the messages of the oldest are left out; send through fewer, long-running peers", "messages", restored.Forgotten)
+	}
+	took := time.Since(r.began).Round(time.Millisecond)
+	n.log.Info("saving messages", "folder", n.cfg.Data, "restored", restored.Messages, "expired", restored.Expired, "took", took)
+}
+
+func (n *Node) logDamage(found *journal.Found) {
+	status := &n.store.found
+	var torn int64
+	for i, segment := range found.Segments {
+		status.DamagedBytes += segment.Damaged
+		status.MissingSegments += segment.Missing
+		if i == len(found.Segments)-1 {
+			torn = segment.Torn
+		}
+	}
+	if torn > 0 {
+		n.log.Info("the last run ended within a write, which was not acknowledged and is skipped", "bytes", torn)
+	}
+	if status.DamagedBytes == 0 && status.MissingSegments == 0 {
+		return
+	}
+	details := []any{"folder", n.cfg.Data, "damaged_bytes", status.DamagedBytes, "missing_segments", status.MissingSegments}
+	if found.NewDamage {
+		n.log.Warn("the data folder is damaged: the intact messages are restored, and neighbors are asked for the rest; check the disk (`peer data check` has details)", details...)
+	} else {
+		n.log.Info("the data folder has damage that an earlier run found; it goes when its messages expire", details...)
+	}
+}
+
+func (n *Node) logClock(found *journal.Found) {
+	if found.ClockBehind > time.Minute {
+		n.log.Warn("this machine's clock is behind the time of the saved messages, so the time that it was off does not count toward their age; check the clock", "behind", days(found.ClockBehind))
+	}
+	if found.ClockAhead > 0 {
+		n.log.Warn("this machine's clock is far ahead of the saved messages, so they count as expired; their files stay for now. If the clock is wrong, set it and start again", "ahead", days(found.ClockAhead))
+	}
+}
+
+// days writes a long duration in days.
+func days(d time.Duration) string {
+	if d < 48*time.Hour {
+		return d.Round(time.Second).String()
+	}
+	return fmt.Sprintf("%dd", d/(24*time.Hour))
+}

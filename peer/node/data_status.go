@@ -1,0 +1,48 @@
+package node
+
+import "hearsay/peer/internal/disk"
+
+// DiskStatus tells of the data folder.
+type DiskStatus struct {
+	Failing  bool  `json:"failing"` // nothing is being saved; Status.Warnings says why
+	Bytes    int64 `json:"bytes"`   // of the segments
+	Segments int   `json:"segments"`
+
+	WrittenBytes uint64 `json:"written_bytes"`
+	Syncs        uint64 `json:"syncs"`
+	SyncUS       int64  `json:"sync_us"`       // how long they took together, with their writes
+	Errors       uint64 `json:"errors"`        // writes, syncs and deletions that failed
+	Unsynced     uint64 `json:"unsynced"`      // records that the writer has, and has not synced
+	BacklogBytes int64  `json:"backlog_bytes"` // of new messages that wait in the log for the writer
+	Skipped      uint64 `json:"skipped"`       // messages that left the log before the writer took them
+
+	// What the start found.
+	Restored        uint64 `json:"restored"`
+	DamagedBytes    int64  `json:"damaged_bytes"`
+	MissingSegments int    `json:"missing_segments"`
+}
+
+// addDisk adds to a status what the node knows of its data folder.
+func (n *Node) addDisk(status *Status) {
+	s := n.store
+	if s == nil {
+		return
+	}
+	w := s.writer.Status()
+	d := s.found
+	d.Failing = w.Err != nil
+	d.Bytes = w.Bytes
+	d.Segments = w.Segments
+	d.WrittenBytes = w.Written
+	d.Syncs = w.Syncs
+	d.SyncUS = w.SyncTime.Microseconds()
+	d.Errors = w.Errors
+	d.Unsynced = w.Unsynced
+	d.BacklogBytes = int64(n.mesh.Log().UnsavedBytes(&s.cursor))
+	d.Skipped = s.cursor.Evicted
+	status.Disk = &d
+	if d.Failing {
+		warning := Warning{Cause: "disk-failing", Text: "messages cannot be saved: " + w.Err.Error(), Remedy: disk.Remedy(w.Err)}
+		status.Warnings = append(status.Warnings, warning)
+	}
+}
