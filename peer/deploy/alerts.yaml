@@ -43,3 +43,16 @@ groups:
           description: >-
             It was away, or its reader was slow, for longer than messages are kept: see --retain and --retain-bytes. Or a reader
             was told of a gap, as after a restart of all peers: the peer's log has the cause.
+      - alert: HearsayDiskFailing
+        expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.service_instance_id }} does not save all messages"
+          description: Its disk is full, broken or too slow, and its senders may get errors. Its log has the cause.
+      - alert: HearsayDiskDamaged
+        expr: hearsay_disk_damaged_bytes > 0 or hearsay_disk_segments_missing > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service_instance_id }} found damage in its data folder"
+          description: Neighbors repair what they have. `peer data check` on its machine shows the extent. Check the disk.

@@ -40,6 +40,8 @@ type metrics struct {
 
 	values valueMetrics
 
+	disk diskMetrics
+
 	heal    metric.Float64Histogram
 	process metric.Float64Histogram
 }
@@ -101,7 +103,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.values = newValueMetrics(level, counter)
 	m.heal = histogram("hearsay.heal.duration", "From the loss of a link to its slot filled again.", healBuckets)
 	m.process = histogram("messaging.process.duration", "How long this peer took to handle a message. Traced messages only.", processBuckets)
-	_, err := meter.RegisterCallback(m.observe, all...)
+	_, err := meter.RegisterCallback(m.observe, append(all, m.disk.register(meter, &errs)...)...)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		panic("our own instruments are wrong: " + err.Error())
 	}
@@ -135,6 +137,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 		return nil // it is stopping, or too busy for this
 	}
 	m.delays.Store(&s.Messages.Delays)
+	m.disk.observe(o, s.Disk)
 	m.values.observe(o, &s.Values)
 	o.ObserveInt64(m.links, int64(s.Slots.Out), metric.WithAttributes(keyDirection.String("out")))
 	o.ObserveInt64(m.links, int64(s.Slots.In), metric.WithAttributes(keyDirection.String("in")))

@@ -56,6 +56,8 @@ func (s *spans) broadcast(e *plumtree.Event) {
 	case plumtree.Processed:
 		s.metrics.processed(e)
 		s.processed(e)
+	case plumtree.Synced:
+		s.synced(e)
 	case plumtree.CaughtUp:
 		s.caughtUp(e)
 	case plumtree.Grafted, plumtree.Lost:
@@ -68,7 +70,7 @@ func (s *spans) start(name string, kind tracepb.Span_SpanKind, ids wire.Context,
 	if s.batch == nil || !ids.Sampled || !ids.Valid() {
 		return nil
 	}
-	if name == namePublish || name == nameProcess {
+	if name == namePublish || name == nameProcess || name == nameSync {
 		return s.messages.span(name, kind, ids, at)
 	}
 	return s.batch.span(name, kind, ids, at)

@@ -15,6 +15,7 @@ const (
 	nameAccept   = "accept"
 	nameHeal     = "heal"
 	nameCatchUp  = "catch-up"
+	nameSync     = "sync disk"
 	namePublish  = "publish " + destination // the conventions' {operation} {destination}
 	nameProcess  = "process " + destination
 )
