@@ -34,8 +34,10 @@ func TestTheLastReleaseKeepsWorking(t *testing.T) {
 		keyFile := filepath.Join(t.TempDir(), "mesh.key")
 		must(t, os.WriteFile(keyFile, output(t, old.peer, "keygen"), 0o600))
 		rollingUpgrade(t, old, current, keyFile)
+		doctorAmongOldPeers(t, old, current, keyFile)
 	})
 	t.Run("topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
+	t.Run("the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
 	t.Run("scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
 	t.Run("run folders", func(t *testing.T) { runFolders(t, old, current) })
 }

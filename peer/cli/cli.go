@@ -40,6 +40,7 @@ type commands struct {
 	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
 	Health healthCmd `cmd:"" help:"Exit 0 if a running peer answers that it is well."`
+	Doctor doctorCmd `cmd:"" help:"Check this machine and the way to the mesh, with the flags of a peer. Exit 1 if something is wrong."`
 	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: ${name} keygen > mesh.key"`
 	Hand   handCmd   `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
 
@@ -63,6 +64,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		kong.Exit(func(code int) { exited = code }),
 		kong.Help(help),
 		Units(),
+		doctorHelp(),
 		kong.Vars{"version": VersionLine(), "name": name},
 	)
 	if err != nil {
@@ -82,6 +84,9 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	err = k.Run(&streams{stdin, stdout, stderr, name})
 	if err == nil {
 		return exitOK
+	}
+	if errors.Is(err, errReported) {
+		return exitFailed
 	}
 	fmt.Fprintf(stderr, "%s: %s\n", name, strings.ReplaceAll(withName(err.Error(), name), "\n", "; "))
 	if _, bad := errors.AsType[usageError](err); bad {

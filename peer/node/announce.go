@@ -91,6 +91,7 @@ func (n *Node) hear() {
 				// The core hears it too: it counts a stranger who claims our ID.
 			}
 			n.selfTest.heard++
+			n.noteCaller(&a)
 			n.mesh.Heard(now, d.From, &a)
 		})
 		if !ok {

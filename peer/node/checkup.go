@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"hearsay/peer/internal/doctor"
@@ -16,19 +17,33 @@ const maxCheckups = 8
 
 // checkup is a question of `peer doctor`. Package doctor describes the exchange, in which the core has no part beyond its HELLO.
 type checkup struct {
+	caller  wire.ID
 	purpose wire.Purpose
 	port    uint16
 }
 
-// checkups counts the dial-backs for the doctor.
+// checkups is what a node keeps for the doctor.
 type checkups struct {
-	running  int
-	declined uint64 // at maxCheckups
+	heard    []wire.ID // the last maxCheckups doctors whose announcements came
+	running  int       // dial-backs
+	declined uint64    // at maxCheckups
+}
+
+// noteCaller notes the announcement of a doctor, which will ask whether it came.
+func (n *Node) noteCaller(a *wire.Announcement) {
+	c := &n.checkups
+	if a.Name != doctor.Caller || slices.Contains(c.heard, a.ID) {
+		return
+	}
+	if len(c.heard) == maxCheckups {
+		c.heard = slices.Delete(c.heard, 0, 1)
+	}
+	c.heard = append(c.heard, a.ID)
 }
 
 func (n *Node) noteCheckup(e *overlay.Event) {
 	if c := n.conns[e.Conn]; c != nil {
-		c.checkup = &checkup{e.Purpose, e.Addr.Port()}
+		c.checkup = &checkup{e.Peer, e.Purpose, e.Addr.Port()}
 	}
 }
 
@@ -40,7 +55,7 @@ func (n *Node) finish(id wire.Conn) {
 		n.hangup(id)
 	case c.checkup.purpose == wire.PurposeVerify:
 		// Only the address that the question came from is dialled, as in the core's own dial-back.
-		n.reply(id, netip.AddrPortFrom(remoteOf(c.net).Addr(), c.checkup.port))
+		n.reply(id, c.checkup.caller, netip.AddrPortFrom(remoteOf(c.net).Addr(), c.checkup.port))
 	default:
 		n.send(id, doctor.Padding())
 		n.hangup(id)
@@ -48,9 +63,9 @@ func (n *Node) finish(id wire.Conn) {
 }
 
 // reply dials the doctor back, tells it the result, and hangs up.
-func (n *Node) reply(id wire.Conn, back netip.AddrPort) {
+func (n *Node) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
 	status := n.mesh.Status(n.clock.now())
-	r := doctor.Reply{Dialled: back, Reason: wire.ReasonBusy}
+	r := doctor.Reply{Dialled: back, Reason: wire.ReasonBusy, Heard: slices.Contains(n.checkups.heard, caller)}
 	for _, l := range status.Links {
 		r.Neighbors = append(r.Neighbors, wire.Candidate{ID: l.ID, Name: l.Name, Addr: l.Addr})
 	}
@@ -95,4 +110,10 @@ func (n *Node) dialBack(addr netip.AddrPort, hello wire.Hello) (wire.ID, wire.Re
 		return "", ""
 	}
 	return f.Control.(*wire.Hello).ID, ""
+}
+
+// Check returns the error that Start would return for a field, as far as that is known without opening a socket.
+func (c *Config) Check() error {
+	_, err := c.withDefaults()
+	return err
 }

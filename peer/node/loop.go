@@ -164,6 +164,7 @@ func (n *Node) take(b *input) {
 
 // logBroken tells of a connection that was closed for what it sent.
 func (n *Node) logBroken(c *conn, err error) {
+	n.noteDetail(c.id, err)
 	if err == keys.ErrOtherKey {
 		n.nameStranger(remoteOf(c.net), false)
 		return

@@ -32,7 +32,7 @@ func (s *Status) Flapping() bool {
 type evidence struct {
 	solitude  doctor.Solitude
 	flaps     doctor.Flaps
-	details   map[wire.Conn]string // the system's words for dials that failed in this turn
+	details   map[wire.Conn]string // why connections failed in this turn
 	otherKey  atomic.Pointer[heardStranger]
 	flapLines ration // of the log
 }
@@ -47,7 +47,8 @@ func (n *Node) noteEvents(events []overlay.Event) {
 	for i := range events {
 		switch e := &events[i]; {
 		case e.Kind == overlay.Dialled && e.Outcome != "cancelled" && e.Purpose != wire.PurposeVerify:
-			d := doctor.Dial{Name: e.Name, Addr: e.Addr, By: e.By, Reason: e.Reason, Detail: n.evidence.details[e.Conn]}
+			detail := n.evidence.details[e.Conn]
+			d := doctor.Dial{Name: e.Name, Addr: e.Addr, By: e.By, Reason: doctor.Refine(e.Reason, detail), Detail: detail}
 			n.evidence.solitude.Dialled(time.Now(), d)
 		case e.Kind == overlay.Accepted && e.Outcome == "probed" && e.Name == doctor.Caller:
 			n.noteCheckup(e)
@@ -58,14 +59,16 @@ func (n *Node) noteEvents(events []overlay.Event) {
 
 // noteDialError keeps what the system said of a dial, for the event that follows.
 func (n *Node) noteDialError(id wire.Conn, err error) {
-	errno, ok := errors.AsType[syscall.Errno](err)
-	if !ok {
-		return
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		n.noteDetail(id, errno)
 	}
+}
+
+func (n *Node) noteDetail(id wire.Conn, err error) {
 	if n.evidence.details == nil {
 		n.evidence.details = map[wire.Conn]string{}
 	}
-	n.evidence.details[id] = errno.Error()
+	n.evidence.details[id] = err.Error()
 }
 
 // noteOtherKey notes the announcement of a peer that has none of our keys. Any goroutine may call it.

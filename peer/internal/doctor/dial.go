@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"strings"
 
 	"hearsay/peer/wire"
 )
@@ -22,6 +23,14 @@ type Dial struct {
 	By     string
 	Reason wire.Reason // why it failed; empty if it did not
 	Detail string      // the system's words, if it knew at once that there is no way
+}
+
+// Refine tells another program from a peer with another key. Package keys refuses both with one reason.
+func Refine(reason wire.Reason, detail string) wire.Reason {
+	if reason == wire.ReasonKey && strings.Contains(detail, "it is not a peer") {
+		return wire.ReasonVerb
+	}
+	return reason
 }
 
 // subject begins a sentence with who was dialled, and why.

@@ -31,6 +31,7 @@ const (
 	MulticastIn       Cause = "multicast-in"
 	MulticastOut      Cause = "multicast-out"
 	NobodyHeard       Cause = "nobody-heard"
+	BadAddress        Cause = "bad-address"
 	PortTaken         Cause = "port-taken"
 	PortMoved         Cause = "port-moved"
 	NameUnresolved    Cause = "name-unresolved"

@@ -39,20 +39,21 @@ func Padding() []byte {
 
 // Reply is what a peer tells the doctor:
 //
-//	REPORT TIME ADDRESS REASON ID
+//	REPORT TIME ADDRESS REASON ID HEARD
 //	SHUFFLEREPLY CANDIDATE, once for each neighbor that fits
 type Reply struct {
 	Time      time.Time      // by the peer's clock; milliseconds since 1970 on the wire
 	Dialled   netip.AddrPort // where it dialled back: the doctor's address as the peer sees it
 	Reason    wire.Reason    // why TCP did not connect, or busy if it did not try; empty if it connected
 	Answered  wire.ID        // who said HELLO there, if anybody did
+	Heard     bool           // the doctor's announcement has reached it
 	Neighbors []wire.Candidate
 }
 
 // Append appends the reply as it is sent.
 func (r *Reply) Append(b []byte) []byte {
 	end := len(b) + maxReply
-	b = fmt.Appendf(b, "REPORT %d %s %s %s\n", r.Time.UnixMilli(), r.Dialled, cmp.Or(r.Reason, "-"), cmp.Or(r.Answered, "-"))
+	b = fmt.Appendf(b, "REPORT %d %s %s %s %t\n", r.Time.UnixMilli(), r.Dialled, cmp.Or(r.Reason, "-"), cmp.Or(r.Answered, "-"), r.Heard)
 	for _, neighbor := range r.Neighbors {
 		longer := wire.AppendShuffleReply(b, wire.ShuffleReply{Candidates: []wire.Candidate{neighbor}})
 		if len(longer) > end {
@@ -67,7 +68,7 @@ func (r *Reply) Append(b []byte) []byte {
 func ParseReply(b []byte) (r Reply, ok bool) {
 	line, rest, whole := bytes.Cut(b, []byte("\n"))
 	words := strings.Split(string(line), " ")
-	if !whole || len(words) < 5 || words[0] != "REPORT" {
+	if !whole || len(words) < 6 || words[0] != "REPORT" {
 		return Reply{}, false
 	}
 	millis, timeErr := strconv.ParseInt(words[1], 10, 64)
@@ -76,6 +77,7 @@ func ParseReply(b []byte) (r Reply, ok bool) {
 		return Reply{}, false
 	}
 	r.Time = time.UnixMilli(millis)
+	r.Heard = words[5] == "true"
 	r.Dialled = netip.AddrPortFrom(dialled.Addr().WithZone(""), dialled.Port())
 	if reason := wire.Reason(words[3]); slices.Contains(wire.Reasons(), reason) {
 		r.Reason = reason

@@ -102,12 +102,19 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 // freshDials are sorted by address, so that the same one stands for its cause each time.
 func (s *Solitude) freshDials(now time.Time) (dials []Dial) {
 	for _, d := range s.dials {
-		if d.fresh(now) {
+		if d.fresh(now) && !s.guessed(d.what) {
 			dials = append(dials, d.what)
 		}
 	}
 	slices.SortFunc(dials, func(a, b Dial) int { return netip.AddrPort.Compare(a.Addr, b.Addr) })
 	return dials
+}
+
+// guessed reports whether a dial only looked for a peer behind the first port of a host, and found none.
+func (s *Solitude) guessed(d Dial) bool {
+	first := netip.AddrPortFrom(d.Addr.Addr(), wire.MinPort)
+	return d.By == ByJoin && d.Reason == wire.ReasonRefused && d.Addr != first &&
+		slices.ContainsFunc(s.dials, func(other seen[Dial]) bool { return other.what.Addr == first })
 }
 
 // nobody is for a peer that has no sign of any other.

@@ -1,0 +1,108 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Judge returns the findings, check by check.
+func Judge(o *Observations) (all []Finding) {
+	v := newView(o)
+	for _, check := range []struct {
+		name  string
+		judge func() []Finding
+	}{
+		{"interfaces", v.interfaces},
+		{"ports", v.ports},
+		{"multicast", v.multicast},
+		{"join", v.join},
+		{"peers", v.dials},
+		{"dial-back", v.dialBacks},
+		{"large-frames", v.largeFrames},
+		{"keys", v.keys},
+		{"versions", v.versions},
+		{"clocks", v.clocks},
+		{"collector", v.collector},
+	} {
+		for _, f := range check.judge() {
+			f.Check = check.name
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// view is the observations, with each peer once.
+type view struct {
+	*Observations
+	reached []Peer // those that answered a dial
+	failed  []Peer // those that did so at none of their addresses
+}
+
+func newView(o *Observations) *view {
+	v := &view{Observations: o}
+	peers := slices.Clone(o.Peers)
+	slices.SortStableFunc(peers, func(a, b Peer) int { return cmp.Or(cmp.Compare(a.Name, b.Name), a.Addr.Compare(b.Addr)) })
+	wasReached := func(p Peer) bool {
+		return p.ID != "" && slices.ContainsFunc(v.reached, func(other Peer) bool { return other.ID == p.ID })
+	}
+	for _, p := range peers {
+		if p.reached() && !wasReached(p) {
+			v.reached = append(v.reached, p)
+		}
+	}
+	for _, p := range peers {
+		if !p.reached() && !wasReached(p) {
+			v.failed = append(v.failed, p)
+		}
+	}
+	return v
+}
+
+func (v *view) keyed() bool { return len(v.Keys) > 0 }
+
+// joinWorks reports whether a peer on another machine can be reached without multicast.
+func (v *view) joinWorks() bool {
+	return slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.reached() && p.By == ByJoin && !p.Local })
+}
+
+// where returns the peers of which a condition holds.
+func where(peers []Peer, holds func(Peer) bool) []Peer {
+	return slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return !holds(p) })
+}
+
+func names(peers []Peer) string {
+	var all []string
+	for _, p := range peers {
+		all = append(all, cmp.Or(p.Name, p.Addr.String()))
+	}
+	return list(all)
+}
+
+// mildIf makes a problem a warning where a peer works all the same.
+func (f Finding) mildIf(works bool) Finding {
+	if works {
+		f.Level = Warning
+	}
+	return f
+}
+
+// first keeps the first maxListed findings of each cause, and counts the others in the last that is kept.
+func first(findings []Finding) (kept []Finding) {
+	total, seen := map[Cause]int{}, map[Cause]int{}
+	for _, f := range findings {
+		total[f.Cause]++
+	}
+	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Level, b.Level) }) // problems before warnings
+	for _, f := range findings {
+		seen[f.Cause]++
+		if seen[f.Cause] == maxListed && total[f.Cause] > maxListed {
+			f.Text += fmt.Sprintf("; so it is with %d more", total[f.Cause]-maxListed)
+		}
+		if seen[f.Cause] <= maxListed {
+			kept = append(kept, f)
+		}
+	}
+	return kept
+}

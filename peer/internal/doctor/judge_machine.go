@@ -1,0 +1,143 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+const (
+	// fewInterfaces is how many interfaces Linux lets one socket join. Peers of the first release use no more.
+	fewInterfaces = 20
+	// slowLookup is far more than a name server on the way takes, and less than the wait for a dead one.
+	slowLookup = 2 * time.Second
+)
+
+func (v *view) interfaces() []Finding {
+	n := &v.Network
+	if n.Err != "" {
+		return []Finding{problem(NoInterface, "%s", n.Err).withRemedy("correct --interface, or leave it out to use all")}
+	}
+	multicast := v.Multicast.Group.IsValid()
+	var live []Interface
+	var described []string
+	for _, i := range n.Used {
+		if i.Carrier && (!i.Loopback || n.LocalOnly) {
+			live = append(live, i)
+			described = append(described, fmt.Sprintf("%s (%s, MTU %d)", i.Name, i.Addr, i.MTU))
+		}
+	}
+	switch {
+	case !n.Online && !n.LocalOnly:
+		return []Finding{problem(NoNetwork, "this machine has no network: no interface but loopback has a carrier and an address").withRemedy(
+			"connect it, to reach other machines; for peers on this machine alone, use --interface lo")}
+	case !multicast && n.LocalOnly:
+		return []Finding{good("this machine only")}
+	case !multicast:
+		return []Finding{good("this machine has a network")}
+	case len(live) == 0:
+		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
+			"check --interface and the cable; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").mildIf(v.joinWorks())}
+	}
+	found := []Finding{good("%s", list(described))}
+	if total := len(n.Used) + n.Left; total > fewInterfaces {
+		f := warning(ManyInterfaces, "there are %d interfaces, and %d of them are idle: a peer uses %d, and an older release only the first %d",
+			total, len(n.Used)-len(live), len(n.Used), fewInterfaces)
+		found = append(found, f.withRemedy("name the one that leads to the mesh, such as --interface %s", live[0].Name))
+	}
+	return found
+}
+
+func (v *view) ports() (found []Finding) {
+	p := &v.Ports
+	// A peer on this machine is certain to be found only if it answers the doctor.
+	certain := v.Multicast.Echo && !v.Partial
+	switch {
+	case p.Err != "":
+		found = append(found, problem(BadAddress, "--listen: %s", p.Err).withRemedy("name an address of this machine, and a port from %d up or 0", wire.MinPort))
+	case p.Got == p.Wanted:
+		found = append(found, good("TCP port %d is free", p.Got))
+	case p.Holder != "":
+		found = append(found, good("TCP port %d is that of %s, a peer on this machine", p.Wanted, p.Holder))
+	case p.Fixed:
+		found = append(found, problem(PortTaken, "TCP port %d is taken, and no peer was found there", p.Wanted).withRemedy(
+			"stop the program that has it, or choose another port with --listen").mildIf(!certain))
+	default:
+		found = append(found, portMoved(p.Got))
+	}
+	peerHere := p.Holder != "" || slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.Local && p.reached() })
+	for _, s := range p.Services {
+		switch {
+		case !s.Taken:
+			found = append(found, problem(BadAddress, "--%s: %s", s.Flag, s.Err).withRemedy("name an address of this machine, or none"))
+		case !peerHere:
+			found = append(found, problem(PortTaken, "--%s: %s", s.Flag, s.Err).withRemedy("stop the program that has it, or choose another port").mildIf(!certain))
+		}
+	}
+	return found
+}
+
+func (v *view) join() (found []Finding) {
+	for _, l := range v.Lookups {
+		switch {
+		case l.Err != "":
+			found = append(found, unresolved(l.Err))
+		case l.Took >= slowLookup:
+			found = append(found, v.slow(l))
+		default:
+			found = append(found, good("%s stands for %s", l.Name, count(l.Found, "address", "addresses")))
+		}
+	}
+	for _, p := range where(v.Peers, func(p Peer) bool { return p.Moved && p.reached() }) {
+		found = append(found, warning(PortMoved, "--join names %s, where %s has moved from TCP port %d to %d", p.Addr.Addr(), p.Name, wire.MinPort, p.Addr.Port()).withRemedy(
+			"write %s in --join; an older release tries only the first port", p.Addr))
+	}
+	return first(found)
+}
+
+func (v *view) slow(l Lookup) Finding {
+	suspect := "a name server"
+	if len(v.Servers) > 1 {
+		suspect = fmt.Sprintf("the first name server, %s,", v.Servers[0])
+	}
+	return problem(NameSlow, "the DNS look-up of %s takes %v: %s probably does not answer", l.Name, l.Took.Round(100*time.Millisecond), suspect).withRemedy(
+		"repair that server or take it out of this machine's list (/etc/resolv.conf), or put addresses into --join")
+}
+
+func (v *view) collector() (found []Finding) {
+	for _, w := range v.Collector.Warnings {
+		found = append(found, problem(CollectorSettings, "%s", w).withRemedy("correct that variable"))
+	}
+	// Signals that fared alike share a line.
+	var groups []Export
+	for _, e := range v.Collector.Exports {
+		i := slices.IndexFunc(groups, func(g Export) bool { return g.Endpoint == e.Endpoint && (g.Err == "") == (e.Err == "") })
+		if i < 0 {
+			groups = append(groups, e)
+		} else {
+			groups[i].Signal += ", " + e.Signal
+		}
+	}
+	for _, g := range groups {
+		if g.Err == "" {
+			found = append(found, good("%s takes %s", g.Endpoint, g.Signal))
+			continue
+		}
+		found = append(found, problem(CollectorDown, "%s does not take %s: %s", g.Endpoint, g.Signal, strings.TrimSpace(g.Err)).withRemedy(
+			"start the collector, or correct OTEL_EXPORTER_OTLP_ENDPOINT (gRPC is usually on port 4317, HTTP on 4318); switch off a signal that it does not take, as with OTEL_LOGS_EXPORTER=none"))
+	}
+	if len(found) == 0 {
+		return []Finding{good("none is set")}
+	}
+	return found
+}
+
+func count(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}

@@ -1,0 +1,158 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+const (
+	// clockWarning is an offset that shows in traces, and that a machine with NTP does not have.
+	clockWarning = time.Second
+	// clockProblem is the age at which a keyed peer takes an announcement for a replay.
+	clockProblem = 30 * time.Second
+)
+
+func (v *view) dials() (found []Finding) {
+	for _, p := range v.failed {
+		if p.Reason == wire.ReasonKey || p.Reason == wire.ReasonVersion || p.Large == No {
+			continue // those have checks of their own
+		}
+		// What others only name may be a guest of theirs, or have stopped just now.
+		found = append(found, p.explain(v.keyed()).mildIf(p.By == ByReferral))
+	}
+	found = first(found)
+	if len(v.reached) > 0 {
+		var each []string
+		for _, p := range v.reached {
+			each = append(each, fmt.Sprintf("%s at %s", p.Name, p.Addr))
+		}
+		more := ""
+		if v.Partial {
+			more = "; further ones were not tried"
+		}
+		found = slices.Insert(found, 0, good("%s can be dialled: %s%s", count(len(each), "peer", "peers"), list(each), more))
+	}
+	if len(v.Peers)+len(v.Strangers) == 0 && v.KeyErr == "" {
+		remedy := "nothing, if this is the first peer; otherwise name one in --join, and run the doctor again"
+		if v.Multicast.Group.IsValid() {
+			remedy = fmt.Sprintf("nothing, if this is the first peer; otherwise compare --group, open UDP port %d on both sides, or name a peer in --join", v.Multicast.Group.Port())
+		}
+		found = append(found, warning(NobodyHeard, "no peer was found").withRemedy("%s", remedy))
+	}
+	return found
+}
+
+func (v *view) dialBacks() (found []Finding) {
+	remote := where(v.reached, func(p Peer) bool { return !p.Local })
+	if can := where(remote, func(p Peer) bool { return p.DialBack == Yes }); len(can) > 0 {
+		found = append(found, good("%s can dial this machine on TCP port %d", names(can), can[0].BackPort))
+	}
+	if cannot := where(remote, func(p Peer) bool { return p.DialBack == No && !p.Doubtful }); len(cannot) > 0 {
+		found = append(found, noDialBack(cannot))
+	}
+	if unsure := where(remote, func(p Peer) bool { return p.DialBack == No && p.Doubtful }); len(unsure) > 0 {
+		found = append(found, warning(NoDialBack, "%s cannot dial the doctor back on TCP port %d, but a peer here would be dialled at another port or address", names(unsure), unsure[0].BackPort).withRemedy(
+			"run the doctor on one of those machines, while the peer runs here"))
+	}
+	if unknown := where(remote, func(p Peer) bool { return p.DialBack == Unknown }); len(unknown) > 0 {
+		found = append(found, warning(NoDialBack, "%s did not try to dial back", names(unknown)).withRemedy("run the doctor again"))
+	}
+	return found
+}
+
+func noDialBack(peers []Peer) Finding {
+	p := &peers[0]
+	const effect = "so a peer here is only a guest: it has just the links that it opens, and loses them first"
+	if p.NAT {
+		return problem(NoDialBack, "%s cannot dial back: this machine is behind NAT, and is seen as %s; %s", names(peers), p.BackTo, effect).withRemedy(
+			"forward or publish TCP port %d there, and use --advertise if the port outside is another one", p.BackPort)
+	}
+	how := "is blocked"
+	switch p.BackErr {
+	case wire.ReasonUnreached:
+		how = "times out"
+	case wire.ReasonRefused:
+		how = "is refused"
+	}
+	return problem(NoDialBack, "%s cannot dial back: TCP to port %d of this machine %s, %s", names(peers), p.BackPort, how, effect).withRemedy(
+		"open TCP port %[1]d in this machine's firewall, and fix it with --listen :%[1]d", p.BackPort)
+}
+
+func (v *view) largeFrames() (found []Finding) {
+	remote := where(slices.Concat(v.reached, v.failed), func(p Peer) bool { return !p.Local })
+	if pass := where(remote, func(p Peer) bool { return p.Large == Yes }); len(pass) > 0 {
+		found = append(found, good("they pass to %s", names(pass)))
+	}
+	if lost := where(remote, func(p Peer) bool { return p.Large == No }); len(lost) > 0 {
+		found = append(found, problem(LargeFrames, "small frames pass to and from %s, and large ones do not: the path has a smaller MTU than its ends know (an MTU black hole)", names(lost)).withRemedy(
+			"give the interfaces, switch ports and tunnels on the path one MTU, or lower it on this machine, such as to 1280; let ICMP through"))
+	}
+	return found
+}
+
+// mismatches explains the peers that cannot link for a reason, whether they were heard or dialled. Each address counts once.
+func (v *view) mismatches(reason wire.Reason, mild bool) (found []Finding) {
+	strangers := slices.DeleteFunc(slices.Clone(v.Strangers), func(s Stranger) bool { return s.Reason != reason })
+	for _, p := range where(v.failed, func(p Peer) bool { return p.Reason == reason }) {
+		found = append(found, p.explain(v.keyed()))
+		strangers = slices.DeleteFunc(strangers, func(s Stranger) bool { return s.Addr == p.Addr })
+	}
+	for _, s := range strangers {
+		found = append(found, s.explain(v.keyed()).mildIf(mild))
+	}
+	return first(found)
+}
+
+func (v *view) keys() []Finding {
+	if v.KeyErr != "" {
+		return []Finding{problem(KeyFile, "%s", v.KeyErr).withRemedy("correct that, and run the doctor again: it has contacted no peer")}
+	}
+	// Two meshes may share a network for good.
+	found := v.mismatches(wire.ReasonKey, len(v.reached) > 0)
+	switch {
+	case len(found) > 0:
+		return found
+	case !v.keyed():
+		return []Finding{good("none: the mesh is open")}
+	case len(v.reached) == 0:
+		return []Finding{good("the key file holds %s", strings.Join(v.Keys, ", "))}
+	}
+	return []Finding{good("the key file holds %s, and the peers accept it", strings.Join(v.Keys, ", "))}
+}
+
+func (v *view) versions() []Finding {
+	found := v.mismatches(wire.ReasonVersion, false)
+	if len(found) == 0 && len(v.reached) > 0 {
+		return []Finding{good("all speak protocol version %d", wire.Version)}
+	}
+	return found
+}
+
+func (v *view) clocks() (found []Finding) {
+	told := where(v.reached, func(p Peer) bool { return p.Clock != nil })
+	for _, p := range told {
+		offset := p.Clock.Abs()
+		if offset < clockWarning {
+			continue
+		}
+		way := "ahead of"
+		if *p.Clock < 0 {
+			way = "behind"
+		}
+		f := problem(ClockOffset, "the clock of %s is %v %s this machine's", p.Name, offset.Round(100*time.Millisecond), way)
+		found = append(found, f.withRemedy("run NTP on both; messages still arrive, but traces and logs do not line up").mildIf(offset < clockProblem))
+	}
+	switch {
+	case len(found) > 0:
+		return first(found)
+	case len(told) > 0:
+		return []Finding{good("within %v of %s", clockWarning, names(told))}
+	case len(v.reached) > 0:
+		return []Finding{good("not compared: peers of an older release do not tell their time")}
+	}
+	return nil
+}

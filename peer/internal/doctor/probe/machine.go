@@ -1,0 +1,107 @@
+package probe
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+func ownAddresses() (own []netip.Prefix) {
+	addrs, _ := net.InterfaceAddrs() // lookAtInterfaces reports the same error
+	for _, a := range addrs {
+		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
+			own = append(own, prefix)
+		}
+	}
+	return own
+}
+
+func (r *run) isLocal(addr netip.Addr) bool {
+	return addr.IsLoopback() || slices.ContainsFunc(r.own, func(p netip.Prefix) bool { return p.Addr() == addr.WithZone("") })
+}
+
+func (r *run) discovery() discovery.Config {
+	return discovery.Config{Group: r.cfg.Group, Interfaces: r.cfg.Interfaces, Source: r.source}
+}
+
+func (r *run) lookAtInterfaces() {
+	n := &r.seen.Network
+	all, err := net.Interfaces()
+	n.Err = text(err)
+	n.Online = slices.ContainsFunc(all, leadsOut)
+	n.LocalOnly = r.source.IsLoopback()
+	if r.cfg.NoMulticast || err != nil {
+		return
+	}
+	r.seen.Multicast.Group = r.cfg.Group
+	chosen, left, err := discovery.Choose(r.discovery())
+	n.Err = text(err)
+	n.Left = len(left)
+	for _, c := range chosen {
+		i := slices.IndexFunc(all, func(i net.Interface) bool { return i.Index == c.Index })
+		if i < 0 {
+			continue // it has come just now
+		}
+		flags := all[i].Flags
+		n.Used = append(n.Used, doctor.Interface{
+			Name: c.Name, Addr: c.Addr, MTU: all[i].MTU, Carrier: flags&net.FlagRunning != 0, Loopback: flags&net.FlagLoopback != 0,
+		})
+	}
+}
+
+func leadsOut(i net.Interface) bool {
+	if i.Flags&net.FlagLoopback != 0 || i.Flags&net.FlagRunning == 0 {
+		return false
+	}
+	addrs, _ := i.Addrs() // one whose addresses cannot be read is of no use
+	return len(addrs) > 0
+}
+
+// lookAtPorts returns the listener for dial-backs: at the peer's own address if that is free. It is nil if there can be none.
+func (r *run) lookAtPorts() net.Listener {
+	p := &r.seen.Ports
+	for _, flag := range slices.Sorted(maps.Keys(r.cfg.Services)) {
+		l, err := net.Listen("tcp", r.cfg.Services[flag])
+		if err != nil {
+			taken := node.PortTaken(err) && !errors.Is(err, syscall.EACCES)
+			p.Services = append(p.Services, doctor.Service{Flag: flag, Taken: taken, Err: err.Error()})
+			continue
+		}
+		_ = l.Close() // it has taken no connection
+	}
+
+	network := node.SystemNetwork()
+	host, _, _ := net.SplitHostPort(r.cfg.ListenAddr()) // Listen reports the same error
+	p.Fixed = portOf(r.cfg.Listen) != 0
+	p.Wanted = cmp.Or(portOf(r.cfg.Listen), wire.MinPort)
+	l, err := network.Listen(r.cfg.ListenAddr())
+	if node.PortTaken(err) {
+		l, err = network.Listen(net.JoinHostPort(host, "0"))
+	}
+	if err != nil {
+		p.Err = err.Error()
+		return nil
+	}
+	p.Got = portOf(l.Addr().String())
+	return l
+}
+
+// portOf is 0 for an address without a port.
+func portOf(addr string) uint16 {
+	_, port, _ := net.SplitHostPort(addr)
+	number, err := strconv.ParseUint(port, 10, 16)
+	if err != nil {
+		return 0
+	}
+	return uint16(number)
+}

@@ -1,0 +1,261 @@
+package probe
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/wire"
+)
+
+// visitAll visits the peers that were heard, those of the join list, and their neighbors, all at the same time.
+func (r *run) visitAll(ctx context.Context, seeds []seed) {
+	bare := map[netip.AddrPort]bool{}
+	for _, s := range seeds {
+		bare[s.addr] = bare[s.addr] || s.bare
+		if i := slices.IndexFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.Addr == s.addr }); i >= 0 {
+			r.seen.Peers[i].By = doctor.ByJoin
+		} else {
+			r.add(doctor.Peer{Dial: doctor.Dial{Addr: s.addr, By: doctor.ByJoin}})
+		}
+	}
+	holder := r.findHolder()
+
+	var visits sync.WaitGroup
+	var start func(i int) // with r.mu held
+	start = func(i int) {
+		p := r.seen.Peers[i]
+		visits.Go(func() {
+			neighbors := r.visit(ctx, &p, holder)
+			if bare[p.Addr] && !r.isOwn(p.Addr) {
+				neighbors = append(neighbors, r.tryNextPorts(ctx, &p, holder)...)
+			}
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.seen.Peers[i] = p
+			for _, n := range neighbors {
+				if next := r.addNeighbor(n, p.Local); next >= 0 {
+					start(next)
+				}
+			}
+		})
+	}
+	r.mu.Lock()
+	for i := range r.seen.Peers {
+		start(i)
+	}
+	r.mu.Unlock()
+	visits.Wait()
+	r.seen.Peers = slices.DeleteFunc(r.seen.Peers, func(p doctor.Peer) bool { return r.isOwn(p.Addr) })
+
+	if found := r.findHolder(); found != nil && holder == nil {
+		r.askAgain(ctx, found)
+	}
+}
+
+// isOwn reports whether an address is the doctor's, as when the join list names all machines and no peer runs here.
+func (r *run) isOwn(addr netip.AddrPort) bool {
+	return addr.Port() == r.seen.Ports.Got && r.isLocal(addr.Addr()) && (!r.source.IsValid() || r.source == addr.Addr())
+}
+
+// add returns the index of a new peer, or -1 if there is no room.
+func (r *run) add(p doctor.Peer) int {
+	if len(r.seen.Peers) == maxPeers {
+		r.seen.Partial = true
+		return -1
+	}
+	p.Local = r.isLocal(p.Addr.Addr())
+	r.seen.Peers = append(r.seen.Peers, p)
+	return len(r.seen.Peers) - 1
+}
+
+// addNeighbor returns the index of a peer that another one named, or -1 if it is not to be visited.
+func (r *run) addNeighbor(n wire.Candidate, tellerIsLocal bool) int {
+	known := slices.ContainsFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.ID == n.ID || p.Addr == n.Addr })
+	elsewhere := n.Addr.Addr().IsLoopback() && !tellerIsLocal
+	if known || elsewhere || n.Name == doctor.Caller || n.Addr.Port() < wire.MinPort {
+		return -1
+	}
+	return r.add(doctor.Peer{ID: n.ID, Dial: doctor.Dial{Name: n.Name, Addr: n.Addr, By: doctor.ByReferral}})
+}
+
+// findHolder returns the peer of our mesh on this machine that has the wanted port, if there is one.
+func (r *run) findHolder() *doctor.Peer {
+	ports := &r.seen.Ports
+	if ports.Got == ports.Wanted {
+		return nil
+	}
+	holds := func(addr netip.AddrPort) bool {
+		return r.isLocal(addr.Addr()) && addr.Port() == cmp.Or(portOf(r.cfg.Advertise), ports.Wanted)
+	}
+	for _, s := range r.seen.Strangers {
+		if holds(s.Addr) {
+			ports.Holder = s.Name
+		}
+	}
+	for _, p := range r.seen.Peers {
+		if holds(p.Addr) && p.ID != "" {
+			ports.Holder = p.Name
+			return &p
+		}
+	}
+	return nil
+}
+
+// ownPort is the port at which others can dial the doctor.
+func (r *run) ownPort() uint16 {
+	ports := &r.seen.Ports
+	if ports.Got == ports.Wanted {
+		return cmp.Or(portOf(r.cfg.Advertise), ports.Got)
+	}
+	return cmp.Or(ports.Got, wire.MinPort)
+}
+
+// visit makes all tests of one peer, and returns the peers that it names.
+func (r *run) visit(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) []wire.Candidate {
+	if r.isOwn(p.Addr) {
+		return nil
+	}
+	reply, replied := r.ask(ctx, p, holder)
+	if p.Reason == wire.ReasonHandshake && r.cfg.Keys != nil && r.answersInTheClear(ctx, p.Addr) {
+		p.Large = doctor.No
+	}
+	if p.Reason != "" {
+		return nil
+	}
+	p.Large = r.sendLarge(ctx, *p, replied)
+	if replied {
+		return reply.Neighbors
+	}
+	r.mu.Lock()
+	r.older[p.Addr] = true
+	r.mu.Unlock()
+	return r.askOlder(ctx, p)
+}
+
+// tryNextPorts looks for a peer that has moved, as a peer does. If it finds one, that takes the place of p.
+func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) []wire.Candidate {
+	if p.Reason == "" || p.Reason == wire.ReasonUnreached || p.Large == doctor.No {
+		return nil
+	}
+	for step := uint16(1); step < discovery.JoinPorts; step++ {
+		next := doctor.Peer{Local: p.Local, Moved: true}
+		next.Dial = doctor.Dial{Addr: netip.AddrPortFrom(p.Addr.Addr(), p.Addr.Port()+step), By: doctor.ByJoin}
+		neighbors := r.visit(ctx, &next, holder)
+		switch {
+		case next.ID != "":
+			*p = next
+			return neighbors
+		case next.Reason == wire.ReasonUnreached:
+			return nil // a firewall, which would take as long for each port
+		}
+	}
+	return nil
+}
+
+// ask shakes hands with a peer, and has it dial back: to the peer that runs here, if there is one, or else to the doctor.
+func (r *run) ask(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) (reply doctor.Reply, replied bool) {
+	port := r.ownPort()
+	if holder != nil {
+		port = holder.Addr.Port()
+	}
+	t, hello := r.greet(ctx, p, r.hello(wire.PurposeVerify, port, wire.Slots{}))
+	if t == nil {
+		return reply, false
+	}
+	defer t.close()
+	p.ID = hello.ID
+	p.Name = hello.Name
+	p.Root = hello.Root
+	t.allow(doctor.DialBackFor + handshakeFor)
+	rest, _ := t.rest()
+	_, rest, _ = bytes.Cut(rest, []byte("\n")) // CLOSE
+	if reply, replied = doctor.ParseReply(rest); !replied {
+		return reply, false
+	}
+	p.Clock = offset(reply.Time)
+	if r.seen.Multicast.Asked && p.HearsUs != doctor.Yes {
+		p.HearsUs = result(reply.Heard)
+	}
+	p.BackPort = port
+	p.BackTo = reply.Dialled.Addr()
+	p.BackErr = reply.Reason
+	p.NAT = !r.isLocal(p.BackTo)
+	switch {
+	case reply.Reason == wire.ReasonBusy:
+		p.DialBack = doctor.Unknown
+	case holder != nil:
+		p.DialBack = result(reply.Answered == holder.ID)
+		p.Doubtful = r.advertisesElsewhere(p.BackTo)
+	default:
+		p.DialBack = result(reply.Reason == "" && r.calls.has(p.ID))
+		p.Doubtful = r.advertisesElsewhere(p.BackTo) || r.standsIn()
+	}
+	return reply, true
+}
+
+// standsIn reports whether the doctor listens at another port than the peer does, or would.
+func (r *run) standsIn() bool {
+	ports := &r.seen.Ports
+	// Without an echo, a peer that has the port may have gone unheard.
+	return ports.Got != ports.Wanted && (ports.Got == 0 || ports.Fixed || ports.Holder != "" || !r.seen.Multicast.Echo)
+}
+
+// advertisesElsewhere reports whether --advertise names another host than the one that a peer has dialled back.
+func (r *run) advertisesElsewhere(dialled netip.Addr) bool {
+	host, err := netip.ParseAddr(r.cfg.Advertise)
+	if at, withPortErr := netip.ParseAddrPort(r.cfg.Advertise); withPortErr == nil {
+		host, err = at.Addr(), nil
+	}
+	return err == nil && host != dialled
+}
+
+// askAgain has the peers dial back to a peer on this machine that was found only among their neighbors.
+func (r *run) askAgain(ctx context.Context, holder *doctor.Peer) {
+	var asking sync.WaitGroup
+	for i := range r.seen.Peers {
+		if p := &r.seen.Peers[i]; p.Reason == "" && !p.Local && !r.older[p.Addr] {
+			asking.Go(func() { r.ask(ctx, p, holder) })
+		}
+	}
+	asking.Wait()
+}
+
+// sendLarge sends a HELLO in a segment of full size, so that the answer proves its passage. A peer that knows the doctor sends
+// such segments back.
+func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) doctor.Result {
+	t, _ := r.greet(ctx, &p, append(r.hello(wire.PurposeProbe, r.ownPort(), wire.Slots{}), doctor.Padding()...))
+	if t == nil {
+		if p.Reason == wire.ReasonHandshake {
+			return doctor.No
+		}
+		return doctor.Unknown
+	}
+	defer t.close()
+	rest, late := t.rest()
+	switch {
+	case !bothWays || len(rest) >= doctor.PaddingBytes:
+		return doctor.Yes
+	case late:
+		return doctor.No
+	}
+	return doctor.Unknown
+}
+
+// answersInTheClear reports whether a keyed peer refuses a short line at once. Its TLS handshake needs segments of full size.
+func (r *run) answersInTheClear(ctx context.Context, addr netip.AddrPort) bool {
+	conn, err := r.dial(ctx, addr)
+	if err != nil {
+		return false
+	}
+	t := newTalk(ctx, conn, handshakeFor)
+	defer t.close()
+	t.write(wire.AppendPong(nil, wire.Pong{}))
+	_, reason := t.readHello()
+	return reason == wire.ReasonKey
+}
