@@ -6,7 +6,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"hearsay/peer/keys"
@@ -254,7 +253,7 @@ func endOf(err error) wire.Reason {
 	switch {
 	case errors.Is(err, io.EOF):
 		return wire.ReasonEOF
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case connectionRefused(err):
 		return wire.ReasonRefused
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return wire.ReasonTimeout

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"syscall"
 	"time"
 
 	"hearsay/peer/discovery"
@@ -203,7 +202,7 @@ func (n *Node) dial(id wire.Conn, addr netip.AddrPort) {
 
 // dialReason tells a peer that is not there from one that cannot be reached.
 func dialReason(err error) wire.Reason {
-	if errors.Is(err, syscall.ECONNREFUSED) {
+	if connectionRefused(err) {
 		return wire.ReasonRefused
 	}
 	return wire.ReasonUnreached

@@ -16,3 +16,13 @@ func TestPortTaken(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedDialIsToldFromSilence(t *testing.T) {
+	const winsockTimedOut = 10060
+	for errno, want := range map[syscall.Errno]bool{syscall.ECONNREFUSED: true, 10061: true, winsockTimedOut: false} {
+		err := &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", errno)}
+		if got := connectionRefused(err); got != want {
+			t.Errorf("error %d: %v, want %v", errno, got, want)
+		}
+	}
+}
