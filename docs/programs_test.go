@@ -17,10 +17,10 @@ import (
 
 // This file finds out what the programs offer: from their help, their output and their source.
 
-// build builds peer or lab, and returns the program's path.
+// build builds peer, lab or an example, and returns the program's path.
 func build(t *testing.T, name string) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), name)
+	program := filepath.Join(t.TempDir(), filepath.Base(name))
 	// The flags are those of the images, so that the build cache has the packages already.
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "hearsay/"+name)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -11,21 +10,22 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
-	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"hearsay/peer/keys"
+	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
 
 // Client talks to a running peer.
 type Client struct {
-	base   string
-	socket string // the path, if it is called by a Unix socket
-	http   http.Client
+	base    string
+	socket  string // the path, if it is called by a Unix socket
+	http    http.Client
+	batches atomic.Bool // an answer has had batchHeader
 }
 
 // callFor is how long a call may take: longer than the server's own patience with a publication.
@@ -71,27 +71,7 @@ func (c *Client) Send(ctx context.Context, text []byte, traceparent string) (Pub
 // SendOnce is Send for a text that may have been sent before: the peer publishes one message for a key. Empty is no key.
 // An error says so if the message may have been published all the same.
 func (c *Client) SendOnce(ctx context.Context, key string, text []byte, traceparent string) (Published, error) {
-	var p Published
-	header := http.Header{"Content-Type": {"text/plain; charset=utf-8"}}
-	if key != "" {
-		header.Set("Idempotency-Key", key)
-	}
-	if traceparent != "" {
-		header.Set("Traceparent", traceparent)
-	}
-	var sent atomic.Bool // and not answered
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		WroteHeaders:         func() { sent.Store(true) },
-		GotFirstResponseByte: func() { sent.Store(false) },
-	})
-	body, err := c.do(ctx, http.MethodPost, "/messages", header, bytes.NewReader(text))
-	if err != nil && sent.Load() {
-		err = fmt.Errorf("%w; the message may still arrive", err)
-	}
-	if err != nil {
-		return p, err
-	}
-	return p, json.Unmarshal(body, &p)
+	return c.Post(ctx, node.Post{Key: key, Text: text}, traceparent)
 }
 
 // Status returns the peer's status as the JSON it sent.
@@ -125,21 +105,59 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 		return nil, c.unanswered(err)
 	}
 	defer resp.Body.Close()
+	if resp.Header.Get(batchHeader) != "" {
+		c.batches.Store(true)
+	}
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.where()+path, err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		var e struct{ Error string }
-		if json.Unmarshal(data, &e) != nil || e.Error == "" {
-			e.Error = resp.Status
-		}
-		if strings.Contains(string(data), "HTTP request to an HTTPS server") { // as net/http answers it
-			e.Error = hasKey
-		}
-		return nil, fmt.Errorf("the peer at %s: %s", c.where(), e.Error)
+		return data, c.refusal(resp, data)
 	}
 	return data, nil
+}
+
+// get returns a response whose body may be long or endless.
+func (c *Client) get(ctx context.Context, path string, query url.Values) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	req.URL.RawQuery = encodeQuery(query)
+	endless := http.Client{Transport: c.http.Transport}
+	resp, err := endless.Do(req)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		failed.URL = c.base + path // a position would fill the screen
+	}
+	if err != nil {
+		return nil, c.unanswered(err)
+	}
+	if resp.StatusCode != http.StatusOK {
+		defer resp.Body.Close()
+		data, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+		return nil, c.refusal(resp, data)
+	}
+	return resp, nil
+}
+
+// Refusal is an answer of a peer that is not 200.
+type Refusal struct {
+	Status int
+	text   string
+}
+
+func (r *Refusal) Error() string { return r.text }
+
+func (c *Client) refusal(resp *http.Response, body []byte) error {
+	var e struct{ Error string }
+	if json.Unmarshal(body, &e) != nil || e.Error == "" {
+		e.Error = resp.Status
+	}
+	if strings.Contains(string(body), "HTTP request to an HTTPS server") { // as net/http answers it
+		e.Error = hasKey
+	}
+	return &Refusal{resp.StatusCode, fmt.Sprintf("the peer at %s: %s", c.where(), e.Error)}
 }
 
 const hasKey = "it has a key; name its key file with --key-file (PEER_KEY_FILE)"
@@ -175,18 +193,9 @@ type Stream struct {
 
 // Messages begins a stream, which ends with the context.
 func (c *Client) Messages(ctx context.Context) (*Stream, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+"/messages", nil)
+	resp, err := c.get(ctx, "/messages", nil)
 	if err != nil {
 		return nil, err
-	}
-	endless := http.Client{Transport: c.http.Transport}
-	resp, err := endless.Do(req)
-	if err != nil {
-		return nil, c.unanswered(err)
-	}
-	if resp.StatusCode != http.StatusOK {
-		resp.Body.Close()
-		return nil, fmt.Errorf("the peer at %s: %s", c.where(), resp.Status)
 	}
 	return &Stream{resp.Body, json.NewDecoder(resp.Body)}, nil
 }

@@ -7,15 +7,12 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"os"
 	"time"
 	"unicode/utf8"
 
@@ -67,14 +64,22 @@ type Published struct {
 
 // Message is one line of GET /messages, and of a peer's standard output with --json.
 type Message struct {
-	ID      string `json:"id"`
-	Origin  string `json:"origin"`
-	Name    string `json:"name"`
-	Seq     uint64 `json:"seq"`
-	Hops    int    `json:"hops"`
-	TraceID string `json:"trace_id"`
-	Time    string `json:"time"` // when it was published, as this machine's clock has it
-	Text    string `json:"text"`
+	ID      string  `json:"id"`
+	Origin  string  `json:"origin"`
+	Name    string  `json:"name"`
+	Seq     uint64  `json:"seq"`
+	Hops    int     `json:"hops"`
+	TraceID string  `json:"trace_id"`
+	Time    string  `json:"time"`            // when it was published, as this machine's clock has it
+	Topic   string  `json:"topic,omitempty"` // empty for a plain message
+	Headers Headers `json:"headers,omitzero"`
+	// HeaderList has all headers, if a key repeats.
+	HeaderList HeaderList `json:"header_list,omitzero"`
+	Text       string     `json:"text"`
+	// Kept says that the message sets its topic's value, or deletes that if the text is empty.
+	Kept bool `json:"kept,omitempty"`
+	// Current says that it is a value from the peer's table, and not the next message of its publisher.
+	Current bool `json:"current,omitempty"`
 	// Position is where a reader goes on that has read this message: GET /messages?after=POSITION.
 	Position string `json:"position,omitempty"`
 	// Missed is how many messages are missing before this one, since they are no longer kept.
@@ -89,6 +94,10 @@ func ToMessage(m *node.Message) Message {
 	out := Message{
 		ID: m.ID(), Origin: string(m.Origin.ID()), Name: m.Name, Seq: m.Seq, Hops: m.Hops,
 		TraceID: m.TraceID(), Time: m.Published.UTC().Format(time.RFC3339Nano), Text: string(m.Text), Missed: m.Missed, Gap: m.Gap,
+		Topic: m.Topic, Kept: m.Kept, Current: m.Current,
+	}
+	if len(m.Headers) > 0 {
+		out.setHeaders(m.Headers)
 	}
 	if !utf8.Valid(m.Text) {
 		out.Base64 = base64.StdEncoding.EncodeToString(m.Text)
@@ -117,8 +126,12 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("GET /healthz", s.health)
 	s.mux.HandleFunc("GET /readyz", s.ready)
 	s.mux.HandleFunc("GET /status", s.status)
-	s.mux.HandleFunc("POST /messages", s.publish)
+	s.mux.HandleFunc("POST /messages", s.publishPlain)
 	s.mux.HandleFunc("GET /messages", s.messages)
+	s.mux.HandleFunc("POST /publish", s.publish)
+	s.mux.HandleFunc("POST /publish/lines", s.publishLines)
+	s.mux.HandleFunc("GET /subscribe", s.subscribe)
+	s.mux.HandleFunc("GET /values", s.values)
 	if k := n.Keys(); k != nil && !s.onSocket() {
 		l = tls.NewListener(l, k.TLS())
 	}
@@ -145,7 +158,7 @@ func (s *Server) start(h http.Handler, l net.Listener) {
 		Handler:        h,
 		ReadTimeout:    requestFor,
 		IdleTimeout:    time.Minute,
-		MaxHeaderBytes: 16 << 10,
+		MaxHeaderBytes: 64 << 10, // the longest position, and node.MaxFilters of the longest filters
 		ErrorLog:       slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 	}
 	Bound(&s.http, maxClients)
@@ -309,48 +322,4 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	answer(w, http.StatusOK, st)
-}
-
-func (s *Server) publish(w http.ResponseWriter, r *http.Request) {
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, wire.MaxBody))
-	if tooLong, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		fail(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the message is longer than %d bytes", tooLong.Limit))
-		return
-	}
-	if errors.Is(err, os.ErrDeadlineExceeded) {
-		fail(w, http.StatusRequestTimeout, fmt.Sprintf("the body did not come within %v", requestFor))
-		return
-	}
-	if err != nil {
-		fail(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
-		return
-	}
-	http.NewResponseController(w).SetReadDeadline(time.Time{}) // or it would cut short the waiting below
-	// A traceparent that is not one is ignored, as the recommendation asks (W3C Trace Context,
-	// section 3.2.2.2).
-	ctx := r.Context()
-	if parent, err := wire.ParseContext(r.Header.Get("Traceparent")); err == nil {
-		ctx = node.InTrace(ctx, parent)
-	}
-	ctx, cancel := context.WithTimeout(ctx, publishFor)
-	defer cancel()
-	publish := s.node.Publish
-	if key := unquoteKey(r.Header.Get("Idempotency-Key")); len(key) > node.MaxKey {
-		fail(w, http.StatusBadRequest, fmt.Sprintf("the Idempotency-Key is longer than %d bytes", node.MaxKey))
-		return
-	} else if key != "" {
-		publish = func(ctx context.Context, text []byte) (node.Receipt, error) {
-			return s.node.PublishOnce(ctx, key, text)
-		}
-	}
-	receipt, err := publish(ctx, text)
-	if errors.Is(err, node.ErrKeyUsed) {
-		fail(w, http.StatusUnprocessableEntity, "not published: "+err.Error())
-		return
-	}
-	if err != nil {
-		fail(w, http.StatusServiceUnavailable, "not published: "+err.Error())
-		return
-	}
-	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
 }

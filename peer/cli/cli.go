@@ -38,6 +38,8 @@ func envOf(flag string) string {
 type commands struct {
 	Run    runCmd    `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, print what others say. This is the default."`
 	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
+	Listen listenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
+	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer."`
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
 	Health healthCmd `cmd:"" help:"Exit 0 if a running peer answers that it is well."`
 	Doctor doctorCmd `cmd:"" help:"Check this machine and the way to the mesh, with the flags of a peer. Exit 1 if something is wrong."`

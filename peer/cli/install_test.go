@@ -73,7 +73,9 @@ func TestCompletionOffersCommandsFlagsAndChoices(t *testing.T) {
 		"--lin":               {"--links"},
 		"--la":                nil, // so is --lab
 		"send --lin":          {"--lines"},
-		"send hello --ke":     {"--key-file"},
+		"send hello --key":    {"--key-file"},
+		"listen --c":          {"--current", "--count"},
+		"g":                   {"get"},
 		"send -- --ke":        nil,
 		"--name send --lin":   {"--links"},
 		"--log-level d":       {"debug"},

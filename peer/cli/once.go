@@ -24,41 +24,43 @@ type joining struct {
 	Within    time.Duration `default:"10s" help:"How long to look for a running peer, and then to wait until it has the messages."`
 }
 
-// join joins the mesh and returns what sends to it, and what leaves it. To leave is an error if no long-running peer is
+// join joins the mesh and returns what sends to it. To leave is an error if no long-running peer is
 // known to have everything. What may be wrong with the network or the key is said on standard error.
-func (j *joining) join(keyFile *string, s *streams) (send sender, leave func() error, err error) {
+//
+// A value must replace the one that the mesh has, so the node that keeps one receives too.
+func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err error) {
 	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: logWithName(s.program)}))
 	host, _ := os.Hostname() // without one it is called peer
 	name := cmp.Or(j.Name, wire.SanitizeName(host))
-	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: true, Log: log}
+	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, Log: log}
 	err = errors.Join(checkName(j.Name), setGroup(&cfg, j.Group))
 	if err == nil {
 		cfg.Keys, err = openKeys(keyFile)
 	}
 	if err != nil {
-		return nil, nil, err
+		return send, err
 	}
 	tel := startTraces(&cfg)
 	n, err := node.Start(cfg)
 	if err != nil {
 		shutdown(tel, log)
-		return nil, nil, nodeError(err)
+		return send, nodeError(err)
 	}
 	ctx, cancel := context.WithTimeoutCause(context.Background(), j.Within, errors.New("no other peer was found"))
 	defer cancel()
 	if err = n.WaitForPeer(ctx); err != nil {
 		n.Close()
 		shutdown(tel, log)
-		return nil, nil, fmt.Errorf("not sent: %w within %v", err, j.Within)
+		return send, fmt.Errorf("not sent: %w within %v", err, j.Within)
 	}
-	send = func(text []byte) (api.Published, error) {
-		receipt, err := n.Publish(callersTrace(), text)
+	send.one = func(post node.Post) (api.Published, error) {
+		receipt, err := n.Send(callersTrace(), post)
 		if err != nil {
 			return api.Published{}, fmt.Errorf("not sent: %w", err)
 		}
 		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID()}, nil
 	}
-	leave = func() error {
+	send.leave = func() error {
 		defer shutdown(tel, log)
 		ctx, cancel := context.WithTimeout(context.Background(), j.Within)
 		defer cancel()
@@ -68,7 +70,7 @@ func (j *joining) join(keyFile *string, s *streams) (send sender, leave func() e
 		}
 		return nil
 	}
-	return send, leave, nil
+	return send, nil
 }
 
 // startTraces has the node's spans sent to the collector, if the environment names one.

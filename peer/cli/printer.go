@@ -52,10 +52,7 @@ func printAll(sub *node.Subscription, out io.Writer, asJSON bool, file *resumeFi
 			line.Position = sub.Position()
 			enc.Encode(line)
 		} else {
-			lines.WriteString(m.Name)
-			lines.WriteString(": ")
-			lines.Write(appendEscaped(lines.AvailableBuffer(), m.Text))
-			lines.WriteByte('\n')
+			lines.Write(appendLine(lines.AvailableBuffer(), &m))
 		}
 		if sub.Buffered() > 0 && lines.Len() < linesAtOnce {
 			continue

@@ -135,7 +135,7 @@ func (f *resumeFile) length() int64 {
 
 // print writes lines to out, and the position behind them to the file. After an error nothing more may be printed, or the
 // next run would print it again.
-func (f *resumeFile) print(out io.Writer, lines []byte, sub *node.Subscription) error {
+func (f *resumeFile) print(out io.Writer, lines []byte, sub interface{ Position() string }) error {
 	if f == nil {
 		return writeLines(out, lines)
 	}

@@ -50,6 +50,7 @@ type Subscription struct {
 	losses chan struct{} // holds a token when missed or gaps has risen
 
 	checkpoint *journal.Checkpoint // for a position that is behind all of queue
+	opening    bool                // current values are to follow queue
 
 	lent  []Message // what Next returned last: its memory is the next queue's
 	given int       // how many of lent the reader has
@@ -264,6 +265,7 @@ func (n *Node) fill(s *Subscription) {
 	s.missed = s.reader.Missed
 	s.gaps = s.reader.Gaps
 	s.checkpoint = s.reader.Checkpoint()
+	s.opening = s.reader.Opening()
 	news := before == 0 && len(s.queue) > 0
 	s.mu.Unlock()
 	if news {

@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""A shop's price list, on the kept values of the peer that runs on this machine.
+
+    prices.py set ITEM PRICE
+    prices.py remove ITEM
+    prices.py list
+    prices.py watch          prints the whole list, and again after each change
+
+It talks to the peer's Unix socket, so it needs no key, also in a keyed mesh. PEER_SOCKET names the socket.
+"""
+import http.client
+import json
+import os
+import socket
+import sys
+import time
+from urllib.parse import quote, urlencode
+
+SOCKET = os.environ.get("PEER_SOCKET", "/run/hearsay/peer.sock")
+PREFIX = "prices/"
+
+
+class Peer(http.client.HTTPConnection):
+    def connect(self):
+        self.sock = socket.socket(socket.AF_UNIX)
+        self.sock.settimeout(45)  # three times the pause between keep-alives
+        self.sock.connect(SOCKET)
+
+
+def call(method, path, body=None, **query):
+    peer = Peer("localhost")
+    peer.request(method, path + "?" + urlencode(query, quote_via=quote), body)
+    response = peer.getresponse()
+    if response.status != 200:
+        raise OSError(f"{response.status} {response.read().decode().strip()}")
+    return response
+
+
+def set_price(item, price=""):
+    """An empty price deletes the value."""
+    call("POST", "/publish", price.encode(), topic=PREFIX + item, keep="true")
+
+
+def show(prices):
+    print(json.dumps(prices, sort_keys=True), flush=True)
+
+
+def list_prices():
+    values = json.load(call("GET", "/values", topic=PREFIX + "#"))
+    show({value["topic"][len(PREFIX):]: value["text"] for value in values})
+
+
+def follow():
+    """Shows the current prices and then their changes, until the stream ends."""
+    prices = {}
+    live = False
+    for line in call("GET", "/subscribe", topic=PREFIX + "#", current="true", notices="true", keepalive="true"):
+        if not line.strip():
+            continue
+        event = json.loads(line)
+        if event.get("kept"):
+            item = event["topic"][len(PREFIX):]
+            if event["text"]:
+                prices[item] = event["text"]
+            else:
+                prices.pop(item, None)
+        live = live or "live" in event
+        if live and ("live" in event or "kept" in event):
+            show(prices)
+
+
+def watch():
+    """Each stream begins with the current prices, so there is no position to keep."""
+    while True:
+        try:
+            follow()
+        except BrokenPipeError:
+            return  # nobody reads the list any more
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            print(f"{SOCKET}: {error}; trying again", file=sys.stderr)
+        time.sleep(1)
+
+
+def main(args):
+    commands = {("set", 2): set_price, ("remove", 1): set_price, ("list", 0): list_prices, ("watch", 0): watch}
+    command = commands.get((args[0], len(args) - 1)) if args else None
+    if command is None:
+        sys.exit(__doc__)
+    try:
+        command(*args[1:])
+    except OSError as error:
+        sys.exit(f"{SOCKET}: {error}")
+    except KeyboardInterrupt:
+        pass
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

@@ -1,0 +1,83 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
+
+	"hearsay/peer/node"
+)
+
+// ErrNoTopics is what an error wraps if the peer lacks the routes for topics, values and batches.
+var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
+
+// Post publishes a message, with what it has of topic, headers and key. An error says so if the message may have been
+// published all the same.
+func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
+	path := "/messages" // which every release has
+	if query := queryOf(&post); len(query) > 0 {
+		path = "/publish?" + encodeQuery(query)
+	}
+	var published Published
+	body, err := c.post(ctx, path, &post, traceparent, "the message")
+	if err != nil && path != "/messages" {
+		err = c.needsTopics(err)
+	}
+	if err != nil {
+		return published, err
+	}
+	return published, json.Unmarshal(body, &published)
+}
+
+// TakesBatches reports whether the peer has said, in its answer to a message, that it takes [Client.PostLines].
+func (c *Client) TakesBatches() bool { return c.batches.Load() }
+
+// PostLines publishes each line of the post's text as a message: see [LineText], [MaxBatchBytes] and [MaxBatchLines].
+// Also after an error, the batch counts the lines that are known to be published. With ids it names them.
+func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, traceparent string) (Batch, error) {
+	query := queryOf(&post)
+	if ids {
+		query.Set("ids", "true")
+	}
+	var batch Batch
+	body, err := c.post(ctx, "/publish/lines?"+encodeQuery(query), &post, traceparent, "this line and the following ones")
+	if err != nil {
+		_ = json.Unmarshal(body, &batch) // without an answer none is known to be
+		return batch, c.needsTopics(err)
+	}
+	return batch, json.Unmarshal(body, &batch)
+}
+
+// post sends the post's text. It returns the body of a refusal too.
+func (c *Client) post(ctx context.Context, path string, post *node.Post, traceparent, what string) ([]byte, error) {
+	header := http.Header{"Content-Type": {"text/plain; charset=utf-8"}}
+	if post.Key != "" {
+		header.Set("Idempotency-Key", post.Key)
+	}
+	if traceparent != "" {
+		header.Set("Traceparent", traceparent)
+	}
+	var sent atomic.Bool // and not answered
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		WroteHeaders:         func() { sent.Store(true) },
+		GotFirstResponseByte: func() { sent.Store(false) },
+	})
+	body, err := c.do(ctx, http.MethodPost, path, header, bytes.NewReader(post.Text))
+	if err != nil && sent.Load() {
+		err = fmt.Errorf("%w; %s may still arrive", err, what)
+	}
+	return body, err
+}
+
+// needsTopics explains a 404 from a route with topics.
+func (c *Client) needsTopics(err error) error {
+	if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusNotFound {
+		return fmt.Errorf("the peer at %s: %w", c.where(), ErrNoTopics)
+	}
+	return err
+}

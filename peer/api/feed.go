@@ -1,0 +1,108 @@
+package api
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+const (
+	// maxLine bounds a line of a stream. The longest message, with every byte escaped and also in base64, has half of it.
+	maxLine = 1 << 20
+	// silentFor is how long a stream may lack its keep-alive, before the peer counts as gone.
+	silentFor = 3 * keepAliveEvery
+)
+
+var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
+
+// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap or Live.
+type Line struct {
+	Message
+	// Live says that the current values are complete, and that changes follow.
+	Live bool `json:"live,omitempty"`
+}
+
+// Feed is a stream with notices.
+type Feed struct {
+	// Start is the position at which it begins. It is empty if a proxy has left that out.
+	Start string
+
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	body    io.Closer
+	lines   *bufio.Reader
+	silence *time.Timer // ends ctx; nil if the peer sends no keep-alive
+}
+
+// Subscribe begins a feed, which ends with the context. It has the peer's own messages, whatever the options say.
+func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Feed, error) {
+	query := url.Values{"topic": options.Topics, "notices": {"true"}, "keepalive": {"true"}}
+	if options.Position != "" || options.Gap {
+		query.Set("after", options.Position)
+	}
+	history := options.History && options.Position == ""
+	if history {
+		query.Set("history", "true")
+	}
+	if options.Current {
+		query.Set("current", "true")
+	}
+	f := new(Feed)
+	f.ctx, f.cancel = context.WithCancelCause(ctx)
+	silence := time.AfterFunc(silentFor, func() { f.cancel(errSilent) })
+	defer silence.Stop()
+	f.silence = silence
+	resp, err := c.get(f.ctx, "/subscribe", query)
+	err = c.needsTopics(err)
+	if errors.Is(err, ErrNoTopics) && len(options.Topics) == 0 && !options.Current && !history {
+		f.silence = nil
+		resp, err = c.get(f.ctx, "/messages", query)
+	}
+	if err != nil {
+		f.cancel(err)
+		return nil, err
+	}
+	f.Start = resp.Header.Get("Last-Event-ID")
+	f.body = resp.Body
+	f.lines = bufio.NewReaderSize(resp.Body, maxLine)
+	return f, nil
+}
+
+// Next waits for the next line. That of a keep-alive is the zero Line.
+func (f *Feed) Next() (line Line, err error) {
+	if f.silence != nil && !f.Ready() {
+		f.silence.Reset(silentFor)
+		defer f.silence.Stop()
+	}
+	data, err := f.lines.ReadSlice('\n')
+	switch {
+	case err != nil && f.ctx.Err() != nil:
+		return line, context.Cause(f.ctx)
+	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
+		return line, errors.New("the peer has ended the stream")
+	case err != nil || len(data) == 1:
+		return line, err
+	}
+	err = json.Unmarshal(data, &line)
+	return line, err
+}
+
+// Ready reports whether Next has a line at hand.
+func (f *Feed) Ready() bool {
+	buffered, _ := f.lines.Peek(f.lines.Buffered())
+	return bytes.IndexByte(buffered, '\n') >= 0
+}
+
+// Close ends the feed.
+func (f *Feed) Close() {
+	f.cancel(context.Canceled)
+	_ = f.body.Close() // nothing was written
+}

@@ -1,0 +1,136 @@
+package api
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"hearsay/peer/node"
+)
+
+// Headers are a message's headers. In JSON they are an object, which has the last value of a key that repeats.
+// They are held in one string, so that a Message stays comparable. The zero value is no headers.
+type Headers struct {
+	packed string // each key and each value ends with NUL, which no header has
+}
+
+// HeaderList is Headers that in JSON are a list of keys and values, in their order and with repeats.
+type HeaderList Headers
+
+// NewHeaders returns the headers of a list.
+func NewHeaders(list []node.Header) Headers {
+	var packed strings.Builder
+	for _, h := range list {
+		packed.WriteString(h.Key + "\x00" + h.Value + "\x00")
+	}
+	return Headers{packed.String()}
+}
+
+// List returns the headers in their order.
+func (h Headers) List() []node.Header {
+	var list []node.Header
+	for rest := h.packed; rest != ""; {
+		var header node.Header
+		header.Key, rest, _ = strings.Cut(rest, "\x00")
+		header.Value, rest, _ = strings.Cut(rest, "\x00")
+		list = append(list, header)
+	}
+	return list
+}
+
+// MarshalJSON writes the keys in their order.
+func (h Headers) MarshalJSON() ([]byte, error) {
+	out := bytes.NewBufferString("{")
+	enc := NewEncoder(out)
+	for i, header := range lastOfEach(h.List()) {
+		if i > 0 {
+			out.WriteByte(',')
+		}
+		_ = enc.Encode(header.Key) // a string and a buffer cannot fail
+		out.WriteByte(':')
+		_ = enc.Encode(header.Value)
+	}
+	out.WriteByte('}')
+	return out.Bytes(), nil
+}
+
+// UnmarshalJSON keeps the order of the keys.
+func (h *Headers) UnmarshalJSON(data []byte) error {
+	var values map[string]string
+	if err := json.Unmarshal(data, &values); err != nil || values == nil {
+		return err
+	}
+	// It is an object of strings, so its tokens are a brace, and then keys and values in turn.
+	dec := json.NewDecoder(bytes.NewReader(data))
+	_, _ = dec.Token()
+	var list []node.Header
+	for dec.More() {
+		token, _ := dec.Token()
+		_, _ = dec.Token()
+		key, _ := token.(string)
+		list = append(list, node.Header{Key: key, Value: values[key]})
+	}
+	return h.set(list)
+}
+
+func (h *Headers) set(list []node.Header) error {
+	*h = NewHeaders(list)
+	if strings.Count(h.packed, "\x00") != 2*len(list) {
+		return errors.New("a header has a NUL character")
+	}
+	return nil
+}
+
+// MarshalJSON writes a list.
+func (l HeaderList) MarshalJSON() ([]byte, error) {
+	var out bytes.Buffer
+	err := NewEncoder(&out).Encode(Headers(l).List())
+	return out.Bytes(), err
+}
+
+// UnmarshalJSON reads a list.
+func (l *HeaderList) UnmarshalJSON(data []byte) error {
+	var list []node.Header
+	if err := json.Unmarshal(data, &list); err != nil {
+		return err
+	}
+	return (*Headers)(l).set(list)
+}
+
+// lastOfEach leaves out each header whose key comes again.
+func lastOfEach(list []node.Header) []node.Header {
+	var last []node.Header
+	for i, h := range list {
+		if !slices.ContainsFunc(list[i+1:], func(later node.Header) bool { return later.Key == h.Key }) {
+			last = append(last, h)
+		}
+	}
+	return last
+}
+
+func (m *Message) setHeaders(list []node.Header) {
+	last := lastOfEach(list)
+	m.Headers = NewHeaders(last)
+	if len(last) < len(list) {
+		m.HeaderList = HeaderList(NewHeaders(list))
+	}
+}
+
+// AllHeaders returns the headers as they were published.
+func (m *Message) AllHeaders() []node.Header {
+	if m.HeaderList != (HeaderList{}) {
+		return Headers(m.HeaderList).List()
+	}
+	return m.Headers.List()
+}
+
+// Payload returns the exact bytes of the text.
+func (m *Message) Payload() []byte {
+	if exact, err := base64.StdEncoding.DecodeString(m.Base64); err == nil && len(exact) > 0 {
+		return exact
+	}
+	return []byte(m.Text)
+}

@@ -1,0 +1,60 @@
+package api
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/node"
+)
+
+// progressEvery is how soon a stream tells that its position has passed over messages. It is well below the shortest retention.
+const progressEvery = 200 * time.Millisecond
+
+// progress tells a client of GET /subscribe where it is. Without that, the reader of a rare topic would resume from a position
+// whose messages are long gone. Nil tells nothing. A write that fails shows in the stream's next flush.
+type progress struct {
+	sub     *node.Subscription
+	events  bool   // the stream is server-sent events
+	told    string // the last position that the client has
+	opening bool   // the client waits for the end of the current values
+}
+
+// sent notes the position of a message that the client was sent.
+func (p *progress) sent(position string) {
+	if p != nil {
+		p.told = position
+	}
+}
+
+// tellPosition writes the position if it has moved.
+func (p *progress) tellPosition(w io.Writer) {
+	if p == nil {
+		return
+	}
+	position := p.sub.Position()
+	if journal.SamePlace(position, p.told) {
+		return
+	}
+	p.told = position
+	if p.events {
+		_, _ = fmt.Fprintf(w, "id: %s\n\n", position)
+	} else {
+		_, _ = fmt.Fprintf(w, "{\"position\":%q}\n", position)
+	}
+}
+
+// tellLive says, once, that the client has all current values. It reports whether it wrote that.
+func (p *progress) tellLive(w io.Writer) bool {
+	if p == nil || !p.opening || p.sub.Opening() {
+		return false
+	}
+	p.opening = false
+	if p.events {
+		_, _ = io.WriteString(w, "event: live\ndata: {\"live\":true}\n\n")
+	} else {
+		_, _ = io.WriteString(w, "{\"live\":true}\n")
+	}
+	return true
+}

@@ -1,0 +1,188 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strconv"
+	"time"
+
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+const (
+	// MaxBatchBytes bounds the body of POST /publish/lines, which is held in memory as a whole.
+	MaxBatchBytes = 1 << 20
+	// MaxBatchLines bounds its lines, and so the size of the answer.
+	MaxBatchLines = 16384
+	// batchHeader has that limit in the answer to a single message. A client cannot just try a batch: a peer without the route
+	// may hang up on a long body before its 404 is read.
+	batchHeader = "Batch-Lines"
+)
+
+// Batch is the answer to POST /publish/lines.
+type Batch struct {
+	Count     int         `json:"count"`               // how many lines were published: the first ones
+	Published []Published `json:"published,omitempty"` // of each, with ?ids=true
+	Error     string      `json:"error,omitempty"`     // why the next line was not
+}
+
+// publishPlain serves POST /messages.
+func (s *Server) publishPlain(w http.ResponseWriter, r *http.Request) {
+	if err := refuseTopics(r, "POST /publish"); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	s.publishBody(w, r, node.Post{})
+}
+
+// publish serves POST /publish.
+func (s *Server) publish(w http.ResponseWriter, r *http.Request) {
+	query, queryErr := strictQuery(r)
+	post, postErr := postOf(query)
+	if err := cmp.Or(queryErr, postErr); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	s.publishBody(w, r, post)
+}
+
+func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.Post) {
+	var ok bool
+	if post.Text, ok = readBody(w, r, "message", wire.MaxBody); !ok {
+		return
+	}
+	post.Key = unquoteKey(r.Header.Get("Idempotency-Key"))
+	if len(post.Key) > node.MaxKey {
+		fail(w, http.StatusBadRequest, fmt.Sprintf("the Idempotency-Key is longer than %d bytes", node.MaxKey))
+		return
+	}
+	ctx, cancel := publishContext(r)
+	defer cancel()
+	receipt, err := s.node.Send(ctx, post)
+	if err != nil {
+		fail(w, statusOf(err), "not published: "+err.Error())
+		return
+	}
+	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
+	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
+}
+
+// publishLines serves POST /publish/lines.
+func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
+	query, queryErr := strictQuery(r)
+	post, postErr := postOf(query)
+	wantsIDs, idsErr := bareSwitch(query, "ids")
+	if err := cmp.Or(queryErr, postErr, idsErr); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	if r.Header.Get("Idempotency-Key") != "" {
+		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish")
+		return
+	}
+	body, ok := readBody(w, r, "batch", MaxBatchBytes)
+	if !ok {
+		return
+	}
+	if err := checkLines(post, body); err != nil {
+		fail(w, http.StatusRequestEntityTooLarge, "nothing was published: "+err.Error())
+		return
+	}
+	ctx, cancel := publishContext(r)
+	defer cancel()
+	var batch Batch
+	code := http.StatusOK
+	for line := range bytes.Lines(body) {
+		post.Text = LineText(line)
+		receipt, err := s.node.Send(ctx, post)
+		if err != nil {
+			code = statusOf(err)
+			batch.Error = "not published: " + err.Error()
+			break
+		}
+		batch.Count++
+		if wantsIDs {
+			batch.Published = append(batch.Published, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
+		}
+	}
+	answer(w, code, batch)
+}
+
+// LineText returns the message that a line of a batch stands for: the line without its LF or CRLF.
+func LineText(line []byte) []byte {
+	text, ended := bytes.CutSuffix(line, []byte("\n"))
+	if !ended {
+		return text
+	}
+	return bytes.TrimSuffix(text, []byte("\r"))
+}
+
+// checkLines finds what is too long before any line is published.
+func checkLines(post node.Post, body []byte) error {
+	var number, longest int
+	for line := range bytes.Lines(body) {
+		number++
+		if text := LineText(line); len(text) > len(post.Text) {
+			post.Text = text
+			longest = number
+		}
+	}
+	if number > MaxBatchLines {
+		return fmt.Errorf("the batch has %d lines, the limit is %d", number, MaxBatchLines)
+	}
+	if err := post.Check(); err != nil {
+		return fmt.Errorf("line %d: %w", longest, err)
+	}
+	return nil
+}
+
+// readBody returns the body, or answers with an error.
+func readBody(w http.ResponseWriter, r *http.Request, what string, limit int64) (body []byte, ok bool) {
+	var buffer bytes.Buffer
+	buffer.Grow(int(min(max(r.ContentLength, 0), limit)) + bytes.MinRead)
+	_, err := io.Copy(&buffer, http.MaxBytesReader(w, r.Body, limit))
+	_, tooLong := errors.AsType[*http.MaxBytesError](err)
+	switch {
+	case tooLong:
+		fail(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the %s is longer than %d bytes", what, limit))
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		fail(w, http.StatusRequestTimeout, fmt.Sprintf("the body did not come within %v", requestFor))
+	case err != nil:
+		fail(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
+	default:
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // or it would cut short the wait for the node
+	}
+	return buffer.Bytes(), err == nil
+}
+
+// publishContext is in the caller's trace, and ends after publishFor.
+func publishContext(r *http.Request) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(r.Context(), publishFor)
+	// A traceparent that is not one is ignored, as the recommendation asks (W3C Trace Context, section 3.2.2.2).
+	if parent, err := wire.ParseContext(r.Header.Get("Traceparent")); err == nil {
+		ctx = node.InTrace(ctx, parent)
+	}
+	return ctx, cancel
+}
+
+// statusOf is the status code for an error of the node.
+func statusOf(err error) int {
+	switch {
+	case errors.Is(err, node.ErrBadTopic):
+		return http.StatusBadRequest
+	case errors.Is(err, node.ErrTooLong):
+		return http.StatusRequestEntityTooLarge
+	case errors.Is(err, node.ErrKeyUsed):
+		return http.StatusUnprocessableEntity
+	case errors.Is(err, node.ErrTooManyValues):
+		return http.StatusConflict
+	}
+	return http.StatusServiceUnavailable
+}

@@ -1,0 +1,143 @@
+package api
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"hearsay/peer/node"
+)
+
+// parameters are those that each route with topics takes. It refuses others: with a mistyped one it would publish a plain
+// message, or ignore a filter.
+var parameters = map[string][]string{
+	"/publish":       {"topic", "header", "keep"},
+	"/publish/lines": {"topic", "header", "keep", "ids"},
+	"/subscribe":     {"topic", "after", "history", "current", "keepalive", "notices"},
+	"/values":        {"topic"},
+}
+
+// strictQuery returns the query of a route with topics.
+func strictQuery(r *http.Request) (url.Values, error) {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return nil, fmt.Errorf("the query cannot be read: %w; write its special characters as %%XX", err)
+	}
+	known := parameters[r.URL.Path]
+	for name := range query {
+		if !slices.Contains(known, name) {
+			return nil, fmt.Errorf("%s has no parameter %.64q; it has %s", r.URL.Path, name, strings.Join(known, ", "))
+		}
+	}
+	return query, nil
+}
+
+// refuseTopics keeps a client of /messages from believing that its topic had an effect. Earlier releases ignore one there,
+// so topics have routes of their own, which those answer with 404.
+func refuseTopics(r *http.Request, instead string) error {
+	query := r.URL.Query()
+	for _, name := range []string{"topic", "header", "keep", "current"} {
+		if query.Has(name) {
+			return fmt.Errorf("/messages has no parameter %q; use %s", name, instead)
+		}
+	}
+	return nil
+}
+
+// postOf returns the topic, the headers and the wish to keep that a query has.
+func postOf(query url.Values) (post node.Post, err error) {
+	if len(query["topic"]) > 1 {
+		return post, errors.New("a message has one topic, and the query names several")
+	}
+	post.Topic = query.Get("topic")
+	if post.Topic == "" && query.Has("topic") {
+		return post, errors.New("the topic is empty; leave it out for a plain message")
+	}
+	for _, pair := range query["header"] {
+		header, err := ParseHeader(pair)
+		if err != nil {
+			return post, err
+		}
+		post.Headers = append(post.Headers, header)
+	}
+	// A bare ?keep must not publish a message that is not kept.
+	if post.Keep, err = bareSwitch(query, "keep"); err != nil {
+		return post, err
+	}
+	return post, post.Check()
+}
+
+// ParseHeader reads KEY=VALUE.
+func ParseHeader(pair string) (node.Header, error) {
+	key, value, ok := strings.Cut(pair, "=")
+	if !ok {
+		return node.Header{}, fmt.Errorf("the header %.64q has no equals sign; write KEY=VALUE", pair)
+	}
+	return node.Header{Key: key, Value: value}, nil
+}
+
+// queryOf is the reverse of postOf.
+func queryOf(post *node.Post) url.Values {
+	query := url.Values{}
+	if post.Topic != "" {
+		query.Set("topic", post.Topic)
+	}
+	for _, h := range post.Headers {
+		query.Add("header", h.Key+"="+h.Value)
+	}
+	if post.Keep {
+		query.Set("keep", "true")
+	}
+	return query
+}
+
+// encodeQuery writes a space as %20, so that it is never taken for a wildcard.
+func encodeQuery(query url.Values) string {
+	return strings.ReplaceAll(query.Encode(), "+", "%20")
+}
+
+var rawSlash = regexp.MustCompile(`/|%2[Ff]`)
+
+// filtersOf returns the filters of a query that strictQuery has accepted. Both wildcards mean something else in a URL, and
+// a filter that is typed as it is would match nothing without a word: + is a space, and # ends the query.
+func filtersOf(r *http.Request) ([]string, error) {
+	var filters []string
+	for pair := range strings.SplitSeq(r.URL.RawQuery, "&") {
+		name, raw, _ := strings.Cut(pair, "=")
+		if name, _ := url.QueryUnescape(name); name != "topic" {
+			continue
+		}
+		if raw == "" || strings.HasSuffix(raw, "/") {
+			return nil, fmt.Errorf("the filter %.64q seems to be cut short: in a URL, write # as %%23, and a slash at the end as %%2F", raw)
+		}
+		levels := rawSlash.Split(raw, -1)
+		for i, level := range levels {
+			if level != "+" {
+				levels[i], _ = url.QueryUnescape(level)
+			}
+		}
+		filters = append(filters, strings.Join(levels, "/"))
+	}
+	return filters, nil
+}
+
+func querySwitch(query url.Values, name string) (bool, error) {
+	value := query.Get(name)
+	on, err := strconv.ParseBool(cmp.Or(value, "false"))
+	if err != nil {
+		return false, fmt.Errorf("%s is %q; it must be true or false", name, value)
+	}
+	return on, nil
+}
+
+// bareSwitch is querySwitch for one that is on if it has no value.
+func bareSwitch(query url.Values, name string) (bool, error) {
+	on, err := querySwitch(query, name)
+	return on || query.Has(name) && query.Get(name) == "", err
+}

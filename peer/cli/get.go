@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"hearsay/peer/api"
+)
+
+// getCmd prints kept values.
+type getCmd struct {
+	target
+	JSON   bool     `name:"json" help:"Print each value as a line of JSON."`
+	Raw    bool     `env:"-" help:"Print the one value that matches, byte for byte and without its topic."`
+	Filter []string `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
+}
+
+func (c *getCmd) Run(s *streams) error {
+	filters := c.Filter
+	if err := checkFilters(filters); err != nil {
+		return err
+	}
+	if c.Raw && c.JSON {
+		return usageError{errors.New("--raw and --json (PEER_JSON) are two forms of output: choose one")}
+	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	values, err := client.Values(context.Background(), filters...)
+	switch {
+	case err != nil:
+		return err
+	case len(values) == 0:
+		return fmt.Errorf("no kept value matches %q", filters)
+	case c.Raw && len(values) > 1:
+		return fmt.Errorf("--raw prints one value, and %d match: name one topic", len(values))
+	case c.Raw:
+		return writeLines(s.out, values[0].Payload())
+	}
+	var lines bytes.Buffer
+	enc := api.NewEncoder(&lines)
+	for _, value := range values {
+		if c.JSON {
+			_ = enc.Encode(value) // into a buffer
+			continue
+		}
+		line := appendEscaped(lines.AvailableBuffer(), []byte(value.Topic))
+		line = appendEscaped(append(line, ": "...), value.Payload())
+		lines.Write(append(line, '\n'))
+	}
+	return writeLines(s.out, lines.Bytes())
+}

@@ -1,0 +1,177 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// sendCmd publishes a text at a running peer.
+//
+// The flags that shape the message have no variables: a command that `peer listen --exec` runs would inherit them.
+type sendCmd struct {
+	target
+	Topic  exactTexts `env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
+	Header exactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
+	Keep   bool       `env:"-" help:"Make the text the topic's current value. An empty text deletes that."`
+	Jaeger string     `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print where the trace is shown." placeholder:"URL"`
+	JSON   bool       `name:"json" help:"Print each answer as JSON."`
+	ID     string     `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
+	Lines  bool       `help:"Send each line of standard input as a message."`
+	Raw    bool       `help:"Send standard input as one message, byte for byte."`
+	Once   bool       `help:"Need no running peer: join the mesh, send the text and leave."`
+	Text   []string   `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
+
+	joining `group:"With --once:"`
+}
+
+// errNoBatches has a line sent by itself. So the first one always is, and its answer tells whether the peer takes batches.
+var errNoBatches = errors.New("the peer is not known to take batches")
+
+// A sender publishes messages, through a running peer or through a node of its own.
+type sender struct {
+	one   func(node.Post) (api.Published, error)
+	batch func(node.Post) (api.Batch, error) // each line of the text; nil if it has only one
+	leave func() error                       // after the last message
+}
+
+func (c *sendCmd) Run(s *streams) error {
+	if err := c.checkFlags(s); err != nil {
+		return usageError{err}
+	}
+	post, err := c.post()
+	if err != nil {
+		return usageError{err}
+	}
+	send, err := c.open(s)
+	if err != nil {
+		return err
+	}
+	// The result says that the message was sent, so it waits for the confirmation.
+	var result bytes.Buffer
+	if c.Lines {
+		err = c.sendLines(s, send, post, &result)
+	} else {
+		err = c.sendText(s, send, post, &result)
+	}
+	if unconfirmed := send.leave(); unconfirmed != nil {
+		return errors.Join(err, unconfirmed)
+	}
+	_, unwritten := result.WriteTo(s.out)
+	return errors.Join(err, unwritten)
+}
+
+func (c *sendCmd) checkFlags(s *streams) error {
+	if c.ID != "" && c.ID == os.Getenv(envOf("id")) {
+		s.sayf("%s is set, and counts as --id: a text that was sent with it before is not published again; unset it if it is meant for another program", envOf("id"))
+	}
+	switch {
+	case c.Raw && (c.Lines || !c.readsInput()):
+		return errors.New("--raw sends standard input as one message: give no text, and no --lines")
+	case c.Lines == (len(c.Text) > 0 || c.Raw):
+		return errors.New("send: give a text, or - for that on standard input, or --lines for a message from each of its lines")
+	case c.ID != "" && (c.Once || c.Lines):
+		return errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")
+	case c.Once && c.Via != "":
+		return errors.New("--via names a running peer, and --once needs none: leave one of them out")
+	case len(c.Topic) > 1:
+		return errors.New("a message has one topic: give --topic once")
+	case len(c.Topic) == 0 && (c.Keep || len(c.Header) > 0):
+		return errors.New("--keep and --header need a topic: add --topic")
+	}
+	return nil
+}
+
+// post returns the message, without its text if that is on standard input.
+func (c *sendCmd) post() (node.Post, error) {
+	post := node.Post{Keep: c.Keep, Key: c.ID}
+	if len(c.Topic) > 0 {
+		post.Topic = c.Topic[0]
+		if err := wire.CheckTopic(post.Topic); err != nil {
+			return post, fmt.Errorf("--topic: %w", err)
+		}
+	}
+	for _, pair := range c.Header {
+		header, err := api.ParseHeader(pair)
+		if err != nil {
+			return post, fmt.Errorf("--header: %w", err)
+		}
+		post.Headers = append(post.Headers, header)
+	}
+	if !c.readsInput() {
+		post.Text = joinWords(c.Text)
+	}
+	return post, checkPost(post)
+}
+
+func checkPost(post node.Post) error {
+	if len(post.Text) > wire.MaxBody {
+		return errTooLong
+	}
+	return post.Check()
+}
+
+// readsInput reports whether standard input is the one message.
+func (c *sendCmd) readsInput() bool {
+	return len(c.Text) == 1 && c.Text[0] == "-" || c.Raw && len(c.Text) == 0
+}
+
+// sendText sends one message, and writes to result what is to be printed at the end.
+func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *bytes.Buffer) (err error) {
+	if c.readsInput() {
+		if post.Text, err = readMessage(s.in, c.Raw); err != nil {
+			return err
+		}
+		if err := checkPost(post); err != nil {
+			return usageError{err}
+		}
+	}
+	sent, err := send.one(post)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return json.NewEncoder(result).Encode(sent)
+	}
+	fmt.Fprintf(result, "id    %s\ntrace %s\n", sent.ID, sent.TraceID)
+	if c.Jaeger != "" {
+		fmt.Fprintln(result, traceURL(c.Jaeger, sent.TraceID))
+	}
+	return nil
+}
+
+func (c *sendCmd) open(s *streams) (sender, error) {
+	if c.Once {
+		return c.join(c.KeyFile, c.Keep, s)
+	}
+	client, err := c.client()
+	if err != nil {
+		return sender{}, err
+	}
+	parent := os.Getenv("TRACEPARENT")
+	return sender{
+		one: func(post node.Post) (api.Published, error) {
+			return client.Post(context.Background(), post, parent)
+		},
+		batch: func(post node.Post) (api.Batch, error) {
+			if !client.TakesBatches() {
+				return api.Batch{}, errNoBatches
+			}
+			return client.PostLines(context.Background(), post, c.JSON, parent)
+		},
+		leave: func() error { return nil },
+	}, nil
+}
+
+// sayf writes a line to standard error.
+func (s *streams) sayf(format string, args ...any) {
+	_, _ = io.WriteString(s.err, s.program+": "+fmt.Sprintf(format, args...)+"\n") // there is no other place to complain
+}

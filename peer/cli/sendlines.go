@@ -1,0 +1,201 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sort"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+const (
+	// chunkLines and the size of the input buffer bound a chunk, so that it fits a batch.
+	chunkLines = api.MaxBatchLines / 4
+	// chunksAhead is how many chunks are read while a batch is under way. Beyond that the input waits.
+	chunksAhead = 64
+)
+
+// chunk is lines of standard input that came together, or one fault.
+type chunk struct {
+	text    []byte // each line ends with CRLF, so that one whose own text ends with CR keeps that
+	count   int
+	tooLong int   // the size of a line that cannot be sent
+	err     error // of standard input
+}
+
+// sendLines sends each line, as soon as it comes. Lines that come while a request is under way go together in the next one.
+// One that is too long it names and leaves out, as a peer does with its own standard input.
+func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *bytes.Buffer) error {
+	limit := roomFor(post)
+	chunks := make(chan chunk, chunksAhead)
+	done := make(chan struct{})
+	defer close(done)
+	go readChunks(s.in, limit, chunks, done)
+
+	lines := lineSender{send: send, post: post}
+	if c.JSON {
+		lines.ids = s.out
+	}
+	for next := range chunks {
+		if err := lines.add(next); err != nil {
+			return err
+		}
+		if next.count > 0 && len(chunks) > 0 {
+			continue
+		}
+		if err := lines.flush(); err != nil {
+			return err
+		}
+		if next.err != nil {
+			return fmt.Errorf("standard input, after %d lines were sent: %w", lines.sent, next.err)
+		}
+		if next.tooLong > 0 {
+			lines.leftOut++
+			s.sayf("line %d was not sent: it has %d bytes, the limit is %d", lines.sent+lines.leftOut, next.tooLong, limit)
+		}
+	}
+	if !c.JSON {
+		fmt.Fprintf(result, "%d sent\n", lines.sent)
+	}
+	if lines.leftOut > 0 {
+		return fmt.Errorf("lines that were too long, and not sent: %d", lines.leftOut)
+	}
+	return nil
+}
+
+// roomFor returns the longest text that fits beside a post's topic and headers.
+func roomFor(post node.Post) int {
+	longest := make([]byte, wire.MaxBody)
+	return sort.Search(wire.MaxBody, func(size int) bool {
+		post.Text = longest[:size+1]
+		return post.Check() != nil
+	})
+}
+
+// readChunks reads until the input ends or done is closed.
+func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan struct{}) {
+	defer close(chunks)
+	pass := func(c chunk) bool {
+		if c.count == 0 && c.tooLong == 0 && c.err == nil {
+			return true
+		}
+		select {
+		case chunks <- c:
+			return true
+		case <-done:
+			return false
+		}
+	}
+	in := bufio.NewReaderSize(decodeText(input), 64<<10)
+	var lines chunk
+	for {
+		line, size, end := readLine(in)
+		var fault chunk
+		switch {
+		case end != nil && !errors.Is(end, io.EOF):
+			fault.err = end
+		case size > limit:
+			fault.tooLong = size
+		case end == nil || size > 0:
+			lines.text = append(append(lines.text, line...), "\r\n"...)
+			lines.count++
+		}
+		if end == nil && fault.tooLong == 0 && lines.count < chunkLines && hasLine(in) {
+			continue
+		}
+		if !pass(lines) || !pass(fault) || end != nil {
+			return
+		}
+		lines = chunk{text: make([]byte, 0, len(lines.text))}
+	}
+}
+
+// hasLine reports whether a whole line can be read without waiting.
+func hasLine(in *bufio.Reader) bool {
+	buffered, _ := in.Peek(in.Buffered())
+	return bytes.IndexByte(buffered, '\n') >= 0
+}
+
+// lineSender gathers lines, and sends them in batches.
+type lineSender struct {
+	send sender
+	post node.Post // what all lines have in common
+	ids  io.Writer // gets the answer for each line, unless it is nil
+
+	waiting chunk
+	sent    int
+	leftOut int
+}
+
+func (l *lineSender) add(c chunk) error {
+	if len(l.waiting.text)+len(c.text) > api.MaxBatchBytes || l.waiting.count+c.count > api.MaxBatchLines {
+		if err := l.flush(); err != nil {
+			return err
+		}
+	}
+	l.waiting.text = append(l.waiting.text, c.text...)
+	l.waiting.count += c.count
+	return nil
+}
+
+// flush sends the lines that wait.
+func (l *lineSender) flush() error {
+	for rest := l.waiting.text; len(rest) > 0; {
+		batch, err := l.sendSome(rest)
+		l.sent += batch.Count
+		if unwritten := l.printIDs(batch); unwritten != nil {
+			return fmt.Errorf("after %d lines were sent: %w", l.sent, unwritten)
+		}
+		// The peer's patience with backpressure is for a request. A mesh that takes some lines is only slow.
+		refusal, refused := errors.AsType[*api.Refusal](err)
+		slow := refused && refusal.Status == http.StatusServiceUnavailable && batch.Count > 0
+		if err == nil && batch.Count == 0 {
+			err = errors.New("the answer is not that of a peer")
+		}
+		if err != nil && !slow {
+			return fmt.Errorf("stopped at line %d: %w", l.sent+l.leftOut+1, err)
+		}
+		for range batch.Count {
+			_, rest, _ = bytes.Cut(rest, []byte("\n"))
+		}
+	}
+	l.waiting = chunk{text: l.waiting.text[:0]}
+	return nil
+}
+
+// sendSome sends all lines if the sender takes batches, and else the first.
+func (l *lineSender) sendSome(lines []byte) (api.Batch, error) {
+	post := l.post
+	if l.send.batch != nil {
+		post.Text = lines
+		batch, err := l.send.batch(post)
+		if !errors.Is(err, errNoBatches) {
+			return batch, err
+		}
+	}
+	post.Text = api.LineText(lines[:bytes.IndexByte(lines, '\n')+1])
+	published, err := l.send.one(post)
+	if err != nil {
+		return api.Batch{}, err
+	}
+	return api.Batch{Count: 1, Published: []api.Published{published}}, nil
+}
+
+func (l *lineSender) printIDs(batch api.Batch) error {
+	if l.ids == nil {
+		return nil
+	}
+	var lines bytes.Buffer
+	enc := json.NewEncoder(&lines)
+	for _, published := range batch.Published {
+		_ = enc.Encode(published) // strings and a buffer cannot fail
+	}
+	return writeLines(l.ids, lines.Bytes())
+}

@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// exactTexts are the values of a flag that may be repeated. The parser's own lists are split at commas, and have U+FFFD
+// for bytes that are not UTF-8. Either would turn a topic into another one without a word.
+type exactTexts []string
+
+// Decode adds one value.
+func (t *exactTexts) Decode(ctx *kong.DecodeContext) error {
+	token, err := ctx.Scan.PopValue("text")
+	if err != nil {
+		return err
+	}
+	*t = append(*t, token.String())
+	return nil
+}
+
+// checkFilters refuses what every peer would, before one is looked for.
+func checkFilters(filters []string) error {
+	if len(filters) > node.MaxFilters {
+		return usageError{fmt.Errorf("%d filters, the limit is %d: use wildcards", len(filters), node.MaxFilters)}
+	}
+	for _, filter := range filters {
+		if _, err := wire.ParseFilter(filter); err != nil {
+			return usageError{err}
+		}
+	}
+	return nil
+}
+
+// appendLine appends a message as people read it: NAME: TEXT, or NAME [TOPIC KEY=VALUE]: TEXT. A name has no space, so no
+// plain message looks like one with a topic.
+func appendLine(dst []byte, m *node.Message) []byte {
+	dst = appendEscaped(dst, []byte(m.Name))
+	if m.Topic != "" {
+		dst = appendEscaped(append(dst, " ["...), []byte(m.Topic))
+		for _, h := range m.Headers {
+			dst = appendEscaped(append(dst, ' '), []byte(h.Key+"="+h.Value))
+		}
+		dst = append(dst, ']')
+	}
+	dst = appendEscaped(append(dst, ": "...), m.Text)
+	return append(dst, '\n')
+}

@@ -1,0 +1,24 @@
+package journal
+
+import "maps"
+
+// SamePlace reports whether the texts of two positions lie behind the same messages. They may have been made at different times.
+func SamePlace(a, b string) bool {
+	return maps.Equal(highestRead(a), highestRead(b))
+}
+
+// highestRead returns the sequence number that a position has for each publisher. A damaged one has none.
+func highestRead(text string) map[uint64]uint64 {
+	p, err := ParsePosition(text)
+	if err != nil {
+		return nil
+	}
+	seqs := make(map[uint64]uint64, len(p.marks))
+	for _, m := range p.marks {
+		seqs[m.publisher] = m.seq
+	}
+	return seqs
+}
+
+// Opening reports whether r has yet to read current values that come before the log.
+func (r *Reader) Opening() bool { return r.selection.revision < r.selection.opening }
