@@ -11,7 +11,7 @@ HEALTHCHECK --interval=5s --timeout=2s CMD ["/peer", "health"]
 ENTRYPOINT ["/peer"]
 
 # For tests that rebuild all the time: `--target prebuilt`, with a folder as the context that is the
-# image's whole file system: /peer, built outside, and /etc/nsswitch.conf as below. A third of a second.
+# image's whole file system: /peer, built outside, and /etc/nsswitch.conf and /data as below. A third of a second.
 FROM base AS prebuilt
 COPY . /
 
@@ -33,7 +33,9 @@ ARG COMMIT
 COPY .ci/commit .gi[t] /git/
 # /etc/hosts knows a container's own address by its id alone. DNS first, and reverse DNS gives the
 # name that compose chose (PROJECT-peer-3), by which people know this peer.
+# A new volume at /data takes that folder's mode, so the peer can write there as whichever user it runs.
 RUN mkdir -p /image/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ \
+	&& mkdir -m 1777 /image/data \
 	&& echo 'hosts: dns files' >/image/etc/nsswitch.conf \
 	&& go build -trimpath -ldflags="-s -w -X hearsay/peer/cli.commit=${COMMIT:-$(sh /git/commit /git)}" -o /image/peer ./peer
 

@@ -6,7 +6,8 @@
 #   LAB_SOCKET=/var/run/docker.sock LAB_USER=0 docker compose up -d lab     # so that the lab can break them, too
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts
 #
-# LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. For a Swarm and for Kubernetes see peer/deploy.
+# LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml) and a disk
+# (data.yaml), and those for a Swarm and for Kubernetes.
 name: hearsay
 
 x-locked-down: &locked-down

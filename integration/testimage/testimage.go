@@ -124,6 +124,7 @@ func fileSystem(ctx context.Context, program string) ([]File, error) {
 		{".dockerignore", 0o644, []byte("Dockerfile\n.dockerignore\n")},
 		{"etc/nsswitch.conf", 0o644, []byte("hosts: dns files\n")},
 		{"tmp/", 0o1777, nil},
+		{"data/", 0o1777, nil},
 		{path.Base(program), 0o755, body},
 	}, nil
 }

@@ -41,7 +41,7 @@ type runCmd struct {
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
 	Retain      time.Duration `help:"How long messages are kept for those who missed them. Default: 10m, or 7d with --data." placeholder:"DURATION"`
 	RetainBytes byteSize      `default:"64MiB" help:"How many bytes of messages are kept at most."`
-	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped." placeholder:"DIR"`
+	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped. {name} stands for the name of the peer." placeholder:"DIR"`
 	History     bool          `help:"Also print what was said before this peer started, as far as others keep it."`
 	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
@@ -60,6 +60,9 @@ const flushFor = 2 * time.Second
 func (c *runCmd) Run(s *streams) error {
 	ctx, stop := signal.NotifyContext(context.Background(), c.endSignals()...)
 	defer stop()
+	if err := c.nameData(ctx, hostName); err != nil {
+		return err
+	}
 	cfg, err := c.config(ctx)
 	if err != nil {
 		return err

@@ -2,6 +2,8 @@
 #
 #   peer keygen > peer/deploy/mesh.key
 #   docker stack deploy --compose-file peer/deploy/swarm.yaml hearsay
+#
+# Each task saves its messages in a volume on its node. One that moves to another node fetches them from its neighbors.
 services:
   peer:
     image: ${PEER_IMAGE:-hearsay-peer}   # yours, in a registry that all nodes can reach
@@ -11,14 +13,19 @@ services:
       PEER_NAME: peer-{{.Task.Slot}}
       PEER_KEY_FILE: /run/secrets/mesh.key
       PEER_METRICS: 0.0.0.0:9464
-      GOMEMLIMIT: 160MiB
+      PEER_DATA: /data
+      GOMEMLIMIT: 192MiB   # three times PEER_RETAIN_BYTES, whose default is 64 MiB
     secrets: [mesh.key]
+    volumes: ["data:/data"]
     read_only: true
     cap_drop: [ALL]
     deploy:
       replicas: 6
       endpoint_mode: dnsrr
-      resources: {limits: {memory: 192M}}
+      resources: {limits: {memory: 256M}}   # four times PEER_RETAIN_BYTES
+volumes:
+  data:
+    name: "{{.Service.Name}}-{{.Task.Slot}}"   # tasks on one node must not share a folder
 secrets:
   mesh.key:
     file: mesh.key

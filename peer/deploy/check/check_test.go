@@ -8,46 +8,101 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
 )
 
-// Kubernetes takes the manifest as it is: a misspelt field is an error here, while the cluster might ignore it.
-func TestKubernetes(t *testing.T) {
+// manifest is kubernetes.yaml.
+type manifest struct {
+	service corev1.Service
+	set     appsv1.StatefulSet
+	peer    corev1.Container
+	env     map[string]string
+}
+
+// readManifest is strict: a misspelt field is an error here, while the cluster might ignore it.
+func readManifest(t *testing.T) (m manifest) {
+	t.Helper()
 	text, err := os.ReadFile("../kubernetes.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	parts := strings.Split(string(text), "\n---\n")
 	if len(parts) != 2 {
-		t.Fatalf("%d documents, want a service and a deployment", len(parts))
+		t.Fatalf("%d documents, want a service and a stateful set", len(parts))
 	}
-	var service corev1.Service
-	var deployment appsv1.Deployment
-	for i, into := range []any{&service, &deployment} {
+	for i, into := range []any{&m.service, &m.set} {
 		if err := yaml.UnmarshalStrict([]byte(parts[i]), into); err != nil {
 			t.Fatal(err)
 		}
 	}
-	pod := deployment.Spec.Template
-	for name, value := range service.Spec.Selector {
-		if pod.Labels[name] != value || deployment.Spec.Selector.MatchLabels[name] != value {
+	m.peer = m.set.Spec.Template.Spec.Containers[0]
+	m.env = map[string]string{}
+	for _, v := range m.peer.Env {
+		m.env[v.Name] = v.Value
+	}
+	return m
+}
+
+// volumeOf returns the name of the volume in which a path lies.
+func (m manifest) volumeOf(path string) string {
+	for _, mount := range m.peer.VolumeMounts {
+		if strings.HasPrefix(path, mount.MountPath+"/") {
+			return mount.Name
+		}
+	}
+	return ""
+}
+
+func TestKubernetes(t *testing.T) {
+	m := readManifest(t)
+	pod := m.set.Spec.Template
+	for name, value := range m.service.Spec.Selector {
+		if pod.Labels[name] != value || m.set.Spec.Selector.MatchLabels[name] != value {
 			t.Errorf("the service selects %s=%s, which the pods are not", name, value)
 		}
 	}
-	peer := pod.Spec.Containers[0]
-	env := map[string]string{}
-	for _, v := range peer.Env {
-		env[v.Name] = v.Value
+	if m.env["PEER_JOIN"] != m.service.Name || m.service.Spec.ClusterIP != corev1.ClusterIPNone {
+		t.Errorf("peers join by %q, and the service is %q with the address %q", m.env["PEER_JOIN"], m.service.Name, m.service.Spec.ClusterIP)
 	}
-	if env["PEER_JOIN"] != service.Name || service.Spec.ClusterIP != corev1.ClusterIPNone {
-		t.Errorf("peers join by %q, and the service is %q with the address %q", env["PEER_JOIN"], service.Name, service.Spec.ClusterIP)
+	if m.set.Kind != "StatefulSet" || m.set.Spec.ServiceName != m.service.Name {
+		t.Errorf("the peers are a %s of the service %q", m.set.Kind, m.set.Spec.ServiceName)
 	}
-	if mount := peer.VolumeMounts[0]; !strings.HasPrefix(env["PEER_KEY_FILE"], mount.MountPath+"/") || mount.Name != pod.Spec.Volumes[0].Name {
-		t.Errorf("the key is looked for at %s, and mounted at %s", env["PEER_KEY_FILE"], mount.MountPath)
+	if volume := m.volumeOf(m.env["PEER_KEY_FILE"]); volume != pod.Spec.Volumes[0].Name {
+		t.Errorf("the key is looked for at %s, in the volume %q", m.env["PEER_KEY_FILE"], volume)
 	}
-	for _, probe := range []*corev1.Probe{peer.LivenessProbe, peer.ReadinessProbe} {
-		if probe == nil || !strings.HasSuffix(env["PEER_METRICS"], ":"+probe.HTTPGet.Port.String()) {
-			t.Errorf("the probe is %v, and probes are served at %s", probe, env["PEER_METRICS"])
+	// A liveness probe of /readyz would end a long restore, again and again.
+	for path, probe := range map[string]*corev1.Probe{"/healthz": m.peer.LivenessProbe, "/readyz": m.peer.ReadinessProbe} {
+		if probe == nil || probe.HTTPGet.Path != path || !strings.HasSuffix(m.env["PEER_METRICS"], ":"+probe.HTTPGet.Port.String()) {
+			t.Errorf("the probe is %v, want %s at %s", probe, path, m.env["PEER_METRICS"])
+		}
+	}
+}
+
+func TestKubernetesHasRoomForTheLog(t *testing.T) {
+	m := readManifest(t)
+	claim := m.set.Spec.VolumeClaimTemplates[0]
+	if volume := m.volumeOf(m.env["PEER_DATA"]); volume != claim.Name {
+		t.Errorf("the data folder %s is in the volume %q, and the claim is %q", m.env["PEER_DATA"], volume, claim.Name)
+	}
+	if m.set.Spec.Template.Spec.SecurityContext.FSGroup == nil {
+		t.Error("without fsGroup the peer cannot write to a new volume")
+	}
+	bytesOf := func(variable string) int64 {
+		size := resource.MustParse(strings.TrimSuffix(m.env[variable], "B"))
+		return size.Value()
+	}
+	log := bytesOf("PEER_RETAIN_BYTES")
+	for _, room := range []struct {
+		what       string
+		has, times int64
+	}{
+		{"the volume", claim.Spec.Resources.Requests.Storage().Value(), 2},
+		{"GOMEMLIMIT", bytesOf("GOMEMLIMIT"), 3},
+		{"the memory limit", m.peer.Resources.Limits.Memory().Value(), 4},
+	} {
+		if room.has < room.times*log {
+			t.Errorf("%s has %d bytes, want %d times the log's %d", room.what, room.has, room.times, log)
 		}
 	}
 }
