@@ -20,10 +20,17 @@ type printer struct {
 	err  error // why standard output or the resume file can no longer be written; to be read after done
 }
 
+// positionKeeper writes lines, and keeps the position behind them for the next run.
+type positionKeeper interface {
+	print(out io.Writer, lines []byte, sub interface{ Position() string }) error
+	// printedBefore reports whether the last run printed a line, although its position does not say so.
+	printedBefore(line []byte, published time.Time) bool
+}
+
 // startPrinter prints every message of a subscription until the node closes. When standard output can no
-// longer be written, it calls stop: a peer that was asked to print and cannot is of no use. If file is not nil,
-// it keeps the position of what is printed.
-func startPrinter(sub *node.Subscription, out io.Writer, asJSON bool, file *resumeFile, log *slog.Logger, stop func()) *printer {
+// longer be written, it calls stop: a peer that was asked to print and cannot is of no use. The file
+// keeps the position of what is printed.
+func startPrinter(sub *node.Subscription, out io.Writer, asJSON bool, file positionKeeper, log *slog.Logger, stop func()) *printer {
 	p := &printer{log: log, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
@@ -40,19 +47,23 @@ func startPrinter(sub *node.Subscription, out io.Writer, asJSON bool, file *resu
 const linesAtOnce = 2 << 10
 
 // printAll prints until the subscription ends, or out can no longer be written.
-func printAll(sub *node.Subscription, out io.Writer, asJSON bool, file *resumeFile) error {
+func printAll(sub *node.Subscription, out io.Writer, asJSON bool, file positionKeeper) error {
 	var lines bytes.Buffer
 	enc := api.NewEncoder(&lines)
 	if err := file.print(out, nil, sub); err != nil {
 		return err
 	}
 	for m := range sub.All(context.Background()) {
+		before := lines.Len()
 		if asJSON {
 			line := api.ToMessage(&m)
 			line.Position = sub.Position()
 			enc.Encode(line)
 		} else {
 			lines.Write(appendLine(lines.AvailableBuffer(), &m))
+		}
+		if file.printedBefore(lines.Bytes()[before:], m.Published) {
+			lines.Truncate(before)
 		}
 		if sub.Buffered() > 0 && lines.Len() < linesAtOnce {
 			continue

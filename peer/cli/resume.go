@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"time"
 
 	"hearsay/peer/internal/disk"
 	"hearsay/peer/node"
@@ -163,6 +164,9 @@ func (f *resumeFile) print(out io.Writer, lines []byte, sub interface{ Position(
 	}
 	return nil
 }
+
+// printedBefore is never so: recover has settled what the last run printed.
+func (*resumeFile) printedBefore([]byte, time.Time) bool { return false }
 
 // isUnusable reports whether the file is not there and cannot be written, as when its folder was removed. Then there is no
 // position from which the next run would repeat lines.

@@ -140,8 +140,8 @@ func (c *runCmd) Run(s *streams) error {
 		lab = hook.Open(self, s.in, s.out)
 		cfg.Network, cfg.Watch = lab.Network(cfg.Network), lab.Tell
 	}
-	n, err := node.Start(cfg)
-	if err != nil {
+	n, err := c.start(ctx, cfg, listeners{apiListener, unix.listener, probeListener})
+	if n == nil {
 		shutdown(tel, log)
 		return nodeError(err)
 	}
@@ -195,7 +195,7 @@ func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, lab *hook.S
 		if c.Quiet {
 			return func() error { return nil }
 		}
-		return startPrinter(file.subscribe(n, c.History, log), s.out, c.JSON, file, log, stop).wait
+		return c.startPrinting(n, s.out, file, log, stop)
 	}
 	lab.Serve(n)
 	go func() {

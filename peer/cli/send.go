@@ -28,6 +28,7 @@ type sendCmd struct {
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
 	Once   bool       `help:"Need no running peer: join the mesh, send the text and leave."`
+	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
 	Text   []string   `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
 
 	joining `group:"With --once:"`
@@ -80,6 +81,8 @@ func (c *sendCmd) checkFlags(s *streams) error {
 		return errors.New("send: give a text, or - for that on standard input, or --lines for a message from each of its lines")
 	case c.ID != "" && (c.Once || c.Lines):
 		return errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")
+	case c.Data != "":
+		return errSendData
 	case c.Once && c.Via != "":
 		return errors.New("--via names a running peer, and --once needs none: leave one of them out")
 	case len(c.Topic) > 1:

@@ -43,3 +43,18 @@ tests:
       - expr: count by (service_instance_id) (max_over_time(ALERTS{alertname="HearsayLinksFlapping", alertstate="firing"}[14m]))
         eval_time: 14m
         exp_samples: [{labels: '{service_instance_id="lasts"}', value: 1}]
+  - name: a disk that goes on failing fires, and so does damage
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_disk_failing{service_instance_id="lasts"}', values: '0x4 1x10'}
+      - {series: 'hearsay_disk_failing{service_instance_id="passes"}', values: '0x5 1 0x8'}
+      - {series: 'hearsay_disk_messages_skipped_total{service_instance_id="slow"}', values: '0x5 9x9'}
+      - {series: 'hearsay_disk_damaged_bytes{service_instance_id="damaged"}', values: '170x14'}
+      - {series: 'hearsay_disk_damaged_bytes{service_instance_id="lasts"}', values: '0x14'}
+    promql_expr_test:
+      - expr: count by (alertname, service_instance_id) (max_over_time(ALERTS{alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="HearsayDiskFailing", service_instance_id="lasts"}', value: 1}
+          - {labels: '{alertname="HearsayDiskFailing", service_instance_id="slow"}', value: 1}
+          - {labels: '{alertname="HearsayDiskDamaged", service_instance_id="damaged"}', value: 1}

@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/journal"
+)
+
+// dataCheckCmd says how much of a data folder is intact.
+type dataCheckCmd struct {
+	dataFolder
+	JSON bool `name:"json" help:"Print the result as JSON."`
+}
+
+// folderReport is the result of `peer data check`.
+type folderReport struct {
+	OK         bool            `json:"ok"`
+	Messages   int             `json:"messages"`
+	Publishers int             `json:"publishers"`
+	Oldest     time.Time       `json:"oldest,omitzero"`
+	Newest     time.Time       `json:"newest,omitzero"`
+	Segments   []segmentReport `json:"segments"`
+}
+
+type segmentReport struct {
+	Name          string `json:"name"`
+	Bytes         int64  `json:"bytes"`
+	Records       int    `json:"records"`
+	DamagedBytes  int64  `json:"damaged_bytes"`
+	TornBytes     int64  `json:"torn_bytes"`
+	MissingBefore int    `json:"missing_before"`
+	Error         string `json:"error,omitempty"`
+}
+
+func (c *dataCheckCmd) Run(s *streams) error {
+	content, err := c.read(false)
+	if err != nil {
+		return err
+	}
+	report := content.report()
+	var out bytes.Buffer
+	if c.JSON {
+		err = api.NewEncoder(&out).Encode(report)
+	} else {
+		err = report.write(&out)
+	}
+	return errors.Join(err, writeLines(s.out, out.Bytes()), content.damage())
+}
+
+func (c *folderContent) report() *folderReport {
+	r := &folderReport{OK: c.damage() == nil, Messages: len(c.messages), Segments: []segmentReport{}}
+	for i := range c.messages {
+		m := &c.messages[i]
+		if i == 0 || m.Origin != c.messages[i-1].Origin {
+			r.Publishers++
+		}
+		if i == 0 || m.Published.Before(r.Oldest) {
+			r.Oldest = m.Published.UTC()
+		}
+		if i == 0 || m.Published.After(r.Newest) {
+			r.Newest = m.Published.UTC()
+		}
+	}
+	for i := range c.segments {
+		r.Segments = append(r.Segments, reportSegment(&c.segments[i]))
+	}
+	return r
+}
+
+func reportSegment(s *journal.Segment) segmentReport {
+	r := segmentReport{Name: s.Name, Bytes: s.Size, Records: s.Messages, DamagedBytes: s.Damaged, TornBytes: s.Torn, MissingBefore: s.Missing}
+	if s.Err != nil {
+		r.Error = s.Err.Error()
+	}
+	return r
+}
+
+func (r *folderReport) write(out *bytes.Buffer) error {
+	rows := []byte("segment\tbytes\trecords\tstate\n")
+	for _, s := range r.Segments {
+		rows = fmt.Appendf(rows, "%s\t%d\t%d\t%s\n", s.Name, s.Bytes, s.Records, s.state())
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	_, err := table.Write(rows)
+	err = errors.Join(err, table.Flush())
+	fmt.Fprintf(out, "messages: %d, publishers: %d", r.Messages, r.Publishers)
+	if r.Messages > 0 {
+		fmt.Fprintf(out, ", from %s to %s", r.Oldest.Format(time.RFC3339), r.Newest.Format(time.RFC3339))
+	}
+	if r.OK {
+		out.WriteString("; no damage")
+	}
+	out.WriteByte('\n')
+	return err
+}
+
+func (s *segmentReport) state() string {
+	var words []string
+	if s.MissingBefore > 0 {
+		words = append(words, fmt.Sprintf("segments missing before it: %d", s.MissingBefore))
+	}
+	if s.DamagedBytes > 0 {
+		words = append(words, fmt.Sprintf("%d bytes damaged", s.DamagedBytes))
+	}
+	if s.Error != "" {
+		words = append(words, string(appendEscaped(nil, []byte(s.Error))))
+	}
+	if len(words) == 0 {
+		words = append(words, "ok")
+	}
+	if s.TornBytes > 0 {
+		words = append(words, fmt.Sprintf("ends with an unfinished write of %d bytes", s.TornBytes))
+	}
+	return strings.Join(words, ", ")
+}

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"bufio"
+	"fmt"
+	"slices"
+
+	"hearsay/peer/api"
+	"hearsay/peer/journal"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// dataDumpCmd prints the messages of a data folder.
+type dataDumpCmd struct {
+	dataFolder
+	JSON bool `name:"json" help:"Print the messages as JSON lines."`
+}
+
+// dumpedMessage is a line of `peer data dump --json`.
+type dumpedMessage struct {
+	api.Message
+	Key    string `json:"key,omitempty"`     // the sender's --id
+	CopyOf string `json:"copy_of,omitempty"` // the message whose value it repeats
+}
+
+func (c *dataDumpCmd) Run(s *streams) error {
+	content, err := c.read(true)
+	if err != nil {
+		return err
+	}
+	slices.SortStableFunc(content.messages, func(a, b savedMessage) int { return a.order.Compare(b.order) })
+	out := bufio.NewWriter(s.out)
+	enc := api.NewEncoder(out)
+	for i := 0; i < len(content.messages) && err == nil; i++ {
+		r := &content.messages[i].Record
+		m, copyOf := unpackRecord(r)
+		if c.JSON {
+			err = enc.Encode(dumpedMessage{api.ToMessage(&m), r.Key, copyOf})
+		} else {
+			_, err = out.Write(appendDumped(out.AvailableBuffer(), &m))
+		}
+	}
+	if err == nil {
+		err = out.Flush()
+	}
+	if err != nil {
+		return fmt.Errorf("standard output: %w", err)
+	}
+	return content.damage()
+}
+
+// unpackRecord returns a record as readers get it, and for a copy of a value the ID of the original.
+func unpackRecord(r *journal.Record) (m node.Message, copyOf string) {
+	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Context: r.Context, Text: r.Body}
+	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
+	head, ok := wire.ParseHead(r.Body[:size])
+	if !ok {
+		return m, ""
+	}
+	m.Text = r.Body[size:]
+	m.Topic = head.Topic
+	m.Headers = head.Headers
+	m.Kept = head.Version > 0
+	m.Copy = head.Of.Seq > 0
+	if m.Copy {
+		copyOf = wire.MessageID(head.Of.Origin, head.Of.Seq)
+	}
+	return m, copyOf
+}
+
+// appendDumped appends the time, the ID, the kind, and the line that a peer prints.
+func appendDumped(b []byte, m *node.Message) []byte {
+	kind := "message"
+	switch {
+	case m.Copy:
+		kind = "copy"
+	case m.Kept:
+		kind = "value"
+	}
+	b = m.Published.UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z")
+	return appendLine(fmt.Appendf(b, " %s %s ", m.ID(), kind), m)
+}

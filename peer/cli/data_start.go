@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/systemd"
+	"hearsay/peer/node"
+)
+
+const (
+	// longRestore is how long a restore may take before requests are answered without the node. Until then they wait for it.
+	longRestore = 250 * time.Millisecond
+	// progressEvery is how often systemd is told that the restore is getting on, and progressWithin how long it should then wait.
+	// The last step has no progress to tell, and takes seconds for each million messages.
+	progressEvery  = time.Second
+	progressWithin = 5 * time.Minute
+	// startingClients bounds the connections to a peer that is restoring.
+	startingClients = 64
+)
+
+// listeners are where a peer answers requests. Each may be nil.
+type listeners struct{ api, socket, probes net.Listener }
+
+// start starts the node. If it has much to restore, probes are answered meanwhile. It returns nil and no error if ctx ends first.
+func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*node.Node, error) {
+	if cfg.Data == "" {
+		return node.Start(cfg)
+	}
+	var percent atomic.Int32
+	var told time.Time
+	cfg.Restoring = func(now int) {
+		percent.Store(int32(now))
+		if !c.Lab && time.Since(told) >= progressEvery {
+			told = time.Now()
+			_ = systemd.Progress(restoreText(now), progressWithin) // if systemd cannot be told, the log says so when the peer is ready
+		}
+	}
+	var n *node.Node
+	var err error
+	started := make(chan struct{})
+	go func() {
+		defer close(started)
+		n, err = node.Start(cfg)
+	}()
+	long := time.After(longRestore)
+	for {
+		select {
+		case <-started:
+			return n, err
+		case <-long:
+			defer serveStarting(&cfg, at, startingHandler(&percent))()
+		case <-ctx.Done():
+			go func() { // a restore only reads, so the process may end at once
+				if <-started; err == nil {
+					_ = n.Close()
+				}
+			}()
+			return nil, nil
+		}
+	}
+}
+
+func restoreText(percent int) string { return fmt.Sprintf("restoring saved messages: %d%%", percent) }
+
+// startingHandler says that the peer lives, and is not ready. It tells nothing else, so it needs none of the API's guards.
+func startingHandler(percent *atomic.Int32) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		text := restoreText(int(percent.Load()))
+		answer := map[string]string{"status": "restoring", "warning": "it is " + text}
+		w.Header().Set("Content-Type", "application/json")
+		if r.URL.Path != "/healthz" {
+			answer = map[string]string{"error": "the peer is " + text + "; try again soon"}
+			w.Header().Set("Retry-After", "1")
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_ = json.NewEncoder(w).Encode(answer) // the client has gone
+	})
+}
+
+// serveStarting serves h on the listeners until stop is called, which leaves them open.
+func serveStarting(cfg *node.Config, at listeners, h http.Handler) (stop func()) {
+	self := api.Local{Name: cfg.Name}
+	var stops []func()
+	if at.api != nil {
+		var secure *tls.Config
+		if cfg.Keys != nil {
+			secure = cfg.Keys.TLS()
+		}
+		self.Addr = at.api.Addr().String()
+		stops = append(stops, serveBorrowed(at.api, secure, h, cfg.Log))
+	}
+	if at.socket != nil {
+		self.Socket = at.socket.Addr().String()
+		stops = append(stops, serveBorrowed(at.socket, nil, h, cfg.Log))
+	}
+	if len(stops) > 0 {
+		stops = append(stops, api.Register(self))
+	}
+	if at.probes != nil {
+		stops = append(stops, serveBorrowed(at.probes, nil, h, cfg.Log))
+	}
+	return func() {
+		for _, stop := range stops {
+			stop()
+		}
+	}
+}
+
+// deadlineListener is a listener whose Accept can be ended without closing it.
+type deadlineListener interface {
+	net.Listener
+	SetDeadline(time.Time) error
+}
+
+// borrowed is a listener that Close only takes out of use.
+type borrowed struct{ deadlineListener }
+
+func (l borrowed) Close() error { return l.SetDeadline(time.Unix(1, 0)) }
+
+func serveBorrowed(l net.Listener, secure *tls.Config, h http.Handler, log *slog.Logger) (stop func()) {
+	lent, ok := l.(deadlineListener)
+	if !ok {
+		return func() {} // requests wait for the node
+	}
+	l = borrowed{lent}
+	if secure != nil {
+		l = tls.NewListener(l, secure)
+	}
+	server := &http.Server{Handler: h, ReadTimeout: flushFor, MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	server.SetKeepAlivesEnabled(false)
+	api.Bound(server, startingClients)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_ = server.Serve(l) // it ends by Shutdown
+	}()
+	return func() {
+		ctx, cancel := context.WithTimeout(context.Background(), longRestore)
+		defer cancel()
+		if server.Shutdown(ctx) != nil {
+			_ = server.Close()
+		}
+		<-done
+		_ = lent.SetDeadline(time.Time{}) // it fails only if the listener is closed
+	}
+}

@@ -1,0 +1,231 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+func mustWork(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// runData runs the program in this process.
+func runData(args ...string) (code int, out, complaint string) {
+	var stdout, stderr bytes.Buffer
+	code = Main(args, strings.NewReader(""), &stdout, &stderr)
+	return code, stdout.String(), stderr.String()
+}
+
+func startSaving(t *testing.T, dir string, posts ...node.Post) *node.Node {
+	n, err := node.Start(node.Config{Name: "anna", Listen: "127.0.0.1:0", NoMulticast: true, Data: dir})
+	mustWork(t, err)
+	t.Cleanup(func() { _ = n.Close() }) // it is alone, so nobody else has its messages
+	for _, p := range posts {
+		_, err := n.Send(t.Context(), p)
+		mustWork(t, errors.Join(err, n.Sync(t.Context())))
+	}
+	return n
+}
+
+func TestDataCommandsReadTheFolderOfARunningPeer(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	startSaving(t, dir, node.Post{Text: []byte("red \x1b[31m\nline")}, node.Post{Topic: "a/b", Key: "k1", Text: []byte("\xff")})
+	code, out, _ := runData("data", "dump", dir)
+	lines := strings.Split(out, "\n")
+	if code != 0 || len(lines) != 3 || !strings.HasSuffix(lines[0], `.1 message anna: red \x1b[31m\nline`) || !strings.HasSuffix(lines[1], `anna [a/b]: \xff`) {
+		t.Errorf("dump exits with %d, and prints %q", code, out)
+	}
+	if code, out, _ := runData("data", "check", dir); code != 0 || !strings.Contains(out, "messages: 2, publishers: 1") {
+		t.Errorf("check exits with %d, and prints %q", code, out)
+	}
+	code, _, complaint := runData("--data", dir, "--group", "none", "--listen", "127.0.0.1:0", "--socket", "none")
+	if code != exitBadUsage || strings.Count(complaint, "\n") != 1 || !strings.Contains(complaint, "--data (PEER_DATA): another running peer") {
+		t.Errorf("a second peer exits with %d, and says %q", code, complaint)
+	}
+}
+
+func TestBadUsesOfData(t *testing.T) {
+	t.Setenv("PEER_DATA", "")
+	later := t.TempDir()
+	mustWork(t, os.WriteFile(filepath.Join(later, "00000001-0123456789abcdef.v2.seg"), nil, 0o600))
+	run := []string{"--group", "none", "--listen", "127.0.0.1:0", "--socket", "none"}
+	for _, test := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"data", "check"}, "name the data folder"},
+		{[]string{"data", "check", filepath.Join(later, "none")}, "none"},
+		{[]string{"data", "dump", t.TempDir()}, "no peer has used"},
+		{[]string{"data", "check", later}, "a later release"},
+		{[]string{"send", "--once", "--group", "none", "--data", later, "text"}, "--data is for a peer that keeps running"},
+		{append(run, "--data", later), "a later release"},
+		{append(run, "--data", later, "--retain", "91d"), "90 days"},
+		{append(run, "--data", later, "--retain", "0s"), "0 is not possible"},
+		{append(run, "--retain", "7d"), "with a data folder"},
+	} {
+		if code, _, complaint := runData(test.args...); code != exitBadUsage || !strings.Contains(complaint, test.want) {
+			t.Errorf("%q exits with %d, and says %q", test.args, code, complaint)
+		}
+	}
+}
+
+func TestStandardOutputResumesByItself(t *testing.T) {
+	t.Parallel()
+	group, dir := freeGroup(), t.TempDir()
+	anna := startPeer(t, group, "anna")
+	say := func(p *process, text string) {
+		_, err := api.NewClient(p.api).Send(t.Context(), []byte(text), "")
+		mustWork(t, err)
+	}
+	bert := startPeer(t, group, "bert", "--data", dir)
+	until(t, patience, "a link", func() bool { return len(bert.status().Links) > 0 })
+	say(anna, "one")
+	bert.wantLine("anna: one")
+	say(bert, "its own")
+	anna.wantLine("bert: its own")
+	mustWork(t, errors.Join(bert.cmd.Process.Signal(os.Interrupt), bert.cmd.Wait()))
+	say(anna, "two")
+	bert = startPeer(t, group, "bert", "--data", dir)
+	bert.wantLine("anna: two")
+	var status node.Status
+	answer, err := api.NewClient(bert.api).Status(t.Context())
+	mustWork(t, errors.Join(err, json.Unmarshal(answer, &status)))
+	if status.Messages.RetainMS != (7*24*time.Hour).Milliseconds() || status.Disk.Restored != 2 {
+		t.Errorf("the status is %s", answer)
+	}
+}
+
+type fixedPosition string
+
+func (p fixedPosition) Position() string { return string(p) }
+
+func TestWhatACrashLeavesOfStandardOutput(t *testing.T) {
+	const synced, live = "a: 1\n", "a: 2\na: 2\n"
+	for name, test := range map[string]struct {
+		output   string // after the crash
+		badSlots []int64
+		position string
+		repeats  int // how often "a: 2" is not printed again
+		left     string
+	}{
+		"a kill":                        {output: synced + live, position: "live", left: synced + live},
+		"a kill within a write":         {output: synced + live + "a: 2\na: ", position: "live", repeats: 1, left: synced + live + "a: 2\n"},
+		"lines are lost":                {output: synced + "a: 2\n", position: "synced", repeats: 1, left: synced + "a: 2\n"},
+		"lines are zeros":               {output: synced + strings.Repeat("\x00", len(live)), position: "synced", left: synced},
+		"the live position is lost":     {output: synced + live, badSlots: []int64{liveSlot}, position: "synced", repeats: 2, left: synced + live},
+		"another file is left alone":    {output: "b: 1\na: 2\nb: 333333", position: "live", left: "b: 1\na: 2\nb: 333333"},
+		"the file was rotated":          {position: "live"},
+		"all slots are damaged, or new": {output: synced, badSlots: []int64{0, 1, liveSlot}, left: synced},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			out, err := os.OpenFile(filepath.Join(dir, "out"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+			mustWork(t, err)
+			defer func() { mustWork(t, out.Close()) }()
+			log := slog.New(slog.DiscardHandler)
+			p := openSavedPosition(dir, out, false, log)
+			if p.output.reader == nil {
+				t.Skip("standard output cannot be read again on this system")
+			}
+			mustWork(t, p.print(out, []byte(synced), fixedPosition("synced")))
+			p.sync()
+			p.syncing.Lock() // the crash comes before the next sync
+			defer p.close()
+			defer p.syncing.Unlock()
+			mustWork(t, p.print(out, []byte(live), fixedPosition("live")))
+			mustWork(t, os.WriteFile(out.Name(), []byte(test.output), 0o600))
+			for _, slot := range test.badSlots {
+				_, err := p.file.WriteAt([]byte("9"), slot*slotSize+2)
+				mustWork(t, err)
+			}
+
+			next := openSavedPosition(dir, out, false, log)
+			defer next.close()
+			repeats := 0
+			for next.printedBefore([]byte("a: 2\n"), time.Time{}) {
+				repeats++
+			}
+			left, err := os.ReadFile(out.Name())
+			mustWork(t, err)
+			if next.found.position != test.position || next.damaged != (test.position == "") || repeats != test.repeats || string(left) != test.left {
+				t.Errorf("it goes on at %q (damaged: %v), skips %d lines, and leaves %q", next.found.position, next.damaged, repeats, left)
+			}
+		})
+	}
+}
+
+func TestProbesAreAnsweredDuringARestore(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	t.Setenv("TMPDIR", t.TempDir())
+	tcp, err := net.Listen("tcp", "127.0.0.1:0")
+	mustWork(t, err)
+	socket, err := api.ListenSocket("", 0o600, nil)
+	mustWork(t, err)
+	get := func(path string) (int, string) {
+		response, err := http.Get("http://" + tcp.Addr().String() + path)
+		mustWork(t, err)
+		body, err := io.ReadAll(response.Body)
+		mustWork(t, errors.Join(err, response.Body.Close()))
+		return response.StatusCode, string(body)
+	}
+
+	// The restore is slow since its log is.
+	finish := make(chan struct{})
+	log := slog.New(slog.NewTextHandler(waitingWriter(finish), nil))
+	var n atomic.Pointer[node.Node]
+	started := make(chan error)
+	go func() {
+		cfg := node.Config{Name: "anna", Listen: "127.0.0.1:0", NoMulticast: true, Data: t.TempDir(), Log: log}
+		running, err := new(runCmd).start(context.Background(), cfg, listeners{api: tcp, socket: socket})
+		n.Store(running)
+		started <- err
+	}()
+	if code, body := get("/healthz"); code != http.StatusOK || !strings.Contains(body, "restoring") {
+		t.Errorf("/healthz: %d %s", code, body)
+	}
+	if code, body := get("/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "restoring") {
+		t.Errorf("/readyz: %d %s", code, body)
+	}
+	if code, out, complaint := runData("health", "--socket", socket.Addr().String()); code != 0 || !strings.Contains(out, "restoring") {
+		t.Errorf("health exits with %d: %s%s", code, out, complaint)
+	}
+
+	close(finish)
+	mustWork(t, <-started)
+	defer func() { mustWork(t, n.Load().Close()) }()
+	defer api.Serve(n.Load(), tcp, log).Close()
+	defer api.Serve(n.Load(), socket, log).Close()
+	if code, body := get("/status"); code != http.StatusOK {
+		t.Errorf("/status afterwards: %d %s", code, body)
+	}
+	if code, out, complaint := runData("health", "--socket", socket.Addr().String()); code != 0 || out != "ok\n" {
+		t.Errorf("afterwards health exits with %d: %s%s", code, out, complaint)
+	}
+}
+
+// waitingWriter takes nothing until it is closed.
+type waitingWriter chan struct{}
+
+func (w waitingWriter) Write(p []byte) (int, error) {
+	<-w
+	return len(p), nil
+}
