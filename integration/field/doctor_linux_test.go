@@ -147,6 +147,18 @@ func TestDoctorNamesAFirewallThere(t *testing.T) {
 	here.doctor().problems("dial-timeout").says("dial-timeout", "heard far at 10.9.0.2:49152, but TCP to that address times out")
 }
 
+func TestDoctorNamesAFirewallOnTheWayOut(t *testing.T) {
+	_, _, here := twoHosts(t)
+	here.nft("table inet firewall { chain out { type filter hook output priority 0; udp dport 49152 drop; }; }")
+	here.doctor().problems("multicast-out").says("multicast-out", "cannot be sent")
+}
+
+func TestDoctorNamesAPausedPeer(t *testing.T) {
+	_, far, here := twoHosts(t)
+	far.pause()
+	here.doctor("--group", "none", "--join", "10.9.0.2").problems("no-answer").says("no-answer", "paused")
+}
+
 func TestDoctorNamesNAT(t *testing.T) {
 	lan, _, _ := twoHosts(t)
 	box, _ := behindNAT(lan, "box", "10.9.0.3/24", "tcp dport 50000 dnat to 172.17.0.2:49152")
@@ -221,6 +233,7 @@ func TestDoctorNamesAMissingNetwork(t *testing.T) {
 	laptop.doctor().problems("no-network").says("no-network", "--interface lo").says("nobody-heard", "first peer")
 	laptop.peer("one", "--interface", "lo")
 	laptop.doctor("--interface", "lo").problems().says("peers", "one at 127.0.0.1:49152")
+	laptop.doctor("--interface", "lo", "--listen", "0.0.0.0:0").problems()
 }
 
 func TestDoctorNamesTakenPorts(t *testing.T) {

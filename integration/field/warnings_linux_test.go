@@ -68,6 +68,32 @@ func TestAPeerSaysWhyItsJoinListFails(t *testing.T) {
 	unresolved.waitLog("TCP port 49152 is taken.*cause=port-moved")
 }
 
+// Each peer has a group of its own, and so meets one kind of trouble.
+func TestAPeerSaysWhatItHears(t *testing.T) {
+	t.Parallel()
+	lan := newLAN(t)
+	a, b := lan.host("a", "10.9.0.1/24"), lan.host("b", "10.9.0.2/24")
+	a.nft("table inet firewall { chain in { type filter hook input priority 0; udp dport 50003 drop; }; }")
+	b.peer("keyed", "--group", "239.255.77.77:50001", "--key-file", newKeyFile(b), "--metrics", ":50009")
+	b.sh("ip route add 224.0.0.0/4 dev eth0")
+	b.start("newer", "bash", "-c", "while printf 'HEARSAY 4' >/dev/udp/239.255.77.77/50002; do sleep 1; done")
+	first := a.peer("first")
+	open := a.peer("open", "--group", "239.255.77.77:50001")
+	older := a.peer("older", "--group", "239.255.77.77:50002")
+	deaf := a.peer("deaf", "--group", "239.255.77.77:50003")
+	misled := a.peer("misled", "--group", "none", "--join", "10.9.0.2:50009", "--key-file", newKeyFile(a))
+
+	misled.waitLog("is not a peer.*cause=not-a-peer")
+	deaf.wantWarning("multicast-deaf", "does not even hear its own announcements")
+	for p, words := range map[*process]string{open: "heard keyed at 10.9.0.2:49152, but it has a key", older: "version 4, ours is 3"} {
+		eventually(t, p.name+" warns: "+words, func() bool { return strings.Contains(fmt.Sprint(p.status().Warnings), words) })
+	}
+	first.waitLog("no other peer found on eth0.*cause=nobody-heard")
+	if health := a.sh("peer health --via first"); health != "ok\n" {
+		t.Errorf("the only peer of its mesh says %q", health)
+	}
+}
+
 func (p *process) pause() {
 	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		p.host.t.Fatal(err)

@@ -57,6 +57,10 @@ func (r *run) lookAtInterfaces() {
 			Name: c.Name, Addr: c.Addr, MTU: all[i].MTU, Carrier: flags&net.FlagRunning != 0, Loopback: flags&net.FlagLoopback != 0,
 		})
 	}
+	leaves := slices.ContainsFunc(n.Used, func(i doctor.Interface) bool { return !i.Loopback })
+	if len(r.cfg.Interfaces) > 0 && len(n.Used) > 0 && !leaves {
+		n.LocalOnly = true
+	}
 }
 
 func leadsOut(i net.Interface) bool {
