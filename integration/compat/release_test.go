@@ -39,6 +39,7 @@ func TestTheLastReleaseKeepsWorking(t *testing.T) {
 	t.Run("topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
 	t.Run("the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
 	t.Run("an old peer gets a saved log", func(t *testing.T) { anOldPeerGetsASavedLog(t, old, current) })
+	t.Run("commands and peers of two releases", func(t *testing.T) { commandsFindPeersOfTheOtherRelease(t, old, current) })
 	t.Run("scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
 	t.Run("run folders", func(t *testing.T) { runFolders(t, old, current) })
 }

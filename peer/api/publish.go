@@ -24,7 +24,11 @@ const (
 	// batchHeader has that limit in the answer to a single message. A client cannot just try a batch: a peer without the route
 	// may hang up on a long body before its 404 is read.
 	batchHeader = "Batch-Lines"
+	// syncFor is how long beyond publishFor a request waits for the disk. The answer still comes within callFor.
+	syncFor = 3 * time.Second
 )
+
+var errSlowDisk = fmt.Errorf("the disk has not synced within %v", publishFor+syncFor)
 
 // Batch is the answer to POST /publish/lines.
 type Batch struct {
@@ -70,6 +74,10 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		fail(w, statusOf(err), "not published: "+err.Error())
 		return
 	}
+	if err := s.sync(ctx, r); err != nil {
+		fail(w, http.StatusInternalServerError, "the outcome is unknown; retry with the same id (--id, or Idempotency-Key): "+err.Error())
+		return
+	}
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
 	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
 }
@@ -112,7 +120,24 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 			batch.Published = append(batch.Published, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
 		}
 	}
+	if batch.Count > 0 {
+		if err := s.sync(ctx, r); err != nil {
+			fail(w, http.StatusInternalServerError, "the outcome is unknown, and a retry may repeat lines; to retry safely, send each with an id: "+err.Error())
+			return
+		}
+	}
 	answer(w, code, batch)
+}
+
+// sync waits for the disk, if the node has one. It has syncFor more than publishing had, which may have used up its own time.
+func (s *Server) sync(publishing context.Context, r *http.Request) error {
+	if !s.node.Saves() {
+		return nil
+	}
+	deadline, _ := publishing.Deadline()
+	ctx, cancel := context.WithDeadlineCause(r.Context(), deadline.Add(syncFor), errSlowDisk)
+	defer cancel()
+	return s.node.Sync(ctx)
 }
 
 // LineText returns the message that a line of a batch stands for: the line without its LF or CRLF.

@@ -122,9 +122,7 @@ func (c *listenCmd) newReader(interrupted context.Context, s *streams) (*reader,
 	if r.file != nil {
 		r.resume()
 	}
-	if c.Current {
-		r.values, err = openValuesSeen(r.file, r.options.Position != "")
-	}
+	r.values, err = openValuesSeen(c.Current, r.file, r.options.Position != "")
 	return r, err
 }
 

@@ -28,8 +28,8 @@ type reader struct {
 	lines   bytes.Buffer // not yet printed
 
 	file   *resumeFile
-	saved  string      // the position in the file
-	values *valuesSeen // nil without --current
+	saved  string // the position in the file
+	values *valuesSeen
 }
 
 // Position is behind all messages that were handled, and those in lines.
@@ -38,7 +38,7 @@ func (r *reader) Position() string { return r.options.Position }
 // run returns nil after the last message of --count.
 func (r *reader) run(ctx context.Context) error {
 	for {
-		r.options.Current = r.values.wanted()
+		r.options.Current = r.values.pending
 		feed, err := r.source.open(ctx, r.options)
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func (r *reader) follow(ctx context.Context, feed *api.Feed) error {
 			}
 		case line.Missed > 0 || line.Gap:
 			r.warnOfLoss(&line.Message)
-			if r.values != nil && !r.options.Current { // changes may be among what is lost
+			if r.values.current && !r.options.Current { // changes may be among what is lost
 				return r.values.wantAgain()
 			}
 		default:

@@ -10,21 +10,25 @@ import (
 	"hearsay/peer/api"
 )
 
-// valuesSeen is which kept values `peer listen --current` has dealt with. A position does not tell: it stands still while the
+// valuesSeen is which kept values `peer listen` has dealt with. A position does not tell: it stands still while the
 // current values come. So a feed that ends among them is followed by one that has all of them again, and those are passed over
-// that were seen. Nil is for a reader without --current.
+// that were seen. So is a value that a restarted peer delivers again.
 //
 // With --resume, a file beside the resume file lists them until they are complete. Each line is an ID and a topic.
 type valuesSeen struct {
 	ids     map[string]string // by topic
-	pending bool              // the current values are not complete
+	current bool              // the reader has --current
+	pending bool              // the current values are not complete, so the next feed must begin with them
 	path    string            // of the file; empty without --resume
 	unsaved []byte            // lines for the file
 }
 
 // openValuesSeen goes on with the values of an earlier run, if that had not got all.
-func openValuesSeen(resume *resumeFile, resumed bool) (*valuesSeen, error) {
-	v := &valuesSeen{ids: map[string]string{}}
+func openValuesSeen(current bool, resume *resumeFile, resumed bool) (*valuesSeen, error) {
+	v := &valuesSeen{current: current, ids: map[string]string{}}
+	if !current {
+		return v, nil
+	}
 	if resume != nil {
 		v.path = resume.path + ".values"
 	}
@@ -45,9 +49,6 @@ func openValuesSeen(resume *resumeFile, resumed bool) (*valuesSeen, error) {
 	return v, err
 }
 
-// wanted reports whether the next feed must begin with the current values.
-func (v *valuesSeen) wanted() bool { return v != nil && v.pending }
-
 // wantAgain has the next feed begin with the current values, also in a later run.
 func (v *valuesSeen) wantAgain() error {
 	v.pending = true
@@ -66,7 +67,7 @@ func (v *valuesSeen) wantAgain() error {
 
 // complete notes that all current values were dealt with.
 func (v *valuesSeen) complete() error {
-	if !v.wanted() {
+	if !v.pending {
 		return nil
 	}
 	v.pending = false
@@ -77,11 +78,11 @@ func (v *valuesSeen) complete() error {
 }
 
 func (v *valuesSeen) has(m *api.Message) bool {
-	return v != nil && m.Kept && v.ids[m.Topic] == m.ID
+	return m.Kept && v.ids[m.Topic] == m.ID
 }
 
 func (v *valuesSeen) add(m *api.Message) {
-	if v == nil || !m.Kept {
+	if !m.Kept {
 		return
 	}
 	if m.Text == "" {
@@ -100,7 +101,7 @@ func appendSeen(lines []byte, id, topic string) []byte {
 
 // save writes to the file what was added.
 func (v *valuesSeen) save() error {
-	if v == nil || len(v.unsaved) == 0 {
+	if len(v.unsaved) == 0 {
 		return nil
 	}
 	file, err := os.OpenFile(v.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
