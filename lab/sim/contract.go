@@ -36,6 +36,8 @@ type evidence struct {
 	unclear bool
 	// unclearUntil is until when a fault makes its last resume unclear.
 	unclearUntil time.Duration
+	// resumed is when it last did.
+	resumed time.Duration
 }
 
 // sentMessage names a message in the ledger.
@@ -72,7 +74,8 @@ func (r *Reader) noteResume(h *Host) {
 	if w.Now()-r.left > w.cfg.Retain/2 {
 		r.unclear = true
 	}
-	if witness(h) {
+	r.resumed = w.Now()
+	if witness(h) || h.remembers(r.acquainted) {
 		return
 	}
 	witnesses := 0
@@ -216,7 +219,11 @@ func (r *Reader) due() []sentMessage {
 		}
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
-			if s.sent() && r.after(&s.Messages[i]) && !r.has(k, x.seq) && (x.seq <= traced || r.w.reachedAll(x)) {
+			m := &s.Messages[i]
+			if !s.sent() || !r.after(m) || r.has(k, x.seq) || r.looksOlder(k, x.seq) {
+				continue
+			}
+			if x.seq <= traced || r.w.reachedAll(x) && !r.w.diesUnseen(s, m) {
 				list = append(list, x)
 			}
 		}
@@ -289,6 +296,10 @@ func (w *World) FalseAlarm() *Violation {
 		return nil
 	}
 	for _, r := range w.readers {
+		if r.missed > 0 && w.power.disks > 0 && !r.unclear && r.readAll() {
+			what := fmt.Sprintf("%s has read every message, and was told that it missed %d", r.Name, r.missed)
+			return &Violation{Rule: "alarm", Host: r.at, What: what}
+		}
 		if r.gapAt >= 0 && !r.unclear && r.readAll() {
 			what := fmt.Sprintf("%s has read every message, and was told of a gap at %v, though peers had run all the time", r.Name, r.gapAt)
 			return &Violation{Rule: "alarm", Host: r.at, What: what}

@@ -47,6 +47,7 @@ func (h *Host) Kill() {
 		return
 	}
 	w := h.w
+	h.noteEnd()
 	w.note(h, "kill")
 	h.finish()
 	for _, e := range h.ends {
@@ -59,11 +60,15 @@ func (h *Host) Kill() {
 	}
 }
 
-// Crash ends the whole machine: nobody is told, and nothing answers for it.
+// Crash ends the whole machine: nobody is told, and nothing answers for it. Its disk loses power.
 func (h *Host) Crash() {
+	if h.disk != nil {
+		h.disk.cutPower()
+	}
 	if !h.alive {
 		return
 	}
+	h.noteEnd()
 	h.w.note(h, "crash")
 	h.finish()
 	h.gone = true
@@ -80,6 +85,7 @@ func (h *Host) Stop() {
 	if h.paused {
 		h.Resume() // the signal waits until then
 	}
+	h.noteEnd()
 	h.w.note(h, "stop")
 	h.stopping = true
 	if h.sender != nil {
@@ -99,6 +105,7 @@ func (h *Host) leave() {
 	h.stopping = false
 	h.mesh.Leave(h.local())
 	h.perform()
+	h.saveAll()
 	h.judgeClose()
 	h.finish()
 	for _, e := range h.ends {
@@ -123,6 +130,7 @@ func (h *Host) finish() {
 	if len(h.w.readers) > 0 && h.sender == nil {
 		life.heard = new(h.heard)
 	}
+	h.w.notePower(h)
 	h.w.judgeCustody(h)
 }
 

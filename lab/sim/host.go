@@ -66,6 +66,15 @@ type Host struct {
 	subscribed bool          // a reader has begun at this run
 	clockError time.Duration // of its wall clock
 	startError time.Duration // what that was when this run started; it is a part of skew
+
+	disk       *disk   // nil if it has none
+	saving     *saving // of this run
+	restored   journal.Restored
+	ended      uint32        // the last run whose end was noted
+	vouched    []wire.ID     // its runs that have surely saved their clocks
+	firstError time.Duration // of its wall clock, at its first start
+	misdated   bool          // that has jumped so far that saved messages may seem expired, or new
+	erased     bool          // a file was deleted from its disk
 }
 
 // Options are what one peer differs in from the others.
@@ -74,6 +83,7 @@ type Options struct {
 	History      bool // ask for what was said before it started
 	Firewalled   bool // nobody can dial it: a siphoner
 	Join         []int
+	Data         bool // it has a disk, and saves messages
 }
 
 // end is our end of a connection: the pipe that we write to.
@@ -149,6 +159,9 @@ func (w *World) Add(o Options) *Host {
 	h := &Host{Number: len(w.hosts) + 1, w: w, options: o, speed: 1, firewalled: o.Firewalled}
 	h.Name = fmt.Sprintf("peer-%d", h.Number)
 	h.site = h
+	if o.Data {
+		h.addDisk()
+	}
 	w.hosts, w.ignores = append(w.hosts, h), append(w.ignores, 0)
 	return h
 }
@@ -199,12 +212,18 @@ func (h *Host) Start() {
 	if w.cfg.Sampled {
 		c.Sample = func(wire.Context, wire.TraceID) bool { return true }
 	}
+	earlier := h.origin
 	h.origin = w.Ledger.begin(h)
+	h.reuseEpoch(&c, earlier)
 	h.mesh = mesh.New(c, h.local(), rng)
 	h.reader = h.mesh.Log().Tail(false)
 	h.reader.Raw()
 	h.copier = copier{}
 	h.valueReaders = nil
+	if h.disk != nil {
+		h.restore()
+	}
+	w.notePower(h)
 	w.note(h, "start")
 	h.perform()
 }
@@ -265,6 +284,7 @@ func (h *Host) perform() {
 			return
 		}
 	}
+	h.save()
 	w.checkHost(h)
 	h.goOn()
 	if h.stopping && h.mesh.HandedOn() {
@@ -315,6 +335,7 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	case overlay.Up:
 		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
 		h.linksChanged = true
+		h.w.power.linkedAt = h.w.Now()
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })
 		h.linksChanged = true

@@ -26,6 +26,8 @@ type Ledger struct {
 	Unexpected int
 	Stale      int
 
+	Acknowledged int // synced to their publishers' disks
+
 	runs    []*Life
 	byName  map[wire.Origin]int // in Speakers
 	seed    maphash.Seed
@@ -63,6 +65,8 @@ type Message struct {
 	MaxHops int           // to any of these
 	text    uint64
 	before  quantity.Bytes // that had been published before it, by all
+
+	Acknowledged bool // its publisher has said that it is synced
 
 	lodged   bool // it was delivered at a long-running peer
 	reckoned bool // a peer of the whole mesh kept it
@@ -172,7 +176,7 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	}
 	r.last = d.Seq
 	m.lodged = m.lodged || h.sender == nil
-	if before := h.begun() - m.At; before > w.mistaken() && !h.options.History {
+	if before := h.begun() - m.At; before > w.mistaken() && !h.options.History && !w.misdating() {
 		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was said %v before it started", h.Name, name(), before))
 		return
 	}

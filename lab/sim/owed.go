@@ -125,12 +125,15 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 // "When messages can be lost").
 func (w *World) owedLast(k int) uint64 {
 	s := w.Ledger.Speakers[k]
+	if s.Host.options.Firewalled && s.Host.disk != nil { // it copies values for its disk, also without a link
+		return 0
+	}
 	if s.End < 0 {
 		return uint64(len(s.Messages))
 	}
 	for i := range s.Messages {
 		m, seq := &s.Messages[i], uint64(i+1)
-		if min(s.End, s.Linked)-m.At >= settled && w.calmAround(m.At) {
+		if min(s.End, s.Linked)-m.At >= settled && w.calmAround(m.At) && w.power.disks == 0 {
 			continue
 		}
 		if w.Now()-m.At <= w.window() && !w.somebodyHas(k, seq) {

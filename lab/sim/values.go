@@ -120,7 +120,7 @@ func (h *Host) readValues() {
 func (h *Host) holdsValues() bool { return h.longRunning() && !h.firewalled }
 
 // Disagreement returns a function that is a violation as long as peers or their readers differ in a value, or agree on one
-// that is older than what one of them has by now.
+// that is older than what one of them has by now, or has acknowledged.
 func (w *World) Disagreement() func() *Violation {
 	newest := map[string]*write{}
 	for _, h := range w.hosts {
@@ -135,6 +135,11 @@ func (w *World) Disagreement() func() *Violation {
 			if x.beats(newest[x.topic]) {
 				newest[x.topic] = x
 			}
+		}
+	}
+	for _, x := range w.values.byID {
+		if w.onDisk(x.origin, x.seq) && x.beats(newest[x.topic]) {
+			newest[x.topic] = x
 		}
 	}
 	return func() *Violation {

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"hearsay/lab/quantity"
@@ -53,6 +54,7 @@ type World struct {
 	wrongClocks bool          // some wall clock has been wrong
 	senders     int           // that were started
 	readers     []*Reader
+	power       power
 	values      *valueJudge // nil unless values are judged
 
 	Ledger Ledger
@@ -146,6 +148,13 @@ func (w *World) RunTo(at time.Duration) bool {
 func (w *World) Pass(at time.Duration, stop func() bool) bool {
 	for {
 		next := min(w.Now()+look, at)
+		if w.power.disks > 0 && !slices.ContainsFunc(w.hosts, (*Host).Alive) { // days may pass in a blackout
+			event, ok := w.queue.next()
+			if !ok {
+				event = int64(at)
+			}
+			next = max(next, min(time.Duration(event), at))
+		}
 		if stop != nil && stop() || !w.RunTo(next) {
 			return false
 		}

@@ -57,6 +57,9 @@ const (
 // Saves reports whether the log was restored, and so belongs to a peer with a disk.
 func (g *Log) Saves() bool { return g.disk.saves }
 
+// AmongDisks reports whether some peer of the mesh has a disk.
+func (g *Log) AmongDisks() bool { return g.disk.inMesh }
+
 // WasLinked reports whether this peer had a neighbor before it last stopped.
 func (g *Log) WasLinked() bool { return g.disk.wasLinked }
 

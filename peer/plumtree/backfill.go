@@ -47,6 +47,7 @@ type backfill struct {
 // backfillLink is what backfill knows of one link.
 type backfillLink struct {
 	restsUntil instant // we do not ask it before
+	unfinished bool    // it has not answered all that it was last asked for
 	toldDone   bool    // it knows that we await no history
 
 	at         journal.Place // the cursor that serves it; zero before it begins
@@ -58,6 +59,7 @@ type backfillLink struct {
 type backfillView struct {
 	lack  lack   // what it has no history of
 	below uint64 // it has this message, by its last IHAVE or OLD, and has not been asked for it since
+	asked uint64 // the value of below for which it was last asked; 0 if it was asked for something else
 	wants uint64 // the next message that it has asked us for
 }
 
@@ -238,7 +240,9 @@ func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 
 // splits reports whether message seq may come from anywhere in its hole.
 func (b *backfill) splits(o *origin, seq uint64) bool {
-	return o.Hole(seq).Awaited && b.now-o.movedAt >= splitAfter
+	h := o.Hole(seq)
+	repairs := b.log.AmongDisks() && h.High > 0 && !b.expired(h.At) // a disk may return long after the hole was given up
+	return (h.Awaited || repairs) && b.now-o.movedAt >= splitAfter
 }
 
 // ask asks l for the history that it may have, and reports whether it did.
@@ -259,6 +263,7 @@ func (b *backfill) ask(l *link) bool {
 	}
 	b.sendMarks(l, wire.AppendHistory, marks)
 	b.send(l, wire.AppendHistory(nil, nil))
+	l.backfill.unfinished = true
 	b.from = l
 	b.last = l
 	b.turnEnds = b.now + historyTurn
@@ -273,8 +278,13 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 	if l.sender && v.has == 0 {
 		return 0
 	}
+	if v.backfill.below == 0 && l.backfill.unfinished {
+		v.backfill.below = v.backfill.asked
+	}
+	v.backfill.asked = 0
 	below := b.log.Wants(&o.Origin, v.backfill.below)
 	if b.splits(o, below) {
+		v.backfill.asked = below
 		v.backfill.below = 0
 		return below
 	}
@@ -314,6 +324,11 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	} else {
 		b.stats.Limits["history"]++
 	}
+	if v := &l.view(o).backfill; b.log.AmongDisks() && b.expired(a.published) { // it keeps more, and would send this again and again
+		v.lack.upto = max(v.lack.upto, a.Seq)
+		v.below = 0
+		v.asked = 0
+	}
 	if l != b.from {
 		b.askIn(holeCheckAfter)
 		return
@@ -329,6 +344,7 @@ func (b *backfill) onMore(l *link, more bool) {
 	if l != b.from {
 		return
 	}
+	l.backfill.unfinished = more
 	if !more || b.now >= b.turnEnds {
 		b.endTurn()
 		return

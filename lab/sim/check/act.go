@@ -98,6 +98,7 @@ var place = regexp.MustCompile(`peer/[^ ]+\.go:\d+`)
 func (p *play) addPeers() {
 	for n := 1; n <= p.s.Peers; n++ {
 		o := sim.Options{Firewalled: slices.Contains(p.s.Siphoners, n), History: slices.Contains(p.s.History, n)}
+		o.Data = slices.Contains(p.s.Data, n)
 		if len(p.s.JoinPeers) > 0 {
 			o.Join = p.s.JoinPeers
 		}
@@ -137,6 +138,8 @@ func (p *play) do(s *Step) {
 	switch {
 	case s.Verb == Partition:
 		p.partition(s.Groups)
+	case s.Verb == Blackout:
+		p.blackout(s.Peers)
 	case s.Verb.between():
 		p.between(s)
 	default:
@@ -193,6 +196,8 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		h.Unsubscribe()
 	case SetTime:
 		h.SetClock(s.Offset)
+	case Flip, Erase, Fill, Unfill:
+		spoilDisk(s, h)
 	}
 }
 
@@ -202,6 +207,7 @@ func (p *play) siphoner(h *sim.Host) bool { return slices.Contains(p.s.Siphoners
 func (p *play) send(h *sim.Host, i int, s *Step) {
 	for ; i < s.Count && !p.over; i++ {
 		h.Publish(text(h, s.At, i, int(s.Bytes)))
+		h.Sync(func(error) {}) // the ledger notes what is acknowledged
 		if s.Every > 0 {
 			p.w.After(s.Every, func() { p.send(h, i+1, s) })
 			return

@@ -112,8 +112,8 @@ func (p *play) told() bool {
 	}
 	// Peers look for what has expired eight times in a window.
 	most += most/8 + goneWithin
-	untold, hidden := p.w.Untold(), p.w.Hidden()
-	if !p.w.Demand(most, toldEvery, p.o.Stop, func() *sim.Violation { return cmp.Or(untold(), hidden()) }) {
+	untold, hidden, forgotten := p.w.Untold(), p.w.Hidden(), p.w.Forgotten()
+	if !p.w.Demand(most, toldEvery, p.o.Stop, func() *sim.Violation { return cmp.Or(forgotten(), untold(), hidden()) }) {
 		return false
 	}
 	if v := p.w.FalseAlarm(); v != nil {

@@ -45,6 +45,7 @@ func (s *Schedule) fields() []field {
 		{"retain-bytes", &s.RetainBytes, 1, 1 << 50},
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
+		{"data", &s.Data, 1, peers},
 	}
 }
 
@@ -70,6 +71,10 @@ func (s *Step) fields() []field {
 		return []field{{"count", &s.Count, 1, maxSenders}, {"every", &s.Every, 0, end}, {"wait", &s.For, 0, float64(time.Minute)}}
 	case Read, Recall:
 		return []field{{"reader", &s.Reader, 1, maxReaders}}
+	case Flip:
+		return []field{{"count", &s.Count, 1, maxCount}}
+	case Fill:
+		return []field{{"", &s.Bytes, 0, 1 << 30}}
 	case SetTime:
 		return []field{{"", &s.Offset, -float64(maxOffset), float64(maxOffset)}}
 	}

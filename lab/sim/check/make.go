@@ -38,6 +38,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.survivors()
 	m.programs()
 	m.values()
+	m.disks()
 	m.sort()
 	return m.Schedule
 }

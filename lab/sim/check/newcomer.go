@@ -68,6 +68,7 @@ func (p *play) heal() {
 	p.note("everything is healed")
 	for _, h := range p.hosts {
 		h.Resume()
+		h.FreeDisk()
 		h.Firewall(p.siphoner(h))
 	}
 	p.w.Heal()

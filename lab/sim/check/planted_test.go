@@ -15,7 +15,9 @@ import (
 const within = 2000
 
 // tooRare are the bugs that need more than random schedules often have. TestPlantedBugsInKeptSchedules finds them.
-var tooRare = map[planted.Bug]bool{planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true}
+var tooRare = map[planted.Bug]bool{
+	planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true, planted.IgnoreJumps: true,
+}
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
 //
@@ -65,6 +67,8 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.SilentForgetting, "more_publishers_than_the_table_holds", "silent"},
 		{planted.ForgetAnnounced, "announced_and_dead", "silent"},
 		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
+		{planted.AckBeforeSync, "blackout_of_a_lone_peer", "unsaved"},
+		{planted.IgnoreJumps, "blackout_and_a_clock_ahead", "durable"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {

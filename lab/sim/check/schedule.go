@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ type Schedule struct {
 	JoinPeers  []int  // every peer has these peers' addresses
 	Siphoners  []int  // of the peers: nobody can dial them
 	History    []int  // of the peers: they ask for what was said before them
+	Data       []int  // of the peers: they have a disk
 	Slots      []Slots
 	Steps      []Step
 	End        time.Duration // of act one
@@ -31,7 +33,7 @@ type Slots struct {
 const (
 	maxPeers = 100_000
 	maxSteps = 100_000
-	maxEnd   = 24 * time.Hour
+	maxEnd   = 100 * 24 * time.Hour
 	maxCount = 1_000_000
 	maxSpeed = 2.0
 	maxLinks = 1000
@@ -87,6 +89,13 @@ const (
 	Unread  Verb = "unread" // the peer's readers go away
 	SetTime Verb = "clock"  // its wall clock is wrong by so much
 
+	// Power and disks.
+	Blackout Verb = "blackout" // they lose power at one instant
+	Flip     Verb = "flip"     // bits on its disk
+	Erase    Verb = "erase"    // one of its segments
+	Fill     Verb = "fill"     // so many bytes are left on its disk
+	Unfill   Verb = "unfill"
+
 	Partition Verb = "partition"
 
 	// Between peers; Free ends them all.
@@ -102,6 +111,7 @@ const (
 var verbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Partition,
 	Job, Once, Read, Recall, Unread, SetTime,
+	Blackout, Flip, Erase, Fill, Unfill,
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,
 }
 
@@ -109,7 +119,7 @@ var verbs = []Verb{
 func (v Verb) between() bool { return slices.Index(verbs, v) >= slices.Index(verbs, Cut) }
 
 func (s *Schedule) sort() {
-	slices.SortStableFunc(s.Steps, func(a, b Step) int { return int(a.At - b.At) })
+	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 }
 
 // clone returns a schedule that shares nothing that can change; steps are never changed in place.

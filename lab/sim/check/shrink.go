@@ -118,6 +118,7 @@ func (s *Schedule) drop(n int) {
 		return keep
 	}
 	s.Siphoners, s.History, s.JoinPeers = less(s.Siphoners), less(s.History), less(s.JoinPeers)
+	s.Data = less(s.Data)
 	s.Slots = slices.Clone(s.Slots)
 	for i := range s.Slots {
 		s.Slots[i].Peers = less(s.Slots[i].Peers)

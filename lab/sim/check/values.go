@@ -73,6 +73,7 @@ func (p *play) keep(h *sim.Host, i int, s *Step) {
 			p.w.After(keepRetry, func() { p.keep(h, i, s) })
 			return
 		}
+		h.Sync(func(error) {})
 		if s.Every > 0 {
 			p.w.After(s.Every, func() { p.keep(h, i+1, s) })
 			return

@@ -1,0 +1,175 @@
+package sim
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"slices"
+
+	"hearsay/peer/journal"
+)
+
+// disk is a host's data folder. A power cut keeps what was synced, and a random part of the rest.
+type disk struct {
+	rng     *rand.Rand
+	files   []*file // in the order in which they were created
+	removed []*file // since the last sync; a power cut may bring them back
+	limited bool    // only room is left
+	room    int     // in bytes
+
+	damaged   bool // synced bytes were changed or deleted
+	scrambled bool // a power cut has kept later bytes and lost earlier ones, which looks like damage
+	failed    bool // a write has failed
+}
+
+// file is one file of a disk.
+type file struct {
+	name   string
+	bytes  []byte
+	synced int  // so many of them
+	named  bool // its name is synced
+}
+
+// sector is what a disk writes as a whole.
+const sector = 512
+
+var errDiskFull = errors.New("no space left on device")
+
+func (d *disk) find(name string) *file {
+	if i := slices.IndexFunc(d.files, func(f *file) bool { return f.name == name }); i >= 0 {
+		return d.files[i]
+	}
+	return nil
+}
+
+func (d *disk) List() (list []journal.File, _ error) {
+	for _, f := range d.files {
+		list = append(list, journal.File{Name: f.name, Size: int64(len(f.bytes))})
+	}
+	return list, nil
+}
+
+func (d *disk) ReadAt(name string, p []byte, offset int64) (int, error) {
+	f := d.find(name)
+	if f == nil {
+		return 0, fs.ErrNotExist
+	}
+	n := copy(p, f.bytes[min(offset, int64(len(f.bytes))):])
+	if n < len(p) {
+		return n, io.EOF
+	}
+	return n, nil
+}
+
+func (d *disk) Create(name string) error {
+	if d.find(name) != nil {
+		return fs.ErrExist
+	}
+	d.files = append(d.files, &file{name: name})
+	return nil
+}
+
+// Append writes as much as there is room for. What goes to a file that was deleted is lost without an error.
+func (d *disk) Append(name string, p []byte) (err error) {
+	if d.limited && len(p) > d.room {
+		p = p[:d.room]
+		d.failed = true
+		err = errDiskFull
+	}
+	if f := d.find(name); f != nil {
+		f.bytes = append(f.bytes, p...)
+		d.room -= len(p)
+	}
+	return err
+}
+
+func (d *disk) Sync(name string) error {
+	if f := d.find(name); f != nil {
+		f.synced = len(f.bytes)
+		f.named = true
+	}
+	d.removed = nil
+	return nil
+}
+
+func (d *disk) Remove(name string) error {
+	f := d.find(name)
+	if f == nil {
+		return fs.ErrNotExist
+	}
+	d.files = slices.DeleteFunc(d.files, func(x *file) bool { return x == f })
+	d.removed = append(d.removed, f)
+	d.room += len(f.bytes)
+	return nil
+}
+
+// cutPower decides what is left.
+func (d *disk) cutPower() {
+	for _, f := range d.removed {
+		if d.rng.IntN(2) == 0 && d.find(f.name) == nil {
+			d.files = append(d.files, f)
+		}
+	}
+	d.removed = nil
+	d.files = slices.DeleteFunc(d.files, func(f *file) bool { return !f.named && d.rng.IntN(2) == 0 })
+	for _, f := range d.files {
+		d.tear(f)
+		f.synced = len(f.bytes)
+		f.named = true
+	}
+}
+
+// tear keeps a part of what was not synced: nothing, the beginning, zeros in its place, some sectors, or all.
+func (d *disk) tear(f *file) {
+	unsynced := len(f.bytes) - f.synced
+	if unsynced == 0 {
+		return
+	}
+	kept := f.synced + d.rng.IntN(unsynced+1)
+	switch d.rng.IntN(8) {
+	case 0, 1, 2:
+		f.bytes = f.bytes[:f.synced]
+	case 3, 4:
+		f.bytes = f.bytes[:kept]
+	case 5:
+		clear(f.bytes[max(kept/sector*sector, f.synced):])
+		d.scrambled = d.scrambled || kept/sector*sector > f.synced // it may end within the last record
+	case 6:
+		for at := f.synced; at < len(f.bytes); at = (at/sector + 1) * sector {
+			if d.rng.IntN(2) == 0 {
+				clear(f.bytes[at:min((at/sector+1)*sector, len(f.bytes))])
+				d.scrambled = true
+			}
+		}
+	}
+}
+
+// flip changes one bit of all that are stored.
+func (d *disk) flip() {
+	total := 0
+	for _, f := range d.files {
+		total += len(f.bytes)
+	}
+	if total == 0 {
+		return
+	}
+	d.damaged = true
+	at := d.rng.IntN(total)
+	for _, f := range d.files {
+		if at < len(f.bytes) {
+			f.bytes[at] ^= 1 << d.rng.IntN(8)
+			return
+		}
+		at -= len(f.bytes)
+	}
+}
+
+// erase deletes one file.
+func (d *disk) erase() {
+	if len(d.files) > 0 {
+		i := d.rng.IntN(len(d.files))
+		d.files = slices.Delete(d.files, i, i+1)
+		d.damaged = true
+	}
+}

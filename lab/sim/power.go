@@ -1,0 +1,261 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"hearsay/lab/quantity"
+	"hearsay/peer/journal"
+	"hearsay/peer/mesh"
+	"hearsay/peer/planted"
+)
+
+// A host with Options.Data does what package node does with a data folder: it restores its log when it starts, and feeds the
+// peers' own saver. A write and the sync behind it each take time, so the power can fail between them.
+
+// saving is the state of one run of a peer that has a disk.
+type saving struct {
+	saver  *journal.Saver
+	cursor journal.Unsaved
+	record []byte // reused
+
+	own     []ownRecord // that are not synced yet, in order
+	settled uint64      // the last own message that is synced
+	waiters []waiter    // in the order of their messages
+	stepAt  int64       // of the earliest step in the queue; 0 is none
+	syncing bool        // that step syncs for the waiters
+}
+
+// ownRecord is a message of the peer itself, which is safe once so many records are.
+type ownRecord struct{ seq, added uint64 }
+
+// waiter waits until the peer's messages up to seq are synced.
+type waiter struct {
+	seq  uint64
+	done func(error)
+}
+
+const (
+	// writeLatency and syncLatency are the longest that a disk takes: an SSD that has other work too.
+	writeLatency = 500 * time.Microsecond
+	syncLatency  = 8 * time.Millisecond
+)
+
+// ErrNoDisk is what Sync reports at a host without Options.Data.
+var ErrNoDisk = errors.New("the peer has no data folder")
+
+// HasDisk reports whether the host saves messages.
+func (h *Host) HasDisk() bool { return h.disk != nil }
+
+// addDisk gives a new host an empty disk, which has a source of chance of its own.
+func (h *Host) addDisk() {
+	h.disk = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x6469736b<<32|uint64(h.Number)))}
+	h.w.power.disks++
+}
+
+// reuseEpoch is the planted bug: the run goes on as the origin of the one before, whose account it takes over.
+func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
+	if !planted.On(planted.ReuseEpoch) || h.disk == nil || h.run == 1 {
+		return
+	}
+	l := &h.w.Ledger
+	last, life := l.runs[earlier], l.runs[h.origin]
+	h.id = last.Origin.ID()
+	c.ID = h.id
+	c.Epoch = 1
+	life.Origin = last.Origin
+	life.speaker = last.speaker
+	if life.speaker >= 0 {
+		l.Speakers[life.speaker].Life = life
+	}
+}
+
+// restore fills the log of a peer that starts.
+func (h *Host) restore() {
+	var saved journal.Saved
+	found := map[sentMessage]bool{}
+	take := func(r *journal.Record) {
+		saved.Add(r)
+		if k, ok := h.w.Ledger.byName[r.Origin]; ok && h.w.Ledger.Speakers[k].Host == h {
+			found[sentMessage{k, r.Seq}] = true
+		}
+	}
+	cfg := journal.SaverConfig{Retain: h.w.cfg.Retain, RetainBytes: int(h.w.cfg.RetainBytes)}
+	saver, err := journal.OpenSaver(h.disk, cfg, h.local(), h.disk.rng, take)
+	if err != nil {
+		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
+	}
+	saved.Damaged = saver.Found().NewDamage
+	h.restored = h.mesh.Restore(h.local(), &saved)
+	h.saving = &saving{saver: saver, cursor: h.mesh.Log().Unsaved()}
+	if h.options.History {
+		h.reader = h.mesh.Log().History(false)
+	} else {
+		h.reader = h.mesh.Log().Tail(false)
+	}
+	h.reader.Raw()
+	h.judgeRestore(found)
+}
+
+// Restored tells what the present run of the peer found on its disk.
+func (h *Host) Restored() journal.Restored { return h.restored }
+
+// Sync calls done once all that the peer has published is synced, or saving fails. If the peer ends before, it never does.
+func (h *Host) Sync(done func(error)) {
+	switch s := h.saving; {
+	case h.disk == nil:
+		done(ErrNoDisk)
+	case !h.alive:
+	case s.settled == h.mesh.Next()-1:
+		done(nil)
+	default:
+		s.waiters = append(s.waiters, waiter{h.mesh.Next() - 1, done})
+		h.save()
+	}
+}
+
+// save hands the saver what is new in the log, and sees to its next step.
+func (h *Host) save() {
+	s := h.saving
+	if s == nil || !h.running() {
+		return
+	}
+	fed := h.feed()
+	switch deadline := s.saver.Deadline(); {
+	case fed || len(s.waiters) > 0:
+		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(writeLatency)))
+	case !deadline.IsZero():
+		h.stepAt(max(h.global(deadline), h.w.now+1))
+	}
+}
+
+// feed reports whether there were records.
+func (h *Host) feed() (fed bool) {
+	s := h.saving
+	var r journal.Record
+	for !s.saver.Full() && h.mesh.Log().NextUnsaved(&s.cursor, &r) {
+		s.record = journal.AppendRecord(s.record[:0], &r)
+		s.saver.Add(s.record)
+		if r.Origin == h.mesh.Self() {
+			s.own = append(s.own, ownRecord{r.Seq, s.saver.Added()})
+		}
+		fed = true
+	}
+	return fed
+}
+
+// stepAt has the saver step at a time, unless it does so earlier or is in a sync.
+func (h *Host) stepAt(at int64) {
+	s := h.saving
+	if s.stepAt != 0 && (s.stepAt <= at || s.syncing) {
+		return
+	}
+	s.stepAt = at
+	h.after(time.Duration(at-h.w.now), func() {
+		if s.stepAt == at {
+			h.step()
+		}
+	})
+}
+
+// step writes, and syncs a little later if a caller waits.
+func (h *Host) step() {
+	s := h.saving
+	syncing := s.syncing
+	s.stepAt = 0
+	s.syncing = false
+	if h.paused {
+		return // its next turn sees to it
+	}
+	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
+	h.acknowledge(s.saver.Step(h.local(), syncing))
+	if len(s.waiters) > 0 && !syncing && s.stepAt == 0 {
+		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(syncLatency)))
+		s.syncing = true
+	}
+	h.save()
+}
+
+// acknowledge notes the messages that the saver calls safe, and answers the callers that wait.
+func (h *Host) acknowledge(err error) {
+	s := h.saving
+	l := &h.w.Ledger
+	for len(s.own) > 0 && s.own[0].added <= s.saver.Saved() {
+		s.settled = s.own[0].seq
+		s.own = s.own[1:]
+		if k := l.runs[h.origin].speaker; k >= 0 && s.settled <= uint64(len(l.Speakers[k].Messages)) {
+			l.Speakers[k].Messages[s.settled-1].Acknowledged = true
+			l.Acknowledged++
+		}
+	}
+	if err == nil && s.cursor.OwnEvicted > 0 && s.cursor.Own == h.mesh.Published() && len(s.own) == 0 && s.settled < h.mesh.Next()-1 {
+		err = errors.New("messages left the log before they were saved")
+	}
+	for len(s.waiters) > 0 && (err != nil || s.waiters[0].seq <= s.settled) {
+		first := s.waiters[0]
+		s.waiters = s.waiters[1:]
+		if first.seq <= s.settled {
+			first.done(nil)
+		} else {
+			first.done(err)
+		}
+	}
+}
+
+// saveAll syncs what a peer has that stops in good order.
+func (h *Host) saveAll() {
+	for more := h.saving != nil; more; {
+		more = h.feed()
+		h.acknowledge(h.saving.saver.Step(h.local(), true))
+	}
+}
+
+// Blackout cuts the power of the given hosts at one instant; without any, of all. Nobody is told, and disks keep only a part of
+// what was not synced. Start brings a peer back, from its folder if it has one.
+func (w *World) Blackout(hosts ...*Host) {
+	if len(hosts) == 0 {
+		hosts = w.hosts
+	}
+	for _, h := range hosts { // while all still have their links
+		h.Unsubscribe()
+		h.noteEnd()
+	}
+	for _, h := range hosts {
+		for _, x := range h.beside {
+			x.Crash()
+		}
+		h.Crash()
+	}
+}
+
+// FlipBits changes so many random bits on the host's disk, if it has one.
+func (h *Host) FlipBits(count int) {
+	for i := 0; h.disk != nil && i < count; i++ {
+		h.disk.flip()
+	}
+}
+
+// EraseSegment deletes a random file from the host's disk, if it has one.
+func (h *Host) EraseSegment() {
+	if h.disk != nil {
+		h.disk.erase()
+		h.erased = true
+	}
+}
+
+// FillDisk leaves so much room on the host's disk, if it has one.
+func (h *Host) FillDisk(room quantity.Bytes) {
+	if h.disk != nil {
+		h.disk.limited = true
+		h.disk.room = int(min(room, 1<<30))
+	}
+}
+
+// FreeDisk ends FillDisk.
+func (h *Host) FreeDisk() {
+	if h.disk != nil {
+		h.disk.limited = false
+	}
+}

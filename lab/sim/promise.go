@@ -1,0 +1,214 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// The promise of disks, beside the contract: an acknowledged message is on its publisher's disk, and reaches every reader that
+// expects it. To be told is not enough. And where every peer has a disk, a power cut alone is no gap.
+
+const (
+	// savedWithin is how long a peer may take to sync what no caller waits for, with time for the news to reach it.
+	savedWithin = 2500 * time.Millisecond
+	// patienceLeast is less than a reader waits at a hole for a peer that is off.
+	patienceLeast = 25 * time.Second
+)
+
+// power is what the judge knows of the disks in a World.
+type power struct {
+	disks    int
+	diskless bool          // a peer without a disk has run
+	linkedAt time.Duration // when the last link came up
+
+	unwarned  bool // a peer with a disk has ended before it could know of one without
+	strangers bool // a peer with a disk has ended that may not have had the clock of all others
+	jumped    bool // the wall clock of a peer with a disk has changed since its first start
+
+	apart      time.Duration // for how long in all a peer with a disk was off while another peer ran,
+	apartSince time.Duration // before this time
+	isApart    bool
+}
+
+// notePower is called when a peer has started or ended.
+func (w *World) notePower(h *Host) {
+	p := &w.power
+	if p.disks == 0 {
+		return
+	}
+	p.diskless = p.diskless || h.disk == nil && !h.sendOnly()
+	p.apart = w.apart()
+	p.apartSince = w.Now()
+	p.isApart = slices.ContainsFunc(w.hosts, (*Host).Alive) &&
+		slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.disk != nil && x.run > 0 && !x.alive })
+}
+
+func (w *World) apart() time.Duration {
+	if w.power.isApart {
+		return w.power.apart + w.Now() - w.power.apartSince
+	}
+	return w.power.apart
+}
+
+// component lists the peers that have been linked to h for so long, directly or not, and h.
+func (h *Host) component(least time.Duration) []*Host {
+	list := []*Host{h}
+	for i := 0; i < len(list); i++ {
+		for _, l := range list[i].links {
+			if far := h.w.byID[l.id]; far.id == l.id && far.alive && h.w.Now()-l.since > least && !slices.Contains(list, far) {
+				list = append(list, far)
+			}
+		}
+	}
+	return list
+}
+
+// noteEnd notes what the disk of a peer that ends now must know.
+func (h *Host) noteEnd() {
+	w := h.w
+	if h.disk == nil || !h.alive || h.ended == h.run {
+		return
+	}
+	h.ended = h.run
+	calmUntil := w.Now()
+	if w.calm.active {
+		calmUntil = w.calm.since
+	}
+	mended := w.calm.slow == 0 || !w.calm.active && w.Now()-w.lastFault > unrest
+	still := calmUntil-max(w.power.linkedAt, h.begun()) > savedWithin && mended && w.cfg.Loss == 0 && w.cfg.Bandwidth == 0
+	known := h.component(savedWithin)
+	if still {
+		h.vouched = append(h.vouched, h.id)
+	}
+	if !still || !slices.ContainsFunc(known, func(x *Host) bool { return x.disk == nil }) {
+		w.power.unwarned = true
+	}
+	if !still || slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.sender == nil && x.run > 0 && !slices.Contains(known, x) }) {
+		w.power.strangers = true
+	}
+}
+
+// judgeRestore is called when a peer has read its folder, in which it has found some of its host's messages.
+func (h *Host) judgeRestore(found map[sentMessage]bool) {
+	w := h.w
+	if h.run == 1 {
+		h.firstError = h.startError
+	}
+	if jump := h.startError - h.firstError; jump != 0 {
+		w.power.jumped = true
+		h.misdated = h.misdated || jump.Abs() > w.cfg.Retain/20
+	}
+	if h.disk.damaged || h.misdated || w.cramped() {
+		return
+	}
+	for k, s := range w.Ledger.Speakers {
+		for i := 0; s.Host == h && i < len(s.Messages); i++ {
+			m, seq := &s.Messages[i], uint64(i+1)
+			if m.Acknowledged && w.Now()-m.At < w.window() && !found[sentMessage{k, seq}] {
+				w.violateAt(h, s, seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, seq))
+				return
+			}
+		}
+	}
+}
+
+// misdating reports whether peers may be wrong about the age of messages, since a disk has carried them over a jump of its clock.
+func (w *World) misdating() bool {
+	return w.power.jumped || w.power.disks > 0 && w.drift > 0 ||
+		slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.disk != nil && h.run > 0 && h.clockError != h.firstError })
+}
+
+// cramped reports whether disks may have deleted messages for room. A segment takes a block at least, which matters only below
+// the least budget of a real peer.
+func (w *World) cramped() bool { return w.Overflown() || w.cfg.RetainBytes < 1<<20 }
+
+// spoiled reports whether any disk may have lost or refused what it was to keep.
+func (w *World) spoiled() bool {
+	return w.cramped() || slices.ContainsFunc(w.hosts, func(h *Host) bool {
+		return h.disk != nil && (h.disk.damaged || h.disk.failed || h.misdated)
+	})
+}
+
+// onDisk reports whether a message was acknowledged by a host that runs now, and whose disk is sound.
+func (w *World) onDisk(origin wire.Origin, seq uint64) bool {
+	s := w.Ledger.Speakers[w.Ledger.byName[origin]]
+	return s.Messages[seq-1].Acknowledged && s.Host.holdsValues() && !s.Host.disk.damaged && !s.Host.disk.failed && !w.cramped()
+}
+
+// diesUnseen reports whether a message may be gone without a word if it has left no trace, although all peers had it. With disks,
+// that all peers have stopped is no gap by itself.
+func (w *World) diesUnseen(s *Speaker, m *Message) bool {
+	switch {
+	case w.power.disks == 0:
+		return false
+	case m.Acknowledged: // a peer alone knows that nobody repairs its damage
+		return len(w.hosts) > 1 || s.Host.misdated || w.cramped() || s.Host.erased
+	}
+	return s.Host.disk != nil || w.power.unwarned || w.spoiled() || w.misdating()
+}
+
+// looksOlder reports whether a reader may take a message for one from before its time, since a wall clock has jumped. A reader
+// that has a number of the publisher never does. Nor does one that has resumed since, where all peers had one clock.
+func (r *Reader) looksOlder(speaker int, seq uint64) bool {
+	w := r.w
+	if !w.misdating() || speaker < len(r.heard) && r.heard[speaker].first() < seq {
+		return false
+	}
+	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed < w.Ledger.Speakers[speaker].Messages[seq-1].At
+}
+
+// first is the first message that was heard; the highest number there is if none was.
+func (h *hearing) first() uint64 {
+	switch {
+	case h.last == 0:
+		return wire.MaxSeq
+	case len(h.gaps) > 0 && h.gaps[0].first == 1:
+		return h.gaps[0].last + 1
+	}
+	return 1
+}
+
+// remembers reports whether the disk of h must know a position that was taken among the given peers, and lack nothing since.
+func (h *Host) remembers(acquainted []wire.ID) bool {
+	w := h.w
+	scrambled := slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.disk != nil && x.disk.scrambled })
+	if h.disk == nil || w.power.diskless || w.spoiled() || scrambled {
+		return false
+	}
+	return slices.ContainsFunc(h.vouched, func(id wire.ID) bool { return slices.Contains(acquainted, id) })
+}
+
+// Forgotten returns a function that is a violation as long as a reader lacks an acknowledged message that it expects, and that a
+// peer of the whole mesh keeps. Only a reader that has waited at a hole in vain, and was told, may go without.
+func (w *World) Forgotten() func() *Violation {
+	type lack struct {
+		*Reader
+		sentMessage
+	}
+	var lacks []lack
+	waited := w.apart()+w.calm.stalled(w.Now()) > patienceLeast
+	for _, r := range w.readers {
+		if r.at == nil || r.at.firewalled || w.crowded() || w.power.disks == 0 {
+			continue
+		}
+		for _, x := range r.due() {
+			if m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]; m.Acknowledged && m.reckoned {
+				lacks = append(lacks, lack{r, x})
+			}
+		}
+	}
+	return func() *Violation {
+		for _, x := range lacks {
+			if x.has(x.speaker, x.seq) || x.missed > 0 && (waited || w.spoiled()) {
+				continue
+			}
+			s := w.Ledger.Speakers[x.speaker]
+			what := fmt.Sprintf("%s has not read number %d of %s, which was acknowledged", x.Name, x.seq, s.name)
+			return &Violation{Rule: "durable", Host: x.at, From: s, Seq: x.seq, What: what}
+		}
+		return nil
+	}
+}
