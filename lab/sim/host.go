@@ -84,6 +84,9 @@ type Options struct {
 	Firewalled   bool // nobody can dial it: a siphoner
 	Join         []int
 	Data         bool // it has a disk, and saves messages
+
+	// Retain is its own retention; 0 is the World's. It may only be longer, since the judges go by that.
+	Retain time.Duration
 }
 
 // end is our end of a connection: the pipe that we write to.
@@ -110,6 +113,8 @@ func (h *Host) Paused() bool { return h.paused }
 
 // Stopping reports whether the peer hands on what it has, and ends then.
 func (h *Host) Stopping() bool { return h.stopping }
+
+func (h *Host) retain() time.Duration { return max(h.options.Retain, h.w.cfg.Retain) }
 
 func (h *Host) running() bool { return h.alive && !h.paused }
 
@@ -205,7 +210,7 @@ func (h *Host) Start() {
 	c := mesh.Config{
 		ID: h.id, Epoch: uint64(h.run), Name: h.Name, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,
-		Retain: w.cfg.Retain, RetainBytes: int(w.cfg.RetainBytes), History: h.options.History, Flood: w.cfg.Flood,
+		Retain: h.retain(), RetainBytes: int(w.cfg.RetainBytes), History: h.options.History, Flood: w.cfg.Flood,
 		SendOnly: h.sendOnly(),
 	}
 	c.Links, c.Serve = w.slots(h)

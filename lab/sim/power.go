@@ -82,7 +82,7 @@ func (h *Host) restore() {
 			found[sentMessage{k, r.Seq}] = true
 		}
 	}
-	cfg := journal.SaverConfig{Retain: h.w.cfg.Retain, RetainBytes: int(h.w.cfg.RetainBytes)}
+	cfg := journal.SaverConfig{Retain: h.retain(), RetainBytes: int(h.w.cfg.RetainBytes)}
 	saver, err := journal.OpenSaver(h.disk, cfg, h.local(), h.disk.rng, take)
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))

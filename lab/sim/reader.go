@@ -56,7 +56,6 @@ func (r *Reader) Read(h *Host) {
 		r.violate(h, nil, 0, "position", fmt.Sprintf("cannot resume: %v", err))
 		return
 	}
-	r.sub.cursor.Raw() // values have readers and rules of their own
 	r.at = h
 	r.arrived = r.w.Now()
 	r.counted = 0

@@ -7,7 +7,8 @@ import (
 	"hearsay/peer/journal"
 )
 
-// Subscription does with a peer's log what a subscription of package node does. It gets the peer's own messages too.
+// Subscription does with a peer's log what a subscription of package node does. It gets the peer's own messages too, and
+// copies of values as they are: those have readers and rules of their own.
 type Subscription struct {
 	host     *Host
 	cursor   journal.Reader
@@ -28,13 +29,21 @@ func (h *Host) Subscribe(position string) (*Subscription, error) {
 	}
 	s := &Subscription{host: h, position: p}
 	s.cursor = h.mesh.Log().Resume(h.local(), &s.position, true)
+	s.cursor.Raw()
 	h.subs = append(h.subs, s)
 	h.perform()
 	return s, nil
 }
 
+// SubscribeHistory begins a subscription at a running peer with all that is kept.
+func (h *Host) SubscribeHistory() *Subscription {
+	h.mesh.Log().Advance(h.local())
+	return h.subscribe(h.mesh.Log().History(true))
+}
+
 func (h *Host) subscribe(cursor journal.Reader) *Subscription {
 	s := &Subscription{host: h, cursor: cursor}
+	s.cursor.Raw()
 	s.position = h.mesh.Log().Position(&s.cursor)
 	h.subs = append(h.subs, s)
 	h.perform()

@@ -22,6 +22,7 @@ type readerState struct {
 	// A position from which the reader went on takes these once.
 	shift time.Duration // from its times to this peer's
 	reset bool          // its times mean nothing here
+	fresh bool          // its marks count as made now
 
 	jumped time.Duration // how far the clock by which it was placed has jumped since
 
@@ -40,6 +41,7 @@ func (r *Reader) Checkpoint() *Checkpoint {
 	if r.from != nil {
 		state.shift = r.from.shift
 		state.reset = r.from.reset
+		state.fresh = r.from.dormant
 		state.jumped = r.from.jump.by
 	}
 	if r.checkpoint == nil || r.checkpoint.readerState != state {
@@ -246,6 +248,9 @@ func (p *Position) move(c *Checkpoint) {
 	for i, m := range p.marks {
 		if !m.published.Equal(forever) && !m.published.Equal(p.resumedAt) {
 			p.marks[i].published = m.published.Add(c.shift)
+		}
+		if c.fresh && !m.published.Equal(forever) {
+			p.marks[i].published = p.resumedAt
 		}
 	}
 	if c.reset {

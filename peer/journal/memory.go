@@ -18,7 +18,8 @@ type memory struct {
 	covers time.Duration // since then, each message is either to be had or known to be absent
 	mixed  bool          // a peer without notes has taken part, so a position's clock may have been lost on the way
 	late   lateArrival
-	jumps  int // how often a clock has jumped
+	lates  lateArrivals // in its place, where peers have disks
+	jumps  int          // how often a clock has jumped
 
 	shared       int           // how many facts were shared
 	news         []fact        // for the neighbors
@@ -49,7 +50,7 @@ const (
 	longAgo               = -century
 
 	// MaxNotes is the most that Notes returns.
-	MaxNotes = 5 + maxClocks + 2*maxAbsences
+	MaxNotes = 5 + maxLate + maxClocks + 2*maxAbsences
 	// maxNews is how many notes are passed on at a time, and newsDelay how long they are gathered. So a neighbor that
 	// invents notes cannot flood the mesh. What does not fit is told on the next new link only.
 	maxNews   = MaxNotes
@@ -241,24 +242,14 @@ func (g *Log) noteArrival(published, now time.Duration) {
 	}
 }
 
-// noteHistory looks at the first message of an origin, which has come now as history. Where peers have disks it is a late
-// arrival, unless this peer has just started and did not run at its time.
-func (g *Log) noteHistory(published, now time.Duration) {
-	if g.disk.inMesh && (published < g.disk.lastSaved || now > unlikelyFor) && now-published > lateAfter {
-		g.arrivedLate(published, now)
-	}
-}
-
-// lateFacts are the late arrivals that may still matter to a position.
-func (g *Log) lateFacts() []fact {
-	if mem := &g.memory; mem.now-mem.late.arrived < 2*g.retain {
-		return []fact{mem.late.fact()}
-	}
-	return nil
-}
-
 // arrivedLate adds to the late arrivals. Those that are more than a retention window apart do not add up.
 func (g *Log) arrivedLate(published, arrived time.Duration) {
+	if l := (lateArrival{published, arrived}); g.disk.inMesh {
+		if g.memory.lates.add(l) {
+			g.memory.share(l.fact())
+		}
+		return
+	}
 	late := &g.memory.late
 	if arrived < late.arrived-g.retain {
 		return

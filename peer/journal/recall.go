@@ -23,6 +23,7 @@ type disk struct {
 
 	linked     bool          // it has had a neighbor in this run,
 	wasLinked  bool          // or in the last
+	joinedAt   time.Duration // when it first had a neighbor in a mesh with disks
 	disklessAt time.Duration // when a peer without a disk was last known to take part
 	lastSaved  time.Duration // when the newest record of the last run was made
 	doubt      doubt
@@ -67,6 +68,7 @@ func (g *Log) WasLinked() bool { return g.disk.wasLinked }
 func (g *Log) Met(hasDisk bool) {
 	if !g.disk.linked {
 		g.disk.linked = true
+		g.disk.joinedAt = g.memory.now
 		g.disk.changes++
 	}
 	if !hasDisk && g.disk.saves {
@@ -80,6 +82,7 @@ func (g *Log) learnDisks() {
 		return
 	}
 	g.disk.inMesh = true
+	g.disk.joinedAt = g.memory.now
 	for o := range g.all {
 		o.roomy = true
 	}

@@ -31,6 +31,7 @@ type resumption struct {
 	placed    bool          // the reader's times are set, and it reads
 	byClock   bool          // they are set by the position's clock, and so for good
 	shift     time.Duration // from the position's times to this peer's
+	dormant   bool          // that clock is dormant, so the marks may be years younger than they seem
 	jump      jump
 	reset     bool // they could not be placed, so the reader gets all that is kept and has no mark
 
@@ -76,7 +77,7 @@ func (g *Log) prepare(r *Reader) bool {
 		g.followJumps(r)
 	}
 	g.reportLosses(r)
-	if r.from != nil && g.memory.late.arrived+lateAfter >= r.from.doubt && g.memory.late.published < r.Since {
+	if r.from != nil && g.memory.cameLate(r.Since, r.from.doubt) {
 		r.doubtCrowded()
 	}
 	if r.strict && r.lookedAt != g.settled {
@@ -93,7 +94,14 @@ func (g *Log) prepare(r *Reader) bool {
 // reports false while it is too early to tell.
 func (g *Log) place(r *Reader) bool {
 	mem, from := &g.memory, r.from
-	if c, ok := mem.clocks.find(from.clock); ok && !planted.On(planted.TrustWallClock) {
+	c, known := mem.clocks.find(from.clock)
+	_, shared := mem.clocks.shared(from.clock)
+	from.dormant = known && !shared
+	if from.dormant && g.mayLearnMore(r) { // a neighbor's reading is better
+		g.await(r)
+		return false
+	}
+	if known && !planted.On(planted.TrustWallClock) {
 		g.placeByClock(r, c)
 		return true
 	}
@@ -107,8 +115,7 @@ func (g *Log) place(r *Reader) bool {
 	covered := !wrongClock && !broken && mem.covers <= made
 	trusted := covered || !mem.joined || planted.On(planted.TrustPosition)
 	if !trusted && g.mayLearnMore(r) {
-		mem.awaited = true
-		mem.awaitedUntil = max(mem.awaitedUntil, from.resumedAt+newsFor)
+		g.await(r)
 		return false
 	}
 	if wrongClock || broken && mem.joined {
@@ -127,6 +134,12 @@ func (g *Log) place(r *Reader) bool {
 	from.placed = true
 	g.reportPast(r)
 	return true
+}
+
+// await has the readers read again when the wait of r for evidence may be over.
+func (g *Log) await(r *Reader) {
+	g.memory.awaited = true
+	g.memory.awaitedUntil = max(g.memory.awaitedUntil, r.from.resumedAt+newsFor)
 }
 
 // mayLearnMore reports whether r waits for neighbors that this peer has yet to find.

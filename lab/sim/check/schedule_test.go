@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,17 +26,17 @@ func TestSeedsMakeSchedules(t *testing.T) {
 		if s.Peers < 6 || s.Peers > 12 {
 			t.Errorf("seed %d has %d peers", seed, s.Peers)
 		}
-		if !slices.IsSortedFunc(s.Steps, func(a, b Step) int { return int(a.At - b.At) }) {
+		if !slices.IsSortedFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) }) {
 			t.Errorf("seed %d goes back in time:\n%s", seed, s)
 		}
 		for _, step := range s.Steps {
 			verbs[step.Verb]++
 		}
-		if s.End > 45*time.Second {
+		if s.End > 45*time.Second && len(s.Data) == 0 { // a blackout costs nothing, however long
 			idle++
 		}
 	}
-	for _, v := range []Verb{Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition, Cut, Clog, Slow, Lag, Lose, Flap, Free, Job, Once, Read, Recall, Unread, SetTime} {
+	for _, v := range []Verb{Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition, Cut, Clog, Slow, Lag, Lose, Flap, Free, Job, Once, Read, Recall, Unread, SetTime, Blackout, Flip, Erase, Fill, Unfill} {
 		if verbs[v] == 0 {
 			t.Errorf("no schedule has %s", v)
 		}
@@ -71,7 +72,7 @@ func TestParseComplaints(t *testing.T) {
 		{head + "1s kill 0\n", "none of the peers 1 to 4"},
 		{head + "1s kill 1 2\n", `comes ""`},
 		{head + "-1s kill 1\n", "line 2: -1s"},
-		{head + "99h kill 1\n", "is not from 0s to 24h0m0s"},
+		{head + "101d kill 1\n", "is not from 0s to 2400h0m0s"},
 		{"1s kill 1\n" + head, "comes first"},
 		{head + "1s partition 1,2\n", "one part"},
 		{head + "1s cut 1\n", "1>2 for one direction"},
