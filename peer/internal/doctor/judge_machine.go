@@ -23,11 +23,9 @@ func (v *view) interfaces() []Finding {
 	}
 	multicast := v.Multicast.Group.IsValid()
 	var live []Interface
-	var described []string
 	for _, i := range n.Used {
 		if i.Carrier && (!i.Loopback || n.LocalOnly) {
 			live = append(live, i)
-			described = append(described, fmt.Sprintf("%s (%s, MTU %d)", i.Name, i.Addr, i.MTU))
 		}
 	}
 	switch {
@@ -42,13 +40,35 @@ func (v *view) interfaces() []Finding {
 		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
 			"check --interface and the cable; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").mildIf(v.joinWorks())}
 	}
+	// A bridge without ports has a carrier too. Only peers show which interface matters.
+	leading := slices.DeleteFunc(slices.Clone(live), func(i Interface) bool { return !v.hasPeers(i) })
+	others := slices.DeleteFunc(live, v.hasPeers)
+	var described []string
+	for _, i := range slices.Concat(leading, others) {
+		described = append(described, fmt.Sprintf("%s (%s, MTU %d)", i.Name, i.Addr.Addr(), i.MTU))
+	}
 	found := []Finding{good("%s", list(described))}
-	if total := len(n.Used) + n.Left; total > fewInterfaces {
-		f := warning(ManyInterfaces, "there are %d interfaces, and %d of them are idle: a peer uses %d, and an older release only the first %d",
-			total, len(n.Used)-len(live), len(n.Used), fewInterfaces)
-		found = append(found, f.withRemedy("name the one that leads to the mesh, such as --interface %s", live[0].Name))
+	if len(n.Used)+n.Left > fewInterfaces {
+		found = append(found, n.tooMany(leading))
 	}
 	return found
+}
+
+// hasPeers reports whether another machine on the network of an interface has a peer.
+func (v *view) hasPeers(i Interface) bool {
+	return slices.ContainsFunc(v.Peers, func(p Peer) bool { return !p.Local && i.Addr.Contains(p.Addr.Addr()) })
+}
+
+func (n *Network) tooMany(leading []Interface) Finding {
+	f := warning(ManyInterfaces, "there are %d interfaces: a peer uses %d, and an older release only the first %d", len(n.Used)+n.Left, len(n.Used), fewInterfaces)
+	if len(leading) == 0 {
+		return f.withRemedy("name the one that leads to the mesh with --interface")
+	}
+	var names []string
+	for _, i := range leading {
+		names = append(names, i.Name)
+	}
+	return f.withRemedy("name those on which peers were found: --interface %s", strings.Join(names, ","))
 }
 
 func (v *view) ports() (found []Finding) {

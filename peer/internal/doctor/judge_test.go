@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,7 @@ import (
 // healthy is a machine on a LAN with one peer, b, where all is well.
 func healthy() *Observations {
 	return &Observations{
-		Network:   Network{Online: true, Used: []Interface{{Name: "eth0", Addr: netip.MustParseAddr("10.9.0.1"), MTU: 1500, Carrier: true}}},
+		Network:   Network{Online: true, Used: []Interface{{Name: "eth0", Addr: netip.MustParsePrefix("10.9.0.1/24"), MTU: 1500, Carrier: true}}},
 		Multicast: Multicast{Group: netip.MustParseAddrPort("239.255.77.77:49152"), Asked: true, Echo: true, Foreign: true},
 		Ports:     Ports{Wanted: 49152, Got: 49152},
 		Peers: []Peer{{
@@ -48,7 +49,9 @@ func TestJudge(t *testing.T) {
 		{"offline on purpose", func(o *o, _ *Peer) { o.Network.Online = false; o.Network.LocalOnly = true }, OK, nil, ""},
 		{"no carrier", func(o *o, _ *Peer) { o.Network.Used[0].Carrier = false }, Problem, []Cause{NoInterface}, "cable"},
 		{"no such interface", func(o *o, _ *Peer) { o.Network.Err = "no eth9" }, Problem, []Cause{NoInterface}, "no eth9"},
-		{"idle bridges", func(o *o, _ *Peer) { o.Network.Used = append(o.Network.Used, make([]Interface, 20)...) }, Warning, []Cause{ManyInterfaces}, "21 interfaces, and 20 of them are idle"},
+		{"idle bridges", func(o *o, _ *Peer) {
+			o.Network.Used = append(slices.Repeat([]Interface{{Name: "br", Carrier: true}}, 20), o.Network.Used...)
+		}, Warning, []Cause{ManyInterfaces}, "--interface eth0\n"},
 
 		{"the port moves", func(o *o, _ *Peer) { o.Ports.Got++ }, Warning, []Cause{PortMoved}, "HOST:49153"},
 		{"a fixed port is taken", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Fixed = true }, Problem, []Cause{PortTaken}, "--listen"},

@@ -34,7 +34,7 @@ type Network struct {
 // Interface is one on which a peer would announce itself.
 type Interface struct {
 	Name     string
-	Addr     netip.Addr
+	Addr     netip.Prefix
 	MTU      int
 	Carrier  bool
 	Loopback bool

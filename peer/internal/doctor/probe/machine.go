@@ -30,6 +30,15 @@ func (r *run) isLocal(addr netip.Addr) bool {
 	return addr.IsLoopback() || slices.ContainsFunc(r.own, func(p netip.Prefix) bool { return p.Addr() == addr.WithZone("") })
 }
 
+// networkOf returns an address of this machine with the length of its prefix.
+func (r *run) networkOf(addr netip.Addr) netip.Prefix {
+	addr = addr.WithZone("")
+	if i := slices.IndexFunc(r.own, func(p netip.Prefix) bool { return p.Addr() == addr }); i >= 0 {
+		return r.own[i]
+	}
+	return netip.PrefixFrom(addr, addr.BitLen())
+}
+
 func (r *run) discovery() discovery.Config {
 	return discovery.Config{Group: r.cfg.Group, Interfaces: r.cfg.Interfaces, Source: r.source}
 }
@@ -54,7 +63,7 @@ func (r *run) lookAtInterfaces() {
 		}
 		flags := all[i].Flags
 		n.Used = append(n.Used, doctor.Interface{
-			Name: c.Name, Addr: c.Addr, MTU: all[i].MTU, Carrier: flags&net.FlagRunning != 0, Loopback: flags&net.FlagLoopback != 0,
+			Name: c.Name, Addr: r.networkOf(c.Addr), MTU: all[i].MTU, Carrier: flags&net.FlagRunning != 0, Loopback: flags&net.FlagLoopback != 0,
 		})
 	}
 	leaves := slices.ContainsFunc(n.Used, func(i doctor.Interface) bool { return !i.Loopback })
