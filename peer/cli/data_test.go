@@ -188,6 +188,11 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 		return response.StatusCode, string(body)
 	}
 
+	manager, err := net.ListenPacket("unixgram", filepath.Join(t.TempDir(), "n"))
+	mustWork(t, err)
+	defer func() { mustWork(t, manager.Close()) }()
+	t.Setenv("NOTIFY_SOCKET", manager.LocalAddr().String())
+
 	// The restore is slow since its log is.
 	finish := make(chan struct{})
 	log := slog.New(slog.NewTextHandler(waitingWriter(finish), nil))
@@ -207,6 +212,12 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 	}
 	if code, out, complaint := runData("health", "--socket", socket.Addr().String()); code != 0 || !strings.Contains(out, "restoring") {
 		t.Errorf("health exits with %d: %s%s", code, out, complaint)
+	}
+
+	told := make([]byte, 256)
+	mustWork(t, manager.SetReadDeadline(time.Now().Add(patience)))
+	if size, _, err := manager.ReadFrom(told); err != nil || !bytes.Contains(told[:size], []byte("EXTEND_TIMEOUT_USEC=")) {
+		t.Errorf("systemd is told %q (%v)", told[:size], err)
 	}
 
 	close(finish)

@@ -242,3 +242,24 @@ func TestALaterFormatIsRefused(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 }
+
+func TestALowerBudgetMakesRoomOnAFullDisk(t *testing.T) {
+	disk := newFakeDisk()
+	r := startSaver(t, disk, savedDay)
+	r.cfg.RetainBytes *= 4
+	for seq := uint64(1); seq < 20_000; seq += 100 {
+		r.commit(seq, seq+99)
+	}
+	disk.failAppend = errDisk
+	r = startSaver(t, disk, savedDay)
+	before := r.Status().Bytes
+	r.add(20_001, 20_001)
+	r.wait(settleTime - time.Second)
+	if r.Status().Bytes != before {
+		t.Fatal("segments were deleted at the start")
+	}
+	r.wait(time.Minute)
+	if after := r.Status().Bytes; after > before/2 {
+		t.Errorf("%d of %d bytes are left", after, before)
+	}
+}

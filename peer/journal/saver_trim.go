@@ -99,7 +99,8 @@ func (s *Saver) expiry() time.Time {
 // late do not push out new ones, as in the log, until they fill the budget a second time.
 func (s *Saver) overBudget() bool {
 	budget := int64(s.cfg.RetainBytes)
-	if !s.settled() {
+	// A full disk may never let the peer settle, and then a lower budget is the remedy.
+	if stuck := s.trim.settling && s.status.Err != nil; !stuck && !s.settled() {
 		budget = max(budget, s.trim.weightFound)
 	}
 	var newer, all int64

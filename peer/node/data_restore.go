@@ -9,8 +9,12 @@ import (
 	"hearsay/peer/journal"
 )
 
-// progressEvery is how often a long restore logs how far it is.
-const progressEvery = time.Second
+const (
+	// progressEvery is how often a long restore logs how far it is.
+	progressEvery = time.Second
+	// manyMessages take the core so long that the log says when it begins with them.
+	manyMessages = 250_000
+)
 
 // restoring is a data folder between being read and entering the core.
 type restoring struct {
@@ -39,8 +43,10 @@ func (n *Node) readData() (*restoring, error) {
 	progress := &restoreProgress{Disk: files, node: n, logged: r.began}
 	cfg := journal.SaverConfig{Retain: n.cfg.Retain, RetainBytes: n.cfg.RetainBytes}
 	saver, err := journal.OpenSaver(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *journal.Record) {
-		progress.messages++
 		r.saved.Add(record)
+		if !record.Note {
+			progress.messages++
+		}
 		if record.Key != "" {
 			n.once.restore(record)
 		}
@@ -49,6 +55,7 @@ func (n *Node) readData() (*restoring, error) {
 		folder.Close()
 		return nil, &ConfigError{"Data", fmt.Errorf("%s: %w", n.cfg.Data, err)}
 	}
+	progress.report(100)
 	r.found = saver.Found()
 	r.saved.Damaged = r.found.NewDamage
 	n.store = &dataFolder{folder: folder, writer: disk.NewWriter(saver, n.cfg.RetainBytes, n.clock.now, n.outgoing.signal, n.log)}
@@ -87,14 +94,18 @@ func (p *restoreProgress) ReadAt(name string, b []byte, offset int64) (int, erro
 	if p.messages > 0 { // before that the saver jumps about, to find the time
 		percent = int(100 * (p.starts[name] + offset) / p.total)
 	}
+	p.report(percent)
+	return p.Disk.ReadAt(name, b, offset)
+}
+
+func (p *restoreProgress) report(percent int) {
 	if tell := p.node.cfg.Restoring; tell != nil {
 		tell(percent)
 	}
-	if time.Since(p.logged) >= progressEvery {
+	if time.Since(p.logged) >= progressEvery || percent == 100 && p.messages >= manyMessages {
 		p.logged = time.Now()
-		p.node.log.Info("restoring saved messages", "percent", percent, "messages", p.messages)
+		p.node.log.Info("restoring saved messages", "percent_read", percent, "messages", p.messages)
 	}
-	return p.Disk.ReadAt(name, b, offset)
 }
 
 // restore puts what was read into the new core, and says what was wrong with it.

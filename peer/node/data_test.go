@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/peer/journal"
 )
 
 func TestABlackoutLosesNothingThatWasAcknowledged(t *testing.T) {
@@ -268,4 +270,34 @@ func TestRetentionWithData(t *testing.T) {
 			t.Errorf("%+v: %v, %v", test.config, got.Retain, err)
 		}
 	}
+}
+
+// slowDisk takes a second for each read.
+type slowDisk struct{ journal.Disk }
+
+func (d slowDisk) ReadAt(name string, p []byte, offset int64) (int, error) {
+	time.Sleep(time.Second)
+	return d.Disk.ReadAt(name, p, offset)
+}
+
+func TestALongRestoreShowsProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		l := newLAN(t, 1, 0, nil)
+		for run := range 2 {
+			publishSynced(t, l.start(1, 1, m.configure), 1000*run+1, 1000*run+1000)
+			l.close()
+		}
+		var told []int
+		n := l.start(1, 1, func(i int, c *Config) {
+			m.configure(i, c)
+			c.wrapDisk = func(d journal.Disk) journal.Disk { return slowDisk{d} }
+			c.Restoring = func(percent int) { told = append(told, percent/10) }
+		})
+		if told = slices.Compact(told); len(told) != 3 || !slices.IsSorted(told) || told[2] != 10 {
+			t.Errorf("the tenths that were told are %v", told)
+		}
+		m.wantLogged(1, "percent_read=100 messages=2000")
+		wantHistory(t, n, numbered(1, 2000))
+	})
 }

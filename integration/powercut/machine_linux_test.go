@@ -1,0 +1,208 @@
+// Package powercut_test cuts the power of peers for real. SIGKILL proves nothing about syncing, since the page cache survives it.
+// So each machine's disk is an ext4 image. The test kills the peers, copies the images while they are still mounted, and starts
+// from the copies, which have only what reached the device. It needs root, and no Docker.
+package powercut_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/peer/node/nodetest"
+)
+
+const (
+	imageSize = 24 << 20
+	// patience is how long a condition is waited for. It limits a failing test, and measures nothing.
+	patience = time.Minute
+)
+
+// machine is a peer with a disk of its own, which has its data folder and its standard output.
+type machine struct {
+	t       *testing.T
+	program string
+	name    string
+	listen  string
+	api     string
+	image   string
+	root    string // where the image is mounted
+	log     string
+	mounted bool
+	process *exec.Cmd
+}
+
+// buildPeer builds the program, once it is clear that images can be mounted here.
+func buildPeer(t *testing.T) string {
+	_, mkfsErr := exec.LookPath("mkfs.ext4")
+	_, loopErr := os.Stat("/dev/loop-control")
+	if os.Getuid() != 0 || mkfsErr != nil || loopErr != nil {
+		const why = "it needs root, loop devices and mkfs.ext4, from Debian's package e2fsprogs"
+		if os.Getenv("CI") != "" {
+			t.Fatal("not skipped, since this is CI: " + why)
+		}
+		t.Skip(why)
+	}
+	program := filepath.Join(t.TempDir(), "peer")
+	run(t, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "hearsay/peer")
+	return program
+}
+
+func newMachine(t *testing.T, program, name string) *machine {
+	dir := t.TempDir()
+	m := &machine{t: t, program: program, name: name, listen: nodetest.Addr(t), api: nodetest.Addr(t)}
+	m.image = filepath.Join(dir, "disk.img")
+	m.root = filepath.Join(dir, "disk")
+	m.log = filepath.Join(dir, "log")
+	must(t, os.Mkdir(m.root, 0o700))
+	must(t, os.WriteFile(m.image, nil, 0o600))
+	must(t, os.Truncate(m.image, imageSize))
+	run(t, "mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-E", "lazy_itable_init=0,lazy_journal_init=0", m.image)
+	t.Cleanup(func() {
+		m.kill()
+		m.unmount()
+		if t.Failed() {
+			t.Logf("%s logged:\n%s", name, m.logged())
+		}
+	})
+	m.mount()
+	return m
+}
+
+// mount has the journal committed only when somebody syncs.
+func (m *machine) mount() {
+	run(m.t, "mount", "-o", "loop,commit=600", m.image, m.root)
+	m.mounted = true
+}
+
+func (m *machine) unmount() {
+	if m.mounted {
+		run(m.t, "umount", "--lazy", m.root) // a child of another test may hold a file for a moment
+		m.mounted = false
+	}
+}
+
+func (m *machine) path(name string) string { return filepath.Join(m.root, name) }
+
+func (m *machine) logged() string {
+	log, _ := os.ReadFile(m.log) // there is none before the first start
+	return string(log)
+}
+
+func (m *machine) command(flags ...string) *exec.Cmd {
+	flags = append(flags, "--name", m.name, "--group", "none", "--listen", m.listen, "--http", m.api, "--socket", "none", "--data", m.path("data"))
+	cmd := exec.Command(m.program, flags...)
+	cmd.Env = []string{"XDG_RUNTIME_DIR=" + filepath.Dir(m.log), "TMPDIR=" + filepath.Dir(m.log)}
+	return cmd
+}
+
+// start starts the peer, and waits until it is ready.
+func (m *machine) start(flags ...string) {
+	open := func(path string) *os.File {
+		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+		must(m.t, err)
+		return file
+	}
+	out, log := open(m.path("out")), open(m.log)
+	m.process = m.command(flags...)
+	m.process.Stdout = out
+	m.process.Stderr = log
+	must(m.t, m.process.Start())
+	must(m.t, out.Close())
+	must(m.t, log.Close())
+	eventually(m.t, m.name+" is ready", func() error {
+		_, err := m.call("GET", "/readyz", "", "")
+		return err
+	})
+}
+
+func (m *machine) kill() {
+	if m.process != nil {
+		_ = m.process.Process.Kill() // it may have ended
+		_ = m.process.Wait()         // with an error, since it was killed
+		m.process = nil
+	}
+}
+
+// losePower replaces the disk of a killed peer by what has reached the device.
+func (m *machine) losePower() {
+	device, err := os.ReadFile(m.image)
+	must(m.t, err)
+	m.unmount()
+	must(m.t, os.Remove(m.image))
+	must(m.t, os.WriteFile(m.image, device, 0o600))
+	m.mount()
+}
+
+var client = http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
+
+// call returns the body of an answer with the status 200.
+func (m *machine) call(method, path, key, body string) (string, error) {
+	request, err := http.NewRequest(method, "http://"+m.api+path, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	if key != "" {
+		request.Header.Set("Idempotency-Key", key)
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = response.Body.Close() }()
+	answer, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", response.Status, answer)
+	}
+	return string(answer), err
+}
+
+// printed returns the whole lines of standard output that begin so, without that beginning.
+func (m *machine) printed(prefix string) (rests []string) {
+	out, err := os.ReadFile(m.path("out"))
+	must(m.t, err)
+	for line := range strings.Lines(string(out)) {
+		if rest, ok := strings.CutPrefix(line, prefix); ok && strings.HasSuffix(rest, "\n") {
+			rests = append(rests, strings.TrimSuffix(rest, "\n"))
+		}
+	}
+	return rests
+}
+
+func run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	var complaint bytes.Buffer
+	cmd := exec.Command(program, args...)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, "PEER_") })
+	cmd.Stderr = &complaint
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%.2000s%s", cmd, err, out, &complaint)
+	}
+	return string(out)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func eventually(t *testing.T, what string, condition func() error) {
+	t.Helper()
+	deadline := time.Now().Add(patience)
+	for err := condition(); err != nil; err = condition() {
+		if time.Now().After(deadline) {
+			t.Fatalf("not within %v: %s: %v", patience, what, err)
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+}
