@@ -24,7 +24,7 @@
 // The log also has a memory of what it does not hold. Neighbors exchange it as notes ([Log.Notes], [Log.Learn], [Log.News]):
 //
 //   - Clocks. Each peer begins with its own, and takes the oldest that it hears of. A clock outlives its peer, and ends only
-//     when all peers stop. Younger clocks are remembered if a position refers to them.
+//     when all peers stop and none has a disk. Younger clocks are remembered if a position refers to them.
 //   - Absences: the last message of a publisher, if it has expired, was evicted or forgotten, or was announced and has not come.
 //   - How far back these are complete. A neighbor that sends no notes vouches for its uptime, up to the retention window.
 //   - Late arrivals, which may lie before the time of a position that has dropped publishers.
@@ -54,6 +54,17 @@
 // A message is marked [Late] if it had expired when it came. No reader gets it, since it may have been read before: it counts
 // as missed. It is kept so that the run has no hole. An origin that was forgotten, and speaks again, goes on where it was: the log
 // remembers the last number of the 32,768 to 65,536 origins that were forgotten last.
+//
+// # The disk
+//
+// An [Unsaved] cursor yields a [Record] for each message that enters the log, and one for the memory whenever that changes. A
+// [Saver] writes them to segments. At the next start [Saved] gathers them, and [Log.Restore] appends them in the order of their
+// times. They are history: a new reader gets neither them nor what their publishers said while this peer was off. Missing
+// numbers become holes.
+//
+// The saved clocks go on by the wall clock, so a position outlives the stop of all peers. Where wall clocks differ about how
+// long that lasted, a resumed reader gets more rather than less (jump.go). If messages may have ended with peers that have no
+// disk, or with damaged records, every earlier reader is told of a gap (recall.go).
 //
 // # Invariants
 //

@@ -51,6 +51,7 @@ const (
 
 	// These kinds of note are only saved, and never sent.
 	noteLinked  wire.NoteKind = "linked"  // the peer has had a neighbor
+	noteDormant wire.NoteKind = "dormant" // clock Subject began Age ago, by a wall clock that may be far ahead
 	noteStopped wire.NoteKind = "stopped" // it stopped Age ago, after Count outages, among peers without a disk
 	noteDamaged wire.NoteKind = "damaged" // likewise, and found damaged records at its start
 )
@@ -155,8 +156,13 @@ func (g *Log) nextNote(last *notice, r *Record) bool {
 func (g *Log) savedFacts() []fact {
 	mem, d := &g.memory, &g.disk
 	facts := []fact{mem.clocks.oldest.fact(wire.NoteClock)}
-	for _, c := range slices.Concat(mem.clocks.used, mem.clocks.dormant) {
+	for _, c := range mem.clocks.used {
 		facts = append(facts, c.fact(wire.NoteUsed))
+	}
+	for _, c := range mem.clocks.dormant {
+		if _, better := mem.clocks.shared(c.id); !better {
+			facts = append(facts, c.fact(noteDormant))
+		}
 	}
 	facts = append(facts, g.lateFacts()...)
 	gone, _ := g.newestAbsences()
@@ -200,7 +206,7 @@ func (g *Log) recall(s *Saved, newest time.Duration) {
 func (g *Log) recallNote(note wire.Note, written time.Duration) {
 	d := &g.disk
 	switch note.Kind {
-	case wire.NoteClock, wire.NoteUsed:
+	case wire.NoteClock, wire.NoteUsed, noteDormant:
 		g.recallClock(note, written)
 	case wire.NoteLate, wire.NoteGone:
 		g.Learn(note, g.started.Add(written))
@@ -224,7 +230,7 @@ func (g *Log) recallClock(note wire.Note, written time.Duration) {
 	if note.Kind == wire.NoteUsed {
 		c.used -= time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
 	}
-	if g.hasExpired(g.disk.lastSaved) {
+	if note.Kind == noteDormant || g.hasExpired(g.disk.lastSaved) {
 		mem.clocks.keepDormant(c)
 		return
 	}

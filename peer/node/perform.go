@@ -63,6 +63,7 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 			c.name = e.Link.Name
 		}
 		n.linked()
+		n.compareWindow(e)
 		n.watch.linked(e)
 		n.logLink(e)
 	case overlay.Down:

@@ -20,13 +20,13 @@ import (
 //   - A neighbor is not asked for what it says that it lacks. None is once our log has evicted the message above the hole.
 //   - The message at the top of a hole may have died with its holders. So a neighbor that lacks it announces the next lower one
 //     that it has. We ask for that one once the origin has been silent for 200 ms, since a living publisher would fill the hole
-//     from the top. This splits the hole, at most 32 times for an origin ("splits").
+//     from the top. This splits the hole, at most 32 times for an origin, or 4,096 among disks ("splits").
 //   - Neighbors are told DONE 1 when we await no history, and DONE 0 when we do again.
 //
 // Give up. Readers that are due messages in a hole wait for them. We give a hole up, and count what was due as lost:
 //   - when a neighbor said GAP for it a second ago, or two neighbors did. It takes 20 s while another claims to have some of it;
 //   - just before it expires, if no neighbor has any of it. Otherwise when it has expired and no history has come for 20 s;
-//   - after ten minutes without progress.
+//   - after ten minutes without progress, or sooner at a peer with a disk (restore.go).
 //
 // We still take its messages if they come, but our FLOOR for it becomes a GAP.
 //
@@ -195,8 +195,11 @@ func (b *backfill) reviewHoles() (done bool) {
 			done = false
 		}
 		// A GAP may be a lie, so we go on asking for the highest hole, as long as the log can take it.
-		if !done || b.log.Wants(&o.Origin, o.Upto) > 0 {
+		switch wants := b.log.Wants(&o.Origin, o.Upto) > 0; {
+		case !done, wants && !b.log.Saves():
 			b.askIn(holeCheckEvery)
+		case wants: // for days
+			b.askIn(givenUpCheckEvery)
 		}
 	}
 	return done

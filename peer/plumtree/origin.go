@@ -11,7 +11,7 @@ import (
 
 // The table of origins.
 //
-//   - It has room for 4,096 ("origins"). The first 512 that each link names get a reserved entry, or seat, up to 2,048 in all. A
+//   - It has room for 4,096, or 10,000 with a disk ("origins"). The first 512 that each link names get a reserved entry, or seat, up to 2,048 in all. A
 //     full table never forgets those to make room, not even when the link is gone.
 //   - An origin is forgotten after three retention windows of silence, except for its mark, so that no message comes twice. A
 //     neighbor may have received its last message one window after us, and announce it for another. The third is for slow clocks.
@@ -90,12 +90,21 @@ func (t *Tree) makeRoom() {
 		if o == t.self || o.seats != nil || i < roomDraws && o.Own {
 			continue
 		}
-		if least == nil || o.taken < least.taken || o.taken == least.taken && o.movedAt < least.movedAt {
+		if least == nil || t.mattersLess(o, least) {
 			least = o
 		}
 	}
 	t.stats.Limits["origins"]++
 	t.forget(least)
+}
+
+// mattersLess reports whether to forget o rather than another origin. With a disk the table fills over weeks, so many of its origins
+// have only expired messages. Those go first.
+func (t *Tree) mattersLess(o, other *origin) bool {
+	if t.log.Saves() && t.expired(o.movedAt) != t.expired(other.movedAt) {
+		return t.expired(o.movedAt)
+	}
+	return o.taken < other.taken || o.taken == other.taken && o.movedAt < other.movedAt
 }
 
 // forget drops what we know of an origin, its messages too.

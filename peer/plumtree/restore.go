@@ -25,6 +25,8 @@ const (
 	// machines boot. briefPatience is how long if the hole is unlikely to be filled: enough to find the peers that run.
 	unclaimedPatience = 30 * time.Second
 	briefPatience     = 5 * time.Second
+	// givenUpCheckEvery is how often it looks at holes that it no longer awaits. A new link is asked for them at once.
+	givenUpCheckEvery = 10 * time.Second
 )
 
 // Restore fills the log from a disk, and uses s up. It is called once, before anything else happens.
