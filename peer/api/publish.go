@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 
 	"hearsay/peer/node"
@@ -27,6 +28,9 @@ const (
 	// syncFor is how long beyond publishFor a request waits for the disk. The answer still comes within callFor.
 	syncFor = 3 * time.Second
 )
+
+// batchBuffers spare a stream of batches as much garbage as it has bytes.
+var batchBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 var errSlowDisk = fmt.Errorf("the disk has not synced within %v", publishFor+syncFor)
 
@@ -59,7 +63,7 @@ func (s *Server) publish(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.Post) {
 	var ok bool
-	if post.Text, ok = readBody(w, r, "message", wire.MaxBody); !ok {
+	if post.Text, ok = readBody(w, r, new(bytes.Buffer), "message", wire.MaxBody); !ok {
 		return
 	}
 	post.Key = unquoteKey(r.Header.Get("Idempotency-Key"))
@@ -95,7 +99,9 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish")
 		return
 	}
-	body, ok := readBody(w, r, "batch", MaxBatchBytes)
+	buffer := batchBuffers.Get().(*bytes.Buffer)
+	defer batchBuffers.Put(buffer) // the node copies what it publishes
+	body, ok := readBody(w, r, buffer, "batch", MaxBatchBytes)
 	if !ok {
 		return
 	}
@@ -142,11 +148,14 @@ func (s *Server) sync(publishing context.Context, r *http.Request) error {
 
 // LineText returns the message that a line of a batch stands for: the line without its LF or CRLF.
 func LineText(line []byte) []byte {
-	text, ended := bytes.CutSuffix(line, []byte("\n"))
-	if !ended {
-		return text
+	end := len(line)
+	switch {
+	case end > 1 && line[end-2] == '\r' && line[end-1] == '\n':
+		return line[:end-2]
+	case end > 0 && line[end-1] == '\n':
+		return line[:end-1]
 	}
-	return bytes.TrimSuffix(text, []byte("\r"))
+	return line
 }
 
 // checkLines finds what is too long before any line is published.
@@ -169,10 +178,10 @@ func checkLines(post node.Post, body []byte) error {
 }
 
 // readBody returns the body, or answers with an error.
-func readBody(w http.ResponseWriter, r *http.Request, what string, limit int64) (body []byte, ok bool) {
-	var buffer bytes.Buffer
+func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what string, limit int64) (body []byte, ok bool) {
+	buffer.Reset()
 	buffer.Grow(int(min(max(r.ContentLength, 0), limit)) + bytes.MinRead)
-	_, err := io.Copy(&buffer, http.MaxBytesReader(w, r.Body, limit))
+	_, err := io.Copy(buffer, http.MaxBytesReader(w, r.Body, limit))
 	_, tooLong := errors.AsType[*http.MaxBytesError](err)
 	switch {
 	case tooLong:

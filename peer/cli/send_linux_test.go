@@ -93,10 +93,10 @@ func TestLinesGoThroughSlowAndEarlierPeers(t *testing.T) {
 	// It takes one line of each batch, as under backpressure.
 	takeOne := func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		first, rest, _ := bytes.Cut(body, []byte("\r\n"))
+		first, rest, _ := bytes.Cut(body, newline)
 		mu.Lock()
 		defer mu.Unlock()
-		got = append(got, string(first))
+		got = append(got, strings.TrimSuffix(string(first), "\r"))
 		if len(rest) > 0 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}

@@ -15,16 +15,14 @@ import (
 	"hearsay/peer/wire"
 )
 
-const (
-	// chunkLines and the size of the input buffer bound a chunk, so that it fits a batch.
-	chunkLines = api.MaxBatchLines / 4
-	// chunksAhead is how many chunks are read while a batch is under way. Beyond that the input waits.
-	chunksAhead = 64
-)
+// chunksAhead is how many chunks, of 64 KiB at most, are read while a batch is under way. Beyond that the input waits.
+const chunksAhead = 64
+
+var newline = []byte("\n")
 
 // chunk is lines of standard input that came together, or one fault.
 type chunk struct {
-	text    []byte // each line ends with CRLF, so that one whose own text ends with CR keeps that
+	text    []byte // with their line ends
 	count   int
 	tooLong int   // the size of a line that cannot be sent
 	err     error // of standard input
@@ -94,33 +92,38 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 		}
 	}
 	in := bufio.NewReaderSize(decodeText(input), 64<<10)
-	var lines chunk
 	for {
-		line, size, end := readLine(in)
-		var fault chunk
-		switch {
-		case end != nil && !errors.Is(end, io.EOF):
-			fault.err = end
-		case size > limit:
-			fault.tooLong = size
-		case end == nil || size > 0:
-			lines.text = append(append(lines.text, line...), "\r\n"...)
-			lines.count++
-		}
-		if end == nil && fault.tooLong == 0 && lines.count < chunkLines && hasLine(in) {
-			continue
-		}
-		if !pass(lines) || !pass(fault) || end != nil {
+		next, more := readChunk(in, limit)
+		if !pass(next) || !more {
 			return
 		}
-		lines = chunk{text: make([]byte, 0, len(lines.text))}
 	}
 }
 
-// hasLine reports whether a whole line can be read without waiting.
-func hasLine(in *bufio.Reader) bool {
-	buffered, _ := in.Peek(in.Buffered())
-	return bytes.IndexByte(buffered, '\n') >= 0
+// readChunk returns the whole lines that are at hand, or else waits for one line.
+func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
+	// No line of these is too long. They are sent as they are, since the peer drops line ends as readLine does.
+	lines, _ := in.Peek(min(in.Buffered(), limit))
+	count := bytes.Count(lines, newline)
+	if count > api.MaxBatchLines {
+		lines = lines[:api.MaxBatchLines]
+		count = bytes.Count(lines, newline)
+	}
+	if count > 0 {
+		next = chunk{text: bytes.Clone(lines[:bytes.LastIndexByte(lines, '\n')+1]), count: count}
+		_, _ = in.Discard(len(next.text)) // they are buffered
+		return next, true
+	}
+	line, size, end := readLine(in)
+	switch {
+	case end != nil && !errors.Is(end, io.EOF):
+		next.err = end
+	case size > limit:
+		next.tooLong = size
+	case end == nil || size > 0:
+		next = chunk{text: append(line, "\r\n"...), count: 1} // a text that ends with CR keeps that
+	}
+	return next, end == nil
 }
 
 // lineSender gathers lines, and sends them in batches.
@@ -162,8 +165,11 @@ func (l *lineSender) flush() error {
 		if err != nil && !slow {
 			return fmt.Errorf("stopped at line %d: %w", l.sent+l.leftOut+1, err)
 		}
+		if batch.Count == l.waiting.count {
+			break
+		}
 		for range batch.Count {
-			_, rest, _ = bytes.Cut(rest, []byte("\n"))
+			_, rest, _ = bytes.Cut(rest, newline)
 		}
 	}
 	l.waiting = chunk{text: l.waiting.text[:0]}
