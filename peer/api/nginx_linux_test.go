@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"hearsay/peer/node"
-	"hearsay/peer/node/nodetest"
 )
 
 // nginxPatience limits a test that fails. It is less than nginx's own 60 seconds, after which it would flush what it holds back.
@@ -145,9 +144,9 @@ func TestNginxTakesThePositionOfManyPublishers(t *testing.T) {
 	const publishers, atOnce, nginxHeaders = 400, 8, 4 << 10
 	n, s := serve(t)
 	proxy := behindNginx(t, s, "")
+	cfg := node.Config{SendOnly: true, NoMulticast: true, Network: dialOnly{node.SystemNetwork()}, Join: []string{n.Addr().String()}}
 	var sending sync.WaitGroup
 	for range atOnce {
-		cfg := node.Config{SendOnly: true, NoMulticast: true, Listen: nodetest.Addr(t), Join: []string{n.Addr().String()}}
 		sending.Go(func() {
 			for range publishers / atOnce {
 				if err := publishAndLeave(t.Context(), cfg); err != nil {
@@ -181,3 +180,22 @@ func publishAndLeave(ctx context.Context, cfg node.Config) error {
 	}
 	return sender.Flush(ctx)
 }
+
+// dialOnly is a network for senders that takes no port: hundreds of them would get in each other's way.
+type dialOnly struct{ node.Network }
+
+func (dialOnly) Listen(string) (net.Listener, error) { return make(idleListener), nil }
+
+type idleListener chan struct{}
+
+func (l idleListener) Accept() (net.Conn, error) {
+	<-l
+	return nil, net.ErrClosed
+}
+
+func (l idleListener) Close() error {
+	close(l)
+	return nil
+}
+
+func (idleListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 65535} }

@@ -56,14 +56,11 @@ func (d *Dial) explain(keyed bool) Finding {
 		return problem(DialRefused, "%s, but TCP to that address is refused", who).withRemedy(
 			"start the peer there, or open TCP port %d if a firewall rejects it; if that peer has moved to another port, name it as HOST:PORT in --join", d.Addr.Port())
 	case wire.ReasonHandshake, wire.ReasonTimeout:
-		remedy := "see whether that process is paused or overloaded, or is not a peer"
-		if keyed {
-			remedy += "; a key's handshake also needs large frames, so compare the MTU along the path"
-		}
-		return problem(NoAnswer, "%s, and TCP connects, but no answer comes", who).withRemedy("%s", remedy)
+		return problem(NoAnswer, "%s, and TCP connects, but no answer comes", who).withRemedy(
+			"see whether that process is paused or overloaded, or is not a peer%s", mtuHint(keyed))
 	case wire.ReasonEOF, wire.ReasonReset:
 		return problem(NoAnswer, "%s, and TCP connects, but the other side hangs up without an answer", who).withRemedy(
-			"read that peer's log; if a proxy or a published port is in between, see whether a peer runs behind it")
+			"read that peer's log; if a proxy or a published port is in between, see whether a peer runs behind it%s", mtuHint(keyed))
 	case wire.ReasonVerb, wire.ReasonFrame, wire.ReasonLine, wire.ReasonBody:
 		return problem(NotAPeer, "%s, but the program on that TCP port is not a peer", who).withRemedy(
 			"a peer there has moved to another port: read it in that peer's log, and name it as HOST:PORT in --join")
@@ -90,6 +87,13 @@ func (d *Dial) explainUnreached() Finding {
 		f.Remedy += fmt.Sprintf("; a rule for port %d does not cover that peer", wire.MinPort)
 	}
 	return f
+}
+
+func mtuHint(keyed bool) string {
+	if keyed {
+		return "; a key's handshake also needs large frames, so compare the MTU along the path"
+	}
+	return ""
 }
 
 const versionRemedy = "upgrade the older peers: `peer --version` prints the protocol version"

@@ -21,6 +21,9 @@ const (
 	dialFor = 2 * time.Second
 	// handshakeFor is a little more than peers wait for each other.
 	handshakeFor = 2500 * time.Millisecond
+	// gaveUpAfter tells a far side that hangs up at once from one that has waited for us in vain. A TLS handshake that
+	// sticks ends after two seconds, at whichever side is first.
+	gaveUpAfter = 1500 * time.Millisecond
 	// maxRest bounds what is read after a handshake. A link of an older peer begins with its marks.
 	maxRest = 1 << 20
 	// winsockRefused is WSAECONNREFUSED. On Windows, no socket returns syscall.ECONNREFUSED.
@@ -127,6 +130,9 @@ func (r *run) greet(ctx context.Context, p *doctor.Peer, frames []byte) (*talk, 
 	t := newTalk(ctx, r.cfg.Keys.Client(conn), handshakeFor)
 	t.write(frames)
 	hello, reason := t.readHello()
+	if reason == wire.ReasonEOF && time.Since(begun)-p.Connect > gaveUpAfter {
+		reason = wire.ReasonHandshake
+	}
 	if hello == nil {
 		p.Reason = reason
 		t.close()
