@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -55,6 +56,7 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*nod
 	for {
 		select {
 		case <-started:
+			go debug.FreeOSMemory() // for a moment the restore has needed the log's size twice
 			return n, err
 		case <-long:
 			defer serveStarting(&cfg, at, startingHandler(&percent))()

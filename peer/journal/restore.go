@@ -53,6 +53,7 @@ func (g *Log) Restore(s *Saved, table Table) Restored {
 	for h := newByNextMessage(runs); len(h) > 0; {
 		run, m := h.take()
 		g.restore(run.origin, m, table.Clock(m.published))
+		m.body = nil // so that the bodies are freed as the log fills
 	}
 	for _, run := range runs {
 		did.Holes += g.arrangeHoles(run.origin)
