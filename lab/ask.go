@@ -15,6 +15,7 @@ import (
 	"hearsay/lab/graph"
 	"hearsay/lab/quantity"
 	"hearsay/lab/top"
+	"hearsay/peer/api"
 	"hearsay/peer/wire"
 )
 
@@ -134,8 +135,11 @@ func (c *downCmd) Run(ctx context.Context, s streams) error {
 
 type sendCmd struct {
 	remote
-	From string   `help:"The peer that sends it. Default: peer-1, or the next that can." placeholder:"PEER"`
-	Text []string `arg:"" help:"The text; - reads it from standard input."`
+	From   string   `help:"The peer that sends it. Default: peer-1, or the next that can." placeholder:"PEER"`
+	Topic  string   `help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
+	Header []string `sep:"none" help:"A header; repeat the flag for several. It needs --topic." placeholder:"KEY=VALUE"`
+	Keep   bool     `help:"Make the text the topic's current value. An empty text deletes that."`
+	Text   []string `arg:"" help:"The text; - reads it from standard input."`
 }
 
 var errNotUTF8 = errors.New("the text is not UTF-8, which is what a lab shows and what its commands speak")
@@ -152,11 +156,30 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	if !utf8.ValidString(text) {
 		return misused(errNotUTF8)
 	}
-	sent, err := c.dial().Send(ctx, control.SendRequest{From: c.From, Text: text})
+	headers, err := c.headers()
+	if err != nil {
+		return misused(err)
+	}
+	sent, err := c.dial().Send(ctx, control.SendRequest{From: c.From, Text: text, Topic: c.Topic, Headers: headers, Keep: c.Keep})
 	if err != nil {
 		return err
 	}
 	return c.print(s, sent, sent.Text+"\n"+"trace "+sent.TraceID, sent.OK)
+}
+
+func (c *sendCmd) headers() (api.HeaderList, error) {
+	if c.Topic == "" && (c.Keep || len(c.Header) > 0) {
+		return api.HeaderList{}, errors.New("--header and --keep need a topic: add --topic prices/eu")
+	}
+	var list []wire.Header
+	for _, text := range c.Header {
+		header, err := api.ParseHeader(text)
+		if err != nil {
+			return api.HeaderList{}, fmt.Errorf("--header: %w", err)
+		}
+		list = append(list, header)
+	}
+	return api.HeaderList(api.NewHeaders(list)), nil
 }
 
 type explainCmd struct {

@@ -20,6 +20,7 @@ type faultCmds struct {
 	Stop      peersCmd     `cmd:"" help:"Ask peers to end (SIGTERM): they say goodbye."`
 	Start     peersCmd     `cmd:"" help:"Start peers again that have ended."`
 	Restart   peersCmd     `cmd:"" help:"Stop peers and start them again."`
+	Blackout  blackoutCmd  `cmd:"" help:"Cut the power: end peers at one instant, and start them again from their data folders."`
 	Pause     peersCmd     `cmd:"" help:"Freeze peers (SIGSTOP), as if they hang."`
 	Resume    peersCmd     `cmd:"" help:"Let paused peers continue."`
 	Partition partitionCmd `cmd:"" help:"Cut TCP and multicast between groups: 1,2,3/4,5,6."`

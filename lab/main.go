@@ -111,7 +111,7 @@ func run(ctx context.Context, args []string, s streams) int {
 		kong.Exit(func(n int) { code = n }),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(s),
-		kong.Vars{"version": peer.VersionLine(), "port": strconv.Itoa(control.DefaultPort), "image": docker.DefaultImage, "cpus": strconv.Itoa(runtime.NumCPU())},
+		kong.Vars{"version": peer.VersionLine(), "port": strconv.Itoa(control.DefaultPort), "image": docker.DefaultImage, "blackout": fleet.BlackoutFor.String(), "cpus": strconv.Itoa(runtime.NumCPU())},
 	)
 	if err != nil {
 		panic(err) // the command line's description is wrong

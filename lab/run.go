@@ -26,6 +26,7 @@ type runCmd struct {
 	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Folders are kept of those that fail." placeholder:"A..B"`
 	Out    string         `help:"The folder for the evidence. One that holds an earlier run is made anew. Default: one among the system's temporary ones." placeholder:"DIR"`
 	openFlag
+	dataFlag
 	Image string `help:"With --engine docker: the containers' image. It may be of another system: see docs/other-systems.md." default:"${image}" placeholder:"IMAGE"`
 	JSON  bool   `help:"The verdict as one JSON object on standard output; one for each run, if there are several."`
 }
@@ -94,6 +95,7 @@ func (c *runCmd) load(s streams) (all []*scenario.Scenario, err error) {
 			fmt.Fprintln(s.err, err)
 			continue
 		}
+		sc.Data = sc.Data || c.Data
 		all = append(all, sc)
 	}
 	if len(all) < len(c.Files) {
@@ -190,7 +192,11 @@ func (j *job) folder() (*report.Folder, error) {
 }
 
 func (c *runCmd) command(j job) []string {
-	return []string{programName, "run", j.scenario.File, "--engine", c.Engine, "--seed", strconv.FormatUint(j.seed, 10)}
+	command := []string{programName, "run", j.scenario.File, "--engine", c.Engine, "--seed", strconv.FormatUint(j.seed, 10)}
+	if c.Data {
+		command = append(command, "--data")
+	}
+	return command
 }
 
 func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {

@@ -29,6 +29,7 @@ type upCmd struct {
 	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
 	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	openFlag
+	dataFlag
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
 	dockerFlags
 	composeFlags
@@ -142,6 +143,8 @@ func (c *upCmd) check() error {
 		return errors.New("--own and --project: either the lab starts containers, or it attaches to compose's")
 	case c.attaches() && len(c.Set) > 0:
 		return errors.New("--set: the peers run already, with the flags that compose gave them")
+	case c.attaches() && c.Data:
+		return errors.New("--data: the peers run already, with the volumes that compose gave them; with --engine docker --own the lab starts its own")
 	case c.Jaeger != "" && (err != nil || jaeger.Host == "" || jaeger.Scheme != "http" && jaeger.Scheme != "https"):
 		return fmt.Errorf("--jaeger %s is no address: write it as http://127.0.0.1:16686", c.Jaeger)
 	}
@@ -165,7 +168,7 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		}
 		return c.dockerFlags.attach(ctx, l)
 	}
-	e, err := engine.New(ctx, engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true})
+	e, err := engine.New(ctx, engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true})
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
-	"hearsay/peer/units"
 )
 
 // churnFor is how long a churn lasts if nothing is said.
@@ -22,7 +21,7 @@ const churnFor = "60s"
 type FaultRequest struct {
 	fleet.Order
 	Rate *quantity.Rate `json:"rate,omitempty"` // of a churn: 1/s
-	For  string         `json:"for,omitempty"`  // of a churn: 60s
+	For  string         `json:"for,omitempty"`  // of a churn or a blackout: 60s
 	// Wait answers once it is known how the mesh took it, and not as soon as it is done.
 	Wait bool `json:"wait,omitempty"`
 }
@@ -61,7 +60,7 @@ func (s *Server) Fault(ctx context.Context, q FaultRequest) (*Outcome, error) {
 	if q.Fault == "churn" {
 		begin, finish = s.beginChurn, s.churn
 	}
-	a, err := begin(q)
+	a, err := begin(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +73,7 @@ func (s *Server) Fault(ctx context.Context, q FaultRequest) (*Outcome, error) {
 }
 
 // do does it. What is begun is finished, even if the client goes away meanwhile.
-func (s *Server) do(q FaultRequest) (*action, error) {
+func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 	o, f := q.Order, s.cfg.Fleet
 	if err := f.Can(fleet.FaultKind(o.Fault)); err != nil {
 		return nil, err
@@ -84,6 +83,9 @@ func (s *Server) do(q FaultRequest) (*action, error) {
 		return nil, Misused(err)
 	}
 	a := &action{order: o.Fault, fault: faults[len(faults)-1]}
+	if o.Fault == fleet.Blackout {
+		return a, s.blackout(ctx, a, faults[0], q.For)
+	}
 	roots := s.cfg.Watch.Figures().Roots
 	a.root = slices.Contains([]fleet.FaultKind{fleet.Kill, fleet.Stop, fleet.Pause}, faults[0].Kind) &&
 		slices.ContainsFunc(a.fault.Peers, func(n int) bool { return slices.Contains(roots, n) })
@@ -175,13 +177,13 @@ func (s *Server) churns(was, now *churning) {
 	}
 }
 
-func (s *Server) beginChurn(q FaultRequest) (*action, error) {
+func (s *Server) beginChurn(_ context.Context, q FaultRequest) (*action, error) {
 	if q.Rate == nil {
 		return nil, Misused(errors.New("churn: say how often: 1/s"))
 	}
-	lasts, err := units.ParseDuration(cmp.Or(q.For, churnFor))
-	if err != nil || lasts <= 0 || lasts > 24*time.Hour {
-		return nil, Misused(errors.New(quantity.Quote(q.For, 40) + " is no length of time: write it as 60s or 5m (up to a day)"))
+	lasts, err := readLength(cmp.Or(q.For, churnFor))
+	if err != nil {
+		return nil, err
 	}
 	c := &churning{Churn: fleet.Churn{Rate: *q.Rate, For: lasts}}
 	c.ctx, c.cancel = context.WithCancel(s.ctx)

@@ -9,6 +9,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
+	"hearsay/peer/api"
 	"hearsay/peer/wire"
 )
 
@@ -27,6 +28,11 @@ const (
 type SendRequest struct {
 	From string `json:"from,omitempty"`
 	Text string `json:"text"`
+	// Topic is empty for a plain message. Headers and Keep need one.
+	Topic   string         `json:"topic,omitempty"`
+	Headers api.HeaderList `json:"headers,omitzero"`
+	// Keep makes Text the topic's value. An empty Text deletes that.
+	Keep bool `json:"keep,omitempty"`
 	// NoWait answers as soon as the message is accepted.
 	NoWait bool `json:"no_wait,omitempty"`
 }
@@ -44,11 +50,15 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 	if len(q.Text) > wire.MaxBody {
 		return nil, Misused(fmt.Errorf("the text is longer than %d bytes", wire.MaxBody))
 	}
+	post := fleet.Post{Topic: q.Topic, Headers: api.Headers(q.Headers).List(), Keep: q.Keep, Text: []byte(q.Text)}
+	if err := post.Check(); err != nil {
+		return nil, Misused(err)
+	}
 	from, err := s.speaker(q.From)
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.cfg.Fleet.Publish(ctx, from, []byte(q.Text))
+	p, err := fleet.Send(ctx, s.cfg.Fleet, from, post)
 	if err != nil {
 		return nil, fmt.Errorf("not published: %w", err)
 	}
@@ -122,7 +132,10 @@ func fared(text string, a *watch.Account) string {
 	if a == nil {
 		return fmt.Sprintf("%s was published; nothing more is known of it", quantity.Quote(text, mostText))
 	}
-	head := fmt.Sprintf("%s from %s: ", quantity.Quote(text, mostText), a.Name)
+	head := fmt.Sprintf("%s from %s: ", a.Title(mostText), a.Name)
+	if a.Saved {
+		head += "synced; "
+	}
 	if len(a.Missing) > 0 {
 		return fmt.Sprintf("%sheard by %d of %d; %s", head, a.Heard, a.Owed, a.Missed())
 	}

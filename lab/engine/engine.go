@@ -25,6 +25,7 @@ type Config struct {
 	Name  string            // local, docker or sim
 	Flags map[string]string // of all peers
 	Open  bool              // the peers have no key; otherwise they have one that is made for them, or that Flags name
+	Data  bool              // each peer has a data folder
 	Watch watch.Options
 	// Traced makes it an error where traces cannot be received.
 	Traced bool
@@ -52,7 +53,8 @@ func New(ctx context.Context, c Config) (e *Engine, err error) {
 		}
 	}()
 	c.Watch.Model.Peers(c.Flags)
-	cfg := fleet.Config{Flags: c.Flags}
+	c.Watch.Model.Data = c.Data
+	cfg := fleet.Config{Flags: c.Flags, Data: c.Data}
 	if c.Name == "sim" {
 		return e, e.simulated(c, cfg)
 	}
@@ -96,11 +98,15 @@ func (e *Engine) simulated(c Config, cfg fleet.Config) error {
 	if e.Watch, err = watch.New(c.Watch); err != nil {
 		return err
 	}
+	newFleet := simfleet.New
 	if c.Live {
-		e.Fleet = simfleet.Live(s, e.Watch.Take)
-	} else {
-		e.Fleet = simfleet.New(s, e.Watch.Take)
+		newFleet = simfleet.Live
 	}
+	f := newFleet(s, e.Watch.Take)
+	if c.Data {
+		f.GiveDisks()
+	}
+	e.Fleet = f
 	return nil
 }
 

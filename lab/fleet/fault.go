@@ -35,6 +35,8 @@ type Fault struct {
 	Share  quantity.Share  `json:"share,omitempty"`  // of Loss; zero ends it
 	// Unreachable makes new peers of a Start that cannot be dialled. They dial as they like.
 	Unreachable bool `json:"unreachable,omitempty"`
+	// Power makes a Kill a power cut: the peers end at one instant. Simulated disks lose some of what was not synced.
+	Power bool `json:"power,omitempty"`
 }
 
 // Of is a fault that is done to some peers, and needs no more to be known.
@@ -58,6 +60,9 @@ func New(all []Peer, n int) Fault {
 // String is the fault as people type it: kill 4, partition 1,2,3/4,5,6, delay 50ms±10ms 1,2.
 func (f Fault) String() string {
 	s := string(f.Kind)
+	if f.Power {
+		s = Blackout
+	}
 	switch f.Kind {
 	case Heal:
 		return s

@@ -80,6 +80,8 @@ type Config struct {
 	// Env is added to the environment of the peers, such as OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=http://127.0.0.1:4317.
 	// Variables of the lab's own that begin with PEER_ or OTEL_ do not reach them.
 	Env []string
+	// Data gives each peer a data folder, from which it starts again. The folders go with the fleet.
+	Data bool
 }
 
 type Peer struct {
@@ -116,6 +118,12 @@ const (
 	Log       Kind = "log"       // a line of Peer's log, in Reason
 	Strange   Kind = "strange"   // a foreign Peer printed what is no message that any peer said; Reason says what
 	Missed    Kind = "missed"    // Peer had more to tell than could be told: Count events are missing here
+
+	// Of these, Message may have no more than its ID and its number.
+	Copied    Kind = "copied"    // Peer published Message as a copy of a kept value, which no reader gets
+	GotCopy   Kind = "got-copy"  // Peer received such a copy
+	Saved     Kind = "saved"     // Peer acknowledged its Message, which is on its disk
+	Recovered Kind = "recovered" // Peer has Message from before its start, from its disk or from a neighbor; only with Config.Data
 )
 
 // Gone is how a run ended if that cannot be known.

@@ -13,9 +13,9 @@ import (
 
 // Order is what a person asks for. Its peers are words, and it may mean several faults.
 type Order struct {
-	// Fault is a FaultKind, or restart (stop and start), or scale (start or stop until Count peers run).
+	// Fault is a FaultKind, or restart (stop and start), or Blackout, or scale (start or stop until Count peers run).
 	Fault string `json:"fault"`
-	// Peers are those that it is done to: see Select. Without them, delay and loss are of all.
+	// Peers are those that it is done to: see Select. Without them, delay, loss and blackout are of all.
 	Peers string `json:"peers,omitempty"`
 	// Groups are those of a partition: 1,2,3/4,5,6. One group alone is cut off from all others.
 	Groups string           `json:"groups,omitempty"`
@@ -38,6 +38,9 @@ func (o Order) Faults(peers []Peer, rng *rand.Rand) (list []Fault, err error) {
 	case "restart":
 		f.Kind = Stop
 		f.Peers, err = Select(o.Fault, peers, o.Peers, rng)
+	case Blackout:
+		f = Fault{Kind: Kill, Power: true}
+		f.Peers, err = Select(o.Fault, peers, cmp.Or(o.Peers, "all"), rng)
 	case string(Heal):
 	case string(Partition):
 		f.Groups, err = o.groups(peers, rng)
@@ -54,7 +57,7 @@ func (o Order) Faults(peers []Peer, rng *rand.Rand) (list []Fault, err error) {
 		}
 		f.Peers, err = Select(o.Fault, peers, o.Peers, rng)
 	default:
-		return nil, fmt.Errorf("there is no fault %q: there are kill, stop, start, restart, pause, resume, partition, isolate, heal, delay, loss, churn and scale", o.Fault)
+		return nil, fmt.Errorf("there is no fault %q: there are kill, stop, start, restart, blackout, pause, resume, partition, isolate, heal, delay, loss, churn and scale", o.Fault)
 	}
 	if err == nil {
 		err = f.Check(peers)
@@ -62,7 +65,7 @@ func (o Order) Faults(peers []Peer, rng *rand.Rand) (list []Fault, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if list = append(list, f); o.Fault == "restart" {
+	if list = append(list, f); o.Fault == "restart" || o.Fault == Blackout {
 		list = append(list, Fault{Kind: Start, Peers: f.Peers})
 	}
 	return list, nil

@@ -116,6 +116,8 @@ func (f *Folder) Event(e fleet.Event) {
 	switch {
 	case e.Kind == fleet.Log:
 		return // it is in its peer's log
+	case e.Kind == fleet.Recovered:
+		return // each start tells of the whole log; deliveries.csv has those that were news
 	case e.Kind == fleet.Healed:
 		f.heals = append(f.heals, e.Took)
 	}
@@ -143,7 +145,7 @@ func (f *Folder) log(e *fleet.Event, at time.Duration) {
 	text := e.Reason
 	switch e.Kind {
 	case fleet.Log:
-	case fleet.Delivered:
+	case fleet.Delivered, fleet.GotCopy, fleet.Saved, fleet.Recovered:
 		return
 	case fleet.Started, fleet.Ended, fleet.Paused, fleet.Resumed, fleet.Missed:
 		text = fmt.Sprintf("-- %s %s", e.Kind, e.Reason)

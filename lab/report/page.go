@@ -28,7 +28,7 @@ var (
 
 func parse(source string) *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"css": func() template.CSS { return template.CSS(pageCSS) }, "took": took, "join": strings.Join, "peer": peerName,
+		"css": func() template.CSS { return template.CSS(pageCSS) }, "took": took, "join": strings.Join, "peer": peerName, "plain": quantity.Plain,
 	}).Parse(source))
 }
 

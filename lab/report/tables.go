@@ -36,6 +36,9 @@ func writeTable(dir, name, head string, rows func(emit func(...any))) error {
 					}
 				}
 				cells[i] = fmt.Sprint(v)
+				if text, ok := v.(string); ok {
+					cells[i] = inert(text)
+				}
 			}
 			w.Write(cells)
 		})
@@ -44,16 +47,26 @@ func writeTable(dir, name, head string, rows func(emit func(...any))) error {
 	})
 }
 
+// inert keeps a spreadsheet from taking a text for a formula, and a terminal from taking it for a command.
+func inert(text string) string {
+	text = quantity.Plain(text)
+	if first := strings.TrimSpace(text); first != "" && strings.ContainsRune("=+-@", rune(first[0])) {
+		return "'" + text
+	}
+	return text
+}
+
 // writeTables writes what a spreadsheet may want.
 func writeTables(d *Data, res *scenario.Result) error {
-	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error expired pending"
+	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error expired pending topic kept saved"
 	return errors.Join(writeTable(d.Dir, "messages.csv", messages, func(emit func(...any)) {
 		for i, m := range d.Messages {
 			f := &res.Messages[i]
-			emit(m.Number, f.ID, m.Trace, peerName(m.Peer), f.Run, m.Said, true, f.Size, m.Steady, m.Owed, m.Made, m.Soon, m.Last, m.Hops, m.Lacking, "", m.Expired, m.Pending)
+			emit(m.Number, f.ID, m.Trace, peerName(m.Peer), f.Run, m.Said, true, f.Size, m.Steady, m.Owed, m.Made, m.Soon, m.Last, m.Hops, m.Lacking, "", m.Expired, m.Pending,
+				f.Topic, f.Kept, f.Saved)
 		}
 		for _, m := range res.Refused {
-			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err, 0, 0)
+			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err, 0, 0, "", false, false)
 		}
 	}), writeTable(d.Dir, "deliveries.csv", "message peer run after_ms hops", func(emit func(...any)) {
 		n := 0

@@ -22,15 +22,29 @@ type ReaderAccount struct {
 	Wrong    string `json:"wrong,omitempty"` // a sentence about the first that came twice, out of order or changed
 }
 
-// contract keeps what was sent, which peers had it, and what the reader got. It believes no counter of any peer.
-type contract struct {
-	mu       sync.Mutex
+// record keeps what was sent, and which peers had it. It believes no counter of any peer.
+type record struct {
+	mu       sync.Mutex // of its contracts too
 	seed     maphash.Seed
 	messages map[string]*tracked // by ID
 	sent     []*tracked          // in the order in which the lab heard of them
 	runs     []*peerRun
-	current  map[int]*peerRun  // by the peer's number
-	last     map[string]uint64 // by origin: the number of the last message that the reader got
+	current  map[int]*peerRun // by the peer's number
+	network  fleet.Network
+	saves    bool            // peers have data folders, and acknowledge by an event, after the sync
+	early    map[string]bool // IDs that were acknowledged before their peers told of them
+	events   int             // so far
+	changed  string          // a sentence about the first message that came with another text
+}
+
+// contract keeps what one reader got.
+type contract struct {
+	*record
+	last         map[string]uint64   // by origin: the number of the last message that the reader got
+	got          map[*tracked]int    // by which of its subscriptions
+	values       map[string]*tracked // by topic: the last that it got
+	subscription int                 // its present one, from 1
+	peer         int                 // at which it has read last
 
 	began  time.Time // zero until the reader has
 	gapAt  time.Time // when it was last told of a gap
@@ -41,36 +55,49 @@ type contract struct {
 
 // peerRun is a peer from its start to its end.
 type peerRun struct {
+	peer  int
 	began time.Time
 	ended time.Time // zero while it runs
 }
 
 // tracked is one message. The reader may get it before the lab hears that it was sent.
 type tracked struct {
-	origin  string
-	name    string // its publisher's
-	seq     uint64
-	text    uint64 // its hash
-	sentAt  time.Time
-	holders map[*peerRun]bool
-	read    bool
+	origin       string
+	name         string // its publisher's
+	seq          uint64
+	text         uint64 // its hash
+	sentAt       time.Time
+	holders      map[*peerRun]int // since which event
+	by           *peerRun         // its publisher
+	topic        string
+	kept         bool
+	acknowledged bool // to its sender
 }
 
 func (m *tracked) String() string { return fmt.Sprintf("number %d of %s", m.seq, m.name) }
 
-func newContract() *contract {
-	return &contract{seed: maphash.MakeSeed(), messages: map[string]*tracked{}, current: map[int]*peerRun{}, last: map[string]uint64{}}
+func newRecord(saves bool) *record {
+	return &record{saves: saves, seed: maphash.MakeSeed(), messages: map[string]*tracked{}, current: map[int]*peerRun{}, early: map[string]bool{}}
+}
+
+func (c *record) newContract() *contract {
+	return &contract{record: c, last: map[string]uint64{}, got: map[*tracked]int{}, values: map[string]*tracked{}}
 }
 
 // observe takes an event of the fleet.
-func (c *contract) observe(e fleet.Event) {
+func (c *record) observe(e fleet.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	run := c.current[e.Peer]
+	c.events++
 	switch e.Kind {
 	case fleet.Started:
-		c.current[e.Peer] = &peerRun{began: e.At}
+		c.current[e.Peer] = &peerRun{peer: e.Peer, began: e.At}
 		c.runs = append(c.runs, c.current[e.Peer])
+	case fleet.Faulted:
+		if e.Fault != nil {
+			c.network = c.network.With(*e.Fault)
+		}
 	case fleet.Ended:
 		if run != nil {
 			run.ended = e.At
@@ -78,34 +105,54 @@ func (c *contract) observe(e fleet.Event) {
 	case fleet.Said:
 		m := c.track(e.Message)
 		m.sentAt = e.At
-		m.holders[run] = true
+		m.by = run
+		m.holders[run] = c.events
 		c.sent = append(c.sent, m)
 	case fleet.Delivered:
-		c.track(e.Message).holders[run] = true
+		c.track(e.Message).holders[run] = c.events
+	case fleet.Recovered:
+		if m := c.messages[e.Message.ID]; m != nil && m.holders[run] == 0 {
+			m.holders[run] = c.events
+		}
+	case fleet.Saved:
+		c.acknowledge(e.Message.ID)
+	}
+}
+
+// acknowledge notes that a message was acknowledged to its sender. The caller holds mu.
+func (c *record) acknowledge(id string) {
+	if m := c.messages[id]; m != nil {
+		m.acknowledged = true
+	} else {
+		c.early[id] = true
 	}
 }
 
 // track returns the entry of a message. All who tell of it must agree on its text.
-func (c *contract) track(told *fleet.Message) *tracked {
+func (c *record) track(told *fleet.Message) *tracked {
 	text := maphash.String(c.seed, told.Text)
 	m := c.messages[told.ID]
 	if m == nil {
-		m = &tracked{origin: told.Origin, name: told.Name, seq: told.Seq, text: text, holders: map[*peerRun]bool{}}
+		m = &tracked{origin: told.Origin, name: told.Name, seq: told.Seq, text: text, topic: told.Topic, kept: told.Kept, holders: map[*peerRun]int{}}
+		m.acknowledged = c.early[told.ID]
+		delete(c.early, told.ID)
 		c.messages[told.ID] = m
 	}
-	if m.text != text {
-		c.wrong = cmp.Or(c.wrong, fmt.Sprintf("%v came with another text", m))
+	if m.text != text || m.topic != told.Topic {
+		c.changed = cmp.Or(c.changed, fmt.Sprintf("%v came with another text", m))
 	}
 	return m
 }
 
 // read takes what the reader has got, and how much more it was told is missing. The first call is its beginning.
-func (c *contract) read(now time.Time, messages []fleet.Message, missed, gaps uint64) {
+func (c *contract) read(now time.Time, peer, subscription int, messages []fleet.Message, missed, gaps uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.began.IsZero() {
 		c.began = now
 	}
+	c.peer = peer
+	c.subscription = subscription
 	c.missed += missed
 	c.gaps += gaps
 	if gaps > 0 {
@@ -114,14 +161,15 @@ func (c *contract) read(now time.Time, messages []fleet.Message, missed, gaps ui
 	for i := range messages {
 		m := c.track(&messages[i])
 		switch last := c.last[m.origin]; {
-		case m.read:
+		case m.kept && c.readValue(m):
+		case m.kept || c.got[m] > 0:
 			c.wrong = cmp.Or(c.wrong, fmt.Sprintf("the reader got %v twice", m))
 		case m.seq < last:
 			c.wrong = cmp.Or(c.wrong, fmt.Sprintf("the reader got %v after number %d", m, last))
 		default:
 			c.last[m.origin] = m.seq
 		}
-		m.read = true
+		c.got[m] = subscription
 	}
 }
 
@@ -129,14 +177,14 @@ func (c *contract) read(now time.Time, messages []fleet.Message, missed, gaps ui
 func (c *contract) account() ReaderAccount {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	a := ReaderAccount{Missed: c.missed, Gaps: c.gaps, Wrong: c.wrong}
+	a := ReaderAccount{Missed: c.missed, Gaps: c.gaps, Wrong: cmp.Or(c.changed, c.wrong)}
 	var untold []*tracked
 	for _, m := range c.sent {
-		if c.began.IsZero() || m.sentAt.Before(c.began) {
+		if !c.expects(m) {
 			continue
 		}
 		a.Expected++
-		if m.read {
+		if c.got[m] > 0 {
 			a.Read++
 		} else if m.sentAt.After(c.gapAt) && c.noticeable(m) {
 			untold = append(untold, m)
@@ -149,21 +197,33 @@ func (c *contract) account() ReaderAccount {
 	return a
 }
 
+// expects reports whether the reader should get m, or has.
+func (c *contract) expects(m *tracked) bool {
+	if c.began.IsZero() || m.sentAt.Before(c.began) {
+		return false
+	}
+	return c.got[m] > 0 || !c.superseded(m)
+}
+
 // noticeable reports whether the mesh can know that the reader lacks m. It cannot if m ended with all that had it, and left no
-// trace, while another peer ran and saw nothing.
+// trace, while another peer ran and saw nothing. With data folders it is no sign of a loss that all peers have ended, so a
+// message that was never acknowledged can end with them unnoticed.
 func (c *contract) noticeable(m *tracked) bool {
 	if c.last[m.origin] > m.seq {
 		return true
 	}
+	if c.cutOff(m) {
+		return false
+	}
 	reachedAll := true
 	for _, run := range c.runs {
 		runs := run.ended.IsZero()
-		if m.holders[run] && runs {
+		if m.holders[run] > 0 && runs {
 			return true
 		}
-		if !m.holders[run] && run.began.Before(m.sentAt) && (runs || run.ended.After(m.sentAt)) {
+		if m.holders[run] == 0 && run.began.Before(m.sentAt) && (runs || run.ended.After(m.sentAt)) {
 			reachedAll = false
 		}
 	}
-	return reachedAll
+	return reachedAll && (m.acknowledged || !c.saves)
 }

@@ -119,7 +119,7 @@ func TestBadReadsAreExplained(t *testing.T) {
 	for _, c := range []struct{ steps, want string }{
 		{"send", "no step reads"},
 		{"read: 1, send, read: none", "does not read in the end"},
-		{"read: all, send", "read does not name one peer"},
+		{"read: half, send", "read does not name one peer"},
 		{"read: [1, 2], send", "read does not name one peer"},
 		{"read: 5, send", "there is no peer 5"},
 		{"read: 1", "nothing is sent"},

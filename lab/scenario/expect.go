@@ -13,7 +13,7 @@ var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	"lost": readCount, "expired": readCount, "duplicated": readCount, "out-of-order": readCount, "unexpected": readCount,
 	"reliability": readReliability,
 	"meshed":      readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
-	"copies": readCopies, "silent": readReaderClaim, "gaps": readReaderClaim,
+	"copies": readCopies, "silent": readReaderClaim, "gaps": readReaderClaim, unreadKind: readUnread, valuesKind: readValues,
 }
 
 // needs complains of an expectation that lacks what it must say.

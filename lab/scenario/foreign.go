@@ -24,6 +24,8 @@ func ofMesh(what any) string {
 		}
 	case *sendStep:
 		return root(string(x.from))
+	case *blackoutStep:
+		return root(string(x.peers))
 	case *withinClaim:
 		if x.kind == "meshed" {
 			return "links"

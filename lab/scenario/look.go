@@ -151,7 +151,7 @@ type Sample struct {
 // look asks all peers how they are, and keeps what the mesh looks like.
 func (r *run) look(ctx context.Context) {
 	r.watch.Poll(ctx)
-	r.subscriber.poll(ctx)
+	r.readers.poll(ctx)
 	now := r.fleet.Now()
 	var f watch.Figures
 	var totals watch.Counters

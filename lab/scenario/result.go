@@ -31,6 +31,8 @@ type Verdict struct {
 	// Interrupted says that the run was cut short. Unjudged are the expectations that it left open.
 	Interrupted bool     `json:"interrupted,omitempty"`
 	Unjudged    []string `json:"unjudged,omitempty"`
+	// Data says that the peers had data folders.
+	Data bool `json:"data,omitempty"`
 }
 
 // Undelivered says which deliveries were not made, in a sentence without its full stop, or nothing if all were made.
@@ -63,6 +65,10 @@ func (v *Verdict) Died() string {
 	if n <= 0 {
 		return ""
 	}
+	if v.Data {
+		return fmt.Sprintf("%s of %s died with the publisher before the sync, unacknowledged (never_read). Neither lost nor reliability counts that.",
+			quantity.Number(n), quantity.Count(v.Figures.Published, "message"))
+	}
 	return fmt.Sprintf("%s of %s died with the publisher before any other peer had a copy (never_read). Neither lost nor reliability counts that.",
 		quantity.Number(n), quantity.Count(v.Figures.Published, "accepted message"))
 }
@@ -90,6 +96,8 @@ type Result struct {
 	Untold      uint64         `json:"untold,omitempty"`  // events that peers could not tell
 	NoRoom      uint64         `json:"no_room,omitempty"` // traces that there was no room for
 	Reader      *ReaderAccount `json:"reader,omitempty"`  // nil if no step reads
+	Unread      *UnreadAccount `json:"unread,omitempty"`  // likewise
+	Values      *ValuesAccount `json:"values,omitempty"`  // nil if nothing is expected of them
 	Samples     []Sample       `json:"samples"`
 	Messages    []watch.Fate   `json:"-"`
 	Refused     []Refused      `json:"-"`
@@ -162,7 +170,9 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 		res.lacking(&res.Messages[i])
 	}
 	res.Statuses = res.audit.statuses
-	res.Reader = r.subscriber.account()
+	res.Reader = r.readers.account()
+	res.Unread = r.readers.unread()
+	res.Values = r.askValues(ctx)
 	res.flow()
 	res.judge(r, f, !res.Interrupted)
 	res.closeWrong()
@@ -171,6 +181,7 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 
 func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	v := Verdict{Scenario: r.sc.Name, Engine: r.fleet.Engine(), Seed: r.cfg.Seed, Version: r.cfg.Version, OK: ok, Interrupted: res.Interrupted}
+	v.Data = r.sc.Data
 	v.Figures = res.figures(r, f)
 	add := func(name, want, got string, ok bool) {
 		v.Expectations = append(v.Expectations, Outcome{name, want, got, ok})

@@ -53,12 +53,12 @@ type run struct {
 	endLife context.CancelFunc
 	fails   []Failure
 
-	subscriber *subscriber // nil if no step reads
+	readers *readers // nil if no step reads
 
 	mu          sync.Mutex // of what follows; the fleet is never called with it held
 	marks       []Mark
 	speakers    []*speaker
-	workers     map[int]chan string
+	workers     map[int]chan fleet.Post
 	unreachable []int          // peers that cannot be dialled; they say nothing unless they are named
 	talking     sync.WaitGroup // speakers
 	working     sync.WaitGroup // workers
@@ -84,7 +84,7 @@ type Failure struct {
 // Engine is what the scenario is to be run on, by the name of an engine.
 func (s *Scenario) Engine(name string, seed uint64) engine.Config {
 	return engine.Config{
-		Name: name, Seed: seed, Flags: s.Options, Traced: s.Traced(),
+		Name: name, Seed: seed, Flags: s.Options, Data: s.Data, Traced: s.Traced(),
 		Watch: watch.Options{NoPage: true, NoPort: name == simfleet.Engine, Model: watch.Config{Own: true, Messages: maxMessages}},
 	}
 }
@@ -98,7 +98,7 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	}
 	r := &run{
 		sc: sc, cfg: cfg, fleet: f, watch: w, virtual: fleet.Virtual(f), foreign: fleet.Foreign(f), began: cfg.Began, every: lookEvery,
-		rng: rand.New(rand.NewPCG(cfg.Seed, 0x7363656e6172696f)), workers: map[int]chan string{},
+		rng: rand.New(rand.NewPCG(cfg.Seed, 0x7363656e6172696f)), workers: map[int]chan fleet.Post{},
 	}
 	if r.began.IsZero() {
 		r.began = f.Now()
@@ -106,8 +106,8 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	r.life, r.endLife = context.WithCancel(context.Background())
 	defer r.endLife()
 	w.Follow(f)
-	r.subscriber = newSubscriber(sc, f)
-	defer r.subscriber.close()
+	r.readers = newReaders(sc, f)
+	defer r.readers.close()
 	stop := r.lookOn(ctx)
 	defer stop()
 	wall := time.Now()
@@ -139,6 +139,9 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 		return err
 	}
 	if err := s.canRead(f); err != nil {
+		return err
+	}
+	if err := s.canPost(f); err != nil {
 		return err
 	}
 	if fleet.Foreign(f) {
@@ -198,13 +201,13 @@ func (r *run) settle(ctx context.Context) {
 		}
 		return ""
 	}
-	ok, err := r.until(ctx, most, func() bool { return unmended() == "" && r.late() == "" })
+	ok, err := r.until(ctx, most, func() bool { return unmended() == "" && r.late() == "" && r.disagreement(ctx) == "" })
 	switch {
 	case err != nil && len(r.fails) > 0: // the engine has failed before
 	case err != nil:
 		r.failed(ctx, r.line, "wait for what is late", err)
 	case !ok:
-		r.say("%v later, %s", most, cmp.Or(r.late(), unmended()))
+		r.say("%v later, %s", most, cmp.Or(r.late(), unmended(), r.disagreement(ctx)))
 	}
 	if r.sc.Traced() {
 		most := spansFor
@@ -240,7 +243,7 @@ func (r *run) late() (why string) {
 		return quantity.Count(queued, "message") + " wait to be said"
 	}
 	r.watch.Read(func(m *watch.Model) { why = m.Late() })
-	return cmp.Or(why, r.subscriber.late())
+	return cmp.Or(why, r.readers.late())
 }
 
 // pass lets time pass until then. In virtual time it speaks, and looks at the mesh, on the way.

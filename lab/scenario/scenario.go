@@ -34,6 +34,7 @@ type Scenario struct {
 	Name    string
 	Peers   int
 	Options map[string]string // flags of `peer`, without dashes
+	Data    bool              // each peer has a data folder
 	Steps   []Step
 	Expect  []Expectation
 

@@ -110,26 +110,26 @@ func (r *run) sayDue(s *speaker) {
 		tell := full && !r.full
 		r.full = r.full || full
 		by := r.nextSpeaker(s, all)
-		text := s.step.words(r.said, by)
+		post := s.step.post(s.step.words(r.said, by))
 		switch {
 		case by == 0:
 			r.skipped++
 		case !r.virtual:
-			r.hand(by, text) // before others can see that the last one is due no longer
+			r.hand(by, post) // before others can see that the last one is due no longer
 		}
 		r.mu.Unlock()
 		if tell {
 			r.say("%s and %s are what an account can hold: nothing more is sent", quantity.Count(maxMessages, "message"), quantity.Count(maxDeliveries, "delivery"))
 		}
 		if by > 0 && r.virtual {
-			r.publish(context.Background(), by, text)
+			r.publish(context.Background(), by, post)
 		}
 	}
 }
 
 // words are a message: the text of the file, or a number, a name, and what makes it as long as was asked for.
 func (s *sendStep) words(number, by int) string {
-	if s.text != "" {
+	if s.text != "" || s.deletes {
 		return s.text
 	}
 	head := fmt.Sprintf("#%d peer-%d: ", number, by)
@@ -149,9 +149,12 @@ func (r *run) nextSpeaker(s *speaker, all []fleet.Peer) int {
 	return 0
 }
 
-func (r *run) publish(ctx context.Context, by int, text string) {
+func (r *run) publish(ctx context.Context, by int, post fleet.Post) {
 	at := r.since()
-	if _, err := r.fleet.Publish(ctx, by, []byte(text)); err != nil {
+	published, err := fleet.Send(ctx, r.fleet, by, post)
+	if err == nil {
+		r.readers.accepted(published.ID)
+	} else {
 		r.mu.Lock()
 		r.refused = append(r.refused, Refused{by, at, err.Error()})
 		first := len(r.refused) == 1
@@ -164,17 +167,17 @@ func (r *run) publish(ctx context.Context, by int, text string) {
 
 // hand gives a message to its peer's worker: one message after the other, so that their order is known, and beside the other
 // peers, so that one that hangs does not silence the rest. The caller holds mu.
-func (r *run) hand(by int, text string) {
+func (r *run) hand(by int, post fleet.Post) {
 	queue := r.workers[by]
 	if queue == nil {
-		queue = make(chan string, maxQueue)
+		queue = make(chan fleet.Post, maxQueue)
 		r.workers[by] = queue
 		r.working.Go(func() {
-			for text := range queue {
+			for post := range queue {
 				dropped := r.life.Err() != nil
 				if !dropped {
 					ctx, cancel := context.WithTimeout(r.life, publishFor)
-					r.publish(ctx, by, text)
+					r.publish(ctx, by, post)
 					cancel()
 				}
 				r.mu.Lock()
@@ -187,7 +190,7 @@ func (r *run) hand(by int, text string) {
 		})
 	}
 	select {
-	case queue <- text:
+	case queue <- post:
 		r.queued++
 	default:
 		r.skipped++

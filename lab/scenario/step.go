@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/units"
@@ -19,7 +20,7 @@ var stepReaders = map[string]func(r *reader, n *yaml.Node, kind string) action{
 	"kill": ofPeers(""), "start": ofPeers("dead"), "pause": ofPeers(""), "resume": ofPeers("all"),
 	"restart": readRestart, "scale": readScale, "churn": readChurn,
 	"partition": readPartition, "isolate": ofPeers(""), "delay": readDelay, "loss": readLoss, "heal": readHeal,
-	broadcastKind: readBroadcast, readKind: readRead,
+	broadcastKind: readBroadcast, readKind: readRead, fleet.Blackout: readBlackout,
 }
 
 type sleepStep struct{ d time.Duration }

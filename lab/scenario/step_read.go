@@ -18,13 +18,19 @@ const readKind = "read"
 // readStep moves the scenario's reader to a peer.
 type readStep struct{ peer int } // 0 is none
 
+// everyPeer stands for a reader at each peer.
+const everyPeer = -1
+
 func readRead(r *reader, n *yaml.Node, kind string) action {
 	if n.Value == "none" {
 		return &readStep{}
 	}
+	if n.Value == "all" {
+		return &readStep{everyPeer}
+	}
 	peer, err := strconv.Atoi(strings.TrimPrefix(n.Value, "peer-"))
 	if err != nil || peer < 1 {
-		r.fail(n.Line, kind+" does not name one peer", "write read: 3 to read at peer 3, or read: none to stop reading")
+		r.fail(n.Line, kind+" does not name one peer", "write read: 3 to read at peer 3, read: all for a reader at each peer, or read: none to stop reading")
 	}
 	return &readStep{max(0, peer)}
 }
@@ -33,6 +39,9 @@ func (s *readStep) String() string {
 	if s.peer == 0 {
 		return "stop reading"
 	}
+	if s.peer == everyPeer {
+		return "read at each peer"
+	}
 	return fmt.Sprintf("read at peer-%d", s.peer)
 }
 
@@ -40,13 +49,18 @@ func (s *readStep) check(c *checker) {
 	if s.peer > 0 {
 		c.exist(strconv.Itoa(s.peer))
 	}
-	c.read = c.read || s.peer > 0
-	c.reading = s.peer > 0
+	c.readAll = c.readAll || s.peer == everyPeer
+	c.readOne = c.readOne || s.peer > 0
+	if s.peer != 0 && c.readAll && c.readOne {
+		c.fail("a scenario has one reader that moves, or one at each peer, and not both", "write read: all in each step that reads, or in none")
+	}
+	c.read = c.read || s.peer != 0
+	c.reading = s.peer != 0
 }
 
 func (s *readStep) do(ctx context.Context, r *run) error {
 	r.say("%s", s)
-	return r.subscriber.move(ctx, s.peer)
+	return r.readers.move(ctx, s.peer)
 }
 
 // readLine is the line of the first step that reads, or 0.

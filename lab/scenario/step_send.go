@@ -30,6 +30,11 @@ type sendStep struct {
 	size  quantity.Bytes
 	text  string
 	count int // 0: until stopped
+
+	topic   string // empty for plain messages
+	headers []wire.Header
+	keep    bool
+	deletes bool // it keeps an empty text
 }
 
 func readSend(r *reader, n *yaml.Node, kind string) action {
@@ -37,26 +42,34 @@ func readSend(r *reader, n *yaml.Node, kind string) action {
 	if null(n) {
 		return s
 	}
-	had := r.mapping(n, kind, fields{"from": &s.from, "rate": &s.rate, "size": &s.size, "text": &s.text, "count": whole{&s.count, 1, maxMessages}})
-	if s.text != "" && !had["rate"] && s.count == 0 {
+	had := r.mapping(n, kind, fields{
+		"from": &s.from, "rate": &s.rate, "size": &s.size, "text": &s.text, "count": whole{&s.count, 1, maxMessages},
+		"topic": &s.topic, "headers": func(n *yaml.Node) { s.headers = r.readHeaders(n) }, "keep": &s.keep,
+	})
+	s.deletes = s.keep && had["text"] && s.text == ""
+	hasText := s.text != "" || s.deletes
+	if hasText && !had["rate"] && s.count == 0 {
 		s.count = 1 // a text is said once, unless the file says how often
 	}
 	switch {
-	case had["size"] && s.text != "":
+	case had["size"] && hasText:
 		r.fail(n.Line, "send has both a size and a text", "leave one of them away")
 	case s.text == "" && (s.size < leastSize || s.size > wire.MaxBody):
 		r.fail(n.Line, fmt.Sprintf("size is %v", s.size), "a message has from %dB, so that its number fits in, to %v", leastSize, quantity.Bytes(wire.MaxBody))
 	case len(s.text) > wire.MaxBody-leastSize || !utf8.ValidString(s.text):
 		r.fail(n.Line, fmt.Sprintf("the text has %d bytes", len(s.text)), "it has up to %d, in UTF-8", wire.MaxBody-leastSize)
+	default:
+		s.checkPost(r, n.Line)
 	}
 	return s
 }
 
 func (s *sendStep) String() string {
 	what := s.size.String()
-	if s.text != "" {
+	if s.text != "" || s.deletes {
 		what = fmt.Sprintf("%.20q", s.text)
 	}
+	what += s.destination()
 	switch s.count {
 	case 0:
 	case 1:
@@ -77,6 +90,9 @@ func (s *sendStep) check(c *checker) {
 		c.fail(fmt.Sprintf("%d messages at %v take longer than %v", s.count, s.rate, maxFor), "send fewer, or more often")
 	}
 	c.sent, c.sending = true, true
+	if s.keep {
+		c.kept = append(c.kept, s.topic)
+	}
 }
 
 func (s *sendStep) do(_ context.Context, r *run) error {

@@ -8,12 +8,11 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// subscriber is the scenario's reader: a program that reads at one peer, keeps its position, and resumes when that peer has
-// started again or a step names another. A nil subscriber reads nothing.
+// subscriber is a scenario's reader: a program that reads at one peer, keeps its position, and resumes when that peer has
+// started again or a step names another.
 type subscriber struct {
 	fleet    fleet.Fleet
 	contract *contract
-	unwatch  func()
 
 	mu     sync.Mutex // of what follows; held while the fleet is asked, so that batches come in order
 	peer   int        // at which it reads; 0 is none
@@ -22,22 +21,6 @@ type subscriber struct {
 	missed uint64 // by its present subscription
 	gaps   uint64 // likewise
 	err    error  // why it could not read the last time
-}
-
-// newSubscriber returns nil if no step of the scenario reads.
-func newSubscriber(sc *Scenario, f fleet.Fleet) *subscriber {
-	if sc.readLine() == 0 {
-		return nil
-	}
-	s := &subscriber{fleet: f, contract: newContract()}
-	s.unwatch = f.Watch(s.contract.observe)
-	return s
-}
-
-func (s *subscriber) close() {
-	if s != nil {
-		s.unwatch()
-	}
 }
 
 // move has it read at another peer, or at none. It can begin only at a peer that runs.
@@ -56,9 +39,6 @@ func (s *subscriber) move(ctx context.Context, peer int) error {
 
 // poll reads what has come.
 func (s *subscriber) poll(ctx context.Context) {
-	if s == nil {
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.read(ctx)
@@ -73,7 +53,7 @@ func (s *subscriber) read(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	s.contract.read(s.fleet.Now(), b.Messages, b.Missed-s.missed, b.Gaps-s.gaps)
+	s.contract.read(s.fleet.Now(), s.peer, s.cursor.Subscription, b.Messages, b.Missed-s.missed, b.Gaps-s.gaps)
 	s.cursor.Position = b.Position
 	s.missed = b.Missed
 	s.gaps = b.Gaps
@@ -104,9 +84,6 @@ func (s *subscriber) fetch(ctx context.Context) (*fleet.Batch, error) {
 
 // late says what the reader has yet to read or be told, or nothing. One that cannot read now is not waited for.
 func (s *subscriber) late() string {
-	if s == nil {
-		return ""
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.peer == 0 || s.err != nil {
@@ -117,9 +94,6 @@ func (s *subscriber) late() string {
 
 // account is how the reader has fared.
 func (s *subscriber) account() *ReaderAccount {
-	if s == nil {
-		return nil
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := s.contract.account()

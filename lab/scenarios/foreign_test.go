@@ -20,6 +20,7 @@ func TestForeign(t *testing.T) {
 	t.Run("documented", func(t *testing.T) { t.Parallel(); documented(t, helper) })
 	t.Run("wrong", func(t *testing.T) { t.Parallel(); wrong(t, helper) })
 	t.Run("ends", func(t *testing.T) { t.Parallel(); ends(t, helper) })
+	t.Run("blackout", func(t *testing.T) { t.Parallel(); withFiles(t, helper) })
 }
 
 // documented builds the peer that docs/other-systems.md shows, from its text alone, and runs its scenario.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/quantity"
+	"hearsay/peer/wire"
 )
 
 type Account struct {
@@ -31,6 +32,11 @@ type Account struct {
 	Missing []Missing `json:"missing"`
 	Others  []Other   `json:"others"`
 	Died    bool      `json:"died,omitempty"` // with its publisher, which alone had it
+
+	Topic   string        `json:"topic,omitempty"`
+	Headers []wire.Header `json:"headers,omitempty"`
+	Kept    bool          `json:"kept,omitempty"`  // it sets its topic's value, or deletes that if the text is empty
+	Saved   bool          `json:"saved,omitempty"` // its publisher has acknowledged it after a sync
 
 	MissingSpans MissingSpans `json:"missing_spans"`
 	Note         string       `json:"note,omitempty"` // MissingSpans as a sentence
@@ -85,6 +91,7 @@ func (m *Model) Account(what string) (*Account, error) {
 	}
 	a := &Account{
 		ID: msg.id, Number: msg.number, Text: msg.text, Size: msg.size, From: msg.origin.number, Name: m.sayer(msg), Probe: msg.probe, Said: msg.said, Sure: msg.sure,
+		Topic: msg.topic, Headers: msg.headers.List(), Kept: msg.kept, Saved: msg.saved,
 		TookMS: -1, Trace: msg.trace.String(), Traced: true,
 		Tree: []Telling{}, Missing: []Missing{}, Others: []Other{},
 	}
@@ -101,7 +108,7 @@ func (m *Model) Account(what string) (*Account, error) {
 				x.Why = "expired: a cut or a pause lasted longer than peers keep messages"
 			}
 			a.Missing = append(a.Missing, x)
-		case (what == notOwed || what == wasDue || what == diedWith || what.unserved()) && p.seen:
+		case (what == notOwed || what == wasDue || what == diedWith || what == lostToValue || what.unserved()) && p.seen:
 			a.Others = append(a.Others, Other{p.Number, p.called(), m.notOwed(msg, p, r, what)})
 		}
 	})
@@ -165,7 +172,7 @@ func (m *Model) tree(a *Account, msg *message) {
 		if !h.delivery() {
 			continue
 		}
-		a.Traced = a.Traced && h.from != (runRef{})
+		a.Traced = a.Traced && (h.from != (runRef{}) || h.recovered)
 		by := m.teller(msg, h)
 		switch {
 		case h.from == (runRef{}):

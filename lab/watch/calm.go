@@ -109,8 +109,11 @@ type Fate struct {
 	Peer, Run int
 	Said      time.Time
 	Size      int
-	Steady    bool // it was said while nothing was broken
-	Owed      int  // deliveries, without those that a fault makes impossible for now
+	Topic     string // empty for a plain message
+	Kept      bool   // it sets or deletes a value
+	Saved     bool   // its publisher has acknowledged it after a sync
+	Steady    bool   // it was said while nothing was broken
+	Owed      int    // deliveries, without those that a fault makes impossible for now
 	Heard     []Delivery
 	Last      time.Time // when the last peer had it that it was owed to; zero if none has
 	Hops      int
@@ -148,6 +151,7 @@ func (m *Model) Fates() (list []Fate) {
 		f := Fate{
 			Number: msg.number, ID: msg.id, Trace: msg.trace.String(), Peer: msg.origin.number, Run: msg.origin.run,
 			Said: msg.said, Size: msg.size, Steady: m.steady(msg), Untraced: m.untraced(msg),
+			Topic: msg.topic, Kept: msg.kept, Saved: msg.saved,
 		}
 		m.stand(msg, func(p *place, r *run, what standing) {
 			switch what {
@@ -189,7 +193,7 @@ func (m *Model) untraced(msg *message) string {
 	for i := range msg.hops {
 		h := &msg.hops[i]
 		p := m.known(h.to.number)
-		if !h.delivery() || p == nil || !p.Alive || p.Run != h.to.run || p.unreachable() {
+		if !h.delivery() || h.recovered || p == nil || !p.Alive || p.Run != h.to.run || p.unreachable() {
 			continue
 		}
 		if !h.traced {

@@ -124,11 +124,14 @@ func (m *Model) changedMessages() (out []MessageView) {
 type look struct {
 	heard, owed, expired, further, hops, tellers int
 	took                                         float64
+	topic, text                                  string // spans may tell of a message before its peers do
 	probe, sure, died                            bool
 }
 
 func (v *MessageView) look() look {
 	l := look{heard: v.Heard, owed: v.Owed, expired: v.Expired, further: v.Further, hops: len(v.Hops.To), took: v.Took, probe: v.Probe, sure: true, died: v.Died}
+	l.topic = v.Topic
+	l.text = v.Text
 	for _, from := range v.Hops.From {
 		if from > 0 {
 			l.tellers++

@@ -77,7 +77,7 @@ type MissingSpans struct {
 func (msg *message) missingSpans() MissingSpans {
 	s := MissingSpans{Publish: !msg.spanned, Estimated: msg.dated == byReceivers, Undated: msg.dated == undated}
 	for i := range msg.hops {
-		if h := &msg.hops[i]; h.delivery() && !h.traced {
+		if h := &msg.hops[i]; h.delivery() && !h.traced && !h.recovered {
 			s.Deliveries++
 		}
 	}

@@ -49,6 +49,9 @@ func (m *Model) Event(e fleet.Event) {
 			m.deliveredAt(&e)
 		}
 		return
+	case fleet.Copied, fleet.GotCopy, fleet.Saved, fleet.Recovered:
+		m.aboutMessage(&e)
+		return
 	}
 	p := m.place(e.Peer)
 	if p == nil {
@@ -127,6 +130,19 @@ func (m *Model) Event(e fleet.Event) {
 		note.Text = "told of more than could be taken: " + quantity.Count(int(e.Count), "event") + " are missing here"
 	}
 	m.note(note)
+}
+
+// aboutMessage takes the events that come of kept values and of disks.
+func (m *Model) aboutMessage(e *fleet.Event) {
+	switch {
+	case e.Message == nil:
+	case e.Kind == fleet.Saved:
+		m.saved(e)
+	case e.Kind == fleet.Recovered:
+		m.recovered(e)
+	default:
+		m.copied(e)
+	}
 }
 
 // ended takes the end of a run, and says it in words.

@@ -9,6 +9,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
+	"hearsay/peer/api"
 	"hearsay/peer/wire"
 )
 
@@ -42,8 +43,13 @@ type message struct {
 	changed        time.Time
 	closed         bool
 	recheck        bool
-	told           bool // the fleet told of its publication
-	probe          bool // the lab had it said, to see whether messages flow
+	told           bool   // the fleet told of its publication
+	probe          bool   // the lab had it said, to see whether messages flow
+	topic          string // empty for a plain message
+	headers        api.Headers
+	kept           bool // it sets or deletes a value
+	saved          bool // its publisher has acknowledged it after a sync
+	measured       bool // it was closed once, and is in the figures
 	look           look // as it was last told of
 }
 
@@ -62,18 +68,19 @@ var hows = [...]string{"", "eager", "grafted", "catch-up"}
 func (h how) String() string { return hows[h] }
 
 type hop struct {
-	at      time.Time // by the receiver's clock if its span has come, else when the fleet told
-	to      runRef
-	from    runRef // zero while no span told
-	how     how
-	traced  bool
-	event   bool   // the fleet told
-	ordinal uint64 // of the messages that the peer said or delivered; zero if not told in time
-	links   int    // travelled
-	held    time.Duration
-	asked   time.Duration // before it came; zero if it was not asked for
-	copies  []further
-	drop    string // it was not delivered, and why; then it is no delivery
+	at        time.Time // by the receiver's clock if its span has come, else when the fleet told
+	to        runRef
+	from      runRef // zero while no span told
+	how       how
+	traced    bool
+	event     bool   // the fleet told
+	ordinal   uint64 // of the messages that the peer said or delivered; zero if not told in time
+	links     int    // travelled
+	held      time.Duration
+	asked     time.Duration // before it came; zero if it was not asked for
+	copies    []further
+	recovered bool   // the peer got it as one that is older than its run, and so made no span
+	drop      string // it was not delivered, and why; then it is no delivery
 }
 
 type further struct {
@@ -148,6 +155,9 @@ func (m *Model) saidBy(e *fleet.Event) {
 		m.identify(p, e.Message.Origin)
 	}
 	m.dateByPublisher(msg, e)
+	if p := m.known(e.Peer); p != nil {
+		m.noteValue(p, msg)
+	}
 	m.publish(msg)
 	m.firstSaid(e.At)
 	m.messages.touch(msg, e.At)
@@ -164,6 +174,9 @@ func (m *Model) publish(msg *message) {
 // describe takes what any peer's word tells of a message.
 func (m *Model) describe(msg *message, e *fleet.Message) {
 	msg.name, msg.text, msg.size = e.Name, quantity.Cut(e.Text, MaxText), len(e.Text)
+	msg.topic = e.Topic
+	msg.headers = api.NewHeaders(e.AllHeaders())
+	msg.kept = e.Kept
 	if r := m.runs[e.Origin]; r.number != 0 && msg.origin.number == 0 {
 		msg.origin = r
 	}
@@ -187,12 +200,15 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 		return
 	}
 	msg := m.message(e.Message.ID, e.At)
-	if msg.text == "" {
+	if msg.text == "" && msg.topic == "" {
 		m.describe(msg, e.Message)
 	}
 	msg.dateByReceiver(e)
 	if m.cfg.Own && msg.origin.number > 0 {
 		m.publish(msg) // whose publisher may have died before it could tell
+	}
+	if m.deliveredAgain(p, msg, e) {
+		return
 	}
 	if why := m.unexpected(p, at, msg, e); why != "" {
 		m.measures.unexpected++
@@ -200,7 +216,8 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 		m.note(Event{At: e.At, Kind: kindUnexpected, Peer: e.Peer, Text: "delivered " + quantity.Quote(e.Message.Text, 40) + ", " + why})
 		return
 	}
-	if at.run == p.Run {
+	m.noteValue(p, msg)
+	if at.run == p.Run && !m.outOfTurn(e.Message) {
 		m.checkOrder(p, msg, e)
 	}
 	h := m.hop(msg, at)
@@ -217,6 +234,10 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 		m.measures.delivered++
 	}
 	h.event, h.drop, h.links = true, "", e.Message.Hops
+	if h.recovered && !h.traced {
+		h.how = howUnknown
+	}
+	h.recovered = false
 	if !h.traced {
 		h.at = e.At
 	}
@@ -235,6 +256,8 @@ func (m *Model) unexpected(p *place, at runRef, msg *message, e *fleet.Event) st
 		return "which it said itself"
 	case msg.sum != crc32.ChecksumIEEE([]byte(e.Message.Text)):
 		return "which was said with another text"
+	case msg.topic != e.Message.Topic || msg.kept != e.Message.Kept || msg.headers != api.NewHeaders(e.Message.AllHeaders()):
+		return "which was said with another topic or other headers"
 	case !m.cfg.Own:
 		return ""
 	case msg.origin.number == 0:

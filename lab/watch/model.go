@@ -18,6 +18,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
+	"hearsay/peer/node"
 	"hearsay/peer/units"
 )
 
@@ -57,6 +58,8 @@ type Config struct {
 	RetainBytes int64
 	// Own says that the lab has started all peers itself while it watched: then it knows all that they ever said.
 	Own bool
+	// Data says that each peer has a data folder.
+	Data bool
 	// Messages is how many messages are remembered; MaxMessages by default.
 	Messages int
 	// Fault is told of each fault, and returns the name of its span. Nil makes none.
@@ -103,10 +106,16 @@ type Model struct {
 	churn     string // that goes on
 
 	virtual      bool   // time is simulated, so all events are dated exactly
+	saves        bool   // the peers have data folders, or acknowledge as if they had
+	foreign      bool   // the peers are of another system
+	valueCopies  int    // that all peers have published
 	missedEvents uint64 // that a peer had no room to tell of
 }
 
 func NewModel(cfg Config) *Model {
+	if cfg.Retain == 0 && cfg.Data {
+		cfg.Retain = node.DefaultRetainWithData
+	}
 	if cfg.Retain == 0 {
 		cfg.Retain = 10 * time.Minute
 	}
@@ -116,7 +125,7 @@ func NewModel(cfg Config) *Model {
 	if cfg.RetainBytes == 0 {
 		cfg.RetainBytes = 64 << 20
 	}
-	m := &Model{cfg: cfg, runs: map[string]runRef{}, links: map[pair]*Link{}}
+	m := &Model{cfg: cfg, saves: cfg.Data, runs: map[string]runRef{}, links: map[pair]*Link{}}
 	m.messages.byID, m.messages.dirty = map[string]*message{}, map[*message]bool{}
 	m.events.limit, m.logs.limit, m.heals.limit = MaxEvents, MaxLogs, MaxHeals
 	m.found.limit, m.found.byTrace = MaxDiscoveries, map[string]int{}

@@ -15,6 +15,8 @@ import (
 // off cannot have it yet, and if that lasts longer than messages are kept, it never will. A peer that cannot be dialled is
 // owed nothing.
 //
+// Data folders and kept values add to this rule: see saved.go and values.go.
+//
 // What is not owed is still counted. Each living peer that lacks a message is in one figure: lost, expired or pending.
 
 const (
@@ -43,6 +45,7 @@ const (
 	diedWith                    // the message died with its publisher
 	isUnserved                  // it cannot be dialled and lacks the message, which is still kept
 	wasUnserved                 // likewise, and the message is no longer kept
+	lostToValue                 // it is a value, and the peer has one that may have won against it
 	standings                   // how many there are
 )
 
@@ -67,12 +70,15 @@ func (m *Model) stand(msg *message, do func(p *place, r *run, what standing)) {
 
 // owed says how a peer stands to a message as far as that depends on the two alone.
 func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
+	if r, what = m.owedAfterRestart(msg, p); r != nil {
+		return r, what
+	}
 	r = p.runAt(msg.said)
 	if r != nil && (runRef{p.Number, r.number}) == msg.origin {
 		return r, isSelf
 	}
 	if r != nil {
-		if h := msg.hopTo(runRef{p.Number, r.number}); h != nil && h.delivery() && (h.event || !m.cfg.Own) {
+		if h := msg.hopTo(runRef{p.Number, r.number}); h != nil && h.delivery() && (h.event || h.recovered || !m.cfg.Own) {
 			return r, hasIt
 		}
 	}
@@ -88,6 +94,8 @@ func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
 		return r, wasDue
 	case msg.said.Sub(r.began) < startGrace && m.old(msg, p, r):
 		return r, notOwed
+	case m.superseded(msg, p, r):
+		return r, lostToValue
 	case p.unreachable():
 		return r, isUnserved
 	}
@@ -128,6 +136,9 @@ func (m *Model) holders(msg *message) *holders {
 		}
 	}
 	add(msg.origin)
+	if by := m.known(msg.origin.number); by != nil && msg.saved {
+		add(runRef{by.Number, by.Run}) // each of its runs has it from the disk
+	}
 	for i := range msg.hops {
 		if msg.hops[i].delivery() {
 			add(msg.hops[i].to)
@@ -157,7 +168,7 @@ func (m *Model) holders(msg *message) *holders {
 func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 	reach := h.sides[side(m.network.last(), p.Number)]
 	switch {
-	case !h.any && !h.firm:
+	case !h.any && !h.firm && !msg.saved:
 		return diedWith
 	case p.unreachable() && m.now.Sub(msg.said) > m.cfg.Retain:
 		return wasUnserved
@@ -165,7 +176,7 @@ func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 		return isUnserved
 	case m.expired(msg, p):
 		return isExpired
-	case p.Paused || !reach && !h.firm:
+	case p.Paused || !reach && (!h.firm || msg.saved && p.Started.After(msg.said)):
 		return isBlocked
 	}
 	return isDue
@@ -177,7 +188,7 @@ func (m *Model) expired(msg *message, p *place) bool {
 	paused := func(paused bool) bool { return paused }
 	apart := func(n fleet.Network) bool { return side(n, p.Number) != side(n, msg.origin.number) }
 	// A message that was said just before may meet what is in its way.
-	until := msg.said.Add(handedOn)
+	until := later(msg.said, m.lastReturn(msg, p)).Add(handedOn)
 	for again := true; again; {
 		again = false
 		spells := []*spell{p.pauses.spell(until, paused), m.network.spell(until, apart), m.relinking(msg, p, until)}
@@ -223,7 +234,7 @@ func (m *Model) publisher(msg *message) *run {
 
 // neverRead reports whether a message died with its publisher, which alone had it.
 func (m *Model) neverRead(msg *message) bool {
-	if !msg.sure || msg.heard() {
+	if !msg.sure || msg.heard() || msg.saved {
 		return false
 	}
 	h := m.holders(msg)
@@ -263,7 +274,7 @@ func (m *Model) kept(msg *message) (k keeping) {
 		}
 		self := runRef{p.Number, c.number}
 		ordinal := msg.ordinal
-		if slices.Contains(heirs, self) {
+		if slices.Contains(heirs, self) || msg.saved && p.Number == msg.origin.number && self != msg.origin {
 			ordinal = 1 // history is evicted first
 		} else if self != msg.origin {
 			h := msg.hopTo(self)
@@ -321,6 +332,10 @@ func (m *Model) settle(now time.Time) {
 			return false
 		}
 		msg.closed = true
+		if msg.measured {
+			return true
+		}
+		msg.measured = true
 		m.measures.add(m.sample(msg), max(maxSamples, m.cfg.Messages/4))
 		if m.neverRead(msg) {
 			m.measures.neverRead++

@@ -10,18 +10,20 @@ import (
 
 type place struct {
 	fleet.Peer
-	seen       bool // the fleet told of it, in Peers or by an event
-	runs       []run
-	pauses     timeline[bool]
-	ends       map[string]*end // its links, by the far peer's ID
-	lost       ring[lostLink]
-	root       string // that it follows
-	said       status
-	seqs       map[string]heardSeq // by origin: what it delivered last
-	holds      uint64              // messages that the present run said or delivered
-	counters   Counters            // of the present run
-	forgotten  arrears             // likewise
-	unexpected int                 // deliveries of the present run that should not have been made
+	seen        bool // the fleet told of it, in Peers or by an event
+	runs        []run
+	pauses      timeline[bool]
+	ends        map[string]*end // its links, by the far peer's ID
+	lost        ring[lostLink]
+	root        string // that it follows
+	said        status
+	seqs        map[string]heardSeq  // by origin: what it delivered last
+	holds       uint64               // messages that the present run said or delivered
+	counters    Counters             // of the present run
+	forgotten   arrears              // likewise
+	unexpected  int                  // deliveries of the present run that should not have been made
+	valueCopies valueCopies          // of the present run
+	values      map[string]time.Time // by topic: when the newest value that it has had was set
 
 	shielded  bool // it was started so that it cannot be dialled
 	unreached bool // a peer dialled it back, and it did not answer
@@ -160,7 +162,9 @@ func (m *Model) started(p *place, number int, at time.Time) {
 	p.OutOfReach = false
 	p.forgotten = arrears{}
 	p.unexpected = 0
+	p.valueCopies = valueCopies{}
 	clear(p.seqs)
+	m.reopenFor(p, at)
 	if at.After(m.measures.startedAt) {
 		m.measures.startedAt = at
 	}

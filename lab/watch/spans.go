@@ -82,7 +82,7 @@ func (m *Model) spanPublished(by runRef, a attrs, s *tracepb.Span, start time.Ti
 	msg.date(start, bySpan)
 	msg.spanned, msg.origin = true, by
 	msg.trace = otlp.TraceID(s.TraceId)
-	if msg.size == 0 {
+	if msg.size == 0 && msg.topic == "" { // the span counts the topic too
 		msg.size = int(a.number(attrSize))
 	}
 	m.messages.touch(msg, m.now)

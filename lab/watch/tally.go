@@ -35,6 +35,9 @@ func (m *Model) overdue(msg *message) bool {
 		if n := len(p.pauses); n > 0 && !p.Paused {
 			since = later(since, p.pauses[n-1].from)
 		}
+		if msg.saved {
+			since = later(since, p.Started)
+		}
 	}
 	return m.now.Sub(since) > lateAfter || m.kept(msg).until.IsZero()
 }
@@ -49,8 +52,8 @@ func later(a, b time.Time) time.Time {
 // Balance is the lab's count for the present run of one peer. The peer's own counters must agree with it.
 type Balance struct {
 	Peer       int
-	Published  int
-	Delivered  int
+	Published  int // with copies of values, as the peer counts
+	Delivered  int // likewise
 	Unexpected int // further deliveries, which should not have been made
 	Lacking    int // messages that the figures count as lost, expired or pending at this peer
 	Skipped    int // those that it lacks between two that it delivered of the same publisher: it must know of them
@@ -74,7 +77,7 @@ func (m *Model) Balances() []Balance {
 			switch {
 			case msg.origin == present:
 				b.Published++
-			case h != nil && h.delivery() && (h.event || !m.cfg.Own):
+			case h != nil && h.delivery() && !h.recovered && (h.event || !m.cfg.Own):
 				b.Delivered++
 				if err == nil { // peers of another system do not number their messages
 					s := stream{msg.origin, p.Number}
@@ -86,6 +89,9 @@ func (m *Model) Balances() []Balance {
 				b.Excused++
 			}
 		})
+	}
+	for i, p := range m.places {
+		m.addCopies(&all[i], p, spans)
 	}
 	for s, span := range spans {
 		all[s.to-1].Skipped += int(span.last - span.first + 1 - span.count)

@@ -36,7 +36,7 @@ func (a *Account) String() string {
 	if a.Died {
 		fate = "died with its publisher"
 	}
-	fmt.Fprintf(&b, "%s from %s, %s: %s", quantity.Quote(a.Text, 60), from, when, fate)
+	fmt.Fprintf(&b, "%s from %s, %s: %s", a.Title(60), from, when, fate)
 	if a.TookMS >= 0 {
 		fmt.Fprintf(&b, " in %s", quantity.Millis(a.TookMS))
 	}
@@ -47,6 +47,9 @@ func (a *Account) String() string {
 		b.WriteString("; no duplicates")
 	}
 	b.WriteString("\n")
+	for _, h := range a.Headers {
+		fmt.Fprintf(&b, "header %s=%s\n", quantity.Plain(h.Key), quantity.Plain(h.Value))
+	}
 	a.writeTree(&b)
 	if len(a.Missing) > 0 {
 		b.WriteString("not heard by\n")
@@ -155,6 +158,7 @@ func (x *Missing) say(a *Account) string {
 		s += "; its part is " + quantity.List(x.Part)
 	}
 	switch {
+	case x.Until == nil && a.Saved && x.Later: // it waits on a disk
 	case x.Until == nil && !x.Gone:
 		s += "; no peer keeps it any more"
 	case x.Until != nil:

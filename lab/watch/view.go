@@ -26,6 +26,8 @@ type MessageView struct {
 	From    int     `json:"from"`
 	Name    string  `json:"name"`
 	Text    string  `json:"text"`
+	Topic   string  `json:"topic,omitempty"`
+	Kept    bool    `json:"kept,omitempty"` // it sets its topic's value, or deletes that if the text is empty
 	Heard   int     `json:"heard"`
 	Owed    int     `json:"owed"`
 	Expired int     `json:"expired,omitempty"` // of Owed: peers that were cut off or paused for longer than it was kept
@@ -151,6 +153,7 @@ func (m *Model) isRoot(p *place) bool {
 func (m *Model) viewMessage(msg *message) MessageView {
 	v := MessageView{
 		Number: msg.number, ID: msg.id, At: millis(msg.said), From: msg.origin.number, Name: m.sayer(msg), Text: msg.text,
+		Topic: msg.topic, Kept: msg.kept,
 		Took: -1, Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
 	}
 	letters := make([]byte, 0, len(msg.hops))
@@ -167,7 +170,7 @@ func (m *Model) viewMessage(msg *message) MessageView {
 		}
 		at := msg.since(h.at)
 		v.Took = max(v.Took, at)
-		v.Traced = v.Traced && h.traced
+		v.Traced = v.Traced && (h.traced || h.recovered)
 		v.Hops.To, v.Hops.From, v.Hops.At = append(v.Hops.To, h.to.number), append(v.Hops.From, h.from.number), append(v.Hops.At, at)
 		letters = append(letters, "-egc"[h.how])
 	}

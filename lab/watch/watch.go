@@ -84,6 +84,7 @@ func (w *Watch) Follow(f fleet.Fleet) {
 		w.mu.Lock()
 		w.fleet = f
 		w.model.virtual = fleet.Virtual(f)
+		w.model.foreign = fleet.Foreign(f)
 		w.mu.Unlock()
 		w.cancel = f.Watch(w.event)
 		w.Look(f.Now(), f.Peers())

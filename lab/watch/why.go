@@ -17,6 +17,9 @@ func (m *Model) whyThisWay(msg *message, h *hop) string {
 	if p == nil {
 		return ""
 	}
+	if h.recovered {
+		return "it got it after its start"
+	}
 	if s := p.pausedAt(msg.said); s != nil {
 		return "it was paused" + lasted(*s)
 	}
@@ -117,6 +120,8 @@ func (m *Model) missing(msg *message, p *place, what standing) Missing {
 	case p.Paused:
 		x.Why = "paused"
 		since(p.pausedAt(m.now).from)
+	case m.onDisk(msg) != "":
+		x.Why = m.onDisk(msg)
 	case h != nil && h.drop != "":
 		x.Why = "it dropped it: " + h.drop
 	case away(func(n int) bool { return !m.Apart(n, p.Number) }):
@@ -166,6 +171,10 @@ func (m *Model) notOwed(msg *message, p *place, r *run, what standing) string {
 	switch {
 	case what == diedWith:
 		return m.diedWith(msg)
+	case what == lostToValue:
+		return "it has a newer value of this topic"
+	case what == wasDue && r.began.After(msg.said):
+		return ended(r.how) + " again before it had it"
 	case what == wasDue:
 		return ended(r.how) + " " + quantity.Time(r.ended.Sub(msg.said)) + " after this was said, before it had it"
 	case !msg.sure:

@@ -55,6 +55,8 @@ type Info struct {
 	Why    string                     `json:"why"`   // nothing can be broken here
 	Jaeger string                     `json:"jaeger"`
 	Cannot map[fleet.FaultKind]string `json:"cannot"` // faults that cannot be made here, and why
+	// Data says that the lab has given each peer a data folder.
+	Data bool `json:"data,omitempty"`
 	// Broadcast is how the peers spread messages; empty where they have no choice.
 	Broadcast fleet.Broadcast `json:"broadcast,omitempty"`
 }
@@ -81,6 +83,7 @@ func Routes(mux *http.ServeMux, c Config) {
 func (p *page) info(r *http.Request) (any, error) {
 	i := Info{Boot: p.boot, Name: p.cfg.Name, Engine: p.cfg.Fleet.Engine(), Token: p.cfg.Token, Cannot: map[fleet.FaultKind]string{}}
 	i.Broadcast = p.broadcast()
+	i.Data = fleet.Saves(p.cfg.Fleet)
 	if err := fleet.Watches(p.cfg.Fleet); err != nil {
 		i.Why = err.Error()
 	}

@@ -168,7 +168,7 @@ func (h *Hand) do(r *Request, reply *Reply) (err error) {
 			return err
 		}
 		return c.Close()
-	case DoPublish:
+	case DoPublish, DoPost:
 		return h.publish(r, reply)
 	case DoStatus:
 		reply.Status, err = h.eye.RawStatus(h.ctx)
@@ -213,7 +213,7 @@ func (h *Hand) obey(r *Rules) error {
 }
 
 func (h *Hand) publish(r *Request, reply *Reply) (err error) {
-	reply.Published, err = h.eye.Publish(h.ctx, r.Text, r.Traceparent)
+	reply.Published, err = h.eye.Post(h.ctx, r.post(), r.Traceparent)
 	return err
 }
 

@@ -52,7 +52,12 @@ func (o *Onlooker) RawStatus(ctx context.Context) (json.RawMessage, error) { ret
 
 // Publish has the peer say something. A valid traceparent makes it part of that trace; empty is none.
 func (o *Onlooker) Publish(ctx context.Context, text []byte, traceparent string) (*Published, error) {
-	p, err := o.api.Send(ctx, text, traceparent)
+	return o.Post(ctx, node.Post{Text: text}, traceparent)
+}
+
+// Post is Publish for a message that may have a topic.
+func (o *Onlooker) Post(ctx context.Context, post node.Post, traceparent string) (*Published, error) {
+	p, err := o.api.Post(ctx, post, traceparent)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,9 @@ const (
 	DoDial    = "dial"    // open a TCP connection to Addr within Patience, and close it
 	DoPublish = "publish" // publish Text
 	DoStatus  = "status"
-	DoRead    = "read" // answer what the subscription of Cursor has got
+	DoRead    = "read"   // answer what the subscription of Cursor has got
+	DoPost    = "post"   // publish Text with Topic, Headers and Keep; an older peer refuses it, and would drop those from DoPublish
+	DoValues  = "values" // answer the kept values whose topics sort after Topic
 )
 
 // A Hand speaks the same language, for a peer that runs already: it is a process beside the peer, in its network
@@ -52,6 +54,9 @@ type Request struct {
 	Text        []byte        `json:"text,omitempty"`
 	Traceparent string        `json:"traceparent,omitempty"`
 	Cursor      *Cursor       `json:"cursor,omitempty"`
+	Topic       string        `json:"topic,omitempty"`
+	Headers     []node.Header `json:"headers,omitempty"`
+	Keep        bool          `json:"keep,omitempty"`
 }
 
 // Line is one line to the lab: one of its fields is set.
@@ -83,6 +88,7 @@ type Reply struct {
 	Published *Published      `json:"published,omitempty"`
 	Status    json.RawMessage `json:"status,omitempty"` // a node.Status
 	Batch     *Batch          `json:"batch,omitempty"`
+	Values    *Values         `json:"values,omitempty"`
 }
 
 // Published is the answer to DoPublish.
@@ -90,16 +96,19 @@ type Published struct {
 	ID      string `json:"id"`
 	TraceID string `json:"trace_id"`
 	Seq     uint64 `json:"seq"`
+	Saved   bool   `json:"saved,omitempty"` // the peer has synced it to its disk
 }
 
 // Event is a node.Event.
 type Event struct {
-	Kind    string        `json:"kind"` // link-up, link-down, eager, lazy, rooted, healed, delivered, said
+	Kind    string        `json:"kind"` // link-up, link-down, eager, lazy, rooted, healed, delivered, said, recovered
 	At      time.Time     `json:"at"`
 	Far     string        `json:"far,omitempty"`
 	Reason  string        `json:"reason,omitempty"` // of link-up: out or in
 	Took    time.Duration `json:"took_ns,omitempty"`
 	Message *api.Message  `json:"message,omitempty"`
+	// Copy says that Message is a copy of a kept value, which readers do not get. An older lab counts it as the peer does.
+	Copy bool `json:"copy,omitempty"`
 }
 
 var kinds = map[node.EventKind]string{
@@ -118,6 +127,7 @@ func toEvent(e *node.Event) *Event {
 	case node.Delivered, node.Said:
 		m := api.ToMessage(&e.Message)
 		out.Message = &m
+		out.Copy = e.Message.Copy
 	}
 	return out
 }

@@ -60,7 +60,7 @@ func (r *labReader) read(n *node.Node, c *Cursor) (*Batch, error) {
 	size := 0
 	for m := range r.sub.All(now) {
 		b.Messages = append(b.Messages, api.ToMessage(&m))
-		size += len(m.Text) + readOverhead
+		size += weight(&m)
 		if size >= maxReadBytes {
 			break
 		}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (
@@ -69,6 +68,9 @@ func (s *Session) Tell(e node.Event) { s.out.event(e) }
 // Serve lets the lab publish at n, which has begun, and ask how it does.
 func (s *Session) Serve(n *node.Node) {
 	s.node.Store(n)
+	if n != nil && n.Saves() {
+		go s.tellRecovered(n)
+	}
 	close(s.serving)
 }
 
@@ -119,7 +121,7 @@ func obey(in io.Reader, out *writer, do func(*Request, *Reply) error) {
 			out.line(Line{Reply: reply})
 		}
 		switch r.Do {
-		case DoGo, DoHeard, DoDial, DoPublish, DoStatus, DoRead:
+		case DoGo, DoHeard, DoDial, DoPublish, DoPost, DoStatus, DoRead, DoValues:
 			go one()
 		default:
 			one()
@@ -161,8 +163,12 @@ func (s *Session) do(r *Request, reply *Reply) error {
 	case DoHeard:
 		reply.Heard = s.network.heard.wait(r.Token, r.From, r.Patience, s.end)
 		return nil
-	case DoPublish:
+	case DoPublish, DoPost:
 		return publish(n, r, reply)
+	case DoValues:
+		values, err := valuesAfter(n, r.Topic)
+		reply.Values = values
+		return err
 	case DoRead:
 		batch, err := s.reader.read(n, r.Cursor)
 		reply.Batch = batch
@@ -192,16 +198,4 @@ func (s *Session) dial(r *Request) error {
 		return err
 	}
 	return c.Close()
-}
-
-func publish(n *node.Node, r *Request, reply *Reply) error {
-	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
-	defer cancel()
-	parent, _ := wire.ParseContext(r.Traceparent)
-	receipt, err := n.Publish(node.InTrace(ctx, parent), r.Text)
-	if err != nil {
-		return err
-	}
-	reply.Published = &Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Seq: receipt.Seq}
-	return nil
 }

@@ -105,6 +105,9 @@ func (b *Fleet[R]) Do(ctx context.Context, f fleet.Fault) error {
 	}
 	b.Emit(fleet.Did(time.Now(), f))
 	all := b.at(f.Peers)
+	if f.Power {
+		b.halt(ctx, all)
+	}
 	err := Each(all, len(all), func(p *Place[R]) error {
 		switch f.Kind {
 		case fleet.Pause:
@@ -157,16 +160,7 @@ func (b *Fleet[R]) start(ctx context.Context, f fleet.Fault) error {
 }
 
 func (b *Fleet[R]) Publish(ctx context.Context, peer int, text []byte) (fleet.Published, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, publishWithin, fmt.Errorf("peer %d does not answer within %v", peer, publishWithin))
-	defer cancel()
-	reply, err := b.ask(ctx, peer, hook.Request{Do: hook.DoPublish, Text: text})
-	if err != nil {
-		return fleet.Published{}, err
-	}
-	if reply.Published == nil {
-		return fleet.Published{}, errors.New("the peer does not say what it published")
-	}
-	return *reply.Published, nil
+	return b.Post(ctx, peer, fleet.Post{Text: text})
 }
 
 func (b *Fleet[R]) Status(ctx context.Context, peer int) (*node.Status, error) {
@@ -305,6 +299,9 @@ func (b *Fleet[R]) CloseOnce() (all []*Place[R], first bool) {
 
 // CheckFlags refuses flags by which a fleet holds its peers.
 func CheckFlags(flags map[string]string) error {
+	if _, set := flags["data"]; set {
+		return errors.New("peers cannot share a data folder: the lab's own --data gives one to each")
+	}
 	for _, name := range []string{"name", "listen", "http", "lab"} {
 		if _, set := flags[name]; set {
 			return fmt.Errorf("--%s of the peers is the lab's own to set", name)

@@ -98,6 +98,7 @@ func (f *Fleet) removeOurs(ctx context.Context, mine func(labels map[string]stri
 			gone(err)
 		}
 	}
+	gone(f.removeVolumes(ctx, mine))
 	return errors.Join(errs...)
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/peer/api"
 	"hearsay/peer/hook"
@@ -28,6 +29,9 @@ type interpreter struct {
 	mu    sync.Mutex // of toLab
 	toLab *json.Encoder
 }
+
+// savedPrefix begins the line by which a program acknowledges a message of its own. No peer has that name.
+const savedPrefix = "saved: "
 
 // readsBehind is how many lines may wait for a program to read them; further ones are refused.
 const readsBehind = 64
@@ -75,9 +79,14 @@ func (i *interpreter) listen(stdout io.Reader) {
 func (i *interpreter) heard(number int, line string) *hook.Event {
 	i.texts.mu.Lock()
 	m, said := i.texts.said[line]
+	text, acknowledges := strings.CutPrefix(line, savedPrefix)
+	own, published := i.texts.said[i.name+": "+text]
 	i.texts.mu.Unlock()
 	if said {
 		return &hook.Event{Kind: "delivered", At: time.Now(), Message: &m}
+	}
+	if acknowledges && published {
+		return &hook.Event{Kind: string(fleet.Saved), At: time.Now(), Message: &own}
 	}
 	why := "which no peer said"
 	if !strings.Contains(line, ": ") {
@@ -108,6 +117,8 @@ func (i *interpreter) obey(requests io.Reader, stdin io.Closer) {
 			default:
 				reply.Error = i.name + " does not read its standard input"
 			}
+		case hook.DoPost, hook.DoValues:
+			reply.Error = fleet.ErrNoTopics.Error()
 		case hook.DoStatus:
 			reply.Error = i.name + " is of another system, and tells nothing of itself"
 		}

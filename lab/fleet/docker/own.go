@@ -123,12 +123,14 @@ func (f *Fleet) ownOptions(p *place) client.ContainerCreateOptions {
 		config.Env = append(slices.Clone(config.Env), "PEER_KEY_FILE="+secrets+keyName)
 		config.Volumes = map[string]struct{}{secrets: {}}
 	}
-	return client.ContainerCreateOptions{
+	options := client.ContainerCreateOptions{
 		Name:             f.network + "-" + p.Info.Name + "-" + strconv.Itoa(p.Info.Run+1),
 		Config:           config,
 		HostConfig:       &container.HostConfig{NetworkMode: container.NetworkMode(f.network)},
 		NetworkingConfig: &mobynet.NetworkingConfig{EndpointsConfig: map[string]*mobynet.EndpointSettings{f.network: aliases(p.Info.Name)}},
 	}
+	f.giveData(&options, p.Info.Name)
+	return options
 }
 
 // letGo lets a peer of our own begin. While the network is cut the peer hears nothing until its helper knows the cut.

@@ -43,6 +43,9 @@ func (f *Fleet) open(ctx context.Context, o client.ContainerCreateOptions, on fu
 	if c.Volumes != nil {
 		err = f.copyKeys(ctx, created.ID)
 	}
+	if err == nil && len(h.Mounts) > 0 {
+		err = f.makeDataFolder(ctx, created.ID)
+	}
 	var a client.ContainerAttachResult
 	if err == nil {
 		a, err = f.docker.ContainerAttach(ctx, created.ID, client.ContainerAttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
@@ -84,7 +87,7 @@ func (s stdin) Write(p []byte) (int, error) { return s.conn.Conn.Write(p) }
 func (s stdin) Close() error                { return s.conn.CloseWrite() }
 
 func (s *session) explain(err error) error {
-	if last := s.log.Last(); strings.Contains(last, "unexpected argument hand") || strings.Contains(last, "unknown flag --lab") {
+	if last := s.log.Last(); strings.Contains(last, "unexpected argument hand") || strings.Contains(last, "unknown flag --lab") || strings.Contains(last, "unknown flag --data") {
 		return errors.New("the image of the peers is older than this lab: build it again (docker compose build)")
 	}
 	return s.log.Explain(err)

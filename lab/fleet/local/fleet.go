@@ -41,6 +41,7 @@ type Fleet struct {
 	program string
 	role    string   // the environment variable that makes a peer of it
 	flags   []string // of every peer
+	data    string   // the folder of the peers' data folders; empty if they have none
 	spawn   *spawner
 }
 
@@ -72,6 +73,11 @@ func New(cfg fleet.Config) (*Fleet, error) {
 		f.flags = append(f.flags, "--"+name+"="+value)
 	}
 	slices.Sort(f.flags)
+	if cfg.Data {
+		if f.data, err = makeData(); err != nil {
+			return nil, err
+		}
+	}
 	f.spawn = newSpawner()
 	return f, nil
 }
@@ -167,6 +173,9 @@ func (f *Fleet) Close() error {
 	}
 	err := base.Each(all, len(all), func(p *place) error { p.Run.stop(); return nil })
 	f.spawn.close()
+	if f.data != "" {
+		err = errors.Join(err, os.RemoveAll(f.data))
+	}
 	return err
 }
 

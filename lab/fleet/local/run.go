@@ -57,6 +57,7 @@ func (f *Fleet) launch(ctx context.Context, p *place) error {
 func (r *run) spawn() (log io.Reader, err error) {
 	f, name := r.fleet, r.place.Info.Name
 	r.cmd = exec.Command(f.program, append([]string{"--lab", "--name=" + name, "--listen=127.0.0.1:0"}, f.flags...)...)
+	r.cmd.Args = append(r.cmd.Args, f.dataFlags(name)...)
 	r.cmd.Args[0] = "hearsay-" + name
 	r.cmd.Env = append(environment(f.cfg.Env), f.role)
 	in, errIn := r.cmd.StdinPipe()

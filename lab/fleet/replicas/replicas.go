@@ -166,11 +166,16 @@ func (f *Fleet) Close() error {
 func (f *Fleet) Engine() string { return Engine }
 
 func (f *Fleet) Publish(ctx context.Context, peer int, text []byte) (fleet.Published, error) {
+	return f.Post(ctx, peer, fleet.Post{Text: text})
+}
+
+// Post is fleet.Poster's.
+func (f *Fleet) Post(ctx context.Context, peer int, post fleet.Post) (fleet.Published, error) {
 	r, err := f.Running(peer)
 	if err != nil {
 		return fleet.Published{}, err
 	}
-	p, err := r.eye.Publish(ctx, text, "")
+	p, err := r.eye.Post(ctx, post, "")
 	if err != nil {
 		return fleet.Published{}, err
 	}

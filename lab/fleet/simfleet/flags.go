@@ -9,6 +9,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
+	"hearsay/peer/node"
 	"hearsay/peer/units"
 )
 
@@ -25,8 +26,12 @@ var flags = map[string]func(c *sim.Config, value string) error{
 }
 
 // Config is a simulated LAN whose peers have the given flags of `peer`. A flag that no simulated peer has is an ErrCannot.
+// With c.Data, call GiveDisks too.
 func Config(c fleet.Config, seed uint64) (sim.Config, error) {
 	s := sim.Config{Seed: seed, Jitter: 0.1, RetainBytes: retainBytes, Sampled: true}
+	if c.Data {
+		s.Retain = node.DefaultRetainWithData
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.Flags)) {
 		set := flags[name]
 		if set == nil {

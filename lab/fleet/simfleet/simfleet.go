@@ -13,7 +13,6 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
-	"hearsay/peer/journal"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -36,6 +35,7 @@ type Fleet struct {
 	looked  time.Duration
 	network fleet.Network
 	traced  wire.Context // of the message that is being published
+	data    bool         // peers have disks
 
 	stop context.CancelFunc // of time that passes with the clock; nil if it passes in Sleep
 	live sync.WaitGroup
@@ -50,6 +50,10 @@ type place struct {
 	eager   map[string]bool // links, as they were looked at last
 	spans   *recorder       // likewise; nil while there are none
 	sub     subscription    // of a reader
+
+	publishing bool              // for the fleet, at this moment
+	history    *sim.Subscription // tells what it has from before its start; nil without a disk
+	syncing    []chan<- error    // of the callers that wait for its disk, in order
 }
 
 // New returns a fleet without peers, whose time passes in Sleep. Spans are told to spans, which may be nil.
@@ -118,6 +122,7 @@ func (f *Fleet) pass(d time.Duration) error {
 	}
 	if f.broken() == nil {
 		w.Run(d)
+		f.tellRecovered()
 	}
 	return f.broken()
 }
@@ -179,24 +184,8 @@ func (f *Fleet) Status(_ context.Context, peer int) (*node.Status, error) {
 	return &s, nil
 }
 
-func (f *Fleet) Publish(_ context.Context, peer int, text []byte) (fleet.Published, error) {
-	defer f.tell()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	p, err := f.running(peer)
-	if err != nil {
-		return fleet.Published{}, err
-	}
-	f.traced = wire.Context{}
-	seq, err := p.host.Publish(text)
-	if err != nil {
-		return fleet.Published{}, err
-	}
-	m := message(journal.Message{
-		Origin: wire.NewOrigin(p.host.ID(), uint64(p.run)), Name: p.host.Name, Seq: seq, Published: f.world.Time(), Context: f.traced, Text: text,
-	})
-	f.note(p, fleet.Event{Kind: fleet.Said, Message: m})
-	return fleet.Published{ID: m.ID, TraceID: m.TraceID, Seq: seq}, f.broken()
+func (f *Fleet) Publish(ctx context.Context, peer int, text []byte) (fleet.Published, error) {
+	return f.Post(ctx, peer, fleet.Post{Text: text})
 }
 
 func (f *Fleet) Can(fleet.FaultKind) error { return nil }
@@ -212,9 +201,12 @@ func (f *Fleet) Do(_ context.Context, fault fleet.Fault) error {
 		return fleet.Cannot("there can be at most %d peers here", sim.MaxPeers)
 	}
 	f.Queue(fleet.Did(f.world.Time(), fault))
+	if fault.Power {
+		f.cutPower(fault.Peers)
+	}
 	for _, n := range fault.Peers {
 		if n > len(f.places) {
-			h := f.world.Add(sim.Options{Firewalled: fault.Unreachable})
+			h := f.world.Add(sim.Options{Firewalled: fault.Unreachable, Data: f.data})
 			f.places = append(f.places, &place{host: h})
 			f.spoil(n)
 		}
@@ -224,7 +216,7 @@ func (f *Fleet) Do(_ context.Context, fault fleet.Fault) error {
 		alive := func(n int) bool { return f.places[n-1].host.Alive() }
 		f.world.Until(time.Minute, time.Millisecond, func() bool { return !slices.ContainsFunc(fault.Peers, alive) })
 		for _, n := range fault.Peers {
-			f.note(f.places[n-1], fleet.Event{Kind: fleet.Ended, Reason: string(fleet.Stop)})
+			f.ended(f.places[n-1], fleet.Stop)
 		}
 	}
 	if !fault.OfNetwork() {
@@ -248,9 +240,12 @@ func (f *Fleet) apply(k fleet.FaultKind, p *place) {
 		p.run++
 		p.started, p.eager, p.sent, p.spans = f.world.Time(), nil, 0, nil
 		p.host.Start() // which Observe tells, with the new ID
+		if p.host.HasDisk() && p.run > 1 {
+			p.history = p.host.SubscribeHistory()
+		}
 	case fleet.Kill:
 		p.host.Kill()
-		f.note(p, fleet.Event{Kind: fleet.Ended, Reason: string(k)})
+		f.ended(p, k)
 	case fleet.Stop:
 		p.host.Stop() // which takes a while
 	case fleet.Pause:

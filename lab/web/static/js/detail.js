@@ -4,6 +4,7 @@ import { deliveries } from "./deliveries.js";
 import { $, el, fill } from "./dom.js";
 import { clock, count, ending, list, plain, short, span } from "./text.js";
 import { saidOfFault } from "./strip.js";
+import { effectOf, textOf } from "./topics.js";
 import { read, waterfall } from "./waterfall.js";
 
 export class Detail {
@@ -95,14 +96,14 @@ export class Detail {
     const same = this.#what?.kind === "message" && this.#what.id === m.n;
     this.#what = { kind: "message", id: m.n, m, newest };
     const asked = ++this.#asked;
-    if (!same) this.#fill(el("h2", {}, short(m.text, 80)));
+    if (!same) this.#fill(el("h2", {}, short(textOf(m), 80)));
     let a;
     try {
       a = await this.lab.explain(m.id);
       if (this.#until < Infinity) a = this.#then(a, m);
     } catch (e) {
       if (asked !== this.#asked) return;
-      this.#fill(el("h2", {}, short(m.text, 80)), el("p.bad", {}, e.message));
+      this.#fill(el("h2", {}, short(textOf(m), 80)), el("p.bad", {}, e.message));
       return this.route.clear();
     }
     if (asked !== this.#asked) return; // something else was chosen meanwhile
@@ -117,7 +118,7 @@ export class Detail {
       this.#dim();
     };
     const tree = deliveries(a, (n) => this.store.name(n), { log: this.#log, toggle });
-    this.#fill(this.#head(a), tree, this.#missing(a), this.#traceLink(a.trace, `“${short(a.text, 30)}”`));
+    this.#fill(this.#head(a), tree, this.#missing(a), this.#traceLink(a.trace, `“${short(textOf(a), 30)}”`));
   }
 
   /** #then is an account as it was at the moment that is shown, when the lab said m of the message. */
@@ -133,7 +134,14 @@ export class Detail {
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");
-    return [el("h2", {}, short(a.text, 80)), el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replace(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
+    if (a.saved) words.push("; acknowledged after the sync");
+    return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
+  }
+
+  #topic(a) {
+    if (!a.topic) return null;
+    const headers = (a.headers ?? []).map((h) => [" ", el("code.header", {}, `${plain(h.key)}=${plain(h.value)}`)]);
+    return el("p.about", {}, effectOf(a), " ", el("code", {}, plain(a.topic)), headers.length ? ["; headers", headers] : null);
   }
 
   #missing(a) {

@@ -30,6 +30,7 @@ export class Hands extends EventTarget {
       this.#toggle.set(b.what, e);
       $("faults").append(e);
     }
+    $("faults").append(el("button", { type: "button", id: "blackout", onclick: () => this.blackout() }, "blackout"));
     $("say").addEventListener("submit", (e) => {
       e.preventDefault();
       this.say();
@@ -76,6 +77,7 @@ export class Hands extends EventTarget {
       ["cut-do", "partition", "cut the network between groups (c)"],
       ["heal", "partition", "undo cuts, delays and losses (h)"],
       ["more", "scale", "start one more (+)"],
+      ["blackout", "kill", "cut the power of the selected peers, or of all, for two seconds (x)"],
     ]) able($(id), this.#why || this.lab.why(fault), title);
     able($("say").querySelector("button"), this.#why || this.lab.why("send"), "publish it (enter)");
   }
@@ -94,12 +96,18 @@ export class Hands extends EventTarget {
   async say() {
     const box = $("say-text");
     const text = box.value;
-    if (!text) return box.focus();
+    const topic = $("say-topic").value;
+    const keep = $("say-keep").checked;
+    if (keep && !topic) {
+      $("say-topic").focus();
+      return this.tell("A kept value needs a topic, such as prices/eu.", true);
+    }
+    if (!text && !(keep && (await sure(`This deletes the value of ${short(topic, 80)}.`, "delete it")))) return box.focus();
     const why = this.#why || this.lab.why("send");
     if (why) return this.tell(why, true);
     box.value = ""; // before the answer: what is typed meanwhile is the next message
     try {
-      const sent = await this.lab.send($("say-from").value, text);
+      const sent = await this.lab.send($("say-from").value, text, topic, keep);
       this.dispatchEvent(new CustomEvent("sent", { detail: sent.id }));
       this.tell("");
     } catch (e) {
@@ -115,8 +123,24 @@ export class Hands extends EventTarget {
     const why = this.#why || this.lab.why(b.needs ?? what) || (peers.length ? "" : `select a peer first: none of the selected ones can ${what}`);
     if (why) return this.tell(why, true);
     const alive = [...this.store.peers.values()].filter((p) => p.alive).length;
-    if (b.ends && peers.length === alive && !(await sure(what))) return;
+    if (b.ends && peers.length === alive && !(await this.#sureOfAll(what))) return;
     return this.#do({ fault: what, peers: peers.join(), ...b.more });
+  }
+
+  #sureOfAll(what, answer = `${what} every peer`) {
+    const loss = this.lab.info?.data ? "They keep their data folders." : "The messages that they keep are lost.";
+    return sure("This ends every peer. " + loss, answer);
+  }
+
+  /** blackout cuts the power of the selected peers, or of all. They start again by themselves. */
+  async blackout() {
+    const why = this.#why || this.lab.why("kill");
+    if (why) return this.tell(why, true);
+    const alive = [...this.store.peers.values()].filter((p) => p.alive).map((p) => p.number);
+    const chosen = alive.filter((n) => this.dots.selected.has(n));
+    const all = !chosen.length || chosen.length === alive.length;
+    if (all && !(await this.#sureOfAll("blackout", "cut the power"))) return;
+    return this.#do({ fault: "blackout", peers: chosen.join() });
   }
 
   /** key is the button whose key that is, for those who are selected. */
@@ -191,10 +215,11 @@ export class Hands extends EventTarget {
   }
 }
 
-/** sure asks before every peer ends. Enter cancels: it may be the end of a line that was meant for the text box. */
-function sure(what) {
+/** sure asks before something is lost. Enter cancels: it may be the end of a line that was meant for the text box. */
+function sure(warning, yes) {
   const dialog = $("sure");
-  set($("sure-yes"), `${what} every peer`);
+  set($("sure-what"), warning);
+  set($("sure-yes"), yes);
   dialog.returnValue = "";
   dialog.showModal();
   return new Promise((answer) => dialog.addEventListener("close", () => answer(dialog.returnValue === "yes"), { once: true }));

@@ -23,6 +23,7 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }
     ["r", "restart them, or start them again", () => hands.key("r"), "does"],
     ["c", "cut the mesh: the selected from the others, or in halves", () => hands.cut(), "does"],
     ["h", "heal the network", () => hands.heal(), "does"],
+    ["x", "blackout: cut the power of the selected, or of all", () => hands.blackout(), "does"],
     ["+", "one more peer", () => hands.more(), "does"],
     ["o", "flooding on or off (simulated peers)", () => broadcast.choose(), "does"],
     [",  .", "a second back, a second forward", null],

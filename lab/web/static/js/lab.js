@@ -93,8 +93,8 @@ export class Lab extends EventTarget {
     return fault === "send" && this.info?.token ? "" : this.info?.why || (this.info?.cannot[fault] ?? "");
   }
 
-  send(from, text) {
-    return this.#post("/api/send", { from: String(from), text, no_wait: true });
+  send(from, text, topic = "", keep = false) {
+    return this.#post("/api/send", { from: String(from), text, topic, keep, no_wait: true });
   }
 
   fault(request) {

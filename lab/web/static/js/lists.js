@@ -2,11 +2,18 @@
 
 import { $, el, fill, set } from "./dom.js";
 import { clock, list, plain, short, span } from "./text.js";
+import { matches, textOf, wrongFilter } from "./topics.js";
 
 const shown = 150; // rows at most; older ones are found by the filter
 
 const kinds = {
-  messages: { all: () => true, "missed by a peer": (m) => m.heard < m.owed, expired: (m) => m.expired > 0, "with duplicates": (m) => m.copies > 0 },
+  messages: {
+    all: () => true,
+    "missed by a peer": (m) => m.heard < m.owed,
+    expired: (m) => m.expired > 0,
+    "with duplicates": (m) => m.copies > 0,
+    "kept values": (m) => m.kept,
+  },
   events: {
     "all but links": (e) => !["link-up", "link-down", "eager", "lazy", "log"].includes(e.kind),
     everything: () => true,
@@ -46,6 +53,7 @@ export class Lists extends EventTarget {
       e.preventDefault();
     });
     $("filter").addEventListener("input", () => this.redraw());
+    $("topics").addEventListener("input", () => this.redraw());
     $("kind").addEventListener("change", () => {
       this.#chosen.kind[this.tab] = $("kind").value;
       this.redraw();
@@ -70,6 +78,7 @@ export class Lists extends EventTarget {
       $("tab-" + t).tabIndex = on ? 0 : -1;
     }
     $("list").setAttribute("aria-labelledby", "tab-" + tab);
+    $("topics").hidden = tab !== "messages";
     const names = Object.keys(kinds[tab]);
     fill($("kind"), names.map((k) => el("option", { value: k, selected: (this.#chosen.kind[tab] ?? names[0]) === k }, k)));
     this.#rows.clear();
@@ -109,12 +118,15 @@ export class Lists extends EventTarget {
     const store = this.#from;
     const what = $("filter").value.toLowerCase();
     const keep = kinds[this.tab][$("kind").value] ?? (() => true);
+    const topics = this.tab === "messages" ? $("topics").value : "";
+    const wrong = wrongFilter(topics);
+    $("topics").setAttribute("aria-invalid", String(Boolean(wrong)));
     const rows = [];
-    const ids = store.order[this.tab];
+    const ids = wrong ? [] : store.order[this.tab];
     for (let i = ids.length - 1; i >= 0 && rows.length < shown; i--) {
       const v = store[this.tab].get(ids[i]);
       if (!v || v.at > this.#until) continue;
-      if (!keep(v)) continue;
+      if (!keep(v) || (topics && !matches(topics, v.topic))) continue;
       const cells = this[this.tab](v);
       if (what && !cells.map((c) => String(c.text)).join(" ").toLowerCase().includes(what)) continue;
       rows.push(this.#row(ids[i], cells, v));
@@ -126,7 +138,7 @@ export class Lists extends EventTarget {
     rows.forEach((r, i) => {
       if (box.children[i] !== r) box.insertBefore(r, box.children[i] ?? null);
     });
-    if (!rows.length) fill(box, el("p.none", {}, what ? "nothing like that" : nothing[this.tab]));
+    if (!rows.length) fill(box, el("p.none", {}, wrong || (what || topics ? "nothing like that" : nothing[this.tab])));
     for (const [k, r] of this.#rows) if (!there.has(r.row)) this.#rows.delete(k);
   }
 
@@ -142,7 +154,7 @@ export class Lists extends EventTarget {
       cells.forEach((c, i) => {
         const e = r.row.children[i];
         set(e, c.text);
-        if (c.name === "text") e.title = c.text;
+        if (c.name === "text" || c.name === "topic") e.title = c.text;
         e.className = c.name + (c.class ? " " + c.class : "");
       });
     }
@@ -165,7 +177,8 @@ export class Lists extends EventTarget {
     return [
       { name: "at", text: clock(m.at) },
       { name: "who", text: m.probe ? "lab" : short(m.name, 20) },
-      { name: "text", text: short(m.text, 160) },
+      { name: "topic", text: plain(m.topic), class: m.kept ? "kept" : "" },
+      { name: "text", text: short(textOf(m), 160) },
       { name: "cover", text: `${m.heard}/${m.owed}`, class: all ? "" : "bad" },
       { name: "took", text: m.expired ? "expired" : m.took_ms >= 0 ? span(m.took_ms) : "", class: m.expired ? "bad" : "" },
       { name: "extra", text: m.traced && m.heard ? ((m.heard + m.copies) / m.heard).toFixed(1) + "×" : "" },

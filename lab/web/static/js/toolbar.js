@@ -2,6 +2,7 @@
 
 import { $, set } from "./dom.js";
 import { count, short } from "./text.js";
+import { textOf } from "./topics.js";
 
 export class Toolbar {
   constructor({ scene, layout, route, detail, dots }) {
@@ -41,7 +42,7 @@ export class Toolbar {
     $("stepper").hidden = !a;
     $("step-newest").hidden = Boolean(a) || !this.detail.shown.last("messages");
     if (!a) return;
-    set($("step-text"), `“${short(a.text, 24)}”`);
+    set($("step-text"), `“${short(textOf(a), 24)}”`);
     set($("step-hop"), this.#where());
     for (const id of ["step-first", "step-back"]) $(id).setAttribute("aria-disabled", String(this.route.step === 0));
   }

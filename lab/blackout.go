@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/lab/control"
+	"hearsay/lab/fleet"
+)
+
+// dataFlag is for peers that the lab starts.
+type dataFlag struct {
+	Data bool `help:"Give each peer a data folder: a send is acknowledged after the sync, and a peer starts again from its folder."`
+}
+
+type blackoutCmd struct {
+	remote
+	Peers []string      `arg:"" optional:"" help:"Which peers: 3 or peer-3, 1,2, root, any, random 2, half or all, which is the default." placeholder:"PEERS"`
+	For   time.Duration `default:"${blackout}" help:"How long the power stays off; Ctrl+C brings it back earlier."`
+}
+
+// Help is what --help says beside the flags.
+func (c *blackoutCmd) Help() string {
+	return "Peers have data folders if the lab was started with --data. Without them they come back empty. " +
+		"A killed process leaves what it has written in the page cache: only --engine sim drops what was not synced."
+}
+
+func (c *blackoutCmd) Run(ctx context.Context, s streams) error {
+	err := c.fault(ctx, s, control.FaultRequest{Order: fleet.Order{Fault: fleet.Blackout, Peers: joinPeers(c.Peers)}, For: c.For.String()})
+	if err != nil && ctx.Err() != nil {
+		return errors.New("interrupted: the power is back, and the peers start again")
+	}
+	return err
+}

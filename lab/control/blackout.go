@@ -1,0 +1,56 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/peer/units"
+)
+
+// maxFor bounds how long a churn or a blackout lasts.
+const maxFor = 24 * time.Hour
+
+// readLength reads how long a fault lasts.
+func readLength(text string) (time.Duration, error) {
+	d, err := units.ParseDuration(text)
+	if err != nil || d <= 0 || d > maxFor {
+		return 0, Misused(errors.New(quantity.Quote(text, 40) + " is no length of time: write it as 60s or 5m (up to a day)"))
+	}
+	return d, nil
+}
+
+// blackout cuts the power, and restores it after a while, or as soon as the client no longer waits.
+func (s *Server) blackout(ctx context.Context, a *action, cut fleet.Fault, length string) error {
+	dark, err := readLength(cmp.Or(length, fleet.BlackoutFor.String()))
+	if err != nil {
+		return err
+	}
+	f := s.cfg.Fleet
+	cutErr := f.Do(s.ctx, cut)
+	begun := time.Now()
+	if cutErr == nil {
+		_ = f.Sleep(ctx, dark) // an interruption only brings the power back early
+	}
+	a.said = describeBlackout(f, cut.Peers, time.Since(begun))
+	if start := a.fault.StillDown(f.Peers()); len(start.Peers) > 0 {
+		a.fault = start
+		err = f.Do(s.ctx, start)
+	} else {
+		a.fault = cut // a user has started them all
+	}
+	a.number = s.numberOf(a.fault)
+	return errors.Join(cutErr, err)
+}
+
+func describeBlackout(f fleet.Fleet, peers []int, dark time.Duration) string {
+	how := "started again"
+	if fleet.Saves(f) {
+		how = "started again from disk"
+	}
+	return fmt.Sprintf("%s lost power for %s, and %s", names(f.Peers(), peers), quantity.Time(dark), how)
+}

@@ -1,0 +1,40 @@
+package fleet
+
+import (
+	"context"
+
+	"hearsay/peer/node"
+)
+
+// Post is a message that may have a topic and headers, and may set a kept value. The lab does not use its Key.
+type Post = node.Post
+
+// Poster is a Fleet whose peers know topics.
+type Poster interface {
+	// Post is Fleet.Publish for any message.
+	Post(ctx context.Context, peer int, p Post) (Published, error)
+}
+
+// Keeper is a Fleet whose peers can be asked for their kept values.
+type Keeper interface {
+	// Values are those in a peer's table, sorted by topic. A peer that has just started may not know them yet.
+	Values(ctx context.Context, peer int) ([]Message, error)
+}
+
+// ErrNoTopics is the ErrCannot of peers that know only plain messages.
+var ErrNoTopics = Cannot("these peers know no topics, headers or kept values: send a plain message")
+
+// Send publishes a message at a peer of any fleet.
+func Send(ctx context.Context, f Fleet, peer int, p Post) (Published, error) {
+	if err := p.Check(); err != nil {
+		return Published{}, err
+	}
+	if p.Topic == "" {
+		return f.Publish(ctx, peer, p.Text)
+	}
+	poster, can := f.(Poster)
+	if !can || Foreign(f) {
+		return Published{}, ErrNoTopics
+	}
+	return poster.Post(ctx, peer, p)
+}

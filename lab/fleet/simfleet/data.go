@@ -1,0 +1,76 @@
+package simfleet
+
+import (
+	"errors"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/sim"
+)
+
+// startMargin is how long after its start a peer may still take a message for older than itself.
+const startMargin = time.Second
+
+var errEnded = errors.New("the peer has ended")
+
+// GiveDisks gives each peer that is added from now on a simulated disk.
+func (f *Fleet) GiveDisks() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.data = true
+}
+
+// Saves reports whether the peers have disks: see fleet.Saves.
+func (f *Fleet) Saves() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.data
+}
+
+// awaitSync acknowledges a message once its peer has synced it. Synced gets one value, unless the fleet is closed before.
+func (f *Fleet) awaitSync(p *place, m *fleet.Message, synced chan<- error) {
+	p.syncing = append(p.syncing, synced)
+	p.host.Sync(func(err error) { // in the order of the calls
+		p.syncing = p.syncing[1:]
+		if err == nil {
+			f.note(p, fleet.Event{Kind: fleet.Saved, Message: &fleet.Message{ID: m.ID, Seq: m.Seq}})
+		}
+		synced <- err
+	})
+}
+
+// ended tells of the end of a run, and answers the callers that wait for its disk.
+func (f *Fleet) ended(p *place, how fleet.FaultKind) {
+	for _, synced := range p.syncing {
+		synced <- errEnded
+	}
+	p.syncing = nil
+	p.history = nil
+	f.note(p, fleet.Event{Kind: fleet.Ended, Reason: string(how)})
+}
+
+// cutPower ends peers at one instant. Their neighbors are not told.
+func (f *Fleet) cutPower(peers []int) {
+	var hosts []*sim.Host
+	for _, n := range peers {
+		hosts = append(hosts, f.places[n-1].host)
+	}
+	f.world.Blackout(hosts...)
+}
+
+// tellRecovered tells which messages from before their starts the peers can give to a reader.
+func (f *Fleet) tellRecovered() {
+	if !f.data {
+		return
+	}
+	for _, p := range f.places {
+		if p.history == nil {
+			continue
+		}
+		for _, m := range p.history.Take() {
+			if !m.Published.After(p.started.Add(startMargin)) {
+				f.note(p, fleet.Event{Kind: fleet.Recovered, Message: &fleet.Message{ID: m.ID(), Seq: m.Seq, Hops: m.Hops}})
+			}
+		}
+	}
+}

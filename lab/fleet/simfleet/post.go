@@ -1,0 +1,110 @@
+package simfleet
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/sim"
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+const (
+	// valuesWithin is longer than a new peer waits for the values of its neighbors.
+	valuesWithin = 15 * time.Second
+	// syncWithin is how long a caller waits for a sync, where time passes with the clock. It takes milliseconds.
+	syncWithin = 15 * time.Second
+)
+
+// Post is fleet.Poster's. With data folders it returns after the sync. But where time passes in Sleep alone it returns at once,
+// and the event fleet.Saved is the acknowledgement.
+func (f *Fleet) Post(ctx context.Context, peer int, post fleet.Post) (fleet.Published, error) {
+	synced := make(chan error, 1)
+	published, err := f.post(peer, &post, synced)
+	if err != nil || !f.Saves() || f.Virtual() {
+		return published, err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, syncWithin, fmt.Errorf("peer %d does not answer within %v", peer, syncWithin))
+	defer cancel()
+	select {
+	case err = <-synced:
+	case <-ctx.Done():
+		err = context.Cause(ctx)
+	}
+	if err != nil {
+		return fleet.Published{}, fmt.Errorf("%w; the message may still arrive", err)
+	}
+	f.tell()
+	published.Saved = true
+	return published, nil
+}
+
+func (f *Fleet) post(peer int, post *fleet.Post, synced chan<- error) (fleet.Published, error) {
+	defer f.tell()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p, err := f.running(peer)
+	if err != nil {
+		return fleet.Published{}, err
+	}
+	seq, err := f.publish(p, post)
+	if err != nil {
+		return fleet.Published{}, err
+	}
+	m := message(journal.Message{
+		Origin: p.origin(), Name: p.host.Name, Seq: seq, Published: f.world.Time(), Context: f.traced,
+		Topic: post.Topic, Headers: post.Headers, Kept: post.Keep, Text: post.Text,
+	})
+	f.note(p, fleet.Event{Kind: fleet.Said, Message: m})
+	if f.data {
+		f.awaitSync(p, m, synced)
+	}
+	return fleet.Published{ID: m.ID, TraceID: m.TraceID, Seq: seq}, f.broken()
+}
+
+func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
+	if post.Keep && !p.host.KnowsValues() {
+		f.world.Until(valuesWithin, time.Millisecond, p.host.KnowsValues) // as a real peer makes its caller wait
+	}
+	f.traced = wire.Context{}
+	p.publishing = true
+	defer func() { p.publishing = false }()
+	if post.Topic == "" {
+		return p.host.Publish(post.Text)
+	}
+	return p.host.Post(wire.Head{Topic: post.Topic, Headers: post.Headers}, post.Keep, post.Text)
+}
+
+// published takes word that a peer has published. Unless the fleet has asked for that, it is a copy of a value.
+func (f *Fleet) published(p *place, seq uint64) {
+	if p.publishing {
+		p.publishing = false
+		return
+	}
+	f.note(p, fleet.Event{Kind: fleet.Copied, Message: &fleet.Message{ID: wire.MessageID(p.origin(), seq), Seq: seq}})
+}
+
+func (p *place) origin() wire.Origin { return wire.NewOrigin(p.host.ID(), uint64(p.run)) }
+
+// Values is fleet.Keeper's.
+func (f *Fleet) Values(_ context.Context, peer int) ([]fleet.Message, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p, err := f.running(peer)
+	if err != nil {
+		return nil, err
+	}
+	if !p.host.KnowsValues() {
+		return nil, sim.ErrValuesUnknown
+	}
+	var list []fleet.Message
+	for _, m := range p.host.Values() {
+		list = append(list, *message(m))
+	}
+	slices.SortFunc(list, func(a, b fleet.Message) int { return strings.Compare(a.Topic, b.Topic) })
+	return list, nil
+}

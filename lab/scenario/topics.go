@@ -1,0 +1,86 @@
+package scenario
+
+import (
+	"fmt"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/peer/wire"
+)
+
+// readHeaders reads `{unit: EUR}`. Headers keep their order, and a key may repeat.
+func (r *reader) readHeaders(n *yaml.Node) (list []wire.Header) {
+	r.pairs(n, "headers", "{unit: EUR}", func(key string, value *yaml.Node) {
+		h := wire.Header{Key: key}
+		r.value(value, "the header "+quantity.Quote(key, 40), &h.Value)
+		list = append(list, h)
+	})
+	return list
+}
+
+// pairs reads a mapping whose keys are the user's own.
+func (r *reader) pairs(n *yaml.Node, what, example string, read func(key string, value *yaml.Node)) {
+	if n.Kind != yaml.MappingNode {
+		r.fail(n.Line, what+" is not written as NAME: VALUE", "write %s: %s", what, example)
+		return
+	}
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, value := n.Content[i], n.Content[i+1]
+		if r.alias(key) || r.alias(value) {
+			continue
+		}
+		var name string
+		r.value(key, "a name in "+what, &name)
+		read(name, value)
+	}
+}
+
+// post is the message that a send makes of a text.
+func (s *sendStep) post(text string) fleet.Post {
+	return fleet.Post{Topic: s.topic, Headers: s.headers, Keep: s.keep, Text: []byte(text)}
+}
+
+// checkPost complains of what no peer would accept.
+func (s *sendStep) checkPost(r *reader, line int) {
+	if s.topic == "" && (s.keep || len(s.headers) > 0) {
+		r.fail(line, "headers and keep need a topic", "add topic: prices/eu")
+		return
+	}
+	post := s.post(s.words(1, 1))
+	if err := post.Check(); err != nil {
+		what, remedy, has := strings.Cut(err.Error(), ": ")
+		if !has {
+			remedy = "see the limits in docs/topics.md"
+		}
+		r.fail(line, quantity.Plain(what), "%s", quantity.Plain(remedy))
+	}
+}
+
+// destination says where a send's messages go, behind their text. It is empty for plain ones.
+func (s *sendStep) destination() string {
+	switch {
+	case s.topic == "":
+		return ""
+	case s.keep:
+		return fmt.Sprintf(" kept on %q", s.topic)
+	}
+	return fmt.Sprintf(" on %q", s.topic)
+}
+
+// canPost returns why a fleet cannot do the scenario's sends with a topic, or judge its values, as FILE:LINE: what.
+func (s *Scenario) canPost(f fleet.Fleet) error {
+	_, posts := f.(fleet.Poster)
+	_, keeps := f.(fleet.Keeper)
+	for _, st := range s.Steps {
+		if send, is := st.action.(*sendStep); is && send.topic != "" && (!posts || fleet.Foreign(f)) {
+			return fleet.Cannot("%s:%d: these peers know no topics; leave topic, headers and keep away", s.File, st.Line)
+		}
+	}
+	if line := s.valuesLine(); line > 0 && (!keeps || fleet.Foreign(f)) {
+		return fleet.Cannot("%s:%d: these peers cannot be asked for kept values; leave the expectation away", s.File, line)
+	}
+	return nil
+}

@@ -1,0 +1,77 @@
+package hook
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// Values is the answer to DoValues: some of a peer's kept values, sorted by topic.
+type Values struct {
+	List []api.Message `json:"list,omitempty"`
+	More bool          `json:"more,omitempty"` // ask again, after the last topic
+}
+
+// RequestFor returns the request that publishes p. A plain message is asked for in the way that older peers know.
+func RequestFor(p node.Post) Request {
+	if p.Topic == "" && !p.Keep && len(p.Headers) == 0 {
+		return Request{Do: DoPublish, Text: p.Text}
+	}
+	return Request{Do: DoPost, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text}
+}
+
+func (r *Request) post() node.Post {
+	return node.Post{Topic: r.Topic, Headers: r.Headers, Keep: r.Keep, Text: r.Text}
+}
+
+// publish sends the request's message. A peer with a data folder answers after the sync.
+func publish(n *node.Node, r *Request, reply *Reply) error {
+	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
+	defer cancel()
+	parent, _ := wire.ParseContext(r.Traceparent)
+	receipt, err := n.Send(node.InTrace(ctx, parent), r.post())
+	if err != nil {
+		return err
+	}
+	if n.Saves() {
+		if err := n.Sync(ctx); err != nil {
+			return fmt.Errorf("%w; the message may still arrive", err)
+		}
+	}
+	reply.Published = &Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Seq: receipt.Seq, Saved: n.Saves()}
+	return nil
+}
+
+// valuesAfter returns the values whose topics sort after a topic, as many as fit in a line.
+func valuesAfter(n *node.Node, topic string) (*Values, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
+	defer cancel()
+	all, err := n.Values(ctx)
+	if err != nil {
+		return nil, err
+	}
+	page := &Values{}
+	size := 0
+	for _, m := range slices.DeleteFunc(all, func(m node.Message) bool { return m.Topic <= topic }) {
+		if size >= maxReadBytes {
+			page.More = true
+			break
+		}
+		page.List = append(page.List, api.ToMessage(&m))
+		size += weight(&m)
+	}
+	return page, nil
+}
+
+// weight is what a message counts against maxReadBytes.
+func weight(m *node.Message) int {
+	size := len(m.Text) + len(m.Topic) + readOverhead
+	for _, h := range m.Headers {
+		size += 2 * (len(h.Key) + len(h.Value) + len("key value")) // they may be there as an object and as a list
+	}
+	return size
+}
