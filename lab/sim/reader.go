@@ -72,15 +72,15 @@ func (r *Reader) begin(h *Host) {
 	h.subscribed = true
 	h.mesh.Log().Advance(h.local())
 	if r.history {
-		r.sub = h.subscribe(h.mesh.Log().History(true))
+		r.sub = h.subscribeRaw(h.mesh.Log().History(true))
 	} else {
-		r.sub = h.subscribe(h.mesh.Log().Tail(true))
+		r.sub = h.subscribeRaw(h.mesh.Log().Tail(true))
 	}
 }
 
 func (r *Reader) resume(h *Host) (err error) {
 	r.noteResume(h)
-	r.sub, err = h.Subscribe(r.saved)
+	r.sub, err = h.resume(r.saved, true)
 	return err
 }
 

@@ -23,13 +23,20 @@ func (h *Host) Subscribe(position string) (*Subscription, error) {
 		h.mesh.Log().Advance(h.local())
 		return h.subscribe(h.mesh.Log().Tail(true)), nil
 	}
+	return h.resume(position, false)
+}
+
+// resume begins a subscription behind a position. A raw one also gets copies of values, and values that have lost.
+func (h *Host) resume(position string, raw bool) (*Subscription, error) {
 	p, err := journal.ParsePosition(position)
 	if err != nil {
 		return nil, err
 	}
 	s := &Subscription{host: h, position: p}
 	s.cursor = h.mesh.Log().Resume(h.local(), &s.position, true)
-	s.cursor.Raw()
+	if raw {
+		s.cursor.Raw()
+	}
 	h.subs = append(h.subs, s)
 	h.perform()
 	return s, nil
@@ -41,9 +48,14 @@ func (h *Host) SubscribeHistory() *Subscription {
 	return h.subscribe(h.mesh.Log().History(true))
 }
 
+// subscribeRaw is for the judge of the contract: values have readers and rules of their own.
+func (h *Host) subscribeRaw(cursor journal.Reader) *Subscription {
+	cursor.Raw()
+	return h.subscribe(cursor)
+}
+
 func (h *Host) subscribe(cursor journal.Reader) *Subscription {
 	s := &Subscription{host: h, cursor: cursor}
-	s.cursor.Raw()
 	s.position = h.mesh.Log().Position(&s.cursor)
 	h.subs = append(h.subs, s)
 	h.perform()
