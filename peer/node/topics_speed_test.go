@@ -121,6 +121,7 @@ type valueCosts struct {
 func heapInUse() uint64 {
 	var stats runtime.MemStats
 	runtime.GC()
+	runtime.GC() // pools hold on to closed nodes for one cycle
 	runtime.ReadMemStats(&stats)
 	return stats.HeapAlloc
 }
