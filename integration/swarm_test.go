@@ -49,6 +49,7 @@ func TestSwarm(t *testing.T) {
 			}
 			return nil
 		})
+		eventually(t, time.Minute, "its volumes are gone", func() error { return removeVolumes(stack + "_peer-") })
 	})
 	c.must(t, "docker", "stack", "deploy", "--resolve-image", "never", "--compose-file", dir+"/swarm.yaml", stack)
 
@@ -65,6 +66,34 @@ func TestSwarm(t *testing.T) {
 	}
 	command{}.must(t, "docker", "exec", six[0].id, "/peer", "send", "hello from a task")
 	awaitText(t, six, six[0].status.Name, "hello from a task")
+
+	// All tasks are replaced at once, and find their volumes again.
+	command{}.must(t, "docker", "exec", six[0].id, "/peer", "send", "--topic", "door", "--keep", "open")
+	for _, n := range []int{0, 6} {
+		command{}.must(t, "docker", "service", "scale", "--detach", fmt.Sprintf("%s_peer=%d", stack, n))
+		eventually(t, 90*time.Second, fmt.Sprintf("%d tasks run", n), func() error {
+			if six = tasks(t, stack); len(six) != n {
+				return fmt.Errorf("there are %d", len(six))
+			}
+			return nil
+		})
+	}
+	eventually(t, patience, "the kept value is back", func() error {
+		out, err := command{}.run(t.Context(), "docker", "exec", six[0].id, "/peer", "get", "--raw", "door")
+		if err == nil && out != "open" {
+			err = fmt.Errorf("it is %q", out)
+		}
+		return err
+	})
+}
+
+// removeVolumes removes the volumes that have this in their names.
+func removeVolumes(name string) error {
+	out, err := command{}.run(context.Background(), "docker", "volume", "ls", "--quiet", "--filter", "name="+name)
+	if err == nil && out != "" {
+		_, err = command{}.run(context.Background(), "docker", append([]string{"volume", "rm"}, strings.Fields(out)...)...)
+	}
+	return err
 }
 
 // tasks returns the running containers of the stack's service peer.
