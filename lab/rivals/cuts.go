@@ -101,32 +101,42 @@ type moment struct {
 
 // run runs one system through the cut.
 func (c cut) run(ctx context.Context, s system) outcome {
-	sc, err := scenario.Parse(s.name+"-"+c.name+".yaml", []byte(c.story()))
+	image := s.image()
+	if c.short {
+		image = s.short()
+	}
+	var log refusals
+	res, err := play(ctx, s.name+"-"+c.name, c.story(), image, log.event)
 	if err != nil {
 		return outcome{err: err}
+	}
+	return measure(res, &log)
+}
+
+// play runs a scenario with containers of an image, and tells its events to watch.
+func play(ctx context.Context, name, story, image string, watch func(fleet.Event)) (*scenario.Result, error) {
+	sc, err := scenario.Parse(name+".yaml", []byte(story))
+	if err != nil {
+		return nil, err
 	}
 	cfg := sc.Engine("docker", 1)
-	cfg.Image, cfg.Helper = s.image(), helper
-	if c.short {
-		cfg.Image = s.short()
-	}
+	cfg.Image, cfg.Helper = image, helper
 	e, err := engine.New(ctx, cfg)
 	if err != nil {
-		return outcome{err: err}
+		return nil, err
 	}
 	defer e.Close()
-	var log refusals
-	defer e.Fleet.Watch(log.event)()
+	defer e.Fleet.Watch(watch)()
 	res, err := scenario.Run(ctx, sc, e, scenario.Config{Seed: 1})
 	if err != nil {
-		return outcome{err: err}
+		return nil, err
 	}
 	for _, x := range res.Verdict.Expectations {
 		if !x.OK && (x.Name == "crashed" || x.Name == "unexpected" || len(res.Messages) == 0) {
-			return outcome{err: fmt.Errorf("%s: %s", x.Name, x.Got)}
+			return nil, fmt.Errorf("%s: %s", x.Name, x.Got)
 		}
 	}
-	return measure(res, &log)
+	return res, nil
 }
 
 func measure(res *scenario.Result, log *refusals) outcome {

@@ -49,7 +49,7 @@ func (s system) speed(ctx context.Context) (f speed, err error) {
 	for n := range plain.Peers {
 		name := fmt.Sprintf("peer-%d", n+1)
 		c := exec.CommandContext(ctx, "docker", "run", "--rm", "-i", "--network="+network, "--network-alias="+name, "--network-alias=peer",
-			"--env=PEER_NAME="+name, "--env="+plain.Counting+"=1", s.image())
+			"--env=PEER_NAME="+name, "--env="+plain.Counting+"=1", "--volume=/data", s.image())
 		in, _ := c.StdinPipe()
 		out, _ := c.StdoutPipe()
 		c.Stderr = os.Stderr

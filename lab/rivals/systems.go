@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"hearsay/integration/testimage"
+	"hearsay/lab/rivals/plain"
 )
 
 // system is one of those that are compared. Its program is in the folder of its name.
@@ -20,11 +22,15 @@ type system struct {
 	from    string // whose version is shown: a Go module, or a package of Debian's
 	expires bool   // one can say how long it keeps messages
 	rounds  bool   // it passes messages on some times a second, so a rate would say nothing
+	saves   bool   // it keeps messages on a disk
+	syncing string // it is the program of this other system, with plain.Syncing. A cut would show nothing new
 }
 
 var systems = []system{
 	{name: "hearsay", title: "hearsay", expires: true},
-	{name: "jetstream", title: "NATS JetStream", from: "github.com/nats-io/nats-server/v2", expires: true},
+	{name: "hearsay-data", title: "hearsay with `--data`", saves: true, syncing: "hearsay"},
+	{name: "jetstream", title: "NATS JetStream", from: "github.com/nats-io/nats-server/v2", expires: true, saves: true},
+	{name: "jetstream-sync", title: "NATS JetStream with a sync for every message", saves: true, syncing: "jetstream"},
 	{name: "cyclonedds", title: "Cyclone DDS", from: "libddsc0debian", expires: true},
 	{name: "zeromq", title: "ZeroMQ PUB/SUB", from: "libzmq5"},
 	{name: "serf", title: "Serf", from: "github.com/hashicorp/serf", rounds: true},
@@ -58,39 +64,54 @@ func (i *images) remove() {
 
 // add makes both images of a system.
 func (i *images) add(ctx context.Context, s system) error {
-	if _, err := run(ctx, "go", "generate", "./"+s.name); err != nil {
+	folder := "./" + cmp.Or(s.syncing, s.name)
+	if _, err := run(ctx, "env", "CGO_ENABLED=1", "go", "generate", folder); err != nil {
 		return err
 	}
-	files, err := program(ctx, "./"+s.name)
+	files, err := program(ctx, folder, s.inC())
 	if err != nil {
 		return err
 	}
-	if err := i.make(ctx, s.image(), "FROM scratch\nCOPY . /\nENTRYPOINT [\"/peer\"]\n", files); err != nil {
+	dockerfile := "FROM scratch\nCOPY . /\nENTRYPOINT [\"/peer\"]\n"
+	if s.syncing != "" {
+		dockerfile += "ENV " + plain.Syncing + "=1\n"
+	}
+	if err := i.make(ctx, s.image(), dockerfile, files); err != nil {
 		return err
 	}
 	return i.make(ctx, s.short(), fmt.Sprintf("FROM %s\nENV PEER_RETAIN=%v\n", s.image(), keptShort), nil)
 }
 
 func (i *images) addHelper(ctx context.Context) error {
-	files, err := program(ctx, "hearsay/peer")
+	files, err := program(ctx, "hearsay/peer", false)
 	if err != nil {
 		return err
 	}
 	return i.make(ctx, helper, "FROM scratch\nENV PEER_HTTP=none\nCOPY . /\n", files)
 }
 
-// program builds a program, as /peer, and adds the libraries that it needs. It may write to /tmp and /data.
-func program(ctx context.Context, from string) ([]testimage.File, error) {
+// inC reports whether the system is a library of Debian's.
+func (s system) inC() bool { return s.from != "" && !strings.Contains(s.from, "/") }
+
+// program builds a program, as /peer, and adds the C libraries that it needs. It may write to /tmp and /data.
+func program(ctx context.Context, from string, inC bool) ([]testimage.File, error) {
 	dir, err := os.MkdirTemp("", "hearsay-rivals-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
 	peer := filepath.Join(dir, "peer")
-	if _, err := run(ctx, "go", "build", "-o", peer, from); err != nil {
+	cgo := "CGO_ENABLED=0" // as hearsay's images are built
+	if inC {
+		cgo = "CGO_ENABLED=1"
+	}
+	if _, err := run(ctx, "env", cgo, "go", "build", "-o", peer, from); err != nil {
 		return nil, err
 	}
-	needs, err := run(ctx, "ldd", peer)
+	var needs string
+	if inC {
+		needs, err = run(ctx, "ldd", peer)
+	}
 	files := []testimage.File{{Name: "tmp/", Mode: 0o1777}, {Name: "data/", Mode: 0o777}}
 	for _, name := range append(regexp.MustCompile(`/lib\S+`).FindAllString(needs, -1), peer) {
 		data, failed := os.ReadFile(name)

@@ -28,10 +28,7 @@ func (c choice) writeCuts(ctx context.Context, w io.Writer, rows [][]outcome) {
 				cells = append(cells, "–")
 				continue
 			}
-			cells = append(cells, "?")
-			if o.err == nil {
-				cells[len(cells)-1] = share(float64(o.lost) / float64(max(1, o.owed)))
-			}
+			cells = append(cells, o.lostShare())
 			if o.refused > 0 {
 				cells[len(cells)-1] += fmt.Sprintf(", %d refused", o.refused)
 			}
@@ -65,6 +62,9 @@ func (c choice) writeSpeed(ctx context.Context, w io.Writer, say func(string, ..
 		}
 		say("%s, speed: %+v", s.name, f)
 		rate := fmt.Sprintf("%.0f", f.rate/1000)
+		if f.rate < 10_000 {
+			rate = fmt.Sprintf("%.1f", f.rate/1000)
+		}
 		if f.lost > 0 {
 			rate += fmt.Sprintf(", and %s lost", share(f.lost))
 		}
@@ -75,6 +75,14 @@ func (c choice) writeSpeed(ctx context.Context, w io.Writer, say func(string, ..
 // pictured is the cut of a minute, or the first that was measured.
 func (c choice) pictured() int {
 	return max(0, slices.IndexFunc(c.cuts, func(c cut) bool { return c.name == "60s" }))
+}
+
+// lostShare is the outcome in a table.
+func (o outcome) lostShare() string {
+	if o.err != nil {
+		return "?"
+	}
+	return share(float64(o.lost) / float64(max(1, o.owed)))
 }
 
 // share writes what was lost of all.

@@ -11,6 +11,7 @@
 //
 // Nothing lets messages outlive the machine of their writer. The durability kinds TRANSIENT and PERSISTENT would, with a service
 // that keeps them, and Cyclone DDS does not implement them (its issues 682 and 2054); TRANSIENT_LOCAL keeps them in the writer.
+// Runs that start peers again use that, with the retention as the lifespan, so that a reader that returns gets what writers have.
 package main
 
 //go:generate idlc Said.idl
@@ -54,6 +55,12 @@ func main() {
 	qos := C.dds_create_qos()
 	C.dds_qset_reliability(qos, C.DDS_RELIABILITY_RELIABLE, 10e9)
 	C.dds_qset_history(qos, C.DDS_HISTORY_KEEP_ALL, 0)
+	if plain.Restarts {
+		const unlimited = -1
+		C.dds_qset_durability(qos, C.DDS_DURABILITY_TRANSIENT_LOCAL)
+		C.dds_qset_durability_service(qos, 0, C.DDS_HISTORY_KEEP_ALL, 0, unlimited, unlimited, unlimited)
+		C.dds_qset_lifespan(qos, C.dds_duration_t(plain.Retain()))
+	}
 	reader, writer := must(C.dds_create_reader(participant, topic, qos, nil)), must(C.dds_create_writer(participant, topic, qos, nil))
 	wait := must(C.dds_create_waitset(participant))
 	must(C.dds_set_status_mask(reader, C.DDS_DATA_AVAILABLE_STATUS))

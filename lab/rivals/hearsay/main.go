@@ -1,4 +1,7 @@
 // Command hearsay is a program with a peer inside, configured as it comes.
+//
+//   - It reads the history too, as a program does that has no position yet.
+//   - With plain.Syncs it has a data folder, and waits for the disk after each message.
 package main
 
 import (
@@ -10,7 +13,11 @@ import (
 
 func main() {
 	ctx := context.Background()
-	n, err := node.Start(node.Config{Name: plain.Name, Retain: plain.Retain()})
+	cfg := node.Config{Name: plain.Name, Retain: plain.Retain(), History: true}
+	if plain.Syncs {
+		cfg.Data = plain.Folder()
+	}
+	n, err := node.Start(cfg)
 	plain.Must(err)
 	go func() {
 		for m := range n.Subscribe().All(ctx) {
@@ -18,7 +25,9 @@ func main() {
 		}
 	}()
 	plain.Publish(func(message []byte) error {
-		_, err := n.Publish(ctx, message)
-		return err
+		if _, err := n.Publish(ctx, message); err != nil || !n.Saves() {
+			return err
+		}
+		return n.Sync(ctx)
 	})
 }

@@ -6,6 +6,7 @@
 //     duplicate window, two minutes by default, the stream takes it once.
 //   - A reader is an ordered consumer: it finds gaps by itself, and begins anew where it was.
 //   - Clients ping every 5 seconds, not every 2 minutes: so they soon leave a server that they no longer reach.
+//   - By default a server syncs its files every two minutes. With plain.Syncs it has `sync_interval: always`.
 package main
 
 import (
@@ -75,7 +76,8 @@ func within(do func(context.Context) error) error {
 
 func serve() {
 	s, err := server.NewServer(&server.Options{
-		ServerName: plain.Name, Host: "0.0.0.0", Port: 4222, NoSigs: true, JetStream: true, StoreDir: "/data",
+		ServerName: plain.Name, Host: "0.0.0.0", Port: 4222, NoSigs: true,
+		JetStream: true, StoreDir: plain.Folder(), SyncAlways: plain.Syncs,
 		Cluster: server.ClusterOpts{Name: "lab", Host: "0.0.0.0", Port: 6222},
 		Routes:  server.RoutesFromStr("nats://" + strings.Join(plain.All(6222, servers...), ",nats://")),
 	})

@@ -45,6 +45,7 @@ type order struct {
 	Expect  int           // so many from others
 	Size    int           // of a message, in bytes
 	Every   time.Duration // between two messages, which are timed then; zero is as fast as can be
+	Callers int           // publish at the same time; zero is one
 }
 
 // report is what a child did for an order.
@@ -126,6 +127,10 @@ func runChild(system string, upstream []string) {
 
 // publish makes one call for each message.
 func publish(m member, o order) {
+	if o.Callers > 1 {
+		publishTogether(m, o)
+		return
+	}
 	message := make([]byte, o.Size)
 	began := time.Now()
 	for i := range o.Publish {

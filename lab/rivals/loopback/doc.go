@@ -5,4 +5,5 @@
 //
 // The tree does the least that any broadcast must do. It reads, writes and counts, and knows nothing of duplicates, order, loss or
 // healing. NATS is core NATS with one server, which is its fastest arrangement, and a client in each process.
+// BenchmarkAcknowledged compares peers that have a data folder with JetStream.
 package loopback

@@ -22,13 +22,15 @@ var systems = map[string]func(upstream []string, heard *counter) member{
 	"hearsay":     startPeer,
 	"nats":        startClient,
 	"nats-server": startServer,
+	"jetstream":   startStreamServer,
+	"file":        startFile,
 }
 
 type peer struct{ node *node.Node }
 
 func startPeer(join []string, heard *counter) member {
 	logBytes, _ := strconv.Atoi(os.Getenv(envLogBytes)) // unset is the default
-	cfg := node.Config{ID: node.NewID(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join, RetainBytes: logBytes}
+	cfg := node.Config{ID: node.NewID(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join, RetainBytes: logBytes, Data: ownFolder()}
 	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: "loopback"}, slog.Default())
 	if tel.Enabled() {
 		cfg.Telemetry = tel
@@ -56,6 +58,9 @@ func (p peer) flush()       {}
 func (p peer) publish(message []byte) {
 	_, err := p.node.Publish(context.Background(), message)
 	must(err)
+	if p.node.Saves() {
+		must(p.node.Sync(context.Background()))
+	}
 }
 
 type client struct{ conn *nats.Conn }

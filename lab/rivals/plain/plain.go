@@ -68,6 +68,8 @@ func Publish(publish func(message []byte) error) {
 	for message := range lines {
 		if err := publish(message); err != nil {
 			fmt.Fprintf(os.Stderr, "refused %s\n", message)
+		} else if Restarts {
+			acknowledge(message)
 		}
 	}
 }
