@@ -62,7 +62,11 @@ func Open(path string) (*Folder, error) {
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err // the name of a probe would only confuse
 	}
-	return nil, fmt.Errorf("messages cannot be saved in %s: %w; let this user write there, or name another folder", path, err)
+	remedy := "let this user write there"
+	if IsFull(err) {
+		remedy = "make room on that disk"
+	}
+	return nil, fmt.Errorf("messages cannot be saved in %s: %w; %s, or name another folder", path, err, remedy)
 }
 
 // makeFolder makes a folder and those above it, so that they survive a power cut.
