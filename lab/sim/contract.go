@@ -38,6 +38,8 @@ type evidence struct {
 	unclearUntil time.Duration
 	// resumed is when it last did.
 	resumed time.Duration
+	// fromDisk says that it did so at a peer whose disk knew its position.
+	fromDisk bool
 }
 
 // sentMessage names a message in the ledger.
@@ -75,7 +77,8 @@ func (r *Reader) noteResume(h *Host) {
 		r.unclear = true
 	}
 	r.resumed = w.Now()
-	if witness(h) || h.remembers(r.acquainted) {
+	r.fromDisk = h.remembers(r.acquainted)
+	if witness(h) || r.fromDisk {
 		return
 	}
 	witnesses := 0
@@ -300,7 +303,7 @@ func (w *World) FalseAlarm() *Violation {
 			what := fmt.Sprintf("%s has read every message, and was told that it missed %d", r.Name, r.missed)
 			return &Violation{Rule: "alarm", Host: r.at, What: what}
 		}
-		if r.gapAt >= 0 && !r.unclear && r.readAll() {
+		if r.gapAt >= 0 && !r.unclear && r.lacksNothing() {
 			what := fmt.Sprintf("%s has read every message, and was told of a gap at %v, though peers had run all the time", r.Name, r.gapAt)
 			return &Violation{Rule: "alarm", Host: r.at, What: what}
 		}

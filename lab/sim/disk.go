@@ -15,6 +15,7 @@ type disk struct {
 	rng     *rand.Rand
 	files   []*file // in the order in which they were created
 	removed []*file // since the last sync; a power cut may bring them back
+	ordered bool    // its file system never keeps later bytes without the earlier ones
 	limited bool    // only room is left
 	room    int     // in bytes
 
@@ -120,22 +121,23 @@ func (d *disk) cutPower() {
 	}
 }
 
-// tear keeps a part of what was not synced: nothing, the beginning, zeros in its place, some sectors, or all.
+// tear keeps a part of what was not synced: all, nothing, the beginning, that with zeros for the rest, or some sectors.
 func (d *disk) tear(f *file) {
 	unsynced := len(f.bytes) - f.synced
 	if unsynced == 0 {
 		return
 	}
 	kept := f.synced + d.rng.IntN(unsynced+1)
-	switch d.rng.IntN(8) {
-	case 0, 1, 2:
+	switch way := d.rng.IntN(8); {
+	case way == 0:
+	case way <= 2:
 		f.bytes = f.bytes[:f.synced]
-	case 3, 4:
+	case way <= 4 || d.ordered:
 		f.bytes = f.bytes[:kept]
-	case 5:
+	case way == 5:
 		clear(f.bytes[max(kept/sector*sector, f.synced):])
 		d.scrambled = d.scrambled || kept/sector*sector > f.synced // it may end within the last record
-	case 6:
+	default:
 		for at := f.synced; at < len(f.bytes); at = (at/sector + 1) * sector {
 			if d.rng.IntN(2) == 0 {
 				clear(f.bytes[at:min((at/sector+1)*sector, len(f.bytes))])

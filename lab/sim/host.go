@@ -340,7 +340,7 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	case overlay.Up:
 		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
 		h.linksChanged = true
-		h.w.power.linkedAt = h.w.Now()
+		h.w.noteLink()
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })
 		h.linksChanged = true

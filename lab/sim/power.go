@@ -52,6 +52,7 @@ func (h *Host) HasDisk() bool { return h.disk != nil }
 // addDisk gives a new host an empty disk, which has a source of chance of its own.
 func (h *Host) addDisk() {
 	h.disk = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x6469736b<<32|uint64(h.Number)))}
+	h.disk.ordered = h.w.cfg.Seed%3 > 0 // the machines of one World have the same file system
 	h.w.power.disks++
 }
 

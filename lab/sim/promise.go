@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -23,6 +24,7 @@ type power struct {
 	disks    int
 	diskless bool          // a peer without a disk has run
 	linkedAt time.Duration // when the last link came up
+	alone    time.Duration // until when there had been none; 0 if there still is none
 
 	unwarned  bool // a peer with a disk has ended before it could know of one without
 	strangers bool // a peer with a disk has ended that may not have had the clock of all others
@@ -31,6 +33,12 @@ type power struct {
 	apart      time.Duration // for how long in all a peer with a disk was off while another peer ran,
 	apartSince time.Duration // before this time
 	isApart    bool
+}
+
+// noteLink is called when a link has come up.
+func (w *World) noteLink() {
+	w.power.linkedAt = w.Now()
+	w.power.alone = cmp.Or(w.power.alone, w.Now())
 }
 
 // notePower is called when a peer has started or ended.
@@ -145,7 +153,8 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 	case w.power.disks == 0:
 		return false
 	case m.Acknowledged: // a peer alone knows that nobody repairs its damage
-		return len(w.hosts) > 1 || s.Host.misdated || w.cramped() || s.Host.erased
+		alone := s.Host.alive && (w.power.alone == 0 || w.power.alone > s.Host.begun()+unrest)
+		return !alone || s.Host.misdated || w.cramped() || s.Host.erased
 	}
 	return s.Host.disk != nil || w.power.unwarned || w.spoiled() || w.misdating()
 }
@@ -179,6 +188,19 @@ func (h *Host) remembers(acquainted []wire.ID) bool {
 		return false
 	}
 	return slices.ContainsFunc(h.vouched, func(id wire.ID) bool { return slices.Contains(acquainted, id) })
+}
+
+// lacksNothing reports whether the reader has all that it could be told of. Where all peers have disks and nothing expires,
+// that excludes the messages which a power cut took without a trace.
+func (r *Reader) lacksNothing() bool {
+	w := r.w
+	if r.readAll() {
+		return true
+	}
+	if w.power.disks == 0 || !r.fromDisk || w.Now() > w.cfg.Retain/2 || w.apart() > patienceLeast || w.spoiled() {
+		return false
+	}
+	return r.missed == 0 && len(r.due()) == 0
 }
 
 // Forgotten returns a function that is a violation as long as a reader lacks an acknowledged message that it expects, and that a

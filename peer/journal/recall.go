@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -225,6 +226,9 @@ func (g *Log) recallNote(note wire.Note, written time.Duration) {
 // recallClock takes a saved clock. The wall clock tells how far it has gone on. If that is more than the retention, the wall
 // clock may be years ahead, and no message depends on the reading: so only readers here use it.
 func (g *Log) recallClock(note wire.Note, written time.Duration) {
+	if planted.On(planted.ForgetClocks) {
+		return
+	}
 	mem := &g.memory
 	c := clock{id: note.Subject, zero: written - note.Age, used: written}
 	if note.Kind == wire.NoteUsed {
@@ -269,7 +273,7 @@ func (g *Log) outages() uint64 {
 // reports whether it is too early for that.
 func (g *Log) reviewDoubt() (doubting bool) {
 	mem, d := &g.memory, &g.disk.doubt
-	if !d.diskless && !d.damaged {
+	if !d.diskless && !d.damaged || planted.On(planted.TrustDisks) {
 		return false
 	}
 	since := d.since

@@ -245,7 +245,7 @@ func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
 // skipAll has a position that was just made move to where r is, once its owner has looked at all that r has returned.
 func (g *Log) skipAll(r *Reader) {
 	for o := range g.all {
-		if m := r.upTo(o); r.selection.skips && m.seq > 0 && (r.Own || !o.Own) {
+		if m := r.upTo(o); r.selection.skips && m.seq > 0 && (m.marked || !g.isPast(o)) && (r.Own || !o.Own) {
 			r.skipTo(o, m.seq, o.Published)
 		}
 	}

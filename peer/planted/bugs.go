@@ -55,6 +55,8 @@ const (
 	ShowLosers
 	ReuseEpoch
 	IgnoreJumps
+	ForgetClocks
+	TrustDisks
 	count
 )
 
@@ -106,6 +108,8 @@ var infos = [...]Info{
 	{ShowLosers, "show-losers", "a reader gets an old value after a newer one"},
 	{ReuseEpoch, "reuse-epoch", "a peer with a disk goes on with the numbers of its last run"},
 	{IgnoreJumps, "ignore-jumps", "a reader passes over messages that look older since a wall clock jumped in a power cut"},
+	{ForgetClocks, "forget-clocks", "a disk does not keep the mesh's clock, so each power cut is a gap"},
+	{TrustDisks, "trust-disks", "a reader is not told of messages that ended with peers without a disk, or with damaged records"},
 }
 
 // All lists the bugs.

@@ -98,7 +98,10 @@ var place = regexp.MustCompile(`peer/[^ ]+\.go:\d+`)
 func (p *play) addPeers() {
 	for n := 1; n <= p.s.Peers; n++ {
 		o := sim.Options{Firewalled: slices.Contains(p.s.Siphoners, n), History: slices.Contains(p.s.History, n)}
-		o.Data = slices.Contains(p.s.Data, n)
+		if slices.Contains(p.s.Data, n) {
+			o.Data = true
+			o.Retain = p.s.DataRetain
+		}
 		if len(p.s.JoinPeers) > 0 {
 			o.Join = p.s.JoinPeers
 		}

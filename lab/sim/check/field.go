@@ -46,6 +46,7 @@ func (s *Schedule) fields() []field {
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
 		{"data", &s.Data, 1, peers},
+		{"data-retain", &s.DataRetain, float64(time.Second), float64(maxEnd)},
 	}
 }
 

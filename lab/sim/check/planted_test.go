@@ -17,6 +17,7 @@ const within = 2000
 // tooRare are the bugs that need more than random schedules often have. TestPlantedBugsInKeptSchedules finds them.
 var tooRare = map[planted.Bug]bool{
 	planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true, planted.IgnoreJumps: true,
+	planted.TrustDisks: true,
 }
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
@@ -69,6 +70,8 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
 		{planted.AckBeforeSync, "blackout_of_a_lone_peer", "unsaved"},
 		{planted.IgnoreJumps, "blackout_and_a_clock_ahead", "durable"},
+		{planted.TrustDisks, "blackout_of_peers_without_disks", "silent"},
+		{planted.TrustDisks, "blackout_and_the_last_record_damaged", "silent"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {

@@ -30,7 +30,10 @@ func (m *maker) disks() {
 	if m.chance(35) {
 		m.Data = m.some(m.number(1, m.Peers-1))
 	}
-	if m.chance(85) {
+	if len(m.Data) < m.Peers && m.chance(50) { // as with the defaults, the others keep much less
+		m.DataRetain = 7 * day
+		m.Retain = one(m, m.Retain, 10*time.Second)
+	} else if m.chance(85) {
 		m.Retain = one(m, 7*day, 7*day, 90*day, time.Hour)
 	}
 	// A clock of another speed is far off after days, and clocks that jump are drawn below.

@@ -11,13 +11,14 @@ import (
 
 // Schedule is one run: a network, its peers, and what happens to them. Zero fields are defaults.
 type Schedule struct {
-	sim.Config        // what the peers run on, and the flags they all have; Seed is that of its chance
-	Found      uint64 // the seed that was found to fail, of which this is a smaller schedule; it may need another chance
-	Peers      int    // numbered from 1
-	JoinPeers  []int  // every peer has these peers' addresses
-	Siphoners  []int  // of the peers: nobody can dial them
-	History    []int  // of the peers: they ask for what was said before them
-	Data       []int  // of the peers: they have a disk
+	sim.Config               // what the peers run on, and the flags they all have; Seed is that of its chance
+	Found      uint64        // the seed that was found to fail, of which this is a smaller schedule; it may need another chance
+	Peers      int           // numbered from 1
+	JoinPeers  []int         // every peer has these peers' addresses
+	Siphoners  []int         // of the peers: nobody can dial them
+	History    []int         // of the peers: they ask for what was said before them
+	Data       []int         // of the peers: they have a disk
+	DataRetain time.Duration // their retention, if it is longer than that of the others
 	Slots      []Slots
 	Steps      []Step
 	End        time.Duration // of act one

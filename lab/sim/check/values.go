@@ -90,7 +90,7 @@ func (p *play) valueDemands() []func() bool {
 	}
 	agreed := func() bool {
 		most := agreeWithin + p.ring() + p.lossy()
-		if p.w.Overflown() {
+		if p.w.Overflown() || len(p.s.Data) > 0 { // readers wait at the holes that disks have left
 			most += goneWithin
 		}
 		return p.within(most, disagreement)
