@@ -38,6 +38,12 @@ func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	g.countSplit(o)
 }
 
+// AppendBeyondLost is AppendBeyond where the messages in between are not awaited. They are still taken if they come.
+func (g *Log) AppendBeyondLost(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	g.AppendBeyond(o, e, m, now)
+	o.holes[0].Awaited = false
+}
+
 func (g *Log) countSplit(o *Origin) {
 	o.splits++
 	if !o.MaySplit() {

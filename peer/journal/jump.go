@@ -23,8 +23,8 @@ type jump struct {
 	before int           // and before the first of this clock
 }
 
-// noteJump looks at a neighbor's reading of a clock, before that is taken. Neighbors must hear of a jump before they get the
-// messages that come with it.
+// noteJump looks at a neighbor's reading of a clock, and takes it if it is a jump. Neighbors must hear of that before they get
+// the messages that come with it.
 func (g *Log) noteJump(kind wire.NoteKind, c clock) {
 	mem := &g.memory
 	known, ok := mem.clocks.shared(c.id)
@@ -34,6 +34,9 @@ func (g *Log) noteJump(kind wire.NoteKind, c clock) {
 	mem.jumps++
 	if c.id == mem.clocks.oldest.id {
 		mem.clocks.oldest.zero = c.zero
+	}
+	if i := mem.clocks.index(c.id); i >= 0 {
+		mem.clocks.used[i].zero = min(mem.clocks.used[i].zero, c.zero)
 	}
 	mem.share(c.fact(kind))
 	mem.reviewIn(0)

@@ -238,6 +238,9 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	case opensHole:
 		t.log.AppendBeyond(&o.Origin, e, &relayed, t.now)
 		t.backfill.onHole(o)
+	case a.jumps(o) && t.mayReturn(o, e.Before):
+		t.log.AppendBeyondLost(&o.Origin, e, &relayed, t.now)
+		t.backfill.onHole(o)
 	default:
 		t.log.Append(&o.Origin, e, &relayed, t.now)
 	}

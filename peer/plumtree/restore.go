@@ -64,6 +64,12 @@ func (s *shared) expiredOnlyAt(l *link, published instant) bool {
 	return s.log.Saves() && shorter && s.now-published > retention-clockError && !s.expired(published)
 }
 
+// mayReturn reports whether lost messages of o may still be on a disk that is off. The last was published at the given time.
+// They then become a hole, since a number that is jumped can never be taken, nor passed on to newcomers.
+func (s *shared) mayReturn(o *origin, published instant) bool {
+	return s.log.AmongDisks() && o.MaySplit() && !s.expired(published)
+}
+
 // unclaimedTooLong reports whether a peer with a disk has awaited a hole long enough that no neighbor has.
 func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	if !b.log.Saves() {
