@@ -148,3 +148,32 @@ func TestACrowdedPositionOutlivesABlackout(t *testing.T) {
 	w.Run(time.Minute)
 	wantRead(t, s, 21, 0, 0)
 }
+
+func TestAPublishersRunsAreReadInOrder(t *testing.T) {
+	for _, late := range []time.Duration{0, 5 * time.Second} { // the reader resumes with its peer, or when that has all
+		w := New(Config{Seed: 1, Retain: week})
+		hosts := startAll(w, Options{Data: true}, Options{Data: true})
+		position := subscribe(t, hosts[1], "").Position()
+		publish(t, hosts[0], 10)
+		w.Run(2 * time.Second)
+		publish(t, hosts[0], 10) // the reader's peer does not sync these
+		hosts[0].Sync(func(error) { w.Blackout() })
+		for range 2 {
+			w.Run(time.Second)
+			hosts[0].Kill()
+			hosts[0].Start()
+			publish(t, hosts[0], 5)
+		}
+		w.Run(time.Second)
+		hosts[1].Start()
+		w.Run(late)
+		s := subscribe(t, hosts[1], position)
+		w.Run(5 * time.Second)
+		for i := 1; i < len(s.queue); i++ {
+			if s.queue[i-1].Published.Sub(s.queue[i].Published) > clockSlack/10 {
+				t.Errorf("%v late, the reader gets %s before %s", late, s.queue[i-1].ID(), s.queue[i].ID())
+			}
+		}
+		wantRead(t, s, 30, 0, 0)
+	}
+}

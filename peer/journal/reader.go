@@ -233,6 +233,9 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 
 // next moves r behind the next message that it has to look at, and returns that; nil if there is none.
 func (g *Log) next(r *Reader) (*Chunk, *Entry) {
+	if r.at == (Place{}) && g.disk.restored > 0 {
+		g.mergeHistory(r)
+	}
 	for {
 		for len(r.backlog) > 0 {
 			c, e := g.At(r.backlog[0])

@@ -135,3 +135,20 @@ func (g *Log) arrangeHoles(o *Origin) int {
 	}
 	return len(o.holes)
 }
+
+// mergeHistory has a reader that begins at the start of a restored log read it by time. History lies before the restored messages,
+// but what was published while this peer was off is newer. So a publisher's later run would come before its earlier one.
+func (g *Log) mergeHistory(r *Reader) {
+	r.at = Place{middle, 0}
+	for history := (Place{}); ; history.Index++ {
+		_, fetched := g.Next(&history)
+		if fetched == nil || history.chunk >= middle {
+			return
+		}
+		for _, e := g.Next(&r.at); e != nil && e.Published <= fetched.Published; _, e = g.Next(&r.at) {
+			r.backlog = append(r.backlog, r.at)
+			r.at.Index++
+		}
+		r.backlog = append(r.backlog, history)
+	}
+}
