@@ -11,7 +11,7 @@ steps:
   - read: none
   - kill: 4
   - send: {from: 2, topic: prices/milk, keep: true, text: "1.19"}
-  - sleep: 2s
+  - sleep: 1500ms
   - blackout: {peers: all, for: 1s}
   - start: 4
   - wait: meshed

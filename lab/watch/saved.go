@@ -48,7 +48,12 @@ func (m *Model) recovered(e *fleet.Event) {
 // another system prints such messages when it resumes.
 func (m *Model) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
-	if !m.saves || r == nil || r.number == 1 || !msg.told || r.began.Sub(msg.said) <= m.startDoubt() {
+	if !m.saves || r == nil || !msg.told {
+		return false
+	}
+	early := e.Run > r.number // a container may print before the fleet has told of its start
+	older := r.number > 1 && r.began.Sub(msg.said) > m.startDoubt()
+	if !early && !older {
 		return false
 	}
 	if msg.origin.number == p.Number || msg.runWithIt(p) != nil {
