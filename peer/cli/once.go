@@ -32,7 +32,7 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: logWithName(s.program)}))
 	host, _ := os.Hostname() // without one it is called peer
 	name := cmp.Or(j.Name, wire.SanitizeName(host))
-	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, Log: log}
+	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, ShortLived: keep, Log: log}
 	err = errors.Join(checkName(j.Name), setGroup(&cfg, j.Group))
 	if err == nil {
 		cfg.Keys, err = openKeys(keyFile)

@@ -147,7 +147,7 @@ func (g *Log) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry) bool {
 	v := g.table.byTopic[h.Topic]
 	wins := v != nil && v.stamp == s
 	if h.Of.Seq > 0 {
-		if !wins || !seen && (r.hasRead(v) || !g.isAt(e, v.wonAt)) {
+		if !wins || !seen && (r.hasRead(v) || r.beganAfter(v) || !g.isAt(e, v.wonAt)) {
 			return false
 		}
 		copied := m.logged()
@@ -169,6 +169,9 @@ func (g *Log) isAt(e *Entry, p Place) bool {
 func (r *Reader) hasRead(v *value) bool {
 	return len(r.marks) > 0 && r.marks[Publisher(v.origin)] >= v.seq
 }
+
+// beganAfter reports whether r reads only what is new, and a value was set before its peer started.
+func (r *Reader) beganAfter(v *value) bool { return !r.strict && v.published < r.Since }
 
 // see notes the value that r has of a topic.
 func (g *Log) see(r *Reader, topic string, s stamp) {

@@ -92,11 +92,8 @@ type value struct {
 
 func (v *value) deleted() bool { return len(v.text) == 0 }
 
-// hash is the value's part in the table's digest. A deletion has none, since peers forget it at different times.
+// hash is the value's part in one of the table's digests.
 func (v *value) hash() uint64 {
-	if v.deleted() {
-		return 0
-	}
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint64([]byte(v.origin), v.seq)) // a hash takes all
 	sum := h.Sum64() * 0x9e3779b97f4a7c15
@@ -115,7 +112,8 @@ type table struct {
 	byTopic  map[string]*value
 	changes  []*value // by revision; replaced ones are removed when they are half of all
 	revision uint64
-	digest   uint64
+	digest   uint64 // of the values
+	deleted  uint64 // the digest of the deletions: apart, since peers forget them at different times
 	stats    ValueStats
 
 	traffic uint64        // bytes that the log has taken, without copies
@@ -266,11 +264,12 @@ func (t *table) remove(v *value) {
 }
 
 func (t *table) count(v *value, sign int) {
-	t.digest ^= v.hash()
 	t.stats.Bytes += sign * v.weight
 	if v.deleted() {
+		t.deleted ^= v.hash()
 		t.stats.Deletions += sign
 	} else {
+		t.digest ^= v.hash()
 		t.stats.Count += sign
 	}
 }
@@ -334,3 +333,6 @@ func (g *Log) ValueStats() ValueStats {
 
 // Digest is the same at peers that have the same values. The revision grows with each change of the table.
 func (g *Log) Digest() (digest, revision uint64) { return g.table.digest, g.table.revision }
+
+// DeletionsDigest is the same at peers that remember the same deletions. It fits the count of a note.
+func (g *Log) DeletionsDigest() uint64 { return g.table.deleted & wire.MaxSeq }

@@ -26,6 +26,7 @@ type Config struct {
 	History     bool // owed all that is retained, not only what is said from now on
 	Flood       bool // pass every message on to every neighbor, always
 	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
+	ShortLived  bool // it ends soon, so it lets no peer link to it
 	Saves       bool // the shell saves the log to a disk
 	// Advertise is where others can dial this peer, and JoinPorts how many ports it tries at a host of the join list.
 	Advertise netip.AddrPort
@@ -85,7 +86,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	m.overlay = overlay.New(overlay.Config{
 		ID: cfg.ID, Name: cfg.Name, Port: cfg.Port, Links: cfg.Links, Serve: cfg.Serve,
 		Started: now, Join: cfg.Join, Proven: cfg.Proven, SendOnly: cfg.SendOnly, Sample: cfg.Sample,
-		Advertise: cfg.Advertise, JoinPorts: cfg.JoinPorts,
+		Advertise: cfg.Advertise, JoinPorts: cfg.JoinPorts, ShortLived: cfg.ShortLived,
 	}, now, rng)
 	m.tree = plumtree.New(plumtree.Config{
 		Self: wire.NewOrigin(cfg.ID, cfg.Epoch), Name: cfg.Name, Started: now,
@@ -93,7 +94,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
 	}, rng)
 	m.Log().Join(m.Self())
-	m.keeper = newKeeper(m.Self(), now)
+	m.keeper = newKeeper(m.Self())
 	m.sealer = wire.NewSealer(m.Self())
 	m.announce = newAnnouncer(now, rng, cfg.Sample)
 	m.pump(now)

@@ -19,8 +19,9 @@ import (
 // Compare. Neighbors tell each other a digest of their values once these have stopped changing. If two digests stay different,
 // a message has not come through, and both peers copy all values. They do so once for each pair of digests.
 //
-// Know. A new peer knows the mesh's values when it has the digest of a neighbor that knows them. Failing that, it does once it
-// has looked for neighbors for a second, and their history has stopped coming.
+// Know. A new peer knows the mesh's values when it has the digests of a neighbor that knows them: of the values, and of the
+// deletions, whose versions a new value must beat too. Failing that, it does once it has looked for neighbors for a second, and
+// their history has stopped coming.
 type keeper struct {
 	rng   *rand.Rand // its own, so that values change no other draw
 	share float64
@@ -35,6 +36,7 @@ type keeper struct {
 	changedAt time.Time
 
 	known      bool
+	began      time.Time // the search; after a restore, which may take long
 	knownAt    time.Time // when it is known, unless more history comes
 	backfilled int       // the log's
 	linked     bool      // there has been a link
@@ -49,7 +51,8 @@ type keeperLink struct {
 	retainBytes int
 
 	digest   uint64
-	digestAt time.Time // when it said that; zero if it has not
+	deleted  uint64    // the digest of its deletions
+	digestAt time.Time // when it said these; zero if it has not
 	told     bool      // it was told a digest of ours,
 	toldOf   uint64    // this one
 	compared [2]uint64 // our digest and its own, when all values were last copied for them
@@ -79,8 +82,8 @@ const (
 	knowWithin   = 10 * time.Second
 )
 
-func newKeeper(self wire.Origin, now time.Time) keeper {
-	k := keeper{rng: rand.New(rand.NewPCG(journal.Publisher(self), 0)), knownAt: now.Add(searchFor)}
+func newKeeper(self wire.Origin) keeper {
+	k := keeper{rng: rand.New(rand.NewPCG(journal.Publisher(self), 0))}
 	k.drawShare()
 	return k
 }
@@ -126,7 +129,7 @@ func (m *Mesh) valueNotes(l *noteLink) []wire.Note {
 func (m *Mesh) digestNote(l *noteLink) wire.Note {
 	l.told = true
 	l.toldOf, _ = m.Log().Digest()
-	return wire.Note{Kind: wire.NoteValues, Subject: l.toldOf}
+	return wire.Note{Kind: wire.NoteValues, Subject: l.toldOf, Count: m.Log().DeletionsDigest()}
 }
 
 // takeValueNote takes a note that concerns values, and reports whether it is one.
@@ -137,6 +140,7 @@ func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 		l.retainBytes = int(min(max(note.Count, leastBytes), 1<<31-1))
 	case wire.NoteValues:
 		l.digest = note.Subject
+		l.deleted = note.Count
 		l.digestAt = at
 	default:
 		return false
@@ -193,6 +197,13 @@ func (k *keeper) reached(now, at time.Time) bool {
 // learnValues reports whether a new peer knows the values by now.
 func (m *Mesh) learnValues(now time.Time, digest uint64) bool {
 	k := &m.keeper
+	if k.began.IsZero() {
+		k.began = now
+		k.knownAt = now.Add(searchFor)
+		if m.cfg.ShortLived { // it is never the first peer of a mesh
+			k.knownAt = now.Add(knowWithin)
+		}
+	}
 	if !k.linked && len(m.noteLinks) > 0 {
 		k.linked = true
 		k.knownAt = now.Add(searchFor)
@@ -201,9 +212,9 @@ func (m *Mesh) learnValues(now time.Time, digest uint64) bool {
 		k.backfilled = backfilled
 		k.knownAt = latest(k.knownAt, now.Add(historyStill))
 	}
-	k.known = k.reached(now, earliest(k.knownAt, m.started.Add(knowWithin)))
+	k.known = k.reached(now, earliest(k.knownAt, k.began.Add(knowWithin)))
 	for _, l := range m.noteLinks {
-		k.known = k.known || !l.digestAt.IsZero() && l.digest == digest
+		k.known = k.known || !l.digestAt.IsZero() && l.digest == digest && l.deleted == m.Log().DeletionsDigest()
 	}
 	return k.known
 }

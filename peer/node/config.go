@@ -79,6 +79,9 @@ type Config struct {
 	// SendOnly makes a node that only publishes. It links to one peer, takes no slot there, and neither receives, keeps nor
 	// relays the messages of others. Its subscriptions get only its own. Links and Serve do not apply.
 	SendOnly bool
+	// ShortLived is for a program that needs the mesh's values or messages, and ends soon. Its node dials other peers, and
+	// lets none link to it. So no sender takes it for a long-running peer. Without a link it waits ten seconds for values.
+	ShortLived bool
 	// Log receives what an operator wants to know. Nil discards it.
 	Log *slog.Logger
 	// Telemetry is told what happens, and decides what is traced; telemetry.Start returns one. Nil traces nothing.

@@ -134,7 +134,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	if cfg.Keys != nil {
 		n.logKeys("this mesh has a key")
-	} else if !cfg.SendOnly { // a sender would warn at each run, of what the peers have chosen
+	} else if !cfg.SendOnly && !cfg.ShortLived { // a sender would warn at each run, of what the peers have chosen
 		n.log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
 	}
 	now := n.clock.now()
@@ -144,7 +144,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	mc := mesh.Config{
 		ID: n.id, Epoch: newEpoch(), Name: cfg.Name, Port: n.addr.Port(),
-		Advertise: n.advertised(), JoinPorts: joinPorts(cfg.Join),
+		Advertise: n.advertised(), JoinPorts: joinPorts(cfg.Join), ShortLived: cfg.ShortLived,
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly, Saves: n.Saves(),
 	}

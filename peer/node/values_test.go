@@ -1,11 +1,14 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -216,4 +219,73 @@ func TestASendOnlyNodeSetsNoValues(t *testing.T) {
 			l.t.Error("it has set a value without knowing the one before")
 		}
 	})
+}
+
+func TestAValueReplacesADeletionFromAClockThatIsAhead(t *testing.T) {
+	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
+		ahead := &wire.Head{Topic: "t", Version: uint64(time.Now().Add(5 * time.Hour).UnixMilli())}
+		if _, err := l.nodes[0].enqueue(l.t.Context(), ahead, nil, ""); err != nil {
+			l.t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		l.keep(l.add(nil), "t", "late") // its empty table has the same values as the mesh's, but not the deletion
+		time.Sleep(time.Second)
+		l.wantValues(l.nodes[1], "t=late")
+	})
+}
+
+func TestACopyOfAnOldValueIsNoNewsAtANewcomer(t *testing.T) {
+	withReaderLAN(t, 2, 24*time.Hour, func(l *readerLAN) {
+		l.keep(l.nodes[0], "t", "old")
+		time.Sleep(5 * time.Minute)
+		late := l.add(func(c *Config) { c.Retain = time.Minute }) // so it gets the value by a copy
+		sub := l.listen(late, ListenOptions{})
+		l.wantValues(late, "t=old")
+		l.keep(l.nodes[0], "t", "new")
+		l.want(sub, "new")
+	})
+}
+
+// keepOnce has so many programs set a value each at the same time, as `peer send --once --keep` does. It returns how many
+// were told "sent".
+func (l *readerLAN) keepOnce(programs int) int {
+	var sent atomic.Int32
+	var all sync.WaitGroup
+	for i := range programs {
+		n, err := Start(Config{Name: "visitor", Network: l.net.host(byte(100 + i)), Seed: uint64(1e6 + i), ShortLived: true})
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		all.Go(func() {
+			ctx, cancel := context.WithTimeout(l.t.Context(), 10*time.Second)
+			defer cancel()
+			err := n.WaitForPeer(ctx)
+			if err == nil {
+				_, err = n.Send(ctx, Post{Topic: fmt.Sprint(i), Keep: true, Text: []byte("x")})
+			}
+			if errors.Join(err, n.Flush(ctx), n.Close()) == nil {
+				sent.Add(1)
+			}
+		})
+	}
+	all.Wait()
+	return int(sent.Load())
+}
+
+func TestShortLivedNodesDoNotTakeEachOtherForTheMesh(t *testing.T) {
+	for _, peers := range []int{0, 1, 3} {
+		for _, programs := range []int{1, 2, 12} {
+			withReaderLAN(t, peers, time.Minute, func(l *readerLAN) {
+				if sent, want := l.keepOnce(programs), programs*min(peers, 1); sent != want {
+					l.t.Errorf("with %d peers, %d of %d programs were told that their value was sent", peers, sent, programs)
+				}
+				time.Sleep(5 * time.Second)
+				for _, n := range l.nodes {
+					if got := len(l.values(n)); got != programs {
+						l.t.Errorf("one of %d peers has %d of %d values", peers, got, programs)
+					}
+				}
+			})
+		}
+	}
 }

@@ -135,7 +135,7 @@ func (n *Node) setting() doctor.Setting {
 		}
 	}
 	_, port, _ := net.SplitHostPort(n.cfg.Listen) // Start has checked it
-	if port == "0" && n.addr.Port() != wire.MinPort && !n.cfg.SendOnly {
+	if port == "0" && n.addr.Port() != wire.MinPort && !n.cfg.SendOnly && !n.cfg.ShortLived {
 		set.MovedTo = n.addr.Port()
 	}
 	return set

@@ -172,7 +172,7 @@ func (o *Overlay) living() (n int) {
 // too: they make room for it, or know where there is some.
 func (o *Overlay) answer(from netip.AddrPort, a *wire.Announcement) {
 	full := o.Slots().Free() == 0 && o.spareGuest() == nil
-	if o.cfg.SendOnly || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
+	if o.cfg.SendOnly || o.cfg.ShortLived || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
 		return
 	}
 	last := &o.answered[place(from, answerPlaces)]

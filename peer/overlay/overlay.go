@@ -20,6 +20,8 @@ type Config struct {
 	Proven  bool // the shell has the far side of each connection prove its ID: nobody can claim another's
 	// SendOnly makes the peer a sender: it dials one peer, and takes no links. Links and Serve do not count. See sender.go.
 	SendOnly bool
+	// ShortLived has the peer take no links and serve no senders, although it dials as others do. So nobody relies on it alone.
+	ShortLived bool
 	// Advertise is where others can dial us, if not at Port on the host that our connections come from. Its host may be
 	// invalid and its port zero: then that part is as usual. See dialback.go.
 	Advertise netip.AddrPort

@@ -34,7 +34,7 @@ const (
 	NoteLacks  NoteKind = "lacks"  // that message exists, and has not come yet
 	NoteLate   NoteKind = "late"   // a message published Age ago reached a peer only Count milliseconds ago
 	NoteKeeps  NoteKind = "keeps"  // the sender keeps messages for Age, and Count bytes of them
-	NoteValues NoteKind = "values" // the digest of the sender's kept values is Subject
+	NoteValues NoteKind = "values" // the digest of the sender's kept values is Subject, and that of its deletions Count
 
 	NoteDisk     NoteKind = "disk"     // some peer has a disk. The sender saves messages for Count milliseconds; 0 if it has none
 	NoteDiskless NoteKind = "diskless" // a peer without a disk was the neighbor of one with a disk, Age ago
