@@ -151,7 +151,10 @@ func testDeployHook(t *testing.T, peer string) {
 	hook.until("deployed 1.0 for ci")
 	release("../..")
 	hook.until("names no release")
+	release("2.O")
+	hook.until("the command failed")
 	release("2.0")
+	hook.until("skipping 2.O")
 	hook.until("the command failed")
 	hook.stop()
 

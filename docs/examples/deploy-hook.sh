@@ -9,7 +9,7 @@ if [ "${1:-}" != --one ]; then
 	DEPLOY_HOOK=$0 DEPLOY_FOLDER=${1:?name the folder that has releases/}
 	export DEPLOY_HOOK DEPLOY_FOLDER
 	# The single quotes are on purpose: the shell that runs the command expands the variable.
-	exec "${PEER:-hearsay}" listen --topic deploy/web --current --resume "$DEPLOY_FOLDER/position" --exec 'sh "$DEPLOY_HOOK" --one'
+	exec "${PEER:-hearsay}" listen --wait --topic deploy/web --current --resume "$DEPLOY_FOLDER/position" --exec 'sh "$DEPLOY_HOOK" --one'
 fi
 
 # From here on it runs once for each message. The payload is anyone's text, so it is checked before it becomes part of a path.
@@ -20,6 +20,13 @@ case $release in
 	exit 0 # a retry would not help, and would hold up the later messages
 	;;
 esac
+
+# A newer value follows, so this one is skipped. Otherwise a mistyped release would hold up its correction for ever.
+newest=$("${PEER:-hearsay}" get --raw deploy/web)
+if [ "$newest" != "$release" ]; then
+	echo "skipping $release, which is superseded" >&2
+	exit 0
+fi
 
 # This fails until the release's files have arrived, and is retried.
 test -d "$DEPLOY_FOLDER/releases/$release"

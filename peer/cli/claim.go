@@ -44,10 +44,13 @@ func claimResume(path string, s *streams) (release func(), err error) {
 	}
 	switch {
 	case err == nil:
+		if err := keepForeign(path, s); err != nil {
+			return nil, errors.Join(err, lock.Close())
+		}
 		return func() { _ = lock.Close() }, nil
 	case errors.Is(err, filelock.ErrUnsupported):
 		_, _ = fmt.Fprintf(s.err, "%s: %v; make sure that no other peer uses %s\n", s.program, err, path)
-		return func() {}, nil
+		return func() {}, keepForeign(path, s)
 	case errors.Is(err, filelock.ErrLocked):
 		return nil, flagError("resume", fmt.Errorf("another running peer uses %s, and one of the two would lose messages; stop that peer, or give each its own file", path))
 	case disk.IsFull(err):

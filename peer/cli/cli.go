@@ -68,6 +68,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		kong.Help(help),
 		Units(),
 		doctorHelp(),
+		ignoreEmptyAddresses(),
 		kong.Vars{"version": VersionLine(), "name": name},
 	)
 	if err != nil {
@@ -84,7 +85,10 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		fmt.Fprintf(stderr, "%s: %v (%s --help lists the flags)\n", name, err, name)
 		return exitBadUsage
 	}
-	err = k.Run(&streams{stdin, stdout, stderr, name})
+	s := &streams{stdin, stdout, stderr, name}
+	if err = checkEmptyFlags(k, s); err == nil {
+		err = k.Run(s)
+	}
 	if err == nil {
 		return exitOK
 	}

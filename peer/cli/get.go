@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"hearsay/peer/api"
 )
@@ -30,9 +31,15 @@ func (c *getCmd) Run(s *streams) error {
 		return err
 	}
 	values, err := client.Values(context.Background(), filters...)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	for _, filter := range filters {
+		if !slices.ContainsFunc(values, func(m api.Message) bool { return m.Topic == filter }) {
+			hintAtWildcards(filter, s)
+		}
+	}
+	switch {
 	case len(values) == 0:
 		return fmt.Errorf("no kept value matches %q", filters)
 	case c.Raw && len(values) > 1:

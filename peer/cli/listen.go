@@ -24,6 +24,7 @@ type listenCmd struct {
 	Resume  string     `env:"-" help:"File that keeps the position, so that the next run goes on there." placeholder:"FILE"`
 	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
 	Current bool       `env:"-" help:"Begin with the kept values, unless --resume has had them."`
+	Wait    bool       `env:"-" help:"If no peer runs yet, wait for one, as at a machine's start."`
 	Count   *int       `env:"-" help:"End after so many messages." placeholder:"N"`
 	Exec    *string    `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 }
@@ -31,6 +32,9 @@ type listenCmd struct {
 func (c *listenCmd) Run(s *streams) error {
 	if err := c.checkFlags(); err != nil {
 		return err
+	}
+	for _, filter := range c.Topic {
+		hintAtWildcards(filter, s)
 	}
 	interrupted, stop := signal.NotifyContext(context.Background(), listenSignals()...)
 	defer stop()
@@ -96,7 +100,7 @@ func listenSignals() []os.Signal {
 	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
-// newReader finds the peer, and where to begin.
+// newReader finds where to begin.
 func (c *listenCmd) newReader(interrupted context.Context, s *streams) (*reader, error) {
 	r := &reader{
 		options: node.ListenOptions{Topics: c.Topic, History: c.History},
@@ -112,17 +116,15 @@ func (c *listenCmd) newReader(interrupted context.Context, s *streams) (*reader,
 		r.command = &command{line: *c.Exec, streams: s, interrupted: interrupted, log: r.log}
 		r.out = io.Discard
 	}
+	r.source = &source{asked: c.target, wait: c.Wait, log: r.log}
 	var err error
-	if r.source, err = newSource(c.target, r.log); err != nil {
-		return nil, err
-	}
 	if r.file, err = openResume(c.Resume, r.out); err != nil {
 		return nil, err
 	}
 	if r.file != nil {
 		r.resume()
 	}
-	r.values, err = openValuesSeen(c.Current, r.file, r.options.Position != "")
+	r.values, err = openValuesSeen(c.Current, c.Topic, r.file, r.options.Position != "")
 	return r, err
 }
 

@@ -86,6 +86,9 @@ func (r *reader) follow(ctx context.Context, feed *api.Feed) error {
 		case line.Missed > 0 || line.Gap:
 			r.warnOfLoss(&line.Message)
 			if r.values.current && !r.options.Current { // changes may be among what is lost
+				if err := r.flush(); err != nil {
+					return err
+				}
 				return r.values.wantAgain()
 			}
 		default:

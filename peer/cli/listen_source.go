@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"net/http"
 	"time"
 
@@ -21,25 +22,43 @@ const (
 
 // source is the peer from which `peer listen` reads, across its restarts.
 type source struct {
-	asked  target // as the user named it
-	at     target // where it was last
-	client *api.Client
+	asked  target      // as the user named it
+	at     target      // where it was last
+	client *api.Client // nil until the peer is found
+	wait   bool        // for a peer that has never answered, too
 	log    *slog.Logger
 	opened bool // it has answered before
 	down   bool // the log says that it is out of reach
 }
 
-func newSource(asked target, log *slog.Logger) (*source, error) {
-	at, err := asked.resolve()
-	if err != nil {
-		return nil, err
+// find looks for the peer for the first time.
+func (s *source) find(ctx context.Context) error {
+	for pause := reconnectFirst; ; pause = min(2*pause, reconnectLongest) {
+		at, err := s.asked.resolve()
+		if err == nil {
+			s.at = at
+			s.client, err = at.connect()
+			return err
+		}
+		// A peer with the name may yet start beside the others.
+		absent := errors.Is(err, api.ErrNoPeer) || errors.Is(err, errNoAPI) || s.asked.Via != ""
+		if !s.wait || !absent {
+			return err
+		}
+		s.lost(ctx, err)
+		if err := sleep(ctx, pause); err != nil {
+			return err
+		}
 	}
-	client, err := at.connect()
-	return &source{asked: asked, at: at, client: client, log: log}, err
 }
 
-// open begins a feed. It waits for a peer that has answered before, or says that it is busy.
+// open begins a feed. It waits for a peer that has answered before or says that it is busy, and with --wait for any.
 func (s *source) open(ctx context.Context, options node.ListenOptions) (*api.Feed, error) {
+	if s.client == nil {
+		if err := s.find(ctx); err != nil {
+			return nil, err
+		}
+	}
 	for pause := reconnectFirst; ; pause = min(2*pause, reconnectLongest) {
 		if s.down {
 			if err := sleep(ctx, pause); err != nil {
@@ -73,12 +92,19 @@ func (s *source) mayPass(err error) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return refusal.Status >= http.StatusInternalServerError
 	}
+	if failed, ok := errors.AsType[*net.OpError](err); ok && s.wait && failed.Op == "dial" {
+		return true
+	}
 	return s.opened && !errors.Is(err, api.ErrNoTopics)
 }
 
 // lost says once that the peer is out of reach.
 func (s *source) lost(ctx context.Context, err error) {
-	if !s.down && ctx.Err() == nil {
+	switch {
+	case s.down || ctx.Err() != nil:
+	case s.wait && !s.opened:
+		s.log.Warn("no peer answers yet; waiting for it", "err", err)
+	default:
 		s.log.Warn("no stream from the peer; trying again until it is back", "err", err)
 	}
 	s.down = true

@@ -19,6 +19,9 @@ import (
 // resumeMost is the longest resume file: more than the longest position.
 const resumeMost = 64 << 10
 
+// nextSuffix makes the name of the second file from that of the resume file.
+const nextSuffix = ".new"
+
 // resumeFile keeps the position of standard output for the next run. Nil is none.
 //
 // The position is written to a second file before the lines are, and that file takes the place of the first one after
@@ -108,7 +111,7 @@ func (f *resumeFile) subscribe(n *node.Node, history bool, log *slog.Logger) *no
 }
 
 // next is the second file: a position and, if standard output is a regular file, its length before and after the lines.
-func (f *resumeFile) next() string { return f.path + ".new" }
+func (f *resumeFile) next() string { return f.path + nextSuffix }
 
 // recover finds out whether a run that was killed had written its last lines. If it had written a part of them, that is
 // removed, since they come again.

@@ -74,6 +74,9 @@ func (c *sendCmd) checkFlags(s *streams) error {
 	if c.ID != "" && c.ID == os.Getenv(envOf("id")) {
 		s.sayf("%s is set, and counts as --id: a text that was sent with it before is not published again; unset it if it is meant for another program", envOf("id"))
 	}
+	if c.Keep && len(c.Text) > 1 && (c.Text[0] == "true" || c.Text[0] == "false") {
+		s.sayf("warning: %q is the first word of the text, since --keep takes no value after a space", c.Text[0])
+	}
 	switch {
 	case c.Raw && (c.Lines || !c.readsInput()):
 		return errors.New("--raw sends standard input as one message: give no text, and no --lines")

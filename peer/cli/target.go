@@ -18,6 +18,8 @@ type target struct {
 	found string // the name of the user's own peer, if a search has led here
 }
 
+var errNoAPI = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")
+
 // client finds the peer.
 func (t target) client() (*api.Client, error) {
 	t, err := t.resolve()
@@ -49,7 +51,7 @@ func (t target) resolve() (target, error) {
 	}
 	found, err := t.find()
 	if noTCP && errors.Is(err, api.ErrNoPeer) {
-		err = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")
+		err = errNoAPI
 	}
 	if err != nil {
 		return t, usageError{err}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -34,6 +35,13 @@ func checkFilters(filters []string) error {
 		}
 	}
 	return nil
+}
+
+// hintAtWildcards warns of a filter that seems to have the wildcards of NATS or of a shell. It is valid all the same.
+func hintAtWildcards(filter string, s *streams) {
+	if strings.Contains(filter, "*") || strings.HasSuffix(filter, ">") {
+		s.sayf("hint: * and > are no wildcards, so %q matches only that very topic; / divides levels, + is one level and # all the rest, as in 'prices/#'", filter)
+	}
 }
 
 // appendLine appends a message as people read it: NAME: TEXT, or NAME [TOPIC KEY=VALUE]: TEXT. A name has no space, so no

@@ -1,0 +1,151 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/peer/api"
+)
+
+func TestResumeDestroysNoContent(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	for _, test := range []struct{ suffix, content string }{
+		{"", "precious\n"},
+		{"", "torn\x00\x00"},
+		{nextSuffix, "a new\nversion\n"},
+		{valuesSuffix, "1, 2, 3\n"},
+	} {
+		for _, start := range []func(file string) *job{
+			func(file string) *job { return sh.listen("--via", "ann", "--current", "--resume", file) },
+			func(file string) *job { return newShell(t).startPeer("bob", "--resume", file) },
+		} {
+			file := filepath.Join(t.TempDir(), "notes")
+			must(t, os.WriteFile(file+test.suffix, []byte(test.content), 0o600))
+			j := start(file)
+			j.end(os.Interrupt)
+			_, rest, _ := strings.Cut(j.errs.String(), "its content is kept in ")
+			kept, _, _ := strings.Cut(rest, "\n")
+			if data, err := os.ReadFile(kept); string(data) != test.content {
+				t.Fatalf("%q is kept as %q (%v): %s", test.content, data, err, j.errs.String())
+			}
+		}
+	}
+	file := filepath.Join(t.TempDir(), "position")
+	must(t, os.WriteFile(file, make([]byte, 40), 0o600))
+	for range 2 {
+		j := sh.listen("--current", "--resume", file)
+		if j.end(os.Interrupt); strings.Contains(j.errs.String(), "is kept in") {
+			t.Errorf("a copy of zeros, or of its own files: %s", j.errs.String())
+		}
+	}
+}
+
+func TestEmptyFlagsAreNeverSilent(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	for _, flag := range []string{"--data", "--advertise", "--socket", "--socket-mode", "--socket-group", "--allow-host", "--key-file", "--retain"} {
+		j := sh.preparePeer("ann", flag, "").start()
+		if code := j.wait(); code != exitBadUsage || !strings.Contains(j.errs.String(), flag) {
+			t.Errorf("%s: exit %d, %s", flag, code, j.errs.String())
+		}
+	}
+	peer := sh.with("PEER_DATA=", "PEER_RESUME=", "PEER_HTTP=", "PEER_METRICS=").startPeer("ann", "--join", "").waitFor("msg=API")
+	if log := peer.errs.String(); strings.Count(log, "is empty") != 1 || !strings.Contains(log, "--join is empty") || strings.Contains(log, "[::]") {
+		t.Errorf("want one warning, and only loopback: %s", log)
+	}
+	for _, flag := range []string{"--resume", "--via", "--socket", "--exec", "--key-file"} {
+		sh.refuses(exitBadUsage, flag, "listen", flag, "")
+	}
+	sh.refuses(exitBadUsage, "filter", "listen", "--topic", "")
+	sh.refuses(exitBadUsage, "--topic", "send", "--topic", "", "x")
+	sh.refuses(exitOK, "--id is empty, so a repeat", "send", "--id", "", "x")
+	sh.refuses(exitOK, "--via is empty", "status", "--to=")
+}
+
+func TestListenFetchesTheValuesOfNewFilters(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	set := func(topic, text string) { sh.send("--topic", topic, "--keep", text) }
+	file := filepath.Join(t.TempDir(), "position")
+	run := func(want string, flags ...string) {
+		t.Helper()
+		j := sh.listen(append(flags, "--resume", file, "--topic", "a/#", "--count", fmt.Sprint(strings.Count(want, "\n")+1))...)
+		sh.send("--topic", "a/end", "end")
+		j.wantOutput(want + "ann [a/end]: end\n")
+	}
+	set("a/1", "1")
+	set("a/2", "1")
+	set("k", "1")
+	run("ann [a/1]: 1\nann [a/2]: 1\n", "--current")
+	set("a/2", "2")
+	run("ann [k]: 1\nann [a/2]: 2\n", "--current", "--topic", "k")
+	run("", "--current", "--topic", "k")
+	set("k", "2")
+	run("") // its position passes the change
+	run("ann [k]: 2\n", "--current", "--topic", "k")
+}
+
+func TestTheFileOfValuesStaysSmall(t *testing.T) {
+	resume := &resumeFile{path: filepath.Join(t.TempDir(), "position")}
+	v, err := openValuesSeen(true, nil, resume, false)
+	must(t, err)
+	must(t, v.complete())
+	var last api.Message
+	for i := range 3 * staleLinesMost {
+		last = api.Message{ID: fmt.Sprint(i), Topic: "a b", Kept: true, Text: "x"}
+		v.add(&last)
+		must(t, v.save())
+	}
+	data, err := os.ReadFile(v.path)
+	must(t, err)
+	v, err = openValuesSeen(true, nil, resume, true)
+	must(t, err)
+	if lines := strings.Count(string(data), "\n"); lines > staleLinesMost+4 || v.pending || !v.has(&last) {
+		t.Errorf("%d lines, and then %+v", lines, v)
+	}
+}
+
+func TestListenWaitsForItsFirstPeer(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	addr := freeAddr(t)
+	socket := filepath.Join(sh.tmp, "s")
+	sh.refuses(exitBadUsage, "no running peer", "listen")
+	if code := sh.start("listen", "--wait").waitFor("waiting for it").end(os.Interrupt); code != exitOK {
+		t.Errorf("exit %d after Ctrl+C", code)
+	}
+	var readers []*job
+	for _, via := range [][]string{nil, {"--via", "ann"}, {"--via", addr}, {"--socket", socket}} {
+		readers = append(readers, sh.start(append([]string{"listen", "--wait", "--history", "--count", "1"}, via...)...).waitFor("waiting for it"))
+	}
+	sh.startPeer("ann", "--http", addr, "--socket", socket)
+	sh.send("--socket", socket, "up")
+	for _, reader := range readers {
+		reader.wantOutput("ann: up\n")
+		if log := reader.errs.String(); strings.Count(log, "level=WARN") != 1 {
+			t.Errorf("want one warning: %s", log)
+		}
+	}
+	sh.refuses(exitFailed, "is open", "listen", "--wait", "--via", addr, "--key-file", newKeyFile(t))
+}
+
+func TestHabitsOfOtherToolsGetAHint(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	for _, filter := range []string{"prices/*", "prices.>"} {
+		sh.refuses(exitFailed, "+ is one level", "get", filter)
+		sh.listen("--topic", filter).waitFor("+ is one level")
+	}
+	sh.refuses(exitOK, "--keep takes no value", "send", "--topic", "a*", "--keep", "true", "3")
+	j := sh.start("get", "a*")
+	if j.wantOutput("a*: true 3\n"); j.errs.String() != "" {
+		t.Errorf("a hint for a topic that exists: %s", j.errs.String())
+	}
+}
