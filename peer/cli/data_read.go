@@ -100,5 +100,5 @@ func (c *folderContent) damage() error {
 	if damaged == 0 && missing == 0 {
 		return nil
 	}
-	return fmt.Errorf("the folder is damaged (bytes that cannot be read: %d, segments missing: %d); a peer starts from the rest, and its neighbors repair what they have", damaged, missing)
+	return fmt.Errorf("the folder is damaged (bytes that cannot be read: %d, segments missing: %d); a peer starts from the rest, and its neighbors repair what they have, into new segments; the damaged ones stay until their messages expire", damaged, missing)
 }

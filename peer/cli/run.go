@@ -159,6 +159,8 @@ func (c *runCmd) Run(s *streams) error {
 	log.Info("leaving")
 	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
 		log.Error("not all was saved", "err", err)
+	} else if err != nil && n.Saves() {
+		log.Info("not all was sent yet; it is saved, and goes to other peers after the next start", "err", err)
 	} else if err != nil {
 		log.Warn("not all was sent", "err", err)
 	}

@@ -50,6 +50,7 @@ type Segment struct {
 	opened time.Time     // in the core's time, like newest
 	newest time.Time     // of its messages; zero if it has none
 	weight int64
+	synced int64 // how many of its bytes are known to have been on the disk
 }
 
 // ErrLaterFormat is returned for a folder to which a later release has written.
@@ -108,6 +109,9 @@ func openFolder(disk Disk) (*folder, error) {
 		if i > 0 && s.id.number > f.segments[i-1].id.number { // peers delete only the first
 			s.Missing = int(min(s.id.number-f.segments[i-1].id.number-1, math.MaxInt32))
 		}
+		if i > 0 && s.id.number == f.segments[i-1].id.number+1 {
+			f.segments[i-1].synced = s.header.before
+		}
 	}
 	for i := range f.segments {
 		f.segments[i].step = steps[f.segments[i].header.run]
@@ -153,6 +157,10 @@ func (f *folder) read(s *Segment, convert func(saved time.Time) time.Time, visit
 		}
 	}
 	s.weight += s.Damaged + s.Torn
+	if cut := s.synced - (s.Size - s.Torn); cut > 0 { // it looks like an unfinished write, but the next segment knows better
+		s.Damaged += cut
+		s.Torn = max(s.Size-s.synced, 0)
+	}
 }
 
 // damage returns the fingerprints of the damaged segments, as many as a header holds, once all are read. It reports whether

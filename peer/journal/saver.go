@@ -101,7 +101,9 @@ func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restor
 	if n := len(s.segments); n > 0 {
 		s.number = s.segments[n-1].id.number + 1
 		// A killed peer may have left records that are only in the page cache. They count as saved from now on.
-		if disk.Sync(s.segments[n-1].Name) != nil {
+		if last := s.last(); disk.Sync(last.Name) == nil {
+			last.synced = last.Size - last.Torn
+		} else {
 			s.status.Errors++
 		}
 	}
@@ -226,6 +228,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	if err := s.disk.Sync(s.last().Name); err != nil {
 		return err
 	}
+	s.last().synced = s.last().Size
 	s.status.Syncs++
 	s.status.Err = nil
 	s.saved = s.added
@@ -245,7 +248,10 @@ func (s *Saver) last() *Segment { return &s.segments[len(s.segments)-1] }
 func (s *Saver) open(now time.Time) error {
 	id := segmentID{number: s.number, version: formatVersion}
 	binary.LittleEndian.PutUint64(id.salt[:], s.rng.Uint64())
-	segment := Segment{File: File{Name: id.name()}, id: id, opened: now, header: header{now, s.run, s.step, s.damage}}
+	segment := Segment{File: File{Name: id.name()}, id: id, opened: now, header: header{opened: now, run: s.run, step: s.step, damage: s.damage}}
+	if len(s.segments) > 0 {
+		segment.header.before = s.last().synced
+	}
 	if err := s.disk.Create(segment.Name); err != nil {
 		return err
 	}

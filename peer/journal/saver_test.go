@@ -235,6 +235,29 @@ func TestADeletedSegmentIsNoticed(t *testing.T) {
 	}
 }
 
+func TestASegmentThatWasCutShortIsDamageAndATornTailIsNone(t *testing.T) {
+	for _, left := range []int{0, 300, -len(AppendRecord(nil, savedMessage(1, savedDay)))} { // the last ends between two records
+		disk := newFakeDisk()
+		startSaver(t, disk, savedDay).commit(1, 5)
+		startSaver(t, disk, savedDay).commit(6, 10)
+		torn := disk.files[disk.names()[1]]
+		torn.data = torn.data[:len(torn.data)-10]
+		startSaver(t, disk, savedDay).commit(11, 15)
+		if found := startSaver(t, disk, savedDay).Found(); found.NewDamage || found.Segments[1].Torn == 0 {
+			t.Fatalf("with a torn tail it finds %+v", found)
+		}
+		cut := disk.files[disk.names()[0]]
+		if left < 0 {
+			left += len(cut.data)
+		}
+		lost := int64(len(cut.data) - left)
+		cut.data = cut.data[:left]
+		if found := startSaver(t, disk, savedDay).Found(); !found.NewDamage || found.Segments[0].Damaged < lost || found.Segments[0].Torn > 0 {
+			t.Errorf("with %d bytes cut off it finds %+v", lost, found)
+		}
+	}
+}
+
 func TestALaterFormatIsRefused(t *testing.T) {
 	disk := newFakeDisk()
 	disk.files["00000001-0123456789abcdef.v2.seg"] = &fakeFile{}

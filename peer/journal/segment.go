@@ -131,6 +131,7 @@ type header struct {
 	run    uint64        // the same in all segments of one run of a peer
 	step   time.Duration // how far the wall clock has been set forward during that run; it is added to all times of the run
 	damage string        // the fingerprints of the damage that the run found, four bytes each
+	before int64         // how many bytes of the segment before this one are known to be on the disk
 }
 
 func appendHeader(b []byte, h header) []byte {
@@ -139,6 +140,7 @@ func appendHeader(b []byte, h header) []byte {
 	b = binary.LittleEndian.AppendUint64(b, h.run)
 	b = binary.LittleEndian.AppendUint64(b, uint64(h.step))
 	b = appendField(b, h.damage)
+	b = binary.AppendUvarint(b, uint64(h.before))
 	return endRecord(b, start, nil)
 }
 
@@ -176,6 +178,7 @@ func (e encoded) header() (header, bool) {
 		return header{}, false
 	}
 	step := time.Duration(binary.LittleEndian.Uint64(f[8:]))
-	damage, _, _ := cutField(f[16:])
-	return header{e.time(), binary.LittleEndian.Uint64(f), max(bounded(step), 0), string(damage)}, true
+	damage, rest, _ := cutField(f[16:])
+	before, _ := binary.Uvarint(rest) // 0 if the field is absent
+	return header{e.time(), binary.LittleEndian.Uint64(f), max(bounded(step), 0), string(damage), int64(min(before, 2*maxSegment))}, true
 }

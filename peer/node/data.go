@@ -54,6 +54,9 @@ func (n *Node) Saves() bool { return n.store != nil }
 //
 // The error is ErrNotSaved with its cause, ErrClosed or the context's. It leaves open whether the messages are saved and
 // delivered: to repeat one safely, send it with a key. Without Config.Data, Sync always fails.
+//
+// If the disk fails for so long that messages leave the log unsaved, the calls that wait then get an error, and so does the
+// next one. So call Sync right after publishing.
 func (n *Node) Sync(ctx context.Context) error {
 	if n.store == nil {
 		return errNoData

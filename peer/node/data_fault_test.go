@@ -162,6 +162,7 @@ func TestNeighborsRepairADamagedFolder(t *testing.T) {
 			})
 		}, "the data folder is damaged"},
 		"deleted segment": {func(t *testing.T, segments []string) { must(t, os.Remove(segments[1])) }, "missing_segments=1"},
+		"segment cut short": {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[1], 1000)) }, "the data folder is damaged"},
 		"torn tail": {func(t *testing.T, segments []string) {
 			edit(t, segments[2], func(data []byte) []byte { return data[:bytes.LastIndex(data, []byte("message"))] })
 		}, "ended within a write"},
@@ -189,6 +190,25 @@ func TestNeighborsRepairADamagedFolder(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAReaderIsToldOfWhatACutSegmentHasLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		l := newLAN(t, 1, 1, m.configure)
+		sub := l.nodes[0].SubscribeAll()
+		position := sub.Position()
+		publishSynced(t, l.nodes[0], 1, 22)
+		l.close()
+		publishSynced(t, l.start(2, 1, m.configure), 23, 23)
+		l.close()
+		must(t, os.Truncate(m.segments()[0], 1000))
+		sub, err := l.start(3, 1, m.configure).ResumeAll(position)
+		must(t, err)
+		if got := readAMinute(sub); len(got) == 23 || sub.Gaps()+sub.Missed() == 0 {
+			t.Errorf("the reader got %d of 23 messages, %d gaps, and missed %d", len(got), sub.Gaps(), sub.Missed())
+		}
+	})
 }
 
 func TestAWrongClockIsReportedAndDestroysNothing(t *testing.T) {
