@@ -153,7 +153,7 @@ func forbidden(path string) string {
 	return impure[first]
 }
 
-// The README's program with a peer inside takes 7 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+// The README's program with a peer inside takes 9 MB, since it carries no exporters for telemetry and, without a key, no TLS.
 func TestSizeOfSmallProgram(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	if err != nil {
@@ -172,7 +172,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 8e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 9.5e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }

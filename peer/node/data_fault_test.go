@@ -161,7 +161,7 @@ func TestNeighborsRepairADamagedFolder(t *testing.T) {
 				return data
 			})
 		}, "the data folder is damaged"},
-		"deleted segment": {func(t *testing.T, segments []string) { must(t, os.Remove(segments[1])) }, "missing_segments=1"},
+		"deleted segment":   {func(t *testing.T, segments []string) { must(t, os.Remove(segments[1])) }, "missing_segments=1"},
 		"segment cut short": {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[1], 1000)) }, "the data folder is damaged"},
 		"torn tail": {func(t *testing.T, segments []string) {
 			edit(t, segments[2], func(data []byte) []byte { return data[:bytes.LastIndex(data, []byte("message"))] })
