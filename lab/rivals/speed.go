@@ -91,6 +91,9 @@ func (s system) speed(ctx context.Context) (f speed, err error) {
 		rates = append(rates, float64(heard)/time.Duration(end-all[0].At).Seconds())
 		lost = append(lost, 1-float64(heard)/float64(max(1, all[0].Count*len(all[1:]))))
 	}
+	if err == nil && len(last) == 0 {
+		err = errors.New("no timed message came to all")
+	}
 	return speed{median(rates), median(lost), median(last)}, err
 }
 
