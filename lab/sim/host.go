@@ -73,6 +73,7 @@ type Host struct {
 	ended      uint32        // the last run whose end was noted
 	vouched    []wire.ID     // its runs that have surely saved their clocks
 	firstError time.Duration // of its wall clock, at its first start
+	lastError  time.Duration // and at its last
 	misdated   bool          // that has jumped so far that saved messages may seem expired, or new
 	erased     bool          // a file was deleted from its disk
 }

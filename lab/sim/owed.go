@@ -223,10 +223,11 @@ func (w *World) Unkept() *Violation {
 func (w *World) window() time.Duration { return w.cfg.Retain*9/10 - w.drifted(w.cfg.Retain) }
 
 // afterStart reports whether h can tell that a message was published after it started. Clocks drift apart while the message
-// ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance.
+// ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance,
+// unless a disk has come back with its clock ahead.
 func (w *World) afterStart(h *Host, published time.Duration) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)
+	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)+w.power.ahead
 }
 
 // drifted is by how much clocks of different speeds may differ about a duration.

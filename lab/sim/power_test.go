@@ -150,13 +150,14 @@ func TestACrowdedPositionOutlivesABlackout(t *testing.T) {
 }
 
 func TestAPublishersRunsAreReadInOrder(t *testing.T) {
-	for _, late := range []time.Duration{0, 5 * time.Second} { // the reader resumes with its peer, or when that has all
+	for _, late := range []time.Duration{0, 5 * time.Second} { // the reader begins with its peer, or when that has all
 		w := New(Config{Seed: 1, Retain: week})
 		hosts := startAll(w, Options{Data: true}, Options{Data: true})
 		position := subscribe(t, hosts[1], "").Position()
 		publish(t, hosts[0], 10)
 		w.Run(2 * time.Second)
-		publish(t, hosts[0], 10) // the reader's peer does not sync these
+		w.Partition([]int{1}, []int{2})
+		publish(t, hosts[0], 10)
 		hosts[0].Sync(func(error) { w.Blackout() })
 		for range 2 {
 			w.Run(time.Second)
@@ -165,15 +166,18 @@ func TestAPublishersRunsAreReadInOrder(t *testing.T) {
 			publish(t, hosts[0], 5)
 		}
 		w.Run(time.Second)
+		w.Heal()
 		hosts[1].Start()
 		w.Run(late)
-		s := subscribe(t, hosts[1], position)
+		readers := []*Subscription{subscribe(t, hosts[1], position), hosts[1].SubscribeHistory()}
 		w.Run(5 * time.Second)
-		for i := 1; i < len(s.queue); i++ {
-			if s.queue[i-1].Published.Sub(s.queue[i].Published) > clockSlack/10 {
-				t.Errorf("%v late, the reader gets %s before %s", late, s.queue[i-1].ID(), s.queue[i].ID())
+		for _, s := range readers {
+			for i := 1; i < len(s.queue); i++ {
+				if s.queue[i-1].Published.Sub(s.queue[i].Published) > clockSlack/10 {
+					t.Errorf("%v late, the reader gets %s before %s", late, s.queue[i-1].ID(), s.queue[i].ID())
+				}
 			}
+			wantRead(t, s, 30, 0, 0)
 		}
-		wantRead(t, s, 30, 0, 0)
 	}
 }

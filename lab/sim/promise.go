@@ -30,6 +30,8 @@ type power struct {
 	strangers bool // a peer with a disk has ended that may not have had the clock of all others
 	jumped    bool // the wall clock of a peer with a disk has changed since its first start
 
+	ahead time.Duration // by how much in all such clocks were set forward, so that saved messages look older
+
 	apart      time.Duration // for how long in all a peer with a disk was off while another peer ran,
 	apartSince time.Duration // before this time
 	isApart    bool
@@ -105,6 +107,10 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 	if h.run == 1 {
 		h.firstError = h.startError
 	}
+	if h.run > 1 {
+		w.power.ahead += max(h.startError-h.lastError, 0)
+	}
+	h.lastError = h.startError
 	if jump := h.startError - h.firstError; jump != 0 {
 		w.power.jumped = true
 		h.misdated = h.misdated || jump.Abs() > w.cfg.Retain/20

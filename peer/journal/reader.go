@@ -366,17 +366,26 @@ func (g *Log) lookBack(r *Reader) {
 		return
 	}
 	r.behind = r.strict && g.expectsHistory(r)
+	if g.disk.saves {
+		r.backlog = g.readableByTime(r, ready)
+	} else {
+		r.backlog = g.readableByPlace(r, ready)
+	}
+	g.missed(r)
+}
+
+// readableByPlace lists what r may read next of some origins, in the order of the log where it can.
+func (g *Log) readableByPlace(r *Reader, origins []*Origin) (places []Place) {
 	var mixed []Place // of origins whose messages do not lie in order, since some have filled a hole
-	for _, o := range ready {
+	for _, o := range origins {
 		if list := g.readable(r, o); slices.IsSortedFunc(list, Place.compare) {
-			r.backlog = append(r.backlog, list...)
+			places = append(places, list...)
 		} else {
 			mixed = append(mixed, list...)
 		}
 	}
-	slices.SortFunc(r.backlog, Place.compare)
-	r.backlog = append(r.backlog, mixed...)
-	g.missed(r)
+	slices.SortFunc(places, Place.compare)
+	return append(places, mixed...)
 }
 
 // expectsHistory reports whether messages have yet to come that r is owed, and that were published before this peer started.

@@ -152,3 +152,27 @@ func (g *Log) mergeHistory(r *Reader) {
 		r.backlog = append(r.backlog, history)
 	}
 }
+
+// readableByTime lists what r may read next of some origins, in the order of publication. The order of a restored log says
+// little about that.
+func (g *Log) readableByTime(r *Reader, origins []*Origin) []Place {
+	type dated struct {
+		Place
+		published time.Duration
+	}
+	var all []dated
+	for _, o := range origins {
+		latest := longAgo // times may go back a little, and an origin's messages must stay in order
+		for _, p := range g.readable(r, o) {
+			_, e := g.At(p)
+			latest = max(latest, e.Published)
+			all = append(all, dated{p, latest})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b dated) int { return cmp.Compare(a.published, b.published) })
+	places := make([]Place, len(all))
+	for i := range all {
+		places[i] = all[i].Place
+	}
+	return places
+}

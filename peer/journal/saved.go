@@ -107,9 +107,6 @@ func (run *savedRun) order(started time.Time) {
 		m := &run.messages[i]
 		m.published = max(instant(m.published), previous.published)
 		m.before = min(max(instant(m.before), previous.published), m.published)
-		if m.seq == previous.seq+1 {
-			m.before = previous.published
-		}
 		previous = *m
 	}
 }
