@@ -17,7 +17,7 @@ import (
 // its share between a half and three quarters, so usually one copies, and the others see that they need not.
 //
 // Compare. Neighbors tell each other a digest of their values once these have stopped changing. If two digests stay different,
-// a message has not come through, and both peers copy all values. They do so once for each pair of digests.
+// a message has not come through, and both peers copy all values. They do so once for each difference.
 //
 // Know. A new peer knows the mesh's values when it has the digests of a neighbor that knows them: of the values, and of the
 // deletions, whose versions a new value must beat too. Failing that, it does once it has looked for neighbors for a second, and
@@ -55,7 +55,7 @@ type keeperLink struct {
 	digestAt time.Time // when it said these; zero if it has not
 	told     bool      // it was told a digest of ours,
 	toldOf   uint64    // this one
-	compared [2]uint64 // our digest and its own, when all values were last copied for them
+	compared uint64    // the difference of the digests for which all values were last copied
 }
 
 const (
@@ -225,10 +225,10 @@ func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 	if !l.told || l.toldOf != digest && k.reached(now, k.changedAt.Add(tellAfter)) {
 		m.sendNotes(l.conn, []wire.Note{m.digestNote(l)})
 	}
-	pair := [2]uint64{digest, l.digest}
-	differs := !l.digestAt.IsZero() && l.digest != digest && l.compared != pair
+	difference := digest ^ l.digest // a change that both peers take leaves it as it is
+	differs := !l.digestAt.IsZero() && difference != 0 && difference != l.compared
 	if differs && k.reached(now, latest(k.changedAt, l.digestAt).Add(differAfter)) {
-		l.compared = pair
+		l.compared = difference
 		k.differing = true
 	}
 }

@@ -289,3 +289,27 @@ func TestShortLivedNodesDoNotTakeEachOtherForTheMesh(t *testing.T) {
 		}
 	}
 }
+
+// The table of the small peer drops some values, so its digest differs for good.
+func TestTablesThatStayDifferentAreCopiedOnce(t *testing.T) {
+	withReaderLAN(t, 0, time.Hour, func(l *readerLAN) {
+		large := l.add(func(c *Config) { c.RetainBytes = 256 << 20 })
+		small := l.add(nil)
+		const count = 600
+		for i := range count {
+			l.keep(large, fmt.Sprint(i), strings.Repeat("x", 60_000))
+		}
+		copied := func() uint64 {
+			time.Sleep(30 * time.Second)
+			return large.mustStatus().Values.Copied + small.mustStatus().Values.Copied
+		}
+		before := copied()
+		if small.mustStatus().Values.Dropped == 0 || before == 0 || !l.log.has("the table of kept values is full") {
+			l.t.Fatalf("%d copies, and the small peer has %+v", before, small.mustStatus().Values)
+		}
+		l.keep(large, "0", "changed")
+		if after := copied(); after != before {
+			l.t.Errorf("a change that both took has caused %d copies", after-before)
+		}
+	})
+}
