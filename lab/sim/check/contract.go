@@ -108,7 +108,7 @@ func (p *play) told() bool {
 	}
 	most := waitMost
 	if p.s.Retain > 0 {
-		most = min(most, p.s.Retain)
+		most = min(most, max(p.s.Retain, p.s.DataRetain))
 	}
 	// Peers look for what has expired eight times in a window.
 	most += most/8 + goneWithin
