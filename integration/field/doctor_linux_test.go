@@ -122,7 +122,7 @@ func TestDoctorFollowsTheJoinListToNeighbors(t *testing.T) {
 		t.Errorf("the peers are %s, want %s", got, want)
 	}
 
-	// Without multicast, the peer on this machine is found only as a neighbor of the others.
+	// Without multicast, the peer on this machine is found all the same.
 	here.denyIncoming("tcp dport 49152")
 	exchange(far, here.peer("here", "--group", "none", "--join", "10.9.0.2"))
 	here.doctor("--group", "none", "--join", "10.9.0.2").problems().says("dial-back", "on TCP port 49152")

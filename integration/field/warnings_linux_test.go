@@ -41,8 +41,10 @@ func TestAPeerThatHearsAndCannotDialSaysSo(t *testing.T) {
 
 	b.sh("nft delete table inet firewall")
 	exchange(pa, pb)
-	if warnings := pa.status().Warnings; len(warnings) > 0 {
-		t.Errorf("with a link it still warns: %+v", warnings)
+	for _, warning := range pa.status().Warnings {
+		if warning.Cause != "no-dial-back" { // its own firewall is still there
+			t.Errorf("with a link it still warns: %+v", warning)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -82,8 +83,13 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		return exited
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "%s: %v (%s --help lists the flags)\n", name, err, name)
+		fmt.Fprintf(stderr, "%s: %v%s (%s --help lists the flags)\n", name, err, commandHint(parser.Model, args, err), name)
 		return exitBadUsage
+	}
+	if k.Command() != "doctor" { // it has them in its report
+		for _, sentence := range mistypedVariables(parser.Model, os.Environ()) {
+			_, _ = fmt.Fprintf(stderr, "%s: %s\n", name, sentence)
+		}
 	}
 	s := &streams{stdin, stdout, stderr, name}
 	if err = checkEmptyFlags(k, s); err == nil {

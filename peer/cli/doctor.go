@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"os/signal"
 	"slices"
@@ -23,6 +24,9 @@ import (
 // collectorFor is how long the collector may take. The doctor listens to the group for as long.
 const collectorFor = 3 * time.Second
 
+// statusFor is how long a peer on this machine may take to tell its status.
+const statusFor = 2 * time.Second
+
 // doctorCmd checks this machine and the way to the mesh. It takes all flags of a peer, so that a peer's command line can be
 // checked as it is.
 type doctorCmd struct {
@@ -30,7 +34,7 @@ type doctorCmd struct {
 }
 
 // doctorFlags are those that matter to the doctor. Its help hides the others.
-var doctorFlags = []string{"listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "json"}
+var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json"}
 
 // doctorHelp fits the help of the peer's flags to the doctor.
 func doctorHelp() kong.Option {
@@ -45,12 +49,19 @@ func doctorHelp() kong.Option {
 	})
 }
 
-func (c *doctorCmd) Run(s *streams) error {
+func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	cfg, err := c.probeConfig(ctx)
 	if err != nil {
 		return err
+	}
+	paths, err := c.checkPaths(ctx)
+	if err != nil {
+		return err
+	}
+	if cfg.KeyErr == nil {
+		cfg.Running, cfg.Silent = c.findRunning(ctx)
 	}
 	var collector doctor.Collector
 	var checking sync.WaitGroup
@@ -61,6 +72,8 @@ func (c *doctorCmd) Run(s *streams) error {
 		return errors.New("interrupted: the checks are not complete")
 	}
 	seen.Collector = collector
+	seen.Paths = paths
+	seen.Mistyped = mistypedVariables(k.Model, os.Environ())
 	report := doctor.NewReport(seen)
 	if err := c.print(s, &report); err != nil {
 		return err
@@ -110,6 +123,22 @@ func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err erro
 		}
 	}
 	return cfg, nodeError(cfg.Check())
+}
+
+// findRunning asks the peer that `peer status` would find where it takes links. The doctor also has other ways to find it.
+func (c *doctorCmd) findRunning(ctx context.Context) (addr netip.AddrPort, silent bool) {
+	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
+	if err != nil {
+		return addr, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusFor)
+	defer cancel()
+	var status struct{ Addr netip.AddrPort }
+	answer, err := client.Status(ctx)
+	if err != nil || json.Unmarshal(answer, &status) != nil {
+		return addr, ctx.Err() != nil
+	}
+	return status.Addr, false
 }
 
 func checkCollector(ctx context.Context) (seen doctor.Collector) {

@@ -26,7 +26,7 @@ const sigTTIN = syscall.Signal(21)
 
 // runCmd runs a peer.
 type runCmd struct {
-	Name        string        `help:"What people see: 1 to 63 printable ASCII characters without spaces. Default: the replica's or the host's name, with the port from the second peer on a machine on." placeholder:"NAME"`
+	Name        string        `help:"What people see: 1 to 63 printable ASCII characters without spaces. Default: the replica's or the host's name, with the port if that is not 49152." placeholder:"NAME"`
 	Listen      string        `default:":0" help:"TCP address for links; port 0 is the first free one from 49152 up." placeholder:"ADDR"`
 	Advertise   string        `help:"Where others can dial this peer behind NAT or a published port: IP:PORT, IP or :PORT, with a port from 49152 up." placeholder:"ADDR"`
 	Group       string        `default:"239.255.77.77:49152" help:"Multicast group for discovery, such as [ff12::4d4d]:49152 where there is only IPv6; none switches it off." placeholder:"ADDR"`

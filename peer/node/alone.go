@@ -45,6 +45,7 @@ func (n *Node) WaitForPeer(ctx context.Context) error {
 func (n *Node) linked() {
 	c := &n.company
 	c.links++
+	n.explainReach()
 	if c.links > 1 {
 		return
 	}
@@ -82,6 +83,7 @@ func (n *Node) explainSoon(since time.Time) {
 					continue
 				}
 				c.said = append(c.said, f.Cause)
+				n.evidence.reach.saidMoved = n.evidence.reach.saidMoved || f.Cause == doctor.PortMoved
 				if !n.justLogged(f.Cause) {
 					n.logFinding(f)
 				}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/wire"
 )
 
@@ -50,7 +51,7 @@ func (n *Node) sendDatagram(data []byte, to netip.AddrPort) {
 			remedy = "relying on --join"
 		}
 		n.log.Warn("multicast does not work here: this peer did not hear its own announcement; "+remedy,
-			"group", n.cfg.Group.String())
+			"cause", string(doctor.MulticastDeaf), "group", n.cfg.Group.String())
 	}
 }
 
@@ -106,6 +107,6 @@ const otherVersionText = "a peer here speaks another version of the protocol; me
 func (n *Node) otherVersion(from netip.AddrPort, err error) {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Reason == wire.ReasonVersion {
 		n.noteOtherVersion(from, e)
-		n.warn(otherVersionText, "addr", from.Addr().String(), "err", err)
+		n.warn(otherVersionText, "cause", string(doctor.OtherVersion), "addr", from.Addr().String(), "err", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/keys"
 	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
@@ -121,11 +122,12 @@ func (n *Node) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
 		return
 	}
 	if n.cfg.Keys == nil {
-		n.log.Warn("there seems to be a peer with a key, and this one has none; to be in its mesh, start this one with its --key-file", "addr", addr.String())
+		n.log.Warn("there seems to be a peer with a key, and this one has none; to be in its mesh, start this one with its --key-file",
+			"cause", string(doctor.OtherKey), "addr", addr.String())
 		return
 	}
 	n.log.Warn("there is a peer that has none of this one's keys; if both belong to one mesh, give them the same key file",
-		"addr", addr.String(), "file", n.cfg.Keys.Path(), "keys", n.cfg.Keys.Fingerprints())
+		"cause", string(doctor.OtherKey), "addr", addr.String(), "file", n.cfg.Keys.Path(), "keys", n.cfg.Keys.Fingerprints())
 }
 
 // checkKey reports what is wrong with who a far side says it is. In a keyed mesh it must have proved to be a member, and

@@ -17,25 +17,26 @@ import (
 
 // Status is what a node knows of itself, in the form of GET /status.
 type Status struct {
-	ID       string         `json:"id"`
-	Name     string         `json:"name"`
-	Addr     string         `json:"addr"`
-	Root     string         `json:"root"`
-	Keys     []string       `json:"keys,omitempty"` // fingerprints; none in an open mesh
-	UptimeMS int64          `json:"uptime_ms"`
-	Ready    bool           `json:"ready"`
-	Seeking  bool           `json:"seeking"`
-	AloneMS  int64          `json:"alone_since_ms"` // how long it has had no link; 0 while it has one
-	Slots    SlotStatus     `json:"slots"`
-	Links    []LinkStatus   `json:"links"`
-	Known    []KnownStatus  `json:"known"`
-	Messages MessageStatus  `json:"messages"`
-	Healed   HealStatus     `json:"healed"`
-	Faults   FaultStatus    `json:"faults"`
-	Announce AnnounceStatus `json:"announcements"`
-	Warnings []Warning      `json:"warnings,omitempty"`
-	Values   ValueStatus    `json:"values"`
-	Disk     *DiskStatus    `json:"disk,omitempty"` // nil without Config.Data
+	ID        string         `json:"id"`
+	Name      string         `json:"name"`
+	Addr      string         `json:"addr"`
+	Root      string         `json:"root"`
+	Keys      []string       `json:"keys,omitempty"` // fingerprints; none in an open mesh
+	UptimeMS  int64          `json:"uptime_ms"`
+	Ready     bool           `json:"ready"`
+	Seeking   bool           `json:"seeking"`
+	AloneMS   int64          `json:"alone_since_ms"` // how long it has had no link; 0 while it has one
+	Slots     SlotStatus     `json:"slots"`
+	Links     []LinkStatus   `json:"links"`
+	Known     []KnownStatus  `json:"known"`
+	Messages  MessageStatus  `json:"messages"`
+	Healed    HealStatus     `json:"healed"`
+	Faults    FaultStatus    `json:"faults"`
+	Announce  AnnounceStatus `json:"announcements"`
+	Warnings  []Warning      `json:"warnings,omitempty"`
+	PortMoved bool           `json:"port_moved,omitempty"` // it wanted TCP port 49152, which was taken
+	Values    ValueStatus    `json:"values"`
+	Disk      *DiskStatus    `json:"disk,omitempty"` // nil without Config.Data
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
@@ -155,6 +156,7 @@ func (n *Node) status(now time.Time) Status {
 	s.Announce.OtherKey, s.Announce.Replayed = n.strangers.otherKey.Load(), n.strangers.replayed.Load()
 	s.Keys = n.cfg.Keys.Fingerprints()
 	n.addFaults(&s.Faults)
+	s.PortMoved = n.movedTo() != 0
 	s.Warnings = n.warnings(now)
 	n.addDisk(&s)
 	for _, r := range n.subs {

@@ -16,7 +16,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Warning is a trouble between a node and its mesh that lasts: why it has no link, or that its links come and go.
+// Warning is a trouble between a node and its mesh that lasts: why it has no link, that its links come and go, or that
+// its neighbors cannot dial it.
 type Warning struct {
 	Cause  string `json:"cause"` // a stable word, such as dial-timeout or flapping
 	Text   string `json:"text"`
@@ -35,6 +36,7 @@ type evidence struct {
 	details   map[wire.Conn]string // why connections failed in this turn
 	otherKey  atomic.Pointer[heardStranger]
 	flapLines ration // of the log
+	reach     reach
 }
 
 type heardStranger struct {
@@ -55,6 +57,7 @@ func (n *Node) noteEvents(events []overlay.Event) {
 		}
 	}
 	clear(n.evidence.details)
+	n.noteCalls(events)
 }
 
 // noteDialError keeps what the system said of a dial, for the event that follows.
@@ -129,16 +132,26 @@ func (n *Node) setting() doctor.Setting {
 		set.GroupPort = n.cfg.Group.Port()
 	}
 	if m, ok := n.udp.(*discovery.Multicast); ok {
+		joined := m.Joined()
 		set.Interfaces = nil
-		for _, i := range m.Joined() {
+		for _, i := range joined {
 			set.Interfaces = append(set.Interfaces, i.Name)
 		}
+		// Unless it is told to, a peer joins on loopback only for want of a network.
+		onLoopback := slices.ContainsFunc(joined, func(i discovery.Interface) bool { return i.Addr.IsLoopback() })
+		set.Offline = len(n.cfg.Interfaces) == 0 && !n.boundHost().IsLoopback() && (onLoopback || len(joined) == 0)
 	}
+	set.MovedTo = n.movedTo()
+	return set
+}
+
+// movedTo is the TCP port of a peer that wanted the first one, which was taken. Otherwise it is 0.
+func (n *Node) movedTo() uint16 {
 	_, port, _ := net.SplitHostPort(n.cfg.Listen) // Start has checked it
 	if port == "0" && n.addr.Port() != wire.MinPort && !n.cfg.SendOnly && !n.cfg.ShortLived {
-		set.MovedTo = n.addr.Port()
+		return n.addr.Port()
 	}
-	return set
+	return 0
 }
 
 // warnings are those of the status. To be the only peer is none.
@@ -149,6 +162,9 @@ func (n *Node) warnings(now time.Time) (all []Warning) {
 	}
 	if since := n.company.since; !since.IsZero() && now.Sub(since) >= sayAloneAfter {
 		found = append(found, n.whyAlone()...)
+	}
+	if f, guest := n.whyGuest(now); guest {
+		found = append(found, f)
 	}
 	for _, f := range found {
 		if f.Level == doctor.Problem {

@@ -14,6 +14,7 @@ const (
 	ByAnnouncement = "announcement"
 	ByJoin         = "join"
 	ByReferral     = "referral"
+	ByLocal        = "local" // the doctor's own word: it runs on this machine
 )
 
 // Dial is an attempt to shake hands with a peer.
@@ -133,7 +134,8 @@ func unresolved(err string) Finding {
 		"check its spelling and this machine's name servers, or put an address into --join")
 }
 
-func portMoved(port uint16) Finding {
+// Moved is for a peer that wanted the first port, and has another.
+func Moved(port uint16) Finding {
 	return warning(PortMoved, "TCP port %d is taken, so this peer's port is %d", wire.MinPort, port).withRemedy(
 		"name this machine as HOST:%d in the others' --join and open that port, or free port %d", port, wire.MinPort)
 }

@@ -13,8 +13,10 @@ func Judge(o *Observations) (all []Finding) {
 		name  string
 		judge func() []Finding
 	}{
+		{"variables", v.variables},
 		{"interfaces", v.interfaces},
 		{"ports", v.ports},
+		{"paths", v.paths},
 		{"multicast", v.multicast},
 		{"join", v.join},
 		{"peers", v.dials},

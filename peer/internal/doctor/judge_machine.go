@@ -73,21 +73,27 @@ func (n *Network) tooMany(leading []Interface) Finding {
 
 func (v *view) ports() (found []Finding) {
 	p := &v.Ports
-	// A peer on this machine is certain to be found only if it answers the doctor.
-	certain := v.Multicast.Echo && !v.Partial
 	switch {
 	case p.Err != "":
 		found = append(found, problem(BadAddress, "--listen: %s", p.Err).withRemedy("name an address of this machine, and a port from %d up or 0", wire.MinPort))
+	case p.Holder != "":
+		found = append(found, good("TCP port %d is that of %s, a peer on this machine", p.Held, p.Holder))
+		if !p.Fixed && p.Wanted < p.Held && p.Held < p.Got {
+			found = append(found, Moved(p.Held))
+		}
 	case p.Got == p.Wanted:
 		found = append(found, good("TCP port %d is free", p.Got))
-	case p.Holder != "":
-		found = append(found, good("TCP port %d is that of %s, a peer on this machine", p.Wanted, p.Holder))
+	case p.Unsure != "":
+		found = append(found, warning(PortTaken, "TCP port %d is taken, and the doctor cannot tell which port this peer has or would get: %s", p.Wanted, p.Unsure).withRemedy(
+			"if that is the peer in question, run the doctor with its flags and key while it answers"))
 	case p.Fixed:
 		found = append(found, problem(PortTaken, "TCP port %d is taken, and no peer was found there", p.Wanted).withRemedy(
-			"stop the program that has it, or choose another port with --listen").mildIf(!certain))
+			"stop the program that has it, or choose another port with --listen"))
 	default:
-		found = append(found, portMoved(p.Got))
+		found = append(found, Moved(p.Got))
 	}
+	// A peer of another mesh on this machine is certain to be found only if it is heard.
+	certain := v.Multicast.Echo && !v.Partial && p.Unsure == ""
 	peerHere := p.Holder != "" || slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.Local && p.reached() })
 	for _, s := range p.Services {
 		switch {
@@ -96,6 +102,25 @@ func (v *view) ports() (found []Finding) {
 		case !peerHere:
 			found = append(found, problem(PortTaken, "--%s: %s", s.Flag, s.Err).withRemedy("stop the program that has it, or choose another port").mildIf(!certain))
 		}
+	}
+	return found
+}
+
+func (v *view) variables() (found []Finding) {
+	for _, sentence := range v.Mistyped {
+		found = append(found, warning(UnknownVariable, "%s", sentence).withRemedy("correct its name, or unset it"))
+	}
+	return found
+}
+
+func (v *view) paths() (found []Finding) {
+	for _, p := range v.Paths {
+		if p.Err == "" {
+			found = append(found, good("--%s: %s can be written", p.Flag, p.Path))
+			continue
+		}
+		found = append(found, problem(BadPath, "--%s %s: %s", p.Flag, p.Path, p.Err).withRemedy(
+			"name a path in a folder that this user can write to; if the peer runs as another user, run the doctor as that one"))
 	}
 	return found
 }

@@ -46,42 +46,6 @@ func (v *view) dials() (found []Finding) {
 	return found
 }
 
-func (v *view) dialBacks() (found []Finding) {
-	remote := where(v.reached, func(p Peer) bool { return !p.Local })
-	if can := where(remote, func(p Peer) bool { return p.DialBack == Yes }); len(can) > 0 {
-		found = append(found, good("%s can dial this machine on TCP port %d", names(can), can[0].BackPort))
-	}
-	if cannot := where(remote, func(p Peer) bool { return p.DialBack == No && !p.Doubtful }); len(cannot) > 0 {
-		found = append(found, noDialBack(cannot))
-	}
-	if unsure := where(remote, func(p Peer) bool { return p.DialBack == No && p.Doubtful }); len(unsure) > 0 {
-		found = append(found, warning(NoDialBack, "%s cannot dial the doctor back on TCP port %d, but a peer here would be dialled at another port or address", names(unsure), unsure[0].BackPort).withRemedy(
-			"run the doctor on one of those machines, while the peer runs here"))
-	}
-	if unknown := where(remote, func(p Peer) bool { return p.DialBack == Unknown }); len(unknown) > 0 {
-		found = append(found, warning(NoDialBack, "%s did not try to dial back", names(unknown)).withRemedy("run the doctor again"))
-	}
-	return found
-}
-
-func noDialBack(peers []Peer) Finding {
-	p := &peers[0]
-	const effect = "so a peer here is only a guest: it has just the links that it opens, and loses them first"
-	if p.NAT {
-		return problem(NoDialBack, "%s cannot dial back: this machine is behind NAT, and is seen as %s; %s", names(peers), p.BackTo, effect).withRemedy(
-			"forward or publish TCP port %d there, and use --advertise if the port outside is another one", p.BackPort)
-	}
-	how := "is blocked"
-	switch p.BackErr {
-	case wire.ReasonUnreached:
-		how = "times out"
-	case wire.ReasonRefused:
-		how = "is refused"
-	}
-	return problem(NoDialBack, "%s cannot dial back: TCP to port %d of this machine %s, %s", names(peers), p.BackPort, how, effect).withRemedy(
-		"open TCP port %[1]d in this machine's firewall, and fix it with --listen :%[1]d", p.BackPort)
-}
-
 func (v *view) largeFrames() (found []Finding) {
 	remote := where(slices.Concat(v.reached, v.failed), func(p Peer) bool { return !p.Local })
 	if pass := where(remote, func(p Peer) bool { return p.Large == Yes }); len(pass) > 0 {

@@ -56,8 +56,17 @@ func TestJudge(t *testing.T) {
 		{"the port moves", func(o *o, _ *Peer) { o.Ports.Got++ }, Warning, []Cause{PortMoved}, "HOST:49153"},
 		{"a fixed port is taken", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Fixed = true }, Problem, []Cause{PortTaken}, "--listen"},
 		{"beside a peer", func(o *o, _ *Peer) {
-			o.Ports = Ports{Wanted: 49152, Got: 49153, Fixed: true, Holder: "a", Services: []Service{{"http", true, "in use"}}}
+			o.Ports = Ports{Wanted: 49152, Got: 49153, Fixed: true, Holder: "a", Held: 49152, Services: []Service{{"http", true, "in use"}}}
 		}, OK, nil, "that of a"},
+		{"beside a peer that has moved", func(o *o, _ *Peer) {
+			o.Ports = Ports{Wanted: 49152, Got: 49154, Holder: "a", Held: 49153}
+		}, Warning, []Cause{PortMoved}, "HOST:49153"},
+		{"beside a peer with a port of its own", func(o *o, _ *Peer) {
+			o.Ports = Ports{Wanted: 49152, Got: 49153, Holder: "a", Held: 60000}
+		}, OK, nil, "60000 is that of a"},
+		{"beside a paused peer", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Unsure = "paused" }, Warning, []Cause{PortTaken}, "cannot tell"},
+		{"a bad path", func(o *o, _ *Peer) { o.Paths = []Path{{"data", "/d", "read-only"}} }, Problem, []Cause{BadPath}, "--data /d: read-only"},
+		{"a mistyped variable", func(o *o, _ *Peer) { o.Mistyped = []string{"PEER_JION"} }, Warning, []Cause{UnknownVariable}, "PEER_JION"},
 		{"the API's port is taken", func(o *o, _ *Peer) { o.Ports.Services = []Service{{"http", true, "in use"}} }, Problem, []Cause{PortTaken}, "--http: in use"},
 		{"not our address", func(o *o, _ *Peer) { o.Ports.Err = "cannot assign" }, Problem, []Cause{BadAddress}, "--listen: cannot assign"},
 
@@ -88,6 +97,8 @@ func TestJudge(t *testing.T) {
 		{"a firewall here", func(_ *o, b *Peer) { b.DialBack = No; b.BackErr = wire.ReasonUnreached }, Problem, []Cause{NoDialBack}, "port 49152 of this machine times out"},
 		{"NAT", func(_ *o, b *Peer) { b.DialBack = No; b.NAT = true; b.BackTo = addrC.Addr() }, Problem, []Cause{NoDialBack}, "seen as 10.9.0.3"},
 		{"not the peer's own port", func(_ *o, b *Peer) { b.DialBack = No; b.Doubtful = true }, Warning, []Cause{NoDialBack}, "another port"},
+		{"only the doctor's port is open", func(_ *o, b *Peer) { b.Doubtful = true }, Warning, []Cause{NoDialBack}, "another port"},
+		{"a wrong advertised port", func(_ *o, b *Peer) { b.DialBack = No; b.BackPort = 50001 }, Problem, []Cause{NoDialBack}, "correct --advertise"},
 		{"a black hole", func(_ *o, b *Peer) { b.Large = No }, Problem, []Cause{LargeFrames}, "MTU"},
 		{"a black hole stops TLS", func(_ *o, b *Peer) { b.Large = No; b.Reason = wire.ReasonHandshake }, Problem, []Cause{LargeFrames}, "MTU"},
 

@@ -20,6 +20,10 @@ type Observations struct {
 	Partial   bool // there are more peers than were visited
 	Strangers []Stranger
 	Collector Collector
+
+	Advertised Advertised
+	Paths      []Path
+	Mistyped   []string // a sentence for each variable
 }
 
 // Network is this machine's interfaces.
@@ -55,10 +59,25 @@ type Ports struct {
 	Wanted   uint16 // for links
 	Fixed    bool   // by --listen; otherwise a peer takes the next free one
 	Got      uint16 // the doctor's own
-	Holder   string // the peer on this machine that has Wanted, if one was found
+	Holder   string // the peer that runs on this machine, if one was found
+	Held     uint16 // its port
+	Unsure   string // why a peer that was not found may run here all the same
 	Err      string // --listen fails for another reason than a taken port
 	Services []Service
 }
+
+// Advertised is the address of --advertise, if that names a host, and what became of the doctor's own dial to it.
+type Advertised struct {
+	Addr    netip.AddrPort
+	Own     bool        // it is an address of this machine
+	Near    bool        // it is on a network of this machine, so no router is in between
+	Reached Result      // it leads to the running peer, or to the doctor
+	Reason  wire.Reason // why TCP did not connect
+	Detail  string      // the system's words, if it knew that there is no way
+}
+
+// Path is a file or folder that a peer would write.
+type Path struct{ Flag, Path, Err string }
 
 // Service is a listener besides that for links, which cannot be opened.
 type Service struct {
@@ -102,9 +121,11 @@ type Peer struct {
 	BackTo   netip.Addr     // our address as it sees it, if it says
 	NAT      bool           // that is no address of this machine
 	BackErr  wire.Reason    // why the dial-back failed, if it says
-	Doubtful bool           // the dial-back went to another port or address than a peer here would have
+	Doubtful bool           // the dial-back went to a port that the doctor has only borrowed
 	Large    Result         // large frames pass
 	Clock    *time.Duration // how far its clock is ahead of ours, if it says
+
+	NamesAdvertised bool // it has dialled the running peer at the advertised address
 }
 
 func (p *Peer) reached() bool { return p.Reason == "" }

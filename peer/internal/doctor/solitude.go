@@ -25,6 +25,7 @@ type Setting struct {
 	GroupPort  uint16   // 0 without multicast
 	Interfaces []string // on which it has joined the group
 	Deaf       bool     // it does not hear its own announcements
+	Offline    bool     // no interface but loopback can carry the group, and that is not by choice
 	MovedTo    uint16   // its TCP port, if it wanted the first one and that was taken
 }
 
@@ -79,6 +80,10 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 			found = append(found, f)
 		}
 	}
+	if set.Offline {
+		add(warning(NoNetwork, "no other peer found: this machine has no network. No interface but loopback has a carrier and an address for the group").withRemedy(
+			"connect it, and this peer finds the others by itself; peers on this machine need no network"))
+	}
 	for _, d := range s.freshDials(now) {
 		add(d.explain(set.Keyed))
 	}
@@ -94,7 +99,7 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 		add(set.nobody())
 	}
 	if set.MovedTo != 0 {
-		add(portMoved(set.MovedTo))
+		add(Moved(set.MovedTo))
 	}
 	return found
 }

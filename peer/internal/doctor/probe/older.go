@@ -14,13 +14,13 @@ import (
 // asks for one, and leaves after one round trip. It never answers with HELLO, so it stays a guest, for which no link is given up.
 func (r *run) askOlder(ctx context.Context, p *doctor.Peer) (named []wire.Candidate) {
 	p.BackPort = r.ownPort()
-	p.Doubtful = r.standsIn() || r.advertisesElsewhere(p.BackTo)
+	p.Doubtful = r.standsIn()
 	if r.calls.has(p.ID) {
 		p.DialBack = doctor.Yes
 		p.HearsUs = doctor.Yes
 		return nil
 	}
-	if p.Local && p.By == doctor.ByAnnouncement {
+	if p.Local && (p.By == doctor.ByAnnouncement || p.By == doctor.ByLocal) {
 		return nil // its dial-back says nothing of the network
 	}
 	again := *p

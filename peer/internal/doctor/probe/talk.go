@@ -97,8 +97,8 @@ func (t *talk) rest() (data []byte, late bool) {
 }
 
 // dial connects from the address that a peer would use.
-func (r *run) dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
-	d := net.Dialer{Timeout: dialFor, KeepAlive: -1}
+func (r *run) dial(ctx context.Context, to netip.AddrPort, within time.Duration) (net.Conn, error) {
+	d := net.Dialer{Timeout: within, KeepAlive: -1}
 	if slices.ContainsFunc(r.own, func(p netip.Prefix) bool { return p.Contains(r.source) && p.Contains(to.Addr()) }) {
 		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(r.source, 0))
 	}
@@ -121,7 +121,7 @@ func dialFailure(err error) (reason wire.Reason, detail string) {
 // Otherwise p has the reason.
 func (r *run) greet(ctx context.Context, p *doctor.Peer, frames []byte) (*talk, *wire.Hello) {
 	begun := time.Now()
-	conn, err := r.dial(ctx, p.Addr)
+	conn, err := r.dial(ctx, p.Addr, dialFor)
 	if err != nil {
 		p.Reason, p.Detail = dialFailure(err)
 		return nil, nil

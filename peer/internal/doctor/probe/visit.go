@@ -2,7 +2,6 @@ package probe
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -24,16 +23,21 @@ func (r *run) visitAll(ctx context.Context, seeds []seed) {
 			r.add(doctor.Peer{Dial: doctor.Dial{Addr: s.addr, By: doctor.ByJoin}})
 		}
 	}
-	holder := r.findHolder()
+	if here := r.running; here != nil {
+		listed := func(p doctor.Peer) bool { return p.Local && p.Addr.Port() == here.Addr.Port() }
+		if !slices.ContainsFunc(r.seen.Peers, listed) {
+			r.add(here.Peer)
+		}
+	}
 
 	var visits sync.WaitGroup
 	var start func(i int) // with r.mu held
 	start = func(i int) {
 		p := r.seen.Peers[i]
 		visits.Go(func() {
-			neighbors := r.visit(ctx, &p, holder)
+			neighbors := r.visit(ctx, &p)
 			if bare[p.Addr] && !r.isOwn(p.Addr) {
-				neighbors = append(neighbors, r.tryNextPorts(ctx, &p, holder)...)
+				neighbors = append(neighbors, r.tryNextPorts(ctx, &p)...)
 			}
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -52,10 +56,6 @@ func (r *run) visitAll(ctx context.Context, seeds []seed) {
 	r.mu.Unlock()
 	visits.Wait()
 	r.seen.Peers = slices.DeleteFunc(r.seen.Peers, func(p doctor.Peer) bool { return r.isOwn(p.Addr) })
-
-	if found := r.findHolder(); found != nil && holder == nil {
-		r.askAgain(ctx, found)
-	}
 }
 
 // isOwn reports whether an address is the doctor's, as when the join list names all machines and no peer runs here.
@@ -84,44 +84,12 @@ func (r *run) addNeighbor(n wire.Candidate, tellerIsLocal bool) int {
 	return r.add(doctor.Peer{ID: n.ID, Dial: doctor.Dial{Name: n.Name, Addr: n.Addr, By: doctor.ByReferral}})
 }
 
-// findHolder returns the peer of our mesh on this machine that has the wanted port, if there is one.
-func (r *run) findHolder() *doctor.Peer {
-	ports := &r.seen.Ports
-	if ports.Got == ports.Wanted {
-		return nil
-	}
-	holds := func(addr netip.AddrPort) bool {
-		return r.isLocal(addr.Addr()) && addr.Port() == cmp.Or(portOf(r.cfg.Advertise), ports.Wanted)
-	}
-	for _, s := range r.seen.Strangers {
-		if holds(s.Addr) {
-			ports.Holder = s.Name
-		}
-	}
-	for _, p := range r.seen.Peers {
-		if holds(p.Addr) && p.ID != "" {
-			ports.Holder = p.Name
-			return &p
-		}
-	}
-	return nil
-}
-
-// ownPort is the port at which others can dial the doctor.
-func (r *run) ownPort() uint16 {
-	ports := &r.seen.Ports
-	if ports.Got == ports.Wanted {
-		return cmp.Or(portOf(r.cfg.Advertise), ports.Got)
-	}
-	return cmp.Or(ports.Got, wire.MinPort)
-}
-
 // visit makes all tests of one peer, and returns the peers that it names.
-func (r *run) visit(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) []wire.Candidate {
+func (r *run) visit(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 	if r.isOwn(p.Addr) {
 		return nil
 	}
-	reply, replied := r.ask(ctx, p, holder)
+	reply, replied := r.ask(ctx, p)
 	if p.Reason == wire.ReasonHandshake && r.cfg.Keys != nil && r.answersInTheClear(ctx, p.Addr) {
 		p.Large = doctor.No
 	}
@@ -132,21 +100,18 @@ func (r *run) visit(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) []
 	if replied {
 		return reply.Neighbors
 	}
-	r.mu.Lock()
-	r.older[p.Addr] = true
-	r.mu.Unlock()
 	return r.askOlder(ctx, p)
 }
 
 // tryNextPorts looks for a peer that has moved, as a peer does. If it finds one, that takes the place of p.
-func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) []wire.Candidate {
+func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 	if p.Reason == "" || p.Reason == wire.ReasonUnreached || p.Large == doctor.No {
 		return nil
 	}
 	for step := uint16(1); step < discovery.JoinPorts; step++ {
 		next := doctor.Peer{Local: p.Local, Moved: true}
 		next.Dial = doctor.Dial{Addr: netip.AddrPortFrom(p.Addr.Addr(), p.Addr.Port()+step), By: doctor.ByJoin}
-		neighbors := r.visit(ctx, &next, holder)
+		neighbors := r.visit(ctx, &next)
 		switch {
 		case next.ID != "":
 			*p = next
@@ -159,11 +124,8 @@ func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer, holder *doctor.P
 }
 
 // ask shakes hands with a peer, and has it dial back: to the peer that runs here, if there is one, or else to the doctor.
-func (r *run) ask(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) (reply doctor.Reply, replied bool) {
-	port := r.ownPort()
-	if holder != nil {
-		port = holder.Addr.Port()
-	}
+func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, replied bool) {
+	port := r.backPort()
 	t, hello := r.greet(ctx, p, r.hello(wire.PurposeVerify, port, wire.Slots{}))
 	if t == nil {
 		return reply, false
@@ -185,45 +147,18 @@ func (r *run) ask(ctx context.Context, p *doctor.Peer, holder *doctor.Peer) (rep
 	p.BackPort = port
 	p.BackTo = reply.Dialled.Addr()
 	p.BackErr = reply.Reason
+	p.NamesAdvertised = r.namesAdvertised(&reply)
 	p.NAT = !r.isLocal(p.BackTo)
 	switch {
 	case reply.Reason == wire.ReasonBusy:
 		p.DialBack = doctor.Unknown
-	case holder != nil:
-		p.DialBack = result(reply.Answered == holder.ID)
-		p.Doubtful = r.advertisesElsewhere(p.BackTo)
+	case r.running != nil:
+		p.DialBack = result(reply.Answered == r.running.ID)
 	default:
 		p.DialBack = result(reply.Reason == "" && r.calls.has(p.ID))
-		p.Doubtful = r.advertisesElsewhere(p.BackTo) || r.standsIn()
+		p.Doubtful = r.standsIn()
 	}
 	return reply, true
-}
-
-// standsIn reports whether the doctor listens at another port than the peer does, or would.
-func (r *run) standsIn() bool {
-	ports := &r.seen.Ports
-	// Without an echo, a peer that has the port may have gone unheard.
-	return ports.Got != ports.Wanted && (ports.Got == 0 || ports.Fixed || ports.Holder != "" || !r.seen.Multicast.Echo)
-}
-
-// advertisesElsewhere reports whether --advertise names another host than the one that a peer has dialled back.
-func (r *run) advertisesElsewhere(dialled netip.Addr) bool {
-	host, err := netip.ParseAddr(r.cfg.Advertise)
-	if at, withPortErr := netip.ParseAddrPort(r.cfg.Advertise); withPortErr == nil {
-		host, err = at.Addr(), nil
-	}
-	return err == nil && host != dialled
-}
-
-// askAgain has the peers dial back to a peer on this machine that was found only among their neighbors.
-func (r *run) askAgain(ctx context.Context, holder *doctor.Peer) {
-	var asking sync.WaitGroup
-	for i := range r.seen.Peers {
-		if p := &r.seen.Peers[i]; p.Reason == "" && !p.Local && !r.older[p.Addr] {
-			asking.Go(func() { r.ask(ctx, p, holder) })
-		}
-	}
-	asking.Wait()
 }
 
 // sendLarge sends a HELLO in a segment of full size, so that the answer proves its passage. A peer that knows the doctor sends
@@ -249,7 +184,7 @@ func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) docto
 
 // answersInTheClear reports whether a keyed peer refuses a short line at once. Its TLS handshake needs segments of full size.
 func (r *run) answersInTheClear(ctx context.Context, addr netip.AddrPort) bool {
-	conn, err := r.dial(ctx, addr)
+	conn, err := r.dial(ctx, addr, dialFor)
 	if err != nil {
 		return false
 	}

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"hearsay/peer/internal/doctor"
+)
+
+// checkPaths looks at the files that a peer would write. It makes, changes and locks nothing.
+func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err error) {
+	note := func(flag, path string, check func(string) error) {
+		if path == "" {
+			return
+		}
+		p := doctor.Path{Flag: flag, Path: path}
+		if err := check(path); err != nil {
+			p.Err = err.Error()
+		}
+		paths = append(paths, p)
+	}
+	if c.Socket != "none" {
+		if _, _, err := c.access(); err != nil {
+			return nil, err
+		}
+		note("socket", c.Socket, checkSocketPath)
+	}
+	if err := c.nameData(ctx, hostName); err != nil {
+		return nil, err
+	}
+	note("data", c.Data, checkDataPath)
+	note("resume", c.Resume, checkResumePath)
+	return paths, nil
+}
+
+func checkSocketPath(path string) error {
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
+		return errors.New("it exists and is not a socket")
+	}
+	return checkFolder(filepath.Dir(path))
+}
+
+// checkDataPath looks at the folder, or at the one in which a peer would make it.
+func checkDataPath(path string) error {
+	for {
+		_, err := os.Lstat(path)
+		if !errors.Is(err, fs.ErrNotExist) || filepath.Dir(path) == path {
+			return checkFolder(path)
+		}
+		path = filepath.Dir(path)
+	}
+}
+
+func checkResumePath(path string) error {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	if _, err := readPosition(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return checkFolder(filepath.Dir(path))
+}
+
+// checkFolder reports why this user cannot make a file in a folder.
+func checkFolder(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("the folder %s does not exist", path)
+	case err != nil:
+		return err
+	case !info.IsDir():
+		return fmt.Errorf("%s is not a folder", path)
+	}
+	if err := mayWriteIn(path); err != nil {
+		return fmt.Errorf("nothing can be made in %s: %w", path, err)
+	}
+	return nil
+}

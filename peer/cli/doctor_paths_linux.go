@@ -1,0 +1,19 @@
+package cli
+
+import (
+	"errors"
+
+	"golang.org/x/sys/unix"
+)
+
+// mayWriteIn asks the kernel, which also knows of read-only mounts. It says yes to root even in /proc.
+func mayWriteIn(folder string) error {
+	var mount unix.Statfs_t
+	if err := unix.Statfs(folder, &mount); err == nil {
+		switch mount.Type {
+		case unix.PROC_SUPER_MAGIC, unix.SYSFS_MAGIC, unix.CGROUP_SUPER_MAGIC, unix.CGROUP2_SUPER_MAGIC, unix.DEVPTS_SUPER_MAGIC:
+			return errors.New("it belongs to the kernel")
+		}
+	}
+	return unix.Access(folder, unix.W_OK|unix.X_OK)
+}

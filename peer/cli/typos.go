@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+const variablePrefix = "PEER_"
+
+// otherVariables are those that no flag has.
+var otherVariables = []string{"PEER_TRACE_LIMIT"}
+
+// mistakenFor has names that are far from the right one, and that people write all the same.
+var mistakenFor = map[string]string{"PEER_KEY": "PEER_KEY_FILE", "PEER_KEYS": "PEER_KEY_FILE", "PEER_KEY_PATH": "PEER_KEY_FILE"}
+
+// mistypedVariables returns a sentence for each unknown variable that is close to a known one. Other unknown ones are common:
+// Kubernetes sets PEER_PORT and PEER_SERVICE_HOST for a service called peer.
+func mistypedVariables(app *kong.Application, environ []string) (sentences []string) {
+	known := slices.Concat(otherVariables, variablesOf(app.Node))
+	for _, entry := range environ {
+		name, _, _ := strings.Cut(entry, "=")
+		upper := strings.ToUpper(name)
+		if runtime.GOOS == "windows" {
+			name = upper
+		}
+		if !strings.HasPrefix(upper, variablePrefix) || slices.Contains(known, name) {
+			continue
+		}
+		meant, found := mistakenFor[upper]
+		if !found {
+			meant, found = closest(upper, known, variablePrefix)
+		}
+		if found {
+			sentences = append(sentences, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant))
+		}
+	}
+	slices.Sort(sentences)
+	return sentences
+}
+
+func variablesOf(command *kong.Node) (names []string) {
+	for _, flag := range command.Flags {
+		names = append(names, flag.Envs...)
+	}
+	for _, child := range command.Children {
+		names = append(names, variablesOf(child)...)
+	}
+	return names
+}
+
+// commandHint ends the error of a command line whose first word is nearly a command. Kong takes that for an argument of run.
+func commandHint(app *kong.Application, args []string, err error) string {
+	if strings.Contains(err.Error(), "did you mean") {
+		return ""
+	}
+	var commands []string
+	for _, child := range app.Children {
+		if !child.Hidden {
+			commands = append(commands, child.Name)
+		}
+	}
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") || slices.Contains(commands, args[0]) {
+		return ""
+	}
+	if meant, found := closest(strings.ToLower(args[0]), commands, ""); found {
+		return fmt.Sprintf(", did you mean %q?", meant)
+	}
+	return ""
+}
+
+// closest returns the known name that a word is a slip for. The prefix, underscores and hyphens do not count.
+func closest(word string, known []string, prefix string) (meant string, found bool) {
+	bare := func(name string) string {
+		return strings.NewReplacer("_", "", "-", "").Replace(strings.TrimPrefix(name, prefix))
+	}
+	least := 0
+	for _, name := range known {
+		// One slip is allowed for four letters: PEER_IP is no slip for PEER_ID.
+		allowed := min(2, len(bare(name))/4)
+		if n := slips(bare(word), bare(name)); strings.HasPrefix(name, prefix) && n <= allowed && (!found || n < least) {
+			meant, found, least = name, true, n
+		}
+	}
+	return meant, found
+}
+
+// slips is how many letters must be added, dropped, changed or swapped to make one word of the other.
+func slips(a, b string) int {
+	d := make([][]int, len(a)+1)
+	for i := range d {
+		d[i] = make([]int, len(b)+1)
+		for j := range d[i] {
+			if i == 0 || j == 0 {
+				d[i][j] = i + j
+				continue
+			}
+			d[i][j] = 1 + min(d[i-1][j], d[i][j-1], d[i-1][j-1])
+			if a[i-1] == b[j-1] {
+				d[i][j] = min(d[i][j], d[i-1][j-1])
+			}
+			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
+				d[i][j] = min(d[i][j], 1+d[i-2][j-2])
+			}
+		}
+	}
+	return d[len(a)][len(b)]
+}

@@ -1,0 +1,135 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/wire"
+)
+
+// running is the peer of this mesh that runs on this machine. Its port is judged, and not the one that the doctor has borrowed.
+type running struct {
+	doctor.Peer
+	told uint16 // the port that it tells others to dial
+}
+
+// findRunning dials the ports of this machine at which the peer may run. Of several peers it takes the one with the name of
+// --name, or else the one with the lowest port.
+func (r *run) findRunning(ctx context.Context) {
+	places := r.places()
+	found := make([]running, len(places))
+	var asking sync.WaitGroup
+	for i, at := range places {
+		asking.Go(func() { found[i] = r.knock(ctx, at) })
+	}
+	asking.Wait()
+
+	ports := &r.seen.Ports
+	for _, f := range found {
+		switch {
+		case f.ID != "" && (r.running == nil || f.Name == r.cfg.Name):
+			r.running = &f
+		case f.Reason == wire.ReasonKey && r.foundTaken(f.Addr.Port()):
+			ports.Unsure = "a peer with other keys runs on this machine"
+		case f.Reason == wire.ReasonVersion && r.foundTaken(f.Addr.Port()):
+			ports.Unsure = "a peer of another protocol version runs on this machine"
+		}
+	}
+	switch {
+	case r.running != nil:
+		ports.Holder = r.running.Name
+		ports.Held = r.running.Addr.Port()
+		ports.Unsure = ""
+	case r.cfg.Silent:
+		ports.Unsure = "a peer on this machine does not answer, and may be paused"
+	}
+}
+
+// foundTaken reports whether the doctor has tried to listen at a port, and could not.
+func (r *run) foundTaken(port uint16) bool {
+	ports := &r.seen.Ports
+	if ports.Fixed {
+		return port == ports.Wanted && ports.Got != port
+	}
+	return port >= ports.Wanted && port < ports.Got
+}
+
+// places are where the peer may run, by port. One without a host is a port that was taken.
+func (r *run) places() (places []netip.AddrPort) {
+	ports := &r.seen.Ports
+	add := func(at netip.AddrPort) {
+		known := slices.ContainsFunc(places, func(other netip.AddrPort) bool { return other.Port() == at.Port() })
+		if !known && (!ports.Fixed || r.foundTaken(at.Port())) {
+			places = append(places, at)
+		}
+	}
+	for _, p := range r.seen.Peers {
+		if p.Local {
+			add(p.Addr)
+		}
+	}
+	if r.isLocal(r.cfg.Running.Addr()) && !r.isOwn(r.cfg.Running) {
+		add(r.cfg.Running)
+	}
+	for step := range uint16(discovery.JoinPorts) {
+		if port := ports.Wanted + step; r.foundTaken(port) {
+			add(netip.AddrPortFrom(r.source, port))
+		}
+	}
+	slices.SortFunc(places, func(a, b netip.AddrPort) int { return cmp.Compare(a.Port(), b.Port()) })
+	return places
+}
+
+// knock says hello at a port of this machine. Without a host, it tries this machine's addresses until something listens at one.
+func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
+	hosts := []netip.Addr{at.Addr()}
+	if !at.Addr().IsValid() {
+		hosts = []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1})}
+		for _, own := range r.own {
+			if own.Addr().IsGlobalUnicast() {
+				hosts = append(hosts, own.Addr())
+			}
+		}
+	}
+	for _, host := range hosts {
+		found.Peer = doctor.Peer{Local: true, Dial: doctor.Dial{Addr: netip.AddrPortFrom(host, at.Port()), By: doctor.ByLocal}}
+		if t, hello := r.greet(ctx, &found.Peer, r.hello(wire.PurposeProbe, wire.MinPort, wire.Slots{})); t != nil {
+			t.rest() // to hang up before the end would reset the connection
+			t.close()
+			found.ID = hello.ID
+			found.Name = hello.Name
+			found.told = hello.Port
+		}
+		if found.Reason != wire.ReasonRefused {
+			break
+		}
+	}
+	return found
+}
+
+// standsIn reports whether the doctor listens at another port than the peer does, or may do.
+func (r *run) standsIn() bool {
+	ports := &r.seen.Ports
+	return r.running != nil || ports.Got != ports.Wanted && (ports.Got == 0 || ports.Fixed || ports.Unsure != "")
+}
+
+// ownPort is the port at which others can dial the doctor.
+func (r *run) ownPort() uint16 {
+	if r.standsIn() {
+		return cmp.Or(r.seen.Ports.Got, wire.MinPort)
+	}
+	return cmp.Or(portOf(r.cfg.Advertise), r.seen.Ports.Got)
+}
+
+// backPort is the port that peers are asked to dial: that of the running peer, or else the doctor's.
+func (r *run) backPort() uint16 {
+	if r.running == nil {
+		return r.ownPort()
+	}
+	return cmp.Or(portOf(r.cfg.Advertise), r.running.told)
+}
