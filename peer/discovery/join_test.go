@@ -35,7 +35,7 @@ func TestParseJoin(t *testing.T) {
 		{[]string{"."}, `!".": each part`},
 		{[]string{"a" + long}, `!"a` + long + `": each part`},
 		{[]string{strings.Repeat("a.", 126) + "ab"}, `at most 253`},
-		{[]string{"http://a"}, `!"http://a": a port`},
+		{[]string{"http://a"}, `!"http://a": a URL`},
 		{[]string{"a/b"}, `!"a/b": '/'`},
 		{[]string{"grüße"}, `!"grüße": `},
 		{[]string{"10.0.0.256"}, `!"10.0.0.256": not an IPv4`},
