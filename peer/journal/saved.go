@@ -60,6 +60,9 @@ func (s *Saved) Add(r *Record) {
 	if r.Context.Valid() {
 		m.context = new(r.Context)
 	}
+	if len(run.messages) == cap(run.messages) { // append grows a long list by a quarter, and so copies it five times over
+		run.messages = slices.Grow(run.messages, len(run.messages))
+	}
 	run.messages = append(run.messages, m)
 }
 

@@ -14,7 +14,8 @@ import (
 
 // Topics and values, between nodes of one process on loopback. Each benchmark reports ratios within its own run.
 //
-//	go test ./peer/node -run '^$' -bench 'Topics|Values' -benchtime 10x
+//	go test ./peer/node -run '^$' -bench Topics -benchtime 5x
+//	go test ./peer/node -run '^$' -bench Values -benchtime 5x
 
 const burstMessages = 200_000
 
@@ -121,7 +122,6 @@ type valueCosts struct {
 func heapInUse() uint64 {
 	var stats runtime.MemStats
 	runtime.GC()
-	runtime.GC() // pools hold on to closed nodes for one cycle
 	runtime.ReadMemStats(&stats)
 	return stats.HeapAlloc
 }
@@ -143,7 +143,7 @@ func (c *valueCosts) add(b *testing.B, count int) {
 	time.Sleep(100 * time.Millisecond) // so that they are history to the newcomer
 	began = time.Now()
 	newcomer := startJoined(b, first)
-	defer closeAll(b, first, newcomer)
+	b.Cleanup(func() { closeAll(b, first, newcomer) }) // closed nodes are freed late, which would count against the next table
 	if values, err := newcomer.Values(b.Context()); err != nil || len(values) != count {
 		b.Fatalf("the newcomer has %d of %d values: %v", len(values), count, err)
 	}
