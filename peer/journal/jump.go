@@ -42,6 +42,15 @@ func (g *Log) noteJump(kind wire.NoteKind, c clock) {
 	mem.reviewIn(0)
 }
 
+// unheardJump is how far in the future a position lies. That shows a jump which its peer has taken, and this one has not yet.
+func (g *Log) unheardJump(from *resumption, shift time.Duration) time.Duration {
+	ahead := g.instant(from.made.Add(shift)) - from.resumedAt
+	if !g.disk.inMesh || ahead < slack {
+		return 0
+	}
+	return ahead
+}
+
 // followJumps moves the times of a resumed reader back by as much as its clock has jumped.
 func (g *Log) followJumps(r *Reader) {
 	j := &r.from.jump

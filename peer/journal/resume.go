@@ -162,7 +162,8 @@ func (g *Log) mayLearnMore(r *Reader) bool {
 func (g *Log) placeByClock(r *Reader, c clock) {
 	from := r.from
 	guess := r.Since
-	g.setTimes(r, g.started.Add(c.zero).Sub(from.zero), timeError)
+	shift := g.started.Add(c.zero).Sub(from.zero)
+	g.setTimes(r, shift-g.unheardJump(from, shift), timeError)
 	from.byClock = true
 	from.jump = jump{zero: c.zero, seen: g.memory.jumps}
 	if !from.placed {
