@@ -146,6 +146,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 }
 
 func (n *Node) status(now time.Time) Status {
+	n.publishQueued() // so that a caller finds what it has just published
 	m := n.mesh.Status(now)
 	s := StatusOf(&m, now)
 	s.Addr = n.ownAddr().String()

@@ -280,6 +280,7 @@ func TestAMesh(t *testing.T) {
 	}
 	t.Cleanup(w.Close)
 	next := start(t, "peer-2") // it is not known by any name yet, nor to a neighbor
+	next.gate.pause(true)      // all share one address, so the search for unseen neighbors would find it
 	s := look(t, n, one.at("a"), two.at("b"), three.at("c"), next.at("d"))
 	w.Follow(s)
 	for i, r := range []*replica{one, two, three} {
@@ -329,6 +330,7 @@ func TestAMesh(t *testing.T) {
 	if _, err := s.Publish(t.Context(), 2, []byte("x")); err == nil || !strings.Contains(err.Error(), "has ended") {
 		t.Errorf("a dead one speaks: %v", err)
 	}
+	next.gate.pause(false)
 	n.set("d", true)
 	if e := s.waitKind(fleet.Started, 2, 2); e.Far != string(next.node.ID()) {
 		t.Errorf("%+v", e)
