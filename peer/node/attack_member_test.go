@@ -312,10 +312,11 @@ func invent(t *testing.T, v *victim) {
 	const publishers = 5000
 	v.keeps = 4 * publishers << 10 // four peers take them for real, and need about a kilobyte for each
 	c := v.link(t)
-	io.WriteString(c, "CLOCK 5000000\n")
+	frames := []byte("CLOCK 5000000\n") // in one write: a turn for each publisher takes too long with the race detector
 	for i := range publishers {
-		fmt.Fprintf(c, "ORIGIN %d %032x.1 nobody\nMSG 5000000 1 - %d 1 - 2\nhi\n", i, i+1, i)
+		frames = fmt.Appendf(frames, "ORIGIN %d %032x.1 nobody\nMSG 5000000 1 - %d 1 - 2\nhi\n", i, i+1, i)
 	}
+	c.Write(frames)
 	waitFor(t, "the table is full", func() bool { return limit("origins")(status(t, v.Node)) > 0 })
 	heard, newcomer := read(v.listener), v.newcomer(t, "newcomer")
 	defer newcomer.Close()

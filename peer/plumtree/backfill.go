@@ -285,6 +285,9 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 		v.backfill.below = v.backfill.asked
 	}
 	v.backfill.asked = 0
+	if o.Upto > 0 && o.Top().High == 0 { // it has no hole, like most of thousands
+		return 0
+	}
 	below := b.log.Wants(&o.Origin, v.backfill.below)
 	if b.splits(o, below) {
 		v.backfill.asked = below
