@@ -24,6 +24,7 @@ type memNet struct {
 	latency func() time.Duration
 	cut     func(a, b netip.Addr) bool // nil: whole
 	conns   []*memConn
+	groups  uint16 // how many have joined the group
 }
 
 func newMemNet(seed uint64) *memNet {
@@ -147,17 +148,20 @@ func (h *memHost) Multicast(Config) (Multicast, error) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.group = g
+	g.port = 50000 + h.net.groups // each process sends from a port of its own
+	h.net.groups++
 	return g, nil
 }
 
 type memGroup struct {
 	host   *memHost
+	port   uint16
 	mu     sync.Mutex
 	closed bool
 	queue  chan discovery.Datagram
 }
 
-func (g *memGroup) source() netip.AddrPort { return netip.AddrPortFrom(g.host.addr, 50000) }
+func (g *memGroup) source() netip.AddrPort { return netip.AddrPortFrom(g.host.addr, g.port) }
 
 func (g *memGroup) Send(data []byte) error {
 	g.host.net.mu.Lock()

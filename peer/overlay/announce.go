@@ -87,6 +87,9 @@ func (o *Overlay) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement
 	if now.Before(o.crowd.next) || o.leaving || a.ID == o.cfg.ID {
 		return false
 	}
+	if onlySends(a.Slots) && !o.takesLinks() {
+		return false // neither can dial the other, and a crowd of senders must not drown the answer that we wait for
+	}
 	o.begin(now)
 	defer o.settle()
 	addr := netip.AddrPortFrom(from.Addr().Unmap(), a.Port)
@@ -172,7 +175,7 @@ func (o *Overlay) living() (n int) {
 // too: they make room for it, or know where there is some.
 func (o *Overlay) answer(from netip.AddrPort, a *wire.Announcement) {
 	full := o.Slots().Free() == 0 && o.spareGuest() == nil
-	if o.cfg.SendOnly || o.cfg.ShortLived || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
+	if !o.takesLinks() || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
 		return
 	}
 	last := &o.answered[place(from, answerPlaces)]

@@ -169,7 +169,7 @@ func (o *Overlay) judge(c *conn) {
 		o.close(c, wire.ReasonProbed)
 		return
 	}
-	if o.cfg.SendOnly || o.cfg.ShortLived {
+	if !o.takesLinks() {
 		o.sayHello(c)
 		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
 		return

@@ -23,6 +23,9 @@ const (
 // onlySends reports whether these are the slots of a sender.
 func onlySends(s wire.Slots) bool { return s == wire.Slots{} }
 
+// takesLinks reports whether others may dial us.
+func (o *Overlay) takesLinks() bool { return !o.cfg.SendOnly && !o.cfg.ShortLived }
+
 // judgeSender gives the verdict about a sender that dialled us.
 func (o *Overlay) judgeSender(c *conn) {
 	o.sayHello(c)
