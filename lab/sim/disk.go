@@ -14,7 +14,8 @@ import (
 type disk struct {
 	rng     *rand.Rand
 	files   []*file // in the order in which they were created
-	removed []*file // since the last sync; a power cut may bring them back
+	removed []*file // since the folder was last synced; a power cut may bring them back
+	created string  // the file that was created last
 	ordered bool    // its file system never keeps later bytes without the earlier ones
 	limited bool    // only room is left
 	room    int     // in bytes
@@ -28,8 +29,10 @@ type disk struct {
 type file struct {
 	name   string
 	bytes  []byte
-	synced int  // so many of them
-	named  bool // its name is synced
+	synced int      // so many of them
+	named  bool     // its name is synced
+	former []string // its names since the folder was last synced; a power cut may bring one back
+	marker bool
 }
 
 // sector is what a disk writes as a whole.
@@ -68,6 +71,7 @@ func (d *disk) Create(name string) error {
 		return fs.ErrExist
 	}
 	d.files = append(d.files, &file{name: name})
+	d.created = name
 	return nil
 }
 
@@ -88,9 +92,26 @@ func (d *disk) Append(name string, p []byte) (err error) {
 func (d *disk) Sync(name string) error {
 	if f := d.find(name); f != nil {
 		f.synced = len(f.bytes)
+		if f.named && name == d.created {
+			return nil
+		}
+	}
+	for _, f := range d.files {
 		f.named = true
+		f.former = nil
 	}
 	d.removed = nil
+	return nil
+}
+
+func (d *disk) Mark(former, name string) error {
+	f := d.find(former)
+	if f == nil {
+		d.files = append(d.files, &file{name: name, marker: true})
+		return nil
+	}
+	f.former = append(f.former, former)
+	f.name = name
 	return nil
 }
 
@@ -118,6 +139,10 @@ func (d *disk) cutPower() {
 		d.tear(f)
 		f.synced = len(f.bytes)
 		f.named = true
+		if len(f.former) > 0 && d.rng.IntN(2) == 0 {
+			f.name = f.former[d.rng.IntN(len(f.former))]
+		}
+		f.former = nil
 	}
 }
 
@@ -167,11 +192,12 @@ func (d *disk) flip() {
 	}
 }
 
-// erase deletes one file.
+// erase deletes one segment.
 func (d *disk) erase() {
-	if len(d.files) > 0 {
-		i := d.rng.IntN(len(d.files))
-		d.files = slices.Delete(d.files, i, i+1)
+	segments := slices.DeleteFunc(slices.Clone(d.files), func(f *file) bool { return f.marker })
+	if len(segments) > 0 {
+		victim := segments[d.rng.IntN(len(segments))]
+		d.files = slices.DeleteFunc(d.files, func(f *file) bool { return f == victim })
 		d.damaged = true
 	}
 }

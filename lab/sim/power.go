@@ -88,7 +88,11 @@ func (h *Host) restore() {
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
 	}
-	saved.Damaged = saver.Found().NewDamage
+	contents := saver.Found()
+	if _, missing := contents.Damage(); missing > 0 && !h.erased {
+		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))
+	}
+	saved.Damaged = contents.NewDamage
 	h.restored = h.mesh.Restore(h.local(), &saved)
 	h.saving = &saving{saver: saver, cursor: h.mesh.Log().Unsaved()}
 	if h.options.History {
@@ -210,6 +214,9 @@ func (h *Host) saveAll() {
 	for more := h.saving != nil; more; {
 		more = h.feed()
 		h.acknowledge(h.saving.saver.Step(h.local(), true))
+	}
+	if h.saving != nil {
+		h.saving.saver.Stop()
 	}
 }
 

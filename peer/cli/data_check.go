@@ -20,12 +20,13 @@ type dataCheckCmd struct {
 
 // folderReport is the result of `peer data check`.
 type folderReport struct {
-	OK         bool            `json:"ok"`
-	Messages   int             `json:"messages"`
-	Publishers int             `json:"publishers"`
-	Oldest     time.Time       `json:"oldest,omitzero"`
-	Newest     time.Time       `json:"newest,omitzero"`
-	Segments   []segmentReport `json:"segments"`
+	OK           bool            `json:"ok"`
+	Messages     int             `json:"messages"`
+	Publishers   int             `json:"publishers"`
+	Oldest       time.Time       `json:"oldest,omitzero"`
+	Newest       time.Time       `json:"newest,omitzero"`
+	Segments     []segmentReport `json:"segments"`
+	MissingAtEnd int             `json:"missing_at_end"`
 }
 
 type segmentReport struct {
@@ -54,7 +55,7 @@ func (c *dataCheckCmd) Run(s *streams) error {
 }
 
 func (c *folderContent) report() *folderReport {
-	r := &folderReport{OK: c.damage() == nil, Messages: len(c.messages), Segments: []segmentReport{}}
+	r := &folderReport{OK: c.damage() == nil, Messages: len(c.messages), Segments: []segmentReport{}, MissingAtEnd: c.MissingAtEnd}
 	for i := range c.messages {
 		m := &c.messages[i]
 		if i == 0 || m.Origin != c.messages[i-1].Origin {
@@ -67,8 +68,8 @@ func (c *folderContent) report() *folderReport {
 			r.Newest = m.Published.UTC()
 		}
 	}
-	for i := range c.segments {
-		r.Segments = append(r.Segments, reportSegment(&c.segments[i]))
+	for i := range c.Segments {
+		r.Segments = append(r.Segments, reportSegment(&c.Segments[i]))
 	}
 	return r
 }
@@ -89,6 +90,9 @@ func (r *folderReport) write(out *bytes.Buffer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	_, err := table.Write(rows)
 	err = errors.Join(err, table.Flush())
+	if r.MissingAtEnd > 0 {
+		fmt.Fprintf(out, "segments missing at the end: %d\n", r.MissingAtEnd)
+	}
 	fmt.Fprintf(out, "messages: %d, publishers: %d", r.Messages, r.Publishers)
 	if r.Messages > 0 {
 		fmt.Fprintf(out, ", from %s to %s", r.Oldest.Format(time.RFC3339), r.Newest.Format(time.RFC3339))

@@ -29,7 +29,7 @@ type dataFolder struct {
 
 // folderContent is what a data folder holds.
 type folderContent struct {
-	segments []journal.Segment
+	journal.Contents
 	messages []savedMessage // each once; by publisher and number
 }
 
@@ -45,7 +45,7 @@ func (f *dataFolder) read(bodies bool) (*folderContent, error) {
 	}
 	var c folderContent
 	var err error
-	c.segments, err = journal.ReadFolder(disk.Read(f.Dir), func(_ string, r *journal.Record) {
+	c.Contents, err = journal.ReadFolder(disk.Read(f.Dir), func(_ string, r *journal.Record) {
 		if r.Note {
 			return
 		}
@@ -62,11 +62,11 @@ func (f *dataFolder) read(bodies bool) (*folderContent, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
-	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.segments) == 0 {
+	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.Segments)+c.MissingAtEnd == 0 {
 		return nil, usageError{fmt.Errorf("no peer has used %s; name the folder that the peer has as --data", f.Dir)}
 	}
 	// A running peer may have deleted the oldest meanwhile.
-	c.segments = slices.DeleteFunc(c.segments, func(s journal.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
+	c.Segments = slices.DeleteFunc(c.Segments, func(s journal.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
 	c.sortMessages()
 	return &c, nil
 }
@@ -91,12 +91,7 @@ func (c *folderContent) sortMessages() {
 
 // damage says what is wrong with the folder; nil if nothing is. A torn tail is what a power cut leaves, and no damage.
 func (c *folderContent) damage() error {
-	var damaged int64
-	var missing int
-	for _, s := range c.segments {
-		damaged += s.Damaged
-		missing += s.Missing
-	}
+	damaged, missing := c.Damage()
 	if damaged == 0 && missing == 0 {
 		return nil
 	}

@@ -63,6 +63,26 @@ func TestDataCommandsReadTheFolderOfARunningPeer(t *testing.T) {
 	}
 }
 
+func TestDataCheckCountsDeletedSegments(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for range 3 {
+		_ = startSaving(t, dir, node.Post{Text: []byte("text")}).Close()
+	}
+	segments, err := filepath.Glob(filepath.Join(dir, "*.seg"))
+	mustWork(t, err)
+	for _, step := range []struct{ deleted, want string }{
+		{segments[0], "segments missing before it: 1"},
+		{segments[2], "segments missing at the end: 1"},
+		{segments[1], "segments missing at the end: 3"},
+	} {
+		mustWork(t, os.Remove(step.deleted))
+		if code, out, _ := runData("data", "check", dir); code != exitFailed || !strings.Contains(out, step.want) {
+			t.Errorf("check exits with %d, and prints %q, want %q", code, out, step.want)
+		}
+	}
+}
+
 func TestBadUsesOfData(t *testing.T) {
 	t.Setenv("PEER_DATA", "")
 	later := t.TempDir()

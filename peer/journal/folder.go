@@ -23,8 +23,11 @@ type Disk interface {
 	Create(name string) error
 	// Append writes to the file that was created last. After an error any part of p may be there.
 	Append(name string, p []byte) error
-	// Sync returns once the file's bytes and its name would survive a power cut.
+	// Sync returns once the file's bytes would survive a power cut. So would all names in the folder, unless the file is the one
+	// that was created last, and has been synced before.
 	Sync(name string) error
+	// Mark renames an empty file in one step. It makes the file if former is "", or is not there.
+	Mark(former, name string) error
 	// Remove deletes a file.
 	Remove(name string) error
 }
@@ -59,25 +62,42 @@ var ErrLaterFormat = errors.New("a later release wrote this folder")
 // clockJump is so long that a wrong clock is the likelier cause than an outage: twice the longest retention.
 const clockJump = 180 * 24 * time.Hour
 
+// Contents is what reading a folder has shown.
+type Contents struct {
+	Segments     []Segment // in the order in which they were written
+	MissingAtEnd int       // how many segments behind the last of them were deleted, and not by a peer
+}
+
+// Damage is how many bytes cannot be read, and how many segments are missing. A torn tail is no damage.
+func (c *Contents) Damage() (bytes int64, missing int) {
+	missing = c.MissingAtEnd
+	for i := range c.Segments {
+		bytes += c.Segments[i].Damaged
+		missing += c.Segments[i].Missing
+	}
+	return bytes, missing
+}
+
 // folder reads the segments of a Disk.
 type folder struct {
-	segments []Segment // in the order in which they were written
-	scanner  scanner
-	decoder  decoder
+	Contents
+	marking marking
+	scanner scanner
+	decoder decoder
 }
 
 // ReadFolder shows visit every intact record, in the order of the files and with the times that were saved. The record is lent.
 // It writes nothing, so a peer may run meanwhile.
-func ReadFolder(disk Disk, visit func(segment string, r *Record)) ([]Segment, error) {
+func ReadFolder(disk Disk, visit func(segment string, r *Record)) (Contents, error) {
 	f, err := openFolder(disk)
 	if err != nil {
-		return nil, err
+		return Contents{}, err
 	}
-	for i := range f.segments {
-		s := &f.segments[i]
+	for i := range f.Segments {
+		s := &f.Segments[i]
 		f.read(s, func(saved time.Time) time.Time { return saved }, func(r *Record) { visit(s.Name, r) })
 	}
-	return f.segments, nil
+	return f.Contents, nil
 }
 
 // openFolder lists the segments, and reads their headers.
@@ -93,30 +113,57 @@ func openFolder(disk Disk) (*folder, error) {
 			return nil, fmt.Errorf("%w: %s has format %d, and this release reads format %d; upgrade, or name another folder", ErrLaterFormat, file.Name, id.version, formatVersion)
 		}
 		if ok && id.version == formatVersion {
-			f.segments = append(f.segments, Segment{File: file, id: id})
+			f.Segments = append(f.Segments, Segment{File: file, id: id})
+		}
+		if m, ok := parseMarkerName(file.Name); ok {
+			f.marking.marker = f.marking.merge(m)
+			f.marking.files = append(f.marking.files, file.Name)
 		}
 	}
-	slices.SortFunc(f.segments, func(a, b Segment) int {
+	slices.Sort(f.marking.files)
+	slices.SortFunc(f.Segments, func(a, b Segment) int {
 		return cmp.Or(cmp.Compare(a.id.number, b.id.number), cmp.Compare(a.Name, b.Name))
 	})
 	steps := map[uint64]time.Duration{}
-	for i := range f.segments {
-		s := &f.segments[i]
+	for i := range f.Segments {
+		s := &f.Segments[i]
 		if err := f.readHeader(s); err != nil {
 			return nil, err
 		}
 		steps[s.header.run] = max(steps[s.header.run], s.header.step)
-		if i > 0 && s.id.number > f.segments[i-1].id.number { // peers delete only the first
-			s.Missing = int(min(s.id.number-f.segments[i-1].id.number-1, math.MaxInt32))
-		}
-		if i > 0 && s.id.number == f.segments[i-1].id.number+1 {
-			f.segments[i-1].synced = s.header.before
+		if i > 0 && s.id.number == f.Segments[i-1].id.number+1 {
+			f.Segments[i-1].synced = s.header.before
 		}
 	}
-	for i := range f.segments {
-		f.segments[i].step = steps[f.segments[i].header.run]
+	for i := range f.Segments {
+		f.Segments[i].step = steps[f.Segments[i].header.run]
 	}
+	f.findMissing()
 	return f, nil
+}
+
+// findMissing compares the segments with their numbers, and with the marker.
+func (f *folder) findMissing() {
+	m := f.marking.marker
+	var previous uint64
+	for i := range f.Segments {
+		s := &f.Segments[i]
+		s.Missing = m.missing(previous, s.id.number)
+		previous = s.id.number
+		if s.id.number == m.newest {
+			s.synced = max(s.synced, m.synced)
+		}
+	}
+	f.MissingAtEnd = m.missing(previous, m.newest+1)
+}
+
+// nextNumber is that of the next segment. It is none of a missing one, so that one stays missing.
+func (f *folder) nextNumber() uint64 {
+	next := max(f.marking.newest+1, f.marking.oldest)
+	if n := len(f.Segments); n > 0 {
+		next = max(next, f.Segments[n-1].id.number+1)
+	}
+	return next
 }
 
 // readHeader fails only for a file that this user may not read. To start without its messages would hide a mistake.
@@ -157,34 +204,39 @@ func (f *folder) read(s *Segment, convert func(saved time.Time) time.Time, visit
 		}
 	}
 	s.weight += s.Damaged + s.Torn
-	if cut := s.synced - (s.Size - s.Torn); cut > 0 { // it looks like an unfinished write, but the next segment knows better
+	if cut := s.synced - (s.Size - s.Torn); cut > 0 { // it looks like an unfinished write, but the next segment or the marker knows better
 		s.Damaged += cut
 		s.Torn = max(s.Size-s.synced, 0)
 	}
 }
 
-// damage returns the fingerprints of the damaged segments, as many as a header holds, once all are read. It reports whether
+// damage returns the fingerprints of the damaged and the missing segments, as many as a header holds, once all are read. It reports whether
 // the last run did not know of one.
 func (f *folder) damage() (fingerprints string, isNew bool) {
 	known := ""
-	for i := range f.segments {
-		if h := &f.segments[i].header; !h.opened.IsZero() {
+	for i := range f.Segments {
+		if h := &f.Segments[i].header; !h.opened.IsZero() {
 			known = h.damage
 		}
 	}
 	var all []byte
-	for i := range f.segments {
-		s := &f.segments[i]
-		if s.Damaged == 0 && s.Missing == 0 {
-			continue
+	note := func(where string, amount int64) {
+		if amount == 0 {
+			return
 		}
-		sum := crc32.Checksum(fmt.Append(nil, s.Name, s.Damaged, s.Missing), castagnoli)
+		sum := crc32.Checksum(fmt.Appendf(nil, "%s %d", where, amount), castagnoli)
 		fingerprint := binary.LittleEndian.AppendUint32(nil, sum)
 		isNew = isNew || !strings.Contains(known, string(fingerprint))
 		if len(all)+len(fingerprint) <= math.MaxUint8 {
 			all = append(all, fingerprint...)
 		}
 	}
+	for i := range f.Segments {
+		s := &f.Segments[i]
+		note(s.Name, s.Damaged)
+		note(fmt.Sprint(s.id.number), int64(s.Missing))
+	}
+	note(fmt.Sprint(f.nextNumber()), int64(f.MissingAtEnd)) // as the next run will find them
 	return string(all), isNew
 }
 
@@ -192,7 +244,7 @@ func (f *folder) damage() (fingerprints string, isNew bool) {
 // then it is the present clock that is wrong, and otherwise it was an earlier one.
 func (f *folder) lastTime(now time.Time) time.Time {
 	var plausible, all time.Time
-	for _, s := range slices.Backward(f.segments) {
+	for _, s := range slices.Backward(f.Segments) {
 		if !all.IsZero() && s.header.opened.Sub(now) > clockJump {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"hearsay/peer/planted"
@@ -56,6 +57,7 @@ type Saver struct {
 
 	added, saved uint64 // records
 	trim         trimming
+	marking      marking
 	status       SaverStatus
 	found        Found
 }
@@ -69,11 +71,12 @@ type SaverStatus struct {
 	Errors    uint64 // writes, syncs and deletions that failed
 	Err       error  // why nothing is being saved; nil once a sync has succeeded again
 	DeleteErr error  // why the oldest segment cannot be deleted
+	MarkErr   error  // why the marker is out of date
 }
 
 // Found is what was in the folder at the start.
 type Found struct {
-	Segments    []Segment
+	Contents
 	NewDamage   bool          // a segment is damaged or missing, and the last run did not know that
 	ClockBehind time.Duration // how long before the last saved time the wall clock is
 	ClockAhead  time.Duration // how long after it, if that is too long to be an outage
@@ -86,7 +89,7 @@ func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restor
 	if err != nil {
 		return nil, err
 	}
-	s := &Saver{disk: disk, cfg: cfg, rng: rng, number: 1, run: rng.Uint64() | 1}
+	s := &Saver{disk: disk, cfg: cfg, rng: rng, number: f.nextNumber(), marking: f.marking, run: rng.Uint64() | 1}
 	if last := f.lastTime(now); last.After(now) {
 		s.skew = last.Sub(now)
 		s.found.ClockBehind = s.skew
@@ -94,15 +97,17 @@ func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restor
 		s.found.ClockAhead = now.Sub(last)
 	}
 	s.restore(f, now, restore)
-	s.found.Segments = append(s.found.Segments, f.segments...)
+	s.found.Contents = Contents{slices.Clone(f.Segments), f.MissingAtEnd}
 	s.damage, s.found.NewDamage = f.damage()
-	s.segments = f.segments
+	s.segments = f.Segments
 	s.trim = trimming{started: now, weightFound: s.weight()}
-	if n := len(s.segments); n > 0 {
-		s.number = s.segments[n-1].id.number + 1
+	if s.marking.oldest == 0 {
+		s.marking.oldest = s.firstNumber()
+	}
+	if len(s.segments) > 0 {
 		// A killed peer may have left records that are only in the page cache. They count as saved from now on.
 		if last := s.last(); disk.Sync(last.Name) == nil {
-			last.synced = last.Size - last.Torn
+			last.synced = max(last.synced, last.Size-last.Torn)
 		} else {
 			s.status.Errors++
 		}
@@ -113,18 +118,18 @@ func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restor
 func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
 	now = now.Round(0)
 	// What a wrong clock has dated in the future is as young as it can be: it ended when the next segment began.
-	ends := make([]time.Time, len(f.segments))
+	ends := make([]time.Time, len(f.Segments))
 	end := now
 	for i := len(ends) - 1; i >= 0; i-- {
 		ends[i] = end
-		next := &f.segments[i]
+		next := &f.Segments[i]
 		if opened := next.header.opened.Add(next.step - s.skew); !next.header.opened.IsZero() && opened.Before(now) {
 			end = opened
 		}
 	}
 	var note Record
-	for i := range f.segments {
-		segment := &f.segments[i]
+	for i := range f.Segments {
+		segment := &f.Segments[i]
 		convert := func(saved time.Time) time.Time {
 			if at := saved.Add(-s.skew); !at.After(now) {
 				return at
@@ -196,7 +201,11 @@ func (s *Saver) Step(now time.Time, waiting bool) error {
 			s.fail(now, err)
 		}
 	}
-	s.deleteOld(now)
+	if waiting && s.status.Err == nil {
+		s.trim.busyAt = now
+	}
+	s.retireOld(now)
+	s.deleteRetired(now)
 	return s.status.Err
 }
 
@@ -235,6 +244,12 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	s.syncedAt = now
 	s.pending = s.pending[:0]
 	s.written = 0
+	s.marking.newest = s.last().id.number
+	s.marking.synced = s.last().Size
+	if !s.proven { // the first sync of a segment is one of the folder too
+		s.marking.folderSynced()
+		s.writeMarker()
+	}
 	s.proven = true
 	s.writing = !full
 	s.renew = s.added > 0 && s.last().header.step != s.step
@@ -243,6 +258,14 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 }
 
 func (s *Saver) last() *Segment { return &s.segments[len(s.segments)-1] }
+
+// firstNumber is that of the oldest segment, or of the next if there is none.
+func (s *Saver) firstNumber() uint64 {
+	if len(s.segments) == 0 {
+		return s.number
+	}
+	return s.segments[0].id.number
+}
 
 // open begins a segment.
 func (s *Saver) open(now time.Time) error {
@@ -296,7 +319,7 @@ func (s *Saver) fail(now time.Time, err error) {
 	s.status.Errors++
 	s.status.Err = err
 	s.syncedAt = now
-	if s.writing && !s.proven && s.remove(s.last()) == nil {
+	if s.writing && !s.proven && s.remove(s.last().Name) == nil {
 		s.segments = s.segments[:len(s.segments)-1]
 		s.number--
 	}
@@ -313,16 +336,24 @@ func (s *Saver) Deadline() time.Time {
 	case len(s.pending) > 0 || s.renew:
 		next = later(s.syncedAt.Add(syncInterval), s.trim.started)
 	}
-	if at := s.trimDeadline(); next.IsZero() || !at.IsZero() && at.Before(next) {
-		return at
+	return sooner(next, sooner(s.retireDeadline(), s.deleteDeadline()))
+}
+
+// sooner is the earlier of two deadlines.
+func sooner(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
 	}
-	return next
+	return a
 }
 
 // Status returns a copy of the saver's counters.
 func (s *Saver) Status() SaverStatus {
 	status := s.status
-	status.Segments = len(s.segments)
+	status.Segments = len(s.trim.retired) + len(s.segments)
+	for i := range s.trim.retired {
+		status.Bytes += s.trim.retired[i].Size
+	}
 	for i := range s.segments {
 		status.Bytes += s.segments[i].Size
 	}

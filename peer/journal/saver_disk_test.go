@@ -1,12 +1,14 @@
 package journal
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,6 +22,7 @@ type fakeDisk struct {
 	failAppend error
 	failSync   error
 	failRemove error
+	failMark   error
 	badBlock   int64 // the offset of one that cannot be read, if it is not 0
 }
 
@@ -31,7 +34,10 @@ type fakeFile struct {
 
 func newFakeDisk() *fakeDisk { return &fakeDisk{files: map[string]*fakeFile{}} }
 
-func (d *fakeDisk) names() []string { return slices.Sorted(maps.Keys(d.files)) }
+// names are those of the segments.
+func (d *fakeDisk) names() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.files)), func(name string) bool { return !strings.HasSuffix(name, ".seg") })
+}
 
 func (d *fakeDisk) List() (files []File, _ error) {
 	for name, f := range d.files {
@@ -71,6 +77,15 @@ func (d *fakeDisk) Sync(name string) error {
 	return d.failSync
 }
 
+func (d *fakeDisk) Mark(former, name string) error {
+	if d.failMark != nil {
+		return d.failMark
+	}
+	d.files[name] = cmp.Or(d.files[former], &fakeFile{})
+	delete(d.files, former)
+	return nil
+}
+
 func (d *fakeDisk) Remove(name string) error {
 	if d.files[name] == nil {
 		return fs.ErrNotExist
@@ -83,7 +98,8 @@ func (d *fakeDisk) Remove(name string) error {
 
 // cutPower loses all that was not synced.
 func (d *fakeDisk) cutPower() {
-	for name, f := range d.files {
+	for _, name := range d.names() {
+		f := d.files[name]
 		f.data = f.data[:f.synced]
 		if f.synced == 0 {
 			delete(d.files, name)

@@ -71,7 +71,7 @@ func TestAFailureIsRetriedInANewSegment(t *testing.T) {
 				t.Fatalf("the error is %v", err)
 			}
 			r.wait(time.Hour)
-			if r.Saved() != 5 || len(disk.files) != 1 {
+			if r.Saved() != 5 || len(disk.names()) != 1 {
 				t.Fatalf("%d are saved, in %v", r.Saved(), disk.names())
 			}
 			disk.failAppend, disk.failSync = nil, nil
@@ -130,7 +130,7 @@ func TestExpiredSegmentsAreDeletedAndTheNoteStays(t *testing.T) {
 	startSaver(t, disk, r.now).wantRestored(4, 6)
 	r.wait(10 * savedWeek)
 	got := startSaver(t, disk, r.now).restored
-	if len(got) != 1 || string(got[0].Body) != "new" || !got[0].Published.Equal(savedDay) || len(disk.files) != 2 {
+	if len(got) != 1 || string(got[0].Body) != "new" || !got[0].Published.Equal(savedDay) || len(disk.names()) != 1 || disk.files["notes.txt"] == nil {
 		t.Errorf("%v hold %+v", disk.names(), got)
 	}
 }
@@ -182,7 +182,7 @@ func TestAClockYearsAheadDeletesNothing(t *testing.T) {
 		}
 	}
 	r.wait(2 * savedWeek)
-	if len(disk.files) > 0 {
+	if len(disk.names()) > 0 {
 		t.Errorf("%v never expire", disk.names())
 	}
 }
@@ -219,27 +219,14 @@ func TestSettingTheClockCorrectsWhatTheRunHasSaved(t *testing.T) {
 	}
 }
 
-func TestADeletedSegmentIsNoticed(t *testing.T) {
-	disk := newFakeDisk()
-	for seq := range uint64(3) {
-		startSaver(t, disk, savedDay).commit(seq+1, seq+1)
-	}
-	delete(disk.files, disk.names()[1])
-	r := startSaver(t, disk, savedDay)
-	if got := r.Found().Segments; got[0].Missing != 0 || got[1].Missing != 1 || len(r.numbers()) != 2 {
-		t.Errorf("found %+v", got)
-	}
-	r.commit(4, 4)
-	if again := startSaver(t, disk, savedDay).Found(); !r.Found().NewDamage || again.NewDamage {
-		t.Errorf("the damage is new: %v at the first start, %v at the second", r.Found().NewDamage, again.NewDamage)
-	}
-}
-
 func TestASegmentThatWasCutShortIsDamageAndATornTailIsNone(t *testing.T) {
 	for _, left := range []int{0, 300, -len(AppendRecord(nil, savedMessage(1, savedDay)))} { // the last ends between two records
 		disk := newFakeDisk()
 		startSaver(t, disk, savedDay).commit(1, 5)
-		startSaver(t, disk, savedDay).commit(6, 10)
+		r := startSaver(t, disk, savedDay)
+		r.commit(6, 9)
+		r.add(10, 10)
+		_ = r.Step(r.now, false) // it writes, and does not sync
 		torn := disk.files[disk.names()[1]]
 		torn.data = torn.data[:len(torn.data)-10]
 		startSaver(t, disk, savedDay).commit(11, 15)

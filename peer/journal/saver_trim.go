@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"io/fs"
+	"math"
 	"slices"
 	"time"
 )
@@ -15,15 +16,18 @@ const (
 	deleteRetry = time.Minute
 )
 
-// trimming is what a Saver knows to decide on deletions. It deletes only the first segment, so any other that is missing
-// was deleted by somebody else.
+// trimming is what a Saver knows to decide on deletions. It deletes only the first segments, and in two steps: it retires
+// them, which takes them out of the marker, and deletes them when that is synced.
 type trimming struct {
 	started     time.Time // of the first step, since a restore may take long
 	stepped     bool
 	weightFound int64
 	settling    bool   // settleTime is over,
 	settledAt   uint64 // and so many records had been added by then
-	notBefore   time.Time
+
+	retired   []Segment // the oldest first
+	busyAt    time.Time // when a segment was last retired, or a caller waited for a sync
+	notBefore time.Time // after a deletion has failed
 }
 
 func (t *trimming) observe(now time.Time, added uint64) {
@@ -40,31 +44,69 @@ func (t *trimming) observe(now time.Time, added uint64) {
 // settled reports whether the peer has run for settleTime, and has synced all that it took in that time.
 func (s *Saver) settled() bool { return s.trim.settling && s.saved >= s.trim.settledAt }
 
-// deleteOld deletes the segments that the log would not keep.
-func (s *Saver) deleteOld(now time.Time) {
-	for len(s.segments) > 0 && !now.Before(s.trim.notBefore) {
-		first := &s.segments[0]
-		expired := s.settled() && !now.Before(s.expiry())
-		if !expired && !s.overBudget() || s.inUse() {
-			return
-		}
+// retireOld retires the segments that the log would not keep.
+func (s *Saver) retireOld(now time.Time) {
+	before := len(s.trim.retired)
+	for s.firstIsDue(now) {
 		if s.holdsNote() {
 			s.renew = true
-			return
+			break
 		}
-		s.status.DeleteErr = s.remove(first)
-		if s.status.DeleteErr != nil {
-			s.status.Errors++
-			s.trim.notBefore = now.Add(deleteRetry)
-			return
-		}
+		s.trim.retired = append(s.trim.retired, s.segments[0])
 		s.segments = slices.Delete(s.segments, 0, 1)
 		s.writing = s.writing && len(s.segments) > 0
 	}
+	if len(s.trim.retired) > before {
+		s.trim.busyAt = now
+		s.marking.oldest = max(s.marking.oldest, s.firstNumber())
+		s.writeMarker()
+	}
 }
 
-func (s *Saver) remove(segment *Segment) error {
-	if err := s.disk.Remove(segment.Name); !errors.Is(err, fs.ErrNotExist) {
+func (s *Saver) firstIsDue(now time.Time) bool {
+	if len(s.segments) == 0 || s.inUse() {
+		return false
+	}
+	return s.settled() && !now.Before(s.expiry()) || s.overBudget()
+}
+
+// deleteRetired deletes what no marker names any more. The first sync of the next segment sees to that. Only a saver that has
+// been quiet for a while syncs the marker itself, so that no acknowledgement pays for it.
+func (s *Saver) deleteRetired(now time.Time) {
+	t := &s.trim
+	if len(t.retired) == 0 || now.Before(t.notBefore) {
+		return
+	}
+	var err error
+	limit := s.marking.oldestSynced
+	if !now.Before(s.deleteDeadline()) {
+		err = s.syncMarker()
+		limit = math.MaxUint64
+	}
+	for err == nil && len(t.retired) > 0 && t.retired[0].id.number < limit {
+		err = s.remove(t.retired[0].Name)
+		if err == nil {
+			t.retired = slices.Delete(t.retired, 0, 1)
+			s.status.DeleteErr = nil
+		}
+	}
+	if err != nil {
+		s.status.DeleteErr = err
+		s.status.Errors++
+		t.notBefore = now.Add(deleteRetry)
+	}
+}
+
+// deleteDeadline is when the retired segments wait no longer for the next segment.
+func (s *Saver) deleteDeadline() time.Time {
+	if len(s.trim.retired) == 0 {
+		return time.Time{}
+	}
+	return later(s.trim.busyAt.Add(syncInterval), s.trim.notBefore)
+}
+
+func (s *Saver) remove(name string) error {
+	if err := s.disk.Remove(name); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -126,8 +168,8 @@ func (s *Saver) weight() (sum int64) {
 	return sum
 }
 
-// trimDeadline is when deleteOld has something to do that no sync sets off.
-func (s *Saver) trimDeadline() time.Time {
+// retireDeadline is when retireOld has something to do that no sync sets off.
+func (s *Saver) retireDeadline() time.Time {
 	switch {
 	case len(s.segments) == 0:
 		return time.Time{}
@@ -135,8 +177,6 @@ func (s *Saver) trimDeadline() time.Time {
 		return s.trim.started.Add(settleTime)
 	case !s.settled() || s.inUse():
 		return time.Time{}
-	case s.overBudget():
-		return s.trim.notBefore
 	}
-	return later(s.expiry(), s.trim.notBefore)
+	return s.expiry()
 }

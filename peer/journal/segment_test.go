@@ -60,7 +60,12 @@ func TestAFlippedBitCostsOneRecordAtMost(t *testing.T) {
 }
 
 func TestATornTailIsNoDamage(t *testing.T) {
-	disk, file := savedSegment(t, 3)
+	disk := newFakeDisk()
+	r := startSaver(t, disk, savedDay)
+	r.commit(1, 2)
+	r.add(3, 3)
+	_ = r.Step(r.now, false) // it writes, and does not sync
+	file := disk.files[disk.names()[0]]
 	whole := file.data
 	size := len(AppendRecord(nil, savedMessage(3, savedDay)))
 	for cut := 1; cut < size; cut++ {

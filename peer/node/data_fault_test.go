@@ -161,10 +161,18 @@ func TestNeighborsRepairADamagedFolder(t *testing.T) {
 				return data
 			})
 		}, "the data folder is damaged"},
-		"deleted segment":   {func(t *testing.T, segments []string) { must(t, os.Remove(segments[1])) }, "missing_segments=1"},
+		"deleted segment": {func(t *testing.T, segments []string) { must(t, os.Remove(segments[1])) }, "missing_segments=1"},
+		"oldest deleted":  {func(t *testing.T, segments []string) { must(t, os.Remove(segments[0])) }, "missing_segments=1"},
+		"newest deleted":  {func(t *testing.T, segments []string) { must(t, os.Remove(segments[2])) }, "missing_segments=1"},
+		"all deleted": {func(t *testing.T, segments []string) {
+			must(t, errors.Join(os.Remove(segments[0]), os.Remove(segments[1]), os.Remove(segments[2])))
+		}, "missing_segments=3"},
+		"newest cut short":  {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[2], 1000)) }, "the data folder is damaged"},
 		"segment cut short": {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[1], 1000)) }, "the data folder is damaged"},
 		"torn tail": {func(t *testing.T, segments []string) {
 			edit(t, segments[2], func(data []byte) []byte { return data[:bytes.LastIndex(data, []byte("message"))] })
+			markers, err := filepath.Glob(filepath.Join(filepath.Dir(segments[2]), "segments-*"))
+			must(t, errors.Join(err, os.Remove(markers[0]))) // it knows that those bytes were synced
 		}, "ended within a write"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -192,23 +200,33 @@ func TestNeighborsRepairADamagedFolder(t *testing.T) {
 	}
 }
 
-func TestAReaderIsToldOfWhatACutSegmentHasLost(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		m := newMachine(t)
-		l := newLAN(t, 1, 1, m.configure)
-		sub := l.nodes[0].SubscribeAll()
-		position := sub.Position()
-		publishSynced(t, l.nodes[0], 1, 22)
-		l.close()
-		publishSynced(t, l.start(2, 1, m.configure), 23, 23)
-		l.close()
-		must(t, os.Truncate(m.segments()[0], 1000))
-		sub, err := l.start(3, 1, m.configure).ResumeAll(position)
-		must(t, err)
-		if got := readAMinute(sub); len(got) == 23 || sub.Gaps()+sub.Missed() == 0 {
-			t.Errorf("the reader got %d of 23 messages, %d gaps, and missed %d", len(got), sub.Gaps(), sub.Missed())
-		}
-	})
+func TestAReaderIsToldOfWhatTheOnlyDiskHasLost(t *testing.T) {
+	for name, damage := range map[string]func(segments []string) error{
+		"oldest cut short": func(segments []string) error { return os.Truncate(segments[0], 1000) },
+		"newest cut short": func(segments []string) error { return os.Truncate(segments[1], 1000) },
+		"oldest deleted":   func(segments []string) error { return os.Remove(segments[0]) },
+		"newest deleted":   func(segments []string) error { return os.Remove(segments[1]) },
+		"all deleted":      func(segments []string) error { return errors.Join(os.Remove(segments[0]), os.Remove(segments[1])) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m := newMachine(t)
+				l := newLAN(t, 1, 1, m.configure)
+				position := l.nodes[0].SubscribeAll().Position()
+				publishSynced(t, l.nodes[0], 1, 22)
+				l.close()
+				publishSynced(t, l.start(2, 1, m.configure), 23, 44)
+				l.close()
+				must(t, damage(m.segments()))
+				sub, err := l.start(3, 1, m.configure).ResumeAll(position)
+				must(t, err)
+				if got := readAMinute(sub); len(got) == 44 || sub.Gaps()+sub.Missed() == 0 {
+					t.Errorf("the reader got %d of 44 messages, %d gaps, and missed %d", len(got), sub.Gaps(), sub.Missed())
+				}
+				m.wantLogged(1, "the data folder is damaged")
+			})
+		})
+	}
 }
 
 func TestAWrongClockIsReportedAndDestroysNothing(t *testing.T) {

@@ -132,13 +132,10 @@ func (n *Node) restore(now time.Time, r *restoring) {
 
 func (n *Node) logDamage(found *journal.Found) {
 	status := &n.store.found
+	status.DamagedBytes, status.MissingSegments = found.Damage()
 	var torn int64
-	for i, segment := range found.Segments {
-		status.DamagedBytes += segment.Damaged
-		status.MissingSegments += segment.Missing
-		if i == len(found.Segments)-1 {
-			torn = segment.Torn
-		}
+	if count := len(found.Segments); count > 0 {
+		torn = found.Segments[count-1].Torn
 	}
 	if torn > 0 {
 		n.log.Info("the last run ended within a write, which was not acknowledged and is skipped", "bytes", torn)

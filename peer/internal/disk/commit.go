@@ -86,6 +86,11 @@ func (w *Writer) report(now time.Time, before, err error) {
 		w.log.Warn("an old segment cannot be deleted, so the data folder grows; let this user delete files there", "err", deleteErr)
 	}
 	w.stalled = deleteErr != nil
+	markErr := w.status.MarkErr
+	if markErr != nil && err == nil && !w.unmarked {
+		w.log.Warn("the data folder's marker cannot be written, so a deleted segment may go unnoticed; saving goes on", "err", markErr, "remedy", Remedy(markErr))
+	}
+	w.unmarked = markErr != nil
 }
 
 // Remedy says what to do about an error of the disk.

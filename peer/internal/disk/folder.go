@@ -209,7 +209,7 @@ func (f *Folder) Append(_ string, p []byte) error {
 	return err
 }
 
-// Sync syncs a file, and the first time its name too.
+// Sync syncs a file, and the folder too, unless the file is the open one and its name is synced.
 func (f *Folder) Sync(name string) error {
 	path := filepath.Join(f.path, name)
 	if name != f.openName {
@@ -227,6 +227,20 @@ func (f *Folder) Sync(name string) error {
 	}
 	f.listed = true
 	return SyncFolder(f.path)
+}
+
+// Mark renames an empty file, or makes it.
+func (f *Folder) Mark(former, name string) error {
+	path := filepath.Join(f.path, name)
+	if former != "" {
+		if err := os.Rename(filepath.Join(f.path, former), path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	if err := f.takeLock(0); err != nil {
+		return err
+	}
+	return os.WriteFile(path, nil, 0o600)
 }
 
 // Remove deletes a file.

@@ -27,10 +27,11 @@ type Writer struct {
 	most     int // bytes of a batch
 
 	// Of the writer's goroutine alone.
-	spare   []byte
-	taken   progress // what the saver has
-	logged  time.Time
-	stalled bool // the log says that old segments cannot be deleted
+	spare    []byte
+	taken    progress // what the saver has
+	logged   time.Time
+	stalled  bool // the log says that old segments cannot be deleted
+	unmarked bool // and that the marker cannot be written
 
 	mu        sync.Mutex
 	batch     []byte
@@ -238,6 +239,7 @@ func (w *Writer) finish(drain func() bool, closed error) {
 		w.commit(now, true)
 		more = more && w.Err() == nil
 	}
+	w.saver.Stop()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ended = closed
