@@ -1,10 +1,12 @@
 package node_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"sync"
@@ -189,23 +191,47 @@ func BenchmarkDiskAcknowledged(b *testing.B) {
 	}
 }
 
-// BenchmarkDiskStart tells how long Start takes, with the files in the page cache.
+// startFolderVariable names the folder from which a child process of BenchmarkDiskStart starts.
+const startFolderVariable = "HEARSAY_BENCHMARK_START"
+
+func startConfig(dir string) node.Config { return node.Config{Data: dir, RetainBytes: 512 << 20} }
+
+// timeStart starts a node, and prints how many messages it has restored, in how many seconds.
+func timeStart(b *testing.B, dir string) {
+	began := time.Now()
+	n := startOnLoopback(b, startConfig(dir))
+	took := time.Since(began)
+	status, err := n.Status(b.Context())
+	if err = errors.Join(err, n.Close()); err != nil {
+		b.Fatal(err)
+	}
+	fmt.Fprintln(os.Stderr, status.Disk.Restored, took.Seconds())
+}
+
+// BenchmarkDiskStart tells how long Start takes, with the files in the page cache. Each start has a new process, as a user's has:
+// in this one a small start would find its memory ready, and a large one would not.
 func BenchmarkDiskStart(b *testing.B) {
+	if dir := os.Getenv(startFolderVariable); dir != "" {
+		timeStart(b, dir)
+		return
+	}
 	saved := func(count int) (startTime func() float64) {
-		cfg := node.Config{Data: b.TempDir(), RetainBytes: 512 << 20}
-		n := startOnLoopback(b, cfg)
+		dir := b.TempDir()
+		n := startOnLoopback(b, startConfig(dir))
 		publishMany(b, n, count)
 		_ = n.Close() // it is alone, so nobody else has the messages
-		return func() float64 {
-			runtime.GC()
-			began := time.Now()
-			n := startOnLoopback(b, cfg)
-			took := time.Since(began)
-			status, err := n.Status(b.Context())
-			if err = errors.Join(err, n.Close()); err != nil || status.Disk.Restored != uint64(count) {
-				b.Fatalf("%+v of %d messages (%v)", status.Disk, count, err)
+		return func() (seconds float64) {
+			var report bytes.Buffer
+			child := exec.CommandContext(b.Context(), os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkDiskStart$", "-test.benchtime=1x")
+			child.Env = append(os.Environ(), startFolderVariable+"="+dir)
+			child.Stderr = &report
+			out, err := child.Output()
+			restored := 0
+			_, _ = fmt.Sscan(report.String(), &restored, &seconds) // a failure leaves 0
+			if err != nil || restored != count || seconds == 0 {
+				b.Fatalf("%d of %d messages are restored (%v): %s%s", restored, count, err, &report, out)
 			}
-			return took.Seconds()
+			return seconds
 		}
 	}
 	few, many := saved(100_000), saved(1_000_000)
