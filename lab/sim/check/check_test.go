@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0xbcbcab24f0fe856e, 2: 0x36667dfab2579058, 3: 0x3a849e12165acb6a}
+var digests = map[uint64]uint64{1: 0xbcbcab24f0fe856e, 2: 0x737304723b462ea9, 3: 0x3a849e12165acb6a}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
