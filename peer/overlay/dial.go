@@ -129,6 +129,7 @@ func (o *Overlay) Relink(now time.Time, id wire.Conn) {
 // Choices, 2001: if all chose the least loaded peer, all would dial the same one.) A candidate with as many free slots
 // as we open links counts as empty. Otherwise newcomers would only dial each other, and the mesh would become a long
 // chain. Candidates that are known to be full come after those that are not, and those that did not answer come last.
+// A guest that is shut out dials these two kinds in turn. Otherwise the full ones could keep it busy for ever.
 func (o *Overlay) choose() *peer {
 	var class [3][]*peer
 	for _, p := range o.peers {
@@ -144,6 +145,9 @@ func (o *Overlay) choose() *peer {
 			class[0] = append(class[0], p)
 		}
 	}
+	if o.shutOut && len(class[0]) == 0 {
+		return longestAgo(slices.Concat(class[1], class[2]))
+	}
 	for _, list := range class {
 		if len(list) == 0 {
 			continue
@@ -155,6 +159,14 @@ func (o *Overlay) choose() *peer {
 		return a
 	}
 	return nil
+}
+
+// longestAgo is the candidate that was not dialled for longest, or nil.
+func longestAgo(list []*peer) *peer {
+	if len(list) == 0 {
+		return nil
+	}
+	return slices.MinFunc(list, func(a, b *peer) int { return a.dialed.Compare(b.dialed) })
 }
 
 // mayDial reports whether a candidate may be dialled for a link now.
