@@ -74,8 +74,9 @@ type Message struct {
 
 // hearing is what one run has heard of one speaker: all up to last, but for the gaps.
 type hearing struct {
-	last uint64
-	gaps []gap
+	last    uint64
+	gaps    []gap
+	forgone []uint64 // the messages in the gaps that were awaited in vain, in order
 }
 
 type gap struct{ first, last uint64 }
@@ -173,6 +174,7 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 			w.violateAt(h, s, seq, "skipped", fmt.Sprintf("%s delivered %s and passed over number %d", h.Name, name(), seq))
 			return
 		}
+		r.forgone = append(r.forgone, w.forgone(h, k, r.last+1, d.Seq-1)...)
 	}
 	r.last = d.Seq
 	m.lodged = m.lodged || h.sender == nil

@@ -41,11 +41,15 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 	for k, s := range w.Ledger.Speakers {
 		last := w.owedLast(k)
 		w.listeners(k, func(h *Host, r hearing) {
+			last := last
+			if h.awaitsOlder(k, r.last+1) {
+				last = min(last, r.last)
+			}
 			if r.last >= last && len(r.gaps) == 0 {
 				return
 			}
 			for seq := w.owedFirst(h, s); seq <= last; seq++ {
-				if r.has(seq) || h.late(s, seq) && !w.somebodyHas(k, seq) {
+				if r.has(seq) || slices.Contains(r.forgone, seq) || h.late(s, seq) && !w.somebodyHas(k, seq) {
 					continue
 				}
 				if count++; len(list) < most {
@@ -55,6 +59,18 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 		})
 	}
 	return count, list
+}
+
+// awaitsOlder reports whether a peer with history may wait for a message that no running peer has, and that has expired
+// only at those that retain less.
+func (h *Host) awaitsOlder(speaker int, seq uint64) bool {
+	w := h.w
+	s := w.Ledger.Speakers[speaker]
+	if !h.options.History || h.retain() == w.cfg.Retain || s.End < 0 || seq > uint64(len(s.Messages)) {
+		return false
+	}
+	age := w.Now() - s.Messages[seq-1].At
+	return w.window() < age && age <= h.retain() && !w.somebodyHas(speaker, seq)
 }
 
 // late reports whether a message was said before the host's peer started: its history, which it gets from those who have it.

@@ -63,6 +63,20 @@ func (w *World) apart() time.Duration {
 	return w.power.apart
 }
 
+// forgone lists which of the messages that h passes over now are not owed to it when their disk returns: no running peer has
+// them, and it counts missed messages. As for readers, disks must have been off for as long as one waits, or be spoiled.
+func (w *World) forgone(h *Host, speaker int, first, last uint64) (list []uint64) {
+	if w.power.disks == 0 || h.reader.Missed == 0 || w.apart() <= patienceLeast && !w.spoiled() {
+		return nil
+	}
+	for seq := max(first, w.owedFirst(h, w.Ledger.Speakers[speaker])); seq <= last; seq++ {
+		if !w.somebodyHas(speaker, seq) {
+			list = append(list, seq)
+		}
+	}
+	return list
+}
+
 // component lists the peers that have been linked to h for so long, directly or not, and h.
 func (h *Host) component(least time.Duration) []*Host {
 	list := []*Host{h}
