@@ -224,7 +224,8 @@ func (g *Log) recallNote(note wire.Note, written time.Duration) {
 }
 
 // recallClock takes a saved clock. The wall clock tells how far it has gone on. If that is more than the retention, the wall
-// clock may be years ahead, and no message depends on the reading: so only readers here use it.
+// clock may be years ahead, and no message depends on the reading: so only readers here use it. The same holds for a record that
+// is so much older than the messages: damage has taken the later ones, and the wall clock may have jumped in between.
 func (g *Log) recallClock(note wire.Note, written time.Duration) {
 	if planted.On(planted.ForgetClocks) {
 		return
@@ -234,7 +235,7 @@ func (g *Log) recallClock(note wire.Note, written time.Duration) {
 	if note.Kind == wire.NoteUsed {
 		c.used -= time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
 	}
-	if note.Kind == noteDormant || g.hasExpired(g.disk.lastSaved) {
+	if note.Kind == noteDormant || g.hasExpired(g.disk.lastSaved) || g.disk.lastSaved-written > g.retain {
 		mem.clocks.keepDormant(c)
 		return
 	}
