@@ -216,6 +216,6 @@ func (a *announcer) tellChangedHoles(l *link, o *origin) {
 	if told > 0 && told != o.Changes {
 		lowest := o.Hole(1)
 		a.tellLack(l, &o.Origin, lowest.High, lowest.At)
-		a.tellBelow(l, o, o.Top().High)
+		a.tellBelow(l, &o.Origin, o.Top().High)
 	}
 }

@@ -24,14 +24,16 @@ import (
 //   - Neighbors are told DONE 1 when we await no history, and DONE 0 when we do again.
 //
 // Give up. Readers that are due messages in a hole wait for them. We give a hole up, and count what was due as lost:
-//   - when a neighbor said GAP for it a second ago, or two neighbors did. It takes 20 s while another claims to have some of it;
+//   - when a neighbor said GAP for it a second ago, or two neighbors did. It takes 20 s while another claims to have some of it.
+//     Disks have holes anywhere, and a GAP speaks only of one. So among disks it does too, until each neighbor has been searched;
 //   - just before it expires, if no neighbor has any of it. Otherwise when it has expired and no history has come for 20 s;
 //   - after ten minutes without progress, or sooner at a peer with a disk (restore.go).
 //
 // We still take its messages if they come, but our FLOOR for it becomes a GAP.
 //
 // Serve. A second cursor goes backward through the log. Each request gets 64 KiB, every message after an OLD, and then MORE.
-// Where we lack the next message, we say FLOOR or GAP and send no more of that origin.
+// Where we lack the next message, we say FLOOR or GAP and send no more of that origin. Among disks we also announce the next
+// lower one that we have.
 type backfill struct {
 	*shared
 	repair *repair
@@ -60,6 +62,8 @@ type backfillView struct {
 	lack  lack   // what it has no history of
 	below uint64 // it has this message, by its last IHAVE or OLD, and has not been asked for it since
 	asked uint64 // the value of below for which it was last asked; 0 if it was asked for something else
+	again uint64 // where the next search begins, when that from below has ended; 0 if none does
+	older uint64 // it may have any message up to this one, whatever its GAP says: we have not searched so far down
 	wants uint64 // the next message that it has asked us for
 }
 
@@ -136,7 +140,24 @@ func (b *backfill) endTurn() {
 }
 
 // onIHave takes one mark of an IHAVE.
-func (b *backfill) onIHave(l *link, o *origin, seq uint64) { l.view(o).backfill.below = seq }
+func (b *backfill) onIHave(l *link, o *origin, seq uint64) {
+	v := l.view(o)
+	b.searchFrom(&v.backfill, o, seq)
+	if v.has == 0 || seq < v.has { // its first mark, or the message below one of its holes
+		v.backfill.older = seq
+	}
+}
+
+// searchFrom has a neighbor searched downward from a message that it has. Among disks a search that is further down ends first.
+// While they repair each other they announce again and again, and the lowest holes would wait for all others each time.
+func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
+	at := max(v.below, v.asked)
+	if b.log.AmongDisks() && seq > at && b.log.Wants(&o.Origin, at) > 0 {
+		v.again = max(v.again, seq)
+	} else {
+		v.below = seq
+	}
+}
 
 // onLack takes a GAP or FLOOR.
 func (b *backfill) onLack(l *link, o *origin, said lack) {
@@ -158,6 +179,18 @@ func (b *backfill) onFirst(o *origin, a *arrival) {
 func (b *backfill) onHole(o *origin) {
 	o.backfill.progressAt = b.now
 	b.askIn(0)
+}
+
+// onJump is called when a hole has opened above our former mark. A neighbor that has said FLOOR for its top is not asked, yet
+// a damaged disk may have the rest of it. So among disks the search of each neighbor begins anew at its mark.
+func (b *backfill) onJump(o *origin) {
+	if b.log.AmongDisks() {
+		for _, l := range b.links {
+			v := l.view(o)
+			b.searchFrom(&v.backfill, o, v.has)
+		}
+	}
+	b.onHole(o)
 }
 
 // advance asks the next link that may have history for us, if that is due. A link that is being asked has not answered in time.
@@ -225,6 +258,13 @@ func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
 	return b.anyView(o, func(v *view) bool { return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low) })
 }
 
+// unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks.
+func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
+	return b.log.AmongDisks() && slices.ContainsFunc(b.links, func(l *link) bool {
+		return l.backfill.unfinished || l.view(o).backfill.older > h.Low
+	})
+}
+
 // believes reports whether a neighbor says that a hole is gone, and we believe it.
 func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 	said := &v.backfill.lack
@@ -232,7 +272,7 @@ func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 		return false
 	}
 	waited := b.now - max(said.goneSince, b.cameAt)
-	if b.claimed(o, h) {
+	if b.claimed(o, h) || b.unsearched(o, h) {
 		return waited >= holeClaimPatience
 	}
 	agrees := func(other *view) bool {
@@ -257,8 +297,12 @@ func (b *backfill) ask(l *link) bool {
 	var marks []wire.Mark
 	for _, o := range b.origins {
 		seq := b.wantedFrom(l, o)
-		if seq > 0 {
-			marks = append(marks, b.mark(l, &o.Origin, seq))
+		if seq == 0 {
+			continue
+		}
+		marks = append(marks, b.mark(l, &o.Origin, seq))
+		if v := &l.view(o).backfill; seq <= v.older {
+			v.older = 0 // unless the answer announces another
 		}
 	}
 	if len(marks) == 0 || planted.On(planted.NoHistory) {
@@ -287,6 +331,10 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 	v.backfill.asked = 0
 	if o.Upto > 0 && o.Top().High == 0 { // it has no hole, like most of thousands
 		return 0
+	}
+	if v.backfill.again > 0 && !b.splits(o, b.log.Wants(&o.Origin, v.backfill.below)) {
+		v.backfill.below = v.backfill.again
+		v.backfill.again = 0
 	}
 	below := b.log.Wants(&o.Origin, v.backfill.below)
 	if b.splits(o, below) {
@@ -334,6 +382,7 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 		v.lack.upto = max(v.lack.upto, a.Seq)
 		v.below = 0
 		v.asked = 0
+		v.again = 0
 	}
 	if l != b.from {
 		b.askIn(holeCheckAfter)
@@ -373,7 +422,7 @@ func (b *backfill) onHistory(l *link, hasMarks bool) {
 
 // onHistoryMark takes one mark of a HISTORY frame.
 func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
-	b.tellBelow(l, o, seq)
+	b.tellBelow(l, &o.Origin, seq)
 	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // told of that, it would graft in vain
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
@@ -436,6 +485,9 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 		*wants = e.Seq - 1
 	}
 	if *wants > 0 && b.tellHole(l, o, e, *wants) {
+		if b.log.AmongDisks() {
+			b.tellBelow(l, o, *wants)
+		}
 		*wants = 0
 	}
 	return slice

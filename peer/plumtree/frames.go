@@ -115,9 +115,9 @@ func (s *shared) tellIfGone(l *link, o *origin, seq uint64) {
 }
 
 // tellBelow announces the next lower message of o that we have, if we lack message seq.
-func (s *shared) tellBelow(l *link, o *origin, seq uint64) {
+func (s *shared) tellBelow(l *link, o *journal.Origin, seq uint64) {
 	had := o.Had(seq)
 	if 0 < had && had < seq {
-		s.sendIHave(l, &o.Origin, had)
+		s.sendIHave(l, o, had)
 	}
 }

@@ -237,10 +237,10 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		t.log.Prepend(&o.Origin, e, &relayed, t.now)
 	case opensHole:
 		t.log.AppendBeyond(&o.Origin, e, &relayed, t.now)
-		t.backfill.onHole(o)
+		t.backfill.onJump(o)
 	case a.jumps(o) && t.mayReturn(o, e.Before):
 		t.log.AppendBeyondLost(&o.Origin, e, &relayed, t.now)
-		t.backfill.onHole(o)
+		t.backfill.onJump(o)
 	default:
 		t.log.Append(&o.Origin, e, &relayed, t.now)
 	}

@@ -26,7 +26,8 @@ import (
 //
 // Go on. A neighbor that lacks our next message says FLOOR or GAP, and sends the later ones anyway. We drop those, and do not
 // graft that neighbor for them until one of these holds:
-//   - It said FLOOR a second ago. We take the later messages, and backfill awaits the missing ones as a hole.
+//   - It said FLOOR a second ago. We take the later messages, and backfill awaits the missing ones as a hole. A damaged disk has
+//     many, so among disks we do so at once while we await another hole between two messages.
 //   - It said GAP a second ago, or a second neighbor says GAP too. The missing ones are lost.
 //   - The missing ones have expired, or we have waited ten minutes. They are lost.
 //
@@ -431,5 +432,5 @@ func (r *repair) goesAhead(l *link, o *origin) bool {
 	if r.anyView(o, claims) {
 		return waited >= claimPatience
 	}
-	return waited >= gapPatience
+	return waited >= gapPatience || r.log.AmongDisks() && o.Top().Awaited && o.Top().Low > 0
 }
