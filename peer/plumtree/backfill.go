@@ -36,7 +36,8 @@ import (
 // lower one that we have.
 type backfill struct {
 	*shared
-	repair *repair
+	repair     *repair
+	incomplete incomplete
 
 	from     *link   // the link that is being asked; nil if none is
 	turnEnds instant // when its turn ends
@@ -70,6 +71,7 @@ type backfillView struct {
 // backfillOrigin is what backfill knows of one origin.
 type backfillOrigin struct {
 	progressAt instant // when a hole last opened, or history last came for one
+	rank       int     // its place in the order of the table
 }
 
 const (
@@ -167,7 +169,7 @@ func (b *backfill) onLack(l *link, o *origin, said lack) {
 // onFirst is called for the first message of an origin that we take.
 func (b *backfill) onFirst(o *origin, a *arrival) {
 	if a.link.sender && a.Seq == 1 {
-		return // there is no hole, and to look at all origins would make each sender cost more than the one before
+		return // there is no hole, and readers would look at all origins for each sender
 	}
 	if !a.old && a.Seq > 1 {
 		b.cameAt = b.now
@@ -177,6 +179,7 @@ func (b *backfill) onFirst(o *origin, a *arrival) {
 
 // onHole is called when o may have got a hole.
 func (b *backfill) onHole(o *origin) {
+	b.incomplete.add(o)
 	o.backfill.progressAt = b.now
 	b.askIn(0)
 }
@@ -203,6 +206,7 @@ func (b *backfill) advance() {
 	if b.cfg.SendOnly {
 		return
 	}
+	b.dropComplete()
 	done := b.reviewHoles()
 	b.log.Settle()
 	for _, l := range b.links {
@@ -217,7 +221,7 @@ func (b *backfill) advance() {
 // reviewHoles gives up the holes that no longer come, and reports whether we await no history.
 func (b *backfill) reviewHoles() (done bool) {
 	done = true
-	for _, o := range b.origins {
+	for _, o := range b.incomplete.list {
 		for h := range o.Awaited {
 			if b.hopeless(o, h) {
 				b.lose(o, o.GiveUp(h), h.High)
@@ -295,7 +299,7 @@ func (b *backfill) ask(l *link) bool {
 		return false
 	}
 	var marks []wire.Mark
-	for _, o := range b.origins {
+	for _, o := range b.incomplete.list {
 		seq := b.wantedFrom(l, o)
 		if seq == 0 {
 			continue
@@ -329,7 +333,7 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 		v.backfill.below = v.backfill.asked
 	}
 	v.backfill.asked = 0
-	if o.Upto > 0 && o.Top().High == 0 { // it has no hole, like most of thousands
+	if o.Upto > 0 && o.Top().High == 0 { // it has no hole
 		return 0
 	}
 	if v.backfill.again > 0 && !b.splits(o, b.log.Wants(&o.Origin, v.backfill.below)) {

@@ -83,3 +83,23 @@ func BenchmarkPublish(b *testing.B) {
 		f()
 	}
 }
+
+// Each publisher's first message comes in a turn of its own. The time for one must not grow with their number.
+func BenchmarkNewPublishers(b *testing.B) {
+	for _, publishers := range []int{1000, 10000} {
+		b.Run(fmt.Sprint(publishers), func(b *testing.B) {
+			for b.Loop() {
+				t := benchTree(4)
+				t.room = maxSavedOrigins
+				now := t.cfg.Started.Add(liveFirst)
+				for i := range publishers {
+					named := wire.Named{Number: i, Origin: wire.NewOrigin(wire.ID(fmt.Sprintf("%032x", i+1)), 1), Name: "job"}
+					t.Receive(now, 1, &wire.Frame{Verb: wire.VerbOrigin, Control: &named}, now)
+					t.Receive(now, 1, &wire.Frame{Verb: wire.VerbMsg, Msg: wire.Msg{Hops: 1, Number: i, Seq: 1}}, now)
+					t.Effects()
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*publishers), "ns/publisher")
+		})
+	}
+}

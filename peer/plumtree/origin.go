@@ -78,6 +78,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	}
 	t.byName[name] = o
 	t.origins = append(t.origins, o)
+	t.backfill.incomplete.meet(o)
 	return o
 }
 
@@ -119,6 +120,7 @@ func (t *Tree) forget(o *origin) {
 		*l.view(o) = view{}
 	}
 	t.repair.settle(o)
+	t.backfill.incomplete.remove(o)
 	o.forgotten = true
 	delete(t.byName, o.ID)
 	t.origins = slices.DeleteFunc(t.origins, func(x *origin) bool { return x == o })
