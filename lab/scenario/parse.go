@@ -69,6 +69,10 @@ func (r *reader) mapping(n *yaml.Node, what string, f fields) (had map[string]bo
 		key, value := n.Content[i], n.Content[i+1]
 		to, known := f[key.Value]
 		switch {
+		case !known && cutByComma(n, i):
+			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "%s; it has: %s", quoteComma, names)
+		case known && cutByComma(n, i):
+			r.failWithoutValue(key)
 		case !known:
 			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "it has: %s", names)
 		case had[key.Value]:
@@ -79,6 +83,19 @@ func (r *reader) mapping(n *yaml.Node, what string, f fields) (had map[string]bo
 		had[key.Value] = true
 	}
 	return had
+}
+
+const quoteComma = `a comma between braces ends a value, so quote a text that has one, as in "1,10"`
+
+// cutByComma reports whether the key at i of a mapping can be the rest of the value before it: YAML reads {a: 1,10} as two keys.
+func cutByComma(n *yaml.Node, i int) bool {
+	value := n.Content[i+1]
+	return n.Style&yaml.FlowStyle != 0 && i > 0 && null(value) && value.Value == ""
+}
+
+// failWithoutValue complains of a key that is right in itself, and of which cutByComma holds.
+func (r *reader) failWithoutValue(key *yaml.Node) {
+	r.fail(key.Line, fmt.Sprintf("%q has no value", key.Value), "write one after a colon; %s", quoteComma)
 }
 
 // alias complains of a value that is written elsewhere in the file.

@@ -32,6 +32,10 @@ func (r *reader) pairs(n *yaml.Node, what, example string, read func(key string,
 		if r.alias(key) || r.alias(value) {
 			continue
 		}
+		if cutByComma(n, i) {
+			r.failWithoutValue(key)
+			continue
+		}
 		var name string
 		r.value(key, "a name in "+what, &name)
 		read(name, value)
