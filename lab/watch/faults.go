@@ -31,6 +31,7 @@ type Fault struct {
 	did     fleet.Fault // as the fleet made it; zero if it did not
 	wasCut  bool        // the network was cut before it
 	paused  bool        // a peer stayed paused through it
+	severed int         // links that it ended by ending peers, also those of which no end is left to notice
 	at      time.Time
 	lost    map[lostEnd]bool // ends of links that it breaks, at peers that have not noticed
 	near    map[int]bool     // the Neighbors
@@ -141,6 +142,7 @@ func (m *Model) openFault(f Fault) {
 	f.Number = m.faults.add(f)
 	had := m.faults.at(f.Number)
 	had.Number = f.Number
+	had.severed = m.linksEndedBy(had)
 	m.markLost(had)
 	if len(m.faults.open) == maxOpenFaults {
 		m.faults.open = slices.Delete(m.faults.open, 0, 1)
@@ -221,6 +223,20 @@ func (m *Model) markLost(f *Fault) {
 		}
 	}
 	f.Neighbors, f.Links = len(f.near), max(f.Links, len(links))
+}
+
+// linksEndedBy counts the links between living peers of which a fault ends one, or both.
+func (m *Model) linksEndedBy(f *Fault) (links int) {
+	if !f.deadly() {
+		return 0
+	}
+	for k := range m.links {
+		hit := slices.Contains(f.Peers, k.low) || slices.Contains(f.Peers, k.high)
+		if hit && m.known(k.low).Alive && m.known(k.high).Alive {
+			links++
+		}
+	}
+	return links
 }
 
 func (m *Model) openFaults(do func(*Fault)) {

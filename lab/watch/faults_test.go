@@ -2,6 +2,7 @@ package watch
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"hearsay/lab/fleet"
@@ -127,5 +128,34 @@ func TestPausedRoot(t *testing.T) {
 	x.event(4000, fleet.Resumed, 1, "", "")
 	if f := x.m.Figures(); !slices.Equal(f.Roots, []int{1, 2}) {
 		t.Errorf("it goes on and takes itself for the root, and the roots are %v", f.Roots)
+	}
+}
+
+func TestLinksThatNobodyIsLeftToMissAreStillLost(t *testing.T) {
+	all := fleet.Of(fleet.Kill, 1, 2, 3, 4, 5)
+	blackout := all
+	blackout.Power = true
+	for name, test := range map[string]struct {
+		paused []int
+		fault  fleet.Fault
+		want   string
+	}{
+		"all are killed":           {nil, all, "10 links ended; no neighbor is left to notice"},
+		"all lose power":           {nil, blackout, "10 links ended; no neighbor is left to notice"},
+		"its neighbors are paused": {[]int{2, 3, 4, 5}, fleet.Of(fleet.Kill, 1), "4 links ended; no neighbor is left to notice"},
+		"it had no link":           {nil, fleet.Of(fleet.Kill, 6), "no link was lost"},
+	} {
+		x := circle(t, 5)
+		x.start(20, 6)
+		for _, n := range test.paused {
+			x.event(50, fleet.Paused, n, "", "")
+		}
+		x.fault(100, test.fault)
+		for _, n := range test.fault.Peers {
+			x.event(101, fleet.Ended, n, "", "kill")
+		}
+		if got := x.m.State().Faults[0].Text; !strings.HasPrefix(got, test.want) {
+			t.Errorf("%s: the page is told %q, want %q", name, got, test.want)
+		}
 	}
 }

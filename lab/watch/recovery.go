@@ -18,6 +18,7 @@ type Aftermath struct {
 	WasCut bool // the network was cut before it
 	Paused bool // a peer stayed paused through it
 	Recovery
+	Severed   int // links of the peers that it ended, also those among them, which no neighbor notices
 	Saturated int // peers that found fewer peers to dial than they open links
 	Alone     int // peers that found none, and had no link left
 
@@ -64,6 +65,8 @@ func (a Aftermath) noticed() string {
 	switch {
 	case !a.Breaks():
 		return ""
+	case a.Neighbors == 0 && a.Severed > 0:
+		return quantity.Count(a.Severed, "link") + " ended; no neighbor is left to notice"
 	case a.Neighbors == 0 && a.Links == 0:
 		return "no link was lost"
 	case a.Neighbors == 0 && !a.cuts():
