@@ -30,6 +30,7 @@ func topicsAndBlackout(t *testing.T, engine string) {
 
 	want(t, "kill 3")
 	want(t, "send overnight", "synced; all 1 in")
+	eventuallySays(t, "peer-3 gets it when it returns: killed", "explain", "overnight")
 	want(t, "blackout --for 100ms", "peer-1, peer-2 lost power for", "started again from disk")
 	want(t, "start 3")
 	eventuallySays(t, "heard by 2 of 2", "explain", "overnight")

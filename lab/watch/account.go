@@ -81,6 +81,8 @@ type Other struct {
 	Peer int    `json:"peer"`
 	Name string `json:"name"`
 	Why  string `json:"why"`
+	// OnReturn says that the peer is down, and is owed the message once it has started again.
+	OnReturn bool `json:"on_return,omitempty"`
 }
 
 // Account tells of a message: by its ID or the beginning of one, its trace's ID, its text, or last.
@@ -109,7 +111,7 @@ func (m *Model) Account(what string) (*Account, error) {
 			}
 			a.Missing = append(a.Missing, x)
 		case (what == notOwed || what == wasDue || what == diedWith || what == lostToValue || what.unserved()) && p.seen:
-			a.Others = append(a.Others, Other{p.Number, p.called(), m.notOwed(msg, p, r, what)})
+			a.Others = append(a.Others, Other{p.Number, p.called(), m.notOwed(msg, p, r, what), m.owedOnReturn(msg, p)})
 		}
 	})
 	a.Owed = a.Heard + len(a.Missing)

@@ -6,13 +6,13 @@ import (
 )
 
 func TestManyOthersAreOneLine(t *testing.T) {
-	others := []Other{{2, "peer-2", "killed 1.2 s before this was said"}}
+	others := []Other{{Peer: 2, Name: "peer-2", Why: "killed 1.2 s before this was said"}}
 	for n := 4; n <= 9; n++ {
 		if n != 6 {
-			others = append(others, Other{n, "peer-" + itoa(n), "stopped " + itoa(n) + ".5 s before this was said"})
+			others = append(others, Other{Peer: n, Name: "peer-" + itoa(n), Why: "stopped " + itoa(n) + ".5 s before this was said"})
 		}
 	}
-	others = append(others, Other{10, "peer-10", "stopped 1m5s before this was said"}, Other{11, "peer-11", "had not started"})
+	others = append(others, Other{Peer: 10, Name: "peer-10", Why: "stopped 1m5s before this was said"}, Other{Peer: 11, Name: "peer-11", Why: "had not started"})
 	var b strings.Builder
 	writeOthers(&b, others)
 	want := "not owed to peer-2: killed 1.2 s before this was said\n" +

@@ -104,6 +104,16 @@ func (m *Model) owedAfterRestart(msg *message, p *place) (r *run, what standing)
 	return r, isDue
 }
 
+// owedOnReturn reports whether a peer that is down, and lacks a message, would be owed it if it started now.
+func (m *Model) owedOnReturn(msg *message, p *place) bool {
+	if !msg.saved || p.Alive || len(p.runs) == 0 || p.runs[0].began.After(msg.said) || p.unreachable() {
+		return false
+	}
+	tooOld := m.now.Sub(msg.said) > m.cfg.Retain
+	evicted := m.messages.saidBetween(msg, m.now) > float64(m.cfg.RetainBytes)*keptFor
+	return !tooOld && !evicted && !m.replaced(msg)
+}
+
 // reopenFor has the saved messages looked at again that a peer lacks which has just started again.
 func (m *Model) reopenFor(p *place, at time.Time) {
 	l := &m.messages

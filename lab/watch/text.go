@@ -57,6 +57,7 @@ func (a *Account) String() string {
 			fmt.Fprintf(&b, "   %-9s %s\n", quantity.Plain(x.Name), x.say(a))
 		}
 	}
+	writeAwaited(&b, a.Others)
 	writeOthers(&b, a.Others)
 	if a.Note != "" {
 		b.WriteString(a.Note + "\n")
@@ -167,11 +168,32 @@ func (x *Missing) say(a *Account) string {
 	return s
 }
 
+// writeAwaited says which peers get the message when they start again.
+func writeAwaited(b *strings.Builder, others []Other) {
+	var names []string
+	var why string
+	for _, o := range others {
+		if o.OnReturn {
+			names = append(names, quantity.Plain(o.Name))
+			why = o.Why
+		}
+	}
+	switch {
+	case len(names) == 1:
+		fmt.Fprintf(b, "%s gets it when it returns: %s\n", names[0], why)
+	case len(names) > 1:
+		fmt.Fprintf(b, "%s are down, and get it when they return\n", quantity.Names(names))
+	}
+}
+
 // writeOthers says which peers are not owed the message. After the end of many there would be a page of them, so it names those
 // alone that are the first for their reason, and counts the others.
 func writeOthers(b *strings.Builder, others []Other) {
 	more, known := 0, map[string]bool{}
 	for _, o := range others {
+		if o.OnReturn {
+			continue
+		}
 		kind := strings.Fields(o.Why)[0]
 		if known[kind] {
 			more++

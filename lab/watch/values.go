@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/lab/fleet"
@@ -84,6 +85,13 @@ func (m *Model) superseded(msg *message, p *place, r *run) bool {
 		return false
 	}
 	return p.values[msg.topic].After(msg.said.Add(-concurrentWithin))
+}
+
+// replaced reports whether a message is a value of a topic for which a later one was said.
+func (m *Model) replaced(msg *message) bool {
+	return msg.kept && slices.ContainsFunc(m.messages.order, func(other *message) bool {
+		return other.kept && other.topic == msg.topic && other.said.After(msg.said)
+	})
 }
 
 // outOfTurn reports whether a reader may get a message out of its publisher's order: a value may come from the table.

@@ -131,8 +131,21 @@ func TestTheBlackoutButtonAsksAndThePeersComeBack(t *testing.T) {
 	p.until("asked", `document.getElementById("sure").open && document.getElementById("sure-what").textContent.includes("keep their data")`)
 	p.click("#sure-yes")
 	runs(2, 2, 2, 2)
+	p.until("told of the links", `[...hearsay.store.faults.values()].some((f) => f.what.startsWith("blackout") && / links ended;/.test(f.text))`)
 	p.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`document.querySelector('%s').click()`, dot(3))))
 	p.click("#blackout")
 	runs(2, 2, 3, 2)
+	p.quiet()
+}
+
+func TestAPeerThatIsDownIsShownToGetWhatIsSaved(t *testing.T) {
+	w, f := simulated(t)
+	f.GiveDisks()
+	l := startWith(t, 0, 4, w, f)
+	l.meshed()
+	must(t, f.Do(t.Context(), fleet.Of(fleet.Kill, 4)))
+	l.post(1, fleet.Post{Text: []byte("overnight")})
+	p := l.open(desk)
+	p.details("overnight", "peer-4 gets it when it returns: killed")
 	p.quiet()
 }

@@ -82,3 +82,18 @@ func TestWhatExpiredIsShown(t *testing.T) {
 	p.until("listed", `document.querySelector("#list .item.chosen .took").textContent === "expired"`)
 	p.quiet()
 }
+
+func TestAProbeCountsInCopiesAndIsNotTheLastMessage(t *testing.T) {
+	l := start(t, 0, 6)
+	l.settled(6)
+	p := l.open(desk)
+	p.drawn(6)
+	l.traced(1, "mine", 5)
+	p.click("#broadcast-flood")
+	p.until("flooding", `hearsay.lab.broadcast === "flood" && [...hearsay.store.links.values()].every((l) => l.eager)`)
+	_, err := l.server.Fault(t.Context(), control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "6"}})
+	must(t, err)
+	p.until("the probe's copies", `[...hearsay.store.messages.values()].some((m) => m.probe && m.heard === 4) && Number(document.getElementById("figure-copies").textContent) > 1`)
+	p.until("my message", `document.getElementById("figure-last").textContent.startsWith("5/5")`)
+	p.quiet()
+}

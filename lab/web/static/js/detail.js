@@ -151,8 +151,9 @@ export class Detail {
       out.push(el("h3", {}, "Not heard by"), el("ul.missing", {}, rows));
     }
     if (a.others.length) {
-      out.push(el("ul.others", { "aria-label": "Not owed to" }, a.others.slice(0, 12).map((o) => el("li", {}, `not owed to ${short(o.name, 30)}: ${plain(o.why)}`))));
-      if (a.others.length > 12) out.push(el("p.others", {}, `and to ${a.others.length - 12} others`));
+      const stands = (o) => (o.on_return ? `${short(o.name, 30)} gets it when it returns` : `not owed to ${short(o.name, 30)}`);
+      out.push(el("ul.others", { "aria-label": "Not owed now" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${plain(o.why)}`))));
+      if (a.others.length > 12) out.push(el("p.others", {}, `and ${a.others.length - 12} others`));
     }
     return out;
   }

@@ -16,11 +16,11 @@ export class Strip {
       this.cells[k] = dd;
       box.append(el("div", { id: "cell-" + k }, (this.names[k] = el("dt", {}, title)), dd));
     }
-    this.cells.copies.parentElement.title = "copies that a peer received of each of the newest messages: 1 is the least";
+    this.cells.copies.parentElement.title = "copies that a peer received of each of the newest messages, the lab's probes included: 1 is the least";
     this.cells.lost.parentElement.title = "deliveries that were due, and were not made";
     this.cells.expired.parentElement.title = "deliveries that were never made, because a cut or a pause lasted longer than the peers keep messages";
     this.cells.healed.parentElement.title = "from the last fault until the mesh was whole again";
-    this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took";
+    this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took; the lab's probes are skipped";
   }
 
   /** show shows a store's figures; m is the newest message of that time. */
