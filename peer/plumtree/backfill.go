@@ -45,6 +45,8 @@ type backfill struct {
 	cameAt   instant // when a message last came that opened or narrowed a hole at the start of an origin
 	due      instant // when to ask the next link, or to look at what is awaited
 	linkedAt instant // when a neighbor last told its marks on a new link
+
+	mayHaveLinked bool // the disk is newly damaged, and has messages of others
 }
 
 // backfillLink is what backfill knows of one link.

@@ -16,7 +16,8 @@ import (
 //     FLOOR. So the messages become a hole, which a later neighbor can fill.
 //   - After a power cut all peers may await the same hole. One that no neighbor has is given up after 30 seconds without news.
 //   - It takes 5 seconds if the peer had no neighbor before it stopped, or if the hole is the beginning of an origin and the log is
-//     more than half full: then the beginning was evicted.
+//     more than half full: then the beginning was evicted. Damage may take the note that it had a neighbor. So a damaged disk
+//     with messages of other names has the 30 seconds.
 
 const (
 	// maxSavedOrigins is the size of the table at a peer with a disk: as many as frames can number.
@@ -40,12 +41,14 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 		return &o.Origin
 	}
 	t.room = maxSavedOrigins
+	damaged := s.Damaged
 	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})
 	for _, o := range t.origins {
 		if o.Upto > 0 {
 			o.movedAt = o.Published
 			o.taken = int(min(o.Upto-min(o.Upto, o.Pending()), maxSavedOrigins))
 			t.backfill.onHole(o)
+			t.backfill.mayHaveLinked = t.backfill.mayHaveLinked || damaged && o.Name != t.cfg.Name
 		}
 	}
 	if did.Forgotten > 0 {
@@ -77,11 +80,12 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	}
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
 	evicted := h.Low == 0 && b.log.Bytes > b.log.Limit/2
+	lone := !linked && !b.log.WasLinked() && b.linkedAt == unknown
 	patience := unclaimedPatience
 	switch {
-	case evicted, !linked && !b.log.WasLinked() && b.linkedAt == unknown:
+	case evicted, lone && !b.mayHaveLinked:
 		patience = briefPatience
-	case !linked:
+	case !linked && !lone:
 		return false
 	}
 	// New links do not put it off for ever: maxWait counts from the last progress.
