@@ -270,22 +270,34 @@ func (g *Log) outages() uint64 {
 	return 0
 }
 
-// reviewDoubt ends the doubt about this peer's last stop, or declares an outage once neighbors have had time to come. It
-// reports whether it is too early for that.
-func (g *Log) reviewDoubt() (doubting bool) {
-	mem, d := &g.memory, &g.disk.doubt
-	if !d.diskless && !d.damaged || planted.On(planted.TrustDisks) {
-		return false
-	}
+// doubtLeft is what remains of the doubt about this peer's last stop, with all that neighbors have told.
+func (g *Log) doubtLeft() doubt {
+	mem, d := &g.memory, g.disk.doubt
 	since := d.since
 	if c, ok := mem.clocks.find(d.clock.id); ok { // the stop may have been longer than the wall clock said
 		since += c.zero - d.clock.zero
 	}
-	g.disk.changes++
 	d.diskless = d.diskless && mem.covers > since && g.outages() <= d.outages
 	d.damaged = d.damaged && !g.disk.linked
+	return d
+}
+
+func (d doubt) stands() bool { return (d.diskless || d.damaged) && !planted.On(planted.TrustDisks) }
+
+// inDoubt reports whether this peer may yet declare an outage. That is decided evidenceFor after its start.
+func (g *Log) inDoubt() bool { return g.disk.doubt.stands() && g.doubtLeft().stands() }
+
+// reviewDoubt ends the doubt about this peer's last stop, or declares an outage once neighbors have had time to come. It
+// reports whether it is too early for that.
+func (g *Log) reviewDoubt() (doubting bool) {
+	mem, d := &g.memory, &g.disk.doubt
+	if !d.stands() {
+		return false
+	}
+	g.disk.changes++
+	*d = g.doubtLeft()
 	switch {
-	case !d.diskless && !d.damaged:
+	case !d.stands():
 	case mem.now < evidenceFor:
 		return true
 	default:

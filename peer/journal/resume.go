@@ -70,6 +70,10 @@ func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 
 // prepare brings r up to date with what the mesh knows. It reports whether r may read.
 func (g *Log) prepare(r *Reader) bool {
+	if r.from != nil && g.inDoubt() { // the gap, if there is one, comes before the next message
+		g.await(r)
+		return false
+	}
 	if r.from != nil && !r.from.byClock && !g.place(r) {
 		return false
 	}

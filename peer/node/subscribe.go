@@ -29,7 +29,7 @@ var gapWarnings = map[journal.GapCause]string{
 	journal.GapDamaged: "gap: a reader has lost its position, and may have missed messages",
 	journal.GapUnknown: "gap: a reader may have missed messages, since no peer in reach remembers the time of its position: no neighbor was reached in time, or all peers were restarted, or it is of another mesh",
 	journal.GapClock:   "gap: a reader may have missed messages, or get some again, since this machine's clock does not agree with its position; set the clock",
-	journal.GapGone:    "gap: a reader may have missed messages that no peer keeps any more; see --retain and --retain-bytes",
+	journal.GapGone:    "gap: a reader may have missed messages that no peer keeps any more: they have expired (see --retain and --retain-bytes), or were lost with a damaged disk or with peers that have none",
 	journal.GapCrowded: "gap: a reader may have missed messages, since its position had no room for all publishers; send through fewer, long-running peers",
 	journal.GapEarlier: "gap: a reader may have missed messages before it last stopped, and no message has shown that yet",
 }
