@@ -86,12 +86,14 @@ func TestDoctorChecksPathsAndVariables(t *testing.T) {
 	t.Parallel()
 	here := newLAN(t).host("here", "10.9.0.1/24")
 	here.sh("mkdir /run/mine /run/fixed; touch /run/mine/file; mount -n -t tmpfs -o ro tmpfs /run/fixed")
+	here.sh("mkdir /run/full; mount -n -t tmpfs -o size=64k tmpfs /run/full; head -c 64K /dev/zero >/run/full/ballast")
 	for _, test := range [][3]string{
 		{"--socket", "/nope/p.sock", "/nope does not exist"},
 		{"--socket", "/run/mine/file", "not a socket"},
 		{"--data", "/proc/nope", "belongs to the kernel"},
 		{"--data", "/run/mine/file", "not a folder"},
 		{"--data", "/run/fixed/a/b", "read-only"},
+		{"--data", "/run/full/a", "its disk is full"},
 		{"--resume", "/nope/position", "/nope does not exist"},
 	} {
 		here.doctor("--group", "none", test[0], test[1]).problems("bad-path").says("bad-path", test[2])

@@ -21,6 +21,7 @@ func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err er
 		if err := check(path); err != nil {
 			p.Err = err.Error()
 		}
+		p.Full = flag != "socket" && isFull(nearest(path)) // a socket takes no room
 		paths = append(paths, p)
 	}
 	if c.Socket != "none" {
@@ -45,11 +46,14 @@ func checkSocketPath(path string) error {
 }
 
 // checkDataPath looks at the folder, or at the one in which a peer would make it.
-func checkDataPath(path string) error {
+func checkDataPath(path string) error { return checkFolder(nearest(path)) }
+
+// nearest returns the path, or else the first folder above it that exists.
+func nearest(path string) string {
 	for {
 		_, err := os.Lstat(path)
 		if !errors.Is(err, fs.ErrNotExist) || filepath.Dir(path) == path {
-			return checkFolder(path)
+			return path
 		}
 		path = filepath.Dir(path)
 	}

@@ -17,3 +17,12 @@ func mayWriteIn(folder string) error {
 	}
 	return unix.Access(folder, unix.W_OK|unix.X_OK)
 }
+
+// isFull reports whether the disk of a path has no block left for this user. Root may use those that are reserved.
+func isFull(path string) bool {
+	var mount unix.Statfs_t
+	if err := unix.Statfs(path, &mount); err != nil || mount.Blocks == 0 { // such a file system has no size
+		return false
+	}
+	return mount.Bfree == 0 || mount.Bavail == 0 && unix.Geteuid() != 0
+}

@@ -64,6 +64,16 @@ func newView(o *Observations) *view {
 
 func (v *view) keyed() bool { return len(v.Keys) > 0 }
 
+// isExamined reports whether p is the running peer that the doctor looks at. To reach that one says nothing of the mesh.
+func (v *view) isExamined(p Peer) bool {
+	return p.Local && v.Ports.Holder != "" && p.Addr.Port() == v.Ports.Held
+}
+
+// reachesOthers reports whether a peer besides the examined one has answered.
+func (v *view) reachesOthers() bool {
+	return slices.ContainsFunc(v.reached, func(p Peer) bool { return !v.isExamined(p) })
+}
+
 // joinWorks reports whether a peer on another machine can be reached without multicast.
 func (v *view) joinWorks() bool {
 	return slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.reached() && p.By == ByJoin && !p.Local })

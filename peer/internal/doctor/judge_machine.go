@@ -115,6 +115,10 @@ func (v *view) variables() (found []Finding) {
 
 func (v *view) paths() (found []Finding) {
 	for _, p := range v.Paths {
+		if p.Err == "" && p.Full {
+			found = append(found, problem(BadPath, "--%s %s: its disk is full", p.Flag, p.Path).withRemedy("make room on that disk, or name a path on another"))
+			continue
+		}
 		if p.Err == "" {
 			found = append(found, good("--%s: %s can be written", p.Flag, p.Path))
 			continue

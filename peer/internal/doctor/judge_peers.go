@@ -28,7 +28,11 @@ func (v *view) dials() (found []Finding) {
 	if len(v.reached) > 0 {
 		var each []string
 		for _, p := range v.reached {
-			each = append(each, fmt.Sprintf("%s at %s", p.Name, p.Addr))
+			here := ""
+			if p.Local {
+				here = " (on this machine)"
+			}
+			each = append(each, fmt.Sprintf("%s at %s%s", p.Name, p.Addr, here))
 		}
 		more := ""
 		if v.Partial {
@@ -76,13 +80,13 @@ func (v *view) keys() []Finding {
 		return []Finding{problem(KeyFile, "%s", v.KeyErr).withRemedy("correct that, and run the doctor again: it has contacted no peer")}
 	}
 	// Two meshes may share a network for good.
-	found := v.mismatches(wire.ReasonKey, len(v.reached) > 0)
+	found := v.mismatches(wire.ReasonKey, v.reachesOthers())
 	switch {
 	case len(found) > 0:
 		return found
 	case !v.keyed():
 		return []Finding{good("none: the mesh is open")}
-	case len(v.reached) == 0:
+	case !v.reachesOthers():
 		return []Finding{good("the key file holds %s", strings.Join(v.Keys, ", "))}
 	}
 	return []Finding{good("the key file holds %s, and the peers accept it", strings.Join(v.Keys, ", "))}
@@ -90,14 +94,15 @@ func (v *view) keys() []Finding {
 
 func (v *view) versions() []Finding {
 	found := v.mismatches(wire.ReasonVersion, false)
-	if len(found) == 0 && len(v.reached) > 0 {
+	if len(found) == 0 && v.reachesOthers() {
 		return []Finding{good("all speak protocol version %d", wire.Version)}
 	}
 	return found
 }
 
 func (v *view) clocks() (found []Finding) {
-	told := where(v.reached, func(p Peer) bool { return p.Clock != nil })
+	remote := where(v.reached, func(p Peer) bool { return !p.Local })
+	told := where(remote, func(p Peer) bool { return p.Clock != nil })
 	for _, p := range told {
 		offset := p.Clock.Abs()
 		if offset < clockWarning {
@@ -115,7 +120,7 @@ func (v *view) clocks() (found []Finding) {
 		return first(found)
 	case len(told) > 0:
 		return []Finding{good("within %v of %s", clockWarning, names(told))}
-	case len(v.reached) > 0:
+	case len(remote) > 0:
 		return []Finding{good("not compared: peers of an older release do not tell their time")}
 	}
 	return nil

@@ -65,7 +65,8 @@ func TestJudge(t *testing.T) {
 			o.Ports = Ports{Wanted: 49152, Got: 49153, Holder: "a", Held: 60000}
 		}, OK, nil, "60000 is that of a"},
 		{"beside a paused peer", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Unsure = "paused" }, Warning, []Cause{PortTaken}, "cannot tell"},
-		{"a bad path", func(o *o, _ *Peer) { o.Paths = []Path{{"data", "/d", "read-only"}} }, Problem, []Cause{BadPath}, "--data /d: read-only"},
+		{"a bad path", func(o *o, _ *Peer) { o.Paths = []Path{{Flag: "data", Path: "/d", Err: "read-only"}} }, Problem, []Cause{BadPath}, "--data /d: read-only"},
+		{"a full disk", func(o *o, _ *Peer) { o.Paths = []Path{{Flag: "data", Path: "/d", Full: true}} }, Problem, []Cause{BadPath}, "make room"},
 		{"a mistyped variable", func(o *o, _ *Peer) { o.Mistyped = []string{"PEER_JION"} }, Warning, []Cause{UnknownVariable}, "PEER_JION"},
 		{"the API's port is taken", func(o *o, _ *Peer) { o.Ports.Services = []Service{{"http", true, "in use"}} }, Problem, []Cause{PortTaken}, "--http: in use"},
 		{"not our address", func(o *o, _ *Peer) { o.Ports.Err = "cannot assign" }, Problem, []Cause{BadAddress}, "--listen: cannot assign"},
@@ -104,6 +105,12 @@ func TestJudge(t *testing.T) {
 
 		{"a second mesh", func(o *o, _ *Peer) { o.Strangers = []Stranger{stranger} }, Warning, []Cause{OtherKey}, "heard c"},
 		{"only strangers", func(o *o, _ *Peer) { o.Peers = nil; o.Keys = []string{"ab"}; o.Strangers = []Stranger{stranger} }, Problem, []Cause{OtherKey}, "none of this peer's keys"},
+		{"only strangers, beside a peer", func(o *o, b *Peer) {
+			b.Local = true
+			o.Ports = Ports{Wanted: 49152, Got: 49153, Holder: "b", Held: 49152}
+			o.Keys = []string{"ab"}
+			o.Strangers = []Stranger{stranger}
+		}, Problem, []Cause{OtherKey}, "(on this machine)"},
 		{"a seed has a key", func(o *o, b *Peer) {
 			b.Reason = wire.ReasonKey
 			o.Strangers = []Stranger{{Addr: addrB, Reason: wire.ReasonKey}}

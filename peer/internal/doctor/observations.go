@@ -77,7 +77,10 @@ type Advertised struct {
 }
 
 // Path is a file or folder that a peer would write.
-type Path struct{ Flag, Path, Err string }
+type Path struct {
+	Flag, Path, Err string
+	Full            bool // its disk has no room left
+}
 
 // Service is a listener besides that for links, which cannot be opened.
 type Service struct {
