@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
+	"slices"
 	"sync/atomic"
 
 	"hearsay/peer/node"
@@ -43,6 +44,9 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 	query := queryOf(&post)
 	if ids {
 		query.Set("ids", "true")
+	}
+	if bytes.HasPrefix(post.Text, byteOrderMark) { // the peer drops one, and this one is text
+		post.Text = slices.Concat(byteOrderMark, post.Text)
 	}
 	var batch Batch
 	body, err := c.post(ctx, "/publish/lines?"+encodeQuery(query), &post, traceparent, "this line and the following ones")

@@ -105,6 +105,7 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+	body = bytes.TrimPrefix(body, byteOrderMark)
 	if err := checkLines(post, body); err != nil {
 		fail(w, http.StatusRequestEntityTooLarge, "nothing was published: "+err.Error())
 		return
@@ -220,3 +221,6 @@ func statusOf(err error) int {
 	}
 	return http.StatusServiceUnavailable
 }
+
+// byteOrderMark begins a file as Windows saves it, and is no part of its first line.
+var byteOrderMark = []byte("\ufeff")

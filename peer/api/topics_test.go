@@ -217,3 +217,19 @@ func TestAPeerWithoutTopicsIsNotMistakenForOneWithThem(t *testing.T) {
 		t.Errorf("without a filter: %+v", line)
 	}
 }
+
+func TestOnlyTheByteOrderMarkOfAFileIsDropped(t *testing.T) {
+	t.Parallel()
+	_, s := serveNode(t, node.Config{})
+	c := NewClient(s.Addr())
+	feed := subscribe(t, c, node.ListenOptions{Own: true})
+	_, err := c.post(t.Context(), "/publish/lines", &node.Post{Text: []byte("\ufeffa\r\n\ufeffb\r\n")}, "", "a file")
+	must(t, err)
+	_, err = c.PostLines(t.Context(), node.Post{Text: []byte("\ufeffc\n")}, false, "")
+	must(t, err)
+	for _, want := range []string{"a", "\ufeffb", "\ufeffc"} {
+		if got := nextLine(t, feed).Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

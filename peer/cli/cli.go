@@ -4,6 +4,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -92,7 +93,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		}
 	}
 	s := &streams{stdin, stdout, stderr, name}
-	if err = checkEmptyFlags(k, s); err == nil {
+	if err = cmp.Or(checkEmptyFlags(k, s), expandHome(k)); err == nil {
 		err = k.Run(s)
 	}
 	if err == nil {

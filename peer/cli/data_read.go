@@ -24,7 +24,7 @@ type dataCmd struct {
 
 // dataFolder is the argument of both.
 type dataFolder struct {
-	Dir string `arg:"" optional:"" env:"PEER_DATA" help:"The folder that a peer has as --data."`
+	Dir string `arg:"" optional:"" env:"PEER_DATA" placeholder:"DIR" help:"The folder that a peer has as --data."`
 }
 
 // folderContent is what a data folder holds.

@@ -149,3 +149,15 @@ func TestHabitsOfOtherToolsGetAHint(t *testing.T) {
 		t.Errorf("a hint for a topic that exists: %s", j.errs.String())
 	}
 }
+
+func TestATildeIsTheHomeFolder(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	sh := newShell(t).with("HOME=" + home)
+	sh.startPeer("ann", "--data=~/data").waitFor("msg=API")
+	if _, err := os.Stat(filepath.Join(home, "data", "lock")); err != nil {
+		t.Error(err)
+	}
+	sh.with("PEER_KEY_FILE=~/no.key").refuses(exitBadUsage, filepath.Join(home, "no.key"), "--interface", "lo")
+	sh.refuses(exitBadUsage, filepath.Join(home, "nothing"), "data", "check", "~/nothing")
+}

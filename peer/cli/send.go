@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"hearsay/peer/api"
 	"hearsay/peer/node"
@@ -84,6 +85,8 @@ func (c *sendCmd) checkFlags(s *streams) error {
 		return errors.New("send: give a text, or - for that on standard input, or --lines for a message from each of its lines")
 	case c.ID != "" && (c.Once || c.Lines):
 		return errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")
+	case strings.ContainsFunc(c.ID, isUnsendable):
+		return fmt.Errorf("--id %q has a control character, as a line of a file with CRLF does: take it out", c.ID)
 	case c.Data != "":
 		return errSendData
 	case c.Once && c.Via != "":
@@ -95,6 +98,9 @@ func (c *sendCmd) checkFlags(s *streams) error {
 	}
 	return nil
 }
+
+// isUnsendable reports whether an HTTP header cannot carry r.
+func isUnsendable(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
 
 // post returns the message, without its text if that is on standard input.
 func (c *sendCmd) post() (node.Post, error) {
@@ -143,6 +149,9 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 	sent, err := send.one(post)
 	if err != nil {
 		return err
+	}
+	if c.Keep && c.readsInput() && len(post.Text) == 0 {
+		s.sayf("standard input was empty, which deletes the value of %q", post.Topic)
 	}
 	if c.JSON {
 		return json.NewEncoder(result).Encode(sent)

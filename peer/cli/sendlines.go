@@ -59,6 +59,9 @@ func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *byt
 			s.sayf("line %d was not sent: it has %d bytes, the limit is %d", lines.sent+lines.leftOut, next.tooLong, limit)
 		}
 	}
+	if c.Keep && lines.endsEmpty {
+		s.sayf("the last line was empty, which deletes the value of %q", post.Topic)
+	}
 	if !c.JSON {
 		fmt.Fprintf(result, "%d sent\n", lines.sent)
 	}
@@ -132,9 +135,10 @@ type lineSender struct {
 	post node.Post // what all lines have in common
 	ids  io.Writer // gets the answer for each line, unless it is nil
 
-	waiting chunk
-	sent    int
-	leftOut int
+	waiting   chunk
+	sent      int
+	leftOut   int
+	endsEmpty bool // the last line that it has taken is empty
 }
 
 func (l *lineSender) add(c chunk) error {
@@ -145,6 +149,10 @@ func (l *lineSender) add(c chunk) error {
 	}
 	l.waiting.text = append(l.waiting.text, c.text...)
 	l.waiting.count += c.count
+	if c.count > 0 {
+		last := bytes.LastIndexByte(c.text[:len(c.text)-1], '\n') + 1
+		l.endsEmpty = len(api.LineText(c.text[last:])) == 0
+	}
 	return nil
 }
 

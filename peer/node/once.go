@@ -17,7 +17,7 @@ const (
 )
 
 // ErrKeyUsed is returned by PublishOnce for a key under which it has published another text.
-var ErrKeyUsed = errors.New("the same id was given to another text before, and that one stands: take a new id")
+var ErrKeyUsed = errors.New("the same id was given to another text, topic or header before, and that one stands: take a new id")
 
 // once remembers what was published under a key.
 type once struct {

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+// pathPlaceholders mark the flags that name a file or a folder.
+var pathPlaceholders = []string{"FILE", "DIR", "PATH"}
+
+// expandHome puts the home folder in place of the tilde of ~/path. A shell leaves that alone in --data=~/path, and so do
+// unit files and files of variables. The peer would then make a folder that is named "~".
+func expandHome(k *kong.Context) error {
+	var values []*kong.Value
+	for _, flag := range k.Flags() {
+		if slices.Contains(pathPlaceholders, flag.PlaceHolder) {
+			values = append(values, flag.Value)
+		}
+	}
+	for _, argument := range k.Selected().Positional {
+		if slices.Contains(pathPlaceholders, argument.Tag.PlaceHolder) {
+			values = append(values, argument)
+		}
+	}
+	for _, value := range values {
+		path := reflect.Indirect(value.Target)
+		if path.Kind() != reflect.String || !strings.HasPrefix(path.String(), "~/") {
+			continue
+		}
+		home, err := os.UserHomeDir()
+		if err != nil {
+			return usageError{fmt.Errorf("%s: %w; write the path in full", path.String(), err)}
+		}
+		path.SetString(filepath.Join(home, path.String()[1:]))
+	}
+	return nil
+}
