@@ -47,7 +47,8 @@ type Log struct {
 	table       table
 	topics      *[1024]string // see simpleTopic
 	disk        disk
-	appends     tally // of all that was ever added at the end
+	appends     tally    // of all that was ever added at the end
+	spare       [][]byte // memory for full chunks, during a restore
 }
 
 // Chunk is a part of the log, with frames side by side.
@@ -229,9 +230,20 @@ func (g *Log) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration)
 	}
 	size = max(min(size, chunkMax, g.Limit/chunkShare), chunkMin, headMax+len(m.Body))
 	return &Chunk{
-		number: number, buf: make([]byte, 0, size), entries: make([]Entry, 0, size/each+1),
+		number: number, buf: g.memoryFor(size), entries: make([]Entry, 0, size/each+1),
 		opened: now, newest: math.MinInt64, appended: g.appended,
 	}
+}
+
+// memoryFor returns an empty buffer for a chunk.
+func (g *Log) memoryFor(size int) []byte {
+	last := len(g.spare) - 1
+	if last < 0 || size != chunkMax {
+		return make([]byte, 0, size)
+	}
+	buf := g.spare[last]
+	g.spare = g.spare[:last]
+	return buf
 }
 
 // find returns the index of the first chunk that has a number or a higher one. Most cursors are near the end.

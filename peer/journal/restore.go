@@ -42,19 +42,23 @@ func (g *Log) Restore(s *Saved, table Table) Restored {
 		newest = max(newest, run.last().published)
 	}
 	g.recall(s, newest)
-	runs := g.dropExpired(s.runs, &did)
-	runs = g.dropCrowd(runs, table.Room, &did)
+	runs := g.dropExpired(s, &did)
+	runs = g.dropCrowd(s, runs, table.Room, &did)
 	total := 0
 	for _, run := range runs {
 		run.origin = table.Meet(run.id, run.name)
 		run.origin.restored = true
 		total += len(run.messages)
+		s.hold(run.messages)
 	}
 	for h := newByNextMessage(runs); len(h) > 0; {
 		run, m := h.take()
-		g.restore(run.origin, m, table.Clock(m.published))
-		m.body = nil // so that the bodies are freed as the log fills
+		g.restore(s, run.origin, m, table.Clock(m.published))
+		if free := s.release(m); cap(free) == chunkMax && g.Limit/chunkShare >= chunkMax {
+			g.spare = append(g.spare, free)
+		}
 	}
+	g.spare = nil
 	for _, run := range runs {
 		did.Holes += g.arrangeHoles(run.origin)
 	}
@@ -68,9 +72,9 @@ func (g *Log) Restore(s *Saved, table Table) Restored {
 }
 
 // leaveOut takes the saved messages of an origin that do not enter the log.
-func (g *Log) leaveOut(run *savedRun, messages []runMessage) {
+func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 	for _, m := range messages {
-		g.offerUnkept(run.id, run.name, m.seq, m.published, m.body)
+		g.offerUnkept(run.id, run.name, m.seq, m.published, s.body(&m))
 	}
 	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
 	// neighbors still have them.
@@ -80,10 +84,10 @@ func (g *Log) leaveOut(run *savedRun, messages []runMessage) {
 }
 
 // dropExpired returns the runs that have messages left.
-func (g *Log) dropExpired(runs []*savedRun, did *Restored) []*savedRun {
-	return slices.DeleteFunc(runs, func(run *savedRun) bool {
+func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
+	return slices.DeleteFunc(s.runs, func(run *savedRun) bool {
 		n := sort.Search(len(run.messages), func(i int) bool { return !g.hasExpired(run.messages[i].published) })
-		g.leaveOut(run, run.messages[:n])
+		g.leaveOut(s, run, run.messages[:n])
 		did.Expired += n
 		run.messages = run.messages[n:]
 		return len(run.messages) == 0
@@ -91,13 +95,13 @@ func (g *Log) dropExpired(runs []*savedRun, did *Restored) []*savedRun {
 }
 
 // dropCrowd returns as many runs as there is room for: those that published last. The others are forgotten origins.
-func (g *Log) dropCrowd(runs []*savedRun, room int, did *Restored) []*savedRun {
+func (g *Log) dropCrowd(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
 	slices.SortFunc(runs, func(a, b *savedRun) int {
 		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
 	})
 	extra := max(len(runs)-room, 0)
 	for _, run := range runs[:extra] {
-		g.leaveOut(run, run.messages)
+		g.leaveOut(s, run, run.messages)
 		did.Forgotten += len(run.messages)
 		o := &Origin{ID: run.id}
 		g.Meet(o)
@@ -109,11 +113,8 @@ func (g *Log) dropCrowd(runs []*savedRun, room int, did *Restored) []*savedRun {
 }
 
 // restore appends a saved message. Until arrangeHoles, the holes of its origin lie the lowest first.
-func (g *Log) restore(o *Origin, m *runMessage, at time.Duration) {
-	msg := wire.Msg{Time: at, Hops: restoredHops + 1, Number: o.Slot, Seq: m.seq, Body: m.body}
-	if m.context != nil {
-		msg.Context = *m.context
-	}
+func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
+	msg := wire.Msg{Time: at, Hops: restoredHops + 1, Number: o.Slot, Seq: m.seq, Context: s.context(m), Body: s.body(m)}
 	low := o.Upto
 	g.Append(o, Entry{Published: m.published, Before: m.before, Hops: restoredHops}, &msg, m.published)
 	if low > 0 && m.seq > low+1 {

@@ -17,8 +17,9 @@ type Saved struct {
 
 	runs     []*savedRun
 	byOrigin map[wire.Origin]*savedRun
-	block    []byte // bodies are copied to its end
-	note     Record // the newest
+	blocks   []savedBlock // bodies are copied to the end of the last
+	note     Record       // the newest
+	latest   *savedRun    // that was last looked up
 }
 
 // savedRun is what a disk has of one origin.
@@ -30,15 +31,20 @@ type savedRun struct {
 }
 
 // runMessage is a record without its origin. Its times count from 1970 until the run is put in order, and then as the log's.
+// It has no pointers, so the garbage collector does not look at a million of them.
 type runMessage struct {
 	seq               uint64
 	published, before time.Duration
-	context           *wire.Context // nil if it has none
-	body              []byte
+	block, at, size   uint32 // of its body
+	traced            bool   // its context follows the body
 }
 
-// savedBlock is how many bytes of bodies are allocated at a time.
-const savedBlock = 256 << 10
+// savedBlock holds bodies. Most have the size of a full chunk of the log, which takes their memory when it has their messages:
+// memory that is new to the process costs more than all else in a restore.
+type savedBlock struct {
+	bytes []byte
+	left  int // how many of its messages have yet to enter the log
+}
 
 // unixEpoch is what the times of records count from, as long as there is no log.
 var unixEpoch = time.Unix(0, 0)
@@ -56,10 +62,8 @@ func (s *Saved) Add(r *Record) {
 	if run == nil {
 		return
 	}
-	m := runMessage{seq: r.Seq, published: r.Published.Sub(unixEpoch), before: r.Before.Sub(unixEpoch), body: s.keep(r.Body)}
-	if r.Context.Valid() {
-		m.context = new(r.Context)
-	}
+	m := runMessage{seq: r.Seq, published: r.Published.Sub(unixEpoch), before: r.Before.Sub(unixEpoch)}
+	s.keep(&m, r)
 	if len(run.messages) == cap(run.messages) { // append grows a long list by a quarter, and so copies it five times over
 		run.messages = slices.Grow(run.messages, len(run.messages))
 	}
@@ -68,7 +72,11 @@ func (s *Saved) Add(r *Record) {
 
 // run is that of a record's origin, or nil if that is malformed.
 func (s *Saved) run(r *Record) *savedRun {
+	if s.latest != nil && s.latest.id == r.Origin {
+		return s.latest
+	}
 	if run := s.byOrigin[r.Origin]; run != nil {
+		s.latest = run
 		return run
 	}
 	if _, _, err := wire.ParseMessageID(wire.MessageID(r.Origin, 1)); err != nil {
@@ -86,13 +94,55 @@ func (s *Saved) run(r *Record) *savedRun {
 	return run
 }
 
-// keep copies a body.
-func (s *Saved) keep(body []byte) []byte {
-	if cap(s.block)-len(s.block) < len(body) {
-		s.block = make([]byte, 0, max(min(2*cap(s.block), savedBlock), chunkMin, len(body)))
+// keep copies the body and the context of a record, and tells m where they are.
+func (s *Saved) keep(m *runMessage, r *Record) {
+	var last []byte
+	if len(s.blocks) > 0 {
+		last = s.blocks[len(s.blocks)-1].bytes
 	}
-	s.block = append(s.block, body...)
-	return s.block[len(s.block)-len(body):]
+	if need := len(r.Body) + 1 + contextSize; cap(last)-len(last) < need {
+		last = make([]byte, 0, max(min(2*cap(last), chunkMax), chunkMin, need))
+		s.blocks = append(s.blocks, savedBlock{})
+	}
+	m.block = uint32(len(s.blocks) - 1)
+	m.at = uint32(len(last))
+	m.size = uint32(len(r.Body))
+	m.traced = r.Context.Valid()
+	last = append(last, r.Body...)
+	if m.traced {
+		last = appendContext(last, &r.Context)
+	}
+	s.blocks[m.block].bytes = last
+}
+
+// body is that of a message, until it is released.
+func (s *Saved) body(m *runMessage) []byte { return s.blocks[m.block].bytes[m.at : m.at+m.size] }
+
+// context is that of a message; zero if it has none.
+func (s *Saved) context(m *runMessage) wire.Context {
+	if !m.traced {
+		return wire.Context{}
+	}
+	field, _, _ := cutField(s.blocks[m.block].bytes[m.at+m.size:])
+	return parseContext(field)
+}
+
+// hold keeps the bodies of messages until each is released.
+func (s *Saved) hold(messages []runMessage) {
+	for i := range messages {
+		s.blocks[messages[i].block].left++
+	}
+}
+
+// release returns the memory of a message's block, if that was the last one held in it.
+func (s *Saved) release(m *runMessage) (free []byte) {
+	b := &s.blocks[m.block]
+	b.left--
+	if b.left == 0 {
+		free = b.bytes[:0]
+		b.bytes = nil
+	}
+	return free
 }
 
 // order sorts the messages by number, drops duplicates, and turns their times into the log's. When in doubt a message is

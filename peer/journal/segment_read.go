@@ -175,10 +175,16 @@ func (d *decoder) message(e encoded, published time.Time, r *Record) bool {
 	}
 	*r = Record{Origin: p.origin, Name: p.name, Seq: seq, Published: published, Key: string(key), Body: e.body()}
 	r.Before = published.Add(-bounded(time.Duration(interval)))
-	if len(context) == contextSize {
-		r.Context = wire.Context{Trace: wire.TraceID(context), Span: wire.SpanID(context[16:]), Sampled: context[24] == 1}
-	}
+	r.Context = parseContext(context)
 	return true
+}
+
+// parseContext reads the field that appendContext wrote.
+func parseContext(field []byte) wire.Context {
+	if len(field) != contextSize {
+		return wire.Context{}
+	}
+	return wire.Context{Trace: wire.TraceID(field), Span: wire.SpanID(field[16:]), Sampled: field[24] == 1}
 }
 
 // cutField takes what appendField wrote from the start of b.
