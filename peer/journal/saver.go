@@ -161,6 +161,9 @@ func (s *Saver) Found() Found { return s.found }
 // Add takes a copy of records that AppendRecord has made.
 func (s *Saver) Add(records []byte) {
 	from := len(s.pending)
+	if from+len(records) > cap(s.pending) { // append grows megabytes by a quarter, and so copies them five times over
+		s.pending = slices.Grow(s.pending, max(from, len(records)))
+	}
 	s.pending = append(s.pending, records...)
 	for rest := s.pending[from:]; len(rest) > 0; s.added++ {
 		e := firstRecord(rest)

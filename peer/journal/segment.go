@@ -64,13 +64,26 @@ func parseSegmentName(name string) (segmentID, bool) {
 
 // AppendRecord appends a record in the form that [Saver.Add] takes. It leaves the salt and the checksum to the saver, which
 // knows the segment and does not hold up the event loop.
-func AppendRecord(b []byte, r *Record) []byte {
+func AppendRecord(b []byte, r *Record) []byte { return new(Encoder).Append(b, r) }
+
+// Encoder is AppendRecord for a stream, in which most records have the origin of the one before. The zero value is ready.
+type Encoder struct {
+	origin wire.Origin
+	bytes  [originSize]byte // of origin
+}
+
+// Append appends a record.
+func (e *Encoder) Append(b []byte, r *Record) []byte {
 	start := len(b)
 	if r.Note {
 		return endRecord(beginRecord(b, kindNote, r.Published), start, r.Body)
 	}
 	b = beginRecord(b, kindMessage, r.Published)
-	b = appendOrigin(b, r.Origin)
+	if r.Origin != e.origin {
+		e.origin = r.Origin
+		appendOrigin(e.bytes[:0], r.Origin)
+	}
+	b = append(b, e.bytes[:]...)
 	b = appendField(b, r.Name)
 	b = binary.AppendUvarint(b, r.Seq)
 	b = binary.AppendVarint(b, int64(bounded(r.Published.Sub(r.Before))))
@@ -103,7 +116,7 @@ func appendOrigin(b []byte, o wire.Origin) []byte {
 	return binary.BigEndian.AppendUint64(b, hexNumber(o[wire.IDLen+1:]))
 }
 
-// hexNumber reads lower-case digits that wire has checked. It runs three times for each message, and strconv is much slower.
+// hexNumber reads lower-case digits that wire has checked. It may run three times for each message, and strconv is much slower.
 func hexNumber(digits wire.Origin) (n uint64) {
 	for i := range len(digits) {
 		c := digits[i]

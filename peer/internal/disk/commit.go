@@ -8,8 +8,9 @@ import (
 // remindEvery is how often the log repeats that the disk fails.
 const remindEvery = 10 * time.Minute
 
-// commit gives the batch to the saver, lets it write, and tells those who wait what has come of it.
-func (w *Writer) commit(now time.Time, urgent bool) {
+// commit gives the batch to the saver, lets it write, and tells those who wait what has come of it. It returns how many
+// of them it has answered.
+func (w *Writer) commit(now time.Time, urgent bool) (answered int) {
 	batch, wasFull, waited, wallAhead := w.take()
 	if wasFull {
 		w.wakeLoop()
@@ -18,11 +19,12 @@ func (w *Writer) commit(now time.Time, urgent bool) {
 	w.saver.FollowClock(now, now.Add(wallAhead))
 	err := w.saver.Step(now, waited || urgent)
 	sync := Sync{Start: now, End: w.now(), waited: waited}
-	before, wake := w.settle(sync, err)
+	before, answered, wake := w.settle(sync, err)
 	if wake {
 		w.wakeLoop()
 	}
 	w.report(now, before, err)
+	return answered
 }
 
 // take takes the batch, unless the saver has no room. It reports whether somebody waits for what the saver then has.
@@ -41,8 +43,9 @@ func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Dura
 	return batch, wasFull, waited, w.wallAhead
 }
 
-// settle notes the outcome of a step. It returns the error of the step before, and whether the loop should be woken.
-func (w *Writer) settle(sync Sync, err error) (before error, wakeLoop bool) {
+// settle notes the outcome of a step. It returns the error of the step before, how many waiters it has answered, and whether
+// the loop should be woken.
+func (w *Writer) settle(sync Sync, err error) (before error, answered int, wakeLoop bool) {
 	status := w.saver.Status()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -59,6 +62,7 @@ func (w *Writer) settle(sync Sync, err error) (before error, wakeLoop bool) {
 		w.heldSync = sync
 		wakeLoop = true
 	}
+	waiting := len(w.waiters)
 	w.release(func(x waiter) (bool, error) {
 		if w.saved.covers(x.until) {
 			return true, nil
@@ -69,7 +73,7 @@ func (w *Writer) settle(sync Sync, err error) (before error, wakeLoop bool) {
 		w.signal() // the batch may have waited for room
 	}
 	traced := w.endTraces(sync)
-	return before, wakeLoop || traced || (before == nil) != (err == nil)
+	return before, waiting - len(w.waiters), wakeLoop || traced || (before == nil) != (err == nil)
 }
 
 // report logs when the disk begins to fail, and when it works again.

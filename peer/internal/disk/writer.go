@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -35,6 +36,7 @@ type Writer struct {
 
 	mu        sync.Mutex
 	batch     []byte
+	encoder   journal.Encoder
 	handed    progress // what is in the batch or was
 	saved     progress
 	wallAhead time.Duration // of the core's clock
@@ -93,7 +95,7 @@ func (b Batch) Full() bool { return len(b.w.batch) >= b.w.most }
 
 // Add copies a record.
 func (b Batch) Add(r *journal.Record) {
-	b.w.batch = journal.AppendRecord(b.w.batch, r)
+	b.w.batch = b.w.encoder.Append(b.w.batch, r)
 	b.w.handed.records++
 }
 
@@ -213,7 +215,10 @@ func (w *Writer) Run(stop <-chan struct{}, drain func() (more bool), closed erro
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
-		w.commit(w.now(), false)
+		if answered := w.commit(w.now(), false); answered > 1 {
+			// Callers that were just answered may send again at once. If they run first, more of them share the next sync.
+			runtime.Gosched()
+		}
 		timer.Stop()
 		if at := w.saver.Deadline(); !at.IsZero() {
 			timer.Reset(max(time.Nanosecond, at.Sub(w.now())))
