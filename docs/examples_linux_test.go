@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -47,7 +48,8 @@ func start(t *testing.T, env []string, program string, args ...string) running {
 	must(t, in.Close())
 	must(t, out.SetReadDeadline(time.Now().Add(patience)))
 	stop := func() {
-		_ = cmd.Process.Signal(os.Interrupt) // it may have ended
+		// It may have ended. A program that a script has put in the background ignores SIGINT, and so do its children.
+		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 		_ = out.Close()
 	}
