@@ -19,7 +19,7 @@ func (w *Writer) commit(now time.Time, urgent bool) (answered int) {
 	w.saver.FollowClock(now, now.Add(wallAhead))
 	err := w.saver.Step(now, waited || urgent)
 	sync := Sync{Start: now, End: w.now(), waited: waited}
-	before, answered, wake := w.settle(sync, err)
+	answered, wake, before := w.settle(sync, err)
 	if wake {
 		w.wakeLoop()
 	}
@@ -43,9 +43,9 @@ func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Dura
 	return batch, wasFull, waited, w.wallAhead
 }
 
-// settle notes the outcome of a step. It returns the error of the step before, how many waiters it has answered, and whether
-// the loop should be woken.
-func (w *Writer) settle(sync Sync, err error) (before error, answered int, wakeLoop bool) {
+// settle notes the outcome of a step. It returns how many waiters it has answered, whether the loop should be woken, and the
+// error of the step before.
+func (w *Writer) settle(sync Sync, err error) (answered int, wakeLoop bool, before error) {
 	status := w.saver.Status()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -73,7 +73,7 @@ func (w *Writer) settle(sync Sync, err error) (before error, answered int, wakeL
 		w.signal() // the batch may have waited for room
 	}
 	traced := w.endTraces(sync)
-	return before, waiting - len(w.waiters), wakeLoop || traced || (before == nil) != (err == nil)
+	return waiting - len(w.waiters), wakeLoop || traced || (before == nil) != (err == nil), before
 }
 
 // report logs when the disk begins to fail, and when it works again.
