@@ -145,7 +145,7 @@ func (n *Node) logDamage(found *journal.Found) {
 	}
 	details := []any{"folder", n.cfg.Data, "damaged_bytes", status.DamagedBytes, "missing_segments", status.MissingSegments}
 	if found.NewDamage {
-		n.log.Warn("the data folder is damaged: the intact messages are restored, and neighbors are asked for the rest; check the disk (`peer data check` has details)", details...)
+		n.log.Warn("the data folder is damaged: the intact messages are restored, and neighbors are asked for the rest, whose ids (--id) are lost; check the disk (`peer data check` has details)", details...)
 	} else {
 		n.log.Info("the data folder has damage that an earlier run found; it goes when its messages expire", details...)
 	}
