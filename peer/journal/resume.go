@@ -105,7 +105,7 @@ func (g *Log) place(r *Reader) bool {
 		g.await(r)
 		return false
 	}
-	if known && !planted.On(planted.TrustWallClock) {
+	if known && !g.readsLate(from, c) && !planted.On(planted.TrustWallClock) {
 		g.placeByClock(r, c)
 		return true
 	}
@@ -138,6 +138,13 @@ func (g *Log) place(r *Reader) bool {
 	from.placed = true
 	g.reportPast(r)
 	return true
+}
+
+// readsLate reports whether this peer's reading of a clock puts a position in the future. Then the note that brought the reading
+// was held up on its way, and by it the reader would pass over what it is owed. Among disks that is a jump: see unheardJump.
+func (g *Log) readsLate(from *resumption, c clock) bool {
+	made := c.zero + from.made.Sub(from.zero)
+	return !g.disk.inMesh && made-from.resumedAt >= slack
 }
 
 // await has the readers read again when the wait of r for evidence may be over.
