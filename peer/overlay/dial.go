@@ -265,9 +265,13 @@ func (o *Overlay) Seeking() bool {
 	}
 	// Two neighbors are the least: a peer with one is alone when that one dies. So it seeks even if only strangers are left,
 	// which may be peers of ours that have started again.
-	stranger := func(p *peer) bool { return p.foreign && !p.dead }
-	few := o.degree() == 0 || o.degree() == 1 && slices.ContainsFunc(o.peers, stranger)
+	few := o.degree() == 0 || o.degree() == 1 && o.knowsStranger()
 	return !o.leaving && (few || (o.out < o.cfg.Links || o.degree() < 2) && o.someoneLeft())
+}
+
+// knowsStranger reports whether a living peer answers at the address of a candidate that it is not.
+func (o *Overlay) knowsStranger() bool {
+	return slices.ContainsFunc(o.peers, func(p *peer) bool { return p.foreign && !p.dead })
 }
 
 // someoneLeft reports whether there is a candidate that has not failed to answer.

@@ -40,6 +40,9 @@ func (h *heal) check(o *Overlay) {
 		return
 	case o.degree() > 0:
 		outcome = "saturated"
+		if o.degree() == 1 && o.knowsStranger() { // it may be a peer of ours that has started again, and the neighbor knows
+			o.shuffleSoon(shuffleMin)
+		}
 	default:
 		outcome = "alone"
 	}
