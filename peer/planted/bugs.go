@@ -57,6 +57,15 @@ const (
 	IgnoreJumps
 	ForgetClocks
 	TrustDisks
+	AckUnsynced
+	AckFailedWrite
+	NeverMix
+	NeverAsk
+	CompleteTooEarly
+	OvertakeLog
+	DeleteUnsavedValues
+	LaneToAll
+	IgnoreTransit
 	count
 )
 
@@ -103,13 +112,22 @@ var infos = [...]Info{
 	{AckBeforeSync, "acknowledge-before-sync", "a message is acknowledged when it is written, and not when it is synced"},
 	{LastArrivalWins, "last-arrival-wins", "of two values of a topic, a peer keeps the one that comes last"},
 	{VersionByClock, "version-by-clock", "a value's version is the time, so a peer whose clock is behind cannot replace one"},
-	{NeverCopy, "never-copy", "a value is lost with the last message that has it"},
+	{NeverCopy, "never-copy", "a peer of an earlier release does not get a value whose message has expired"},
 	{ForgetDeletions, "forget-deletions", "a deleted value comes back with a peer that was away"},
 	{ShowLosers, "show-losers", "a reader gets an old value after a newer one"},
 	{ReuseEpoch, "reuse-epoch", "a peer with a disk goes on with the numbers of its last run"},
 	{IgnoreJumps, "ignore-jumps", "a reader passes over messages that look older since a wall clock jumped in a power cut"},
 	{ForgetClocks, "forget-clocks", "a disk does not keep the mesh's clock, so each power cut is a gap"},
 	{TrustDisks, "trust-disks", "a reader is not told of messages that ended with peers without a disk, or with damaged records"},
+	{AckUnsynced, "acknowledge-unsynced", "the outbox takes any step of the saver for a sync"},
+	{AckFailedWrite, "acknowledge-failed-write", "a message is acknowledged although the disk has refused it"},
+	{NeverMix, "never-mix", "parts that a bridge has joined make no further link"},
+	{NeverAsk, "never-ask", "a peer whose values differ from a neighbor's does not ask for them"},
+	{CompleteTooEarly, "complete-too-early", "a table counts as complete after the first slice of a round"},
+	{OvertakeLog, "overtake-log", "a round brings the last value of a series before its messages"},
+	{DeleteUnsavedValues, "delete-unsaved-values", "the files of values get nothing, and old segments of the log are deleted all the same"},
+	{LaneToAll, "lane-to-all", "a neighbor of an earlier release is sent the frames of transient messages"},
+	{IgnoreTransit, "ignore-transit", "the time that a message spends in a stalled link does not count toward its time to live"},
 }
 
 // All lists the bugs.

@@ -1,10 +1,14 @@
 package wire
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // AppendAnnouncement appends a as one line without a newline, at most MaxAnnouncement bytes. It panics
 // as the encoders of frames do. A peer that leaves seeks nothing.
 func AppendAnnouncement(b []byte, a Announcement) []byte {
+	b = slices.Grow(b, usualSelf)
 	b = append(b, "HEARSAY "...)
 	b = appendNumber(b, Version)
 	b = append(b, ' ')

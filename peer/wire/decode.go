@@ -15,7 +15,7 @@ const MaxFrame = MaxLine + MaxBody + 1
 // An error is an *Error. The connection cannot be read any further after it, n is 0 and f says
 // nothing, except that f.Control is a *Hello with nothing but its Version if that is not ours.
 //
-// A MSG allocates nothing: the slices of f.Msg are parts of buf. Other frames have no part in buf.
+// A MSG allocates nothing: the slices of f.Msg are parts of buf. So is the text of a VALUE. Other frames have no part in buf.
 // Their IDs, Origins and Names share one copy of the line; to keep few of many for long, clone them.
 func Decode(buf []byte, f *Frame) (n int, err error) {
 	isMsg := len(buf) > 4 && string(buf[:4]) == "MSG "
@@ -33,9 +33,12 @@ func Decode(buf []byte, f *Frame) (n int, err error) {
 		return 0, nil
 	}
 	var e *Error
-	if isMsg {
+	switch {
+	case isMsg:
 		n, e = f.decodeMsg(buf, head)
-	} else {
+	case hasRoundBody(buf[:head]):
+		n, e = f.decodeRound(buf, head)
+	default:
 		n, e = head+1, decodeControl(buf[:head], f)
 	}
 	if e != nil {
@@ -91,6 +94,14 @@ func decodeControl(line []byte, f *Frame) *Error {
 		return c.end()
 	case "DONE":
 		f.Verb, f.Flag = VerbDone, c.number("the flag", 0, 1) == 1
+		return c.end()
+	case "LANE":
+		f.Verb = VerbLane
+		f.Flag = c.number("the lane", 0, 1) == 1
+		return c.end()
+	case "SYNCED":
+		f.Verb = VerbSynced
+		f.Round.Synced = Synced(c.number("the end", 0, uint64(SyncedComplete)))
 		return c.end()
 	case "GAP":
 		f.Verb, f.Time, f.Marks = VerbGap, c.time("the time"), append(f.Marks, c.mark())

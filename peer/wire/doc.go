@@ -32,6 +32,10 @@
 //	OLD     TIME
 //	MORE    FLAG
 //	DONE    FLAG
+//	SUMS    LENGTH \n BODY
+//	VALUE   CONTEXT LENGTH \n BODY
+//	SYNCED  END
+//	LANE    FLAG
 //
 // An announcement is one such line without the \n, of at most 512 bytes, to the multicast group 239.255.77.77:49152:
 //
@@ -63,7 +67,8 @@
 //	HOPS       0 to 9999. MSG: links travelled, from 1. ROOT: links to the root, or 9999 if the sender knows no way.
 //	           HOLD: links that it has yet to go, or 0: it is over
 //	FLAG       0 or 1
-//	LENGTH     0 to 65536
+//	LENGTH     0 to 65536; in a VALUE to 65920. The body of a SUMS is empty, or 256 digests of 16 hex digits
+//	END        0: ask for more. 1: that was all. 2: and the table was complete
 //	PURPOSE    link, urgent, bridge, probe or verify
 //	REASON     a word such as full or goodbye; words.go lists them
 //	STATE      seeking, leaving, or - for neither

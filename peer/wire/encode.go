@@ -1,6 +1,9 @@
 package wire
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // The encoders append one frame to b and return the longer slice, as append does. What came from the
 // network was checked when it was decoded, so a value that no decoder would take is our bug, and they
@@ -8,8 +11,16 @@ import "time"
 // list over MaxCandidates or MaxMarks. Numbers that merely grow too high (times, hops, slots) are cut
 // to their limits, which number.go names.
 
+// How many bytes these usually take. An encoder makes room for that much at once, and not in several steps.
+const (
+	usualCandidate = 64
+	usualNamed     = 64
+	usualSelf      = 128 // a HELLO or an announcement, without a trace
+)
+
 // AppendHello appends a HELLO frame.
 func AppendHello(b []byte, h Hello) []byte {
+	b = slices.Grow(b, usualSelf)
 	b = append(b, "HELLO "...)
 	b = appendNumber(b, uint64(h.Version))
 	b = append(b, ' ')
@@ -85,6 +96,7 @@ func AppendShuffleReply(b []byte, s ShuffleReply) []byte {
 
 // AppendNamed appends an ORIGIN frame.
 func AppendNamed(b []byte, n Named) []byte {
+	b = slices.Grow(b, usualNamed)
 	b = append(b, "ORIGIN "...)
 	b = appendOriginNumber(b, n.Number)
 	b = append(b, ' ')
@@ -134,6 +146,9 @@ func AppendMore(b []byte, more bool) []byte { return appendFlag(append(b, "MORE"
 
 // AppendDone appends a DONE frame.
 func AppendDone(b []byte, done bool) []byte { return appendFlag(append(b, "DONE"...), done) }
+
+// AppendLane appends a LANE frame: the frames of the broadcast that follow are of transient messages, or of events again.
+func AppendLane(b []byte, transient bool) []byte { return appendFlag(append(b, "LANE"...), transient) }
 
 func appendFlag(b []byte, flag bool) []byte {
 	if flag {

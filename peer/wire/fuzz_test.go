@@ -15,6 +15,9 @@ func seeds(f *testing.F) [][]byte {
 	} {
 		list = append(list, []byte(s))
 	}
+	for _, s := range roundFrames {
+		list = append(list, []byte(s))
+	}
 	session, _ := docSession(f)
 	for len(session) > 0 {
 		var frame Frame

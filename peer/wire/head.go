@@ -20,6 +20,9 @@ type Head struct {
 	Headers []Header
 	Version uint64 // $keep: the message sets its topic's value; 0 if it does not
 	Of      Source // $of, $by and $age: the message is a copy of a value; zero if it is not
+
+	TTL    time.Duration // $ttl: the message expires at this age, in whole milliseconds; 0 if it does not
+	Hidden bool          // $hide: only a reader with a filter that matches the topic gets the message
 }
 
 // Header is one header of a message. Headers keep their order, and a key may repeat.
@@ -45,7 +48,10 @@ const (
 	KeptRoom = 384
 	// MaxVersion is the highest version of a value.
 	MaxVersion = 1 << 62
+	// MaxTTL is the longest time to live: a year, and a leap day.
+	MaxTTL = 366 * 24 * time.Hour
 
+	ttlKey      = " $ttl="
 	maxWireHead = MaxHead + KeptRoom
 	// maxAge keeps sums of times from overflowing.
 	maxAge = 50 * 365 * 24 * time.Hour
@@ -98,12 +104,27 @@ func AppendHead(b []byte, h *Head) []byte {
 	if h.Version > 0 {
 		b = strconv.AppendUint(append(b, " $keep="...), h.Version, 10)
 	}
+	if h.TTL > 0 {
+		b = strconv.AppendInt(append(b, ttlKey...), h.TTL.Milliseconds(), 10)
+	}
+	if h.Hidden {
+		b = append(b, " $hide=1"...)
+	}
 	if h.Of.Seq > 0 {
 		b = append(append(b, " $of="...), MessageID(h.Of.Origin, h.Of.Seq)...)
 		b = appendEscaped(append(b, " $by="...), h.Of.Name)
 		b = strconv.AppendInt(append(b, " $age="...), min(max(h.Of.Age, 0), maxAge).Milliseconds(), 10)
 	}
 	return append(b, unsealed...)
+}
+
+// MayExpire reports whether a body may be that of a message with a time to live. It does not look at the seal.
+func MayExpire(body []byte) bool {
+	if len(body) == 0 || body[0] != '@' {
+		return false
+	}
+	head, _, _ := bytes.Cut(body[:min(len(body), maxWireHead)], []byte(sealMark))
+	return bytes.Contains(head, []byte(ttlKey))
 }
 
 // SimpleTopic returns the topic of a head that has nothing else, and whose topic stands there as it is. Otherwise it returns
@@ -154,6 +175,12 @@ func (h *Head) take(word string) bool {
 		var err error
 		h.Of.Origin, h.Of.Seq, err = ParseMessageID(value)
 		return err == nil
+	case "$ttl":
+		ms, err := strconv.ParseUint(value, 10, 64)
+		h.TTL = time.Duration(min(ms, uint64(MaxTTL.Milliseconds()))) * time.Millisecond
+		return err == nil
+	case "$hide":
+		h.Hidden = value == "1"
 	case "$by":
 		h.Of.Name = value
 	case "$age":

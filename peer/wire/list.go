@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"net/netip"
+	"slices"
 )
 
 // sendable reports whether addr means to others what it means to us, in the one way it is written.
@@ -15,6 +16,7 @@ func sendable(addr netip.AddrPort) bool {
 // an odd one is no reason to stop. A zone is dropped, since it names an interface of one machine.
 func appendCandidates(b []byte, candidates []Candidate) []byte {
 	checkLength(len(candidates), MaxCandidates)
+	b = slices.Grow(b, len(candidates)*usualCandidate)
 	for _, c := range candidates {
 		addr := netip.AddrPortFrom(c.Addr.Addr().Unmap().WithZone(""), c.Addr.Port())
 		if !sendable(addr) {
@@ -37,6 +39,9 @@ func (c *cursor) candidates() (list []Candidate) {
 	for c.more() {
 		if c.full(len(list), MaxCandidates) {
 			return nil
+		}
+		if list == nil {
+			list = make([]Candidate, 0, MaxCandidates)
 		}
 		list = append(list, Candidate{
 			ID:   c.id("a candidate"),

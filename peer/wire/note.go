@@ -36,8 +36,21 @@ const (
 	NoteKeeps  NoteKind = "keeps"  // the sender keeps messages for Age, and Count bytes of them
 	NoteValues NoteKind = "values" // the digest of the sender's kept values is Subject, and that of its deletions Count
 
+	NoteCan   NoteKind = "can"   // Count is the sum of what the sender can: see CanRounds
+	NoteTable NoteKind = "table" // the digest of the sender's values and deletions is Subject; a complete table is Count links away
+	NoteFloor NoteKind = "floor" // the sender has forgotten the deletions up to version Count
+
+	NoteDropped NoteKind = "dropped" // more messages are gone than the sender can name; the newest was published Age ago
+
 	NoteDisk     NoteKind = "disk"     // some peer has a disk. The sender saves messages for Count milliseconds; 0 if it has none
 	NoteDiskless NoteKind = "diskless" // a peer without a disk was the neighbor of one with a disk, Age ago
+)
+
+// The parts of the count of a NoteCan. A peer sends a frame of a later release only to a neighbor that can take it.
+const (
+	CanRounds    = 1 << iota // it takes SUMS, VALUE and SYNCED
+	CanOnlyVisit             // it ends soon, so no peer should rely on it
+	CanLanes                 // it takes LANE, and tells its clock as a time to live needs
 )
 
 // noteOrigin is how the origin of a note begins.

@@ -102,7 +102,7 @@ func checkDecode(t tester, data []byte) {
 			t.Fatalf("Decode(%q): tail %q, body %q", data, m.Tail, m.Body)
 		}
 		m.Tail = nil // to have it written anew
-	} else {
+	} else if f.Verb != VerbValue {
 		clear(buf) // a control frame has no part in the buffer
 	}
 	if again := appendFrame(nil, &f); !bytes.Equal(again, data[:n]) {
@@ -197,6 +197,14 @@ func appendFrame(b []byte, f *Frame) []byte {
 		return AppendClock(b, f.Time)
 	case VerbHold:
 		return AppendHold(b, f.Hops)
+	case VerbLane:
+		return AppendLane(b, f.Flag)
+	case VerbSums:
+		return AppendSums(b, f.Round.Sums)
+	case VerbValue:
+		return AppendValue(b, f.Round.Context, f.Round.Body)
+	case VerbSynced:
+		return AppendSynced(b, f.Round.Synced)
 	case VerbWelcome:
 		return AppendWelcome(b)
 	case VerbFollow:

@@ -224,6 +224,10 @@ const (
 	VerbOld
 	VerbMore
 	VerbDone
+	VerbSums // from here on: only for peers that have noted that they can
+	VerbValue
+	VerbSynced
+	VerbLane
 )
 
 // Frame is one frame as decoded. Verb says which fields are set; the others say nothing.
@@ -233,7 +237,8 @@ type Frame struct {
 	Marks   []Mark        // VerbIHave, VerbGraft, VerbHistory; one for VerbGap, VerbSkip, VerbFloor. The next Decode reuses its memory
 	Time    time.Duration // VerbGap, VerbSkip, VerbFloor, VerbOld, VerbClock; whole milliseconds
 	Hops    int           // VerbHold
-	Flag    bool          // VerbMore, VerbDone
+	Flag    bool          // VerbMore, VerbDone, VerbLane
+	Round   Round         // VerbSums, VerbValue, VerbSynced
 	Control any           // otherwise: *Hello, *Refer, *Close, *Ping, *Pong, *Root, *Shuffle, *ShuffleReply, *Named
 }
 

@@ -27,6 +27,10 @@ var verbs = [...]string{
 	VerbOld:          "OLD",
 	VerbMore:         "MORE",
 	VerbDone:         "DONE",
+	VerbSums:         "SUMS",
+	VerbValue:        "VALUE",
+	VerbSynced:       "SYNCED",
+	VerbLane:         "LANE",
 }
 
 // String is the verb as it stands on the wire; "-" for none.
