@@ -1,0 +1,165 @@
+package loss
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// Clock counts the time since some peer started. Neighbors pass it on, so it outlives that peer, and it ends only when all
+// peers stop. A position names a clock and a reading. A peer that knows the clock thus knows two things, whatever the wall
+// clocks say: when that was, and that a chain of linked peers leads from then to now.
+type Clock struct {
+	ID       uint64        // the hash of the first origin of the peer that began it; 0 is no clock
+	Zero     time.Duration // when it began
+	lastUsed time.Duration // when a position last referred to it, as far as is known
+}
+
+// clocks are those that a peer knows.
+type clocks struct {
+	oldest  Clock   // new positions refer to this one
+	used    []Clock // earlier positions may refer to these
+	private []Clock // from a disk that was off for longer than the retention; neighbors are not told of them
+	jumps   int     // how often a clock has jumped
+}
+
+const (
+	// clockTolerance is how much two peers' readings may differ before one is corrected.
+	clockTolerance = 20 * time.Millisecond
+	// minJump is the least correction of a clock that counts as a jump. Readers allow for smaller errors anyway.
+	minJump = timeError
+)
+
+func (c Clock) fact(kind wire.NoteKind) fact {
+	return fact{kind: kind, subject: c.ID, at: c.Zero, second: c.lastUsed}
+}
+
+func (cs *clocks) usedFacts() []fact {
+	var facts []fact
+	for _, c := range cs.used {
+		facts = append(facts, c.fact(wire.NoteUsed))
+	}
+	return facts
+}
+
+func indexOfClock(list []Clock, id uint64) int {
+	return slices.IndexFunc(list, func(c Clock) bool { return c.ID == id })
+}
+
+// find returns the clock with an ID, and whether it is known.
+func (cs *clocks) find(id uint64) (Clock, bool) {
+	if c, ok := cs.findShared(id); ok {
+		return c, true
+	}
+	if i := indexOfClock(cs.private, id); i >= 0 {
+		return cs.private[i], true
+	}
+	return Clock{}, false
+}
+
+// findShared is find for the clocks that neighbors are told of.
+func (cs *clocks) findShared(id uint64) (Clock, bool) {
+	if id == cs.oldest.ID {
+		return cs.oldest, id != 0
+	}
+	if i := indexOfClock(cs.used, id); i >= 0 {
+		return cs.used[i], true
+	}
+	return Clock{}, false
+}
+
+// stalest is the index of the clock that was used longest ago, other than the oldest.
+func (cs *clocks) stalest() int {
+	pick := -1
+	for i, c := range cs.used {
+		if c.ID != cs.oldest.ID && (pick < 0 || c.lastUsed < cs.used[pick].lastUsed) {
+			pick = i
+		}
+	}
+	return pick
+}
+
+// keepPrivate remembers a clock for the readers of this peer alone. At the limit it keeps those that it has.
+func (cs *clocks) keepPrivate(c Clock) {
+	if indexOfClock(cs.private, c.ID) < 0 && len(cs.private) < maxClocks {
+		cs.private = append(cs.private, c)
+	}
+}
+
+// learnClock takes a neighbor's oldest clock. Of two readings the higher one wins, since a note only loses time on its way.
+func (e *Evidence) learnClock(c Clock) {
+	cs := &e.clocks
+	switch {
+	case c.ID == 0:
+	case c.ID == cs.oldest.ID:
+		if c.Zero < cs.oldest.Zero-clockTolerance {
+			cs.oldest.Zero = c.Zero
+		}
+	case c.Zero < cs.oldest.Zero:
+		if i := indexOfClock(cs.used, cs.oldest.ID); i >= 0 {
+			cs.used[i] = Clock{cs.oldest.ID, cs.oldest.Zero, e.now}
+		}
+		cs.oldest = c
+		e.share(c.fact(wire.NoteClock))
+	}
+}
+
+// OldestClock is the clock to which new positions refer.
+func (e *Evidence) OldestClock() Clock { return e.clocks.oldest }
+
+// UseClock returns the clock for a new position, and sees to it that the mesh remembers it.
+func (e *Evidence) UseClock() Clock {
+	c := e.clocks.oldest
+	if e.joined && indexOfClock(e.clocks.used, c.ID) < 0 {
+		c.lastUsed = e.now
+		e.keepClock(c)
+		e.reviewIn(0) // the reader may resume at a neighbor at once
+	}
+	return c
+}
+
+// keepClock remembers a clock to which a position refers.
+func (e *Evidence) keepClock(c Clock) {
+	cs := &e.clocks
+	if i := indexOfClock(cs.used, c.ID); i >= 0 {
+		cs.used[i].Zero = min(cs.used[i].Zero, c.Zero)
+		cs.used[i].lastUsed = max(cs.used[i].lastUsed, c.lastUsed)
+		return
+	}
+	if len(cs.used) == e.limits.clocks {
+		e.overflow(limitClocks)
+		stalest := cs.stalest()
+		if c.ID != cs.oldest.ID && c.lastUsed <= cs.used[stalest].lastUsed {
+			return
+		}
+		cs.used = slices.Delete(cs.used, stalest, stalest+1)
+	}
+	cs.used = append(cs.used, c)
+	e.share(c.fact(wire.NoteUsed))
+}
+
+// Jumps is how often a clock has jumped. The log keeps the count with each publisher's last message: see Cursor.SinceFor.
+func (e *Evidence) Jumps() int { return e.clocks.jumps }
+
+// takeJump takes a neighbor's reading of a clock, if it is a jump.
+//
+// A clock that comes from a disk has gone on by what the machine's wall clock says, and those may differ about how long the
+// power was off. The highest reading wins, as always, so at the other peers the clock jumps. The messages that come after a
+// jump look older by that much. So neighbors must hear of the jump before they get those messages.
+func (e *Evidence) takeJump(kind wire.NoteKind, c Clock) {
+	cs := &e.clocks
+	known, ok := cs.findShared(c.ID)
+	if !e.disks.inMesh || !ok || known.Zero-c.Zero < minJump {
+		return
+	}
+	cs.jumps++
+	if c.ID == cs.oldest.ID {
+		cs.oldest.Zero = c.Zero
+	}
+	if i := indexOfClock(cs.used, c.ID); i >= 0 {
+		cs.used[i].Zero = min(cs.used[i].Zero, c.Zero)
+	}
+	e.share(c.fact(kind))
+	e.reviewIn(0)
+}

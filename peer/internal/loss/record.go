@@ -1,0 +1,169 @@
+package loss
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// A peer with a data folder saves its evidence as one record of notes: the clocks, what is gone, and who took part. So a
+// position can be placed after all peers have stopped.
+
+// These kinds of note are only saved, and never sent.
+const (
+	noteLinked  wire.NoteKind = "linked"  // the peer has had a neighbor
+	notePrivate wire.NoteKind = "dormant" // clock Subject began Age ago, by a wall clock that may be far ahead
+	noteStopped wire.NoteKind = "stopped" // the peer stopped Age ago, after Count outages, among peers without a disk
+	noteDamaged wire.NoteKind = "damaged" // the peer stopped Age ago, after Count outages, and then found damaged records
+)
+
+// recordTolerance is how far a clock may drift from its saved reading while messages are saved.
+const recordTolerance = 100 * time.Millisecond
+
+// Recorder decides when the evidence is saved again. The zero value has saved nothing.
+type Recorder struct {
+	facts    []fact // of the last record
+	jumps    int    // Evidence.Jumps, at the last record
+	revision uint64 // of the evidence, when it was last compared with the facts
+	followed bool   // messages were saved since the last record
+}
+
+// SavedMessage says that a message follows the last record.
+func (r *Recorder) SavedMessage() { r.followed = true }
+
+// Next returns the body of a record to save now, or nil if the last one is still good. At rest it always is.
+func (r *Recorder) Next(e *Evidence, log Log) (body []byte) {
+	if r.facts != nil && r.revision == e.revision {
+		return nil
+	}
+	r.revision = e.revision
+	facts := e.savedFacts(log)
+	if r.jumps == e.Jumps() && slices.EqualFunc(facts, r.facts, r.same) {
+		return nil
+	}
+	*r = Recorder{facts: facts, revision: e.revision, jumps: e.Jumps()}
+	for _, note := range e.asNotes(facts) {
+		body = wire.AppendNote(body, note)
+	}
+	return body
+}
+
+func (r *Recorder) same(a, b fact) bool {
+	moved := (a.at - b.at).Abs() > recordTolerance
+	drifted := moved && (r.followed && a.kind != wire.NoteDiskless || a.kind == wire.NoteDropped)
+	return a.kind == b.kind && a.subject == b.subject && a.count == b.count && !drifted
+}
+
+// savedFacts are those of the record. Messages that are only awaited are not among them: they are on another disk, which may
+// come back after any time.
+func (e *Evidence) savedFacts(log Log) []fact {
+	d := &e.disks
+	facts := []fact{e.clocks.oldest.fact(wire.NoteClock)}
+	facts = append(facts, e.clocks.usedFacts()...)
+	for _, c := range e.clocks.private {
+		if _, better := e.clocks.findShared(c.ID); !better {
+			facts = append(facts, c.fact(notePrivate))
+		}
+	}
+	facts = append(facts, e.late.facts()...)
+	gone, mark := e.goneHere(log, e.limits.absences)
+	facts = append(facts, gone.facts(wire.NoteGone)...)
+	facts = append(facts, mark.facts()...)
+	facts = append(facts, e.disklessFacts()...)
+	if d.linked || d.wasLinked && e.now < maxWait {
+		facts = append(facts, fact{kind: noteLinked})
+	}
+	if d.stop.diskless {
+		facts = append(facts, fact{kind: noteStopped, count: d.stop.outages, at: d.stop.at})
+	}
+	if d.stop.damaged {
+		facts = append(facts, fact{kind: noteDamaged, count: d.stop.outages, at: d.stop.at})
+	}
+	return facts
+}
+
+// Saved is what a data folder holds when its peer starts.
+type Saved struct {
+	Record    []byte        // the body of the newest record of notes
+	HasRecord bool          // there is such a record
+	Written   time.Time     // when that record was made
+	Newest    time.Duration // when the newest message was published; LongAgo if there is none
+	Damaged   bool          // records are unreadable that were good at the last start
+}
+
+// Restore takes the evidence from a data folder, before the peer has readers or neighbors. From now on the peer saves.
+func (e *Evidence) Restore(log Log, s Saved) {
+	d := &e.disks
+	d.saves = true
+	e.learnDisks()
+	written := min(e.instant(s.Written), 0)
+	d.lastSaved = s.Newest
+	if s.HasRecord {
+		d.lastSaved = max(s.Newest, written)
+	}
+	d.stop = suspectStop{damaged: s.Damaged, at: d.lastSaved, outages: wire.MaxSeq}
+	for _, note := range decodeNotes(s.Record) {
+		e.restoreFact(log, asFact(note, written), written)
+	}
+	d.stop.clock = e.clocks.oldest
+	d.stop.outages = min(d.stop.outages, e.outages())
+	e.reviewIn(0)
+}
+
+func (e *Evidence) restoreFact(log Log, f fact, written time.Duration) {
+	d := &e.disks
+	switch f.kind {
+	case wire.NoteClock, wire.NoteUsed, notePrivate:
+		e.restoreClock(f, written)
+	case wire.NoteLate, wire.NoteGone, wire.NoteDropped:
+		e.learn(log, f)
+	case wire.NoteDiskless:
+		d.stop.diskless = true
+	case noteLinked:
+		d.wasLinked = true
+	case noteStopped, noteDamaged: // the last run ended before it could tell
+		d.stop.diskless = d.stop.diskless || f.kind == noteStopped
+		d.stop.damaged = d.stop.damaged || f.kind == noteDamaged
+		d.stop.at = f.at
+		d.stop.outages = f.count
+	}
+}
+
+// restoreClock takes a saved clock. The wall clock tells how far it has gone on. If that is more than the retention, the wall
+// clock may be years ahead, and no message depends on the reading: so only readers here use it. The same holds for a record that
+// is so much older than the messages: damage has taken the later ones, and the wall clock may have jumped in between.
+func (e *Evidence) restoreClock(f fact, written time.Duration) {
+	if planted.On(planted.ForgetClocks) {
+		return
+	}
+	c := Clock{ID: f.subject, Zero: f.at, lastUsed: written}
+	if f.kind == wire.NoteUsed {
+		c.lastUsed = f.second
+	}
+	lastSaved := e.disks.lastSaved
+	if f.kind == notePrivate || e.HasExpired(lastSaved) || lastSaved-written > e.retain {
+		e.clocks.keepPrivate(c)
+		return
+	}
+	if f.kind == wire.NoteClock {
+		e.learnClock(c)
+	}
+	e.keepClock(c)
+}
+
+// decodeNotes reads the body of a record of notes, as far as it can.
+func decodeNotes(body []byte) (notes []wire.Note) {
+	var f wire.Frame
+	for {
+		n, err := wire.Decode(body, &f)
+		if n == 0 || err != nil {
+			return notes
+		}
+		body = body[n:]
+		if note, ok := f.Note(); ok {
+			notes = append(notes, note)
+		}
+	}
+}

@@ -1,0 +1,371 @@
+package segment
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/peer/planted"
+)
+
+const (
+	// syncInterval is the least time between two syncs for which nobody waits. It spares SD cards.
+	syncInterval = time.Second
+	// RetryInterval is how soon a new segment is tried after a failure.
+	RetryInterval = 2 * time.Second
+	// maxSegment bounds a segment, and so what is held in memory until it is synced.
+	maxSegment = 16 << 20
+	// segmentShare divides the retention's bytes and time into those of one segment. The log has as many chunks.
+	segmentShare = 16
+	// clockStepMin is the least change of the wall clock that is followed. Smaller ones are drift.
+	clockStepMin = time.Minute
+)
+
+// SaverConfig says how much a Saver keeps: as much as the log.
+type SaverConfig struct {
+	Retain      time.Duration
+	RetainBytes int
+}
+
+// Saver writes records to segments, says which are safe, and deletes old segments. It has no clock and no goroutine: its caller
+// adds records, and calls Step when it has, and at each Deadline.
+//
+// A run never writes to the segments of an earlier one, and nothing is truncated. After a failed write or sync a file's state
+// is unknown, so all that was not synced is written again, to a new segment.
+type Saver struct {
+	disk Disk
+	cfg  SaverConfig
+	rng  *rand.Rand
+
+	segments   []Segment // those that are not retired, the oldest first
+	writing    bool      // the last segment is open
+	syncedOnce bool      // the open segment has been synced, and so has its name
+	number     uint64    // the number of the next segment
+
+	run  uint64        // the random ID of this run, which each header repeats
+	skew time.Duration // what is added to the core's times, so that this run does not begin before the last one ended
+	step time.Duration // how far the wall clock has been set forward during this run
+
+	damage string // the fingerprints of the damage that this run found, which each header repeats
+
+	pending  []byte    // sealed records that are not synced yet
+	written  int       // how many bytes of pending are in the open segment
+	note     encoded   // the newest note; each segment begins with a copy
+	noteIn   uint64    // the number of the last synced segment that has the newest note
+	rollDue  bool      // a new segment is due, even without records
+	syncedAt time.Time // when a sync last succeeded, or saving last failed
+
+	added uint64 // how many records the caller has added
+	saved uint64 // how many records, from the first on, are synced
+
+	retention retention
+	marking   marking
+	status    SaverStatus
+	found     Found
+}
+
+// SaverStatus is a Saver's account of itself.
+type SaverStatus struct {
+	Segments  int
+	Bytes     int64  // of all segments
+	Written   uint64 // bytes since the start
+	Syncs     uint64
+	Errors    uint64 // writes, syncs and deletions that failed
+	Err       error  // why nothing is being saved; nil once a sync has succeeded again
+	DeleteErr error  // why the oldest segment cannot be deleted
+	MarkErr   error  // why the marker is out of date
+}
+
+// Found is what was in the folder at the start.
+type Found struct {
+	Contents
+	NewDamage   bool          // a segment is damaged or missing, and the last run did not know that
+	ClockBehind time.Duration // how long before the last saved time the wall clock is
+	ClockAhead  time.Duration // how long after it, if that is too long to be an outage
+}
+
+// OpenSaver hands restore all that is saved, in the order of the files, and the newest note last. Records may be expired or
+// repeated, and their bodies are lent. Their times are the core's, whose clock says now, and none is later than that.
+func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
+	f, err := openFolder(disk)
+	if err != nil {
+		return nil, err
+	}
+	s := &Saver{disk: disk, cfg: cfg, rng: rng, number: f.nextNumber(), marking: f.marking, run: rng.Uint64() | 1}
+	if last := f.lastTime(now); last.After(now) {
+		s.skew = last.Sub(now)
+		s.found.ClockBehind = s.skew
+	} else if !last.IsZero() && now.Sub(last) > clockJump {
+		s.found.ClockAhead = now.Sub(last)
+	}
+	s.restore(f, now, restore)
+	s.found.Contents = Contents{slices.Clone(f.Segments), f.MissingAtEnd}
+	s.damage, s.found.NewDamage = f.damage()
+	s.segments = f.Segments
+	s.retention = retention{started: now, weightFound: s.weight()}
+	if s.marking.oldest == 0 {
+		s.marking.oldest = s.firstNumber()
+	}
+	if len(s.segments) > 0 {
+		// A killed peer may have left records that are only in the page cache. They count as saved from now on.
+		if last := s.last(); disk.Sync(last.Name) == nil {
+			last.synced = max(last.synced, last.Size-last.Torn)
+		} else {
+			s.status.Errors++
+		}
+	}
+	return s, nil
+}
+
+func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
+	now = now.Round(0)
+	// What a wrong clock has dated in the future is as young as it can be: it ended when the next segment began.
+	ends := make([]time.Time, len(f.Segments))
+	end := now
+	for i := len(ends) - 1; i >= 0; i-- {
+		ends[i] = end
+		next := &f.Segments[i]
+		if opened := next.header.opened.Add(next.step - s.skew); !next.header.opened.IsZero() && opened.Before(now) {
+			end = opened
+		}
+	}
+	var note Record
+	for i := range f.Segments {
+		segment := &f.Segments[i]
+		convert := func(saved time.Time) time.Time {
+			if at := saved.Add(-s.skew); !at.After(now) {
+				return at
+			}
+			return ends[i]
+		}
+		f.read(segment, convert, func(r *Record) {
+			if !r.Note {
+				restore(r)
+				return
+			}
+			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)}
+			s.noteIn = segment.id.number
+		})
+		if segment.opened.IsZero() {
+			segment.opened = ends[i]
+		}
+	}
+	if note.Note {
+		s.note = AppendRecord(nil, &note)
+		s.note.seal(s.skew)
+		restore(&note)
+	}
+}
+
+// Found tells what OpenSaver met.
+func (s *Saver) Found() Found { return s.found }
+
+// Add takes a copy of records that AppendRecord has made.
+func (s *Saver) Add(records []byte) {
+	from := len(s.pending)
+	if needed := from + len(records); needed > cap(s.pending) {
+		s.pending = append(make([]byte, 0, s.roomFor(needed)), s.pending...)
+	}
+	s.pending = append(s.pending, records...)
+	for rest := s.pending[from:]; len(rest) > 0; s.added++ {
+		e := firstRecord(rest)
+		rest = rest[len(e):]
+		e.seal(s.skew)
+		if e.kind() == kindNote {
+			s.note = bytes.Clone(e)
+		}
+	}
+}
+
+// roomFor is the capacity to which pending grows. Each step copies it into new memory, which is slow to touch. So a stream
+// gets all at once that it will need: a segment, and the batch that fills it.
+func (s *Saver) roomFor(needed int) int {
+	segment := int(s.segmentSize())
+	if whole := segment + segment/2; needed > segment/16 && needed <= whole {
+		return whole
+	}
+	return 2 * needed
+}
+
+// Added is how many records were added, and Saved how many of those, from the first on, would survive a power cut.
+func (s *Saver) Added() uint64 { return s.added }
+func (s *Saver) Saved() uint64 { return s.saved }
+
+// Full reports whether the caller should add no more for now. That lasts only while the disk fails.
+func (s *Saver) Full() bool { return int64(len(s.pending)) >= s.segmentSize() }
+
+func (s *Saver) segmentSize() int64 { return int64(min(s.cfg.RetainBytes/segmentShare, maxSegment)) }
+
+// FollowClock takes the wall clock's reading at the core's time now. If that clock was set forward, it was wrong before, and
+// so are the times that this run has saved. The header of a new segment corrects them all.
+func (s *Saver) FollowClock(now, wall time.Time) {
+	step := bounded(wall.Round(0).Sub(now.Round(0))) - s.skew
+	if step < s.step+clockStepMin {
+		return
+	}
+	s.step = step
+	s.rollDue = s.added > 0
+}
+
+// Step writes what was added. It syncs if somebody is waiting, if the segment is full, or if the last sync is a second ago.
+// The error says why not all can be saved; the saver tries again at its Deadline.
+func (s *Saver) Step(now time.Time, waiting bool) error {
+	s.retention.observe(now, s.added)
+	if s.status.Err == nil || now.Sub(s.syncedAt) >= RetryInterval {
+		if err := s.save(now, waiting); err != nil {
+			s.fail(now, err)
+		}
+	}
+	if waiting && s.status.Err == nil {
+		s.retention.busyAt = now
+	}
+	s.retireOld(now)
+	s.deleteRetired(now)
+	return s.status.Err
+}
+
+func (s *Saver) save(now time.Time, waiting bool) error {
+	if len(s.pending) == 0 && !s.rollDue {
+		return nil
+	}
+	allSynced := s.writing && s.syncedOnce && s.written == 0
+	if allSynced && (s.rollDue || now.Sub(s.last().opened) > s.cfg.Retain/segmentShare) {
+		s.writing = false
+	}
+	if !s.writing {
+		if err := s.open(now); err != nil {
+			return err
+		}
+	}
+	if err := s.write(s.pending[s.written:]); err != nil {
+		return err
+	}
+	s.written = len(s.pending)
+	if planted.On(planted.AckBeforeSync) {
+		s.saved = s.added
+		waiting = false
+	}
+	full := s.last().Size >= s.segmentSize()
+	if !waiting && !full && now.Sub(s.syncedAt) < syncInterval {
+		return nil
+	}
+	if err := s.disk.Sync(s.last().Name); err != nil {
+		return err
+	}
+	s.last().synced = s.last().Size
+	s.status.Syncs++
+	s.status.Err = nil
+	s.saved = s.added
+	s.syncedAt = now
+	s.pending = s.pending[:0]
+	s.written = 0
+	s.marking.newest = s.last().id.number
+	s.marking.synced = s.last().Size
+	if !s.syncedOnce { // the first sync of a segment is one of the folder too
+		s.marking.folderSynced()
+		s.writeMarker()
+	}
+	s.syncedOnce = true
+	s.writing = !full
+	s.rollDue = s.added > 0 && s.last().header.step != s.step
+	s.noteIn = s.last().id.number
+	return nil
+}
+
+func (s *Saver) last() *Segment { return &s.segments[len(s.segments)-1] }
+
+// firstNumber is that of the oldest segment, or of the next if there is none.
+func (s *Saver) firstNumber() uint64 {
+	if len(s.segments) == 0 {
+		return s.number
+	}
+	return s.segments[0].id.number
+}
+
+// open begins a segment.
+func (s *Saver) open(now time.Time) error {
+	id := segmentID{number: s.number, version: formatVersion}
+	binary.LittleEndian.PutUint64(id.salt[:], s.rng.Uint64())
+	segment := Segment{File: File{Name: id.name()}, id: id, opened: now, header: header{opened: now, run: s.run, step: s.step, damage: s.damage}}
+	if len(s.segments) > 0 {
+		segment.header.before = s.last().synced
+	}
+	if err := s.disk.Create(segment.Name); err != nil {
+		return err
+	}
+	s.number++
+	s.segments = append(s.segments, segment)
+	s.writing = true
+	s.syncedOnce = false
+	head := appendHeader(nil, segment.header)
+	encoded(head).seal(s.skew)
+	return s.write(append(head, s.note...))
+}
+
+// write appends sealed records to the open segment.
+func (s *Saver) write(records []byte) error {
+	if len(records) == 0 {
+		return nil
+	}
+	segment := s.last()
+	var newest encoded
+	for rest := records; len(rest) > 0; {
+		e := firstRecord(rest)
+		rest = rest[len(e):]
+		copy(e, segment.id.salt[:])
+		segment.weight += e.weight()
+		segment.values = segment.values || MayKeep(e.body())
+		if e.kind() == kindMessage && (newest == nil || e.nanos() > newest.nanos()) {
+			newest = e
+		}
+	}
+	if newest != nil {
+		segment.newest = later(segment.newest, newest.time().Add(-s.skew))
+	}
+	segment.Size += int64(len(records))
+	if err := s.disk.Append(segment.Name, records); err != nil {
+		return err
+	}
+	s.status.Written += uint64(len(records))
+	return nil
+}
+
+// fail gives up the open segment. If it was never synced it has nothing that pending lacks, and only takes room.
+func (s *Saver) fail(now time.Time, err error) {
+	s.status.Errors++
+	s.status.Err = err
+	s.syncedAt = now
+	if s.writing && !s.syncedOnce && s.remove(s.last().Name) == nil {
+		s.segments = s.segments[:len(s.segments)-1]
+		s.number--
+	}
+	s.writing = false
+	s.written = 0
+}
+
+// Deadline is when Step must be called next. The zero time means never.
+func (s *Saver) Deadline() time.Time {
+	var next time.Time
+	switch {
+	case s.status.Err != nil:
+		next = s.syncedAt.Add(RetryInterval)
+	case len(s.pending) > 0 || s.rollDue:
+		next = later(s.syncedAt.Add(syncInterval), s.retention.started)
+	}
+	return sooner(next, sooner(s.retireDeadline(), s.deleteDeadline()))
+}
+
+// Status returns a copy of the saver's counters.
+func (s *Saver) Status() SaverStatus {
+	status := s.status
+	status.Segments = len(s.retention.retired) + len(s.segments)
+	for i := range s.retention.retired {
+		status.Bytes += s.retention.retired[i].Size
+	}
+	for i := range s.segments {
+		status.Bytes += s.segments[i].Size
+	}
+	return status
+}

@@ -1,0 +1,23 @@
+package segment
+
+import "time"
+
+// century bounds the durations that are read from a file, so that no sum of them overflows.
+const century = 100 * 365 * 24 * time.Hour
+
+func bounded(d time.Duration) time.Duration { return min(max(d, -century), century) }
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// sooner is the earlier of two deadlines. The zero time means never.
+func sooner(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
