@@ -1,0 +1,63 @@
+package values
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"hash/fnv"
+
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// Stamp orders the values of a topic: by version, and then by the ID of the message that set them.
+type Stamp struct {
+	Version uint64
+	Origin  wire.Origin
+	Seq     uint64
+	Expired bool // the value's time to live is over. That beats the value itself
+}
+
+// StampOf is the stamp of a kept message, or of the one that it copies.
+func StampOf(h *wire.Head, origin wire.Origin, seq uint64) Stamp {
+	if h.Of.Seq > 0 {
+		return Stamp{Version: h.Version, Origin: h.Of.Origin, Seq: h.Of.Seq}
+	}
+	return Stamp{Version: h.Version, Origin: origin, Seq: seq}
+}
+
+// Beats reports whether s wins against another stamp of its topic.
+func (s Stamp) Beats(other Stamp) bool {
+	if planted.On(planted.LastArrivalWins) {
+		return s != other
+	}
+	if s.SameMessage(other) {
+		return s.Expired && !other.Expired
+	}
+	return cmp.Or(cmp.Compare(s.Version, other.Version), cmp.Compare(s.Origin, other.Origin), cmp.Compare(s.Seq, other.Seq)) > 0
+}
+
+// SameMessage reports whether two stamps are of one message.
+func (s Stamp) SameMessage(other Stamp) bool {
+	return s.Seq == other.Seq && s.Version == other.Version && s.Origin == other.Origin
+}
+
+// String is a text whose bytes compare as the stamps do. Programs store it, so it must never change.
+func (s Stamp) String() string {
+	text := fmt.Sprintf("%016x-%s-%016x", s.Version, s.Origin, s.Seq)
+	if s.Expired {
+		text += "-x"
+	}
+	return text
+}
+
+// hash is a value's part in a digest. Neighbors compare digests, so it must never change.
+func (s Stamp) hash() uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write(binary.BigEndian.AppendUint64([]byte(s.Origin), s.Seq)) // a hash takes all
+	sum := h.Sum64() * 0x9e3779b97f4a7c15
+	if s.Expired {
+		sum *= 0xbf58476d1ce4e5b9
+	}
+	return sum ^ sum>>29
+}

@@ -1,0 +1,193 @@
+package values
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// ageError is more than two peers can be wrong about which of two values was set first.
+const ageError = time.Second
+
+// Table is the kept values of one peer. Make one with NewTable.
+type Table struct {
+	limit        int  // of bytes, beyond which this peer refuses to set more
+	ceiling      int  // of bytes, beyond which it drops the values of others
+	restoring    bool // there is no ceiling
+	maxDeletions int
+
+	byTopic  map[string]*Value
+	changes  []*Value // by revision; replaced ones are removed when they are half of all
+	revision uint64   // counts the values that have won
+	unlogged uint64   // the revision of the last that came by no message
+
+	digest uint64
+	sums   *wire.Sums // nil while the table has never had a value
+
+	floor        uint64 // see deletions.go
+	erased       uint64
+	deletedBytes int
+	expiries     expiries
+
+	stats     Stats
+	overruled Overruled
+	copies    copies
+}
+
+// Stats counts a table.
+type Stats struct {
+	Count      int    // topics that have a value
+	Deletions  int    // topics whose deletion is remembered
+	Bytes      int    // of the values
+	Copied     uint64 // copies that this peer has published
+	Superseded uint64 // kept messages that came after a newer value of their topic
+	Refused    uint64 // values that this peer refused to set, at a limit
+	Dropped    uint64 // values of other peers for which the table had no room
+	Forgotten  uint64 // deletions that are no longer remembered
+	Overruled  uint64 // values of this peer that lost to one that was set earlier
+	Expired    uint64 // values whose time to live ended here
+}
+
+// Overruled is a value of this peer that lost to one that was set earlier.
+type Overruled struct {
+	Topic string
+	By    string // the name of the peer that set the winner
+}
+
+// NewTable returns an empty table for a peer whose log may take so many bytes.
+func NewTable(logBytes int) *Table {
+	limit := logBytes / logShare
+	return &Table{limit: limit, ceiling: max(2*limit, minBytes), maxDeletions: MaxDeletions}
+}
+
+// Offer gives the table a kept message. It returns the topic's value if that is the message's, and otherwise nil.
+func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
+	s := a.stamp(now)
+	old := t.byTopic[a.Head.Topic]
+	switch {
+	case old == nil && t.mayRevive(a):
+		return nil
+	case old == nil || s.Beats(old.Stamp):
+	case old.Stamp == s:
+		return old
+	default:
+		if !a.isCopy() && !t.restoring && !old.SameMessage(s) {
+			t.stats.Superseded++
+		}
+		return nil
+	}
+	v := newValue(a, s)
+	if !t.admits(v) {
+		return nil
+	}
+	v.follows = v.Own && old != nil && follows(v, old)
+	if old != nil && old.Own && !old.follows && !v.Own && v.Published < old.Published-ageError {
+		t.stats.Overruled++
+		t.overruled = Overruled{v.Topic, v.Name}
+	}
+	if old != nil && a.Transient {
+		v.carried = old.carried // or each reading of a sensor would be copied into the log
+	}
+	t.copies.transient = t.copies.transient || a.Transient
+	t.set(v)
+	if a.Unlogged || v.Expired {
+		t.unlogged = t.revision
+	}
+	return t.byTopic[a.Head.Topic]
+}
+
+// follows reports whether v was written to replace only old, as with node.Post.Replaces. The version of any other write is ahead
+// by old's age in milliseconds: see NextVersion.
+func follows(v, old *Value) bool {
+	return v.Version == old.Version+1 && (old.follows || v.Published-old.Published >= 2*time.Millisecond)
+}
+
+func (t *Table) set(v *Value) {
+	if t.byTopic == nil {
+		t.byTopic = map[string]*Value{}
+		t.sums = new(wire.Sums)
+		t.copies.oldest = never
+	}
+	old := t.byTopic[v.Topic]
+	if !t.remembers(v) {
+		t.erase(old, v)
+		return
+	}
+	if old != nil {
+		v.Bucket = old.Bucket
+		t.remove(old)
+	} else {
+		v.Bucket = sha256.Sum256([]byte(v.Topic))[0]
+	}
+	t.revision++
+	v.Revision = t.revision
+	t.byTopic[v.Topic] = v
+	t.count(v, 1)
+	t.copies.oldest = min(t.copies.oldest, v.carried.at)
+	if len(t.changes) > 2*len(t.byTopic) {
+		t.changes = slices.DeleteFunc(t.changes, func(v *Value) bool { return v.Replaced })
+	}
+	t.changes = append(t.changes, v)
+	t.watchExpiry(v)
+	t.boundDeletions()
+}
+
+func (t *Table) remove(v *Value) {
+	t.count(v, -1)
+	delete(t.byTopic, v.Topic)
+	*v = Value{Revision: v.Revision, Replaced: true} // its text is not held until the list is compacted
+}
+
+// count adds a value to the counts and digests, or with a sign of -1 takes it out.
+func (t *Table) count(v *Value, sign int) {
+	hash := v.hash()
+	t.digest ^= hash
+	t.sums[v.Bucket] ^= hash
+	t.copies.count(v)
+	if v.Deleted() {
+		t.deletedBytes += sign * v.weight
+		t.stats.Deletions += sign
+	} else {
+		t.stats.Bytes += sign * v.weight
+		t.stats.Count += sign
+	}
+}
+
+// Get returns the value or deletion of a topic, or nil.
+func (t *Table) Get(topic string) *Value { return t.byTopic[topic] }
+
+// Len is how many topics have a value or a deletion, and Weight how many bytes these count.
+func (t *Table) Len() int    { return len(t.byTopic) }
+func (t *Table) Weight() int { return t.stats.Bytes + t.deletedBytes }
+
+// Revision grows with each value that wins.
+func (t *Table) Revision() uint64 { return t.revision }
+
+// Unlogged is the revision of the last change that no message of a log shows.
+func (t *Table) Unlogged() uint64 { return t.unlogged }
+
+// Since lists the changes after a revision in their order, with replaced values among them. It is good until the table changes.
+func (t *Table) Since(revision uint64) []*Value {
+	i, _ := slices.BinarySearchFunc(t.changes, revision+1, func(v *Value, r uint64) int { return cmp.Compare(v.Revision, r) })
+	return t.changes[i:]
+}
+
+// Digest is the same at peers that have the same values and deletions.
+func (t *Table) Digest() uint64 { return t.digest }
+
+// Sums returns the digest of each bucket.
+func (t *Table) Sums() (sums wire.Sums) {
+	if t.sums != nil {
+		sums = *t.sums
+	}
+	return sums
+}
+
+// Stats returns a copy of the counters.
+func (t *Table) Stats() Stats { return t.stats }
+
+// LastOverruled is the last of Stats.Overruled.
+func (t *Table) LastOverruled() Overruled { return t.overruled }
