@@ -1,0 +1,19 @@
+package attempt
+
+import (
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// A Delivery is a traced message that the MQTT server has sent to a client.
+type Delivery struct {
+	Parent     wire.Context // the span of the message
+	Start, End time.Time    // from its turn to when the client had room for it
+
+	MessageID string
+	Topic     string
+	Size      int // bytes of the payload
+	ClientID  string
+	QoS       int
+}

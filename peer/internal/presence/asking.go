@@ -1,0 +1,106 @@
+package presence
+
+import (
+	"time"
+)
+
+const (
+	// gatherFor is how long a peer waits before it asks for a list. After a partition many beats come at once.
+	gatherFor = 20 * time.Millisecond
+	// askGap is the least time between two asks of a peer.
+	askGap = 200 * time.Millisecond
+	// askAgainAfter is how long it waits for a list, or for its next part: longer than a holder's repeatGap.
+	askAgainAfter = 1500 * time.Millisecond
+	// maxAsked is the most holders in one ask. The others are in the next.
+	maxAsked = 512
+	// askToLive is the time to live of an ask and of a call.
+	askToLive = 3 * time.Second
+
+	// callFor is how long a peer waits for beats after its call: callGap, and the way there and back.
+	callFor = 750 * time.Millisecond
+	// aloneFor is how long a peer that starts waits for a link, before it takes its own tokens for all. Values wait as long.
+	aloneFor = time.Second
+)
+
+func (v *view) setLinked(now time.Time, linked bool) {
+	v.linkedAt = time.Time{}
+	v.calledAt = time.Time{}
+	if linked {
+		v.linkedAt = now
+	}
+	v.callDue = linked && v.wanted
+}
+
+func (v *view) setWanted(now time.Time, wanted bool) {
+	if wanted == v.wanted {
+		return
+	}
+	v.wanted = wanted
+	v.changes = nil
+	v.callDue = wanted && !v.linkedAt.IsZero() && v.calledAt.IsZero() && !v.heardAll(now)
+	tooLarge := !wanted && v.bytes > idleViewBytes
+	for _, h := range v.holders {
+		h.askAt = now
+		if tooLarge {
+			v.dropList(h)
+		}
+	}
+}
+
+// heardAll reports whether the peer has had links for so long that each holder has beaten.
+func (v *view) heardAll(now time.Time) bool {
+	return now.Sub(v.linkedAt) > periodFor(len(v.holders)+1)+callFor
+}
+
+func (v *view) complete(now time.Time) bool {
+	switch {
+	case v.linkedAt.IsZero():
+		return now.Sub(v.started) >= aloneFor // no list can come
+	case v.callDue || !v.calledAt.IsZero() && now.Sub(v.calledAt) < callFor:
+		return false
+	}
+	return len(v.lacking()) == 0
+}
+
+func (v *view) lacking() (names []string) {
+	for _, origin := range v.origins((*holder).lacking) {
+		names = append(names, v.holders[origin].name)
+	}
+	return names
+}
+
+// next returns the call or the ask that is due, or nil.
+func (v *view) next(now time.Time) *Message {
+	if v.callDue {
+		v.callDue = false
+		v.calledAt = now
+		return &Message{Text: appendHead(nil, verbCall), TTL: askToLive}
+	}
+	if due := v.deadline(); due.IsZero() || now.Before(due) {
+		return nil
+	}
+	v.askedAt = now
+	text := appendHead(nil, verbAsk)
+	origins := v.origins(func(h *holder) bool { return h.lacking() && h.askAt.Sub(now) <= gatherFor })
+	for _, origin := range origins[:min(len(origins), maxAsked)] {
+		v.holders[origin].askAt = now.Add(askAgainAfter)
+		text = appendHead(text, string(origin))
+	}
+	return &Message{Text: text, TTL: askToLive}
+}
+
+// deadline is when the next ask is due.
+func (v *view) deadline() (due time.Time) {
+	if !v.wanted || v.linkedAt.IsZero() {
+		return due
+	}
+	for _, h := range v.holders {
+		if h.lacking() {
+			due = earliest(due, h.askAt)
+		}
+	}
+	if allowed := v.askedAt.Add(askGap); !due.IsZero() && due.Before(allowed) {
+		return allowed
+	}
+	return due
+}
