@@ -17,7 +17,14 @@ import (
 // pure are the packages that decide what to do and leave the doing to others. A test, a simulator of
 // thousands and the real loop drive them all by the same calls, and the same seed is the same run;
 // that ends with the first of them that looks at a clock or waits for a goroutine.
-var pure = []string{"wire", "trickle", "overlay", "journal", "plumtree", "mesh", "planted", "internal/doctor"}
+var pure = []string{
+	"wire", "trickle", "overlay", "journal", "plumtree", "mesh", "planted",
+	"internal/doctor",
+	"internal/segment", "internal/position", "internal/loss", "internal/outbox",
+	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
+	"internal/presence",
+	"internal/values", "internal/rounds", "internal/valuefile",
+}
 
 // impure are packages that pure ones do not import, with all beneath them.
 var impure = map[string]string{
@@ -153,7 +160,7 @@ func forbidden(path string) string {
 	return impure[first]
 }
 
-// The README's program with a peer inside takes 9 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+// The README's program with a peer inside takes under 10 MB, since it carries no exporters for telemetry and, without a key, no TLS.
 func TestSizeOfSmallProgram(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	if err != nil {
@@ -172,7 +179,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 9.5e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 9.75e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }

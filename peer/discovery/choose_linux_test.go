@@ -7,6 +7,9 @@ import (
 )
 
 func TestMoreInterfacesThanOneSocketJoins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	if !inNetns(t) {
 		return
 	}
@@ -31,6 +34,9 @@ func TestMoreInterfacesThanOneSocketJoins(t *testing.T) {
 }
 
 func TestOfTooManyInterfacesTheRoutedOneIsKept(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	if !inNetns(t) {
 		return
 	}

@@ -95,6 +95,7 @@ type Multicast struct {
 	received chan Datagram
 	changes  chan struct{}
 	look     chan struct{} // asks the watcher to look now
+	rejoin   atomic.Bool   // asks it to renew the memberships then
 
 	closing chan struct{}
 	close   func() error

@@ -91,6 +91,8 @@ func (m *Multicast) watch() (tell bool) {
 		position[p.Index] = i
 	}
 	now := m.uptime()
+	rejoin := m.rejoin.Swap(false)
+	tell = rejoin
 	failed := make(map[string]string)
 	next := make([]*member, 0, len(found))
 	for _, p := range m.joined() {
@@ -100,6 +102,8 @@ func (m *Multicast) watch() (tell bool) {
 			if p.deaf(now) {
 				tell = m.mend(p, now) || tell
 				p = m.tryJoin(p.place, min(2*p.patience, deafMax), failed)
+			} else if rejoin {
+				p = m.renew(p, failed)
 			} else if p.hears.Load() {
 				p.patience = deafAfter
 			}

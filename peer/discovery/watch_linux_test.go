@@ -267,6 +267,9 @@ func TestNamedInterfaceIsWaitedFor(t *testing.T) {
 // Linux counts a membership against the socket's limit of 20 even when its interface is long gone,
 // unless it is left by its old index.
 func TestManyReturns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	if !inNetns(t) {
 		return
 	}

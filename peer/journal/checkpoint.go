@@ -2,29 +2,28 @@ package journal
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
+
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/position"
 )
 
 // Checkpoint is what a position must know of its reader besides the messages that it has read. It never changes, so the
 // position may be kept on another goroutine than the log.
 type Checkpoint struct {
 	readerState
-	passed []readMark // what the reader was told that it missed, or has passed over, since the last message
-	newest time.Time  // when the newest message was published that it has passed over
+	passed []position.Mark // what the reader was told that it missed, or has passed over, since the last message
+	newest time.Time       // when the newest message was published that it has passed over
 }
 
 type readerState struct {
 	clock uint64
 	zero  time.Time // when that clock began
 
-	// A position from which the reader went on takes these once.
-	shift time.Duration // from its times to this peer's
-	reset bool          // its times mean nothing here
-	fresh bool          // its marks count as made now
+	move loss.Move // a position from which the reader went on takes it once, and then only its jumps
 
-	jumped time.Duration // how far the clock by which it was placed has jumped since
+	toldUntil time.Time // a gap has told the reader of all absent messages from before; zero if none has
 
 	missed   uint64 // that no message has shown yet
 	gap      bool   // likewise
@@ -33,16 +32,14 @@ type readerState struct {
 
 // Checkpoint is for a position that is behind all that Read has returned. It is nil if there is nothing to apply.
 func (r *Reader) Checkpoint() *Checkpoint {
-	if !r.tracked || r.from != nil && !r.from.placed {
+	if !r.tracked || r.loss.Waits() {
 		return nil
 	}
 	r.passSkipped()
-	state := readerState{clock: r.clock.id, zero: r.started.Add(r.clock.zero), missed: r.Missed - r.told, gap: r.gap, caughtUp: r.caughtUp}
-	if r.from != nil {
-		state.shift = r.from.shift
-		state.reset = r.from.reset
-		state.fresh = r.from.dormant
-		state.jumped = r.from.jump.by
+	state := readerState{clock: r.clock.ID, zero: r.started.Add(r.clock.Zero), move: r.loss.Move(), caughtUp: r.caughtUp}
+	state.missed, state.gap = r.loss.Pending()
+	if told := r.loss.ToldUntil(); told > loss.LongAgo {
+		state.toldUntil = r.started.Add(told)
 	}
 	if r.checkpoint == nil || r.checkpoint.readerState != state {
 		r.checkpoint = &Checkpoint{state, slices.Clip(r.passed), r.selection.newest}
@@ -52,9 +49,9 @@ func (r *Reader) Checkpoint() *Checkpoint {
 
 // followClock has the position of r refer to the oldest clock.
 func (g *Log) followClock(r *Reader) {
-	oldest := g.memory.clocks.oldest
-	if !r.clocked || r.clock.id != oldest.id || r.clock.zero != oldest.zero {
-		r.clock = g.memory.useClock()
+	oldest := g.evidence.OldestClock()
+	if !r.clocked || r.clock.ID != oldest.ID || r.clock.Zero != oldest.Zero {
+		r.clock = g.evidence.UseClock()
 		r.clocked = true
 		r.changed = true
 	}
@@ -65,22 +62,19 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 	if !r.tracked {
 		return
 	}
-	if len(r.passed) >= 2*maxReadMarks { // no position has room for more
-		r.passed = slices.Clone(r.passed[len(r.passed)-maxReadMarks:])
+	if len(r.passed) >= 2*position.MaxMarks { // no position has room for more
+		r.passed = slices.Clone(r.passed[len(r.passed)-position.MaxMarks:])
 	}
-	r.passed = append(r.passed, readMark{publisher, seq, r.started.Add(published)})
+	r.passed = append(r.passed, position.Mark{Publisher: publisher, Seq: seq, Published: r.started.Add(published)})
 	r.checkpoint = nil
 	r.changed = true
 }
 
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
-	m.Missed = r.Missed - r.told
-	m.Gap = r.gap
+	m.Missed, m.Gap = r.loss.Show()
 	m.early = r.behind
-	r.told = r.Missed
-	r.gap = false
-	if r.changed {
+	if r.changed || m.Gap && r.tracked {
 		m.checkpoint = r.Checkpoint()
 		r.passed = nil
 		r.checkpoint = nil
@@ -94,11 +88,13 @@ func (r *Reader) show(m *Message) {
 func (g *Log) Position(r *Reader, unread ...Message) Position {
 	r.tracked = true
 	g.prepare(r)
-	p := NewPosition(g.started.Add(max(r.Since, r.start-g.retain)), g.retain)
-	p.clock = r.clock.id
-	p.zero = g.started.Add(r.clock.zero)
-	p.missed = r.Missed - r.told
-	if r.gap {
+	r.export()
+	p := NewPosition(g.started.Add(max(r.Since, r.loss.ReportFrom-g.retain)), g.retain)
+	p.clock = r.clock.ID
+	p.zero = g.started.Add(r.clock.Zero)
+	missed, gap := r.loss.Pending()
+	p.missed = missed
+	if gap {
 		p.gaps++
 	}
 	complete := g.completeTo(r)
@@ -114,23 +110,24 @@ func (g *Log) Position(r *Reader, unread ...Message) Position {
 		}
 	}
 	p.complete = g.started.Add(complete)
-	p.start = g.started.Add(max(r.start, min(r.cleared, complete)))
+	p.start = g.started.Add(max(r.loss.ReportFrom, r.loss.ToldUntil(), min(r.loss.Cleared(), complete)))
 	marks := g.readMarks(r, before)
 	for _, m := range marks {
-		if m.seq != All && m.published.After(p.newest) {
-			p.newest = m.published
+		if m.Seq != All && m.Published.After(p.newest) {
+			p.newest = m.Published
 		}
 	}
 	p.marks = marks
-	p.trim(maxPublishers)
+	p.room = g.positionRoom
+	p.trim(p.maxMarks())
 	g.skipAll(r)
 	return p
 }
 
 // completeTo is the time up to which r has read all that is here.
 func (g *Log) completeTo(r *Reader) time.Duration {
-	complete := g.memory.now
-	if r.strict && g.expectsHistory(r) {
+	complete := g.now()
+	if r.loss.FromPast && g.expectsHistory(r) {
 		return r.Since
 	}
 	for o := range g.all {
@@ -147,30 +144,29 @@ func (g *Log) completeTo(r *Reader) time.Duration {
 }
 
 // readMarks lists the marks of r, the oldest first. Those in before take the place of what r has read.
-func (g *Log) readMarks(r *Reader, before map[uint64]uint64) []readMark {
-	var marks []readMark
+func (g *Log) readMarks(r *Reader, before map[uint64]uint64) []position.Mark {
+	var marks []position.Mark
 	for o := range g.all {
 		seq, ok := before[o.publisher]
 		if !ok {
 			seq = r.upTo(o).seq
 		}
 		if o.Own && !r.Own {
-			marks = append(marks, readMark{o.publisher, All, forever})
+			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: All, Published: position.Forever})
 		} else if seq > 0 && (r.upTo(o).marked || !g.isPast(o)) {
-			marks = append(marks, readMark{o.publisher, seq, g.started.Add(o.Published)})
+			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: seq, Published: g.started.Add(o.Published)})
 		}
 	}
-	for _, publisher := range slices.Sorted(maps.Keys(r.reported)) {
-		told := r.reported[publisher]
-		marks = append(marks, readMark{reportKey(publisher), told.high, g.started.Add(told.published)})
-	}
+	r.loss.EachReport(func(key, seq uint64, published time.Duration) {
+		marks = append(marks, position.Mark{Publisher: key, Seq: seq, Published: g.started.Add(published)})
+	})
 	sortMarks(marks)
 	return marks
 }
 
-func sortMarks(marks []readMark) {
-	slices.SortFunc(marks, func(a, b readMark) int {
-		return cmp.Or(a.published.Compare(b.published), cmp.Compare(a.publisher, b.publisher))
+func sortMarks(marks []position.Mark) {
+	slices.SortFunc(marks, func(a, b position.Mark) int {
+		return cmp.Or(a.Published.Compare(b.Published), cmp.Compare(a.Publisher, b.Publisher))
 	})
 }
 
@@ -227,33 +223,36 @@ func (p *Position) take(c *Checkpoint) {
 		p.resumed = false
 		p.move(c)
 	}
-	p.since = p.since.Add(p.jumped - c.jumped)
-	p.start = p.start.Add(p.jumped - c.jumped)
-	p.jumped = c.jumped
+	p.since = p.since.Add(p.jumped - c.move.Jumped)
+	p.start = p.start.Add(p.jumped - c.move.Jumped)
+	p.jumped = c.move.Jumped
+	if c.toldUntil.After(p.start) {
+		p.start = c.toldUntil
+	}
 	p.clock = c.clock
 	p.zero = c.zero
 	if c.newest.After(p.newest) {
 		p.newest = c.newest
 	}
 	for _, m := range c.passed {
-		p.marks[p.findPublisher(m.publisher)].raise(m.seq, m.published)
+		p.raise(p.findPublisher(m.Publisher), m.Seq, m.Published)
 	}
 }
 
 // move has the position count its times as the peer does at which its reader goes on.
 func (p *Position) move(c *Checkpoint) {
 	for _, t := range []*time.Time{&p.Made, &p.since, &p.start, &p.complete} {
-		*t = t.Add(c.shift)
+		*t = t.Add(c.move.Shift)
 	}
 	for i, m := range p.marks {
-		if !m.published.Equal(forever) && !m.published.Equal(p.resumedAt) {
-			p.marks[i].published = m.published.Add(c.shift)
+		if !m.Published.Equal(position.Forever) && !m.Published.Equal(p.resumedAt) {
+			p.marks[i].Published = m.Published.Add(c.move.Shift)
 		}
-		if c.fresh && !m.published.Equal(forever) {
-			p.marks[i].published = p.resumedAt
+		if c.move.Fresh && !m.Published.Equal(position.Forever) {
+			p.marks[i].Published = p.resumedAt
 		}
 	}
-	if c.reset {
+	if c.move.Reset {
 		p.since = p.resumedAt.Add(-p.kept)
 		p.start = p.since
 		p.crowded = false

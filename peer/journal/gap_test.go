@@ -1,19 +1,25 @@
 package journal
 
 import (
-	"encoding/base64"
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"strings"
 	"testing"
 	"time"
 
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/position"
 	"hearsay/peer/wire"
 )
 
-const testRetain = 10 * time.Minute
+const (
+	testRetain = 10 * time.Minute
+
+	// How long a resumed reader waits for evidence: after it came, after its peer's start, and if no message comes.
+	newsFor     = 200 * time.Millisecond
+	holdFor     = time.Second
+	evidenceFor = 5 * time.Second
+)
 
 // peer is a log with a wall clock, which may be wrong.
 type peer struct {
@@ -46,7 +52,7 @@ func (p *peer) wall() time.Time { return p.now.Add(p.skew) }
 func (p *peer) wait(d time.Duration) {
 	*p.now = p.now.Add(d)
 	p.Advance(p.wall())
-	p.Expire(p.memory.now - testRetain)
+	p.Expire(p.Log.now() - testRetain)
 	p.News()
 }
 
@@ -66,7 +72,7 @@ func (p *peer) learnFrom(neighbor *peer) {
 
 func (p *peer) origin(id wire.Origin) *Origin {
 	if p.known[id] == nil {
-		p.known[id] = &Origin{ID: id, Published: longAgo, RumorAt: longAgo}
+		p.known[id] = &Origin{ID: id, Published: loss.LongAgo, RumorAt: loss.LongAgo}
 		p.Meet(p.known[id])
 	}
 	return p.known[id]
@@ -77,7 +83,7 @@ func (p *peer) receive(id wire.Origin, text string, published time.Time) {
 	p.Advance(p.wall())
 	o := p.origin(id)
 	e := Entry{Published: p.instant(published.Add(p.skew)), Before: o.Published}
-	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.memory.now)
+	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.Log.now())
 }
 
 // cursor is a reader with its position, kept as a shell keeps it.
@@ -350,7 +356,7 @@ func TestAnnouncedMessagesThatNeverCome(t *testing.T) {
 	p.receive(run("a", 1), "one", *p.now)
 	c.want("one")
 	position := c.save()
-	p.origin(run("a", 1)).Announced(4, p.memory.now)
+	p.origin(run("a", 1)).Announced(4, p.Log.now())
 	p.wait(time.Second)
 	heir := p.another(0)
 	heir.learnFrom(p)
@@ -387,90 +393,15 @@ func TestForgottenOriginsAreCounted(t *testing.T) {
 	c.want("MISSED 3, next")
 }
 
-// oldMarks reads a position as peers do that know no trailer, and returns how many marks it has.
-func oldMarks(t *testing.T, text string) (marks int) {
-	t.Helper()
-	b, err := base64.RawURLEncoding.DecodeString(text)
-	body := len(b) - 4
-	if err != nil || b[0] != 1 || crc32.ChecksumIEEE(b[:body]) != binary.BigEndian.Uint32(b[body:]) {
-		t.Fatalf("%q is not of form 1", text)
-	}
-	b = b[1:body]
-	for range 2 {
-		_, n := binary.Varint(b)
-		b = b[n:]
-	}
-	for ; len(b) > 0; marks++ {
-		seq, n := binary.Uvarint(b[8:])
-		if n <= 0 || seq == 0 || seq > wire.MaxSeq {
-			t.Fatalf("mark %d has the number %d", marks, seq)
-		}
-		b = b[8+n:]
-	}
-	return marks
-}
-
-func TestLongestPositionIsOfFormOne(t *testing.T) {
-	p := Position{clock: math.MaxUint64, missed: All, gaps: 1, crowded: true}
-	for i := range 2 * maxReadMarks {
-		p.Read(run("a", i), All-1, time.Unix(1e9+int64(i), 0))
-	}
-	p.since = time.Unix(1<<35, 0)
-	p.kept = time.Hour
-	if marks := oldMarks(t, p.String()); marks <= maxPublishers || marks > maxReadMarks {
-		t.Errorf("it has %d marks", marks)
-	}
-}
-
-// A peer that knows no trailer keeps it as marks. It no longer counts then, since the position has moved on.
-func TestStaleTrailerIsIgnored(t *testing.T) {
-	p := firstPeer(t)
-	c := p.tail()
-	c.save()
-	old := Position{Made: c.position.Made.Add(time.Second), since: c.position.since, marks: c.position.trailer()}
-	if got, err := ParsePosition(old.String()); err != nil || got.clock != 0 {
-		t.Errorf("the position has the clock %x (%v)", got.clock, err)
-	}
-}
-
-// Whatever a neighbor notes, the memory stays within its limits, and keeps the clock that most positions refer to.
-func TestMemoryIsBounded(t *testing.T) {
-	p := firstPeer(t)
-	c := p.tail()
-	position := c.save()
-	for i := range uint64(3 * maxLosses) {
-		p.Advance(p.wall().Add(time.Duration(i) * time.Millisecond))
-		for _, kind := range []wire.NoteKind{wire.NoteUsed, wire.NoteGone, wire.NoteLacks, wire.NoteLate} {
-			p.Learn(wire.Note{Kind: kind, Subject: i<<8 | uint64(len(kind)), Count: 1}, p.wall().Add(time.Hour))
-		}
-	}
-	if notes, news, losses := len(p.Notes()), len(p.News()), len(p.memory.absences.losses); notes > MaxNotes || news > maxNews || losses > maxLosses {
-		t.Errorf("%d notes, %d of them news, and %d losses", notes, news, losses)
-	}
-	if !p.resume(position).reader.from.byClock {
-		t.Error("the oldest clock is forgotten")
-	}
-	c.want("")
-	if c.reader.Gaps != 1 {
-		t.Errorf("a reader that has not looked for so long has %d gaps", c.reader.Gaps)
-	}
-}
-
-// Any trailer with a good checksum is refused, or gives a position that works.
+// Any trailer that is taken gives a position that works.
 func FuzzTrailer(f *testing.F) {
-	f.Add([]byte("12345678\x03\x05\x02\x04\x06"))
-	f.Add([]byte("12345678\xff\xff\xff\xff\xff\xff\xff\xff"))
-	f.Fuzz(func(t *testing.T, trailer []byte) {
-		trailer = append(trailer, make([]byte, 8-len(trailer)%8)...)
-		raw := NewPosition(time.Unix(1e9, 0), testRetain)
-		for i := 0; i < len(trailer); i += 8 {
-			raw.marks = append(raw.marks, readMark{publisher: binary.BigEndian.Uint64(trailer[i:]), seq: 1})
-		}
-		raw.marks = append(raw.marks, readMark{publisher: raw.seal(0, trailer), seq: uint64(len(raw.marks))})
-		text := raw.String()
-		if _, err := ParsePosition(text); err != nil {
-			return
-		}
+	f.Add(uint64(1), int64(3), int64(5), int64(2), true)
+	f.Add(uint64(math.MaxUint64), int64(math.MaxInt64), int64(math.MinInt64), int64(math.MaxInt64), false)
+	f.Fuzz(func(t *testing.T, clock uint64, zero, reportFrom, complete int64, crowded bool) {
+		text := position.Format(&position.Fields{
+			Since: time.Unix(1e9, 0), Clock: clock, Crowded: crowded,
+			ClockZero: time.UnixMilli(zero), ReportFrom: time.UnixMilli(reportFrom), Complete: time.UnixMilli(complete),
+		})
 		p := firstPeer(t)
 		c := p.resume(text)
 		p.wait(newsFor)

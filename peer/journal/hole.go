@@ -27,6 +27,13 @@ const (
 // MaySplit reports whether the origin may get one more hole.
 func (o *Origin) MaySplit() bool { return o.splits < maxSplits || o.roomy && o.splits < maxSavedSplits }
 
+// allowSavedSplits raises the limit of all origins, since some peer has a disk.
+func (g *Log) allowSavedSplits() {
+	for o := range g.all {
+		o.roomy = true
+	}
+}
+
 // AppendBeyond is Append for a message that does not follow the last one of its origin. Those in between become a hole, which
 // is awaited. The origin must have a message, and MaySplit.
 func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {

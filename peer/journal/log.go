@@ -7,6 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/valuefile"
+	"hearsay/peer/internal/values"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
@@ -15,8 +18,8 @@ import (
 // chunks of memory: a frame is written once and never changed, so that every link sends the same bytes, and frames that follow
 // each other are sent as one piece.
 //
-// Whole chunks are evicted: always the one whose newest message is the oldest. So history does not take the place of newer
-// messages.
+// Whole chunks are evicted: the one whose newest message is the oldest. So history does not take the place of newer messages,
+// unless a reader waits for it (evict.go).
 type Log struct {
 	Limit    int // in bytes
 	Bytes    int // of messages
@@ -39,16 +42,21 @@ type Log struct {
 
 	prepended, settled, expired int // calls of Prepend, Settle and Expire, by which readers know when to look again
 
-	// How far forgotten origins had come, by Publisher: the newer half in marks, the older one in former.
-	marks, former map[uint64]mark
-
-	byPublisher map[uint64]*Origin // those that have a slot
-	memory      memory
-	table       table
-	topics      *[1024]string // see simpleTopic
-	disk        disk
-	appends     tally    // of all that was ever added at the end
-	spare       [][]byte // memory for full chunks, during a restore
+	byPublisher  map[uint64]*Origin // those that have a slot
+	evidence     loss.Evidence      // of messages that the log does not hold
+	table        *values.Table
+	lane         *Log // of transient messages; nil until there are some
+	transient    bool // it is the lane of another log
+	valueFeeder  *valuefile.Feeder
+	wallAhead    time.Duration // of the machine's clock, against the log's
+	topics       *[1024]string // see simpleTopic
+	demand       demand        // what readers have yet to get
+	positionRoom int           // see Position.room
+	restored     uint64        // how many messages came from the disk
+	restoredEnd  Place         // behind those
+	appends      tally         // of all that was ever added at the end
+	spare        [][]byte      // memory for full chunks, during a restore
+	onBurst      func([]byte)  // see OnBurst
 }
 
 // Chunk is a part of the log, with frames side by side.
@@ -58,8 +66,10 @@ type Chunk struct {
 	entries  []Entry // in the order in which they came
 	opened   time.Duration
 	newest   time.Duration // when the newest of its messages was published
+	heldAt   time.Duration // if readers wait for its history, it counts as published then
 	appended int           // Log.appended when the chunk was begun
 	before   tally         // the messages that were added at its end of the log before it was begun
+	own      int           // how many of its messages were published here
 }
 
 // Entry is one message in the log.
@@ -142,14 +152,16 @@ const (
 	// chunkShare of the retention window is how long a chunk takes messages, and chunkShare of the log's limit is how large
 	// it may be.
 	chunkShare = 16
+	// burstChunk is the time within which a burst fills the largest chunk.
+	burstChunk = 100 * time.Millisecond
 )
 
 // New returns a log of so many bytes at most, for messages that are kept for so long. Its times count from when it started.
 func New(started time.Time, limit int, retain time.Duration) Log {
 	return Log{
 		Limit: limit, span: retain / chunkShare, front: middle - 1, back: middle, started: started, retain: retain,
-		byPublisher: map[uint64]*Origin{}, memory: newMemory(),
-		disk: disk{end: Place{middle + 1, 0}, disklessAt: longAgo, lastSaved: longAgo},
+		byPublisher: map[uint64]*Origin{}, evidence: loss.New(started, retain), table: values.NewTable(limit),
+		restoredEnd: Place{middle + 1, 0}, demand: demand{unreadFrom: endOfAll},
 	}
 }
 
@@ -166,11 +178,11 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	if e.Flags&Own != 0 {
 		g.appends.own++
 	}
-	g.noteArrival(e.Published, now)
+	g.evidence.Appended(e.Published, now)
 	e.Prev = o.Last
 	c.entries = append(c.entries, e)
 	o.Last, o.Published = Place{c.number, uint32(len(c.entries)) - 1}, e.Published
-	g.appended += g.write(o, c, o.Last, m)
+	g.appended += g.write(o, c, o.Last, m, now)
 }
 
 // Prepend keeps a message of history at the start of the log: the first that comes of an origin, or one that Wants returned.
@@ -183,20 +195,22 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		g.chunks = slices.Insert(g.chunks, 0, c)
 	}
 	e.Flags, e.Seq = e.Flags|Old, m.Seq
+	g.hold(c, o, &e, len(m.Body)+headMax+EntryBytes, now)
 	c.entries = append(c.entries, e)
 	p, _ := c.bounds()
 	if o.Last == (Place{}) {
-		g.noteHistory(e.Published, now)
+		g.evidence.Backfilled(e.Published, now)
 		o.Last, o.Published = p, e.Published
 	} else {
 		g.fill(o, c.entry(p), p)
 	}
 	g.prepended++
-	g.write(o, c, p, m)
+	g.write(o, c, p, m, now)
 }
 
 // write completes a new entry, and evicts what must make room for it. It returns how many bytes the message counts.
-func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg) (weight int) {
+func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg, now time.Duration) (weight int) {
+	g.demand.grow(now)
 	e := c.entry(p)
 	if m.Context.Valid() {
 		e.Flags |= Traced
@@ -205,14 +219,17 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg) (weight int) {
 	c.buf = wire.AppendMsg(c.buf, m)
 	e.size = uint32(len(c.buf)) - e.off
 	c.newest = max(c.newest, e.Published)
+	if e.Flags&Own != 0 {
+		c.own++
+	}
 	o.add(e, p)
 	g.unseal(o, e, p, m)
-	o.jumps = g.memory.jumps
+	o.jumps = g.evidence.Jumps()
 	weight = int(e.size) + EntryBytes
 	g.Bytes += weight
 	g.Messages++
 	for g.Bytes > g.Limit && len(g.chunks) > 1 && !planted.On(planted.KeepTooMuch) {
-		g.evictOldest()
+		g.evictOldest(now)
 	}
 	return weight
 }
@@ -222,18 +239,26 @@ func (g *Log) takes(c *Chunk, m *wire.Msg, now time.Duration) bool {
 	return c != nil && cap(c.buf)-len(c.buf) >= headMax+len(m.Body) && now-c.opened <= g.span
 }
 
-// open makes a chunk for twice as much as the one before it took. So those of a quiet mesh are small.
+// open makes a chunk for twice as much as the one before it took. So those of a quiet mesh are small. The last message
+// needs room for the longest header, or chunks of one large message would never grow.
 func (g *Log) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration) *Chunk {
 	size, each := chunkMin, 256 // bytes of a message, to begin with
 	if before != nil {
-		size, each = 2*len(before.buf), len(before.buf)/len(before.entries)
+		size, each = 2*len(before.buf)+headMax, len(before.buf)/len(before.entries)
 	}
 	size = max(min(size, chunkMax, g.Limit/chunkShare), chunkMin, headMax+len(m.Body))
+	buf := g.memoryFor(size)
+	if g.onBurst != nil && size == chunkMax && now-before.opened < burstChunk {
+		g.onBurst(buf)
+	}
 	return &Chunk{
-		number: number, buf: g.memoryFor(size), entries: make([]Entry, 0, size/each+1),
-		opened: now, newest: math.MinInt64, appended: g.appended,
+		number: number, buf: buf, entries: make([]Entry, 0, size/each+1),
+		opened: now, newest: math.MinInt64, heldAt: math.MinInt64, appended: g.appended,
 	}
 }
+
+// OnBurst has prepare called with the empty buffer of each new chunk, while the log or its lane grows by megabytes a second.
+func (g *Log) OnBurst(prepare func(buf []byte)) { g.onBurst = prepare }
 
 // memoryFor returns an empty buffer for a chunk.
 func (g *Log) memoryFor(size int) []byte {
@@ -263,31 +288,13 @@ func (g *Log) chunk(number uint32) *Chunk {
 	return nil
 }
 
-// evictOldest evicts the chunk whose newest message is the oldest, but never the last: its messages are on their way.
-func (g *Log) evictOldest() {
-	pick := 0
-	for i, c := range g.chunks[:len(g.chunks)-1] {
-		if c.newest < g.chunks[pick].newest {
-			pick = i
-		}
-	}
-	g.evict(pick)
-}
-
-func (g *Log) evict(i int) {
-	g.evicted += uint64(g.chunks[i].weight())
-	g.Bytes -= g.chunks[i].weight()
-	g.Messages -= len(g.chunks[i].entries)
-	g.chunks = slices.Delete(g.chunks, i, i+1)
-}
-
 // Evicted is how many bytes have left the log since it began.
 func (g *Log) Evicted() uint64 { return g.evicted }
 
 // Expire evicts chunks that hold nothing published since then.
 func (g *Log) Expire(then time.Duration) {
 	g.expired++
-	g.memory.reviewIn(0)
+	g.evidence.Swept()
 	for i := len(g.chunks) - 1; i >= 0; i-- {
 		if g.chunks[i].newest < then {
 			g.evict(i)

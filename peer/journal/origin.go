@@ -5,6 +5,7 @@ import (
 	"iter"
 	"time"
 
+	"hearsay/peer/internal/loss"
 	"hearsay/peer/wire"
 )
 
@@ -37,12 +38,14 @@ type Origin struct {
 
 	publisher uint64 // see Publisher
 	sealer    wire.Sealer
-	carries   bool   // it has brought a kept value
-	claim     claim  // the highest message that a neighbor has named
-	givenUp   uint64 // readers were told that the messages up to this one do not come
+	carries   bool       // it has brought a kept value
+	claim     loss.Claim // the highest message that a neighbor has named
 
-	restored bool // its first messages came from the disk
-	jumps    int  // the memory's, when its last message came
+	awaited  awaited // what readers wait for of its history
+	restored bool    // its first messages came from the disk
+	jumps    int     // loss.Evidence.Jumps, when its last message came
+
+	heldBack *heldBack // the last such count; nil until there is one
 }
 
 // add notes a message that has been put into the log.
@@ -76,28 +79,20 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 	return seq - min(seq, max(o.Upto, o.Lost))
 }
 
-// mark is what is left of a forgotten Origin.
-type mark struct {
-	upto, lost uint64
-	published  time.Duration
-	own        bool
-}
-
-// maxForgotten is how many origins that were forgotten are known again when they go on.
-const maxForgotten = 1 << 16
-
 // Meet gives a slot to an origin. If it was here before, it goes on behind its last message.
 func (g *Log) Meet(o *Origin) {
 	g.met++
 	o.serial = g.met
-	o.roomy = g.disk.inMesh
+	o.roomy = g.AmongDisks()
 	o.publisher = Publisher(o.ID)
 	o.sealer = wire.NewSealer(o.ID)
 	g.byPublisher[o.publisher] = o
-	m := g.forgotten(o.publisher)
-	o.givenUp = m.lost
-	if o.Lost = m.lost; m.upto > 0 {
-		o.Upto, o.Published, o.known = m.upto, m.published, m.upto
+	before := g.evidence.Meet(o.publisher, &o.claim)
+	o.Lost = before.Lost
+	if before.Last > 0 {
+		o.Upto = before.Last
+		o.Published = before.Published
+		o.known = before.Last
 	}
 	if n := len(g.free); n > 0 {
 		o.Slot, g.free = g.free[n-1], g.free[:n-1]
@@ -110,25 +105,13 @@ func (g *Log) Meet(o *Origin) {
 
 // Forget takes an origin's slot away. Its messages are no longer read.
 func (g *Log) Forget(o *Origin) {
-	if o.Upto > 0 || o.Lost > 0 {
-		if g.marks == nil || len(g.marks) == maxForgotten/2 {
-			g.former, g.marks = g.marks, map[uint64]mark{}
-		}
-		g.marks[o.publisher] = mark{o.Upto, o.Lost, o.Published, o.Own}
+	g.evidence.Forget(g.view(), (*originView)(o))
+	if o.carries {
+		g.table.Orphaned()
 	}
-	g.noteForgotten(o)
-	g.table.orphans = g.table.orphans || o.carries
 	delete(g.byPublisher, o.publisher)
 	g.origins[o.Slot] = nil
 	g.free = append(g.free, o.Slot)
-}
-
-// forgotten is how far a publisher had come when it was forgotten last; zero if it was not.
-func (g *Log) forgotten(publisher uint64) mark {
-	if m, ok := g.marks[publisher]; ok {
-		return m
-	}
-	return g.former[publisher]
 }
 
 // Slots is how many slots there are.

@@ -15,10 +15,12 @@ func highestRead(text string) map[uint64]uint64 {
 	}
 	seqs := make(map[uint64]uint64, len(p.marks))
 	for _, m := range p.marks {
-		seqs[m.publisher] = m.seq
+		seqs[m.Publisher] = m.Seq
 	}
 	return seqs
 }
 
-// Opening reports whether r has yet to read current values that come before the log.
-func (r *Reader) Opening() bool { return r.selection.revision < r.selection.opening }
+// Opening reports whether r has yet to read current values with which it began.
+func (r *Reader) Opening() bool {
+	return r.selection.revision < max(r.selection.opening, r.selection.closing)
+}

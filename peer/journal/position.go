@@ -1,14 +1,14 @@
 package journal
 
 import (
+	"cmp"
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/binary"
-	"errors"
-	"hash/crc32"
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/position"
 	"hearsay/peer/wire"
 )
 
@@ -20,7 +20,8 @@ type Position struct {
 	kept   time.Duration // how long messages are
 	newest time.Time     // when the newest message was published that was read
 	since  time.Time     // of a publisher without a mark, the reader is owed what was published since then
-	marks  []readMark
+	marks  []position.Mark
+	room   int // for how many marks; 0 is position.MaxPublishers
 	index  map[wire.Origin]int
 
 	clock uint64    // a clock of the mesh, by which any peer can place these times; 0 if there is none
@@ -41,27 +42,8 @@ type Position struct {
 	jumped time.Duration // by how much since and start have followed the jumps of the clock
 }
 
-// readMark is how far a reader has read one publisher, and when that was published, or later.
-type readMark struct {
-	publisher uint64 // see Publisher
-	seq       uint64
-	published time.Time
-}
-
-const (
-	// maxReadMarks is the most marks in a position's text, so that it always fits the head of an HTTP request.
-	maxReadMarks = 512
-	// maxPublishers is how many of them are publishers. At the limit a position drops the one that has been silent for the
-	// longest time, and takes all that was published until then for read. Where that may be wrong, the reader is told of a gap.
-	maxPublishers = maxReadMarks - maxTrailerMarks
-	// All is the mark of a publisher of which a reader wants nothing: itself.
-	All = wire.MaxSeq
-	// slack allows for clocks that differ.
-	slack = 2 * time.Second
-)
-
-// forever is the time of a mark that is never dropped.
-var forever = time.Unix(1<<40, 0)
+// All is the mark of a publisher of which a reader wants nothing: itself.
+const All = wire.MaxSeq
 
 // Publisher is an origin's short name in positions. Two origins have the same by chance only, one time in 2^64.
 func Publisher(o wire.Origin) uint64 {
@@ -78,7 +60,7 @@ func NewPosition(since time.Time, kept time.Duration) Position {
 // Has reports whether something of an origin was read.
 func (p *Position) Has(o wire.Origin) bool {
 	publisher := Publisher(o)
-	return slices.ContainsFunc(p.marks, func(m readMark) bool { return m.publisher == publisher })
+	return slices.ContainsFunc(p.marks, func(m position.Mark) bool { return m.Publisher == publisher })
 }
 
 // IsNew reports whether nothing was read.
@@ -86,7 +68,7 @@ func (p *Position) IsNew() bool { return len(p.marks) == 0 }
 
 // Pass moves the position behind everything that an origin ever says. It stays there for as long as the reader lives.
 func (p *Position) Pass(o wire.Origin) {
-	p.marks[p.find(o)].raise(All, forever)
+	p.raise(p.find(o), All, position.Forever)
 }
 
 // Read moves the position behind a message.
@@ -94,7 +76,7 @@ func (p *Position) Read(o wire.Origin, seq uint64, published time.Time) {
 	if seq == 0 {
 		return
 	}
-	p.marks[p.find(o)].raise(seq, published)
+	p.raise(p.find(o), seq, published)
 	p.complete = published
 	p.caughtUp = false
 	if published.After(p.newest) {
@@ -102,10 +84,11 @@ func (p *Position) Read(o wire.Origin, seq uint64, published time.Time) {
 	}
 }
 
-func (m *readMark) raise(seq uint64, published time.Time) {
-	if seq >= m.seq {
-		m.seq = seq
-		m.published = published
+// raise moves the mark with an index behind a message.
+func (p *Position) raise(i int, seq uint64, published time.Time) {
+	if m := &p.marks[i]; seq >= m.Seq {
+		m.Seq = seq
+		m.Published = published
 	}
 }
 
@@ -124,22 +107,25 @@ func (p *Position) find(o wire.Origin) int {
 
 // findPublisher is find for a publisher's short name.
 func (p *Position) findPublisher(publisher uint64) int {
-	if i := slices.IndexFunc(p.marks, func(m readMark) bool { return m.publisher == publisher }); i >= 0 {
+	if i := slices.IndexFunc(p.marks, func(m position.Mark) bool { return m.Publisher == publisher }); i >= 0 {
 		return i
 	}
-	p.trim(maxPublishers - 1)
-	p.marks = append(p.marks, readMark{publisher: publisher})
+	p.trim(p.maxMarks() - 1)
+	p.marks = append(p.marks, position.Mark{Publisher: publisher})
 	return len(p.marks) - 1
 }
 
-// trim drops the publishers that have been silent for the longest time, until so many are left.
+func (p *Position) maxMarks() int { return cmp.Or(p.room, position.MaxPublishers) }
+
+// trim drops the publishers that have been silent for the longest time, until so many are left. The position takes all
+// that was published until then for read. Where that may be wrong, its reader is told of a gap.
 func (p *Position) trim(most int) {
 	extra := len(p.marks) - most
 	if extra <= 0 {
 		return
 	}
 	p.sort()
-	if p.moveSince(p.marks[extra-1].published.Add(slack)) {
+	if p.moveSince(p.marks[extra-1].Published.Add(loss.Slack)) {
 		p.crowded = true
 	}
 	p.marks = slices.Delete(p.marks, 0, extra)
@@ -148,7 +134,7 @@ func (p *Position) trim(most int) {
 
 // sort puts the oldest mark first.
 func (p *Position) sort() {
-	byAge := func(a, b readMark) int { return a.published.Compare(b.published) }
+	byAge := func(a, b position.Mark) int { return a.Published.Compare(b.Published) }
 	if !slices.IsSortedFunc(p.marks, byAge) {
 		slices.SortStableFunc(p.marks, byAge)
 		clear(p.index)
@@ -158,7 +144,7 @@ func (p *Position) sort() {
 // oldest is the index of the publisher that has been silent for the longest time.
 func (p *Position) oldest() (oldest int) {
 	for i := range p.marks {
-		if p.marks[i].published.Before(p.marks[oldest].published) {
+		if p.marks[i].Published.Before(p.marks[oldest].Published) {
 			oldest = i
 		}
 	}
@@ -179,11 +165,11 @@ func (p *Position) moveSince(since time.Time) bool {
 func (p *Position) expire() {
 	for len(p.marks) > 0 {
 		i := p.oldest()
-		if p.newest.Sub(p.marks[i].published) <= 2*p.kept {
+		if p.newest.Sub(p.marks[i].Published) <= 2*p.kept {
 			return
 		}
 		// Far beyond the mark, so that it stays behind however the peers' clocks drift. All in between has expired.
-		if p.moveSince(p.marks[i].published.Add(max(slack, p.kept/2))) {
+		if p.moveSince(p.marks[i].Published.Add(max(loss.Slack, p.kept/2))) {
 			p.crowded = false
 		}
 		p.marks = slices.Delete(p.marks, i, i+1)
@@ -191,68 +177,38 @@ func (p *Position) expire() {
 	}
 }
 
-// positionForm is the first byte of a position's text, before it is encoded.
-const positionForm = 1
-
-var errPosition = errors.New("this is no position, or a damaged one")
-
 // String is the position's text: opaque, and safe in a URL and an HTTP header.
 func (p *Position) String() string {
 	p.expire()
-	p.trim(maxPublishers)
-	if len(p.marks) >= groupSize {
+	p.trim(p.maxMarks())
+	if len(p.marks) >= position.GroupSize {
 		p.sort()
 	}
-	b := make([]byte, 0, 96+12*len(p.marks))
-	b = append(b, positionForm)
-	b = binary.AppendVarint(b, p.since.UnixMilli())
-	b = binary.AppendVarint(b, p.Made.UnixMilli())
-	b = appendMarks(b, p.marks)
-	b = appendMarks(b, p.trailer())
-	b = binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
-	return base64.RawURLEncoding.EncodeToString(b)
+	fields := p.fields()
+	return position.Format(&fields)
 }
 
-func appendMarks(b []byte, marks []readMark) []byte {
-	for _, m := range marks {
-		b = binary.BigEndian.AppendUint64(b, m.publisher)
-		b = binary.AppendUvarint(b, m.seq)
+func (p *Position) fields() position.Fields {
+	return position.Fields{
+		Made: p.Made, Since: p.since, Marks: p.marks,
+		Clock: p.clock, ClockZero: p.zero, ReportFrom: p.start, Complete: p.complete,
+		Crowded: p.crowded, Missed: p.missed, Gap: p.gaps > 0,
 	}
-	return b
 }
 
 // ParsePosition reads a position's text.
 func ParsePosition(text string) (p Position, err error) {
-	if len(text) > 16<<10 {
-		return p, errPosition
+	f, err := position.Parse(text)
+	if err != nil {
+		return Position{}, err
 	}
-	b, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(b) < 5 || b[0] != positionForm || crc32.ChecksumIEEE(b[:len(b)-4]) != binary.BigEndian.Uint32(b[len(b)-4:]) {
-		return p, errPosition
+	p = Position{
+		Made: f.Made, since: f.Since, marks: f.Marks,
+		clock: f.Clock, zero: f.ClockZero, start: f.ReportFrom, complete: f.Complete,
+		crowded: f.Crowded, missed: f.Missed,
 	}
-	b = b[1 : len(b)-4]
-	for _, to := range []*time.Time{&p.since, &p.Made} {
-		ms, n := binary.Varint(b)
-		if n <= 0 {
-			return p, errPosition
-		}
-		*to, b = time.UnixMilli(ms), b[n:]
-	}
-	for len(b) > 0 {
-		if len(b) < 9 || len(p.marks) == maxReadMarks {
-			return p, errPosition
-		}
-		seq, n := binary.Uvarint(b[8:])
-		if n <= 0 || seq == 0 || seq > wire.MaxSeq {
-			return p, errPosition
-		}
-		p.marks = append(p.marks, readMark{binary.BigEndian.Uint64(b), seq, p.Made})
-		b = b[8+n:]
-	}
-	p.start = p.Made.Add(-century)
-	p.complete = p.Made
-	if !p.readTrailer() {
-		return Position{}, errPosition
+	if f.Gap {
+		p.gaps = 1
 	}
 	return p, nil
 }

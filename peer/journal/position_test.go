@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/internal/position"
 	"hearsay/peer/wire"
 )
 
@@ -39,7 +40,7 @@ func TestPositionForgets(t *testing.T) {
 		t.Error("a position forgets before its reader has read on")
 	}
 	q.Read(run("b", 1), 1, now.Add(time.Hour))
-	if len(q.String()) != short || q.marks[q.find(run("c", 1))].seq != All {
+	if len(q.String()) != short || q.marks[q.find(run("c", 1))].Seq != All {
 		t.Errorf("the reader's own mark is gone, or others are not: %d bytes, want %d", len(q.String()), short)
 	}
 }
@@ -47,7 +48,7 @@ func TestPositionForgets(t *testing.T) {
 func TestPositionIsBounded(t *testing.T) {
 	p := Position{}
 	start := time.Unix(1e9, 0)
-	for i := range 3 * maxReadMarks {
+	for i := range 3 * position.MaxMarks {
 		p.Read(run("a", i), All, start.Add(time.Duration(i)*time.Second))
 	}
 	p.Read(run("b", 1), All, start)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/position"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
@@ -17,38 +19,28 @@ type Reader struct {
 	Cause  GapCause      // of the last gap
 	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
 
-	at    Place
-	told  uint64            // as much of Missed as messages have told
-	gap   bool              // the next message has Gap set
-	marks map[uint64]uint64 // of the position from which it goes on, by Publisher
-	read  []readUpTo        // by Origin.Slot
+	at   Place       // of the next message to look at
+	read []readUpTo  // by Origin.Slot
+	loss loss.Cursor // what it expects, and what it was told of losses
 
 	waited  bool    // it passed over messages, since history had yet to bring those before them
 	backlog []Place // messages behind the cursor that it reads first: history that it is owed, and what waited for that
 
 	prepended, settled, expired int // the log's, when it last looked
 
-	start         time.Duration       // it is not told of absent messages that were published before,
-	unmarkedStart time.Duration       // nor of those before this, of a publisher of which it has no number
-	strict        bool                // start holds for messages that have left the log, too
-	cleared       time.Duration       // it has read, or was told of, the forgotten origins that spoke before
-	goneAt        time.Duration       // when it was last told of a gap for absent messages
-	losses        int                 // how many of the log's it has looked at
-	reported      map[uint64]reported // by Publisher
-	from          *resumption         // nil unless it goes on from a position
-
-	started    time.Time   // the log's
-	tracked    bool        // a position follows it
-	clock      clock       // to which that refers,
-	clocked    bool        // once it is set
-	passed     []readMark  // see Checkpoint
-	changed    bool        // the next message carries a checkpoint
-	behind     bool        // history is still to come that it is owed
-	lookedAt   int         // the log's settled, when it last looked for that
-	caughtUp   bool        // see readerState
-	checkpoint *Checkpoint // the last one that was made
+	started    time.Time       // the log's
+	tracked    bool            // a position follows it
+	clock      loss.Clock      // to which that refers,
+	clocked    bool            // once it is set
+	passed     []position.Mark // see Checkpoint
+	changed    bool            // the next message carries a checkpoint
+	behind     bool            // history is still to come that it is owed
+	lookedAt   int             // the log's settled, when it last looked for that
+	caughtUp   bool            // see readerState
+	checkpoint *Checkpoint     // the last one that was made
 
 	selection selection
+	lane      *Reader // its cursor among the transient messages; nil if it has none yet, or wants none
 }
 
 // readUpTo is how far a reader has read one origin.
@@ -72,16 +64,24 @@ type Message struct {
 	Missed    uint64       // how many messages the reader did not get before this one, since they are no longer kept
 	Gap       bool         // messages before this one may be missing, and their number is unknown
 
-	Kept    bool // it sets its topic's value, or deletes that if Text is empty
-	Current bool // it is a value from the table, and not the next message of its publisher
-	Copy    bool // it repeats a value, to keep that in the log; only a raw reader gets such a message
-	early   bool // older messages are still to come for its reader
+	TransientMissed uint64 // like Missed, for a transient message and those of its kind
+
+	Transient bool // it is kept for half a minute and on no disk, and moves no position
+	Kept      bool // it sets its topic's value, or deletes that if Text is empty
+	Current   bool // it is a value from the table, and not the next message of its publisher
+	Copy      bool // it repeats a value, to keep that in the log; only a raw reader gets such a message
+	early     bool // older messages are still to come for its reader
+	expired   bool // it is the deletion that a value became when its time to live ended
 
 	Topic   string        // empty for a plain message
 	Headers []wire.Header // read only
 
-	checkpoint *Checkpoint // for Position.Advance; usually nil
-	carrier    *carrier    // likewise
+	TTL time.Duration // the age at which it expires; 0 if it does not
+
+	version    uint64        // of a kept message
+	ahead      time.Duration // by how much Published is ahead of the log's clock
+	checkpoint *Checkpoint   // for Position.Advance; usually nil
+	carrier    *carrier      // likewise
 }
 
 // ID names the message: no other has the same.
@@ -97,13 +97,12 @@ func (m *Message) TraceID() string {
 
 // Tail returns a Reader of what is delivered from now on.
 func (g *Log) Tail(own bool) Reader {
-	r := g.newReader(own, g.Since, g.memory.now)
+	r := g.newReader(own, g.Since, g.now())
 	if g.Since < 0 { // the history that is still to come counts as delivered
-		r.start = g.oldestExpected()
+		r.loss.ReportFrom = g.oldestExpected()
 	}
 	r.at = g.End()
-	r.selection.revision = g.table.revision
-	r.losses = g.memory.absences.total()
+	r.selection.revision = g.table.Revision()
 	for o := range g.all {
 		if m := r.upTo(o); o.Upto > 0 {
 			m.seq, m.marked = o.Upto, !g.isPast(o)
@@ -122,9 +121,9 @@ func (g *Log) History(own bool) Reader {
 	if planted.On(planted.HistoryFromNow) {
 		return g.Tail(own)
 	}
-	r := g.newReader(own, g.memory.now-g.retain, g.oldestExpected())
-	r.strict = true
-	g.reportPast(&r)
+	r := g.newReader(own, g.now()-g.retain, g.oldestExpected())
+	r.selection.recalls = true
+	r.loss.Rewind(&g.evidence, g.view(), r.view())
 	for o := range g.all {
 		if o.Upto == 0 || o.Pending() > 0 || o.Own && !own {
 			continue
@@ -137,20 +136,21 @@ func (g *Log) History(own bool) Reader {
 			m.seq = e.Seq - 1
 			before = e.Before
 		}
-		if m.seq > 0 && before >= r.start {
-			g.flagGone(&r)
+		if m.seq > 0 && before >= r.loss.ReportFrom {
+			r.loss.FlagGone(&g.evidence)
 		}
 	}
+	r.export()
 	return r
 }
 
-func (g *Log) newReader(own bool, since, start time.Duration) Reader {
-	return Reader{Own: own, Since: since, start: start, unmarkedStart: longAgo, cleared: longAgo, goneAt: longAgo, started: g.started}
+func (g *Log) newReader(own bool, since, reportFrom time.Duration) Reader {
+	return Reader{Own: own, Since: since, loss: g.evidence.Tail(since, reportFrom), started: g.started}
 }
 
 // oldestExpected is when the oldest message was published that a reader of history can count on. Older ones may expire while
 // they are copied.
-func (g *Log) oldestExpected() time.Duration { return g.memory.now - g.retain + g.retain/8 }
+func (g *Log) oldestExpected() time.Duration { return g.now() - g.retain + g.retain/8 }
 
 // Knows reports whether an origin is known here that is in the position, or none is in it.
 func (g *Log) Knows(p *Position) bool {
@@ -162,38 +162,33 @@ func (g *Log) Knows(p *Position) bool {
 	return p.IsNew()
 }
 
-// Unread is how many messages wait for r.
-func (g *Log) Unread(r *Reader) uint64 {
-	if r.from != nil && !r.from.placed {
-		return 0
+// Read appends what r reads next to list, as long as there are less than most messages in it. A batch of a [Router] comes whole.
+// As many transient messages may come besides.
+func (g *Log) Read(r *Reader, list []Message, most int) []Message {
+	if r.selection.lanes && r.lane == nil {
+		g.joinLane(r)
 	}
-	g.reportLosses(r)
-	n := uint64(len(r.backlog))
-	for o := range g.all {
-		if reach := r.reach(o); reach < o.Upto {
-			for p, e := range g.Back(o) {
-				if p.Before(r.at) && e.Seq > reach {
-					n++
-				}
-			}
-		}
+	room := most - len(list)
+	list, atEnd := g.readLog(r, list, most)
+	if r.lane != nil {
+		var laneAtEnd bool
+		list, laneAtEnd = g.readLane(r, list, room)
+		atEnd = atEnd && laneAtEnd
 	}
-	for at := r.at; ; at.Index++ {
-		_, e := g.Next(&at)
-		if e == nil {
-			return n
-		}
-		if r.Own || e.Flags&Own == 0 {
-			n++
-		}
+	if atEnd && !g.transient { // or a log would yet show what the table has
+		list = g.restate(r, list, most, g.table.Revision())
 	}
+	r.selection.atEnd = atEnd && len(list) < most
+	r.selection.router.wake(r)
+	return list
 }
 
-// Read appends what r reads next to list, as long as there are less than most messages in it. A batch of a [Router] comes whole.
-func (g *Log) Read(r *Reader, list []Message, most int) []Message {
+// readLog is Read for one log. It reports whether that has nothing more to show, and waits for nothing.
+func (g *Log) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd bool) {
+	defer g.leave(r)
 	r.caughtUp = false
 	if !g.prepare(r) {
-		return list
+		return list, false
 	}
 	if r.expired != g.expired { // long before their origins are forgotten
 		r.expired = g.expired
@@ -206,11 +201,10 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	}
 	for len(list) < most {
 		c, e := g.next(r)
-		r.caughtUp = e == nil && !r.behind && !r.waited && !g.memory.absences.lacking
+		r.caughtUp = e == nil && !r.behind && !r.waited && !g.evidence.Lacking()
 		if e == nil {
-			if !r.behind && !r.waited && r.prepended == g.prepended { // or the log would yet show what the table has
-				list = g.restate(r, list, most, g.table.revision)
-			}
+			r.selection.routed = r.selection.routed[:0]
+			atEnd = !r.behind && !r.waited && r.prepended == g.prepended
 			break
 		}
 		o := g.Of(e)
@@ -228,13 +222,25 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 			break
 		}
 	}
-	return list
+	return list, atEnd
+}
+
+// leave ends a Read.
+func (g *Log) leave(r *Reader) {
+	r.export()
+	if len(r.backlog) > 0 {
+		g.demand.look(Place{})
+	} else {
+		g.demand.look(r.at)
+	}
 }
 
 // next moves r behind the next message that it has to look at, and returns that; nil if there is none.
 func (g *Log) next(r *Reader) (*Chunk, *Entry) {
-	if r.at == (Place{}) && g.disk.restored > 0 {
-		g.mergeHistory(r)
+	if r.at == (Place{}) && g.Saves() { // it catches up by time, and not in the order of the log
+		r.at = g.End()
+		r.settled = g.settled - 1
+		g.lookBack(r)
 	}
 	for {
 		for len(r.backlog) > 0 {
@@ -267,7 +273,7 @@ func (r *Reader) upTo(o *Origin) *readUpTo {
 	m := &r.read[o.Slot]
 	if m.origin != o {
 		*m = readUpTo{origin: o, seq: o.known}
-		if read := r.marks[o.publisher]; read > 0 {
+		if read := r.loss.Mark(o.publisher); read > 0 {
 			m.seq, m.marked = max(read, o.known), true
 		}
 	}
@@ -281,9 +287,9 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 		return false
 	}
 	if !m.marked {
-		r.passesOver(e.Published)
+		r.loss.PassOver(e.Published)
 		if e.Seq > m.seq+1 {
-			r.passesOver(e.Before)
+			r.loss.PassOver(e.Before)
 		}
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
@@ -305,7 +311,7 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 
 // owed reports whether r is owed a message that it has not read, and that was published at the given time.
 func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
-	return m.marked || published >= r.sinceFor(m.origin)
+	return m.marked || published >= r.loss.SinceFor(m.origin.jumps)
 }
 
 // reach is how far r may read o. Beyond that lies history that r is owed, and that may still come.
@@ -321,14 +327,14 @@ func (r *Reader) reach(o *Origin) uint64 {
 // miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
 // given time.
 func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
-	if !r.owed(m, published) || r.strict && !m.marked && published < r.start {
+	if !r.owed(m, published) || !m.marked && r.loss.Predates(published) {
 		return
 	}
 	if !m.marked && r.Since >= 0 {
 		m.seq = max(m.seq, m.origin.Early)
 	}
 	if seq > m.seq {
-		r.Missed += r.uncounted(m.origin.publisher, m.seq, seq)
+		r.loss.Miss(m.origin.publisher, m.seq, seq)
 		r.pass(m.origin.publisher, seq, published)
 		m.seq, m.marked = seq, true
 	}
@@ -353,8 +359,11 @@ func (g *Log) lookBack(r *Reader) {
 	r.prepended, r.settled, r.waited = g.prepended, g.settled, false
 	var ready []*Origin
 	for o := range g.all {
-		if m := r.upTo(o); !m.marked && m.seq < o.Upto && !o.Own {
-			r.passesOver(o.Published)
+		if m := r.upTo(o); !m.marked && m.seq < o.Upto && (!o.Own || r.Own) {
+			r.loss.PassOver(o.Published)
+		}
+		if r.expectsHistoryOf(o) {
+			g.await(r, o)
 		}
 		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && r.owed(m, o.Published) {
 			if r.waited = r.waited || r.reach(o) < o.Upto; r.reach(o) > m.seq {
@@ -365,8 +374,8 @@ func (g *Log) lookBack(r *Reader) {
 	if r.waited && !settled {
 		return
 	}
-	r.behind = r.strict && g.expectsHistory(r)
-	if g.disk.saves {
+	r.behind = r.loss.FromPast && g.expectsHistory(r)
+	if g.Saves() {
 		r.backlog = g.readableByTime(r, ready)
 	} else {
 		r.backlog = g.readableByPlace(r, ready)
@@ -391,13 +400,17 @@ func (g *Log) readableByPlace(r *Reader, origins []*Origin) (places []Place) {
 // expectsHistory reports whether messages have yet to come that r is owed, and that were published before this peer started.
 func (g *Log) expectsHistory(r *Reader) bool {
 	for o := range g.all {
-		a, claimed := o.claimed()
-		m := r.upTo(o)
-		if claimed && a.published < 0 && a.seq > m.seq && r.owed(m, a.published) || r.reach(o) < o.Upto {
+		if r.expectsHistoryOf(o) {
 			return true
 		}
 	}
 	return false
+}
+
+func (r *Reader) expectsHistoryOf(o *Origin) bool {
+	seq, published, claimed := o.claim.Pending(o.Upto)
+	m := r.upTo(o)
+	return claimed && published < 0 && seq > m.seq && r.owed(m, published) || r.reach(o) < o.Upto
 }
 
 // readable lists the messages of o that r may read next, in their order.

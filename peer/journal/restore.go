@@ -6,6 +6,8 @@ import (
 	"sort"
 	"time"
 
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/values"
 	"hearsay/peer/wire"
 )
 
@@ -34,14 +36,23 @@ const restoredHops = 1
 //
 // The messages are appended in the order in which they were published, so chunks expire as they would have. Numbers that are
 // missing become holes.
-func (g *Log) Restore(s *Saved, table Table) Restored {
+func (g *Log) Restore(s *Saved, table Table) (did Restored) {
+	g.table.Restore(func() { did = g.restoreAll(s, table) })
+	return did
+}
+
+func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	var did Restored
-	newest := longAgo
+	newest := loss.LongAgo
 	for _, run := range s.runs {
 		run.order(g.started)
 		newest = max(newest, run.last().published)
 	}
-	g.recall(s, newest)
+	g.evidence.Restore(g.view(), loss.Saved{
+		Record: s.note.Body, HasRecord: s.note.Note, Written: s.note.Published, Newest: newest, Damaged: s.Damaged,
+	})
+	g.allowSavedSplits()
+	g.restoreValues(&s.values)
 	runs := g.dropExpired(s, &did)
 	runs = g.dropCrowd(s, runs, table.Room, &did)
 	total := 0
@@ -64,9 +75,9 @@ func (g *Log) Restore(s *Saved, table Table) Restored {
 	}
 	did.Messages = g.Messages
 	did.Publishers = len(runs)
-	did.Evicted = total - g.Messages
-	g.disk.end = g.End()
-	g.disk.restored = g.appends.all
+	did.Evicted = s.dropped + total - g.Messages
+	g.restoredEnd = g.End()
+	g.restored = g.appends.all
 	*s = Saved{}
 	return did
 }
@@ -74,19 +85,19 @@ func (g *Log) Restore(s *Saved, table Table) Restored {
 // leaveOut takes the saved messages of an origin that do not enter the log.
 func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 	for _, m := range messages {
-		g.offerUnkept(run.id, run.name, m.seq, m.published, s.body(&m))
+		g.offerUnkept(&values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}, s.body(&m))
 	}
 	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
 	// neighbors still have them.
 	if len(messages) == len(run.messages) {
-		g.learnGone(absence{publisher: Publisher(run.id), seq: run.last().seq, published: run.last().published})
+		g.evidence.Gone(g.view(), Publisher(run.id), run.last().seq, run.last().published)
 	}
 }
 
 // dropExpired returns the runs that have messages left.
 func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	return slices.DeleteFunc(s.runs, func(run *savedRun) bool {
-		n := sort.Search(len(run.messages), func(i int) bool { return !g.hasExpired(run.messages[i].published) })
+		n := sort.Search(len(run.messages), func(i int) bool { return !g.evidence.HasExpired(run.messages[i].published) })
 		g.leaveOut(s, run, run.messages[:n])
 		did.Expired += n
 		run.messages = run.messages[n:]
@@ -128,52 +139,11 @@ func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 func (g *Log) arrangeHoles(o *Origin) int {
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool {
 		_, next := g.At(h.next)
-		return next == nil || g.hasExpired(h.At)
+		return next == nil || g.evidence.HasExpired(h.At)
 	})
 	slices.Reverse(o.holes)
 	if o.Hole(1).High > 0 {
 		return len(o.holes) - 1
 	}
 	return len(o.holes)
-}
-
-// mergeHistory has a reader that begins at the start of a restored log read it by time. History lies before the restored messages,
-// but what was published while this peer was off is newer. So a publisher's later run would come before its earlier one.
-func (g *Log) mergeHistory(r *Reader) {
-	r.at = Place{middle, 0}
-	for history := (Place{}); ; history.Index++ {
-		_, fetched := g.Next(&history)
-		if fetched == nil || history.chunk >= middle {
-			return
-		}
-		for _, e := g.Next(&r.at); e != nil && e.Published <= fetched.Published; _, e = g.Next(&r.at) {
-			r.backlog = append(r.backlog, r.at)
-			r.at.Index++
-		}
-		r.backlog = append(r.backlog, history)
-	}
-}
-
-// readableByTime lists what r may read next of some origins, in the order of publication. The order of a restored log says
-// little about that.
-func (g *Log) readableByTime(r *Reader, origins []*Origin) []Place {
-	type dated struct {
-		Place
-		published time.Duration
-	}
-	var all []dated
-	for _, o := range origins {
-		latest := longAgo // times may go back a little, and an origin's messages must stay in order
-		for _, p := range g.readable(r, o) {
-			_, e := g.At(p)
-			latest = max(latest, e.Published)
-			all = append(all, dated{p, latest})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b dated) int { return cmp.Compare(a.published, b.published) })
-	places := make([]Place, len(all))
-	for i := range all {
-		places[i] = all[i].Place
-	}
-	return places
 }

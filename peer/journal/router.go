@@ -2,178 +2,185 @@ package journal
 
 import (
 	"slices"
-	"strings"
+	"time"
+
+	"hearsay/peer/internal/topic"
 )
 
 // Router spares readers with filters a look at every message. It looks at each new message once, and finds its readers in a
 // tree of their filters. A reader that is in step with the log then takes only its own messages, and jumps over the others.
 // Any other reader walks the log as usual, so a Router changes only the cost. The zero value is ready.
+//
+// A batch may go on for many turns. Readers for which it has nothing need not read until it ends, so idle ones cost almost nothing.
 type Router struct {
-	root    level
+	filters topic.Tree[*Reader]
 	readers []*Reader
+	lane    *Router // for their cursors among the transient messages
+	sawLane bool    // the log had a lane when it was last routed
 
-	from, to Place       // the batch: the messages that were new at the last call of Route
+	// Invariant: awake has each reader that was added and is not Idle, once. So it has all those without filters.
+	awake []*Reader
+
+	from, to Place       // the batch: the messages that have come since the call of Route before the last
 	runs     []originRun // its origins
 	runOf    []int       // by Origin.Slot: the index in runs, if the origin there is the same
 	usable   bool        // every message of the batch is still kept, is for readers, and follows the one before it
+	done     bool        // the log may have changed since that was checked
 }
 
-// maxBatch is the most messages in a batch, which a reader takes at once. Readers walk through a larger one.
-const maxBatch = 8192
+const (
+	// maxBatch is the most messages that one turn adds to a batch, which a reader takes at once. Readers walk through more.
+	maxBatch = 8192
+	// batchShare of the log is how long a batch may get, so that no reader is near the messages that are evicted.
+	batchShare = 8
+)
 
 // originRun is the messages of one origin in a batch.
 type originRun struct {
 	origin *Origin
 	first  uint64
+	begun  time.Duration // when that one was published
 	last   Entry
 }
 
-// level is a node in the tree of filters.
-type level struct {
-	next    map[string]*level
-	any     *level    // beneath +
-	ends    []*Reader // whose filter ends here
-	beneath []*Reader // whose filter goes on with #
-}
-
-// Add has the router serve a reader, if that has filters. The reader must not move in memory.
+// Add has the router serve a reader. One without filters walks the log, and is never Idle. The reader must not move in memory.
 func (t *Router) Add(r *Reader) {
+	t.wake(r)
 	if r.selection.filters == nil {
 		return
 	}
 	r.selection.router = t
 	t.readers = append(t.readers, r)
-	t.usable = false
-	for _, f := range r.selection.filters {
-		list := t.root.list(f.String())
-		*list = append(*list, r)
+	r.selection.routedFrom = t.to
+	r.selection.routed = nil
+	for f := range r.selection.eachFilter {
+		t.filters.Add(f.String(), r)
 	}
 }
 
 // Remove undoes Add.
 func (t *Router) Remove(r *Reader) {
+	t.awake = slices.DeleteFunc(t.awake, func(other *Reader) bool { return other == r })
+	r.selection.awake = false
 	if r.selection.router != t {
 		return
 	}
 	r.selection.router = nil
-	t.readers = without(t.readers, r)
-	for _, f := range r.selection.filters {
-		t.root.remove(f.String(), r)
+	if r.lane != nil && t.lane != nil {
+		t.lane.Remove(r.lane)
+	}
+	t.readers = slices.DeleteFunc(t.readers, func(other *Reader) bool { return other == r })
+	for f := range r.selection.eachFilter {
+		t.filters.Remove(f.String(), r)
 	}
 }
 
-func without(list []*Reader, r *Reader) []*Reader {
-	return slices.DeleteFunc(list, func(other *Reader) bool { return other == r })
-}
-
-// list returns the readers of a filter, and makes the levels that lead to them.
-func (l *level) list(filter string) *[]*Reader {
-	for name := range strings.SplitSeq(filter, "/") {
-		if name == "#" {
-			return &l.beneath
-		}
-		if l.child(name) == nil {
-			l.setChild(name, &level{})
-		}
-		l = l.child(name)
+// give adds the message at p to those of the batch that match. The tree may name a reader twice, or wrongly: it checks itself.
+func (t *Router) give(r *Reader, p Place) {
+	s := &r.selection
+	if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
+		s.routed = append(s.routed, p)
 	}
-	return &l.ends
+	t.wake(r)
 }
 
-func (l *level) child(name string) *level {
-	if name == "+" {
-		return l.any
+// wake notes that r may no longer be Idle. A cursor in the lane wakes its reader. The router may be nil.
+func (t *Router) wake(r *Reader) {
+	if owner := r.selection.owner; owner != nil {
+		t = owner.selection.router
+		r = owner
 	}
-	return l.next[name]
-}
-
-func (l *level) setChild(name string, child *level) {
-	switch {
-	case name == "+":
-		l.any = child
-	case child == nil:
-		delete(l.next, name)
-	case l.next == nil:
-		l.next = map[string]*level{name: child}
-	default:
-		l.next[name] = child
+	if t != nil && !r.selection.awake {
+		r.selection.awake = true
+		t.awake = append(t.awake, r)
 	}
 }
 
-// remove takes a reader's filter out, and the levels that only it needed.
-func (l *level) remove(filter string, r *Reader) {
-	if filter == "#" {
-		l.beneath = without(l.beneath, r)
-		return
-	}
-	name, rest, more := strings.Cut(filter, "/")
-	child := l.child(name)
-	if child == nil { // the reader had the same filter twice
-		return
-	}
-	if more {
-		child.remove(rest, r)
-	} else {
-		child.ends = without(child.ends, r)
-	}
-	if len(child.next)+len(child.ends)+len(child.beneath) == 0 && child.any == nil {
-		l.setChild(name, nil)
-	}
-}
-
-// route gives the message at p to the readers whose filters match the rest of its topic. It may give it to more, since each
-// reader checks what it is given.
-func (l *level) route(topic string, p Place) {
-	give(l.beneath, p)
-	name, rest, more := strings.Cut(topic, "/")
-	for _, child := range [2]*level{l.next[name], l.any} {
-		if child != nil && more {
-			child.route(rest, p)
-		} else if child != nil {
-			give(child.ends, p)
-			give(child.beneath, p)
-		}
-	}
-}
-
-func give(readers []*Reader, p Place) {
-	for _, r := range readers {
-		s := &r.selection
-		if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
-			s.routed = append(s.routed, p)
-		}
-	}
-}
-
-// Route makes a batch of the messages that have come since its last call. The readers read next, before the log changes.
+// Route begins a batch with the messages that have come since the last call. All readers read next, before the log changes.
 func (t *Router) Route(g *Log) {
-	t.from = t.to
-	t.to = g.End()
-	t.usable = false
-	if len(t.readers) < 2 || t.from == t.to || g.chunk(t.from.chunk) == nil { // one reader is as quick by itself
-		return
+	if t.lane != nil {
+		t.lane.Route(g.lane)
 	}
+	t.from = t.to
+	t.usable = len(t.readers) > 1 // one reader is as quick by itself
+	clear(t.runs)
+	t.runs = t.runs[:0]
 	for _, r := range t.readers {
 		r.selection.routed = r.selection.routed[:0]
 	}
-	clear(t.runs)
-	t.runs = t.runs[:0]
+	t.route(g)
+}
+
+// Extend is Route, but the batch goes on.
+func (t *Router) Extend(g *Log) {
+	if t.lane != nil {
+		t.lane.Extend(g.lane)
+	}
+	t.route(g)
+}
+
+// Spares reports whether the batch may go on. Then only the readers that are not Idle need to read.
+func (t *Router) Spares(g *Log) bool {
 	at := t.from
-	for range maxBatch {
-		before := at.chunk
+	g.Next(&at)
+	return t.usable && g.Behind(at) <= g.Limit/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
+}
+
+// Idle reports whether r has read all that there was, and the batch has nothing for it. Its position, its losses and values that
+// come by no message wait until it reads again.
+func (t *Router) Idle(g *Log, r *Reader) bool {
+	s := &r.selection
+	if s.router != t || !s.atEnd || len(s.routed) > 0 {
+		return false
+	}
+	return !s.lanes || g.lane == nil || r.lane != nil && t.lane.Idle(g.lane, r.lane)
+}
+
+// Busy returns the readers that are not Idle, and does not look at those that have been since the last call. The list is read only,
+// and good until a reader is removed or Busy is called again.
+func (t *Router) Busy(g *Log) []*Reader {
+	t.awake = slices.DeleteFunc(t.awake, func(r *Reader) bool {
+		r.selection.awake = !t.Idle(g, r)
+		return !r.selection.awake
+	})
+	return t.awake
+}
+
+// route adds the new messages to the batch, and finds their readers.
+func (t *Router) route(g *Log) {
+	if g.lane != nil && !t.sawLane { // readers have yet to join it
+		t.sawLane = true
+		for _, r := range t.readers {
+			t.wake(r)
+		}
+	}
+	at := t.to
+	t.to = g.End()
+	t.done = false
+	t.usable = t.usable && t.isWhole(g)
+	for i := 0; t.usable; i++ {
 		c, e := g.Next(&at)
 		if e == nil {
-			t.usable = true
 			return
 		}
-		if at.chunk > before+1 || !t.extend(g.Of(e), e) {
-			return
-		}
-		if e.head > 0 {
-			t.root.route(g.headOf(c, e).Topic, at)
+		t.usable = i < maxBatch && t.extend(g.Of(e), e)
+		if t.usable && e.head > 0 {
+			t.filters.Match(g.headOf(c, e).Topic, func(r *Reader) { t.give(r, at) })
 		}
 		at.Index++
 	}
+}
+
+// isWhole reports whether the log still has all of the batch, and knows its origins.
+func (t *Router) isWhole(g *Log) bool {
+	if t.from == t.to {
+		return true
+	}
+	first := g.find(t.from.chunk)
+	if len(g.chunks)-first != int(g.back-t.from.chunk)+1 || t.from.chunk < middle {
+		return false
+	}
+	return !slices.ContainsFunc(t.runs, func(run originRun) bool { return g.origins[run.origin.Slot] != run.origin })
 }
 
 // extend adds a message to its origin's run, and reports whether readers may jump over it.
@@ -187,7 +194,7 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 	i := t.runOf[o.Slot]
 	if i >= len(t.runs) || t.runs[i].origin != o {
 		t.runOf[o.Slot] = len(t.runs)
-		t.runs = append(t.runs, originRun{o, e.Seq, *e})
+		t.runs = append(t.runs, originRun{o, e.Seq, e.Published, *e})
 		return true
 	}
 	follows := e.Seq == t.runs[i].last.Seq+1
@@ -195,15 +202,25 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 	return follows
 }
 
-// inStep reports whether r is at the start of the batch, and is owed all of it.
+// inStep reports whether r is within the batch, and is owed all the rest of it.
 func (t *Router) inStep(r *Reader) bool {
-	if t == nil || !t.usable || r.at != t.from || len(r.backlog) > 0 {
+	if t == nil || !t.usable || t.done || len(r.backlog) > 0 {
+		return false
+	}
+	if r.at.Before(t.from) || r.at.Before(r.selection.routedFrom) || !r.at.Before(t.to) {
 		return false
 	}
 	for i := range t.runs {
-		o := t.runs[i].origin
-		m := r.upTo(o)
-		if (r.Own || !o.Own) && (!m.marked || m.seq+1 != t.runs[i].first) {
+		run := &t.runs[i]
+		if run.origin.Own && !r.Own {
+			continue
+		}
+		m := r.upTo(run.origin)
+		if !m.marked && run.first == 1 && m.seq == 0 && r.owed(m, run.begun) { // a new publisher, as reads takes it
+			r.loss.PassOver(run.begun)
+			m.marked = true
+		}
+		if !m.marked || m.seq+1 < run.first {
 			return false
 		}
 	}
@@ -215,7 +232,7 @@ func (g *Log) readBatch(r *Reader, list []Message) []Message {
 	t := r.selection.router
 	for _, p := range r.selection.routed {
 		c, e := g.At(p)
-		if o := g.Of(e); r.Own || !o.Own {
+		if o := g.Of(e); (r.Own || !o.Own) && e.Seq > r.upTo(o).seq {
 			r.upTo(o).seq = e.Seq
 			list = g.present(r, list, o, c, e)
 		}
@@ -231,5 +248,10 @@ func (g *Log) readBatch(r *Reader, list []Message) []Message {
 	return list
 }
 
-// Done ends the batch, since the log may change from now on.
-func (t *Router) Done() { t.usable = false }
+// Done says that the log may change from now on.
+func (t *Router) Done() {
+	t.done = true
+	if t.lane != nil {
+		t.lane.Done()
+	}
+}

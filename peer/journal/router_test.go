@@ -30,7 +30,7 @@ func (w *twin) read(g *Log) (got []string) {
 func (w *twin) marks() map[uint64]uint64 {
 	marks := map[uint64]uint64{}
 	for _, m := range w.position.marks {
-		marks[m.publisher] = m.seq
+		marks[m.Publisher] = m.Seq
 	}
 	return marks
 }
@@ -107,8 +107,8 @@ func TestARouterChangesOnlyTheCost(t *testing.T) {
 		for _, pair := range pairs {
 			router.Remove(&pair[0].reader)
 		}
-		if len(router.root.next) > 0 || router.root.any != nil || len(router.root.beneath) > 0 {
-			t.Fatalf("filters are left: %+v", router.root)
+		if !router.filters.Empty() {
+			t.Fatalf("filters are left: %+v", router.filters)
 		}
 	})
 	if jumps == 0 {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/segment"
 	"hearsay/peer/wire"
 )
 
@@ -19,7 +21,13 @@ type Saved struct {
 	byOrigin map[wire.Origin]*savedRun
 	blocks   []savedBlock // bodies are copied to the end of the last
 	note     Record       // the newest
-	latest   *savedRun    // that was last looked up
+	values   savedValues
+	latest   *savedRun // that was last looked up
+
+	limit   int // the log's, in bytes; 0 if nothing is shed (saved_shed.go)
+	weight  int // of the messages that are held
+	shedAt  int // the weight at which the oldest are shed
+	dropped int // how many were shed
 }
 
 // savedRun is what a disk has of one origin.
@@ -68,6 +76,10 @@ func (s *Saved) Add(r *Record) {
 		run.messages = slices.Grow(run.messages, len(run.messages))
 	}
 	run.messages = append(run.messages, m)
+	s.weight += m.weight()
+	if s.limit > 0 && s.weight > s.shedAt {
+		s.shed()
+	}
 }
 
 // run is that of a record's origin, or nil if that is malformed.
@@ -100,7 +112,7 @@ func (s *Saved) keep(m *runMessage, r *Record) {
 	if len(s.blocks) > 0 {
 		last = s.blocks[len(s.blocks)-1].bytes
 	}
-	if need := len(r.Body) + 1 + contextSize; cap(last)-len(last) < need {
+	if need := len(r.Body) + segment.MaxContext; cap(last)-len(last) < need {
 		last = make([]byte, 0, max(min(2*cap(last), chunkMax), chunkMin, need))
 		s.blocks = append(s.blocks, savedBlock{})
 	}
@@ -110,7 +122,7 @@ func (s *Saved) keep(m *runMessage, r *Record) {
 	m.traced = r.Context.Valid()
 	last = append(last, r.Body...)
 	if m.traced {
-		last = appendContext(last, &r.Context)
+		last = segment.AppendContext(last, &r.Context)
 	}
 	s.blocks[m.block].bytes = last
 }
@@ -123,8 +135,7 @@ func (s *Saved) context(m *runMessage) wire.Context {
 	if !m.traced {
 		return wire.Context{}
 	}
-	field, _, _ := cutField(s.blocks[m.block].bytes[m.at+m.size:])
-	return parseContext(field)
+	return segment.ReadContext(s.blocks[m.block].bytes[m.at+m.size:])
 }
 
 // hold keeps the bodies of messages until each is released.
@@ -148,20 +159,25 @@ func (s *Saved) release(m *runMessage) (free []byte) {
 // order sorts the messages by number, drops duplicates, and turns their times into the log's. When in doubt a message is
 // younger: of two copies the later counts, and none is older than the one before it. All were published before the start.
 func (run *savedRun) order(started time.Time) {
-	slices.SortFunc(run.messages, func(a, b runMessage) int {
-		return cmp.Or(cmp.Compare(a.seq, b.seq), cmp.Compare(b.published, a.published))
-	})
-	run.messages = slices.CompactFunc(run.messages, func(a, b runMessage) bool { return a.seq == b.seq })
+	run.sort()
 	instant := func(d time.Duration) time.Duration {
-		return min(bounded(unixEpoch.Add(d).Sub(started)), -time.Millisecond)
+		return min(loss.Bounded(unixEpoch.Add(d).Sub(started)), -time.Millisecond)
 	}
-	previous := runMessage{published: longAgo}
+	previous := runMessage{published: loss.LongAgo}
 	for i := range run.messages {
 		m := &run.messages[i]
 		m.published = max(instant(m.published), previous.published)
 		m.before = min(max(instant(m.before), previous.published), m.published)
 		previous = *m
 	}
+}
+
+// sort sorts the messages by number, and keeps the later of two copies.
+func (run *savedRun) sort() {
+	slices.SortFunc(run.messages, func(a, b runMessage) int {
+		return cmp.Or(cmp.Compare(a.seq, b.seq), cmp.Compare(b.published, a.published))
+	})
+	run.messages = slices.CompactFunc(run.messages, func(a, b runMessage) bool { return a.seq == b.seq })
 }
 
 // last is the newest message, once the run is in order.

@@ -10,6 +10,17 @@ import (
 )
 
 // The log's chunks take the memory in which the saved bodies lay.
+var (
+	savedOrigin = wire.NewOrigin("0123456789abcdef0123456789abcdef", 0xa1)
+	savedDay    = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+)
+
+const savedWeek = 7 * 24 * time.Hour
+
+func savedMessage(seq uint64, at time.Time) *Record {
+	return &Record{Origin: savedOrigin, Name: "anna", Seq: seq, Published: at, Before: at, Body: fmt.Appendf(nil, "%0100d", seq)}
+}
+
 func TestALargeRestoreKeepsEveryBodyAndContext(t *testing.T) {
 	const count = 20_000
 	origins := []wire.Origin{savedOrigin, wire.NewOrigin(savedOrigin.ID(), 2)}

@@ -1,10 +1,11 @@
 package journal
 
 import (
-	"maps"
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/position"
+	"hearsay/peer/internal/values"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
@@ -14,20 +15,30 @@ import (
 
 // selection is what a reader wants, and what it has had of values.
 type selection struct {
-	filters []wire.Filter // nil selects all
-	raw     bool          // it gets every message of the log as it is, and nothing from the table
-	current bool          // it gets the values that the table has, too
+	filters    []wire.Filter // nil selects all
+	changing   *filterSet    // takes their place: see Refilter
+	raw        bool          // it gets every message of the log as it is, and nothing from the table
+	current    bool          // it gets the values that the table has, too
+	deletions  bool          // and with them its deletions
+	recalls    bool          // it began with all that is kept, which includes values that are older than the log
+	lanes      bool          // it gets transient messages too
+	beforeLane bool          // it has read while there was no lane
 
-	seen     map[string]stamp // the last value that it got of each topic
-	revision uint64           // of the table: it has looked at the changes up to this one
-	opening  uint64           // it looks at those up to this one before it reads the log
+	seen     values.Seen // the last value that it got of each topic
+	revision uint64      // of the table: it has looked at the changes up to this one
+	opening  uint64      // it looks at those up to this one before it reads the log
+	closing  uint64      // or, in place of that, when it has read the log to its end
 
 	skips   bool      // it has passed over a message
 	skipped []skipped // origins in which its position has yet to pass over messages
 	newest  time.Time // when the newest of those was published
 
-	routed []Place // of the messages in Router's last batch that match
-	router *Router // nil unless it is in one
+	routed     []Place // of the messages in Router's last batch that match
+	routedFrom Place   // where the router began to look for it
+	atEnd      bool    // its last Read has left nothing
+	router     *Router // nil unless it is in one
+	awake      bool    // it is in the router's list of readers that may not be idle
+	owner      *Reader // of a cursor in the lane
 }
 
 type skipped struct {
@@ -46,12 +57,12 @@ type carrier struct {
 // logged is the message by which a position moves behind m. Its seq is 0 if m is from the table.
 func (m *Message) logged() carrier {
 	switch {
-	case m.Current:
+	case m.Current, m.Transient:
 		return carrier{}
 	case m.carrier != nil:
 		return *m.carrier
 	}
-	return carrier{m.Origin, m.Seq, m.Published}
+	return carrier{m.Origin, m.Seq, m.Published.Add(-m.ahead)}
 }
 
 // Raw has r get copies of values and values that have lost, too: every message that the peer has taken, and no other.
@@ -65,12 +76,22 @@ func (g *Log) Select(r *Reader, filters []wire.Filter, current bool) {
 	s.current = current
 	if current {
 		s.revision = 0
-		s.opening = g.table.revision
+		s.opening = g.table.Revision()
 	}
 }
 
-func matches(filters []wire.Filter, topic string) bool {
-	return len(filters) == 0 || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
+// CatchUp has r get the current values after the messages that wait for it, so that they replace none of those.
+func (r *Reader) CatchUp() {
+	r.selection.closing = r.selection.opening
+	r.selection.opening = 0
+}
+
+// SelectDeletions has r get the deletions that the table remembers among the current values.
+func (r *Reader) SelectDeletions() { r.selection.deletions = true }
+
+// matches reports whether filters select a topic. Without any they select all that are not hidden.
+func matches(filters []wire.Filter, topic string, hidden bool) bool {
+	return len(filters) == 0 && !hidden || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
 }
 
 // headOf returns the head of a message. It is zero for a plain one.
@@ -109,8 +130,9 @@ func (g *Log) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) 
 		r.skip(o, e)
 		return list
 	}
-	list = append(list, Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Published: g.started.Add(e.Published), Text: c.Text(e)})
+	list = append(list, Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Text: c.Text(e)})
 	m := &list[len(list)-1]
+	g.dateMessage(m, e.Published)
 	if e.Flags&Traced != 0 {
 		m.Context = wire.MsgContext(c.Frame(e))
 	}
@@ -119,7 +141,11 @@ func (g *Log) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) 
 		r.skip(o, e)
 		return list[:len(list)-1]
 	}
-	r.show(m)
+	if g.transient {
+		r.showTransient(m)
+	} else {
+		r.show(m)
+	}
 	return list
 }
 
@@ -130,33 +156,38 @@ func (g *Log) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 	m.Topic = h.Topic
 	m.Headers = h.Headers
 	m.Kept = h.Version > 0
+	m.version = h.Version
+	m.TTL = h.TTL
 	if r.selection.raw {
 		m.Copy = h.Of.Seq > 0
 		return true
 	}
-	return matches(r.selection.filters, h.Topic) && (!m.Kept || g.selectsValue(r, m, &h, e))
+	if h.TTL > 0 && g.now()-e.Published+h.Of.Age >= h.TTL {
+		return false
+	}
+	return r.selection.selects(h.Topic, h.Hidden) && (!m.Kept || g.selectsValue(r, m, &h, e))
 }
 
 // selectsValue reports whether a kept message is news to r. A copy then appears as the message that it copies.
 func (g *Log) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry) bool {
-	s := stampOf(h, m.Origin, m.Seq)
-	last, seen := r.selection.seen[h.Topic]
-	if seen && !s.beats(last) && !planted.On(planted.ShowLosers) {
+	s := values.StampOf(h, m.Origin, m.Seq)
+	last, seen := r.selection.seen.Last(h.Topic)
+	if seen && !s.Beats(last) && !planted.On(planted.ShowLosers) {
 		return false
 	}
-	v := g.table.byTopic[h.Topic]
-	wins := v != nil && v.stamp == s
+	v := g.table.Get(h.Topic)
+	wins := v != nil && v.Stamp == s
 	if h.Of.Seq > 0 {
-		if !wins || !seen && (r.hasRead(v) || r.beganAfter(v) || !g.isAt(e, v.wonAt)) {
+		if !wins || !seen && (r.hasRead(v) || r.beganAfter(v) || !g.isAt(e, shownAt(v))) {
 			return false
 		}
 		copied := m.logged()
-		*m = v.message(g.started)
+		*m = g.messageOf(v)
 		m.carrier = &copied
-	} else if lost := v != nil && !wins; lost && !seen && (v.revision <= r.selection.revision || r.hasRead(v)) {
+	} else if lost := v != nil && !wins; lost && !seen && (v.Revision <= r.selection.revision || r.hasRead(v)) {
 		return false // the winner lies behind r
 	}
-	g.see(r, h.Topic, s)
+	r.selection.seen.Note(g.table, h.Topic, s)
 	return true
 }
 
@@ -166,24 +197,12 @@ func (g *Log) isAt(e *Entry, p Place) bool {
 }
 
 // hasRead reports whether the message that set a value lies before the position from which r goes on.
-func (r *Reader) hasRead(v *value) bool {
-	return len(r.marks) > 0 && r.marks[Publisher(v.origin)] >= v.seq
+func (r *Reader) hasRead(v *values.Value) bool {
+	return r.loss.HasMarks() && r.loss.Mark(Publisher(v.Origin)) >= v.Seq
 }
 
 // beganAfter reports whether r reads only what is new, and a value was set before its peer started.
-func (r *Reader) beganAfter(v *value) bool { return !r.strict && v.published < r.Since }
-
-// see notes the value that r has of a topic.
-func (g *Log) see(r *Reader, topic string, s stamp) {
-	if r.selection.seen == nil {
-		r.selection.seen = map[string]stamp{}
-	}
-	seen := r.selection.seen
-	if len(seen) > 2*len(g.table.byTopic)+MaxValues { // the table has dropped or forgotten most of them
-		maps.DeleteFunc(seen, func(topic string, _ stamp) bool { return g.table.byTopic[topic] == nil })
-	}
-	seen[topic] = s
-}
+func (r *Reader) beganAfter(v *values.Value) bool { return !r.loss.FromPast && v.Published < r.Since }
 
 // restate appends the values up to a revision that r needs and that the log has not shown it: they came before r began, or as
 // history, or r was too slow.
@@ -192,20 +211,23 @@ func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Me
 	if s.revision >= revision || s.raw {
 		return list
 	}
-	if !s.current && len(s.seen) == 0 {
+	if !s.current && s.seen.Empty() && !g.mayHaveMissed(r) {
 		s.revision = revision
 		return list
 	}
-	for _, v := range g.table.since(s.revision) {
-		if v.revision > revision {
+	if revision > s.opening && r.loss.FromPast && g.table.Unlogged() > s.revision && g.expectsHistory(r) {
+		return list // a round is quicker than history, which has the changes that led to these values
+	}
+	for _, v := range g.table.Since(s.revision) {
+		if v.Revision > revision {
 			break
 		}
 		if len(list) >= most {
 			return list
 		}
-		s.revision = v.revision
-		if !v.replaced && g.needs(r, v) {
-			list = append(list, v.message(g.started))
+		s.revision = v.Revision
+		if !v.Replaced && g.needs(r, v) {
+			list = append(list, g.messageOf(v))
 			m := &list[len(list)-1]
 			m.Current = true
 			r.show(m)
@@ -215,15 +237,50 @@ func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Me
 	return list
 }
 
+// mayHaveMissed reports whether the table may have a value whose message r expects, and that the log has not shown it.
+func (g *Log) mayHaveMissed(r *Reader) bool {
+	return g.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0
+}
+
 // needs reports whether r is shown a value of the table, and notes that it has it.
-func (g *Log) needs(r *Reader, v *value) bool {
+func (g *Log) needs(r *Reader, v *values.Value) bool {
 	s := &r.selection
-	last, seen := s.seen[v.topic]
-	if seen && !v.beats(last) || !seen && (!s.current || v.deleted() || !matches(s.filters, v.topic)) {
+	last, seen := s.seen.Last(v.Topic)
+	if seen && !v.Beats(last) || !seen && !g.wants(r, v) {
 		return false
 	}
-	g.see(r, v.topic, v.stamp)
-	return s.current || r.Own || !v.own
+	r.selection.seen.Note(g.table, v.Topic, v.Stamp)
+	return s.current || r.Own || !v.Own
+}
+
+// wants reports whether r is shown a value of a topic of which it has had none.
+func (g *Log) wants(r *Reader, v *values.Value) bool {
+	s := &r.selection
+	switch {
+	case !s.selects(v.Topic, v.Hidden):
+		return false
+	case v.Transient && !s.lanes && !s.current:
+		return false
+	case v.Deleted() && s.deletions, !v.Deleted() && (s.current || s.recalls):
+		return true
+	case v.Revision <= s.opening:
+		return false // the log may yet show it
+	}
+	return g.expects(r, v)
+}
+
+// expects reports whether r should have read the message that set a value, or the end of its time to live.
+func (g *Log) expects(r *Reader, v *values.Value) bool {
+	since := max(r.Since, r.loss.ReadUntil(&g.evidence)) // no position has a number for a transient message
+	if v.Expired {
+		return r.loss.HasMarks() && v.Published+v.TTL >= since
+	}
+	if r.loss.HasMarks() {
+		if mark := r.loss.Mark(Publisher(v.Origin)); mark > 0 {
+			return v.Seq > mark
+		}
+	}
+	return v.Published >= since
 }
 
 // skip notes that r has passed over a message. The next checkpoint moves its position.
@@ -258,7 +315,7 @@ func (g *Log) skipAll(r *Reader) {
 func (r *Reader) passSkipped() {
 	s := &r.selection
 	for _, k := range s.skipped {
-		if len(r.passed) >= 2*maxReadMarks {
+		if len(r.passed) >= 2*position.MaxMarks {
 			r.passed = lastOfEach(r.passed)
 		}
 		r.pass(k.origin.publisher, k.seq, k.published)
@@ -271,12 +328,12 @@ func (r *Reader) passSkipped() {
 }
 
 // lastOfEach returns a new list with the last mark of each publisher.
-func lastOfEach(marks []readMark) []readMark {
-	var last []readMark
+func lastOfEach(marks []position.Mark) []position.Mark {
+	var last []position.Mark
 	listed := map[uint64]bool{}
 	for _, m := range slices.Backward(marks) {
-		if !listed[m.publisher] {
-			listed[m.publisher] = true
+		if !listed[m.Publisher] {
+			listed[m.Publisher] = true
 			last = append(last, m)
 		}
 	}

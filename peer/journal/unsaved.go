@@ -1,6 +1,9 @@
 package journal
 
-import "hearsay/peer/wire"
+import (
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/wire"
+)
 
 // Unsaved is the cursor that feeds a disk. It yields every message that enters the log after the restore, at either end and in
 // the order in which they came. Unlike a [Reader] it waits at no hole.
@@ -15,7 +18,7 @@ type Unsaved struct {
 	front     Place  // the chunk of the next message of history, and its index in the order in which they came
 	prepended uint64 // how many messages of history came before that
 
-	noted notice
+	notes loss.Recorder
 }
 
 // tally counts the messages that were added at one end of the log.
@@ -23,12 +26,14 @@ type tally struct{ all, own uint64 }
 
 // Unsaved returns a cursor behind what was restored.
 func (g *Log) Unsaved() Unsaved {
-	return Unsaved{at: g.disk.end, appended: g.disk.restored, front: Place{middle - 1, 0}}
+	return Unsaved{at: g.restoredEnd, appended: g.restored, front: Place{middle - 1, 0}}
 }
 
 // NextUnsaved fills r with the next record to save, and reports whether there is one. The body lies in the log: read only.
 func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
-	if g.nextNote(&u.noted, r) {
+	g.demand.look(u.at)
+	if body := u.notes.Next(&g.evidence, g.view()); body != nil {
+		*r = Record{Note: true, Published: g.Now(), Body: body}
 		return true
 	}
 	for {
@@ -48,13 +53,13 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 			continue
 		}
 		*r = Record{
-			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: g.started.Add(e.Published), Before: g.started.Add(bounded(e.Before)),
+			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: g.started.Add(e.Published), Before: g.started.Add(loss.Bounded(e.Before)),
 			Body: c.Text(e),
 		}
 		if e.Flags&Traced != 0 {
 			r.Context = wire.MsgContext(c.Frame(e))
 		}
-		u.noted.followed = true
+		u.notes.SavedMessage()
 		return true
 	}
 }

@@ -7,7 +7,8 @@
 //
 // # State
 //
-// A Mesh has one overlay, one broadcast, and two Trickle timers: one for a peer at rest, one for a peer that lacks links.
+// A Mesh has one overlay, one broadcast for events and one for transient messages (lane.go),
+// and two Trickle timers: one for a peer at rest, one for a peer that lacks links.
 //
 // # Rules
 //
@@ -24,7 +25,8 @@
 // A peer with a disk begins with [Mesh.Restore]. It does not take a neighbor's word that a message is gone, if that neighbor
 // keeps less: it gives other disks half a minute.
 //
-// A peer copies kept values forward before the log loses them: see values.go. The driver asks for the copies with AppendCopy.
+// Neighbors keep their tables of values equal in rounds (values.go). Beside a neighbor of an earlier release, a peer copies the
+// values forward before the log loses them (copies.go). The driver asks for the copies with AppendCopy.
 //
 // # Frames
 //

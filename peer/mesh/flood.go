@@ -6,4 +6,7 @@ import "time"
 func (m *Mesh) SetFlood(now time.Time, on bool) {
 	m.cfg.Flood = on
 	m.tree.SetFlood(now, on)
+	if m.lane.tree != nil {
+		m.lane.tree.SetFlood(now, on)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"hearsay/peer/internal/rounds"
 	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
 	"hearsay/peer/plumtree"
@@ -28,6 +29,8 @@ type Config struct {
 	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
 	ShortLived  bool // it ends soon, so it lets no peer link to it
 	Saves       bool // the shell saves the log to a disk
+	// Older has the peer offer and take nothing that release 0.3.0 lacks on the wire. It is for simulators.
+	Older bool
 	// Advertise is where others can dial this peer, and JoinPorts how many ports it tries at a host of the join list.
 	Advertise netip.AddrPort
 	JoinPorts int
@@ -43,6 +46,7 @@ type Config struct {
 type Mesh struct {
 	overlay  *overlay.Overlay
 	tree     *plumtree.Tree
+	lane     lane
 	announce announcer
 	cfg      Config
 	started  time.Time
@@ -52,6 +56,9 @@ type Mesh struct {
 	received Received
 
 	noteLinks []*noteLink
+	fleeting  bool // it stops, and began to within fleetingFor of its start
+	rounds    *rounds.Rounds
+	values    tableState
 	keeper    keeper
 	sealer    wire.Sealer // of Self
 }
@@ -94,8 +101,10 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
 	}, rng)
 	m.Log().Join(m.Self())
+	m.rounds = rounds.New(m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
 	m.keeper = newKeeper(m.Self())
 	m.sealer = wire.NewSealer(m.Self())
+	m.lane.renew(cfg.ID, cfg.Epoch)
 	m.announce = newAnnouncer(now, rng, cfg.Sample)
 	m.pump(now)
 	return m
@@ -141,6 +150,7 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		m.wake(now)
 	}
 	linked := m.overlay.Alive(now, conn)
+	lane := m.lane.link(conn)
 	f := &m.frame
 	for used < len(b) {
 		n, err := wire.Decode(b[used:], f)
@@ -153,14 +163,15 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		}
 		used += n
 		m.received.Frames++
-		if f.Verb == wire.VerbMsg {
+		inLane := lane != nil && lane.inside
+		if f.Verb == wire.VerbMsg && !inLane {
 			m.received.Messages++
 		}
 		if linked && f.Verb >= wire.VerbOrigin {
-			if f.Verb != wire.VerbMsg && m.takeNote(conn, f, at) {
+			if f.Verb != wire.VerbMsg && !inLane && m.takeNote(conn, f, at) {
 				continue
 			}
-			if reason := m.tree.Receive(now, conn, f, at); reason != "" {
+			if reason := m.receiveOnLink(now, conn, lane, f, at); reason != "" {
 				m.Break(now, conn, reason)
 				return used, &wire.Error{Reason: reason, Detail: "an unexpected " + f.Verb.String()}
 			}
@@ -170,9 +181,36 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		m.overlay.Receive(now, conn, f)
 		m.pump(now)
 		linked = m.overlay.Alive(now, conn)
+		lane = m.lane.link(conn)
 	}
 	m.tree.Partial(now, conn, used < len(b))
+	if m.lane.tree != nil {
+		m.lane.tree.Partial(now, conn, used < len(b))
+	}
 	return used, nil
+}
+
+// receiveOnLink passes a frame to the broadcast of its lane, or to the rounds. A reason says that the far side must not send it.
+func (m *Mesh) receiveOnLink(now time.Time, conn wire.Conn, lane *laneLink, f *wire.Frame, at time.Time) wire.Reason {
+	switch {
+	case f.Verb < wire.VerbSums && lane != nil && lane.inside:
+		return m.lane.tree.Receive(now, conn, f, at)
+	case f.Verb < wire.VerbSums:
+		return m.tree.Receive(now, conn, f, at)
+	case m.cfg.Older:
+		return wire.ReasonVerb
+	case f.Verb == wire.VerbLane:
+		return m.onLane(now, lane, f.Flag)
+	case !m.rounds.Receive(m.age(), conn, f):
+		return wire.ReasonFrame
+	}
+	return ""
+}
+
+// ShrinkLimits is [journal.Log.ShrinkLimits], and makes each slice of a round one value.
+func (m *Mesh) ShrinkLimits(entries int) {
+	m.Log().ShrinkLimits(entries)
+	m.rounds.ShrinkSlices(1)
 }
 
 // Received counts what came over connections since the start.
@@ -188,6 +226,12 @@ type Received struct{ Frames, Messages, History uint64 }
 // its low mark (false).
 func (m *Mesh) Full(now time.Time, conn wire.Conn, full bool) {
 	m.tree.Full(now, conn, full)
+	if l := m.lane.link(conn); l != nil {
+		l.full = full
+	}
+	if m.lane.tree != nil {
+		m.lane.tree.Full(now, conn, full)
+	}
 }
 
 // Heard takes an announcement that came from the given address.
@@ -223,12 +267,16 @@ func (m *Mesh) Self() wire.Origin { return m.tree.Self() }
 func (m *Mesh) Next() uint64      { return m.tree.Next() }
 
 // Forged reports whether somebody speaks in this peer's name. Then Renew has it publish as another origin.
-func (m *Mesh) Forged() bool { return m.tree.Forged() }
+func (m *Mesh) Forged() bool { return m.tree.Forged() || m.lane.tree != nil && m.lane.tree.Forged() }
 
 // Renew begins a new epoch of this peer's messages.
 func (m *Mesh) Renew(now time.Time, epoch uint64) {
 	m.tree.Renew(now, wire.NewOrigin(m.cfg.ID, epoch))
 	m.sealer = wire.NewSealer(m.Self())
+	m.lane.renew(m.cfg.ID, epoch)
+	if m.lane.tree != nil {
+		m.lane.tree.Renew(now, m.lane.self)
+	}
 }
 
 // Log is what readers on this machine read.
@@ -241,18 +289,24 @@ const LeaveFor = 2 * time.Second
 func (m *Mesh) Leaving(now time.Time) {
 	m.keeper.leaving = true
 	m.overlay.Leaving()
+	m.fleeting = now.Sub(m.started) < fleetingFor
 	m.tree.Leaving(now)
+	if m.lane.tree != nil {
+		m.lane.tree.Leaving(now)
+	}
 }
 
 // HandedOn reports whether another peer has all that this one is answerable for, or nobody is left who could take it.
-func (m *Mesh) HandedOn() bool { return m.tree.HandedOn() || m.Unsent() == 0 && m.overlay.Forlorn() }
+func (m *Mesh) HandedOn() bool {
+	return m.tree.HandedOn() && m.rounds.HandedOn() && m.laneHandedOn() || m.Unsent() == 0 && m.overlay.Forlorn()
+}
 
 // Unheard is how many of this peer's own messages no other peer is known to have.
 func (m *Mesh) Unheard() uint64 { return m.tree.Unheard() }
 
 // Unsent is how many of this peer's own messages do not count as sent, once it is Leaving. Those of a short-lived peer count
 // only when a long-running one has them.
-func (m *Mesh) Unsent() uint64 { return m.tree.Unsent() }
+func (m *Mesh) Unsent() uint64 { return m.tree.Unsent() + m.unsentTransient() }
 
 // Flush has the peer find out soon when a long-running peer has its first n messages.
 func (m *Mesh) Flush(now time.Time, n uint64) { m.tree.Flush(now, n) }
@@ -274,6 +328,10 @@ func (m *Mesh) Advance(now time.Time) {
 	m.tree.Advance(now)
 	if conn := m.tree.Unasked(); conn != 0 {
 		m.overlay.Ask(now, conn)
+	} else if t := m.lane.tree; t != nil {
+		if t.Advance(now); t.Unasked() != 0 {
+			m.overlay.Ask(now, t.Unasked())
+		}
 	}
 	m.pump(now)
 	crowded := now.Before(m.overlay.HearsFrom())
@@ -302,15 +360,18 @@ func (m *Mesh) wake(now time.Time) {
 // Deadline is when Advance must be called next; the zero time means never.
 func (m *Mesh) Deadline() time.Time {
 	broadcast := earliest(m.tree.Deadline(), m.Log().Deadline())
-	broadcast = earliest(broadcast, m.keeper.deadline)
+	broadcast = earliest(broadcast, m.lane.deadline())
+	broadcast = earliest(broadcast, earliest(m.keeper.deadline, m.values.deadline))
 	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
 }
 
 // Effects returns what is to be done since the last call.
 func (m *Mesh) Effects() *Effects {
+	m.tendValues()
 	m.out.Broadcast = m.tree.Effects()
+	m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
+	m.sendRounds(m.out.Broadcast)
 	m.shareNews()
-	m.keepValues()
 	return &m.out
 }
 
@@ -332,6 +393,11 @@ func (m *Mesh) Check() error {
 	if err := m.overlay.Check(); err != nil {
 		return err
 	}
+	if m.lane.tree != nil {
+		if err := m.lane.tree.Check(); err != nil {
+			return err
+		}
+	}
 	return m.tree.Check()
 }
 
@@ -340,7 +406,20 @@ func (m *Mesh) Check() error {
 // not know.
 func (m *Mesh) pump(now time.Time) {
 	m.Log().Advance(now)
-	for _, e := range m.overlay.Effects() {
+	m.tree.Advance(now)
+	// The last call finds nothing, and gives the overlay its list back. So it needs only one.
+	for effects := m.overlay.Effects(); len(effects) > 0; effects = m.overlay.Effects() {
+		m.route(now, effects)
+	}
+	for events := m.overlay.Events(); len(events) > 0; events = m.overlay.Events() {
+		m.out.Events = append(m.out.Events, events...)
+	}
+}
+
+// route hands each of the overlay's effects to the part that it concerns.
+func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
+	for _, e := range effects {
+		m.lane.follow(now, &e)
 		switch e.Action {
 		case overlay.Announce:
 			m.say(now, e.Why, e.Addr)
@@ -362,6 +441,7 @@ func (m *Mesh) pump(now time.Time) {
 			continue
 		case overlay.SenderUp:
 			m.tree.SenderUp(now, e.Conn)
+			m.sendCan(e.Conn)
 			continue
 		case overlay.SenderDown:
 			m.tree.LinkDown(now, e.Conn)
@@ -377,7 +457,6 @@ func (m *Mesh) pump(now time.Time) {
 		}
 		m.out.Overlay = append(m.out.Overlay, e)
 	}
-	m.out.Events = append(m.out.Events, m.overlay.Events()...)
 }
 
 func earliest(a, b time.Time) time.Time {

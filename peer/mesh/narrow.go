@@ -18,11 +18,26 @@ type Window struct {
 // KeepsMuchLess reports whether the far side of a link keeps less than half of what this peer does, by age or by bytes. Such a
 // neighbor cannot pass on what this peer has missed in a long absence. It is false until the neighbor has said what it has.
 func (m *Mesh) KeepsMuchLess(conn wire.Conn) (Window, bool) {
-	i := slices.IndexFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn && l.ready })
+	i := slices.IndexFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn && l.ready && !l.visits() })
 	if i < 0 {
 		return Window{}, false
 	}
-	l := m.noteLinks[i]
-	w := Window{Retain: cmp.Or(l.retain, assumedRetain), Bytes: cmp.Or(l.retainBytes, assumedBytes), Told: l.retain > 0}
+	w := m.noteLinks[i].window()
 	return w, w.Retain < m.cfg.Retain/2 || w.Bytes < m.cfg.RetainBytes/2
+}
+
+// Older returns the link to the neighbor of an earlier release that keeps least, and its window; 0 if there is no such neighbor.
+// Beside it, values are copied into the log.
+func (m *Mesh) Older() (conn wire.Conn, least Window) {
+	for _, l := range m.noteLinks {
+		if w := l.window(); m.isOlder(l) && (conn == 0 || w.Retain < least.Retain) {
+			conn = l.conn
+			least = w
+		}
+	}
+	return conn, least
+}
+
+func (l *noteLink) window() Window {
+	return Window{Retain: cmp.Or(l.retain, assumedRetain), Bytes: cmp.Or(l.retainBytes, assumedBytes), Told: l.retain > 0}
 }

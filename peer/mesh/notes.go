@@ -4,10 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/loss"
 	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
 )
+
+// fleetingFor is how long a peer must have run before it vouches for the mesh while it stops.
+const fleetingFor = time.Second
 
 // noteLink is one neighbor in the exchange of notes, by which readers learn whether they have missed something.
 type noteLink struct {
@@ -16,6 +19,7 @@ type noteLink struct {
 	upgraded bool      // it has sent a note, so it understands ours
 	ready    bool      // it has said what it has
 	stale    bool      // it missed news while it was not ready
+	can      uint64    // as it has noted: see wire.CanRounds
 
 	savesFor time.Duration // how long its disk keeps messages; 0 if it has none
 
@@ -34,16 +38,47 @@ type receivedNote struct {
 // notesUp begins the exchange on a new link. Its frames must go out before those of the broadcast: see wire.Note.
 func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 	if m.cfg.SendOnly {
+		m.sendCan(e.Conn)
 		return
 	}
 	l := &noteLink{conn: e.Conn, started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
 	m.noteLinks = append(m.noteLinks, l)
-	m.sendNotes(e.Conn, append(m.Log().Notes(), m.valueNotes(l)...))
+	notes := append(m.Log().AllNotes(), m.valueNotes(l)...)
+	if !m.cfg.Older {
+		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.can()}) // first, since a visitor's table counts for less
+		notes = append(notes, m.rounds.LinkUp(e.Conn)...)
+	}
+	m.sendNotes(e.Conn, notes)
 }
+
+// sendCan opens a link to or from a sender, which has no other notes.
+func (m *Mesh) sendCan(conn wire.Conn) {
+	if !m.cfg.Older {
+		m.sendNotes(conn, []wire.Note{{Kind: wire.NoteCan, Count: m.can()}})
+	}
+}
+
+// can is the count of this peer's NoteCan.
+func (m *Mesh) can() uint64 {
+	switch {
+	case m.cfg.Older:
+		return 0
+	case m.cfg.ShortLived:
+		return wire.CanRounds | wire.CanLanes | wire.CanOnlyVisit
+	}
+	return wire.CanRounds | wire.CanLanes
+}
+
+// shares reports whether both ends of a link can do something.
+func (m *Mesh) shares(l *noteLink, ability uint64) bool { return l.can&m.can()&ability != 0 }
+
+// visits reports whether a neighbor ends soon.
+func (l *noteLink) visits() bool { return l.can&wire.CanOnlyVisit != 0 }
 
 // notesDown ends the exchange. What the neighbor has announced may never come now.
 func (m *Mesh) notesDown(conn wire.Conn) {
 	m.noteLinks = slices.DeleteFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn })
+	m.rounds.LinkDown(conn)
 	m.Log().Review()
 }
 
@@ -54,6 +89,9 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	if !isNote && !endsMarks {
 		return false
 	}
+	if note.Kind == wire.NoteCan {
+		m.takeCan(conn, note.Count)
+	}
 	i := slices.IndexFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn })
 	if i < 0 {
 		return isNote
@@ -61,10 +99,17 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	l := m.noteLinks[i]
 	l.upgraded = l.upgraded || isNote
 	switch {
-	case isNote && l.takeValueNote(note, at):
+	case isNote && note.Kind == wire.NoteCan:
+		if !l.ready {
+			l.can = note.Count
+		}
+		if l.visits() {
+			m.rounds.Visits(conn)
+		}
+	case isNote && (l.takeValueNote(note, at) || m.rounds.TakeNote(m.age(), conn, note)):
 	case isNote && l.ready:
 		m.learn(l, note, at)
-	case isNote && len(l.opening) < journal.MaxNotes:
+	case isNote && len(l.opening) < loss.MaxNotes:
 		l.opening = append(l.opening, receivedNote{note, at})
 	case endsMarks && !l.ready:
 		m.notesReady(l)
@@ -79,10 +124,13 @@ func (m *Mesh) notesReady(l *noteLink) {
 		m.learn(l, note.Note, note.at)
 	}
 	l.opening = nil
+	if m.shares(l, wire.CanRounds) {
+		m.rounds.Ready(l.conn)
+	}
 	if !l.upgraded {
 		m.Log().LearnUptime(l.started)
 	} else if l.stale {
-		m.sendNotes(l.conn, m.Log().Notes())
+		m.sendNotes(l.conn, m.Log().AllNotes())
 	}
 	m.Log().Review()
 }
@@ -106,7 +154,24 @@ func (m *Mesh) shareNews() {
 func (m *Mesh) sendNotes(conn wire.Conn, notes []wire.Note) {
 	var frames []byte
 	for _, note := range notes {
-		frames = wire.AppendNote(frames, note)
+		if note, ok := m.vouched(note); ok {
+			frames = wire.AppendNote(frames, note)
+		}
+	}
+	if len(frames) == 0 {
+		return
 	}
 	m.out.Overlay = append(m.out.Overlay, overlay.Effect{Action: overlay.Send, Conn: conn, Frame: frames})
+}
+
+// vouched returns a note as this peer may send it, and whether it may. A clock promises that the peer has the mesh's messages or
+// will say which it lacks. A peer that stops within its first second has only begun to copy them, so it speaks for its own run.
+func (m *Mesh) vouched(note wire.Note) (wire.Note, bool) {
+	if !m.fleeting {
+		return note, true
+	}
+	if note.Kind == wire.NoteCovers {
+		note.Age = min(note.Age, m.ran.Sub(m.started))
+	}
+	return note, note.Kind != wire.NoteClock && note.Kind != wire.NoteUsed
 }

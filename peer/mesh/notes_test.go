@@ -125,3 +125,20 @@ func TestNeighborVouchesOnlyWithItsMarks(t *testing.T) {
 		}
 	}
 }
+
+// It has only begun to copy the mesh's messages, and would leave before it could say which it lacks.
+func TestAPeerThatStopsAtOnceVouchesForItsOwnRunOnly(t *testing.T) {
+	for ran, vouches := range map[time.Duration]bool{100 * time.Millisecond: false, fleetingFor: true} {
+		s := newScripted(t)
+		s.receive(notePrefix + "0 covers,0,0\nIHAVE\n")
+		s.wait(ran)
+		s.Leaving(s.now)
+		s.sent.Reset()
+		s.receive(notePrefix + "abc clock,0,5000\n" + notePrefix + "0 covers,0,5000\n")
+		s.wait(100 * time.Millisecond)
+		sent := s.sent.String()
+		if strings.Contains(sent, "abc clock") != vouches || strings.Contains(sent, "covers,0,150\n") == vouches {
+			t.Errorf("after %v it sends:\n%s", ran, sent)
+		}
+	}
+}

@@ -34,7 +34,7 @@ func (m *Mesh) meetNeighbors() {
 		return
 	}
 	for _, l := range m.noteLinks {
-		if l.ready {
+		if l.ready && !l.visits() { // like a sender, a visitor holds no message alone
 			m.Log().Met(l.savesFor > 0)
 		}
 	}

@@ -55,7 +55,7 @@ func pass(t *testing.T, m *Mesh, until time.Time) {
 	}
 }
 
-func unsaved(m *Mesh, u *journal.Unsaved) (records []journal.Record) {
+func unsavedRecords(m *Mesh, u *journal.Unsaved) (records []journal.Record) {
 	for r := (journal.Record{}); m.Log().NextUnsaved(u, &r); {
 		records = append(records, r)
 	}
@@ -82,7 +82,7 @@ func TestRestoreTakesRecordsInAnyOrderAndTwice(t *testing.T) {
 		t.Errorf("a reader of history gets %d messages, and not the %d that were saved", len(got), len(want))
 	}
 	u := m.Log().Unsaved()
-	if again := unsaved(m, &u); len(again) != 1 || !again[0].Note {
+	if again := unsavedRecords(m, &u); len(again) != 1 || !again[0].Note {
 		t.Errorf("%d records are to be saved, want only the notes", len(again))
 	}
 }
@@ -136,7 +136,7 @@ func TestUnsavedCountsWhatWasEvicted(t *testing.T) {
 		if m.Log().UnsavedBytes(&u) == 0 {
 			t.Errorf("no backlog after %d messages", burst)
 		}
-		for _, r := range unsaved(m, &u) {
+		for _, r := range unsavedRecords(m, &u) {
 			if !r.Note {
 				yielded++
 			}
@@ -157,9 +157,9 @@ func TestAPositionOutlivesThePeerAndNothingIsSavedAtRest(t *testing.T) {
 		r := m.Log().Tail(true)
 		p := m.Log().Position(&r)
 		p.Stamp(powerBack)
-		records := unsaved(m, &u)
+		records := unsavedRecords(m, &u)
 		pass(t, m, powerBack.Add(time.Hour))
-		if more := unsaved(m, &u); len(more) > 0 {
+		if more := unsavedRecords(m, &u); len(more) > 0 {
 			t.Errorf("%d records are saved at rest", len(more))
 		}
 		back := powerBack.Add(time.Hour + away)

@@ -11,16 +11,17 @@ import (
 
 // Status is a copy of what a peer knows of itself.
 type Status struct {
-	Started time.Time
-	Self    wire.Announcement // as it would be announced now
-	Links   []LinkStatus      // in the order of their peers' IDs
-	Known   []wire.Candidate
-	Overlay overlay.Stats
-	Tree    plumtree.Stats
-	Values  journal.ValueStats
-	Ready   bool // it has a link, or has been alone long enough to be the first
-	Seeking bool
-	IsRoot  bool
+	Started   time.Time
+	Self      wire.Announcement // as it would be announced now
+	Links     []LinkStatus      // in the order of their peers' IDs
+	Known     []wire.Candidate
+	Overlay   overlay.Stats
+	Tree      plumtree.Stats
+	Transient plumtree.Stats // of the second lane
+	Values    journal.ValueStats
+	Ready     bool // it has a link, or has been alone long enough to be the first
+	Seeking   bool
+	IsRoot    bool
 }
 
 // LinkStatus is one link, and how messages go over it.
@@ -43,11 +44,17 @@ func (m *Mesh) Eager(conn wire.Conn) bool { return m.tree.Eager(conn) }
 func (m *Mesh) Status(now time.Time) Status {
 	s := Status{
 		Started: m.started, Self: m.overlay.Announcement(), Known: m.overlay.Known(),
-		Overlay: m.overlay.Stats(), Tree: m.tree.Stats(), Values: m.Log().ValueStats(),
+		Overlay: m.overlay.Stats(), Tree: m.tree.Stats(), Values: m.ValueStats(),
 		Seeking: m.overlay.Seeking(), IsRoot: m.overlay.IsRoot(),
 	}
 	for _, l := range m.overlay.Links() {
 		s.Links = append(s.Links, LinkStatus{Link: l, Eager: m.tree.Eager(l.Conn)})
+	}
+	if m.lane.tree != nil {
+		s.Transient = m.lane.tree.Stats()
+	}
+	if m.rounds.Awaits() { // whoever waits for history before the next restart must wait for values too
+		s.Tree.Awaited = max(s.Tree.Awaited, 1)
 	}
 	s.Ready = len(s.Links) > 0 || now.Sub(m.started) >= aloneAfter
 	return s

@@ -1,274 +1,112 @@
 package mesh
 
 import (
-	"cmp"
-	"math/rand/v2"
 	"time"
 
+	"hearsay/peer/internal/rounds"
 	"hearsay/peer/journal"
-	"hearsay/peer/planted"
+	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
 )
 
-// keeper keeps values alive, by publishing copies of them before the log loses them. The broadcast has no rule for values.
-//
-// Copy. A value is due when the newest message that has it has used up a share of the window, by age or by bytes. The window
-// is the smallest among this peer and its neighbors, since a neighbor takes nothing that is older than its own. Each peer draws
-// its share between a half and three quarters, so usually one copies, and the others see that they need not.
-//
-// Compare. Neighbors tell each other a digest of their values once these have stopped changing. If two digests stay different,
-// a message has not come through, and both peers copy all values. They do so once for each difference.
-//
-// Know. A new peer knows the mesh's values when it has the digests of a neighbor that knows them: of the values, and of the
-// deletions, whose versions a new value must beat too. Failing that, it does once it has looked for neighbors for a second, and
-// their history has stopped coming.
-type keeper struct {
-	rng   *rand.Rand // its own, so that values change no other draw
-	share float64
+// This file drives package rounds, which keeps the table of values equal to those of the neighbors. copies.go does that for
+// neighbors of earlier releases.
 
-	due       journal.Due
-	reviewAt  time.Time // when due is next made; zero if that is not planned
-	reviewed  time.Time
-	traffic   uint64 // the log's at that time
-	differing bool   // the next review finds all values due
+// knowWithin is how long a new peer waits for the values of the mesh before it sets one all the same.
+const knowWithin = 10 * time.Second
 
-	revision  uint64 // the table's,
-	changedAt time.Time
-
-	known      bool
-	began      time.Time // the search; after a restore, which may take long
-	knownAt    time.Time // when it is known, unless more history comes
-	backfilled int       // the log's
-	linked     bool      // there has been a link
-
+// tableState is what a Mesh keeps of values beside the rounds.
+type tableState struct {
+	known    bool      // see KnowsValues
+	knownAt  time.Time // when it is, at the latest; counted from after a restore, which may take long
 	deadline time.Time
-	leaving  bool
 }
 
-// keeperLink is what the keeper knows of one neighbor.
-type keeperLink struct {
-	retain      time.Duration // zero until it has said
-	retainBytes int
+// KnowsValues reports whether this peer may set values: it has had those of the mesh, or has waited for ten seconds. It stays true.
+func (m *Mesh) KnowsValues() bool { return m.values.known }
 
-	digest   uint64
-	deleted  uint64    // the digest of its deletions
-	digestAt time.Time // when it said these; zero if it has not
-	told     bool      // it was told a digest of ours,
-	toldOf   uint64    // this one
-	compared uint64    // the difference of the digests for which all values were last copied
+// ValueState says whether the values may be read.
+func (m *Mesh) ValueState() journal.ValueState { return journal.ValueState(m.rounds.State()) }
+
+// ValueProgress grows while values come from neighbors.
+func (m *Mesh) ValueProgress() uint64 {
+	if m.keeper.older.Linked {
+		return m.rounds.Stats().Received + m.Received().Messages
+	}
+	return m.rounds.Stats().Received
 }
 
-const (
-	// assumedRetain and assumedBytes are the window of a neighbor that does not tell its own: the defaults of such a release.
-	assumedRetain = 10 * time.Minute
-	assumedBytes  = 64 << 20
-	// leastRetain and leastBytes are the smallest window that a peer can have, whatever it says.
-	leastRetain = time.Second
-	leastBytes  = 1 << 20
-	// reviewsPerWindow is how often values are looked at, at most. Copies are late by one such step at worst.
-	reviewsPerWindow = 32
-	// reviewJitter spreads the reviews of peers for which values fall due at the same moment.
-	reviewJitter = 200 * time.Millisecond
-
-	// tellAfter is how long the table must be still before its digest is told, and differAfter how long two digests must
-	// differ. In that time the broadcast repairs what it can.
-	tellAfter   = 2 * time.Second
-	differAfter = 5 * time.Second
-
-	// searchFor is how long a new peer looks for neighbors, and waits for the values of its first: peers on one LAN find each
-	// other within a second. History has stopped when none has come for historyStill. No peer waits longer than knowWithin.
-	searchFor    = time.Second
-	historyStill = 250 * time.Millisecond
-	knowWithin   = 10 * time.Second
-)
-
-func newKeeper(self wire.Origin) keeper {
-	k := keeper{rng: rand.New(rand.NewPCG(journal.Publisher(self), 0))}
-	k.drawShare()
-	return k
+// ValueStats counts the table, and the rounds.
+func (m *Mesh) ValueStats() journal.ValueStats {
+	s := m.Log().ValueStats()
+	counts := m.rounds.Stats()
+	s.State = m.ValueState()
+	s.Rounds = counts.Rounds
+	s.Received = counts.Received
+	s.Sent = counts.Sent
+	return s
 }
-
-func (k *keeper) drawShare() { k.share = 0.5 + k.rng.Float64()/4 }
-
-// KnowsValues reports whether this peer has the values of the mesh, as far as it can find out. It stays true.
-func (m *Mesh) KnowsValues() bool { return m.keeper.known }
 
 // PublishHeaded is Publish for a body that begins with the result of wire.AppendHead. It writes the seal into body.
 func (m *Mesh) PublishHeaded(now time.Time, body []byte, parent wire.Context) error {
+	return m.PublishHeadedSince(now, now, body, parent)
+}
+
+// PublishHeadedSince is PublishHeaded for a message whose age counts from when it was accepted.
+func (m *Mesh) PublishHeadedSince(now, accepted time.Time, body []byte, parent wire.Context) error {
 	m.sealer.Seal(body, m.Next())
-	return m.tree.Publish(now, body, parent)
+	return m.tree.PublishSince(now, accepted, body, parent)
 }
 
-// AppendCopy appends the body of a copy that is due, and reports whether there was one. The caller passes it to PublishCopy, in
-// its turn among its own messages, since it takes a number like them.
-func (m *Mesh) AppendCopy(b []byte) ([]byte, bool) {
-	if m.keeper.leaving {
-		return b, false
-	}
-	return m.Log().AppendCopy(b, &m.keeper.due)
-}
+// age is how long this peer has run, as of its last call.
+func (m *Mesh) age() time.Duration { return m.Log().Now().Sub(m.started) }
 
-// CopiesDue reports whether AppendCopy may have a copy.
-func (m *Mesh) CopiesDue() bool { return m.keeper.due.Len() > 0 && !m.keeper.leaving }
-
-// PublishCopy is PublishHeaded without a trace.
-func (m *Mesh) PublishCopy(now time.Time, body []byte) error {
-	m.sealer.Seal(body, m.Next())
-	return m.tree.PublishUntraced(now, body)
-}
-
-// valueNotes are what a new neighbor is told.
-func (m *Mesh) valueNotes(l *noteLink) []wire.Note {
-	notes := []wire.Note{{Kind: wire.NoteKeeps, Count: uint64(m.cfg.RetainBytes), Age: m.cfg.Retain}}
-	if m.keeper.known {
-		notes = append(notes, m.digestNote(l))
-	}
-	return notes
-}
-
-func (m *Mesh) digestNote(l *noteLink) wire.Note {
-	l.told = true
-	l.toldOf, _ = m.Log().Digest()
-	return wire.Note{Kind: wire.NoteValues, Subject: l.toldOf, Count: m.Log().DeletionsDigest()}
-}
-
-// takeValueNote takes a note that concerns values, and reports whether it is one.
-func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
-	switch note.Kind {
-	case wire.NoteKeeps:
-		l.retain = max(note.Age, leastRetain)
-		l.retainBytes = int(min(max(note.Count, leastBytes), 1<<31-1))
-	case wire.NoteValues:
-		l.digest = note.Subject
-		l.deleted = note.Count
-		l.digestAt = at
-	default:
-		return false
-	}
-	return true
-}
-
-// window is the smallest among this peer and its neighbors.
-func (m *Mesh) window() (retain time.Duration, bytes int) {
-	retain = m.cfg.Retain
-	bytes = m.cfg.RetainBytes
-	for _, l := range m.noteLinks {
-		if l.ready {
-			retain = min(retain, cmp.Or(l.retain, assumedRetain))
-			bytes = min(bytes, cmp.Or(l.retainBytes, assumedBytes))
-		}
-	}
-	return retain, bytes
-}
-
-// keepValues does what is due, and sets the keeper's deadline.
-func (m *Mesh) keepValues() {
-	k := &m.keeper
-	k.deadline = time.Time{}
-	if m.cfg.SendOnly || k.leaving {
+// tendValues does what is due of values, before the broadcast has its turn.
+func (m *Mesh) tendValues() {
+	if m.cfg.SendOnly {
 		return
 	}
 	now := m.Log().Now()
-	digest, revision := m.Log().Digest()
-	if revision != k.revision {
-		k.revision = revision
-		k.changedAt = now
+	table := m.Log().ValueTable()
+	table.Expire(m.age())
+	m.keeper.deadline = time.Time{}
+	m.watchOlder(now)
+	m.rounds.Advance(m.age(), m.keeper.older)
+	v := &m.values
+	v.deadline = time.Time{}
+	if v.knownAt.IsZero() {
+		v.knownAt = now.Add(knowWithin)
 	}
-	if !k.known && !m.learnValues(now, digest) {
-		return
+	v.known = v.known || m.rounds.State() != rounds.Loading || !now.Before(v.knownAt)
+	if !v.known {
+		v.deadline = v.knownAt
 	}
-	for _, l := range m.noteLinks {
-		if l.ready && l.upgraded {
-			m.compareValues(now, l, digest)
-		}
+	if at, due := m.rounds.Deadline(); due {
+		v.deadline = earliest(v.deadline, m.started.Add(at))
 	}
-	m.reviewValues(now)
+	if at, due := table.NextExpiry(); due {
+		v.deadline = earliest(v.deadline, m.started.Add(at))
+	}
+	m.copyValues(now)
 }
 
-// reached reports whether a time has come. Otherwise the keeper is called again then.
-func (k *keeper) reached(now, at time.Time) bool {
-	if now.Before(at) {
-		k.deadline = earliest(k.deadline, at)
-		return false
-	}
-	return true
-}
-
-// learnValues reports whether a new peer knows the values by now.
-func (m *Mesh) learnValues(now time.Time, digest uint64) bool {
-	k := &m.keeper
-	if k.began.IsZero() {
-		k.began = now
-		k.knownAt = now.Add(searchFor)
-		if m.cfg.ShortLived { // it is never the first peer of a mesh
-			k.knownAt = now.Add(knowWithin)
-		}
-	}
-	if !k.linked && len(m.noteLinks) > 0 {
-		k.linked = true
-		k.knownAt = now.Add(searchFor)
-	}
-	if backfilled := m.Log().Backfilled(); backfilled != k.backfilled {
-		k.backfilled = backfilled
-		k.knownAt = latest(k.knownAt, now.Add(historyStill))
-	}
-	k.known = k.reached(now, earliest(k.knownAt, k.began.Add(knowWithin)))
-	for _, l := range m.noteLinks {
-		k.known = k.known || !l.digestAt.IsZero() && l.digest == digest && l.deleted == m.Log().DeletionsDigest()
-	}
-	return k.known
-}
-
-// compareValues tells a neighbor our digest, and has all values copied if its own stays different.
-func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
-	k := &m.keeper
-	if !l.told || l.toldOf != digest && k.reached(now, k.changedAt.Add(tellAfter)) {
-		m.sendNotes(l.conn, []wire.Note{m.digestNote(l)})
-	}
-	difference := digest ^ l.digest // a change that both peers take leaves it as it is
-	differs := !l.digestAt.IsZero() && difference != 0 && difference != l.compared
-	if differs && k.reached(now, latest(k.changedAt, l.digestAt).Add(differAfter)) {
-		l.compared = difference
-		k.differing = true
+// sendRounds puts the frames of rounds behind those of the broadcast, which has told its marks.
+func (m *Mesh) sendRounds(e *plumtree.Effects) {
+	for _, s := range m.rounds.Sends() {
+		e.Sends = append(e.Sends, plumtree.Send(s))
 	}
 }
 
-// reviewValues finds the values that are due. A peer without neighbors copies only for its disk.
-func (m *Mesh) reviewValues(now time.Time) {
-	k := &m.keeper
-	oldest, some := m.Log().OldestCarried()
-	if !some || len(m.noteLinks) == 0 && !m.cfg.Saves || planted.On(planted.NeverCopy) {
-		k.differing = false
-		k.reviewAt = time.Time{}
-		return
-	}
-	if k.due.Len() > 0 {
-		return
-	}
-	retain, bytes := m.window()
-	horizon := journal.Horizon{Age: time.Duration(k.share * float64(retain)), Bytes: int(k.share * float64(bytes))}
-	step := min(retain/reviewsPerWindow, time.Minute)
-	if k.reviewAt.IsZero() && (k.differing || k.reached(now, latest(oldest.Add(horizon.Age), k.reviewed.Add(step)))) {
-		k.reviewAt = now.Add(time.Duration(k.rng.Int64N(int64(min(step, reviewJitter)) + 1)))
-	}
-	filled := m.Log().Traffic()-k.traffic >= uint64(bytes/reviewsPerWindow)
-	if !filled && (k.reviewAt.IsZero() || !k.reached(now, k.reviewAt)) {
-		return
-	}
-	if k.differing {
-		horizon.Age = min(horizon.Age, tellAfter)
-	}
-	k.due = m.Log().DueValues(horizon)
-	k.differing = false
-	k.reviewAt = time.Time{}
-	k.reviewed = now
-	k.traffic = m.Log().Traffic()
-	k.deadline = earliest(k.deadline, now.Add(step))
+// trees is the broadcast as rounds see it.
+type trees Mesh
+
+func (t *trees) Expects(origin wire.Origin, seq uint64, since time.Duration) bool {
+	return t.tree.Expects(origin, seq, since) || t.lane.tree != nil && t.lane.tree.Expects(origin, seq, since)
 }
 
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
+func (t *trees) Announce(conn wire.Conn) {
+	t.tree.Announce(conn)
+	if t.lane.tree != nil {
+		t.lane.tree.Announce(conn)
 	}
-	return b
 }

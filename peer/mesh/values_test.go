@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"testing"
+	"time"
 )
 
 func TestTheSearchForValuesBeginsAfterALongRestore(t *testing.T) {
@@ -13,7 +14,7 @@ func TestTheSearchForValuesBeginsAfterALongRestore(t *testing.T) {
 	if m.KnowsValues() {
 		t.Fatal("it takes the values of its disk for the mesh's, without a look for neighbors")
 	}
-	pass(t, m, running.Add(2*searchFor))
+	pass(t, m, running.Add(2*time.Second))
 	if !m.KnowsValues() {
 		t.Error("it still waits, although it is alone")
 	}

@@ -52,6 +52,7 @@ func (n *Node) linked() {
 	if len(c.said) > 0 {
 		n.log.Info("found another peer", "after", time.Since(c.since).Round(time.Millisecond))
 	}
+	n.presenceLinked(true)
 	close(c.found)
 	*c = company{links: 1, found: make(chan struct{})}
 }
@@ -60,6 +61,7 @@ func (n *Node) linked() {
 func (n *Node) unlinked() {
 	if n.company.links--; n.company.links == 0 {
 		n.alone(time.Now())
+		n.presenceLinked(false)
 	}
 }
 
@@ -67,6 +69,7 @@ func (n *Node) unlinked() {
 func (n *Node) alone(now time.Time) {
 	n.company.since = now
 	n.explainSoon(now)
+	n.rejoinWhileAlone(now)
 }
 
 // explainSoon looks at the evidence after sayAloneAfter, and again for as long as the peer has been alone since that time. The

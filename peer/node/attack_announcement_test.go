@@ -14,6 +14,9 @@ import (
 
 // A keyed peer takes no notice of announcements that no member has made, or that are old, however many come.
 func TestAnnouncementsAttack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	otherKey := func(s node.Status) uint64 { return s.Announce.OtherKey }
 	for _, a := range []attack{
 		{"without a MAC", true, announce(func(_ *victim, line []byte) []byte { return line }), otherKey},

@@ -27,6 +27,9 @@ import (
 
 // What a neighbor does that does not keep to the protocol: a member of a keyed mesh, or anybody in an open one.
 func TestNeighborsAttack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for _, a := range []attack{
 		{"takes a neighbor's ID", false, takeID, closed(wire.ReasonDuplicate)},
 		{"takes a neighbor's ID in a keyed mesh", true, takeID, closed(wire.ReasonKey)},

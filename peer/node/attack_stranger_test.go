@@ -22,6 +22,9 @@ import (
 
 // What somebody does who has no key, or who never becomes a neighbor.
 func TestStrangersAttack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for _, a := range []attack{
 		{"garbage", false, send(garbage()), closed(wire.ReasonVerb)},
 		{"garbage to a keyed peer", true, send(garbage()), closed(wire.ReasonKey)},

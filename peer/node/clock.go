@@ -13,6 +13,7 @@ type clock struct {
 	slept  atomic.Int64  // and since then, in nanoseconds
 	drift  time.Duration // of the wall clock against the monotonic one, at the last look
 	asleep func() time.Duration
+	wall   func() time.Time // lets a test set the wall clock; usually nil
 }
 
 func newClock() *clock {
@@ -28,7 +29,11 @@ func (c *clock) now() time.Time {
 func (c *clock) check() {
 	// To ask the kernel takes long for a loop that turns ten thousand times a second. But the wall clock goes on, too.
 	now := time.Now()
-	drift := time.Duration(now.UnixNano()-c.began.UnixNano()) - now.Sub(c.began)
+	wall := now
+	if c.wall != nil {
+		wall = c.wall()
+	}
+	drift := time.Duration(wall.UnixNano()-c.began.UnixNano()) - now.Sub(c.began)
 	if (drift - c.drift).Abs() < time.Second {
 		return
 	}
@@ -37,4 +42,14 @@ func (c *clock) check() {
 	if slept := int64(c.asleep() - c.before); slept > c.slept.Load()+int64(time.Second) {
 		c.slept.Store(slept)
 	}
+}
+
+// checkClock is check, and has the core follow a wall clock that was set.
+func (n *Node) checkClock() {
+	n.clock.check()
+	ahead := n.clock.wallAhead()
+	if ahead.Abs() < time.Second { // what is left of a sleep
+		ahead = 0
+	}
+	n.mesh.Log().FollowClock(ahead)
 }

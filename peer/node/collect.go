@@ -3,6 +3,8 @@ package node
 import (
 	"runtime"
 	"runtime/metrics"
+
+	"hearsay/peer/internal/pages"
 )
 
 // Messages that leave the log are garbage, since readers and writers may still hold them. Go collects garbage when there is as
@@ -54,4 +56,10 @@ func (n *Node) collect() {
 			runtime.GC()
 		}
 	}
+}
+
+// useHugePages spares a burst the page faults of a log that grows.
+func (n *Node) useHugePages() {
+	var grower pages.Grower
+	n.mesh.Log().OnBurst(func(buf []byte) { grower.Prepare(n.clock.now(), buf) })
 }

@@ -82,6 +82,11 @@ type Config struct {
 	// ShortLived is for a program that needs the mesh's values or messages, and ends soon. Its node dials other peers, and
 	// lets none link to it. So no sender takes it for a long-running peer. Without a link it waits ten seconds for values.
 	ShortLived bool
+	// TransientTopics are filters. What this node sends to a topic that matches one is a transient message, unless it has a key.
+	// They are for senders that cannot say so themselves, and concern no other node.
+	TransientTopics []string
+	// Release is what the node gives as its release when Members asks. Empty is that of this library.
+	Release string
 	// Log receives what an operator wants to know. Nil discards it.
 	Log *slog.Logger
 	// Telemetry is told what happens, and decides what is traced; telemetry.Start returns one. Nil traces nothing.
@@ -158,6 +163,9 @@ func (c Config) withDefaults() (Config, error) {
 		return fail("History", "a node with SendOnly receives nothing: leave one of them out")
 	case c.RetainBytes < MinRetainBytes:
 		return fail("RetainBytes", "%d bytes are less than the %d that the largest messages need", c.RetainBytes, MinRetainBytes)
+	}
+	if _, err := parseFilters(c.TransientTopics); err != nil {
+		return c, &ConfigError{"TransientTopics", err}
 	}
 	if _, err := parseAdvertise(c.Advertise); err != nil {
 		return c, &ConfigError{"Advertise", err}

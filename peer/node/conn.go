@@ -65,6 +65,7 @@ type conn struct {
 	abrupt  bool     // it does not linger; set before it is told to hang up
 	name    string   // the neighbor's
 	checkup *checkup // nil unless `peer doctor` asks
+	gate    gate     // nil unless a lab waits for the first frame
 	quick   quickWriter
 	joined  []byte // the outbox in one piece, for quick
 
@@ -213,9 +214,10 @@ func (c *conn) read(quickTurn func(*input) bool, inbox chan<- *input, clock *clo
 	defer close(c.done)
 	defer c.net.Close()
 	pool, late := &little, 0
+	from := readerOf(c.net)
 	for {
 		b := pool.Get().(*input)
-		n, err := c.net.Read(b.buf[headroom:])
+		n, err := from.Read(b.buf[headroom:])
 		b.conn, b.at, b.n = c, clock.now(), n
 		if pool = &little; n >= readLittle/2 {
 			pool = &much

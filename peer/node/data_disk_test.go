@@ -14,12 +14,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 )
 
 // machine is a data folder whose disk can fail, stall and lose its power, and the log of the nodes that use it.
 type machine struct {
-	journal.Disk
+	segment.Disk
 	t   *testing.T
 	dir string
 
@@ -38,7 +38,7 @@ func newMachine(t *testing.T) *machine {
 func (m *machine) configure(_ int, c *Config) {
 	c.Data = m.dir
 	c.Log = slog.New(slog.NewTextHandler(m, nil))
-	c.wrapDisk = func(d journal.Disk) journal.Disk {
+	c.wrapDisk = func(d segment.Disk) segment.Disk {
 		m.Disk = d
 		return m
 	}
@@ -116,6 +116,14 @@ func (m *machine) afterPowerCut() *machine {
 		if data, err := os.ReadFile(filepath.Join(m.dir, name)); err == nil {
 			next.synced[name] = size
 			must(m.t, os.WriteFile(filepath.Join(next.dir, name), data[:size], 0o600))
+		}
+	}
+	// The files of values are synced as they are written. The simulator tears those too.
+	values, _ := filepath.Glob(filepath.Join(m.dir, "values", "*.seg")) // the pattern is valid
+	for _, path := range values {
+		if data, err := os.ReadFile(path); err == nil {
+			must(m.t, os.MkdirAll(filepath.Join(next.dir, "values"), 0o700))
+			must(m.t, os.WriteFile(filepath.Join(next.dir, "values", filepath.Base(path)), data, 0o600))
 		}
 	}
 	return next

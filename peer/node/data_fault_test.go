@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 )
 
 func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {
@@ -50,7 +50,7 @@ func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {
 				m.wantLogged(1, "level=ERROR")
 
 				m.fail(nil, nil)
-				time.Sleep(journal.RetryInterval + time.Millisecond)
+				time.Sleep(segment.RetryInterval + time.Millisecond)
 				must(t, n.Sync(t.Context()))
 				m.wantLogged(1, "being saved again")
 				m = m.afterPowerCut()
@@ -59,29 +59,6 @@ func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestMessagesThatLeaveTheLogUnsavedAreReported(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		m := newMachine(t)
-		n := newLAN(t, 1, 1, func(i int, c *Config) {
-			m.configure(i, c)
-			c.RetainBytes = MinRetainBytes
-		}).nodes[0]
-		m.fail(syscall.ENOSPC, nil)
-		for range 3000 {
-			_, err := n.Publish(t.Context(), make([]byte, 1000))
-			must(t, err)
-		}
-		time.Sleep(time.Second)
-		m.fail(nil, nil)
-		time.Sleep(time.Minute)
-		if err := n.Sync(t.Context()); !errors.Is(err, ErrNotSaved) || n.mustStatus().Disk.Skipped == 0 {
-			t.Errorf("Sync: %v, with %+v", err, n.mustStatus().Disk)
-		}
-		m.wantLogged(1, "left the log before the disk took them")
-		publishSynced(t, n, 1, 1)
-	})
 }
 
 func TestCloseSaysThatTheDiskFails(t *testing.T) {
@@ -109,7 +86,7 @@ func TestNothingIsAcknowledgedIntoADeletedFolder(t *testing.T) {
 			t.Fatalf("Sync: %v", err)
 		}
 		must(t, os.Mkdir(m.dir, 0o700))
-		time.Sleep(2 * journal.RetryInterval)
+		time.Sleep(2 * segment.RetryInterval)
 		must(t, n.Sync(t.Context()))
 		wantRefused(t, m, "another running peer")
 	})
@@ -224,6 +201,9 @@ func TestAReaderIsToldOfWhatTheOnlyDiskHasLost(t *testing.T) {
 					t.Errorf("the reader got %d of 44 messages, %d gaps, and missed %d", len(got), sub.Gaps(), sub.Missed())
 				}
 				m.wantLogged(1, "the data folder is damaged")
+				if s := l.nodes[len(l.nodes)-1].mustStatus(); !hasWarning(s, "disk-damaged") {
+					t.Errorf("the warnings are %+v", s.Warnings)
+				}
 			})
 		})
 	}

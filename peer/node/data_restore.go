@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/outbox"
+	"hearsay/peer/internal/segment"
 	"hearsay/peer/journal"
 )
 
@@ -19,8 +21,11 @@ const (
 // restoring is a data folder between being read and entering the core.
 type restoring struct {
 	saved journal.Saved
-	found journal.Found
+	found segment.Found
 	began time.Time
+
+	foundValues segment.Found
+	written     time.Time // the latest time of a record
 }
 
 // readData locks the data folder and reads it. It returns nil without Config.Data.
@@ -35,30 +40,38 @@ func (n *Node) readData() (*restoring, error) {
 	if !folder.Locked() {
 		n.log.Warn("the file system of the data folder has no locks; make sure that no other peer uses it", "folder", n.cfg.Data)
 	}
-	var files journal.Disk = folder
+	var files segment.Disk = folder
 	if n.cfg.wrapDisk != nil {
 		files = n.cfg.wrapDisk(files)
 	}
 	r := &restoring{began: time.Now()}
+	r.saved.Fit(n.cfg.RetainBytes)
 	progress := &restoreProgress{Disk: files, node: n, logged: r.began}
-	cfg := journal.SaverConfig{Retain: n.cfg.Retain, RetainBytes: n.cfg.RetainBytes}
-	saver, err := journal.OpenSaver(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *journal.Record) {
+	cfg := segment.SaverConfig{Retain: n.cfg.Retain, RetainBytes: n.cfg.RetainBytes}
+	saver, err := segment.OpenSaver(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
 		r.saved.Add(record)
+		r.note(record)
 		if !record.Note {
 			progress.messages++
 		}
 		if record.Key != "" {
-			n.once.restore(record)
+			n.once.keys.Restore(record)
 		}
 	})
 	if err != nil {
 		folder.Close()
 		return nil, &ConfigError{"Data", fmt.Errorf("%s: %w", n.cfg.Data, err)}
 	}
+	values, err := n.readValues(folder, saver, r)
+	if err != nil {
+		folder.Close()
+		return nil, err
+	}
 	progress.report(100)
 	r.found = saver.Found()
 	r.saved.Damaged = r.found.NewDamage
 	n.store = &dataFolder{folder: folder, writer: disk.NewWriter(saver, n.cfg.RetainBytes, n.clock.now, n.outgoing.signal, n.log)}
+	n.store.writer.SaveValues(values)
 	return r, nil
 }
 
@@ -71,7 +84,7 @@ func (n *Node) abandonData() {
 
 // restoreProgress is a disk that tells how far it has been read.
 type restoreProgress struct {
-	journal.Disk
+	segment.Disk
 	node     *Node
 	starts   map[string]int64 // of each file, if all lay side by side
 	total    int64
@@ -79,7 +92,7 @@ type restoreProgress struct {
 	logged   time.Time
 }
 
-func (p *restoreProgress) List() ([]journal.File, error) {
+func (p *restoreProgress) List() ([]segment.File, error) {
 	files, err := p.Disk.List()
 	p.starts = map[string]int64{}
 	for _, file := range files {
@@ -115,11 +128,12 @@ func (n *Node) restore(now time.Time, r *restoring) {
 	}
 	restored := n.mesh.Restore(now, &r.saved)
 	s := n.store
-	s.cursor = n.mesh.Log().Unsaved()
-	s.lastOwn = now
+	s.cursor = unsaved{n.mesh.Log().Unsaved(), n.mesh.Log()}
+	s.feeder = outbox.NewFeeder(&s.cursor, now)
 	s.found.Restored = uint64(restored.Messages)
 	n.logDamage(&r.found)
 	n.logClock(&r.found)
+	n.logValues(now, r)
 	if restored.Evicted > 0 {
 		n.log.Info("the oldest saved messages do not fit into --retain-bytes, and are left out", "messages", restored.Evicted)
 	}
@@ -130,7 +144,7 @@ func (n *Node) restore(now time.Time, r *restoring) {
 	n.log.Info("saving messages", "folder", n.cfg.Data, "restored", restored.Messages, "expired", restored.Expired, "took", took)
 }
 
-func (n *Node) logDamage(found *journal.Found) {
+func (n *Node) logDamage(found *segment.Found) {
 	status := &n.store.found
 	status.DamagedBytes, status.MissingSegments = found.Damage()
 	var torn int64
@@ -151,7 +165,7 @@ func (n *Node) logDamage(found *journal.Found) {
 	}
 }
 
-func (n *Node) logClock(found *journal.Found) {
+func (n *Node) logClock(found *segment.Found) {
 	if found.ClockBehind > time.Minute {
 		n.log.Warn("this machine's clock is behind the time of the saved messages, so the time that it was off does not count toward their age; check the clock", "behind", days(found.ClockBehind))
 	}

@@ -1,12 +1,17 @@
 package node
 
-import "hearsay/peer/internal/disk"
+import (
+	"fmt"
+
+	"hearsay/peer/internal/disk"
+)
 
 // DiskStatus tells of the data folder.
 type DiskStatus struct {
-	Failing  bool  `json:"failing"` // nothing is being saved; Status.Warnings says why
-	Bytes    int64 `json:"bytes"`   // of the segments
-	Segments int   `json:"segments"`
+	Failing    bool  `json:"failing"` // nothing is being saved; Status.Warnings says why
+	Bytes      int64 `json:"bytes"`   // of the segments
+	Segments   int   `json:"segments"`
+	ValueBytes int64 `json:"value_bytes"` // of the files of kept values
 
 	WrittenBytes uint64 `json:"written_bytes"`
 	Syncs        uint64 `json:"syncs"`
@@ -38,11 +43,19 @@ func (n *Node) addDisk(status *Status) {
 	d.SyncUS = w.SyncTime.Microseconds()
 	d.Errors = w.Errors
 	d.Unsynced = w.Unsynced
-	d.BacklogBytes = int64(n.mesh.Log().UnsavedBytes(&s.cursor))
+	d.BacklogBytes = int64(s.cursor.bytes())
 	d.Skipped = s.cursor.Evicted
 	status.Disk = &d
+	n.addValueFiles(status)
 	if d.Failing {
 		warning := Warning{Cause: "disk-failing", Text: "messages cannot be saved: " + w.Err.Error(), Remedy: disk.Remedy(w.Err)}
 		status.Warnings = append(status.Warnings, warning)
+	}
+	if d.DamagedBytes > 0 || d.MissingSegments > 0 {
+		status.Warnings = append(status.Warnings, Warning{
+			Cause:  "disk-damaged",
+			Text:   fmt.Sprintf("the start found damage in the data folder (damaged bytes: %d, missing segments: %d), and messages that no other peer has are lost", d.DamagedBytes, d.MissingSegments),
+			Remedy: "check the disk; `peer data check` has details",
+		})
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 )
 
 func TestABlackoutLosesNothingThatWasAcknowledged(t *testing.T) {
@@ -273,7 +273,7 @@ func TestRetentionWithData(t *testing.T) {
 }
 
 // slowDisk takes a second for each read.
-type slowDisk struct{ journal.Disk }
+type slowDisk struct{ segment.Disk }
 
 func (d slowDisk) ReadAt(name string, p []byte, offset int64) (int, error) {
 	time.Sleep(time.Second)
@@ -291,7 +291,7 @@ func TestALongRestoreShowsProgress(t *testing.T) {
 		var told []int
 		n := l.start(1, 1, func(i int, c *Config) {
 			m.configure(i, c)
-			c.wrapDisk = func(d journal.Disk) journal.Disk { return slowDisk{d} }
+			c.wrapDisk = func(d segment.Disk) segment.Disk { return slowDisk{d} }
 			c.Restoring = func(percent int) { told = append(told, percent/10) }
 		})
 		if told = slices.Compact(told); len(told) != 3 || !slices.IsSorted(told) || told[2] != 10 {

@@ -18,7 +18,7 @@ func (n *Node) PublishAtOnce(texts [][]byte) (published int) {
 		if q.room != nil {
 			break
 		}
-		q.add(nil, text, wire.Context{})
+		n.add(q, nil, text, wire.Context{}, "")
 		published++
 	}
 	return published
@@ -32,6 +32,6 @@ func (n *Node) PublishAfterStall(stall time.Duration, text []byte) time.Time {
 	defer q.mu.Unlock()
 	q.signal()
 	time.Sleep(stall)
-	q.add(nil, text, wire.Context{})
+	n.add(q, nil, text, wire.Context{}, "")
 	return time.Now()
 }

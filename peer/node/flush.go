@@ -8,8 +8,9 @@ import (
 
 // flushWaiter is a call of Flush that waits.
 type flushWaiter struct {
-	messages uint64 // how many this node had accepted when it was called
-	done     chan struct{}
+	messages  uint64 // how many this node had accepted when it was called
+	transient uint64 // likewise
+	done      chan struct{}
 }
 
 // Flush returns once a long-running peer has every message that this node has accepted so far. That is another peer that has
@@ -19,6 +20,8 @@ func (n *Node) Flush(ctx context.Context) error {
 	err := n.call(ctx, func(now time.Time) {
 		w.messages = n.mesh.Published() + uint64(n.outgoing.left())
 		n.mesh.Flush(now, w.messages)
+		w.transient = n.transient.sent.Load()
+		n.mesh.FlushTransient(now, w.transient)
 		n.flushes = append(n.flushes, w)
 	})
 	if err != nil {
@@ -44,7 +47,7 @@ func (n *Node) Flush(ctx context.Context) error {
 
 // endFlushes lets the calls of Flush return whose messages are confirmed. They wait in the order of their messages.
 func (n *Node) endFlushes() {
-	for len(n.flushes) > 0 && n.flushes[0].messages <= n.mesh.Confirmed() {
+	for len(n.flushes) > 0 && n.flushes[0].messages <= n.mesh.Confirmed() && n.flushes[0].transient <= n.mesh.ConfirmedTransient() {
 		close(n.flushes[0].done)
 		n.flushes = n.flushes[1:]
 	}

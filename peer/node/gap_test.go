@@ -334,6 +334,9 @@ func TestHistoryForALateSubscription(t *testing.T) {
 }
 
 func TestMorePublishersThanAPeerRemembers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	const count = 4200
 	withReaderLAN(t, 2, 2*time.Hour, func(l *readerLAN) {
 		position := l.leave()

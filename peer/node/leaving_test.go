@@ -10,6 +10,9 @@ import (
 
 // Nine peers of twelve stop at once, while all talk. The other three get everything that was accepted.
 func TestManyLeaveAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

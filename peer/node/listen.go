@@ -20,6 +20,13 @@ type ListenOptions struct {
 	// Current begins with the kept values that match, which have Message.Current set. Nothing is missed between them and the
 	// changes that follow.
 	Current bool
+	// Deletions adds to those the deletions that the peer remembers, for a reader that keeps a copy of the values.
+	Deletions bool
+	// NoTransient leaves transient messages out.
+	NoTransient bool
+	// CatchUp puts the current values behind the messages that wait at Position, and leaves out those that the messages have
+	// set. Without it the values come first, and the changes that led to them do not come.
+	CatchUp bool
 	// Gap is for a reader that has lost its position. It is told of a gap, as if Resume had found one.
 	Gap bool
 	// Position is where an earlier subscription ended: see Resume. It takes the place of History.
@@ -29,7 +36,8 @@ type ListenOptions struct {
 // Listen begins a subscription. The error says what is wrong with the options. Message.Missed and Message.Gap may be about
 // any topic, since nobody knows the topic of a message that is gone.
 //
-// Of one topic's kept values, a subscription gets none after a newer one, and it ends on the one that all peers agree on.
+// Of one topic's kept values, a subscription gets none after a newer one, and it ends on the one that all peers agree on. From one
+// subscription to the next, compare Message.Version. With Current, Listen waits as [Node.Snapshot] does, and may fail with ErrIncomplete.
 func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 	filters, err := parseFilters(options.Topics)
 	if err != nil {
@@ -45,27 +53,36 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		}
 	}
 	if options.Current {
-		if err := n.awaitValues(context.Background()); err != nil && !errors.Is(err, ErrClosed) {
+		if err := n.withAllValues(context.Background(), func(time.Time) {}); err != nil && !errors.Is(err, ErrClosed) {
 			return nil, err
 		}
 	}
 	return n.begin(func(s *Subscription, now time.Time) {
 		start(s, now)
 		n.mesh.Log().Select(&s.reader, filters, options.Current)
+		if options.Current && options.Deletions {
+			s.reader.SelectDeletions()
+		}
+		s.eventsOnly = options.NoTransient
+		if options.Current && options.CatchUp {
+			s.reader.CatchUp()
+			s.catchingUp = true
+		}
+		s.alone = n.mesh.ValueState() == journal.ValuesAlone
+		s.forgotten = n.mesh.Log().Forgotten()
 		if options.Gap {
 			s.reader.FlagGap()
 		}
 	}), nil
 }
 
-// fillAll gives each subscription what comes next.
-func (n *Node) fillAll() {
-	n.router.Route(n.mesh.Log())
-	for _, s := range n.subs {
-		n.fill(s)
-	}
-	n.router.Done()
-}
+// Alone reports whether the node had no neighbor when Listen returned the subscription. Other peers may then have newer values.
+func (s *Subscription) Alone() bool { return s.alone }
+
+// Forgotten is greater than the Message.Version of each deletion that the node had forgotten when Listen returned the subscription.
+// It is empty if there was none. A reader that has a lower value, and gets nothing of its topic among the current values and
+// deletions, must take it for deleted.
+func (s *Subscription) Forgotten() string { return s.forgotten }
 
 // rawReader is a reader for Config.Watch, which sees every message that the node takes.
 func rawReader(log *journal.Log) journal.Reader {

@@ -40,7 +40,7 @@ func (n *Node) loop() {
 		case <-n.timer.C:
 		}
 		n.turn.Lock()
-		n.clock.check()
+		n.checkClock()
 		switch {
 		case b != nil:
 			n.takeTurn(b)
@@ -50,11 +50,13 @@ func (n *Node) loop() {
 		case leave == nil && !n.leaving:
 			n.leaving = true
 			patience = time.After(mesh.LeaveFor)
+			n.releaseTokens()
 			n.outgoing.close()
+			n.transient.outgoing.close()
 			n.mesh.Leaving(n.clock.now())
 		}
 		n.endTurn()
-		if n.leaving && n.outgoing.left() == 0 && n.mesh.HandedOn() {
+		if n.leaving && n.outgoing.left()+n.transient.outgoing.left() == 0 && n.mesh.HandedOn() {
 			n.part()
 			return
 		}
@@ -71,7 +73,7 @@ func (n *Node) quickTurn(b *input) bool {
 	if n.leaving { // only the loop can end
 		return false
 	}
-	n.clock.check()
+	n.checkClock()
 	n.take(b)
 	n.endTurn()
 	return true
@@ -86,18 +88,26 @@ func (n *Node) endTurn() {
 	n.publishQueued()
 	n.perform()
 	n.tendValues()
+	n.tendTransient()
 	n.endFlushes()
 	n.noteEvicted()
+	n.watchRetention(now)
 	n.timer.Reset(n.untilDeadline())
 }
 
 func (n *Node) untilDeadline() time.Duration {
 	wait := time.Hour
-	if len(n.outgoing.taken) > 0 {
+	if n.outgoing.Taken.Len()+n.transient.outgoing.Taken.Len() > 0 {
 		wait = publishRetry
 	}
 	if d := n.mesh.Deadline(); !d.IsZero() {
 		wait = min(wait, d.Sub(n.clock.now()))
+	}
+	if s := n.store; s != nil && !s.valuesDue.IsZero() {
+		wait = min(wait, s.valuesDue.Sub(n.clock.now()))
+	}
+	if at := n.sparing.until; !at.IsZero() {
+		wait = min(wait, at.Sub(n.clock.now()))
 	}
 	// Not 0: a timer that is due when it is set crashes the race detector in a synctest bubble (Go 1.26).
 	return max(time.Nanosecond, wait)
@@ -143,6 +153,10 @@ func (n *Node) take(b *input) {
 	}
 	now := n.clock.now()
 	frames := c.frames(b)
+	if !c.admits(frames) {
+		n.turnAway(now, c)
+		return
+	}
 	used, err := 0, n.checkKey(c, b, frames)
 	if err != nil {
 		n.mesh.Break(now, c.id, wire.ReasonKey)

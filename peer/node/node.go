@@ -27,6 +27,8 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/outbox"
+	"hearsay/peer/internal/presence"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
@@ -50,10 +52,11 @@ type Node struct {
 	store    *dataFolder // nil without Config.Data
 
 	// The loop's inputs. Each is bounded; whoever finds one full waits, or is held back by TCP.
-	inbox    chan *input // without a buffer: a link waits with one read, so one that says much does not hold up the others
-	calls    chan func(now time.Time)
-	outgoing outgoing
-	once     once
+	inbox     chan *input // without a buffer: a link waits with one read, so one that says much does not hold up the others
+	calls     chan func(now time.Time)
+	outgoing  outgoing
+	transient transient
+	once      once
 
 	// Of the loop alone, which holds turn except while it waits, and for good once it has ended.
 	turn      sync.Mutex
@@ -67,6 +70,7 @@ type Node struct {
 	dirty     []*conn
 	subs      []*Subscription
 	router    journal.Router // for those with filters
+	sparing   sparing
 	values    values
 	flushes   []*flushWaiter
 	unread    uint64 // messages that readers missed
@@ -84,6 +88,10 @@ type Node struct {
 	company   company
 	evidence  evidence
 	checkups  checkups
+	asks      asks
+	present   present
+
+	extensions []func(*Status) // see ExtendStatus
 
 	stop     chan struct{} // closed when the loop has ended
 	after    sync.Mutex    // of what is the loop's, from then on
@@ -106,6 +114,9 @@ const (
 // Start restores what Config.Data holds, opens the sockets and runs the node until Close. An error is a *ConfigError
 // where a field of the Config is to blame.
 func Start(cfg Config) (*Node, error) {
+	if lab, ok := cfg.Network.(starter); ok {
+		return lab.StartNode(cfg, pause)
+	}
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
@@ -119,7 +130,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	n.life, n.die = context.WithCancel(context.Background())
 	n.outgoing.ready = make(chan struct{}, 1)
-	n.outgoing.most = min(outgoingBytes, cfg.RetainBytes/outgoingShare)
+	n.outgoing.Queue = outbox.NewQueue(cfg.RetainBytes)
 	if n.network == nil {
 		n.network = realNetwork{}
 	}
@@ -155,8 +166,11 @@ func Start(cfg Config) (*Node, error) {
 		mc.Admit = limiter.Admit
 	}
 	n.mesh = mesh.New(mc, now, rng)
+	n.useHugePages()
 	n.restore(now, saved)
-	n.outgoing.number(n.mesh.Self(), n.mesh.Next())
+	n.outgoing.Renumber(n.nextID())
+	n.startTransient()
+	n.present.state = presence.New(n.mesh.TransientSelf(), cfg.Name, now)
 	n.values.known = make(chan struct{})
 	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.mesh.Log())}
 	n.company.found = make(chan struct{})

@@ -263,6 +263,9 @@ func TestKillHalfUnderTraffic(t *testing.T) {
 func sides(a, b netip.Addr) bool { return (a.As4()[3] <= 3) != (b.As4()[3] <= 3) }
 
 func TestPartitionHealsWithBothHistories(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	configs := map[string]func(i int, c *Config){
 		"multicast": nil,
 		"join alone, every slot full": func(i int, c *Config) {

@@ -6,36 +6,23 @@ import (
 	"fmt"
 	"hash/maphash"
 
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/outbox"
 )
 
-const (
-	// onceMost is how many keys PublishOnce remembers. At the limit it forgets the oldest.
-	onceMost = 4096
-	// MaxKey is the longest key of PublishOnce, in bytes: a UUID has 36.
-	MaxKey = 128
-)
+// MaxKey is the longest key of PublishOnce, in bytes: a UUID has 36.
+const MaxKey = 128
 
 // ErrKeyUsed is returned by PublishOnce for a key under which it has published another text.
 var ErrKeyUsed = errors.New("the same id was given to another text, topic or header before, and that one stands: take a new id")
 
-// once remembers what was published under a key.
+// once is the outbox's keys, with what goroutines need to share them.
 type once struct {
-	turn      chan struct{} // holds a token while nobody publishes under a key
-	published map[string]publishedOnce
-	keys      []string // a ring
-	oldest    int
-	seed      maphash.Seed
-}
-
-type publishedOnce struct {
-	text     uint64 // its hash
-	receipt  Receipt
-	restored *journal.Record // with no more of its body than the head; nil if this run has saved it
+	turn chan struct{} // holds a token while nobody publishes under a key
+	keys outbox.Keys
 }
 
 func newOnce() once {
-	o := once{turn: make(chan struct{}, 1), published: map[string]publishedOnce{}, seed: maphash.MakeSeed()}
+	o := once{turn: make(chan struct{}, 1), keys: outbox.NewKeys(maphash.MakeSeed())}
 	o.turn <- struct{}{}
 	return o
 }
@@ -52,6 +39,9 @@ func (n *Node) PublishOnce(ctx context.Context, key string, text []byte) (Receip
 
 func (n *Node) sendOnce(ctx context.Context, p *Post) (Receipt, error) {
 	key := p.Key
+	if p.Transient {
+		return Receipt{}, p.Check()
+	}
 	if len(key) > MaxKey {
 		return Receipt{}, fmt.Errorf("the key has %d bytes, the limit is %d", len(key), MaxKey)
 	}
@@ -62,12 +52,16 @@ func (n *Node) sendOnce(ctx context.Context, p *Post) (Receipt, error) {
 	case <-ctx.Done():
 		return Receipt{}, context.Cause(ctx)
 	}
-	hash := maphash.Bytes(o.seed, p.identity())
-	if before, ok := o.published[key]; ok && before.text == hash {
-		n.saveAgain(key, before, p.Text)
-		return before.receipt, nil
-	} else if ok {
+	head := p.head()
+	if p.Keep {
+		head.Version = 1
+	}
+	fingerprint := o.keys.Fingerprint(head, p.Text)
+	if retry, known := o.keys.Retry(key, fingerprint, p.Text); retry.Conflict {
 		return Receipt{}, ErrKeyUsed
+	} else if known {
+		n.saveAgain(retry.Resave)
+		return Receipt{Origin: retry.ID.Origin, Seq: retry.ID.Seq, parent: retry.Parent}, nil
 	}
 	if err := n.refuseKey(); err != nil {
 		return Receipt{}, err
@@ -76,21 +70,6 @@ func (n *Node) sendOnce(ctx context.Context, p *Post) (Receipt, error) {
 	if err != nil {
 		return r, err
 	}
-	o.remember(key, publishedOnce{text: hash, receipt: r})
+	o.keys.Remember(key, fingerprint, outbox.ID{Origin: r.Origin, Seq: r.Seq}, r.parent)
 	return r, nil
-}
-
-// remember notes what was published under a key, and forgets the oldest key if there is no room.
-func (o *once) remember(key string, p publishedOnce) {
-	_, known := o.published[key]
-	o.published[key] = p
-	switch {
-	case known:
-	case len(o.keys) < onceMost:
-		o.keys = append(o.keys, key)
-	default:
-		delete(o.published, o.keys[o.oldest])
-		o.keys[o.oldest] = key
-		o.oldest = (o.oldest + 1) % onceMost
-	}
 }

@@ -71,6 +71,7 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 		n.watch.linked(e)
 		n.logLink(e)
 		n.noteLoss(e)
+		n.noteEviction(e)
 		if e.Reason == wire.ReasonKey && n.cfg.Keys != nil {
 			n.nameStranger(e.Link.Addr, true)
 		}
@@ -245,7 +246,9 @@ func (n *Node) accept() {
 				return
 			}
 			remote := remoteOf(nc)
-			n.adopt(n.mesh.Accepted(now, remote), n.cfg.Keys.Server(nc))
+			id := n.mesh.Accepted(now, remote)
+			n.adopt(id, n.cfg.Keys.Server(nc))
+			n.conns[id].gate, _ = nc.(gate)
 		})
 		if told != nil {
 			nc.Close()

@@ -10,7 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/outbox"
 	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
 )
@@ -22,6 +22,8 @@ var ErrTooLong = plumtree.ErrTooLong
 type Receipt struct {
 	Origin wire.Origin
 	Seq    uint64
+	// Transient says that it was sent as a transient message, also if Config.TransientTopics has decided that.
+	Transient bool
 
 	parent wire.Context
 }
@@ -34,55 +36,19 @@ func (r *Receipt) TraceID() string {
 	return wire.MessageContext(r.Origin, r.Seq, r.parent).Trace.String()
 }
 
-const (
-	// outgoingMost and outgoingBytes bound what waits for the loop. Beyond them Publish waits, so that a program
-	// that publishes faster than other peers can take is held back.
-	outgoingMost  = 4096
-	outgoingBytes = 1 << 20
-	// outgoingShare of the log is the most that waits, too. It is published in one turn, and no link gets any of it before.
-	outgoingShare = 16
-	// publishRetry is how soon messages are tried again while other peers cannot take them: short beside the time that a full
-	// link takes to drain, long beside a turn.
-	publishRetry = time.Millisecond
-)
+// publishRetry is how soon messages are tried again while other peers cannot take them: short beside the time that a full
+// link takes to drain, long beside a turn.
+const publishRetry = time.Millisecond
 
-// publication is a message on its way to the loop.
-type publication struct {
-	from, to int // its text, in the texts of its batch
-	parent   wire.Context
-	kind     publicationKind
-}
-
-type publicationKind uint8
-
-const (
-	plainMessage  publicationKind = iota
-	headedMessage                 // its head is sealed on the loop, where its ID is final
-	copyOfValue                   // likewise
-)
-
-// outgoing is where messages wait for the loop, which takes all at once. They are numbered as they come, so that
-// nobody waits for the loop to learn a number.
+// outgoing is the outbox's queue, with what goroutines need to share it.
 type outgoing struct {
-	mu      sync.Mutex
-	waiting []publication
-	texts   []byte // of waiting, side by side
-	bytes   int    // in the log
-	most    int    // of them
-	origin  wire.Origin
-	sealer  wire.Sealer   // of origin
-	next    uint64        // the number of the next message
-	room    chan struct{} // closed when there is room again; nil while there is
-	count   uint64        // of all messages since the start
-	closed  bool
-	ready   chan struct{} // tells the loop
+	mu sync.Mutex
+	outbox.Queue
+	room   chan struct{} // closed when there is room again; nil while there is
+	closed bool
+	ready  chan struct{} // tells the loop
 
-	taken      []publication // of the loop alone: not yet accepted by the core
-	takenTexts []byte        // of taken
-
-	waitingKeys []queuedKey // only with a data folder
-	takenKeys   []queuedKey // until they are written
-	lastValue   uint64      // count, when a value was last queued
+	transient bool // it is that of the second lane
 }
 
 // Publish sends text to every peer. It returns as soon as the message is numbered and kept, and waits only while
@@ -98,21 +64,22 @@ func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 
 // enqueue numbers a message and hands it to the loop. A plain one has no head.
 func (n *Node) enqueue(ctx context.Context, head *wire.Head, text []byte, key string) (Receipt, error) {
+	return n.enqueueIn(ctx, &n.outgoing, head, text, key)
+}
+
+func (n *Node) enqueueIn(ctx context.Context, q *outgoing, head *wire.Head, text []byte, key string) (Receipt, error) {
 	parent := parentOf(ctx)
-	q := &n.outgoing
 	if err := q.lock(ctx); err != nil {
 		return Receipt{}, err
 	}
 	defer q.mu.Unlock()
-	if head == nil && q.sealer.HeadLen(text, q.next) > 0 { // the caller has worked the seal out: an empty head keeps the text plain
+	if head == nil && q.LooksSealed(text) { // the caller has worked the seal out: an empty head keeps the text plain
 		head = &wire.Head{}
 		if room := wire.MaxBody - len(wire.AppendHead(nil, head)); len(text) > room {
 			return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d for one that begins with its own seal", ErrTooLong, len(text), room)
 		}
 	}
-	receipt := q.add(head, text, parent)
-	n.noteKey(key)
-	return receipt, nil
+	return n.addSent(q, head, text, parent, key), nil
 }
 
 // parentOf is the span in ctx, if there is one.
@@ -122,13 +89,6 @@ func parentOf(ctx context.Context) wire.Context {
 		return wire.Context{}
 	}
 	return wire.Context{Trace: wire.TraceID(c.TraceID()), Span: wire.SpanID(c.SpanID()), Sampled: c.IsSampled()}
-}
-
-// number sets the ID of the next message.
-func (q *outgoing) number(origin wire.Origin, next uint64) {
-	q.origin = origin
-	q.sealer = wire.NewSealer(origin)
-	q.next = next
 }
 
 // lock locks the queue once there is room.
@@ -152,42 +112,48 @@ func (q *outgoing) lock(ctx context.Context) error {
 	}
 }
 
-// add adds a message to the locked queue.
-func (q *outgoing) add(head *wire.Head, text []byte, parent wire.Context) Receipt {
-	r := Receipt{q.origin, q.next, parent}
-	p := publication{from: len(q.texts), parent: parent}
-	if head != nil {
-		p.kind = headedMessage
-		q.texts = wire.AppendHead(q.texts, head)
+// add adds a message to a locked queue.
+func (n *Node) add(q *outgoing, head *wire.Head, text []byte, parent wire.Context, key string) Receipt {
+	id := q.Add(head, text, parent, n.keyToSave(key))
+	if head != nil && head.TTL > 0 {
+		q.Date(max(n.clock.now().Sub(n.clock.began), 1))
 	}
-	q.texts = append(q.texts, text...)
-	q.push(p)
-	return r
+	q.added()
+	return Receipt{Origin: id.Origin, Seq: id.Seq, Transient: q.transient, parent: parent}
 }
 
-// addCopies adds copies of values. They may overfill the queue by half: a program that keeps it full must not starve them.
+// addSent is add for a caller's message, for which Flush waits.
+func (n *Node) addSent(q *outgoing, head *wire.Head, text []byte, parent wire.Context, key string) Receipt {
+	receipt := n.add(q, head, text, parent, key)
+	if q.transient {
+		n.transient.sent.Store(q.Accepted())
+	}
+	return receipt
+}
+
+// acceptedAt is from when the age of a queued message counts. Only one with a time to live ages in the queue.
+func (n *Node) acceptedAt(m *outbox.Message, now time.Time) time.Time {
+	if m.Accepted == 0 {
+		return now
+	}
+	return n.clock.began.Add(m.Accepted)
+}
+
+// addCopies adds as many copies of values as the queue takes.
 func (q *outgoing) addCopies(appendCopy func([]byte) ([]byte, bool)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for more := !q.closed; more && q.bytes < q.most+q.most/2; {
-		p := publication{from: len(q.texts), kind: copyOfValue}
-		if q.texts, more = appendCopy(q.texts); more {
-			q.push(p)
-		}
+	for !q.closed && q.AddCopy(appendCopy) {
+		q.added()
 	}
 }
 
-// push numbers the message at the end of texts, and tells the loop of the first.
-func (q *outgoing) push(p publication) {
-	q.next++
-	q.count++
-	p.to = len(q.texts)
-	q.waiting = append(q.waiting, p)
-	q.bytes += p.to - p.from + journal.EntryBytes
-	if q.room == nil && (len(q.waiting) >= outgoingMost || q.bytes >= q.most) {
+// added has publishers wait if the queue is full, and tells the loop of the first message.
+func (q *outgoing) added() {
+	if q.room == nil && q.Full() {
 		q.room = make(chan struct{})
 	}
-	if len(q.waiting) == 1 {
+	if q.Waiting() == 1 {
 		q.signal()
 	}
 }
@@ -203,14 +169,7 @@ func (q *outgoing) signal() {
 func (q *outgoing) take() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.taken) > 0 || len(q.waiting) == 0 {
-		return
-	}
-	q.taken, q.waiting = q.waiting, q.taken[:0]
-	q.takenTexts, q.texts = q.texts, q.takenTexts[:0]
-	q.takenKeys, q.waitingKeys = q.waitingKeys, nil
-	q.bytes = 0
-	if q.room != nil {
+	if q.Take() && q.room != nil {
 		close(q.room)
 		q.room = nil
 	}
@@ -220,7 +179,7 @@ func (q *outgoing) take() {
 func (q *outgoing) left() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.waiting) + len(q.taken)
+	return q.Len()
 }
 
 func (q *outgoing) close() {
@@ -236,16 +195,17 @@ func (q *outgoing) close() {
 // publishQueued publishes what waits, in order, until the core is busy. What is left is tried again after publishRetry, and
 // then goes out together with what came meanwhile.
 func (n *Node) publishQueued() {
-	wasBusy := len(n.outgoing.taken) > 0
+	wasBusy := n.outgoing.Taken.Len() > 0
 	if n.publishTaken() && wasBusy {
 		n.publishTaken()
 	}
+	n.publishTransient()
 }
 
 // publishTaken publishes what take returns, and reports whether the core accepted all of it.
 func (n *Node) publishTaken() bool {
 	q := &n.outgoing
-	if q.take(); len(q.taken) == 0 {
+	if q.take(); q.Taken.Len() == 0 {
 		return true
 	}
 	if n.waitsForDisk() {
@@ -254,30 +214,33 @@ func (n *Node) publishTaken() bool {
 	// The clock is read after take, since the process may be frozen in between. With an earlier time, a peer that started
 	// meanwhile would take the messages for history.
 	now := n.clock.now()
-	for i := range q.taken {
-		err := n.publishOne(now, &q.taken[i])
+	for i := range q.Taken.Len() {
+		err := n.publishOne(now, i)
 		if errors.Is(err, plumtree.ErrBusy) {
-			rest := copy(q.taken, q.taken[i:])
-			q.taken = q.taken[:rest]
+			q.Taken.Drop(i)
 			return false
 		}
 		if err != nil {
 			panic("node: the core refused a message that was checked: " + err.Error())
 		}
 	}
-	q.taken = q.taken[:0]
+	q.Taken.Drop(q.Taken.Len())
 	return true
 }
 
-func (n *Node) publishOne(now time.Time, p *publication) error {
-	body := n.outgoing.takenTexts[p.from:p.to]
-	switch p.kind {
-	case headedMessage:
-		return n.mesh.PublishHeaded(now, body, p.parent)
-	case copyOfValue:
-		return n.mesh.PublishCopy(now, body)
+func (n *Node) publishOne(now time.Time, i int) error {
+	m, body := n.outgoing.Taken.At(i)
+	switch m.Kind {
+	case outbox.Headed:
+		return n.mesh.PublishHeadedSince(now, n.acceptedAt(m, now), body, m.Parent)
+	case outbox.Copy:
+		err := n.mesh.PublishCopy(now, body)
+		if err == nil && n.store != nil {
+			n.store.feeder.Copied(n.mesh.Published())
+		}
+		return err
 	}
-	return n.mesh.Publish(now, body, p.parent)
+	return n.mesh.Publish(now, body, m.Parent)
 }
 
 // renew begins a new epoch, since somebody speaks in this peer's name, as c has shown. What waits is published in it too,
@@ -289,11 +252,15 @@ func (n *Node) renew(now time.Time, c *conn) {
 	}
 	n.warn("a peer speaks in this one's name, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
 	n.mesh.Renew(now, newEpoch())
+	n.renumberTransient()
 	q := &n.outgoing
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.number(n.mesh.Self(), n.mesh.Next()+uint64(len(q.taken)+len(q.waiting)))
+	q.Renumber(n.nextID())
 }
+
+// nextID is that of the next message that the core publishes.
+func (n *Node) nextID() outbox.ID { return outbox.ID{Origin: n.mesh.Self(), Seq: n.mesh.Next()} }
 
 // newEpoch returns one that nobody can guess: whoever could would speak in it first.
 func newEpoch() uint64 { return rand.Uint64() }

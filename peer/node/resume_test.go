@@ -231,7 +231,7 @@ func TestMissedIsTold(t *testing.T) {
 			t.Errorf("at first the status says %d (%v)", zero, told)
 		}
 		sub := n.SubscribeAll()
-		const count = 10 * readAhead
+		const count = MinRetainBytes / 25 // more than the log and the reader's queue hold
 		for i := range count {
 			l.say(n, i)
 		}

@@ -41,6 +41,9 @@ func (l *lan) visits(total, atOnce int, sendOnly bool) (sent int) {
 }
 
 func TestShortLivedSendersReachRunningPeers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	const total = 120
 	for _, sendOnly := range []bool{false, true} {
 		for _, atOnce := range []int{1, 2, 4, 12} {

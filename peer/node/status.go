@@ -17,26 +17,28 @@ import (
 
 // Status is what a node knows of itself, in the form of GET /status.
 type Status struct {
-	ID        string         `json:"id"`
-	Name      string         `json:"name"`
-	Addr      string         `json:"addr"`
-	Root      string         `json:"root"`
-	Keys      []string       `json:"keys,omitempty"` // fingerprints; none in an open mesh
-	UptimeMS  int64          `json:"uptime_ms"`
-	Ready     bool           `json:"ready"`
-	Seeking   bool           `json:"seeking"`
-	AloneMS   int64          `json:"alone_since_ms"` // how long it has had no link; 0 while it has one
-	Slots     SlotStatus     `json:"slots"`
-	Links     []LinkStatus   `json:"links"`
-	Known     []KnownStatus  `json:"known"`
-	Messages  MessageStatus  `json:"messages"`
-	Healed    HealStatus     `json:"healed"`
-	Faults    FaultStatus    `json:"faults"`
-	Announce  AnnounceStatus `json:"announcements"`
-	Warnings  []Warning      `json:"warnings,omitempty"`
-	PortMoved bool           `json:"port_moved,omitempty"` // it wanted TCP port 49152, which was taken
-	Values    ValueStatus    `json:"values"`
-	Disk      *DiskStatus    `json:"disk,omitempty"` // nil without Config.Data
+	ID        string          `json:"id"`
+	Name      string          `json:"name"`
+	Addr      string          `json:"addr"`
+	Root      string          `json:"root"`
+	Keys      []string        `json:"keys,omitempty"` // fingerprints; none in an open mesh
+	UptimeMS  int64           `json:"uptime_ms"`
+	Ready     bool            `json:"ready"`
+	Seeking   bool            `json:"seeking"`
+	AloneMS   int64           `json:"alone_since_ms"` // how long it has had no link; 0 while it has one
+	Slots     SlotStatus      `json:"slots"`
+	Links     []LinkStatus    `json:"links"`
+	Known     []KnownStatus   `json:"known"`
+	Messages  MessageStatus   `json:"messages"`
+	Healed    HealStatus      `json:"healed"`
+	Faults    FaultStatus     `json:"faults"`
+	Announce  AnnounceStatus  `json:"announcements"`
+	Warnings  []Warning       `json:"warnings,omitempty"`
+	PortMoved bool            `json:"port_moved,omitempty"` // it wanted TCP port 49152, which was taken
+	Values    ValueStatus     `json:"values"`
+	Transient TransientStatus `json:"transient"`
+	Disk      *DiskStatus     `json:"disk,omitempty"` // nil without Config.Data
+	MQTT      *MQTTStatus     `json:"mqtt,omitempty"` // nil without an MQTT server
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
@@ -87,6 +89,9 @@ type MessageStatus struct {
 	// RetainMS and RetainBytes are the limits of Retained: Config's Retain and RetainBytes.
 	RetainMS    int64 `json:"retain_ms,omitempty"`
 	RetainBytes int64 `json:"retain_bytes,omitempty"`
+	// OldestMS is the age of the oldest of Retained. ExpectedRetainMS is RetainMS, or less if the traffic fills RetainBytes sooner.
+	OldestMS         int64 `json:"oldest_ms"`
+	ExpectedRetainMS int64 `json:"expected_retain_ms"`
 	// Dropped counts messages that were not delivered, by reason.
 	Dropped map[string]uint64 `json:"dropped,omitempty"`
 }
@@ -109,6 +114,8 @@ type FaultStatus struct {
 	Turned  map[wire.Reason]uint64 `json:"turned,omitempty"`
 	// Limits counts how often each named limit was reached.
 	Limits map[string]uint64 `json:"limits,omitempty"`
+	// EvictedAgain counts links that ended to make room for another peer, as one to the same neighbor had shortly before.
+	EvictedAgain uint64 `json:"evicted_again"`
 }
 
 // AnnounceStatus counts datagrams.
@@ -147,6 +154,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 
 func (n *Node) status(now time.Time) Status {
 	n.publishQueued() // so that a caller finds what it has just published
+	n.fillSpared()
 	m := n.mesh.Status(now)
 	s := StatusOf(&m, now)
 	s.Addr = n.ownAddr().String()
@@ -157,16 +165,22 @@ func (n *Node) status(now time.Time) Status {
 	s.Announce.OtherKey, s.Announce.Replayed = n.strangers.otherKey.Load(), n.strangers.replayed.Load()
 	s.Keys = n.cfg.Keys.Fingerprints()
 	n.addFaults(&s.Faults)
+	s.Faults.EvictedAgain = n.evidence.evictions.Repeated
 	s.PortMoved = n.movedTo() != 0
 	s.Warnings = n.warnings(now)
 	n.addDisk(&s)
+	n.addRetention(&s, now)
 	for _, r := range n.subs {
 		s.Messages.Unread = max(s.Messages.Unread, n.mesh.Log().Unread(&r.reader)+r.waiting())
 	}
 	s.Messages.Gaps = n.gaps
+	s.Transient.Missed = n.transient.missed
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
 	s.Messages.RetainBytes = int64(n.cfg.RetainBytes)
 	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
+	for _, add := range n.extensions {
+		add(&s)
+	}
 	return s
 }
 
@@ -176,13 +190,14 @@ func StatusOf(m *mesh.Status, now time.Time) Status {
 	s := Status{
 		ID: string(m.Self.ID), Name: m.Self.Name, Root: string(m.Self.Root),
 		UptimeMS: now.Sub(m.Started).Milliseconds(), Ready: m.Ready, Seeking: m.Seeking,
-		Slots:    SlotStatus{m.Self.Slots.Out, m.Self.Slots.Links, m.Self.Slots.In, m.Self.Slots.Serve},
-		Links:    make([]LinkStatus, 0, len(m.Links)),
-		Known:    make([]KnownStatus, 0, len(m.Known)),
-		Messages: messageStatus(m),
-		Healed:   HealStatus{m.Overlay.Healed, m.Overlay.HealedLast.Milliseconds()},
-		Faults:   faultStatus(m),
-		Values:   m.Values,
+		Slots:     SlotStatus{m.Self.Slots.Out, m.Self.Slots.Links, m.Self.Slots.In, m.Self.Slots.Serve},
+		Links:     make([]LinkStatus, 0, len(m.Links)),
+		Known:     make([]KnownStatus, 0, len(m.Known)),
+		Messages:  messageStatus(m),
+		Healed:    HealStatus{m.Overlay.Healed, m.Overlay.HealedLast.Milliseconds()},
+		Faults:    faultStatus(m),
+		Values:    m.Values,
+		Transient: transientStatus(&m.Transient),
 	}
 	for _, l := range m.Links {
 		s.Links = append(s.Links, LinkStatus{
@@ -237,6 +252,7 @@ func (n *Node) addFaults(f *FaultStatus) {
 	for reason, count := range n.rejected {
 		f.Closed[reason] += count
 	}
+	n.addServiceLimits(f.Limits)
 	if n.checkups.declined > 0 {
 		f.Limits["checkups"] = n.checkups.declined
 	}
@@ -260,6 +276,11 @@ func faultStatus(m *mesh.Status) FaultStatus {
 			if count > 0 {
 				f.Limits[name] += count
 			}
+		}
+	}
+	for name, count := range m.Transient.Limits {
+		if count > 0 {
+			f.Limits["transient-"+name] = count
 		}
 	}
 	return f

@@ -2,12 +2,15 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
+	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
 )
 
@@ -17,34 +20,110 @@ const MaxFilters = 64
 // ValueStatus counts kept values.
 type ValueStatus = journal.ValueStats
 
+// ErrIncomplete is for a node that knows of values which it does not have. It comes with the cause.
+var ErrIncomplete = errors.New("this peer does not have all kept values")
+
+const (
+	// loadPatience is how long a reader waits for values while none comes.
+	loadPatience = 10 * time.Second
+	// copiesWarnEvery is how often the log repeats what a neighbor of an earlier release costs.
+	copiesWarnEvery = time.Hour
+)
+
 // values is the loop's part in kept values.
 type values struct {
-	known   chan struct{} // closed once the node has the values of the mesh
+	known   chan struct{} // closed once the node may set values
 	isKnown bool
-	dropped uint64 // the table's count, when the log was last told
+
+	loaded chan struct{} // closed when the state is no longer ValuesLoading; nil while nobody waits for that
+
+	copiesWarned time.Time
+	told         table.Stats // the counts of which the log has been told
+	savedUntil   time.Time   // when the values of the data folder were last written; zero if it had none
+}
+
+// Snapshot is the kept values at one moment.
+type Snapshot struct {
+	// Values are sorted by topic. Each is the message that set it.
+	Values []Message
+	// Alone says that the node had no neighbor, so that other peers may have newer values.
+	Alone bool
 }
 
 // Values returns the kept values whose topics match one of the filters, or all without a filter, sorted by topic. Each is the
-// message that set it. A node that has just started first waits until it has the values of its neighbors: a moment in a
-// running mesh, a second if it finds none, and ten seconds at most.
+// message that set it. It is [Node.Snapshot] for a caller to which it does not matter whether the node is alone.
 func (n *Node) Values(ctx context.Context, filters ...string) ([]Message, error) {
+	snapshot, err := n.Snapshot(ctx, filters...)
+	return snapshot.Values, err
+}
+
+// Snapshot returns all kept values whose topics match one of the filters, or an error. A node that has just started first waits
+// until it has the values of its neighbors: a moment in a running mesh, and a second if it finds none. If none comes for ten
+// seconds, or the table has no room for them, the error is ErrIncomplete.
+func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error) {
 	parsed, err := parseFilters(filters)
 	if err != nil {
-		return nil, err
+		return Snapshot{}, err
 	}
-	if err := n.awaitValues(ctx); err != nil {
-		return nil, err
-	}
-	var list []Message
-	err = n.call(ctx, func(time.Time) {
+	var s Snapshot
+	err = n.withAllValues(ctx, func(time.Time) {
 		n.publishQueued() // so that the caller finds what it has just set
-		list = n.mesh.Log().Values(parsed)
+		s = Snapshot{Values: n.mesh.Log().Values(parsed), Alone: n.mesh.ValueState() == journal.ValuesAlone}
 	})
 	if err != nil {
-		return nil, err
+		return Snapshot{}, err
 	}
-	slices.SortFunc(list, func(a, b Message) int { return strings.Compare(a.Topic, b.Topic) })
-	return list, nil
+	slices.SortFunc(s.Values, func(a, b Message) int { return strings.Compare(a.Topic, b.Topic) })
+	return s, nil
+}
+
+// withAllValues runs read on the loop, as soon as the table may be read.
+func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) error {
+	if n.cfg.SendOnly {
+		return errNoValues
+	}
+	var progress uint64
+	for stalled := time.Duration(0); stalled <= loadPatience; stalled += time.Second {
+		var state journal.ValueState
+		var loaded chan struct{}
+		before := progress
+		err := n.call(ctx, func(now time.Time) {
+			state = n.mesh.ValueState()
+			progress = n.mesh.ValueProgress()
+			switch state {
+			case journal.ValuesLoading:
+				loaded = n.values.whenLoaded()
+			case journal.ValuesComplete, journal.ValuesAlone:
+				read(now)
+			}
+		})
+		switch {
+		case err != nil:
+			return err
+		case state == journal.ValuesOverflowed:
+			return fmt.Errorf("%w: its table has no room for them; give all peers the same --retain-bytes", ErrIncomplete)
+		case loaded == nil:
+			return nil
+		case progress != before:
+			stalled = 0
+		}
+		select {
+		case <-loaded:
+		case <-time.After(time.Second):
+		case <-n.stop:
+			return ErrClosed
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return fmt.Errorf("%w: none has come from its neighbors for %v; check its links (`peer status`), and try again", ErrIncomplete, loadPatience)
+}
+
+func (v *values) whenLoaded() chan struct{} {
+	if v.loaded == nil {
+		v.loaded = make(chan struct{})
+	}
+	return v.loaded
 }
 
 func parseFilters(texts []string) ([]wire.Filter, error) {
@@ -83,11 +162,46 @@ func (n *Node) tendValues() {
 		v.isKnown = true
 		close(v.known)
 	}
+	if v.loaded != nil && n.mesh.ValueState() != journal.ValuesLoading {
+		close(v.loaded)
+		v.loaded = nil
+	}
 	if n.mesh.CopiesDue() {
 		n.outgoing.addCopies(n.mesh.AppendCopy)
 	}
-	if dropped := n.mesh.Log().ValueStats().Dropped; dropped > v.dropped {
-		v.dropped = dropped
-		n.warn("the table of kept values is full, so this peer lacks some that others have: give all peers the same --retain-bytes")
+	if stats := n.mesh.Log().ValueTable().Stats(); stats != v.told {
+		n.warnOfValues(&v.told, &stats)
+		v.told = stats
+	}
+	if floor := n.mesh.Log().ValueTable().Floor(); !v.savedUntil.IsZero() && int64(floor) > v.savedUntil.UnixMilli() {
+		v.savedUntil = time.Time{}
+		n.warn(mayReviveText, "folder", n.cfg.Data, "deletions_forgotten_until", time.UnixMilli(int64(floor)).Format(time.DateTime))
+	}
+}
+
+// warnOfValues logs what has gone wrong between two counts of the table.
+func (n *Node) warnOfValues(before, now *table.Stats) {
+	if now.Dropped > before.Dropped {
+		n.warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --retain-bytes")
+	}
+	if now.Forgotten > before.Forgotten {
+		n.warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
+	}
+	if now.Overruled > before.Overruled {
+		lost := n.mesh.Log().ValueTable().LastOverruled()
+		n.warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
+	}
+	if conn, window := n.mesh.Older(); now.Copied > before.Copied && n.conns[conn] != nil {
+		n.warnOfCopies(n.conns[conn].name, window)
+	}
+}
+
+// warnOfCopies says what a neighbor of an earlier release costs, once in copiesWarnEvery.
+func (n *Node) warnOfCopies(neighbor string, window mesh.Window) {
+	v := &n.values
+	if now := n.clock.now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= copiesWarnEvery {
+		v.copiesWarned = now
+		n.log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
+			"the sooner the less that neighbor keeps: upgrade it", "peer", neighbor, "retain", days(window.Retain), "retain_bytes", window.Bytes)
 	}
 }

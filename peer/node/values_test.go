@@ -93,7 +93,7 @@ func TestAValueOutlivesTheRetentionAndEveryPeer(t *testing.T) {
 	})
 }
 
-func TestCopiesAreFewAndReadersDoNotSeeThem(t *testing.T) {
+func TestValuesAreNotCopiedAmongUpgradedPeers(t *testing.T) {
 	withReaderLAN(t, 5, 10*time.Second, func(l *readerLAN) {
 		early := l.listen(l.nodes[1], ListenOptions{})
 		l.keep(l.nodes[0], "t", "once")
@@ -109,8 +109,8 @@ func TestCopiesAreFewAndReadersDoNotSeeThem(t *testing.T) {
 		for _, n := range l.nodes {
 			copies += n.mustStatus().Values.Copied
 		}
-		if copies < 15 || copies > 30 {
-			l.t.Errorf("%d copies in 13 windows, want one for each half or three quarters of a window", copies)
+		if copies > 0 {
+			l.t.Errorf("%d copies", copies)
 		}
 	})
 }
@@ -187,7 +187,7 @@ func TestAValueOutlivesAFloodOfOtherMessages(t *testing.T) {
 		began := time.Now()
 		l.wantValues(l.add(small), "t=stays")
 		if took := time.Since(began); took >= time.Second {
-			l.t.Errorf("the newcomer waited for %v of virtual time, so the value was not in the log", took)
+			l.t.Errorf("the newcomer waited for %v of virtual time", took)
 		}
 	})
 }
@@ -234,11 +234,11 @@ func TestAValueReplacesADeletionFromAClockThatIsAhead(t *testing.T) {
 	})
 }
 
-func TestACopyOfAnOldValueIsNoNewsAtANewcomer(t *testing.T) {
+func TestAnOldValueIsNoNewsAtANewcomer(t *testing.T) {
 	withReaderLAN(t, 2, 24*time.Hour, func(l *readerLAN) {
 		l.keep(l.nodes[0], "t", "old")
 		time.Sleep(5 * time.Minute)
-		late := l.add(func(c *Config) { c.Retain = time.Minute }) // so it gets the value by a copy
+		late := l.add(func(c *Config) { c.Retain = time.Minute }) // so it gets the value by a round
 		sub := l.listen(late, ListenOptions{})
 		l.wantValues(late, "t=old")
 		l.keep(l.nodes[0], "t", "new")
@@ -291,7 +291,7 @@ func TestShortLivedNodesDoNotTakeEachOtherForTheMesh(t *testing.T) {
 }
 
 // The table of the small peer drops some values, so its digest differs for good.
-func TestTablesThatStayDifferentAreCopiedOnce(t *testing.T) {
+func TestATableWithoutRoomSaysSoAndRecovers(t *testing.T) {
 	withReaderLAN(t, 0, time.Hour, func(l *readerLAN) {
 		large := l.add(func(c *Config) { c.RetainBytes = 256 << 20 })
 		small := l.add(nil)
@@ -299,17 +299,20 @@ func TestTablesThatStayDifferentAreCopiedOnce(t *testing.T) {
 		for i := range count {
 			l.keep(large, fmt.Sprint(i), strings.Repeat("x", 60_000))
 		}
-		copied := func() uint64 {
-			time.Sleep(30 * time.Second)
-			return large.mustStatus().Values.Copied + small.mustStatus().Values.Copied
+		time.Sleep(3 * time.Minute)
+		status := small.mustStatus().Values
+		if status.Dropped == 0 || status.Rounds > 3 || !l.log.has("the table of kept values is full") {
+			l.t.Fatalf("the small peer has %+v", status)
 		}
-		before := copied()
-		if small.mustStatus().Values.Dropped == 0 || before == 0 || !l.log.has("the table of kept values is full") {
-			l.t.Fatalf("%d copies, and the small peer has %+v", before, small.mustStatus().Values)
+		if _, err := small.Values(l.t.Context()); !errors.Is(err, ErrIncomplete) {
+			l.t.Fatalf("it answers with a part of the values: %v", err)
 		}
-		l.keep(large, "0", "changed")
-		if after := copied(); after != before {
-			l.t.Errorf("a change that both took has caused %d copies", after-before)
+		for i := range 100 {
+			l.keep(large, fmt.Sprint(i), "")
+		}
+		time.Sleep(2 * time.Minute)
+		if got := len(l.values(small)); got != count-100 {
+			l.t.Errorf("it has %d values after room was made", got)
 		}
 	})
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // Warning is a trouble between a node and its mesh that lasts: why it has no link, that its links come and go, or that
-// its neighbors cannot dial it.
+// its neighbors cannot dial it. Or it is one of its log: the disk fails or was damaged, or size cuts the retention short.
 type Warning struct {
 	Cause  string `json:"cause"` // a stable word, such as dial-timeout or flapping
 	Text   string `json:"text"`
@@ -37,6 +37,8 @@ type evidence struct {
 	otherKey  atomic.Pointer[heardStranger]
 	flapLines ration // of the log
 	reach     reach
+	evictions evictions
+	retention retentionWatch
 }
 
 type heardStranger struct {
@@ -158,6 +160,9 @@ func (n *Node) movedTo() uint16 {
 func (n *Node) warnings(now time.Time) (all []Warning) {
 	var found []doctor.Finding
 	if f, flapping := n.evidence.flaps.Explain(now); flapping {
+		found = append(found, f)
+	}
+	if f, evicting := n.evidence.evictions.Explain(now); evicting {
 		found = append(found, f)
 	}
 	if since := n.company.since; !since.IsZero() && now.Sub(since) >= sayAloneAfter {

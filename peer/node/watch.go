@@ -2,6 +2,7 @@ package node
 
 import (
 	"math"
+	"strings"
 	"time"
 
 	"hearsay/peer/journal"
@@ -25,7 +26,8 @@ const (
 	Said                           // Message was published here
 )
 
-// Event is one thing that happened at a node, for a lab that shows it or a test that waits for it.
+// Event is one thing that happened at a node, for a lab that shows it or a test that waits for it. Its Message may be a
+// transient one, but none of the peers' own, such as a heartbeat.
 type Event struct {
 	Kind    EventKind
 	At      time.Time
@@ -43,7 +45,8 @@ type watch struct {
 	tell   func(Event)
 	links  []watchedLink
 	reader journal.Reader
-	read   []Message // reused
+	lane   *journal.Reader // of transient messages; nil until there are any
+	read   []Message       // reused
 }
 
 // watchedLink is a link, and how messages went over it when that was last told: 0 is not yet.
@@ -80,7 +83,11 @@ func (w *watch) happened(m *mesh.Mesh, e *mesh.Effects) {
 	}
 	now := time.Now()
 	w.read = m.Log().Read(&w.reader, w.read[:0], math.MaxInt)
+	w.readLane(m.Log().Lane())
 	for _, message := range w.read {
+		if message.Transient && strings.HasPrefix(message.Topic, ownTopics) {
+			continue
+		}
 		kind := Delivered
 		if message.Hops == 0 {
 			kind = Said
@@ -107,4 +114,16 @@ func (w *watch) happened(m *mesh.Mesh, e *mesh.Effects) {
 			w.tell(Event{Kind: Healed, At: e.End, Peer: e.Peer, Took: e.End.Sub(e.Start), Reason: wire.Reason(e.Outcome)})
 		}
 	}
+}
+
+// readLane appends the transient messages that are new. The lane is nil until there are any.
+func (w *watch) readLane(lane *journal.Log) {
+	if lane == nil {
+		return
+	}
+	if w.lane == nil {
+		w.lane = new(lane.Delivered(true))
+		w.lane.Raw()
+	}
+	w.read = lane.Read(w.lane, w.read, math.MaxInt)
 }

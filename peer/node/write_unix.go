@@ -27,7 +27,7 @@ func (w *quickWriter) attach(c net.Conn) {
 	}
 	w.socket = socket
 	w.attempt = func(fd uintptr) bool {
-		n, _ := syscall.Write(int(fd), w.data) // after an error the writer tries again, and reports it
+		n, _ := writeSocket(fd, w.data) // after an error the writer tries again, and reports it
 		w.written = max(n, 0)
 		return true
 	}

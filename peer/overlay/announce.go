@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"hearsay/peer/wire"
@@ -121,27 +122,27 @@ func (o *Overlay) meet(addr netip.AddrPort, a *wire.Announcement) {
 	p := o.at(addr)
 	switch {
 	case p == nil:
-		p = o.add(&peer{addr: addr, id: a.ID, name: a.Name, free: a.Slots.Free(), by: "announcement", teller: addr.Addr()})
+		p = o.addRumour(peer{addr: addr, id: a.ID, name: a.Name, free: a.Slots.Free(), by: "announcement", teller: addr.Addr()})
 		p.source = o.discovered(a, addr, "new-peer")
 	case p.id == a.ID:
-	case p.linked, p.id == o.cfg.ID, p.met && !p.dead && o.now.Sub(p.heard) < sourceFor:
+	case p.linked, p.id == o.cfg.ID, p.met && !p.dead && o.since(p.heard) < sourceFor:
 		return // a datagram does not replace a peer with which we have just spoken
 	default:
 		o.name(p, a.ID, a.Name) // another process listens there now
-		p.by, p.told = "announcement", o.now
+		p.by, p.told = "announcement", o.present
 		p.source = o.discovered(a, addr, "new-peer")
 	}
-	if p.heard.Before(p.hinted) {
-		p.hinted = time.Time{} // that was a guess, and this is its first sign of life since
+	if p.heard < p.hinted {
+		p.hinted = 0 // that was a guess, and this is its first sign of life since
 	}
 	if p.dead || p.free == 0 && a.Slots.Free() > 0 {
 		o.hint(p, heardWithin)
 	}
 	was := p.part
-	p.foreign, p.free, p.heard, p.part = false, a.Slots.Free(), o.now, o.partOf(a.Root, a.RootSeq, a.Slots)
+	p.foreign, p.free, p.heard, p.part = false, a.Slots.Free(), o.present, o.partOf(a.Root, a.RootSeq, a.Slots)
 	if o.isApart(p) {
 		if was.root != a.Root {
-			p.source, p.told = o.discovered(a, addr, "other-root"), o.now
+			p.source, p.told = o.discovered(a, addr, "other-root"), o.present
 		}
 		o.news() // the other part must hear of ours
 		o.suspect(p, false)
@@ -157,8 +158,16 @@ func (o *Overlay) discovered(a *wire.Announcement, addr netip.AddrPort, reason w
 
 // answered is an answer to an announcement.
 type answered struct {
-	from netip.AddrPort
-	at   time.Time
+	from  netip.AddrPort
+	at    moment
+	place uint32 // of from, among answerPlaces
+}
+
+// forgetAnswers frees the list of answers once the newest is too old to count.
+func (o *Overlay) forgetAnswers() {
+	if n := len(o.answered); n > 0 && o.since(o.answered[n-1].at) >= answerEvery {
+		o.answered = nil
+	}
 }
 
 // living is how many candidates have not failed to answer.
@@ -178,10 +187,13 @@ func (o *Overlay) answer(from netip.AddrPort, a *wire.Announcement) {
 	if !o.takesLinks() || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
 		return
 	}
-	last := &o.answered[place(from, answerPlaces)]
-	if last.from == from && o.now.Sub(last.at) < answerEvery || o.rng.IntN(o.living()+1) >= answersWanted {
+	recent := func(last answered) bool { return o.since(last.at) < answerEvery }
+	repeated := slices.ContainsFunc(o.answered, func(last answered) bool { return last.from == from && recent(last) })
+	if repeated || o.rng.IntN(o.living()+1) >= answersWanted {
 		return
 	}
-	*last = answered{from, o.now}
+	next := answered{from, o.present, place(from, answerPlaces)}
+	o.answered = slices.DeleteFunc(o.answered, func(last answered) bool { return last.place == next.place || !recent(last) })
+	o.answered = append(o.answered, next)
 	o.effect(Effect{Action: Announce, Addr: from, Why: "answer"})
 }

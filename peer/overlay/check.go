@@ -69,6 +69,7 @@ func (o *Overlay) Check() error {
 		{"dial-backs at once", dialBacks, maxDialBacks},
 		{"senders", senders, maxSenders},
 		{"dials at once", dials, maxDialing},
+		{"candidates in another part", len(o.mix.far), maxPassive},
 		{"roots remembered", len(o.root.seen), maxSeen},
 	} {
 		if b.n > b.most {

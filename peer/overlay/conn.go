@@ -41,7 +41,9 @@ type conn struct {
 	state    state
 	out      bool // we dialled
 	purpose  wire.Purpose
-	by       string // by whose word we dialled
+	prefix   uint32    // of a link: see prefixOf
+	heard    time.Time // the last sign of life
+	by       string    // by whose word we dialled
 	remote   netip.AddrPort
 	addr     netip.AddrPort // where the far side listens
 	peer     wire.ID        // who it says it is; before its HELLO the peer that we expect, if any
@@ -50,7 +52,6 @@ type conn struct {
 	began    time.Time
 	since    time.Time // in this state
 	deadline time.Time // when this state has lasted too long; not for links
-	heard    time.Time // the last sign of life
 	context  wire.Context
 	parent   wire.Context
 	priority bool      // another link was given up for it

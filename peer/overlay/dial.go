@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -93,10 +94,10 @@ func (c *conn) hedge() time.Time {
 // dialPeer dials a candidate.
 func (o *Overlay) dialPeer(p *peer, purpose wire.Purpose) *conn {
 	parent := o.heal.context
-	if !parent.Valid() && o.now.Sub(p.told) < sourceFor {
+	if !parent.Valid() && o.since(p.told) < sourceFor {
 		parent = p.source
 	}
-	p.dialed = o.now
+	p.dialed = o.present
 	c := o.dial(p.addr, purpose, parent)
 	c.peer, c.name, c.by = p.id, p.name, p.by
 	return c
@@ -166,18 +167,18 @@ func longestAgo(list []*peer) *peer {
 	if len(list) == 0 {
 		return nil
 	}
-	return slices.MinFunc(list, func(a, b *peer) int { return a.dialed.Compare(b.dialed) })
+	return slices.MinFunc(list, func(a, b *peer) int { return cmp.Compare(a.dialed, b.dialed) })
 }
 
 // mayDial reports whether a candidate may be dialled for a link now.
 func (o *Overlay) mayDial(p *peer) bool {
-	return o.possible(p) && !o.now.Before(o.resume(p)) && !o.dialed(p, wire.PurposeBridge)
+	return o.possible(p) && o.present >= o.resume(p) && !o.dialed(p, wire.PurposeBridge)
 }
 
 // resume is when a candidate may be dialled for a link again.
-func (o *Overlay) resume(p *peer) time.Time {
-	if alone := o.degree() == 0 || o.degree() == 1 && p.known(); alone && !p.dialed.IsZero() {
-		return earlier(p.resume, p.dialed.Add(retryAlone))
+func (o *Overlay) resume(p *peer) moment {
+	if alone := o.degree() == 0 || o.degree() == 1 && p.known(); alone && p.dialed != 0 {
+		return min(p.resume, p.dialed.add(retryAlone))
 	}
 	return p.resume
 }
@@ -210,8 +211,8 @@ func (o *Overlay) dialDeadline(a *alarm) {
 		return
 	}
 	for _, p := range o.peers {
-		if at := o.resume(p); at.After(o.now) && o.possible(p) && !o.dialed(p, wire.PurposeBridge) {
-			a.by(at)
+		if at := o.resume(p); at > o.present && o.possible(p) && !o.dialed(p, wire.PurposeBridge) {
+			a.by(o.timeOf(at))
 		}
 	}
 }
@@ -225,9 +226,9 @@ func (o *Overlay) missed(c *conn, reason wire.Reason, outcome string) {
 	switch {
 	case p == nil, outcome == "cancelled":
 	case reason == wire.ReasonDuplicate:
-		p.resume = o.now.Add(o.jitter(retryMin))
+		p.resume = o.present.add(o.jitter(retryMin))
 	case outcome == "failed":
-		if o.retry(p, true); p.heard.After(c.since) { // it has started again meanwhile
+		if o.retry(p, true); p.heard > o.momentOf(c.since) { // it has started again meanwhile
 			o.hint(p, hintWithin)
 		}
 	case isLink(c.purpose) && outcome != "probed":
@@ -251,10 +252,10 @@ func (o *Overlay) retry(p *peer, dead bool) {
 		return
 	}
 	p.dead = dead
-	wait := min(retryMax, retryMin<<min(p.tries, 7))
-	p.resume = o.now.Add(o.jitter(wait))
+	wait := min(retryMax, retryMin<<p.tries)
+	p.resume = o.present.add(o.jitter(wait))
 	if o.degree() > 0 || wait < retryAlone { // if we reach nobody, the fault is probably on our side
-		p.tries++
+		p.tries = min(p.tries+1, maxTries)
 	}
 }
 

@@ -29,7 +29,7 @@
 //
 // Dial. While outgoing slots are free, dial candidates (dial.go). Of two random ones, take the one with more free
 // slots, as it last said. If a dial has not connected after 100 ms, dial another one too. Every five minutes, when all
-// outgoing slots are taken, exchange one link for another (shuffle.go), so that joined parts mix.
+// outgoing slots are taken, exchange one link for another (shuffle.go), so that the mesh stays mixed.
 //
 // Handshake. The dialler says HELLO and its purpose. The acceptor answers with its own HELLO and, right after it, the
 // verdict: WELCOME makes a link, REFER names other peers, CLOSE gives a reason (handshake.go). The purposes:
@@ -67,7 +67,8 @@
 // have not seen that beacon, and it does not come in time, the sender is in another part. We wait up to 300 ms at the root,
 // up to three seconds elsewhere. Then we dial that peer as a bridge. We learn of such peers by their announcements and,
 // where multicast does not pass, by probing candidates. The root probes every two seconds, the others after a loss and
-// then more and more rarely (parts.go).
+// then more and more rarely (parts.go). After a merge, each peer of the part whose root has lost exchanges one link for a
+// link to a peer that was out of its reach, so that the parts do not depend on the bridge (mix.go).
 //
 // Candidates. They come from announcements, referrals, the join list and shuffles, in which two neighbors exchange
 // samples (peers.go, shuffle.go). Once a peer has answered at an address, we ignore referrals and shuffles that give it

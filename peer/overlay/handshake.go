@@ -21,6 +21,7 @@ func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 	case f.Verb == wire.VerbRefer && (c.state == up || c.state == greeting && c.hello != nil):
 		r := f.Control.(*wire.Refer)
 		o.learn(r.Candidates, "referral", c.context, c.remote.Addr())
+		o.mix.referred(o, c, r.Candidates)
 		o.finish(c, ending{reason: r.Reason, referred: true})
 		if r.Reason == wire.ReasonSiphoner && c.out {
 			o.dismissed(c)
@@ -142,11 +143,11 @@ func (o *Overlay) met(c *conn, expected wire.ID) {
 		o.name(p, c.peer, c.name)
 	}
 	if p.dead {
-		p.tries, p.resume = 0, time.Time{} // it lives: from now on only its refusals count
+		p.tries, p.resume = 0, 0 // it lives: from now on only its refusals count
 	}
 	p.answered, p.met, p.foreign, p.dead = true, true, foreign, false
 	p.vacant = c.peer == o.cfg.ID
-	p.name, p.free, p.heard, p.part = c.name, c.hello.Slots.Free(), o.now, o.partOf(c.hello.Root, c.hello.RootSeq, c.hello.Slots)
+	p.name, p.free, p.heard, p.part = c.name, c.hello.Slots.Free(), o.present, o.partOf(c.hello.Root, c.hello.RootSeq, c.hello.Slots)
 	switch {
 	case c.peer == o.cfg.ID:
 		o.close(c, wire.ReasonSelf) // p stays in the table, so that we do not dial ourselves again

@@ -35,16 +35,26 @@ func (o *Overlay) Links() []Link {
 
 // linkTo finds the link to a peer.
 func (o *Overlay) linkTo(id wire.ID) *conn {
+	prefix := prefixOf(id)
 	for _, c := range o.conns {
-		if c.state == up && c.peer == id {
+		if c.state == up && c.prefix == prefix && c.peer == id {
 			return c
 		}
 	}
 	return nil
 }
 
+// prefixOf is the first bytes of an ID. It tells most IDs apart without a fetch of their text from memory.
+func prefixOf(id wire.ID) (prefix uint32) {
+	for i := range min(len(id), 4) {
+		prefix = prefix<<8 | uint32(id[i])
+	}
+	return prefix
+}
+
 // up makes a link of a connection whose handshake is done.
 func (o *Overlay) up(c *conn) {
+	c.prefix = prefixOf(c.peer)
 	if c.out {
 		o.out++
 	} else {
@@ -92,8 +102,8 @@ func (o *Overlay) befriend(c *conn) {
 	}
 	for _, p := range o.peers {
 		if p.id == c.peer {
-			p.linked, p.foreign, p.name, p.heard = true, false, c.name, o.now
-			p.tries, p.dead, p.resume, p.hinted = 0, false, time.Time{}, time.Time{}
+			p.linked, p.foreign, p.name, p.heard = true, false, c.name, o.present
+			p.tries, p.dead, p.resume, p.hinted = 0, false, 0, 0
 		}
 	}
 }
@@ -136,7 +146,7 @@ func (o *Overlay) down(c *conn, e ending) {
 // parted notes that p, which was a neighbor, no longer is, and when to dial it again.
 func (o *Overlay) parted(p *peer, c *conn, e ending) {
 	stranger := !c.meant && p.by == "hello" && !p.joined
-	p.linked, p.heard = false, c.heard
+	p.linked, p.heard = false, o.momentOf(c.heard)
 	p.by, p.source = "passive", wire.Context{}
 	p.free = c.slots.Free()
 	if c.out {
@@ -156,10 +166,10 @@ func (o *Overlay) parted(p *peer, c *conn, e ending) {
 	case e.reason == wire.ReasonKey:
 		// Its old key was removed. If it has the new one too, it can return at once.
 	case e.reason == wire.ReasonTimeout || e.reason == wire.ReasonSlow:
-		p.dead, p.resume = true, o.now.Add(o.jitter(time.Second))
+		p.dead, p.resume = true, o.present.add(o.jitter(time.Second))
 	default:
 		// One of us ended it for a reason that will hold for a while.
-		p.resume = o.now.Add(o.jitter(2 * time.Second))
+		p.resume = o.present.add(o.jitter(2 * time.Second))
 	}
 	p.met = p.met || c.vouched
 	p.answered = p.answered || p.met

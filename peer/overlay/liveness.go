@@ -17,6 +17,7 @@ const (
 // pingAll asks all links for a sign of life at one time, so that an idle peer wakes once a second.
 func (o *Overlay) pingAll() {
 	o.set(pingTimer, pingEvery)
+	o.forgetAnswers()
 	for _, c := range o.conns {
 		if c.state == up {
 			o.ping(c)

@@ -38,6 +38,8 @@ type Overlay struct {
 	rng      *rand.Rand
 	spans    *rand.Rand // names spans; apart from rng, so that recording them changes nothing else
 	now      time.Time  // of the call in progress
+	present  moment     // the same
+	started  time.Time  // what moments count from
 	stopping bool       // Leave comes soon
 	leaving  bool
 
@@ -48,13 +50,15 @@ type Overlay struct {
 	shutOut  bool      // we have no link, and were turned away as a guest
 
 	peers   []*peer // the candidates, neighbors included; see peers.go
+	dropped *peer   // the last candidate that trim dropped, whose memory the next rumour takes; or nil
 	dialing bucket  // dials for links that may still be made
 
 	timers   [timers]time.Time
 	root     root
 	heal     heal
+	mix      mix
 	crowd    crowd
-	answered [answerPlaces]answered // the last answer to a source, by a hash of its address
+	answered []answered // the answers within answerEvery: the last one for each place
 
 	searchWait  time.Duration // the pause after the next search
 	shuffleWait time.Duration // the pause after the next shuffle, while we need candidates
@@ -78,6 +82,8 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Overlay {
 		panic("overlay: a peer wants one link or more, and serves at least as many")
 	}
 	o := &Overlay{cfg: cfg, rng: rng, spans: rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())), now: now, changed: true}
+	o.started = now
+	o.present = startMoment
 	o.counts = newCounts()
 	o.dialing = bucket{rate: dialsPerSecond, burst: dialsBurst}
 	o.crowd = newCrowd()
@@ -216,13 +222,21 @@ func (o *Overlay) Events() []Event { return o.events.take() }
 
 func (o *Overlay) effect(e Effect) { o.effects.add(e) }
 
-// outbox is a list that is handed out and begun anew. It uses two slices in turn.
+// outbox is a list that is handed out and begun anew. It uses a second slice only while the first is lent out.
 type outbox[T any] struct{ list, lent []T }
 
 func (b *outbox[T]) add(v T) { b.list = append(b.list, v) }
 
 func (b *outbox[T]) take() []T {
 	clear(b.lent) // do not keep alive what it refers to
+	if len(b.list) == 0 && cap(b.lent) > 0 {
+		b.list = b.lent[:0]
+		b.lent = nil
+		return nil
+	}
+	if len(b.list) == 0 {
+		return nil
+	}
 	b.list, b.lent = b.lent[:0], b.list
 	return b.lent
 }
@@ -231,6 +245,7 @@ func (b *outbox[T]) take() []T {
 func (o *Overlay) begin(now time.Time) {
 	if now.After(o.now) {
 		o.now = now
+		o.present = o.momentOf(now)
 	}
 	o.changed = true
 }

@@ -29,7 +29,7 @@ const (
 )
 
 func (o *Overlay) partOf(root wire.ID, seq uint64, s wire.Slots) part {
-	return part{root: root, seq: seq, links: s.Degree(), at: o.now}
+	return part{root: root, seq: seq, links: s.Degree(), at: o.present}
 }
 
 // apart reports whether a peer that follows root, and has seen its beacon seq, is in another part.
@@ -52,7 +52,7 @@ func (o *Overlay) apartFrom(h *wire.Hello) bool {
 // isApart reports whether a bridge to p would join two parts. A peer without links is no part, and neither are we
 // without any: a newcomer joins by ordinary links.
 func (o *Overlay) isApart(p *peer) bool {
-	return o.degree() > 0 && p.part.links > 0 && o.now.Sub(p.part.at) < partFor && o.possible(p) && o.apart(p.part.root, p.part.seq)
+	return o.degree() > 0 && p.part.links > 0 && o.since(p.part.at) < partFor && o.possible(p) && o.apart(p.part.root, p.part.seq)
 }
 
 // suspect has a bridge built if p is in another part. What we found out ourselves is urgent, since no other peer knows.
@@ -74,8 +74,8 @@ func (o *Overlay) bridge() {
 	for _, p := range o.peers {
 		switch {
 		case !o.isApart(p) || o.dialed(p, wire.PurposeBridge):
-		case o.now.Before(p.resume):
-			o.hasten(bridgeTimer, p.resume.Sub(o.now))
+		case o.present < p.resume:
+			o.hasten(bridgeTimer, -o.since(p.resume))
 		default:
 			if n++; o.rng.IntN(n) == 0 {
 				to = p
@@ -119,7 +119,7 @@ func (o *Overlay) search() {
 		o.effect(Effect{Action: Resolve})
 	}
 	for _, c := range o.conns {
-		if p := o.at(c.addr); c.state == up && !c.vouched && (p == nil || !o.now.Before(p.resume)) {
+		if p := o.at(c.addr); c.state == up && !c.vouched && (p == nil || o.present >= p.resume) {
 			o.dialBack(c) // it may have been busy the last time
 		}
 	}
@@ -129,8 +129,8 @@ func (o *Overlay) search() {
 		}
 		var to *peer
 		for _, p := range o.peers {
-			rumour := !p.known() && o.now.Sub(p.dialed) < rumourEvery
-			if o.possible(p) && !rumour && !o.dialed(p, wire.PurposeVerify) && (to == nil || p.dialed.Before(to.dialed)) {
+			rumour := !p.known() && o.since(p.dialed) < rumourEvery
+			if o.possible(p) && !rumour && !o.dialed(p, wire.PurposeVerify) && (to == nil || p.dialed < to.dialed) {
 				to = p
 			}
 		}

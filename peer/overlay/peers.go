@@ -20,6 +20,10 @@ const (
 	maxShare = 10
 	// maxJoin bounds the addresses of the join list. Of a longer list we use a random part.
 	maxJoin = 64
+	// maxTries is how often the wait before a dial doubles.
+	maxTries = 7
+	// usualCandidates is room for a list of all candidates, unless the peer has a long join list or many links.
+	usualCandidates = 2 * maxPassive
 	// sourceFor is how long a dial counts as a consequence of the word that named the candidate.
 	sourceFor = 10 * time.Second
 	// rumourAfter is how old our own knowledge must be before we believe what others say about the same peer.
@@ -36,32 +40,35 @@ const (
 
 // peer is a candidate: an address, and what we know of the peer that listens there. The address is the key, because
 // two rumours about one address cannot both be true, and a peer may have several addresses.
+//
+// What a walk over all candidates reads comes first, in one cache line.
 type peer struct {
-	addr netip.AddrPort
+	addr   netip.AddrPort
+	teller netip.Addr // the address of who told us of it
+
+	joined   bool  // the join list has this address
+	answered bool  // some peer has answered when we dialled this address
+	linked   bool  // it is a neighbor
+	met      bool  // it was this one that answered: rumours do not replace it
+	foreign  bool  // another peer answered than we expected, which may belong to another mesh
+	vacant   bool  // its host answered our last dial, and no other peer of this mesh did
+	dead     bool  // the last dial did not even connect, or the link broke
+	tries    uint8 // dials in a row that did not become a link, up to maxTries
+
 	id   wire.ID // empty for an address of the join list that has not answered yet
 	name string
 	free int // its free incoming slots, as last heard
 
-	joined   bool // the join list has this address
-	answered bool // some peer has answered when we dialled this address
-	linked   bool // it is a neighbor
-	met      bool // it was this one that answered: rumours do not replace it
-	foreign  bool // another peer answered than we expected, which may belong to another mesh
-	vacant   bool // its host answered our last dial, and no other peer of this mesh did
-
 	by     string       // by whose word we know it
-	teller netip.Addr   // the address of who said so
 	source wire.Context // the trace of that word
-	told   time.Time    // when it was said
-	heard  time.Time    // when the peer itself last gave a sign of life
+	told   moment       // when it was said
+	heard  moment       // when the peer itself last gave a sign of life
 
 	part part // of the mesh, as the peer last said
 
-	tries  int       // dials in a row that did not become a link
-	dead   bool      // the last dial did not even connect, or the link broke
-	dialed time.Time // when we last dialled it, for whatever purpose
-	resume time.Time // not to be dialled for a link before
-	hinted time.Time // when the word of others last shortened that wait
+	dialed moment // when we last dialled it, for whatever purpose
+	resume moment // not to be dialled for a link before
+	hinted moment // when the word of others last shortened that wait
 }
 
 // part is what a peer says about its part of the mesh.
@@ -69,7 +76,7 @@ type part struct {
 	root  wire.ID
 	seq   uint64 // of the newest beacon that it has seen
 	links int    // how many it has
-	at    time.Time
+	at    moment
 }
 
 func (p *peer) candidate() wire.Candidate {
@@ -108,10 +115,22 @@ func (o *Overlay) remove(p *peer) {
 
 // add adds a candidate whose address is not in the table, and returns it.
 func (o *Overlay) add(p *peer) *peer {
-	p.told, p.linked = o.now, o.linkTo(p.id) != nil
+	p.told, p.linked = o.present, o.linkTo(p.id) != nil
 	o.peers = append(o.peers, p)
 	o.trim(p)
 	return p
+}
+
+// addRumour is add for what others say. Most rumours push out another one, so it reuses that one's memory. The caller must hold
+// no other candidate.
+func (o *Overlay) addRumour(rumour peer) *peer {
+	p := o.dropped
+	o.dropped = nil
+	if p == nil || slices.Contains(o.mix.far, p) {
+		p = new(peer)
+	}
+	*p = rumour
+	return o.add(p)
 }
 
 // trim drops passive candidates while there are too many. It keeps the newest.
@@ -126,7 +145,7 @@ func (o *Overlay) trim(newest *peer) {
 			n++
 			if p.met {
 				met++
-				if p != newest && (oldest == nil || p.dead && !oldest.dead || p.dead == oldest.dead && p.heard.Before(oldest.heard)) {
+				if p != newest && (oldest == nil || p.dead && !oldest.dead || p.dead == oldest.dead && p.heard < oldest.heard) {
 					oldest = p
 				}
 			}
@@ -140,6 +159,7 @@ func (o *Overlay) trim(newest *peer) {
 			victim = oldest
 		}
 		o.remove(victim)
+		o.dropped = victim
 	}
 }
 
@@ -159,7 +179,7 @@ func (o *Overlay) rumour(newest *peer) *peer {
 		if p == newest || p.met || !p.passive() || own > maxShare && p.teller != newest.teller {
 			continue
 		}
-		lately := p.tries > 0 && o.now.Sub(p.dialed) < rumourEvery
+		lately := p.tries > 0 && o.since(p.dialed) < rumourEvery
 		if lately && !tried {
 			continue
 		}
@@ -180,9 +200,9 @@ func (p *peer) known() bool { return p.answered || p.joined }
 // only for addresses at which a peer has answered, or which the join list names: anybody can invent the others, and would
 // have all of us dial a third party again and again.
 func (o *Overlay) hint(p *peer, within time.Duration) {
-	if p.known() && o.now.Before(p.resume) && (p.hinted.IsZero() || o.now.Sub(p.hinted) >= hintEvery) {
-		p.hinted = o.now
-		p.resume = earlier(p.resume, o.now.Add(o.between(0, within)))
+	if p.known() && o.present < p.resume && (p.hinted == 0 || o.since(p.hinted) >= hintEvery) {
+		p.hinted = o.present
+		p.resume = min(p.resume, o.present.add(o.between(0, within)))
 	}
 }
 
@@ -199,10 +219,13 @@ func (o *Overlay) learn(candidates []wire.Candidate, by string, source wire.Cont
 		p := o.at(addr)
 		switch {
 		case p == nil:
-			p = o.add(&peer{addr: addr, id: k.ID, name: k.Name, free: k.Free, teller: teller})
+			p = o.addRumour(peer{addr: addr, id: k.ID, name: k.Name, free: k.Free, teller: teller})
+			// Copies, or they would keep the text of the whole frame in memory.
+			p.id = wire.ID(strings.Clone(string(k.ID)))
+			p.name = strings.Clone(k.Name)
 		case p.id == k.ID:
 			p.foreign = false
-			if o.now.Sub(p.heard) > rumourAfter {
+			if o.since(p.heard) > rumourAfter {
 				p.free = k.Free
 			}
 		case p.met || p.joined || p.linked:
@@ -215,7 +238,7 @@ func (o *Overlay) learn(candidates []wire.Candidate, by string, source wire.Cont
 		if p.dead {
 			o.hint(p, hintWithin)
 		}
-		p.by, p.source, p.told = by, source, o.now
+		p.by, p.source, p.told = by, source, o.present
 	}
 }
 
@@ -242,7 +265,7 @@ func (o *Overlay) Joined(now time.Time, addrs []netip.AddrPort) {
 		}
 		p := o.at(addr)
 		if p == nil {
-			p = &peer{addr: addr, free: 1, by: "join", told: o.now}
+			p = &peer{addr: addr, free: 1, by: "join", told: o.present}
 			o.peers = append(o.peers, p)
 		}
 		p.joined, p.foreign = true, false
@@ -253,16 +276,15 @@ func (o *Overlay) Joined(now time.Time, addrs []netip.AddrPort) {
 
 // Known returns all peers that we know, neighbors included, in the order of their IDs.
 func (o *Overlay) Known() []wire.Candidate {
-	list := o.list(false, "")
+	list := o.list(nil, false, "")
 	slices.SortStableFunc(list, func(a, b wire.Candidate) int { return strings.Compare(string(a.ID), string(b.ID)) })
 	return slices.CompactFunc(list, func(a, b wire.Candidate) bool { return a.ID == b.ID }) // one may have two addresses
 }
 
-// list returns the neighbors and the other candidates, without the peer with the given ID. For the ears of others it leaves
+// list appends the neighbors and the other candidates, without the peer with the given ID. For the ears of others it leaves
 // out candidates that did not answer, and neighbors that dialled us and have not spoken yet: such a one may find that we are
 // not the peer that it expected. It also leaves out known guests, whose free slots would put them first in each referral.
-func (o *Overlay) list(forOthers bool, but wire.ID) []wire.Candidate {
-	var list []wire.Candidate
+func (o *Overlay) list(list []wire.Candidate, forOthers bool, but wire.ID) []wire.Candidate {
 	for _, c := range o.conns {
 		useful := c.out || c.heard.After(c.since) && !c.unverified
 		if c.state == up && c.peer != but && (!forOthers || useful) {

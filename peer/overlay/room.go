@@ -89,7 +89,7 @@ func (c *conn) isNewBridge(now time.Time) bool { return c.bridge && now.Sub(c.si
 // referral names peers to one that we do not serve: first the peer that takes its place, if there is one, then the
 // least loaded that we know.
 func (o *Overlay) referral(to wire.ID, first *conn) []wire.Candidate {
-	list := o.list(true, to)
+	list := o.list(make([]wire.Candidate, 0, usualCandidates), true, to)
 	// Shuffled first, so that we do not name the same ones of equal load to everybody.
 	o.rng.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	slices.SortStableFunc(list, func(a, b wire.Candidate) int { return b.Free - a.Free })
@@ -97,5 +97,5 @@ func (o *Overlay) referral(to wire.ID, first *conn) []wire.Candidate {
 		list = slices.DeleteFunc(list, func(k wire.Candidate) bool { return k.ID == first.peer })
 		list = slices.Insert(list, 0, wire.Candidate{ID: first.peer, Name: first.name, Addr: first.addr, Free: first.hello.Slots.Free()})
 	}
-	return list[:min(len(list), wire.MaxCandidates)]
+	return slices.Clone(list[:min(len(list), wire.MaxCandidates)]) // so the long list stays on the stack
 }

@@ -235,6 +235,7 @@ func (o *Overlay) onRoot(c *conn, f *wire.Root) {
 	case f.ID > o.cfg.ID:
 		r.become(o) // it does not know of us
 	default:
+		o.mix.beforeBeacon(o, f.ID)
 		r.follow(o, f.ID, f.Seq)
 	}
 	hops := wire.MaxHops // we do not lead to it

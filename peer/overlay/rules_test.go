@@ -695,9 +695,9 @@ func TestTraceOfADiscovery(t *testing.T) {
 // A neighbor is cut off, and dials to it fail. What others say of it does not keep us from acting on its own announcement.
 func TestAnnouncementEndsTheWait(t *testing.T) {
 	c := newTalk(t, slots(3, 6))
-	p := c.o.add(&peer{addr: host('n'), id: id('n'), answered: true, dead: true, resume: c.now.Add(time.Hour)})
+	p := c.o.add(&peer{addr: host('n'), id: id('n'), answered: true, dead: true, resume: c.o.momentOf(c.now.Add(time.Hour))})
 	c.pass(time.Second)
-	p.hinted, c.said = c.now, nil
+	p.hinted, c.said = c.o.momentOf(c.now), nil
 	c.announced('n')
 	c.pass(heardWithin)
 	c.wantAmong("the partition has ended", "dial n")

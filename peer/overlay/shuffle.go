@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/peer/wire"
@@ -12,8 +13,8 @@ const (
 	// shuffleMin is the first pause of a peer that lacks links or knows hardly any others. It doubles to shuffleEvery.
 	// Where multicast does not pass, this is how the peers behind one join address meet.
 	shuffleMin = 250 * time.Millisecond
-	// rotateEvery is how often a peer exchanges one outgoing link for another. So parts that a bridge has joined grow
-	// together. An honest guess, rare enough not to be seen in the traffic.
+	// rotateEvery is how often a peer exchanges one outgoing link for another. So the mesh stays mixed, whatever
+	// has shaped it. An honest guess, rare enough not to be seen in the traffic.
 	rotateEvery = 5 * time.Minute
 	// rotateFrom is the least number of links of a peer that can do without one.
 	rotateFrom = 3
@@ -61,9 +62,9 @@ func (o *Overlay) onShuffle(c *conn, f *wire.Shuffle) {
 
 // sample is a random part of our candidates, neighbors included.
 func (o *Overlay) sample(to *conn) []wire.Candidate {
-	list := o.list(true, to.peer)
+	list := o.list(make([]wire.Candidate, 0, usualCandidates), true, to.peer)
 	o.rng.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-	return list[:min(len(list), wire.MaxCandidates)]
+	return slices.Clone(list[:min(len(list), wire.MaxCandidates)]) // so the long list stays on the stack
 }
 
 // rotate dials a candidate that has a free slot. When that link comes up, it takes the place of another one.

@@ -294,7 +294,7 @@ func (c *talk) vouch(who byte) {
 	p := c.o.at(host(who))
 	if p == nil {
 		p = c.o.add(&peer{addr: host(who), id: id(who), name: string(who)})
-		p.resume = c.now.Add(time.Hour) // it is not to be dialled in this conversation
+		p.resume = c.o.momentOf(c.now.Add(time.Hour)) // it is not to be dialled in this conversation
 	}
 	p.met = true
 }

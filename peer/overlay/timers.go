@@ -12,6 +12,7 @@ const (
 	searchTimer               // look up the join list, and probe a candidate for another part
 	shuffleTimer              // exchange candidates with a neighbor
 	rotateTimer               // replace one link
+	mixTimer                  // dial a peer of the part that ours was joined with
 	timers
 )
 
@@ -35,6 +36,8 @@ func (o *Overlay) ring() {
 			o.shuffle()
 		case rotateTimer:
 			o.rotate()
+		case mixTimer:
+			o.mix.ring(o)
 		}
 	}
 }

@@ -156,7 +156,7 @@ func (b *backfill) onIHave(l *link, o *origin, seq uint64) {
 // While they repair each other they announce again and again, and the lowest holes would wait for all others each time.
 func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 	at := max(v.below, v.asked)
-	if b.log.AmongDisks() && seq > at && b.log.Wants(&o.Origin, at) > 0 {
+	if b.policy().holesMayFill && seq > at && b.log.Wants(&o.Origin, at) > 0 {
 		v.again = max(v.again, seq)
 	} else {
 		v.below = seq
@@ -189,7 +189,7 @@ func (b *backfill) onHole(o *origin) {
 // onJump is called when a hole has opened above our former mark. A neighbor that has said FLOOR for its top is not asked, yet
 // a damaged disk may have the rest of it. So among disks the search of each neighbor begins anew at its mark.
 func (b *backfill) onJump(o *origin) {
-	if b.log.AmongDisks() {
+	if b.policy().holesMayFill {
 		for _, l := range b.links {
 			v := l.view(o)
 			b.searchFrom(&v.backfill, o, v.has)
@@ -235,7 +235,7 @@ func (b *backfill) reviewHoles() (done bool) {
 		}
 		// A GAP may be a lie, so we go on asking for the highest hole, as long as the log can take it.
 		switch wants := b.log.Wants(&o.Origin, o.Upto) > 0; {
-		case !done, wants && !b.log.Saves():
+		case !done, wants && !b.policy().keepsForDays:
 			b.askIn(holeCheckEvery)
 		case wants: // for days
 			b.askIn(givenUpCheckEvery)
@@ -266,7 +266,7 @@ func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
 
 // unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
-	return b.log.AmongDisks() && slices.ContainsFunc(b.links, func(l *link) bool {
+	return b.policy().holesMayFill && slices.ContainsFunc(b.links, func(l *link) bool {
 		return l.backfill.unfinished || l.view(o).backfill.older > h.Low
 	})
 }
@@ -290,7 +290,7 @@ func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 // splits reports whether message seq may come from anywhere in its hole.
 func (b *backfill) splits(o *origin, seq uint64) bool {
 	h := o.Hole(seq)
-	repairs := b.log.AmongDisks() && h.High > 0 && !b.expired(h.At) // a disk may return long after the hole was given up
+	repairs := b.policy().holesMayFill && h.High > 0 && !b.expired(h.At) // a disk may return long after the hole was given up
 	return (h.Awaited || repairs) && b.now-o.movedAt >= splitAfter
 }
 
@@ -384,7 +384,7 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	} else {
 		b.stats.Limits["history"]++
 	}
-	if v := &l.view(o).backfill; b.log.AmongDisks() && b.expired(a.published) { // it keeps more, and would send this again and again
+	if v := &l.view(o).backfill; b.policy().holesMayFill && b.expired(a.published) { // it keeps more, and would send this again and again
 		v.lack.upto = max(v.lack.upto, a.Seq)
 		v.below = 0
 		v.asked = 0
@@ -491,7 +491,7 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 		*wants = e.Seq - 1
 	}
 	if *wants > 0 && b.tellHole(l, o, e, *wants) {
-		if b.log.AmongDisks() {
+		if b.policy().holesMayFill {
 			b.tellBelow(l, o, *wants)
 		}
 		*wants = 0

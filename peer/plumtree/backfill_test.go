@@ -177,6 +177,9 @@ func TestHistoryEndsWhenTheLogIsFull(t *testing.T) {
 
 // With History, a newcomer reads a conversation in the order in which its neighbor got it, however many spoke.
 func TestHistoryKeepsTheOrder(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	n := newNetwork(t, 1)
 	keeper := n.start()
 	var want []string

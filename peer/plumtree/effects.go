@@ -62,6 +62,12 @@ type Event struct {
 
 	Delay time.Duration // of Processed: from the publication to the arrival at this peer
 	Topic string        // of Published and Processed; empty for a plain message
+
+	// Likewise of Published and Processed.
+	HeadSize   int    // bytes of Size that topic and headers take; the rest is the payload
+	Kept       bool   // the message sets or deletes its topic's value
+	ReplacedBy string // the ID of a value that this peer has, and that wins against it; usually empty
+	Transient  bool   // of Published and Processed: the message is a transient one
 }
 
 // How a message came, and why one was dropped: Event.Reason and the keys of Stats.Dropped.
@@ -78,7 +84,7 @@ const (
 // way says how a message came.
 func (a *arrival) way(o *origin) string {
 	switch {
-	case a.old, !a.unannounced && a.link.catchUp.Asked > 0:
+	case a.old, !a.unannounced && a.link.catchUp.asked > 0:
 		return reasonCatchUp
 	case !a.unannounced && a.link == o.repair.from:
 		return reasonGraft
@@ -91,22 +97,12 @@ func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) 
 	if !a.span.Sampled {
 		return
 	}
-	t.out.Events = append(t.out.Events, Event{
+	t.out.Events = append(t.out.Events, t.describe(Event{
 		Kind: Processed, Start: t.when(a.at), End: t.when(t.now), Context: a.span,
 		Parent: wire.Context{Trace: a.Context.Trace, Span: cmp.Or(a.Span, a.Context.Span), Sampled: true}, Link: a.Context,
-		Conn: a.link.conn, Origin: a.link.in.names[a.Number].name, From: a.Seq, Seq: a.Seq, Size: len(a.Body), Hops: a.Hops,
+		Conn: a.link.conn, Origin: a.link.in.names[a.Number].name, From: a.Seq, Seq: a.Seq, Hops: a.Hops,
 		Outcome: outcome, Reason: reason, Links: links, Delay: a.at - a.published,
-		Topic: topicOf(a.link.in.names[a.Number].name, a.Seq, a.Body),
-	})
-}
-
-// topicOf is the topic of a message, for its spans.
-func topicOf(o wire.Origin, seq uint64, body []byte) string {
-	if len(body) == 0 || body[0] != '@' {
-		return ""
-	}
-	h, _ := wire.ParseHead(body[:wire.NewSealer(o).HeadLen(body, seq)]) // without a head it is zero
-	return h.Topic
+	}, a.Body))
 }
 
 // drop counts a message that is not delivered.

@@ -157,6 +157,9 @@ func TestHistoryHoldsNobodyBack(t *testing.T) {
 
 // Links become slow, come and go, also in circles. Once all have everything, nobody is held back.
 func TestNobodyIsHeldForEver(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for seed := range uint64(20) {
 		n := newNetwork(t, seed)
 		for range 8 {

@@ -84,6 +84,9 @@ func TestStopAfterANewLink(t *testing.T) {
 
 // Peers are replaced one after the other while all publish. Each stops some milliseconds after a new one has its links.
 func TestRollingReplacement(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	slow, lossy := 0, 0
 	const runs = 100
 	for seed := range uint64(runs) {

@@ -125,6 +125,9 @@ func TestLieAboutAge(t *testing.T) {
 }
 
 func TestTooManyOrigins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	c := newTalk(t, 0)
 	rng := rand.New(rand.NewPCG(1, 1))
 	for link := 1; link <= 20; link++ {
@@ -167,6 +170,9 @@ func (c *talk) invent(link int, rng *rand.Rand, origins int) {
 
 // A neighbor invents more origins than a peer can even remember the marks of, and comes again and again.
 func TestEachLinkHasAShareOfOrigins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	c := newTalk(t, 2)
 	rng := rand.New(rand.NewPCG(1, 1))
 	c.msg(1, 'a', 1, 0) // before the flood, over the same link

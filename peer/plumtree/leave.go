@@ -34,6 +34,7 @@ func (t *Tree) Unasked() wire.Conn {
 func (t *Tree) Asked(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		t.handoff.onPingSent(l)
+		l.transit.pingedAt = t.now
 	}
 }
 
@@ -41,13 +42,19 @@ func (t *Tree) Asked(conn wire.Conn) {
 func (t *Tree) Answered(conn wire.Conn, stays bool) {
 	if l := t.link(conn); l != nil {
 		t.handoff.onPong(l, stays)
+		l.transit.sentAfter = max(l.transit.sentAfter, l.transit.pingedAt)
 	}
 }
 
 // Answers says that we answer a ping on conn, and whether its far side is leaving.
 func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 	t.handoff.takeResponsibility()
-	if l := t.link(conn); l != nil && leaving {
+	l := t.link(conn)
+	if l == nil {
+		return
+	}
+	t.tightenBehindPong(l)
+	if leaving {
 		t.handoff.onStopping(l)
 	}
 }

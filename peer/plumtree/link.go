@@ -23,7 +23,8 @@ type link struct {
 
 	in      inbound
 	out     outbound
-	catchUp Event // the span that tells how we got what the far side had when the link came up; empty if there is none
+	transit transit
+	catchUp catchUp
 
 	push     pushLink
 	repair   repairLink

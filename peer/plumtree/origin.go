@@ -102,7 +102,7 @@ func (t *Tree) makeRoom() {
 // mattersLess reports whether to forget o rather than another origin. With a disk the table fills over weeks, so many of its origins
 // have only expired messages. Those go first.
 func (t *Tree) mattersLess(o, other *origin) bool {
-	if t.log.Saves() && t.expired(o.movedAt) != t.expired(other.movedAt) {
+	if t.policy().keepsForDays && t.expired(o.movedAt) != t.expired(other.movedAt) {
 		return t.expired(o.movedAt)
 	}
 	return o.taken < other.taken || o.taken == other.taken && o.movedAt < other.movedAt

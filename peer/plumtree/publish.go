@@ -34,15 +34,24 @@ type epoch struct {
 // parent's trace if that is valid, or else the first of a trace that follows from its number. Publish refuses rather than
 // drops: with ErrTooLong, or with ErrBusy while some peer cannot take more and before a new epoch may begin.
 func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
-	return t.publish(now, body, parent, t.cfg.Sample != nil || parent.Valid())
+	return t.PublishSince(now, now, body, parent)
+}
+
+// PublishSince is Publish for a message whose age counts from when it was accepted.
+func (t *Tree) PublishSince(now, accepted time.Time, body []byte, parent wire.Context) error {
+	var waited time.Duration
+	if accepted != now { // only a message with a time to live costs the subtraction
+		waited = max(now.Sub(accepted), 0)
+	}
+	return t.publish(now, waited, body, parent, t.cfg.Sample != nil || parent.Valid())
 }
 
 // PublishUntraced is Publish for a message that is never traced.
 func (t *Tree) PublishUntraced(now time.Time, body []byte) error {
-	return t.publish(now, body, wire.Context{}, false)
+	return t.publish(now, 0, body, wire.Context{}, false)
 }
 
-func (t *Tree) publish(now time.Time, body []byte, parent wire.Context, mayTrace bool) error {
+func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent wire.Context, mayTrace bool) error {
 	t.Advance(now)
 	if len(body) > wire.MaxBody {
 		return ErrTooLong
@@ -54,7 +63,8 @@ func (t *Tree) publish(now time.Time, body []byte, parent wire.Context, mayTrace
 		return ErrBusy
 	}
 	o := t.self
-	m := wire.Msg{Time: t.clock(t.now), Hops: 1, Number: o.Slot, Seq: t.Next(), Body: body}
+	published := t.now - min(waited, t.cfg.Retain)
+	m := wire.Msg{Time: t.clock(published), Hops: 1, Number: o.Slot, Seq: t.Next(), Body: body}
 	if planted.On(planted.ReuseSequence) && o.Upto%50 == 49 {
 		m.Seq--
 	}
@@ -69,17 +79,16 @@ func (t *Tree) publish(now time.Time, body []byte, parent wire.Context, mayTrace
 	if ctx.Sampled || parent.Valid() {
 		m.Context = ctx // its span is this hop's, too
 	}
-	t.log.Append(&o.Origin, journal.Entry{Published: t.now, Before: o.Published, Flags: journal.Own}, &m, t.now)
+	t.log.Append(&o.Origin, journal.Entry{Published: published, Before: min(o.Published, published), Flags: journal.Own}, &m, t.now)
 	t.repair.announce.onMessage(o, true)
 	o.movedAt = t.now
 	t.handoff.takeResponsibility()
 	t.stats.Published++
 	if ctx.Sampled {
-		t.out.Events = append(t.out.Events, Event{
+		t.out.Events = append(t.out.Events, t.describe(Event{
 			Kind: Published, Start: t.when(t.now), End: t.when(t.now), Context: ctx, Parent: parent,
-			Origin: o.ID, From: o.Upto, Seq: o.Upto, Size: len(body), Links: t.push.relays(o, o.Upto),
-			Topic: topicOf(o.ID, m.Seq, body),
-		})
+			Origin: o.ID, From: o.Upto, Seq: o.Upto, Links: t.push.relays(o, o.Upto),
+		}, body))
 	}
 	return nil
 }

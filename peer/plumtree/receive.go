@@ -35,6 +35,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	case wire.VerbClock:
 		l.in.clocked = true
 		l.in.offset = min(t.at(at), t.now) - f.Time
+		l.transit.onClock(f.Time, l.in.offset)
 	case wire.VerbMsg:
 		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
 	case wire.VerbIHave:
@@ -102,7 +103,11 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	if behind {
 		t.repair.announce.onBehind(l)
 	}
-	if len(marks) == 0 && !l.ready {
+	switch {
+	case len(marks) > 0:
+	case l.ready:
+		l.transit.onMarksAnswered()
+	default:
 		t.onReady(l)
 	}
 }
@@ -116,6 +121,7 @@ func (t *Tree) onReady(l *link) {
 		}
 	}
 	t.beginCatchUp(l)
+	t.answerMarks(l)
 	if l.sender {
 		t.greetSender(l)
 		return
@@ -181,7 +187,7 @@ func (a *arrival) jumps(o *origin) bool { return o.Upto > 0 && a.Seq-1 > o.Upto 
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number)
-	a := arrival{Msg: m, link: l, at: at, published: min(m.Time+l.in.offset, at), old: l.in.old}
+	a := arrival{Msg: m, link: l, at: at, published: l.publishedAt(m, at), old: l.in.old}
 	l.in.old = false
 	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
 		a.span = m.Context.Child(t.spans)
@@ -204,6 +210,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 		t.drop(&a, reasonGap)
 		t.repair.miss(o)
 	case m.Seq > o.Upto:
+		t.noteStall(&a)
 		t.accept(o, &a)
 	default:
 		v.told = max(v.told, m.Seq)

@@ -432,5 +432,5 @@ func (r *repair) goesAhead(l *link, o *origin) bool {
 	if r.anyView(o, claims) {
 		return waited >= claimPatience
 	}
-	return waited >= gapPatience || r.log.AmongDisks() && o.Top().Awaited && o.Top().Low > 0
+	return waited >= gapPatience || r.policy().holesMayFill && o.Top().Awaited && o.Top().Low > 0
 }

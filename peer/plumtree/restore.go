@@ -64,18 +64,18 @@ func (l *link) retention() (time.Duration, bool) { return l.started - l.in.offse
 func (s *shared) expiredOnlyAt(l *link, published instant) bool {
 	retention, known := l.retention()
 	shorter := known && retention < s.cfg.Retain-s.cfg.Retain/8
-	return s.log.Saves() && shorter && s.now-published > retention-clockError && !s.expired(published)
+	return s.policy().keepsForDays && shorter && s.now-published > retention-clockError && !s.expired(published)
 }
 
 // mayReturn reports whether lost messages of o may still be on a disk that is off. The last was published at the given time.
 // They then become a hole, since a number that is jumped can never be taken, nor passed on to newcomers.
 func (s *shared) mayReturn(o *origin, published instant) bool {
-	return s.log.AmongDisks() && o.MaySplit() && !s.expired(published)
+	return s.policy().holesMayFill && o.MaySplit() && !s.expired(published)
 }
 
 // unclaimedTooLong reports whether a peer with a disk has awaited a hole long enough that no neighbor has.
 func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
-	if !b.log.Saves() {
+	if !b.policy().keepsForDays {
 		return false
 	}
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })

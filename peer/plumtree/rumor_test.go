@@ -11,6 +11,9 @@ import (
 // A liar moves a peer's mark far beyond the publisher's, by messages of any age, and leaves. The publisher hears of it with
 // its next message at the latest, however far away it is, and whatever the peers between them know of it.
 func TestForgedMarkReachesThePublisher(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for seed := range uint64(2000) {
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { forgeMark(newNetwork(t, seed)) }) {
 			break

@@ -36,6 +36,7 @@ func (t *Tree) Stats() Stats {
 	s := t.stats
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
 	s.Limits["splits"] = t.log.Splintered
+	maps.Copy(s.Limits, t.log.Limits())
 	for _, o := range t.origins {
 		s.Missing = min(s.Missing+t.repair.missing(o), wire.MaxSeq)
 		s.Missing = min(s.Missing+o.Owed(), wire.MaxSeq)

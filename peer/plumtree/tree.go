@@ -95,6 +95,7 @@ func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *lin
 		views:   make([]view, t.log.Slots()),
 		seats:   new(int),
 		out:     outbound{clockAt: unknown},
+		transit: newTransit(t.now),
 	}
 	t.links = append(t.links, l)
 	t.push.linkUp(l)

@@ -1,16 +1,12 @@
 package disk
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // remindEvery is how often the log repeats that the disk fails.
 const remindEvery = 10 * time.Minute
 
-// commit gives the batch to the saver, lets it write, and tells those who wait what has come of it. It returns how many
-// of them it has answered.
-func (w *Writer) commit(now time.Time, urgent bool) (answered int) {
+// commit gives the batch to the saver, lets it write, and tells those who wait what has come of it.
+func (w *Writer) commit(now time.Time, urgent bool) round {
 	batch, wasFull, waited, wallAhead := w.take()
 	if wasFull {
 		w.wakeLoop()
@@ -19,12 +15,12 @@ func (w *Writer) commit(now time.Time, urgent bool) (answered int) {
 	w.saver.FollowClock(now, now.Add(wallAhead))
 	err := w.saver.Step(now, waited || urgent)
 	sync := Sync{Start: now, End: w.now(), waited: waited}
-	answered, wake, before := w.settle(sync, err)
+	done, wake, before := w.settle(sync, err)
 	if wake {
 		w.wakeLoop()
 	}
 	w.report(now, before, err)
-	return answered
+	return done
 }
 
 // take takes the batch, unless the saver has no room. It reports whether somebody waits for what the saver then has.
@@ -32,20 +28,14 @@ func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Dura
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.saver.Full() {
-		wasFull = Batch{w}.Full()
-		batch = w.batch
-		w.batch = w.spare[:0]
-		w.spare = batch
-		w.taken = w.handed
+		batch, wasFull = w.acks.Take()
 	}
-	waited = w.saved.own < w.held && w.held <= w.taken.own
-	waited = waited || slices.ContainsFunc(w.waiters, func(x waiter) bool { return w.taken.covers(x.until) })
-	return batch, wasFull, waited, w.wallAhead
+	return batch, wasFull, w.acks.Awaited(), w.wallAhead
 }
 
-// settle notes the outcome of a step. It returns how many waiters it has answered, whether the loop should be woken, and the
+// settle notes the outcome of a step. It returns what that was to the waiters, whether the loop should be woken, and the
 // error of the step before.
-func (w *Writer) settle(sync Sync, err error) (answered int, wakeLoop bool, before error) {
+func (w *Writer) settle(sync Sync, err error) (done round, wakeLoop bool, before error) {
 	status := w.saver.Status()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -54,26 +44,18 @@ func (w *Writer) settle(sync Sync, err error) (answered int, wakeLoop bool, befo
 		w.status.SyncTime += sync.End.Sub(sync.Start)
 	}
 	w.status.SaverStatus = status
-	wasHeld := w.saved.own < w.held
-	if w.saver.Saved() == w.saver.Added() {
-		w.saved = w.taken
-	}
-	if wasHeld && w.saved.own >= w.held {
+	wasHolding := w.acks.Holding()
+	done = round{callers: w.acks.Waiters(), took: sync.End.Sub(sync.Start)}
+	done.answered = w.acks.Settle(w.saver, err)
+	if wasHolding && !w.acks.Holding() {
 		w.heldSync = sync
 		wakeLoop = true
 	}
-	waiting := len(w.waiters)
-	w.release(func(x waiter) (bool, error) {
-		if w.saved.covers(x.until) {
-			return true, nil
-		}
-		return err != nil, err
-	})
 	if before != nil && err == nil {
 		w.signal() // the batch may have waited for room
 	}
 	traced := w.endTraces(sync)
-	return waiting - len(w.waiters), wakeLoop || traced || (before == nil) != (err == nil), before
+	return done, wakeLoop || traced || (before == nil) != (err == nil), before
 }
 
 // report logs when the disk begins to fail, and when it works again.

@@ -1,4 +1,4 @@
-// Package disk is the shell around journal.Saver: a real folder, and the goroutine that writes to it.
+// Package disk is the shell around segment.Saver: a real folder, and the goroutine that writes to it.
 package disk
 
 import (
@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/filelock"
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 )
 
 const (
@@ -23,16 +23,20 @@ const (
 	lockWait = 2 * time.Second
 )
 
-// Folder is a journal.Disk of real files, for one goroutine at a time.
+// Folder is a segment.Disk of real files, for one goroutine at a time.
 type Folder struct {
 	path     string
+	parent   *Folder     // nil unless it lies within a data folder
 	lock     io.Closer   // nil if the folder is only read, or has no locks
 	lockFile fs.FileInfo // what lock is on
+
+	sub *Folder // that Sub has returned
 
 	open     *os.File // the file that was created last
 	openName string
 	openFile fs.FileInfo
 	listed   bool // its name is synced
+	ahead    writeback
 }
 
 // Read returns a folder that is only read. It takes no lock.
@@ -67,6 +71,12 @@ func Open(path string) (*Folder, error) {
 		remedy = "make room on that disk"
 	}
 	return nil, fmt.Errorf("messages cannot be saved in %s: %w; %s, or name another folder", path, err, remedy)
+}
+
+// Sub returns a folder within f, which the lock of f guards. It is made with its first file.
+func (f *Folder) Sub(name string) *Folder {
+	f.sub = &Folder{path: filepath.Join(f.path, name), parent: f}
+	return f.sub
 }
 
 // makeFolder makes a folder and those above it, so that they survive a power cut.
@@ -106,6 +116,12 @@ func syncPath(path string, flag int) error {
 
 // takeLock locks the folder, unless it has the lock. It loses that when the folder is removed and made again.
 func (f *Folder) takeLock(wait time.Duration) error {
+	if f.parent != nil {
+		if err := f.parent.takeLock(wait); err != nil {
+			return err
+		}
+		return makeFolder(f.path)
+	}
 	path := filepath.Join(f.path, LockName)
 	if info, err := os.Stat(path); err == nil && f.lock != nil && os.SameFile(info, f.lockFile) {
 		return nil
@@ -144,11 +160,11 @@ func (f *Folder) checkWritable() error {
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// IsFull reports whether an error says that the disk has no room.
-func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
-
 // Close gives the lock back. It syncs nothing.
 func (f *Folder) Close() {
+	if f.sub != nil {
+		f.sub.closeFile()
+	}
 	f.closeFile()
 	f.unlock()
 }
@@ -162,15 +178,18 @@ func (f *Folder) closeFile() {
 }
 
 // List returns the regular files.
-func (f *Folder) List() ([]journal.File, error) {
+func (f *Folder) List() ([]segment.File, error) {
 	entries, err := os.ReadDir(f.path)
+	if f.parent != nil && errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
-	var files []journal.File
+	var files []segment.File
 	for _, entry := range entries {
 		if info, err := os.Stat(filepath.Join(f.path, entry.Name())); err == nil && info.Mode().IsRegular() {
-			files = append(files, journal.File{Name: entry.Name(), Size: info.Size()})
+			files = append(files, segment.File{Name: entry.Name(), Size: info.Size()})
 		}
 	}
 	return files, nil
@@ -199,14 +218,20 @@ func (f *Folder) Create(name string) error {
 	f.open = file
 	f.openName = name
 	f.listed = false
+	f.ahead = writeback{}
 	f.openFile, err = file.Stat()
 	return err
 }
 
 // Append writes to the file that was created last.
 func (f *Folder) Append(_ string, p []byte) error {
-	_, err := f.open.Write(p)
-	return err
+	if _, err := f.open.Write(p); err != nil {
+		return err
+	}
+	if offset, size := f.ahead.grow(len(p)); size > 0 {
+		return startWriteback(f.open, offset, size)
+	}
+	return nil
 }
 
 // Sync syncs a file, and the folder too, unless the file is the open one and its name is synced.

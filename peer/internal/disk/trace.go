@@ -33,7 +33,7 @@ func (w *Writer) Trace(published *plumtree.Event, own uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := Trace{published: *published, own: own}
-	if own <= w.saved.own { // it was written ahead
+	if own <= w.acks.Synced() { // it was written ahead
 		t.sync = w.heldSync
 	}
 	if len(w.traces) < tracesMost {
@@ -44,7 +44,7 @@ func (w *Writer) Trace(published *plumtree.Event, own uint64) {
 // endTraces gives a sync to the messages that it has saved, and reports whether there were any.
 func (w *Writer) endTraces(sync Sync) (some bool) {
 	for i := range w.traces {
-		if t := &w.traces[i]; t.own <= w.saved.own && t.sync.Start.IsZero() {
+		if t := &w.traces[i]; t.own <= w.acks.Synced() && t.sync.Start.IsZero() {
 			t.sync = sync
 			some = true
 		}

@@ -35,6 +35,11 @@ const (
 	BadAdvertise      Cause = "bad-advertise"
 	BadPath           Cause = "bad-path"
 	UnknownVariable   Cause = "unknown-variable"
+	DoubtfulSetting   Cause = "doubtful-setting"
+	NotChecked        Cause = "not-checked"
+	VolatileFolder    Cause = "volatile-folder"
+	NewFolder         Cause = "new-folder"
+	ForeignFiles      Cause = "foreign-files"
 	PortTaken         Cause = "port-taken"
 	PortMoved         Cause = "port-moved"
 	NameUnresolved    Cause = "name-unresolved"
@@ -47,12 +52,16 @@ const (
 	NoDialBack        Cause = "no-dial-back"
 	LargeFrames       Cause = "large-frames"
 	Flapping          Cause = "flapping"
+	Evicting          Cause = "evicting"
 	KeyFile           Cause = "key-file"
 	OtherKey          Cause = "other-key"
 	OtherVersion      Cause = "other-version"
 	ClockOffset       Cause = "clock-offset"
 	CollectorSettings Cause = "collector-settings"
 	CollectorDown     Cause = "collector-down"
+	MQTTSettings      Cause = "mqtt-settings"
+	MQTTRefused       Cause = "mqtt-refused"
+	MQTTMissed        Cause = "mqtt-missed"
 )
 
 // Finding is one result of a check. Unless its level is OK, it has a cause and a remedy.

@@ -13,10 +13,12 @@ func Judge(o *Observations) (all []Finding) {
 		name  string
 		judge func() []Finding
 	}{
+		{"settings", v.settings},
 		{"variables", v.variables},
 		{"interfaces", v.interfaces},
 		{"ports", v.ports},
 		{"paths", v.paths},
+		{"data", v.folder},
 		{"multicast", v.multicast},
 		{"join", v.join},
 		{"peers", v.dials},
@@ -25,6 +27,7 @@ func Judge(o *Observations) (all []Finding) {
 		{"keys", v.keys},
 		{"versions", v.versions},
 		{"clocks", v.clocks},
+		{"mqtt", v.mqtt},
 		{"collector", v.collector},
 	} {
 		for _, f := range check.judge() {

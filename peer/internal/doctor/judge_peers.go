@@ -40,12 +40,18 @@ func (v *view) dials() (found []Finding) {
 		}
 		found = slices.Insert(found, 0, good("%s can be dialled: %s%s", count(len(each), "peer", "peers"), list(each), more))
 	}
-	if len(v.Peers)+len(v.Strangers) == 0 && v.KeyErr == "" {
+	text := "no peer was found"
+	others := len(v.Peers) + len(v.Strangers)
+	if len(v.Peers) == 1 && v.Peers[0].Local && v.Peers[0].reached() { // probably the one that the doctor is asked about
+		text = "no other peer was found than the one on this machine"
+		others--
+	}
+	if others == 0 && v.KeyErr == "" {
 		remedy := "nothing, if this is the first peer; otherwise name one in --join, and run the doctor again"
 		if v.Multicast.Group.IsValid() {
 			remedy = fmt.Sprintf("nothing, if this is the first peer; otherwise compare --group, open UDP port %d on both sides, or name a peer in --join", v.Multicast.Group.Port())
 		}
-		found = append(found, warning(NobodyHeard, "no peer was found").withRemedy("%s", remedy))
+		found = append(found, warning(NobodyHeard, "%s", text).withRemedy("%s", remedy))
 	}
 	return found
 }
@@ -76,6 +82,10 @@ func (v *view) mismatches(reason wire.Reason, mild bool) (found []Finding) {
 }
 
 func (v *view) keys() []Finding {
+	if v.KeyClosed {
+		return []Finding{warning(NotChecked, "this user may not read the key file of the service, so no peer was contacted").withRemedy(
+			"run the doctor with sudo, or name your own copy with --key-file")}
+	}
 	if v.KeyErr != "" {
 		return []Finding{problem(KeyFile, "%s", v.KeyErr).withRemedy("correct that, and run the doctor again: it has contacted no peer")}
 	}

@@ -45,6 +45,7 @@ func TestJudge(t *testing.T) {
 	}{
 		{"all is well", func(*o, *Peer) {}, OK, nil, "b can dial this machine on TCP port 49152"},
 		{"the first peer", func(o *o, _ *Peer) { nobody(o) }, Warning, []Cause{NobodyHeard}, "if this is the first peer"},
+		{"beside a peer that is alone", func(_ *o, b *Peer) { b.Local = true }, Warning, []Cause{NobodyHeard}, "than the one on this machine"},
 		{"offline", func(o *o, _ *Peer) { nobody(o); o.Network.Online = false }, Problem, []Cause{NoNetwork, NobodyHeard}, "--interface lo"},
 		{"offline on purpose", func(o *o, _ *Peer) { o.Network.Online = false; o.Network.LocalOnly = true }, OK, nil, ""},
 		{"no carrier", func(o *o, _ *Peer) { o.Network.Used[0].Carrier = false }, Problem, []Cause{NoInterface}, "cable"},

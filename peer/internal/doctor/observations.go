@@ -11,6 +11,7 @@ import (
 type Observations struct {
 	Keys      []string // fingerprints; none in an open mesh
 	KeyErr    string   // the key file cannot be used, so the mesh was not contacted
+	KeyClosed bool     // that is the service's key file, and only this user may not read it
 	Network   Network
 	Multicast Multicast
 	Ports     Ports
@@ -20,9 +21,12 @@ type Observations struct {
 	Partial   bool // there are more peers than were visited
 	Strangers []Stranger
 	Collector Collector
+	MQTT      MQTT
 
 	Advertised Advertised
 	Paths      []Path
+	Folder     Folder // of --data
+	Settings   Settings
 	Mistyped   []string // a sentence for each variable
 }
 

@@ -6,17 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"syscall"
 )
 
 // try locks a file, which it makes if need be, until the result is closed or the process ends.
 func try(path string) (io.Closer, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644) // NFS locks only what is open for writing
-	if errors.Is(err, fs.ErrPermission) {
-		file, err = os.Open(path) // another user's run has made it
-	}
+	file, err := open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -27,3 +27,12 @@ func try(path string) (io.Closer, error) {
 	}
 	return os.NewFile(uintptr(handle), path), nil
 }
+
+// Held reports whether a process has locked a file. It makes and changes nothing.
+func Held(path string) bool {
+	file, err := os.Open(path)
+	if err == nil {
+		_ = file.Close()
+	}
+	return errors.Is(err, errSharingViolation)
+}

@@ -30,3 +30,6 @@ func shorten(path string) (short string, release func(), err error) {
 }
 
 func lockFolder(string) (unlock func()) { return func() {} }
+
+// Squatter finds none, since files have no owners that are numbers here.
+func Squatter(string) (user int, found bool) { return 0, false }

@@ -1,0 +1,20 @@
+package disk
+
+import (
+	"errors"
+	"runtime"
+	"slices"
+	"syscall"
+)
+
+// fullOnWindows are ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED. Windows never returns the numbers that
+// package syscall has there for ENOSPC and EDQUOT.
+var fullOnWindows = []syscall.Errno{39, 112, 1295}
+
+// IsFull reports whether an error says that the disk has no room.
+func IsFull(err error) bool { return isFullOn(runtime.GOOS, err) }
+
+func isFullOn(system string, err error) bool {
+	is := func(number syscall.Errno) bool { return errors.Is(err, number) }
+	return is(syscall.ENOSPC) || is(syscall.EDQUOT) || system == "windows" && slices.ContainsFunc(fullOnWindows, is)
+}

@@ -1,0 +1,82 @@
+package doctor
+
+// Medium is what holds a folder.
+type Medium int
+
+// The media.
+const (
+	OnDisk    Medium = iota // or it is not known
+	InMemory                // tmpfs, ramfs, or a block device in memory
+	OnOverlay               // as in a container without a volume, or on a system that is kept read-only
+)
+
+// Folder is what is known of a data folder before a peer opens it.
+type Folder struct {
+	Path   string
+	Medium Medium
+
+	MissingParent string   // the highest folder above it that does not exist
+	Unmounted     string   // a mount point at or above it, on which nothing is mounted
+	Siblings      []string // it has no messages, and these unused folders of other names have some
+
+	User, Owner  int // of this process, and of the folder
+	ForeignFiles int // how many files are closed to the user, or for root to the owner
+	ForeignUser  int // whose they are
+}
+
+// AtStart says why a peer that starts now may not keep the folder's promise.
+func (f *Folder) AtStart() []Finding {
+	found := f.findings()
+	if f.User == 0 && f.Owner != 0 {
+		found = append(found, warning(ForeignFiles, "this peer runs as root in the data folder %s of user %d, whose peer cannot read the files that it makes, and then does not start", f.Path, f.Owner).withRemedy(
+			"run it as that user; afterwards give the files back: chown -R %d %s", f.Owner, shellWord(f.Path)))
+	}
+	return found
+}
+
+func (f *Folder) findings() (found []Finding) {
+	switch f.Medium {
+	case InMemory:
+		found = append(found, warning(VolatileFolder, "the data folder %s is in memory, so a reboot or a power cut takes its messages, acknowledged ones too", f.Path).withRemedy(
+			"name a folder on a disk"))
+	case OnOverlay:
+		found = append(found, warning(VolatileFolder, "the data folder %s is on an overlay, so its messages go with the container, or at a reboot if the upper layer is in memory", f.Path).withRemedy(
+			"name a folder on a volume or a disk of its own"))
+	}
+	switch {
+	case f.Unmounted != "":
+		found = append(found, warning(NewFolder, "/etc/fstab lists %s, and nothing is mounted there, so the data folder %s is on another disk than it will be", f.Unmounted, f.Path).withRemedy(
+			"mount it before the peer starts, as with RequiresMountsFor= in its unit"))
+	case f.MissingParent != "":
+		found = append(found, warning(NewFolder, "the data folder %s is new, and so is %s above it: perhaps its disk is not mounted yet", f.Path, f.MissingParent).withRemedy(
+			"nothing, at the first start; otherwise check the path, and mount the disk before the peer starts"))
+	}
+	if len(f.Siblings) > 0 {
+		found = append(found, warning(NewFolder, "the data folder %s has no messages, and no peer uses those of another name: %s", f.Path, list(f.Siblings)).withRemedy(
+			"nothing, for a new peer; if its name has changed, stop it and set --name to the former one, or rename that folder"))
+	}
+	if f.ForeignFiles > 0 {
+		found = append(found, f.Foreign())
+	}
+	return found
+}
+
+// Foreign is the finding for files of another user.
+func (f *Folder) Foreign() Finding {
+	user := f.User
+	if user == 0 {
+		user = f.Owner
+	}
+	return problem(ForeignFiles, "the data folder %s has %s of user %d, which a peer of user %d cannot use, as after a run with sudo", f.Path, count(f.ForeignFiles, "file", "files"), f.ForeignUser, user).withRemedy(
+		"give them back: sudo chown -R %d %s", user, shellWord(f.Path))
+}
+
+// folder judges the data folder. Root's own peer works among the files of any user, and the service is not root's.
+func (v *view) folder() []Finding {
+	found := v.Folder.findings()
+	for i, f := range found {
+		f.Text = "--data: " + f.Text
+		found[i] = f.mildIf(v.Folder.User == 0 && !v.Settings.Service)
+	}
+	return found
+}

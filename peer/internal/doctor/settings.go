@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+)
+
+// Settings is the file from which the doctor has its variables.
+type Settings struct {
+	File    string // empty if there is none
+	Service bool   // it is that of the system service, which runs as a user of its own
+
+	// Why the service's file was not read.
+	OwnFlag string // this flag describes another peer
+	Err     string
+
+	Closed []string // what the service uses, and this user may not look at
+	Doubts []string // a sentence for each setting that is probably not used as it was meant
+}
+
+func (v *view) settings() (found []Finding) {
+	s := &v.Settings
+	switch {
+	case s.OwnFlag != "":
+		found = append(found, good("not those of the service, since --%s is set; to check the service, add --env-file %s", s.OwnFlag, s.File))
+	case s.Err != "":
+		found = append(found, warning(NotChecked, "the settings of the service are not known: %s", s.Err).withRemedy("run the doctor with sudo"))
+	case s.Service:
+		found = append(found, good("those of the service, from %s", s.File))
+	case s.File != "":
+		found = append(found, good("from %s", s.File))
+	}
+	if len(s.Closed) > 0 {
+		found = append(found, warning(NotChecked, "this user may not look at what the service uses: %s", list(s.Closed)).withRemedy("run the doctor with sudo"))
+	}
+	for _, sentence := range s.Doubts {
+		text, remedy, _ := strings.Cut(strings.TrimPrefix(sentence, "warning: "), "; ")
+		found = append(found, warning(DoubtfulSetting, "%s", text).withRemedy("%s", cmp.Or(remedy, "correct them")))
+	}
+	return found
+}
+
+var plainWord = regexp.MustCompile(`^[\w./@%+=:,][\w./@%+=:,-]*$`)
+
+// shellWord quotes a path for a command that is to be pasted.
+func shellWord(path string) string {
+	if strings.HasPrefix(path, "-") {
+		path = "./" + path
+	}
+	if plainWord.MatchString(path) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+}

@@ -1,0 +1,133 @@
+package journal
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// A full log evicts the chunk whose newest message is the oldest, so that old messages which come late do not push out new ones.
+// By that rule alone they would leave before any reader got them. So a chunk that a reader is waiting for counts as published
+// when it came:
+//
+//   - one at the end of the log, until the cursors have passed it;
+//   - one of history, if a reader waited for its publisher, and the history came into a log that was in use. Readers get history
+//     only when all of it is there, so it takes up to three quarters of the log. What is older than that has no room.
+
+const (
+	// backfillPause is how long no history must come before the next begins a new backfill.
+	backfillPause = 2 * time.Second
+	// longestTurn is longer than a turn of the peer.
+	longestTurn = time.Second
+	// spareShare of the log is never given to the history that readers wait for. A log with less than that is not in use yet.
+	spareShare = 4
+	// limitNoRoom is the name under which Limits counts history that was evicted as it came.
+	limitNoRoom = "no-room"
+)
+
+// demand is what the log knows of the messages that its readers have yet to get.
+type demand struct {
+	slowest    Place         // of the cursors that have looked since the log last grew
+	looked     bool          // there is such a cursor
+	unreadFrom Place         // the slowest cursor before that; behind all messages if there was none
+	unreadAt   time.Duration // when that was set
+
+	backfillBegan time.Duration // when the first message of the latest backfill came
+	backfillLast  time.Duration // when its last message came
+	backfillRoom  int           // how many more bytes of it may be held for readers
+	noRoom        uint64        // messages of history that were evicted as they came
+}
+
+// awaited is what readers wait for of one origin's history. The zero value is nothing.
+type awaited struct {
+	above uint64        // they expect the messages after this one,
+	since time.Duration // if those were published since then
+	round int           // one more than Log.settled, when a reader last said so
+}
+
+var endOfAll = Place{math.MaxUint32, 0}
+
+// look notes that a cursor has yet to pass a place.
+func (d *demand) look(at Place) {
+	if !d.looked || at.Before(d.slowest) {
+		d.slowest = at
+	}
+	d.looked = true
+}
+
+// grow notes that a message comes. Cursors look after each turn of the peer, so one that has not is gone.
+func (d *demand) grow(now time.Duration) {
+	switch {
+	case d.looked:
+		d.unreadFrom = d.slowest
+		d.unreadAt = now
+	case now-d.unreadAt > longestTurn:
+		d.unreadFrom = endOfAll
+	}
+	d.looked = false
+}
+
+// await notes that r waits for history of an origin.
+func (g *Log) await(r *Reader, o *Origin) {
+	m := r.upTo(o)
+	wants := awaited{above: m.seq, since: r.loss.SinceFor(o.jumps), round: g.settled + 1}
+	if m.marked {
+		wants.since = math.MinInt64
+	}
+	if o.awaited.round == wants.round {
+		wants.above = min(wants.above, o.awaited.above)
+		wants.since = min(wants.since, o.awaited.since)
+	}
+	o.awaited = wants
+}
+
+// hold has a chunk of history count as new, if readers wait for the message that is about to be added to it.
+func (g *Log) hold(c *Chunk, o *Origin, e *Entry, size int, now time.Duration) {
+	d := &g.demand
+	if g.prepended == 0 || now-d.backfillLast > backfillPause {
+		d.backfillBegan = now
+		d.backfillRoom = 0
+		if spare := g.Limit / spareShare; g.Bytes > spare {
+			d.backfillRoom = g.Limit - spare
+		}
+	}
+	d.backfillLast = now
+	a := o.awaited
+	waiting := a.round > 0 && a.round >= g.settled // readers say so again after each Settle
+	if waiting && e.Seq > a.above && e.Published >= a.since && d.backfillRoom >= size {
+		d.backfillRoom -= size
+		c.heldAt = d.backfillBegan // the same for all its chunks, so that the oldest leaves first
+	}
+}
+
+// age is the time by which a chunk is evicted.
+func (g *Log) age(c *Chunk) time.Duration {
+	if _, end := c.bounds(); c.number >= middle && g.demand.unreadFrom.Before(end) {
+		return max(c.newest, c.opened)
+	}
+	return max(c.newest, c.heldAt)
+}
+
+// evictOldest evicts the oldest chunk, but never the last: its messages are on their way.
+func (g *Log) evictOldest(now time.Duration) {
+	pick := 0
+	oldest := g.age(g.chunks[0])
+	for i, c := range g.chunks[:len(g.chunks)-1] {
+		if age := g.age(c); age < oldest {
+			pick = i
+			oldest = age
+		}
+	}
+	if c, d := g.chunks[pick], &g.demand; c.number < middle && now-d.backfillLast <= backfillPause && (c.number == g.front || c.opened >= d.backfillBegan) {
+		d.noRoom += uint64(len(c.entries))
+	}
+	g.evict(pick)
+}
+
+func (g *Log) evict(i int) {
+	g.evicted += uint64(g.chunks[i].weight())
+	g.Bytes -= g.chunks[i].weight()
+	g.Messages -= len(g.chunks[i].entries)
+	g.chunks = slices.Delete(g.chunks, i, i+1)
+	g.evidence.Evicted()
+}

@@ -1,0 +1,43 @@
+package mesh
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"hearsay/peer/internal/valuefile"
+	"hearsay/peer/journal"
+)
+
+// ValueFiles are the files of values in a data folder, for a shell that has an [Outbox].
+type ValueFiles struct{ files *valuefile.Files }
+
+// OpenValueFiles adds to saved what the files on a disk have. Log is the saver of the same data folder.
+func OpenValueFiles(disk journal.Disk, log *journal.Saver, now time.Time, rng *rand.Rand, saved *journal.Saved) (*ValueFiles, error) {
+	files, err := valuefile.Open(disk, log, now, rng, saved.AddValue)
+	return &ValueFiles{files}, err
+}
+
+// Feed gives the files what is due of a peer's values, or all if the peer stops. It reports whether Step has something to do.
+func (v *ValueFiles) Feed(m *Mesh, now time.Time, stops bool) bool {
+	if !v.files.Takes() {
+		return false
+	}
+	demand := v.files.Demand()
+	demand.All = stops
+	batch := m.Log().ValueFeeder().Next(now, demand, m.ValueState() == journal.ValuesComplete)
+	if batch != nil {
+		v.files.Add(batch)
+	}
+	return batch != nil
+}
+
+// Step writes and syncs. Wall is what the machine's clock shows. The error says why not all can be saved.
+func (v *ValueFiles) Step(now, wall time.Time) error { return v.files.Step(now, wall) }
+
+// Deadline is when Feed and Step must be called next. The zero time means never.
+func (v *ValueFiles) Deadline(m *Mesh) time.Time {
+	if !v.files.Takes() {
+		return v.files.Deadline()
+	}
+	return earliest(v.files.Deadline(), m.Log().ValueFeeder().Deadline())
+}

@@ -1,0 +1,187 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	cryptorand "crypto/rand"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+const (
+	// ReplyTo is the header in which a request names the topic for its answers.
+	ReplyTo = "reply-to"
+	// DefaultAskFor is how long a request lives if neither its Post nor its context says.
+	DefaultAskFor = 2 * time.Second
+	// MaxAskFor is the longest time to live of a request: as long as transient messages are kept.
+	MaxAskFor = 30 * time.Second
+	// MaxAsks is the most requests of one node that wait for answers. Each is a subscription.
+	MaxAsks = 1024
+
+	replyPrefix = "$hearsay/reply/"
+)
+
+// The errors of Ask and Reply, besides those of Send. Use errors.Is: each comes with the cause.
+var (
+	// ErrTooManyAsks is for a request beyond MaxAsks.
+	ErrTooManyAsks = errors.New("too many open requests")
+	// ErrNoRequest is for an answer to a message that names no topic for one.
+	ErrNoRequest = errors.New("the message is no request: it has no header " + ReplyTo + " with a topic")
+)
+
+var errReceivesNothing = errors.New("a node with SendOnly receives nothing, so it cannot ask, announce or see who is there: leave SendOnly out")
+
+// Answers are those to one request. One goroutine at a time may read them.
+type Answers struct {
+	// Request names the request, and its trace.
+	Request Receipt
+
+	ctx    context.Context
+	cancel context.CancelFunc
+	sub    *Subscription
+}
+
+// CheckRequest says why Ask would refuse p, whatever the state of the node.
+func (p *Post) CheckRequest() error {
+	switch {
+	case p.Topic == "":
+		return fmt.Errorf("%w: a request needs a topic; give one that a responder listens to", ErrBadPost)
+	case p.Keep || p.Key != "":
+		return fmt.Errorf("%w: a request is transient, so it is not kept and has no id", ErrBadPost)
+	case p.TTL < 0 || p.TTL > MaxAskFor || p.TTL > 0 && p.TTL < time.Millisecond:
+		return fmt.Errorf("%w: a request lives from 1ms to %v, not for %v", ErrBadPost, MaxAskFor, p.TTL)
+	case slices.ContainsFunc(p.Headers, func(h Header) bool { return h.Key == ReplyTo }):
+		return fmt.Errorf("%w: the peer sets the header %s itself; leave it out", ErrBadPost, ReplyTo)
+	}
+	request := p.asRequest(replyPrefix+cryptorand.Text(), MaxAskFor)
+	return request.Check()
+}
+
+func (p *Post) asRequest(replyTo string, ttl time.Duration) Post {
+	request := *p
+	request.Headers = append(slices.Clip(p.Headers), Header{Key: ReplyTo, Value: replyTo})
+	request.Transient = true
+	request.TTL = ttl
+	return request
+}
+
+// Ask publishes p as a request, and returns its answers. Every responder may answer, one at this node too.
+//
+// The request's deadline is the context's, or p.TTL from now if that is sooner, and MaxAskFor from now at the latest. With neither
+// it is DefaultAskFor from now. No reader gets the request after its deadline. Answers come until the context ends, or if that
+// has no deadline, until the request's. Silence does not prove that nothing was done.
+func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
+	if n.cfg.SendOnly {
+		return nil, errReceivesNothing
+	}
+	if err := p.CheckRequest(); err != nil {
+		return nil, err
+	}
+	now := time.Now()
+	end, bounded := ctx.Deadline()
+	if !bounded {
+		end = now.Add(cmp.Or(p.TTL, DefaultAskFor))
+	}
+	deadline := n.clock.now().Add(min(end.Sub(now), cmp.Or(p.TTL, MaxAskFor)))
+	if n.asks.open.Add(1) > MaxAsks {
+		n.asks.open.Add(-1)
+		n.asks.refused.Add(1)
+		return nil, fmt.Errorf("%w: the limit is %d; close those that have their answer", ErrTooManyAsks, MaxAsks)
+	}
+	a := &Answers{}
+	a.ctx, a.cancel = context.WithDeadline(ctx, end)
+	err := n.publishRequest(a, &p, deadline)
+	context.AfterFunc(a.ctx, func() {
+		a.sub.Close()
+		n.asks.open.Add(-1)
+	})
+	if err != nil {
+		a.Close()
+		return nil, err
+	}
+	return a, nil
+}
+
+// publishRequest subscribes to the answers and publishes the request, usually in one turn. Each try gives it the time that is left.
+func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
+	topic := replyPrefix + cryptorand.Text()
+	filter, _ := wire.ParseFilter(topic) // it has letters and digits alone
+	late := false
+	try := func(now time.Time) {
+		left := deadline.Sub(now)
+		late = left < time.Millisecond || a.ctx.Err() != nil
+		if !late && !n.leaving {
+			request := p.asRequest(topic, left.Truncate(time.Millisecond))
+			a.Request, _ = n.queueOnLoop(request, parentOf(a.ctx), true) // a busy lane is tried again
+		}
+	}
+	start := n.startFresh(SubscribeOptions{Own: true})
+	a.sub = n.begin(func(s *Subscription, now time.Time) {
+		start(s, now)
+		n.mesh.Log().Select(&s.reader, []wire.Filter{filter}, false)
+		try(now)
+	})
+	for a.Request.Seq == 0 && !late {
+		time.Sleep(publishRetry)
+		if err := n.call(context.Background(), try); err != nil {
+			return err
+		}
+	}
+	if late {
+		return fmt.Errorf("the request was not published in its time: %w", cmp.Or(context.Cause(a.ctx), context.DeadlineExceeded))
+	}
+	return nil
+}
+
+// Next waits for the next answer. The error is the context's, also at the request's deadline, or ErrClosed.
+func (a *Answers) Next() (Message, error) {
+	for m := range a.All() {
+		return m, nil
+	}
+	return Message{}, cmp.Or(context.Cause(a.ctx), ErrClosed)
+}
+
+// All iterates over the answers until their time is up. It can be left and called again.
+func (a *Answers) All() iter.Seq[Message] { return a.sub.All(a.ctx) }
+
+// Close ends the wait for answers early. It does not take the request back.
+func (a *Answers) Close() { a.cancel() }
+
+// ReplyTopic returns the topic for the answers to a message with these headers, or "" if it is no request.
+func ReplyTopic(headers []Header) string {
+	i := slices.IndexFunc(headers, func(h Header) bool { return h.Key == ReplyTo })
+	if i < 0 || wire.CheckTopic(headers[i].Value) != nil {
+		return ""
+	}
+	return headers[i].Value
+}
+
+// Reply answers a request with the text and the headers of p. The answer is transient, and in the request's trace. A responder that
+// lets a request wait asks TimeLeft before it starts the work.
+func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, error) {
+	if p.Topic != "" || p.Keep || p.Key != "" {
+		return Receipt{}, fmt.Errorf("%w: an answer has the topic that its request names, is not kept and has no id", ErrBadPost)
+	}
+	p.Topic = ReplyTopic(request.Headers)
+	if p.Topic == "" {
+		return Receipt{}, ErrNoRequest
+	}
+	p.Transient = true
+	if parent := answerParent(request); parentOf(ctx).Trace != parent.Trace {
+		ctx = InTrace(ctx, parent)
+	}
+	return n.Send(ctx, p)
+}
+
+// answerParent is the span that the answers to a request descend from. If the request is not traced, neither are they.
+func answerParent(request *Message) wire.Context {
+	if request.Context.Valid() {
+		return request.Context
+	}
+	return wire.MessageContext(request.Origin, request.Seq, wire.Context{})
+}

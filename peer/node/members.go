@@ -1,0 +1,176 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/internal/release"
+)
+
+const (
+	// DefaultMembersFor is how long Members waits for answers if its context does not say.
+	DefaultMembersFor = time.Second
+
+	whoTopic = "$hearsay/who"
+	// maxWhoAnswers is how many calls of Members a peer answers in a second. Each makes every peer send to every other.
+	maxWhoAnswers = 20
+	// maxMembers bounds the list. It is far beyond the largest mesh that was tried.
+	maxMembers = 16384
+)
+
+// Member is what a peer says of itself when it is asked.
+type Member struct {
+	ID       string   `json:"id"`
+	Name     string   `json:"name"`
+	Addr     string   `json:"addr"`
+	Release  string   `json:"release"`
+	Keys     []string `json:"keys,omitempty"` // fingerprints; none in an open mesh
+	UptimeMS int64    `json:"uptime_ms"`
+	// Disk is nil for a peer without a data folder.
+	Disk *MemberDisk `json:"disk,omitempty"`
+	// Behind is how many messages the peer knows of and does not have yet.
+	Behind uint64 `json:"behind"`
+}
+
+// MemberDisk tells of a member's data folder.
+type MemberDisk struct {
+	Bytes   int64 `json:"bytes"`
+	Failing bool  `json:"failing"`
+}
+
+// MemberList is the peers that answered within the time.
+type MemberList struct {
+	// Members are sorted by name. This node is one of them.
+	Members []Member `json:"members"`
+	// Silent are neighbors of the members that did not answer: peers of a release before 0.4.0, or slow ones.
+	Silent   []KnownStatus `json:"silent,omitempty"`
+	Warnings []Warning     `json:"warnings,omitempty"`
+}
+
+// whoAnswer is the text of an answer to whoTopic.
+type whoAnswer struct {
+	Member
+	Neighbors []KnownStatus `json:"neighbors"`
+}
+
+// Members asks which peers are in reach. It collects answers until the context's deadline, or without one for DefaultMembersFor.
+// Peers of a release before 0.4.0 do not answer.
+func (n *Node) Members(ctx context.Context) (MemberList, error) {
+	var own whoAnswer
+	if err := n.call(ctx, func(now time.Time) { own = n.describe(now) }); err != nil {
+		return MemberList{}, err
+	}
+	request := Post{Topic: whoTopic}
+	if _, bounded := ctx.Deadline(); !bounded {
+		request.TTL = DefaultMembersFor
+	}
+	answers, err := n.Ask(ctx, request)
+	if err != nil {
+		return MemberList{}, err
+	}
+	defer answers.Close()
+	heard := map[string]whoAnswer{own.ID: own}
+	for m := range answers.All() {
+		var answer whoAnswer
+		if json.Unmarshal(m.Text, &answer) == nil && answer.ID == string(m.Origin.ID()) && len(heard) < maxMembers {
+			heard[answer.ID] = answer
+		}
+	}
+	if err := answers.ctx.Err(); err != context.DeadlineExceeded {
+		return MemberList{}, cmp.Or(context.Cause(ctx), ErrClosed)
+	}
+	return listMembers(heard), nil
+}
+
+func listMembers(heard map[string]whoAnswer) MemberList {
+	var list MemberList
+	silent := map[string]KnownStatus{}
+	for _, id := range sortedKeys(heard) {
+		list.Members = append(list.Members, heard[id].Member)
+		for _, neighbor := range heard[id].Neighbors {
+			if _, answered := heard[neighbor.ID]; !answered {
+				silent[neighbor.ID] = neighbor
+			}
+		}
+	}
+	for _, id := range sortedKeys(silent) {
+		list.Silent = append(list.Silent, silent[id])
+	}
+	slices.SortStableFunc(list.Members, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(list.Silent, func(a, b KnownStatus) int { return strings.Compare(a.Name, b.Name) })
+	list.warn()
+	return list
+}
+
+func (l *MemberList) warn() {
+	addrs := map[string][]string{}
+	for _, m := range l.Members {
+		addrs[m.Name] = append(addrs[m.Name], m.Addr)
+	}
+	var silent []string
+	for _, s := range l.Silent {
+		addrs[s.Name] = append(addrs[s.Name], s.Addr)
+		silent = append(silent, s.Name+" at "+s.Addr)
+	}
+	for _, name := range sortedKeys(addrs) {
+		if at := addrs[name]; len(at) > 1 {
+			l.Warnings = append(l.Warnings, Warning{
+				Cause:  "same-name",
+				Text:   fmt.Sprintf("%d peers have the name %s, at %s", len(at), name, strings.Join(at, " and ")),
+				Remedy: "give each its own with --name",
+			})
+		}
+	}
+	if len(silent) > 0 {
+		l.Warnings = append(l.Warnings, Warning{
+			Cause:  "no-answer",
+			Text:   "linked, and did not answer: " + strings.Join(silent, ", "),
+			Remedy: "check whether they are paused, overloaded or cut off, or allow more time; upgrade peers of a release before 0.4.0, which neither answer nor pass the question on",
+		})
+	}
+}
+
+// describe returns this peer's answer to whoTopic.
+func (n *Node) describe(now time.Time) whoAnswer {
+	core := n.mesh.Status(now)
+	s := StatusOf(&core, now)
+	n.addDisk(&s)
+	answer := whoAnswer{Member: Member{
+		ID: s.ID, Name: s.Name, Addr: n.ownAddr().String(), Release: cmp.Or(n.cfg.Release, "v"+release.Number),
+		Keys: n.cfg.Keys.Fingerprints(), UptimeMS: s.UptimeMS, Behind: s.Messages.Missing + s.Messages.Awaited,
+	}}
+	if s.Disk != nil {
+		answer.Disk = &MemberDisk{Bytes: s.Disk.Bytes + s.Disk.ValueBytes, Failing: s.Disk.Failing}
+	}
+	for _, link := range s.Links {
+		answer.Neighbors = append(answer.Neighbors, KnownStatus{link.ID, link.Name, link.Addr})
+	}
+	return answer
+}
+
+// answerWho answers a call of Members. It runs on the loop.
+func (n *Node) answerWho(now time.Time, request *Message) {
+	topic := ReplyTopic(request.Headers)
+	if topic == "" {
+		return
+	}
+	a := &n.asks
+	if now.Sub(a.whoSince) >= time.Second {
+		a.whoSince = now
+		a.whoCount = 0
+	}
+	a.whoCount++
+	if a.whoCount > maxWhoAnswers {
+		a.whoDeclined++
+		return
+	}
+	text, _ := json.Marshal(n.describe(now)) // strings and numbers cannot fail
+	if _, err := n.sendOnLoop(Post{Topic: topic, Text: text}, answerParent(request)); err != nil {
+		a.whoDeclined++
+	}
+}

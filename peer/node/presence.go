@@ -1,0 +1,218 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/internal/presence"
+	"hearsay/peer/wire"
+)
+
+// Token is a name that a running program holds. Its fields are Name, Data, PeerName, Origin and Serial, and its method Peer
+// returns the ID of the peer at which it is held. Origin and Serial together tell it from every other token.
+type Token = presence.Token
+
+// PresenceChange is an arrival or a departure: a Token, and the field Kind.
+type PresenceChange = presence.Change
+
+// PresenceKind says what has happened to a token.
+type PresenceKind = presence.Kind
+
+// The kinds of a PresenceChange.
+const (
+	// TokenArrived is for a token that was announced, or whose peer is in reach again.
+	TokenArrived = presence.Arrived
+	// TokenReleased is for one that its program has given up, or whose peer was closed.
+	TokenReleased = presence.Released
+	// TokenSilent is for one whose peer has crashed, hangs, or is cut off.
+	TokenSilent = presence.Silent
+)
+
+const (
+	// MaxTokens is the most tokens of one node.
+	MaxTokens = presence.MaxTokens
+	// MaxTokenData is the most bytes of a token's data.
+	MaxTokenData = presence.MaxData
+
+	// presencePatience is how long Presence waits for lists: until a holder that has died is silent.
+	presencePatience = 15 * time.Second
+	// presencePoll is how often it looks whether they have come.
+	presencePoll = 20 * time.Millisecond
+)
+
+// The errors of Announce and Presence, besides ErrBadTopic for a name or a filter. Use errors.Is: each comes with the cause.
+var (
+	// ErrTooManyTokens is for a token beyond MaxTokens.
+	ErrTooManyTokens = presence.ErrTooManyTokens
+	// ErrTooMuchData is for data beyond MaxTokenData.
+	ErrTooMuchData = presence.ErrTooMuchData
+	// ErrPresenceIncomplete is for a node that hears a holder, and does not get its tokens.
+	ErrPresenceIncomplete = errors.New("this peer does not know all announced names")
+)
+
+// present is the loop's part in presence. It costs nothing until it is used.
+type present struct {
+	state    *presence.State
+	timer    *time.Timer // for the state's deadline; nil until it has had one
+	watches  []*PresenceWatch
+	overruns uint64 // watches that were ended for being slow
+	crowded  uint64 // lists without room, of which the log has been told
+}
+
+// CheckToken says why Announce would refuse a name with this data, whatever the state of the node.
+func CheckToken(name string, data []byte) error { return presence.Check(name, data) }
+
+// Announce holds a name until the context ends or the node is closed, and returns at once. A name is written like a topic.
+// Several programs may hold one, also at one node. Announce copies data.
+func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
+	if n.cfg.SendOnly {
+		return errReceivesNothing
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	var serial uint64
+	refusal := ErrClosed
+	err := n.call(ctx, func(now time.Time) {
+		if !n.leaving {
+			serial, refusal = n.present.state.Hold(name, data)
+			n.tendPresence(now)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if refusal != nil {
+		return refusal
+	}
+	context.AfterFunc(ctx, func() {
+		n.tell(func(now time.Time) {
+			n.present.state.Release(serial)
+			n.tendPresence(now)
+		})
+	})
+	return nil
+}
+
+// Tokens returns the present tokens whose names match the filter, sorted by name. It is Presence without the changes.
+func (n *Node) Tokens(ctx context.Context, filter string) ([]Token, error) {
+	w, err := n.Presence(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+	w.Close()
+	return w.Present, nil
+}
+
+// Presence returns the present tokens whose names match the filter, and then their changes until the context ends. The empty
+// filter matches all. It first fetches the lists that the node lacks, which takes about a second at a node that has just started.
+// If one does not come within 15 seconds, the error is ErrPresenceIncomplete.
+func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, error) {
+	if n.cfg.SendOnly {
+		return nil, errReceivesNothing
+	}
+	w := &PresenceWatch{node: n, wake: make(chan struct{}, 1)}
+	if filter != "" {
+		parsed, err := wire.ParseFilter(filter)
+		if err != nil {
+			return nil, err
+		}
+		w.filter = &parsed
+	}
+	w.ctx, w.cancel = context.WithCancelCause(ctx)
+	err := n.call(ctx, func(now time.Time) {
+		n.present.watches = append(n.present.watches, w)
+		n.tendPresence(now)
+	})
+	context.AfterFunc(w.ctx, func() {
+		n.tell(func(now time.Time) {
+			n.present.watches = slices.DeleteFunc(n.present.watches, func(other *PresenceWatch) bool { return other == w })
+			n.tendPresence(now)
+		})
+	})
+	if err == nil {
+		err = n.beginWatch(w)
+	}
+	if err != nil {
+		w.Close()
+		return nil, err
+	}
+	w.Present = slices.DeleteFunc(w.Present, func(t Token) bool { return !w.matches(t.Name) })
+	slices.SortFunc(w.Present, presence.Compare)
+	return w, nil
+}
+
+// beginWatch waits until the view is complete. It takes the tokens in the turn in which changes begin to count.
+func (n *Node) beginWatch(w *PresenceWatch) error {
+	var lacking []string
+	for waited := time.Duration(0); waited < presencePatience; waited += presencePoll {
+		err := n.call(w.ctx, func(now time.Time) {
+			n.tendPresence(now)
+			state := n.present.state
+			lacking = state.Lacking()
+			if state.Complete(now) {
+				w.begun = true
+				w.Present = state.Tokens()
+				w.Alone = n.company.links == 0
+			}
+		})
+		if err != nil || w.begun {
+			return err
+		}
+		select {
+		case <-time.After(presencePoll):
+		case <-w.ctx.Done():
+			return context.Cause(w.ctx)
+		}
+	}
+	return fmt.Errorf("%w: the lists of [%s] have not come within %v; check its links and limits (`peer status`), and try again",
+		ErrPresenceIncomplete, strings.Join(lacking, ", "), presencePatience)
+}
+
+// tendPresence runs on the loop after each change to the state, and at its deadline.
+func (n *Node) tendPresence(now time.Time) {
+	p := &n.present
+	p.state.Want(now, len(p.watches) > 0)
+	p.state.Advance(now, func(m presence.Message) bool {
+		_, err := n.sendOnLoop(Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{})
+		return err == nil || errors.Is(err, ErrClosed) // a node that leaves has said its last word
+	})
+	if changes := p.state.Changes(); len(changes) > 0 {
+		for _, w := range p.watches {
+			if w.begun && !w.add(changes) {
+				p.overruns++
+			}
+		}
+	}
+	if count := p.state.Limits()["presence-bytes"]; count > p.crowded {
+		p.crowded = count
+		n.warn("the announced names of the mesh have no room in this peer, so it does not list all: announce them with less data", "limit_bytes", presence.MaxViewBytes)
+	}
+	switch due := p.state.Deadline(); {
+	case !due.IsZero() && p.timer == nil:
+		p.timer = time.AfterFunc(max(due.Sub(now), time.Nanosecond), func() { n.tell(n.tendPresence) })
+	case !due.IsZero():
+		p.timer.Reset(max(due.Sub(now), time.Nanosecond))
+	case p.timer != nil:
+		p.timer.Stop()
+	}
+}
+
+// presenceLinked says that the node has got its first link, or lost its last. The core's effects are being performed, so what
+// follows from it waits for a later turn.
+func (n *Node) presenceLinked(linked bool) {
+	n.present.state.Linked(n.clock.now(), linked)
+	if linked && len(n.present.watches) > 0 {
+		go n.tell(n.tendPresence)
+	}
+}
+
+// releaseTokens tells the mesh that the tokens of a node that stops are released.
+func (n *Node) releaseTokens() {
+	n.present.state.ReleaseAll()
+	n.tendPresence(n.clock.now())
+}

@@ -1,0 +1,73 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"hearsay/peer/journal"
+)
+
+// valueBytesPerTurn bounds the values that SendAll sets in one turn of the loop, since no link gets any of them before its end.
+// It is a small part of the smallest log.
+const valueBytesPerTurn = MinRetainBytes / 16
+
+// SendAll sends several messages in order, each as [Node.Send] does. It sets many values much faster. Messages of other
+// goroutines may come between them. After an error the receipts are those of the posts that were accepted, which are the first
+// ones, and the error is that of the next.
+func (n *Node) SendAll(ctx context.Context, posts []Post) ([]Receipt, error) {
+	receipts := make([]Receipt, 0, len(posts))
+	for len(receipts) < len(posts) {
+		// Send waits for the table and for room, so the values behind it need not.
+		first := &posts[len(receipts)]
+		receipt, err := n.Send(ctx, *first)
+		if err != nil {
+			return receipts, err
+		}
+		receipts = append(receipts, receipt)
+		if !first.Keep {
+			continue
+		}
+		if receipts, err = n.keepAtOnce(ctx, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
+			return receipts, err
+		}
+	}
+	return receipts, nil
+}
+
+// valuesForOneTurn returns the first posts, as long as they are valid values without a key.
+func valuesForOneTurn(posts []Post) []Post {
+	room := valueBytesPerTurn
+	for i := range posts {
+		p := &posts[i]
+		room -= journal.EntryBytes + len(p.Topic) + len(p.Text)
+		for _, h := range p.Headers {
+			room -= len(h.Key) + len(h.Value)
+		}
+		if room < 0 || !p.Keep || p.Key != "" || p.Check() != nil {
+			return posts[:i]
+		}
+	}
+	return posts
+}
+
+// keepAtOnce sets values in one turn, until one would have to wait. It appends their receipts.
+func (n *Node) keepAtOnce(ctx context.Context, values []Post, receipts []Receipt) ([]Receipt, error) {
+	if len(values) == 0 {
+		return receipts, nil
+	}
+	var refusal error
+	err := n.call(ctx, func(now time.Time) {
+		for i := range values {
+			var receipt Receipt
+			post := values[i]
+			n.classify(&post)
+			receipt, refusal = n.queueValue(ctx, now, &post)
+			if receipt.Seq == 0 {
+				return
+			}
+			receipts = append(receipts, receipt)
+		}
+	})
+	return receipts, cmp.Or(err, refusal)
+}

@@ -1,0 +1,22 @@
+//go:build !race
+
+package node
+
+import (
+	"syscall"
+	"unsafe"
+)
+
+// A socket of package net never blocks, so Go's scheduler need not know of a call on it. Telling it wakes the runtime's monitor
+// thread, which costs a quiet peer more than the message does.
+
+func readSocket(fd uintptr, b []byte) (int, error)  { return onSocket(syscall.SYS_READ, fd, b) }
+func writeSocket(fd uintptr, b []byte) (int, error) { return onSocket(syscall.SYS_WRITE, fd, b) }
+
+func onSocket(call, fd uintptr, b []byte) (int, error) {
+	n, _, errno := syscall.RawSyscall(call, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))) //nolint:gosec // the kernel keeps to the length
+	if errno != 0 {
+		return 0, errno
+	}
+	return int(n), nil
+}

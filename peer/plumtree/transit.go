@@ -1,0 +1,99 @@
+package plumtree
+
+import (
+	"time"
+
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// A message's age is told by the far side's CLOCK, and so leaves out the time that this frame spent on its way: in a stalled
+// link, or in the kernel of a paused peer. For a message with a time to live that time counts too.
+//
+// A frame that comes behind a PONG was sent after our PING. So each CLOCK bounds the offset between the two clocks from both
+// sides: by when it came, and by when that PING left. We keep the highest lower bound, which never makes a message too young,
+// however the clocks drift. To keep it tight, a timed link gets a CLOCK behind a PONG now and then.
+//
+// The first bound comes before the first message. A second empty IHAVE answers the marks with which a link begins, as a PONG
+// would, and a CLOCK follows it. An earlier CLOCK may be older than our end of the link.
+
+const (
+	// tightenEvery is how often a timed link gets a CLOCK behind a PONG. Clocks drift by a few milliseconds in that time.
+	tightenEvery = 10 * time.Second
+	// leastStall is the shortest time on the way that is counted. Less is the round trip of a LAN.
+	leastStall = 5 * time.Millisecond
+)
+
+// transit is what a link knows of the time that its frames spend on their way.
+type transit struct {
+	timed bool // the far side does its part
+
+	linkedAt    instant // when our first marks left
+	pingedAt    instant // when our last PING left
+	sentAfter   instant // whatever comes from now on was sent after this
+	offset      instant // from the far side's clock to ours, at least
+	tightenedAt instant // when it last got a CLOCK behind a PONG
+}
+
+func newTransit(now instant) transit {
+	return transit{linkedAt: now, sentAfter: unknown, offset: unknown, tightenedAt: unknown}
+}
+
+// onClock takes a CLOCK that shows a time, and gives the offset that its arrival suggests.
+func (x *transit) onClock(shown time.Duration, arrived instant) {
+	x.offset = min(max(x.offset, x.sentAfter-shown), arrived)
+}
+
+// onMarksAnswered is called when the far side says that it has our first marks.
+func (x *transit) onMarksAnswered() { x.sentAfter = max(x.sentAfter, x.linkedAt) }
+
+// Time says that the far side of a link keeps the bounds on its clock tight, and expects the same.
+func (t *Tree) Time(conn wire.Conn) {
+	if l := t.link(conn); l != nil {
+		l.transit.timed = true
+	}
+}
+
+// stalled reports whether what l brings now has been on its way for longer than usual.
+func (l *link) stalled() bool { return l.transit.timed && l.in.offset-l.transit.offset > leastStall }
+
+// publishedAt is when a message was published that has come at a time.
+func (l *link) publishedAt(m *wire.Msg, at instant) instant {
+	offset := l.in.offset
+	if l.stalled() && wire.MayExpire(m.Body) && !planted.On(planted.IgnoreTransit) {
+		offset = l.transit.offset
+	}
+	return min(m.Time+offset, at)
+}
+
+// noteStall has a message that was held up in its link count as a late arrival, whatever its age says. A reader may have left
+// meanwhile, with a position that takes the message for read.
+func (s *shared) noteStall(a *arrival) {
+	if l := a.link; l.stalled() {
+		s.log.HeldUp(a.Time+l.transit.offset, s.now)
+	}
+}
+
+// answerMarks gives a timed link its first bound. A sender gets no messages, and needs none.
+func (s *shared) answerMarks(l *link) {
+	if l.transit.timed && !l.sender {
+		s.send(l, wire.AppendIHave(nil, nil))
+		s.tighten(l)
+	}
+}
+
+// tighten sends a timed link our clock, whenever it was last told.
+func (s *shared) tighten(l *link) {
+	if l.transit.timed {
+		l.out.clockAt = unknown
+		s.tellClock(l)
+	}
+}
+
+// tightenBehindPong is called when we have answered a ping.
+func (s *shared) tightenBehindPong(l *link) {
+	if x := &l.transit; s.now-x.tightenedAt >= tightenEvery {
+		x.tightenedAt = s.now
+		s.tighten(l)
+	}
+}
