@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -145,9 +146,14 @@ func (c *Client) get(ctx context.Context, path string, query url.Values) (*http.
 type Refusal struct {
 	Status int
 	text   string
+	cause  error
 }
 
 func (r *Refusal) Error() string { return r.text }
+
+// Unwrap returns [node.ErrIncomplete] if the peer lacks values, [errors.ErrUnsupported] if it is of a release without a
+// parameter that the request had, and else nil.
+func (r *Refusal) Unwrap() error { return r.cause }
 
 func (c *Client) refusal(resp *http.Response, body []byte) error {
 	var e struct{ Error string }
@@ -157,8 +163,19 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 	if strings.Contains(string(body), "HTTP request to an HTTPS server") { // as net/http answers it
 		e.Error = hasKey
 	}
-	return &Refusal{resp.StatusCode, fmt.Sprintf("the peer at %s: %s", c.where(), e.Error)}
+	refusal := &Refusal{Status: resp.StatusCode, text: fmt.Sprintf("the peer at %s: %s", c.where(), e.Error)}
+	switch {
+	case resp.Header.Get(valuesHeader) == valuesIncomplete:
+		refusal.cause = node.ErrIncomplete
+	case resp.StatusCode == http.StatusBadRequest && unknownParameter.MatchString(e.Error):
+		refusal.cause = errors.ErrUnsupported
+		refusal.text += "; it is of an earlier release: upgrade it"
+	}
+	return refusal
 }
+
+// unknownParameter matches what strictQuery says, and no error that quotes a user's text.
+var unknownParameter = regexp.MustCompile(`^/\S+ ` + noParameter)
 
 const hasKey = "it has a key; name its key file with --key-file (PEER_KEY_FILE)"
 
@@ -182,8 +199,14 @@ func (c *Client) unanswered(err error) error {
 	if c.socket != "" && errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("this user may not use the socket %s: run as its owner or as a member of its group", c.socket)
 	}
-	return fmt.Errorf("no peer answers at %s: %w", c.where(), err)
+	return noAnswer{fmt.Errorf("no peer answers at %s: %w", c.where(), err)}
 }
+
+// noAnswer says that the peer is absent, silent, or has hung up. Unlike a wrong key, that may pass.
+type noAnswer struct{ error }
+
+func (e noAnswer) Unwrap() error { return e.error }
+func (noAnswer) NoAnswer()       {}
 
 // Stream is a peer's deliveries and own publications, as they come.
 type Stream struct {

@@ -17,8 +17,8 @@ import (
 // ErrNoTopics is what an error wraps if the peer lacks the routes for topics, values and batches.
 var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
 
-// Post publishes a message, with what it has of topic, headers and key. An error says so if the message may have been
-// published all the same.
+// Post publishes a message, with all that the post has but Hidden. An error says so if the message may have been published
+// all the same. A peer of a release without transient messages or a time to live refuses such a post.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
 	path := "/messages" // which every release has
 	if query := queryOf(&post); len(query) > 0 {
@@ -32,7 +32,10 @@ func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (
 	if err != nil {
 		return published, err
 	}
-	return published, json.Unmarshal(body, &published)
+	if err := json.Unmarshal(body, &published); err != nil {
+		return published, err
+	}
+	return published, c.checkKind(&post, published.Transient)
 }
 
 // TakesBatches reports whether the peer has said, in its answer to a message, that it takes [Client.PostLines].
@@ -54,7 +57,19 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 		_ = json.Unmarshal(body, &batch) // without an answer none is known to be
 		return batch, c.needsTopics(err)
 	}
-	return batch, json.Unmarshal(body, &batch)
+	if err := json.Unmarshal(body, &batch); err != nil || batch.Count == 0 {
+		return batch, err
+	}
+	return batch, c.checkKind(&post, batch.Transient)
+}
+
+// checkKind makes sure that a transient message has not become an event. Every release refuses a parameter that it lacks, but a
+// proxy may drop one.
+func (c *Client) checkKind(post *node.Post, transient bool) error {
+	if post.Transient && !transient {
+		return fmt.Errorf("the peer at %s has published an event, and no transient message: check that the query reaches it, and upgrade it", c.where())
+	}
+	return nil
 }
 
 // post sends the post's text. It returns the body of a refusal too.

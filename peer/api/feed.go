@@ -28,21 +28,30 @@ type Line struct {
 	Message
 	// Live says that the current values are complete, and that changes follow.
 	Live bool `json:"live,omitempty"`
+	// Forgotten comes with Live: see [node.Subscription.Forgotten].
+	Forgotten string `json:"forgotten,omitempty"`
+	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.
+	Expires time.Time `json:"-"`
 }
 
 // Feed is a stream with notices.
 type Feed struct {
 	// Start is the position at which it begins. It is empty if a proxy has left that out.
 	Start string
+	// Alone says that the current values are those of a peer without a neighbor. Other peers may have newer ones.
+	Alone bool
 
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	body    io.Closer
 	lines   *bufio.Reader
+	clock   streamClock
 	silence *time.Timer // ends ctx; nil if the peer sends no keep-alive
 }
 
 // Subscribe begins a feed, which ends with the context. It has the peer's own messages, whatever the options say.
+// With Current it waits and fails as [Client.Snapshot] does. A peer of a release without one of the options gives an error that
+// wraps [errors.ErrUnsupported].
 func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Feed, error) {
 	query := url.Values{"topic": options.Topics, "notices": {"true"}, "keepalive": {"true"}}
 	if options.Position != "" || options.Gap {
@@ -55,12 +64,30 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	if options.Current {
 		query.Set("current", "true")
 	}
+	if options.Current && options.Deletions {
+		query.Set("deletions", "true")
+	}
+	if options.Current && options.CatchUp {
+		query.Set("catchup", "true")
+	}
+	if options.NoTransient {
+		query.Set("transient", "false")
+	}
 	f := new(Feed)
 	f.ctx, f.cancel = context.WithCancelCause(ctx)
 	silence := time.AfterFunc(silentFor, func() { f.cancel(errSilent) })
 	defer silence.Stop()
 	f.silence = silence
+	if options.Current { // a peer that loads its values sends nothing yet
+		silence.Stop()
+		stop := c.watchLoad(f.ctx, f.cancel)
+		defer stop()
+	}
 	resp, err := c.get(f.ctx, "/subscribe", query)
+	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient { // such a peer has no transient messages to leave out
+		query.Del("transient")
+		resp, err = c.get(f.ctx, "/subscribe", query)
+	}
 	err = c.needsTopics(err)
 	if errors.Is(err, ErrNoTopics) && len(options.Topics) == 0 && !options.Current && !history {
 		f.silence = nil
@@ -71,6 +98,8 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		return nil, err
 	}
 	f.Start = resp.Header.Get("Last-Event-ID")
+	f.Alone = resp.Header.Get(valuesHeader) == valuesAlone
+	f.clock = c.newStreamClock(time.Now())
 	f.body = resp.Body
 	f.lines = bufio.NewReaderSize(resp.Body, maxLine)
 	return f, nil
@@ -92,6 +121,9 @@ func (f *Feed) Next() (line Line, err error) {
 		return line, err
 	}
 	err = json.Unmarshal(data, &line)
+	if line.TTLMS > 0 {
+		f.clock.date(&line, time.Now())
+	}
 	return line, err
 }
 

@@ -131,7 +131,11 @@ func TestOpenAPIHasTheRoutesAndTheirParameters(t *testing.T) {
 				}
 			}
 			slices.Sort(names)
-			if known, strict := parameters[route]; strict && !slices.Equal(names, slices.Sorted(slices.Values(known))) {
+			known, strict := parameters[route]
+			if method+route == "post/presence" {
+				known = []string{"name"} // it refuses those of GET
+			}
+			if strict && !slices.Equal(names, slices.Sorted(slices.Values(known))) {
 				t.Errorf("%s takes %v, and the file has %v", route, known, names)
 			}
 		}
@@ -143,7 +147,7 @@ func TestOpenAPIHasTheRoutesAndTheirParameters(t *testing.T) {
 
 func TestOpenAPIHasTheFieldsOfTheTypes(t *testing.T) {
 	spec := readOpenAPI(t)
-	for _, kind := range []reflect.Type{reflect.TypeFor[Message](), reflect.TypeFor[Published](), reflect.TypeFor[Batch](), reflect.TypeFor[node.Warning]()} {
+	for _, kind := range []reflect.Type{reflect.TypeFor[Message](), reflect.TypeFor[Published](), reflect.TypeFor[Batch](), reflect.TypeFor[Imported](), reflect.TypeFor[node.Warning]()} {
 		var fields []string
 		for field := range kind.Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
@@ -179,6 +183,9 @@ func TestOpenAPIDescribesRealAnswers(t *testing.T) {
 		{"GET", "/subscribe?topic=a&current=true&notices=true&after=", "", "", 200, 3},
 		{"GET", "/subscribe?after=nonsense", "", "", 400, 0},
 		{"GET", "/messages?history=true", "", "", 200, 4},
+		{"POST", "/import", `{"text":"a"}`, "", 200, 0},
+		{"POST", "/import", "a", "", 400, 0},
+		{"POST", "/import?keep", "", "", 400, 0},
 		{"GET", "/status", "", "", 200, 0},
 		{"GET", "/healthz", "", "", 200, 0},
 		{"GET", "/readyz", "", "", 0, 0},

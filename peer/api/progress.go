@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"io"
 	"time"
 
@@ -16,6 +15,7 @@ const progressEvery = 200 * time.Millisecond
 // whose messages are long gone. Nil tells nothing. A write that fails shows in the stream's next flush.
 type progress struct {
 	sub     *node.Subscription
+	form    positionForm
 	events  bool   // the stream is server-sent events
 	told    string // the last position that the client has
 	opening bool   // the client waits for the end of the current values
@@ -38,11 +38,7 @@ func (p *progress) tellPosition(w io.Writer) {
 		return
 	}
 	p.told = position
-	if p.events {
-		_, _ = fmt.Fprintf(w, "id: %s\n\n", position)
-	} else {
-		_, _ = fmt.Fprintf(w, "{\"position\":%q}\n", position)
-	}
+	p.form.write(w, position)
 }
 
 // tellLive says, once, that the client has all current values. It reports whether it wrote that.
@@ -52,9 +48,18 @@ func (p *progress) tellLive(w io.Writer) bool {
 	}
 	p.opening = false
 	if p.events {
-		_, _ = io.WriteString(w, "event: live\ndata: {\"live\":true}\n\n")
-	} else {
-		_, _ = io.WriteString(w, "{\"live\":true}\n")
+		_, _ = io.WriteString(w, "event: live\ndata: ")
+	}
+	_ = NewEncoder(w).Encode(liveNotice{Live: true, Alone: p.sub.Alone(), Forgotten: p.sub.Forgotten()})
+	if p.events {
+		_, _ = io.WriteString(w, "\n")
 	}
 	return true
+}
+
+// liveNotice ends the current values.
+type liveNotice struct {
+	Live      bool   `json:"live"`
+	Alone     bool   `json:"alone,omitempty"`
+	Forgotten string `json:"forgotten,omitempty"`
 }

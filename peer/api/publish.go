@@ -38,7 +38,9 @@ var errSlowDisk = fmt.Errorf("the disk has not synced within %v", publishFor+syn
 type Batch struct {
 	Count     int         `json:"count"`               // how many lines were published: the first ones
 	Published []Published `json:"published,omitempty"` // of each, with ?ids=true
+	Transient bool        `json:"transient,omitempty"` // they are transient messages
 	Error     string      `json:"error,omitempty"`     // why the next line was not
+	Warning   string      `json:"warning,omitempty"`   // the messages may not be what the request meant
 }
 
 // publishPlain serves POST /messages.
@@ -71,6 +73,10 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		fail(w, http.StatusBadRequest, fmt.Sprintf("the Idempotency-Key is longer than %d bytes", node.MaxKey))
 		return
 	}
+	if err := post.Check(); err != nil { // before a key that is known could stand for it
+		fail(w, statusOf(err), "not published: "+err.Error())
+		return
+	}
 	ctx, cancel := publishContext(r)
 	defer cancel()
 	receipt, err := s.node.Send(ctx, post)
@@ -78,12 +84,12 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		fail(w, statusOf(err), "not published: "+err.Error())
 		return
 	}
-	if err := s.sync(ctx, r); err != nil {
+	if err := s.sync(ctx, r, receipt); err != nil {
 		fail(w, http.StatusInternalServerError, "the outcome is unknown; retry with the same id (--id, or Idempotency-Key): "+err.Error())
 		return
 	}
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
-	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
+	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Warning: publishWarning(r, &post, "body")})
 }
 
 // publishLines serves POST /publish/lines.
@@ -112,7 +118,11 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := publishContext(r)
 	defer cancel()
-	var batch Batch
+	batch := Batch{Warning: plusWarning(r)}
+	var unsynced []node.Receipt
+	if s.node.Saves() {
+		unsynced = make([]node.Receipt, 0, bytes.Count(body, []byte("\n"))+1)
+	}
 	code := http.StatusOK
 	for line := range bytes.Lines(body) {
 		post.Text = LineText(line)
@@ -123,12 +133,19 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 			break
 		}
 		batch.Count++
+		batch.Transient = receipt.Transient
+		if s.node.Saves() {
+			unsynced = append(unsynced, receipt)
+		}
 		if wantsIDs {
-			batch.Published = append(batch.Published, Published{ID: receipt.ID(), TraceID: receipt.TraceID()})
+			batch.Published = append(batch.Published, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient})
 		}
 	}
-	if batch.Count > 0 {
-		if err := s.sync(ctx, r); err != nil {
+	if batch.Count > 0 && batch.Error == "" {
+		batch.Warning = publishWarning(r, &post, "last line")
+	}
+	if batch.Count > 0 && !batch.Transient {
+		if err := s.sync(ctx, r, unsynced...); err != nil {
 			fail(w, http.StatusInternalServerError, "the outcome is unknown, and a retry may repeat lines; to retry safely, send each with an id: "+err.Error())
 			return
 		}
@@ -137,14 +154,14 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // sync waits for the disk, if the node has one. It has syncFor more than publishing had, which may have used up its own time.
-func (s *Server) sync(publishing context.Context, r *http.Request) error {
+func (s *Server) sync(publishing context.Context, r *http.Request, receipts ...node.Receipt) error {
 	if !s.node.Saves() {
 		return nil
 	}
 	deadline, _ := publishing.Deadline()
 	ctx, cancel := context.WithDeadlineCause(r.Context(), deadline.Add(syncFor), errSlowDisk)
 	defer cancel()
-	return s.node.Sync(ctx)
+	return s.node.SyncMessages(ctx, receipts...)
 }
 
 // LineText returns the message that a line of a batch stands for: the line without its LF or CRLF.
@@ -172,7 +189,7 @@ func checkLines(post node.Post, body []byte) error {
 	if number > MaxBatchLines {
 		return fmt.Errorf("the batch has %d lines, the limit is %d", number, MaxBatchLines)
 	}
-	if err := post.Check(); err != nil {
+	if err := post.Check(); errors.Is(err, node.ErrTooLong) {
 		return fmt.Errorf("line %d: %w", longest, err)
 	}
 	return nil
@@ -210,7 +227,7 @@ func publishContext(r *http.Request) (context.Context, context.CancelFunc) {
 // statusOf is the status code for an error of the node.
 func statusOf(err error) int {
 	switch {
-	case errors.Is(err, node.ErrBadTopic):
+	case errors.Is(err, node.ErrBadTopic), errors.Is(err, node.ErrBadPost):
 		return http.StatusBadRequest
 	case errors.Is(err, node.ErrTooLong):
 		return http.StatusRequestEntityTooLarge

@@ -11,17 +11,26 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/peer/internal/ttl"
 	"hearsay/peer/node"
+	"hearsay/peer/units"
 )
 
 // parameters are those that each route with topics takes. It refuses others: with a mistyped one it would publish a plain
 // message, or ignore a filter.
 var parameters = map[string][]string{
-	"/publish":       {"topic", "header", "keep"},
-	"/publish/lines": {"topic", "header", "keep", "ids"},
-	"/subscribe":     {"topic", "after", "history", "current", "keepalive", "notices"},
+	"/publish":       {"topic", "header", "keep", "transient", "ttl"},
+	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "ids"},
+	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient"},
+	"/import":        {"transient", "ttl"},
+	"/ask":           {"topic", "header", "all", "timeout"},
+	"/members":       {"timeout"},
+	"/presence":      {"name", "watch", "keepalive"},
 	"/values":        {"topic"},
 }
+
+// noParameter is in the refusal of an unknown parameter, in every release. A client knows an earlier release by it.
+const noParameter = "has no parameter"
 
 // strictQuery returns the query of a route with topics.
 func strictQuery(r *http.Request) (url.Values, error) {
@@ -32,7 +41,7 @@ func strictQuery(r *http.Request) (url.Values, error) {
 	known := parameters[r.URL.Path]
 	for name := range query {
 		if !slices.Contains(known, name) {
-			return nil, fmt.Errorf("%s has no parameter %.64q; it has %s", r.URL.Path, name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("%s %s %.64q; it has %s", r.URL.Path, noParameter, name, cmp.Or(strings.Join(known, ", "), "none"))
 		}
 	}
 	return query, nil
@@ -42,7 +51,11 @@ func strictQuery(r *http.Request) (url.Values, error) {
 // so topics have routes of their own, which those answer with 404.
 func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
-	for _, name := range []string{"topic", "header", "keep", "current"} {
+	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl"}
+	if r.Method == http.MethodPost { // a stream may leave transient messages out, since earlier releases have none
+		names = append(names, "transient")
+	}
+	for _, name := range names {
 		if query.Has(name) {
 			return fmt.Errorf("/messages has no parameter %q; use %s", name, instead)
 		}
@@ -50,7 +63,7 @@ func refuseTopics(r *http.Request, instead string) error {
 	return nil
 }
 
-// postOf returns the topic, the headers and the wish to keep that a query has.
+// postOf returns what a query says of a message.
 func postOf(query url.Values) (post node.Post, err error) {
 	if len(query["topic"]) > 1 {
 		return post, errors.New("a message has one topic, and the query names several")
@@ -70,7 +83,26 @@ func postOf(query url.Values) (post node.Post, err error) {
 	if post.Keep, err = bareSwitch(query, "keep"); err != nil {
 		return post, err
 	}
-	return post, post.Check()
+	kind, err := kindOf(query)
+	if err != nil {
+		return post, err
+	}
+	post.Transient = kind.Transient
+	post.TTL = kind.TTL
+	sample := post
+	sample.Text = []byte("?") // without a text it would be taken for a deletion
+	return post, sample.Check()
+}
+
+// kindOf returns whether a query asks for transient messages, and for what time to live.
+func kindOf(query url.Values) (kind ImportOptions, err error) {
+	if kind.Transient, err = bareSwitch(query, "transient"); err != nil || !query.Has("ttl") {
+		return kind, err
+	}
+	if kind.TTL, err = units.ParseDuration(query.Get("ttl")); err != nil {
+		return kind, fmt.Errorf("ttl: %w", err)
+	}
+	return kind, ttl.Check(kind.TTL)
 }
 
 // ParseHeader reads KEY=VALUE.
@@ -94,6 +126,12 @@ func queryOf(post *node.Post) url.Values {
 	if post.Keep {
 		query.Set("keep", "true")
 	}
+	if post.Transient {
+		query.Set("transient", "true")
+	}
+	if post.TTL != 0 {
+		query.Set("ttl", post.TTL.String())
+	}
 	return query
 }
 
@@ -106,11 +144,14 @@ var rawSlash = regexp.MustCompile(`/|%2[Ff]`)
 
 // filtersOf returns the filters of a query that strictQuery has accepted. Both wildcards mean something else in a URL, and
 // a filter that is typed as it is would match nothing without a word: + is a space, and # ends the query.
-func filtersOf(r *http.Request) ([]string, error) {
+func filtersOf(r *http.Request) ([]string, error) { return filtersNamed(r, "topic") }
+
+// filtersNamed is filtersOf for the parameter of this name.
+func filtersNamed(r *http.Request, parameter string) ([]string, error) {
 	var filters []string
 	for pair := range strings.SplitSeq(r.URL.RawQuery, "&") {
 		name, raw, _ := strings.Cut(pair, "=")
-		if name, _ := url.QueryUnescape(name); name != "topic" {
+		if name, _ := url.QueryUnescape(name); name != parameter {
 			continue
 		}
 		if raw == "" || strings.HasSuffix(raw, "/") {
@@ -140,4 +181,10 @@ func querySwitch(query url.Values, name string) (bool, error) {
 func bareSwitch(query url.Values, name string) (bool, error) {
 	on, err := querySwitch(query, name)
 	return on || query.Has(name) && query.Get(name) == "", err
+}
+
+// switchedOff is for a switch that is on unless the query says false.
+func switchedOff(query url.Values, name string) (bool, error) {
+	on, err := bareSwitch(query, name)
+	return query.Has(name) && !on, err
 }

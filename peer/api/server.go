@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -46,6 +47,7 @@ type Server struct {
 	streams chan struct{} // one place for each reader of GET /messages
 	log     *slog.Logger
 	options *Options
+	warned  atomic.Pointer[time.Time] // when a client's doubtful filter was last logged
 }
 
 // Options are what an operator may choose about the API.
@@ -60,6 +62,10 @@ type Options struct {
 type Published struct {
 	ID      string `json:"id"`
 	TraceID string `json:"trace_id"`
+	// Transient says that it is a transient message, also if the peer's --transient-topics has decided that. Otherwise it is an event.
+	Transient bool `json:"transient,omitempty"`
+	// Warning says that the message may not be what the request meant.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Message is one line of GET /messages, and of a peer's standard output with --json.
@@ -78,8 +84,20 @@ type Message struct {
 	Text       string     `json:"text"`
 	// Kept says that the message sets its topic's value, or deletes that if the text is empty.
 	Kept bool `json:"kept,omitempty"`
+	// Version orders the values and deletions of one topic: the greater text wins. A peer before release 0.4.0 sends none.
+	Version string `json:"version,omitempty"`
 	// Current says that it is a value from the peer's table, and not the next message of its publisher.
 	Current bool `json:"current,omitempty"`
+	// Alone says that the peer had no neighbor when it gave this current value, so that other peers may have a newer one.
+	Alone bool `json:"alone,omitempty"`
+	// Transient says that it is a transient message: it is on no disk, and does not move the position.
+	Transient bool `json:"transient,omitempty"`
+	// TransientMissed is Missed for transient messages, which count only here.
+	TransientMissed uint64 `json:"transient_missed,omitempty"`
+	// TTLMS is what is left of its time to live, in milliseconds; 0 if it has none.
+	TTLMS int64 `json:"ttl_ms,omitempty"`
+	// StreamMS is when TTLMS was measured, in milliseconds since the stream began. A [Feed] takes it out: see [Line.Expires].
+	StreamMS int64 `json:"stream_ms,omitempty"`
 	// Position is where a reader goes on that has read this message: GET /messages?after=POSITION.
 	Position string `json:"position,omitempty"`
 	// Missed is how many messages are missing before this one, since they are no longer kept.
@@ -87,6 +105,8 @@ type Message struct {
 	// Gap says that messages before this one may be missing, and that their number is unknown.
 	Gap    bool   `json:"gap,omitempty"`
 	Base64 string `json:"base64,omitempty"` // the text's bytes, if it is not UTF-8
+	// Traceparent names the span that published it, as W3C Trace Context does. Peers before 0.4.0 leave it out.
+	Traceparent string `json:"traceparent,omitempty"`
 }
 
 // ToMessage is m as people's programs see it. In Text, bytes that are not UTF-8 become U+FFFD, as JSON asks.
@@ -94,7 +114,8 @@ func ToMessage(m *node.Message) Message {
 	out := Message{
 		ID: m.ID(), Origin: string(m.Origin.ID()), Name: m.Name, Seq: m.Seq, Hops: m.Hops,
 		TraceID: m.TraceID(), Time: m.Published.UTC().Format(time.RFC3339Nano), Text: string(m.Text), Missed: m.Missed, Gap: m.Gap,
-		Topic: m.Topic, Kept: m.Kept, Current: m.Current,
+		Traceparent: m.Traceparent(), Topic: m.Topic, Kept: m.Kept, Version: m.Version(), Current: m.Current,
+		Transient: m.Transient, TransientMissed: m.TransientMissed,
 	}
 	if len(m.Headers) > 0 {
 		out.setHeaders(m.Headers)
@@ -130,12 +151,17 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("GET /messages", s.messages)
 	s.mux.HandleFunc("POST /publish", s.publish)
 	s.mux.HandleFunc("POST /publish/lines", s.publishLines)
+	s.mux.HandleFunc("POST /import", s.importLines)
 	s.mux.HandleFunc("GET /subscribe", s.subscribe)
 	s.mux.HandleFunc("GET /values", s.values)
+	s.mux.HandleFunc("POST /ask", s.ask)
+	s.mux.HandleFunc("GET /members", s.members)
+	s.mux.HandleFunc("POST /presence", s.announce)
+	s.mux.HandleFunc("GET /presence", s.presence)
 	if k := n.Keys(); k != nil && !s.onSocket() {
 		l = tls.NewListener(l, k.TLS())
 	}
-	s.start(s.guard(&s.mux), l)
+	s.start(s.guard(http.HandlerFunc(s.route)), l)
 	return s
 }
 
@@ -149,7 +175,7 @@ func ServeProbes(n *node.Node, l net.Listener, metrics http.Handler, log *slog.L
 	s.mux.HandleFunc("GET /healthz", s.health)
 	s.mux.HandleFunc("GET /readyz", s.ready)
 	s.mux.Handle("GET /metrics", metrics)
-	s.start(&s.mux, l)
+	s.start(http.HandlerFunc(s.route), l)
 	return s
 }
 
@@ -196,7 +222,7 @@ func (s *Server) Close() {
 // origin; those that name none, as an image's do, but that the browser says another site made (W3C
 // Fetch Metadata); and those that came by a name which somebody may have made to stand for this peer's
 // address (DNS rebinding): all of them where the API is for this machine alone, and elsewhere those of
-// browsers. A link that a person follows may lead here.
+// browsers. A link that a person follows may lead here, and a page from an allowed host may do all.
 func (s *Server) guard(next http.Handler) http.Handler {
 	local := false
 	if a, err := netip.ParseAddrPort(s.Addr()); err == nil {
@@ -207,15 +233,16 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			fail(w, http.StatusForbidden, "the key of this connection has been removed")
 			return
 		}
-		if origin := r.Header.Get("Origin"); origin != "" {
-			if u, err := url.Parse(origin); err != nil || u.Host != r.Host && !s.options.Hosts.hasOrigin(u) {
+		allowed := s.shareWithPage(w, r)
+		if origin := r.Header.Get("Origin"); origin != "" && !allowed {
+			if u, err := url.Parse(origin); err != nil || u.Host != r.Host {
 				fail(w, http.StatusForbidden, "requests of another origin's page are not served"+allowHint)
 				return
 			}
 		}
 		site := r.Header.Get("Sec-Fetch-Site")
 		followed := r.Method == http.MethodGet && r.Header.Get("Sec-Fetch-Dest") == "document"
-		if (site == "cross-site" || site == "same-site") && !followed {
+		if (site == "cross-site" || site == "same-site") && !followed && !allowed {
 			fail(w, http.StatusForbidden, "requests of another site's page are not served")
 			return
 		}
@@ -226,6 +253,10 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		}
 		if fromBrowser(r) && !trusted {
 			fail(w, http.StatusForbidden, "a browser calls this API by its address, not as "+r.Host+allowHint)
+			return
+		}
+		if allowed && isPreflight(r) {
+			answerPreflight(w)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -297,6 +328,12 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	otherCause := len(st.Warnings) > 0 && st.Warnings[0].Cause != string(doctor.OtherKey)
 	if st.AloneMS > 0 && !otherCause && st.Announce.OtherKey+st.Faults.Turned[wire.ReasonKey] > 0 {
 		health["warning"] = "it is alone, and shares no key with other peers here; if they belong to its mesh, give it their key file"
+	}
+	// A trouble of the network, which comes first, must not hide one of the log.
+	for i, other := range st.Warnings {
+		if i > 0 && (other.Cause == "disk-failing" || other.Cause == "disk-damaged" || other.Cause == "retention-short") {
+			health["warning"] = fmt.Sprintf("%s. Also, %s; %s", health["warning"], other.Text, other.Remedy)
+		}
 	}
 	answer(w, http.StatusOK, health)
 }

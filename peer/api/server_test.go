@@ -213,6 +213,10 @@ func TestStream(t *testing.T) {
 		t.Errorf("it was published at %q", m.Time)
 	}
 	want.Time, want.Position = m.Time, m.Position
+	want.Traceparent = m.Traceparent
+	if !strings.HasPrefix(m.Traceparent, "00-"+sent.TraceID+"-") || !strings.HasSuffix(m.Traceparent, "-00") {
+		t.Errorf("a message that is not traced has the traceparent %q", m.Traceparent)
+	}
 	if err != nil || m != want {
 		t.Errorf("the stream says %s (%v), want %+v", line, err, want)
 	}

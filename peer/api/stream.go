@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -20,21 +21,26 @@ type streamRequest struct {
 	blankLines bool // as keep-alive
 	notices    bool // of losses
 	progress   bool // it is told where it is, also without a message
+
+	// positions is the least time between two positions, which messages then lack. With zero each message has one.
+	positions time.Duration
 }
 
 func parseStreamRequest(r *http.Request) (streamRequest, error) {
 	query := r.URL.Query()
 	want := streamRequest{events: strings.Contains(r.Header.Get("Accept"), "text/event-stream")}
-	var historyErr, keepAliveErr, noticesErr error
+	var historyErr, keepAliveErr, noticesErr, positionsErr, transientErr error
 	want.History, historyErr = querySwitch(query, "history")
 	want.blankLines, keepAliveErr = querySwitch(query, "keepalive")
 	want.notices, noticesErr = querySwitch(query, "notices")
+	want.positions, positionsErr = queryPositions(query)
+	want.NoTransient, transientErr = switchedOff(query, "transient")
 	want.Own = true
 	// A client that reconnects repeats its address, with the first position or the wish for history in it.
 	want.Position = cmp.Or(r.Header.Get("Last-Event-ID"), query.Get("after"))
 	// A client that names an empty position has lost its own.
 	want.Gap = want.Position == "" && query.Has("after")
-	return want, cmp.Or(historyErr, keepAliveErr, noticesErr)
+	return want, cmp.Or(historyErr, keepAliveErr, noticesErr, positionsErr, transientErr)
 }
 
 // messages serves GET /messages.
@@ -51,15 +57,28 @@ func (s *Server) messages(w http.ResponseWriter, r *http.Request) {
 func (s *Server) subscribe(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
 	want, err := parseStreamRequest(r)
-	var filterErr, currentErr error
+	var filterErr error
 	want.Topics, filterErr = filtersOf(r)
-	want.Current, currentErr = bareSwitch(query, "current")
+	currentErr := want.parseCurrent(query)
 	want.progress = want.notices || want.events
 	if err := cmp.Or(queryErr, err, filterErr, currentErr); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	s.stream(w, r, want)
+}
+
+// parseCurrent reads the parameters about current values.
+func (want *streamRequest) parseCurrent(query url.Values) error {
+	var currentErr, deletionsErr, catchUpErr error
+	want.Current, currentErr = bareSwitch(query, "current")
+	want.Deletions, deletionsErr = bareSwitch(query, "deletions")
+	want.CatchUp, catchUpErr = bareSwitch(query, "catchup")
+	err := cmp.Or(currentErr, deletionsErr, catchUpErr)
+	if err == nil && !want.Current && (want.Deletions || want.CatchUp) {
+		return errors.New("deletions and catchup are about the current values: add current=true")
+	}
+	return err
 }
 
 // stream writes what is delivered and published here, until the client goes: from now on, from the oldest message
@@ -71,12 +90,17 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	case s.streams <- struct{}{}:
 		defer func() { <-s.streams }()
 	default:
-		refuseStream(w, events && fromBrowser(r))
+		refuseStream(w, events && fromBrowser(r), fmt.Sprintf("%d clients read the messages already", maxStreams))
 		return
 	}
 	rc := http.NewResponseController(w)
 	rc.SetReadDeadline(time.Time{}) // the stream outlives the time for a request
 	sub, err := s.node.Listen(want.ListenOptions)
+	if errors.Is(err, node.ErrIncomplete) {
+		w.Header().Set(valuesHeader, valuesIncomplete)
+		refuseStream(w, events && fromBrowser(r), err.Error())
+		return
+	}
 	if err != nil {
 		if want.Position != "" && !errors.Is(err, node.ErrBadTopic) {
 			err = fmt.Errorf("%w; without a position the stream begins with what is said from now on", err)
@@ -86,14 +110,27 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	}
 	defer sub.Close()
 	rc.SetWriteDeadline(time.Now().Add(streamFor))
+	began := time.Now() // before the client can know of the stream
 	first := sub.Position()
 	setStreamHeaders(w.Header(), r, first, events)
+	alone := want.Current && sub.Alone()
+	if alone {
+		w.Header().Set(valuesHeader, valuesAlone)
+	}
+	warning := s.warnOfFilters(w, want.Topics)
+	form := positionFormOf(r, want)
 	if events {
 		w.Header().Set("Content-Type", "text/event-stream")
-		fmt.Fprintf(w, "id: %s\n\n", first)
+		form.write(w, first)
 	} else {
 		w.Header().Set("Content-Type", "application/x-ndjson")
 		w.WriteHeader(http.StatusOK)
+	}
+	if r.Method == http.MethodHead {
+		return // the client sends its next request on this connection
+	}
+	if events && warning != "" {
+		fmt.Fprintf(w, ": %s\n\n", warning)
 	}
 	rc.Flush()
 	keepAlive := "" // an empty line would trip a reader of JSON lines that has not asked for it
@@ -102,19 +139,23 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	} else if want.blankLines {
 		keepAlive = "\n"
 	}
-	out := relay{server: s, w: w, r: r, sub: sub, events: events}
+	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, began: began}
 	if want.notices {
 		out.notices = &notifier{sub: sub, events: events}
 	}
 	keepAliveAfter := cmp.Or(s.options.keepAlive, keepAliveEvery)
 	turn := keepAliveAfter
-	if want.progress {
-		out.progress = &progress{sub: sub, events: events, told: first, opening: want.Current && want.notices}
+	if want.progress || out.bare {
+		out.progress = &progress{sub: sub, events: events, form: form, told: first, opening: want.Current && want.notices}
 		turn = min(turn, progressEvery)
 	}
+	positionDue := time.Now().Add(want.positions)
 	for due := time.Now().Add(keepAliveAfter); out.run(turn) && s.admits(r); {
 		rc.SetWriteDeadline(time.Now().Add(streamFor))
-		out.progress.tellPosition(w)
+		if !time.Now().Before(positionDue) {
+			out.progress.tellPosition(w)
+			positionDue = time.Now().Add(want.positions)
+		}
 		if !time.Now().Before(due) {
 			io.WriteString(w, keepAlive)
 			due = time.Now().Add(keepAliveAfter)
@@ -132,6 +173,9 @@ type relay struct {
 	r        *http.Request
 	sub      *node.Subscription
 	events   bool
+	bare     bool // messages have no position
+	alone    bool // the current values that open the stream are still to come, and are those of a peer that was alone
+	began    time.Time
 	notices  *notifier
 	progress *progress
 }
@@ -147,6 +191,7 @@ func (o *relay) run(limit time.Duration) bool {
 	if !o.notices.tell(w) || o.progress.tellLive(w) && rc.Flush() != nil {
 		return false
 	}
+	o.alone = o.alone && sub.Opening()
 	enc := NewEncoder(w)
 	flushed := true
 	for m := range sub.All(ctx) {
@@ -159,9 +204,20 @@ func (o *relay) run(limit time.Duration) bool {
 		if !o.notices.tell(w) {
 			return false
 		}
-		line := ToMessage(&m)
-		line.Position = sub.Position()
-		if o.events {
+		line := ToMessageAt(o.server.node, &m)
+		if line.TTLMS > 0 {
+			line.StreamMS = time.Since(o.began).Milliseconds()
+		}
+		line.Alone = o.alone && m.Current
+		o.alone = o.alone && sub.Opening()
+		if !o.bare {
+			line.Position = sub.Position()
+			o.progress.sent(line.Position)
+		}
+		switch {
+		case o.events && o.bare:
+			io.WriteString(w, "data: ")
+		case o.events:
 			fmt.Fprintf(w, "id: %s\ndata: ", line.Position)
 		}
 		if enc.Encode(line) != nil {
@@ -170,7 +226,6 @@ func (o *relay) run(limit time.Duration) bool {
 		if o.events {
 			io.WriteString(w, "\n")
 		}
-		o.progress.sent(line.Position)
 		o.progress.tellLive(w)
 		if flushed = sub.Buffered() == 0; flushed && rc.Flush() != nil {
 			return false
@@ -179,10 +234,9 @@ func (o *relay) run(limit time.Duration) bool {
 	return ctx.Err() != nil && o.r.Context().Err() == nil
 }
 
-// refuseStream says that all places for streams are taken. An EventSource gives up for good at any status but 200, so it gets
+// refuseStream says why there is no stream for now. An EventSource gives up for good at any status but 200, so it gets
 // a stream that ends at once, and asks again.
-func refuseStream(w http.ResponseWriter, eventSource bool) {
-	why := fmt.Sprintf("%d clients read the messages already", maxStreams)
+func refuseStream(w http.ResponseWriter, eventSource bool, why string) {
 	if !eventSource {
 		fail(w, http.StatusServiceUnavailable, why)
 		return

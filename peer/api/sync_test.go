@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/peer/node"
 )
@@ -44,5 +45,34 @@ func TestARepeatedKeyIsNotAcknowledgedWhileTheDiskFails(t *testing.T) {
 		if refusal, _ := errors.AsType[*Refusal](err); refusal == nil || !strings.Contains(err.Error(), "with the same id") {
 			t.Errorf("try %d: %v", try, err)
 		}
+	}
+}
+
+func TestEveryRouteAcknowledgesItsMessageAlthoughEarlierOnesAreLost(t *testing.T) {
+	t.Parallel()
+	folder := filepath.Join(t.TempDir(), "data")
+	n, s := serveNode(t, node.Config{Data: folder, RetainBytes: node.MinRetainBytes})
+	send(t, NewClient(s.Addr()), node.Post{Text: []byte("first")})
+	must(t, os.RemoveAll(folder))
+	for range 3000 {
+		_, err := n.Publish(t.Context(), make([]byte, 1000))
+		must(t, err)
+	}
+	must(t, os.Mkdir(folder, 0o700))
+	end := time.Now().Add(time.Minute)
+	for _, route := range []string{"/messages", "/publish?topic=a", "/publish/lines"} {
+		for {
+			code, body := do(t, "POST", s.URL()+route, "one\ntwo")
+			if code == http.StatusOK {
+				break
+			}
+			if time.Now().After(end) {
+				t.Fatalf("%s: %d %s", route, code, body)
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+	}
+	if err := n.Sync(t.Context()); !errors.Is(err, node.ErrNotSaved) {
+		t.Errorf("no message was lost: %v", err)
 	}
 }

@@ -4,12 +4,38 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"time"
+
+	"hearsay/peer/node"
 )
+
+// valuesHeader says what is amiss with the peer's values. It is absent if they are complete.
+const (
+	valuesHeader     = "Hearsay-Values"
+	valuesAlone      = "alone"      // with the values
+	valuesIncomplete = "incomplete" // with 503
+)
+
+// Snapshot is the kept values of a peer at one moment.
+type Snapshot struct {
+	// Values are sorted by topic. Each is the message that set it.
+	Values []Message
+	// Alone says that the peer had no neighbor, so that other peers may have newer values.
+	Alone bool
+}
+
+// failValues answers a request for values that the node has refused.
+func failValues(w http.ResponseWriter, err error) {
+	if errors.Is(err, node.ErrIncomplete) {
+		w.Header().Set(valuesHeader, valuesIncomplete)
+	}
+	fail(w, statusOf(err), err.Error())
+}
 
 // values serves GET /values: a JSON list with one value on each line.
 func (s *Server) values(w http.ResponseWriter, r *http.Request) {
@@ -19,12 +45,16 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
+	s.warnOfFilters(w, filters)
 	rc := http.NewResponseController(w)
 	_ = rc.SetReadDeadline(time.Time{}) // a new node first waits for the values of the mesh
-	list, err := s.node.Values(r.Context(), filters...)
+	snapshot, err := s.node.Snapshot(r.Context(), filters...)
 	if err != nil {
-		fail(w, statusOf(err), err.Error())
+		failValues(w, err)
 		return
+	}
+	if snapshot.Alone {
+		w.Header().Set(valuesHeader, valuesAlone)
 	}
 	_ = rc.SetWriteDeadline(time.Now().Add(time.Minute)) // a client that does not read must not hold the list for ever
 	w.Header().Set("Cache-Control", "no-store")
@@ -32,29 +62,40 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	enc := NewEncoder(w)
 	// After a write that fails, Encode fails too.
 	_, _ = io.WriteString(w, "[")
-	for i := range list {
+	for i := range snapshot.Values {
 		if i > 0 {
 			_, _ = io.WriteString(w, ",")
 		}
-		if enc.Encode(ToMessage(&list[i])) != nil {
+		value := ToMessageAt(s.node, &snapshot.Values[i])
+		value.Alone = snapshot.Alone
+		if enc.Encode(value) != nil {
 			return
 		}
 	}
 	_, _ = io.WriteString(w, "]\n")
 }
 
-// Values returns the kept values that match one of the filters, or all without a filter, sorted by topic.
+// Values returns the kept values that match one of the filters, or all without a filter, sorted by topic: see [Client.Snapshot].
 func (c *Client) Values(ctx context.Context, filters ...string) ([]Message, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*callFor)
-	defer cancel()
+	snapshot, err := c.Snapshot(ctx, filters...)
+	return snapshot.Values, err
+}
+
+// Snapshot returns all kept values that match, or an error. It waits while the peer loads them. If the peer lacks some, the
+// error wraps [node.ErrIncomplete].
+func (c *Client) Snapshot(ctx context.Context, filters ...string) (Snapshot, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stop := c.watchLoad(ctx, cancel)
+	defer stop()
 	resp, err := c.get(ctx, "/values", url.Values{"topic": filters})
 	if err != nil {
-		return nil, c.needsTopics(err)
+		return Snapshot{}, c.needsTopics(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
-	var list []Message
-	if err := json.NewDecoder(resp.Body).Decode(&list); err != nil {
-		return nil, fmt.Errorf("the values of the peer at %s: %w", c.where(), err)
+	snapshot := Snapshot{Alone: resp.Header.Get(valuesHeader) == valuesAlone}
+	if err := json.NewDecoder(resp.Body).Decode(&snapshot.Values); err != nil {
+		return Snapshot{}, fmt.Errorf("the values of the peer at %s: %w", c.where(), err)
 	}
-	return list, nil
+	return snapshot, nil
 }

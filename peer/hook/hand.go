@@ -168,8 +168,14 @@ func (h *Hand) do(r *Request, reply *Reply) (err error) {
 			return err
 		}
 		return c.Close()
-	case DoPublish, DoPost:
+	case DoPublish, DoPost, DoSend:
 		return h.publish(r, reply)
+	case DoAsk:
+		reply.Answer, err = h.eye.ask(h.ctx, r)
+		return err
+	case DoValues:
+		reply.Values, err = h.eye.valuesAfter(h.ctx, r.Topic)
+		return err
 	case DoStatus:
 		reply.Status, err = h.eye.RawStatus(h.ctx)
 		return err

@@ -1,11 +1,13 @@
 package hook
 
 import (
+	"context"
 	"errors"
 	"net"
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -25,6 +27,10 @@ type link struct {
 	net.Conn
 	law *law
 	far netip.AddrPort // where the far peer listens, if it was we who dialled; otherwise unknown
+
+	caller atomic.Pointer[string] // the ID of the node that dialled us, once its HELLO has come
+	forget func() bool            // lets the law forget the connection, which has ended
+	giveUp sync.Once              // of abandoned
 
 	gone      chan struct{} // closed by Close
 	abandoned chan struct{} // closed when what is queued has had its time
@@ -56,6 +62,7 @@ func newLink(c net.Conn, l *law, far netip.AddrPort) *link {
 	k := &link{Conn: c, law: l, far: far, gone: make(chan struct{}), abandoned: make(chan struct{}), room: make(chan struct{}, 1)}
 	k.readBy.init()
 	k.writeBy.init()
+	k.forget = context.AfterFunc(l.life, k.abandon)
 	l.mu.Lock()
 	l.links[k] = struct{}{}
 	l.mu.Unlock()
@@ -69,7 +76,7 @@ func (k *link) Read(p []byte) (int, error) {
 		if closed(k.gone) {
 			return 0, net.ErrClosed
 		}
-		if !k.law.now.Load().cuts(k.far) || errors.Is(err, os.ErrDeadlineExceeded) {
+		if !k.cut(k.law.now.Load()) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
 		k.held, k.heldErr = append([]byte(nil), p[:n]...), err
@@ -90,7 +97,7 @@ func (k *link) Read(p []byte) (int, error) {
 func (k *link) pass(end <-chan struct{}, by *deadline) error {
 	for {
 		s := k.law.now.Load()
-		if !s.cuts(k.far) {
+		if !k.cut(s) {
 			return nil
 		}
 		select {
@@ -114,7 +121,7 @@ func (k *link) Write(p []byte) (int, error) {
 			return 0, errors.Join(err, net.ErrClosed)
 		}
 		s := k.law.now.Load()
-		if !k.pumping && s.easy(k.far) {
+		if !k.pumping && k.easy(s) {
 			k.mu.Unlock()
 			return k.Conn.Write(p)
 		}
@@ -215,7 +222,7 @@ func (k *link) perform(p parcel) error {
 func (k *link) CloseWrite() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if s := k.law.now.Load(); k.pumping || s.cuts(k.far) {
+	if s := k.law.now.Load(); k.pumping || k.cut(s) {
 		k.send(s, parcel{fin: true})
 		return nil
 	}
@@ -234,18 +241,27 @@ func (k *link) Close() error {
 		k.law.mu.Unlock()
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		if s := k.law.now.Load(); k.pumping || s.cuts(k.far) {
+		if s := k.law.now.Load(); k.pumping || k.cut(s) {
 			k.Conn.SetReadDeadline(time.Unix(1, 0)) // the reader is to see that it is closed
 			k.send(s, parcel{close: true})
 			time.AfterFunc(abandonAfter, func() {
-				close(k.abandoned)
-				reset(k.Conn)
+				k.forget()
+				k.abandon()
 			})
 			return
 		}
+		k.forget()
 		err = k.Conn.Close()
 	})
 	return err
+}
+
+// abandon drops what is queued, and resets the connection.
+func (k *link) abandon() {
+	k.giveUp.Do(func() {
+		close(k.abandoned)
+		reset(k.Conn)
+	})
 }
 
 // SetReadDeadline obeys net.Conn.

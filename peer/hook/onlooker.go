@@ -50,6 +50,9 @@ func (o *Onlooker) Status(ctx context.Context) (*node.Status, error) {
 // RawStatus is Status as the peer sent it.
 func (o *Onlooker) RawStatus(ctx context.Context) (json.RawMessage, error) { return o.api.Status(ctx) }
 
+// Values are the peer's kept values, sorted by topic.
+func (o *Onlooker) Values(ctx context.Context) ([]api.Message, error) { return o.api.Values(ctx) }
+
 // Publish has the peer say something. A valid traceparent makes it part of that trace; empty is none.
 func (o *Onlooker) Publish(ctx context.Context, text []byte, traceparent string) (*Published, error) {
 	return o.Post(ctx, node.Post{Text: text}, traceparent)

@@ -2,6 +2,7 @@ package hook
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -18,6 +19,9 @@ type Values struct {
 
 // RequestFor returns the request that publishes p. A plain message is asked for in the way that older peers know.
 func RequestFor(p node.Post) Request {
+	if p.Transient || p.TTL != 0 || p.Hidden {
+		return Request{Do: DoSend, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text, Transient: p.Transient, TTL: p.TTL, Hidden: p.Hidden}
+	}
 	if p.Topic == "" && !p.Keep && len(p.Headers) == 0 {
 		return Request{Do: DoPublish, Text: p.Text}
 	}
@@ -25,7 +29,7 @@ func RequestFor(p node.Post) Request {
 }
 
 func (r *Request) post() node.Post {
-	return node.Post{Topic: r.Topic, Headers: r.Headers, Keep: r.Keep, Text: r.Text}
+	return node.Post{Topic: r.Topic, Headers: r.Headers, Keep: r.Keep, Text: r.Text, Transient: r.Transient, TTL: r.TTL, Hidden: r.Hidden}
 }
 
 // publish sends the request's message. A peer with a data folder answers after the sync.
@@ -37,12 +41,13 @@ func publish(n *node.Node, r *Request, reply *Reply) error {
 	if err != nil {
 		return err
 	}
-	if n.Saves() {
-		if err := n.Sync(ctx); err != nil {
+	saves := n.Saves() && !r.Transient
+	if saves {
+		if err := n.SyncMessages(ctx, receipt); err != nil {
 			return fmt.Errorf("%w; the message may still arrive", err)
 		}
 	}
-	reply.Published = &Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Seq: receipt.Seq, Saved: n.Saves()}
+	reply.Published = &Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Seq: receipt.Seq, Saved: saves}
 	return nil
 }
 
@@ -74,4 +79,27 @@ func weight(m *node.Message) int {
 		size += 2 * (len(h.Key) + len(h.Value) + len("key value")) // they may be there as an object and as a list
 	}
 	return size
+}
+
+// valuesAfter is the function of that name for a peer that is asked by its API.
+func (o *Onlooker) valuesAfter(ctx context.Context, topic string) (*Values, error) {
+	all, err := o.api.Values(ctx)
+	if err != nil {
+		return nil, err
+	}
+	page := &Values{}
+	size := 0
+	for _, m := range slices.DeleteFunc(all, func(m api.Message) bool { return m.Topic <= topic }) {
+		if size >= maxReadBytes {
+			page.More = true
+			break
+		}
+		page.List = append(page.List, m)
+		line, err := json.Marshal(&m)
+		if err != nil {
+			return nil, err
+		}
+		size += len(line)
+	}
+	return page, nil
 }

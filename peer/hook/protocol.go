@@ -36,6 +36,8 @@ const (
 	DoRead    = "read"   // answer what the subscription of Cursor has got
 	DoPost    = "post"   // publish Text with Topic, Headers and Keep; an older peer refuses it, and would drop those from DoPublish
 	DoValues  = "values" // answer the kept values whose topics sort after Topic
+	DoSend    = "send"   // DoPost with Transient, TTL or Hidden, which an older peer would drop from that
+	DoAsk     = "ask"    // publish Text as a request with Topic and Headers, and answer its first answer within Patience
 )
 
 // A Hand speaks the same language, for a peer that runs already: it is a process beside the peer, in its network
@@ -57,6 +59,9 @@ type Request struct {
 	Topic       string        `json:"topic,omitempty"`
 	Headers     []node.Header `json:"headers,omitempty"`
 	Keep        bool          `json:"keep,omitempty"`
+	Transient   bool          `json:"transient,omitempty"`
+	TTL         time.Duration `json:"ttl_ns,omitempty"`
+	Hidden      bool          `json:"hidden,omitempty"`
 }
 
 // Line is one line to the lab: one of its fields is set.
@@ -89,6 +94,7 @@ type Reply struct {
 	Status    json.RawMessage `json:"status,omitempty"` // a node.Status
 	Batch     *Batch          `json:"batch,omitempty"`
 	Values    *Values         `json:"values,omitempty"`
+	Answer    *api.Message    `json:"answer,omitempty"` // nil if a request got none
 }
 
 // Published is the answer to DoPublish.
@@ -126,6 +132,9 @@ func toEvent(e *node.Event) *Event {
 		}
 	case node.Delivered, node.Said:
 		m := api.ToMessage(&e.Message)
+		if e.Kind == node.Said {
+			m.TTLMS = e.Message.TTL.Milliseconds()
+		}
 		out.Message = &m
 		out.Copy = e.Message.Copy
 	}

@@ -1,6 +1,7 @@
 package hook
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -19,6 +20,8 @@ type Rules struct {
 	// Only are the addresses of those who belong to the lab, if there are any: nobody is at any other. Ports are used
 	// again, and whoever dials where a dead peer was might join the mesh of another lab on this machine.
 	Only []string `json:"only,omitempty"`
+	// Admit are the IDs of the nodes that may dial this peer, if there are any. It is cut off from all others that do.
+	Admit []string `json:"admit,omitempty"`
 	// Delay makes everything late that this peer sends, by a time that differs by up to Jitter either way.
 	Delay  time.Duration `json:"delay_ns,omitempty"`
 	Jitter time.Duration `json:"jitter_ns,omitempty"`
@@ -46,11 +49,16 @@ type state struct {
 	Rules
 	cut     map[netip.AddrPort]bool
 	only    map[netip.AddrPort]bool
+	admit   map[string]bool
 	changed chan struct{} // closed once it is no longer in force
 }
 
 func newState(r Rules) (*state, error) {
 	s := &state{Rules: r, changed: make(chan struct{})}
+	s.admit = map[string]bool{}
+	for _, id := range r.Admit {
+		s.admit[id] = true
+	}
 	var err error
 	if s.cut, err = addrs(r.Cut); err != nil {
 		return nil, fmt.Errorf("cut: %w", err)
@@ -122,6 +130,9 @@ type law struct {
 	now                    atomic.Pointer[state]
 	dials, datagrams, late atomic.Uint64
 
+	life context.Context // at its end all connections are reset, as at the end of a process
+	end  context.CancelFunc
+
 	mu    sync.Mutex
 	links map[*link]struct{} // open ones
 }
@@ -129,6 +140,7 @@ type law struct {
 func (l *law) init() {
 	none, _ := newState(Rules{})
 	l.now.Store(none)
+	l.life, l.end = context.WithCancel(context.Background())
 	l.links = map[*link]struct{}{}
 }
 
@@ -148,7 +160,7 @@ func (l *law) stopped() *Stopped {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for k := range l.links {
-		if now.cuts(k.far) {
+		if k.cut(now) {
 			s.Held++
 		}
 	}

@@ -121,7 +121,7 @@ func obey(in io.Reader, out *writer, do func(*Request, *Reply) error) {
 			out.line(Line{Reply: reply})
 		}
 		switch r.Do {
-		case DoGo, DoHeard, DoDial, DoPublish, DoPost, DoStatus, DoRead, DoValues:
+		case DoGo, DoHeard, DoDial, DoPublish, DoPost, DoStatus, DoRead, DoValues, DoSend, DoAsk:
 			go one()
 		default:
 			one()
@@ -163,8 +163,12 @@ func (s *Session) do(r *Request, reply *Reply) error {
 	case DoHeard:
 		reply.Heard = s.network.heard.wait(r.Token, r.From, r.Patience, s.end)
 		return nil
-	case DoPublish, DoPost:
+	case DoPublish, DoPost, DoSend:
 		return publish(n, r, reply)
+	case DoAsk:
+		answer, err := ask(n, r)
+		reply.Answer = answer
+		return err
 	case DoValues:
 		values, err := valuesAfter(n, r.Topic)
 		reply.Values = values

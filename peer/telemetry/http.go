@@ -13,6 +13,7 @@ import (
 	"os"
 	"time"
 
+	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -24,6 +25,8 @@ const (
 	protobufType = "application/x-protobuf"
 	// maxReply bounds what is read of a collector's answer, which is a count and a sentence.
 	maxReply = 64 << 10
+	// maxReason is how many characters of the reason for a refusal are logged.
+	maxReason = 300
 	// idleFor is how long an unused connection is kept.
 	idleFor = 30 * time.Second
 )
@@ -90,14 +93,29 @@ func (p *poster) intercept(ctx context.Context, _ string, request, reply any, _ 
 	switch response.StatusCode {
 	case http.StatusOK, http.StatusAccepted, http.StatusNoContent:
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return status.Errorf(codes.Unavailable, "%s answers %s", post.URL.Redacted(), response.Status)
+		return unavailable(refusalText(response, body), retryAfter(response.Header, time.Now()))
 	default:
-		return status.Errorf(codes.Unknown, "%s answers %s", post.URL.Redacted(), response.Status)
+		return status.Error(codes.Unknown, refusalText(response, body))
 	}
 	if err != nil || response.Header.Get("Content-Type") != protobufType {
 		return err
 	}
 	return proto.Unmarshal(body, reply.(proto.Message))
+}
+
+// refusalText says who has refused a request, and why. A collector gives its reason as a Status, and a proxy as text.
+func refusalText(response *http.Response, body []byte) string {
+	text := fmt.Sprintf("%s answers %s", response.Request.URL.Redacted(), response.Status)
+	reason := string(bytes.TrimSpace(body))
+	if response.Header.Get("Content-Type") == protobufType {
+		var s statuspb.Status
+		_ = proto.Unmarshal(body, &s) // anything else has no reason to show
+		reason = s.GetMessage()
+	}
+	if reason == "" {
+		return text
+	}
+	return fmt.Sprintf("%s: %.*q", text, maxReason, reason)
 }
 
 func (p *poster) newRequest(ctx context.Context, message proto.Message) (*http.Request, error) {

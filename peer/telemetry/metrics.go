@@ -34,11 +34,16 @@ type metrics struct {
 
 	links, known, root, alone, keys, flapping                       metric.Int64ObservableUpDownCounter
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
+	oldest, retention, expectedRetention                            metric.Int64ObservableUpDownCounter
 	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
 	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
 	handshakes, closed, limits, droppedTel, gaps                    metric.Int64ObservableCounter
 
-	values valueMetrics
+	evictedAgain metric.Int64ObservableCounter
+
+	values    valueMetrics
+	transient transientMetrics
+	mqtt      mqttMetrics
 
 	disk diskMetrics
 
@@ -83,6 +88,9 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.unread = level("hearsay.messages.unread", "{message}", "Messages that the slowest reader at this peer has yet to read.")
 	m.retained = level("hearsay.retained.messages", "{message}", "Messages kept for peers that missed them.")
 	m.retainedBytes = level("hearsay.retained.size", "By", "Bytes of the messages kept.")
+	m.oldest = level("hearsay.retained.age", "s", "Age of the oldest message kept: how far back the log reaches.")
+	m.retention = level("hearsay.retention.limit", "s", "For how long messages are to be kept: --retain.")
+	m.expectedRetention = level("hearsay.retention.expected", "s", "For how long messages are kept at this traffic; less than the limit if --retain-bytes ends them sooner.")
 	m.published = counter("hearsay.messages.published", "{message}", "Messages published here.")
 	m.delivered = counter("hearsay.messages.delivered", "{message}", "Other peers' messages delivered here.")
 	m.duplicates = counter("hearsay.messages.duplicates", "{message}", "Copies of messages received beyond the first.")
@@ -98,9 +106,12 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.otherKey = counter("hearsay.announcements.other_key", "{announcement}", "Announcements of peers that have another key, or none. They are ignored.")
 	m.handshakes = counter("hearsay.handshakes.refused", "{handshake}", "Connections that did not become links, by reason, and by which side refused.")
 	m.closed = counter("hearsay.links.closed", "{link}", "Links closed, by reason and by which side.")
+	m.evictedAgain = counter("hearsay.links.evicted_again", "{link}", "Links that ended to make room for another peer, within two minutes of the last such link to the same neighbor.")
 	m.limits = counter("hearsay.limits.met", "{event}", "How often a limit was met, by its name.")
 	m.droppedTel = counter("hearsay.telemetry.dropped", "{item}", "Traces, metrics and logs that did not reach the collector, and events for which there was no room.")
 	m.values = newValueMetrics(level, counter)
+	m.mqtt = newMQTTMetrics(level, counter)
+	m.transient = newTransientMetrics(level, counter)
 	m.heal = histogram("hearsay.heal.duration", "From the loss of a link to its slot filled again.", healBuckets)
 	m.process = histogram("messaging.process.duration", "How long this peer took to handle a message. Traced messages only.", processBuckets)
 	_, err := meter.RegisterCallback(m.observe, append(all, m.disk.register(meter, &errs)...)...)
@@ -139,6 +150,8 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	m.delays.Store(&s.Messages.Delays)
 	m.disk.observe(o, s.Disk)
 	m.values.observe(o, &s.Values)
+	m.mqtt.observe(o, s.MQTT)
+	m.transient.observe(o, &s.Transient)
 	o.ObserveInt64(m.links, int64(s.Slots.Out), metric.WithAttributes(keyDirection.String("out")))
 	o.ObserveInt64(m.links, int64(s.Slots.In), metric.WithAttributes(keyDirection.String("in")))
 	o.ObserveInt64(m.known, int64(len(s.Known)))
@@ -148,6 +161,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 		flapping = 1
 	}
 	o.ObserveInt64(m.flapping, flapping)
+	o.ObserveInt64(m.evictedAgain, int64(s.Faults.EvictedAgain))
 	if s.Root != "" {
 		o.ObserveInt64(m.root, 1, metric.WithAttributes(keyRoot.String(s.Root)))
 	}
@@ -158,6 +172,9 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.unread, int64(s.Messages.Unread))
 	o.ObserveInt64(m.retained, int64(s.Messages.Retained))
 	o.ObserveInt64(m.retainedBytes, s.Messages.RetainedBytes)
+	o.ObserveInt64(m.oldest, s.Messages.OldestMS/1000)
+	o.ObserveInt64(m.retention, s.Messages.RetainMS/1000)
+	o.ObserveInt64(m.expectedRetention, s.Messages.ExpectedRetainMS/1000)
 	o.ObserveInt64(m.published, int64(s.Messages.Published))
 	o.ObserveInt64(m.delivered, int64(s.Messages.Delivered))
 	o.ObserveInt64(m.history, int64(s.Messages.History))

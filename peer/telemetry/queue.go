@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/peer/internal/attempt"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
 	"hearsay/peer/plumtree"
@@ -28,6 +29,9 @@ type queue struct {
 	overlay   ring[overlay.Event]
 	announced ring[mesh.Announced]
 	broadcast ring[plumtree.Event]
+	attempts  ring[attempt.Attempt]
+
+	deliveries deliveries
 
 	wake  chan struct{} // something waits
 	hurry chan struct{} // a ring is half full
@@ -41,6 +45,7 @@ func newQueue(traces bool, messages int) *queue {
 	if traces {
 		q.announced.slots = make([]mesh.Announced, maxAnnounced)
 		q.broadcast.slots = make([]plumtree.Event, messages)
+		q.attempts.slots = make([]attempt.Attempt, maxAttempts)
 	}
 	return q
 }
@@ -72,14 +77,15 @@ func (q *queue) wait(stop <-chan struct{}, due time.Time) bool {
 }
 
 func (q *queue) waiting() bool {
-	return q.overlay.len()+q.announced.len()+q.broadcast.len() > 0
+	return q.overlay.len()+q.announced.len()+q.broadcast.len()+q.attempts.len()+q.deliveries.ring.len() > 0
 }
 
 func (q *queue) dropped() uint64 {
 	if q == nil {
 		return 0
 	}
-	return q.overlay.dropped.Load() + q.announced.dropped.Load() + q.broadcast.dropped.Load()
+	return q.overlay.dropped.Load() + q.announced.dropped.Load() + q.broadcast.dropped.Load() + q.attempts.dropped.Load() +
+		q.deliveries.ring.dropped.Load()
 }
 
 var errFull = errors.New("more happens than spans can be made of; give all peers the same, lower " + traceLimitName)

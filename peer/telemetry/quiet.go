@@ -26,5 +26,8 @@ func Quiet(log *slog.Logger) {
 		}
 	}))
 	otel.SetLogger(logr.Discard())
-	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, io.Discard))
+	quietGRPC()
 }
+
+// quietGRPC does its work once, since gRPC reads its logger without a lock.
+var quietGRPC = sync.OnceFunc(func() { grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, io.Discard)) })

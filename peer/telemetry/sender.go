@@ -103,7 +103,7 @@ func (s *sender) deliver(request encodedSpans) error {
 		}
 		report.delayed("traces", err)
 		select {
-		case <-time.After(retryFirst):
+		case <-time.After(max(retryFirst, retryDelay(err))):
 		case <-s.closing:
 		}
 	}

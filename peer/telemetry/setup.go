@@ -61,10 +61,19 @@ func (r Resource) describe() *resource.Resource {
 			semconv.ServiceVersion(r.Version),
 			keyID.String(string(r.ID)),
 		),
+		resource.WithAttributes(r.name()...),
 		resource.WithAttributes(host()...),
 		resource.WithFromEnv(),
 	)
 	return res
+}
+
+// name is what a collector makes a service of, so that one service has all runs of a peer.
+func (r Resource) name() []attribute.KeyValue {
+	if r.Name == "" {
+		return nil
+	}
+	return []attribute.KeyValue{keyName.String(r.Name)}
 }
 
 // host names the machine by its boot, where that can be known. Containers have no machine-id, and host
@@ -209,8 +218,10 @@ var dialOptions = []grpc.DialOption{connecting, giveUp, grpc.WithChainUnaryInter
 // dial returns the options for a signal's exporter. If those for HTTP cannot be made, every export fails with the reason.
 func (s settings) dial(signal string) []grpc.DialOption {
 	r := s.routes[signal]
+	pauses := &throttle{now: time.Now}
+	options := append(slices.Clone(dialOptions), grpc.WithChainUnaryInterceptor(pauses.intercept))
 	if !r.http {
-		return dialOptions
+		return options
 	}
 	p, err := newPoster(os.Getenv, signal, r.url)
 	intercept := p.intercept
@@ -219,7 +230,7 @@ func (s settings) dial(signal string) []grpc.DialOption {
 			return err
 		}
 	}
-	return append(slices.Clone(dialOptions), grpc.WithChainUnaryInterceptor(intercept))
+	return append(options, grpc.WithChainUnaryInterceptor(intercept))
 }
 
 // withEndpoint adds the option for a route's address, unless the exporter reads that from the environment.

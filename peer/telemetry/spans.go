@@ -70,7 +70,7 @@ func (s *spans) start(name string, kind tracepb.Span_SpanKind, ids wire.Context,
 	if s.batch == nil || !ids.Sampled || !ids.Valid() {
 		return nil
 	}
-	if name == namePublish || name == nameProcess || name == nameSync {
+	if name == namePublish || name == nameProcess || name == nameSync || name == nameExec || name == nameDeliver {
 		return s.messages.span(name, kind, ids, at)
 	}
 	return s.batch.span(name, kind, ids, at)
@@ -200,7 +200,17 @@ func (s *spans) processed(e *plumtree.Event) {
 func (s *span) message(e *plumtree.Event) {
 	s.string(semconv.MessagingDestinationNameKey, cmp.Or(e.Topic, destination))
 	s.string(semconv.MessagingMessageIDKey, wire.MessageID(e.Origin, e.Seq))
-	s.int(semconv.MessagingMessageBodySizeKey, e.Size)
+	s.int(semconv.MessagingMessageBodySizeKey, e.Size-e.HeadSize)
+	if e.Transient {
+		s.bool(keyTransient, true)
+	}
+	if e.Kept {
+		s.bool(keyKept, true)
+	}
+	if e.ReplacedBy != "" {
+		s.bool(keyReplaced, true)
+		s.string(keyReplacedBy, e.ReplacedBy)
+	}
 	s.int(keyLinks, e.Links)
 }
 

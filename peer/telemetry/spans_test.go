@@ -317,7 +317,7 @@ func TestResource(t *testing.T) {
 		env  map[string]string
 		want attrs
 	}{
-		"by itself": {nil, attrs{"service.name": "peer", "service.instance.id": "peer-3-9f2c", "service.version": "v0", "hearsay.id": string(me.ID)}},
+		"by itself": {nil, attrs{"service.name": "peer", "service.instance.id": "peer-3-9f2c", "service.version": "v0", "hearsay.id": string(me.ID), "hearsay.name": "peer-3"}},
 		"the environment wins": {
 			map[string]string{"OTEL_SERVICE_NAME": "billing", "OTEL_RESOURCE_ATTRIBUTES": "service.instance.id=b1,team=x"},
 			attrs{"service.name": "billing", "service.instance.id": "b1", "team": "x"},

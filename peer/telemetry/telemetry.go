@@ -242,6 +242,8 @@ func (t *Telemetry) drain(s *spans, rep *reporter) {
 		q.overlay.take(s.overlay)
 		q.announced.take(s.announced)
 		q.broadcast.take(s.broadcast)
+		q.attempts.take(s.attempted)
+		q.deliveries.ring.take(s.delivered)
 	}
 }
 

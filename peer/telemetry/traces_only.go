@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// StartTraces is Start for a process that lives for one message. It sends no metrics, which would be new series at every
+// StartTraces is Start for a process that lives for one message, or is no peer. It sends no metrics, which would be new series at every
 // run, and no logs.
 func StartTraces(r Resource, log *slog.Logger) *Telemetry {
 	s, warnings := readSettings(os.Getenv)

@@ -3,14 +3,18 @@ package telemetry
 import (
 	"go.opentelemetry.io/otel/metric"
 
+	"hearsay/peer/journal"
 	"hearsay/peer/node"
 )
 
 // valueMetrics are those of kept values. None has a topic as a label, since topics are without number.
 type valueMetrics struct {
-	count, size, limit metric.Int64ObservableUpDownCounter
-	copied, superseded metric.Int64ObservableCounter
-	refused, dropped   metric.Int64ObservableCounter
+	count, size, limit   metric.Int64ObservableUpDownCounter
+	copied, superseded   metric.Int64ObservableCounter
+	refused, dropped     metric.Int64ObservableCounter
+	incomplete           metric.Int64ObservableUpDownCounter
+	rounds, received     metric.Int64ObservableCounter
+	forgotten, overruled metric.Int64ObservableCounter
 }
 
 func newValueMetrics(
@@ -19,12 +23,17 @@ func newValueMetrics(
 ) valueMetrics {
 	return valueMetrics{
 		count:      level("hearsay.values", "{value}", "Topics that have a kept value."),
-		size:       level("hearsay.values.size", "By", "Bytes of the kept values and deletions."),
+		size:       level("hearsay.values.size", "By", "Bytes of the kept values."),
 		limit:      level("hearsay.values.limit", "By", "The size beyond which this peer refuses to set more values."),
-		copied:     counter("hearsay.values.copied", "{message}", "Copies that this peer has published to keep values in the log."),
+		copied:     counter("hearsay.values.copied", "{message}", "Copies that this peer has published for neighbors of earlier releases."),
 		superseded: counter("hearsay.values.superseded", "{message}", "Kept messages that came after a newer value of their topic."),
 		refused:    counter("hearsay.values.refused", "{value}", "Values that this peer refused to set, at a limit."),
 		dropped:    counter("hearsay.values.dropped", "{value}", "Values of other peers for which this peer had no room."),
+		incomplete: level("hearsay.values.incomplete", "{table}", "1 while this peer lacks values that others have, so that reading them waits or fails."),
+		rounds:     counter("hearsay.values.rounds", "{round}", "Times that this peer has asked a neighbor for values that differ."),
+		received:   counter("hearsay.values.received", "{value}", "Values that came in those rounds."),
+		forgotten:  counter("hearsay.values.forgotten", "{value}", "Deletions that are no longer remembered, at their limit."),
+		overruled:  counter("hearsay.values.overruled", "{value}", "Values of this peer that lost to one that was set earlier: a clock is wrong."),
 	}
 }
 
@@ -36,4 +45,13 @@ func (m *valueMetrics) observe(o metric.Observer, s *node.ValueStatus) {
 	o.ObserveInt64(m.superseded, int64(s.Superseded))
 	o.ObserveInt64(m.refused, int64(s.Refused))
 	o.ObserveInt64(m.dropped, int64(s.Dropped))
+	var incomplete int64
+	if s.State == journal.ValuesLoading || s.State == journal.ValuesOverflowed {
+		incomplete = 1
+	}
+	o.ObserveInt64(m.incomplete, incomplete)
+	o.ObserveInt64(m.rounds, int64(s.Rounds))
+	o.ObserveInt64(m.received, int64(s.Received))
+	o.ObserveInt64(m.forgotten, int64(s.Forgotten))
+	o.ObserveInt64(m.overruled, int64(s.Overruled))
 }

@@ -18,6 +18,8 @@ const (
 	nameSync     = "sync disk"
 	namePublish  = "publish " + destination // the conventions' {operation} {destination}
 	nameProcess  = "process " + destination
+	nameExec     = "exec " + destination
+	nameDeliver  = "deliver mqtt"
 )
 
 // destination is where plain messages go. Span names and metrics have it for all messages, since topics are without number.
@@ -62,6 +64,18 @@ const (
 	keyExplanation = attribute.Key("hearsay.explanation")  // of heal: its outcome as a sentence
 )
 
+// What is known of a message, of a reader's attempt at it, and of who reports.
+const (
+	keyKept       = attribute.Key("hearsay.kept")        // of publish, process and exec: it sets or deletes a value
+	keyTransient  = attribute.Key("hearsay.transient")   // of publish and process
+	keyReplaced   = attribute.Key("hearsay.replaced")    // of publish and process: this peer has a value that wins against it
+	keyReplacedBy = attribute.Key("hearsay.replaced_by") // the ID of that value
+	keyAttempt    = attribute.Key("hearsay.attempt")     // of exec: from 1
+	keyGivenUp    = attribute.Key("hearsay.given_up")    // of exec: it failed, and was the last one
+	keyQoS        = attribute.Key("hearsay.qos")         // of deliver: 0 or 1
+	keyName       = attribute.Key("hearsay.name")        // of a resource: the peer's name, which all its runs share
+)
+
 // Events of spans.
 const (
 	eventDuplicate = "duplicate"  // a further copy came
@@ -83,6 +97,11 @@ var (
 	processing = encoded(
 		semconv.MessagingSystemKey.String("hearsay"),
 		semconv.MessagingOperationName("process"),
+		semconv.MessagingOperationTypeProcess,
+	)
+	executing = encoded(
+		semconv.MessagingSystemKey.String("hearsay"),
+		semconv.MessagingOperationName("exec"),
 		semconv.MessagingOperationTypeProcess,
 	)
 )

@@ -1,0 +1,116 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"hearsay/peer/node"
+	"hearsay/peer/units"
+	"hearsay/peer/wire"
+)
+
+// queryTimeout returns how long a query wants to wait for answers.
+func queryTimeout(query url.Values, usual time.Duration) (time.Duration, error) {
+	if !query.Has("timeout") {
+		return usual, nil
+	}
+	timeout, err := units.ParseDuration(query.Get("timeout"))
+	if err != nil || timeout < time.Millisecond || timeout > node.MaxAskFor {
+		return 0, fmt.Errorf("timeout is %.64q; it must be a time from 1ms to %v, such as 2s", query.Get("timeout"), node.MaxAskFor)
+	}
+	return timeout, nil
+}
+
+// stay takes a place for a request that lasts, or answers with an error. The caller calls leave when it is done.
+func (s *Server) stay(w http.ResponseWriter) (leave func(), ok bool) {
+	select {
+	case s.streams <- struct{}{}:
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // it outlives the time for a request
+		return func() { <-s.streams }, true
+	default:
+		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients read, ask or announce already, which is the limit; try again later", maxStreams))
+		return nil, false
+	}
+}
+
+// ask serves POST /ask. The status waits for the first answer, so that a client can tell silence by it.
+func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
+	query, queryErr := strictQuery(r)
+	post, postErr := postOf(query)
+	all, allErr := bareSwitch(query, "all")
+	timeout, timeoutErr := queryTimeout(query, node.DefaultAskFor)
+	post.Key = r.Header.Get("Idempotency-Key") // so that it is refused
+	if err := cmp.Or(queryErr, postErr, allErr, timeoutErr, post.CheckRequest()); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	ctx, cancel := context.WithTimeout(inTraceOf(r.Context(), r), timeout)
+	defer cancel()
+	var ok bool
+	if post.Text, ok = readBody(w, r, new(bytes.Buffer), "request", wire.MaxBody); !ok {
+		return
+	}
+	leave, ok := s.stay(w)
+	if !ok {
+		return
+	}
+	defer leave()
+	answers, err := s.node.Ask(ctx, post)
+	if errors.Is(err, context.DeadlineExceeded) {
+		fail(w, http.StatusGatewayTimeout, fmt.Sprintf("no answer, since the request could not be published within %v; allow more time", timeout))
+		return
+	}
+	if err != nil {
+		fail(w, statusOf(err), "not asked: "+err.Error())
+		return
+	}
+	defer answers.Close()
+	if warning := plusWarning(r); warning != "" {
+		w.Header().Set(warningHeader, warning)
+	}
+	m, err := answers.Next()
+	if errors.Is(err, context.DeadlineExceeded) {
+		fail(w, http.StatusGatewayTimeout, fmt.Sprintf("no answer on %q within %v; check that a responder listens, or allow more time; a slow one may have begun all the same (trace %s)",
+			post.Topic, timeout, answers.Request.TraceID()))
+		return
+	}
+	if err != nil {
+		fail(w, http.StatusServiceUnavailable, "the request may have been delivered: "+err.Error())
+		return
+	}
+	out := beginLines(w, false)
+	for writeLine(out, ToMessageAt(s.node, &m)) && out.flush() && all {
+		if m, err = answers.Next(); err != nil {
+			return
+		}
+	}
+}
+
+// members serves GET /members.
+func (s *Server) members(w http.ResponseWriter, r *http.Request) {
+	query, queryErr := strictQuery(r)
+	timeout, timeoutErr := queryTimeout(query, node.DefaultMembersFor)
+	if err := cmp.Or(queryErr, timeoutErr); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	leave, ok := s.stay(w)
+	if !ok {
+		return
+	}
+	defer leave()
+	ctx, cancel := context.WithTimeout(inTraceOf(r.Context(), r), timeout)
+	defer cancel()
+	list, err := s.node.Members(ctx)
+	if err != nil {
+		fail(w, statusOf(err), err.Error())
+		return
+	}
+	answerList(w, list)
+}

@@ -1,0 +1,146 @@
+package api
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// ErrNoRequests is what an error wraps if the peer lacks the routes for requests, members and presence.
+var ErrNoRequests = errors.New("it is of an earlier release, which has no requests, members or presence: upgrade it")
+
+// lineReader reads a stream of JSON lines. It gives up on a peer that is silent for longer than its keep-alive allows.
+type lineReader struct {
+	header  http.Header
+	body    io.Closer
+	lines   *bufio.Reader
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	silence *time.Timer
+}
+
+// open makes a request whose answer may take long, and may be endless.
+func (c *Client) open(ctx context.Context, method, path string, query url.Values, body []byte, traceparent string) (*lineReader, error) {
+	l := new(lineReader)
+	l.ctx, l.cancel = context.WithCancelCause(ctx)
+	l.silence = time.AfterFunc(silentFor, func() { l.cancel(errSilent) })
+	defer l.silence.Stop()
+	resp, err := c.begin(l.ctx, method, path+"?"+encodeQuery(query), body, traceparent)
+	if err != nil {
+		l.cancel(err)
+		return nil, err
+	}
+	l.header = resp.Header
+	l.body = resp.Body
+	l.lines = bufio.NewReader(resp.Body)
+	return l, nil
+}
+
+func (c *Client) begin(ctx context.Context, method, target string, body []byte, traceparent string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, c.base+target, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	if traceparent != "" {
+		req.Header.Set("Traceparent", traceparent)
+	}
+	endless := http.Client{Transport: c.http.Transport}
+	resp, err := endless.Do(req)
+	if err != nil {
+		return nil, c.unanswered(err)
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp, nil
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if resp.StatusCode == http.StatusNotFound {
+		return nil, fmt.Errorf("the peer at %s: %w", c.where(), ErrNoRequests)
+	}
+	data, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	return nil, c.refusal(resp, data)
+}
+
+// readLine returns the next line that is not empty. The error is io.EOF if the peer has ended the stream in good order.
+func readLine[T streamed | node.MemberList | []Token](l *lineReader) (line T, err error) {
+	defer l.silence.Stop()
+	for {
+		l.silence.Reset(silentFor)
+		data, err := l.lines.ReadBytes('\n')
+		if err != nil {
+			return line, cmp.Or(context.Cause(l.ctx), err)
+		}
+		if len(data) > 1 {
+			err = json.Unmarshal(data, &line)
+			return line, err
+		}
+	}
+}
+
+func (l *lineReader) close() {
+	l.cancel(context.Canceled)
+	_ = l.body.Close() // nothing was written
+}
+
+// AskOptions say how to ask.
+type AskOptions struct {
+	// Timeout is the request's time to live, and how long answers are awaited. Zero is node.DefaultAskFor.
+	Timeout time.Duration
+	// All waits for the whole time, and not only for the first answer.
+	All bool
+	// Traceparent makes the request part of a trace, if it is valid.
+	Traceparent string
+}
+
+// Ask publishes a request with the topic, headers and text of post, when the iteration begins. It yields at least one answer or
+// an error, which ends it. Without an answer that is a *Refusal with the status 504.
+func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) iter.Seq2[Message, error] {
+	query := queryOf(&post)
+	query.Set("timeout", cmp.Or(options.Timeout, node.DefaultAskFor).String())
+	query.Set("all", strconv.FormatBool(options.All))
+	return func(yield func(Message, error) bool) {
+		l, err := c.open(ctx, http.MethodPost, "/ask", query, post.Text, options.Traceparent)
+		if err != nil {
+			yield(Message{}, err)
+			return
+		}
+		defer l.close()
+		for {
+			m, err := readLine[Message](l)
+			if errors.Is(err, io.EOF) || !yield(m, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// Reply answers a request with the headers and the text of post. Traceparent is the answer's parent; empty is the request.
+func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, traceparent string) (Published, error) {
+	post.Topic = node.ReplyTopic(request.AllHeaders())
+	if post.Topic == "" {
+		return Published{}, node.ErrNoRequest
+	}
+	post.Transient = true
+	return c.Post(ctx, post, cmp.Or(traceparent, request.Traceparent))
+}
+
+// Members returns the peers that answer within the timeout. Zero is node.DefaultMembersFor.
+func (c *Client) Members(ctx context.Context, timeout time.Duration) (node.MemberList, error) {
+	l, err := c.open(ctx, http.MethodGet, "/members", url.Values{"timeout": {cmp.Or(timeout, node.DefaultMembersFor).String()}}, nil, "")
+	if err != nil {
+		return node.MemberList{}, err
+	}
+	defer l.close()
+	return readLine[node.MemberList](l)
+}

@@ -1,0 +1,79 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"net/http"
+	"net/url"
+)
+
+// Announce holds a name at the peer until the context ends. It returns once the name is held. The channel then gets one error,
+// which says why it no longer is: the context's, or that the peer has gone.
+func (c *Client) Announce(ctx context.Context, name string, data []byte) (ended <-chan error, err error) {
+	l, err := c.open(ctx, http.MethodPost, "/presence", url.Values{"name": {name}}, data, "")
+	if err != nil {
+		return nil, err
+	}
+	why := make(chan error, 1)
+	go func() {
+		defer l.close()
+		for {
+			if _, err := readLine[Token](l); err != nil {
+				why <- c.streamEnded(err)
+				return
+			}
+		}
+	}()
+	return why, nil
+}
+
+func (c *Client) streamEnded(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("the peer at %s has ended the stream", c.where())
+	}
+	return err
+}
+
+func presenceQuery(filter string) url.Values {
+	if filter == "" {
+		return url.Values{}
+	}
+	return url.Values{"name": {filter}}
+}
+
+// Tokens returns the present tokens whose names match the filter, sorted by name. The empty filter matches all. A warning says
+// why the list may mislead.
+func (c *Client) Tokens(ctx context.Context, filter string) (tokens []Token, warning string, err error) {
+	l, err := c.open(ctx, http.MethodGet, "/presence", presenceQuery(filter), nil, "")
+	if err != nil {
+		return nil, "", err
+	}
+	defer l.close()
+	tokens, err = readLine[[]Token](l)
+	return tokens, l.header.Get(warningHeader), err
+}
+
+// Presence yields the present tokens whose names match the filter, then EventLive, and then arrivals and departures. It ends with
+// an error: the context's, or that the peer has gone.
+func (c *Client) Presence(ctx context.Context, filter string) iter.Seq2[PresenceEvent, error] {
+	query := presenceQuery(filter)
+	query.Set("watch", "true")
+	query.Set("keepalive", "true")
+	return func(yield func(PresenceEvent, error) bool) {
+		l, err := c.open(ctx, http.MethodGet, "/presence", query, nil, "")
+		if err != nil {
+			yield(PresenceEvent{}, err)
+			return
+		}
+		defer l.close()
+		for {
+			event, err := readLine[PresenceEvent](l)
+			if !yield(event, c.streamEnded(err)) || err != nil {
+				return
+			}
+		}
+	}
+}

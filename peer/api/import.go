@@ -1,0 +1,164 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	"hearsay/peer/internal/importline"
+	"hearsay/peer/node"
+)
+
+// importBuffers hold the part of a body that is being imported. A body of any length takes one.
+var importBuffers = sync.Pool{New: func() any { return new([MaxBatchBytes]byte) }}
+
+var errBody = errors.New("the body cannot be read")
+
+// Imported is the answer to POST /import.
+type Imported struct {
+	Count     int    `json:"count"`               // messages that were published: those of the first lines
+	Set       int    `json:"set"`                 // how many of them set a value
+	Deleted   int    `json:"deleted"`             // how many of them delete one
+	Transient int    `json:"transient,omitempty"` // how many of them are transient
+	Line      int    `json:"line,omitempty"`      // at which the import stopped, from 1 and with blank lines
+	Error     string `json:"error,omitempty"`     // why it stopped
+}
+
+// ImportOptions apply to each line of an import.
+type ImportOptions struct {
+	// Transient makes each a transient message.
+	Transient bool
+	// TTL is the time to live of each that has none of its own and is no deletion. Zero is none.
+	TTL time.Duration
+}
+
+// importLines serves POST /import. It publishes the body part by part, and syncs once.
+func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
+	query, queryErr := strictQuery(r)
+	kind, kindErr := kindOf(query)
+	if err := cmp.Or(queryErr, kindErr); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	if r.Header.Get("Idempotency-Key") != "" {
+		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish")
+		return
+	}
+	buffer := importBuffers.Get().(*[MaxBatchBytes]byte)
+	defer importBuffers.Put(buffer) // the node copies what it publishes
+	body := importBody{in: r.Body, conn: http.NewResponseController(w), buffer: buffer[:]}
+	done := importline.Progress{Defaults: importline.Defaults(kind)}
+	var err error
+	lastPart := r.Context()
+	for err == nil && !body.ended {
+		var lines []byte
+		lines, err = body.next()
+		ctx, cancel := publishContext(r)
+		if stopped := done.Import(ctx, lines, s.node.SendAll); stopped != nil {
+			err = stopped
+		}
+		cancel()
+		lastPart = ctx
+	}
+	var unsaved error
+	if done.Count > done.Transient {
+		unsaved = s.sync(lastPart, r)
+	}
+	body.drain()
+	result := Imported{Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient}
+	switch {
+	case unsaved != nil:
+		fail(w, http.StatusInternalServerError, "the outcome is unknown; a retry sets values again, and repeats other messages: "+unsaved.Error())
+	case err != nil:
+		result.Line = done.Lines + 1
+		result.Error = err.Error()
+		answer(w, importStatus(err), result)
+	default:
+		answer(w, http.StatusOK, result)
+	}
+}
+
+func importStatus(err error) int {
+	_, badLine := errors.AsType[*importline.Error](err)
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return http.StatusRequestTimeout
+	case errors.Is(err, importline.ErrTooLong), errors.Is(err, node.ErrTooLong):
+		return http.StatusRequestEntityTooLarge
+	case badLine, errors.Is(err, errBody):
+		return http.StatusBadRequest
+	}
+	return statusOf(err)
+}
+
+// importBody cuts a body of any length into parts of whole lines.
+type importBody struct {
+	in     io.Reader
+	conn   *http.ResponseController
+	buffer []byte
+	rest   []byte // the start of a line, at the end of the buffer
+	ended  bool   // nothing more can be read
+}
+
+// next returns lines that are valid until the next call. An error is about the line behind them.
+func (b *importBody) next() (lines []byte, err error) {
+	_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
+	size := copy(b.buffer, b.rest)
+	for err == nil && size < len(b.buffer) {
+		var n int
+		n, err = b.in.Read(b.buffer[size:])
+		size += n
+	}
+	_ = b.conn.SetReadDeadline(time.Time{}) // or it would cut short the wait for the node
+	b.ended = err != nil
+	if errors.Is(err, io.EOF) {
+		return b.buffer[:size], nil
+	}
+	lines = b.buffer[:bytes.LastIndexByte(b.buffer[:size], '\n')+1]
+	b.rest = b.buffer[len(lines):size]
+	switch {
+	case err != nil:
+		return lines, fmt.Errorf("%w: %w", errBody, err)
+	case len(b.rest) > importline.MaxBytes:
+		return lines, importline.ErrTooLong
+	}
+	return lines, nil
+}
+
+// drain reads what is left, for a while. A client that is still writing would get a reset in place of the answer.
+func (b *importBody) drain() {
+	if !b.ended {
+		_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
+		_, _ = io.Copy(io.Discard, b.in)
+	}
+}
+
+// Import publishes a message for each of the JSON lines, which are as [Message] is encoded. At most [MaxBatchBytes] of them
+// get their answer within the client's patience. Also after an error, the result counts what is known to be published.
+// A peer of a release without imports answers with a [Refusal] of status 404.
+func (c *Client) Import(ctx context.Context, lines []byte, traceparent string) (Imported, error) {
+	return c.ImportWith(ctx, lines, ImportOptions{}, traceparent)
+}
+
+// ImportWith is [Client.Import] with options.
+func (c *Client) ImportWith(ctx context.Context, lines []byte, options ImportOptions, traceparent string) (Imported, error) {
+	path := "/import"
+	if query := queryOf(&node.Post{Transient: options.Transient, TTL: options.TTL}); len(query) > 0 {
+		path += "?" + encodeQuery(query)
+	}
+	var result Imported
+	body, err := c.post(ctx, path, &node.Post{Text: lines}, traceparent, "this line and the following ones")
+	if err != nil {
+		_ = json.Unmarshal(body, &result) // without an answer none is known to be
+		return result, err
+	}
+	return result, json.Unmarshal(body, &result)
+}

@@ -1,0 +1,77 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"time"
+
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// writeFor is how long a client of answers or of presence may read nothing.
+const writeFor = time.Minute
+
+// lineWriter writes a stream of JSON lines, or of server-sent events.
+type lineWriter struct {
+	w      http.ResponseWriter
+	rc     *http.ResponseController
+	enc    *json.Encoder
+	events bool
+}
+
+// streamed are the types of the lines of such a stream.
+type streamed interface {
+	Message | Token | PresenceEvent
+}
+
+func beginLines(w http.ResponseWriter, events bool) *lineWriter {
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Accel-Buffering", "no")
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	if events {
+		w.Header().Set("Content-Type", "text/event-stream")
+	}
+	return &lineWriter{w: w, rc: http.NewResponseController(w), enc: NewEncoder(w), events: events}
+}
+
+// writeLine reports whether the stream goes on.
+func writeLine[T streamed](l *lineWriter, line T) bool {
+	if l.events {
+		l.text("data: ")
+		defer l.text("\n")
+	}
+	_ = l.rc.SetWriteDeadline(time.Now().Add(writeFor)) // every server of this package can
+	return l.enc.Encode(line) == nil
+}
+
+// text writes without a check. A write that fails shows in the next flush.
+func (l *lineWriter) text(text string) {
+	_ = l.rc.SetWriteDeadline(time.Now().Add(writeFor))
+	_, _ = io.WriteString(l.w, text)
+}
+
+func (l *lineWriter) keepAlive() {
+	if l.events {
+		l.text(":\n")
+	}
+	l.text("\n")
+}
+
+func (l *lineWriter) flush() bool { return l.rc.Flush() == nil }
+
+// answerList answers with what other peers have said, which may hold any character.
+func answerList[T node.MemberList | []Token](w http.ResponseWriter, list T) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeFor))
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Content-Type", "application/json")
+	_ = NewEncoder(w).Encode(list) // the client has gone
+}
+
+// inTraceOf puts a context into the trace that a request names, if it names one.
+func inTraceOf(ctx context.Context, r *http.Request) context.Context {
+	parent, _ := wire.ParseContext(r.Header.Get("Traceparent"))
+	return node.InTrace(ctx, parent)
+}

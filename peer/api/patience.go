@@ -1,0 +1,43 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+const (
+	// loadFor is how long a client waits for a peer that loads its values. The peer gives up by itself when none comes, so this
+	// only has to cover a full table on the slowest link.
+	loadFor = time.Hour
+	// probeEvery is how often a waiting client checks that the peer still answers.
+	probeEvery = 10 * time.Second
+)
+
+var errStillLoading = fmt.Errorf("the peer has not sent its values within %v; check its links (`peer status`)", loadFor)
+
+// watchLoad cancels a request for values when the peer stops answering, until stop is called. A time limit alone cannot tell a
+// slow load from a frozen peer.
+func (c *Client) watchLoad(ctx context.Context, cancel context.CancelCauseFunc) (stop func()) {
+	ctx, end := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for waited := time.Duration(0); waited < loadFor; waited += probeEvery {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(probeEvery):
+			}
+			if _, err := c.Health(ctx); err != nil && ctx.Err() == nil {
+				cancel(fmt.Errorf("it has stopped answering: %w", err))
+				return
+			}
+		}
+		cancel(errStillLoading)
+	}()
+	return func() {
+		end()
+		<-done
+	}
+}

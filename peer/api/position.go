@@ -1,0 +1,60 @@
+package api
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// maxPositionsEvery bounds ?positions=. A reader that resumes gets the messages of that time again.
+const maxPositionsEvery = time.Hour
+
+// positionForm is how a stream writes a position that comes without a message.
+type positionForm int
+
+const (
+	positionLine  positionForm = iota // a JSON line
+	positionID                        // an event that has only an id
+	positionEvent                     // an event named position, with an id and data
+)
+
+// positionFormOf chooses the form that a client can read. Firefox drops an event without data together with its id, and would
+// reconnect without a position. A program may take the data of every event for a message, so it gets named events only if it asks.
+func positionFormOf(r *http.Request, want streamRequest) positionForm {
+	browser := fromBrowser(r) || strings.HasPrefix(r.UserAgent(), "Mozilla/")
+	switch {
+	case !want.events:
+		return positionLine
+	case browser || want.notices || want.positions > 0:
+		return positionEvent
+	}
+	return positionID
+}
+
+// write writes a position. A write that fails shows in the stream's next flush.
+func (f positionForm) write(w io.Writer, position string) {
+	switch f {
+	case positionLine:
+		_, _ = fmt.Fprintf(w, "{\"position\":%q}\n", position)
+	case positionID:
+		_, _ = fmt.Fprintf(w, "id: %s\n\n", position)
+	case positionEvent:
+		_, _ = fmt.Fprintf(w, "id: %s\nevent: position\ndata: {}\n\n", position)
+	}
+}
+
+// queryPositions returns the time between positions that a query asks for, or zero.
+func queryPositions(query url.Values) (time.Duration, error) {
+	if !query.Has("positions") {
+		return 0, nil
+	}
+	value := query.Get("positions")
+	every, err := time.ParseDuration(value)
+	if err != nil || every <= 0 || every > maxPositionsEvery {
+		return 0, fmt.Errorf("positions is %.64q; it must be the time between two positions, such as 5s, and at most 1h", value)
+	}
+	return every, nil
+}

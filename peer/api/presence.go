@@ -1,0 +1,160 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// Token is a name that a running program holds.
+type Token struct {
+	ID       string `json:"id,omitempty"` // no other token has the same
+	Name     string `json:"name,omitempty"`
+	Peer     string `json:"peer,omitempty"` // the ID of the peer at which it is held
+	PeerName string `json:"peer_name,omitempty"`
+	Text     string `json:"text,omitempty"`   // its data
+	Base64   string `json:"base64,omitempty"` // the bytes of its data, if that is not UTF-8
+}
+
+// PresenceEvent is a line of GET /presence?watch=true.
+type PresenceEvent struct {
+	// Event is EventPresent, EventLive, or a node.PresenceKind.
+	Event string `json:"event"`
+	Token
+}
+
+// The events with which a watch begins.
+const (
+	// EventPresent is for each token that was there at the start.
+	EventPresent = "present"
+	// EventLive follows those, and has no token.
+	EventLive = "live"
+)
+
+// aloneWarning comes with the tokens of a peer that has no neighbor.
+const aloneWarning = "the peer has no neighbor, so it knows nothing new of other peers' names"
+
+func toToken(t *node.Token) Token {
+	out := Token{ID: wire.MessageID(t.Origin, t.Serial), Name: t.Name, Peer: string(t.Peer()), PeerName: t.PeerName, Text: string(t.Data)}
+	if !utf8.Valid(t.Data) {
+		out.Base64 = base64.StdEncoding.EncodeToString(t.Data)
+	}
+	return out
+}
+
+// Data returns the exact bytes of the token's data.
+func (t *Token) Data() []byte { return (&Message{Text: t.Text, Base64: t.Base64}).Payload() }
+
+// announce serves POST /presence. The name is held for as long as the request is open.
+func (s *Server) announce(w http.ResponseWriter, r *http.Request) {
+	query, err := strictQuery(r)
+	if err == nil && (len(query["name"]) != 1 || len(query) > 1) {
+		err = errors.New("POST /presence takes one parameter, once: ?name=NAME")
+	}
+	if err := cmp.Or(err, node.CheckToken(query.Get("name"), nil)); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	data, ok := readBody(w, r, new(bytes.Buffer), "data of a name", node.MaxTokenData)
+	if !ok {
+		return
+	}
+	leave, ok := s.stay(w)
+	if !ok {
+		return
+	}
+	defer leave()
+	if err := s.node.Announce(r.Context(), query.Get("name"), data); err != nil { // the context ends when this returns
+		code := statusOf(err)
+		if errors.Is(err, node.ErrTooManyTokens) {
+			code = http.StatusConflict
+		}
+		fail(w, code, "not announced: "+err.Error())
+		return
+	}
+	out := beginLines(w, false)
+	writeLine(out, Token{Name: query.Get("name"), Peer: string(s.node.ID()), PeerName: s.node.Name()})
+	for out.flush() && s.admits(r) {
+		select {
+		case <-time.After(cmp.Or(s.options.keepAlive, keepAliveEvery)):
+			out.keepAlive()
+		case <-r.Context().Done():
+			return
+		case <-s.node.Done():
+			return
+		}
+	}
+}
+
+// presence serves GET /presence.
+func (s *Server) presence(w http.ResponseWriter, r *http.Request) {
+	query, queryErr := strictQuery(r)
+	filters, filterErr := filtersNamed(r, "name")
+	watching, watchErr := bareSwitch(query, "watch")
+	blankLines, keepAliveErr := bareSwitch(query, "keepalive")
+	if len(filters) > 1 {
+		filterErr = errors.New("/presence takes one filter; use wildcards")
+	}
+	if err := cmp.Or(queryErr, filterErr, watchErr, keepAliveErr); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	leave, ok := s.stay(w)
+	if !ok {
+		return
+	}
+	defer leave()
+	watch, err := s.node.Presence(r.Context(), cmp.Or(filters...))
+	if err != nil {
+		fail(w, statusOf(err), err.Error())
+		return
+	}
+	defer watch.Close()
+	if watch.Alone {
+		w.Header().Set(warningHeader, aloneWarning)
+	}
+	tokens := make([]Token, len(watch.Present))
+	for i := range watch.Present {
+		tokens[i] = toToken(&watch.Present[i])
+	}
+	if !watching {
+		answerList(w, tokens)
+		return
+	}
+	out := beginLines(w, strings.Contains(r.Header.Get("Accept"), "text/event-stream"))
+	if r.Method == http.MethodHead {
+		return
+	}
+	for _, token := range tokens {
+		writeLine(out, PresenceEvent{EventPresent, token})
+	}
+	writeLine(out, PresenceEvent{Event: EventLive})
+	s.relayChanges(out, r, watch, blankLines || out.events)
+}
+
+// relayChanges writes the changes of a watch until it or the client ends.
+func (s *Server) relayChanges(out *lineWriter, r *http.Request, watch *node.PresenceWatch, keepAlive bool) {
+	for out.flush() {
+		quiet, cancel := context.WithTimeout(r.Context(), cmp.Or(s.options.keepAlive, keepAliveEvery))
+		changes, err := watch.Next(quiet)
+		cancel()
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) || !s.admits(r) {
+			return
+		}
+		if err != nil && keepAlive {
+			out.keepAlive()
+		}
+		for i := range changes {
+			writeLine(out, PresenceEvent{string(changes[i].Kind), toToken(&changes[i].Token)})
+		}
+	}
+}

@@ -1,0 +1,43 @@
+//go:build unix
+
+package hook
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
+)
+
+func TestAMessageIsSavedAlthoughEarlierOnesAreLost(t *testing.T) {
+	folder := filepath.Join(t.TempDir(), "data")
+	n, err := node.Start(node.Config{Data: folder, RetainBytes: node.MinRetainBytes, Listen: nodetest.Addr(t), NoMulticast: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = n.Close() }()
+	if err := errors.Join(publish(n, &Request{}, &Reply{}), os.RemoveAll(folder)); err != nil {
+		t.Fatal(err)
+	}
+	for range 3000 {
+		if _, err := n.Publish(t.Context(), make([]byte, 1000)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Mkdir(folder, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	var reply Reply
+	for end := time.Now().Add(time.Minute); reply.Published == nil; time.Sleep(50 * time.Millisecond) {
+		if err := publish(n, &Request{}, &reply); err != nil && time.Now().After(end) {
+			t.Fatal(err)
+		}
+	}
+	if err := n.Sync(t.Context()); !errors.Is(err, node.ErrNotSaved) {
+		t.Errorf("no message was lost: %v", err)
+	}
+}

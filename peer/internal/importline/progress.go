@@ -1,0 +1,115 @@
+package importline
+
+import (
+	"bytes"
+	"context"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// postsAtOnce is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
+const postsAtOnce = 1024
+
+// SendAll is [node.Node.SendAll], or a function that behaves like it.
+type SendAll func(context.Context, []node.Post) ([]node.Receipt, error)
+
+// An Error says why a line is no message.
+type Error struct{ Err error }
+
+func (e *Error) Error() string { return e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
+
+// Defaults apply to each line.
+type Defaults struct {
+	Transient bool
+	TTL       time.Duration // of a line that has none and is no deletion
+}
+
+func (d Defaults) apply(post *node.Post) error {
+	if d == (Defaults{}) {
+		return nil
+	}
+	post.Transient = post.Transient || d.Transient
+	if deletes := post.Keep && len(post.Text) == 0; post.TTL == 0 && !deletes {
+		post.TTL = d.TTL
+	}
+	return post.Check()
+}
+
+// Progress is how far an import has come. The zero value is its start.
+type Progress struct {
+	Defaults Defaults
+
+	Lines     int // that are done, blank ones too. After an error, the next one is to blame
+	Count     int // messages that were published
+	Set       int // how many of them set a value
+	Deleted   int // how many of them delete one
+	Transient int // how many of them are transient
+}
+
+// Import sends the message of each line, in order. It stops at the first line that is bad or that send refuses.
+func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error {
+	var b batch
+	for len(lines) > 0 {
+		var bad error
+		lines, bad = b.parse(lines, p.Defaults)
+		receipts, err := send(ctx, b.posts)
+		p.count(b.posts[:len(receipts)], receipts)
+		if err != nil {
+			p.Lines += b.linesBefore[len(receipts)]
+			return err
+		}
+		p.Lines += b.lines
+		if bad != nil {
+			return &Error{bad}
+		}
+	}
+	return nil
+}
+
+func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
+	p.Count += len(sent)
+	for i := range sent {
+		if receipts[i].Transient {
+			p.Transient++
+		}
+		switch {
+		case !sent[i].Keep:
+		case len(sent[i].Text) == 0:
+			p.Deleted++
+		default:
+			p.Set++
+		}
+	}
+}
+
+// batch is the messages of some lines.
+type batch struct {
+	posts       []node.Post
+	linesBefore []int // for each post, how many lines of the batch come before its own
+	lines       int   // all lines of the batch
+}
+
+// parse fills the batch anew from the first lines, up to a bad one.
+func (b *batch) parse(lines []byte, defaults Defaults) (rest []byte, err error) {
+	*b = batch{posts: b.posts[:0], linesBefore: b.linesBefore[:0]}
+	for ; len(lines) > 0 && len(b.posts) < postsAtOnce; b.lines++ {
+		var line []byte
+		line, lines, _ = bytes.Cut(lines, []byte("\n"))
+		line = Trim(line)
+		if len(line) == 0 {
+			continue
+		}
+		post, err := Parse(line)
+		if err == nil {
+			err = defaults.apply(&post)
+		}
+		if err != nil {
+			return nil, err
+		}
+		b.posts = append(b.posts, post)
+		b.linesBefore = append(b.linesBefore, b.lines)
+	}
+	return lines, nil
+}

@@ -1,0 +1,21 @@
+package telemetry
+
+import (
+	"bytes"
+	"testing"
+
+	"hearsay/peer/internal/attempt"
+)
+
+func TestADeliveryIsASpanBeneathItsMessage(t *testing.T) {
+	c := collect(t, "127.0.0.1:0")
+	tel, _ := begin(t, "http://"+c.addr)
+	parent := ids(4, 4)
+	tel.Delivered(&attempt.Delivery{Parent: parent, Start: at(1), End: at(2), Topic: "prices/milk", ClientID: "till", QoS: 1})
+	span := c.span(t, nameDeliver)
+	got := values(span.Attributes)
+	beneath := bytes.Equal(span.TraceId, parent.Trace[:]) && bytes.Equal(span.ParentSpanId, parent.Span[:]) && !bytes.Equal(span.SpanId, parent.Span[:])
+	if !beneath || got["messaging.client.id"] != "till" || got["messaging.destination.name"] != "prices/milk" {
+		t.Errorf("got %v", span)
+	}
+}
