@@ -1,0 +1,228 @@
+package mqtt_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"hearsay/peer/mqtt/internal/packet"
+)
+
+const (
+	// measureFor is how long each broker is driven in one round.
+	measureFor = 500 * time.Millisecond
+	// inFlight is Mosquitto's Receive Maximum.
+	inFlight = 20
+	// burst is how far a publisher at QoS 0 gets ahead of its subscribers, so that no broker drops a message.
+	burst = 500
+)
+
+var payload = make([]byte, 100)
+
+// BenchmarkCPU reports the brokers' CPU time for a QoS 1 message from one client to another. Mosquitto counts with its better setting.
+func BenchmarkCPU(b *testing.B) {
+	program := buildPeer(b)
+	for _, window := range []int{1, inFlight} {
+		b.Run(fmt.Sprint("inflight=", window), func(b *testing.B) {
+			nagle := startMosquitto(b, withNagle)
+			prompt := startMosquitto(b, noDelay)
+			alone := startPeer(b, program)
+			first := startPeer(b, program)
+			second := startPeer(b, program, "--join", first.logged(b, `msg=listening .*addr=(\S+)\s`))
+			one := newStream(b, alone, alone)
+			two := newStream(b, first, second)
+			rivals := []*stream{newStream(b, nagle, nagle), newStream(b, prompt, prompt)}
+			for b.Loop() {
+				for _, s := range append(rivals, one, two) {
+					s.run(b, window)
+				}
+			}
+			theirs := min(rivals[0].cost(), rivals[1].cost())
+			b.ReportMetric(theirs, "mosquitto-µs/msg")
+			b.ReportMetric(one.cost()/theirs, "one-peer/mosquitto")
+			b.ReportMetric(two.cost()/theirs, "two-peers/mosquitto")
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+}
+
+// BenchmarkFanOut reports the deliveries a second from one publisher to 100 subscribers at QoS 0. Mosquitto counts with its better setting.
+func BenchmarkFanOut(b *testing.B) {
+	ours := newAudience(b, startPeer(b, buildPeer(b)))
+	nagle := newAudience(b, startMosquitto(b, withNagle))
+	prompt := newAudience(b, startMosquitto(b, noDelay))
+	for b.Loop() {
+		ours.run(b)
+		nagle.run(b)
+		prompt.run(b)
+	}
+	theirs := max(nagle.rate(), prompt.rate())
+	b.ReportMetric(ours.rate(), "peer-deliveries/s")
+	b.ReportMetric(theirs, "mosquitto-deliveries/s")
+	b.ReportMetric(ours.rate()/theirs, "peer/mosquitto")
+	b.ReportMetric(0, "ns/op")
+}
+
+// BenchmarkIdleClients reports the resident memory for each of 1,000 idle clients, and the share of the rate that is left beside them.
+func BenchmarkIdleClients(b *testing.B) {
+	const clients = 1000
+	program := buildPeer(b)
+	compare := func(b *testing.B, empty, crowded *broker) {
+		without := newStream(b, empty, empty)
+		with := newStream(b, crowded, crowded)
+		before := crowded.residentKiB(b)
+		for i := range clients {
+			c := dial(b, crowded, fmt.Sprint("idle-", i))
+			c.subscribe(1, fmt.Sprintf("idle/%d/#", i))
+			c.await(packet.Suback)
+			check(b, c.err)
+		}
+		grown := crowded.residentKiB(b) - before
+		for b.Loop() {
+			without.run(b, inFlight)
+			with.run(b, inFlight)
+		}
+		b.ReportMetric(grown/clients, "KiB/client")
+		b.ReportMetric(with.rate()/without.rate(), "share-of-rate")
+		b.ReportMetric(0, "ns/op")
+	}
+	b.Run("peer", func(b *testing.B) { compare(b, startPeer(b, program), startPeer(b, program)) })
+	b.Run("mosquitto", func(b *testing.B) { compare(b, startMosquitto(b, noDelay), startMosquitto(b, noDelay)) })
+}
+
+// BenchmarkRetained times a client that connects, subscribes to 3,000 filters, and gets 10,000 retained messages at QoS 1.
+func BenchmarkRetained(b *testing.B) {
+	const topics, devices = 10_000, 3000
+	const filtersInPacket = 500
+	program := buildPeer(b)
+	var filters []string
+	for i := range devices {
+		filters = append(filters, fmt.Sprintf("device/%d/+", i))
+	}
+	measure := func(b *testing.B, server *broker) {
+		publisher := dial(b, server, "publisher")
+		for i := range topics {
+			topic := fmt.Sprintf("device/%d/%d", i%devices, i)
+			publisher.send(&packet.Packet{Type: packet.Publish, ID: 1, QoS: 1, Retain: true, Topic: topic, Payload: payload})
+			publisher.await(packet.Puback)
+		}
+		check(b, publisher.err)
+		for b.Loop() {
+			c := dial(b, server, "dashboard")
+			for i := 0; i < devices; i += filtersInPacket {
+				c.subscribe(1, filters[i:i+filtersInPacket]...)
+			}
+			got := map[string]bool{}
+			for len(got) < topics && c.err == nil {
+				got[c.await(packet.Publish).Topic] = true
+			}
+			check(b, c.err)
+			check(b, c.conn.Close())
+		}
+	}
+	b.Run("peer", func(b *testing.B) { measure(b, startPeer(b, program)) })
+	b.Run("mosquitto", func(b *testing.B) { measure(b, startMosquitto(b, noDelay)) })
+}
+
+// tally sums up the rounds.
+type tally struct {
+	deliveries int
+	took       time.Duration
+}
+
+func (t *tally) rate() float64 { return float64(t.deliveries) / t.took.Seconds() }
+
+// stream is one publisher and one subscriber at QoS 1.
+type stream struct {
+	tally
+	from, to              *broker
+	publisher, subscriber *benchClient
+	cpu                   time.Duration
+}
+
+// newStream returns when a message has gone from one broker to the other.
+func newStream(b *testing.B, from, to *broker) *stream {
+	s := &stream{from: from, to: to, publisher: dial(b, from, "publisher"), subscriber: dial(b, to, "subscriber")}
+	s.subscriber.subscribe(1, "stream")
+	s.subscriber.await(packet.Suback)
+	s.publisher.send(&packet.Packet{Type: packet.Publish, ID: 1, QoS: 1, Retain: true, Topic: "stream", Payload: payload})
+	s.publisher.await(packet.Puback)
+	s.subscriber.await(packet.Publish)
+	check(b, s.publisher.err, s.subscriber.err)
+	return s
+}
+
+// run publishes a window of messages, and the next when all are acknowledged and delivered.
+func (s *stream) run(b *testing.B, window int) {
+	before := s.cpuTime(b)
+	began := time.Now()
+	for time.Since(began) < measureFor {
+		for i := range window {
+			s.publisher.send(&packet.Packet{Type: packet.Publish, ID: uint16(i + 1), QoS: 1, Topic: "stream", Payload: payload})
+		}
+		for range window {
+			s.publisher.await(packet.Puback)
+		}
+		for range window {
+			s.subscriber.await(packet.Publish)
+		}
+		check(b, s.publisher.err, s.subscriber.err, s.subscriber.out.Flush())
+		s.deliveries += window
+	}
+	s.took += time.Since(began)
+	s.cpu += s.cpuTime(b) - before
+}
+
+func (s *stream) cpuTime(b *testing.B) time.Duration {
+	if s.from == s.to {
+		return s.from.cpuTime(b)
+	}
+	return s.from.cpuTime(b) + s.to.cpuTime(b)
+}
+
+// cost is the CPU time for a message, in microseconds.
+func (s *stream) cost() float64 { return float64(s.cpu.Microseconds()) / float64(s.deliveries) }
+
+// audience is one publisher and 100 subscribers at QoS 0.
+type audience struct {
+	tally
+	publisher   *benchClient
+	subscribers []*benchClient
+}
+
+func newAudience(b *testing.B, server *broker) *audience {
+	a := &audience{publisher: dial(b, server, "publisher")}
+	for i := range 100 {
+		c := dial(b, server, fmt.Sprint("subscriber-", i))
+		c.subscribe(0, "news")
+		c.await(packet.Suback)
+		check(b, c.err)
+		a.subscribers = append(a.subscribers, c)
+	}
+	return a
+}
+
+func (a *audience) run(b *testing.B) {
+	began := time.Now()
+	for time.Since(began) < measureFor {
+		for range burst {
+			a.publisher.send(&packet.Packet{Type: packet.Publish, Topic: "news", Payload: payload})
+		}
+		check(b, a.publisher.err, a.publisher.out.Flush())
+		var readers sync.WaitGroup
+		for _, c := range a.subscribers {
+			readers.Go(func() {
+				for range burst {
+					c.await(packet.Publish)
+				}
+			})
+		}
+		readers.Wait()
+		for _, c := range a.subscribers {
+			check(b, c.err)
+			a.deliveries += burst
+		}
+	}
+	a.took += time.Since(began)
+}

@@ -1,0 +1,244 @@
+package mqtt
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"time"
+
+	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/parts"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+)
+
+// missedProperty tells a client of MQTT 5 how many messages it has missed, or "unknown".
+const missedProperty = "hearsay-missed"
+
+// sender is the goroutine that delivers to a client.
+type sender struct {
+	*client
+	properties packet.Properties // reused
+
+	// What the client has yet to be told.
+	missed uint64
+	gap    bool
+}
+
+// deliver sends the client its messages, until the connection ends.
+func (c *client) deliver() {
+	s := sender{client: c}
+	for c.ctx.Err() == nil {
+		wait := c.outbound.nextWait(c.ctx)
+		s.catchUp()
+		c.out.flush(writeSize)
+		batch, err := c.feed.Next(wait)
+		if errors.Is(err, node.ErrClosed) {
+			c.end(errStopping)
+		}
+		s.catchUp()
+		for i := 0; i < len(batch) && c.ctx.Err() == nil; i++ {
+			s.send(&batch[i], &c.outbound.filters, false)
+		}
+	}
+}
+
+// catchUp does what must come before the messages that the feed has given by now.
+func (s *sender) catchUp() {
+	s.noteLosses()
+	for r := s.nextRetained(); r != nil; r = s.nextRetained() {
+		for i := 0; i < len(r.values) && s.ctx.Err() == nil; i++ {
+			s.send(&r.values[i], &r.filters, true)
+		}
+		s.outbound.mu.Lock()
+		if s.ctx.Err() == nil {
+			s.outbound.retainedCount -= len(r.values)
+			s.outbound.progress = true
+		}
+		s.outbound.mu.Unlock()
+	}
+}
+
+// nextRetained waits for a SUBSCRIBE that is being handled, and returns the next retained messages, or nil.
+func (s *sender) nextRetained() *retained {
+	o := &s.outbound
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for o.paused {
+		o.changed.Wait()
+	}
+	if len(o.retained) == 0 {
+		return nil
+	}
+	r := o.retained[0]
+	o.retained[0] = nil
+	o.retained = o.retained[1:]
+	return r
+}
+
+// send sends a message if the client is to get it: a retained one at the start of a subscription, or else one of the feed.
+func (s *sender) send(m *node.Message, subscribed *filters, atStart bool) {
+	o := &s.outbound
+	var began time.Time
+	if s.server.tracer != nil && m.Context.Sampled && !atStart {
+		began = time.Now()
+	}
+	o.mu.Lock()
+	g := subscribed.match(m, atStart, s.hash)
+	o.mu.Unlock()
+	p := packet.Packet{Type: packet.Publish, Topic: m.Topic}
+	wanted := g.matches && s.accepts(m)
+	if wanted {
+		p.Payload, wanted = s.payloadOf(m, atStart)
+	}
+	if wanted {
+		p.QoS = g.qos
+		p.Retain = g.retain
+	}
+
+	o.mu.Lock()
+	if !s.awaitRoom(p.QoS) || s.ctx.Err() != nil {
+		o.mu.Unlock()
+		return
+	}
+	wanted = wanted && (m.TTL == 0 || s.server.node.TimeLeft(m) > 0)
+	var sent, full bool
+	if wanted {
+		sent, full = s.emit(&p, m, g.ids)
+	}
+	s.track(p.ID, m, atStart)
+	o.mu.Unlock()
+
+	switch {
+	case sent && !began.IsZero():
+		s.trace(m, &p, began)
+	case wanted && !sent:
+		s.refused(refuse(causeSkipped, 0, "a message on %.64q is larger than the client's maximum packet size, and is skipped: raise that", m.Topic))
+	}
+	if full {
+		s.out.flush(writeSize)
+	}
+}
+
+// accepts reports whether the client may get a message that matches.
+func (s *sender) accepts(m *node.Message) bool {
+	if m.Expired() || !s.may(access.Read, m.Topic) {
+		return false
+	}
+	if !packet.ValidText(m.Topic) {
+		s.refused(refuse(causeSkipped, 0, "the topic %.64q has a character that MQTT forbids, so its messages are skipped: rename it", m.Topic))
+		return false
+	}
+	return true
+}
+
+func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
+	if header(m, parts.Header) == "" {
+		return m.Text, true
+	}
+	s.out.flush(writeSize) // the parts may take a while
+	payload, whole := s.server.payload(s.ctx, m, atStart)
+	if !whole && s.ctx.Err() == nil {
+		s.missed++
+		s.server.counts.missed.Add(1)
+		s.refused(refuse(causeMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
+	}
+	return payload, whole
+}
+
+// emit gathers a PUBLISH. If the client does not take that size, its ID stays 0. The caller has the lock of outbound.
+func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, full bool) {
+	if p.QoS > 0 {
+		p.ID = s.outbound.nextID()
+	}
+	if s.version == packet.V5 {
+		p.Properties = s.propertiesOf(m, ids)
+	}
+	if sent, full = s.out.add(p, s.version, s.maxPacket); !sent {
+		p.ID = 0
+		return false, false
+	}
+	s.missed = 0
+	s.gap = false
+	s.delivered.Add(1)
+	s.outbound.progress = s.outbound.progress || p.QoS == 0 && !m.Transient
+	return true, full
+}
+
+func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
+	list := appendProperties(s.properties[:0], m.Headers)
+	if m.TTL > 0 {
+		seconds := max(math.Ceil(s.server.node.TimeLeft(m).Seconds()), 1)
+		list = append(list, packet.Property{ID: packet.MessageExpiry, Number: uint32(seconds)})
+	}
+	for _, id := range ids {
+		list = append(list, packet.Property{ID: packet.SubscriptionID, Number: id})
+	}
+	if s.gap || s.missed > 0 {
+		list = append(list, packet.Property{ID: packet.UserProperty, Key: missedProperty, Text: missedText(s.missed, s.gap)})
+	}
+	s.properties = list
+	return list
+}
+
+func missedText(missed uint64, gap bool) string {
+	if gap {
+		return "unknown"
+	}
+	return strconv.FormatUint(missed, 10)
+}
+
+func (s *sender) trace(m *node.Message, p *packet.Packet, began time.Time) {
+	s.server.tracer.Delivered(&attempt.Delivery{
+		Parent: m.Context, Start: began, End: time.Now(),
+		MessageID: m.ID(), Topic: m.Topic, Size: len(p.Payload), ClientID: s.id, QoS: int(p.QoS),
+	})
+}
+
+// noteLosses deals with what the feed has lost since the last call. The feed itself brings the values that a counted loss has
+// changed. After a gap nobody knows which those are, so all retained messages go out again.
+func (s *sender) noteLosses() {
+	o := &s.outbound
+	missed, gaps := s.feed.Lost()
+	if missed == o.missed && gaps == o.gaps {
+		return
+	}
+	newlyMissed := missed - o.missed
+	newGaps := gaps - o.gaps
+	o.mu.Lock()
+	o.missed = missed
+	o.gaps = gaps
+	o.mu.Unlock()
+	if s.filterCount.Load() == 0 {
+		return
+	}
+	s.missed += newlyMissed
+	s.gap = s.gap || newGaps > 0
+	s.server.counts.missed.Add(newlyMissed + newGaps)
+	s.refused(refuse(causeMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
+		missedText(newlyMissed, newGaps > 0)))
+	if newGaps == 0 || acquire(s.ctx, s.session.lock) != nil {
+		return
+	}
+	defer func() { <-s.session.lock }()
+	if err := s.resendRetained(); err != nil {
+		s.end(refusalOf(err))
+	}
+}
+
+// watchLosses wakes the senders whose feeds have lost messages, since none may follow.
+func (s *Server) watchLosses() {
+	for _, c := range s.allClients() {
+		if !c.accepted.Load() {
+			continue
+		}
+		o := &c.outbound
+		missed, gaps := c.feed.Lost()
+		o.mu.Lock()
+		if missed != o.missed || gaps != o.gaps {
+			o.interrupt()
+		}
+		o.mu.Unlock()
+	}
+}

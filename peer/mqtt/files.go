@@ -1,0 +1,148 @@
+package mqtt
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"hearsay/peer/internal/access"
+	"hearsay/peer/node"
+)
+
+// maxFile bounds a file of passwords, rules or certificates: room for 100,000 users. A larger one is refused.
+const maxFile = 16 << 20
+
+// files are those of the Config, as they were last read without an error. Each is nil if the Config names none.
+type files struct {
+	passwords   atomic.Pointer[access.Passwords]
+	acl         atomic.Pointer[access.ACL]
+	certificate atomic.Pointer[tls.Certificate]
+
+	watched []*watchedFile
+
+	warning sync.Mutex
+	warned  []node.Warning // that are in the log, and still hold
+}
+
+// watchedFile is one file, or a certificate with its key.
+type watchedFile struct {
+	field string // of the Config
+	paths []string
+	take  func(contents []string) error
+
+	loaded  string // the state of the files when they were last read
+	seen    string // and when they were last looked at
+	trouble atomic.Pointer[error]
+}
+
+func openFiles(c *Config) (*files, error) {
+	f := new(files)
+	f.watched = []*watchedFile{
+		{field: "Passwords", paths: []string{c.Passwords}, take: storeIn(&f.passwords, access.ParsePasswords)},
+		{field: "ACL", paths: []string{c.ACL}, take: storeIn(&f.acl, access.ParseACL)},
+		{field: "Cert", paths: []string{c.Cert, c.Key}, take: f.takeCertificate},
+	}
+	f.watched = slices.DeleteFunc(f.watched, func(w *watchedFile) bool { return w.paths[0] == "" })
+	for _, w := range f.watched {
+		w.loaded = w.state()
+		if err := w.load(); err != nil {
+			return nil, fieldError(w.field, err)
+		}
+	}
+	return f, nil
+}
+
+func storeIn[T any](place *atomic.Pointer[T], parse func(string) (*T, error)) func([]string) error {
+	return func(contents []string) error {
+		parsed, err := parse(contents[0])
+		if err == nil {
+			place.Store(parsed)
+		}
+		return err
+	}
+}
+
+func (f *files) takeCertificate(contents []string) error {
+	pair, err := tls.X509KeyPair([]byte(contents[0]), []byte(contents[1]))
+	if err != nil {
+		return fmt.Errorf("%w; give a certificate and its key, in PEM", err)
+	}
+	f.certificate.Store(&pair)
+	return nil
+}
+
+// state changes when one of the files does.
+func (w *watchedFile) state() (state string) {
+	for _, path := range w.paths {
+		if info, err := os.Stat(path); err == nil {
+			state += fmt.Sprint(info.Size(), info.ModTime().UnixNano(), info.Mode())
+		}
+		state += ";"
+	}
+	return state
+}
+
+func (w *watchedFile) load() error {
+	var contents []string
+	for _, path := range w.paths {
+		text, err := readFile(path)
+		if err != nil {
+			return err
+		}
+		contents = append(contents, text)
+	}
+	if err := w.take(contents); err != nil {
+		return fmt.Errorf("%s: %w", w.paths[0], err)
+	}
+	return nil
+}
+
+func readFile(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = f.Close() }()
+	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	if len(data) > maxFile {
+		return "", fmt.Errorf("%s has more than %d bytes: name another file", path, maxFile)
+	}
+	return string(data), err
+}
+
+// changed reports whether the files are to be read again. It waits until two calls find them the same, so that a file is not
+// read while it is written.
+func (w *watchedFile) changed() bool {
+	before := w.seen
+	w.seen = w.state()
+	if w.seen != before || w.seen == w.loaded && w.trouble.Load() == nil {
+		return false
+	}
+	w.loaded = w.seen
+	return true
+}
+
+// rereadFiles takes the files that have changed, and applies them to the connected clients.
+func (s *Server) rereadFiles() {
+	for _, w := range s.files.watched {
+		if !w.changed() {
+			continue
+		}
+		if err := w.load(); err != nil {
+			if before := w.trouble.Swap(&err); before == nil || (*before).Error() != err.Error() {
+				s.log.Error("a file of the MQTT server cannot be used, and its earlier content stays in force", "err", err)
+			}
+			continue
+		}
+		w.trouble.Store(nil)
+		s.log.Info("a file of the MQTT server was read again", "file", w.paths[0])
+		s.logWarnings()
+		for _, c := range s.allClients() {
+			c.applyAccess()
+		}
+	}
+}

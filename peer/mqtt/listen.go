@@ -1,0 +1,125 @@
+package mqtt
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// maxGreeting bounds the connections that have not logged in. At the limit the oldest is closed, so that silent ones lock
+	// nobody out.
+	maxGreeting = maxClients
+	// acceptRetry is the pause after an error of a listener, such as a lack of file descriptors.
+	acceptRetry = 100 * time.Millisecond
+)
+
+// socket is a client's connection.
+type socket struct {
+	net.Conn
+	raw       net.Conn // beneath TLS and WebSocket; closing it never waits
+	transport string
+}
+
+func (s *Server) listen(addresses []address) error {
+	for _, a := range addresses {
+		l, err := net.Listen("tcp", a.hostPort)
+		if err != nil {
+			return fieldError("Listen", fmt.Errorf("%w; stop the broker that has this port, or choose another address", err))
+		}
+		s.listeners = append(s.listeners, l)
+		s.urls = append(s.urls, a.transport+"://"+l.Addr().String())
+	}
+	return nil
+}
+
+// acceptOn begins to serve a listener.
+func (s *Server) acceptOn(l net.Listener, a address) {
+	url := a.transport + "://" + l.Addr().String()
+	s.log.Info("MQTT", "addr", url)
+	switch {
+	case a.loopback:
+	case s.cfg.Anonymous && s.cfg.ACL == "":
+		s.log.Warn("MQTT is open: whoever reaches it can read and send all messages (--mqtt-passwords or --mqtt-acl closes it)", "addr", url)
+	case !a.encrypted() && s.node.Keys() != nil:
+		s.log.Warn("MQTT is not encrypted, so the network can read passwords and messages of this keyed mesh: use tls:// or wss://", "addr", url)
+	}
+	if a.encrypted() {
+		certificate := func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.files.certificate.Load(), nil }
+		l = tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: certificate})
+	}
+	if a.transport == overWS || a.transport == overWSS {
+		s.wg.Go(func() { s.serveWebSockets(l, a) })
+		return
+	}
+	s.wg.Go(func() { s.accept(l, a.transport) })
+}
+
+func (s *Server) accept(l net.Listener, transport string) {
+	for {
+		conn, err := l.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		if err != nil {
+			s.refused(refuse(causeBusy, 0, "no connection can be accepted: %v; raise the limit of open files", err))
+			sleep(s.ctx, acceptRetry)
+			continue
+		}
+		s.greet(rawOf(conn))
+		s.wg.Go(func() { s.serve(socket{conn, rawOf(conn), transport}) })
+	}
+}
+
+func rawOf(conn net.Conn) net.Conn {
+	if encrypted, ok := conn.(*tls.Conn); ok {
+		return encrypted.NetConn()
+	}
+	return conn
+}
+
+// handshake completes that of TLS, so that its error is not taken for a client that went away.
+func (k socket) handshake(ctx context.Context, by time.Time) error {
+	encrypted, ok := k.Conn.(*tls.Conn)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithDeadline(ctx, by)
+	defer cancel()
+	err := encrypted.HandshakeContext(ctx)
+	if err == nil || isHangUp(err) {
+		return err
+	}
+	return refuse(causeTLS, 0, "%v; the client must speak TLS 1.2 or later, and trust the certificate", err)
+}
+
+// greeting is the connections that have not logged in, the oldest first.
+type greeting struct {
+	mu    sync.Mutex
+	conns []net.Conn
+}
+
+func (s *Server) greet(raw net.Conn) {
+	g := &s.greeting
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.conns) >= maxGreeting {
+		s.refused(refuse(causeBusy, 0, "%d connections have not logged in, so the oldest is closed", maxGreeting), "addr", g.conns[0].RemoteAddr().String())
+		_ = g.conns[0].Close() // its goroutine ends with that
+		g.conns = slices.Delete(g.conns, 0, 1)
+	}
+	g.conns = append(g.conns, raw)
+}
+
+func (g *greeting) remove(raw net.Conn) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if i := slices.Index(g.conns, raw); i >= 0 {
+		g.conns = slices.Delete(g.conns, i, i+1)
+	}
+}

@@ -1,0 +1,133 @@
+package mqtt
+
+import (
+	"context"
+	"encoding/base64"
+	"strings"
+	"time"
+
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+const (
+	// ownLevel begins the topics of the peers themselves. Clients may only answer a request there.
+	ownLevel    = "$hearsay"
+	replyTopics = ownLevel + "/reply/"
+)
+
+// The headers that stand for properties. They are stored with messages, so they must never change.
+const (
+	headerContentType = "content-type"
+	headerReplyTo     = "reply-to"
+	headerCorrelation = "mqtt-correlation" // in base64
+	headerUTF8        = "mqtt-utf8"
+	headerQoS         = "mqtt-qos"    // 0 on a retained message of that QoS, since a value does not say by which lane it came
+	headerClient      = "mqtt-client" // the hash of the publisher's ID, while that has a subscription with No Local
+	headerTopic       = "mqtt-topic"  // of a part: that of its payload
+
+	ownHeaders  = "mqtt-"
+	userHeaders = "mqtt-user-" // before the key of a user property that is reserved
+)
+
+// postOf turns a client's message into the bus's.
+func postOf(p *packet.Packet) node.Post {
+	post := node.Post{Topic: p.Topic, Text: p.Payload, Keep: p.Retain, Transient: p.QoS == 0}
+	if strings.HasPrefix(p.Topic, replyTopics) {
+		post.Transient = true
+		post.Keep = false
+	}
+	add := func(key, value string) { post.Headers = append(post.Headers, node.Header{Key: key, Value: value}) }
+	for _, property := range p.Properties {
+		switch property.ID {
+		case packet.ContentType:
+			add(headerContentType, property.Text)
+		case packet.ResponseTopic:
+			add(headerReplyTo, property.Text)
+		case packet.CorrelationData:
+			add(headerCorrelation, base64.StdEncoding.EncodeToString([]byte(property.Text)))
+		case packet.PayloadFormat:
+			if property.Number == 1 {
+				add(headerUTF8, "1")
+			}
+		case packet.UserProperty:
+			add(headerKey(property.Key), property.Text)
+		case packet.MessageExpiry:
+			post.TTL = min(time.Duration(property.Number)*time.Second, wire.MaxTTL)
+		}
+	}
+	if post.Keep && post.Transient {
+		add(headerQoS, "0")
+	}
+	if post.Keep && len(post.Text) == 0 {
+		post.TTL = 0 // a deletion has none
+	}
+	return post
+}
+
+func headerKey(key string) string {
+	if key == "" || key[0] == '$' || key == headerContentType || key == headerReplyTo || strings.HasPrefix(key, ownHeaders) {
+		return userHeaders + key
+	}
+	return key
+}
+
+// inTraceOf continues the trace of a message's traceparent property. One that is malformed is ignored, as W3C Trace Context asks.
+func inTraceOf(ctx context.Context, p *packet.Packet) context.Context {
+	for _, property := range p.Properties {
+		if property.Key != "traceparent" {
+			continue
+		}
+		if parent, err := wire.ParseContext(property.Text); err == nil {
+			return node.InTrace(ctx, parent)
+		}
+	}
+	return ctx
+}
+
+// header returns the value of a message's first header with a key, or the empty string.
+func header(m *node.Message, key string) string {
+	for _, h := range m.Headers {
+		if h.Key == key {
+			return h.Value
+		}
+	}
+	return ""
+}
+
+// qosOf is the QoS at which a message counts as published.
+func qosOf(m *node.Message) byte {
+	if m.Transient || m.Kept && header(m, headerQoS) == "0" {
+		return 0
+	}
+	return 1
+}
+
+// appendProperties appends a message's headers. It leaves out those for which a client would close its connection.
+func appendProperties(list packet.Properties, headers []node.Header) packet.Properties {
+	for _, h := range headers {
+		p, ok := propertyOf(h)
+		if _, repeated := list.Find(p.ID); ok && (!repeated || p.ID == packet.UserProperty) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+func propertyOf(h node.Header) (_ packet.Property, ok bool) {
+	valid := packet.ValidText(h.Key) && packet.ValidText(h.Value)
+	switch h.Key {
+	case headerContentType:
+		return packet.Property{ID: packet.ContentType, Text: h.Value}, valid
+	case headerReplyTo:
+		return packet.Property{ID: packet.ResponseTopic, Text: h.Value}, valid && isTopicName(h.Value)
+	case headerCorrelation:
+		data, err := base64.StdEncoding.DecodeString(h.Value)
+		return packet.Property{ID: packet.CorrelationData, Text: string(data)}, err == nil
+	case headerUTF8:
+		return packet.Property{ID: packet.PayloadFormat, Number: 1}, true
+	}
+	key, escaped := strings.CutPrefix(h.Key, userHeaders)
+	return packet.Property{ID: packet.UserProperty, Key: key, Text: h.Value}, valid && (escaped || !strings.HasPrefix(key, ownHeaders))
+}

@@ -1,0 +1,128 @@
+package mqtt
+
+import (
+	"net"
+	"sync"
+	"time"
+
+	"hearsay/peer/mqtt/internal/packet"
+)
+
+const (
+	// writeSize is how many bytes are written at once, and how many bytes of messages may wait for that. Then the sender waits.
+	writeSize = 64 << 10
+	// stallFor is how long a client may take for so many bytes. Then it is disconnected.
+	stallFor = time.Minute
+	// maxUnsentAnswers bounds the answers for a client that does not read. At the limit the server stops reading from it.
+	maxUnsentAnswers = 1 << 16
+)
+
+// buffers are shared, so that an idle client has none.
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// output gathers the packets for a client. Whoever calls flush writes them, unless another goroutine is doing that.
+type output struct {
+	conn    net.Conn
+	stalled func() // is called when the client has not read for stallFor
+
+	mu      sync.Mutex
+	written sync.Cond
+	pending *[]byte // nil if there is nothing
+	answers int     // how many of the pending packets are no messages
+	writing bool
+	broken  bool // a write has failed. The reader learns that by itself, after what the client has sent before
+	ended   bool // the last packet is among them
+}
+
+// add gathers a packet, unless it has more than limit bytes. It never waits. It reports whether it is time to flush.
+func (o *output) add(p *packet.Packet, v packet.Version, limit uint32) (fits, full bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.broken || o.ended {
+		return true, false
+	}
+	if o.pending == nil {
+		o.pending = buffers.Get().(*[]byte)
+	}
+	before := len(*o.pending)
+	*o.pending = packet.Append(*o.pending, p, v)
+	if uint32(len(*o.pending)-before) > limit {
+		*o.pending = (*o.pending)[:before]
+		return false, false
+	}
+	if p.Type != packet.Publish {
+		o.answers++
+	}
+	o.ended = p.Type == packet.Disconnect
+	return true, len(*o.pending) >= writeSize
+}
+
+// flush writes what is gathered. If another goroutine does that, it waits only while more than most bytes are left.
+func (o *output) flush(most int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for o.writing && (most == 0 || o.pending != nil && len(*o.pending) > most) {
+		o.written.Wait()
+	}
+	if !o.writing {
+		o.writing = true
+		o.write()
+	}
+}
+
+// flushAside is flush for the reader of a client that gets messages. Those may fill the socket, and a client may not read before it
+// has written. So the reader must not wait for the socket.
+func (o *output) flushAside() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for o.writing && o.answers > maxUnsentAnswers {
+		o.written.Wait()
+	}
+	if o.writing || o.pending == nil {
+		return
+	}
+	o.writing = true
+	go func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.write()
+	}()
+}
+
+// write writes until nothing is pending. The caller has the lock, and has set writing.
+func (o *output) write() {
+	for o.pending != nil {
+		b := o.pending
+		o.pending = nil
+		o.answers = 0
+		o.written.Broadcast()
+		o.mu.Unlock()
+		ok := o.writeAll(*b)
+		if *b = (*b)[:0]; cap(*b) <= 4*writeSize {
+			buffers.Put(b)
+		}
+		o.mu.Lock()
+		if !ok {
+			o.broken = true
+			o.pending = nil
+		}
+	}
+	o.writing = false
+	o.written.Broadcast()
+}
+
+func (o *output) writeAll(b []byte) bool {
+	for len(b) > 0 {
+		by := time.Now().Add(stallFor)
+		_ = o.conn.SetWriteDeadline(by) // it fails only if Write does
+		n, err := o.conn.Write(b[:min(len(b), writeSize)])
+		if err != nil && !time.Now().Before(by) {
+			o.stalled()
+		}
+		if err != nil {
+			return false
+		}
+		b = b[n:]
+	}
+	return true
+}

@@ -1,0 +1,87 @@
+package mqtt
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// listedClients bounds those in the status. The others are only counted.
+const listedClients = 100
+
+// counts are the server's since its start. Those of messages are kept by each client, and added here when it leaves.
+type counts struct {
+	accepted, missed, wills atomic.Uint64
+
+	received, delivered uint64 // under Server.mu
+}
+
+// addStatus runs on the node's loop.
+func (s *Server) addStatus(status *node.Status) {
+	if s.ctx.Err() != nil {
+		return
+	}
+	m := &node.MQTTStatus{
+		Listeners: s.Addrs(), Accepted: s.counts.accepted.Load(), Missed: s.counts.missed.Load(), Wills: s.counts.wills.Load(),
+		Refused: s.refusals.counts(), Clients: []node.MQTTClient{},
+	}
+	online := s.countMessages(m)
+	m.Connections = len(online)
+	slices.SortFunc(online, func(a, b *client) int { return strings.Compare(a.id, b.id) })
+	for _, c := range online[:min(len(online), listedClients)] {
+		m.Clients = append(m.Clients, node.MQTTClient{
+			ID: c.id, User: c.user, Addr: c.socket.raw.RemoteAddr().String(), Transport: c.socket.transport, Protocol: c.version.String(),
+			Persistent: c.session.persistent, SinceMS: time.Since(c.began).Milliseconds(),
+			Filters: int(c.filterCount.Load()), Received: c.received.Load(), Delivered: c.delivered.Load(),
+		})
+	}
+	status.MQTT = m
+	for _, w := range s.files.watched {
+		if err := w.trouble.Load(); err != nil {
+			status.Warnings = append(status.Warnings, node.Warning{
+				Cause: "mqtt-file", Text: "a file of the MQTT server cannot be used, and its earlier content stays in force: " + (*err).Error(),
+				Remedy: "correct the file, or the peer will not start again",
+			})
+		}
+	}
+}
+
+// countMessages sets the counts of messages, and returns the connected clients.
+func (s *Server) countMessages(m *node.MQTTStatus) (online []*client) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	m.Received = s.counts.received
+	m.Delivered = s.counts.delivered
+	for _, c := range s.clients {
+		m.Received += c.received.Load()
+		m.Delivered += c.delivered.Load()
+		if c.accepted.Load() && c.ctx.Err() == nil {
+			online = append(online, c)
+		}
+	}
+	if s.roster.Dropped > 0 {
+		m.Refused[string(causeQuota)] += s.roster.Dropped
+	}
+	return online
+}
+
+// takeCounts moves a client's counts to the server, whose lock is held.
+func (s *Server) takeCounts(c *client) {
+	s.counts.received += c.received.Swap(0)
+	s.counts.delivered += c.delivered.Swap(0)
+}
+
+func (r *refusals) counts() map[string]uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	counts := map[string]uint64{}
+	for c, t := range r.byCause {
+		if c != causeMissed {
+			counts[string(c)] = t.count
+		}
+	}
+	return counts
+}

@@ -1,0 +1,97 @@
+package mqtt
+
+import (
+	"context"
+	"log"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/coder/websocket"
+)
+
+// maxRequest bounds the head of the request that opens a WebSocket. A larger one gets 431.
+const maxRequest = 16 << 10
+
+// rawKey finds a request's connection in its context.
+type rawKey struct{}
+
+// serveWebSockets serves a listener until the server stops. Any path will do, since clients differ in their default.
+func (s *Server) serveWebSockets(l net.Listener, a address) {
+	web := &http.Server{
+		Handler:     http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.upgrade(w, r, a) }),
+		ReadTimeout: connectWithin, MaxHeaderBytes: maxRequest,
+		ErrorLog: log.New(handshakeErrors{s}, "", 0),
+		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
+			s.greet(rawOf(conn))
+			return context.WithValue(ctx, rawKey{}, rawOf(conn))
+		},
+		ConnState: func(conn net.Conn, state http.ConnState) {
+			if state == http.StateClosed {
+				s.greeting.remove(rawOf(conn))
+			}
+		},
+	}
+	_ = web.Serve(l) // it ends when Close closes the listener
+	_ = web.Close()
+}
+
+// handshakeErrors takes what the HTTP server logs, which is failed handshakes of TLS.
+type handshakeErrors struct{ server *Server }
+
+func (h handshakeErrors) Write(line []byte) (int, error) {
+	h.server.refused(refuse(causeTLS, 0, "%s", strings.TrimSpace(string(line))))
+	return len(line), nil
+}
+
+func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
+	if r := s.checkPage(r, a); r != nil {
+		s.refused(r)
+		http.Error(w, r.text, http.StatusForbidden)
+		return
+	}
+	if !s.enter() {
+		http.Error(w, errStopping.text, http.StatusServiceUnavailable)
+		return
+	}
+	// The library's check of the origin knows neither the allowed hosts nor DNS rebinding.
+	ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{"mqtt", "mqttv3.1"}, InsecureSkipVerify: true})
+	if err != nil {
+		s.refused(refuse(causeMalformed, 0, "this address is for MQTT over WebSocket: %.200v", err), "addr", r.RemoteAddr)
+		s.wg.Done()
+		return
+	}
+	raw := r.Context().Value(rawKey{}).(net.Conn)
+	go func() { // so that the buffers of the HTTP server are freed
+		defer s.wg.Done()
+		s.serve(socket{websocket.NetConn(context.Background(), ws, websocket.MessageBinary), raw, a.transport})
+	}()
+}
+
+// checkPage rejects the pages of other websites, and names that an attacker may have pointed at this machine, as the HTTP API does.
+func (s *Server) checkPage(r *http.Request, a address) *refusal {
+	const remedy = "if that name is yours, add it to the peer's --allow-host"
+	origin := r.Header.Get("Origin")
+	if origin != "" {
+		page, err := url.Parse(origin)
+		isPage := func(host string) bool { return strings.EqualFold(host, page.Host) }
+		if err != nil || !isPage(r.Host) && !slices.ContainsFunc(s.cfg.AllowHosts, isPage) {
+			return refuse(causeOrigin, 0, "a page of %.100q may not connect; %s, with its port", origin, remedy)
+		}
+	}
+	name := hostName(r.Host)
+	_, notAddress := netip.ParseAddr(name)
+	isName := func(host string) bool { return strings.EqualFold(hostName(host), name) }
+	trusted := name == "localhost" || notAddress == nil || slices.ContainsFunc(s.cfg.AllowHosts, isName)
+	if !trusted && (a.loopback || origin != "") {
+		return refuse(causeOrigin, 0, "this peer is not known as %.100q: call it by its address; %s", name, remedy)
+	}
+	return nil
+}
+
+func hostName(hostPort string) string {
+	return strings.TrimSuffix((&url.URL{Host: hostPort}).Hostname(), ".")
+}
