@@ -7,7 +7,8 @@ FROM scratch AS base
 USER 10001:10001
 # Where `/peer health`, `/peer send` and `/peer status`, run in this container, find the peer.
 ENV PEER_HTTP=127.0.0.1:7070
-HEALTHCHECK --interval=5s --timeout=2s CMD ["/peer", "health"]
+# A Swarm replaces a peer that fails this check, and a busy machine takes seconds to start it.
+HEALTHCHECK --interval=5s --timeout=20s --retries=6 CMD ["/peer", "health"]
 ENTRYPOINT ["/peer"]
 
 # For tests that rebuild all the time: `--target prebuilt`, with a folder as the context that is the

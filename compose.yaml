@@ -6,8 +6,8 @@
 #   LAB_SOCKET=/var/run/docker.sock LAB_USER=0 docker compose up -d lab     # so that the lab can break them, too
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts
 #
-# LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml) and a disk
-# (data.yaml), and those for a Swarm and for Kubernetes.
+# LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml), a disk
+# (data.yaml) and MQTT (mqtt.yaml), and those for a Swarm and for Kubernetes.
 name: hearsay
 
 x-locked-down: &locked-down
@@ -110,6 +110,24 @@ services:
       resources:
         limits:
           memory: 384M   # 64 MiB of traces, ten minutes of what happened, and the rest
+
+  # `peer listen` with a shell for --exec, which the peer's image lacks:
+  #   docker compose run --build --rm handler 'orders/#' --exec cat
+  handler:
+    <<: *locked-down
+    profiles: [handler]
+    build:
+      context: peer/deploy
+      dockerfile: shell.Dockerfile
+      args:
+        PEER_IMAGE: ${PEER_IMAGE:-hearsay-peer}
+    image: ${PEER_IMAGE:-hearsay-peer}-shell
+    pull_policy: never
+    environment:
+      PEER_VIA: peer:7070
+      OTEL_EXPORTER_OTLP_ENDPOINT: http://otel-collector:4317
+      OTEL_BSP_SCHEDULE_DELAY: "200"
+    hostname: handler   # its service in Jaeger is handler-listen
 
   prometheus:
     <<: *locked-down

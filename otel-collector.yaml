@@ -13,10 +13,12 @@ processors:
     spike_limit_mib: 48
   # All peers report service.name=peer, as replicas should. Jaeger colours, groups and draws its
   # dependency graph by service name alone, so here, and only for traces, each peer gets its own.
+  # That is its name, which a restart keeps. Peers before 0.4.0 report none, and get their instance ID.
   resource/peer:
     attributes:
       - {key: hearsay.service, from_attribute: service.name, action: upsert}
       - {key: service.name, from_attribute: service.instance.id, action: upsert}
+      - {key: service.name, from_attribute: hearsay.name, action: upsert}
       # Peers on one machine have one clock: told so, Jaeger does not warn of skew between them.
       - {key: ip, from_attribute: host.id, action: insert}
   # Short, so that a person who has just sent a message finds its trace.

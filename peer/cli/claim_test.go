@@ -43,7 +43,7 @@ func TestResumeFileServesOnePeer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{path, link} {
-		if said := refusedResume(t, name); !strings.Contains(said, "another running peer uses") || !strings.Contains(said, "its own file") {
+		if said := refusedResume(t, name); !strings.Contains(said, "another reader") || !strings.Contains(said, "its own file") {
 			t.Errorf("it says %q", said)
 		}
 	}

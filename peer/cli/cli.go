@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -42,12 +41,24 @@ type commands struct {
 	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
 	Listen listenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
 	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer."`
+	Delete deleteCmd `cmd:"" help:"Delete kept values on all peers, and print how many."`
+
+	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none comes."`
+	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach."`
+	Announce announceCmd `cmd:"" help:"Hold a name for as long as this command runs."`
+	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch them come and go."`
+
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
 	Health healthCmd `cmd:"" help:"Exit 0 if a running peer answers that it is well."`
 	Doctor doctorCmd `cmd:"" help:"Check this machine and the way to the mesh, with the flags of a peer. Exit 1 if something is wrong."`
 	Data   dataCmd   `cmd:"" help:"Look into a data folder, without starting a peer."`
 	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: ${name} keygen > mesh.key"`
+	Passwd passwdCmd `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
 	Hand   handCmd   `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
+
+	EnvFile string `help:"File of NAME=VALUE lines with the variables of the flags. Flags and the environment override it." placeholder:"FILE"`
+
+	settings settings
 
 	Version kong.VersionFlag `env:"-" help:"Print the release, the commit and the protocol version, and quit."`
 }
@@ -60,6 +71,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 // MainAs is Main for a program that help and errors call by this name.
 func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var c commands
+	defer c.settings.unload()
 	exited := -1
 	parser, err := kong.New(&c,
 		kong.Name(name),
@@ -79,6 +91,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	if Complete(parser.Model, args, stdout) {
 		return exitOK
 	}
+	args = wordsAsFlags(args)
 	k, err := parser.Parse(markNumbers(parser.Model, args))
 	if exited >= 0 { // --help, --version
 		return exited
@@ -87,12 +100,8 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		fmt.Fprintf(stderr, "%s: %v%s (%s --help lists the flags)\n", name, err, commandHint(parser.Model, args, err), name)
 		return exitBadUsage
 	}
-	if k.Command() != "doctor" { // it has them in its report
-		for _, sentence := range mistypedVariables(parser.Model, os.Environ()) {
-			_, _ = fmt.Fprintf(stderr, "%s: %s\n", name, sentence)
-		}
-	}
 	s := &streams{stdin, stdout, stderr, name}
+	c.settings.warn(k, s)
 	if err = cmp.Or(checkEmptyFlags(k, s), expandHome(k)); err == nil {
 		err = k.Run(s)
 	}

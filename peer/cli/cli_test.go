@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"math"
 	"math/rand/v2"
 	"net"
@@ -19,6 +20,7 @@ import (
 	"unicode"
 
 	"hearsay/peer/api"
+	"hearsay/peer/telemetry"
 	"hearsay/peer/wire"
 )
 
@@ -29,6 +31,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asPeer) != "" {
 		os.Exit(Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
+	telemetry.Quiet(slog.New(slog.DiscardHandler)) // before any test uses gRPC, as in the program
 	os.Exit(m.Run())
 }
 
@@ -113,7 +116,7 @@ func (p *process) wantLine(want string) {
 }
 
 // patience is how long a test waits for what must happen. A busy machine takes long, a broken one for ever.
-const patience = 20 * time.Second
+const patience = time.Minute
 
 func until(t *testing.T, limit time.Duration, what string, ok func() bool) {
 	t.Helper()

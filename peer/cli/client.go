@@ -9,6 +9,7 @@ import (
 // statusCmd prints a peer's status.
 type statusCmd struct {
 	target
+	JSON bool `name:"json" env:"-" help:"Has no effect: the status is always JSON."`
 }
 
 func (c *statusCmd) Run(s *streams) error {

@@ -86,7 +86,8 @@ func visibleFlags(command *kong.Node) []*kong.Flag {
 // flagWithValue returns the flag that word names, if the next word is its value.
 func flagWithValue(command *kong.Node, word string) *kong.Flag {
 	for _, f := range visibleFlags(command) {
-		if word == "--"+f.Name && !f.IsBool() && !f.IsCounter() {
+		named := word == "--"+f.Name || f.Short != 0 && word == "-"+string(f.Short)
+		if named && !f.IsBool() && !f.IsCounter() {
 			return f
 		}
 	}

@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 )
 
 // dataCheckCmd says how much of a data folder is intact.
@@ -27,6 +28,7 @@ type folderReport struct {
 	Newest       time.Time       `json:"newest,omitzero"`
 	Segments     []segmentReport `json:"segments"`
 	MissingAtEnd int             `json:"missing_at_end"`
+	Values       valueReport     `json:"values"`
 }
 
 type segmentReport struct {
@@ -56,6 +58,7 @@ func (c *dataCheckCmd) Run(s *streams) error {
 
 func (c *folderContent) report() *folderReport {
 	r := &folderReport{OK: c.damage() == nil, Messages: len(c.messages), Segments: []segmentReport{}, MissingAtEnd: c.MissingAtEnd}
+	r.Values = c.values.report()
 	for i := range c.messages {
 		m := &c.messages[i]
 		if i == 0 || m.Origin != c.messages[i-1].Origin {
@@ -74,7 +77,7 @@ func (c *folderContent) report() *folderReport {
 	return r
 }
 
-func reportSegment(s *journal.Segment) segmentReport {
+func reportSegment(s *segment.Segment) segmentReport {
 	r := segmentReport{Name: s.Name, Bytes: s.Size, Records: s.Messages, DamagedBytes: s.Damaged, TornBytes: s.Torn, MissingBefore: s.Missing}
 	if s.Err != nil {
 		r.Error = s.Err.Error()
@@ -84,7 +87,7 @@ func reportSegment(s *journal.Segment) segmentReport {
 
 func (r *folderReport) write(out *bytes.Buffer) error {
 	rows := []byte("segment\tbytes\trecords\tstate\n")
-	for _, s := range r.Segments {
+	for _, s := range slices.Concat(r.Segments, r.Values.Segments) {
 		rows = fmt.Appendf(rows, "%s\t%d\t%d\t%s\n", s.Name, s.Bytes, s.Records, s.state())
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -93,6 +96,7 @@ func (r *folderReport) write(out *bytes.Buffer) error {
 	if r.MissingAtEnd > 0 {
 		fmt.Fprintf(out, "segments missing at the end: %d\n", r.MissingAtEnd)
 	}
+	r.Values.writeSummary(out)
 	fmt.Fprintf(out, "messages: %d, publishers: %d", r.Messages, r.Publishers)
 	if r.Messages > 0 {
 		fmt.Fprintf(out, ", from %s to %s", r.Oldest.Format(time.RFC3339), r.Newest.Format(time.RFC3339))

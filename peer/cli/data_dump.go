@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"hearsay/peer/api"
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -29,6 +29,7 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
+	content.addValues()
 	slices.SortStableFunc(content.messages, func(a, b savedMessage) int { return a.order.Compare(b.order) })
 	out := bufio.NewWriter(s.out)
 	enc := api.NewEncoder(out)
@@ -51,7 +52,7 @@ func (c *dataDumpCmd) Run(s *streams) error {
 }
 
 // unpackRecord returns a record as readers get it, and for a copy of a value the ID of the original.
-func unpackRecord(r *journal.Record) (m node.Message, copyOf string) {
+func unpackRecord(r *segment.Record) (m node.Message, copyOf string) {
 	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Context: r.Context, Text: r.Body}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
@@ -62,6 +63,7 @@ func unpackRecord(r *journal.Record) (m node.Message, copyOf string) {
 	m.Topic = head.Topic
 	m.Headers = head.Headers
 	m.Kept = head.Version > 0
+	m.TTL = head.TTL
 	m.Copy = head.Of.Seq > 0
 	if m.Copy {
 		copyOf = wire.MessageID(head.Of.Origin, head.Of.Seq)

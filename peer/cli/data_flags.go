@@ -7,11 +7,15 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/node"
 )
 
-// AfterApply sets the default of --retain, which depends on --data.
+// AfterApply reads --data none, and sets the default of --retain, which depends on --data.
 func (c *runCmd) AfterApply(k *kong.Context) error {
+	if noData(c.Data) {
+		c.Data = ""
+	}
 	for _, flag := range k.Flags() {
 		if flag.Name == "retain" && flag.Set {
 			return nil
@@ -25,16 +29,39 @@ func (c *runCmd) AfterApply(k *kong.Context) error {
 }
 
 // startPrinting prints what other peers publish, and keeps the position where the flags say.
-func (c *runCmd) startPrinting(n *node.Node, out io.Writer, file *resumeFile, log *slog.Logger, stop func()) (wait func() error) {
-	if file != nil || c.Data == "" {
-		return startPrinter(file.subscribe(n, c.History, log), out, c.JSON, file, log, stop).wait
+func (c *runCmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
+	store := bookmark.None(out)
+	damaged := "the resume file is damaged: what was said since the last run may not be printed"
+	switch {
+	case file != nil:
+		file.Log = log
+		store = file
+	case c.Data != "":
+		store = bookmark.OpenSlots(c.Data, out, c.JSON, log)
+		damaged = "the position of standard output is damaged: what was published since the last run may not be printed"
 	}
-	saved := openSavedPosition(c.Data, out, c.JSON, log)
-	p := startPrinter(saved.subscribe(n, c.History), out, c.JSON, saved, log, stop)
+	sub, err := subscribeAt(n, store)
+	if err != nil {
+		log.Error(damaged, "file", store.Path(), "err", err)
+		sub = n.SubscribeWith(node.SubscribeOptions{History: c.History, Gap: true})
+	}
+	p := startPrinter(n, sub, c.JSON, store, log, stop)
 	return func() error {
-		defer saved.close()
+		defer store.Close()
 		return p.wait()
 	}
+}
+
+// subscribeAt begins where the last run ended. An error says that the position is damaged.
+func subscribeAt(n *node.Node, store bookmark.Store) (*node.Subscription, error) {
+	position, err := store.Start()
+	switch {
+	case err != nil:
+		return nil, err
+	case position == "":
+		return n.Subscribe(), nil
+	}
+	return n.Resume(position)
 }
 
 // errSendData answers `peer send --data`.

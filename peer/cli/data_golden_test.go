@@ -3,20 +3,16 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
-	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"hearsay/peer/journal"
 )
 
 const goldenFolders = "../testdata/data"
 
 func TestFoldersOfEarlierReleasesAreRead(t *testing.T) {
-	for name, wantCode := range map[string]int{"v1": exitOK, "v1-damaged": exitFailed} {
+	for name, wantCode := range map[string]int{"v1": exitOK, "v1-damaged": exitFailed, "v1-values": exitOK} {
 		for command, suffix := range map[string]string{"dump": ".dump.jsonl", "check": ".check.json"} {
 			golden, err := os.ReadFile(filepath.Join(goldenFolders, name+suffix))
 			mustWork(t, err)
@@ -55,12 +51,4 @@ func hasFields(got, want json.RawMessage) bool {
 		return true
 	}
 	return bytes.Equal(got, want)
-}
-
-func TestThePositionOfAnEarlierReleaseIsRead(t *testing.T) {
-	p := openSavedPosition(filepath.Join(goldenFolders, "v1"), io.Discard, false, slog.New(slog.DiscardHandler))
-	defer p.close()
-	if _, err := journal.ParsePosition(p.found.position); err != nil || p.found.serial != 10 {
-		t.Errorf("found %+v (%v)", p.found, err)
-	}
 }

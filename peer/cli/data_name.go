@@ -37,6 +37,7 @@ func (c *runCmd) nameData(ctx context.Context, host func(context.Context) string
 	if strings.ContainsAny(c.Name, `/\`) || c.Name == "." || c.Name == ".." {
 		return flagError("data", fmt.Errorf("the name %q cannot be that of a folder; choose another, or leave %s out", c.Name, nameMark))
 	}
+	c.dataPattern = c.Data
 	c.Data = strings.ReplaceAll(c.Data, nameMark, c.Name)
 	return nil
 }

@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/segment"
 	"hearsay/peer/wire"
 )
 
 // dataCmd looks into a data folder, without starting a peer.
 type dataCmd struct {
 	Check dataCheckCmd `cmd:"" help:"Count the intact and the damaged in a data folder. Exits with 1 if there is damage."`
-	Dump  dataDumpCmd  `cmd:"" help:"Print the messages in a data folder, the oldest first."`
+	Dump  dataDumpCmd  `cmd:"" help:"Print the messages and values in a data folder, the oldest first."`
 }
 
 // dataFolder is the argument of both.
@@ -29,12 +29,13 @@ type dataFolder struct {
 
 // folderContent is what a data folder holds.
 type folderContent struct {
-	journal.Contents
+	segment.Contents
 	messages []savedMessage // each once; by publisher and number
+	values   valueContent
 }
 
 type savedMessage struct {
-	journal.Record
+	segment.Record
 	order time.Time // Published, but never before that of an earlier message of its publisher
 }
 
@@ -45,7 +46,7 @@ func (f *dataFolder) read(bodies bool) (*folderContent, error) {
 	}
 	var c folderContent
 	var err error
-	c.Contents, err = journal.ReadFolder(disk.Read(f.Dir), func(_ string, r *journal.Record) {
+	c.Contents, err = segment.ReadFolder(disk.Read(f.Dir), func(_ string, r *segment.Record) {
 		if r.Note {
 			return
 		}
@@ -56,17 +57,20 @@ func (f *dataFolder) read(bodies bool) (*folderContent, error) {
 		}
 		c.messages = append(c.messages, m)
 	})
+	if err == nil {
+		err = c.values.read(f.Dir)
+	}
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, usageError{fmt.Errorf("%w; run this as the peer's user", err)}
 	}
 	if err != nil {
 		return nil, usageError{err}
 	}
-	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.Segments)+c.MissingAtEnd == 0 {
+	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.Segments)+c.MissingAtEnd+len(c.values.Segments) == 0 {
 		return nil, usageError{fmt.Errorf("no peer has used %s; name the folder that the peer has as --data", f.Dir)}
 	}
 	// A running peer may have deleted the oldest meanwhile.
-	c.Segments = slices.DeleteFunc(c.Segments, func(s journal.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
+	c.Segments = slices.DeleteFunc(c.Segments, func(s segment.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
 	c.sortMessages()
 	return &c, nil
 }
@@ -74,7 +78,7 @@ func (f *dataFolder) read(bodies bool) (*folderContent, error) {
 func (c *folderContent) sortMessages() {
 	// Of two records of one message, that with the key stays.
 	slices.SortFunc(c.messages, func(a, b savedMessage) int {
-		return cmp.Or(cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Seq, b.Seq), cmp.Compare(b.Key, a.Key))
+		return cmp.Or(compareIDs(a, b), cmp.Compare(b.Key, a.Key))
 	})
 	c.messages = slices.CompactFunc(c.messages, func(a, b savedMessage) bool { return a.Origin == b.Origin && a.Seq == b.Seq })
 	var origin wire.Origin
@@ -89,11 +93,16 @@ func (c *folderContent) sortMessages() {
 	}
 }
 
+func compareIDs(a, b savedMessage) int {
+	return cmp.Or(cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Seq, b.Seq))
+}
+
 // damage says what is wrong with the folder; nil if nothing is. A torn tail is what a power cut leaves, and no damage.
 func (c *folderContent) damage() error {
 	damaged, missing := c.Damage()
 	if damaged == 0 && missing == 0 {
-		return nil
+		return c.values.damage()
 	}
-	return fmt.Errorf("the folder is damaged (bytes that cannot be read: %d, segments missing: %d); a peer starts from the rest, and its neighbors repair what they have, into new segments; the damaged ones stay until their messages expire", damaged, missing)
+	err := fmt.Errorf("the folder is damaged (bytes that cannot be read: %d, segments missing: %d); a peer starts from the rest, and its neighbors repair what they have, into new segments; the damaged ones stay until their messages expire", damaged, missing)
+	return errors.Join(err, c.values.damage())
 }

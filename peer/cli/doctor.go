@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -31,10 +32,13 @@ const statusFor = 2 * time.Second
 // checked as it is.
 type doctorCmd struct {
 	runCmd
+
+	settings *settings
 }
 
 // doctorFlags are those that matter to the doctor. Its help hides the others.
-var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json"}
+var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
+	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key"}
 
 // doctorHelp fits the help of the peer's flags to the doctor.
 func doctorHelp() kong.Option {
@@ -52,6 +56,7 @@ func doctorHelp() kong.Option {
 func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	c.adoptService()
 	cfg, err := c.probeConfig(ctx)
 	if err != nil {
 		return err
@@ -60,9 +65,15 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	if err != nil {
 		return err
 	}
+	var folder doctor.Folder
+	if !slices.Contains(c.settings.Closed, c.Data) {
+		folder = c.surveyData()
+	}
+	keyClosed := c.settings.Service && errors.Is(cfg.KeyErr, fs.ErrPermission)
 	if cfg.KeyErr == nil {
 		cfg.Running, cfg.Silent = c.findRunning(ctx)
 	}
+	mqtt := c.surveyMQTT(ctx, cfg.Running.IsValid())
 	var collector doctor.Collector
 	var checking sync.WaitGroup
 	checking.Go(func() { collector = checkCollector(ctx) })
@@ -73,7 +84,12 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	}
 	seen.Collector = collector
 	seen.Paths = paths
-	seen.Mistyped = mistypedVariables(k.Model, os.Environ())
+	seen.MQTT = mqtt
+	seen.Folder = folder
+	seen.Mistyped = c.settings.unusedVariables(k.Model)
+	seen.Settings = c.settings.Settings
+	seen.Settings.Doubts = c.settings.doubts(k)
+	seen.KeyClosed = keyClosed
 	report := doctor.NewReport(seen)
 	if err := c.print(s, &report); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/internal/doctor"
 )
 
@@ -18,7 +19,11 @@ func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err er
 			return
 		}
 		p := doctor.Path{Flag: flag, Path: path}
-		if err := check(path); err != nil {
+		err := check(path)
+		if c.closedToUser(path, err) {
+			return
+		}
+		if err != nil {
 			p.Err = err.Error()
 		}
 		p.Full = flag != "socket" && isFull(nearest(path)) // a socket takes no room
@@ -63,7 +68,7 @@ func checkResumePath(path string) error {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real
 	}
-	if _, err := readPosition(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if _, err := bookmark.ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return checkFolder(filepath.Dir(path))

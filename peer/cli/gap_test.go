@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
+	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -60,66 +59,39 @@ func (d *fullDisk) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Whichever of the two files meets the full disk, the output has each line once after the next run.
+// When the output meets a full disk, it has each line once after the next run.
 func TestFullDiskRepeatsNothing(t *testing.T) {
 	t.Parallel()
 	const count = 1000
-	for name, test := range map[string]struct{ positions, bytes int }{
-		"the position": {3, 1 << 20},
-		"the output":   {count, 2*linesAtOnce + 105},
-	} {
-		t.Run(name, func(t *testing.T) {
-			n, err := node.Start(node.Config{Name: "ann", Listen: nodetest.Addr(t), NoMulticast: true})
-			if err != nil {
-				t.Fatal(err)
-			}
-			sub := n.SubscribeAll()
-			var want bytes.Buffer
-			for i := range count {
-				if _, err := n.Publish(t.Context(), fmt.Append(nil, i)); err != nil {
-					t.Fatal(err)
-				}
-				fmt.Fprintf(&want, "ann: %d\n", i)
-			}
-			_ = n.Close() // no other peer has the messages; the subscriptions still get them
+	n, err := node.Start(node.Config{Name: "ann", Listen: nodetest.Addr(t), NoMulticast: true})
+	mustWork(t, err)
+	sub := n.SubscribeAll()
+	var want bytes.Buffer
+	for i := range count {
+		_, err := n.Publish(t.Context(), fmt.Append(nil, i))
+		mustWork(t, err)
+		fmt.Fprintf(&want, "ann: %d\n", i)
+	}
+	_ = n.Close() // no other peer has the messages; the subscriptions still get them
 
-			dir := t.TempDir()
-			out, err := os.OpenFile(filepath.Join(dir, "out"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = out.Close() }()
-			open := func() *resumeFile {
-				file, err := openResume(filepath.Join(dir, "position"), out)
-				if err != nil {
-					t.Fatal(err)
-				}
-				file.log = slog.New(slog.DiscardHandler)
-				return file
-			}
+	dir := t.TempDir()
+	out, err := os.OpenFile(filepath.Join(dir, "out"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	mustWork(t, err)
+	defer func() { _ = out.Close() }()
+	file, err := openResume(filepath.Join(dir, "position"), &fullDisk{out, 2*bookmark.BatchBytes + 105})
+	mustWork(t, err)
+	if err := printAll(n, sub, false, file); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("the first run ends with %v", err)
+	}
 
-			file := open()
-			file.write = func(name string, data []byte, mode fs.FileMode) error {
-				if test.positions == 0 {
-					return errors.Join(os.WriteFile(name, nil, mode), syscall.ENOSPC)
-				}
-				test.positions--
-				return os.WriteFile(name, data, mode)
-			}
-			if err := printAll(sub, &fullDisk{out, test.bytes}, false, file); !errors.Is(err, syscall.ENOSPC) {
-				t.Fatalf("the first run ends with %v", err)
-			}
-
-			file = open()
-			if sub, err = n.ResumeAll(file.found); err != nil {
-				t.Fatal(err)
-			}
-			if err := printAll(sub, out, false, file); err != nil {
-				t.Fatal(err)
-			}
-			if got, err := os.ReadFile(out.Name()); err != nil || !bytes.Equal(got, want.Bytes()) {
-				t.Errorf("the output has %d lines of %d (%v)", bytes.Count(got, []byte("\n")), count, err)
-			}
-		})
+	file, err = openResume(file.Path(), out)
+	mustWork(t, err)
+	position, err := file.Start()
+	mustWork(t, err)
+	sub, err = n.ResumeAll(position)
+	mustWork(t, err)
+	mustWork(t, printAll(n, sub, false, file))
+	if got, err := os.ReadFile(out.Name()); err != nil || !bytes.Equal(got, want.Bytes()) {
+		t.Errorf("the output has %d lines of %d (%v)", bytes.Count(got, []byte("\n")), count, err)
 	}
 }

@@ -30,14 +30,9 @@ func (c *getCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	values, err := client.Values(context.Background(), filters...)
+	values, err := readValues(client, filters, s)
 	if err != nil {
 		return err
-	}
-	for _, filter := range filters {
-		if !slices.ContainsFunc(values, func(m api.Message) bool { return m.Topic == filter }) {
-			hintAtWildcards(filter, s)
-		}
 	}
 	switch {
 	case len(values) == 0:
@@ -45,7 +40,13 @@ func (c *getCmd) Run(s *streams) error {
 	case c.Raw && len(values) > 1:
 		return fmt.Errorf("--raw prints one value, and %d match: name one topic", len(values))
 	case c.Raw:
-		return writeLines(s.out, values[0].Payload())
+		payload, err := wholePayload(client, &values[0])
+		if err != nil {
+			return err
+		}
+		return writeLines(s.out, payload)
+	case c.JSON:
+		warnOfMissingParts(values, s)
 	}
 	var lines bytes.Buffer
 	enc := api.NewEncoder(&lines)
@@ -59,4 +60,22 @@ func (c *getCmd) Run(s *streams) error {
 		lines.Write(append(line, '\n'))
 	}
 	return writeLines(s.out, lines.Bytes())
+}
+
+// readValues returns the values that match, and warns of what may make the answer misleading.
+func readValues(client *api.Client, filters []string, s *streams) ([]api.Message, error) {
+	snapshot, err := client.Snapshot(context.Background(), filters...)
+	if err != nil {
+		return nil, err
+	}
+	if snapshot.Alone {
+		s.sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; if there should be one, run `%s doctor`", s.program)
+	}
+	values := snapshot.Values
+	for _, filter := range filters {
+		if !slices.ContainsFunc(values, func(m api.Message) bool { return m.Topic == filter }) {
+			hintAtWildcards(filter, s)
+		}
+	}
+	return values, nil
 }

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -10,7 +12,11 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/peer/journal"
+	"github.com/alecthomas/kong"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/internal/consumer"
 	"hearsay/peer/node"
 )
 
@@ -24,44 +30,85 @@ type listenCmd struct {
 	Resume  string     `env:"-" help:"File that keeps the position, so that the next run goes on there." placeholder:"FILE"`
 	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
 	Current bool       `env:"-" help:"Begin with the kept values, unless --resume has had them."`
-	Wait    bool       `env:"-" help:"If no peer runs yet, wait for one, as at a machine's start."`
+	Wait    bool       `env:"-" help:"If no peer answers yet, wait for one, as at a machine's start."`
 	Count   *int       `env:"-" help:"End after so many messages." placeholder:"N"`
-	Exec    *string    `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
+	Latest  bool       `env:"-" help:"Skip a kept value that is already replaced or deleted."`
+
+	NoTransient bool `env:"-" help:"Leave transient messages out."`
+
+	Since   *time.Duration `env:"-" help:"Begin with the retained messages of this time, such as 1h, unless --resume has a position." placeholder:"DURATION"`
+	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count is not reached." placeholder:"DURATION"`
+
+	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
+	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
+	MaxAttempts *int           `env:"-" help:"Give a message up after so many failed attempts, and go on. With --resume they count across restarts. Default: never." placeholder:"N"`
+	Reply       bool           `env:"-" help:"Answer each request with the standard output of the command."`
+	DeadLetter  exactTexts     `env:"-" help:"Publish each message that is given up to this topic. Needs --max-attempts." placeholder:"TOPIC"`
+
+	Filter []string `arg:"" optional:"" help:"The same as --topic."`
 }
 
-func (c *listenCmd) Run(s *streams) error {
+// errTimedOut ends a reader at its --timeout.
+var errTimedOut = errors.New("--timeout has passed")
+
+func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	if err := c.checkFlags(); err != nil {
 		return err
 	}
-	for _, filter := range c.Topic {
-		hintAtWildcards(filter, s)
-	}
+	c.hint(s, argumentsFollow(k, "exec"))
 	interrupted, stop := signal.NotifyContext(context.Background(), listenSignals()...)
 	defer stop()
+	if c.Timeout != nil {
+		var cancel context.CancelFunc
+		interrupted, cancel = context.WithTimeoutCause(interrupted, *c.Timeout, errTimedOut)
+		defer cancel()
+	}
 	// A broken pipe is an error like others. The signal is caught and not ignored, or commands would inherit that.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	// When the output is closed, a command that is running may finish.
 	ctx, end := context.WithCancel(interrupted)
 	defer end()
 	go whenClosed(ctx, s.out, end)
+	reaping, endReaping := context.WithCancel(context.Background())
+	defer endReaping()
+	go consumer.ReapOrphans(reaping)
 
 	release, err := claimResume(c.Resume, s)
 	if err != nil {
-		return err
+		return withoutResumeVariable(err)
 	}
 	defer release()
-	r, err := c.newReader(interrupted, s)
+	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{ReplaceAttr: logWithName(s.program)}))
+	var tracer consumer.Tracer
+	if c.Exec != nil {
+		tel := startReaderTraces(interrupted, log)
+		defer shutdown(tel, log)
+		tracer = tel
+	}
+	r, err := c.newConsumer(interrupted, s, log, tracer)
 	if err != nil {
-		return err
+		return withoutResumeVariable(err)
 	}
 	done := make(chan error, 1)
-	go func() { done <- r.run(ctx) }()
+	go func() { done <- c.outcome(ctx, r, r.Run(ctx)) }()
 	select {
 	case err = <-done:
+		return err
 	case <-interrupted.Done():
-		err = c.waitForLast(done)
+		return c.waitForLast(done)
 	}
-	if errors.Is(err, context.Canceled) || isBrokenPipe(err) {
+}
+
+// outcome is the command's error for that of a reader that has ended.
+func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error) error {
+	stopped := ctx.Err() != nil && errors.Is(err, ctx.Err())
+	timedOut := stopped && errors.Is(context.Cause(ctx), errTimedOut)
+	switch {
+	case timedOut && !r.Answered():
+		return fmt.Errorf("no peer has answered within --timeout %v; start one, or allow more time", *c.Timeout)
+	case timedOut && r.Left() > 0:
+		return fmt.Errorf("%d of %d messages within --timeout %v", *c.Count-r.Left(), *c.Count, *c.Timeout)
+	case stopped || isBrokenPipe(err):
 		return nil
 	}
 	return err
@@ -80,18 +127,6 @@ func (c *listenCmd) waitForLast(done <-chan error) error {
 	}
 }
 
-func (c *listenCmd) checkFlags() error {
-	switch {
-	case c.Count != nil && *c.Count < 1:
-		return usageError{errors.New("--count must be 1 or more; leave it out to read without end")}
-	case c.Exec != nil && *c.Exec == "":
-		return usageError{errors.New("--exec is empty, and would take every message for done; give a command")}
-	case c.Exec != nil && c.JSON:
-		return usageError{errors.New("--json is for printing, and --exec prints no messages: leave one of them out")}
-	}
-	return checkFilters(c.Topic)
-}
-
 // listenSignals are those that end the command. SIGHUP is one, unless it runs under nohup.
 func listenSignals() []os.Signal {
 	if signal.Ignored(syscall.SIGHUP) {
@@ -100,57 +135,56 @@ func listenSignals() []os.Signal {
 	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
-// newReader finds where to begin.
-func (c *listenCmd) newReader(interrupted context.Context, s *streams) (*reader, error) {
-	r := &reader{
-		options: node.ListenOptions{Topics: c.Topic, History: c.History},
-		left:    -1,
-		out:     s.out,
-		asJSON:  c.JSON,
-		log:     slog.New(slog.NewTextHandler(s.err, nil)),
+// newConsumer finds where to begin.
+func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
+	cfg := consumer.Config{
+		Locator: &locator{asked: c.target},
+		Wait:    c.Wait,
+		Topics:  c.filters(),
+		History: c.History,
+		Current: c.Current,
+		Latest:  c.Latest,
+		Since:   orZero(c.Since),
+		Count:   orZero(c.Count),
+		Format:  formatText,
+		Log:     log,
 	}
-	if c.Count != nil {
-		r.left = *c.Count
+	cfg.NoTransient = c.NoTransient
+	if c.JSON {
+		cfg.Format = formatJSON
 	}
+	out := s.out
 	if c.Exec != nil {
-		r.command = &command{line: *c.Exec, streams: s, interrupted: interrupted, log: r.log}
-		r.out = io.Discard
+		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.out, Stderr: s.err, Interrupted: interrupted, Tracer: tracer}
+		cfg.Command.Reply = c.Reply
+		cfg.Command.Timeout = orZero(c.ExecTimeout)
+		cfg.Command.MaxAttempts = orZero(c.MaxAttempts)
+		if len(c.DeadLetter) > 0 {
+			cfg.Command.DeadLetter = c.DeadLetter[0]
+		}
+		out = io.Discard
 	}
-	r.source = &source{asked: c.target, wait: c.Wait, log: r.log}
-	var err error
-	if r.file, err = openResume(c.Resume, r.out); err != nil {
+	file, err := openResume(c.Resume, out)
+	if err != nil {
 		return nil, err
 	}
-	if r.file != nil {
-		r.resume()
+	cfg.Store = bookmark.None(out)
+	if file != nil {
+		file.Log = cfg.Log
+		if c.Exec != nil {
+			file.SyncEachWrite()
+		}
+		cfg.Store = file
 	}
-	r.values, err = openValuesSeen(c.Current, c.Topic, r.file, r.options.Position != "")
-	return r, err
+	reader, err := consumer.New(cfg)
+	return reader, resumeError(err)
 }
 
-// resume begins where the last run ended. After a damaged file that is where a first run would, with a gap.
-func (r *reader) resume() {
-	r.file.log = r.log
-	if r.command != nil {
-		r.file.write = writeSynced
-	}
-	if r.file.found == "" && !r.file.blank {
-		return
-	}
-	if _, err := journal.ParsePosition(r.file.found); err != nil {
-		r.log.Error("the resume file is damaged: messages since the last run may be missing", "file", r.file.path, "err", err)
-		r.options.Gap = true
-		return
-	}
-	r.options.Position = r.file.found
+func formatJSON(lines *bytes.Buffer, m *api.Message) {
+	_ = api.NewEncoder(lines).Encode(m) // into a buffer
 }
 
-// writeSynced is os.WriteFile that waits for the disk. So a power cut leaves an earlier position, and not an empty file.
-func writeSynced(name string, data []byte, mode os.FileMode) error {
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(data)
-	return errors.Join(err, file.Sync(), file.Close())
+func formatText(lines *bytes.Buffer, m *api.Message) {
+	shown := node.Message{Name: m.Name, Topic: m.Topic, Headers: m.AllHeaders(), Text: m.Payload()}
+	lines.Write(appendLine(lines.AvailableBuffer(), &shown))
 }

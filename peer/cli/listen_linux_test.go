@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/journal"
 )
 
@@ -94,7 +95,7 @@ func TestListenSavesItsPositionWhileNothingMatches(t *testing.T) {
 	reader := sh.listen("--topic", "rare", "--resume", file)
 	sh.send("passed over")
 	until(t, patience, "a later position", func() bool {
-		position, _ := readPosition(file)
+		position, _ := bookmark.ReadFile(file)
 		return !journal.SamePlace(position, "")
 	})
 	if code := reader.end(os.Interrupt); code != exitOK {

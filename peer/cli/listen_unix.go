@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"syscall"
 	"time"
 
@@ -17,29 +16,6 @@ import (
 // closedEvery is how often the output is looked at.
 const closedEvery = 200 * time.Millisecond
 
-// shellCommand runs in a process group of its own, so that a signal reaches all that it has started.
-func shellCommand(ctx context.Context, line string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
-	return cmd
-}
-
-// killChildren ends what a stopped command has left behind, which would run beside its repetition. The shell usually ends at
-// once, so its children get their own time to clean up.
-func killChildren(cmd *exec.Cmd) {
-	if cmd.Process == nil {
-		return
-	}
-	group := -cmd.Process.Pid
-	for end := time.Now().Add(flushFor); time.Now().Before(end); time.Sleep(lockEvery) {
-		if syscall.Kill(group, 0) != nil {
-			return
-		}
-	}
-	_ = syscall.Kill(group, syscall.SIGKILL) // they may have ended just now
-}
-
 // whenClosed calls closed if the reader of a pipe, a socket or a terminal goes away before ctx ends.
 func whenClosed(ctx context.Context, out io.Writer, closed func()) {
 	file, ok := out.(*os.File)
@@ -47,7 +23,12 @@ func whenClosed(ctx context.Context, out io.Writer, closed func()) {
 		return
 	}
 	raw, err := file.SyscallConn()
-	for err == nil && sleep(ctx, closedEvery) == nil {
+	for err == nil {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(closedEvery):
+		}
 		err = raw.Control(func(fd uintptr) {
 			// Without POLLOUT, macOS reports nothing.
 			state := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}

@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"hearsay/peer/api"
 )
 
 func TestResumeDestroysNoContent(t *testing.T) {
@@ -17,8 +15,8 @@ func TestResumeDestroysNoContent(t *testing.T) {
 	for _, test := range []struct{ suffix, content string }{
 		{"", "precious\n"},
 		{"", "torn\x00\x00"},
-		{nextSuffix, "a new\nversion\n"},
-		{valuesSuffix, "1, 2, 3\n"},
+		{".new", "a new\nversion\n"},
+		{".values", "1, 2, 3\n"},
 	} {
 		for _, start := range []func(file string) *job{
 			func(file string) *job { return sh.listen("--via", "ann", "--current", "--resume", file) },
@@ -91,26 +89,6 @@ func TestListenFetchesTheValuesOfNewFilters(t *testing.T) {
 	run("ann [k]: 2\n", "--current", "--topic", "k")
 }
 
-func TestTheFileOfValuesStaysSmall(t *testing.T) {
-	resume := &resumeFile{path: filepath.Join(t.TempDir(), "position")}
-	v, err := openValuesSeen(true, nil, resume, false)
-	must(t, err)
-	must(t, v.complete())
-	var last api.Message
-	for i := range 3 * staleLinesMost {
-		last = api.Message{ID: fmt.Sprint(i), Topic: "a b", Kept: true, Text: "x"}
-		v.add(&last)
-		must(t, v.save())
-	}
-	data, err := os.ReadFile(v.path)
-	must(t, err)
-	v, err = openValuesSeen(true, nil, resume, true)
-	must(t, err)
-	if lines := strings.Count(string(data), "\n"); lines > staleLinesMost+4 || v.pending || !v.has(&last) {
-		t.Errorf("%d lines, and then %+v", lines, v)
-	}
-}
-
 func TestListenWaitsForItsFirstPeer(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
@@ -145,7 +123,7 @@ func TestHabitsOfOtherToolsGetAHint(t *testing.T) {
 	}
 	sh.refuses(exitOK, "--keep takes no value", "send", "--topic", "a*", "--keep", "true", "3")
 	j := sh.start("get", "a*")
-	if j.wantOutput("a*: true 3\n"); j.errs.String() != "" {
+	if j.wantOutput("a*: true 3\n"); strings.Contains(j.errs.String(), "hint") {
 		t.Errorf("a hint for a topic that exists: %s", j.errs.String())
 	}
 }

@@ -53,19 +53,25 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 		shutdown(tel, log)
 		return send, fmt.Errorf("not sent: %w within %v", err, j.Within)
 	}
+	transient := false
 	send.one = func(post node.Post) (api.Published, error) {
 		receipt, err := n.Send(callersTrace(), post)
 		if err != nil {
 			return api.Published{}, fmt.Errorf("not sent: %w", err)
 		}
-		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID()}, nil
+		transient = transient || receipt.Transient
+		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient}, nil
 	}
 	send.leave = func() error {
 		defer shutdown(tel, log)
 		ctx, cancel := context.WithTimeout(context.Background(), j.Within)
 		defer cancel()
 		_ = n.Flush(ctx) // Close says how many messages are left
-		if err := n.Close(); err != nil {
+		err := n.Close()
+		if err != nil && transient {
+			return fmt.Errorf("%w; a peer of an earlier release takes no transient message: upgrade such peers, or leave --transient out", err)
+		}
+		if err != nil {
 			return fmt.Errorf("%w; it may still arrive, if a long-running peer has it", err)
 		}
 		return nil

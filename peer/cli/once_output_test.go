@@ -50,6 +50,9 @@ func (s stopsPeer) Read([]byte) (int, error) {
 }
 
 func TestUnconfirmedSendPrintsNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	for _, form := range []string{"-", "--json -", "--lines"} {
 		t.Run(form, func(t *testing.T) {

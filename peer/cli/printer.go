@@ -3,13 +3,13 @@ package cli
 import (
 	"bytes"
 	"context"
-	"io"
 	"log/slog"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/node"
 )
 
@@ -20,21 +20,14 @@ type printer struct {
 	err  error // why standard output or the resume file can no longer be written; to be read after done
 }
 
-// positionKeeper writes lines, and keeps the position behind them for the next run.
-type positionKeeper interface {
-	print(out io.Writer, lines []byte, sub interface{ Position() string }) error
-	// printedBefore reports whether the last run printed a line, although its position does not say so.
-	printedBefore(line []byte, published time.Time) bool
-}
-
 // startPrinter prints every message of a subscription until the node closes. When standard output can no
-// longer be written, it calls stop: a peer that was asked to print and cannot is of no use. The file
+// longer be written, it calls stop: a peer that was asked to print and cannot is of no use. The store
 // keeps the position of what is printed.
-func startPrinter(sub *node.Subscription, out io.Writer, asJSON bool, file positionKeeper, log *slog.Logger, stop func()) *printer {
+func startPrinter(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.Store, log *slog.Logger, stop func()) *printer {
 	p := &printer{log: log, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
-		if err := printAll(sub, out, asJSON, file); err != nil {
+		if err := printAll(n, sub, asJSON, store); err != nil {
 			p.err = err
 			stop()
 		}
@@ -42,38 +35,43 @@ func startPrinter(sub *node.Subscription, out io.Writer, asJSON bool, file posit
 	return p
 }
 
-// linesAtOnce is how many bytes are written at once, or more by one line. A pipe takes 4 KiB as a whole or not at all, so
-// if a peer is killed while it waits for a slow reader, the next run knows what that has.
-const linesAtOnce = 2 << 10
-
-// printAll prints until the subscription ends, or out can no longer be written.
-func printAll(sub *node.Subscription, out io.Writer, asJSON bool, file positionKeeper) error {
+// printAll prints until the subscription ends, or the output can no longer be written.
+func printAll(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.Store) error {
 	var lines bytes.Buffer
 	enc := api.NewEncoder(&lines)
-	if err := file.print(out, nil, sub); err != nil {
+	if err := store.Print(nil, sub); err != nil {
 		return err
 	}
+	hasEvent := false // among the lines
 	for m := range sub.All(context.Background()) {
+		hasEvent = hasEvent || !m.Transient
 		before := lines.Len()
 		if asJSON {
-			line := api.ToMessage(&m)
+			line := api.ToMessageAt(n, &m)
 			line.Position = sub.Position()
 			enc.Encode(line)
 		} else {
 			lines.Write(appendLine(lines.AvailableBuffer(), &m))
 		}
-		if file.printedBefore(lines.Bytes()[before:], m.Published) {
+		if !m.Transient && store.PrintedBefore(lines.Bytes()[before:], m.Published) {
 			lines.Truncate(before)
 		}
-		if sub.Buffered() > 0 && lines.Len() < linesAtOnce {
+		if sub.Buffered() > 0 && lines.Len() < bookmark.BatchBytes {
 			continue
 		}
-		if err := file.print(out, lines.Bytes(), sub); err != nil {
+		var err error
+		if hasEvent {
+			err = store.Print(lines.Bytes(), sub)
+		} else {
+			err = store.Show(lines.Bytes())
+		}
+		if err != nil {
 			return err
 		}
 		lines.Reset()
+		hasEvent = false
 	}
-	return file.print(out, nil, sub)
+	return store.Print(nil, sub)
 }
 
 // wait returns once everything is printed, after the node was closed; or after flushFor, if nobody reads.

@@ -19,6 +19,9 @@ import (
 // A peer is killed fifty times under traffic, and goes on from its resume file. If its output is a file, that has each
 // message once and in order. If it is a pipe, the last few may come again.
 func TestResume(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	t.Run("file", func(t *testing.T) {
 		t.Parallel()
@@ -99,36 +102,6 @@ func testResume(t *testing.T, out io.Writer, again int, printed func() string) {
 		last[name] = number
 	}
 	t.Logf("%v, and %d came again", last, repeated)
-}
-
-// A run that was killed while it wrote a line goes on before that line or behind it, whichever is right.
-func TestResumeWithinLine(t *testing.T) {
-	for _, test := range []struct{ written, position, left string }{
-		{"", "before", ""},
-		{"ann: 2", "before", ""},
-		{"ann: 2\n", "behind", "ann: 2\n"},
-		{"ann: 2\nanother program's\n", "before", "ann: 2\nanother program's\n"},
-	} {
-		dir := t.TempDir()
-		path, out := filepath.Join(dir, "position"), filepath.Join(dir, "out")
-		for name, text := range map[string]string{path: "before 0 7\n", path + ".new": "behind 7 14\n", out: "ann: 1\n" + test.written} {
-			if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		stdout, err := os.OpenFile(out, os.O_APPEND|os.O_WRONLY, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer stdout.Close()
-		f, err := openResume(path, stdout)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if left, _ := os.ReadFile(out); f.found != test.position || string(left) != "ann: 1\n"+test.left {
-			t.Errorf("with %q it goes on %s the line, and the output is %q", test.written, f.found, left)
-		}
-	}
 }
 
 // A damaged resume file, and one whose folder is removed, are reported, and the peer goes on.

@@ -16,6 +16,7 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/hook"
+	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
@@ -41,7 +42,7 @@ type runCmd struct {
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
 	Retain      time.Duration `help:"How long messages are kept for those who missed them. Default: 10m, or 7d with --data." placeholder:"DURATION"`
 	RetainBytes byteSize      `default:"64MiB" help:"How many bytes of messages are kept at most."`
-	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped. {name} stands for the name of the peer." placeholder:"DIR"`
+	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped. {name} stands for the name of the peer; none is no folder." placeholder:"DIR"`
 	History     bool          `help:"Also print what was said before this peer started, as far as others keep it."`
 	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
@@ -49,7 +50,12 @@ type runCmd struct {
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
 	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
 
+	TransientTopics []string `help:"What is published through this peer on a topic that matches is a transient message, unless it has an id. For senders that cannot say so." placeholder:"FILTER"`
+
 	socketFlags
+	mqttFlags
+
+	dataPattern string // Data, before the name was put in
 }
 
 // flushFor is how long the last spans may take to leave, and how long the standard streams may take to
@@ -65,6 +71,9 @@ func (c *runCmd) Run(s *streams) error {
 	}
 	cfg, err := c.config(ctx)
 	if err != nil {
+		return err
+	}
+	if err := c.checkMQTT(); err != nil {
 		return err
 	}
 	if c.Resume != "" && c.Quiet {
@@ -140,10 +149,17 @@ func (c *runCmd) Run(s *streams) error {
 		lab = hook.Open(self, s.in, s.out)
 		cfg.Network, cfg.Watch = lab.Network(cfg.Network), lab.Tell
 	}
+	c.warnOfData(log)
 	n, err := c.start(ctx, cfg, listeners{apiListener, unix.listener, probeListener})
 	if n == nil {
 		shutdown(tel, log)
-		return nodeError(err)
+		return c.explainStart(nodeError(err))
+	}
+	stopMQTT, err := c.serveMQTT(n, cfg.Telemetry, log)
+	if err != nil {
+		_ = n.Close() // it has accepted no message
+		shutdown(tel, log)
+		return err
 	}
 	tel.Observe(n.Status)
 	log.Info("listening", "name", n.Name(), "id", n.ID().Short(), "addr", n.Addr().String())
@@ -157,6 +173,7 @@ func (c *runCmd) Run(s *streams) error {
 	c.waitForEnd(ctx, n, log)
 	stop() // a second signal ends the process at once
 	log.Info("leaving")
+	stopMQTT()
 	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
 		log.Error("not all was saved", "err", err)
 	} else if err != nil && n.Saves() {
@@ -191,7 +208,7 @@ func (l listening) Listen(string) (net.Listener, error) { return l.Listener, nil
 // talk has the standard streams speak and hear for the peer: with a person, or with a lab if there is one. What it
 // returns waits until all is written, after the node was closed, or until nobody has read it for flushFor; the
 // error is that of standard output.
-func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, lab *hook.Session, file *resumeFile, log *slog.Logger, stop func()) (wait func() error) {
+func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, lab *hook.Session, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
 	if lab == nil {
 		go publishLines(ctx, n, s.in, log)
 		if c.Quiet {
@@ -224,6 +241,7 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
 		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
+		TransientTopics: c.TransientTopics, Release: Version(),
 	}
 	// The library takes zero for the default; here every value was meant.
 	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": c.RetainBytes == 0} {
@@ -263,6 +281,7 @@ func setGroup(cfg *node.Config, group string) (err error) {
 var flagOf = map[string]string{
 	"Name": "name", "Listen": "listen", "Advertise": "advertise", "Group": "group", "Interfaces": "interface", "Join": "join",
 	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes", "Data": "data",
+	"TransientTopics": "transient-topics",
 }
 
 func nodeError(err error) error {

@@ -9,8 +9,11 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/hint"
+	"hearsay/peer/internal/ttl"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -20,7 +23,7 @@ import (
 // The flags that shape the message have no variables: a command that `peer listen --exec` runs would inherit them.
 type sendCmd struct {
 	target
-	Topic  exactTexts `env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
+	Topic  exactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header exactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
 	Keep   bool       `env:"-" help:"Make the text the topic's current value. An empty text deletes that."`
 	Jaeger string     `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print where the trace is shown." placeholder:"URL"`
@@ -28,9 +31,13 @@ type sendCmd struct {
 	ID     string     `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
+	Import bool       `env:"-" help:"Send each JSON line of standard input as a message, with its own topic, headers and keep: what get --json and listen --json print."`
 	Once   bool       `help:"Need no running peer: join the mesh, send the text and leave."`
 	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
 	Text   []string   `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
+
+	Transient bool           `env:"-" help:"Send a transient message: it touches no disk and evicts no event, and a reader that is away misses it."`
+	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s: no reader gets the message later, and a value is then deleted. Needs a topic." placeholder:"DURATION"`
 
 	joining `group:"With --once:"`
 }
@@ -40,9 +47,10 @@ var errNoBatches = errors.New("the peer is not known to take batches")
 
 // A sender publishes messages, through a running peer or through a node of its own.
 type sender struct {
-	one   func(node.Post) (api.Published, error)
-	batch func(node.Post) (api.Batch, error) // each line of the text; nil if it has only one
-	leave func() error                       // after the last message
+	one     func(node.Post) (api.Published, error)
+	batch   func(node.Post) (api.Batch, error)                                  // each line of the text; nil if it has only one
+	imports func(lines []byte, options api.ImportOptions) (api.Imported, error) // JSON lines; nil if it cannot parse them
+	leave   func() error                                                        // after the last message
 }
 
 func (c *sendCmd) Run(s *streams) error {
@@ -59,9 +67,12 @@ func (c *sendCmd) Run(s *streams) error {
 	}
 	// The result says that the message was sent, so it waits for the confirmation.
 	var result bytes.Buffer
-	if c.Lines {
+	switch {
+	case c.Import:
+		err = c.sendImport(s, send, &result)
+	case c.Lines:
 		err = c.sendLines(s, send, post, &result)
-	} else {
+	default:
 		err = c.sendText(s, send, post, &result)
 	}
 	if unconfirmed := send.leave(); unconfirmed != nil {
@@ -78,10 +89,20 @@ func (c *sendCmd) checkFlags(s *streams) error {
 	if c.Keep && len(c.Text) > 1 && (c.Text[0] == "true" || c.Text[0] == "false") {
 		s.sayf("warning: %q is the first word of the text, since --keep takes no value after a space", c.Text[0])
 	}
+	if sentence := hint.TopicAsWord(c.Text); sentence != "" && len(c.Topic) == 0 {
+		s.sayf("hint: %s", sentence)
+	}
+	for _, topic := range c.Topic {
+		hintAtTopic(topic, s)
+	}
 	switch {
+	case c.Import && (c.Lines || c.Raw || c.ID != "" || len(c.Text) > 0 && !c.readsInput()):
+		return errors.New("--import reads standard input, as in --import < FILE: give no text, and no --lines, --raw or --id")
+	case c.Import && (c.Keep || len(c.Topic) > 0 || len(c.Header) > 0):
+		return errors.New("with --import each line has its own topic, headers and keep: leave --topic, --header and --keep out")
 	case c.Raw && (c.Lines || !c.readsInput()):
 		return errors.New("--raw sends standard input as one message: give no text, and no --lines")
-	case c.Lines == (len(c.Text) > 0 || c.Raw):
+	case !c.Import && c.Lines == (len(c.Text) > 0 || c.Raw):
 		return errors.New("send: give a text, or - for that on standard input, or --lines for a message from each of its lines")
 	case c.ID != "" && (c.Once || c.Lines):
 		return errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")
@@ -96,6 +117,21 @@ func (c *sendCmd) checkFlags(s *streams) error {
 	case len(c.Topic) == 0 && (c.Keep || len(c.Header) > 0):
 		return errors.New("--keep and --header need a topic: add --topic")
 	}
+	return c.checkKind()
+}
+
+func (c *sendCmd) checkKind() error {
+	switch {
+	case c.Transient && c.ID != "":
+		return errors.New("a transient message is on no disk, so it cannot have an id: leave --transient or --id (PEER_ID) out")
+	case c.TTL == nil:
+		return nil
+	case len(c.Topic) == 0 && !c.Import:
+		return errors.New("--ttl needs a topic: add --topic")
+	}
+	if err := ttl.Check(*c.TTL); err != nil {
+		return fmt.Errorf("--ttl: %w", err)
+	}
 	return nil
 }
 
@@ -104,7 +140,10 @@ func isUnsendable(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
 
 // post returns the message, without its text if that is on standard input.
 func (c *sendCmd) post() (node.Post, error) {
-	post := node.Post{Keep: c.Keep, Key: c.ID}
+	if c.Import {
+		return node.Post{}, nil
+	}
+	post := node.Post{Keep: c.Keep, Key: c.ID, Transient: c.Transient, TTL: orZero(c.TTL)}
 	if len(c.Topic) > 0 {
 		post.Topic = c.Topic[0]
 		if err := wire.CheckTopic(post.Topic); err != nil {
@@ -118,9 +157,12 @@ func (c *sendCmd) post() (node.Post, error) {
 		}
 		post.Headers = append(post.Headers, header)
 	}
-	if !c.readsInput() {
-		post.Text = joinWords(c.Text)
+	if c.readsInput() || c.Lines {
+		sample := post
+		sample.Text = []byte("?") // without a text it would be taken for a deletion
+		return post, checkPost(sample)
 	}
+	post.Text = joinWords(c.Text)
 	return post, checkPost(post)
 }
 
@@ -153,10 +195,16 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 	if c.Keep && c.readsInput() && len(post.Text) == 0 {
 		s.sayf("standard input was empty, which deletes the value of %q", post.Topic)
 	}
+	if c.Keep && !c.readsInput() && len(post.Text) == 0 {
+		s.sayf("the text was empty, perhaps from an unset shell variable, which deletes the value of %q; `%s delete` does that without this warning", post.Topic, s.program)
+	}
 	if c.JSON {
 		return json.NewEncoder(result).Encode(sent)
 	}
 	fmt.Fprintf(result, "id    %s\ntrace %s\n", sent.ID, sent.TraceID)
+	if sent.Transient {
+		fmt.Fprintln(result, "kind  transient")
+	}
 	if c.Jaeger != "" {
 		fmt.Fprintln(result, traceURL(c.Jaeger, sent.TraceID))
 	}
@@ -165,12 +213,17 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 
 func (c *sendCmd) open(s *streams) (sender, error) {
 	if c.Once {
-		return c.join(c.KeyFile, c.Keep, s)
+		return c.join(c.KeyFile, c.Keep || c.Import, s)
 	}
 	client, err := c.client()
 	if err != nil {
 		return sender{}, err
 	}
+	return senderThrough(client, c.JSON).warningIfAlone(client, s), nil
+}
+
+// senderThrough sends through a running peer. With ids, a batch names its messages.
+func senderThrough(client *api.Client, ids bool) sender {
 	parent := os.Getenv("TRACEPARENT")
 	return sender{
 		one: func(post node.Post) (api.Published, error) {
@@ -180,10 +233,13 @@ func (c *sendCmd) open(s *streams) (sender, error) {
 			if !client.TakesBatches() {
 				return api.Batch{}, errNoBatches
 			}
-			return client.PostLines(context.Background(), post, c.JSON, parent)
+			return client.PostLines(context.Background(), post, ids, parent)
+		},
+		imports: func(lines []byte, options api.ImportOptions) (api.Imported, error) {
+			return client.ImportWith(context.Background(), lines, options, parent)
 		},
 		leave: func() error { return nil },
-	}, nil
+	}
 }
 
 // sayf writes a line to standard error.

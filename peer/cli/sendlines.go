@@ -63,7 +63,7 @@ func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *byt
 		s.sayf("the last line was empty, which deletes the value of %q", post.Topic)
 	}
 	if !c.JSON {
-		fmt.Fprintf(result, "%d sent\n", lines.sent)
+		fmt.Fprintln(result, lines.summary())
 	}
 	if lines.leftOut > 0 {
 		return fmt.Errorf("lines that were too long, and not sent: %d", lines.leftOut)
@@ -137,8 +137,16 @@ type lineSender struct {
 
 	waiting   chunk
 	sent      int
+	transient int // how many of those sent
 	leftOut   int
 	endsEmpty bool // the last line that it has taken is empty
+}
+
+func (l *lineSender) summary() string {
+	if l.transient == 0 {
+		return fmt.Sprintf("%d sent", l.sent)
+	}
+	return fmt.Sprintf("%d sent (%d transient)", l.sent, l.transient)
 }
 
 func (l *lineSender) add(c chunk) error {
@@ -161,6 +169,9 @@ func (l *lineSender) flush() error {
 	for rest := l.waiting.text; len(rest) > 0; {
 		batch, err := l.sendSome(rest)
 		l.sent += batch.Count
+		if batch.Transient {
+			l.transient += batch.Count
+		}
 		if unwritten := l.printIDs(batch); unwritten != nil {
 			return fmt.Errorf("after %d lines were sent: %w", l.sent, unwritten)
 		}
@@ -199,7 +210,7 @@ func (l *lineSender) sendSome(lines []byte) (api.Batch, error) {
 	if err != nil {
 		return api.Batch{}, err
 	}
-	return api.Batch{Count: 1, Published: []api.Published{published}}, nil
+	return api.Batch{Count: 1, Published: []api.Published{published}, Transient: published.Transient}, nil
 }
 
 func (l *lineSender) printIDs(batch api.Batch) error {

@@ -13,6 +13,9 @@ import (
 
 // A peer gets the same messages from `peer send --lines` as from its own standard input.
 func TestChunksHoldTheLinesOfTheInput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	random := rand.New(rand.NewPCG(1, 2))
 	pieces := []string{"\n", "\n", "\r", "\r\n", "a", "bcd", strings.Repeat("\n", api.MaxBatchLines+1)}
 	for range 200 {

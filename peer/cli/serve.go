@@ -20,6 +20,13 @@ import (
 	"hearsay/peer/node"
 )
 
+const (
+	// socketFreeFor is how long a peer waits for its socket. A killed peer has it until the kernel has ended the process.
+	socketFreeFor = 2 * time.Second
+	// socketFreeEvery is how often it tries meanwhile.
+	socketFreeEvery = 20 * time.Millisecond
+)
+
 // readyEvery is how often a starting peer is asked whether it is ready.
 const readyEvery = 20 * time.Millisecond
 
@@ -34,9 +41,11 @@ type socketFlags struct {
 type apiSocket struct {
 	listener net.Listener
 	missing  error // why the default place could not be used
+	squatted error // another user has taken the path that was asked for
 }
 
-// openSocket opens the socket. Only one that was asked for by its path must succeed.
+// openSocket opens the socket. Only one that was asked for by its path must succeed, unless another user has taken
+// that path: no user may keep the peer from starting.
 func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
 	if f.Socket == "none" || f.Socket == "" && !byDefault {
 		return apiSocket{}, nil
@@ -47,13 +56,16 @@ func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
 	}
 	if f.Socket == "" {
 		l, err := api.ListenSocket("", mode, group)
-		return apiSocket{l, err}, nil
+		return apiSocket{listener: l, missing: err}, nil
 	}
 	// A peer that was just killed, or is leaving, still has the socket.
-	for end := time.Now().Add(lockFor); ; time.Sleep(lockEvery) {
+	for end := time.Now().Add(socketFreeFor); ; time.Sleep(socketFreeEvery) {
 		l, err := api.ListenSocket(f.Socket, mode, group)
 		if err == nil {
 			return apiSocket{listener: l}, nil
+		}
+		if user, found := socket.Squatter(f.Socket); found {
+			return apiSocket{squatted: fmt.Errorf("%s belongs to user %d", f.Socket, user)}, nil
 		}
 		if !errors.Is(err, socket.ErrInUse) || time.Now().After(end) {
 			return apiSocket{}, flagError("socket", fmt.Errorf("%w; name a free path in a folder that this user can write to, or none", err))
@@ -126,6 +138,8 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 
 	if self.Socket != "" {
 		log.Info("socket", "path", self.Socket)
+	} else if unix.squatted != nil {
+		log.Error("no socket, since another user has taken its path, and gets what clients send there; name a --socket in a folder that only this user can write to", "err", unix.squatted)
 	} else if unix.missing != nil {
 		log.Info("no socket, since its default folder cannot be used; name a path with --socket", "err", strings.ReplaceAll(unix.missing.Error(), "\n", "; "))
 	}

@@ -56,14 +56,16 @@ func (t target) find() (target, error) {
 
 // serviceAddress takes the service's address and key file from its settings. Err says that the user runs no peer.
 func (t target) serviceAddress(err error) (target, error) {
-	data, readErr := os.ReadFile(serviceSettings)
+	settings, mistakes, readErr := readSettings(serviceSettings)
 	if errors.Is(readErr, fs.ErrNotExist) {
 		return t, err
 	}
 	if readErr != nil {
 		return t, fmt.Errorf("%w. The service's address is not known: %w", err, readErr)
 	}
-	settings := parseSettings(string(data))
+	if len(mistakes) > 0 {
+		err = fmt.Errorf("%w. %s", err, strings.Join(mistakes, ". "))
+	}
 	t.Via = settings["PEER_HTTP"]
 	if _, port, _ := net.SplitHostPort(t.Via); port == "" || port == "0" {
 		return t, fmt.Errorf("%w. To reach the service, give PEER_HTTP a fixed port in %s", err, serviceSettings)
@@ -89,16 +91,4 @@ func mayReadKey(path string) error {
 		return fmt.Errorf("the service's key: %w", err)
 	}
 	return f.Close()
-}
-
-// parseSettings reads the NAME=VALUE lines of an environment file of systemd. The last line for a name counts.
-func parseSettings(text string) map[string]string {
-	settings := map[string]string{}
-	for line := range strings.Lines(text) {
-		name, value, ok := strings.Cut(strings.TrimSpace(line), "=")
-		if ok && !strings.HasPrefix(name, "#") && !strings.HasPrefix(name, ";") {
-			settings[strings.TrimSpace(name)] = strings.Trim(strings.TrimSpace(value), `"'`)
-		}
-	}
-	return settings
 }

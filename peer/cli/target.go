@@ -2,6 +2,9 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,10 +49,18 @@ func (t target) resolve() (target, error) {
 	if noTCP || strings.HasSuffix(t.Via, ":0") {
 		t.Via = ""
 	}
-	if strings.Contains(t.Via, ":") {
+	addr, bare := withUsualPort(t.Via)
+	if strings.Contains(t.Via, ":") && !bare {
 		return t, nil
 	}
 	found, err := t.find()
+	if err != nil && bare { // a peer that has this as its name comes first
+		t.Via = addr
+		return t, nil
+	}
+	if err != nil && strings.Contains(t.Via, ".") {
+		err = fmt.Errorf("%w; for another machine add the port of its API, as in --via %s", err, net.JoinHostPort(t.Via, usualPort))
+	}
 	if noTCP && errors.Is(err, api.ErrNoPeer) {
 		err = errNoAPI
 	}
@@ -57,6 +68,16 @@ func (t target) resolve() (target, error) {
 		return t, usageError{err}
 	}
 	return found, nil
+}
+
+// usualPort is that of the API of the package's service and of the image.
+const usualPort = "7070"
+
+// withUsualPort completes an IP address that has no port, or localhost.
+func withUsualPort(via string) (addr string, ok bool) {
+	host := strings.TrimSuffix(strings.TrimPrefix(via, "["), "]")
+	_, err := netip.ParseAddr(host)
+	return net.JoinHostPort(host, usualPort), err == nil || host == "localhost"
 }
 
 // socketPath tells a path from a name and an address.

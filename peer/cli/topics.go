@@ -6,6 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/internal/hint"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -39,8 +40,31 @@ func checkFilters(filters []string) error {
 
 // hintAtWildcards warns of a filter that seems to have the wildcards of NATS or of a shell. It is valid all the same.
 func hintAtWildcards(filter string, s *streams) {
-	if strings.Contains(filter, "*") || strings.HasSuffix(filter, ">") {
+	if sentence := hint.SharedSubscription(filter); sentence != "" {
+		s.sayf("hint: %s", sentence)
+	}
+	hintAtSpaces(filter, s)
+	if hasForeignWildcard(filter) {
 		s.sayf("hint: * and > are no wildcards, so %q matches only that very topic; / divides levels, + is one level and # all the rest, as in 'prices/#'", filter)
+	}
+}
+
+func hasForeignWildcard(text string) bool {
+	return strings.Contains(text, "*") || strings.HasSuffix(text, ">")
+}
+
+// hintAtTopic warns of a topic to send to that is valid, and probably not meant.
+func hintAtTopic(topic string, s *streams) {
+	hintAtSpaces(topic, s)
+	if hasForeignWildcard(topic) {
+		s.sayf("hint: * and > are no wildcards, and a message has one topic, so this goes only to the very topic %q", topic)
+	}
+}
+
+// hintAtSpaces warns of white space at the ends of a topic or filter, which is hard to see.
+func hintAtSpaces(text string, s *streams) {
+	if trimmed := strings.TrimSpace(text); trimmed != text {
+		s.sayf("hint: %q begins or ends with white space, so it is not the same as %q", text, trimmed)
 	}
 }
 

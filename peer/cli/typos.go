@@ -52,8 +52,11 @@ func variablesOf(command *kong.Node) (names []string) {
 	return names
 }
 
-// commandHint ends the error of a command line whose first word is nearly a command. Kong takes that for an argument of run.
+// commandHint ends the error of a command line whose first word is no command. Kong takes that for an argument of run.
 func commandHint(app *kong.Application, args []string, err error) string {
+	if len(args) > 0 && otherWords[strings.ToLower(args[0])] != "" {
+		return unknownCommand(app.Name, args[0], nil)
+	}
 	if strings.Contains(err.Error(), "did you mean") {
 		return ""
 	}
@@ -69,7 +72,7 @@ func commandHint(app *kong.Application, args []string, err error) string {
 	if meant, found := closest(strings.ToLower(args[0]), commands, ""); found {
 		return fmt.Sprintf(", did you mean %q?", meant)
 	}
-	return ""
+	return unknownCommand(app.Name, args[0], commands)
 }
 
 // closest returns the known name that a word is a slip for. The prefix, underscores and hyphens do not count.

@@ -11,6 +11,25 @@ groups:
           description: >-
             Messages do not pass between the parts. Compare hearsay_mesh_root of the peers, then look at the network
             between those that differ. The parts join by themselves, and exchange what is still kept.
+      # A job counts as a mesh if one of its targets was a peer within the last day.
+      - alert: HearsayPeerDown
+        expr: up == 0 and on (job) last_over_time(hearsay_alone_seconds[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The peer at {{ $labels.instance }} does not answer"
+          description: Its process or its machine is down, or Prometheus cannot reach it. Start it before the others' retention is over.
+      # Discovery by DNS drops a dead peer, and its `up` with it. Targets are counted, since a replaced peer may get another address.
+      - alert: HearsayPeersVanished
+        expr: >-
+          (max_over_time((count by (job) (up))[1h:1m])
+           - (count by (job) (up) or 0 * max_over_time((count by (job) (up))[1h:1m])) > 0)
+          and on (job) last_over_time(hearsay_alone_seconds[1d])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The mesh {{ $labels.job }} has {{ $value }} fewer peers than within the last hour
+          description: Service discovery no longer lists them. If the mesh was made smaller on purpose, this ends within the hour.
       - alert: HearsayPeerAlone
         expr: hearsay_alone_seconds > 60
         labels: {severity: warning}
@@ -43,6 +62,15 @@ groups:
           description: >-
             It was away, or its reader was slow, for longer than messages are kept: see --retain and --retain-bytes. Or a reader
             was told of a gap, as after a restart of all peers: the peer's log has the cause.
+      - alert: HearsayRetentionShort
+        expr: hearsay_retention_expected_seconds < hearsay_retention_limit_seconds
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service_instance_id }} keeps messages for only {{ $value | humanizeDuration }}"
+          description: >-
+            The traffic fills --retain-bytes before --retain is over. A reader or peer that is away for longer misses messages.
+            Raise --retain-bytes on all peers, publish less, or lower --retain.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

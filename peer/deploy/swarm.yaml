@@ -15,6 +15,11 @@ services:
       PEER_METRICS: 0.0.0.0:9464
       PEER_DATA: /data
       GOMEMLIMIT: 192MiB   # three times PEER_RETAIN_BYTES, whose default is 64 MiB
+    healthcheck:   # patient, since the Swarm replaces a task that fails it
+      test: ["CMD", "/peer", "health"]
+      interval: 5s
+      timeout: 20s
+      retries: 6
     secrets: [mesh.key]
     volumes: ["data:/data"]
     read_only: true

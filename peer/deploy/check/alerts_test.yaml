@@ -58,3 +58,44 @@ tests:
           - {labels: '{alertname="HearsayDiskFailing", service_instance_id="lasts"}', value: 1}
           - {labels: '{alertname="HearsayDiskFailing", service_instance_id="slow"}', value: 1}
           - {labels: '{alertname="HearsayDiskDamaged", service_instance_id="damaged"}', value: 1}
+  - name: a peer that stays down fires, and neither a restart nor another job does
+    interval: 1m
+    input_series:
+      - {series: 'up{job="mesh", instance="down"}', values: '1x4 0x10'}
+      - {series: 'up{job="mesh", instance="restarts"}', values: '1x5 0 1x8'}
+      - {series: 'up{job="other", instance="other"}', values: '0x14'}
+      - {series: 'hearsay_alone_seconds{job="mesh", instance="down"}', values: '0x4 stale'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples: [{labels: '{alertname="HearsayPeerDown", instance="down"}', value: 1}]
+  - name: peers that vanish from discovery fire for an hour, also the last one, and one with a new address does not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="fewer", instance="a"}', values: '1x80'}
+      - {series: 'up{job="fewer", instance="b"}', values: '1x4 stale'}
+      - {series: 'up{job="none", instance="a"}', values: '1x4 stale'}
+      - {series: 'up{job="moved", instance="a"}', values: '1x4 stale'}
+      - {series: 'up{job="moved", instance="b"}', values: '_x6 1x74'}
+      - {series: 'up{job="other", instance="a"}', values: '1x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="fewer"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="none"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="moved"}', values: '0x4 stale'}
+    promql_expr_test:
+      - expr: count by (alertname, job) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="HearsayPeersVanished", job="fewer"}', value: 1}
+          - {labels: '{alertname="HearsayPeersVanished", job="none"}', value: 1}
+      - {expr: ALERTS, eval_time: 70m, exp_samples: []}
+  - name: a retention that size cuts short fires
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_retention_limit_seconds{service_instance_id="short"}', values: '604800x9'}
+      - {series: 'hearsay_retention_expected_seconds{service_instance_id="short"}', values: '604800x4 1440x4'}
+      - {series: 'hearsay_retention_limit_seconds{service_instance_id="whole"}', values: '600x9'}
+      - {series: 'hearsay_retention_expected_seconds{service_instance_id="whole"}', values: '600x9'}
+    promql_expr_test:
+      - expr: count by (alertname, service_instance_id) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="HearsayRetentionShort", service_instance_id="short"}', value: 1}]

@@ -28,6 +28,7 @@ contents:
   - {src: README.md, dst: /usr/share/doc/hearsay/README.md, file_info: *text}
   - {src: SECURITY.md, dst: /usr/share/doc/hearsay/SECURITY.md, file_info: *text}
   - {src: docs/*.md, dst: /usr/share/doc/hearsay/docs/, file_info: *text}
+  - {src: docs/guides/*.md, dst: /usr/share/doc/hearsay/docs/guides/, file_info: *text}
   - {src: docs/reference/*.md, dst: /usr/share/doc/hearsay/docs/reference/, file_info: *text}
   - {src: docs/reference/openapi.yaml, dst: /usr/share/doc/hearsay/docs/reference/openapi.yaml, file_info: *text}
   - {src: docs/examples/*.*, dst: /usr/share/doc/hearsay/docs/examples/, file_info: *text}

@@ -1,4 +1,4 @@
-package cli
+package bookmark
 
 import (
 	"errors"
@@ -17,25 +17,20 @@ const (
 	// lockFor is how long a peer waits for the lock of its resume file. A killed peer holds it until the kernel has ended
 	// the process, which is a little after kill returns.
 	lockFor = 2 * time.Second
-	// lockEvery is how often it tries meanwhile.
-	lockEvery = 20 * time.Millisecond
 )
 
-// claimResume makes sure that this peer can write the resume file, and that no other peer does until release is called or
-// the process ends. An empty path is no file.
+// Claim makes sure that this peer can write the resume file, and that no other peer does until release is called or
+// the process ends.
 //
 // The lock is on a file beside it, since each write replaces the resume file. That file is never removed: a peer that had
 // just opened it would lock a file that the next one cannot see.
-func claimResume(path string, s *streams) (release func(), err error) {
-	if path == "" {
-		return func() {}, nil
-	}
+func Claim(path string, warn func(string), sidecars ...Sidecar) (release func(), err error) {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real
 	}
 	// No lock file is left beside what is no resume file.
-	if _, err := readPosition(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, flagError("resume", err)
+	if _, err := ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, &PathError{err}
 	}
 	var lock io.Closer
 	err = checkWritable(filepath.Dir(path))
@@ -44,19 +39,19 @@ func claimResume(path string, s *streams) (release func(), err error) {
 	}
 	switch {
 	case err == nil:
-		if err := keepForeign(path, s); err != nil {
+		if err := keepForeign(path, warn, sidecars); err != nil {
 			return nil, errors.Join(err, lock.Close())
 		}
 		return func() { _ = lock.Close() }, nil
 	case errors.Is(err, filelock.ErrUnsupported):
-		_, _ = fmt.Fprintf(s.err, "%s: %v; make sure that no other peer uses %s\n", s.program, err, path)
-		return func() {}, keepForeign(path, s)
+		warn(fmt.Sprintf("%v; make sure that no other peer uses %s", err, path))
+		return func() {}, keepForeign(path, warn, sidecars)
 	case errors.Is(err, filelock.ErrLocked):
-		return nil, flagError("resume", fmt.Errorf("another running peer uses %s, and one of the two would lose messages; stop that peer, or give each its own file", path))
+		return nil, &PathError{fmt.Errorf("another reader (`peer listen`, or a running peer) uses %s, and one of the two would lose messages; stop that reader, or give each its own file", path)}
 	case disk.IsFull(err):
-		return nil, cannotSave(err)
+		return nil, SaveError(err)
 	}
-	return nil, flagError("resume", fmt.Errorf("the position cannot be kept in the folder %s; create the folder, let this user write to it, or name another: %w", filepath.Dir(path), err))
+	return nil, &PathError{fmt.Errorf("the position cannot be kept in the folder %s; create the folder, let this user write to it, or name another: %w", filepath.Dir(path), err)}
 }
 
 // checkWritable makes a file in a folder, and removes it.

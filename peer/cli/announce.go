@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os/signal"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/consumer"
+	"hearsay/peer/node"
+)
+
+// announceRetry is how often a peer that is away is tried again. A try costs next to nothing.
+const announceRetry = 250 * time.Millisecond
+
+// announceCmd holds a name while it runs.
+type announceCmd struct {
+	target
+	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, as at a machine's start."`
+	Name string   `arg:"" help:"The name, written like a topic, such as till/3."`
+	Text []string `arg:"" optional:"" help:"Data that goes with it, at most 4 KiB; - reads it from standard input."`
+}
+
+func (c *announceCmd) Run(s *streams) (err error) {
+	data := joinWords(c.Text)
+	if len(c.Text) == 1 && c.Text[0] == "-" {
+		if data, err = readMessage(s.in, false); err != nil {
+			return err
+		}
+	}
+	if err := node.CheckToken(c.Name, data); err != nil {
+		return usageError{err}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), listenSignals()...)
+	defer stop()
+	peers := &locator{asked: c.target}
+	find := peers.Find
+	held, told := false, false // the name has been held; the user knows that it is not now
+	for {
+		ended, err := announceAt(ctx, find, c.Name, data)
+		if err == nil {
+			s.sayf("announced %q; it is held until this command ends", c.Name)
+			find = peers.Relocate
+			held = true
+			told = false
+			err = <-ended
+		}
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case !c.triesAgain(err, held):
+			return err
+		case !told:
+			s.sayf("%q is not held; trying again until a peer answers: %v", c.Name, err)
+			told = true
+		}
+		select {
+		case <-time.After(announceRetry):
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func announceAt(ctx context.Context, find func() (consumer.Endpoint, error), name string, data []byte) (ended <-chan error, err error) {
+	peer, err := find()
+	if err != nil {
+		return nil, err
+	}
+	return peer.Client.Announce(ctx, name, data)
+}
+
+// silentPeer is the client's error for a peer that is absent, silent, or has hung up.
+type silentPeer interface {
+	error
+	NoAnswer()
+}
+
+// triesAgain reports whether an error may pass: the peer restarts, or with --wait has yet to start.
+func (c *announceCmd) triesAgain(err error, held bool) bool {
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
+		return (held || c.Wait) && refusal.Status >= http.StatusInternalServerError
+	}
+	_, absent := errors.AsType[*consumer.AbsentError](err)
+	_, silent := errors.AsType[silentPeer](err)
+	return held && !errors.Is(err, api.ErrNoRequests) || c.Wait && (absent || silent)
+}

@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+// askCmd publishes a request, and prints its answers.
+//
+// The flags that shape the request have no variables: a command that `peer listen --exec` runs would inherit them.
+type askCmd struct {
+	target
+	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
+	Header  exactTexts    `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
+	All     bool          `env:"-" help:"Print every answer that comes within --timeout, and not only the first."`
+	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait, at most 30s. No responder starts later." placeholder:"DURATION"`
+	JSON    bool          `name:"json" help:"Print each answer as a line of JSON."`
+	Raw     bool          `env:"-" help:"Send standard input for - byte for byte, and print the answer so, without its sender's name."`
+	Text    []string      `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
+}
+
+func (c *askCmd) Run(s *streams) error {
+	post, err := c.request(s)
+	if err != nil {
+		return usageError{err}
+	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	err = c.ask(client, post, s)
+	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout {
+		warnIfAlone(client, s, "only its own responders can answer")
+	}
+	return err
+}
+
+// ask prints the answers as they come.
+func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) error {
+	options := api.AskOptions{Timeout: c.Timeout, All: c.All, Traceparent: os.Getenv("TRACEPARENT")}
+	for answer, err := range client.Ask(context.Background(), post, options) {
+		if err != nil {
+			return err
+		}
+		if err := writeLines(s.out, c.format(&answer)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkTimeout refuses a --timeout for answers that every peer would.
+func checkTimeout(timeout time.Duration) error {
+	if timeout < time.Millisecond || timeout > node.MaxAskFor {
+		return fmt.Errorf("--timeout is %v; it must be from 1ms to %v", timeout, node.MaxAskFor)
+	}
+	return nil
+}
+
+func (c *askCmd) request(s *streams) (post node.Post, err error) {
+	switch {
+	case len(c.Topic) == 0 && len(c.Text) > 0 && !strings.ContainsAny(c.Text[0], " \t\n") && c.Text[0] != "-":
+		return post, fmt.Errorf("a request needs a topic, and %.64q counts as its text: if that is the topic, write --topic before it", c.Text[0])
+	case len(c.Topic) == 0:
+		return post, errors.New("a request needs a topic: add --topic")
+	case len(c.Topic) > 1:
+		return post, errors.New("a request has one topic: give --topic once")
+	case c.Raw && c.JSON:
+		return post, errors.New("--raw and --json (PEER_JSON) are two forms of output: choose one")
+	case c.Raw && c.All:
+		return post, errors.New("--raw prints one answer, and --all several: use --all --json")
+	}
+	if err := checkTimeout(c.Timeout); err != nil {
+		return post, err
+	}
+	hintAtTopic(c.Topic[0], s)
+	message := sendCmd{Topic: c.Topic, Header: c.Header, Text: c.Text}
+	if post, err = message.post(); err == nil && message.readsInput() {
+		post.Text, err = readMessage(s.in, c.Raw)
+	}
+	if err != nil {
+		return post, err
+	}
+	return post, post.CheckRequest()
+}
+
+// format returns what is printed of an answer. Most commands end their output with a newline, which the line's own replaces.
+func (c *askCmd) format(answer *api.Message) []byte {
+	switch {
+	case c.Raw:
+		return answer.Payload()
+	case c.JSON:
+		var line bytes.Buffer
+		formatJSON(&line, answer)
+		return line.Bytes()
+	}
+	text := bytes.TrimSuffix(bytes.TrimSuffix(answer.Payload(), []byte("\n")), []byte("\r"))
+	return appendLine(nil, &node.Message{Name: answer.Name, Text: text})
+}

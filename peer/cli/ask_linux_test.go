@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	libraryrelease "hearsay/peer/internal/release"
+	"hearsay/peer/node"
+)
+
+func TestTheLibraryKnowsItsRelease(t *testing.T) {
+	if libraryrelease.Number != release {
+		t.Errorf("peer/internal/release has %s, and version.go %s", libraryrelease.Number, release)
+	}
+}
+
+// twoPeers returns the shells of two linked peers, and the second peer.
+func twoPeers(t *testing.T, second string) (office, till shell, peer *job) {
+	office, till = newShell(t), newShell(t)
+	seed := freeAddr(t)
+	office.startPeer("office", "--listen", seed)
+	return office, till, till.startPeer(second, "--join", seed).waitFor("link up")
+}
+
+func TestAskPrintsTheOutputOfAResponder(t *testing.T) {
+	t.Parallel()
+	office, till, _ := twoPeers(t, "till")
+	responder := till.listen("--topic", "shout", "--exec", "tr a-z A-Z; echo", "--reply")
+	ask := []string{"ask", "--topic", "shout", "--timeout", "30s"}
+	office.start(append(ask, "hello", "there")...).wantOutput("till: HELLO THERE\n")
+	piped, _ := office.pipe("a\x00\n", append(ask, "--raw", "-")...)
+	piped.wantOutput("A\x00\n\n")
+	office.want(`"topic":"$hearsay/reply/`, append(ask, "--json")...)
+	office.send("--topic", "shout", "no request")
+	if out := responder.waitFor("NO REQUEST").out.String(); out != "NO REQUEST\n" && out != "NO REQUEST" {
+		t.Errorf("the responder has printed %q", out)
+	}
+	office.refuses(exitFailed, "no answer", "ask", "--topic", "nobody", "--timeout", "1s")
+}
+
+func TestAResponderThatWasPausedRunsNothingLate(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("till")
+	responder := sh.listen("--topic", "drawer", "--exec", `echo "opened $(cat)" >&2`, "--reply")
+	must(t, responder.cmd.Process.Signal(syscall.SIGSTOP))
+	sh.refuses(exitFailed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "late")
+	must(t, responder.cmd.Process.Signal(syscall.SIGCONT))
+	sh.want("till: ", "ask", "--topic", "drawer", "--timeout", "30s", "in time")
+	if log := responder.waitFor("opened in time").errs.String(); strings.Contains(log, "opened late") {
+		t.Errorf("the drawer was opened after the deadline:\n%s", log)
+	}
+}
+
+func TestAFailingResponderStopsAtTheDeadline(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("till")
+	responder := sh.listen("--topic", "drawer", "--exec", `echo half; test "$(cat)" = good`, "--reply")
+	sh.refuses(exitFailed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "bad")
+	sh.start("ask", "--topic", "drawer", "--timeout", "30s", "good").wantOutput("till: half\n")
+	responder.end(os.Interrupt)
+	responder.wantOutput("")
+}
+
+func TestMembersWarnsOfTwoPeersWithOneName(t *testing.T) {
+	t.Parallel()
+	office, _, _ := twoPeers(t, "office")
+	var members *job
+	until(t, patience, "two members", func() bool {
+		members = office.start("members")
+		return members.wait() == exitOK && strings.Count(members.out.String(), "\noffice ") == 2
+	})
+	table, log := members.out.String(), members.errs.String()
+	if !strings.HasPrefix(table, "NAME ") || !strings.Contains(table, "v"+release) || !strings.Contains(log, "2 peers have the name office") || !strings.Contains(log, "do not answer") {
+		t.Errorf("%s%s", table, log)
+	}
+}
+
+func TestAnnounceHoldsANameAcrossARestartOfItsPeer(t *testing.T) {
+	t.Parallel()
+	office, till := newShell(t), newShell(t)
+	seed := freeAddr(t)
+	office.startPeer("office", "--listen", seed)
+	watcher := office.start("who", "--watch", "till/+").waitFor("watching")
+	holder := till.start("announce", "--wait", "till/3", "lane\t3").waitFor("trying again")
+	peer := till.startPeer("till", "--join", seed)
+	watcher.waitFor(`arrived  till/3 at till: lane\t3`)
+	office.start("who").wantOutput("till/3 at till: lane\\t3\n")
+	peer.end(syscall.SIGTERM)
+	watcher.waitFor("released till/3 at till:")
+	till.startPeer("till2", "--join", seed)
+	watcher.waitFor("arrived  till/3 at till2")
+	holder.end(os.Interrupt)
+	holder.wantOutput("")
+	watcher.waitFor("released till/3 at till2")
+	office.start("who", "--json").wantOutput("")
+}
+
+func TestBadRequestsAndNamesAreRefusedAtOnce(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.refuses(exitBadUsage, "--topic", "ask", "hello")
+	sh.refuses(exitBadUsage, "30s", "ask", "--topic", "a", "--timeout", "1m")
+	sh.refuses(exitBadUsage, "1ms", "members", "--timeout", "0s")
+	sh.refuses(exitBadUsage, "--exec", "listen", "--reply")
+	sh.refuses(exitBadUsage, "4096", "announce", "a", strings.Repeat("x", node.MaxTokenData+1))
+	sh.refuses(exitBadUsage, "wildcard", "announce", "a/#")
+}

@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/segment"
+	"hearsay/peer/internal/valuefile"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/wire"
+)
+
+// valueContent is what the files of values in a data folder hold.
+type valueContent struct {
+	segment.Contents
+	winners map[string]filedValue // by topic
+}
+
+// filedValue is the message that set or deleted a value.
+type filedValue struct {
+	segment.Record
+	stamp   values.Stamp
+	deleted bool
+}
+
+// valueReport is the part of a folderReport that tells of the files of values.
+type valueReport struct {
+	Count        int             `json:"count"`
+	Deletions    int             `json:"deletions"`
+	Segments     []segmentReport `json:"segments"`
+	MissingAtEnd int             `json:"missing_at_end"`
+}
+
+// read reads the files of values. It comes after the log, which loses a value only when these have it.
+func (c *valueContent) read(dir string) (err error) {
+	c.winners = map[string]filedValue{}
+	c.Contents, err = segment.ReadFolder(disk.Read(dir).Sub(valuefile.Folder), c.offer)
+	if err != nil {
+		return fmt.Errorf("%s: %w", filepath.Join(dir, valuefile.Folder), err)
+	}
+	// A running peer may have written the table again meanwhile.
+	c.Segments = slices.DeleteFunc(c.Segments, func(s segment.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
+	return nil
+}
+
+func (c *valueContent) offer(_ string, r *segment.Record) {
+	if r.Note {
+		return
+	}
+	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
+	head, ok := wire.ParseHead(r.Body[:size])
+	if !ok || head.Version == 0 {
+		return
+	}
+	v := filedValue{Record: *r, stamp: values.StampOf(&head, r.Origin, r.Seq), deleted: size == len(r.Body)}
+	v.stamp.Expired = v.deleted && head.TTL > 0
+	if best, known := c.winners[head.Topic]; known && !v.stamp.Beats(best.stamp) {
+		return
+	}
+	v.Body = bytes.Clone(r.Body)
+	c.winners[head.Topic] = v
+}
+
+// addValues adds the values whose messages the log no longer has.
+func (c *folderContent) addValues() {
+	logged := c.messages
+	for _, v := range c.values.winners {
+		m := savedMessage{Record: v.Record}
+		if _, found := slices.BinarySearchFunc(logged, m, compareIDs); !found {
+			c.messages = append(c.messages, m)
+		}
+	}
+	c.sortMessages()
+}
+
+func (c *valueContent) report() valueReport {
+	r := valueReport{Segments: []segmentReport{}, MissingAtEnd: c.MissingAtEnd}
+	for _, v := range c.winners {
+		if v.deleted {
+			r.Deletions++
+		} else {
+			r.Count++
+		}
+	}
+	for i := range c.Segments {
+		s := reportSegment(&c.Segments[i])
+		s.Name = path.Join(valuefile.Folder, s.Name)
+		r.Segments = append(r.Segments, s)
+	}
+	return r
+}
+
+// writeSummary writes nothing for a folder without such files.
+func (r *valueReport) writeSummary(out *bytes.Buffer) {
+	if r.MissingAtEnd > 0 {
+		fmt.Fprintf(out, "files of values missing at the end: %d\n", r.MissingAtEnd)
+	}
+	if len(r.Segments) > 0 {
+		fmt.Fprintf(out, "values in their own files: %d, deletions: %d\n", r.Count, r.Deletions)
+	}
+}
+
+// damage says what is wrong with the files; nil if nothing is.
+func (c *valueContent) damage() error {
+	damaged, missing := c.Damage()
+	if damaged == 0 && missing == 0 {
+		return nil
+	}
+	return fmt.Errorf("the files of values are damaged (bytes that cannot be read: %d, files missing: %d); a peer starts from the rest, and replaces them when it has its neighbors' values", damaged, missing)
+}

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/peer/node"
+)
+
+func TestDumpHasEachValueOnceAlsoWithoutItsMessage(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	door := func(text string) node.Post { return node.Post{Topic: "door", Keep: true, Text: []byte(text)} }
+	_ = startSaving(t, dir, door("open"), door("closed")).Close() // it is alone
+	if _, out, _ := runData("data", "dump", dir); strings.Count(out, "\n") != 2 {
+		t.Errorf("with the log, dump prints %q", out)
+	}
+	log, err := filepath.Glob(filepath.Join(dir, "*seg*")) // with the marker
+	mustWork(t, err)
+	for _, path := range log {
+		mustWork(t, os.Remove(path))
+	}
+	if code, out, _ := runData("data", "dump", dir); code != exitOK || strings.Count(out, "\n") != 1 || !strings.HasSuffix(out, ".2 value anna [door]: closed\n") {
+		t.Errorf("without the log, dump exits with %d, and prints %q", code, out)
+	}
+}
+
+func TestDataCommandsReportDamagedFilesOfValues(t *testing.T) {
+	t.Parallel()
+	for want, harm := range map[string]func(path string) error{
+		"files of values missing at the end: 1": os.Remove,
+		"bytes damaged":                         func(path string) error { return os.Truncate(path, 100) },
+	} {
+		dir := t.TempDir()
+		mustWork(t, os.CopyFS(dir, os.DirFS(filepath.Join(goldenFolders, "v1-values"))))
+		files, err := filepath.Glob(filepath.Join(dir, "values", "*.seg"))
+		mustWork(t, err)
+		mustWork(t, harm(files[len(files)-1]))
+		if code, out, _ := runData("data", "check", dir); code != exitFailed || !strings.Contains(out, want) || strings.Contains(out, "no damage") {
+			t.Errorf("check exits with %d, and prints %q, want %q", code, out, want)
+		}
+		code, out, complaint := runData("data", "dump", dir)
+		if code != exitFailed || !strings.Contains(out, "[door]: open") || !strings.Contains(complaint, "the files of values are damaged") {
+			t.Errorf("dump exits with %d, prints %q, and says %q", code, out, complaint)
+		}
+	}
+}

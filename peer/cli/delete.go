@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hearsay/peer/api"
+)
+
+const (
+	// deletionsAtOnce keeps a request below api.MaxBatchBytes, also with the longest topics and each byte escaped.
+	deletionsAtOnce = 512
+	// topicsShown is how many topics the question names.
+	topicsShown = 5
+)
+
+// deleteCmd deletes kept values.
+type deleteCmd struct {
+	target
+	Yes    bool     `env:"-" help:"Do not ask, although a filter has a wildcard."`
+	JSON   bool     `name:"json" help:"Print the result as JSON."`
+	Filter []string `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
+}
+
+// deletion is a line of an import that deletes a value.
+type deletion struct {
+	Topic string `json:"topic"`
+	Text  string `json:"text"`
+	Keep  bool   `json:"keep"`
+}
+
+// Run deletes the topics that have a value when it looks, so a topic that is new since the question stays.
+func (c *deleteCmd) Run(s *streams) error {
+	if err := checkFilters(c.Filter); err != nil {
+		return err
+	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	values, err := readValues(client, c.Filter, s)
+	if err != nil {
+		return err
+	}
+	if len(values) > 0 && !c.Yes && slices.ContainsFunc(c.Filter, hasWildcard) {
+		if err := confirmDeletion(values, s); err != nil {
+			return err
+		}
+	}
+	im := importer{send: senderThrough(client, false)}
+	for part := range slices.Chunk(values, deletionsAtOnce) {
+		var lines bytes.Buffer
+		enc := json.NewEncoder(&lines)
+		for _, value := range part {
+			_ = enc.Encode(deletion{Topic: value.Topic, Keep: true}) // into a buffer
+		}
+		if err := im.add(lines.Bytes()); err != nil {
+			return fmt.Errorf("stopped with %d of %d deleted; run it again for the rest: %w", im.done.Deleted, len(values), err)
+		}
+	}
+	if c.JSON {
+		return json.NewEncoder(s.out).Encode(api.Imported{Count: im.done.Count, Deleted: im.done.Deleted})
+	}
+	return writeLines(s.out, fmt.Appendf(nil, "%d deleted\n", im.done.Deleted))
+}
+
+func hasWildcard(filter string) bool { return strings.ContainsAny(filter, "+#") }
+
+// confirmDeletion asks on standard error, and returns an error unless the answer is yes.
+func confirmDeletion(values []api.Message, s *streams) error {
+	var question []byte
+	for _, value := range values[:min(len(values), topicsShown)] {
+		question = appendEscaped(append(question, "  "...), []byte(value.Topic))
+		question = append(question, '\n')
+	}
+	if len(values) > topicsShown {
+		question = fmt.Appendf(question, "  and %d more\n", len(values)-topicsShown)
+	}
+	what := fmt.Sprintf("these %d values", len(values))
+	if len(values) == 1 {
+		what = "this value"
+	}
+	_, _ = fmt.Fprintf(s.err, "%sDelete %s on all peers? [y/N] ", question, what) // an answer may come all the same
+	answer, _, err := readLine(bufio.NewReader(decodeText(s.in)))
+	switch word := strings.ToLower(strings.TrimSpace(string(answer))); {
+	case word == "y" || word == "yes":
+		return nil
+	case word == "" && err != nil:
+		_, _ = fmt.Fprintln(s.err)
+		return usageError{errors.New("nothing was deleted, since standard input has no answer; with a wildcard, a script needs --yes")}
+	}
+	return errors.New("nothing was deleted")
+}

@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net"
+	"strings"
+
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node"
+)
+
+// surveyMQTT checks the flags of MQTT and their files, and asks a running peer about its clients.
+func (c *doctorCmd) surveyMQTT(ctx context.Context, running bool) (seen doctor.MQTT) {
+	err := c.checkMQTT()
+	unreadable, isPath := errors.AsType[*fs.PathError](err)
+	if err != nil && (!isPath || !c.closedToUser(unreadable.Path, err)) {
+		seen.Err = err.Error()
+	}
+	if cfg := c.mqttConfig(); cfg != nil {
+		for _, w := range cfg.Warnings() {
+			seen.Doubts = append(seen.Doubts, doctor.Doubt{Text: w.Text, Remedy: w.Remedy})
+		}
+	}
+	var status *node.MQTTStatus
+	if running {
+		status = c.runningMQTT(ctx)
+	}
+	if status != nil {
+		seen.Listeners = status.Listeners
+		seen.Connections = status.Connections
+		seen.Refused = status.Refused
+		seen.Missed = status.Missed
+		return seen
+	}
+	if seen.Err != "" || c.mqttConfig() == nil {
+		return seen
+	}
+	for _, addr := range c.MQTT {
+		_, hostPort, found := strings.Cut(addr, "://")
+		if !found {
+			hostPort = addr
+		}
+		l, err := net.Listen("tcp", hostPort)
+		if err != nil {
+			seen.Unusable = append(seen.Unusable, doctor.Service{Flag: "mqtt", Taken: node.PortTaken(err), Err: err.Error()})
+			continue
+		}
+		_ = l.Close() // it has taken no connection
+		seen.Free = append(seen.Free, addr)
+	}
+	return seen
+}
+
+// runningMQTT is the status of the MQTT server of the peer that `peer status` would find, or nil.
+func (c *doctorCmd) runningMQTT(ctx context.Context) *node.MQTTStatus {
+	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
+	if err != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusFor)
+	defer cancel()
+	var status struct{ MQTT *node.MQTTStatus }
+	if answer, err := client.Status(ctx); err != nil || json.Unmarshal(answer, &status) != nil {
+		return nil
+	}
+	return status.MQTT
+}

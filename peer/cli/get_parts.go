@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/parts"
+)
+
+// wholePayload is that of a value, also if an MQTT client has published it in parts.
+func wholePayload(client *api.Client, value *api.Message) ([]byte, error) {
+	f := parts.ManifestIn(value.AllHeaders())
+	if f.Count == 0 {
+		return value.Payload(), nil
+	}
+	snapshot, err := client.Snapshot(context.Background(), parts.Of(value.Topic)+"+")
+	if err != nil {
+		return nil, err
+	}
+	texts := map[int][]byte{}
+	for _, part := range snapshot.Values {
+		texts[parts.Index(part.Topic)] = part.Payload()
+	}
+	payload, whole := f.Join(texts)
+	if !whole {
+		return nil, fmt.Errorf("%q has a large MQTT payload, and parts of it are missing or being replaced: try again, or publish it again", value.Topic)
+	}
+	return payload, nil
+}
+
+// warnOfMissingParts is for an export, from which an import would restore only the heads of large MQTT payloads.
+func warnOfMissingParts(values []api.Message, s *streams) {
+	exported := map[string]bool{}
+	for i := range values {
+		exported[values[i].Topic] = true
+	}
+	var heads []string
+	for i := range values {
+		if parts.ManifestIn(values[i].AllHeaders()).Count > 0 && !exported[parts.Of(values[i].Topic)+"0"] {
+			heads = append(heads, values[i].Topic)
+		}
+	}
+	if len(heads) > 0 {
+		s.sayf("warning: the output lacks the content of large MQTT payloads (%d, such as %q); for a backup, add their parts: %s get --json '#' '%s#'",
+			len(heads), heads[0], s.program, parts.Topics)
+	}
+}

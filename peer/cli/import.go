@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/importline"
+	"hearsay/peer/node"
+)
+
+// importer publishes JSON lines, and counts them. The peer parses them if it can, so that this is done only once.
+type importer struct {
+	send   sender
+	probed bool // it is known whether the peer takes imports
+	done   importline.Progress
+}
+
+// add publishes whole lines. After an error, the one behind done.Lines is to blame.
+func (im *importer) add(lines []byte) error {
+	if len(lines) == 0 {
+		return nil
+	}
+	if err := im.probe(); err != nil {
+		return err
+	}
+	if im.send.imports == nil {
+		return im.done.Import(context.Background(), lines, im.sendEach)
+	}
+	for {
+		result, err := im.send.imports(lines, api.ImportOptions(im.done.Defaults))
+		im.done.Count += result.Count
+		im.done.Set += result.Set
+		im.done.Deleted += result.Deleted
+		im.done.Transient += result.Transient
+		if err == nil {
+			im.done.Lines += bytes.Count(lines, newline)
+			return nil
+		}
+		for range result.Line - 1 {
+			_, lines, _ = bytes.Cut(lines, newline)
+			im.done.Lines++
+		}
+		// The peer's patience with backpressure is for a request. A mesh that takes some lines is only slow.
+		if hasStatus(err, http.StatusServiceUnavailable) && result.Count > 0 && result.Line > 1 {
+			continue
+		}
+		if result.Line > 0 {
+			return errors.New(result.Error) // it is about the line, and the peer's address would only distract
+		}
+		return err
+	}
+}
+
+// probe asks with an empty import: a peer without the route may hang up on a long body before its 404 is read.
+func (im *importer) probe() error {
+	if im.probed || im.send.imports == nil {
+		return nil
+	}
+	im.probed = true
+	_, err := im.send.imports(nil, api.ImportOptions{})
+	if hasStatus(err, http.StatusNotFound) {
+		im.send.imports = nil
+		return nil
+	}
+	return err
+}
+
+func hasStatus(err error, status int) bool {
+	refusal, ok := errors.AsType[*api.Refusal](err)
+	return ok && refusal.Status == status
+}
+
+// sendEach is for a sender that takes one message at a time. Its receipts tell only the kind.
+func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []node.Receipt, err error) {
+	for _, post := range posts {
+		sent, err := im.send.one(post)
+		if err != nil {
+			return receipts, err
+		}
+		receipts = append(receipts, node.Receipt{Transient: sent.Transient})
+	}
+	return receipts, nil
+}
+
+// summary says what was done.
+func (im *importer) summary() string {
+	done := im.done
+	text := fmt.Sprintf("%d set", done.Set)
+	if done.Deleted > 0 {
+		text += fmt.Sprintf(", %d deleted", done.Deleted)
+	}
+	if others := done.Count - done.Set - done.Deleted; others > 0 {
+		text += fmt.Sprintf(", %d sent and not kept", others)
+	}
+	if done.Transient > 0 {
+		text += fmt.Sprintf(" (%d transient)", done.Transient)
+	}
+	return text
+}

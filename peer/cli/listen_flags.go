@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/peer/wire"
+)
+
+// filters are those of --topic and of the arguments.
+func (c *listenCmd) filters() []string { return slices.Concat(c.Topic, c.Filter) }
+
+func (c *listenCmd) checkFlags() error {
+	if err := errors.Join(c.checkLimits(), c.checkExec()); err != nil {
+		return usageError{err}
+	}
+	return checkFilters(c.filters())
+}
+
+func (c *listenCmd) checkLimits() error {
+	switch {
+	case isBelowOne(c.Count):
+		return errors.New("--count must be 1 or more; leave it out to read without end")
+	case isBelowOne(c.Timeout):
+		return errors.New("--timeout must be above 0; leave it out to read without end")
+	case isBelowOne(c.Since):
+		return errors.New("--since must be above 0, such as 1h; leave it out to begin now")
+	case isBelowOne(c.ExecTimeout):
+		return errors.New("--exec-timeout must be above 0; leave it out for no limit")
+	case isBelowOne(c.MaxAttempts):
+		return errors.New("--max-attempts must be 1 or more; leave it out to retry without end")
+	}
+	return nil
+}
+
+func (c *listenCmd) checkExec() error {
+	switch {
+	case c.Exec == nil && (c.ExecTimeout != nil || c.MaxAttempts != nil || len(c.DeadLetter) > 0):
+		return errors.New("--exec-timeout, --max-attempts and --dead-letter are for a command: add --exec, or leave them out")
+	case c.Exec == nil && c.Reply:
+		return errors.New("--reply answers with the output of a command: add --exec")
+	case c.Reply && c.NoTransient:
+		return errors.New("requests are transient messages, so with --no-transient --reply would answer none: leave one of them out")
+	case c.Exec != nil && *c.Exec == "":
+		return errors.New("--exec is empty, and would take every message for done; give a command")
+	case c.Exec != nil && c.JSON:
+		return errors.New("--json is for printing, and --exec prints no messages: leave one of them out")
+	case len(c.DeadLetter) == 0:
+		return nil
+	case len(c.DeadLetter) > 1:
+		return errors.New("a dead letter has one topic: give --dead-letter once")
+	case c.MaxAttempts == nil:
+		return errors.New("--dead-letter is for messages that are given up, and without --max-attempts none is: add that")
+	}
+	if err := wire.CheckTopic(c.DeadLetter[0]); err != nil {
+		return fmt.Errorf("--dead-letter: %w", err)
+	}
+	return nil
+}
+
+// hint warns of what is valid, and probably not meant. The reader would wait for ever without a word.
+func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
+	if c.Reply && c.ExecTimeout == nil {
+		s.sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")
+	}
+	if c.Reply && c.MaxAttempts == nil {
+		s.sayf("hint: a failing message that is no request would be retried for ever, and block all requests; add --max-attempts, such as --max-attempts 1")
+	}
+	for _, filter := range c.filters() {
+		hintAtWildcards(filter, s)
+		if strings.Contains(filter, ",") {
+			s.sayf("hint: a comma divides no filters, so %q is one filter; for several, repeat the flag: --topic a --topic b", filter)
+		}
+		if strings.HasSuffix(filter, "/") {
+			s.sayf("hint: %q matches only topics that end with that slash; for all beneath it, write %q", filter, filter+"#")
+		}
+		if slices.Contains(c.DeadLetter, filter) {
+			s.sayf("hint: a reader skips its own --dead-letter topic, so %q gets nothing; give dead letters a topic of their own", filter)
+		}
+	}
+	for _, word := range c.Filter {
+		switch {
+		case word == "true" || word == "false":
+			s.sayf("hint: %q counts as a filter, since a switch takes no value after a space", word)
+		case filtersFollowExec && !strings.ContainsAny(word, "+#"):
+			s.sayf("hint: %q counts as a filter; if it belongs to the command, put all of that in quotes, and if not, write --topic before it", word)
+		}
+	}
+}
+
+// argumentsFollow reports whether the command line has a flag, and its arguments stand after that.
+func argumentsFollow(k *kong.Context, flag string) bool {
+	at := slices.IndexFunc(k.Path, func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == flag })
+	return at >= 0 && slices.ContainsFunc(k.Path[at:], func(step *kong.Path) bool { return step.Positional != nil })
+}
+
+// isBelowOne reports whether a flag is given, and is zero or negative.
+func isBelowOne[T int | time.Duration](flag *T) bool { return flag != nil && *flag < 1 }
+
+// orZero is the value of a flag, or zero if it is not given.
+func orZero[T int | time.Duration](flag *T) T {
+	if flag == nil {
+		return 0
+	}
+	return *flag
+}

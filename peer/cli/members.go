@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+// membersCmd lists the peers in reach.
+type membersCmd struct {
+	target
+	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s." placeholder:"DURATION"`
+	JSON    bool          `name:"json" help:"Print the list as JSON."`
+}
+
+func (c *membersCmd) Run(s *streams) error {
+	if err := checkTimeout(c.Timeout); err != nil {
+		return usageError{err}
+	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	list, err := client.Members(context.Background(), c.Timeout)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		err = api.NewEncoder(s.out).Encode(list)
+	} else {
+		err = writeLines(s.out, membersTable(list.Members))
+		s.sayf("%d answered within %v; peers that are paused, cut off or of a release before 0.4.0 do not answer", len(list.Members), c.Timeout)
+	}
+	for _, warning := range list.Warnings {
+		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), warning.Remedy)
+	}
+	warnIfAlone(client, s, "it lists only itself")
+	return err
+}
+
+func membersTable(members []node.Member) []byte {
+	rows := [][]string{{"NAME", "ADDRESS", "RELEASE", "KEY", "UPTIME", "DISK", "BEHIND"}}
+	for _, m := range members {
+		rows = append(rows, []string{
+			m.Name, m.Addr, m.Release, cmp.Or(strings.Join(m.Keys, ","), "none"),
+			uptimeText(time.Duration(m.UptimeMS) * time.Millisecond), diskText(m.Disk), strconv.FormatUint(m.Behind, 10),
+		})
+	}
+	return alignColumns(rows)
+}
+
+func uptimeText(uptime time.Duration) string {
+	const day = 24 * time.Hour
+	if uptime < day {
+		return uptime.Truncate(time.Second).String()
+	}
+	return fmt.Sprintf("%dd%dh", uptime/day, uptime%day/time.Hour)
+}
+
+func diskText(disk *node.MemberDisk) string {
+	switch {
+	case disk == nil:
+		return "none"
+	case disk.Failing:
+		return "FAILING"
+	}
+	return fmt.Sprintf("%.1fMiB", float64(disk.Bytes)/(1<<20))
+}
+
+// alignColumns returns a table. Its cells come from other peers, so they are escaped.
+func alignColumns(rows [][]string) []byte {
+	var table bytes.Buffer
+	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
+	for _, row := range rows {
+		var line []byte
+		for _, cell := range row {
+			line = append(appendEscaped(line, []byte(cell)), '\t')
+		}
+		_, _ = w.Write(append(bytes.TrimRight(line, "\t"), '\n')) // into a buffer
+	}
+	_ = w.Flush()
+	return table.Bytes()
+}

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"errors"
+	"log/slog"
+	"slices"
+
+	"hearsay/peer/mqtt"
+	"hearsay/peer/node"
+)
+
+// mqttFlags make a peer an MQTT broker.
+type mqttFlags struct {
+	MQTT          []string `name:"mqtt" help:"Addresses for MQTT clients, such as 127.0.0.1:1883; each may begin with tls://, ws:// or wss://. Beyond loopback, or with a key, it needs --mqtt-passwords or --mqtt-anonymous." placeholder:"ADDR"`
+	MQTTPasswords string   `name:"mqtt-passwords" help:"Mosquitto's password file, which the command passwd writes too." placeholder:"FILE"`
+	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics." placeholder:"FILE"`
+	MQTTAnonymous bool     `name:"mqtt-anonymous" help:"Let MQTT clients in without a user name."`
+	MQTTCert      string   `name:"mqtt-cert" help:"Certificate chain for tls:// and wss://, in PEM." placeholder:"FILE"`
+	MQTTKey       string   `name:"mqtt-key" help:"Private key of --mqtt-cert, in PEM." placeholder:"FILE"`
+}
+
+// mqttFlagOf tells which flag sets a field of mqtt.Config.
+var mqttFlagOf = map[string]string{"Listen": "mqtt", "Passwords": "mqtt-passwords", "ACL": "mqtt-acl", "Cert": "mqtt-cert", "Key": "mqtt-key"}
+
+func mqttError(err error) error {
+	if bad, ok := errors.AsType[*node.ConfigError](err); ok {
+		return flagError(mqttFlagOf[bad.Field], bad.Err)
+	}
+	return err
+}
+
+// mqttConfig is nil if no flag asks for MQTT. With the address none, the other flags do not count.
+func (c *runCmd) mqttConfig() *mqtt.Config {
+	unset := len(c.MQTT) == 0 && c.MQTTPasswords+c.MQTTACL+c.MQTTCert+c.MQTTKey == "" && !c.MQTTAnonymous
+	if unset || slices.Equal(c.MQTT, []string{"none"}) {
+		return nil
+	}
+	return &mqtt.Config{
+		Listen: c.MQTT, Passwords: c.MQTTPasswords, ACL: c.MQTTACL, Anonymous: c.MQTTAnonymous,
+		Cert: c.MQTTCert, Key: c.MQTTKey, AllowHosts: c.AllowHost,
+	}
+}
+
+// checkMQTT finds what is wrong with the flags and their files, before the peer starts.
+func (c *runCmd) checkMQTT() error {
+	if cfg := c.mqttConfig(); cfg != nil {
+		return mqttError(cfg.Check(c.KeyFile != nil))
+	}
+	return nil
+}
+
+// serveMQTT serves clients until stop is called, which must be before the node is closed.
+func (c *runCmd) serveMQTT(n *node.Node, tel node.Telemetry, log *slog.Logger) (stop func(), err error) {
+	cfg := c.mqttConfig()
+	if cfg == nil {
+		return func() {}, nil
+	}
+	cfg.Log = log
+	cfg.Telemetry = tel
+	server, err := mqtt.Start(n, *cfg)
+	if err != nil {
+		return nil, mqttError(err)
+	}
+	return server.Close, nil
+}

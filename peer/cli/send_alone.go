@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+// aloneAnswerWithin bounds what the question for a peer's neighbors adds to a send.
+const aloneAnswerWithin = 5 * time.Second
+
+// warningIfAlone returns a sender that warns, after its first success, if the peer has no neighbor. A batch never comes first.
+func (through sender) warningIfAlone(client *api.Client, s *streams) sender {
+	check := sync.OnceFunc(func() { warnIfAlone(client, s, "no other peer gets this until one links to it") })
+	warning := through
+	warning.one = func(post node.Post) (api.Published, error) {
+		sent, err := through.one(post)
+		if err == nil && client.TakesBatches() { // the answer is that of a peer since 0.3, whose status is known
+			check()
+		}
+		return sent, err
+	}
+	warning.imports = func(lines []byte, options api.ImportOptions) (api.Imported, error) {
+		done, err := through.imports(lines, options)
+		if done.Count > 0 {
+			check()
+		}
+		return done, err
+	}
+	return warning
+}
+
+// warnIfAlone warns if the peer has no neighbor, and names the effect on the command.
+func warnIfAlone(client *api.Client, s *streams, effect string) {
+	ctx, cancel := context.WithTimeout(context.Background(), aloneAnswerWithin)
+	defer cancel()
+	var status struct {
+		Name    string `json:"name"`
+		AloneMS int64  `json:"alone_since_ms"`
+	}
+	// The work is done, so a failure here is none of the command's.
+	data, err := client.Status(ctx)
+	if err != nil || json.Unmarshal(data, &status) != nil || status.AloneMS == 0 {
+		return
+	}
+	s.sayf("warning: the peer %q has no neighbor, so %s; if there should be one, run `%s doctor`", status.Name, effect, s.program)
+}

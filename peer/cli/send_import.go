@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/importline"
+)
+
+// importChunkBytes is the most that is read at once.
+const importChunkBytes = 64 << 10
+
+// sendImport publishes the JSON lines of standard input, and writes to result what is to be printed at the end.
+func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) error {
+	im := importer{send: send}
+	im.done.Defaults = importline.Defaults{Transient: c.Transient, TTL: orZero(c.TTL)}
+	err := importAll(s.in, &im)
+	if c.JSON {
+		outcome := api.Imported{Count: im.done.Count, Set: im.done.Set, Deleted: im.done.Deleted, Transient: im.done.Transient}
+		if err != nil {
+			outcome.Line = im.done.Lines + 1
+			outcome.Error = err.Error()
+		}
+		_ = json.NewEncoder(result).Encode(outcome) // into a buffer
+	} else if err == nil {
+		fmt.Fprintln(result, im.summary())
+	}
+	if err != nil {
+		return fmt.Errorf("stopped at line %d, with %s before it: %w", im.done.Lines+1, im.summary(), err)
+	}
+	return nil
+}
+
+// importAll sends lines as soon as they come. Those that come while a request is under way go together in the next one.
+func importAll(input io.Reader, im *importer) error {
+	chunks := make(chan chunk, chunksAhead)
+	done := make(chan struct{})
+	defer close(done)
+	go readImport(input, chunks, done)
+
+	var waiting []byte
+	for next := range chunks {
+		waiting = append(waiting, next.text...)
+		if len(chunks) > 0 && len(waiting)+importChunkBytes <= api.MaxBatchBytes {
+			continue
+		}
+		whole := bytes.LastIndexByte(waiting, '\n') + 1
+		if err := im.add(waiting[:whole]); err != nil {
+			return err
+		}
+		waiting = append(waiting[:0], waiting[whole:]...)
+		if next.err != nil {
+			return fmt.Errorf("standard input: %w", next.err)
+		}
+		if len(waiting) > importline.MaxBytes {
+			return importline.ErrTooLong
+		}
+	}
+	return im.add(waiting) // a last line without its end
+}
+
+// readImport reads until the input ends or done is closed. A chunk may end within a line.
+func readImport(input io.Reader, chunks chan<- chunk, done <-chan struct{}) {
+	defer close(chunks)
+	in := bufio.NewReaderSize(decodeText(input), importChunkBytes)
+	for {
+		line, err := in.ReadSlice('\n')
+		if errors.Is(err, bufio.ErrBufferFull) {
+			err = nil
+		}
+		next := chunk{text: make([]byte, len(line)+in.Buffered())}
+		_, _ = in.Read(next.text[copy(next.text, line):]) // they are buffered
+		if !errors.Is(err, io.EOF) {
+			next.err = err
+		}
+		select {
+		case chunks <- next:
+		case <-done:
+			return
+		}
+		if err != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/peer/internal/disk"
+)
+
+// programPrefix is what people put before a variable who know the program as hearsay.
+const programPrefix = "HEARSAY_"
+
+// handlerVariables are set for the command of `listen --exec`, which gets many more with programPrefix.
+var handlerVariables = []string{programPrefix + "ID", programPrefix + "GAP", programPrefix + "MISSED"}
+
+// kindSuffix is an ending that says what kind of value a variable has. Ours have none, except for the key file.
+var kindSuffix = regexp.MustCompile(`_?(DIR|DIRECTORY|FOLDER|PATH|FILE|ADDR|ADDRESS)$`)
+
+// synonyms are other programs' words for our flags.
+var synonyms = map[string]string{
+	"RETENTION": "retain", "RETENTION_BYTES": "retain-bytes", "RETAIN_SIZE": "retain-bytes", "MAX_BYTES": "retain-bytes", "MAX_AGE": "retain",
+	"SEEDS": "join", "PEERS": "join", "STORE": "data", "STORAGE": "data", "STATE_DIR": "data", "KEY": "key-file",
+}
+
+// unusedVariables returns a sentence for each variable that looks meant for this program, and that it does not use.
+func (s *settings) unusedVariables(app *kong.Application) []string {
+	sentences := mistypedVariables(app, os.Environ())
+	known := slices.Concat(otherVariables, variablesOf(app.Node))
+	inHandler := slices.ContainsFunc(handlerVariables, func(name string) bool { return os.Getenv(name) != "" })
+	for _, entry := range os.Environ() {
+		name, value, _ := strings.Cut(entry, "=")
+		word, ours := strings.CutPrefix(strings.ToUpper(name), variablePrefix)
+		if !ours && !inHandler {
+			word, ours = strings.CutPrefix(word, programPrefix)
+		}
+		inFile := slices.Contains(s.names, name)
+		isKnown := slices.Contains(known, strings.ToUpper(name))
+		if !ours || isKnown || len(mistypedVariables(app, []string{entry})) > 0 {
+			continue
+		}
+		switch meant, found := meantVariable(word, known); {
+		case found && os.Getenv(meant) != value: // else a script has passed it on
+			sentences = append(sentences, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant))
+		case !found && inFile: // in our own file it cannot be another program's
+			sentences = append(sentences, fmt.Sprintf("the variable %q in %s is unknown, and is ignored", name, s.File))
+		}
+	}
+	slices.Sort(sentences)
+	return sentences
+}
+
+// meantVariable returns the known variable that a name without its prefix stands for.
+func meantVariable(word string, known []string) (meant string, found bool) {
+	for _, w := range []string{word, kindSuffix.ReplaceAllString(word, "")} {
+		if flag, found := synonyms[w]; found {
+			return envOf(flag), true
+		}
+		// The lab sets variables with its name for the processes that it starts.
+		if meant, found := closest(variablePrefix+w, known, variablePrefix); found && meant != envOf("lab") {
+			return meant, true
+		}
+	}
+	return "", false
+}
+
+// doubts returns a sentence for each setting that is used, and probably not as it was meant.
+func (s *settings) doubts(k *kong.Context) []string {
+	sentences := slices.Clone(s.mistakes)
+	for _, flag := range k.Flags() {
+		value := reflect.Indirect(flag.Target)
+		if !slices.Contains(pathPlaceholders, flag.PlaceHolder) || value.Kind() != reflect.String {
+			continue
+		}
+		what := fmt.Sprintf("the path %q", value.String())
+		if flag.Name == "key-file" {
+			what = "a path" // by mistake it may be the key itself
+		}
+		if doubt := pathDoubt(flag.Name, value.String()); doubt != "" {
+			sentences = append(sentences, fmt.Sprintf("warning: --%s is %s, %s", flag.Name, what, doubt))
+		}
+	}
+	return sentences
+}
+
+var (
+	pathComment  = regexp.MustCompile(`\s#`)
+	pathVariable = regexp.MustCompile(`^\$\{?[A-Za-z_]|/\$\{?[A-Za-z_]`)
+	switchWords  = []string{"none", "off", "no", "false", "0", "null", "on", "yes", "true", "1"}
+)
+
+// pathDoubt says what in a path comes from a file of variables that was read by other rules than its writer thought. Docker's
+// --env-file keeps quotes and comments, systemd keeps comments, and a shell keeps carriage returns.
+func pathDoubt(flag, path string) string {
+	switch {
+	case path == "":
+		return ""
+	case strings.ContainsAny(path, "\r\n"):
+		return "with a line end in its name; save the file that sets it with Unix line ends"
+	case pathComment.MatchString(path):
+		return "with a comment in its name; give the comment a line of its own"
+	case strings.ContainsAny(path[:1]+path[len(path)-1:], `"'`):
+		return "with quotes in its name; remove them where it is set"
+	case strings.TrimSpace(path) != path:
+		return "with a space at one end; remove that where it is set"
+	case pathVariable.MatchString(path):
+		return "with a variable that nothing has expanded; write the path in full"
+	case flag == "data" && slices.Contains(switchWords, strings.ToLower(path)):
+		return fmt.Sprintf("a folder of that name; write ./%s if that is meant, or leave --data out to save nothing", path)
+	}
+	return ""
+}
+
+// noData reports whether --data means no folder. An earlier release took none for a folder's name, and its messages must not
+// be left behind.
+func noData(path string) bool { return path == "none" && !disk.IsDataFolder(path) }

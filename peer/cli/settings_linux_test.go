@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/peer/internal/doctor"
+)
+
+func settingsFile(t *testing.T, text string) string {
+	path := filepath.Join(t.TempDir(), "site.env")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func TestEveryCommandReadsASettingsFile(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	socket := filepath.Join(t.TempDir(), "my peer.sock")
+	file := settingsFile(t, "\ufeffexport PEER_SOCKET='"+socket+"'\r\nPEER_RETAIN=1h # why\r\nPEER_LINKS=1\r\nPEER_NAME=file\r\nPEER_HTTP=\r\nPEER_COLOR=red\r\n")
+	peer := sh.with("PEER_LINKS=2").preparePeer("flag", "--env-file", file).start().waitFor("msg=API")
+	peer.waitFor(`"PEER_COLOR" in ` + file + " is unknown").waitFor("addr=http://127.0.0.1:")
+
+	elsewhere := newShell(t)
+	for _, want := range []string{`"name": "flag"`, `"links": 2`, `"retain_ms": 3600000`} {
+		elsewhere.want(want, "status", "--env-file", file)
+	}
+	elsewhere.want("id ", "--env-file", file, "send", "--topic", "a", "--keep", "kept")
+	elsewhere.with("PEER_ENV_FILE="+file).want("kept", "get", "a")
+	elsewhere.refuses(exitBadUsage, "no such file", "health", "--env-file", file+"x")
+	elsewhere.refuses(exitBadUsage, "line 2 is not NAME=VALUE", "keygen", "--env-file", settingsFile(t, "\ndata: /srv"))
+	elsewhere.refuses(exitBadUsage, "has more than", "keygen", "--env-file", "/dev/zero")
+	elsewhere.refuses(exitBadUsage, "is empty", "keygen", "--env-file", "")
+}
+
+func TestANearMissGetsAWarning(t *testing.T) {
+	for name, meant := range map[string]string{
+		"PEER_DATA_DIR": "PEER_DATA", "PEER_DATADIR": "PEER_DATA", "HEARSAY_DATA": "PEER_DATA", "HEARSAY_KEY_FILE": "PEER_KEY_FILE",
+		"HEARSAY_DATA_DIR": "PEER_DATA", "PEER_RETENTION": "PEER_RETAIN", "PEER_HTTP_ADDR": "PEER_HTTP", "HEARSAY_NAME": "PEER_NAME",
+
+		"HEARSAY_PORT": "", "HEARSAY_SERVICE_HOST": "", "HEARSAY_LAB": "", "HEARSAY_PORT_49152_TCP_ADDR": "", "PEER_ADDRESS": "",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(name, "secret")
+			said := complaints("keygen")
+			if meant == "" && said != "" || meant != "" && strings.Count(said, "did you mean "+meant+"?") != 1 || strings.Contains(said, "secret") {
+				t.Errorf("it says %q, want the suggestion %q", said, meant)
+			}
+		})
+	}
+	t.Setenv("HEARSAY_ID", "a.1")
+	t.Setenv("HEARSAY_NAME", "ann")
+	if said := complaints("keygen"); said != "" {
+		t.Errorf("in a handler it says %q", said)
+	}
+}
+
+func TestDataNoneIsNoFolderUnlessOneHasThatName(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	here := t.TempDir()
+	run := func(data string) (status, log string) {
+		j := sh.with("PEER_DATA=" + data).preparePeer("ann")
+		j.cmd.Dir = here
+		j.start().waitFor("msg=API")
+		status = sh.want("retain_ms", "status")
+		j.end(os.Interrupt)
+		return status, j.errs.String()
+	}
+	status, _ := run("none")
+	if made, _ := os.ReadDir(here); len(made) > 0 || strings.Contains(status, `"disk"`) || !strings.Contains(status, `"retain_ms": 600000,`) {
+		t.Errorf("it has made %v, and its status is %s", made, status)
+	}
+	run("./none")
+	if status, log := run("none"); !strings.Contains(status, `"disk"`) || !strings.Contains(log, "write ./none") {
+		t.Errorf("beside such a folder: %s%s", log, status)
+	}
+	if _, log := run("d # SSD"); !strings.Contains(log, "with a comment in its name") || !strings.Contains(log, "saving messages") {
+		t.Errorf("with a comment: %s", log)
+	}
+}
+
+func TestADoubtfulPathGetsAHint(t *testing.T) {
+	for path, want := range map[string]string{
+		`"/srv/d"`: "quotes", "'d'": "quotes", "/srv/d\r": "line end", "/srv/d # SSD": "comment", "/srv/d ": "space",
+		"$HOME/d": "variable", "/srv/${SITE}": "variable", "off": "a folder of that name",
+		"/srv/ann's data": "", "/srv/#1": "", "./off": "", "/srv/{name}": "",
+	} {
+		if got := pathDoubt("data", path); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: got %q, want %q", path, got, want)
+		}
+	}
+}
+
+// findings runs the doctor in this process, and returns what it says by check.
+func findings(t *testing.T, flags ...string) map[string]string {
+	t.Helper()
+	var out, errs bytes.Buffer
+	Main(append([]string{"doctor", "--json"}, flags...), strings.NewReader(""), &out, &errs)
+	var report doctor.Report
+	if err := json.Unmarshal(out.Bytes(), &report); err != nil {
+		t.Fatal(err, errs.String())
+	}
+	byCheck := map[string]string{}
+	for _, f := range report.Findings {
+		byCheck[f.Check] += string(f.Level) + ": " + f.Text + "\n"
+	}
+	return byCheck
+}
+
+func TestTheDoctorReadsTheSettingsOfTheService(t *testing.T) {
+	listen := freeAddr(t)
+	withService(t, "PEER_GROUP=none\nPEER_INTERFACE=lo\nPEER_LISTEN="+listen+"\nPEER_KEY_FILE="+newKeyFile(t)+"\nexport PEER_JOIN=127.0.0.1:1\n")
+	usual := serviceData
+	t.Cleanup(func() { serviceData = usual })
+	serviceData = t.TempDir()
+
+	got := findings(t)
+	if !strings.Contains(got["settings"], "from "+serviceSettings) || !strings.Contains(got["settings"], "does not get PEER_JOIN") ||
+		strings.Contains(got["keys"], "open") || !strings.Contains(got["paths"], serviceData) {
+		t.Errorf("for the service: %q", got)
+	}
+	got = findings(t, "--group", "none", "--interface", "lo", "--listen", listen)
+	if !strings.Contains(got["settings"], "not those of the service") || !strings.Contains(got["keys"], "open") || got["paths"] != "" {
+		t.Errorf("for another peer: %q", got)
+	}
+}
+
+func TestAPeerAndTheDoctorNameAFolderThatIsNewUnderAnotherName(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	pattern := filepath.Join(t.TempDir(), "disk", "{name}")
+	ann := sh.startPeer("ann", "--data", pattern).waitFor("perhaps its disk is not mounted")
+	sh.want("id ", "send", "saved")
+	ann.end(os.Interrupt)
+	const renamed = "no peer uses those of another name"
+	sh.want(renamed, "doctor", "--name", "bob", "--data", pattern, "--group", "none", "--interface", "lo", "--listen", freeAddr(t))
+	sh.startPeer("bob", "--data", pattern).waitFor(renamed)
+}
+
+func TestHealthTellsOfDamageBesideOK(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	data := t.TempDir()
+	ann := sh.startPeer("ann", "--data", data)
+	sh.want("id ", "send", "saved")
+	ann.end(os.Interrupt)
+	segments, err := filepath.Glob(filepath.Join(data, "*.seg"))
+	must(t, err)
+	must(t, os.Remove(segments[0]))
+	sh.startPeer("ann", "--data", data)
+	sh.want("ok, but the start found damage", "health")
+}
+
+func TestAnotherUserCannotKeepAPeerFromStartingByTakingItsSocket(t *testing.T) {
+	needRoot(t)
+	t.Parallel()
+	shared := t.TempDir()
+	must(t, os.Chmod(shared, 0o777|os.ModeSticky))
+	path := filepath.Join(shared, "s")
+	taken, err := net.Listen("unix", path)
+	must(t, err)
+	defer func() { _ = taken.Close() }()
+	must(t, os.Chown(path, nobody, nobody))
+	sh := newShell(t)
+	sh.startPeer("ann", "--socket", path).waitFor("another user has taken its path")
+	sh.want("ok", "health")
+}

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// otherWords are the commands of similar tools, with what to type here. They are no aliases, since their arguments differ.
+var otherWords = map[string]string{
+	"pub": sendForm, "publish": sendForm,
+	"sub": listenForm, "subscribe": listenForm,
+	"peers": "members", "info": statusForm,
+	"request": askForm, "req": askForm,
+	"set": keepForm, "put": keepForm,
+	"rm": "delete FILTER", "del": "delete FILTER",
+	"start": "run", "serve": "run",
+}
+
+const (
+	sendForm   = "send --topic TOPIC TEXT"
+	keepForm   = "send --topic TOPIC --keep TEXT"
+	listenForm = "listen --topic FILTER"
+	askForm    = "ask --topic TOPIC TEXT"
+	statusForm = "status"
+)
+
+// wordsAsFlags turns `help`, `help COMMAND` and `version` into the flags that do that.
+func wordsAsFlags(args []string) []string {
+	switch {
+	case len(args) == 0:
+	case args[0] == "help":
+		// Only words are kept: after -- the flag would be a text to send, and another flag might take it as its value.
+		end := slices.IndexFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") })
+		if end < 0 {
+			end = len(args)
+		}
+		return slices.Concat(args[1:end], []string{"--help"})
+	case args[0] == "version":
+		return slices.Concat([]string{"--version"}, args[1:])
+	}
+	return args
+}
+
+// unknownCommand ends the error for a first word that is no command.
+func unknownCommand(program, word string, commands []string) string {
+	if form, known := otherWords[strings.ToLower(word)]; known {
+		return fmt.Sprintf("; there is no such command: use `%s %s`", program, form)
+	}
+	return "; the commands are " + strings.Join(commands, ", ")
+}

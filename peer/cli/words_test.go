@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"hearsay/peer/api"
+)
+
+func TestWordsOfOtherToolsLeadToACommand(t *testing.T) {
+	for _, c := range []struct {
+		typed string
+		code  int
+		says  string
+	}{
+		{"help", exitOK, "Usage: hearsay <command>"},
+		{"help send", exitOK, "Usage: hearsay send"},
+		{"help send -- text", exitOK, "Usage: hearsay send"},
+		{"help data check", exitOK, "Usage: hearsay data check"},
+		{"version", exitOK, "hearsay v"},
+		{"pub a/b text", exitBadUsage, "`hearsay send --topic TOPIC TEXT`"},
+		{"sub a/#", exitBadUsage, "`hearsay listen --topic FILTER`"},
+		{"peers", exitBadUsage, "`hearsay members`"},
+		{"set a b", exitBadUsage, "--keep"},
+		{"banana", exitBadUsage, "the commands are run, send, listen"},
+	} {
+		if code, output := callAs("hearsay", strings.Fields(c.typed)...); code != c.code || !strings.Contains(output, c.says) {
+			t.Errorf("%s: exit %d, %.200q, want %q in it", c.typed, code, output, c.says)
+		}
+	}
+}
+
+// echoingPeer is an API that gives a message's topic as its id, and has had no link for so long.
+func echoingPeer(t *testing.T, aloneMS int) (addr string) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/status":
+			_, _ = fmt.Fprintf(w, `{"name":"ann","alone_since_ms":%d}`, aloneMS)
+		case "/values":
+			_, _ = fmt.Fprint(w, "[]")
+		case "/ask", "/members":
+			_, _ = fmt.Fprintln(w, "{}")
+		case "/import", "/publish/lines":
+			_, _ = fmt.Fprint(w, `{"count":1}`)
+		default:
+			w.Header().Set("Batch-Lines", "10")
+			_, _ = fmt.Fprintf(w, `{"id":"<%s>"}`, r.URL.Query().Get("topic"))
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func TestDoubtfulCommandsWorkAndSaySo(t *testing.T) {
+	linked := echoingPeer(t, 0)
+	alone := echoingPeer(t, 5)
+	for _, c := range []struct {
+		via         string
+		args        []string
+		code        int
+		prints, say string
+	}{
+		{linked, []string{"send", "hello", "world"}, exitOK, "<>", ""},
+		{linked, []string{"send", "-t", "a/b", "c/d", "-5"}, exitOK, "<a/b>", ""},
+		{linked, []string{"send", "sales/till1", `{"a":1}`}, exitOK, "<>", "write --topic sales/till1"},
+		{linked, []string{"send", "--topic", "T", "--keep", ""}, exitOK, "<T>", `deletes the value of "T"`},
+		{linked, []string{"status", "--json"}, exitOK, `"name": "ann"`, ""},
+		{linked, []string{"get", "$share/g/a"}, exitFailed, "", "no shared subscriptions"},
+		{linked, []string{"send", "-t", "prices/*", "--keep", "1"}, exitOK, "<prices/*>", "no wildcards"},
+		{linked, []string{"send", "-t", "prices ", "1"}, exitOK, "<prices >", "white space"},
+		{linked, []string{"ask", "disk/free"}, exitBadUsage, "", "write --topic before it"},
+		{linked, []string{"listen", "--exec", "true", "--reply", "--no-transient"}, exitBadUsage, "", "would answer none"},
+		{alone, []string{"ask", "-t", "a"}, exitOK, "", "has no neighbor"},
+		{alone, []string{"members"}, exitOK, "NAME", "has no neighbor"},
+		{alone, []string{"send", "hello"}, exitOK, "<>", "has no neighbor"},
+		{alone, []string{"send", "--lines"}, exitOK, "", "has no neighbor"},
+		{alone, []string{"send", "--import"}, exitOK, "", "has no neighbor"},
+	} {
+		var out, errs bytes.Buffer
+		input := strings.NewReader(strings.Repeat(`{"text":"a"}`+"\n", 2))
+		code := Main(append(c.args, "--via", c.via), input, &out, &errs)
+		saidOnce := strings.Count(errs.String(), c.say) == 1 // an empty text occurs once only in an empty one
+		if code != c.code || !strings.Contains(out.String(), c.prints) || !saidOnce {
+			t.Errorf("%q: exit %d, prints %q, says %q", c.args, code, &out, &errs)
+		}
+	}
+}
+
+func TestAnAddressWithoutAPortGetsTheUsualOne(t *testing.T) {
+	withService(t, "")
+	own := listenForAPI(t)
+	defer api.Note("192.0.2.9", own)()
+	for via, want := range map[string]string{
+		"192.0.2.2": "192.0.2.2:7070", "::1": "[::1]:7070", "[::1]": "[::1]:7070", "localhost": "localhost:7070",
+		"192.0.2.2:80": "192.0.2.2:80", "[::1]:80": "[::1]:80", "192.0.2.9": own,
+	} {
+		if got, err := (target{Via: via}).resolve(); err != nil || got.Via != want {
+			t.Errorf("%s leads to %q (%v), want %s", via, got.Via, err, want)
+		}
+	}
+	if _, err := (target{Via: "box.example"}).resolve(); err == nil || !strings.Contains(err.Error(), "--via box.example:7070") {
+		t.Errorf("a host's name without a port: %v", err)
+	}
+}

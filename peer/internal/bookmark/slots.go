@@ -1,0 +1,250 @@
+package bookmark
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"hearsay/peer/internal/disk"
+)
+
+// The position of standard output is in one file of the data folder. It has three slots, which are overwritten in place, so
+// a full disk does no harm. The live slot follows each write of lines and is never synced: it is right after a kill. The
+// two others take turns, once a second at most, after the lines are synced: one of them is whole after a power cut.
+const (
+	slotsName = "stdout"
+	slotSize  = 16 << 10 // more than the longest position
+	liveSlot  = 2
+	slotCount = 3
+
+	syncEvery = time.Second
+)
+
+// checkpoint is the content of a slot.
+type checkpoint struct {
+	serial   uint64    // the highest is the newest; 0 for none
+	position string    // of the reader
+	end      outputEnd // of the output, when it had all lines before the position
+}
+
+func (c checkpoint) encode() []byte {
+	text := fmt.Appendf(nil, "%d %s %d %d", c.serial, c.position, c.end.length, c.end.checksum)
+	return fmt.Appendf(text, " %d\n", crc32.ChecksumIEEE(text))
+}
+
+// decodeCheckpoint returns the zero checkpoint for a slot that is empty or damaged.
+func decodeCheckpoint(slot []byte) checkpoint {
+	var c checkpoint
+	line, _, _ := strings.Cut(string(slot), "\n")
+	_, err := fmt.Sscan(line, &c.serial, &c.position, &c.end.length, &c.end.checksum)
+	if err != nil || !bytes.HasPrefix(slot, c.encode()) {
+		return checkpoint{}
+	}
+	return c
+}
+
+// Slots is the [Store] of a data folder, whose lock covers it.
+type Slots struct {
+	path    string
+	out     io.Writer   // gets the lines
+	output  *outputFile // out, if it is a regular file; else nil
+	log     *slog.Logger
+	found   checkpoint // where the last run ended
+	damaged bool       // the file has content, but no whole slot
+
+	syncing      sync.Mutex // held for a whole sync; guards the next three
+	synced       uint64     // the serial in the newer synced slot
+	nextSlot     int64      // the older synced slot, which the next sync overwrites
+	folderSynced bool       // the file's entry in its folder is synced
+
+	mu     sync.Mutex  // guards the rest
+	file   *os.File    // nil until it could be opened
+	live   checkpoint  // behind the last Print
+	timer  *time.Timer // nil unless a sync is planned
+	failed bool        // a write or sync has failed, and the log says so
+}
+
+// OpenSlots reads where the last run ended. With asJSON, the lines of out are JSON that begins with the ID.
+func OpenSlots(folder string, out io.Writer, asJSON bool, log *slog.Logger) *Slots {
+	s := &Slots{path: filepath.Join(folder, slotsName), out: out, output: openOutputFile(out, asJSON), log: log}
+	data := make([]byte, slotCount*slotSize)
+	file, err := os.Open(s.path)
+	if err == nil {
+		_, err = file.ReadAt(data, 0)
+		_ = file.Close() // it was only read
+	}
+	unreadable := err != nil && err != io.EOF && !errors.Is(err, fs.ErrNotExist)
+	safe := decodeCheckpoint(data[:slotSize])
+	s.nextSlot = 1
+	if other := decodeCheckpoint(data[slotSize : 2*slotSize]); other.serial > safe.serial {
+		safe = other
+		s.nextSlot = 0
+	}
+	s.found = safe
+	if live := decodeCheckpoint(data[liveSlot*slotSize:]); live.serial > safe.serial {
+		s.found = live
+	}
+	s.live.serial = s.found.serial
+	s.damaged = s.found.serial == 0 && (unreadable || len(bytes.Trim(data, "\x00")) > 0)
+	if !s.output.reaches(s.found.end) && safe.serial > 0 && s.output.reaches(safe.end) {
+		s.found = safe // a power cut took the last lines
+	}
+	if s.found.serial > 0 {
+		s.output.readBeyond(s.found.end)
+	}
+	return s
+}
+
+// Start implements [Store].
+func (s *Slots) Start() (string, error) {
+	if s.found.serial == 0 && !s.damaged {
+		return "", nil
+	}
+	return checked(s.found.position)
+}
+
+// Path implements [Store].
+func (s *Slots) Path() string { return s.path }
+
+// PrintedBefore implements [Store].
+func (s *Slots) PrintedBefore(line []byte, published time.Time) bool {
+	return s.output.takeLine(line, published)
+}
+
+// Print writes lines, and then notes the position behind them. Without lines, as at the start and the end, it syncs.
+func (s *Slots) Print(lines []byte, behind Cursor) error {
+	if err := writeLines(s.out, lines); err != nil {
+		s.sync()
+		return err
+	}
+	s.note(behind.Position(), s.output.end())
+	if lines == nil {
+		s.sync()
+	}
+	return nil
+}
+
+// Show implements [Store]. If the output is a file, it notes the new end: the next run would take these lines for those of events.
+func (s *Slots) Show(lines []byte) error {
+	if err := writeLines(s.out, lines); err != nil || s.output == nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.noteLive(s.live.position, s.output.end())
+	return nil
+}
+
+// Pass implements [Store].
+func (s *Slots) Pass(behind Cursor) error {
+	s.note(behind.Position(), s.output.end())
+	return nil
+}
+
+func (s *Slots) note(position string, end outputEnd) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.noteLive(position, end)
+	if s.timer == nil {
+		s.timer = time.AfterFunc(syncEvery, s.sync)
+	}
+}
+
+// noteLive writes the live slot. The caller holds mu.
+func (s *Slots) noteLive(position string, end outputEnd) {
+	s.live = checkpoint{s.live.serial + 1, position, end}
+	if err := s.write(liveSlot, s.live); err != nil {
+		s.logFailure(err)
+	}
+}
+
+// write fills a slot. The file gets all its blocks when it is opened.
+func (s *Slots) write(slot int64, c checkpoint) error {
+	if s.file == nil {
+		file, err := os.OpenFile(s.path, os.O_RDWR|os.O_CREATE, 0o600)
+		if err != nil {
+			return err
+		}
+		size, err := file.Seek(0, io.SeekEnd)
+		if err == nil {
+			_, err = file.Write(make([]byte, max(0, slotCount*slotSize-size)))
+		}
+		if err != nil {
+			return errors.Join(err, file.Close())
+		}
+		s.file = file
+	}
+	_, err := s.file.WriteAt(c.encode(), slot*slotSize)
+	return err
+}
+
+func (s *Slots) logFailure(err error) {
+	if !s.failed {
+		s.log.Error("the position of standard output cannot be saved: printing goes on, and the next run may repeat lines", "err", err, "remedy", disk.Remedy(err))
+	}
+	s.failed = true
+}
+
+// sync makes the live position safe. Printing does not wait for it.
+func (s *Slots) sync() {
+	s.syncing.Lock()
+	defer s.syncing.Unlock()
+	s.mu.Lock()
+	c := s.live
+	if s.timer != nil {
+		s.timer.Stop()
+		s.timer = nil
+	}
+	s.mu.Unlock()
+	if c.serial == s.synced || c.position == "" {
+		return
+	}
+	err := s.syncSlot(c)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil {
+		s.logFailure(err)
+		return
+	}
+	s.failed = false
+	s.synced = c.serial
+	s.nextSlot = 1 - s.nextSlot
+}
+
+func (s *Slots) syncSlot(c checkpoint) error {
+	if err := s.output.sync(); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	err := s.write(s.nextSlot, c)
+	file := s.file
+	s.mu.Unlock()
+	if err == nil {
+		err = file.Sync()
+	}
+	if err == nil && !s.folderSynced {
+		err = disk.SyncFolder(filepath.Dir(s.path))
+		s.folderSynced = err == nil
+	}
+	return err
+}
+
+// Close syncs the last position.
+func (s *Slots) Close() {
+	s.sync()
+	s.output.close()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file != nil {
+		_ = s.file.Close() // it is synced
+	}
+}

@@ -1,0 +1,154 @@
+package consumer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/internal/disk"
+)
+
+const (
+	// attemptsSuffix makes the name of the file of attempts from that of the resume file.
+	attemptsSuffix = ".attempts"
+	// attemptsHeading is that file's first line.
+	attemptsHeading = "# attempts of peer listen\n"
+	// attemptsBytes is its size. It is overwritten in place, and a disk writes one sector as a whole.
+	attemptsBytes = 512
+)
+
+// AttemptsFile is FILE.attempts, which a consumer with a command keeps beside the resume file FILE.
+var AttemptsFile = bookmark.Sidecar{Suffix: attemptsSuffix, IsOurs: hasAttemptsHeading}
+
+func hasAttemptsHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(attemptsHeading)) }
+
+// tally is how often the command was run for a message.
+type tally struct {
+	id      string
+	count   int  // attempts that have begun
+	running bool // the last one has not ended; in a later run, the reader died in it
+	group   int  // the process group of that one; 0 if it is known to be gone
+}
+
+// attempts counts across restarts. It holds the messages that are not done with, the latest first. That is usually one, but
+// after a restart another message may come first. Those for which the file has no room count from 1 again.
+//
+// Each line of the file is a tally: ID, count, running, group. Line ends fill the rest.
+type attempts struct {
+	list []tally
+	file *os.File // nil without a resume file
+}
+
+// openAttempts goes on with the counts of an earlier run. Resume is the path of the resume file, or empty.
+func openAttempts(resume string, log *slog.Logger) (*attempts, error) {
+	a := &attempts{}
+	if resume == "" {
+		return a, nil
+	}
+	path := resume + attemptsSuffix
+	data, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, &bookmark.PathError{Err: err}
+	}
+	if hasAttemptsHeading(data) && !a.load(string(data[len(attemptsHeading):])) {
+		log.Warn("the file of attempts is damaged, so a message may count from 1 again", "file", path)
+	}
+	// A file of another user's run can be replaced, as the resume file is.
+	a.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	if errors.Is(err, fs.ErrPermission) && os.Remove(path) == nil {
+		a.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	}
+	if err != nil {
+		return nil, bookmark.SaveError(err)
+	}
+	if err := errors.Join(a.write(), a.file.Truncate(attemptsBytes)); err != nil {
+		a.close()
+		return nil, bookmark.SaveError(err)
+	}
+	_ = disk.SyncFolder(filepath.Dir(path)) // otherwise a power cut may take the first counts
+	return a, nil
+}
+
+// load reports whether all lines are whole.
+func (a *attempts) load(lines string) (whole bool) {
+	whole = true
+	for line := range strings.Lines(strings.TrimRight(lines, "\n")) {
+		var t tally
+		_, err := fmt.Sscan(line, &t.id, &t.count, &t.running, &t.group)
+		if err != nil || t.count < 0 || t.group < 0 || t.group == 1 { // a signal for group 1 would go to all processes
+			whole = false
+			continue
+		}
+		a.list = append(a.list, t)
+	}
+	return whole
+}
+
+// of returns the tally of a message, which for most has no attempt.
+func (a *attempts) of(id string) tally {
+	if i := slices.IndexFunc(a.list, func(t tally) bool { return t.id == id }); i >= 0 {
+		return a.list[i]
+	}
+	return tally{id: id}
+}
+
+// set stores a tally. That is safe against a kill, and after sync against a power cut.
+func (a *attempts) set(t tally) error {
+	a.list = slices.DeleteFunc(a.list, func(old tally) bool { return old.id == t.id })
+	if t.count > 0 {
+		a.list = slices.Insert(a.list, 0, t)
+	}
+	if err := a.write(); err != nil {
+		return bookmark.SaveError(err)
+	}
+	return nil
+}
+
+// forget drops the tally of a message that is done with.
+func (a *attempts) forget(id string) error {
+	if a.of(id).count == 0 {
+		return nil
+	}
+	return a.set(tally{id: id})
+}
+
+func (a *attempts) write() error {
+	data := []byte(attemptsHeading)
+	for i, t := range a.list {
+		line := fmt.Sprintln(t.id, t.count, t.running, t.group)
+		if len(data)+len(line) > attemptsBytes {
+			a.list = a.list[:i]
+			break
+		}
+		data = append(data, line...)
+	}
+	if a.file == nil {
+		return nil
+	}
+	data = append(data, bytes.Repeat([]byte("\n"), attemptsBytes-len(data))...)
+	_, err := a.file.WriteAt(data, 0)
+	return err
+}
+
+func (a *attempts) sync() error {
+	if a.file == nil {
+		return nil
+	}
+	if err := syncData(a.file); err != nil {
+		return bookmark.SaveError(err)
+	}
+	return nil
+}
+
+func (a *attempts) close() {
+	if a.file != nil {
+		_ = a.file.Close() // each write was checked
+	}
+}

@@ -1,0 +1,159 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+// The pause before each try to reach a peer again doubles from the first to the longest. A try costs next to nothing, and a
+// peer that has restarted should not wait long for its reader.
+const (
+	reconnectFirst   = 50 * time.Millisecond
+	reconnectLongest = time.Second
+)
+
+// A Locator finds the peer to read from.
+type Locator interface {
+	// Find looks for the peer for the first time. An [AbsentError] says that it may yet start.
+	Find() (Endpoint, error)
+	// Relocate looks for it again after it was out of reach. An error says that there is no place to try now.
+	Relocate() (Endpoint, error)
+}
+
+// An Endpoint is the API of a peer.
+type Endpoint struct {
+	Client  *api.Client
+	Address string // for the log
+}
+
+// An AbsentError says that the peer does not run yet.
+type AbsentError struct{ Err error }
+
+func (e *AbsentError) Error() string { return e.Err.Error() }
+func (e *AbsentError) Unwrap() error { return e.Err }
+
+// connection opens one feed after another, across restarts of the peer.
+type connection struct {
+	locator Locator
+	wait    bool // for a peer that has never answered, too
+	log     *slog.Logger
+
+	peer   Endpoint // where the peer was last; zero until it is found
+	opened bool     // the peer has answered before
+	down   bool     // the peer is out of reach, and the log says so
+}
+
+// find looks for the peer for the first time.
+func (c *connection) find(ctx context.Context) (err error) {
+	for pause := reconnectFirst; ; pause = min(2*pause, reconnectLongest) {
+		c.peer, err = c.locator.Find()
+		if _, absent := errors.AsType[*AbsentError](err); !absent || !c.wait {
+			return err
+		}
+		c.lost(ctx, err)
+		if err := sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// open begins a feed. It waits for a peer that has answered before or says that it is busy, and with --wait for any.
+func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api.Feed, error) {
+	if c.peer.Client == nil {
+		if err := c.find(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for pause := reconnectFirst; ; pause = min(2*pause, reconnectLongest) {
+		if c.down {
+			if err := sleep(ctx, pause); err != nil {
+				return nil, err
+			}
+			peer, err := c.locator.Relocate()
+			if err != nil {
+				continue
+			}
+			c.peer = peer
+		}
+		feed, err := c.peer.Client.Subscribe(ctx, options)
+		if err == nil {
+			if c.down || !c.opened {
+				c.log.Info("listening", "peer", c.peer.Address)
+			}
+			c.opened = true
+			c.down = false
+			return feed, nil
+		}
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if !c.isTemporary(err) {
+			return nil, err
+		}
+		c.lost(ctx, err)
+	}
+}
+
+// call repeats a request until the peer answers it. The peer must have answered before.
+func (c *connection) call(ctx context.Context, request func(*api.Client) error) error {
+	err := request(c.peer.Client)
+	for pause := reconnectFirst; err != nil && c.isTemporary(err); pause = min(2*pause, reconnectLongest) {
+		if pause == reconnectFirst && ctx.Err() == nil {
+			c.log.Warn("a request to the peer has failed; trying again until it succeeds", "err", err)
+		}
+		if err := sleep(ctx, pause); err != nil {
+			return err
+		}
+		if peer, absent := c.locator.Relocate(); absent == nil {
+			c.peer = peer
+			err = request(peer.Client)
+		}
+	}
+	return err
+}
+
+// noAnswer is the client's error for a peer that is absent, silent, or has hung up.
+type noAnswer interface {
+	error
+	NoAnswer()
+}
+
+// isTemporary reports whether an error is worth another try.
+func (c *connection) isTemporary(err error) bool {
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
+		return refusal.Status >= http.StatusInternalServerError
+	}
+	if _, ok := errors.AsType[noAnswer](err); ok && c.wait {
+		return true
+	}
+	return c.opened && !errors.Is(err, api.ErrNoTopics)
+}
+
+// lost says once that the peer is out of reach.
+func (c *connection) lost(ctx context.Context, err error) {
+	switch {
+	case c.down || ctx.Err() != nil:
+	case errors.Is(err, node.ErrIncomplete):
+		c.log.Warn("waiting until the peer has all kept values", "err", err)
+	case c.wait && !c.opened:
+		c.log.Warn("no peer answers yet; waiting for it", "err", err)
+	default:
+		c.log.Warn("no stream from the peer; trying again until it is back", "err", err)
+	}
+	c.down = true
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

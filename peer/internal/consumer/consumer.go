@@ -1,0 +1,353 @@
+package consumer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/internal/parts"
+	"hearsay/peer/journal"
+	"hearsay/peer/node"
+)
+
+// errCounted ends a consumer that has had its --count.
+var errCounted = errors.New("all messages were read")
+
+// Config says what to read, and what to do with it.
+type Config struct {
+	Locator Locator
+	Wait    bool // for a peer that has never answered, too
+
+	Topics  []string // filters; none is all messages
+	History bool     // begin with all retained messages, unless the store has a position
+	Current bool     // begin with the kept values, unless an earlier run has handled them
+	Count   int      // end after so many messages; 0 is never
+	Latest  bool     // skip a kept value that is already replaced
+
+	NoTransient bool // leave transient messages out
+
+	Since time.Duration // begin with the retained messages of this time, unless the store has a position
+
+	Store   bookmark.Store                            // prints, and keeps the position
+	Format  func(lines *bytes.Buffer, m *api.Message) // appends the line of a message
+	Command *Command                                  // runs for each message in place of Format; may be nil
+	Log     *slog.Logger
+}
+
+// A Consumer takes lines from one feed after another, and moves its position behind each line that it has handled.
+type Consumer struct {
+	cfg     Config
+	conn    *connection
+	options node.ListenOptions // of the next feed, with the position behind all that was handled
+	left    int                // messages until the end; negative without a count
+	lines   bytes.Buffer       // formatted, and not yet printed
+	saved   string             // the position in the store
+	values  *valuesSeen
+	audit   audit
+	expiry  *expiry   // of the message at hand
+	handler *handler  // nil without a command
+	cutoff  time.Time // older messages are skipped
+	unsaved bool      // an event was handled since the position was saved
+
+	// What skipped messages have told of losses. The next message that is handled shows it.
+	missed          uint64
+	gap             bool
+	transientMissed uint64
+
+	transientLost   uint64 // since the start
+	transientWarnAt uint64 // at how many of those the log is told again
+}
+
+// New returns a consumer that begins where the last run ended. After a damaged position that is where a first run would,
+// with a gap.
+func New(cfg Config) (*Consumer, error) {
+	c := &Consumer{
+		cfg:     cfg,
+		conn:    &connection{locator: cfg.Locator, wait: cfg.Wait, log: cfg.Log},
+		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History || cfg.Since > 0, NoTransient: cfg.NoTransient},
+		left:    cmp.Or(cfg.Count, -1),
+	}
+	c.expiry = new(expiry)
+	position, err := cfg.Store.Start()
+	if err != nil {
+		cfg.Log.Error("the resume file is damaged: messages since the last run may be missing", "file", cfg.Store.Path(), "err", err)
+		c.options.Gap = true
+	}
+	c.options.Position = position
+	if c.values, err = openValuesSeen(cfg.Current, cfg.Topics, cfg.Store.Path(), position != ""); err != nil {
+		return nil, err
+	}
+	if held := len(c.values.topics); cfg.Current && position == "" && held > 0 {
+		cfg.Log.Warn("there is no position, but a list of values from an earlier run: all current values come again, and the deletions of those "+
+			"in the list; to begin without those, remove the list together with the resume file", "list", c.values.path, "values", held)
+	}
+	c.values.synced = cfg.Command != nil // as its position is
+	c.audit = audit{values: c.values, filters: cfg.Topics, resume: cfg.Store.Path(), log: cfg.Log}
+	if c.cutoff, err = openCutoff(cfg.Since, cfg.Store.Path(), position != ""); err != nil {
+		return nil, err
+	}
+	if cfg.Command != nil {
+		c.handler = &handler{command: cfg.Command, conn: c.conn, latest: cfg.Latest, log: cfg.Log}
+		c.expiry = &c.handler.expiry
+		c.handler.attempts, err = openAttempts(cfg.Store.Path(), cfg.Log)
+	}
+	return c, err
+}
+
+// Answered reports whether a peer has ever answered. It is for after Run.
+func (c *Consumer) Answered() bool { return c.conn.opened }
+
+// Left is how many messages of the count have not come, or negative without a count. It is for after Run.
+func (c *Consumer) Left() int { return c.left }
+
+// Position is behind all messages that were handled, and those in lines.
+func (c *Consumer) Position() string { return c.options.Position }
+
+// Run reads until ctx ends. It returns nil after the last message of the count. It closes the store.
+func (c *Consumer) Run(ctx context.Context) error {
+	defer c.cfg.Store.Close()
+	if c.handler != nil {
+		defer c.handler.close()
+		if err := c.handler.open(ctx); err != nil {
+			return err
+		}
+	}
+	for {
+		feed, err := c.open(ctx)
+		if err != nil {
+			return err
+		}
+		err = c.follow(ctx, feed)
+		feed.Close()
+		if errors.Is(err, errCounted) {
+			return c.commit()
+		}
+		if err == nil {
+			err = c.commit()
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// open begins the next feed. A reader of current values asks for them each time, since a value that has come to the peer from
+// another one's table is behind no position.
+func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
+	c.options.Current = c.values.current
+	c.options.CatchUp = c.values.current && !c.values.pending
+	c.options.Deletions = c.values.current && len(c.values.topics) > 0
+	feed, err := c.conn.open(ctx, c.options)
+	if errors.Is(err, errors.ErrUnsupported) && (c.options.CatchUp || c.options.Deletions) { // a peer of release 0.3.0
+		c.options.Current = c.values.pending
+		c.options.CatchUp = false
+		c.options.Deletions = false
+		feed, err = c.conn.open(ctx, c.options)
+	}
+	c.audit.begin(c.options.Current)
+	return feed, err
+}
+
+// live ends the current values.
+func (c *Consumer) live(notice *api.Line) error {
+	if err := c.commit(); err != nil {
+		return err
+	}
+	if err := c.audit.end(notice); err != nil {
+		return err
+	}
+	return c.values.complete()
+}
+
+// follow reads a feed. It returns nil if another one must follow.
+func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
+	c.moveTo(feed.Start)
+	for ctx.Err() == nil {
+		if !feed.Ready() || c.lines.Len() >= bookmark.BatchBytes {
+			if err := c.commit(); err != nil {
+				return err
+			}
+		}
+		// The notice that follows the last value is read too, so that the next run does not ask for the values.
+		if c.left == 0 && !feed.Ready() {
+			return errCounted
+		}
+		line, err := feed.Next()
+		switch {
+		case c.left == 0 && (err != nil || !line.Live):
+			return errCounted
+		case err != nil:
+			c.conn.lost(ctx, err)
+			return nil
+		case line.ID != "":
+			c.expiry.at = line.Expires
+			err = c.take(ctx, &line.Message)
+		case line.Live:
+			err = c.live(&line)
+		case line.Missed > 0 || line.Gap:
+			c.warnOfLoss(&line.Message)
+			if c.values.current && (!c.options.Current || c.options.CatchUp) { // changes may be among what is lost
+				if err := c.commit(); err != nil {
+					return err
+				}
+				return c.values.requestSnapshot()
+			}
+		default:
+			c.moveTo(line.Position)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (c *Consumer) moveTo(position string) {
+	if position != "" {
+		c.options.Position = position
+	}
+}
+
+func (c *Consumer) warnOfLoss(notice *api.Message) {
+	if notice.Missed > 0 {
+		c.cfg.Log.Warn("messages were gone before they could be read, and may be of any topic; see the peer's --retain and --retain-bytes", "missed", notice.Missed)
+	}
+	if notice.Gap {
+		c.cfg.Log.Warn("gap: messages may be missing, and their number is unknown; the peer's log says why")
+	}
+}
+
+// warnOfTransientLoss warns each time that the count has doubled.
+func (c *Consumer) warnOfTransientLoss(m *api.Message) {
+	c.transientLost += m.TransientMissed
+	if m.TransientMissed > 0 && c.transientLost >= c.transientWarnAt {
+		c.transientWarnAt = 2 * c.transientLost
+		c.cfg.Log.Warn("transient messages were gone before they could be read, and may be of any topic; events are not affected", "transient_missed", c.transientLost)
+	}
+}
+
+// warnOfParts is for a message that only stands for its payload.
+func (c *Consumer) warnOfParts(m *api.Message) {
+	if parts.ManifestIn(m.AllHeaders()).Count > 0 {
+		c.cfg.Log.Warn("the message has a line that names the size in place of its large MQTT payload; read that with an MQTT client, or with `get --raw` if it is retained",
+			"topic", m.Topic, "id", m.ID)
+	}
+}
+
+// giveLosses has a message show the losses of its kind that skipped ones have told of.
+func (c *Consumer) giveLosses(m *api.Message) {
+	if m.Transient {
+		m.TransientMissed += c.transientMissed
+		c.transientMissed = 0
+		return
+	}
+	m.Missed += c.missed
+	m.Gap = m.Gap || c.gap
+	c.missed = 0
+	c.gap = false
+}
+
+// keepLosses keeps what a message that was not handled has told of losses.
+func (c *Consumer) keepLosses(m *api.Message) {
+	c.transientMissed += m.TransientMissed
+	c.missed += m.Missed
+	c.gap = c.gap || m.Gap
+}
+
+// take handles a message, or skips it.
+func (c *Consumer) take(ctx context.Context, m *api.Message) error {
+	c.warnOfTransientLoss(m)
+	c.giveLosses(m)
+	c.audit.observe(m)
+	result, err := c.handle(ctx, m)
+	if err != nil {
+		return err
+	}
+	// That of a transient message differs only by events that the feed has passed over.
+	if !m.Transient || !journal.SamePlace(m.Position, c.Position()) {
+		c.moveTo(m.Position)
+	}
+	if result != handled {
+		c.keepLosses(m)
+	}
+	if result != skipped {
+		c.unsaved = c.unsaved || !m.Transient
+		c.values.add(m)
+		if c.left > 0 {
+			c.left--
+		}
+	}
+	if c.handler == nil {
+		return nil
+	}
+	if result != skipped {
+		if err := c.commit(); err != nil {
+			return err
+		}
+	}
+	return c.handler.attempts.forget(m.ID)
+}
+
+// handle formats a message or runs the command for it, unless it is not wanted.
+func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) {
+	if c.values.has(m) {
+		c.values.learn(m)
+		return skipped, nil
+	}
+	mayBeCurrent := m.Kept && c.values.current
+	if isBefore(m, c.cutoff) && !mayBeCurrent {
+		return skipped, nil
+	}
+	if c.handler != nil {
+		if m.Topic != "" && m.Topic == c.cfg.Command.DeadLetter {
+			return skipped, nil
+		}
+		if err := c.commit(); err != nil {
+			return skipped, err
+		}
+		if err := c.values.begin(m); err != nil {
+			return skipped, err
+		}
+		c.warnOfParts(m)
+		return c.handler.handle(ctx, m)
+	}
+	if c.cfg.Latest && !m.Current { // a snapshot has just been taken, and printing takes no time
+		if replaced, err := isReplaced(ctx, c.conn, m); replaced || err != nil {
+			return skipped, err
+		}
+	}
+	if c.expiry.passed(m) {
+		c.expiry.count(m, c.cfg.Log)
+		return skipped, nil
+	}
+	c.warnOfParts(m)
+	c.cfg.Format(&c.lines, m)
+	return handled, nil
+}
+
+// commit prints the lines, and saves the position behind them.
+func (c *Consumer) commit() (err error) {
+	if !c.unsaved && c.lines.Len() > 0 { // they are all of transient messages
+		if err := c.cfg.Store.Show(c.lines.Bytes()); err != nil {
+			return err
+		}
+	}
+	switch {
+	case c.unsaved:
+		err = c.cfg.Store.Print(c.lines.Bytes(), c)
+	case c.saved != c.Position():
+		err = c.cfg.Store.Pass(c)
+	}
+	if err != nil {
+		return err
+	}
+	c.lines.Reset()
+	c.unsaved = false
+	c.saved = c.Position()
+	return c.values.save()
+}

@@ -1,0 +1,137 @@
+package consumer
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// The headers of a dead letter. Those of the message come before them.
+const (
+	deadTopic    = "dead-topic" // absent for a plain message
+	deadID       = "dead-id"
+	deadError    = "dead-error"
+	deadAttempts = "dead-attempts"
+	deadKept     = "dead-kept" // 1 if the message set or deleted a value
+	deadCut      = "dead-cut"  // what had no room: headers, payload, or both
+)
+
+// maxErrorBytes bounds the header with the error, so that it always has room.
+const maxErrorBytes = 256
+
+// giveUp publishes the dead letter, and says what the user can do. The position moves only after that, so no letter is lost.
+func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
+	count := h.attempts.of(m.ID).count
+	log = log.With("attempts", count, "err", cause)
+	// Two readers would otherwise pass one message back and forth for ever.
+	isLetter := slices.ContainsFunc(m.AllHeaders(), func(header node.Header) bool { return header.Key == deadID })
+	if h.isRequest(m) { // a replay would run it when its asker has long given up
+		log.Error("the request is given up, and gets no answer and no dead letter; mend the command, and ask again")
+		return nil
+	}
+	published := h.command.DeadLetter != "" && !isLetter
+	if published {
+		letter, cut := deadLetter(h.command.DeadLetter, m, cause, count)
+		err := h.publish(ctx, letter, m)
+		if errors.Is(err, errExpired) {
+			log.Error("the message is given up, and gets no dead letter, since its time to live has ended; mend the command")
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("the dead letter of %s cannot be published, so the next run begins with that message: %w", m.ID, err)
+		}
+		log = log.With("dead_letter", letter.Topic)
+		if cut != "" {
+			log = log.With("cut_for_lack_of_room", cut)
+		}
+	}
+	log.Error("the message is given up, and later ones go on; " + remedy(m, published, isLetter))
+	return nil
+}
+
+func remedy(m *api.Message, published, isLetter bool) string {
+	switch {
+	case m.Kept && m.Text == "":
+		return "mend the command, and delete the value again to get it again: `peer send --topic TOPIC --keep --raw </dev/null`"
+	case m.Kept:
+		return "mend the command, and set the value again to get it again: `peer get --json TOPIC` piped into `peer send --import`"
+	case m.Transient:
+		return "mend the command; the message is transient, so no history has it, and only a reader that is connected now gets a dead letter of it"
+	case published:
+		return "mend the command, and send the message again from its dead letter: `peer listen --history --json --topic DEAD_LETTER` prints that"
+	case isLetter:
+		return "it is a dead letter itself and gets no other; `peer listen --history --json` prints it while it is retained"
+	}
+	return "mend the command, and send the message again: `peer listen --history --json` prints it while it is retained; --dead-letter collects such messages"
+}
+
+// publish gives an event a key, so a retry or a restart makes no second letter. Readers with other commands make their own.
+// It returns errExpired if the message has expired first.
+func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message) error {
+	if !letter.Transient {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", m.ID, letter.Topic, h.command.Line))
+		letter.Key = fmt.Sprintf("dead-%x", sum[:16])
+	}
+	var expired bool
+	err := h.conn.call(ctx, func(peer *api.Client) error {
+		if expired = h.expiry.passed(m); expired { // the peer may have been away for long
+			return nil
+		}
+		letter.TTL = timeLeft(m)
+		_, err := peer.Post(ctx, letter, m.Traceparent)
+		return err
+	})
+	if expired {
+		return errExpired
+	}
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Status == http.StatusUnprocessableEntity {
+		return nil // an earlier run has published it, with another count or error
+	}
+	return err
+}
+
+// deadLetter returns the letter for a message, and the value of its header deadCut. It is never kept, so it replaces no other.
+// It is transient if the message is, and expires with it.
+func deadLetter(topic string, m *api.Message, cause error, attempts int) (letter node.Post, cut string) {
+	why := cause.Error()
+	why = strings.ToValidUTF8(why[:min(len(why), maxErrorBytes)], "")
+	own := []node.Header{{Key: deadID, Value: m.ID}, {Key: deadError, Value: why}, {Key: deadAttempts, Value: strconv.Itoa(attempts)}}
+	if m.Topic != "" {
+		own = slices.Insert(own, 0, node.Header{Key: deadTopic, Value: m.Topic})
+	}
+	if m.Kept {
+		own = append(own, node.Header{Key: deadKept, Value: "1"})
+	}
+	letter = node.Post{Topic: topic, Headers: slices.Concat(m.AllHeaders(), own), Text: m.Payload(), Transient: m.Transient, TTL: timeLeft(m)}
+	if letter.Check() == nil {
+		return letter, ""
+	}
+	for _, cut = range []string{"headers", "payload", "both"} {
+		letter.Headers = append(slices.Clone(own), node.Header{Key: deadCut, Value: cut})
+		letter.Text = m.Payload()
+		if cut == "payload" {
+			letter.Headers = slices.Concat(m.AllHeaders(), letter.Headers)
+		}
+		if cut != "headers" {
+			letter.Text = letter.Text[:min(len(letter.Text), wire.MaxBody-wire.MaxHead)]
+		}
+		if letter.Check() == nil {
+			break
+		}
+	}
+	return letter, cut
+}
+
+// timeLeft is a message's time to live, as [expiry.passed] has last set it. Zero is none.
+func timeLeft(m *api.Message) time.Duration { return time.Duration(m.TTLMS) * time.Millisecond }

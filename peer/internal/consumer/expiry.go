@@ -1,0 +1,45 @@
+package consumer
+
+import (
+	"errors"
+	"log/slog"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/ttl"
+)
+
+// errExpired says that a command was not started, since its message had expired.
+var errExpired = errors.New("the time to live has ended")
+
+// expiry watches the time to live of the message at hand. The zero value is for a message without one.
+type expiry struct {
+	at      time.Time // zero is never
+	skipped uint64    // messages that have expired here
+}
+
+// passed reports whether the message has expired, and else brings its time to live up to date.
+func (e *expiry) passed(m *api.Message) bool {
+	if e.at.IsZero() {
+		return false
+	}
+	left := time.Until(e.at)
+	m.TTLMS = ttl.Millis(left)
+	return left <= 0
+}
+
+// limit shortens a pause so that it ends when the message expires.
+func (e *expiry) limit(pause time.Duration) time.Duration {
+	if e.at.IsZero() {
+		return pause
+	}
+	return min(pause, time.Until(e.at))
+}
+
+// count notes a message that has expired. The log tells of the first, the second, the fourth and so on.
+func (e *expiry) count(m *api.Message, log *slog.Logger) {
+	e.skipped++
+	if e.skipped&(e.skipped-1) == 0 {
+		log.Warn("a message is skipped, since its time to live ended before it was handled", "id", m.ID, "topic", m.Topic, "skipped", e.skipped)
+	}
+}

@@ -1,0 +1,102 @@
+package consumer
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// procEntry is what /proc tells of a process.
+type procEntry struct {
+	procID
+	parent, group int
+}
+
+// procID names a process for good. A PID alone may go to another one.
+type procID struct {
+	pid     int
+	started string
+}
+
+// The fields of /proc/PID/stat, counted from the one behind the name (proc_pid_stat(5)).
+const (
+	statState   = 0
+	statParent  = 1
+	statGroup   = 2
+	statStarted = 19
+)
+
+// liveProcesses lists all but zombies. It is empty if /proc is missing, or has the numbers of another PID namespace.
+func liveProcesses() (list []procEntry) {
+	if self, _ := os.Readlink("/proc/self"); self != strconv.Itoa(os.Getpid()) {
+		return nil
+	}
+	entries, _ := os.ReadDir("/proc") // those before an error will do
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat") // it may have ended
+		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+		if len(fields) <= statStarted || fields[statState] == "Z" {
+			continue
+		}
+		p := procEntry{procID: procID{pid, fields[statStarted]}}
+		p.parent, _ = strconv.Atoi(fields[statParent]) // the kernel writes numbers
+		p.group, _ = strconv.Atoi(fields[statGroup])
+		list = append(list, p)
+	}
+	return list
+}
+
+// family is the process groups of a command: its own, and those to which its descendants have moved.
+type family struct {
+	groups  []int
+	members map[procID]bool // seen in them; one may move after its parent has ended
+}
+
+func newFamily(group int) *family { return &family{groups: []int{group}, members: map[procID]bool{}} }
+
+// search adds the groups that are new. It reports whether a process of the family can still do something.
+func (f *family) search() (alive bool) {
+	list := liveProcesses()
+	if len(list) == 0 {
+		return anyExists(f.groups)
+	}
+	own := syscall.Getpgrp()
+	found := map[int]bool{}
+	for grown := true; grown; {
+		grown = false
+		for _, p := range list {
+			known := slices.Contains(f.groups, p.group)
+			related := known || f.members[p.procID] || found[p.parent]
+			if !related || found[p.pid] || p.group <= 1 || p.group == own {
+				continue
+			}
+			grown = true
+			found[p.pid] = true
+			f.members[p.procID] = true
+			if !known {
+				f.groups = append(f.groups, p.group)
+			}
+		}
+	}
+	return len(found) > 0
+}
+
+// runsFor reports whether a process group is known to be a command for this message.
+func runsFor(group int, id string) bool {
+	variable := []byte(idVariable + "=" + id + "\x00")
+	return slices.ContainsFunc(liveProcesses(), func(p procEntry) bool {
+		if p.group != group || group == syscall.Getpgrp() {
+			return false
+		}
+		variables, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid)) // another user's shows nothing
+		return bytes.Contains(variables, variable)
+	})
+}

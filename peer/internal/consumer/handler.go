@@ -1,0 +1,193 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"hearsay/peer/api"
+)
+
+// The pause after a command has failed doubles from the first to the longest: quick after a hiccup, and two lines of log
+// a minute while something is broken.
+const (
+	retryFirst   = 250 * time.Millisecond
+	retryLongest = 30 * time.Second
+)
+
+// latestEvery is how often a pause looks for a newer value, so that a correction does not wait for its end.
+const latestEvery = time.Second
+
+var errReaderDied = errors.New("the reader died while the command ran")
+
+// outcome is what has become of a message.
+type outcome int
+
+const (
+	handled outcome = iota
+	givenUp
+	skipped
+)
+
+// handler runs the command for one message after another, and decides when to try again and when to give up.
+type handler struct {
+	command  *Command
+	conn     *connection
+	latest   bool // a value that is replaced is skipped
+	log      *slog.Logger
+	attempts *attempts
+	shell    shell
+	expiry   expiry // of the message at hand
+	hinted   bool   // the log has said that requests get no answer
+}
+
+// open makes sure that no command of an earlier run is left.
+func (h *handler) open(ctx context.Context) error {
+	for _, t := range slices.Clone(h.attempts.list) {
+		if t.group == 0 {
+			continue
+		}
+		if err := endOrphan(ctx, t.id, t.group, h.log); err != nil {
+			return err
+		}
+		t.group = 0
+		if err := h.attempts.set(t); err != nil {
+			return err
+		}
+	}
+	return h.shell.open()
+}
+
+func (h *handler) close() {
+	h.shell.close()
+	h.attempts.close()
+}
+
+// handle runs the command for a message until it succeeds, the message is given up, replaced or expired, or ctx ends.
+//
+// Whatever the count is, a run tries once: the command may have been repaired. The exception is a message whose last attempt
+// has taken the reader down, and would do so again.
+func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
+	log := h.log.With("id", m.ID, "topic", m.Topic)
+	h.hintAtReply(m, log)
+	if m.Transient { // no later run gets it, so its attempts need no file
+		saved := h.attempts
+		h.attempts = &attempts{}
+		defer func() { h.attempts = saved }()
+	}
+	if replaced, err := h.isReplaced(ctx, m); replaced || err != nil {
+		return skipped, err
+	}
+	if last := h.attempts.of(m.ID); last.running {
+		if h.isLast(last.count) {
+			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
+		}
+		log.Warn("the reader died while the command ran, so it runs again; --max-attempts gives up a message that kills the reader", "attempt", last.count)
+	}
+	for pause := retryFirst; ; pause = min(2*pause, retryLongest) {
+		failure, err := h.attempt(ctx, m, log)
+		if errors.Is(err, errExpired) {
+			h.expiry.count(m, h.log)
+			return skipped, nil
+		}
+		if failure == nil || err != nil {
+			return handled, err
+		}
+		count := h.attempts.of(m.ID).count
+		_, notStarted := errors.AsType[*startError](failure)
+		switch {
+		case notStarted:
+			log.Error("the command cannot be started, which counts as no attempt; it is retried, and later messages wait", "err", failure, "retry_in", pause)
+		case h.isLast(count):
+			return givenUp, h.giveUp(ctx, m, failure, log)
+		case h.command.Reply && h.command.MaxAttempts == 0 && !h.isRequest(m):
+			log.Warn("the command failed for a message that is no request; it is retried, and no request is answered meanwhile; --max-attempts gives such a message up",
+				"attempt", count, "err", failure, "retry_in", pause)
+		default:
+			log.Warn("the command failed; it is retried, and later messages wait", "attempt", count, "err", failure, "retry_in", pause)
+		}
+		if replaced, err := h.pause(ctx, m, h.expiry.limit(pause)); replaced || err != nil {
+			return skipped, err
+		}
+	}
+}
+
+func (h *handler) isLast(attempt int) bool {
+	return h.command.MaxAttempts > 0 && attempt >= h.command.MaxAttempts
+}
+
+// A startError is a fault of the machine, and not of the message.
+type startError struct{ error }
+
+// attempt runs the command once. The failure is the command's, and err ends the reader, unless it is errExpired.
+func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger) (failure, err error) {
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if h.expiry.passed(m) {
+		return nil, errExpired
+	}
+	t := h.attempts.of(m.ID)
+	t.count++
+	stdout, answer := h.command.stdoutFor(m)
+	span := h.command.beginSpan(m, t.count)
+	p, err := h.command.start(&h.shell, m, t.count, span.traceparent(), stdout)
+	if err != nil {
+		return &startError{err}, nil
+	}
+	defer p.close()
+	// The count is on the disk before the command begins, since that may reboot the machine.
+	t.running = true
+	t.group = p.group()
+	if err := errors.Join(h.attempts.set(t), h.attempts.sync()); err != nil {
+		p.abandon()
+		return nil, err
+	}
+	if h.expiry.passed(m) { // the sync may have taken long
+		p.abandon()
+		return nil, errExpired
+	}
+	p.release()
+	failure = h.command.supervise(p, log.With("attempt", t.count))
+	ended := tally{id: t.id, count: t.count}
+	stopped := failure != nil && ctx.Err() != nil
+	span.end(failure, stopped, h.isLast(t.count))
+	if failure == nil && answer != nil {
+		h.reply(ctx, m, answer, span.traceparent(), log)
+	}
+	if stopped {
+		ended.count-- // the message is not to blame
+	}
+	err = h.attempts.set(ended)
+	if err == nil && (stopped || h.isLast(t.count)) { // or a power cut would make it look as if it had killed the reader
+		err = h.attempts.sync()
+	}
+	if err == nil && stopped {
+		err = ctx.Err()
+	}
+	return failure, err
+}
+
+// pause waits before a retry. It ends early if the message is replaced.
+func (h *handler) pause(ctx context.Context, m *api.Message, pause time.Duration) (replaced bool, err error) {
+	for ; pause > 0 && !replaced && err == nil; pause -= latestEvery {
+		err = sleep(ctx, min(pause, latestEvery))
+		if err == nil {
+			replaced, err = h.isReplaced(ctx, m)
+		}
+	}
+	return replaced, err
+}
+
+func (h *handler) isReplaced(ctx context.Context, m *api.Message) (bool, error) {
+	if !h.latest {
+		return false, nil
+	}
+	replaced, err := isReplaced(ctx, h.conn, m)
+	if replaced && h.attempts.of(m.ID).count > 0 {
+		h.log.Info("the value is replaced, so its command is not retried", "id", m.ID, "topic", m.Topic)
+	}
+	return replaced, err
+}

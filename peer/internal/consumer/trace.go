@@ -1,0 +1,79 @@
+package consumer
+
+import (
+	"encoding/binary"
+	"errors"
+	"math/rand/v2"
+	"os/exec"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/attempt"
+	"hearsay/peer/wire"
+)
+
+// A Tracer records attempts as spans.
+type Tracer interface {
+	// Sample decides whether a span beneath parent is recorded.
+	Sample(parent wire.Context, trace wire.TraceID) bool
+	Attempted(*attempt.Attempt)
+}
+
+// attemptSpan is the span of an attempt that has begun.
+type attemptSpan struct {
+	attempt.Attempt
+	tracer Tracer // nil unless it is recorded
+}
+
+// beginSpan begins the span of an attempt. A peer of an earlier release names no parent, and then there is none.
+func (c *Command) beginSpan(m *api.Message, number int) *attemptSpan {
+	parent, err := wire.ParseContext(m.Traceparent)
+	s := &attemptSpan{Attempt: attempt.Attempt{Context: parent}}
+	if err != nil || c.Tracer == nil || !c.Tracer.Sample(parent, parent.Trace) {
+		return s
+	}
+	s.tracer = c.Tracer
+	s.Attempt = attempt.Attempt{
+		Context: wire.Context{Trace: parent.Trace, Sampled: true}, Parent: parent, Start: time.Now(),
+		MessageID: m.ID, Topic: m.Topic, Size: len(m.Payload()), Kept: m.Kept, Number: number,
+	}
+	binary.BigEndian.PutUint64(s.Context.Span[:], rand.Uint64()|1)
+	return s
+}
+
+// traceparent is the parent for what the command does: this span if it is recorded, and else the message's. So the trace
+// has no hole. It is empty if there is neither.
+func (s *attemptSpan) traceparent() string {
+	if !s.Context.Valid() {
+		return ""
+	}
+	return s.Context.String()
+}
+
+// end records the span. With isLast, a failure gives the message up.
+func (s *attemptSpan) end(failure error, stopped, isLast bool) {
+	if s.tracer == nil {
+		return
+	}
+	s.End = time.Now()
+	s.ExitCode = -1
+	if exit, ok := errors.AsType[*exec.ExitError](failure); ok {
+		s.ExitCode = exit.ExitCode()
+	}
+	switch {
+	case failure == nil:
+		s.Outcome = attempt.Succeeded
+		s.ExitCode = 0
+	case stopped:
+		s.Outcome = attempt.Stopped
+	case errors.Is(failure, errTimeout):
+		s.Outcome = attempt.TimedOut
+	default:
+		s.Outcome = attempt.Failed
+	}
+	if failure != nil && !stopped {
+		s.Error = failure.Error()
+		s.GivenUp = isLast
+	}
+	s.tracer.Attempted(&s.Attempt)
+}
