@@ -19,6 +19,7 @@ import (
 	"hearsay/lab/sim/machine"
 	"hearsay/lab/sim/otlp"
 	"hearsay/lab/sim/tell"
+	"hearsay/peer/mesh"
 )
 
 type simCmd struct {
@@ -74,6 +75,8 @@ type simPlan struct {
 	Messages  int            `default:"100" help:"Messages that one peer publishes while nothing is broken."`
 	Rate      quantity.Rate  `default:"20/s" help:"How many of them in a second."`
 	Size      quantity.Bytes `default:"100B" help:"Size of a message."`
+	Values    int            `help:"Kept values that one peer sets after its messages, and a survivor again after the fault." placeholder:"20"`
+	Transient int            `help:"Transient messages that one peer publishes after its messages, and a survivor again after the fault." placeholder:"20"`
 	Kill      quantity.Share `help:"Kill this share of the peers at one instant." placeholder:"80%"`
 	Silent    bool           `help:"The killed peers go with their machines, so their neighbors are not told."`
 	At        *time.Duration `help:"When something breaks; by default when all messages are through." placeholder:"60s"`
@@ -90,8 +93,9 @@ func (f *simPlan) plan() (sim.Plan, error) {
 	p := sim.Plan{
 		Config: f.config(), Peers: f.Peers, Within: f.Within, Messages: f.Messages, Rate: float64(f.Rate), Size: int(f.Size),
 		Kill: float64(f.Kill), Silent: f.Silent, Partition: f.Partition == "half", For: f.For,
-		Churn: float64(f.Churn), Siphoners: f.Siphoners, Rest: f.Rest,
+		Churn: float64(f.Churn), Siphoners: f.Siphoners, Rest: f.Rest, Values: f.Values, Transient: f.Transient,
 	}
+	p.Lean = true
 	p.Flood = f.Broadcast == "flood"
 	if f.At != nil {
 		if p.At = *f.At; p.At <= 0 {
@@ -101,8 +105,28 @@ func (f *simPlan) plan() (sim.Plan, error) {
 	if err := cmp.Or(f.check(), p.Check()); err != nil {
 		return p, err
 	}
-	kept := min(int64(f.RetainMax), int64(f.Messages)*(int64(f.Size)+machine.MessageBytes))
-	return p, machine.Enough(f.Peers, f.Siphoners, kept, 1)
+	if f.Peers < pacedFrom {
+		return p, machine.Enough(f.Peers, f.Siphoners, keptBytes(&p), 1)
+	}
+	each := pacedPeerBytes + keptBytes(&p)
+	return p, machine.EnoughFor(f.Peers, f.Siphoners, each+each/3, 1) // a run may outgrow its budget
+}
+
+// keptBytes is what each peer takes for all that a plan publishes.
+func keptBytes(p *sim.Plan) int64 {
+	return min(int64(p.RetainBytes), int64(p.Messages)*(int64(p.Size)+machine.MessageBytes)) + spreadBytes(p)
+}
+
+// spreadBytes is what each peer takes for a plan's values and transient messages. Both kinds are published twice.
+func spreadBytes(p *sim.Plan) int64 {
+	const laneBytes = 16 << 10 // of a second tree and its links
+	each := int64(p.Size) + machine.MessageBytes
+	logged := min(int64(p.RetainBytes), 2*int64(p.Values)*each)
+	table := 2 * int64(p.Values) * each
+	if p.Transient == 0 {
+		return logged + table
+	}
+	return logged + table + laneBytes + min(int64(p.RetainBytes)/mesh.TransientShare, 2*int64(p.Transient)*each)
 }
 
 type simRunCmd struct {
@@ -167,6 +191,8 @@ func do(ctx context.Context, s streams, run *sim.Run) error {
 	if run.Plan.Peers >= largePagesFrom {
 		machine.LargePages(int64(run.Plan.Peers) * machine.PeerBytes)
 	}
+	stopPacing := paceHeap(run.Plan.Peers, pacedPeerBytes+keptBytes(&run.Plan))
+	defer stopPacing()
 	began := time.Now()
 	err := run.Do(func() bool {
 		w := run.World

@@ -59,6 +59,8 @@ func TestSimUsage(t *testing.T) {
 		{"sim --peers 2 --churn 1/s --for 10s", "--churn"},
 		{"sim --latency 500ms", "--latency 500ms: a dial takes 4 trips and is given up after 2s, so those peers never meet: up to 450ms"},
 		{"sim --partition half --for 25h", "--for 25h0m0s: less than 24h0m0s"},
+		{"sim --values 1000", "--values 1000: a quarter of --retain-bytes"},
+		{"sim --transient=-1", "--transient -1"},
 		{"sim --links 0", "--links"},
 		{"sim --links 7", "--serve"},
 		{"sim --domains 0", "--domains"},
@@ -126,6 +128,9 @@ func TestSimAccountOfARun(t *testing.T) {
 
 // What could not be kept is told, and nothing is said to be everywhere that is not.
 func TestSimAccountOfWhatWasGivenUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	args := strings.Fields("sim --peers 30 --within 1s --partition half --for 5s --retain-bytes 64KiB --size 64KiB")
 	code, out, errs := runLab(t, t.Context(), args...)
@@ -206,6 +211,9 @@ func TestSimKeepsPicturesAndTrace(t *testing.T) {
 
 // Nothing that was found is lost to a picture of which there is nothing to draw, nor to a standard output that is full.
 func TestSimTellsWhatItCannotDraw(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	dir := t.TempDir()
 	pictures, trace := filepath.Join(dir, "pictures"), filepath.Join(dir, "trace.json")
@@ -240,6 +248,9 @@ func TestSimTellsWhatItCannotDraw(t *testing.T) {
 }
 
 func TestSimSaysWhenNobodyCanBeTold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	for _, args := range [][]string{
 		{"sim", "--peers", "10", "--within", "1s", "--messages", "4"},
@@ -261,6 +272,9 @@ type full struct{}
 func (full) Write([]byte) (int, error) { return 0, errors.New("no space is left") }
 
 func TestCurve(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	var outs []string
 	for _, parallel := range []string{"1", "3"} {
@@ -300,6 +314,9 @@ func TestCurve(t *testing.T) {
 // What docs/simulator.md shows of a command is what the command prints, but for the figures beneath it, of which some are of
 // this machine. After a change of the protocol the command is run again, and what it says goes there.
 func TestTheManualShowsWhatIsPrinted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	b, err := os.ReadFile("../docs/simulator.md")
 	if err != nil {

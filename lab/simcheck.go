@@ -26,6 +26,7 @@ type simCheckCmd struct {
 	Trace    string        `help:"With --replay or one seed: write the run as spans (OTLP JSON), for Jaeger." placeholder:"FILE" type:"path"`
 	All      bool          `help:"With --replay or one seed: tell everything, not only what led to the violation."`
 	Planted  string        `help:"Plant a bug, and see it found (needs a build with -tags planted)." placeholder:"NAME"`
+	Digest   bool          `help:"Print one hash of all that was sent, read, told and saved. A change that only moves code keeps it."`
 	JSON     bool          `help:"One JSON object on standard output."`
 }
 
@@ -42,7 +43,8 @@ type simCheckResult struct {
 	VirtualMS   int64          `json:"virtual_ms"`
 	HealedMS    int64          `json:"healed_ms"`
 	WallMS      int64          `json:"wall_ms"`
-	Interrupted bool           `json:"interrupted"` // seeds are those that were run until then
+	Interrupted bool           `json:"interrupted"`      // seeds are those that were run until then
+	Digest      string         `json:"digest,omitempty"` // with --digest
 }
 
 type simViolation struct {
@@ -140,8 +142,12 @@ func (c *simCheckCmd) search(ctx context.Context, s streams) error {
 }
 
 func (c *simCheckCmd) result(r *check.Result, began time.Time) simCheckResult {
+	digest := ""
+	if c.Digest {
+		digest = fmt.Sprintf("%016x", r.Digest)
+	}
 	return simCheckResult{
-		Result: *r, Violations: []simViolation{}, Planted: c.bug(),
+		Digest: digest, Result: *r, Violations: []simViolation{}, Planted: c.bug(),
 		VirtualMS: r.Virtual.Milliseconds(), HealedMS: r.Healed.Milliseconds(), WallMS: time.Since(began).Milliseconds(),
 	}
 }
@@ -177,11 +183,18 @@ func summary(w io.Writer, r *simCheckResult) {
 	for _, v := range r.Violations {
 		fmt.Fprintf(w, "seed %d: %s: %s\n    %s\n", v.Seed, v.Rule, v.What, v.Replay)
 	}
+	printDigest(w, r)
 	if r.Enough {
 		fmt.Fprintf(w, "more is not looked for after %s\n", quantity.Count(len(r.Violations), "violation"))
 	}
 	if len(r.Violations) == 0 {
 		fmt.Fprintln(w, "no promise was broken")
+	}
+}
+
+func printDigest(w io.Writer, r *simCheckResult) {
+	if r.Digest != "" {
+		fmt.Fprintln(w, "digest", r.Digest)
 	}
 }
 
@@ -225,6 +238,7 @@ func (c *simCheckCmd) tell(ctx context.Context, s streams, schedule *check.Sched
 	}
 	err = errors.Join(err, printed(s.out, c.JSON, &r, func(w io.Writer) {
 		fmt.Fprintln(w, schedule)
+		printDigest(w, &r)
 		switch {
 		case c.All:
 			fmt.Fprint(w, a.All())

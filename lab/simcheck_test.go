@@ -156,3 +156,22 @@ func TestSimCheckSummary(t *testing.T) {
 		t.Errorf("no mesh was whole, and it tells of the slowest:\n%s", &b)
 	}
 }
+
+func TestSimCheckDigestDependsOnTheSeedsAlone(t *testing.T) {
+	t.Parallel()
+	digest := func(args ...string) string {
+		_, out, _ := simCheck(t, append(args, "--digest", "--json")...)
+		var r simCheckResult
+		if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Digest) != 16 {
+			t.Fatalf("%v: no digest in %q: %v", args, out, err)
+		}
+		return r.Digest
+	}
+	serial := digest("--seeds", "4", "--parallel", "1")
+	if parallel := digest("--seeds", "4", "--parallel", "4"); parallel != serial {
+		t.Errorf("the digest is %s in turn, and %s side by side", serial, parallel)
+	}
+	if digest("--seeds", "3") == serial {
+		t.Error("the digest leaves out the last seed")
+	}
+}

@@ -20,6 +20,7 @@ type Graph struct {
 	Title string
 	Peers []watch.PeerView
 	Links []watch.Link
+	Cut   [][]int // the sides of the network, if it is cut
 }
 
 // pushes is whether messages go from From to To, and whether back.
@@ -84,6 +85,7 @@ type (
 	dot  struct {
 		X, Y, Foot                    float64
 		Fill, Edge, Dashes, Ring, Ink string
+		Halo                          string
 		Number                        int
 	}
 )
@@ -101,7 +103,13 @@ func (g *Graph) SVG() ([]byte, error) {
 		unit = treeGap
 		trees = g.forest()
 	}
-	width, height := math.Round(max(least, w*unit)), math.Round(h*unit+above+below)
+	var notes []note
+	top := above
+	for _, text := range g.faults() {
+		notes = append(notes, note{text, top + 7})
+		top += noteHeight
+	}
+	width, height := math.Round(max(least, w*unit)), math.Round(h*unit+top+below)
 	left := (width - w*unit) / 2
 	v := struct {
 		Title                          string
@@ -109,10 +117,13 @@ func (g *Graph) SVG() ([]byte, error) {
 		Tree                           bool
 		Lines                          []line
 		Dots                           []dot
-	}{Title: g.Title, Width: width, Height: height, Legend: height - 28, Legend2: height - 12, Tree: g.isTree()}
+		Notes                          []note
+		Cut                            string
+	}{Title: g.Title, Notes: notes, Width: width, Height: height, Legend: height - 28, Legend2: height - 12, Tree: g.isTree()}
 	at := func(n int) (x, y float64) {
-		return math.Round(left + places[n].x*unit), math.Round(above + places[n].y*unit)
+		return math.Round(left + places[n].x*unit), math.Round(top + places[n].y*unit)
 	}
+	v.Cut = g.cutLines(at)
 	for _, l := range g.Links {
 		ax, ay := at(l.From)
 		bx, by := at(l.To)
@@ -132,6 +143,9 @@ func (g *Graph) SVG() ([]byte, error) {
 			d.Ring = red
 		case n.Root:
 			d.Ring = ink
+		}
+		if n.Alive && slowed(n.Faults) {
+			d.Halo = amber
 		}
 		v.Dots = append(v.Dots, d)
 	}
@@ -212,7 +226,10 @@ func (g *Graph) layout() (places map[int]place, width, height float64) {
 		x += 2*r + 2*free
 		height = max(height, 2*r+2*free)
 	}
-	width = max(x, 2*free)
+	width = x
+	if len(order) == 0 {
+		width = float64(min(len(none), 6) + 1) // no peer runs
+	}
 	for i, n := range none {
 		perRow := max(1, int(width)-1)
 		places[n] = place{1 + float64(i%perRow), height + 0.5 + float64(i/perRow)}

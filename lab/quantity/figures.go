@@ -42,7 +42,7 @@ func Figures(of any) (all []Figure) {
 		field, value := v.Type().Field(i), v.Field(i)
 		name, optional, _ := strings.Cut(field.Tag.Get("json"), ",")
 		says := field.Tag.Get("says")
-		if value.Kind() == reflect.Struct {
+		if value.Kind() == reflect.Struct && (optional != "omitzero" || !value.IsZero()) {
 			for _, f := range Figures(value.Interface()) {
 				all = append(all, Figure{strings.TrimPrefix(name+"."+f.Name, "."), f.Value, f.Says})
 			}

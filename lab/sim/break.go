@@ -39,6 +39,9 @@ func (r *Run) breakIt() bool {
 	}
 	r.Times.Ended = w.Now()
 	r.speakFirst()
+	if p.Values+p.Transient > 0 {
+		r.beginSpread(r.someone(w.hosts[:p.Peers], (*Host).running))
+	}
 	if r.record != nil {
 		r.record.mend(r)
 	}
@@ -58,6 +61,9 @@ func (r *Run) kill() bool {
 			w.hosts[i].Crash()
 		} else {
 			w.hosts[i].Kill()
+		}
+		if p.Lean {
+			w.hosts[i].free()
 		}
 	}
 	return true

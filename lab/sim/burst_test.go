@@ -11,6 +11,9 @@ import (
 // TestABurstComesOnce has all peers speak at once, faster than their links carry it. What waits in the queues of the tree is
 // late then, and announced by the other links long before it comes; to ask for it there would bring all of it twice.
 func TestABurstComesOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	const peers, each = 16, 2000
 	w := New(Config{Seed: 1, Bandwidth: 20e6, RetainBytes: 64 << 20})
 	for range peers {

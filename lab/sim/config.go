@@ -32,6 +32,9 @@ type Config struct {
 	Links, Serve int
 	Retain       time.Duration
 	RetainBytes  quantity.Bytes
+	// Limits, from 2 to 16, takes the place of each limit on the evidence of loss, and of a position's room for publishers. So a
+	// short run crosses them. Zero leaves them as they are.
+	Limits int
 	// Flood has peers pass every message to every neighbor, always, as before Plumtree.
 	Flood bool
 	// Sampled has messages and discoveries leave spans. The same seed without it is another run, since frames are longer with

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
 
@@ -40,6 +41,10 @@ type evidence struct {
 	resumed time.Duration
 	// fromDisk says that it did so at a peer whose disk knew its position.
 	fromDisk bool
+	// passable are the messages that a count of missed ones may have meant: the reader's peer lacked them when it was told.
+	passable map[sentMessage]bool
+	// dropped are the speakers for which a small position had no room. Only their messages may come again.
+	dropped map[int]bool
 }
 
 // sentMessage names a message in the ledger.
@@ -98,6 +103,18 @@ func (r *Reader) noteResume(h *Host) {
 	r.unclearUntil = w.Now() + unrest
 }
 
+// noteDropped notes which of the publishers that the reader has read are not in the position from which it resumes.
+func (r *Reader) noteDropped() {
+	if r.dropped == nil {
+		r.dropped = map[int]bool{}
+	}
+	for k := range r.heard {
+		if r.heard[k].last > 0 && !r.sub.position.Has(r.w.Ledger.Speakers[k].Origin) {
+			r.dropped[k] = true
+		}
+	}
+}
+
 // noteFault notes something that was done to the network or to a long-running peer.
 func (w *World) noteFault() {
 	w.lastFault = w.Now()
@@ -115,6 +132,12 @@ func (w *World) overhear(p *pipe, frames []byte) {
 			return
 		}
 		frames = frames[n:]
+		if f.Verb == wire.VerbLane {
+			p.inLane = f.Flag
+		}
+		if p.inLane {
+			continue // transient messages have origins and numbers of their own
+		}
 		switch f.Verb {
 		case wire.VerbOrigin:
 			named := f.Control.(*wire.Named)
@@ -261,8 +284,8 @@ func (w *World) Untold() func() *Violation {
 }
 
 // Hidden returns a function that is a violation as long as a reader lacks a message that is due now, and that its peer keeps.
-// A gap does not excuse that, so a wrong clock cannot hide a message behind one. A reader that was told of missed messages may
-// have passed it, and so may one whose position could not name all publishers.
+// A gap does not excuse that, so a wrong clock cannot hide a message behind one. A count of missed messages excuses as many,
+// of those that the peer lacked at the time. A reader whose position could not name all publishers may have passed any.
 func (w *World) Hidden() func() *Violation {
 	due := make([][]sentMessage, len(w.readers))
 	for i, r := range w.readers {
@@ -277,11 +300,12 @@ func (w *World) Hidden() func() *Violation {
 	}
 	return func() *Violation {
 		for i, r := range w.readers {
-			j := slices.IndexFunc(due[i], func(x sentMessage) bool { return !r.has(x.speaker, x.seq) })
-			if j < 0 || r.missed > 0 {
+			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool { return r.has(x.speaker, x.seq) })
+			j := slices.IndexFunc(due[i], func(x sentMessage) bool { return !r.passable[x] })
+			if j < 0 && uint64(len(due[i])) <= r.missed {
 				continue
 			}
-			x := due[i][j]
+			x := due[i][max(j, 0)]
 			s := w.Ledger.Speakers[x.speaker]
 			what := fmt.Sprintf("%s has not read number %d of %s, which %s keeps", r.Name, x.seq, s.name, r.at.Name)
 			return &Violation{Rule: "hidden", Host: r.at, From: s, Seq: x.seq, What: what}
@@ -290,12 +314,45 @@ func (w *World) Hidden() func() *Violation {
 	}
 }
 
-// crowded reports whether more was published than peers keep, or by more publishers than a position surely names.
-func (w *World) crowded() bool { return w.Overflown() || len(w.Ledger.Speakers) >= positionOrigins }
+// noteMissed is called when the reader is told of missed messages.
+func (r *Reader) noteMissed() {
+	if r.passable == nil {
+		r.passable = map[sentMessage]bool{}
+	}
+	keeps := r.at.keeps()
+	for k, s := range r.w.Ledger.Speakers {
+		for i := range s.Messages {
+			seq := uint64(i + 1)
+			if _, kept := slices.BinarySearch(keeps[s.Origin], seq); !kept && !r.has(k, seq) {
+				r.passable[sentMessage{k, seq}] = true
+			}
+		}
+	}
+}
+
+// noteGap is called when the reader is told of a gap. A peer that has started since the reader left, and lacks a message that
+// the reader has read, cannot tell a power cut from a restore of its disk from a backup.
+func (r *Reader) noteGap() {
+	if r.w.power.disks == 0 || r.left == 0 || r.at.begun() < r.left || r.sub.cursor.Cause != journal.GapRestored {
+		return
+	}
+	keeps := r.at.keeps()
+	for k, heard := range r.heard {
+		kept := keeps[r.w.Ledger.Speakers[k].Origin]
+		r.unclear = r.unclear || heard.last > 0 && (len(kept) == 0 || kept[len(kept)-1] < heard.last)
+	}
+}
+
+// crowded reports whether more was published than peers keep, or by more publishers than a position surely names. A publisher
+// may take two of its places.
+func (w *World) crowded() bool {
+	speakers := len(w.Ledger.Speakers)
+	return w.Overflown() || speakers >= positionOrigins || w.cfg.Limits > 0 && 2*speakers >= w.cfg.Limits
+}
 
 // FalseAlarm is a violation if a reader that has read everything was told of a gap, though the mesh could plainly tell; or nil.
 func (w *World) FalseAlarm() *Violation {
-	if w.crowded() || w.wrongClocks || w.drift > 0 || w.calm.stalled(w.Now()) > w.cfg.Retain/2 {
+	if w.crowded() || w.cfg.Limits > 0 || w.wrongClocks || w.drift > 0 || w.calm.stalled(w.Now()) > w.cfg.Retain/2 {
 		return nil
 	}
 	for _, r := range w.readers {

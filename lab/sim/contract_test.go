@@ -41,17 +41,23 @@ func TestAReaderMustBeToldOfAllThatItLacks(t *testing.T) {
 		name           string
 		missed         uint64
 		gapAt          time.Duration
+		early          bool // it was told before its peer had the messages
 		untold, hidden string
 	}{
-		{"told nothing", 0, -1, "silent", "hidden"},
-		{"told of too few", 1, -1, "silent", ""},
-		{"told of both", 2, -1, "", ""},
-		{"a gap before them", 0, 10 * time.Second, "silent", "hidden"},
-		{"a gap after them", 0, 12 * time.Second, "", "hidden"},
+		{"told nothing", 0, -1, false, "silent", "hidden"},
+		{"told of too few", 1, -1, true, "silent", "hidden"},
+		{"told of both", 2, -1, true, "", ""},
+		{"told of two while its peer had both", 2, -1, false, "", "hidden"},
+		{"a gap before them", 0, 10 * time.Second, false, "silent", "hidden"},
+		{"a gap after them", 0, 12 * time.Second, false, "", "hidden"},
 	} {
 		w, hosts, r := readingMesh()
 		publishTwo(t, hosts[0])
 		r.heard = nil
+		r.noteMissed()
+		if c.early {
+			r.passable = map[sentMessage]bool{{0, 1}: true, {0, 2}: true}
+		}
 		r.missed = c.missed
 		r.gapAt = c.gapAt
 		if untold, hidden := ruleOf(w.Untold()()), ruleOf(w.Hidden()()); untold != c.untold || hidden != c.hidden {

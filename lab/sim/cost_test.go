@@ -20,6 +20,9 @@ func TestBytesForADelivery(t *testing.T) {
 
 // While peers are killed and start again, few copies of a message are duplicates.
 func TestCopiesUnderChurn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for _, every := range []time.Duration{time.Second, 200 * time.Millisecond} {
 		w := hundredWithASpeaker(t, 50*time.Millisecond, []byte("hello"))
 		copies, history, delivered := w.Counts.Copies, w.Counts.History, w.Ledger.Delivered

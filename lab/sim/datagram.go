@@ -18,6 +18,8 @@ type datagram struct {
 	// The receivers are every step-th host, from base on. The k-th of them is number (offset + k*stride) mod hosts: an
 	// order that differs from datagram to datagram and favours nobody, without a list.
 	base, step, offset, stride, hosts int
+
+	ticket uint64 // of the Tap; 0 if there is none
 }
 
 func (w *World) send(h *Host, d *mesh.Datagram) {
@@ -32,12 +34,14 @@ func (w *World) send(h *Host, d *mesh.Datagram) {
 		w.Counts.Answers++
 		if to := w.hostAt(netip.AddrPortFrom(d.To.Addr(), wire.MinPort)); to != nil {
 			g.base, g.step, g.hosts = to.Number-1, 1, 1
+			g.ticket = w.tapDatagram(h, to.Number, d.Data)
 			e := w.queue.push(w.now+w.crossing(h, to), evDatagram)
 			e.gram, e.first, e.last = g, 0, 1
 		}
 		return
 	}
 	w.Counts.Announcements++
+	g.ticket = w.tapDatagram(h, 0, d.Data)
 	if w.cfg.NoMulticast {
 		return
 	}
@@ -83,6 +87,7 @@ func (g *datagram) arrive(w *World, first, last int) {
 		}
 		if plain && w.now < w.ignores[i] {
 			w.Counts.Events++
+			w.tapIgnored(g, i)
 			continue
 		}
 		if g.heard(w, w.hosts[i]); w.failure != nil {
@@ -100,6 +105,7 @@ func (g *datagram) heard(w *World, h *Host) {
 		h.inbox = append(h.inbox, g)
 	default:
 		w.Counts.Events++
+		w.tapArrival(g.ticket, h)
 		h.mesh.Heard(h.local(), g.source, &g.announcement)
 		h.perform()
 		if h.speed == 1 && h.skew == 0 {
@@ -130,6 +136,8 @@ func (h *Host) resolved() {
 		}
 	}
 	w.Counts.Events++
-	h.mesh.Joined(h.local(), addrs)
-	h.perform()
+	if h.alive { // it may have been killed and freed while it waited for the answer
+		h.mesh.Joined(h.local(), addrs)
+		h.perform()
+	}
 }

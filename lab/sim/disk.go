@@ -19,6 +19,8 @@ type disk struct {
 	ordered bool    // its file system never keeps later bytes without the earlier ones
 	limited bool    // only room is left
 	room    int     // in bytes
+	written digest  // of all bytes that were appended
+	values  *disk   // the folder of values within it; nil until a peer has opened that
 
 	damaged   bool // synced bytes were changed or deleted
 	scrambled bool // a power cut has kept later bytes and lost earlier ones, which looks like damage
@@ -85,6 +87,7 @@ func (d *disk) Append(name string, p []byte) (err error) {
 	if f := d.find(name); f != nil {
 		f.bytes = append(f.bytes, p...)
 		d.room -= len(p)
+		d.written.addBytes(p)
 	}
 	return err
 }
@@ -128,6 +131,9 @@ func (d *disk) Remove(name string) error {
 
 // cutPower decides what is left.
 func (d *disk) cutPower() {
+	if d.values != nil {
+		d.values.cutPower()
+	}
 	for _, f := range d.removed {
 		if d.rng.IntN(2) == 0 && d.find(f.name) == nil {
 			d.files = append(d.files, f)
@@ -174,6 +180,10 @@ func (d *disk) tear(f *file) {
 
 // flip changes one bit of all that are stored.
 func (d *disk) flip() {
+	if d.values != nil && len(d.values.files) > 0 {
+		d.values.flip()
+		d.damaged = true
+	}
 	total := 0
 	for _, f := range d.files {
 		total += len(f.bytes)

@@ -85,6 +85,9 @@ func (h *Host) Stop() {
 	if h.paused {
 		h.Resume() // the signal waits until then
 	}
+	if h.attendance != nil {
+		h.Release(len(h.attendance.held))
+	}
 	h.noteEnd()
 	h.w.note(h, "stop")
 	h.stopping = true

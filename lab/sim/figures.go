@@ -48,6 +48,12 @@ type Figures struct {
 	EventsPS float64 `json:"events_per_s" says:"of real time"`
 	Digest   string  `json:"digest" says:"of all that was sent: the same command gives the same"`
 
+	// Of a plan with values or transient messages: while nothing is broken, and from the end of the fault on.
+	Values         Spread `json:"values,omitzero"`
+	Transient      Spread `json:"transient,omitzero"`
+	ValuesAfter    Spread `json:"values_after,omitzero"`
+	TransientAfter Spread `json:"transient_after,omitzero"`
+
 	Violation   *Broken `json:"violation"`   // the promise that the run broke, with which it ended; or null
 	Interrupted bool    `json:"interrupted"` // the figures are what was found until then
 }

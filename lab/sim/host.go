@@ -50,14 +50,16 @@ type Host struct {
 	met     []wire.ID   // former neighbors, each once
 	heard   []hearing   // by speaker in the ledger
 	reader  journal.Reader
-	read    []journal.Message // reused
-	turns   int               // events that happened to it
+	turns   int // events that happened to it
 
 	linksChanged bool          // since they were checked
 	linkedUntil  time.Duration // when a link last went; negative if none has
 
 	copier       copier
 	valueReaders []*valueReader
+	chatReader   *chatReader
+	laneReader   *journal.Reader // of transient messages, for those that watch; nil until there are any
+	attendance   *attendance     // nil without presence
 
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
 	beside     []*Host  // the machines of senders that have this one as their site
@@ -85,6 +87,7 @@ type Options struct {
 	Firewalled   bool // nobody can dial it: a siphoner
 	Join         []int
 	Data         bool // it has a disk, and saves messages
+	Older        bool // it is of release 0.3.0, as far as the wire and the disk show
 
 	// Retain is its own retention; 0 is the World's. It may only be longer, since the judges go by that.
 	Retain time.Duration
@@ -212,7 +215,7 @@ func (h *Host) Start() {
 		ID: h.id, Epoch: uint64(h.run), Name: h.Name, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,
 		Retain: h.retain(), RetainBytes: int(w.cfg.RetainBytes), History: h.options.History, Flood: w.cfg.Flood,
-		SendOnly: h.sendOnly(),
+		SendOnly: h.sendOnly(), Older: h.options.Older,
 	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
@@ -222,16 +225,29 @@ func (h *Host) Start() {
 	h.origin = w.Ledger.begin(h)
 	h.reuseEpoch(&c, earlier)
 	h.mesh = mesh.New(c, h.local(), rng)
+	if w.cfg.Limits > 0 {
+		h.mesh.ShrinkLimits(w.cfg.Limits)
+	}
 	h.reader = h.mesh.Log().Tail(false)
 	h.reader.Raw()
 	h.copier = copier{}
 	h.valueReaders = nil
+	h.chatReader = nil
+	h.laneReader = nil
+	h.startPresence()
 	if h.disk != nil {
 		h.restore()
 	}
 	w.notePower(h)
 	w.note(h, "start")
 	h.perform()
+}
+
+// free lets go of the state of a peer that has ended.
+func (h *Host) free() {
+	h.mesh = nil
+	h.reader = journal.Reader{}
+	h.laneReader = nil
 }
 
 // perform does what the peer's core asks for, and has it woken at its deadline.
@@ -243,16 +259,15 @@ func (h *Host) perform() {
 	for {
 		e := h.mesh.Effects()
 		b := e.Broadcast
-		h.read = h.mesh.Log().Read(&h.reader, h.read[:0], math.MaxInt)
-		for i := range h.read {
-			w.deliver(h, &h.read[i])
-		}
+		h.readMessages()
 		for _, s := range h.subs {
 			s.fill()
 		}
 		h.readValues()
+		h.readTransient()
+		h.showTransient()
 		if len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced)+len(b.Sends)+len(b.Events) == 0 {
-			if h.publishCopies() {
+			if h.publishCopies() || h.tendPresence() {
 				continue
 			}
 			break
@@ -291,6 +306,9 @@ func (h *Host) perform() {
 		}
 	}
 	h.save()
+	if w.spread != nil {
+		w.spread.lookAt(h)
+	}
 	w.checkHost(h)
 	h.goOn()
 	if h.stopping && h.mesh.HandedOn() {
@@ -298,6 +316,17 @@ func (h *Host) perform() {
 		return
 	}
 	h.arm()
+}
+
+// readMessages hands the ledger what the peer has delivered.
+func (h *Host) readMessages() {
+	w := h.w
+	read := h.mesh.Log().Read(&h.reader, w.read[:0], math.MaxInt)
+	w.read = nil // a watcher may have a peer publish
+	for i := range read {
+		w.deliver(h, &read[i])
+	}
+	w.read = read
 }
 
 // arm has the peer woken at its deadline.
@@ -434,6 +463,7 @@ func (h *Host) receive(p *pipe, b []byte) {
 	if len(w.readers) > 0 {
 		w.overhear(p, b[:used])
 	}
+	h.noteServer(p.from)
 	got := h.mesh.Received()
 	w.Counts.Events += got.Frames - before.Frames
 	w.Counts.Frames += got.Frames - before.Frames

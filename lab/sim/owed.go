@@ -243,7 +243,15 @@ func (w *World) window() time.Duration { return w.cfg.Retain*9/10 - w.drifted(w.
 // unless a disk has come back with its clock ahead.
 func (w *World) afterStart(h *Host, published time.Duration) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)+w.power.ahead
+	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)+w.power.ahead+w.overaged()
+}
+
+// overaged is by how much a message with a time to live may seem older than it is: by a round trip at each hop.
+func (w *World) overaged() time.Duration {
+	if !w.copiesExpire {
+		return 0
+	}
+	return 20 * w.cfg.Latency.Max
 }
 
 // drifted is by how much clocks of different speeds may differ about a duration.

@@ -28,6 +28,9 @@ func (s *slowest) Observe(w *World, h *Host, o *Observation) {
 // When peers are paused, the others hardly notice, though they take three seconds to find out. Nor do they when it happens
 // again and again.
 func TestPauseDelaysLittle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for _, paused := range []int{1, 3} {
 		var took []time.Duration
 		for seed := range uint64(20) {

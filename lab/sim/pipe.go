@@ -25,6 +25,7 @@ type pipe struct {
 	full     bool  // the writer was told to wait
 	dead     bool  // nothing comes out of it any more
 	slow     bool  // it is in the World's list
+	inLane   bool  // its frames are those of transient messages; known only where there are readers
 	partial  []byte
 	names    map[int]wire.Origin // by the numbers that its writer gave them; kept only where there are readers
 }
@@ -34,6 +35,8 @@ type segment struct {
 	at    int64
 	frame []byte
 	end   wire.Reason // the stream ends here: eof or reset
+
+	ticket uint64 // of the Tap; 0 if there is none
 }
 
 func (p *pipe) push(w *World, frame []byte, end wire.Reason) {
@@ -42,7 +45,11 @@ func (p *pipe) push(w *World, frame []byte, end wire.Reason) {
 	}
 	at := max(p.last, w.now+p.delay(w, len(frame)))
 	p.last = at
-	p.segments = append(p.segments, segment{at, frame, end})
+	if last := len(w.drained) - 1; p.segments == nil && last >= 0 {
+		p.segments = w.drained[last]
+		w.drained = w.drained[:last]
+	}
+	p.segments = append(p.segments, segment{at, frame, end, w.tapWrite(p, frame, end, at)})
 	p.bytes += len(frame)
 	if !p.full && p.bytes > highMark+kernelBytes {
 		p.full = true // its writer is to wait
@@ -174,6 +181,7 @@ func (p *pipe) arrive(w *World) {
 		p.segments[p.head] = segment{}
 		p.head++
 		p.bytes -= len(s.frame)
+		w.tapArrival(s.ticket, h)
 		if s.end != "" {
 			p.kill()
 			h.closed(p.toConn, s.end)
@@ -185,8 +193,9 @@ func (p *pipe) arrive(w *World) {
 			return
 		}
 	}
-	if p.head == len(p.segments) {
-		p.segments, p.head = p.segments[:0], 0
+	if p.head == len(p.segments) && p.segments != nil {
+		w.drained = append(w.drained, p.segments[:0])
+		p.segments, p.head = nil, 0
 	}
 	if p.full && p.bytes <= lowMark {
 		p.full = false
@@ -210,6 +219,7 @@ func (p *pipe) burst(w *World) {
 		last := &p.segments[keep]
 		if m := len(last.frame); m > 0 && last.end == "" {
 			last.frame = last.frame[:w.rng.IntN(m+1)]
+			last.ticket = 0 // a piece is no arrival
 			keep++
 		}
 	}

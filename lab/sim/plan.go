@@ -28,12 +28,20 @@ type Plan struct {
 	Siphoners int           // peers beside the others that cannot be dialled
 	Rest      time.Duration // in the end nothing happens for so long, and announcements are counted
 	Record    bool          // keep what pictures are drawn from
+
+	// Values and Transient are how many kept values and transient messages one peer publishes after its messages, at their rate
+	// and of their size. A survivor does so again from the end of the fault.
+	Values, Transient int
+
+	// Lean frees the peers that Kill ends. Their hosts must not be asked for a status or for values after that.
+	Lean bool
 }
 
 // Limits on a plan.
 const (
 	MaxPeers    = 1 << 20 // addresses of 10.0.0.0/8 go further, nobody's patience does
 	maxMessages = 1 << 20
+	maxValues   = 100_000 // topics in a peer's table
 	maxRate     = quantity.MaxRate
 	maxChurn    = 1000
 	maxRest     = 24 * time.Hour
@@ -53,12 +61,25 @@ func (p *Plan) Victims() int { return int(math.Round(float64(p.Peers) * p.Kill))
 
 // spoken is when the messages are through, if the mesh forms at once.
 func (p *Plan) spoken() time.Duration {
-	return p.Within + time.Duration(float64(p.Messages)/p.Rate*float64(time.Second))
+	return p.Within + time.Duration(float64(p.Messages)/p.Rate*float64(time.Second)) + p.spreading()
+}
+
+// spreading is how long it takes to publish the values and the transient messages, which go side by side.
+func (p *Plan) spreading() time.Duration {
+	return time.Duration(float64(max(p.Values, p.Transient)) / p.Rate * float64(time.Second))
+}
+
+// mostValues is how many of the plan's values fit into a peer's table, which has a quarter of its retention.
+func (p *Plan) mostValues() int {
+	const beside = 320 // bytes that a value counts beside Size: its head, the table's overhead, and the shortest text
+	c := p.Config
+	c.setDefaults()
+	return min(maxValues, int(c.RetainBytes)/4/(p.Size+beside))
 }
 
 // Check finds what is impossible in a plan. The error names the flag that is to be changed.
 func (p *Plan) Check() error {
-	return cmp.Or(p.checkPeers(), p.checkMessages(), p.checkFaults(), p.checkNetwork())
+	return cmp.Or(p.checkPeers(), p.checkMessages(), p.checkSpread(), p.checkFaults(), p.checkNetwork())
 }
 
 func (p *Plan) checkPeers() error {
@@ -91,6 +112,22 @@ func (p *Plan) checkMessages() error {
 		return fmt.Errorf("--size %dB: up to %dB", p.Size, wire.MaxBody)
 	case p.Rest < 0 || p.Rest > maxRest:
 		return fmt.Errorf("--rest %v: up to %v", p.Rest, maxRest)
+	}
+	return nil
+}
+
+func (p *Plan) checkSpread() error {
+	switch {
+	case p.Transient < 0 || p.Transient > maxMessages:
+		return fmt.Errorf("--transient %d: 0 to %d", p.Transient, maxMessages)
+	case p.Values < 0 || p.Values > maxValues:
+		return fmt.Errorf("--values %d: 0 to %d", p.Values, maxValues)
+	case p.Values > 0 && p.Size > wire.MaxBody-wire.MaxHead:
+		return fmt.Errorf("--size %dB: with --values up to %dB", p.Size, wire.MaxBody-wire.MaxHead)
+	case p.Values > 0 && p.Values > p.mostValues():
+		return fmt.Errorf("--values %d: a quarter of --retain-bytes holds %d of this --size: raise it, or say fewer", p.Values, p.mostValues())
+	case float64(max(p.Values, p.Transient))/p.Rate > maxRest.Seconds():
+		return fmt.Errorf("--rate %v: the --values and --transient messages would take longer than %v: say fewer or a higher --rate", quantity.Rate(p.Rate), maxRest)
 	}
 	return nil
 }

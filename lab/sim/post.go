@@ -21,16 +21,8 @@ func (h *Host) Post(head wire.Head, keep bool, text []byte) (seq uint64, err err
 	if !h.running() || h.stopping {
 		return 0, fmt.Errorf("%s does not run", h.Name)
 	}
-	if _, err := head.Check(); err != nil {
+	if err := h.completeHead(&head, keep, len(text)); err != nil {
 		return 0, err
-	}
-	if keep && !h.KnowsValues() {
-		return 0, ErrValuesUnknown
-	}
-	if keep {
-		if head.Version, err = h.mesh.Log().NextVersion(h.local(), &head, len(text)); err != nil {
-			return 0, err
-		}
 	}
 	w := h.w
 	w.Counts.Events++
@@ -38,11 +30,23 @@ func (h *Host) Post(head wire.Head, keep bool, text []byte) (seq uint64, err err
 	if err = h.mesh.PublishHeaded(h.local(), append(wire.AppendHead(nil, &head), text...), wire.Context{}); err == nil {
 		w.Ledger.publish(w, h, seq, text)
 		if keep {
-			w.noteWrite(h, &head, seq, text)
+			w.noteWrite(h, &head, h.mesh.Self(), seq, text)
 		}
 	}
 	h.perform()
 	return seq, err
+}
+
+// completeHead checks a head, and gives that of a value its version.
+func (h *Host) completeHead(head *wire.Head, keep bool, text int) (err error) {
+	if _, err := head.Check(); err != nil || !keep {
+		return err
+	}
+	if !h.KnowsValues() {
+		return ErrValuesUnknown
+	}
+	head.Version, err = h.mesh.Log().NextVersion(h.local(), head, text)
+	return err
 }
 
 // Values are the peer's kept values, in no stated order.

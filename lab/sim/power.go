@@ -12,29 +12,19 @@ import (
 	"hearsay/peer/planted"
 )
 
-// A host with Options.Data does what package node does with a data folder: it restores its log when it starts, and feeds the
-// peers' own saver. A write and the sync behind it each take time, so the power can fail between them.
+// A host with Options.Data does what package node does with a data folder: it restores its log when it starts, and drives the
+// peers' own outbox and saver. A write and the sync behind it each take time, so the power can fail between them.
 
 // saving is the state of one run of a peer that has a disk.
 type saving struct {
-	saver  *journal.Saver
-	cursor journal.Unsaved
-	record []byte // reused
+	saver   *journal.Saver
+	outbox  *mesh.Outbox
+	stepAt  int64 // of the earliest step in the queue; 0 is none
+	syncing bool  // that step syncs for the callers that wait
 
-	own     []ownRecord // that are not synced yet, in order
-	settled uint64      // the last own message that is synced
-	waiters []waiter    // in the order of their messages
-	stepAt  int64       // of the earliest step in the queue; 0 is none
-	syncing bool        // that step syncs for the waiters
-}
-
-// ownRecord is a message of the peer itself, which is safe once so many records are.
-type ownRecord struct{ seq, added uint64 }
-
-// waiter waits until the peer's messages up to seq are synced.
-type waiter struct {
-	seq  uint64
-	done func(error)
+	values    *mesh.ValueFiles // nil at a peer of an earlier release
+	valuesFed bool             // they have a batch for their next step
+	valuesAt  int64            // of that step; 0 is none
 }
 
 const (
@@ -93,8 +83,9 @@ func (h *Host) restore() {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))
 	}
 	saved.Damaged = contents.NewDamage
+	values := h.restoreValues(saver, &saved)
 	h.restored = h.mesh.Restore(h.local(), &saved)
-	h.saving = &saving{saver: saver, cursor: h.mesh.Log().Unsaved()}
+	h.saving = &saving{saver: saver, values: values, outbox: h.mesh.NewOutbox(h.local(), saver, h.acknowledge)}
 	if h.options.History {
 		h.reader = h.mesh.Log().History(false)
 	} else {
@@ -107,17 +98,18 @@ func (h *Host) restore() {
 // Restored tells what the present run of the peer found on its disk.
 func (h *Host) Restored() journal.Restored { return h.restored }
 
-// Sync calls done once all that the peer has published is synced, or saving fails. If the peer ends before, it never does.
+// Sync calls done once the peer's messages since the last call are synced, and at least its last one, or saving them fails. If the
+// peer ends before, it never does.
 func (h *Host) Sync(done func(error)) {
-	switch s := h.saving; {
+	switch {
 	case h.disk == nil:
 		done(ErrNoDisk)
-	case !h.alive:
-	case s.settled == h.mesh.Next()-1:
-		done(nil)
-	default:
-		s.waiters = append(s.waiters, waiter{h.mesh.Next() - 1, done})
-		h.save()
+	case h.alive:
+		s := h.saving
+		s.outbox.Sync(done)
+		if s.outbox.Awaited() {
+			h.save()
+		}
 	}
 }
 
@@ -127,28 +119,14 @@ func (h *Host) save() {
 	if s == nil || !h.running() {
 		return
 	}
-	fed := h.feed()
+	h.saveValues()
+	fed := s.outbox.Feed()
 	switch deadline := s.saver.Deadline(); {
-	case fed || len(s.waiters) > 0:
+	case fed || s.outbox.Awaited():
 		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(writeLatency)))
 	case !deadline.IsZero():
 		h.stepAt(max(h.global(deadline), h.w.now+1))
 	}
-}
-
-// feed reports whether there were records.
-func (h *Host) feed() (fed bool) {
-	s := h.saving
-	var r journal.Record
-	for !s.saver.Full() && h.mesh.Log().NextUnsaved(&s.cursor, &r) {
-		s.record = journal.AppendRecord(s.record[:0], &r)
-		s.saver.Add(s.record)
-		if r.Origin == h.mesh.Self() {
-			s.own = append(s.own, ownRecord{r.Seq, s.saver.Added()})
-		}
-		fed = true
-	}
-	return fed
 }
 
 // stepAt has the saver step at a time, unless it does so earlier or is in a sync.
@@ -175,48 +153,32 @@ func (h *Host) step() {
 		return // its next turn sees to it
 	}
 	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
-	h.acknowledge(s.saver.Step(h.local(), syncing))
-	if len(s.waiters) > 0 && !syncing && s.stepAt == 0 {
+	s.outbox.Step(h.local(), syncing)
+	if s.outbox.Awaited() && !syncing && s.stepAt == 0 {
 		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(syncLatency)))
 		s.syncing = true
 	}
 	h.save()
 }
 
-// acknowledge notes the messages that the saver calls safe, and answers the callers that wait.
-func (h *Host) acknowledge(err error) {
-	s := h.saving
+// acknowledge notes a message that the outbox calls saved.
+func (h *Host) acknowledge(seq uint64) {
 	l := &h.w.Ledger
-	for len(s.own) > 0 && s.own[0].added <= s.saver.Saved() {
-		s.settled = s.own[0].seq
-		s.own = s.own[1:]
-		if k := l.runs[h.origin].speaker; k >= 0 && s.settled <= uint64(len(l.Speakers[k].Messages)) {
-			l.Speakers[k].Messages[s.settled-1].Acknowledged = true
-			l.Acknowledged++
-		}
-	}
-	if err == nil && s.cursor.OwnEvicted > 0 && s.cursor.Own == h.mesh.Published() && len(s.own) == 0 && s.settled < h.mesh.Next()-1 {
-		err = errors.New("messages left the log before they were saved")
-	}
-	for len(s.waiters) > 0 && (err != nil || s.waiters[0].seq <= s.settled) {
-		first := s.waiters[0]
-		s.waiters = s.waiters[1:]
-		if first.seq <= s.settled {
-			first.done(nil)
-		} else {
-			first.done(err)
-		}
+	if k := l.runs[h.origin].speaker; k >= 0 && seq <= uint64(len(l.Speakers[k].Messages)) {
+		l.Speakers[k].Messages[seq-1].Acknowledged = true
+		l.Acknowledged++
 	}
 }
 
 // saveAll syncs what a peer has that stops in good order.
 func (h *Host) saveAll() {
 	for more := h.saving != nil; more; {
-		more = h.feed()
-		h.acknowledge(h.saving.saver.Step(h.local(), true))
+		more = h.saving.outbox.Feed()
+		h.saving.outbox.Step(h.local(), true)
 	}
 	if h.saving != nil {
 		h.saving.saver.Stop()
+		h.saveAllValues()
 	}
 }
 

@@ -66,6 +66,32 @@ func TestSyncFailsWhileTheDiskIsFull(t *testing.T) {
 	}
 }
 
+func TestMessagesThatLeaveTheLogUnsavedAreNotAcknowledged(t *testing.T) {
+	w := New(Config{Seed: 1, RetainBytes: 1 << 20})
+	h := startAll(w, Options{Data: true})[0]
+	h.FillDisk(0)
+	for i := range 2000 {
+		if _, err := h.Publish(Text(1000, "%d", i)); err != nil {
+			t.Fatal(err)
+		}
+		w.Run(time.Millisecond)
+	}
+	h.FreeDisk()
+	w.Run(5 * time.Second)
+	var results []error
+	for range 2 { // the first call asks about all messages, and the second about its own
+		publish(t, h, 1)
+		h.Sync(func(err error) { results = append(results, err) })
+		w.Run(time.Second)
+	}
+	if len(results) != 2 || results[0] == nil || results[1] != nil {
+		t.Errorf("the callers are told %v", results)
+	}
+	if lost := w.Ledger.Published - w.Ledger.Acknowledged; lost < 500 || lost > 1500 {
+		t.Errorf("%d messages are not acknowledged, want about a log of them", lost)
+	}
+}
+
 // A machine is off for longer than peers without a disk keep messages. It returns to such a peer, and the other disk a little later.
 func TestAShortWindowDoesNotSpeakForOtherDisks(t *testing.T) {
 	for late, want := range map[time.Duration]struct {

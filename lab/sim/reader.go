@@ -29,6 +29,7 @@ type Reader struct {
 	counted uint64        // of these, at its present peer
 	gaps    uint64        // that its present peer has flagged
 	gapAt   time.Duration // when it was last told of a gap; negative if never
+	digest  digest        // of what it read, was told and saved
 
 	evidence
 }
@@ -81,6 +82,9 @@ func (r *Reader) begin(h *Host) {
 func (r *Reader) resume(h *Host) (err error) {
 	r.noteResume(h)
 	r.sub, err = h.resume(r.saved, true)
+	if err == nil && r.w.cfg.Limits > 0 {
+		r.noteDropped()
+	}
 	return err
 }
 
@@ -100,6 +104,7 @@ func (r *Reader) leave() {
 	}
 	r.noteLeave()
 	r.saved = r.sub.Position()
+	r.digest.addText(r.saved)
 	r.sub.Close()
 	r.left = r.w.Now()
 	r.at = nil
@@ -111,11 +116,16 @@ func (r *Reader) poll() {
 	if n := r.sub.Missed() - r.counted; n > 0 {
 		r.counted += n
 		r.missed += n
+		r.noteMissed()
+		r.digest.add(uint64(r.w.now), n)
 		r.tell("is told that it missed %d", n)
 	}
 	if r.sub.Gaps() > r.gaps {
 		r.gaps = r.sub.Gaps()
 		r.gapAt = r.w.Now()
+		r.noteGap()
+		r.digest.add(uint64(r.w.now), r.gaps)
+		r.digest.addText(fmt.Sprint(r.sub.cursor.Cause))
 		r.tell("is told of a gap: %v", r.sub.cursor.Cause)
 	}
 	batch := r.sub.Take()
@@ -133,6 +143,7 @@ func (r *Reader) receive(m *journal.Message) {
 		return
 	}
 	s := l.Speakers[k]
+	r.digest.add(uint64(r.w.now), uint64(k), m.Seq)
 	if k >= len(r.heard) {
 		r.heard = append(r.heard, make([]hearing, len(l.Speakers)-len(r.heard))...)
 	}
@@ -140,6 +151,7 @@ func (r *Reader) receive(m *journal.Message) {
 	switch {
 	case s.Messages[m.Seq-1].text != maphash.Bytes(l.seed, m.Text):
 		r.violate(r.at, s, m.Seq, "unexpected", fmt.Sprintf("reads number %d of %s with another text", m.Seq, s.name))
+	case m.Seq <= heard.last && r.dropped[k]:
 	case heard.has(m.Seq):
 		r.violate(r.at, s, m.Seq, "twice", fmt.Sprintf("reads number %d of %s twice", m.Seq, s.name))
 	case m.Seq < heard.last:
@@ -168,8 +180,11 @@ func (r *Reader) violate(h *Host, s *Speaker, seq uint64, rule, what string) {
 }
 
 // SetClock has the machine's wall clock be wrong by so much from now on; 0 sets it right. A peer reads the wall clock when
-// it starts, and a monotonic one afterwards. So one that runs does not notice.
+// it starts, and a monotonic one afterwards. In one that runs, only versions and the times of messages follow.
 func (h *Host) SetClock(wrongBy time.Duration) {
 	h.clockError = wrongBy
+	if h.alive {
+		h.mesh.Log().FollowClock(wrongBy - h.startError)
+	}
 	h.w.wrongClocks = h.w.wrongClocks || wrongBy != 0
 }

@@ -62,13 +62,16 @@ type Times struct {
 	SaidOn   time.Duration // likewise the messages of whoever spoke on after that
 	Quiet    time.Duration // from when on announcements were counted
 	End      time.Duration
+
+	// When the wait for values and transient messages was over: after Said, and after CaughtUp.
+	Spread, SpreadAgain time.Duration
 }
 
 func NewRun(p Plan) (*Run, error) {
 	if err := p.Check(); err != nil {
 		return nil, err
 	}
-	r := &Run{Plan: p, World: New(p.Config), Times: Times{-1, -1, -1, -1, -1, -1, -1, -1, -1, -1}}
+	r := &Run{Plan: p, World: New(p.Config), Times: Times{-1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1}}
 	r.Figures.Parts, r.Figures.Largest, r.Figures.Churned = -1, -1, -1
 	if p.Record {
 		r.record = &Recording{}
@@ -85,8 +88,10 @@ func (r *Run) Do(stop func() bool) error {
 	}{
 		{"peers find each other", r.form},
 		{"one peer speaks", r.speak},
+		{"one peer speaks", r.spreadBefore},
 		{"something breaks", r.breakIt},
 		{"the mesh heals", r.heal},
+		{"the mesh heals", r.spreadAfter},
 		{"one peer speaks on", r.speakOn},
 		{"the mesh rests", r.rest},
 	} {
@@ -106,6 +111,9 @@ func (r *Run) Do(stop func() bool) error {
 func (r *Run) Observe(w *World, h *Host, o *Observation) {
 	if r.whole != nil {
 		r.whole.observe(h, o)
+	}
+	if m := o.Transient; m != nil && w.spread != nil {
+		w.spread.heard(h, m.Origin, m.Seq)
 	}
 	if d := o.Delivery; d != nil && !h.firewalled { // a siphoner hears what it can, and is owed nothing
 		r.first.heard(w, d)
@@ -194,7 +202,7 @@ func (r *Run) speak() bool {
 		return false
 	}
 	r.Times.Said, r.GivenUp.Said = w.Now(), w.GivenUp()
-	return w.Pass(p.At, r.stopped)
+	return true
 }
 
 // speakOn has one peer speak when all is well again, to see what a message costs then.

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"slices"
+	"time"
 
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -21,6 +23,10 @@ type write struct {
 	seq     uint64
 	text    string
 	by      string
+	at      time.Duration
+
+	ttl       time.Duration
+	transient bool
 }
 
 func (x *write) String() string {
@@ -35,7 +41,8 @@ func (x *write) String() string {
 
 // beats reports whether x wins against another write of its topic, or against none.
 func (x *write) beats(other *write) bool {
-	return other == nil || cmp.Or(cmp.Compare(x.version, other.version), cmp.Compare(x.origin, other.origin), cmp.Compare(x.seq, other.seq)) > 0
+	return other == nil || cmp.Or(cmp.Compare(x.version, other.version), cmp.Compare(x.origin, other.origin), cmp.Compare(x.seq, other.seq),
+		cmp.Compare(len(other.text), len(x.text))) > 0 // the end of a time to live beats its value
 }
 
 // live is x, or nil if x is a deletion.
@@ -50,10 +57,31 @@ func (x *write) live() *write {
 type valueJudge struct {
 	byID   map[string]*write
 	topics []string
+
+	misdated map[string]bool   // topics that a peer with a wrong clock has written
+	newest   map[string]*write // by topic
+	mirror   mirror
 }
+
+// writeOf is the write that a message stands for, or nil.
+func (j *valueJudge) writeOf(m *journal.Message) *write {
+	if end := j.byID[m.ID()+expiredMark]; end != nil && len(m.Text) == 0 {
+		return end
+	}
+	return j.byID[m.ID()]
+}
+
+// expiredMark follows an ID in valueJudge.byID for the deletion that a value becomes.
+const expiredMark = " expired"
+
+// versionSlack is more than versions can be ahead of the clock, when values follow each other within a millisecond.
+const versionSlack = 100 * time.Millisecond
 
 // valueReader is a program that follows values at one run of a peer.
 type valueReader struct {
+	server *Host  // the neighbor that last sent its peer values in a round
+	served uint64 // how many have come so
+
 	cursor  journal.Reader
 	current bool
 	last    map[string]*write // by topic
@@ -61,18 +89,36 @@ type valueReader struct {
 
 // JudgeValues has every peer that starts from now on watched by two readers of values: one from its start, and one that asks
 // for the current values once the peer knows them.
-func (w *World) JudgeValues() { w.values = &valueJudge{byID: map[string]*write{}} }
+// A third reader moves from peer to peer.
+func (w *World) JudgeValues() {
+	w.values = &valueJudge{byID: map[string]*write{}, misdated: map[string]bool{}, newest: map[string]*write{}}
+	w.values.mirror = mirror{rng: rand.New(rand.NewPCG(w.cfg.Seed, 0x6d6972726f72)), versions: map[string]string{}, writes: map[string]*write{}}
+}
 
 // noteWrite records a write, which must replace the value that its peer has.
-func (w *World) noteWrite(h *Host, head *wire.Head, seq uint64, text []byte) {
+func (w *World) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint64, text []byte) {
 	j := w.values
 	if j == nil {
 		return
 	}
-	x := &write{head.Topic, head.Version, h.mesh.Self(), seq, string(text), h.Name}
+	w.copiesExpire = w.copiesExpire || head.TTL > 0
+	x := &write{topic: head.Topic, version: head.Version, origin: origin, seq: seq, text: string(text), by: h.Name, at: w.Now(), ttl: head.TTL}
+	x.transient = origin != h.mesh.Self()
+	if x.ttl > 0 {
+		end := *x
+		end.text = ""
+		j.byID[wire.MessageID(x.origin, seq)+expiredMark] = &end
+	}
 	j.byID[wire.MessageID(x.origin, seq)] = x
 	if !slices.Contains(j.topics, x.topic) {
 		j.topics = append(j.topics, x.topic)
+	}
+	// The later write wins while clocks are right, whatever they showed before.
+	j.misdated[x.topic] = j.misdated[x.topic] || h.clockError != 0 || w.drift > 0 || w.power.jumped
+	if earlier := j.newest[x.topic]; x.beats(earlier) {
+		j.newest[x.topic] = x
+	} else if !j.misdated[x.topic] && x.at-earlier.at > versionSlack {
+		w.violateAt(h, nil, 0, "overruled", fmt.Sprintf("%v loses to %v, which was set %v earlier", x, earlier, x.at-earlier.at))
 	}
 	if got := j.table(h)[x.topic]; got != x.live() {
 		w.violateAt(h, nil, 0, "ignored", fmt.Sprintf("%s has published %v, and has %v of %s", h.Name, x, got, x.topic))
@@ -93,16 +139,18 @@ func (h *Host) readValues() {
 	if h.w.values == nil || h.sender != nil {
 		return
 	}
+	h.w.values.mirror.read(h)
 	log := h.mesh.Log()
-	if len(h.valueReaders) == 0 || len(h.valueReaders) == 1 && h.KnowsValues() {
+	if len(h.valueReaders) == 0 || len(h.valueReaders) == 1 && h.readable() {
 		r := &valueReader{cursor: log.Tail(true), current: len(h.valueReaders) == 1, last: map[string]*write{}}
 		all, _ := wire.ParseFilter("#") // it is one
 		log.Select(&r.cursor, []wire.Filter{all}, r.current)
+		r.cursor.Transient()
 		h.valueReaders = append(h.valueReaders, r)
 	}
 	for _, r := range h.valueReaders {
 		for _, m := range log.Read(&r.cursor, nil, math.MaxInt) {
-			x := h.w.values.byID[m.ID()]
+			x := h.w.values.writeOf(&m)
 			switch {
 			case !m.Kept:
 			case x == nil || x.topic != m.Topic || x.text != string(m.Text) || x.by != m.Name:
@@ -110,10 +158,80 @@ func (h *Host) readValues() {
 			case !x.beats(r.last[x.topic]):
 				h.w.violateAt(h, nil, 0, "rollback", fmt.Sprintf("a reader at %s gets %v after %v", h.Name, x, r.last[x.topic]))
 			default:
+				h.judgeSeries(r, x, &m)
 				r.last[x.topic] = x
 			}
 		}
 	}
+}
+
+// judgeSeries is called when a reader gets a value. One from the table must not overtake its own message, if the neighbor that
+// sent it had both.
+func (h *Host) judgeSeries(r *valueReader, x *write, m *journal.Message) {
+	if !m.Current || r.current || x.transient || h.w.cfg.Retain < defaultRetain || h.w.Overflown() || h.w.power.disks > 0 {
+		return
+	}
+	k, known := h.w.Ledger.byName[x.origin]
+	if !known || !r.server.hasMessage(k, x.seq) {
+		return
+	}
+	run := h.run
+	shownAt := h.w.Now()
+	h.after(time.Second, func() {
+		undisturbed := h.run == run && h.w.lastFault < shownAt && x.at > h.begun()+time.Second
+		if undisturbed && k < len(h.heard) && h.heard[k].has(x.seq) && h.w.Ledger.Speakers[k].End < 0 {
+			h.w.violateAt(h, nil, 0, "overtaken", fmt.Sprintf("a reader at %s got %v from the table, just before its message came", h.Name, x))
+		}
+	})
+}
+
+// hasMessage reports whether the peer has published or delivered a message of speaker k. It may be nil.
+func (h *Host) hasMessage(k int, seq uint64) bool {
+	return h != nil && (h.w.Ledger.Speakers[k].Host == h || k < len(h.heard) && h.heard[k].has(seq))
+}
+
+// noteServer is called when frames of a neighbor have been taken.
+func (h *Host) noteServer(from *Host) {
+	for _, r := range h.valueReaders {
+		if served := h.mesh.ValueStats().Received; served > r.served {
+			r.served = served
+			r.server = from
+		}
+	}
+}
+
+// readable reports whether the peer would answer a request for its values.
+func (h *Host) readable() bool {
+	state := h.mesh.ValueState()
+	return state == journal.ValuesComplete || state == journal.ValuesAlone
+}
+
+// HasAllValues reports whether the peer takes its table for complete, and has a neighbor.
+func (h *Host) HasAllValues() bool { return h.mesh.ValueState() == journal.ValuesComplete }
+
+// Partial is a violation if a peer has other values than another of the mesh. A siphoner may be a part of its own, without a slot
+// anywhere, so a peer that has found that one has its values.
+func (w *World) Partial(h, other *Host) *Violation {
+	isSource := func(x *Host) bool {
+		return (x == other || x.alive && x.firewalled) && maps.Equal(w.values.table(h), w.values.table(x))
+	}
+	if slices.ContainsFunc(w.hosts, isSource) {
+		return nil
+	}
+	return &Violation{Rule: "partial", Host: h, What: fmt.Sprintf("%s takes its %d values for complete, and %s has %d", h.Name, len(h.Values()), other.Name, len(other.Values()))}
+}
+
+// shown is what a reader of all values and deletions gets at a peer.
+func (j *valueJudge) shown(h *Host) map[string]*write {
+	log := h.mesh.Log()
+	cursor := log.Tail(true)
+	log.Select(&cursor, nil, true)
+	cursor.SelectDeletions()
+	shown := map[string]*write{}
+	for _, m := range log.Read(&cursor, nil, math.MaxInt) {
+		shown[m.Topic] = j.writeOf(&m)
+	}
+	return shown
 }
 
 // holdsValues reports whether a host's values count: it stays, and others can reach it.
@@ -138,7 +256,7 @@ func (w *World) Disagreement() func() *Violation {
 		}
 	}
 	for _, x := range w.values.byID {
-		if w.onDisk(x.origin, x.seq) && x.beats(newest[x.topic]) {
+		if !x.transient && w.onDisk(x.origin, x.seq) && x.beats(newest[x.topic]) {
 			newest[x.topic] = x
 		}
 	}
@@ -155,6 +273,9 @@ func (w *World) Disagreement() func() *Violation {
 				agreed = table
 			}
 			for _, topic := range w.values.topics {
+				if x := table[topic]; x != nil && x.ttl > 0 {
+					return &Violation{Rule: "expired", Host: h, What: fmt.Sprintf("%s still has %v, which had %v to live", h.Name, x, x.ttl)}
+				}
 				if table[topic] != agreed[topic] {
 					return &Violation{Rule: "disagree", Host: h, What: fmt.Sprintf("of %s, %s has %v, and %s has %v", topic, h.Name, table[topic], first.Name, agreed[topic])}
 				}
@@ -163,7 +284,7 @@ func (w *World) Disagreement() func() *Violation {
 		if first == nil {
 			return nil
 		}
-		return cmp.Or(w.values.reverted(agreed, newest), w.readersBehind(agreed))
+		return cmp.Or(w.values.reverted(agreed, newest), w.readersBehind(agreed), w.values.mirror.behind(w.values.topics, w.values.shown(first)))
 	}
 }
 

@@ -12,7 +12,6 @@
 package sim
 
 import (
-	"encoding/binary"
 	"fmt"
 	"hash/maphash"
 	"math/rand/v2"
@@ -40,6 +39,10 @@ type World struct {
 
 	ignores []int64 // until when each host's peer ignores announcements
 
+	// Most pipes and readers are idle, so they share their buffers.
+	drained [][]segment
+	read    []journal.Message // nil while a host uses it
+
 	byID map[wire.ID]*Host // of every run
 
 	groups bool // the network is cut into the hosts' groups
@@ -57,13 +60,23 @@ type World struct {
 	power       power
 	values      *valueJudge // nil unless values are judged
 
+	spread *spread // nil unless a run follows values or transient messages
+
+	tokens map[tokenID]*heldToken // nil unless presence is judged
+
+	judgesTransient bool
+	copiesExpire    bool // a value has a time to live, and so may events
+	chatters        []*chatter
+	chatBytes       int // of all transient messages, with what it takes to keep them
+
 	Ledger Ledger
 	Counts Counts
 
 	watch   []Watcher
+	tap     Tap // nil unless frames are watched
 	failure *Violation
 	still   int // events at this very instant
-	digest  uint64
+	digest  digest
 }
 
 type Counts struct {
@@ -101,7 +114,7 @@ func New(cfg Config) *World {
 		byID:   map[wire.ID]*Host{},
 		rules:  map[pair]Spoiling{},
 		calm:   calm{since: -1},
-		digest: 14695981039346656037,
+		digest: emptyDigest,
 		// The seed compares texts within one run only: it decides nothing.
 		Ledger: Ledger{byName: map[wire.Origin]int{}, seed: maphash.MakeSeed()},
 	}
@@ -117,9 +130,6 @@ func (w *World) Rand() *rand.Rand { return w.rng }
 
 // Failed is the first promise that was broken, or nil.
 func (w *World) Failed() *Violation { return w.failure }
-
-// Digest is a hash of everything that was sent, and when. Runs with the same digest were the same.
-func (w *World) Digest() uint64 { return w.digest }
 
 // Watch has o told of all that happens from now on.
 func (w *World) Watch(o Watcher) { w.watch = append(w.watch, o) }
@@ -264,8 +274,9 @@ type Observation struct {
 	Announced *mesh.Announced
 	Link      *overlay.Effect // Up or Down
 	Delivery  *journal.Message
-	Published uint64 // the number of a message that the peer has just published
-	Fault     string // not a peer's word: what was done to it, or to the network if there is no host
+	Transient *journal.Message // the delivery of a transient message
+	Published uint64           // the number of a message that the peer has just published
+	Fault     string           // not a peer's word: what was done to it, or to the network if there is no host
 
 	Told   string           // what a sender is told when it closes, or what Reader is told
 	Read   *journal.Message // what Reader reads
@@ -286,21 +297,4 @@ func (w *World) note(h *Host, fault string) {
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Fault: fault})
 	}
-}
-
-// digestFrame adds what is sent to the digest of the run.
-func (w *World) digestFrame(h *Host, b []byte) {
-	// FNV-1a over words: a hash of every byte would cost more than the peers do.
-	const prime = 1099511628211
-	d := w.digest
-	d = (d ^ uint64(w.now)) * prime
-	d = (d ^ uint64(h.Number)<<32 ^ uint64(len(b))) * prime
-	for len(b) >= 8 {
-		d = (d ^ binary.LittleEndian.Uint64(b)) * prime
-		b = b[8:]
-	}
-	for _, c := range b {
-		d = (d ^ uint64(c)) * prime
-	}
-	w.digest = d
 }

@@ -28,7 +28,7 @@ type Outcome struct {
 	Messages  int
 	Events    uint64
 	Virtual   time.Duration
-	Digest    uint64
+	Digest    uint64 // see sim.World.FullDigest
 	World     *sim.World
 	Healed    time.Duration // how long the mesh took to be whole, at most; 0 also if it never was
 	Programs  int           // senders and readers
@@ -67,7 +67,7 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 		w := p.w
 		out = &Outcome{
 			Violation: v, Faults: len(p.stake), AtStake: p.stake.messages(w), Messages: w.Ledger.Published,
-			Events: w.Counts.Events, Virtual: w.Now(), Digest: w.Digest(), World: w, Healed: p.healed, Programs: p.programs,
+			Events: w.Counts.Events, Virtual: w.Now(), Digest: w.FullDigest(), World: w, Healed: p.healed, Programs: p.programs,
 		}
 	}()
 	for _, watcher := range o.Watch {
@@ -78,6 +78,12 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 	}
 	if s.keepsValues() {
 		p.w.JudgeValues()
+	}
+	if s.chats() {
+		p.w.JudgeTransient()
+	}
+	if s.holds() {
+		p.w.JudgePresence()
 	}
 	p.addPeers()
 	p.addReaders()
@@ -98,6 +104,7 @@ var place = regexp.MustCompile(`peer/[^ ]+\.go:\d+`)
 func (p *play) addPeers() {
 	for n := 1; n <= p.s.Peers; n++ {
 		o := sim.Options{Firewalled: slices.Contains(p.s.Siphoners, n), History: slices.Contains(p.s.History, n)}
+		o.Older = slices.Contains(p.s.Older, n)
 		if slices.Contains(p.s.Data, n) {
 			o.Data = true
 			o.Retain = p.s.DataRetain
@@ -191,6 +198,12 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		p.send(h, 0, s)
 	case Keep:
 		p.keep(h, 0, s)
+	case Chat:
+		p.chat(h, 0, s)
+	case Hold:
+		p.hold(h, s)
+	case Release:
+		h.Release(s.Count)
 	case Job, Once:
 		p.runSenders(h, 0, s)
 	case Read, Recall:

@@ -7,8 +7,8 @@ import (
 )
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
-// sent in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0xbcbcab24f0fe856e, 2: 0x737304723b462ea9, 3: 0x3a849e12165acb6a}
+// sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
+var digests = map[uint64]uint64{1: 0x6a7b7834f31ff3bf, 2: 0x4754121b7c78089d, 3: 0x487a8a12d0f15a4a}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

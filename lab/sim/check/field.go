@@ -43,8 +43,10 @@ func (s *Schedule) fields() []field {
 		{"join", &s.JoinPeers, 1, peers},
 		{"retain", &s.Retain, float64(time.Second), float64(maxEnd)},
 		{"retain-bytes", &s.RetainBytes, 1, 1 << 50},
+		{"limits", &s.Limits, 2, 16},
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
+		{"older", &s.Older, 1, peers},
 		{"data", &s.Data, 1, peers},
 		{"data-retain", &s.DataRetain, float64(time.Second), float64(maxEnd)},
 	}
@@ -68,6 +70,15 @@ func (s *Step) fields() []field {
 		return []field{{"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 0, wire.MaxBody}}
 	case Keep:
 		return []field{{"topic", &s.Topic, 1, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 0, wire.MaxBody / 2}}
+	case Chat:
+		return []field{
+			{"topic", &s.Topic, 0, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end},
+			{"size", &s.Bytes, 1, wire.MaxBody / 2}, {"ttl", &s.For, 0, float64(maxChatTTL)},
+		}
+	case Hold:
+		return []field{{"count", &s.Count, 1, maxHeld}, {"size", &s.Bytes, 0, maxHeldBytes}}
+	case Release:
+		return []field{{"count", &s.Count, 1, maxHeld}}
 	case Job, Once:
 		return []field{{"count", &s.Count, 1, maxSenders}, {"every", &s.Every, 0, end}, {"wait", &s.For, 0, float64(time.Minute)}}
 	case Read, Recall:

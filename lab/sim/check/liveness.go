@@ -42,12 +42,13 @@ const (
 // actTwo heals everything, and demands what is promised.
 func (p *play) actTwo() {
 	p.heal()
+	values := p.valueDemands()
 	demands := []func() bool{
-		p.remembered, p.sendersGone, p.whole, p.readersBack, p.owed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
-		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, p.direct,
+		p.remembered, p.sendersGone, values.note, p.whole, p.readersBack, p.chatted, p.listed, p.owed, p.grown, values.agreed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
+		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, values.lasting, p.direct,
 	}
-	if p.s.keepsValues() {
-		demands = p.valueDemands()
+	if len(p.s.Older) > 0 && p.s.keepsValues() { // copies go on for ever, so the mesh never comes to rest
+		demands = []func() bool{p.sendersGone, values.note, p.whole, p.readersBack, p.listed, values.agreed, p.outlived, p.newcomer, values.agreed}
 	}
 	for _, demand := range demands {
 		if !demand() || p.stopped() {

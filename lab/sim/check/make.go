@@ -39,6 +39,9 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.programs()
 	m.values()
 	m.disks()
+	m.limits()
+	m.chatter()
+	m.holders()
 	m.sort()
 	return m.Schedule
 }

@@ -14,10 +14,7 @@ func (p *play) newcomer() bool {
 	if !p.findable() {
 		return true
 	}
-	h := p.w.Add(sim.Options{Join: p.s.JoinPeers})
-	p.hosts = append(p.hosts, h)
-	p.note("start " + quantity.List([]int{h.Number}))
-	h.Start()
+	h := p.startNewcomer()
 	in := p.within(enterWithin+p.lossy(), func() *sim.Violation {
 		if out, in := h.Degree(); out+in > 0 {
 			return nil
@@ -28,6 +25,14 @@ func (p *play) newcomer() bool {
 		return false
 	}
 	return p.heard() && p.whole()
+}
+
+func (p *play) startNewcomer() *sim.Host {
+	h := p.w.Add(sim.Options{Join: p.s.JoinPeers})
+	p.hosts = append(p.hosts, h)
+	p.note("start " + quantity.List([]int{h.Number}))
+	h.Start()
+	return h
 }
 
 // findable reports whether a peer that starts now can find the others.

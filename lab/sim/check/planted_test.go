@@ -17,7 +17,8 @@ const within = 2000
 // tooRare are the bugs that need more than random schedules often have. TestPlantedBugsInKeptSchedules finds them.
 var tooRare = map[planted.Bug]bool{
 	planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true, planted.IgnoreJumps: true,
-	planted.TrustDisks: true,
+	planted.TrustDisks: true, planted.AckFailedWrite: true, planted.NeverMix: true,
+	planted.NeverCopy: true, planted.OvertakeLog: true, planted.DeleteUnsavedValues: true,
 }
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
@@ -66,12 +67,22 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.IgnoreGone, "resumed_after_the_retention", "silent"},
 		{planted.SilentCrowding, "more_publishers_than_a_position_names", "silent"},
 		{planted.SilentForgetting, "more_publishers_than_the_table_holds", "silent"},
+		{planted.NeverMix, "halves_with_one_link", "thin"},
 		{planted.ForgetAnnounced, "announced_and_dead", "silent"},
 		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
 		{planted.AckBeforeSync, "blackout_of_a_lone_peer", "unsaved"},
+		{planted.AckFailedWrite, "blackout_with_a_full_disk", "unsaved"},
 		{planted.IgnoreJumps, "blackout_and_a_clock_ahead", "durable"},
 		{planted.TrustDisks, "blackout_of_peers_without_disks", "silent"},
 		{planted.TrustDisks, "blackout_and_the_last_record_damaged", "silent"},
+		{planted.NeverAsk, "value_older_than_the_logs", "disagree"},
+		{planted.CompleteTooEarly, "values_in_several_slices", "partial"},
+		{planted.OvertakeLog, "series_of_values_in_a_partition", "overtaken"},
+		{planted.DeleteUnsavedValues, "value_outlives_its_segment", "reverted"},
+		{planted.NeverCopy, "value_for_an_older_peer", "disagree"},
+		{planted.ForgetDeletions, "deleted_while_a_peer_was_away", "reverted"},
+		{planted.LaneToAll, "chatter_beside_an_older_peer", "frame"},
+		{planted.IgnoreTransit, "expired_in_a_paused_peer", "expired"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {

@@ -37,6 +37,14 @@ func (m *maker) programs() {
 	}
 }
 
+// limits makes the limits on the evidence of loss small in some schedules with readers. It has a source of chance of its own.
+func (m *maker) limits() {
+	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6c696d697473))
+	if m.chance(20) && slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Reader > 0 }) {
+		m.Limits = m.number(2, 8)
+	}
+}
+
 // senders has short-lived senders overlap: a few, or many at one instant. Sometimes they come before any peer has started.
 func (m *maker) senders() {
 	at := m.time(0, m.End)

@@ -12,6 +12,9 @@ import (
 
 // Who watches changes nothing, and whether spans are made changes nothing that peers decide.
 func TestWatchingChangesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for seed := uint64(1); seed <= 40; seed++ {
 		s := Make(seed, 6, 12)
 		plain := s.Run(Options{})
@@ -35,6 +38,9 @@ func TestWatchingChangesNothing(t *testing.T) {
 // The schedules in testdata/found have broken promises once; each is named after what it showed. The tests of
 // the peers' own packages say more exactly what was mended.
 func TestFoundSchedules(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	files, err := filepath.Glob(filepath.Join("testdata", "found", "*.txt"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no schedules: %v", err)

@@ -19,6 +19,7 @@ type Schedule struct {
 	History    []int         // of the peers: they ask for what was said before them
 	Data       []int         // of the peers: they have a disk
 	DataRetain time.Duration // their retention, if it is longer than that of the others
+	Older      []int         // of the peers: they are of release 0.3.0
 	Slots      []Slots
 	Steps      []Step
 	End        time.Duration // of act one
@@ -81,6 +82,11 @@ const (
 	Skew       Verb = "skew" // its clock runs at another speed
 	Send       Verb = "send"
 	Keep       Verb = "keep" // it sets the value of a topic, or deletes it with a size of 0
+	Chat       Verb = "chat" // it publishes transient messages, which set a value unless the topic is 0
+
+	// Presence.
+	Hold    Verb = "hold"    // programs at the peer announce so many names
+	Release Verb = "release" // and release so many, the oldest first
 
 	// Programs beside the peers.
 	Job     Verb = "job"    // Go programs that start an ordinary node, publish and close it
@@ -110,7 +116,8 @@ const (
 )
 
 var verbs = []Verb{
-	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Partition,
+	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Chat, Partition,
+	Hold, Release,
 	Job, Once, Read, Recall, Unread, SetTime,
 	Blackout, Flip, Erase, Fill, Unfill,
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,

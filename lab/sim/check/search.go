@@ -55,6 +55,7 @@ type Result struct {
 	Found    []Found       `json:"-"`           // in the order of their seeds
 	Stopped  bool          `json:"-"`           // before all seeds were run
 	Enough   bool          `json:"enough"`      // since there were violations enough
+	Digest   uint64        `json:"-"`           // the sum of the digests of all runs, so their order does not matter
 }
 
 type Found struct {
@@ -111,6 +112,7 @@ func (r *Result) add(seed uint64, s *Schedule, o *Outcome) {
 	r.AtStake += o.AtStake
 	r.Messages += o.Messages
 	r.Events += o.Events
+	r.Digest += o.Digest
 	r.Virtual += o.Virtual
 	if o.Healed > r.Healed || o.Healed == r.Healed && seed < r.Slowest {
 		r.Healed, r.Slowest = o.Healed, seed

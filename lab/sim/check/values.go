@@ -3,6 +3,7 @@ package check
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -22,6 +23,8 @@ const (
 	agreeWithin = 20 * time.Second
 	// outliveUpTo is the longest retention that a run waits out, to see that values outlive it.
 	outliveUpTo = 20 * time.Second
+	// stillEvery is longer than a peer takes to tell its neighbors of a change.
+	stillEvery = 11 * time.Second
 	// keepRetry is how soon a value is set again at a peer that still waits for those of the mesh.
 	keepRetry = 100 * time.Millisecond
 )
@@ -55,10 +58,16 @@ func (m *maker) values() {
 	if m.chance(30) {
 		m.wrongClocks()
 	}
+	if m.chance(30) {
+		m.Older = m.some(m.number(1, m.Peers/2))
+	}
+	if m.chance(40) {
+		m.Limits = m.number(2, 8)
+	}
 }
 
 func (s *Schedule) keepsValues() bool {
-	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == Keep })
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == Keep || step.Verb == Chat && step.Topic > 0 })
 }
 
 // keep sets value i of a step, and sees to the next. A size of 0 deletes.
@@ -81,27 +90,65 @@ func (p *play) keep(h *sim.Host, i int, s *Step) {
 	}
 }
 
-// valueDemands are act two of a schedule with values. Copies go on for ever, so the mesh never comes to rest.
-func (p *play) valueDemands() []func() bool {
-	var disagreement func() *sim.Violation
-	note := func() bool {
-		disagreement = p.w.Disagreement()
-		return true
-	}
-	agreed := func() bool {
-		most := agreeWithin + p.ring() + p.lossy()
-		if p.w.Overflown() || len(p.s.Data) > 0 { // readers wait at the holes that disks have left
-			most += goneWithin
-		}
-		return p.within(most, disagreement)
-	}
-	return []func() bool{p.sendersGone, note, p.whole, p.readersBack, agreed, p.outlived, agreed}
+// valueDemands are the part of act two that concerns values. In a schedule without values they demand nothing.
+type valueDemands struct {
+	*play
+	disagreement func() *sim.Violation
 }
 
-// outlived lets the retention pass, and then has a newcomer start, which must get the values too.
-func (p *play) outlived() bool {
-	if p.s.Retain > 0 && p.s.Retain <= outliveUpTo && !p.w.Pass(p.w.Now()+p.s.Retain*3/2, p.o.Stop) {
-		return false
+func (p *play) valueDemands() *valueDemands { return &valueDemands{play: p} }
+
+// note notes the newest values that peers have.
+func (d *valueDemands) note() bool {
+	if d.s.keepsValues() {
+		d.disagreement = d.w.Disagreement()
 	}
-	return p.newcomer()
+	return true
+}
+
+// agreed demands that all peers and their readers end on those, or on later ones.
+func (d *valueDemands) agreed() bool {
+	most := agreeWithin + d.ring() + d.lossy()
+	if d.w.Overflown() || len(d.s.Data) > 0 { // readers wait at the holes that disks have left
+		most += goneWithin
+	}
+	return d.disagreement == nil || d.within(most, d.disagreement)
+}
+
+// lasting demands that they outlive the retention, reach a newcomer, and then cost nothing.
+func (d *valueDemands) lasting() bool {
+	return d.disagreement == nil || d.outlived() && d.agreed() && d.loaded() && d.agreed() && d.still()
+}
+
+// outlived lets the retention pass.
+func (p *play) outlived() bool {
+	return p.s.Retain == 0 || p.s.Retain > outliveUpTo || p.w.Pass(p.w.Now()+p.s.Retain*3/2, p.o.Stop)
+}
+
+// loaded has a newcomer start. When it first takes its table for complete, it must have all values.
+func (p *play) loaded() bool {
+	source := p.honest()
+	if !p.findable() || source == nil || !source.HasAllValues() {
+		return true
+	}
+	h := p.startNewcomer()
+	most := enterWithin + agreeWithin + p.ring() + p.lossy()
+	if p.w.Until(most, time.Millisecond, h.HasAllValues) < 0 {
+		p.w.Violate(sim.Violation{Rule: "partial", Host: h, What: fmt.Sprintf("after %v %s still waits for values", most, h.Name)})
+	} else if v := p.w.Partial(h, source); v != nil {
+		p.w.Violate(*v)
+	}
+	return p.w.Failed() == nil && p.whole()
+}
+
+// still demands that values cost nothing once all peers have them: no round, and no copy.
+func (p *play) still() bool {
+	work := uint64(math.MaxUint64)
+	return p.w.Demand(3*stillEvery, stillEvery, p.o.Stop, func() *sim.Violation {
+		before := work
+		if work = p.w.ValueWork(); work == before {
+			return nil
+		}
+		return &sim.Violation{Rule: "restless", What: "peers still exchange or copy values, though all have the same"}
+	})
 }

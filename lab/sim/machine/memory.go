@@ -19,11 +19,15 @@ const (
 // Enough refuses more than this machine can hold. Each peer keeps so many bytes of messages, and together runs go on side by
 // side.
 func Enough(peers, siphoners int, kept int64, together int) error {
+	return EnoughFor(peers, siphoners, PeerBytes+kept, together)
+}
+
+// EnoughFor is Enough for peers that take so many bytes each, in all.
+func EnoughFor(peers, siphoners int, each int64, together int) error {
 	available, err := availableMemory()
 	if err != nil {
 		return nil // nobody knows; it may be enough
 	}
-	each := PeerBytes + kept
 	need := int64(peers+siphoners) * int64(together) * each
 	if need <= available {
 		return nil

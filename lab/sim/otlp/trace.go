@@ -89,7 +89,7 @@ func (t *Trace) Observe(w *sim.World, h *sim.Host, o *sim.Observation) {
 	}
 }
 
-// run is the host's present run. Its service has its own name, by which alone Jaeger colours and groups; "ip" says that
+// run is the host's present run. Its service has the host's name, by which alone Jaeger colours and groups; "ip" says that
 // all peers have one clock, or Jaeger would shift spans to make up for the time that a message was under way.
 func (t *Trace) run(h *sim.Host) *run {
 	r := t.of[h]
@@ -97,7 +97,7 @@ func (t *Trace) run(h *sim.Host) *run {
 		name := telemetry.Instance(h.Name, h.ID())
 		r = &run{
 			telemetry.NewRecorder(telemetry.Resource{ID: h.ID(), Name: h.Name, Version: "sim"}), h.ID(),
-			&resourcepb.Resource{Attributes: attributes("service.name", name, "service.instance.id", name, "hearsay.service", "peer", "hearsay.id", string(h.ID()), "ip", "simulated")},
+			&resourcepb.Resource{Attributes: attributes("service.name", h.Name, "service.instance.id", name, "hearsay.name", h.Name, "hearsay.service", "peer", "hearsay.id", string(h.ID()), "ip", "simulated")},
 		}
 		t.of[h] = r
 		t.runs = append(t.runs, r)

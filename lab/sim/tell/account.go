@@ -75,6 +75,10 @@ func events(r *sim.Run) (list []event) {
 		}
 		at(t.Said, "one peer has said %s, %s a second, and %s", quantity.Count(p.Messages, "message"), number(p.Rate), heard)
 	}
+	if p.Values+p.Transient > 0 {
+		at(t.Spread, "one peer has published %s", spread(f.Values, f.Transient))
+		at(t.SpreadAgain, "since the fault a survivor has published %s", spread(f.ValuesAfter, f.TransientAfter))
+	}
 	after := ""
 	if t.Ended >= 0 {
 		after = fmt.Sprintf("\n%s left, in %s; the largest has %s\n%s",
@@ -105,6 +109,24 @@ func events(r *sim.Run) (list []event) {
 		at(t.End, "the end")
 	}
 	return list
+}
+
+// spread says how values and transient messages fared, a line for each kind.
+func spread(values, transient sim.Spread) string {
+	var lines []string
+	for _, kind := range []struct {
+		sim.Spread
+		noun string
+	}{{values, "value"}, {transient, "transient message"}} {
+		switch what := quantity.Count(kind.Published, kind.noun); {
+		case kind.Published == 0:
+		case kind.MSAll < 0:
+			lines = append(lines, fmt.Sprintf("%s: not all peers have all, and %s of the deliveries were made", what, quantity.Percent(kind.Reliable)))
+		default:
+			lines = append(lines, fmt.Sprintf("%s: all peers had each within %s", what, quantity.Millis(kind.MSAll)))
+		}
+	}
+	return strings.Join(lines, "\nand ")
 }
 
 // gaveUp says why not everybody has heard everything.

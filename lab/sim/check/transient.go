@@ -1,0 +1,82 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/lab/quantity"
+	"hearsay/lab/sim"
+	"hearsay/peer/wire"
+)
+
+// Transient messages in schedules. Package sim has the judge.
+
+const (
+	// chatOneIn is how rare schedules with transient messages are.
+	chatOneIn = 6
+	// maxChatTTL is shorter than act two waits for values to agree, which then have expired.
+	maxChatTTL = 10 * time.Second
+)
+
+// chatter has peers publish transient messages, some with a time to live, and some as values. It has a source of chance of its own.
+func (m *maker) chatter() {
+	m.rng = rand.New(rand.NewPCG(m.Seed, 0x63686174))
+	if m.rng.IntN(chatOneIn) > 0 {
+		return
+	}
+	values := m.keepsValues()
+	if !values && m.chance(30) {
+		m.Older = m.some(m.number(1, m.Peers/2))
+	}
+	// An older peer gets a transient value with the next copy, which takes half a window.
+	values = values && (len(m.Older) == 0 || m.Retain > 0 && max(m.Retain, m.DataRetain) <= outliveUpTo)
+	for range m.number(1, 4) {
+		step := Step{
+			At: m.time(max(0, m.End-20*time.Second), m.End), Verb: Chat, Peers: m.speaker(), Count: m.number(1, 25),
+			Every: one(m, 0, 5*time.Millisecond, 300*time.Millisecond), Bytes: quantity.Bytes(m.number(1, 200)),
+			For: one(m, 0, 0, 100*time.Millisecond, 500*time.Millisecond, 2*time.Second),
+		}
+		if values && m.chance(70) {
+			step.Topic = m.number(1, 3)
+		}
+		m.add(step)
+	}
+}
+
+func (s *Schedule) chats() bool {
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == Chat })
+}
+
+// chat publishes transient message i of a step, and sees to the next. With a topic it sets that value.
+func (p *play) chat(h *sim.Host, i int, s *Step) {
+	head := wire.Head{TTL: s.For.Truncate(time.Millisecond)}
+	if s.Topic > 0 || head.TTL > 0 {
+		head.Topic = fmt.Sprint("topic/", s.Topic)
+	}
+	for ; i < s.Count && !p.over; i++ {
+		_, err := h.PostTransient(head, s.Topic > 0, text(h, s.At, i, int(s.Bytes))) // what a peer refuses was never accepted
+		if errors.Is(err, sim.ErrValuesUnknown) {
+			p.w.After(keepRetry, func() { p.chat(h, i, s) })
+			return
+		}
+		if s.Every > 0 {
+			p.w.After(s.Every, func() { p.chat(h, i+1, s) })
+			return
+		}
+	}
+}
+
+// chatted demands that transient messages have survived the faults, if those were short.
+func (p *play) chatted() bool {
+	if !p.s.chats() {
+		return true
+	}
+	if h := p.honest(); h != nil {
+		_, _ = h.PostTransient(wire.Head{}, false, text(h, p.w.Now(), 0, 0)) // an older peer refuses
+	}
+	most := owedWithin + p.ring() + p.lossy()
+	return p.within(most, p.w.Unchatted(most))
+}

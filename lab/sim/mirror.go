@@ -1,0 +1,106 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/peer/journal"
+)
+
+// mirror is a program that keeps a copy of all values, and moves from peer to peer. Like `peer listen --current --resume`, it
+// resumes from its position, asks for values and deletions, and takes only rising versions.
+type mirror struct {
+	rng      *rand.Rand
+	wanders  bool  // its next move is planned
+	at       *Host // nil while it is away
+	run      uint32
+	cursor   journal.Reader
+	position journal.Position
+	saved    string
+
+	versions map[string]string // by topic
+	writes   map[string]*write // likewise
+}
+
+// stayMost is the longest that the mirror stays at a peer.
+const stayMost = 4 * time.Second
+
+// wander has the mirror go to any peer whose values may be read, and again a little later.
+func (w *World) wander() {
+	m := &w.values.mirror
+	m.wanders = slices.ContainsFunc(w.hosts, (*Host).Alive) // days may pass in a blackout
+	if m.wanders {
+		w.After(time.Duration(m.rng.Int64N(int64(stayMost))), w.wander)
+	}
+	if m.at != nil {
+		m.position.Apply(m.cursor.Checkpoint())
+		m.position.Stamp(m.at.mesh.Log().Now())
+		m.saved = m.position.String()
+		m.at = nil
+	}
+	open := slices.DeleteFunc(slices.Clone(w.hosts), func(h *Host) bool { return !h.holdsValues() || !h.running() || !h.readable() })
+	if len(open) > 0 {
+		m.arrive(open[m.rng.IntN(len(open))])
+	}
+}
+
+func (m *mirror) arrive(h *Host) {
+	log := h.mesh.Log()
+	log.Advance(h.local())
+	var err error
+	if m.position, err = journal.ParsePosition(m.saved); err == nil {
+		m.cursor = log.Resume(h.local(), &m.position, true)
+	} else {
+		m.cursor = log.Tail(true)
+		m.position = log.Position(&m.cursor)
+	}
+	log.Select(&m.cursor, nil, true)
+	m.cursor.SelectDeletions()
+	m.cursor.Transient()
+	m.at = h
+	m.run = h.run
+	h.perform()
+}
+
+// read takes what has come at a host, if the mirror is there. Its versions must order the values as the judge does.
+func (m *mirror) read(h *Host) {
+	if !m.wanders {
+		m.wanders = true
+		h.w.After(0, h.w.wander)
+	}
+	if m.at == h && m.run != h.run {
+		m.at = nil
+	}
+	if m.at != h {
+		return
+	}
+	for _, message := range h.mesh.Log().Read(&m.cursor, nil, math.MaxInt) {
+		m.position.Advance(&message)
+		x := h.w.values.writeOf(&message)
+		if x == nil {
+			continue
+		}
+		rises := message.Version() > m.versions[x.topic]
+		if rises != x.beats(m.writes[x.topic]) {
+			h.w.violateAt(h, nil, 0, "rollback", fmt.Sprintf("the versions of %v and %v are in the wrong order", x, m.writes[x.topic]))
+		}
+		if rises {
+			m.versions[x.topic] = message.Version()
+			m.writes[x.topic] = x
+		}
+	}
+}
+
+// behind is a violation if the mirror has an older value than all peers. It may have a newer one, which died with its peer.
+func (m *mirror) behind(topics []string, agreed map[string]*write) *Violation {
+	for _, topic := range topics {
+		have, want := m.writes[topic], agreed[topic]
+		if want != nil && want.beats(have) && want.live() != have.live() {
+			return &Violation{Rule: "outdated", What: fmt.Sprintf("of %s, a reader that moves has %v, and the peers have %v", topic, have, want)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,86 @@
+package sim
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/mesh"
+)
+
+// A host with a disk has a second folder for its values, which fails and fills with the first.
+
+// restoreValues reads the files of values. A peer of an earlier release has none.
+func (h *Host) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.ValueFiles {
+	if h.options.Older {
+		return nil
+	}
+	if h.disk.values == nil {
+		h.disk.values = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x76616c73<<32|uint64(h.Number))), ordered: h.disk.ordered}
+	}
+	files, err := mesh.OpenValueFiles(h.disk.values, log, h.local(), h.disk.values.rng, saved)
+	if err != nil {
+		panic(fmt.Sprintf("%s cannot open its files of values: %v", h.Name, err))
+	}
+	return files
+}
+
+// saveValues hands the files what is due, and sees to their next step.
+func (h *Host) saveValues() {
+	s := h.saving
+	if s.values == nil || s.valuesFed {
+		return
+	}
+	at := h.w.now + 1
+	s.valuesFed = s.values.Feed(h.mesh, h.local(), false)
+	switch deadline := s.values.Deadline(h.mesh); {
+	case s.valuesFed:
+		at += h.disk.values.rng.Int64N(int64(syncLatency))
+	case deadline.IsZero():
+		return
+	default:
+		at = max(at, h.global(deadline))
+	}
+	if s.valuesAt != 0 && s.valuesAt <= at {
+		return
+	}
+	s.valuesAt = at
+	h.after(time.Duration(at-h.w.now), func() {
+		if s.valuesAt != at {
+			return
+		}
+		s.valuesAt = 0
+		if !h.paused {
+			h.stepValues()
+		}
+		s.valuesFed = false
+		h.save()
+	})
+}
+
+// stepValues writes and syncs. A failure is tried again at the deadline.
+func (h *Host) stepValues() (ok bool) {
+	h.disk.values.limited = h.disk.limited
+	h.disk.values.room = 0
+	return h.saving.values.Step(h.local(), h.local().Add(h.clockError-h.startError)) == nil
+}
+
+// saveAllValues saves the values of a peer that stops in good order.
+func (h *Host) saveAllValues() {
+	for more := h.saving.values != nil; more; {
+		more = h.stepValues() && h.saving.values.Feed(h.mesh, h.local(), true)
+	}
+}
+
+// ValueWork counts what values have cost so far: rounds, and copies in the log.
+func (w *World) ValueWork() (work uint64) {
+	for _, h := range w.hosts {
+		if !h.holdsValues() {
+			continue
+		}
+		stats := h.mesh.ValueStats()
+		work += stats.Rounds + stats.Copied
+	}
+	return work
+}

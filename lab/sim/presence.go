@@ -1,0 +1,226 @@
+package sim
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/peer/mesh"
+	"hearsay/peer/wire"
+)
+
+// The judge of presence.
+
+// PresenceWithin is how soon after the last fault each peer must list exactly the holders that it can reach.
+const PresenceWithin = 15 * time.Second
+
+// tokenID names a token.
+type tokenID struct {
+	origin wire.Origin
+	serial uint64
+}
+
+// heldToken is the truth about a token.
+type heldToken struct {
+	id       tokenID
+	name     string
+	data     []byte
+	host     *Host
+	run      uint32
+	released bool
+}
+
+// attendance is the presence of one run of a peer, and a program that may watch it.
+type attendance struct {
+	*mesh.Presence
+	held    []*heldToken // oldest first
+	hasHeld bool
+	watched bool
+	listed  map[tokenID]bool // as the changes have it
+	wakeAt  int64            // of its earliest timer; 0 is none
+}
+
+// JudgePresence gives presence to every upgraded peer that starts from now on. At those with an odd number a program watches it.
+func (w *World) JudgePresence() { w.tokens = map[tokenID]*heldToken{} }
+
+func (h *Host) startPresence() {
+	h.attendance = nil
+	if h.w.tokens == nil || h.options.Older || h.sender != nil {
+		return
+	}
+	h.attendance = &attendance{Presence: h.mesh.NewPresence(h.local()), listed: map[tokenID]bool{}}
+	if h.Number%2 == 1 {
+		h.beginWatch()
+	}
+}
+
+func (h *Host) beginWatch() {
+	a := h.attendance
+	a.watched = true
+	a.Want(h.local(), true)
+	for _, t := range a.Tokens() {
+		a.listed[tokenID{t.Origin, t.Serial}] = true
+	}
+}
+
+// WatchPresence has a program watch at every running peer that has none yet.
+func (w *World) WatchPresence() {
+	for _, h := range w.hosts {
+		if h.attends() && !h.attendance.watched {
+			h.beginWatch()
+			h.perform()
+		}
+	}
+}
+
+func (h *Host) attends() bool { return h.attendance != nil && h.running() && !h.stopping }
+
+// Announce has a program hold a name, until Release or the end of the peer.
+func (h *Host) Announce(name string, data []byte) error {
+	if !h.attends() {
+		return fmt.Errorf("%s does not run, or has no presence", h.Name)
+	}
+	a := h.attendance
+	serial, err := a.Hold(name, data)
+	if err != nil {
+		return err
+	}
+	t := &heldToken{id: tokenID{h.mesh.TransientSelf(), serial}, name: name, data: data, host: h, run: h.run}
+	h.w.tokens[t.id] = t
+	h.w.Counts.Events++
+	a.held = append(a.held, t)
+	a.hasHeld = true
+	h.perform()
+	return nil
+}
+
+// Release releases so many of the peer's tokens, the oldest first.
+func (h *Host) Release(count int) {
+	if !h.attends() {
+		return
+	}
+	a := h.attendance
+	count = min(count, len(a.held))
+	for _, t := range a.held[:count] {
+		t.released = true
+		a.Release(t.id.serial)
+	}
+	a.held = a.held[count:]
+	h.perform()
+}
+
+// tendPresence gives presence its turn, and reports whether it has published.
+func (h *Host) tendPresence() (published bool) {
+	if !h.attends() || h.down {
+		return false
+	}
+	a := h.attendance
+	changes := a.Turn(h.local(), len(h.links) > 0, func(text []byte, ttl time.Duration) {
+		published = true
+		h.noteChat(chat{at: h.w.Now(), ttl: ttl, text: string(text)}, len(text))
+		if !a.hasHeld && !a.watched {
+			h.w.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s holds no name and has no reader, and has published %.20q", h.Name, text))
+		}
+	})
+	for i := range changes {
+		h.judgeChange(&changes[i])
+	}
+	h.armPresence()
+	return published
+}
+
+func (h *Host) armPresence() {
+	a := h.attendance
+	due := a.Deadline()
+	if due.IsZero() {
+		return
+	}
+	at := max(h.global(due), h.w.now+1)
+	if a.wakeAt > h.w.now && a.wakeAt <= at {
+		return
+	}
+	a.wakeAt = at
+	h.w.After(time.Duration(at-h.w.now), func() {
+		if h.attendance == a && a.wakeAt == at {
+			h.perform()
+		}
+	})
+}
+
+// judgeChange wants arrivals and departures in turn, of tokens as they were announced, and no release that has not happened.
+func (h *Host) judgeChange(c *mesh.TokenChange) {
+	id := tokenID{c.Origin, c.Serial}
+	t := h.w.tokens[id]
+	listed := h.attendance.listed
+	arrives := c.Kind == "arrived"
+	var wrong string
+	switch {
+	case t == nil || t.name != c.Name || !bytes.Equal(t.data, c.Data) || t.host.Name != c.PeerName:
+		wrong = "no program announced it so"
+	case arrives == listed[id]:
+		wrong = "arrivals and departures must take turns"
+	case c.Kind == "released" && !t.released:
+		wrong = "its program never released it"
+	}
+	if wrong != "" {
+		h.w.violateAt(h, nil, 0, "presence", fmt.Sprintf("%s shows %q of %s as %s, and %s", h.Name, c.Name, c.PeerName, c.Kind, wrong))
+	}
+	listed[id] = true
+	if !arrives {
+		delete(listed, id)
+	}
+}
+
+// Mislisted is a violation as long as a watching peer lacks a token of a peer that it reaches through upgraded ones, or lists
+// one that is released, or whose peer is dead or out of reach. Siphoners may be listed, and need not be.
+func (w *World) Mislisted() *Violation {
+	for _, h := range w.hosts {
+		if !h.attends() || !h.attendance.watched || h.firewalled {
+			continue
+		}
+		if wrong := h.mislisted(); wrong != "" {
+			return &Violation{Rule: "presence", Host: h, What: h.Name + " " + wrong}
+		}
+	}
+	return nil
+}
+
+func (h *Host) mislisted() string {
+	listed := h.attendance.listed
+	for _, holder := range h.w.upgradedReach(h) {
+		if !holder.attends() {
+			continue
+		}
+		for _, t := range holder.attendance.held {
+			if !listed[t.id] {
+				return fmt.Sprintf("does not list %q of %s", t.name, holder.Name)
+			}
+		}
+	}
+	reach := h.attendingReach()
+	tokens := h.attendance.Tokens()
+	for _, shown := range tokens {
+		t := h.w.tokens[tokenID{shown.Origin, shown.Serial}]
+		if t == nil || t.released || t.run != t.host.run || !slices.Contains(reach, t.host) || !listed[t.id] {
+			return fmt.Sprintf("still lists %q of %s", shown.Name, shown.PeerName)
+		}
+	}
+	if len(tokens) != len(listed) {
+		return fmt.Sprintf("lists %d names, and its changes come to %d", len(tokens), len(listed))
+	}
+	return ""
+}
+
+// attendingReach lists a host, and the peers with presence that it has a path to through such peers.
+func (h *Host) attendingReach() []*Host {
+	reach := []*Host{h}
+	for i := 0; i < len(reach); i++ {
+		for _, l := range reach[i].links {
+			if far := h.w.byID[l.id]; far.id == l.id && far.attends() && !slices.Contains(reach, far) {
+				reach = append(reach, far)
+			}
+		}
+	}
+	return reach
+}

@@ -1,0 +1,195 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/mesh"
+	"hearsay/peer/wire"
+)
+
+// The judge of transient messages. They are not in the ledger, so all its rules hold as if they did not exist.
+
+// chatter is the transient messages of one run of a peer.
+type chatter struct {
+	host     *Host
+	run      uint32
+	origin   wire.Origin
+	messages []chat // by number, from 1
+}
+
+type chat struct {
+	at   time.Duration
+	ttl  time.Duration
+	text string
+	kept bool // a reader may pass over it for a later value
+}
+
+// chatReader is a program that reads transient messages at one run of a peer.
+type chatReader struct {
+	cursor journal.Reader
+	heard  map[*chatter][]uint64 // in order
+}
+
+// JudgeTransient has every peer that starts from now on watched by a reader of transient messages.
+func (w *World) JudgeTransient() { w.judgesTransient = true }
+
+// PostTransient is Post for a transient message. Without a topic it is a plain one.
+func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64, err error) {
+	if !h.running() || h.stopping {
+		return 0, fmt.Errorf("%s does not run", h.Name)
+	}
+	body := text
+	if head.Topic != "" {
+		if err := h.completeHead(&head, keep, len(text)); err != nil {
+			return 0, err
+		}
+		body = append(wire.AppendHead(nil, &head), text...)
+	}
+	w := h.w
+	w.Counts.Events++
+	seq = h.mesh.NextTransient()
+	if err = h.mesh.PublishTransient(h.local(), h.local(), body, head.Topic != "", wire.Context{}); err != nil {
+		return 0, err
+	}
+	h.noteChat(chat{w.Now(), head.TTL, string(text), keep}, len(body))
+	if keep {
+		w.noteWrite(h, &head, h.mesh.TransientSelf(), seq, text)
+	}
+	h.perform()
+	return seq, nil
+}
+
+// noteChat records a transient message of so many bytes that the peer has just published.
+func (h *Host) noteChat(message chat, size int) {
+	w := h.w
+	c := w.chatterOf(h.mesh.TransientSelf())
+	if c == nil {
+		c = &chatter{host: h, run: h.run, origin: h.mesh.TransientSelf()}
+		w.chatters = append(w.chatters, c)
+	}
+	c.messages = append(c.messages, message)
+	w.chatBytes += size + keptBeside
+}
+
+func (w *World) chatterOf(origin wire.Origin) *chatter {
+	if i := slices.IndexFunc(w.chatters, func(c *chatter) bool { return c.origin == origin }); i >= 0 {
+		return w.chatters[i]
+	}
+	return nil
+}
+
+// readTransient has the host's reader read. It must get messages as they were published, in order, once, and before they expire.
+func (h *Host) readTransient() {
+	if !h.w.judgesTransient || h.sender != nil {
+		return
+	}
+	log := h.mesh.Log()
+	if h.chatReader == nil {
+		h.chatReader = &chatReader{cursor: log.Tail(false), heard: map[*chatter][]uint64{}}
+		h.chatReader.cursor.Transient()
+	}
+	for _, m := range log.Read(&h.chatReader.cursor, nil, math.MaxInt) {
+		if m.Transient {
+			h.judgeChat(&m)
+		}
+	}
+}
+
+// TransientOrigin is the origin of the transient messages that the peer publishes in its present run.
+func (h *Host) TransientOrigin() wire.Origin { return h.mesh.TransientSelf() }
+
+// showTransient tells those that watch of the transient messages that the peer has got, but not of the peers' own.
+func (h *Host) showTransient() {
+	lane := h.mesh.Log().Lane()
+	if lane == nil || len(h.w.watch) == 0 {
+		return
+	}
+	if h.laneReader == nil {
+		h.laneReader = new(lane.Delivered(false))
+		h.laneReader.Raw()
+	}
+	for _, m := range lane.Read(h.laneReader, nil, math.MaxInt) {
+		if !strings.HasPrefix(m.Topic, "$hearsay/") {
+			h.w.observe(h, &Observation{Transient: &m})
+		}
+	}
+}
+
+func (h *Host) judgeChat(m *journal.Message) {
+	w := h.w
+	c := w.chatterOf(m.Origin)
+	if c == nil || m.Seq > uint64(len(c.messages)) || c.messages[m.Seq-1].text != string(m.Text) || m.Missed > 0 || m.Gap {
+		w.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("%s delivered the transient %s, which no peer published so", h.Name, m.ID()))
+		return
+	}
+	heard := h.chatReader.heard[c]
+	if len(heard) > 0 && m.Seq <= heard[len(heard)-1] {
+		w.violateAt(h, nil, 0, "order", fmt.Sprintf("%s delivered transient number %d of %s after number %d", h.Name, m.Seq, c.host.Name, heard[len(heard)-1]))
+	}
+	h.chatReader.heard[c] = append(heard, m.Seq)
+	sent := c.messages[m.Seq-1]
+	if age := w.Now() - sent.at; sent.ttl > 0 && age > sent.ttl+w.ageSlack(age, m.Hops) {
+		w.violateAt(h, nil, 0, "expired", fmt.Sprintf("%s delivered transient number %d of %s after %v, and it had %v to live", h.Name, m.Seq, c.host.Name, age, sent.ttl))
+	}
+}
+
+// ageSlack is how wrong a peer may be about an age: by the speed of clocks, and at each hop by the latency and a little more.
+func (w *World) ageSlack(age time.Duration, hops int) time.Duration {
+	const clockTold = 10 * time.Second // how long clocks may drift apart unnoticed
+	latency := time.Duration(float64(w.cfg.Latency.Max) * (1 + float64(w.cfg.Jitter)))
+	drift := time.Duration(2 * w.drift * float64(age+clockTold))
+	return time.Duration(hops) * (latency + 10*time.Millisecond + drift)
+}
+
+// Unchatted returns a function that is a violation as long as a peer lacks a transient message that it must get: the publisher
+// still runs, has published nothing that is about to expire, and reaches the peer through upgraded ones.
+func (w *World) Unchatted(within time.Duration) func() *Violation {
+	due := map[*chatter]int{}
+	for _, c := range w.chatters {
+		young := w.Now()+within-c.messages[0].at < mesh.TransientRetain*7/8
+		if young && w.chatBytes < int(w.cfg.RetainBytes)/mesh.TransientShare/2 {
+			due[c] = len(c.messages)
+		}
+	}
+	return func() *Violation {
+		for _, c := range w.chatters {
+			if due[c] == 0 || c.host.run != c.run || !c.host.holdsValues() {
+				continue
+			}
+			for _, h := range w.upgradedReach(c.host)[1:] {
+				if v := h.lacksChat(c, due[c]); v != nil {
+					return v
+				}
+			}
+		}
+		return nil
+	}
+}
+
+func (h *Host) lacksChat(c *chatter, count int) *Violation {
+	for i, m := range c.messages[:count] {
+		expected := m.ttl == 0 && !m.kept && m.at-h.begun()-time.Second > h.w.mistaken()
+		if _, has := slices.BinarySearch(h.chatReader.heard[c], uint64(i+1)); expected && !has {
+			return &Violation{Rule: "lost", Host: h, What: fmt.Sprintf("%s lacks transient number %d of %s", h.Name, i+1, c.host.Name)}
+		}
+	}
+	return nil
+}
+
+// upgradedReach lists a host, and the long-running peers that it has a path to without a peer of an earlier release.
+func (w *World) upgradedReach(from *Host) []*Host {
+	reach := []*Host{from}
+	for i := 0; i < len(reach); i++ {
+		for _, l := range reach[i].links {
+			if far := w.byID[l.id]; far.id == l.id && far.holdsValues() && !far.options.Older && !slices.Contains(reach, far) {
+				reach = append(reach, far)
+			}
+		}
+	}
+	return reach
+}
