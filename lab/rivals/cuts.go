@@ -82,6 +82,7 @@ type outcome struct {
 	late       time.Duration // from the end of the cut until the last delivery of what was said before; negative if none came
 	fresh      time.Duration // until the first message that was said after it had come to all; likewise
 	curve      []moment
+	halves     [2]half // what each side could publish during the cut
 }
 
 // String is the outcome for those who wait.
@@ -89,8 +90,8 @@ func (o outcome) String() string {
 	if o.err != nil {
 		return o.err.Error()
 	}
-	return fmt.Sprintf("%d of %d lost, %d repeated, %d out of order, %d refused; last late one after %s, new one everywhere after %s",
-		o.lost, o.owed, o.repeated, o.disordered, o.refused, seconds(o.late), seconds(o.fresh))
+	return fmt.Sprintf("%d of %d lost, %d repeated, %d out of order, %d refused; last late one after %s, new one everywhere after %s; acknowledged %v and %v",
+		o.lost, o.owed, o.repeated, o.disordered, o.refused, seconds(o.late), seconds(o.fresh), o.halves[0], o.halves[1])
 }
 
 // moment is what share of the deliveries that were due until then were made until then.
@@ -106,12 +107,20 @@ func (c cut) run(ctx context.Context, s system) outcome {
 		image = s.short()
 	}
 	var log refusals
-	res, err := play(ctx, s.name+"-"+c.name, c.story(), image, log.event)
+	published := newAttempts()
+	res, err := play(ctx, s.name+"-"+c.name, c.story(), image, func(e fleet.Event) {
+		log.event(e)
+		published.event(e)
+	})
 	if err != nil {
 		return outcome{err: err}
 	}
-	return measure(res, &log)
+	return measure(res, &log, published)
 }
+
+// starting is held by a run until its first message. To start containers keeps a machine busy: if several runs do it at once,
+// the lab gives up on some.
+var starting sync.Mutex
 
 // play runs a scenario with containers of an image, and tells its events to watch.
 func play(ctx context.Context, name, story, image string, watch func(fleet.Event)) (*scenario.Result, error) {
@@ -119,6 +128,9 @@ func play(ctx context.Context, name, story, image string, watch func(fleet.Event
 	if err != nil {
 		return nil, err
 	}
+	starting.Lock()
+	started := sync.OnceFunc(starting.Unlock)
+	defer started()
 	cfg := sc.Engine("docker", 1)
 	cfg.Image, cfg.Helper = image, helper
 	e, err := engine.New(ctx, cfg)
@@ -126,7 +138,12 @@ func play(ctx context.Context, name, story, image string, watch func(fleet.Event
 		return nil, err
 	}
 	defer e.Close()
-	defer e.Fleet.Watch(watch)()
+	defer e.Fleet.Watch(func(e fleet.Event) {
+		if e.Kind == fleet.Said {
+			started()
+		}
+		watch(e)
+	})()
 	res, err := scenario.Run(ctx, sc, e, scenario.Config{Seed: 1})
 	if err != nil {
 		return nil, err
@@ -139,14 +156,16 @@ func play(ctx context.Context, name, story, image string, watch func(fleet.Event
 	return res, nil
 }
 
-func measure(res *scenario.Result, log *refusals) outcome {
+func measure(res *scenario.Result, log *refusals, published *attempts) outcome {
 	f := &res.Verdict.Figures
 	o := outcome{repeated: f.Duplicated, disordered: f.OutOfOrder, late: -1, fresh: -1}
 	var began, ended time.Time // of the cut
+	var complete time.Time     // when every machine was cut off
 	for _, m := range res.Marks {
 		switch m.Kind {
 		case "partition":
 			began = res.Began.Add(m.At)
+			complete = res.Began.Add(m.End)
 		case "heal":
 			ended = res.Began.Add(m.At)
 		}
@@ -166,6 +185,7 @@ func measure(res *scenario.Result, log *refusals) outcome {
 			o.fresh = took
 		}
 	}
+	o.halves = published.during(complete, ended)
 	o.curve = curve(res.Messages, began)
 	return o
 }

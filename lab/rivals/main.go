@@ -1,6 +1,6 @@
 // Command rivals shows what a partition does to messages, in hearsay and in what else people use: six machines are cut in
 // two halves while all of them talk, and joined again. It also compares what outlives the machines, and how fast the
-// systems are. It prints three tables, and draws a picture.
+// systems are. It prints four tables, and draws a picture.
 //
 //	cd lab/rivals && go run .                    all systems, every cut and outage, and speed: 30 minutes
 //	cd lab/rivals && go run . nats               one system, and every cut but the longest: 3 minutes
@@ -88,9 +88,6 @@ const (
 	atOnce = 8
 	// outagesAtOnce is fewer, since containers start in the middle of these runs too.
 	outagesAtOnce = 5
-	// apart is how long after one run the next one begins. To start containers keeps a machine busy: all have started before
-	// the first cut of a minute ends, and then their times are measured.
-	apart = 5 * time.Second
 )
 
 func (c choice) compare(ctx context.Context) error {
@@ -148,6 +145,7 @@ func (c choice) compareCuts(ctx context.Context, say func(string, ...any)) error
 		return err
 	}
 	c.writeCuts(ctx, os.Stdout, rows)
+	c.writePublishing(ctx, os.Stdout, rows)
 	if len(os.Args) > 1 { // the picture is of all systems, and of the cut of a minute
 		return nil
 	}
@@ -183,16 +181,18 @@ func (c choice) compareOutages(ctx context.Context, say func(string, ...any)) er
 
 // runAll makes so many runs at a time.
 func runAll(ctx context.Context, runs []func(), together int) error {
-	for some := range slices.Chunk(runs, together) {
-		var all sync.WaitGroup
-		for _, run := range some {
-			all.Go(run)
-			time.Sleep(apart)
-		}
-		all.Wait()
+	var all sync.WaitGroup
+	running := make(chan struct{}, together)
+	for _, run := range runs {
+		running <- struct{}{}
 		if ctx.Err() != nil {
-			return context.Cause(ctx)
+			break
 		}
+		all.Go(func() {
+			run()
+			<-running
+		})
 	}
-	return nil
+	all.Wait()
+	return context.Cause(ctx)
 }

@@ -38,7 +38,7 @@ func BenchmarkAcknowledged(b *testing.B) {
 	for i := range replicas {
 		peers.members = append(peers.members, startProcess(b, "hearsay", peers.upstream("hearsay", i), data))
 	}
-	time.Sleep(formFor)
+	form(peers)
 	relaxed := startCluster(b)
 	syncing := startCluster(b, envSync+"=1")
 	for _, callers := range []int{1, 64} {

@@ -13,9 +13,6 @@ import (
 
 var meshSizes = []int{6, 16, 50}
 
-// compared are the systems that are compared with the tree.
-var compared = []string{"hearsay", "nats"}
-
 // figures collects a value of each round under its unit, and reports the medians.
 type figures map[string][]float64
 
@@ -28,14 +25,6 @@ func (f figures) report(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-func startAll(b *testing.B, size int) map[string]*group {
-	groups := map[string]*group{"tree": startGroup(b, "tree", size)}
-	for _, system := range compared {
-		groups[system] = startGroup(b, system, size)
-	}
-	return groups
-}
-
 // burst is a round of about so many bytes, counting what a log takes for each message beside its text.
 func burst(bytes, size, publishers int) round {
 	return round{messages: bytes / (size + 100), size: size, publishers: publishers}
@@ -45,8 +34,8 @@ func burst(bytes, size, publishers int) round {
 func BenchmarkRate(b *testing.B) {
 	for _, peers := range meshSizes {
 		b.Run(fmt.Sprintf("peers=%d", peers), func(b *testing.B) {
-			groups := startAll(b, peers)
-			groups["hearsay"].run(burst(128<<20, 1<<10, 1))
+			groups := startComparison(b, peers)
+			groups.fillLogs()
 			for _, r := range []round{burst(48<<20, 100, 1), burst(48<<20, 100, peers), burst(48<<20, 1<<10, 1), burst(48<<20, 60<<10, 1)} {
 				r.messages = r.messages * 6 / min(peers, 18)
 				b.Run(fmt.Sprintf("bytes=%d/publishers=%d", r.size, r.publishers), func(b *testing.B) { compareRates(b, groups, r) })
@@ -55,17 +44,10 @@ func BenchmarkRate(b *testing.B) {
 	}
 }
 
-func compareRates(b *testing.B, groups map[string]*group, r round) {
+func compareRates(b *testing.B, groups comparison, r round) {
 	f := figures{}
 	for b.Loop() {
-		tree := groups["tree"].run(r)
-		f.add("tree-deliveries/s", tree.rate())
-		for _, system := range compared {
-			got := groups[system].run(r)
-			f.add(system+"-of-tree", got.rate()/tree.rate())
-			f.add(system+"-deliveries/s", got.rate())
-			f.add(system+"-cpu-ns", float64(got.cpu)/float64(got.deliveries))
-		}
+		f.addRates(groups.run(b, r))
 	}
 	f.report(b)
 }
@@ -75,16 +57,10 @@ func BenchmarkLatency(b *testing.B) {
 	r := round{messages: 200, size: 100, publishers: 1, every: 10 * time.Millisecond}
 	for _, peers := range meshSizes {
 		b.Run(fmt.Sprintf("peers=%d", peers), func(b *testing.B) {
-			groups := startAll(b, peers)
+			groups := startComparison(b, peers)
 			f := figures{}
 			for b.Loop() {
-				tree := groups["tree"].run(r)
-				f.add("tree-µs", float64(tree.latency.Microseconds()))
-				for _, system := range compared {
-					got := groups[system].run(r)
-					f.add(system+"-of-tree", float64(got.latency)/float64(tree.latency))
-					f.add(system+"-cpu-of-tree", float64(got.cpu)/float64(tree.cpu))
-				}
+				f.addLatencies(groups.run(b, r))
 			}
 			f.report(b)
 		})

@@ -8,6 +8,7 @@ import (
 	"runtime/pprof"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -46,6 +47,12 @@ type order struct {
 	Size    int           // of a message, in bytes
 	Every   time.Duration // between two messages, which are timed then; zero is as fast as can be
 	Callers int           // publish at the same time; zero is one
+	Chatter int           // transient messages a second, which a peer publishes meanwhile
+
+	// An order with one of these has one answer.
+	Answer  string // it answers requests on this topic from now on
+	Ask     string // it makes Publish requests on this topic, one after another
+	Members int    // it reports its links in a group of this size
 }
 
 // report is what a child did for an order.
@@ -53,6 +60,9 @@ type report struct {
 	LastAt    int64   // when the last message came, in Unix nanoseconds
 	Latencies []int64 // of timed messages
 	CPU       time.Duration
+	Chatter   int64  // transient messages that came beside those of the round
+	Links     string // see linker
+	Ready     bool
 }
 
 // counter counts the messages of a round.
@@ -62,6 +72,8 @@ type counter struct {
 	count  int
 	report report
 	done   chan struct{}
+
+	chatter atomic.Int64
 }
 
 func (c *counter) begin(o order) <-chan struct{} {
@@ -107,6 +119,14 @@ func runChild(system string, upstream []string) {
 		if in.Decode(&o) != nil {
 			return
 		}
+		if o.Answer != "" || o.Ask != "" {
+			must(out.Encode(serveRequests(m.(requester), o)))
+			continue
+		}
+		if o.Members > 0 {
+			must(out.Encode(reportLinks(m, o.Members)))
+			continue
+		}
 		done := heard.begin(o)
 		began := cpuTime()
 		must(out.Encode(report{}))
@@ -121,7 +141,7 @@ func runChild(system string, upstream []string) {
 		}
 		must(out.Encode(heard.report))
 		must(in.Decode(&order{})) // all others are done, too
-		must(out.Encode(report{CPU: cpuTime() - began}))
+		must(out.Encode(report{CPU: cpuTime() - began, Chatter: heard.chatter.Swap(0)}))
 	}
 }
 
@@ -130,6 +150,9 @@ func publish(m member, o order) {
 	if o.Callers > 1 {
 		publishTogether(m, o)
 		return
+	}
+	if o.Chatter > 0 {
+		defer m.(peer).chat(o.Chatter)()
 	}
 	message := make([]byte, o.Size)
 	began := time.Now()

@@ -4,16 +4,15 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
-
-// formFor is how long a mesh gets to form, and its tree to settle.
-const formFor = 3 * time.Second
 
 // process is a child.
 type process struct {
@@ -21,11 +20,14 @@ type process struct {
 	addr    string
 	orders  *json.Encoder
 	reports *json.Decoder
+	input   io.Closer // closing it ends the child
+	wait    func()    // until it has ended
 }
 
 // group is the processes of one system.
 type group struct {
 	b       *testing.B
+	system  string
 	members []*process
 	server  *process // nil if the system has none
 }
@@ -44,32 +46,46 @@ func startProcess(b *testing.B, system string, upstream, env []string) *process 
 	out, err := cmd.StdoutPipe()
 	check(err)
 	check(cmd.Start())
+	wait := sync.OnceFunc(func() { _ = cmd.Wait() })
 	b.Cleanup(func() {
 		_ = in.Close() // which ends it
 		if b.Failed() {
 			_ = cmd.Process.Kill()
 		}
-		_ = cmd.Wait()
+		wait()
 	})
 	lines := bufio.NewReader(out)
 	addr, err := lines.ReadString('\n')
 	check(err)
-	return &process{cmd.Process.Pid, strings.TrimSpace(addr), json.NewEncoder(in), json.NewDecoder(lines)}
+	return &process{cmd.Process.Pid, strings.TrimSpace(addr), json.NewEncoder(in), json.NewDecoder(lines), in, wait}
 }
 
 func startGroup(b *testing.B, system string, size int, env ...string) *group {
-	g := &group{b: b}
+	g := launchGroup(b, system, size, env...)
+	form(g)
+	return g
+}
+
+// launchGroup starts the processes, and does not wait for their links.
+func launchGroup(b *testing.B, system string, size int, env ...string) *group {
+	g := &group{b: b, system: system}
 	if system == "nats" {
 		g.server = startProcess(b, "nats-server", nil, env)
 	}
 	for i := range size {
 		g.members = append(g.members, startProcess(b, system, g.upstream(system, i), env))
 	}
-	if system == "hearsay" {
-		time.Sleep(formFor)
-	}
-	g.run(round{messages: 20, size: 100, every: 10 * time.Millisecond, publishers: 1})
 	return g
+}
+
+// stop ends all processes at once, so that none repairs the loss of another.
+func (g *group) stop() {
+	for _, p := range g.all() {
+		_ = p.input.Close()
+	}
+	for _, p := range g.all() {
+		p.wait()
+	}
 }
 
 // upstream is what member i connects to.
@@ -79,6 +95,8 @@ func (g *group) upstream(system string, i int) (addrs []string) {
 		return []string{g.server.addr}
 	case i == 0:
 		return nil
+	case system == "nats-cluster":
+		return []string{g.members[0].addr}
 	case system == "tree":
 		return []string{g.members[(i-1)/treeFanout].addr}
 	}
@@ -92,6 +110,7 @@ func (g *group) upstream(system string, i int) (addrs []string) {
 type round struct {
 	messages, size, publishers int
 	every                      time.Duration
+	chatter                    int // see order
 }
 
 // result is how a round went.
@@ -100,9 +119,13 @@ type result struct {
 	took       time.Duration // until the last process had everything
 	cpu        time.Duration // of all processes
 	latency    time.Duration // to the last process, the median of the timed messages
+	p99        time.Duration // likewise, the 99th percentile
+	chatter    int64         // transient messages that all processes got beside
 }
 
 func (r result) rate() float64 { return float64(r.deliveries) / r.took.Seconds() }
+
+func (r result) cpuPerDelivery() float64 { return float64(r.cpu) / float64(r.deliveries) }
 
 func (g *group) tell(p *process, o order) {
 	if err := p.orders.Encode(o); err != nil {
@@ -127,7 +150,7 @@ func (g *group) all() []*process {
 func (g *group) run(r round) (res result) {
 	each := r.messages / r.publishers
 	for i, p := range g.all() {
-		o := order{Expect: each * r.publishers, Size: r.size, Every: r.every}
+		o := order{Expect: each * r.publishers, Size: r.size, Every: r.every, Chatter: r.chatter}
 		if i < r.publishers {
 			o.Publish = each
 			o.Expect -= each
@@ -154,10 +177,15 @@ func (g *group) run(r round) (res result) {
 	}
 	for _, p := range g.all() {
 		g.tell(p, order{})
-		res.cpu += g.hear(p).CPU
+		report := g.hear(p)
+		res.cpu += report.CPU
+		res.chatter += report.Chatter
 	}
 	res.took = time.Duration(lastAt - began.UnixNano())
 	res.latency = time.Duration(median(latest))
+	if r.every > 0 {
+		res.p99 = time.Duration(p99(latest))
+	}
 	return res
 }
 

@@ -18,15 +18,19 @@ import (
 
 // systems start one process of each kind.
 var systems = map[string]func(upstream []string, heard *counter) member{
-	"tree":        startRelay,
-	"hearsay":     startPeer,
-	"nats":        startClient,
-	"nats-server": startServer,
-	"jetstream":   startStreamServer,
-	"file":        startFile,
+	"tree":         startRelay,
+	"hearsay":      startPeer,
+	"nats":         startClient,
+	"nats-server":  startServer,
+	"nats-cluster": startClusterMember,
+	"jetstream":    startStreamServer,
+	"file":         startFile,
 }
 
-type peer struct{ node *node.Node }
+type peer struct {
+	node      *node.Node
+	transient bool // what it publishes and counts
+}
 
 func startPeer(join []string, heard *counter) member {
 	logBytes, _ := strconv.Atoi(os.Getenv(envLogBytes)) // unset is the default
@@ -37,25 +41,34 @@ func startPeer(join []string, heard *counter) member {
 	}
 	n, err := node.Start(cfg)
 	must(err)
+	transient := os.Getenv(envTransient) != ""
 	sub := n.Subscribe()
 	go func() {
 		for {
 			messages, err := sub.Next(context.Background())
 			must(err)
-			if missed := sub.Missed(); missed > 0 {
+			if missed := sub.Missed() + sub.TransientMissed(); missed > 0 {
 				status, _ := n.Status(context.Background())
 				must(fmt.Errorf("the reader missed %d messages: %+v", missed, status))
+			}
+			if !transient {
+				messages = heard.withoutChatter(messages)
 			}
 			heard.add(len(messages), func(i int) []byte { return messages[i].Text })
 		}
 	}()
-	return peer{n}
+	return peer{n, transient}
 }
 
 func (p peer) addr() string { return p.node.Addr().String() }
 func (p peer) flush()       {}
 
 func (p peer) publish(message []byte) {
+	if p.transient {
+		_, err := p.node.Send(context.Background(), node.Post{Transient: true, Text: message})
+		must(err)
+		return
+	}
 	_, err := p.node.Publish(context.Background(), message)
 	must(err)
 	if p.node.Saves() {
@@ -65,8 +78,10 @@ func (p peer) publish(message []byte) {
 
 type client struct{ conn *nats.Conn }
 
-func startClient(servers []string, heard *counter) member {
-	conn, err := nats.Connect(servers[0], nats.NoEcho())
+func startClient(servers []string, heard *counter) member { return subscribe(servers[0], heard) }
+
+func subscribe(url string, heard *counter, options ...nats.Option) client {
+	conn, err := nats.Connect(url, append(options, nats.NoEcho())...)
 	must(err)
 	sub, err := conn.Subscribe("bench", func(m *nats.Msg) { heard.add(1, func(int) []byte { return m.Data }) })
 	must(err)
@@ -81,15 +96,21 @@ func (c client) flush()                 {} // the client does that by itself
 
 type broker struct{ server *server.Server }
 
-func startServer([]string, *counter) member {
-	// A slow client is not dropped: every system delivers everything.
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: -1, NoSigs: true, MaxPending: 1 << 30, WriteDeadline: time.Minute})
+func startServer([]string, *counter) member { return broker{runServer(serverOptions())} }
+
+// serverOptions do not drop a slow client: every system delivers everything.
+func serverOptions() *server.Options {
+	return &server.Options{Host: "127.0.0.1", Port: -1, NoSigs: true, MaxPending: 1 << 30, WriteDeadline: time.Minute}
+}
+
+func runServer(options *server.Options) *server.Server {
+	s, err := server.NewServer(options)
 	must(err)
 	s.Start()
 	if !s.ReadyForConnections(time.Minute) {
 		must(errors.New("the server does not start"))
 	}
-	return broker{s}
+	return s
 }
 
 func (b broker) addr() string   { return b.server.ClientURL() }
