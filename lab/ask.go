@@ -16,6 +16,7 @@ import (
 	"hearsay/lab/quantity"
 	"hearsay/lab/top"
 	"hearsay/peer/api"
+	"hearsay/peer/units"
 	"hearsay/peer/wire"
 )
 
@@ -135,11 +136,13 @@ func (c *downCmd) Run(ctx context.Context, s streams) error {
 
 type sendCmd struct {
 	remote
-	From   string   `help:"The peer that sends it. Default: peer-1, or the next that can." placeholder:"PEER"`
-	Topic  string   `help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
-	Header []string `sep:"none" help:"A header; repeat the flag for several. It needs --topic." placeholder:"KEY=VALUE"`
-	Keep   bool     `help:"Make the text the topic's current value. An empty text deletes that."`
-	Text   []string `arg:"" help:"The text; - reads it from standard input."`
+	From      string   `help:"The peer that sends it. Default: peer-1, or the next that can." placeholder:"PEER"`
+	Topic     string   `help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
+	Header    []string `sep:"none" help:"A header; repeat the flag for several. It needs --topic." placeholder:"KEY=VALUE"`
+	Keep      bool     `help:"Make the text the topic's current value. An empty text deletes that."`
+	Transient bool     `help:"Send a transient message: it touches no disk and evicts no event."`
+	TTL       *string  `name:"ttl" help:"Time to live, such as 30s: no reader gets the message later. It needs --topic." placeholder:"DURATION"`
+	Text      []string `arg:"" help:"The text; - reads it from standard input."`
 }
 
 var errNotUTF8 = errors.New("the text is not UTF-8, which is what a lab shows and what its commands speak")
@@ -160,11 +163,33 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return misused(err)
 	}
-	sent, err := c.dial().Send(ctx, control.SendRequest{From: c.From, Text: text, Topic: c.Topic, Headers: headers, Keep: c.Keep})
+	ttl, err := c.ttl()
+	if err != nil {
+		return misused(err)
+	}
+	sent, err := c.dial().Send(ctx, control.SendRequest{
+		From: c.From, Text: text, Topic: c.Topic, Headers: headers, Keep: c.Keep, Transient: c.Transient, TTLMS: ttl.Milliseconds(),
+	})
 	if err != nil {
 		return err
 	}
 	return c.print(s, sent, sent.Text+"\n"+"trace "+sent.TraceID, sent.OK)
+}
+
+func (c *sendCmd) ttl() (time.Duration, error) {
+	if c.TTL == nil {
+		return 0, nil
+	}
+	ttl, err := units.ParseDuration(*c.TTL)
+	switch {
+	case err != nil:
+		return 0, fmt.Errorf("--ttl: %w", err)
+	case c.Topic == "":
+		return 0, errors.New("--ttl needs a topic: add --topic sensors/hall")
+	case ttl < time.Millisecond || ttl > wire.MaxTTL:
+		return 0, fmt.Errorf("--ttl is %v, and its limits are 1ms and %dd; leave it out for a message that does not expire", ttl, wire.MaxTTL/(24*time.Hour))
+	}
+	return ttl, nil
 }
 
 func (c *sendCmd) headers() (api.HeaderList, error) {

@@ -15,6 +15,9 @@ import (
 // TestExplainAgreesWithThePeers has a thousand messages said by processes of which some are killed and started again,
 // and compares what the lab explains of each with what the peers say of themselves.
 func TestExplainAgreesWithThePeers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	w, err := watch.New(watch.Options{})
 	if err != nil {

@@ -10,6 +10,9 @@ import (
 
 // TestExplain has one peer miss a message, and get it later.
 func TestExplain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	if apart(t) {
 		return
 	}

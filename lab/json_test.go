@@ -48,6 +48,9 @@ func TestGraphJSON(t *testing.T) {
 }
 
 func TestReportsJSON(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	good, sad, _ := stories(t)
 	dir := t.TempDir()

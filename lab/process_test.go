@@ -55,6 +55,9 @@ func startProcess(t *testing.T, port string, before ...string) (lab *exec.Cmd, a
 
 // TestKilledLab kills a lab. Whoever has its port next is not taken for it, and a lab there can be controlled.
 func TestKilledLab(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	mine := os.Getenv("XDG_RUNTIME_DIR")
 	killed, port := startProcess(t, "17700") // which no other test's lab takes meanwhile

@@ -13,6 +13,7 @@ import (
 
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/docker"
+	"hearsay/lab/internal/lesson"
 	"hearsay/lab/quantity"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -20,7 +21,7 @@ import (
 )
 
 type runCmd struct {
-	Files  []string       `arg:"" name:"file" help:"Scenarios: YAML files such as lab/scenarios/partition.yaml."`
+	Files  []string       `arg:"" name:"file" help:"Scenarios: YAML files such as lab/scenarios/partition.yaml, or names of those that ship, such as partition."`
 	Engine string         `enum:"local,docker,sim" default:"local" help:"What the peers are: processes on this machine, containers, or simulated: ${enum}."`
 	Seed   uint64         `default:"1" help:"What is left to chance, such as which peers half stands for, comes from this number. With sim, all of the run does."`
 	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Folders are kept of those that fail." placeholder:"A..B"`
@@ -90,7 +91,7 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 // load reads the files. What is wrong with them is told in lines that begin with the file's name, as compilers do.
 func (c *runCmd) load(s streams) (all []*scenario.Scenario, err error) {
 	for _, file := range c.Files {
-		sc, err := scenario.Load(file)
+		sc, err := loadScenario(file)
 		if err != nil {
 			fmt.Fprintln(s.err, err)
 			continue
@@ -109,6 +110,24 @@ func (c *runCmd) load(s streams) (all []*scenario.Scenario, err error) {
 		files[folderName(sc)] = sc.File
 	}
 	return all, nil
+}
+
+// loadScenario reads a file or, if there is none of that name, a scenario that ships with the lab.
+func loadScenario(name string) (*scenario.Scenario, error) {
+	sc, err := scenario.Load(name)
+	if err == nil {
+		return sc, nil
+	}
+	// A folder of that name is probably the --out of an earlier run.
+	if info, statErr := os.Stat(name); !errors.Is(statErr, os.ErrNotExist) && (statErr != nil || !info.IsDir()) {
+		return nil, err
+	}
+	sc, unknown := lesson.Shipped(name)
+	if unknown != nil {
+		return nil, fmt.Errorf("%w; %w", err, unknown)
+	}
+	sc.File = name // the command that repeats the run has it
+	return sc, nil
 }
 
 // folderName is the folder of a scenario's evidence, where there are several.

@@ -213,3 +213,17 @@ func TestRunsOfOneName(t *testing.T) {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }
+
+func TestRunTakesTheNameOfAShippedScenario(t *testing.T) {
+	t.Parallel()
+	out := filepath.Join(t.TempDir(), "out")
+	if code, _, errs := runLab(t, t.Context(), "run", "split-brain", "--engine", "sim", "--out", out); code != 0 {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	if source, err := os.ReadFile(filepath.Join(out, "scenario.yaml")); !strings.Contains(string(source), "name: A split brain heals") {
+		t.Errorf("the folder has the scenario %q: %v", source, err)
+	}
+	if code, _, errs := runLab(t, t.Context(), "run", "split-brian"); code == 0 || !strings.Contains(errs, "split-brain") {
+		t.Errorf("a wrong name gives exit %d: %s", code, errs)
+	}
+}

@@ -33,8 +33,9 @@ type upCmd struct {
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
 	dockerFlags
 	composeFlags
-	Jaeger string `help:"Address of a Jaeger that gets the same traces, to which the page links: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
-	JSON   bool   `help:"One JSON object on standard output once the peers run, and nothing more."`
+	Jaeger  string `help:"Address of a Jaeger that gets the same traces, to which the page links: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
+	Lessons string `help:"A folder of scenarios that the page offers as lessons, beside those that ship." placeholder:"DIR" type:"existingdir"`
+	JSON    bool   `help:"One JSON object on standard output once the peers run, and nothing more."`
 }
 
 // openFlag is for peers that the lab starts as processes or containers.
@@ -112,6 +113,7 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 	}
 	web.Routes(l.server.Mux(), web.Config{
 		Fleet: l.Fleet, Watch: l.Watch, Name: l.server.Name(), Token: l.server.Token(), Jaeger: c.Jaeger, Guarded: l.guarded,
+		Lessons: c.Lessons,
 	})
 	if !c.attaches() {
 		if err := l.Fleet.Do(ctx, fleet.New(nil, c.Peers)); err != nil {

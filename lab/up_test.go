@@ -142,6 +142,9 @@ func wantBad(t *testing.T, code int, says string, args ...string) {
 }
 
 func TestTheFirstMinute(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	if apart(t) {
 		return
 	}

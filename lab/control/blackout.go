@@ -32,11 +32,11 @@ func (s *Server) blackout(ctx context.Context, a *action, cut fleet.Fault, lengt
 	}
 	f := s.cfg.Fleet
 	cutErr := f.Do(s.ctx, cut)
-	begun := time.Now()
+	begun := f.Now()
 	if cutErr == nil {
 		_ = f.Sleep(ctx, dark) // an interruption only brings the power back early
 	}
-	a.said = describeBlackout(f, cut.Peers, time.Since(begun))
+	a.said = describeBlackout(f, cut.Peers, f.Now().Sub(begun))
 	if start := a.fault.StillDown(f.Peers()); len(start.Peers) > 0 {
 		a.fault = start
 		err = f.Do(s.ctx, start)

@@ -92,6 +92,9 @@ func wantError(t *testing.T, err error, exit int, says string) {
 }
 
 func TestASessionWithFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	l := start(t, 6)
 	ctx := t.Context()
 	sent, err := l.Client.Send(ctx, control.SendRequest{Text: "hello", From: "peer-2"})

@@ -30,7 +30,7 @@ func (s *Server) measureDelay(ctx context.Context, f fleet.Fault) delay {
 		return d
 	}
 	id := s.ask(ctx, peers[i].Number)
-	ctx, cancel := context.WithTimeout(ctx, d.limit())
+	ctx, cancel := s.within(ctx, d.limit())
 	defer cancel()
 	alone := false
 	// After a timeout firstMS is still negative.

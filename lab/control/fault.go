@@ -64,10 +64,14 @@ func (s *Server) Fault(ctx context.Context, q FaultRequest) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.Wait {
+	slowed := s.slowed()
+	if q.Wait && !slowed {
 		return finish(ctx, a), nil
 	}
 	o := a.outcome()
+	if slowed {
+		o.Text += slowedNote
+	}
 	s.work.Go(func() { finish(s.ctx, a) })
 	return o, nil
 }
@@ -78,7 +82,7 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 	if err := f.Can(fleet.FaultKind(o.Fault)); err != nil {
 		return nil, err
 	}
-	faults, err := o.Faults(f.Peers(), rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
+	faults, err := o.Faults(fleet.All(f), rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	if err != nil {
 		return nil, Misused(err)
 	}
@@ -98,7 +102,7 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 		}
 	}
 	a.number = s.numberOf(a.fault)
-	a.said = describe(o, a.fault, f.Peers(), roots)
+	a.said = describe(o, a.fault, fleet.All(f), roots)
 	return a, nil
 }
 
@@ -128,7 +132,8 @@ func describe(o fleet.Order, f fleet.Fault, peers []fleet.Peer, roots []int) str
 		groups := slices.Clone(f.Groups)
 		for _, p := range peers {
 			if p.Alive && !slices.Contains(slices.Concat(f.Groups...), p.Number) {
-				groups[0] = append(slices.Clip(groups[0]), p.Number)
+				side := fleet.Network{Groups: f.Groups}.Side(cmp.Or(p.Beside, p.Number))
+				groups[side] = append(slices.Clip(groups[side]), p.Number)
 			}
 		}
 		return "The network is cut, TCP and multicast: " + quantity.Join(groups, " | ", func(g []int) string { return names(peers, g) })

@@ -52,7 +52,7 @@ func (s *Server) awaitRecovery(ctx context.Context, a *action) recovery {
 	if !a.fault.Cuts() {
 		probed = s.ask(ctx, s.beside(a.fault.Peers)) != ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, mendWithin)
+	ctx, cancel := s.within(ctx, mendWithin)
 	defer cancel()
 	begun := time.Now()
 	var r recovery
@@ -63,7 +63,7 @@ func (s *Server) awaitRecovery(ctx context.Context, a *action) recovery {
 		return r.complete(time.Since(begun))
 	})
 	if a.root && r.root > 0 && !slices.Contains(a.fault.Peers, r.root) {
-		r.NewRoot = names(s.cfg.Fleet.Peers(), []int{r.root})
+		r.NewRoot = names(fleet.All(s.cfg.Fleet), []int{r.root})
 	}
 	return r
 }

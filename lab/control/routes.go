@@ -97,7 +97,7 @@ func (s *Server) status() *Status {
 
 // named is the peer that a word means, which must be one alone.
 func (s *Server) named(what string) (fleet.Peer, error) {
-	peers := s.cfg.Fleet.Peers()
+	peers := fleet.All(s.cfg.Fleet)
 	list, err := fleet.Select("", peers, what, rand.New(rand.NewPCG(rand.Uint64(), 1)))
 	if err == nil && len(list) != 1 {
 		err = errors.New(strconv.Quote(what) + " are several peers: name one")

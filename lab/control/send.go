@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"hearsay/lab/fleet"
@@ -33,6 +34,10 @@ type SendRequest struct {
 	Headers api.HeaderList `json:"headers,omitzero"`
 	// Keep makes Text the topic's value. An empty Text deletes that.
 	Keep bool `json:"keep,omitempty"`
+	// Transient makes it a transient message, and not an event.
+	Transient bool `json:"transient,omitempty"`
+	// TTLMS is its time to live in milliseconds; 0 is none. It needs a Topic.
+	TTLMS int64 `json:"ttl_ms,omitempty"`
 	// NoWait answers as soon as the message is accepted.
 	NoWait bool `json:"no_wait,omitempty"`
 }
@@ -51,6 +56,14 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 		return nil, Misused(fmt.Errorf("the text is longer than %d bytes", wire.MaxBody))
 	}
 	post := fleet.Post{Topic: q.Topic, Headers: api.Headers(q.Headers).List(), Keep: q.Keep, Text: []byte(q.Text)}
+	if q.TTLMS < 0 || q.TTLMS > wire.MaxTTL.Milliseconds() {
+		return nil, Misused(fmt.Errorf("ttl_ms is %d, and its limits are 1 and %d", q.TTLMS, wire.MaxTTL.Milliseconds()))
+	}
+	post.Transient = q.Transient
+	post.TTL = time.Duration(q.TTLMS) * time.Millisecond
+	if post.Transient && strings.HasPrefix(post.Topic, "$hearsay/") {
+		return nil, Misused(errors.New("transient messages under $hearsay/ are the peers' own, and a lab does not show them: choose another topic"))
+	}
 	if err := post.Check(); err != nil {
 		return nil, Misused(err)
 	}
@@ -74,6 +87,9 @@ func (s *Server) Fared(ctx context.Context, text string, sent *Sent) {
 	sent.Account = s.heard(ctx, sent.ID, heardWithin)
 	sent.OK = sent.Account != nil && len(sent.Account.Missing) == 0
 	sent.Text = fared(text, sent.Account)
+	if !sent.OK && s.slowed() {
+		sent.Text += "." + slowedNote
+	}
 }
 
 // speaker is the peer that is to send something: peer-1, or if that cannot, the next that can.
@@ -106,7 +122,7 @@ func (s *Server) heard(ctx context.Context, id string, within time.Duration) (a 
 	s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
 		a, _ = m.Account(id)
 		// Peers that have just started need not hear it, but they will.
-		everywhere := a != nil && a.Sure && len(a.Missing) == 0 && (a.Owed > 0 || m.Figures().Peers < 2)
+		everywhere := a != nil && a.Sure && len(a.Missing) == 0 && (a.Owed > 0 || a.TTLMS > 0 && time.Since(begun).Milliseconds() > a.TTLMS || m.Figures().Peers < 2)
 		if settled.IsZero() && (everywhere || time.Since(begun) >= within) {
 			settled = time.Now()
 		}
@@ -138,6 +154,9 @@ func fared(text string, a *watch.Account) string {
 	}
 	if len(a.Missing) > 0 {
 		return fmt.Sprintf("%sheard by %d of %d; %s", head, a.Heard, a.Owed, a.Missed())
+	}
+	if a.Owed == 0 && len(a.Others) > 0 && (a.Transient || a.TTLMS > 0) {
+		return fmt.Sprintf("%sheard by none; %s: %s", head, a.Others[0].Name, a.Others[0].Why)
 	}
 	if a.Owed == 0 {
 		return head + "no other peer is there to hear it"

@@ -37,6 +37,8 @@ type Fault struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 	// Power makes a Kill a power cut: the peers end at one instant. Simulated disks lose some of what was not synced.
 	Power bool `json:"power,omitempty"`
+	// Beside is that of the Network after a cut. The fleet sets it.
+	Beside map[int]int `json:"beside,omitempty"`
 }
 
 // Of is a fault that is done to some peers, and needs no more to be known.
@@ -47,6 +49,7 @@ func Split(groups ...[]int) Fault { return Fault{Kind: Partition, Groups: groups
 // New is the start of n more peers than there are.
 func New(all []Peer, n int) Fault {
 	last := 0
+	all = own(all)
 	if len(all) > 0 {
 		last = all[len(all)-1].Number
 	}
@@ -124,6 +127,8 @@ func Find(all []Peer, number int) (p Peer, known bool) {
 // Answers says why a peer cannot be asked anything now, if that is so.
 func (p Peer) Answers() error {
 	switch {
+	case p.Visitor:
+		return p.notOurs()
 	case p.OutOfReach:
 		return fmt.Errorf("%s is out of reach: the network to it is cut, or its machine is down", p.Name)
 	case !p.Alive:
@@ -137,6 +142,8 @@ func (p Peer) Answers() error {
 // fits says why something cannot be done to a peer as it is now.
 func (k FaultKind) fits(p Peer) error {
 	switch {
+	case p.Visitor && k != Isolate:
+		return p.notOurs()
 	case k == Start && p.Alive:
 		return fmt.Errorf("%s is running already", p.Name)
 	case k == Start:
@@ -163,8 +170,12 @@ func (f Fault) checkGroups(all []Peer) error {
 			return fmt.Errorf("a group of the partition is empty")
 		}
 		for _, n := range g {
-			if _, known := Find(all, n); !known {
+			p, known := Find(all, n)
+			if !known {
 				return fmt.Errorf("there is no peer %d", n)
+			}
+			if p.Visitor && !p.Alive {
+				return fmt.Errorf("%s has left: leave it out, or start it again and wait until lab status shows its links", p.Name)
 			}
 			if seen[n] {
 				return fmt.Errorf("peer %d is in two groups", n)
@@ -181,6 +192,8 @@ type Network struct {
 	Isolated []int                   `json:"isolated,omitempty"`
 	Delay    map[int]quantity.Spread `json:"delay,omitempty"` // by peer
 	Loss     map[int]quantity.Share  `json:"loss,omitempty"`  // likewise
+	// Beside gives visitors the side of another peer or visitor, whatever Groups says of them.
+	Beside map[int]int `json:"beside,omitempty"`
 }
 
 func (n Network) With(f Fault) Network {
@@ -189,8 +202,10 @@ func (n Network) With(f Fault) Network {
 		return Network{}
 	case Partition:
 		n.Groups = f.Groups
+		n.Beside = f.Beside
 	case Isolate:
 		n.Isolated = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.Isolated, f.Peers))))
+		n.Beside = f.Beside
 	case Delay:
 		n.Delay = set(n.Delay, f.Peers, f.By)
 	case Loss:
@@ -232,6 +247,7 @@ func (n Network) Whole() bool { return !n.Cut() && len(n.Delay) == 0 && len(n.Lo
 
 // Side numbers the sides of a cut network: peers of one side can reach one another.
 func (n Network) Side(peer int) int {
+	peer = cmp.Or(n.Beside[peer], peer)
 	if slices.Contains(n.Isolated, peer) {
 		return -peer
 	}

@@ -95,6 +95,11 @@ type Peer struct {
 	Started time.Time `json:"started"`
 	// OutOfReach says that Alive is false only because the lab cannot reach the peer. It may still run, behind a cut.
 	OutOfReach bool `json:"out_of_reach,omitempty"`
+	// API is where this machine reaches its HTTP API; empty if that is not known, or it cannot.
+	API string `json:"api,omitempty"`
+	// Visitor says that the fleet did not start it: see Visitors. Beside is the peer on whose side a cut has put it, or 0.
+	Visitor bool `json:"visitor,omitempty"`
+	Beside  int  `json:"beside,omitempty"`
 }
 
 type Published = hook.Published
@@ -118,6 +123,7 @@ const (
 	Log       Kind = "log"       // a line of Peer's log, in Reason
 	Strange   Kind = "strange"   // a foreign Peer printed what is no message that any peer said; Reason says what
 	Missed    Kind = "missed"    // Peer had more to tell than could be told: Count events are missing here
+	Leak      Kind = "leak"      // a cut no longer holds; Reason names the node or container that joins its sides
 
 	// Of these, Message may have no more than its ID and its number.
 	Copied    Kind = "copied"    // Peer published Message as a copy of a kept value, which no reader gets

@@ -77,7 +77,7 @@ func (o Order) scale(peers []Peer) (f Fault, err error) {
 		return f, fmt.Errorf("scale: there can be 1 to %d peers, and not %d", maxScale, o.Count)
 	}
 	var living, dead []int
-	for _, p := range peers {
+	for _, p := range own(peers) {
 		if p.Alive {
 			living = append(living, p.Number)
 		} else {
@@ -109,7 +109,7 @@ func (o Order) groups(peers []Peer, rng *rand.Rand) (groups [][]int, err error) 
 		return groups, nil
 	}
 	var rest []int
-	for _, p := range peers {
+	for _, p := range own(peers) {
 		if p.Alive && !slices.Contains(groups[0], p.Number) {
 			rest = append(rest, p.Number)
 		}

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"time"
 
 	"hearsay/peer/node"
 )
@@ -21,15 +22,21 @@ type Keeper interface {
 	Values(ctx context.Context, peer int) ([]Message, error)
 }
 
+// Asker is a Fleet whose peers can publish requests.
+type Asker interface {
+	// Ask returns the first answer to a request, or nil if none comes in time.
+	Ask(ctx context.Context, peer int, request Post, within time.Duration) (*Message, error)
+}
+
 // ErrNoTopics is the ErrCannot of peers that know only plain messages.
-var ErrNoTopics = Cannot("these peers know no topics, headers or kept values: send a plain message")
+var ErrNoTopics = Cannot("these peers know no topics, headers or kept values, and no transient messages: send a plain message")
 
 // Send publishes a message at a peer of any fleet.
 func Send(ctx context.Context, f Fleet, peer int, p Post) (Published, error) {
 	if err := p.Check(); err != nil {
 		return Published{}, err
 	}
-	if p.Topic == "" {
+	if p.Topic == "" && !p.Transient {
 		return f.Publish(ctx, peer, p.Text)
 	}
 	poster, can := f.(Poster)

@@ -14,6 +14,7 @@ import (
 //
 // What all, half, any and random choose from depends on the verb: living peers, but for start those that have ended, for
 // pause those that run, and for resume those that are paused. Fault.Check refuses what cannot be done to a named peer.
+// A visitor is selected only by its name or number, or as the root.
 func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, error) {
 	if strings.TrimSpace(what) == "" {
 		return nil, errors.New("say which peers: 3 or peer-3, 1,2, root, any, random 2, half or all")
@@ -22,10 +23,11 @@ func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, erro
 	root := Peer{}
 	can, those := suits(verb)
 	for _, p := range peers {
-		if can(p) {
+		if can(p) && !p.Visitor {
 			choice = append(choice, p.Number)
 		}
 		switch {
+		case !p.Alive && p.Visitor:
 		case !p.Alive:
 			dead = append(dead, p.Number)
 		case root.Number == 0 || p.ID != "" && p.ID < root.ID:

@@ -15,6 +15,8 @@
 //		m.WaitHeard(id, 10*time.Second)
 //	}
 //
+// [Mesh.Member] takes your own node into the mesh.
+//
 // A test that cannot go on is failed, with what happened in its log. All that was started ends with the test.
 package labtest
 
@@ -66,6 +68,7 @@ func (m *Mesh) On(t TB) *Mesh { return &Mesh{Fleet: m.Fleet, Watch: m.Watch, t: 
 type eventLog struct {
 	mu   sync.Mutex
 	list []fleet.Event
+	leak string // why a cut did not hold; the test then proves nothing
 }
 
 // maxEvents bounds what is kept for the log of a test that fails: the newest.
@@ -94,7 +97,7 @@ func Start(t TB, n int, options ...Option) *Mesh {
 func Containers(t TB, n int, options ...Option) *Mesh {
 	t.Helper()
 	return begin(t, n, options, func(c docker.Config) (fleet.Fleet, error) {
-		c.Env = nil
+		c.Env = []string{"PEER_HTTP=0.0.0.0:7070"} // for API; the network is the test's own
 		return docker.New(t.Context(), c)
 	})
 }
@@ -115,7 +118,7 @@ func begin(t TB, n int, options []Option, start func(docker.Config) (fleet.Fleet
 	}
 	m := &Mesh{Watch: w, t: t, log: &eventLog{}}
 	cancel := func() {}
-	t.Cleanup(func() { m.close(); cancel() })
+	t.Cleanup(func() { defer cancel(); m.close() })
 	c := docker.Config{Config: fleet.Config{
 		Flags: map[string]string{}, Env: engine.Tracing(w),
 	}}
@@ -153,11 +156,19 @@ func (m *Mesh) close() {
 		}
 	}
 	m.Watch.Close()
+	m.log.mu.Lock()
+	defer m.log.mu.Unlock()
+	if m.log.leak != "" {
+		m.t.Fatalf("labtest: %s", m.log.leak)
+	}
 }
 
 func (l *eventLog) add(e fleet.Event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if e.Kind == fleet.Leak {
+		l.leak = e.Reason
+	}
 	l.list = append(l.list, e)
 	l.list = l.list[max(0, len(l.list)-maxEvents):]
 }

@@ -38,6 +38,7 @@ func (m *Mesh) Say(peer int, text string) (id string) {
 }
 
 // WaitHeard waits until all living peers that were there before a message have it, and returns how long that took.
+// A peer need not get a value if it has another that may have won: wait for values with WaitValue.
 func (m *Mesh) WaitHeard(id string, within time.Duration) time.Duration {
 	m.t.Helper()
 	ctx, cancel := m.within(within)
@@ -54,10 +55,20 @@ func (m *Mesh) WaitHeard(id string, within time.Duration) time.Duration {
 	return time.Since(begun)
 }
 
+// reportedWithin is how long a peer may take to report a message that it has published.
+const reportedWithin = 10 * time.Second
+
 // Heard are the peers that have a message by now, its publisher among them.
 func (m *Mesh) Heard(id string) []int {
 	m.t.Helper()
-	a, err := m.Watch.Explain(id)
+	ctx, cancel := m.within(reportedWithin)
+	defer cancel()
+	var a *watch.Account
+	var err error
+	_ = m.Watch.Until(ctx, func(model *watch.Model) bool { // err says what is wrong
+		a, err = model.Account(id)
+		return err == nil
+	})
 	m.must("explain "+id, err)
 	var list []int
 	for _, t := range a.Tree {

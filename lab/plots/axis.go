@@ -10,7 +10,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-func (a Axis) set(to *plot.Axis) {
+func (a Axis) set(to *plot.Axis, data extent) {
 	to.Tick.Label.Font = letters(9.5, ink).Font
 	to.Tick.Label.Color = ink
 	to.Tick.LineStyle.Color = soft
@@ -24,6 +24,7 @@ func (a Axis) set(to *plot.Axis) {
 	}
 	if a.Log {
 		to.Scale = plot.LogScale{}
+		a.makeRoom(to, data)
 		// From a round number to a round number: a curve that begins at an odd one looks like one that was cut off.
 		to.Min, to.Max = 1/niceStep(1/to.Min), niceStep(to.Max)
 		if to.Min == to.Max {
@@ -34,6 +35,7 @@ func (a Axis) set(to *plot.Axis) {
 	if to.Min == to.Max {
 		to.Max++
 	}
+	a.makeRoom(to, data)
 }
 
 // fits reports whether a value has a place on the axis: an axis of decades has no zero.

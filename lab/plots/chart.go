@@ -59,9 +59,10 @@ func (c Chart) draw(to draw.Canvas) bool {
 	for _, m := range c.Marks {
 		p.X.Max = max(p.X.Max, m.At, m.Until)
 	}
-	c.X.set(&p.X)
+	x, y := c.extents()
+	c.X.set(&p.X, x)
 	p.X.Label.Text, p.X.Label.TextStyle.Font, p.X.Label.TextStyle.Color, p.X.Label.Padding = c.X.Label, letters(10, ink).Font, ink, skip
-	c.Y.set(&p.Y)
+	c.Y.set(&p.Y, y)
 	to.SetColor(color.White)
 	to.Fill(to.Rectangle.Path())
 	to = draw.Crop(to, margin, -margin, margin-4, -margin+2)
@@ -86,10 +87,8 @@ func (c Chart) draw(to draw.Canvas) bool {
 func (c Chart) curves(p *plot.Plot, legend *plot.Legend) (any bool) {
 	for i, l := range c.Lines {
 		var xys plotter.XYs
-		for _, at := range l.Points {
-			if c.X.fits(at.X) && c.Y.fits(at.Y) {
-				xys = append(xys, plotter.XY(at))
-			}
+		for _, at := range c.drawable(l) {
+			xys = append(xys, plotter.XY(at))
 		}
 		if len(xys) == 0 {
 			continue
@@ -101,13 +100,15 @@ func (c Chart) curves(p *plot.Plot, legend *plot.Legend) (any bool) {
 		}
 		if l.Step {
 			line.StepStyle = plotter.PostStep
+		}
+		if l.Step && c.X.Log {
 			last := xys[len(xys)-1]
 			line.XYs = append(xys, plotter.XY{X: last.X * 1.2, Y: last.Y}) // a last step up alone may lie in a gap of the dashes
 		}
 		p.Add(line)
 		thumbs := []plot.Thumbnailer{line}
-		if l.Dots {
-			dots := &plotter.Scatter{XYs: xys, GlyphStyle: draw.GlyphStyle{Color: line.Color, Radius: 3, Shape: glyphs[i%len(glyphs)]}}
+		if l.Dots || len(xys) == 1 { // a line of one point is not drawn
+			dots := &plotter.Scatter{XYs: xys, GlyphStyle: draw.GlyphStyle{Color: line.Color, Radius: 3.5, Shape: glyphs[i%len(glyphs)]}}
 			p.Add(dots)
 			thumbs = append(thumbs, dots)
 		}

@@ -60,7 +60,7 @@ func judged(name, a, b string, inA, inB bool) line {
 
 // figures are those of both runs: a simulated one has some more.
 func (c Comparison) figures() (list []line) {
-	a, b := quantity.Figures(&c.A.Verdict.Figures), quantity.Figures(&c.B.Verdict.Figures)
+	a, b := c.A.figures(), c.B.figures()
 	value := func(of []quantity.Figure, name string) string {
 		if i := slices.IndexFunc(of, func(f quantity.Figure) bool { return f.Name == name }); i >= 0 {
 			return of[i].Value
@@ -84,7 +84,7 @@ func (c Comparison) figures() (list []line) {
 
 // timesDeliveries reports whether a figure is a time or a distance that only the deliveries which were made go into.
 func timesDeliveries(figure string) bool {
-	return strings.HasPrefix(figure, "latency_") || strings.HasPrefix(figure, "ldh_") || figure == "flowed_ms"
+	return strings.HasPrefix(figure, "latency_") || strings.HasPrefix(figure, "ldh_") || strings.HasPrefix(figure, "hops_") || figure == "flowed_ms"
 }
 
 // fewer says which run left more deliveries undone, or nothing if neither did. The slowest deliveries are the ones that
@@ -160,6 +160,9 @@ func (c Comparison) Text(w io.Writer) error {
 	for _, warning := range c.warnings() {
 		fmt.Fprintln(t, warning)
 	}
+	if summary := c.summary(); summary != "" {
+		fmt.Fprintln(t, summary)
+	}
 	return t.Flush()
 }
 
@@ -178,10 +181,11 @@ type Compared struct {
 type Side struct {
 	Folder  string           `json:"folder"`
 	Verdict scenario.Verdict `json:"verdict"`
+	Cost    Cost             `json:"cost"`
 }
 
 func (c Comparison) Object() Compared {
-	o := Compared{A: Side{c.A.Dir, c.A.Verdict}, B: Side{c.B.Dir, c.B.Verdict}, Worse: []string{}, Better: []string{}}
+	o := Compared{A: Side{c.A.Dir, c.A.Verdict, c.A.cost()}, B: Side{c.B.Dir, c.B.Verdict, c.B.cost()}, Worse: []string{}, Better: []string{}}
 	for _, l := range c.expectations() {
 		switch {
 		case l.Bad:
@@ -199,11 +203,14 @@ func (c Comparison) Object() Compared {
 // Page writes the comparison as one file that opens from a disk.
 func (c Comparison) Page(w io.Writer) error {
 	v := struct {
+		Comparison
+		Summary  string
+		OfA, OfB []headline
 		Groups   []group
 		Warnings []string
 		Pictures []template.HTML
 		Views    []pair
-	}{Groups: c.groups(), Warnings: c.warnings()}
+	}{Comparison: c, Summary: c.summary(), OfA: c.A.headlines(), OfB: c.B.headlines(), Groups: c.groups(), Warnings: c.warnings()}
 	for _, t := range topologies {
 		if a, b := inline(c.A.Topology[t]), inline(c.B.Topology[t]); a != "" && b != "" {
 			v.Views = append(v.Views, pair{t, a, b})

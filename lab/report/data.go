@@ -150,7 +150,7 @@ var junit = template.Must(template.New("junit").Funcs(template.FuncMap{"x": func
 
 func (d *Data) writeTopology(when string, t *watch.State) error {
 	at := quantity.Time(d.Since(time.UnixMicro(int64(t.At * 1000))))
-	g := graph.Graph{Title: at + ": " + t.Figures.Shape(), Peers: t.Peers, Links: t.Links}
+	g := graph.Graph{Title: at + ": " + t.Figures.Shape(), Peers: t.Peers, Links: t.Links, Cut: t.Cut}
 	svg, err := g.SVG()
 	if err != nil {
 		return err
@@ -251,6 +251,9 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	}
 	if died := v.Died(); died != "" {
 		fmt.Fprintln(w, died)
+	}
+	for _, sentence := range v.Kinds() {
+		fmt.Fprintln(w, sentence)
 	}
 	if len(v.Unjudged) > 0 {
 		fmt.Fprintf(w, "Not judged: %s.\n", strings.Join(v.Unjudged, ", "))

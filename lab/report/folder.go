@@ -3,6 +3,7 @@
 //	folder.go            what is written while the run goes on, so that a lab that is killed leaves it
 //	data.go, tables.go   what is written when it is over, and read again
 //	pictures.go, page.go, compare.go   what people look at, made from a folder alone
+//	headline.go, timeline.go, cost.go  the five figures in words, the steps, and copies and hops over the whole run
 package report
 
 import (

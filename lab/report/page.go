@@ -3,8 +3,10 @@ package report
 import (
 	"cmp"
 	_ "embed"
+	"errors"
 	"html/template"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +21,8 @@ var (
 	pageHTML string
 	//go:embed compare.html
 	compareHTML string
+	//go:embed headlines.html
+	headlinesHTML string
 	//go:embed style.css
 	pageCSS string
 
@@ -29,7 +33,8 @@ var (
 func parse(source string) *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"css": func() template.CSS { return template.CSS(pageCSS) }, "took": took, "join": strings.Join, "peer": peerName, "plain": quantity.Plain,
-	}).Parse(source))
+		"half": func(d time.Duration) time.Duration { return d / 2 },
+	}).Parse(source + headlinesHTML))
 }
 
 // took is a duration as a person reads it; a negative one was never seen.
@@ -47,8 +52,17 @@ func Build(dir string) (*Data, error) {
 		return nil, err
 	}
 	charts := pictures(d)
-	if _, err := plots.Write(filepath.Join(dir, dirPlots), charts...); err != nil {
+	drawn, err := plots.Write(filepath.Join(dir, dirPlots), charts...)
+	if err != nil {
 		return nil, err
+	}
+	for _, c := range charts {
+		if !slices.Contains(drawn, c.Name) { // an earlier release may have drawn it empty
+			name := filepath.Join(dir, dirPlots, c.Name)
+			if err := errors.Join(os.RemoveAll(name+".svg"), os.RemoveAll(name+".png")); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return d, WriteFile(filepath.Join(dir, fileReport), func(w io.Writer) error { return d.page(w, charts) })
 }
@@ -59,13 +73,16 @@ const slowest = 10
 func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 	v := struct {
 		*Data
+		Headlines       []headline
+		Steps           []step
+		Traffic         []bar
 		Figures         []quantity.Figure
 		Pictures        []template.HTML
 		Views           []pair
 		Missed, Slowest []Message
 		AllMissed       int
 		Files           []string
-	}{Data: d, Figures: quantity.Figures(&d.Verdict.Figures), Files: d.files()}
+	}{Data: d, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
 	for _, m := range d.Messages {
 		if m.Reached() < m.Peers() {
 			v.Missed = append(v.Missed, m)

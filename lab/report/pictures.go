@@ -17,6 +17,9 @@ import (
 // pictures are of one run, or of two that are compared: A and B.
 func pictures(runs ...*Data) []plots.Chart {
 	over := plots.Axis{Label: "time since the beginning", Unit: plots.Millis}
+	for _, d := range runs {
+		over.Max = max(over.Max, quantity.MS(d.Lasted))
+	}
 	share := func(of string) plots.Axis {
 		return plots.Axis{Label: "share of the " + of, Unit: plots.Percent, Max: 1.05}
 	}
@@ -28,6 +31,9 @@ func pictures(runs ...*Data) []plots.Chart {
 		{Name: "copies", Title: "How many copies came for each that was needed?", X: over, Y: plots.Axis{Label: "copies received for each delivery"}},
 		{Name: "mesh", Title: "What did the mesh look like?", X: over, Y: plots.Axis{Label: "count"}},
 	}
+	if len(runs) > 1 {
+		all = append(all, plots.Chart{Name: "hops", Title: "How many links to the farthest peer?", X: plots.Axis{Label: "hops"}, Y: share("messages")})
+	}
 	var subs []string
 	for i, d := range runs {
 		who := ""
@@ -35,7 +41,8 @@ func pictures(runs ...*Data) []plots.Chart {
 			who = string(rune('A'+i)) + ": "
 		}
 		subs = append(subs, fmt.Sprintf("%s%s, engine %s, seed %d", who, d.Verdict.Scenario, d.Verdict.Engine, d.Verdict.Seed))
-		for k, lines := range [][]plots.Line{d.coverage(), d.latencies(), d.mending(), d.copies(), d.mesh()} {
+		curves := [][]plots.Line{d.coverage(), d.latencies(), d.mending(), d.copies(), d.mesh(), d.hopShares()}
+		for k, lines := range curves[:len(all)] {
 			for _, l := range lines {
 				l.Name = who + l.Name
 				all[k].Lines = append(all[k].Lines, l)
@@ -43,8 +50,11 @@ func pictures(runs ...*Data) []plots.Chart {
 		}
 	}
 	for i := range all {
-		if all[i].Name == "copies" {
-			all[i].Y.Max = mostCopies(all[i].Lines)
+		switch all[i].Name {
+		case "copies", "mesh":
+			all[i].Y.Max = axisEnd(all[i].Lines, func(p plots.Point) float64 { return p.Y })
+		case "hops":
+			all[i].X.Max = max(5, axisEnd(all[i].Lines, func(p plots.Point) float64 { return p.X }))
 		}
 		if all[i].Subtitle = strings.Join(subs, "; "); all[i].X.Label == over.Label && len(runs) == 1 {
 			all[i].Marks = runs[0].marks()
@@ -53,40 +63,28 @@ func pictures(runs ...*Data) []plots.Chart {
 	return all
 }
 
-// mostCopies ends the axis of copies, which then begins at 0: otherwise one copy would look like none.
-func mostCopies(lines []plots.Line) float64 {
+// axisEnd ends an axis of counts, which then begins at 0: otherwise one would look like none.
+func axisEnd(lines []plots.Line, of func(plots.Point) float64) float64 {
 	most := 1.0
 	for _, l := range lines {
 		for _, p := range l.Points {
-			if p.Y > most && !math.IsInf(p.Y, 1) {
-				most = p.Y
+			if v := of(p); v > most && !math.IsInf(v, 1) {
+				most = v
 			}
 		}
 	}
 	return math.Floor(most) + 1
 }
 
-// undoes says which step ends what others began.
-var undoes = map[string]string{"partition": "heal", "isolate": "heal", "delay": "heal", "loss": "heal", "pause": "resume"}
-
 // marks are the steps that shook the mesh: as bands where they lasted.
 func (d *Data) marks() (list []plots.Mark) {
 	for i, m := range d.Marks {
-		if m.Kind == "begin" {
+		if m.Kind == begin {
 			continue
 		}
-		mark := plots.Mark{At: quantity.MS(m.At), Until: quantity.MS(m.End), Name: m.Kind}
+		mark := plots.Mark{At: quantity.MS(m.At), Until: quantity.MS(d.until(i)), Name: m.Kind}
 		if m.Kind == "broadcast" {
 			mark.Name = m.Text
-		}
-		if end := undoes[m.Kind]; end != "" {
-			mark.Until = quantity.MS(d.Lasted)
-			for _, later := range d.Marks[i+1:] {
-				if later.Kind == end {
-					mark.Until = quantity.MS(later.End)
-					break
-				}
-			}
 		}
 		list = append(list, mark)
 	}
@@ -95,6 +93,9 @@ func (d *Data) marks() (list []plots.Mark) {
 
 // buckets is into how many pieces the time of a run is cut for curves.
 const buckets = 60
+
+// fewPoints is up to how many points of a curve are marked.
+const fewPoints = 8
 
 // coverage is what share of the living peers had messages, by when these were said.
 func (d *Data) coverage() []plots.Line {
@@ -111,11 +112,13 @@ func (d *Data) coverage() []plots.Line {
 	ever := plots.Line{Name: "in the end", Step: true}
 	for b := range owed {
 		if owed[b] > 0 {
-			x := quantity.MS(width) * (float64(b) + 0.5)
+			x := min(quantity.MS(width)*(float64(b)+0.5), quantity.MS(d.Lasted))
 			within.Points = append(within.Points, plots.Point{X: x, Y: float64(soon[b]) / float64(owed[b])})
 			ever.Points = append(ever.Points, plots.Point{X: x, Y: float64(made[b]) / float64(owed[b])})
 		}
 	}
+	within.Dots = len(within.Points) <= fewPoints
+	ever.Dots = within.Dots
 	return []plots.Line{within, ever}
 }
 
@@ -154,33 +157,44 @@ func (d *Data) latencies() []plots.Line {
 // mending are how long the mesh took to be whole, and peers to have their links again.
 func (d *Data) mending() []plots.Line {
 	var whole, flowed []time.Duration
-	for _, m := range d.Marks {
-		if m.Kind != "begin" && m.Kind != "broadcast" {
-			whole, flowed = append(whole, m.Meshed), append(flowed, m.Flowed)
+	for _, s := range d.steps() {
+		if s.Kind != begin && s.recovered {
+			whole = append(whole, s.Meshed)
+		}
+		if s.Kind != begin && s.Relinks() && !s.harmless {
+			flowed = append(flowed, s.Flowed)
 		}
 	}
-	return append(append(spread("the mesh is whole", whole), spread("a message is everywhere", flowed)...), spread("a peer has its links again", slices.Clone(d.Heals))...)
+	heals := slices.DeleteFunc(slices.Clone(d.Heals), func(took time.Duration) bool { return took == 0 }) // no link was to be had
+	return slices.Concat(spread("the mesh, or each side, is whole", whole), spread("a message is everywhere", flowed), spread("a peer has its links again", heals))
 }
 
 func (d *Data) copies() []plots.Line {
 	width := max(d.Lasted/buckets, 500*time.Millisecond)
 	l := plots.Line{Name: "copies for each delivery"}
 	last := scenario.Sample{}
-	for _, s := range d.Samples {
-		if s.At-last.At >= width {
-			got, more := float64(s.Delivered)-float64(last.Delivered), float64(s.Duplicates)-float64(last.Duplicates)
-			// Of no delivery Y is no number.
-			l.Points = append(l.Points, plots.Point{X: quantity.MS(s.At+last.At) / 2, Y: 1 + max(0, more)/got})
-			last = s
+	for i, s := range d.Samples {
+		short := len(l.Points) == 0 && i == len(d.Samples)-1
+		if s.At-last.At < width && !short {
+			continue
 		}
+		got, more := float64(s.Delivered)-float64(last.Delivered), float64(s.Duplicates)-float64(last.Duplicates)
+		if got > 0 {
+			l.Points = append(l.Points, plots.Point{X: quantity.MS(s.At+last.At) / 2, Y: 1 + max(0, more)/got})
+		}
+		last = s
 	}
+	l.Dots = len(l.Points) <= fewPoints
 	return []plots.Line{l}
 }
 
 func (d *Data) mesh() []plots.Line {
 	lines := []plots.Line{{Name: "living peers", Step: true}, {Name: "parts", Step: true}, {Name: "links", Step: true}}
+	if !d.knowsLinks() {
+		lines = lines[:1]
+	}
 	for _, s := range d.Samples {
-		for i, n := range []int{s.Living, s.Parts, s.Links} {
+		for i, n := range []int{s.Living, s.Parts, s.Links}[:len(lines)] {
 			lines[i].Points = append(lines[i].Points, plots.Point{X: quantity.MS(s.At), Y: float64(n)})
 		}
 	}
@@ -192,6 +206,7 @@ var (
 	// paints are the colours of pictures that differ between a light and a dark page.
 	paints = strings.NewReplacer(
 		"#222222", "var(--ink)", "#606060", "var(--soft)", "#E2E2E2", "var(--grid)", "#EFEFEF", "var(--band)", "#FFFFFF", "var(--card)", "#9A9A9A", "var(--soft)", "#707070", "var(--soft)",
+		"#C01C28", "var(--bad)",
 	)
 	unsafeSVG = regexp.MustCompile(`(?i)<script|\bon\w+\s*=|javascript:|<foreignObject|href`)
 )

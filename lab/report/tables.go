@@ -58,15 +58,15 @@ func inert(text string) string {
 
 // writeTables writes what a spreadsheet may want.
 func writeTables(d *Data, res *scenario.Result) error {
-	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error expired pending topic kept saved"
+	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error expired pending topic kept saved transient ttl_ms"
 	return errors.Join(writeTable(d.Dir, "messages.csv", messages, func(emit func(...any)) {
 		for i, m := range d.Messages {
 			f := &res.Messages[i]
 			emit(m.Number, f.ID, m.Trace, peerName(m.Peer), f.Run, m.Said, true, f.Size, m.Steady, m.Owed, m.Made, m.Soon, m.Last, m.Hops, m.Lacking, "", m.Expired, m.Pending,
-				f.Topic, f.Kept, f.Saved)
+				f.Topic, f.Kept, f.Saved, f.Transient, f.TTL.Milliseconds())
 		}
 		for _, m := range res.Refused {
-			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err, 0, 0, "", false, false)
+			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err, 0, 0, "", false, false, "", "")
 		}
 	}), writeTable(d.Dir, "deliveries.csv", "message peer run after_ms hops", func(emit func(...any)) {
 		n := 0

@@ -50,6 +50,7 @@ func (d *Data) Warnings() (list []string) {
 	if died := d.Verdict.Died(); died != "" {
 		list = append(list, died)
 	}
+	list = append(list, d.Verdict.Kinds()...)
 	if note := d.uncounted(); note != "" {
 		list = append(list, note)
 	}

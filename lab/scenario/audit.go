@@ -64,7 +64,8 @@ func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 		r.watch.Read(func(m *watch.Model) {
 			read(m)
 			balances = m.Balances()
-			unknown = max(0, r.said-r.skipped-m.Figures().Published)
+			f := m.Figures()
+			unknown = max(0, r.said-r.skipped-f.Published-f.Transient)
 		})
 		if r.foreign || ctx.Err() != nil || len(balances) == 0 {
 			return a
@@ -102,7 +103,7 @@ func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown in
 			disagree("published", own.Published, b.Published)
 		}
 		// An unexpected delivery has its own figure. The peer may have counted it, if it took an old message for a new one.
-		if own.Delivered < uint64(b.Delivered) || own.Delivered > uint64(b.Delivered+b.Unexpected) {
+		if own.Delivered < uint64(b.Delivered) || own.Delivered > uint64(b.Delivered+b.Unexpected+b.Unseen) {
 			disagree("delivered", own.Delivered, b.Delivered)
 		}
 		if own.Lost > uint64(b.Lacking+b.Excused+unknown) {

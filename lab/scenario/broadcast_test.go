@@ -50,6 +50,9 @@ func TestCopiesOfABroadcastThatWasNeverUsedFail(t *testing.T) {
 }
 
 func TestSwitchingDuringFaultsLosesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	const steps = `send: {rate: 50/s}, sleep: 1s, pause: 2, broadcast: flood, sleep: 1s, resume: 2, delay: 20ms±10ms, kill: 3, sleep: 1s,
   broadcast: plumtree, partition: half, sleep: 1s, broadcast: flood, start: 3, sleep: 4s, heal: all, broadcast: plumtree, sleep: 2s`
 	for seed := range uint64(5) {

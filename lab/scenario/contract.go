@@ -72,6 +72,7 @@ type tracked struct {
 	topic        string
 	kept         bool
 	acknowledged bool // to its sender
+	optional     bool // it is transient or has a time to live, so a reader need not get it
 }
 
 func (m *tracked) String() string { return fmt.Sprintf("number %d of %s", m.seq, m.name) }
@@ -103,13 +104,18 @@ func (c *record) observe(e fleet.Event) {
 			run.ended = e.At
 		}
 	case fleet.Said:
+		if c.endsValue(e.Message) {
+			return
+		}
 		m := c.track(e.Message)
 		m.sentAt = e.At
 		m.by = run
 		m.holders[run] = c.events
 		c.sent = append(c.sent, m)
 	case fleet.Delivered:
-		c.track(e.Message).holders[run] = c.events
+		if !c.endsValue(e.Message) {
+			c.track(e.Message).holders[run] = c.events
+		}
 	case fleet.Recovered:
 		if m := c.messages[e.Message.ID]; m != nil && m.holders[run] == 0 {
 			m.holders[run] = c.events
@@ -133,11 +139,12 @@ func (c *record) track(told *fleet.Message) *tracked {
 	text := maphash.String(c.seed, told.Text)
 	m := c.messages[told.ID]
 	if m == nil {
-		m = &tracked{origin: told.Origin, name: told.Name, seq: told.Seq, text: text, topic: told.Topic, kept: told.Kept, holders: map[*peerRun]int{}}
+		m = &tracked{origin: streamOf(told), name: told.Name, seq: told.Seq, text: text, topic: told.Topic, kept: told.Kept, holders: map[*peerRun]int{}}
 		m.acknowledged = c.early[told.ID]
 		delete(c.early, told.ID)
 		c.messages[told.ID] = m
 	}
+	m.optional = m.optional || told.Transient || told.TTLMS > 0
 	if m.text != text || m.topic != told.Topic {
 		c.changed = cmp.Or(c.changed, fmt.Sprintf("%v came with another text", m))
 	}
@@ -159,6 +166,9 @@ func (c *contract) read(now time.Time, peer, subscription int, messages []fleet.
 		c.gapAt = now
 	}
 	for i := range messages {
+		if c.endsValue(&messages[i]) {
+			continue
+		}
 		m := c.track(&messages[i])
 		switch last := c.last[m.origin]; {
 		case m.kept && c.readValue(m):
@@ -202,7 +212,7 @@ func (c *contract) expects(m *tracked) bool {
 	if c.began.IsZero() || m.sentAt.Before(c.began) {
 		return false
 	}
-	return c.got[m] > 0 || !c.superseded(m)
+	return c.got[m] > 0 || !m.optional && !c.superseded(m)
 }
 
 // noticeable reports whether the mesh can know that the reader lacks m. It cannot if m ended with all that had it, and left no

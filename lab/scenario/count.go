@@ -74,7 +74,10 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 		got += butExpired(f.Expired)
 	}
 	// Figures that lack events cannot prove anything, nor can those of nothing.
-	owed := slices.ContainsFunc(res.Messages, func(m watch.Fate) bool { return m.Owed > 0 || c.kind == "expired" && m.Expired > 0 })
+	eventsOnly := c.kind == "lost" || c.kind == "expired"
+	owed := slices.ContainsFunc(res.Messages, func(m watch.Fate) bool {
+		return m.Owed > 0 && (!m.Transient || !eventsOnly) || c.kind == "expired" && m.Expired > 0
+	})
 	switch {
 	case res.Untold > 0:
 		return got + butUntold(res), false

@@ -11,9 +11,10 @@ import (
 
 var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	"lost": readCount, "expired": readCount, "duplicated": readCount, "out-of-order": readCount, "unexpected": readCount,
-	"reliability": readReliability,
-	"meshed":      readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
+	"reliability": readReliability, "latency": readLatency,
+	"meshed": readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
 	"copies": readCopies, "silent": readReaderClaim, "gaps": readReaderClaim, unreadKind: readUnread, valuesKind: readValues,
+	transientMissedKind: readTransientMissed,
 }
 
 // needs complains of an expectation that lacks what it must say.

@@ -32,6 +32,12 @@ func (m *Mark) From() time.Duration {
 
 func (m Mark) Took() time.Duration { return m.End - m.At }
 
+// Relinks reports whether a step of this kind changes by itself which peers can be linked.
+func (m Mark) Relinks() bool { return m.Kind != "delay" && m.Kind != "loss" && m.Kind != broadcastKind }
+
+// Harmless reports whether the step left the mesh whole, so that there is no healing to time.
+func (m Mark) Harmless() bool { return m.Meshed == 0 && (!m.Relinks() || m.Kind == "heal") }
+
 // breaks reports whether the step breaks something, and does not only mend or grow.
 func (m *Mark) breaks() bool {
 	switch m.Kind {
@@ -44,11 +50,16 @@ func (m *Mark) breaks() bool {
 // shake does what shakes the peers or the network, and marks it.
 func (r *run) shake(ctx context.Context, kind, text string, do func(context.Context) error) error {
 	r.say("%s", text)
+	r.lookMarks(ctx)
 	r.look(ctx) // what was steady ends here
+	r.sample(true)
 	if len(r.marks) == 1 {
 		r.before = r.topology()
 	}
 	m := Mark{Kind: kind, Text: text, Line: r.line, At: r.since(), Meshed: -1, Flowed: -1}
+	r.mu.Lock()
+	r.during.broken = r.during.broken || m.breaks()
+	r.mu.Unlock()
 	r.watch.Read(func(m *watch.Model) { m.Disturb(true) })
 	err := do(ctx)
 	r.watch.Read(func(m *watch.Model) { m.Disturb(false) })
@@ -91,6 +102,7 @@ func (r *run) lookMarks(ctx context.Context) {
 	if why != "" {
 		return
 	}
+	r.sample(true)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := range r.marks {
@@ -153,12 +165,24 @@ func (r *run) look(ctx context.Context) {
 	r.watch.Poll(ctx)
 	r.readers.poll(ctx)
 	now := r.fleet.Now()
+	r.mu.Lock()
+	r.looked = now
+	r.mu.Unlock()
+	r.sample(false)
+}
+
+// sample keeps what the mesh looks like, if the next sample is due, or at a turning point of the run.
+func (r *run) sample(turning bool) {
+	now := r.fleet.Now()
 	var f watch.Figures
 	var totals watch.Counters
 	r.watch.Read(func(m *watch.Model) { f, totals = m.Figures(), m.Totals() })
 	r.mu.Lock()
-	r.looked = now
-	if n := len(r.samples); n == 0 || now.Sub(r.began)-r.samples[n-1].At >= r.every {
+	since := r.every
+	if n := len(r.samples); n > 0 {
+		since = now.Sub(r.began) - r.samples[n-1].At
+	}
+	if since >= r.every || turning && since >= 0 {
 		r.samples = append(r.samples, Sample{now.Sub(r.began), f.Peers, f.Parts, f.Links, f.Meshed, f.Published, f.Delivered, totals})
 	}
 	if len(r.samples) > maxSamples {
@@ -168,18 +192,8 @@ func (r *run) look(ctx context.Context) {
 		r.samples = r.samples[:maxSamples/2]
 		r.every *= 2
 	}
-	last := Mark{}
-	if len(r.marks) > 1 {
-		last = r.marks[len(r.marks)-1]
-	}
-	worst := r.during
 	r.mu.Unlock()
-	if last.breaks() && last.Kind != "" && (worst == nil || showsMore(&f, &worst.Figures)) {
-		t := r.topology()
-		r.mu.Lock()
-		r.during = t
-		r.mu.Unlock()
-	}
+	r.lookDuring(&f)
 }
 
 // showsMore reports whether a is a better picture of a fault than b: it has more parts, or as many and fewer links. But a cut

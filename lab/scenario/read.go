@@ -43,6 +43,10 @@ func Parse(file string, source []byte) (*Scenario, error) {
 	root, err := document(source)
 	if err != nil {
 		line, what := place(err)
+		if tab := misplacedTab(source, err); tab > 0 {
+			r.fail(tab, "the line is indented with a tab", "YAML allows only spaces there")
+			return nil, r.err()
+		}
 		r.fail(line, what, "a scenario is YAML: name, peers, options, steps, expect")
 		return nil, r.err()
 	}

@@ -33,6 +33,10 @@ type Verdict struct {
 	Unjudged    []string `json:"unjudged,omitempty"`
 	// Data says that the peers had data folders.
 	Data bool `json:"data,omitempty"`
+	// Transient is nil if no transient message was published.
+	Transient *TransientAccount `json:"transient,omitempty"`
+	// Outlived counts the deliveries before which a time to live ended.
+	Outlived int `json:"outlived,omitempty"`
 }
 
 // Undelivered says which deliveries were not made, in a sentence without its full stop, or nothing if all were made.
@@ -143,10 +147,11 @@ const maxWrong = 50
 
 func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	r.look(context.WithoutCancel(ctx))
+	r.sample(true) // the last one has the run's totals
 	r.lookMarks(ctx)
 	res := &Result{
 		Scenario: r.sc, Failures: r.fails, Began: r.began, Lasted: r.since(), Wall: time.Since(wall),
-		Marks: r.marks, Samples: r.samples, Skipped: r.skipped, Refused: r.refused, Before: r.before, During: r.during, first: map[string]string{},
+		Marks: r.marks, Samples: r.samples, Skipped: r.skipped, Refused: r.refused, Before: r.before, During: r.during.state, first: map[string]string{},
 	}
 	store := r.watch.Store()
 	res.Spans, res.NoRoom = store.Spans(), store.Forgotten()
@@ -182,6 +187,7 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	v := Verdict{Scenario: r.sc.Name, Engine: r.fleet.Engine(), Seed: r.cfg.Seed, Version: r.cfg.Version, OK: ok, Interrupted: res.Interrupted}
 	v.Data = r.sc.Data
+	v.countKinds(res.Messages)
 	v.Figures = res.figures(r, f)
 	add := func(name, want, got string, ok bool) {
 		v.Expectations = append(v.Expectations, Outcome{name, want, got, ok})
@@ -255,11 +261,14 @@ func (res *Result) figures(r *run, w watch.Figures) sim.Common {
 		f.Lost += res.Messages[i].Missing // the run is over: what is still on its way is lost too
 	}
 	f.Reliable = f.Deliveries().Reliability()
+	res.measureLatency(&f.Quality)
 	if len(res.Marks) > 0 {
 		f.FormedMS = quantity.MS(res.Marks[0].Meshed)
 	}
 	for i := 1; i < len(res.Marks); i++ {
-		f.HealedMS = max(f.HealedMS, quantity.MS(res.Marks[i].Meshed))
+		if !res.Marks[i].Harmless() {
+			f.HealedMS = max(f.HealedMS, quantity.MS(res.Marks[i].Meshed))
+		}
 		f.FlowedMS = max(f.FlowedMS, quantity.MS(res.Marks[i].Flowed))
 	}
 	if n := len(res.Marks); n > 0 && res.Marks[n-1].Meshed < 0 {

@@ -72,7 +72,7 @@ type run struct {
 	samples []Sample
 	every   time.Duration // between samples
 	before  *watch.State
-	during  *watch.State // the worst that the mesh looked like
+	during  during
 }
 
 type Failure struct {

@@ -41,6 +41,7 @@ func (s *blackoutStep) do(ctx context.Context, r *run) error {
 		if err := r.fleet.Do(ctx, cut); err != nil {
 			return err
 		}
+		r.made(cut)
 		if err := r.pass(ctx, r.fleet.Now().Add(s.dark)); err != nil {
 			return err
 		}

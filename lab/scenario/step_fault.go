@@ -182,6 +182,7 @@ func (s *faultStep) do(ctx context.Context, r *run) error {
 			if err := r.fleet.Do(ctx, f); err != nil {
 				return err
 			}
+			r.made(f)
 		}
 		return nil
 	})
@@ -193,6 +194,7 @@ func (s *faultStep) roll(ctx context.Context, r *run, peers []int) error {
 			if err := r.fleet.Do(ctx, fleet.Of(k, n)); err != nil {
 				return err
 			}
+			r.made(fleet.Of(k, n))
 		}
 		r.say("peer %d is back", n)
 		ok, err := r.until(ctx, waitFor, func() bool { return r.notMeshed() == "" })

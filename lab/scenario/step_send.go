@@ -35,6 +35,9 @@ type sendStep struct {
 	headers []wire.Header
 	keep    bool
 	deletes bool // it keeps an empty text
+
+	transient bool
+	ttl       time.Duration // 0 is none
 }
 
 func readSend(r *reader, n *yaml.Node, kind string) action {
@@ -45,6 +48,7 @@ func readSend(r *reader, n *yaml.Node, kind string) action {
 	had := r.mapping(n, kind, fields{
 		"from": &s.from, "rate": &s.rate, "size": &s.size, "text": &s.text, "count": whole{&s.count, 1, maxMessages},
 		"topic": &s.topic, "headers": func(n *yaml.Node) { s.headers = r.readHeaders(n) }, "keep": &s.keep,
+		"transient": &s.transient, "ttl": &s.ttl,
 	})
 	s.deletes = s.keep && had["text"] && s.text == ""
 	hasText := s.text != "" || s.deletes
@@ -69,7 +73,7 @@ func (s *sendStep) String() string {
 	if s.text != "" || s.deletes {
 		what = fmt.Sprintf("%.20q", s.text)
 	}
-	what += s.destination()
+	what += s.destination() + s.kind()
 	switch s.count {
 	case 0:
 	case 1:

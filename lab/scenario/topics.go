@@ -44,13 +44,17 @@ func (r *reader) pairs(n *yaml.Node, what, example string, read func(key string,
 
 // post is the message that a send makes of a text.
 func (s *sendStep) post(text string) fleet.Post {
-	return fleet.Post{Topic: s.topic, Headers: s.headers, Keep: s.keep, Text: []byte(text)}
+	return fleet.Post{Topic: s.topic, Headers: s.headers, Keep: s.keep, Text: []byte(text), Transient: s.transient, TTL: s.ttl}
 }
 
 // checkPost complains of what no peer would accept.
 func (s *sendStep) checkPost(r *reader, line int) {
 	if s.topic == "" && (s.keep || len(s.headers) > 0) {
 		r.fail(line, "headers and keep need a topic", "add topic: prices/eu")
+		return
+	}
+	if s.topic == "" && s.ttl > 0 {
+		r.fail(line, "ttl needs a topic", "add topic: sensors/hall")
 		return
 	}
 	post := s.post(s.words(1, 1))
@@ -79,7 +83,11 @@ func (s *Scenario) canPost(f fleet.Fleet) error {
 	_, posts := f.(fleet.Poster)
 	_, keeps := f.(fleet.Keeper)
 	for _, st := range s.Steps {
-		if send, is := st.action.(*sendStep); is && send.topic != "" && (!posts || fleet.Foreign(f)) {
+		send, is := st.action.(*sendStep)
+		if is && send.transient && (!posts || fleet.Foreign(f)) {
+			return fleet.Cannot("%s:%d: these peers know no transient messages; leave transient away", s.File, st.Line)
+		}
+		if is && send.topic != "" && (!posts || fleet.Foreign(f)) {
 			return fleet.Cannot("%s:%d: these peers know no topics; leave topic, headers and keep away", s.File, st.Line)
 		}
 	}

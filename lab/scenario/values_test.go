@@ -87,7 +87,7 @@ func TestAValueThatWasDeliveredAndNotKeptFails(t *testing.T) {
 	wantFails(t, res, "values", "peer-4 has no value")
 }
 
-func TestCopiesOfValuesAreInNoFigure(t *testing.T) {
+func TestAValueThatOutlivesTheLogCostsNoMessages(t *testing.T) {
 	s := sketch{
 		head:   "options: {retain: 10s}",
 		steps:  "read: all, send: {from: 1, topic: t, keep: true, text: x}, send: {from: all, count: 40, rate: 1/s}",
@@ -99,8 +99,8 @@ func TestCopiesOfValuesAreInNoFigure(t *testing.T) {
 	if figures.Published != 41 || figures.Delivered != 3*41 || res.Reader.Expected != 4*41 {
 		t.Errorf("published %d, delivered %d, expected by readers %d", figures.Published, figures.Delivered, res.Reader.Expected)
 	}
-	if counters.Published <= 41 || !counters.Agree {
-		t.Errorf("the peers should have counted copies, and agree with the lab: %+v", counters)
+	if counters.Published != 41 || !counters.Agree {
+		t.Errorf("the peers should have published no copies, and agree with the lab: %+v", counters)
 	}
 }
 

@@ -262,6 +262,9 @@ func TestTracesAreChecked(t *testing.T) {
 
 // TestSameSeedSameVerdict compares two runs byte by byte, but for what is the machine's.
 func TestSameSeedSameVerdict(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	machine := regexp.MustCompile(`"(wall_ms|rss_bytes)":[0-9.e+]+`)
 	verdict := func(file string, seed uint64) string {
 		sc, err := Load(file)
@@ -291,6 +294,9 @@ func TestSameSeedSameVerdict(t *testing.T) {
 
 // TestManySeeds runs each scenario with some more seeds: what ships must not hang on one.
 func TestManySeeds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	for _, name := range []string{"churn", "half-killed", "silent-death", "slow-and-lossy", "unreachable"} {
 		sc, err := Load("../scenarios/" + name + ".yaml")
 		if err != nil {

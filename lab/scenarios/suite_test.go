@@ -106,6 +106,9 @@ func one(t *testing.T, file, name, image string) {
 func TestSimulated(t *testing.T) { suite(t, "sim", "", 2, 10*time.Second) }
 
 func TestProcesses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	if raced {
 		t.Skip("with the race detector six processes take more of two cores than there is; the other pass runs them")
 	}
@@ -124,6 +127,9 @@ func TestContainers(t *testing.T) {
 // peerImage is an image of the peer as it is in this checkout. TestMain removes it.
 func peerImage(t *testing.T) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("-short needs no Docker")
+	}
 	image, err := builtImage()
 	if err != nil && os.Getenv("CI") != "" {
 		t.Fatalf("not skipped, since this is CI: it needs a Docker engine: %v", err)

@@ -32,3 +32,17 @@ func TestWhatTheLabMissedIsNotCalledLost(t *testing.T) {
 		t.Errorf("without some: %s", got)
 	}
 }
+
+func TestAVisitorWithoutALinkIsNamed(t *testing.T) {
+	var shop watch.PeerView
+	shop.Name, shop.ID, shop.Visitor, shop.Unlinked = "shop", "abcd", true, "shop has no link"
+	var st control.Status
+	st.Peers, st.Cut = []watch.PeerView{shop}, [][]int{{1}, {2, 601}}
+	st.Figures.Meshed, st.Figures.Parts = true, 2
+	if got := Summary(&st); !strings.Contains(got, "shop has no link") || strings.Contains(got, "each side") {
+		t.Errorf("the summary is %s", got)
+	}
+	if got := Rows(&st)[1]; !strings.Contains(got, "gone") || strings.Contains(got, "abcd") {
+		t.Errorf("the row is %s", got)
+	}
+}

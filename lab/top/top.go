@@ -138,11 +138,22 @@ func (m *model) key(key string) tea.Cmd {
 	case "h":
 		return m.fault(fleet.Order{Fault: "heal"})
 	case "+":
-		return m.fault(fleet.Order{Fault: "scale", Count: m.status.Figures.Peers + 1})
+		return m.fault(fleet.Order{Fault: "scale", Count: m.ownPeers() + 1})
 	case "-":
-		return m.fault(fleet.Order{Fault: "scale", Count: m.status.Figures.Peers - 1})
+		return m.fault(fleet.Order{Fault: "scale", Count: m.ownPeers() - 1})
 	}
 	return nil
+}
+
+// ownPeers counts the living peers without the visitors, as a scale does.
+func (m *model) ownPeers() int {
+	n := m.status.Figures.Peers
+	for i := range m.status.Peers {
+		if p := &m.status.Peers[i]; p.Alive && p.Visitor {
+			n--
+		}
+	}
+	return n
 }
 
 func (m *model) typed(msg tea.KeyPressMsg) tea.Cmd {

@@ -93,6 +93,9 @@ func Rows(st *control.Status) []string {
 	for i := range st.Peers {
 		p := &st.Peers[i]
 		row := []string{quantity.Lines(p.Name), State(p), p.ID[:min(4, len(p.ID))], "", "", ""}
+		if p.Visitor && !p.Alive {
+			row[2] = "" // it may run again, with an ID that no peer has seen
+		}
 		if p.Alive {
 			row[3], row[5] = p.Addr, neighbors(st.Links, p.Number)
 			if p.Part > 0 {
@@ -140,10 +143,18 @@ func State(p *watch.PeerView) string {
 	switch {
 	case p.OutOfReach:
 		return "out of reach"
+	case !p.Alive && p.Visitor:
+		return "gone"
 	case !p.Alive:
 		return "ended"
 	case p.Paused:
 		word = "paused"
+	}
+	if p.Visitor {
+		word = "visitor " + fmt.Sprint(p.Number)
+	}
+	if p.Unlinked != "" {
+		word += ", no link"
 	}
 	if p.Root {
 		word += ", root"
@@ -161,12 +172,26 @@ func wrap(text string, width int) []string {
 	return strings.Split(strings.ReplaceAll(text, whole, "-"), "\n")
 }
 
+// unlinkedVisitors says which visitors have no link, and why.
+func unlinkedVisitors(st *control.Status) string {
+	var whys []string
+	for i := range st.Peers {
+		if why := st.Peers[i].Unlinked; why != "" {
+			whys = append(whys, quantity.Lines(why))
+		}
+	}
+	return strings.Join(whys, "; ")
+}
+
 func Summary(st *control.Status) string {
 	f := &st.Figures
 	parts := []string{f.Shape()}
 	// Of a network that is cut no more can be wanted than that each side is whole.
 	cut := f.Parts > 1 && len(st.Cut) > 1
+	unlinked := unlinkedVisitors(st)
 	switch {
+	case f.Meshed && unlinked != "":
+		parts = append(parts, "the lab's own peers are meshed, but "+unlinked)
 	case f.Meshed && cut:
 		parts = append(parts, "each side meshed")
 	case f.Meshed:
@@ -196,6 +221,9 @@ func Summary(st *control.Status) string {
 	case f.Lost+f.Expired > 0:
 		parts = append(parts, fmt.Sprintf("deliveries: %s lost, %s expired", quantity.Number(f.Lost), quantity.Number(f.Expired)))
 	}
+	if f.Gone > 0 {
+		parts = append(parts, quantity.Count(f.Gone, "message")+" gone from all peers")
+	}
 	if f.Rate > 0 {
 		parts = append(parts, fmt.Sprintf("%.1f messages/s", f.Rate))
 	}
@@ -203,7 +231,7 @@ func Summary(st *control.Status) string {
 		parts = append(parts, fmt.Sprintf("%.2f copies", 1+f.RMR))
 	}
 	switch {
-	case f.HealedMS < 0 || !f.Meshed:
+	case f.HealedMS < 0 || !f.Meshed || unlinked != "":
 	case cut:
 		parts = append(parts, "each side whole in "+quantity.Millis(f.HealedMS))
 	default:

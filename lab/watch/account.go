@@ -38,6 +38,15 @@ type Account struct {
 	Kept    bool          `json:"kept,omitempty"`  // it sets its topic's value, or deletes that if the text is empty
 	Saved   bool          `json:"saved,omitempty"` // its publisher has acknowledged it after a sync
 
+	Transient bool  `json:"transient,omitempty"` // no peer is promised it: Owed counts those that have it or may yet get it
+	TTLMS     int64 `json:"ttl_ms,omitempty"`    // its time to live
+
+	// Held has a letter for each peer, in the order of their numbers, that says what it has of the message now: h has it,
+	// p probably has it, d on disk, r replaced, x gone, o too old, ! not yet, n never, - nothing.
+	Held string `json:"held,omitempty"`
+	// Now says what has become of a message that no living peer has: replaced, on-disk, gone or aged.
+	Now string `json:"now,omitempty"`
+
 	MissingSpans MissingSpans `json:"missing_spans"`
 	Note         string       `json:"note,omitempty"` // MissingSpans as a sentence
 }
@@ -75,6 +84,8 @@ type Missing struct {
 	Gone  bool       `json:"gone"` // no peer keeps it any more
 	// Expired says that the peer was cut off or paused for longer than the message was kept.
 	Expired bool `json:"expired,omitempty"`
+	// ByRound says that the peer has the message's value all the same, from a neighbor's table.
+	ByRound bool `json:"by_round,omitempty"`
 }
 
 type Other struct {
@@ -93,7 +104,7 @@ func (m *Model) Account(what string) (*Account, error) {
 	}
 	a := &Account{
 		ID: msg.id, Number: msg.number, Text: msg.text, Size: msg.size, From: msg.origin.number, Name: m.sayer(msg), Probe: msg.probe, Said: msg.said, Sure: msg.sure,
-		Topic: msg.topic, Headers: msg.headers.List(), Kept: msg.kept, Saved: msg.saved,
+		Topic: msg.topic, Headers: msg.headers.List(), Kept: msg.kept, Saved: msg.saved, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
 		TookMS: -1, Trace: msg.trace.String(), Traced: true,
 		Tree: []Telling{}, Missing: []Missing{}, Others: []Other{},
 	}
@@ -109,15 +120,25 @@ func (m *Model) Account(what string) (*Account, error) {
 			if x.Expired && x.Gone {
 				x.Why = "expired: a cut or a pause lasted longer than peers keep messages"
 			}
+			if x.Expired && m.inTable(msg, p) == holdsIt {
+				x.ByRound = true
+				x.Why = "has the value, which came by a round: the message had expired"
+			}
 			a.Missing = append(a.Missing, x)
+		case what == outlived || what == passedBy:
+			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.called(), Why: whyLapsed(msg, what)})
 		case (what == notOwed || what == wasDue || what == diedWith || what == lostToValue || what.unserved()) && p.seen:
 			a.Others = append(a.Others, Other{p.Number, p.called(), m.notOwed(msg, p, r, what), m.owedOnReturn(msg, p)})
 		}
 	})
 	a.Owed = a.Heard + len(a.Missing)
 	a.Died = m.diedUnread(msg)
+	a.Held, a.Now = m.held(msg, m.linkedRuns())
 	a.MissingSpans = msg.missingSpans()
 	a.Note = a.MissingSpans.String()
+	if a.MissingSpans.Publish && m.fromVisitor(msg) {
+		a.Note += "; a visitor's messages have a path only if it sends its spans to the lab's --otlp address"
+	}
 	m.tree(a, msg)
 	return a, nil
 }

@@ -158,10 +158,11 @@ func TestAccountWithoutSpans(t *testing.T) {
 	x.want("last", `
 "hello" from peer-2, 15:04:05.200: heard by 4 of 4 in 4.0 ms
 peer-2   published
-├─ peer-1    1.0 ms   sender unknown: its trace data is missing
-├─ peer-3    2.0 ms   sender unknown: its trace data is missing
-├─ peer-5    3.0 ms   sender unknown: its trace data is missing
-└─ peer-6    4.0 ms   sender unknown: its trace data is missing
+reached by an unknown path
+   peer-1    1.0 ms   sender unknown: its trace data is missing
+   peer-3    2.0 ms   sender unknown: its trace data is missing
+   peer-5    3.0 ms   sender unknown: its trace data is missing
+   peer-6    4.0 ms   sender unknown: its trace data is missing
 not owed to peer-4: killed 100 ms before this was said
 missing from the trace: 4 delivery spans (late, dropped or not sampled); a delivery without a span has the time at which it was reported
 trace 4bf92f3577b34da6a3ce929d0e020001

@@ -17,6 +17,7 @@ const (
 // stays with that fault, even if the same is done again.
 func (m *Model) Made(did fleet.Fault) int {
 	for _, f := range slices.Backward(m.faults.list) {
+		did.Beside = f.did.Beside // the fleet adds it
 		if reflect.DeepEqual(f.did, did) {
 			return f.Number
 		}
@@ -30,6 +31,7 @@ func (m *Model) FaultNumber(number int) *Fault { return m.faults.at(number) }
 // Aftermath returns what is known so far of how the mesh took a fault.
 func (m *Model) Aftermath(f *Fault) Aftermath {
 	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
+	a.late = f.unnamed && (f.Healed == 0 || !f.dated())
 	outcomes := map[int]string{} // of each peer's last healing
 	for _, number := range f.Heals {
 		if h := m.heals.at(number); h != nil {

@@ -126,11 +126,16 @@ type Fate struct {
 	Expired  int // they were cut off or paused for longer than it was kept
 	Pending  int // they still are, and it is still kept
 	Unserved int // those of Expired and Pending that cannot be dialled
+	Outlived int // its time to live ended first
+	Missed   int // it is transient; then Missing, Expired and Pending are 0
+
+	Transient bool
+	TTL       time.Duration // 0 is none
 }
 
 // Everywhere reports whether the message reached all living peers that can be dialled.
 func (f *Fate) Everywhere() bool {
-	return f.Owed > 0 && f.Missing == 0 && f.Expired+f.Pending == f.Unserved
+	return f.Owed > 0 && f.Missing+f.Missed+f.Outlived == 0 && f.Expired+f.Pending == f.Unserved
 }
 
 // Delivery is one delivery. One that was not owed is Extra.
@@ -151,7 +156,7 @@ func (m *Model) Fates() (list []Fate) {
 		f := Fate{
 			Number: msg.number, ID: msg.id, Trace: msg.trace.String(), Peer: msg.origin.number, Run: msg.origin.run,
 			Said: msg.said, Size: msg.size, Steady: m.steady(msg), Untraced: m.untraced(msg),
-			Topic: msg.topic, Kept: msg.kept, Saved: msg.saved,
+			Topic: msg.topic, Kept: msg.kept, Saved: msg.saved, Transient: msg.transient, TTL: msg.ttl,
 		}
 		m.stand(msg, func(p *place, r *run, what standing) {
 			switch what {
@@ -174,11 +179,18 @@ func (m *Model) Fates() (list []Fate) {
 				f.Expired++
 			case isBlocked, isUnserved:
 				f.Pending++
+			case outlived:
+				f.Outlived++
+			case passedBy:
+				f.Missed++
 			}
 			if what.unserved() {
 				f.Unserved++
 			}
 		})
+		if msg.transient {
+			f.excuseTransient()
+		}
 		f.Overdue = f.Missing > 0 && m.overdue(msg)
 		list = append(list, f)
 	}

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"hearsay/lab/fleet"
 )
 
 // Batch is a State of which only that is told which has changed since the one before. Lists hold each thing once, as it is now.
@@ -33,6 +35,12 @@ type changes struct {
 	figures   Figures
 	figuresAt time.Time
 	events    []Event // that it is to be told of
+	grid      *Grid
+	tables    *Tables
+	gone      int // messages, as the grid counted them
+	pace      fleet.Pace
+	paceAt    time.Time // when pace was told
+	exact     bool      // the next batch is of one instant, at which a person may stop
 }
 
 func (m *Model) Flush(now time.Time) *Batch {
@@ -70,7 +78,13 @@ func (m *Model) Flush(now time.Time) *Batch {
 	if cut := m.Cut(); !slices.EqualFunc(cut, c.cut, slices.Equal) {
 		b.Cut, c.cut = cut, cut
 	}
-	if now.Sub(c.figuresAt) >= figuresEvery {
+	due := now.Sub(c.figuresAt) >= figuresEvery
+	gone := c.gone
+	if due || c.exact {
+		m.changedState(b)
+	}
+	reshaped := len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Faults) > 0 || c.gone != gone
+	if due || c.exact && reshaped {
 		c.figuresAt = now
 		if f := m.Figures(); !reflect.DeepEqual(f, c.figures) {
 			if f.Expired != c.figures.Expired {
@@ -82,6 +96,13 @@ func (m *Model) Flush(now time.Time) *Batch {
 			b.Figures, c.figures = f, f
 		}
 	}
+	c.exact = false
+	// A paused clock moves by steps, which a page cannot foresee.
+	if m.pace != nil && (*m.pace != c.pace || m.pace.Paused && !now.Equal(c.paceAt)) {
+		b.Pace = m.pace
+		c.pace = *m.pace
+		c.paceAt = now
+	}
 	if b.empty() {
 		return nil
 	}
@@ -92,7 +113,7 @@ func (m *Model) Flush(now time.Time) *Batch {
 
 func (b *Batch) empty() bool {
 	return len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Messages)+len(b.Events)+len(b.Discoveries)+len(b.Heals)+len(b.Faults) == 0 &&
-		b.Cut == nil && b.Figures.Roots == nil
+		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil
 }
 
 // changedMessages are those that look another way than when they were last told of, the newest if there are too many.

@@ -39,6 +39,9 @@ func (m *Model) Event(e fleet.Event) {
 			m.faulted(e.At, *e.Fault)
 		}
 		return
+	case fleet.Leak:
+		m.note(Event{At: e.At, Kind: string(e.Kind), Text: e.Reason})
+		return
 	case fleet.Said:
 		if e.Message != nil {
 			m.saidBy(&e)

@@ -62,7 +62,8 @@ type lostEnd struct {
 // faultLog is the faults, and those that are not mended yet.
 type faultLog struct {
 	ring[Fault]
-	open []int // numbers of those whose Healed or Flowed is not known
+	open   []int // numbers of those whose Healed or Flowed is not known
+	newest int   // number of the last that shakes the mesh
 }
 
 const (
@@ -142,6 +143,10 @@ func (m *Model) openFault(f Fault) {
 	f.Number = m.faults.add(f)
 	had := m.faults.at(f.Number)
 	had.Number = f.Number
+	if had.shakes() {
+		m.faults.newest = had.Number
+		m.measures.healed = -1
+	}
 	had.severed = m.linksEndedBy(had)
 	m.markLost(had)
 	if len(m.faults.open) == maxOpenFaults {
@@ -181,6 +186,9 @@ func (f *Fault) done(m *Model) bool {
 	}
 	return true
 }
+
+// dated reports whether the lab knows when the fault began. It gives up a silent peer long after that.
+func (f *Fault) dated() bool { return f.Kind != silence }
 
 // shakes reports whether the fault changes which peers are linked.
 func (f *Fault) shakes() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }
@@ -288,7 +296,10 @@ func (m *Model) mended(at time.Time) {
 	m.openFaults(func(f *Fault) {
 		if f.Healed < 0 && f.shakes() && f.done(m) {
 			f.Healed = sinceMS(f.at, at)
-			m.measures.healed = f.Healed
+			// Zero says that nothing had to heal, or that the lab learned of the fault when it was over.
+			if f.Number == m.faults.newest && f.Healed > 0 && f.dated() {
+				m.measures.healed = f.Healed
+			}
 			m.faults.touch(f.Number)
 		}
 	})

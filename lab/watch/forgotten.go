@@ -21,7 +21,7 @@ func (m *Model) forget(msg *message) {
 		return
 	}
 	m.messages.markForgotten(msg.id)
-	if msg.closed {
+	if msg.closed || msg.transient {
 		return
 	}
 	m.measures.slowest = max(m.measures.slowest, m.sample(msg).took)

@@ -24,7 +24,7 @@ type history struct {
 	entries []Change
 	bytes   int
 	keyAt   time.Time
-	stale   bool // something happened since the last whole State
+	unkeyed int // bytes of the batches since the last whole State
 }
 
 // Change is one Batch as JSON, or a State if key says so.
@@ -48,16 +48,17 @@ func (h *history) add(e Change) {
 	h.entries = append(h.entries, e)
 	h.bytes += len(e.JSON)
 	if e.key {
-		h.keyAt, h.stale = e.at, false
+		h.keyAt = e.at
+		h.unkeyed = 0
 	} else {
-		h.stale = true
+		h.unkeyed += len(e.JSON)
 	}
 	h.trim(e.at)
 }
 
-// keyDue reports whether a whole State should be kept.
+// keyDue reports whether a whole State should be kept. One answer must reach from it to any moment before the next.
 func (h *history) keyDue(now time.Time) bool {
-	return len(h.entries) == 0 || h.stale && now.Sub(h.keyAt) >= keyEvery
+	return len(h.entries) == 0 || h.unkeyed > replayBytes/2 || h.unkeyed > 0 && now.Sub(h.keyAt) >= keyEvery
 }
 
 // trim forgets the oldest, up to a State, so that what is left can be shown.

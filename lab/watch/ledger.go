@@ -51,6 +51,13 @@ type message struct {
 	saved          bool // its publisher has acknowledged it after a sync
 	measured       bool // it was closed once, and is in the figures
 	look           look // as it was last told of
+
+	transient bool
+	ttl       time.Duration // 0: none, or its publisher has not told yet
+
+	watched     bool        // its topic's values are compared since it came
+	overwritten bool        // it is a value that was seen replaced at every peer that had it
+	restoredBy  map[int]int // by peer: the last run that has told of it as older than its start
 }
 
 // how a message came to a peer.
@@ -146,9 +153,8 @@ func (m *Model) saidBy(e *fleet.Event) {
 	msg.told = true
 	m.describe(msg, e.Message)
 	msg.origin = runRef{e.Peer, e.Run}
+	msg.ttl = time.Duration(e.Message.TTLMS) * time.Millisecond
 	if p := m.place(e.Peer); p != nil {
-		p.holds++
-		msg.ordinal = p.holds
 		if e.Run == 0 {
 			msg.origin.run = p.Run
 		}
@@ -157,6 +163,7 @@ func (m *Model) saidBy(e *fleet.Event) {
 	m.dateByPublisher(msg, e)
 	if p := m.known(e.Peer); p != nil {
 		m.noteValue(p, msg)
+		msg.ordinal = p.nextOrdinal(msg)
 	}
 	m.publish(msg)
 	m.firstSaid(e.At)
@@ -167,7 +174,7 @@ func (m *Model) saidBy(e *fleet.Event) {
 func (m *Model) publish(msg *message) {
 	if !msg.sure {
 		msg.sure = true
-		m.measures.published++
+		m.counted(msg.transient).published++
 	}
 }
 
@@ -177,6 +184,7 @@ func (m *Model) describe(msg *message, e *fleet.Message) {
 	msg.topic = e.Topic
 	msg.headers = api.NewHeaders(e.AllHeaders())
 	msg.kept = e.Kept
+	msg.transient = e.Transient
 	if r := m.runs[e.Origin]; r.number != 0 && msg.origin.number == 0 {
 		msg.origin = r
 	}
@@ -188,7 +196,7 @@ func (m *Model) describe(msg *message, e *fleet.Message) {
 
 func (m *Model) deliveredAt(e *fleet.Event) {
 	p := m.place(e.Peer)
-	if p == nil {
+	if p == nil || m.endsValue(e.Message) {
 		return
 	}
 	at := runRef{e.Peer, e.Run}
@@ -196,7 +204,9 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 		at.run = p.Run
 	}
 	if m.messages.forgot(e.Message.ID) {
-		m.deliveredForgotten(p)
+		if !e.Message.Transient {
+			m.deliveredForgotten(p)
+		}
 		return
 	}
 	msg := m.message(e.Message.ID, e.At)
@@ -204,7 +214,7 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 		m.describe(msg, e.Message)
 	}
 	msg.dateByReceiver(e)
-	if m.cfg.Own && msg.origin.number > 0 {
+	if m.cfg.Own && msg.origin.number > 0 || m.fromVisitor(msg) {
 		m.publish(msg) // whose publisher may have died before it could tell
 	}
 	if m.deliveredAgain(p, msg, e) {
@@ -212,7 +222,9 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 	}
 	if why := m.unexpected(p, at, msg, e); why != "" {
 		m.measures.unexpected++
-		p.unexpected++
+		if !msg.transient { // the counters that it is compared with are those of events
+			p.unexpected++
+		}
 		m.note(Event{At: e.At, Kind: kindUnexpected, Peer: e.Peer, Text: "delivered " + quantity.Quote(e.Message.Text, 40) + ", " + why})
 		return
 	}
@@ -227,11 +239,10 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 		return
 	}
 	if at.run == p.Run {
-		p.holds++
-		h.ordinal = p.holds
+		h.ordinal = p.nextOrdinal(msg)
 	}
 	if !h.delivery() {
-		m.measures.delivered++
+		m.counted(msg.transient).delivered++
 	}
 	h.event, h.drop, h.links = true, "", e.Message.Hops
 	if h.recovered && !h.traced {

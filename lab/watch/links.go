@@ -75,6 +75,9 @@ func (m *Model) linkDown(p *place, far string, at time.Time) {
 
 // endTo is p's end of a link to q, and whether it is to q's present run. If there are two, the present one counts.
 func (m *Model) endTo(p, q *place) (e *end, present bool) {
+	if p.Visitor {
+		return m.mirror(p, q)
+	}
 	if e = p.ends[q.ID]; e != nil && q.ID != "" {
 		return e, true
 	}
@@ -188,7 +191,8 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	if c, began := p.current(), asked.Add(-time.Duration(s.UptimeMS)*time.Millisecond); c != nil && began.After(c.began) {
 		c.began = began
 	}
-	p.said = status{at: asked, slots: s.Slots}
+	p.said = status{at: asked, slots: s.Slots, values: s.Values.Count, mqtt: viewMQTT(s.MQTT)}
+	p.disk = s.Disk != nil
 	m.learnRetention(&s.Messages)
 	// The sum keeps what runs said last that have ended.
 	now := Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent}

@@ -16,18 +16,21 @@ const (
 
 // Figures are the lab's numbers, under the names that they have everywhere. Negative is unknown.
 type Figures struct {
-	Peers     int    `json:"peers"` // that live
-	Links     int    `json:"links"`
-	Parts     int    `json:"parts"`
-	Sides     int    `json:"sides"` // of the network that have running peers: more than one while it is cut
-	Meshed    bool   `json:"meshed"`
-	Why       string `json:"why,omitempty"`   // it is not meshed
-	Churn     string `json:"churn,omitempty"` // that goes on, in a sentence
-	Roots     []int  `json:"roots"`
-	Published int    `json:"published"`
-	Delivered int    `json:"delivered"`
-	Missing   int    `json:"missing"` // deliveries that are due
-	Lost      int    `json:"lost"`    // those of them that are overdue, though nothing is in their way
+	Peers       int    `json:"peers"`                  // that live
+	Links       int    `json:"links"`                  // without BrokenLinks
+	BrokenLinks int    `json:"broken_links,omitempty"` // that a cut or a peer's end has broken, and that a peer still counts on
+	Parts       int    `json:"parts"`
+	Sides       int    `json:"sides"` // of the network that have running peers: more than one while it is cut
+	Meshed      bool   `json:"meshed"`
+	Why         string `json:"why,omitempty"`   // it is not meshed
+	Churn       string `json:"churn,omitempty"` // that goes on, in a sentence
+	Roots       []int  `json:"roots"`
+	Published   int    `json:"published"`
+	Delivered   int    `json:"delivered"`
+	Missing     int    `json:"missing"`             // deliveries that are due
+	Lost        int    `json:"lost"`                // those of them that are overdue, though nothing is in their way
+	Gone        int    `json:"gone,omitempty"`      // messages that ended with the last peer that had them; counted only for a page
+	Transient   int    `json:"transient,omitempty"` // transient messages that were published; the counts above leave them out
 	quantity.Quality
 	Rate      float64 `json:"messages_per_s"`
 	Forgotten uint64  `json:"forgotten"` // messages, for those after them
@@ -41,17 +44,27 @@ func (f *Figures) Shape() string {
 	if f.Sides > 1 && f.Parts > f.Sides {
 		parts = quantity.Count(f.Sides, "side") + " of a cut, not yet linked within"
 	}
-	return quantity.Count(f.Peers, "peer") + ", " + quantity.Count(f.Links, "link") + ", " + parts
+	links := quantity.Count(f.Links, "link")
+	if f.BrokenLinks > 0 {
+		links += " and " + quantity.Number(f.BrokenLinks) + " broken"
+	}
+	return quantity.Count(f.Peers, "peer") + ", " + links + ", " + parts
 }
 
+// counts are the messages of one kind, and their deliveries.
+type counts struct{ published, delivered int }
+
 type measures struct {
-	published, delivered, duplicated, outOfOrder, unexpected int
-	neverRead                                                int // of closed messages
+	counts    // of events
+	transient counts
+
+	duplicated, outOfOrder, unexpected int
+	neverRead                          int // of closed messages
 
 	startedAt time.Time // the last start
 	shaken    time.Time // the last change of the topology
 	formed    float64   // until the mesh was whole for the first time; as the others negative until known
-	healed    float64   // of the fault that was mended last
+	healed    float64   // of the newest fault that shook the mesh
 	flowed    float64   // likewise
 
 	samples []sample // of closed messages, the newest
@@ -100,14 +113,23 @@ func (f *Figures) spread(samples []sample) {
 func (m *Model) Figures() Figures {
 	x := &m.measures
 	f := Figures{
-		Links: len(m.links), Parts: len(m.Parts()), Sides: m.sides(), Roots: []int{}, Published: x.published, Delivered: x.delivered,
-		Churn: m.churn, Forgotten: m.forgotten, Untold: m.missedEvents, Quality: quantity.Quality{
+		Gone: m.changes.gone, Parts: len(m.Parts()), Sides: m.sides(), Roots: []int{}, Published: x.published, Delivered: x.delivered,
+		Transient: x.transient.published, Churn: m.churn, Forgotten: m.forgotten, Untold: m.missedEvents, Quality: quantity.Quality{
 			Duplicated: x.duplicated, OutOfOrder: x.outOfOrder, Unexpected: x.unexpected, NeverRead: x.neverRead, LatencyMax: x.slowest,
 			FormedMS: x.formed, HealedMS: x.healed, FlowedMS: x.flowed,
 		},
 	}
 	if f.Why = m.meshed(); f.Why == "" {
 		f.Meshed = true
+	} else {
+		f.HealedMS = -1
+	}
+	for _, l := range m.links {
+		if l.State == LinkDying {
+			f.BrokenLinks++
+		} else {
+			f.Links++
+		}
 	}
 	for _, p := range m.places {
 		if !p.Alive {
@@ -130,6 +152,9 @@ func (m *Model) Figures() Figures {
 		f.LatencyMax = max(f.LatencyMax, s.took)
 		if t[hasIt] > 0 && t.missing() == 0 && s.took >= 0 {
 			samples = append(samples, s)
+		}
+		if msg.transient {
+			continue
 		}
 		f.Missing += t.missing()
 		if m.neverRead(msg) {

@@ -103,7 +103,10 @@ type Model struct {
 	calm      calm
 	changes   changes
 	forgotten uint64
-	churn     string // that goes on
+	churn     string      // that goes on
+	topics    []*topic    // whose values are compared, the one that was set last first
+	noTables  string      // why the peers' tables cannot be read
+	pace      *fleet.Pace // nil unless the fleet can be paused
 
 	virtual      bool   // time is simulated, so all events are dated exactly
 	saves        bool   // the peers have data folders, or acknowledge as if they had

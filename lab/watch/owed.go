@@ -15,7 +15,8 @@ import (
 // off cannot have it yet, and if that lasts longer than messages are kept, it never will. A peer that cannot be dialled is
 // owed nothing.
 //
-// Data folders and kept values add to this rule: see saved.go and values.go.
+// Data folders and kept values add to this rule: see saved.go and values.go. Transient messages and a time to live take from it:
+// see transient.go.
 //
 // What is not owed is still counted. Each living peer that lacks a message is in one figure: lost, expired or pending.
 
@@ -46,6 +47,8 @@ const (
 	isUnserved                  // it cannot be dialled and lacks the message, which is still kept
 	wasUnserved                 // likewise, and the message is no longer kept
 	lostToValue                 // it is a value, and the peer has one that may have won against it
+	outlived                    // its time to live ended before the peer had it
+	passedBy                    // it is transient, and will not reach the peer any more
 	standings                   // how many there are
 )
 
@@ -63,6 +66,9 @@ func (m *Model) stand(msg *message, do func(p *place, r *run, what standing)) {
 				holders = m.holders(msg)
 			}
 			what = m.blocked(msg, p, holders)
+		}
+		if msg.mayLapse() {
+			what = m.lapse(msg, p, r, what)
 		}
 		do(p, r, what)
 	}
@@ -88,7 +94,7 @@ func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
 		}
 	}
 	switch {
-	case r == nil || !msg.sure:
+	case r == nil || !msg.sure || p.Visitor:
 		return nil, notOwed
 	case !r.ended.IsZero():
 		return r, wasDue
@@ -136,6 +142,9 @@ func (m *Model) holders(msg *message) *holders {
 		}
 	}
 	add(msg.origin)
+	if by := m.known(msg.origin.number); by != nil && by.Alive && by.Run == msg.origin.run {
+		h.any = true // also if it cannot be dialled: the message has not died
+	}
 	if by := m.known(msg.origin.number); by != nil && msg.saved {
 		add(runRef{by.Number, by.Run}) // each of its runs has it from the disk
 	}
@@ -174,7 +183,7 @@ func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 		return wasUnserved
 	case p.unreachable():
 		return isUnserved
-	case m.expired(msg, p):
+	case !msg.transient && m.expired(msg, p):
 		return isExpired
 	case p.Paused || !reach && (!h.firm || msg.saved && p.Started.After(msg.said)):
 		return isBlocked
@@ -215,7 +224,7 @@ func (l *ledger) saidBetween(msg *message, until time.Time) (bytes float64) {
 		if later == msg {
 			break
 		}
-		if !later.said.After(until) {
+		if !later.said.After(until) && !later.transient {
 			bytes += float64(later.size)
 		}
 	}
@@ -262,7 +271,7 @@ type keeping struct {
 
 // kept says which peers keep a message: until the retention window closes, or their memory is full.
 func (m *Model) kept(msg *message) (k keeping) {
-	until := msg.said.Add(m.cfg.Retain)
+	until := msg.said.Add(m.retention(msg))
 	if !until.After(m.now) {
 		return k
 	}
@@ -283,7 +292,7 @@ func (m *Model) kept(msg *message) (k keeping) {
 			}
 			ordinal = h.ordinal
 		}
-		if ordinal == 0 || ordinal > p.said.evicted {
+		if msg.transient || ordinal == 0 || ordinal > p.said.evicted {
 			k.by = append(k.by, p.Number)
 		}
 	}
@@ -296,6 +305,9 @@ func (m *Model) kept(msg *message) (k keeping) {
 // heirs are the runs that began after a message was said, and took it as history. No peer tells of that, so it is an
 // estimate: logs had room for the message, and a run that had it could be reached for a second.
 func (m *Model) heirs(msg *message) (list []runRef) {
+	if msg.transient {
+		return nil
+	}
 	type life struct {
 		ref runRef
 		*run
@@ -332,12 +344,15 @@ func (m *Model) settle(now time.Time) {
 			return false
 		}
 		msg.closed = true
+		if msg.mayLapse() {
+			l.dirty[msg] = true // time alone may have changed to which peers it is owed
+		}
 		if msg.measured {
 			return true
 		}
 		msg.measured = true
 		m.measures.add(m.sample(msg), max(maxSamples, m.cfg.Messages/4))
-		if m.neverRead(msg) {
+		if m.neverRead(msg) && !msg.transient {
 			m.measures.neverRead++
 		}
 		if m.unsaid(msg) {
@@ -358,7 +373,7 @@ func (m *Model) settled(msg *message, now time.Time) bool {
 		m.flowed(msg)
 	}
 	if t.missing()+t.unserved() > 0 || !msg.sure {
-		msg.recheck = false
+		msg.recheck = msg.sure && msg.mayLapse()
 		return false
 	}
 	if m.unsaid(msg) && now.Sub(msg.changed) < lateAfter {

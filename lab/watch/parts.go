@@ -20,7 +20,7 @@ func (m *Model) Cut() [][]int {
 	}
 	groups := map[int][]int{}
 	for _, p := range m.places {
-		if p.seen {
+		if p.seen && (!p.Visitor || p.Alive || n.Names(p.Number)) {
 			side := n.Side(p.Number)
 			if side < 0 {
 				side = MaxPlaces - side // isolated peers come last
@@ -62,6 +62,7 @@ func (m *Model) Parts() [][]int {
 	mesh := topology.Mesh{Peers: make([]topology.Peer, len(m.places)), Links: m.linksByPlace()}
 	for i, p := range m.places {
 		mesh.Peers[i].Running = p.running()
+		mesh.Peers[i].Unreachable = p.Visitor // without links it is no part
 	}
 	of, list := make(map[int]int, len(m.places)), mesh.Parts()
 	for i, part := range list {
@@ -102,7 +103,7 @@ func (m *Model) meshed() string {
 	}
 	links, peers := m.linksByPlace(), make([]topology.Peer, len(m.places))
 	for i, p := range m.places {
-		peers[i] = topology.Peer{Name: p.called(), Unreachable: p.unreachable(), Opens: p.said.slots.Links, Has: len(links(i))}
+		peers[i] = topology.Peer{Name: p.called(), Unreachable: p.unreachable() || p.Visitor, Opens: p.said.slots.Links, Has: len(links(i))}
 	}
 	sides, net := map[int]topology.Mesh{}, m.network.last()
 	for i, p := range m.places {
@@ -116,6 +117,11 @@ func (m *Model) meshed() string {
 	}
 	for _, side := range sides {
 		if why, _ := side.Flaw(); why != "" {
+			return why
+		}
+	}
+	for _, p := range m.places {
+		if why := m.unlinked(p); why != "" && p.Alive {
 			return why
 		}
 	}

@@ -24,6 +24,9 @@ type place struct {
 	unexpected  int                  // deliveries of the present run that should not have been made
 	valueCopies valueCopies          // of the present run
 	values      map[string]time.Time // by topic: when the newest value that it has had was set
+	writes      uint64               // kept messages that it has said or received
+	table       *table               // as it was read last, perhaps in an earlier run; or nil
+	disk        bool                 // it says that it has a data folder
 
 	shielded  bool // it was started so that it cannot be dialled
 	unreached bool // a peer dialled it back, and it did not answer
@@ -51,6 +54,8 @@ type status struct {
 	at      time.Time // when it was asked; zero while it never answered
 	slots   node.SlotStatus
 	evicted uint64 // of the messages that it said or delivered, the oldest: it keeps them no longer
+	values  int    // in its table
+	mqtt    *MQTTView
 }
 
 // place returns the place of that number, or nil if there can be none.

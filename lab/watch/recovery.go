@@ -18,9 +18,10 @@ type Aftermath struct {
 	WasCut bool // the network was cut before it
 	Paused bool // a peer stayed paused through it
 	Recovery
-	Severed   int // links of the peers that it ended, also those among them, which no neighbor notices
-	Saturated int // peers that found fewer peers to dial than they open links
-	Alone     int // peers that found none, and had no link left
+	Severed   int  // links of the peers that it ended, also those among them, which no neighbor notices
+	Saturated int  // peers that found fewer peers to dial than they open links
+	Alone     int  // peers that found none, and had no link left
+	late      bool // the lab did not make the fault, and learned of it too late to time it
 
 	// The rest is set by a caller that waited for the recovery.
 	Waited   time.Duration // the limit of the wait; zero leaves out what has not happened yet
@@ -47,6 +48,12 @@ func (a Aftermath) Recovered() bool {
 func (a Aftermath) String() string {
 	if a.Deserted {
 		return "no peer is running any more"
+	}
+	if a.late && a.Healed >= 0 {
+		return "the mesh is whole again; the lab noticed the fault too late to time that"
+	}
+	if a.late {
+		return ""
 	}
 	clauses := []string{a.noticed(), a.flowed(), a.relinked(), a.whole()}
 	if a.NewRoot != "" {

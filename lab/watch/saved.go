@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -26,10 +27,14 @@ func (m *Model) saved(e *fleet.Event) {
 func (m *Model) recovered(e *fleet.Event) {
 	p := m.known(e.Peer)
 	msg := m.messages.byID[e.Message.ID]
-	if p == nil || msg == nil {
+	if p == nil || msg == nil || msg.transient {
 		return
 	}
 	m.noteValue(p, msg)
+	if msg.restoredBy == nil {
+		msg.restoredBy = map[int]int{}
+	}
+	msg.restoredBy[p.Number] = cmp.Or(e.Run, p.Run)
 	newcomer := len(p.runs) == 0 || p.runs[0].began.After(msg.said)
 	if newcomer || msg.origin.number == p.Number || msg.runWithIt(p) != nil {
 		return
@@ -41,6 +46,7 @@ func (m *Model) recovered(e *fleet.Event) {
 	h.at = e.At
 	h.links = e.Message.Hops
 	m.measures.delivered++
+	m.measures.slowest = max(m.measures.slowest, msg.since(e.At)) // the message may be in the figures already
 	m.messages.touch(msg, e.At)
 }
 
@@ -48,7 +54,7 @@ func (m *Model) recovered(e *fleet.Event) {
 // another system prints such messages when it resumes.
 func (m *Model) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
-	if !m.saves || r == nil || !msg.told {
+	if !m.saves || r == nil || !msg.told || msg.transient {
 		return false
 	}
 	early := e.Run > r.number // a container may print before the fleet has told of its start
@@ -87,7 +93,7 @@ func (msg *message) runWithIt(p *place) *run {
 // owedAfterRestart says how a peer stands to a saved message, if the peer has started again since. Otherwise r is nil.
 func (m *Model) owedAfterRestart(msg *message, p *place) (r *run, what standing) {
 	r = p.current()
-	if !msg.saved || r == nil || !r.began.After(msg.said) || p.runs[0].began.After(msg.said) || msg.origin.number == p.Number {
+	if !msg.saved || r == nil || p.Visitor || !r.began.After(msg.said) || p.runs[0].began.After(msg.said) || msg.origin.number == p.Number {
 		return nil, notOwed
 	}
 	if had := msg.runWithIt(p); had != nil {
@@ -106,10 +112,10 @@ func (m *Model) owedAfterRestart(msg *message, p *place) (r *run, what standing)
 
 // owedOnReturn reports whether a peer that is down, and lacks a message, would be owed it if it started now.
 func (m *Model) owedOnReturn(msg *message, p *place) bool {
-	if !msg.saved || p.Alive || len(p.runs) == 0 || p.runs[0].began.After(msg.said) || p.unreachable() {
+	if !msg.saved || p.Alive || p.Visitor || len(p.runs) == 0 || p.runs[0].began.After(msg.said) || p.unreachable() {
 		return false
 	}
-	tooOld := m.now.Sub(msg.said) > m.cfg.Retain
+	tooOld := m.now.Sub(msg.said) > m.cfg.Retain || msg.deadAt(m.now)
 	evicted := m.messages.saidBetween(msg, m.now) > float64(m.cfg.RetainBytes)*keptFor
 	return !tooOld && !evicted && !m.replaced(msg)
 }

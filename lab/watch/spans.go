@@ -53,7 +53,7 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	start, end := unixNano(s.StartTimeUnixNano), unixNano(s.EndTimeUnixNano)
 	m.begin(end)
 	a := attrs(s.Attributes)
-	if m.messages.forgot(a.text(attrMessage)) {
+	if a.hidden() || m.messages.forgot(a.text(attrMessage)) {
 		return
 	}
 	switch s.Name {
@@ -78,6 +78,7 @@ func (m *Model) spanPublished(by runRef, a attrs, s *tracepb.Span, start time.Ti
 		return
 	}
 	msg := m.message(id, start)
+	msg.transient = a.flag(attrTransient)
 	m.publish(msg)
 	msg.date(start, bySpan)
 	msg.spanned, msg.origin = true, by
@@ -94,6 +95,7 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 		return
 	}
 	msg := m.message(id, start)
+	msg.transient = a.flag(attrTransient)
 	msg.trace = otlp.TraceID(s.TraceId)
 	if a.value(attrDelay) != nil {
 		msg.date(start.Add(-a.ms(attrDelay)), byReceivers)
@@ -104,7 +106,7 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 	switch a.text(attrOutcome) {
 	case "delivered":
 		if !h.delivery() {
-			m.measures.delivered++
+			m.counted(msg.transient).delivered++
 		}
 		h.at, h.from, h.traced, h.drop = end, from, true, ""
 		h.links, h.held, h.asked = int(a.number(attrHop)), a.ms(attrHeld), a.ms(attrGraft)

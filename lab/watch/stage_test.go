@@ -43,7 +43,9 @@ func newStage(t *testing.T, seed uint64, peers int) *stage {
 	s.Fleet = simfleet.New(c, func(rs *tracepb.ResourceSpans) { s.made = append(s.made, rs) })
 	s.m = NewModel(Config{Fault: func(f *Fault) SpanRef { return SpanRef{[16]byte{1, byte(f.Number)}, [8]byte{2, byte(f.Number)}} }})
 	s.Watch(s.m.Event)
-	s.must(s.Do(t.Context(), fleet.New(s.Peers(), peers)))
+	if peers > 0 {
+		s.must(s.Do(t.Context(), fleet.New(s.Peers(), peers)))
+	}
 	return s
 }
 

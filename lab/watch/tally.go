@@ -58,6 +58,7 @@ type Balance struct {
 	Lacking    int // messages that the figures count as lost, expired or pending at this peer
 	Skipped    int // those that it lacks between two that it delivered of the same publisher: it must know of them
 	Excused    int // other messages that it lacks: they are older than its run, or died with their publisher
+	Unseen     int // of Excused: the peer may have taken them after their time to live, and its readers show none of those
 }
 
 // Balances returns one for each peer that is running, from the messages that are remembered.
@@ -65,7 +66,7 @@ func (m *Model) Balances() []Balance {
 	all := make([]Balance, len(m.places))
 	spans := map[stream]seqSpan{}
 	for _, msg := range m.messages.order {
-		if !msg.sure {
+		if !msg.sure || msg.transient {
 			continue
 		}
 		_, seq, err := wire.ParseMessageID(msg.id)
@@ -80,6 +81,13 @@ func (m *Model) Balances() []Balance {
 			case h != nil && h.delivery() && !h.recovered && (h.event || !m.cfg.Own):
 				b.Delivered++
 				if err == nil { // peers of another system do not number their messages
+					s := stream{msg.origin, p.Number}
+					spans[s] = spans[s].with(seq)
+				}
+			case what == outlived && !m.cfg.Own:
+				b.Excused++
+				b.Unseen++
+				if err == nil {
 					s := stream{msg.origin, p.Number}
 					spans[s] = spans[s].with(seq)
 				}

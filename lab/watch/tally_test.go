@@ -74,7 +74,7 @@ func TestASideThatIsNotLinkedIsNoFurtherCut(t *testing.T) {
 	x := circle(t, 8)
 	x.fault(100, fleet.Split([]int{1, 2, 3, 5, 6, 7}, []int{4, 8}))
 	f := x.m.Figures()
-	if f.Parts != 3 || f.Shape() != "8 peers, 16 links, 2 sides of a cut, not yet linked within" {
+	if f.Parts != 3 || f.Shape() != "8 peers, 8 links and 8 broken, 2 sides of a cut, not yet linked within" {
 		t.Errorf("%d parts are called %q", f.Parts, f.Shape())
 	}
 }

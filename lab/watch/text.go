@@ -18,6 +18,14 @@ func Duplicates(n int) string {
 
 func clock(t time.Time) string { return t.Local().Format("15:04:05.000") }
 
+// clockAfter is clock with the day, if that is not the day of an earlier time.
+func clockAfter(t, earlier time.Time) string {
+	if t.Local().Format(time.DateOnly) == earlier.Local().Format(time.DateOnly) {
+		return clock(t)
+	}
+	return t.Local().Format("Mon 2 Jan ") + clock(t)
+}
+
 // String tells an account to a person. Its times are the peers' own where their spans have come.
 func (a *Account) String() string {
 	var b strings.Builder
@@ -93,19 +101,32 @@ func (a *Account) writeTree(b *strings.Builder) {
 		for d := 1; d < t.Depth; d++ {
 			line.WriteString(map[bool]string{true: "│  ", false: "   "}[more[d]])
 		}
-		if t.Depth > 0 {
+		switch {
+		case a.detached(t):
+			line.WriteString("   ")
+		case t.Depth > 0:
 			line.WriteString(map[bool]string{true: "├─ ", false: "└─ "}[more[t.Depth]])
 		}
-		more[t.Depth] = true
+		more[t.Depth] = !a.detached(t)
 		for d := t.Depth + 1; d <= len(a.Tree); d++ {
 			delete(more, d)
 		}
 		line.WriteString(t.say())
 		lines[i] = line.String()
 	}
-	for _, line := range lines {
+	headed := false
+	for i, line := range lines {
+		if !headed && a.detached(&a.Tree[i]) {
+			b.WriteString("reached by an unknown path\n")
+			headed = true
+		}
 		b.WriteString(line + "\n")
 	}
+}
+
+// detached reports whether a delivery is beneath the publisher only because its path is unknown. Those come last in Tree.
+func (a *Account) detached(t *Telling) bool {
+	return t.Depth == 1 && (t.From == 0 || t.From != a.From)
 }
 
 // fewCopies is how many duplicates are told one by one. The first message comes over every link.
@@ -163,7 +184,7 @@ func (x *Missing) say(a *Account) string {
 	case x.Until == nil && !x.Gone:
 		s += "; no peer keeps it any more"
 	case x.Until != nil:
-		s += "; kept for it by " + quantity.Count(len(x.Kept), "peer") + " until " + clock(*x.Until)
+		s += "; kept for it by " + quantity.Count(len(x.Kept), "peer") + " until " + clockAfter(*x.Until, a.Said)
 	}
 	return s
 }

@@ -64,6 +64,7 @@ func (m *Model) noteValue(p *place, msg *message) {
 	if !msg.kept {
 		return
 	}
+	m.watchWrite(p, msg)
 	if p.values == nil || len(p.values) > m.cfg.Messages {
 		p.values = map[string]time.Time{}
 	}
@@ -97,8 +98,10 @@ func (m *Model) replaced(msg *message) bool {
 // outOfTurn reports whether a reader may get a message out of its publisher's order: a value may come from the table.
 func (m *Model) outOfTurn(told *fleet.Message) bool { return told.Current || told.Kept && !m.cfg.Own }
 
-// Title names a message in a sentence: its text, cut to so many characters, and its topic.
-func (a *Account) Title(most int) string {
+// Title names a message in a sentence: its text, cut to so many characters, its topic and its kind.
+func (a *Account) Title(most int) string { return a.title(most) + a.kind() }
+
+func (a *Account) title(most int) string {
 	switch {
 	case a.Topic == "":
 		return quantity.Quote(a.Text, most)

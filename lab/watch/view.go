@@ -16,6 +16,9 @@ type PeerView struct {
 	Faults      []string        `json:"faults,omitempty"` // of its network: isolated, delay 50ms, loss 5%
 	Part        int             `json:"part"`             // from 1; 0 is none
 	Slots       node.SlotStatus `json:"slots"`
+	MQTT        *MQTTView       `json:"mqtt,omitempty"` // nil unless it runs, and has an MQTT server
+	// Unlinked says of a visitor that it has no link, and why. It is empty if no peer on its side could take one.
+	Unlinked string `json:"unlinked,omitempty"`
 }
 
 // MessageView is a message as lists show it. Hops are how it travelled, as far as is known.
@@ -38,6 +41,9 @@ type MessageView struct {
 	Trace   string  `json:"trace"`
 	Probe   bool    `json:"probe,omitempty"` // the lab had it said, and no person
 	Hops    *Hops   `json:"hops,omitempty"`  // nil where there are too many messages to tell of all hops
+
+	Transient bool  `json:"transient,omitempty"`
+	TTLMS     int64 `json:"ttl_ms,omitempty"` // its time to live
 }
 
 // Hops are deliveries, in the order in which we heard of them: to which peer, by which (0 is not known), after how many
@@ -63,6 +69,9 @@ type State struct {
 	Discoveries []Discovery   `json:"discoveries,omitzero"`
 	Heals       []Heal        `json:"heals,omitzero"`
 	Faults      []Fault       `json:"faults,omitzero"`
+	Grid        *Grid         `json:"grid,omitempty"`
+	Tables      *Tables       `json:"tables,omitempty"`
+	Pace        *fleet.Pace   `json:"pace,omitempty"` // nil unless the fleet can be paused
 }
 
 // How much of each list a State holds.
@@ -102,6 +111,9 @@ func (m *Model) newest(trees int) []MessageView {
 // Topology is a State without the lists that only grow.
 func (m *Model) Topology() *State {
 	s := &State{Seq: m.changes.seq, At: millis(m.now), Peers: []PeerView{}, Links: []Link{}, Cut: m.Cut(), Figures: m.Figures()}
+	s.Grid = m.changes.grid
+	s.Tables = m.changes.tables
+	s.Pace = m.pace
 	for _, p := range m.places {
 		if p.seen {
 			s.Peers = append(s.Peers, m.viewPeer(p))
@@ -119,6 +131,10 @@ func (m *Model) viewPeer(p *place) PeerView {
 		Faults: m.network.last().On(p.Number), Part: m.parts.of[p.Number], Slots: p.said.slots,
 	}
 	v.Name = p.called()
+	if p.Alive {
+		v.MQTT = p.said.mqtt
+	}
+	v.Unlinked = m.unlinked(p)
 	if c := p.current(); c != nil && !p.Alive && !p.OutOfReach {
 		v.Ended = c.how
 	}
@@ -136,6 +152,9 @@ func (m *Model) follows(p *place) int {
 
 // isRoot reports whether a peer is a root: it says so itself, or has the lowest ID. A paused one is as long as others follow it.
 func (m *Model) isRoot(p *place) bool {
+	if p.Visitor {
+		return m.visitorIsRoot(p)
+	}
 	if p.Paused && p.root == p.ID && !slices.ContainsFunc(m.places, func(q *place) bool { return q.running() && q.root == p.ID }) {
 		return false
 	}
@@ -153,7 +172,7 @@ func (m *Model) isRoot(p *place) bool {
 func (m *Model) viewMessage(msg *message) MessageView {
 	v := MessageView{
 		Number: msg.number, ID: msg.id, At: millis(msg.said), From: msg.origin.number, Name: m.sayer(msg), Text: msg.text,
-		Topic: msg.topic, Kept: msg.kept,
+		Topic: msg.topic, Kept: msg.kept, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
 		Took: -1, Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
 	}
 	letters := make([]byte, 0, len(msg.hops))

@@ -26,6 +26,8 @@ type Options struct {
 	NoPort bool
 	// NoPage keeps nothing for a page to show: neither the past nor changes.
 	NoPage bool
+	// NoForward passes no spans on to a collector.
+	NoForward bool
 	// Listen is where spans are received; empty means a free port of 127.0.0.1.
 	Listen string
 	// Trouble is told, in a sentence, of what goes wrong. It may be nil.
@@ -62,8 +64,10 @@ func New(o Options) (*Watch, error) {
 	o.Model.Fault = w.faultSpan
 	w.model, w.noPage = NewModel(o.Model), o.NoPage
 	var err error
-	if w.forward, err = otlp.NewForward(o.Trouble); err != nil {
-		return nil, err
+	if !o.NoForward {
+		if w.forward, err = otlp.NewForward(o.Trouble); err != nil {
+			return nil, err
+		}
 	}
 	cfg := otlp.Config{Addr: o.Listen, Spans: w.spans, Store: w.store, Forward: w.forward}
 	if o.NoPort {
@@ -117,7 +121,12 @@ func (w *Watch) Poll(ctx context.Context) {
 
 func (w *Watch) Look(now time.Time, peers []fleet.Peer) {
 	w.mu.Lock()
+	f := w.fleet
+	w.mu.Unlock()
+	visitors := fleet.Visitors(f)
+	w.mu.Lock()
 	w.model.Peers(now, peers)
+	w.model.Visitors(now, visitors)
 	w.identified()
 	w.mu.Unlock()
 	w.nudge()
@@ -204,6 +213,8 @@ func (w *Watch) faultSpan(f *Fault) (ref SpanRef) {
 func (w *Watch) run(ctx context.Context, f fleet.Fleet) {
 	polls := poller{busy: make(chan struct{}, maxAsking), asked: map[int]time.Time{}}
 	defer polls.wg.Wait()
+	tables := tableReader{reading: map[int]bool{}, readAt: map[int]time.Time{}}
+	defer tables.wg.Wait()
 	poll, flush := time.Tick(pollEvery), time.Tick(flushAfter)
 	for {
 		select {
@@ -218,6 +229,12 @@ func (w *Watch) run(ctx context.Context, f fleet.Fleet) {
 			}
 		case <-poll:
 			polls.poll(ctx, w, f)
+			if !w.noPage {
+				tables.poll(ctx, w)
+			}
+			if pace, _ := fleet.PaceOf(f); pace.Slowed() {
+				w.Read(func(m *Model) { m.changes.figuresAt = time.Time{} }) // by the fleet's clock they may never be due
+			}
 			w.nudge() // time alone changes messages that have settled, and rates
 		}
 	}
@@ -226,6 +243,9 @@ func (w *Watch) run(ctx context.Context, f fleet.Fleet) {
 func (w *Watch) flush() {
 	defer w.lock()()
 	now := w.model.now
+	if pace, paced := fleet.PaceOf(w.fleet); paced {
+		w.model.pace = &pace
+	}
 	if w.noPage {
 		w.model.settle(now)
 	} else if b := w.model.Flush(now); b != nil {

@@ -169,6 +169,8 @@ func (m *Model) partOf(n int) []int {
 
 func (m *Model) notOwed(msg *message, p *place, r *run, what standing) string {
 	switch {
+	case p.Visitor:
+		return "the lab did not start it, and does not see what it receives"
 	case what == diedWith:
 		return m.diedWith(msg)
 	case what == lostToValue:

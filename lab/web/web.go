@@ -8,6 +8,12 @@
 //	GET /api/replay        watch.Replay: ?at=MS&for=SECONDS
 //	GET /api/traces/ID     the spans of a trace
 //	POST /api/broadcast    BroadcastChoice: simulated peers flood, or use the tree
+//	POST /api/pace         pauses simulated peers, or slows them down
+//	POST /api/step         lets their time pass until a frame arrives
+//	GET /api/frames        the frames around a moment: ?at=MS&rows=N&skip=VERBS&peers=NUMBERS
+//	GET /api/lessons       the scenarios that can be opened as lessons
+//	GET /api/lesson        one of them, recorded: ?scenario=NAME&seed=N, with which replay, traces and frames are about it too
+//	GET /api/lesson/explain  watch.Account of one of its messages
 //
 // What the page asks for beside that, package control answers, on the same mux, which also rejects clients that are not to
 // be served, and every POST without the lab's token.
@@ -18,9 +24,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"math"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -28,6 +32,7 @@ import (
 
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/lesson"
 	"hearsay/lab/watch"
 	"hearsay/lab/watch/otlp"
 )
@@ -42,6 +47,8 @@ type Config struct {
 	Guarded bool
 	// Jaeger is the address of a Jaeger with the same traces. Empty means that the page shows them itself.
 	Jaeger string
+	// Lessons is a folder of scenarios that the page offers beside those that ship. It may be empty.
+	Lessons string
 
 	stays time.Duration // staysFor; tests make it shorter
 }
@@ -65,11 +72,12 @@ type page struct {
 	cfg     Config
 	boot    string
 	readers readers
+	lessons *lesson.Library
 }
 
 // Routes adds the page to a lab's mux, whose own guard stands before it: package control's.
 func Routes(mux *http.ServeMux, c Config) {
-	p := &page{cfg: c, boot: rand.Text()}
+	p := &page{cfg: c, boot: rand.Text(), lessons: lesson.NewLibrary(c.Lessons)}
 	p.readers.stays = cmp.Or(c.stays, staysFor)
 	mux.HandleFunc("GET /{$}", file)
 	mux.HandleFunc("GET /static/", file)
@@ -78,6 +86,17 @@ func Routes(mux *http.ServeMux, c Config) {
 	control.Handle(mux, "GET /api/replay", p.replay)
 	control.Handle(mux, "GET /api/traces/{id}", p.trace)
 	control.Handle(mux, "POST /api/broadcast", p.setBroadcast)
+	handle(mux, "POST /api/pace", p.setPace)
+	handle(mux, "POST /api/step", p.step)
+	handle(mux, "GET /api/frames", p.frames)
+	handle(mux, "GET /api/lessons", func(*http.Request) ([]lesson.Entry, error) { return p.lessons.List() })
+	handle(mux, "GET /api/lesson", p.lesson)
+	handle(mux, "GET /api/lesson/explain", p.explainInLesson)
+}
+
+// handle is control.Handle for a function whose answer has a type.
+func handle[A any](mux *http.ServeMux, pattern string, f func(*http.Request) (A, error)) {
+	control.Handle(mux, pattern, func(r *http.Request) (any, error) { return f(r) })
 }
 
 func (p *page) info(r *http.Request) (any, error) {
@@ -108,15 +127,19 @@ func (p *page) info(r *http.Request) (any, error) {
 
 func (p *page) replay(r *http.Request) (any, error) {
 	q := r.URL.Query()
-	at, err := strconv.ParseFloat(q.Get("at"), 64)
-	if err != nil || math.IsNaN(at) || math.Abs(at) > 1e15 {
-		return nil, control.Misused(errors.New("at: say since when, in milliseconds since 1970"))
+	at, err := readMoment(q.Get("at"))
+	if err != nil {
+		return nil, err
 	}
 	seconds, err := strconv.ParseFloat(cmp.Or(q.Get("for"), "60"), 64)
 	if err != nil || !(seconds > 0 && seconds <= watch.HistoryFor.Seconds()) {
 		return nil, control.Misused(fmt.Errorf("for: say how many seconds, up to %v", watch.HistoryFor.Seconds()))
 	}
-	return p.cfg.Watch.Replay(time.UnixMicro(int64(at*1000)), time.Duration(seconds*float64(time.Second))), nil
+	w, err := p.watchOf(r)
+	if err != nil {
+		return nil, err
+	}
+	return w.Replay(time.UnixMicro(int64(at*1000)), time.Duration(seconds*float64(time.Second))), nil
 }
 
 func (p *page) trace(r *http.Request) (any, error) {
@@ -124,7 +147,11 @@ func (p *page) trace(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, control.Misused(err)
 	}
-	spans := p.cfg.Watch.Store().Spans(id)
+	w, err := p.watchOf(r)
+	if err != nil {
+		return nil, err
+	}
+	spans := w.Store().Spans(id)
 	if len(spans) == 0 {
 		return nil, &control.Error{Text: "no span of this trace is kept: it was not recorded, or is too old", Exit: control.ExitUsage, Status: http.StatusNotFound}
 	}

@@ -54,6 +54,8 @@ type Places[R any] struct {
 	fleet.WallClock
 	Mu   sync.Mutex
 	List []*Place[R] // by number, of which some may be left out; under Mu
+
+	roster roster // likewise
 }
 
 // Fleet is the part of a fleet.Fleet that engines share. An engine embeds it, and calls Init.
@@ -94,7 +96,7 @@ func (b *Fleet[R]) Do(ctx context.Context, f fleet.Fault) error {
 	if b.closed {
 		return ErrClosed
 	}
-	if err := f.Check(b.Peers()); err != nil {
+	if err := f.Check(slices.Concat(b.Peers(), b.Visitors())); err != nil {
 		return err
 	}
 	switch {
@@ -171,7 +173,11 @@ func (b *Fleet[R]) Status(ctx context.Context, peer int) (*node.Status, error) {
 		return nil, err
 	}
 	var s node.Status
-	return &s, json.Unmarshal(reply.Status, &s)
+	if err := json.Unmarshal(reply.Status, &s); err != nil {
+		return &s, err
+	}
+	b.NoteLinks(peer, s.Links)
+	return &s, nil
 }
 
 func (b *Fleet[R]) ask(ctx context.Context, peer int, r hook.Request) (*hook.Reply, error) {
@@ -248,6 +254,7 @@ func (b *Places[R]) Began(p *Place[R], r R, run int) {
 	p.Run = r
 	p.Info.Run, p.Info.Alive, p.Info.Paused, p.Info.Started = run, true, false, time.Now()
 	p.Info.OutOfReach = false
+	b.roster.began(p.Info.ID)
 	e := fleet.Event{At: p.Info.Started, Kind: fleet.Started, Peer: p.Info.Number, Run: run, Far: p.Info.ID}
 	b.Mu.Unlock()
 	b.Emit(e)
@@ -283,6 +290,9 @@ func (b *Fleet[R]) Logged(peer, run int) func(line string) {
 		b.Emit(fleet.Event{At: time.Now(), Kind: fleet.Log, Peer: peer, Run: run, Reason: line})
 	}
 }
+
+// Closed reports whether CloseOnce was called. The caller holds Doing.
+func (b *Fleet[R]) Closed() bool { return b.closed }
 
 // CloseOnce marks the fleet as closed, and returns the places that have had a peer. The caller holds Doing.
 func (b *Fleet[R]) CloseOnce() (all []*Place[R], first bool) {

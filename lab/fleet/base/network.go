@@ -22,6 +22,8 @@ const (
 	hearWithin = 2 * time.Second
 	// dialWithin is how long a dial into a cut is tried. One that is not cut takes a fraction of a millisecond.
 	dialWithin = 100 * time.Millisecond
+	// probeTries is how often a probe is sent before that fails. On a busy machine a write can miss its deadline.
+	probeTries = 3
 	// maxProvers is how many peers send probes; with more, some of each group do. All listen.
 	maxProvers = 64
 	// startsAtOnce is how many probers start at one time, where they are not there yet: containers gain nothing by more.
@@ -53,14 +55,20 @@ func (b *Fleet[R]) members(ctx context.Context) (all []*member, err error) {
 // change changes the network, and proves cuts and their end. After an error all is as before.
 func (b *Fleet[R]) change(ctx context.Context, f fleet.Fault) error {
 	was := b.Network
-	b.Network = was.With(f)
-	err := b.engine.Obey(ctx)
+	var err error
+	if f.Cuts() {
+		if f.Beside, err = b.sides(ctx, was.With(f), AnswerWithin); err != nil {
+			return fmt.Errorf("%v: %w", f, err)
+		}
+	}
+	b.setNetwork(was.With(f))
+	err = b.engine.Obey(ctx)
 	at := time.Now()
 	if err == nil && (f.Cuts() || f.Kind == fleet.Heal) {
 		err = b.prove(ctx)
 	}
 	if err != nil {
-		b.Network = was
+		b.setNetwork(was)
 		b.engine.Obey(ctx)
 		return fmt.Errorf("%v: %w", f, err)
 	}
@@ -136,10 +144,13 @@ func (b *Fleet[R]) provers(all []*member) (some []*member) {
 func (m *member) probe(ctx context.Context, token string) error {
 	ctx, cancel := context.WithTimeout(ctx, AnswerWithin)
 	defer cancel()
-	if _, err := m.prober.Do(ctx, hook.Request{Do: hook.DoProbe, Token: token}); err != nil && !errors.Is(err, ErrGone) {
-		return fmt.Errorf("%s cannot send a probe: %w", m.Name, err)
+	var err error
+	for range probeTries {
+		if _, err = m.prober.Do(ctx, hook.Request{Do: hook.DoProbe, Token: token}); err == nil || errors.Is(err, ErrGone) {
+			return nil
+		}
 	}
-	return nil
+	return fmt.Errorf("%s cannot send a probe: %w", m.Name, err)
 }
 
 // hears returns the addresses that a peer heard with a token, and an error if it did not hear a living one that it should.

@@ -59,7 +59,7 @@ func (b *Fleet[R]) valuesAfter(ctx context.Context, peer int, topic string) (*ho
 // explainOld names the remedy for a peer that does not know a request.
 func explainOld(err error) error {
 	if strings.HasPrefix(err.Error(), "unknown request") {
-		return fleet.Cannot("the peers are older than this lab, and know no topics: build their image again (docker compose build)")
+		return fleet.Cannot("the peers are older than this lab, and know no topics or requests: build their image again (docker compose build)")
 	}
 	return err
 }

@@ -31,6 +31,7 @@ func Attach(ctx context.Context, cfg Config) (*Fleet, error) {
 
 func (f *Fleet) attach(ctx context.Context) error {
 	f.project = f.cfg.Project
+	f.Attached()
 	found, err := f.replicas(ctx)
 	if err != nil {
 		return err
@@ -60,8 +61,7 @@ func (f *Fleet) attach(ctx context.Context) error {
 	if err := f.meet(ctx, found); err != nil {
 		return err
 	}
-	ctx, f.stop = context.WithCancel(context.Background())
-	f.follow.Go(func() { f.followEngine(ctx) })
+	f.startFollowing()
 	return nil
 }
 
@@ -138,11 +138,19 @@ const followEvery = time.Second
 func (f *Fleet) followEngine(ctx context.Context) {
 	for f.Sleep(ctx, followEvery) == nil {
 		f.Doing.Lock()
-		if found, err := f.replicas(ctx); err == nil {
-			f.compare(ctx, found)
-			f.followReconnects(ctx)
+		if f.project != "" {
+			f.followReplicas(ctx)
 		}
+		f.followCompanions(ctx)
 		f.Doing.Unlock()
+	}
+}
+
+// followReplicas looks once at the project's peers. The caller holds Doing.
+func (f *Fleet) followReplicas(ctx context.Context) {
+	if found, err := f.replicas(ctx); err == nil {
+		f.compare(ctx, found)
+		f.followReconnects(ctx)
 	}
 }
 

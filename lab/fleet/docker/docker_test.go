@@ -24,6 +24,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/labtest"
+	"hearsay/peer/api"
 	"hearsay/peer/keys"
 )
 
@@ -48,6 +49,9 @@ func TestMain(m *testing.M) {
 // engine is the Docker engine. Without one the test is skipped, but not in CI.
 func engine(t *testing.T) *client.Client {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("-short needs no Docker")
+	}
 	c, err := docker.NewClient()
 	if err == nil {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -94,6 +98,10 @@ func TestOwnContainers(t *testing.T) {
 	m := labtest.Containers(t, 4, labtest.Image(image(t)))
 	m.WaitMeshed(20 * time.Second)
 	m.WaitHeard(m.Say(1, "hello"), 10*time.Second)
+
+	if _, err := api.NewClient(m.API(1)).Status(t.Context()); err != nil {
+		t.Errorf("the API of a container: %v", err)
+	}
 
 	m.Partition([]int{1, 2}, []int{3, 4})
 	id := m.Say(1, "on this side")
@@ -152,6 +160,7 @@ func wantNothingLeft(t *testing.T, m *labtest.Mesh) {
 // Containers with a key talk as others do, and so do the helpers that cut them off.
 func TestKeyedContainers(t *testing.T) {
 	t.Parallel()
+	engine(t)
 	file := filepath.Join(t.TempDir(), "mesh.key")
 	if err := os.WriteFile(file, []byte(keys.Generate()), 0o600); err != nil {
 		t.Fatal(err)
@@ -223,17 +232,13 @@ func TestAttachToCompose(t *testing.T) {
 	ids := compose(t, c, image(t), project, 4)
 	m := labtest.Attach(t, project)
 	m.WaitMeshed(20 * time.Second)
-	m.WaitHeard(m.Say(1, "hello"), 10*time.Second)
-
-	m.Partition([]int{1, 2}, []int{3, 4})
-	id := m.Say(1, "on this side")
-	m.WaitMeshed(20 * time.Second)
-	if got := m.Heard(id); !slices.Equal(got, []int{1, 2}) {
-		t.Errorf("through the cut it came to %v", got)
+	m.WaitHeard(m.Set(1, "greeting", "hello"), 10*time.Second)
+	m.WaitValue("greeting", "hello", 20*time.Second)
+	if answer, ok := m.Ask(1, "nobody/listens", "", time.Second); ok {
+		t.Errorf("without a responder, the answer is %q", answer)
 	}
-	m.Heal()
-	m.WaitMeshed(20 * time.Second)
-	m.WaitHeard(id, 20*time.Second)
+
+	cutWithServices(t, c, m, project, ids)
 
 	m.Kill(2)
 	m.WaitMeshed(20 * time.Second)

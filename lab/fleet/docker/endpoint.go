@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
 
@@ -24,6 +25,15 @@ func (f *Fleet) endpointOf(networks map[string]*mobynet.EndpointSettings) *mobyn
 		return nil
 	}
 	return endpoint
+}
+
+// reachedAt is where others reach what listens at an address in a container, or nothing if it listens only there.
+func reachedAt(listen string, container netip.Addr) string {
+	host, port, err := net.SplitHostPort(listen)
+	if err != nil || port == "0" || host != "" && !net.ParseIP(host).IsUnspecified() {
+		return ""
+	}
+	return net.JoinHostPort(container.String(), port)
 }
 
 // relocate notes the present addresses of all peers, and reports whether any was reconnected. The caller holds Doing.
@@ -54,6 +64,7 @@ func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 		moved = true
 		p.Run.endpoint = endpoint.EndpointID
 		p.Run.mac = endpoint.MacAddress.String()
+		p.Info.API = reachedAt(p.Run.api, endpoint.IPAddress)
 		if old, err := netip.ParseAddrPort(p.Info.Addr); err == nil {
 			p.Info.Addr = netip.AddrPortFrom(endpoint.IPAddress, old.Port()).String()
 		}

@@ -68,6 +68,8 @@ type Fleet struct {
 	noDelay string            // why nothing can be made late
 	stale   bool              // a peer was reconnected, and not all helpers have the new rules
 
+	companions companions
+
 	stop   context.CancelFunc
 	follow sync.WaitGroup
 }
@@ -116,7 +118,8 @@ func (f *Fleet) Obey(ctx context.Context) error {
 	if _, err := f.relocate(ctx); err != nil {
 		return err
 	}
-	return base.Each(f.Present(), startsAtOnce, func(p *place) error { return p.Run.Obey(ctx) })
+	err := base.Each(f.Present(), startsAtOnce, func(p *place) error { return p.Run.Obey(ctx) })
+	return errors.Join(err, f.cutCompanions(ctx))
 }
 
 // Close removes all helpers, and with them all cuts. Containers that are ours end; compose's go on.
@@ -129,6 +132,7 @@ func (f *Fleet) Close() error {
 	if !first {
 		return nil
 	}
+	mended := f.mend()
 	err := base.Each(all, startsAtOnce, func(p *place) error {
 		if f.project == "" {
 			p.Run.will("stop")
@@ -139,7 +143,19 @@ func (f *Fleet) Close() error {
 	})
 	ctx, cancel := context.WithTimeout(context.Background(), endWithin)
 	defer cancel()
-	return errors.Join(err, f.removeOurs(ctx, func(labels map[string]string) bool { return labels[labelLab] == f.labels[labelLab] }), f.keeper.close(), f.docker.Close())
+	return errors.Join(mended, err, f.removeOurs(ctx, func(labels map[string]string) bool { return labels[labelLab] == f.labels[labelLab] }), f.keeper.close(), f.docker.Close())
+}
+
+// mend ends the network faults of the containers that outlive the fleet: a helper that is removed leaves its filter behind.
+func (f *Fleet) mend() error {
+	ctx, cancel := context.WithTimeout(context.Background(), startWithin)
+	defer cancel()
+	broken := !f.Network.Whole()
+	f.Network = fleet.Network{}
+	if broken && f.project != "" {
+		return f.Obey(ctx)
+	}
+	return f.cutCompanions(ctx)
 }
 
 // Gateway is this machine's address in the network of our own containers. Nothing else can reach what listens there.

@@ -44,6 +44,7 @@ func New(ctx context.Context, cfg Config) (*Fleet, error) {
 		f.Close()
 		return nil, err
 	}
+	f.startFollowing()
 	return f, nil
 }
 

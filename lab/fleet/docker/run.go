@@ -172,12 +172,23 @@ func (r *run) locate(ctx context.Context) error {
 	r.fleet.Mu.Lock()
 	defer r.fleet.Mu.Unlock()
 	info := &r.place.Info
+	info.API = reachedAt(r.api, endpoint.IPAddress)
 	if _, port, ok := strings.Cut(info.Addr, "]:"); ok {
 		info.Addr = endpoint.IPAddress.String() + ":" + port
 	} else if a, err := netip.ParseAddrPort(info.Addr); err == nil && a.Addr().IsUnspecified() {
 		info.Addr = netip.AddrPortFrom(endpoint.IPAddress, a.Port()).String()
 	}
 	return nil
+}
+
+// helperOptions make a helper in the network namespace of a container whose peer serves HTTP at api.
+func helperOptions(image, beside, api string) client.ContainerCreateOptions {
+	return client.ContainerCreateOptions{
+		Config: &container.Config{
+			Image: image, Entrypoint: []string{"/peer", "hand"}, Env: []string{"PEER_HTTP=" + api}, User: "0",
+		},
+		HostConfig: &container.HostConfig{NetworkMode: container.NetworkMode("container:" + beside), CapAdd: []string{"NET_ADMIN"}},
+	}
 }
 
 func (r *run) help(ctx context.Context) (*session, error) {
@@ -187,12 +198,7 @@ func (r *run) help(ctx context.Context) (*session, error) {
 		return r.helper, nil
 	}
 	f := r.fleet
-	helper := client.ContainerCreateOptions{
-		Config: &container.Config{
-			Image: r.image, Entrypoint: []string{"/peer", "hand"}, Env: []string{"PEER_HTTP=" + r.api}, User: "0",
-		},
-		HostConfig: &container.HostConfig{NetworkMode: container.NetworkMode("container:" + r.place.Key), CapAdd: []string{"NET_ADMIN"}},
-	}
+	helper := helperOptions(r.image, r.place.Key, r.api)
 	if r.keyFile != "" {
 		helper.Config.Env = append(helper.Config.Env, "PEER_KEY_FILE="+r.keyFile)
 		helper.HostConfig.VolumesFrom = []string{r.place.Key + ":ro"}
@@ -261,7 +267,7 @@ func (r *run) filter(ctx context.Context) error {
 // filters are the rules of a helper: which peers it cuts off, and what it loses or delays for peers that cannot do so themselves.
 func (r *run) filters() *hook.Rules {
 	f, number := r.fleet, r.place.Info.Number
-	rules := &hook.Rules{Lossy: map[string]float64{}}
+	rules := &hook.Rules{Cut: f.companionsApart(number), Lossy: map[string]float64{}}
 	if f.project != "" {
 		rules.Delay, rules.Jitter = f.Network.Delay[number].Mean, f.Network.Delay[number].By
 	}

@@ -106,6 +106,9 @@ func (f *Fleet) Can(k fleet.FaultKind) error {
 
 // Begin is base.Engine's: it starts the processes, tells all others what a cut needs to know of them, and lets them go.
 func (f *Fleet) Begin(ctx context.Context, all []*place) error {
+	if i := slices.IndexFunc(all, func(p *place) bool { return p.Key == memberKey }); i >= 0 {
+		return fmt.Errorf("%s is a member, which the lab cannot start: call node.Start with its Config", all[i].Info.Name)
+	}
 	err := base.Each(all, startsAtOnce, func(p *place) error { return f.launch(ctx, p) })
 	if err == nil {
 		for _, p := range all {
@@ -142,6 +145,7 @@ func (f *Fleet) letGo(ctx context.Context, p *place) error {
 func (f *Fleet) rules(number int) *hook.Rules {
 	delay, loss := f.Network.Delay[number], f.Network.Loss[number]
 	r := &hook.Rules{CutAll: slices.Contains(f.Network.Isolated, number), Delay: delay.Mean, Jitter: delay.By, Loss: float64(loss)}
+	r.Admit = f.admitted(number)
 	for _, p := range f.Peers() {
 		if !p.Alive || p.Addr == "" {
 			continue

@@ -23,7 +23,8 @@ type run struct {
 	fleet  *Fleet
 	place  *place
 	number int
-	cmd    *exec.Cmd
+	cmd    *exec.Cmd      // nil for a member
+	member *hook.Embedded // nil for a process; under Doing
 	agent  *base.Agent
 	log    base.Log
 	ended  chan struct{} // closed when the process is gone, and watchers were told
@@ -50,6 +51,7 @@ func (f *Fleet) launch(ctx context.Context, p *place) error {
 	}
 	f.Mu.Lock()
 	p.Info.ID, p.Info.Addr = hello.ID, hello.Addr
+	p.Info.API = hello.API
 	f.Mu.Unlock()
 	return nil
 }
@@ -100,6 +102,9 @@ const pauseWithin = 2 * time.Second
 
 // Freeze stops the process by SIGSTOP, and waits until the kernel says so.
 func (r *run) Freeze(ctx context.Context) error {
+	if r.cmd == nil {
+		return r.pauseMember()
+	}
 	if err := freeze(r.cmd.Process); err != nil {
 		return err
 	}
@@ -123,6 +128,10 @@ func (r *run) Thaw(ctx context.Context) error {
 	if err := r.agent.Post(ctx, hook.Request{Do: hook.DoRules, Rules: r.fleet.rules(r.place.Info.Number)}); err != nil {
 		return err
 	}
+	if r.cmd == nil {
+		r.member.Resume()
+		return nil
+	}
 	return thaw(r.cmd.Process)
 }
 
@@ -135,10 +144,13 @@ func (r *run) watch(log io.Reader) {
 	r.will("crash")
 	f.Over(r.place, r.number, time.Now(), r.ending)
 	close(r.ended)
-	if r.ending != "crash" {
-		return
+	if r.ending == "crash" {
+		f.obeyLater()
 	}
-	// The others must know that the peer is no longer where it was. One that does not answer is about to crash too.
+}
+
+// obeyLater tells the others that a peer is no longer where it was. One that does not answer is about to crash too.
+func (f *Fleet) obeyLater() {
 	f.Doing.Lock()
 	defer f.Doing.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), base.AnswerWithin)
@@ -151,6 +163,10 @@ func (r *run) will(how string) { r.once.Do(func() { r.ending = how }) }
 
 // End is base.Run's. A peer that does not stop is killed, which is an error.
 func (r *run) End(_ context.Context, how fleet.FaultKind) error {
+	if r.cmd == nil {
+		r.endMember(how)
+		return nil
+	}
 	if r.will(string(how)); how == fleet.Stop {
 		return r.stop()
 	}
@@ -160,6 +176,10 @@ func (r *run) End(_ context.Context, how fleet.FaultKind) error {
 }
 
 func (r *run) stop() error {
+	if r.cmd == nil {
+		r.endMember(fleet.Stop)
+		return nil
+	}
 	r.will(string(fleet.Stop))
 	if r.fleet.IsPaused(r.place) {
 		thaw(r.cmd.Process)

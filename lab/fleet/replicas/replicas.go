@@ -86,6 +86,7 @@ func New(cfg Config) (*Fleet, error) {
 			TLSClientConfig: cfg.Keys.TLS(),
 		},
 	}
+	f.Attached()
 	var ctx context.Context
 	ctx, f.stop = context.WithCancel(context.Background())
 	f.work.Go(func() { f.seek(ctx) })

@@ -109,6 +109,7 @@ func (r *run) look(ctx context.Context) (how string) {
 			r.fleet.Mu.Lock()
 			r.links = s.Links
 			r.fleet.Mu.Unlock()
+			r.fleet.NoteLinks(r.number, s.Links)
 			r.fleet.setPaused(r, false)
 		case errors.Is(err, hook.ErrAnother):
 			return fleet.Gone

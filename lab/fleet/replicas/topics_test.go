@@ -22,4 +22,7 @@ func TestATopicGoesThroughThePeersAPIs(t *testing.T) {
 	if m.Topic != "a/b" || !m.Kept || m.Text != "x" || !slices.Equal(m.AllHeaders(), headers) {
 		t.Errorf("delivered %+v", m)
 	}
+	if values, err := s.Values(t.Context(), 2); err != nil || len(values) != 1 || values[0].ID != m.ID {
+		t.Errorf("the values are %+v, %v", values, err)
+	}
 }

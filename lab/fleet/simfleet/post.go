@@ -20,12 +20,12 @@ const (
 	syncWithin = 15 * time.Second
 )
 
-// Post is fleet.Poster's. With data folders it returns after the sync. But where time passes in Sleep alone it returns at once,
-// and the event fleet.Saved is the acknowledgement.
+// Post is fleet.Poster's. With data folders it returns after the sync. But where time passes in Sleep alone, or is slowed
+// down, it returns at once, and the event fleet.Saved is the acknowledgement.
 func (f *Fleet) Post(ctx context.Context, peer int, post fleet.Post) (fleet.Published, error) {
 	synced := make(chan error, 1)
 	published, err := f.post(peer, &post, synced)
-	if err != nil || !f.Saves() || f.Virtual() {
+	if err != nil || post.Transient || !f.Saves() || f.Virtual() || f.Pace().Slowed() {
 		return published, err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, syncWithin, fmt.Errorf("peer %d does not answer within %v", peer, syncWithin))
@@ -55,12 +55,17 @@ func (f *Fleet) post(peer int, post *fleet.Post, synced chan<- error) (fleet.Pub
 	if err != nil {
 		return fleet.Published{}, err
 	}
+	origin := p.origin()
+	if post.Transient {
+		origin = p.host.TransientOrigin()
+	}
 	m := message(journal.Message{
-		Origin: p.origin(), Name: p.host.Name, Seq: seq, Published: f.world.Time(), Context: f.traced,
-		Topic: post.Topic, Headers: post.Headers, Kept: post.Keep, Text: post.Text,
+		Origin: origin, Name: p.host.Name, Seq: seq, Published: f.world.Time(), Context: f.traced,
+		Topic: post.Topic, Headers: post.Headers, Kept: post.Keep, Text: post.Text, Transient: post.Transient,
 	})
+	m.TTLMS = post.TTL.Milliseconds()
 	f.note(p, fleet.Event{Kind: fleet.Said, Message: m})
-	if f.data {
+	if f.data && !post.Transient {
 		f.awaitSync(p, m, synced)
 	}
 	return fleet.Published{ID: m.ID, TraceID: m.TraceID, Seq: seq}, f.broken()
@@ -71,12 +76,16 @@ func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 		f.world.Until(valuesWithin, time.Millisecond, p.host.KnowsValues) // as a real peer makes its caller wait
 	}
 	f.traced = wire.Context{}
+	head := wire.Head{Topic: post.Topic, Headers: post.Headers, TTL: post.TTL.Truncate(time.Millisecond), Hidden: post.Hidden}
+	if post.Transient {
+		return p.host.PostTransient(head, post.Keep, post.Text)
+	}
 	p.publishing = true
 	defer func() { p.publishing = false }()
 	if post.Topic == "" {
 		return p.host.Publish(post.Text)
 	}
-	return p.host.Post(wire.Head{Topic: post.Topic, Headers: post.Headers}, post.Keep, post.Text)
+	return p.host.Post(head, post.Keep, post.Text)
 }
 
 // published takes word that a peer has published. Unless the fleet has asked for that, it is a copy of a value.

@@ -12,6 +12,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/framelog"
 	"hearsay/lab/sim"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -28,6 +29,9 @@ const (
 type Fleet struct {
 	fleet.Hub // events are queued under mu, and told without it
 	spans     spans
+	frames    *framelog.Log // nil unless the fleet is Live, or observed
+	instant   func()        // of Observe; or nil
+	release   func()        // likewise: tells the spans that only the observer has seen
 
 	mu      sync.Mutex // of all that follows
 	world   *sim.World
@@ -36,9 +40,11 @@ type Fleet struct {
 	network fleet.Network
 	traced  wire.Context // of the message that is being published
 	data    bool         // peers have disks
+	pace    fleet.Pace
+	news    bool // an event was queued since run last looked
 
-	stop context.CancelFunc // of time that passes with the clock; nil if it passes in Sleep
-	live sync.WaitGroup
+	stop   context.CancelFunc // of time that passes with the clock; nil if it passes in Sleep
+	closed chan struct{}      // closed when that has ended
 }
 
 // place is a host, and what the simulator does not keep of its peer.
@@ -58,7 +64,7 @@ type place struct {
 
 // New returns a fleet without peers, whose time passes in Sleep. Spans are told to spans, which may be nil.
 func New(c sim.Config, spans func(*tracepb.ResourceSpans)) *Fleet {
-	f := &Fleet{world: sim.New(c)}
+	f := &Fleet{world: sim.New(c), pace: fleet.Pace{Speed: 1}}
 	f.spans.tell = spans
 	f.world.Watch((*watcher)(f))
 	return f
@@ -70,14 +76,9 @@ func Live(c sim.Config, spans func(*tracepb.ResourceSpans)) *Fleet {
 	f := New(c, spans)
 	var ctx context.Context
 	ctx, f.stop = context.WithCancel(context.Background())
-	f.live.Go(func() {
-		for range time.Tick(tick) {
-			if ctx.Err() != nil {
-				return
-			}
-			f.pass(tick)
-		}
-	})
+	f.closed = make(chan struct{})
+	f.keepFrames()
+	go f.followClock(ctx)
 	return f
 }
 
@@ -97,7 +98,7 @@ func (f *Fleet) Now() time.Time {
 // Sleep is fleet.Fleet's. It also returns a promise that the simulator saw broken; then time stands still for good.
 func (f *Fleet) Sleep(ctx context.Context, d time.Duration) error {
 	if !f.Virtual() {
-		return fleet.WallClock{}.Sleep(ctx, d)
+		return f.sleepLive(ctx, d)
 	}
 	for end := f.Now().Add(d); ; {
 		if ctx.Err() != nil {
@@ -115,13 +116,13 @@ func (f *Fleet) pass(d time.Duration) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	w := f.world
-	if w.Now() >= f.looked+step {
+	due := w.Now() >= f.looked+step
+	if due {
 		f.looked = w.Now()
-		f.lookAtLinks()
-		f.spans.collect()
+		f.look()
 	}
 	if f.broken() == nil {
-		w.Run(d)
+		f.run(d, due)
 		f.tellRecovered()
 	}
 	return f.broken()
@@ -259,6 +260,7 @@ func (f *Fleet) apply(k fleet.FaultKind, p *place) {
 
 func (f *Fleet) note(p *place, e fleet.Event) {
 	e.At, e.Peer, e.Run = f.world.Time(), p.host.Number, p.run
+	f.news = true
 	f.Queue(e)
 }
 
@@ -287,7 +289,7 @@ func (f *Fleet) spoil(peers ...int) {
 func (f *Fleet) Close() error {
 	if f.stop != nil {
 		f.stop()
-		f.live.Wait()
+		<-f.closed
 	}
 	f.mu.Lock()
 	for _, p := range f.places {

@@ -32,6 +32,8 @@ func (x *watcher) Observe(_ *sim.World, h *sim.Host, o *sim.Observation) {
 		f.note(p, fleet.Event{Kind: fleet.GotCopy, Message: message(*o.Delivery)})
 	case o.Delivery != nil:
 		f.note(p, fleet.Event{Kind: fleet.Delivered, Message: message(*o.Delivery)})
+	case o.Transient != nil:
+		f.note(p, fleet.Event{Kind: fleet.Delivered, Message: message(*o.Transient)})
 	case o.Link != nil:
 		f.link(p, o.Link)
 	case o.Overlay != nil:

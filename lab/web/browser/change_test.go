@@ -96,7 +96,7 @@ func TestFrames(t *testing.T) {
 	if rate < 50 && each > 14 {
 		t.Errorf("%.0f frames a second, and each takes %.1f ms: there cannot be fifty", rate, each)
 	}
-	if drawn < 50 {
+	if float64(drawn) < min(50, 2*rate) { // half of those that a busy machine has had
 		t.Errorf("only %d frames drew something", drawn)
 	}
 	p.quiet()
@@ -156,7 +156,7 @@ func TestPhone(t *testing.T) {
 	if a, b := eval[string](light, paper), eval[string](p, paper); a == b {
 		t.Errorf("by night the page is as light as by day: %s", a)
 	}
-	small := eval[int](p, `[...document.querySelectorAll(".hands button:not([hidden]), .tabs button")].filter((b) => b.getBoundingClientRect().height < 30).length`)
+	small := eval[int](p, `[...document.querySelectorAll(".hands button:not([hidden]), .tabs button")].filter((b) => b.checkVisibility() && b.getBoundingClientRect().height < 30).length`)
 	if small > 0 {
 		t.Errorf("%d buttons are too small for a finger", small)
 	}

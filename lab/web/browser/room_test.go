@@ -105,7 +105,9 @@ func TestChurnIsSeen(t *testing.T) {
 	must(t, err)
 	p.until("told", `document.getElementById("wrong").innerText.includes("random peers are killed, 5/s")`)
 	p.until("told no more", `!document.getElementById("wrong").innerText.includes("random peers")`)
-	p.until("a question of the lab's", `document.querySelector("#list .item .who").innerText === "lab"`)
+	p.until("a probe that is not listed", `[...hearsay.store.messages.values()].some((m) => m.probe) && !document.getElementById("list").innerText.includes("are you there")`)
+	p.choose("kind", "the lab's probes")
+	p.until("a question of the lab's", `document.querySelector("#list .item .who")?.innerText === "lab"`)
 	p.quiet()
 }
 
@@ -135,7 +137,7 @@ func TestThePastDoesNotKnowTheFuture(t *testing.T) {
 	p.until("the newest of then", `document.getElementById("detail").innerText.includes("heard by 3 of 5")`)
 	p.until("a list of then", `document.querySelector("#list .item").innerText.includes("3/5")`)
 	p.click("#list .item")
-	p.until("who lacked it", `document.querySelectorAll("#detail .missing li").length === 2`)
+	p.until("who lacked it", `[...document.querySelectorAll("#detail .missing b")].map((b) => b.textContent).join(", ") === "peer-4, peer-5"`)
 	if text := eval[string](p, `document.body.innerText`); strings.Contains(text, "of the future") {
 		t.Errorf("the past shows what was said later: %s", text)
 	}

@@ -29,7 +29,7 @@ export function deliveries(account, nameOf, scale) {
 function row(t, axis, sent, indent, nameOf) {
   const timed = t.at_ms >= 0;
   const name = el("span.name", {}, short(t.name, 24));
-  name.style.paddingLeft = t.depth * indent + "em";
+  name.style.paddingLeft = (t.from ? t.depth : 0) * indent + "em"; // without a sender it is beneath no other peer
   const why = [t.why, t.how || !t.depth ? "" : "sender unknown: its span is missing"].filter(Boolean).join("; ");
   return el(
     "li",

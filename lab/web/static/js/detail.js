@@ -1,10 +1,13 @@
 // What is to be known of one thing: a message's tree with its times, a peer's links, a trace, a fault.
 
 import { deliveries } from "./deliveries.js";
+import { aboutPacket } from "./diagram.js";
 import { $, el, fill } from "./dom.js";
-import { clock, count, ending, list, plain, short, span } from "./text.js";
+import { fates, lacking } from "./holding.js";
+import { clientTable } from "./mqtt.js";
+import { clock, count, dayAndClock, ending, list, plain, short, span } from "./text.js";
 import { saidOfFault } from "./strip.js";
-import { effectOf, textOf } from "./topics.js";
+import { effectOf, kindOf, textOf } from "./topics.js";
 import { read, waterfall } from "./waterfall.js";
 
 export class Detail {
@@ -68,7 +71,7 @@ export class Detail {
   changed(batch) {
     const w = this.#what;
     if (batch.messages?.length) this.#newest();
-    if (w?.kind === "message" && (batch.peers || batch.cut || batch.messages?.some((m) => m.n === w.id))) this.#again();
+    if (w?.kind === "message" && (batch.peers || batch.cut || batch.grid || batch.messages?.some((m) => m.n === w.id))) this.#again();
     if (w?.kind === "peer" && (batch.links || batch.gone || batch.peers)) this.peer(w.id);
     if (w?.kind === "fault" && batch.faults?.some((f) => f.n === w.id)) this.fault(this.store.faults.get(w.id));
   }
@@ -123,10 +126,11 @@ export class Detail {
 
   /** #then is an account as it was at the moment that is shown, when the lab said m of the message. */
   #then(a, m) {
-    const tree = a.tree.filter((t) => m.at + t.at_ms <= this.#until);
+    const tree = a.tree.filter((t) => m.at + t.at_ms <= this.#until + 0.002);
     const lacks = (p) => p.alive && !p.unreachable && Date.parse(p.started) <= m.at && !tree.some((t) => t.peer === p.number);
-    const missing = m.heard < m.owed ? [...this.shown.peers.values()].filter(lacks).map((p) => ({ peer: p.number, name: p.name, why: "did not have it yet" })) : [];
-    return { ...a, tree, missing, others: [], heard: m.heard, owed: m.owed, took_ms: m.took_ms, further: m.copies, traced: m.traced };
+    const held = this.shown.grid?.rows.find((row) => row.n === m.n)?.held;
+    const missing = m.heard < m.owed ? [...this.shown.peers.values()].filter(lacks).map((p) => ({ peer: p.number, name: p.name, ...lacking(m, held?.[p.number - 1]) })) : [];
+    return { ...a, held, now: this.shown.fates.get(m.n), tree, missing, others: [], heard: m.heard, owed: m.owed, took_ms: m.took_ms, further: m.copies, traced: m.traced };
   }
 
   #head(a) {
@@ -134,8 +138,10 @@ export class Detail {
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");
+    const byRound = a.missing.filter((x) => x.by_round).length;
+    if (byRound) words.push(`; its value came to ${count(byRound, "more peer")} by a round`);
     if (a.saved) words.push("; acknowledged after the sync");
-    return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
+    return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null, a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
   }
 
   #topic(a) {
@@ -191,6 +197,12 @@ export class Detail {
     }
   }
 
+  packet(p) {
+    this.#what = { kind: "packet", id: p.n };
+    this.#asked++;
+    this.#fill(aboutPacket(p, (n) => this.store.name(n)));
+  }
+
   event(e) {
     this.#what = { kind: "event", id: e.n };
     this.#asked++;
@@ -240,6 +252,7 @@ export class Detail {
       el("p.dim", {}, [p.addr, p.id && el("code", {}, p.id)].filter(Boolean).flatMap((x, i) => (i ? ["  ", x] : [x]))),
       links.length ? this.#links(n, links) : el("p.none", {}, "no links"),
       p.alive && p.slots?.links ? el("p.dim", {}, `It has opened ${p.slots.out} connections of ${p.slots.links}, and accepted ${p.slots.in} of up to ${p.slots.serve}.`) : null,
+      clientTable(p),
     );
   }
 
@@ -267,14 +280,13 @@ export class Detail {
   }
 }
 
-const namedApart = 3; // peers that lack a message; more of them share a line where they share the reason
-
-/** byReason are pairs of a reason and the names of the peers that lack a message for it. */
+/** byReason maps each reason to the names of the peers that lack a message for it. */
 function byReason(missing) {
-  const pairs = missing.map((x) => [reason(x), [short(x.name, 30)]]);
-  if (pairs.length <= namedApart) return pairs;
   const names = new Map();
-  for (const [why, name] of pairs) names.set(why, [...(names.get(why) ?? []), ...name]);
+  for (const x of missing) {
+    const why = reason(x);
+    names.set(why, [...(names.get(why) ?? []), short(x.name, 30)]);
+  }
   return names;
 }
 
@@ -282,6 +294,6 @@ function reason(x) {
   if (!x.part || x.expired) return plain(x.why);
   const since = x.since ? ` since ${clock(Date.parse(x.since), 1)}` : "";
   const part = x.part.length > 8 ? `; its part has ${x.part.length} peers` : x.part.length > 1 ? `; its part is ${list(x.part)}` : "";
-  const kept = x.kept_until ? `; kept for it by ${count(x.kept.length, "peer")} until ${clock(Date.parse(x.kept_until))}` : "; no peer keeps it any more";
+  const kept = x.kept_until ? `; kept for it by ${count(x.kept.length, "peer")} until ${dayAndClock(Date.parse(x.kept_until))}` : "; no peer keeps it any more";
   return plain(x.why) + since + part + kept;
 }

@@ -5,6 +5,15 @@ export function el(what, attributes = {}, ...children) {
   const [name, ...classes] = what.split(".");
   const e = document.createElement(name || "div");
   if (classes.length) e.className = classes.join(" ");
+  return furnish(e, attributes, children);
+}
+
+/** svg makes an element of a drawing. */
+export function svg(name, attributes = {}, ...children) {
+  return furnish(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
+}
+
+function furnish(e, attributes, children) {
   for (const [k, v] of Object.entries(attributes)) {
     if (k.startsWith("on")) e.addEventListener(k.slice(2), v);
     else if (v === true) e.setAttribute(k, "");

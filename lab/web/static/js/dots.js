@@ -1,6 +1,9 @@
 // The peers: a button each, above the lines. So they have names for those who do not see them, and a focus.
 
 import { $, el, set } from "./dom.js";
+import { holdings } from "./holding.js";
+import { ringUpTo } from "./layout.js";
+import { clientCount } from "./mqtt.js";
 import { count, ending, short } from "./text.js";
 
 // How a peer can stand to the selected message, in words.
@@ -11,11 +14,19 @@ const standings = {
   lacks: "does not have the message",
   never: "will never get the message",
   aside: "the message is not for it",
+  probably: "probably has the message",
+  "on-disk": "has the message on disk",
+  replaced: "has replaced the value",
+  gone: "has lost the message",
+  aged: "no longer keeps the message",
 };
+
+const badges = new Map(Object.values(holdings).filter((h) => h.state !== "has").map((h) => [h.state, h.sign]));
 
 export class Dots extends EventTarget {
   selected = new Set();
   #buttons = new Map();
+  #values = new Map();
 
   constructor(box) {
     super();
@@ -49,18 +60,34 @@ export class Dots extends EventTarget {
       this.#move(b, p);
       this.#look(b, peer, store, standing.get(n) ?? aside);
     }
+    this.showValues(this.#values);
     $("empty").hidden = places.size > 0;
+  }
+
+  /** showValues writes beneath each dot what it has of one topic. Among many peers only a difference is marked. */
+  showValues(values) {
+    const crowd = this.#buttons.size > ringUpTo;
+    this.#values = values;
+    this.box.classList.toggle("crowd", crowd);
+    for (const [n, b] of this.#buttons) {
+      const v = values.get(n);
+      set(b.value, !v ? "" : !crowd ? v.text : v.class === "same" ? "" : (v.letter ?? ""));
+      const classes = "value " + (v?.class ?? "");
+      if (b.value.className !== classes) b.value.className = classes;
+    }
   }
 
   #make(n) {
     const number = el("span.number", {}, n);
     const name = el("span.name");
     const badge = el("span.badge");
-    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, name, badge);
+    const value = el("span.value");
+    const clients = el("span.clients");
+    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, name, badge, value, clients);
     // In the order of their numbers, which is the order of the Tab key.
     const after = [...this.#buttons.keys()].filter((m) => m > n).sort((a, b) => a - b)[0];
     this.box.insertBefore(button, after ? this.#buttons.get(after).button : null);
-    return { button, name, badge, x: NaN, y: NaN, look: "" };
+    return { button, name, badge, value, clients, x: NaN, y: NaN, look: "" };
   }
 
   #move(b, p) {
@@ -72,7 +99,7 @@ export class Dots extends EventTarget {
 
   #look(b, peer, store, standing) {
     const chosen = this.selected.has(peer.number);
-    const look = [peer.name, peer.alive, peer.paused, peer.root, peer.unreachable, peer.part, peer.ended, peer.faults, chosen, store.figures?.parts, peer.out_of_reach, standing?.state, standing?.copies].join();
+    const look = [peer.name, peer.alive, peer.paused, peer.root, peer.unreachable, peer.part, peer.ended, peer.faults, chosen, store.figures?.parts, peer.out_of_reach, standing?.state, standing?.copies, peer.mqtt?.connections].join();
     if (look === b.look) return;
     b.look = look;
     const c = b.button.classList;
@@ -83,7 +110,8 @@ export class Dots extends EventTarget {
     c.toggle("hurt", Boolean(peer.alive && peer.faults?.length));
     c.toggle("chosen", chosen);
     for (const state of Object.keys(standings)) c.toggle(state, state === standing?.state);
-    set(b.badge, standing?.copies > 1 ? "×" + standing.copies : ({ lacks: "!", never: "✕" }[standing?.state] ?? ""));
+    set(b.badge, standing?.copies > 1 ? "×" + standing.copies : (badges.get(standing?.state) ?? ""));
+    set(b.clients, String(peer.mqtt?.connections || ""));
     b.button.setAttribute("aria-pressed", String(chosen));
     // A name that says no more than the number does is not shown: the picture is full enough.
     set(b.name, peer.name === "peer-" + peer.number ? "" : short(peer.name, 14));
@@ -97,6 +125,7 @@ export class Dots extends EventTarget {
     if (peer.root) words.push("root");
     if (peer.unreachable) words.push("cannot be dialled");
     if (peer.alive) words.push(...(peer.faults ?? []));
+    if (clientCount(peer)) words.push(clientCount(peer));
     if (peer.part && store.figures?.parts > 1) words.push("part " + peer.part);
     if (standing) words.push(standings[standing.state]);
     if (standing?.copies > 1) words.push(count(standing.copies, "copy"));

@@ -84,7 +84,7 @@ export class Hands extends EventTarget {
 
   #speakers() {
     const s = $("say-from");
-    const folk = [...this.store.peers.values()].filter((p) => p.alive && !p.paused).sort((a, b) => a.number - b.number);
+    const folk = [...this.store.peers.values()].filter((p) => p.alive && !p.paused && !p.visitor).sort((a, b) => a.number - b.number);
     const look = folk.map((p) => p.number + p.name).join();
     if (s.dataset.look === look) return;
     s.dataset.look = look;
@@ -122,7 +122,7 @@ export class Hands extends EventTarget {
     const peers = [...this.dots.selected].filter((n) => b.can(this.store.peers.get(n) ?? {}));
     const why = this.#why || this.lab.why(b.needs ?? what) || (peers.length ? "" : `select a peer first: none of the selected ones can ${what}`);
     if (why) return this.tell(why, true);
-    const alive = [...this.store.peers.values()].filter((p) => p.alive).length;
+    const alive = [...this.store.peers.values()].filter((p) => p.alive && !p.visitor).length;
     if (b.ends && peers.length === alive && !(await this.#sureOfAll(what))) return;
     return this.#do({ fault: what, peers: peers.join(), ...b.more });
   }
@@ -136,7 +136,7 @@ export class Hands extends EventTarget {
   async blackout() {
     const why = this.#why || this.lab.why("kill");
     if (why) return this.tell(why, true);
-    const alive = [...this.store.peers.values()].filter((p) => p.alive).map((p) => p.number);
+    const alive = [...this.store.peers.values()].filter((p) => p.alive && !p.visitor).map((p) => p.number);
     const chosen = alive.filter((n) => this.dots.selected.has(n));
     const all = !chosen.length || chosen.length === alive.length;
     if (all && !(await this.#sureOfAll("blackout", "cut the power"))) return;
@@ -160,7 +160,7 @@ export class Hands extends EventTarget {
 
   /** suggestion is the selected peers against the others, or one half against the other. */
   suggestion() {
-    const folk = [...this.store.peers.values()].filter((p) => p.alive).map((p) => p.number).sort((a, b) => a - b);
+    const folk = [...this.store.peers.values()].filter((p) => p.alive && (!p.visitor || this.dots.selected.has(p.number))).map((p) => p.number).sort((a, b) => a - b);
     const chosen = folk.filter((n) => this.dots.selected.has(n));
     if (chosen.length && chosen.length < folk.length) return folk.filter((n) => !chosen.includes(n)).join(" ") + " | " + chosen.join(" ");
     const half = Math.ceil(folk.length / 2);
@@ -172,7 +172,7 @@ export class Hands extends EventTarget {
   }
 
   more() {
-    const alive = [...this.store.peers.values()].filter((p) => p.alive).length;
+    const alive = [...this.store.peers.values()].filter((p) => p.alive && !p.visitor).length;
     return this.#do({ fault: "scale", count: alive + 1 });
   }
 

@@ -2,7 +2,7 @@
 
 import { $, el } from "./dom.js";
 
-export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }) {
+export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, type }) {
   const table = [
     ["?", "show this", () => $("help").showModal()],
     ["/", "say something", () => $("say-text").focus(), "says"],
@@ -12,6 +12,8 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }
     ["t", "tree layout or ring", () => toolbar.arrange()],
     ["f", "filter the list", () => $("filter").focus()],
     ["1 2 3 4", "messages, events, discoveries, heals", null],
+    ["5 6", "state, frames (simulated peers)", null],
+    ["z", "large type", () => type.toggle()],
     ["← ↑ → ↓", "go from peer to peer", null],
     ["enter", "select the peer that has the focus (with shift: one more)", null],
     ["a", "select all; again: none", () => all(dots, hands)],
@@ -27,7 +29,9 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }
     ["+", "one more peer", () => hands.more(), "does"],
     ["o", "flooding on or off (simulated peers)", () => broadcast.choose(), "does"],
     [",  .", "a second back, a second forward", null],
-    ["space", "play the past", () => replay.play()],
+    [">", "the next frame (simulated peers)", () => pace.step(1)],
+    ["<", "the frame before", () => pace.step(-1)],
+    ["space", "play the past, or pause simulated peers", () => pace.toggle()],
     ["l", "back to now", () => replay.goLive()],
   ];
   for (const [k, what, , kind] of table) {
@@ -36,12 +40,17 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }
   }
   $("help-open").addEventListener("click", () => $("help").showModal());
 
+  // The message box has the focus at first, so that typed words kill no peer. Until it is used, it lets the clock's keys pass.
+  let unused = true;
+  for (const kind of ["input", "pointerdown"]) $("say-text").addEventListener(kind, () => (unused = false));
+  const movesClock = (e) => unused && e.target.id === "say-text" && pace.simulated && [" ", ">", "<"].includes(e.key);
+
   const arrows = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
   document.addEventListener("keydown", (e) => {
     if (e.ctrlKey || e.metaKey || e.altKey || document.querySelector("dialog[open]")) return;
     const t = e.target;
     if (e.key === "Escape" && t.matches("input, select")) return t.blur();
-    if (t.matches("input:not([type=range]), select")) return;
+    if ((t.matches("input:not([type=range], [type=checkbox]), select") && !movesClock(e)) || (e.key === " " && t.matches("[type=checkbox]")) || t.id === "say-keep") return;
     const onDot = t.matches(".dot, body");
     if (arrows[e.key] && onDot) {
       dots.go(...arrows[e.key]);
@@ -50,12 +59,13 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast }
     if (e.key !== "Escape" && e.key !== "?" && !$("keys-on").checked) return;
     if (e.key === " " && t.matches("button, a, [tabindex]") && t !== document.body) return;
     const k = e.key === " " ? "space" : e.key === "Escape" ? "esc" : e.key;
-    if (/^[1-4]$/.test(k)) lists.open(["messages", "events", "discoveries", "heals"][k - 1]);
+    if (/^[1-6]$/.test(k)) lists.open(["messages", "events", "discoveries", "heals", "state", "frames"][k - 1]);
     else if (k === ",") replay.step(-1000);
     else if (k === ".") replay.step(1000);
     else {
       const row = table.find(([key, , f]) => f && key === k);
       if (!row) return;
+      if (k === "/") unused = false;
       row[2]();
     }
     e.preventDefault();

@@ -5,6 +5,8 @@ export class Lab extends EventTarget {
   broadcast = ""; // plumtree or flood, where the peers have the choice
   connected = false;
   trouble = ""; // why it is not, in the lab's own words if it says anything
+  lesson = null; // its recording, once the lab has made it
+  #about = lessonQuery(); // what each question carries: in a lesson, its scenario and seed
   #source = null;
   #timer = 0;
   #silence = 0; // a timer: the lab says something every 5 s
@@ -15,8 +17,30 @@ export class Lab extends EventTarget {
     this.store = store;
   }
 
+  get inLesson() {
+    return "scenario" in this.#about;
+  }
+
+  /** #openLesson has the store be the end of a lesson. There is no stream: nothing happens any more. */
+  async #openLesson() {
+    this.trouble = "the lab records the lesson";
+    this.#tell("connection");
+    try {
+      this.lesson = await this.#get("/api/lesson");
+    } catch (e) {
+      this.trouble = e.message;
+      return this.#tell("connection");
+    }
+    this.info = { why: "a lesson is a recording: go back to the lab to change something", cannot: {}, data: this.lesson.data };
+    this.connected = true;
+    this.store.state(this.lesson.state);
+    this.#tell("lesson");
+    this.#tell("connection");
+  }
+
   /** open listens to the lab, and comes back for as long as the page is open. Another lab may answer then. */
   async open() {
+    if (this.inLesson) return this.#openLesson();
     clearTimeout(this.#timer);
     this.#source?.close();
     try {
@@ -105,6 +129,18 @@ export class Lab extends EventTarget {
     return this.#post("/api/broadcast", { broadcast });
   }
 
+  setPace(change) {
+    return this.#post("/api/pace", change);
+  }
+
+  step(filter) {
+    return this.#post("/api/step", filter);
+  }
+
+  #get(path, query = {}) {
+    return ask(path + "?" + new URLSearchParams({ ...query, ...this.#about }));
+  }
+
   #post(path, body) {
     return ask(path, {
       method: "POST",
@@ -114,21 +150,35 @@ export class Lab extends EventTarget {
   }
 
   explain(id) {
-    return ask("/api/explain?message=" + encodeURIComponent(id));
+    return this.#get(this.inLesson ? "/api/lesson/explain" : "/api/explain", { message: id });
   }
 
   trace(id) {
-    return ask("/api/traces/" + encodeURIComponent(id));
+    return this.#get("/api/traces/" + encodeURIComponent(id));
   }
 
   replay(at, seconds) {
-    return ask(`/api/replay?at=${Math.round(at)}&for=${seconds}`);
+    return this.#get("/api/replay", { at: Math.floor(at), for: seconds });
+  }
+
+  /** frames are those around a moment; with null, around now. */
+  frames(at, rows, filter) {
+    return this.#get("/api/frames", { ...(at === null ? {} : { at }), rows, ...filter });
+  }
+
+  lessons() {
+    return ask("/api/lessons");
   }
 
   /** jaeger is a trace's address, where there is a Jaeger. */
   jaeger(trace) {
     return this.info?.jaeger ? this.info.jaeger.replace(/\/$/, "") + "/trace/" + trace : "";
   }
+}
+
+function lessonQuery() {
+  const query = new URLSearchParams(location.search);
+  return query.has("scenario") ? { scenario: query.get("scenario"), seed: query.get("seed") ?? "1" } : {};
 }
 
 /** refusal is why the lab gives no stream, or nothing: a browser does not tell the error that one was refused with. */

@@ -26,6 +26,7 @@ export class Layout {
   #hurry = false; // the user waits for the next arrangement
   #seen = null; // what was worked out of a store, which holds until its next batch
   radius = 14;
+  scale = 1; // of the type
   #shape = "";
   #waiting = "";
   #since = 0;
@@ -136,7 +137,7 @@ export class Layout {
 
   #place(numbers, parts, forests, now) {
     const whole = { x: 0, y: this.top, w: this.width, h: this.height };
-    this.radius = size(numbers.length, this.width, this.height);
+    this.radius = size(numbers.length, this.width, this.height) * (numbers.length > ringUpTo ? 1 : this.scale);
     this.cells = [];
     this.parents = new Map(forests?.flatMap((f) => [...f.parents]));
     const at = forests ? this.#trees(parts, forests, whole) : this.#rings(numbers, parts, whole);

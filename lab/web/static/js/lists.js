@@ -1,6 +1,7 @@
 // The lists of what happened: messages, events, discoveries, heals; each with a filter.
 
 import { $, el, fill, set } from "./dom.js";
+import { fates } from "./holding.js";
 import { clock, list, plain, short, span } from "./text.js";
 import { matches, textOf, wrongFilter } from "./topics.js";
 
@@ -8,11 +9,13 @@ const shown = 150; // rows at most; older ones are found by the filter
 
 const kinds = {
   messages: {
-    all: () => true,
+    "all but probes": () => true,
     "missed by a peer": (m) => m.heard < m.owed,
     expired: (m) => m.expired > 0,
     "with duplicates": (m) => m.copies > 0,
     "kept values": (m) => m.kept,
+    transient: (m) => m.transient,
+    "the lab's probes": (m) => m.probe,
   },
   events: {
     "all but links": (e) => !["link-up", "link-down", "eager", "lazy", "log"].includes(e.kind),
@@ -27,6 +30,18 @@ const kinds = {
   heals: { all: () => true, "slower than 100 ms": (h) => h.took_ms > 100 },
 };
 
+// The titles of the columns, by the names of the cells.
+const titles = {
+  messages: { at: "time", who: "from", text: "topic and text", cover: "heard", took: "took", extra: "copies" },
+  events: { at: "time", kind: "kind", who: "peer", text: "what happened" },
+  discoveries: { at: "time", who: "peer", text: "found", cover: "outcome", took: "took" },
+  heals: { at: "time", who: "peer", text: "loss", cover: "outcome", took: "took" },
+};
+
+// Tabs that are no lists. Each has a panel of its name.
+const panels = ["state", "frames"];
+const tabs = [...Object.keys(kinds), ...panels];
+
 export class Lists extends EventTarget {
   tab = "messages";
   #until = Infinity; // what happened later is not shown: replay
@@ -39,15 +54,15 @@ export class Lists extends EventTarget {
   constructor(store) {
     super();
     this.#store = this.#shown = store;
-    for (const t of Object.keys(kinds)) {
+    for (const t of tabs) {
       $("tabs").append(
-        el("button", { type: "button", role: "tab", id: "tab-" + t, "aria-controls": "list", "aria-selected": "false", tabindex: -1, onclick: () => this.open(t) }, t),
+        el("button", { type: "button", role: "tab", id: "tab-" + t, "aria-controls": panels.includes(t) ? t : "list", "aria-selected": "false", tabindex: -1, onclick: () => this.open(t) }, t),
       );
     }
     $("tabs").addEventListener("keydown", (e) => {
       const step = { ArrowRight: 1, ArrowLeft: -1 }[e.key];
       if (!step) return;
-      const all = Object.keys(kinds);
+      const all = tabs.filter((t) => !$("tab-" + t).hidden);
       this.open(all[(all.indexOf(this.tab) + step + all.length) % all.length]);
       $("tab-" + this.tab).focus();
       e.preventDefault();
@@ -71,12 +86,19 @@ export class Lists extends EventTarget {
   }
 
   open(tab) {
+    if (!tabs.includes(tab) || $("tab-" + tab).hidden) return;
     this.tab = tab;
-    for (const t of Object.keys(kinds)) {
+    for (const t of tabs) {
       const on = t === tab;
       $("tab-" + t).setAttribute("aria-selected", String(on));
       $("tab-" + t).tabIndex = on ? 0 : -1;
     }
+    for (const panel of panels) $(panel).hidden = panel !== tab;
+    document.querySelector("main").classList.toggle("tall", panels.includes(tab));
+    this.dispatchEvent(new Event("tab"));
+    if (panels.includes(tab)) return;
+    $("columns").className = "columns " + tab;
+    fill($("columns"), Object.entries(titles[tab]).map(([name, title]) => el("span." + name, {}, title)));
     $("list").setAttribute("aria-labelledby", "tab-" + tab);
     $("topics").hidden = tab !== "messages";
     const names = Object.keys(kinds[tab]);
@@ -115,6 +137,7 @@ export class Lists extends EventTarget {
 
   #draw() {
     this.#asked = 0;
+    if (panels.includes(this.tab)) return;
     const store = this.#from;
     const what = $("filter").value.toLowerCase();
     const keep = kinds[this.tab][$("kind").value] ?? (() => true);
@@ -126,6 +149,7 @@ export class Lists extends EventTarget {
     for (let i = ids.length - 1; i >= 0 && rows.length < shown; i--) {
       const v = store[this.tab].get(ids[i]);
       if (!v || v.at > this.#until) continue;
+      if (v.probe && !$("kind").value.startsWith("the lab")) continue;
       if (!keep(v) || (topics && !matches(topics, v.topic))) continue;
       const cells = this[this.tab](v);
       if (what && !cells.map((c) => String(c.text)).join(" ").toLowerCase().includes(what)) continue;
@@ -174,13 +198,15 @@ export class Lists extends EventTarget {
 
   messages(m) {
     const all = m.heard >= m.owed;
+    const fate = this.#shown.fates.get(m.n);
+    const took = m.expired ? "expired" : m.took_ms >= 0 ? span(m.took_ms) : "";
     return [
       { name: "at", text: clock(m.at) },
       { name: "who", text: m.probe ? "lab" : short(m.name, 20) },
       { name: "topic", text: plain(m.topic), class: m.kept ? "kept" : "" },
-      { name: "text", text: short(textOf(m), 160) },
+      { name: "text", text: (m.transient ? "(transient) " : "") + short(textOf(m), 160), class: fate === "replaced" ? "replaced" : "" },
       { name: "cover", text: `${m.heard}/${m.owed}`, class: all ? "" : "bad" },
-      { name: "took", text: m.expired ? "expired" : m.took_ms >= 0 ? span(m.took_ms) : "", class: m.expired ? "bad" : "" },
+      { name: "took", text: fate ? fates[fate].label : took, class: (fate ? fate === "gone" : m.expired) ? "bad" : "" },
       { name: "extra", text: m.traced && m.heard ? ((m.heard + m.copies) / m.heard).toFixed(1) + "×" : "" },
     ];
   }

@@ -2,24 +2,30 @@
 
 import { Broadcast } from "./broadcast.js";
 import { Detail } from "./detail.js";
+import { Diagram } from "./diagram.js";
 import { $, set } from "./dom.js";
 import { Dots } from "./dots.js";
 import { Hands } from "./hands.js";
 import { keys } from "./keys.js";
 import { Lab } from "./lab.js";
 import { Layout } from "./layout.js";
+import { Lesson } from "./lesson.js";
 import { Lists } from "./lists.js";
+import { Pace, saidOfPace } from "./pace.js";
 import { Replay } from "./replay.js";
 import { Route } from "./route.js";
 import { Scene } from "./scene.js";
+import { StateGrid, saidOfTopic, valuesAt } from "./state.js";
 import { Store } from "./store.js";
 import { Strip } from "./strip.js";
-import { short, span } from "./text.js";
+import { plain, short, span } from "./text.js";
 import { Toolbar } from "./toolbar.js";
 import { Traffic } from "./traffic.js";
+import { TypeSize } from "./type.js";
 
 const now = new Store(); // live
 const lab = new Lab(now);
+const type = new TypeSize();
 const layout = new Layout();
 const dots = new Dots($("dots"));
 const route = new Route();
@@ -32,7 +38,12 @@ const replay = new Replay(lab, now);
 const toolbar = new Toolbar({ scene, layout, route, detail, dots });
 const traffic = new Traffic(lab, now, hands);
 const broadcast = new Broadcast(lab, now, hands);
-keys({ dots, hands, lists, replay, toolbar, traffic, broadcast });
+const grid = new StateGrid();
+const diagram = new Diagram(lab, replay, dots, now);
+const pace = new Pace({ lab, store: now, replay, diagram, hands });
+lab.addEventListener("lesson", () => pace.show()); // before the lesson opens the tab of its address
+new Lesson({ lab, replay, lists });
+keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, type });
 scene.show(now);
 
 /** shown is the store that the picture shows. */
@@ -60,9 +71,35 @@ function write() {
   hands.suggest();
   lists.redraw();
   toolbar.show();
+  pace.show();
+  grid.show(shown());
+  values();
   legend();
   set($("wrong"), wrong(shown()));
+  if (lab.connected) set($("live"), when());
 }
+
+/** values shows one topic in the picture. */
+function values() {
+  const topic = grid.featured(shown());
+  dots.showValues(valuesAt(topic));
+  set($("featured"), saidOfTopic(topic));
+  $("featured").className = topic?.state ?? "";
+}
+
+const when = () => (lab.lesson ? "◷ a lesson" : replay.live ? saidOfPace(now.pace) : "◷ the past");
+
+lists.addEventListener("tab", refresh);
+grid.addEventListener("topic", refresh);
+grid.addEventListener("pick", (e) => detail.message(e.detail));
+diagram.addEventListener("pick", (e) => detail.packet(e.detail));
+
+function scaleType() {
+  layout.scale = type.large ? 1.3 : 1;
+  scene.resize();
+}
+type.addEventListener("change", scaleType);
+scaleType();
 
 /** wrong says what goes on being wrong, and what the coloured areas are. */
 function wrong({ figures, cut }) {
@@ -115,7 +152,8 @@ function connection() {
   const live = $("live");
   live.classList.toggle("off", !lab.connected);
   live.classList.toggle("past", !replay.live);
-  set(live, !lab.connected ? `○ ${lab.trouble || "the lab does not answer"}; trying again` : replay.live ? "● live" : "◷ the past");
+  set(live, lab.connected ? when() : lab.inLesson ? "○ a lesson" : `○ ${lab.trouble || "the lab does not answer"}; trying again`);
+  if (lab.inLesson) set($("empty"), lab.connected ? "No peers yet." : plain(lab.trouble));
   document.body.classList.toggle("off", !lab.connected);
   set($("now"), lab.connected ? "● live" : "○ live");
   hands.show();
@@ -181,6 +219,6 @@ function legend() {
 setInterval(() => replay.tick(), 500);
 
 // For whoever measures the page from outside.
-window.hearsay = { scene, layout, store: now, lab, replay, route };
+window.hearsay = { scene, layout, store: now, lab, replay, route, pace };
 
 lab.open();

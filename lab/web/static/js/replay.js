@@ -1,22 +1,26 @@
 // The last ten minutes: a slider, and a store of its own that shows the past.
 
-import { $ } from "./dom.js";
-import { clock } from "./text.js";
+import { $, el, fill } from "./dom.js";
+import { clock, plain, short } from "./text.js";
 import { Store } from "./store.js";
 
 const most = 10 * 60 * 1000; // that the lab keeps
 const least = 10 * 1000;
 const piece = 60; // seconds that are asked for at once
 
+const mends = (fault) => ["heal", "resume", "start", "scale"].includes(fault.kind);
+
 export class Replay extends EventTarget {
   live = true;
   at = 0; // the moment that is shown
+  speed = 1; // at which the past is played
   store = new Store();
   #piece = null; // {from, to, state, batches, next}
   #asking = null;
   #playing = 0;
   #oldest = 0;
   #drawn = 0;
+  #labelled = ""; // the marks that have labels
 
   constructor(lab, now) {
     super();
@@ -37,6 +41,7 @@ export class Replay extends EventTarget {
 
   /** reach is how far back the slider goes: as far as the lab keeps the past. */
   get reach() {
+    if (this.lab.lesson) return Math.max(1, this.newest - Math.max(this.lab.lesson.began, this.#oldest));
     return Math.min(most, Math.max(least, this.newest - (this.#oldest || Infinity)));
   }
 
@@ -47,30 +52,43 @@ export class Replay extends EventTarget {
 
   /** newest is now, by the lab's clock. */
   get newest() {
-    return Math.max(this.now.at, this.#clock());
+    return this.lab.lesson?.ended ?? Math.max(this.now.at, this.#clock());
+  }
+
+  /** moving reports whether the moment that is shown changes by itself. */
+  get moving() {
+    return this.live ? !this.now.pace?.paused : Boolean(this.#playing);
   }
 
   #clock() {
-    return this.now.at + (performance.now() - (this.now.heard ?? performance.now()));
+    const { paused, speed } = this.now.pace ?? { speed: 1 };
+    return this.now.at + (paused ? 0 : speed) * (performance.now() - (this.now.heard ?? performance.now()));
   }
 
   #slide() {
     const share = Number($("when").value) / Number($("when").max);
     if (share >= 1) return this.goLive();
-    this.#pause();
+    this.pause();
     this.go(this.newest - this.reach * (1 - share));
   }
 
   /** step goes so many milliseconds forward, or back. */
   step(ms) {
-    this.#pause();
+    this.pause();
     const to = (this.live ? this.newest : this.at) + ms;
     if (to >= this.newest) return this.goLive();
     this.go(to);
   }
 
+  stopAt(at) {
+    this.pause();
+    return this.go(at);
+  }
+
+  /** goLive goes to now. A lesson has none, and goes to its end. */
   goLive() {
-    this.#pause();
+    if (this.lab.inLesson) return this.lab.lesson && this.stopAt(this.newest);
+    this.pause();
     if (!this.live) {
       this.live = true;
       this.#piece = null;
@@ -82,7 +100,8 @@ export class Replay extends EventTarget {
 
   /** go shows that moment. */
   async go(at) {
-    this.at = Math.max(at, this.#oldest || 0, this.newest - this.reach);
+    const within = Math.max(Math.min(at, this.lab.lesson?.ended ?? at), this.#oldest || 0, this.newest - this.reach);
+    this.at = Math.round(within * 1000) / 1000; // as the lab writes times
     if (this.live) {
       this.live = false;
       this.dispatchEvent(new Event("past"));
@@ -136,14 +155,18 @@ export class Replay extends EventTarget {
   }
 
   play() {
-    if (this.#playing) return this.#pause();
+    if (this.#playing) return this.pause();
     if (this.live) this.go(this.newest - 30000);
+    else if (this.lab.lesson && this.at >= this.newest) this.go(this.lab.lesson.began);
+    let rest = 0; // of a microsecond, which at a low speed takes several frames
     let before = performance.now();
     const tick = (t) => {
       if (!this.#playing) return;
-      const d = Math.min(200, t - before);
+      rest += Math.max(0, Math.min(200, t - before)) * this.speed;
+      const d = Math.floor(rest * 1000) / 1000;
+      rest -= d;
       before = t;
-      if (this.at + d >= this.newest - 100) return this.goLive();
+      if (this.at + d >= this.newest - (this.lab.lesson ? 0 : 100 * this.speed)) return this.goLive();
       this.go(this.at + d);
       this.#playing = requestAnimationFrame(tick);
     };
@@ -151,7 +174,7 @@ export class Replay extends EventTarget {
     this.show();
   }
 
-  #pause() {
+  pause() {
     cancelAnimationFrame(this.#playing);
     this.#playing = 0;
     this.show();
@@ -161,7 +184,7 @@ export class Replay extends EventTarget {
     const w = $("when");
     const share = this.live ? 1 : 1 - (this.newest - this.at) / this.reach;
     if (!w.matches(":active")) w.value = String(Math.round(share * Number(w.max))); // else it is being dragged
-    const text = this.live ? "now" : clock(this.at, 1);
+    const text = this.live ? "now" : clock(this.at, this.lab.lesson || this.now.pace ? 3 : 1);
     $("moment").textContent = text;
     w.setAttribute("aria-valuetext", text);
     $("now").setAttribute("aria-pressed", String(this.live));
@@ -181,12 +204,39 @@ export class Replay extends EventTarget {
     g.setTransform(scale, 0, 0, scale, 0, 0);
     g.clearRect(0, 0, width, height);
     const style = getComputedStyle(c);
-    for (const f of this.now.faults.values()) {
-      const x = width * (1 - (this.newest - f.at) / this.reach);
-      if (x < 0) continue;
-      g.fillStyle = style.getPropertyValue(f.kind === "heal" || f.kind === "resume" || f.kind === "start" || f.kind === "scale" ? "--new" : "--dying");
+    const marks = [...this.now.faults.values()].map((fault) => ({ fault, x: width * (1 - (this.newest - fault.at) / this.reach) })).filter((m) => m.x >= 0);
+    for (const { fault, x } of marks) {
+      g.fillStyle = style.getPropertyValue(mends(fault) ? "--new" : "--dying");
       g.fillRect(Math.min(width - 2, x), 0, 2, height);
     }
+    this.#label(marks, width);
+  }
+
+  /** #label names the marks, the newest first. A label that would cover another is cut to its first word, or left out. */
+  #label(marks, width) {
+    const box = $("mark-labels");
+    const letter = parseFloat(getComputedStyle(box).fontSize) * 0.62;
+    const labels = [];
+    let free = width; // up to here
+    for (const [i, { fault, x }] of [...marks.entries()].reverse()) {
+      const roomy = x - (marks[i - 1]?.x ?? -Infinity) > 30 * letter;
+      const word = short(fault.what.split(" ")[0], 12);
+      for (const text of roomy ? [short(fault.what, 24), word] : [word]) {
+        const needs = letter * text.length + 4;
+        const left = Math.max(0, Math.min(roomy ? x - 2 : x - needs / 2, free - needs)); // it stays above its mark
+        if (left + needs > free || left + needs < Math.min(x, width)) continue;
+        labels.unshift({ fault, text, left });
+        free = left - letter;
+        break;
+      }
+    }
+    const look = JSON.stringify(labels.map((l) => [l.fault.at, l.text]));
+    if (look !== this.#labelled) {
+      this.#labelled = look;
+      const button = ({ fault, text }) => el("button" + (mends(fault) ? ".mends" : ""), { type: "button", title: `${clock(fault.at, 1)} ${plain(fault.what)}`, onclick: () => this.stopAt(fault.at) }, text);
+      fill(box, labels.map(button));
+    }
+    labels.forEach((l, i) => (box.children[i].style.left = l.left + "px"));
   }
 
   /** tick has the slider follow the time. */

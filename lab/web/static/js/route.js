@@ -1,5 +1,7 @@
 // The selected message in the picture: which peers have it, and over which links it came, up to some hop.
 
+import { holdings } from "./holding.js";
+
 export class Route extends EventTarget {
   account = null; // the lab's account of the message; null if none is selected
   hops = 0; // of its longest way
@@ -78,6 +80,10 @@ export class Route extends EventTarget {
     for (const [n, hop] of this.#hop) peers.set(n, { state: hop === 0 ? "source" : this.#reached(hop) ? "has" : "awaits", copies: 1 });
     for (const x of this.account.missing) peers.set(x.peer, { state: x.expired || x.gone ? "never" : "lacks", copies: 0 });
     for (const a of this.arrows()) if (a.how === "duplicate") peers.get(a.to).copies++;
+    // The way is in the past. At its end the peers show what they have now.
+    [...(this.whole ? (this.account.held ?? "") : "")].forEach((letter, i) => {
+      if ("pdrxo".includes(letter)) peers.set(i + 1, { state: holdings[letter].state, copies: 0, reached: this.#hop.get(i + 1) });
+    });
     return peers;
   }
 

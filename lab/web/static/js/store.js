@@ -18,6 +18,10 @@ export class Store extends EventTarget {
     this.links = new Map();
     this.cut = [];
     this.figures = null;
+    this.grid = null; // which peer has which of the newest messages
+    this.fates = new Map(); // by number: what has become of a message that no living peer has
+    this.tables = null; // the peers' values
+    this.pace = null; // of a simulator
     for (const k of Object.keys(most)) this[k] = new Map();
     this.order = {}; // of each list, its keys, the oldest first
     for (const k of Object.keys(most)) this.order[k] = [];
@@ -36,6 +40,7 @@ export class Store extends EventTarget {
     }
     this.cut = s.cut ?? [];
     this.figures = s.figures ?? this.figures;
+    this.#held(s);
     this.lists(s);
     this.tell("state", { messages: s.messages ?? [] });
   }
@@ -61,8 +66,17 @@ export class Store extends EventTarget {
     });
     if (b.cut) this.cut = b.cut;
     if (b.figures) this.figures = b.figures;
+    this.#held(b);
     this.lists(b);
     this.tell("batch", { batch: b, gone, messages: b.messages ?? [], at: now });
+  }
+
+  #held({ grid, tables, pace }) {
+    this.tables = tables ?? this.tables;
+    this.pace = pace ?? this.pace;
+    if (!grid) return;
+    this.grid = grid;
+    this.fates = new Map(Object.entries(grid.now ?? {}).flatMap(([fate, numbers]) => numbers.map((n) => [n, fate])));
   }
 
   lists(b) {

@@ -1,6 +1,7 @@
 // The strip of figures at the top.
 
 import { el, set } from "./dom.js";
+import { fates } from "./holding.js";
 import { span } from "./text.js";
 
 export class Strip {
@@ -10,7 +11,7 @@ export class Strip {
     this.names = {};
     for (const [k, title] of [
       ["peers", "peers"], ["links", "links"], ["parts", "parts"], ["last", "last message"], ["copies", "copies"],
-      ["lost", "lost"], ["expired", "expired"], ["healed", "healed in"],
+      ["lost", "lost"], ["expired", "expired"], ["gone", "gone"], ["healed", "healed in"],
     ]) {
       const dd = el("dd", { id: "figure-" + k });
       this.cells[k] = dd;
@@ -19,6 +20,9 @@ export class Strip {
     this.cells.copies.parentElement.title = "copies that a peer received of each of the newest messages, the lab's probes included: 1 is the least";
     this.cells.lost.parentElement.title = "deliveries that were due, and were not made";
     this.cells.expired.parentElement.title = "deliveries that were never made, because a cut or a pause lasted longer than the peers keep messages";
+    this.cells.gone.parentElement.title = "messages that no peer has any more, since all that had them have ended";
+    this.cells.gone.parentElement.className = "bad";
+    this.cells.gone.parentElement.hidden = true;
     this.cells.healed.parentElement.title = "from the last fault until the mesh was whole again";
     this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took; the lab's probes are skipped";
   }
@@ -31,6 +35,9 @@ export class Strip {
       set(this.cells[k], String(f[k]));
       set(this.names[k], f[k] === 1 ? k.slice(0, -1) : k);
     }
+    if (f.broken_links) set(this.names.links, `${f.links === 1 ? "link" : "links"}, ${f.broken_links} broken`);
+    set(this.cells.gone, String(f.gone ?? 0));
+    this.cells.gone.parentElement.hidden = !f.gone;
     if (f.sides > 1 && f.parts > f.sides) {
       // A side of the cut is still linking up inside.
       set(this.cells.parts, String(f.sides));
@@ -45,8 +52,9 @@ export class Strip {
     this.cells.parts.parentElement.classList.toggle("bad", f.parts > 1);
     const cut = f.parts > 1 && store.cut.length > 1;
     this.cells.parts.parentElement.title = !f.meshed ? f.why : cut ? "the network is cut, and each side is a mesh" : "one mesh, and every peer has two neighbors";
-    set(this.cells.last, m?.died ? "died" : m ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
-    this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && m.heard < m.owed);
+    const fate = store.fates.get(m?.n);
+    set(this.cells.last, m?.died ? "died" : fate ? fates[fate].label : m ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
+    this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && (m.heard < m.owed || fate === "gone"));
     const copies = copiesOf(newestTraced(store)) || f.rmr + 1;
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
     set(this.names.healed, cut ? "each side whole in" : "healed in");

@@ -30,12 +30,38 @@ export function span(ms) {
   return Math.floor(s / 60) + " min " + (s % 60) + " s";
 }
 
-/** clock is the time of day, with so many decimals. */
+let origin = null; // of a lesson, which has no time of day
+
+/** countFrom has all times be seconds since then. */
+export function countFrom(ms) {
+  origin = ms;
+}
+
+/** clock is the time of day, with so many decimals. With six it leaves out the hour. */
 export function clock(ms, decimals = 0) {
+  if (origin !== null) return ((ms - origin) / 1000).toFixed(Math.max(1, decimals)) + " s";
   const d = new Date(ms);
   const two = (n) => String(n).padStart(2, "0");
   const t = `${two(d.getHours())}:${two(d.getMinutes())}:${two(d.getSeconds())}`;
+  if (decimals === 6) return t.slice(3) + "." + String(Math.round(ms * 1000) % 1e6).padStart(6, "0");
   return decimals ? t + "." + String(d.getMilliseconds()).padStart(3, "0").slice(0, decimals) : t;
+}
+
+/** dayAndClock is a time that may be on another day: Mon 28 Dec 09:30:00. */
+export function dayAndClock(ms) {
+  if (origin !== null) return ms - origin < 3600_000 ? clock(ms) : ((ms - origin) / 3600_000).toFixed(1) + " h after the start";
+  const day = new Date(ms).toLocaleDateString("en-GB", { weekday: "short", day: "numeric", month: "short" });
+  return day.replace(",", "") + " " + clock(ms);
+}
+
+/** ranges is numbers in few words: 1–15, 18. */
+export function ranges(numbers) {
+  const runs = [];
+  for (const n of [...numbers].sort((a, b) => a - b)) {
+    if (runs.at(-1)?.last === n - 1) runs.at(-1).last = n;
+    else runs.push({ first: n, last: n });
+  }
+  return runs.map(({ first, last }) => (first === last ? first : `${first}–${last}`)).join(", ");
 }
 
 /** count is a number of things: 1 peer, 2 peers. */

@@ -1,5 +1,7 @@
 // Topics and their filters, by the rules of package wire, which are MQTT's.
 
+import { span } from "./text.js";
+
 /** wrongFilter says why a text is no filter, or nothing. */
 export function wrongFilter(filter) {
   const levels = filter.split("/");
@@ -24,4 +26,11 @@ export function matches(filter, topic) {
 export const textOf = (m) => (m.kept && !m.text ? "(deleted)" : m.text);
 
 /** effectOf says what a message does with its topic. */
-export const effectOf = (m) => (!m.kept ? "topic" : m.text ? "sets the value of" : "deletes the value of");
+export const effectOf = (m) => (!m.kept ? "topic" : m.text ? (m.now ? "had set the value of" : "sets the value of") : "deletes the value of");
+
+/** kindOf says in a sentence what kind a message is, or nothing for an event without a time to live. */
+export function kindOf(m) {
+  const transient = m.transient ? "A transient message: it is on no disk, and a peer that misses it counts no loss." : "";
+  const ttl = m.ttl_ms ? `Its time to live is ${span(m.ttl_ms)}: no reader gets it later.` : "";
+  return `${transient} ${ttl}`.trim();
+}

@@ -48,7 +48,7 @@ export class Traffic {
   }
 
   #next() {
-    const able = [...this.store.peers.values()].filter((p) => p.alive && !p.paused && !p.unreachable && !this.#busy.has(p.number));
+    const able = [...this.store.peers.values()].filter((p) => p.alive && !p.paused && !p.unreachable && !p.visitor && !this.#busy.has(p.number));
     const numbers = able.map((p) => p.number).sort((a, b) => a - b);
     return numbers.find((n) => n > this.#peer) ?? numbers[0];
   }

@@ -1,0 +1,29 @@
+package control
+
+import (
+	"context"
+	"time"
+
+	"hearsay/lab/fleet"
+)
+
+// slowedNote is added to what was done while the simulator is paused or slowed down: its result may take hours.
+const slowedNote = " The simulator is paused or slowed down, so the result is not known yet."
+
+func (s *Server) slowed() bool {
+	pace, _ := fleet.PaceOf(s.cfg.Fleet)
+	return pace.Slowed()
+}
+
+// within is context.WithTimeout by the fleet's clock, which may be paused or slowed down.
+func (s *Server) within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	if _, paced := fleet.PaceOf(s.cfg.Fleet); !paced {
+		return context.WithTimeout(ctx, d)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		_ = s.cfg.Fleet.Sleep(ctx, d) // whatever ends it, the wait is over
+		cancel()
+	}()
+	return ctx, cancel
+}

@@ -1,0 +1,197 @@
+package base
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+const (
+	// leftAfter is how long a visitor may have no link, unless a cut explains that. Then it has left.
+	leftAfter = 5 * time.Second
+	// maxOwnIDs bounds the IDs of the fleet's own runs that are remembered; the oldest goes. A link outlives a run by seconds.
+	maxOwnIDs = 4096
+	// meetWithin is how long a fleet that attaches may take to meet a new replica, and meetOthersWithin one that is not
+	// named as replicas are. Until then, it is not taken for a visitor.
+	meetWithin       = 30 * time.Second
+	meetOthersWithin = 3 * time.Second
+)
+
+// roster finds the visitors in what peers report of their links. It is under Places.Mu.
+type roster struct {
+	attached bool           // others start the peers, so the fleet meets them late
+	ownIDs   []string       // the newest last
+	reports  map[int]report // by peer
+	seats    []Visitor      // by number
+	unseated []string       // names of visitors beyond fleet.MaxVisitors
+	network  fleet.Network  // a copy of Fleet.Network
+}
+
+// report is the links of one run of a peer to nodes that are not the fleet's.
+type report struct {
+	run   int
+	links []node.LinkStatus
+}
+
+// Visitor is a node that the fleet did not start.
+type Visitor struct {
+	fleet.Peer
+	Neighbor int // a peer that has a link with it, and reported Addr; 0 if none has one now
+
+	linked time.Time // when it last had a link, or was behind a cut
+	// witnesses are the peers on its side that had its last links. If it loses those and the peers run on, no cut is the cause.
+	witnesses []int
+	unlinked  bool // it has no link on its side
+}
+
+// Attached says that others start the peers.
+func (b *Places[R]) Attached() {
+	b.Mu.Lock()
+	defer b.Mu.Unlock()
+	b.roster.attached = true
+}
+
+// NoteLinks takes the links from a peer's status.
+func (b *Places[R]) NoteLinks(peer int, links []node.LinkStatus) {
+	b.Mu.Lock()
+	defer b.Mu.Unlock()
+	i, there := b.Find(peer)
+	if !there {
+		return
+	}
+	r := &b.roster
+	if r.reports == nil {
+		r.reports = map[int]report{}
+	}
+	r.reports[peer] = report{b.List[i].Info.Run, slices.DeleteFunc(slices.Clone(links), func(l node.LinkStatus) bool { return r.owns(l.ID) })}
+}
+
+// Visitors is for fleet.Visitors.
+func (b *Places[R]) Visitors() (list []fleet.Peer) {
+	all, _ := b.visitors(false)
+	for _, v := range all {
+		list = append(list, v.Peer)
+	}
+	return list
+}
+
+// visitors brings the roster up to date. With promptly, it does not wait whether a node turns out to be a replica.
+func (b *Places[R]) visitors(promptly bool) (all []Visitor, unseated []string) {
+	b.Mu.Lock()
+	defer b.Mu.Unlock()
+	maps.DeleteFunc(b.roster.reports, func(peer int, told report) bool {
+		i, there := b.Find(peer)
+		return !there || !b.List[i].Info.Alive || b.List[i].Info.Run != told.run
+	})
+	b.roster.update(time.Now(), promptly)
+	return slices.Clone(b.roster.seats), slices.Clone(b.roster.unseated)
+}
+
+// began notes the ID of one of the fleet's own runs.
+func (r *roster) began(id string) {
+	r.ownIDs = append(r.ownIDs, id)
+	r.ownIDs = r.ownIDs[max(0, len(r.ownIDs)-maxOwnIDs):]
+}
+
+func (r *roster) owns(id string) bool { return slices.Contains(r.ownIDs, id) }
+
+func (r *roster) update(now time.Time, promptly bool) {
+	for i := range r.seats {
+		r.seats[i].Neighbor = 0
+	}
+	// Those that have a seat come first, so that no newcomer takes it.
+	r.eachLink(func(peer int, l node.LinkStatus) { r.refresh(now, peer, l) })
+	r.unseated = nil
+	r.eachLink(func(peer int, l node.LinkStatus) {
+		if !r.refresh(now, peer, l) && (promptly || !r.mayBeReplica(l)) {
+			r.seat(now, peer, l)
+		}
+	})
+	for i := range r.seats {
+		v := &r.seats[i]
+		r.witness(v)
+		if r.network.Cut() && len(v.witnesses) == 0 {
+			v.linked = now
+		}
+		if now.Sub(v.linked) > leftAfter || r.owns(v.ID) {
+			v.Alive = false
+		}
+		v.Beside = r.network.Beside[v.Number]
+	}
+}
+
+// witness brings a visitor's witnesses up to date.
+func (r *roster) witness(v *Visitor) {
+	var near []int
+	for peer, told := range r.reports {
+		linked := slices.ContainsFunc(told.links, func(l node.LinkStatus) bool { return l.ID == v.ID })
+		if linked && !r.network.Apart(peer, v.Number) {
+			near = append(near, peer)
+		}
+	}
+	if len(near) > 0 {
+		v.witnesses, v.unlinked = near, false
+		return
+	}
+	v.witnesses = slices.DeleteFunc(slices.Clone(v.witnesses), func(peer int) bool {
+		_, runs := r.reports[peer]
+		return !runs || !v.unlinked && r.network.Apart(peer, v.Number) // a cut that comes after the loss does not explain it
+	})
+	v.unlinked = true
+}
+
+func (r *roster) eachLink(do func(peer int, l node.LinkStatus)) {
+	for _, peer := range slices.Sorted(maps.Keys(r.reports)) {
+		for _, l := range r.reports[peer].links {
+			if !r.owns(l.ID) {
+				do(peer, l)
+			}
+		}
+	}
+}
+
+func (r *roster) mayBeReplica(l node.LinkStatus) bool {
+	age := time.Duration(l.SinceMS) * time.Millisecond
+	return r.attached && (age < meetOthersWithin || age < meetWithin && strings.HasPrefix(l.Name, "peer-"))
+}
+
+// refresh notes a link of a visitor that has a seat, and reports whether it has one.
+func (r *roster) refresh(now time.Time, peer int, l node.LinkStatus) bool {
+	i := slices.IndexFunc(r.seats, func(v Visitor) bool { return v.Alive && v.ID == l.ID })
+	if i < 0 {
+		return false
+	}
+	v := &r.seats[i]
+	v.linked = now
+	if v.Neighbor == 0 {
+		v.Neighbor = peer
+		v.Addr = l.Addr
+	}
+	return true
+}
+
+// seat gives a newcomer the number of a visitor of its name that has no link, or of one that has left, or a new one.
+func (r *roster) seat(now time.Time, peer int, l node.LinkStatus) {
+	name := wire.SanitizeName(l.Name)
+	i := slices.IndexFunc(r.seats, func(v Visitor) bool { return v.Name == name && v.Neighbor == 0 })
+	if i < 0 {
+		i = slices.IndexFunc(r.seats, func(v Visitor) bool { return !v.Alive })
+	}
+	if i < 0 && len(r.seats) == fleet.MaxVisitors {
+		r.unseated = append(r.unseated, name)
+		return
+	}
+	if i < 0 {
+		i = len(r.seats)
+		r.seats = append(r.seats, Visitor{})
+	}
+	r.seats[i] = Visitor{Neighbor: peer, linked: now, Peer: fleet.Peer{
+		Number: fleet.FirstVisitor + i, Name: name, ID: l.ID, Addr: l.Addr, Run: r.seats[i].Run + 1, Alive: true, Visitor: true,
+		Started: now.Add(-time.Duration(l.SinceMS) * time.Millisecond),
+	}}
+}

@@ -1,0 +1,305 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/fleet/base"
+	"hearsay/peer/hook"
+)
+
+// A user's container is cut in one of three ways:
+//
+//	in a peer's network namespace     the peer's own filter cuts it
+//	with the label labelBeside        it gets a helper, and is on that peer's side
+//	with a node that links to peers   it gets a helper, and is on the side that the cut gives that visitor
+//
+// All other containers, such as the collector, are reached from every side.
+
+// labelBeside names the peer with which a container is cut: peer-3 or 3. With "peer" it is the one of the container's own number.
+const labelBeside = "hearsay.lab.beside"
+
+// probeWithin is how long a dial into a cut is tried.
+const probeWithin = 100 * time.Millisecond
+
+// companion is a user's container in the peers' network that cuts apply to.
+type companion struct {
+	name      string
+	container string
+	mac       string
+	with      int // the peer or visitor on whose side it is
+}
+
+// bystander is a running container in the peers' network that is not a peer of the fleet.
+type bystander struct {
+	companion
+	endpoint string
+	ip       netip.Addr
+	labels   map[string]string
+}
+
+// companions is what a fleet knows of users' containers. It is under Doing.
+type companions struct {
+	placed  map[string]companion // by endpoint, which is new when a container starts again or is reconnected
+	helpers map[string]*session  // likewise
+	trouble string               // that was told last
+}
+
+// Sides is base.Host's.
+func (f *Fleet) Sides(ctx context.Context, n fleet.Network, visitors []base.Visitor) (map[int]int, error) {
+	others, err := f.bystanders(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range others {
+		if others[i].with, err = f.labelledPeer(&others[i]); err != nil {
+			return nil, err
+		}
+	}
+	// A visitor that the cut names decides for its container.
+	slices.SortStableFunc(visitors, func(a, b base.Visitor) int { return rank(n, a) - rank(n, b) })
+	beside := map[int]int{}
+	for _, v := range visitors {
+		with, err := f.companyOf(v, others)
+		switch {
+		case err != nil:
+			return nil, err
+		case with == 0 || with == v.Number:
+		case n.Names(v.Number) && n.Apart(v.Number, with):
+			return nil, fleet.Cannot("%s is beside %s, and is cut with it: name only that one", v.Name, f.nameOf(with))
+		default:
+			beside[v.Number] = with
+		}
+	}
+	f.companions.placed = map[string]companion{}
+	for _, c := range others {
+		if c.with != 0 {
+			f.companions.placed[c.endpoint] = c.companion
+		}
+	}
+	return beside, nil
+}
+
+func rank(n fleet.Network, v base.Visitor) int {
+	if n.Names(v.Number) {
+		return 0
+	}
+	return 1
+}
+
+func (f *Fleet) nameOf(number int) string {
+	p, _ := fleet.Find(fleet.All(f), number)
+	return p.Name
+}
+
+// companyOf returns the peer or visitor with which a visitor is cut, or 0 if there is nothing to cut. The first visitor in a
+// container without a label decides for that container.
+func (f *Fleet) companyOf(v base.Visitor, others []bystander) (int, error) {
+	at, _ := netip.ParseAddrPort(v.Addr) // without an address it is in no container
+	if at.Addr().IsLoopback() {
+		return cmp.Or(v.Neighbor, v.Beside), nil
+	}
+	for _, p := range f.Peers() {
+		if own, err := netip.ParseAddrPort(p.Addr); err == nil && p.Alive && own.Addr() == at.Addr() {
+			return p.Number, nil
+		}
+	}
+	i := slices.IndexFunc(others, func(c bystander) bool { return c.ip == at.Addr() })
+	switch {
+	case i < 0 && v.Neighbor == 0: // it has ended
+		return 0, nil
+	case i < 0:
+		return 0, fleet.Cannot("%s at %s is in the mesh, and in no container of the peers' network, so it would join the sides: run it in such a container, or end it", v.Name, v.Addr)
+	case f.isReplica(others[i].labels): // the fleet is about to meet it
+		return 0, nil
+	case others[i].with == 0:
+		others[i].with = v.Number
+	}
+	return others[i].with, nil
+}
+
+func (f *Fleet) isReplica(labels map[string]string) bool {
+	return f.project != "" && labels[labelProject] == f.project && labels[labelService] == service && labels[labelOneOff] != "True"
+}
+
+// labelledPeer returns the peer that a container's labelBeside names, or 0 if it has none.
+func (f *Fleet) labelledPeer(c *bystander) (int, error) {
+	label, has := c.labels[labelBeside]
+	if !has || f.isReplica(c.labels) {
+		return 0, nil
+	}
+	text := strings.TrimPrefix(label, service+"-")
+	if label == service {
+		text = c.labels[labelNumber]
+	}
+	number, _ := strconv.Atoi(text) // there is no peer 0
+	if _, known := fleet.Find(f.Peers(), number); !known {
+		return 0, fmt.Errorf("the container %s has the label %s=%q, and there is no such peer: write peer-3, or peer for the replica of its own number", c.name, labelBeside, label)
+	}
+	return number, nil
+}
+
+// bystanders lists the running containers that have an address in the peers' network, and are not the fleet's peers.
+func (f *Fleet) bystanders(ctx context.Context) (found []bystander, err error) {
+	list, err := f.docker.ContainerList(ctx, client.ContainerListOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("ask the engine for the containers beside the peers: %w", err)
+	}
+	present := f.Present()
+	isPeer := func(c container.Summary) bool {
+		return slices.ContainsFunc(present, func(p *place) bool { return p.Key == c.ID })
+	}
+	network := ""
+	for _, c := range list.Items {
+		if isPeer(c) && c.NetworkSettings != nil {
+			if e := f.endpointOf(c.NetworkSettings.Networks); e != nil {
+				network = e.NetworkID
+			}
+		}
+	}
+	for _, c := range list.Items {
+		if isPeer(c) || c.NetworkSettings == nil || len(c.Names) == 0 {
+			continue
+		}
+		for _, e := range c.NetworkSettings.Networks {
+			if e.NetworkID == network && e.IPAddress.IsValid() {
+				known := companion{name: strings.TrimPrefix(c.Names[0], "/"), container: c.ID, mac: e.MacAddress.String()}
+				found = append(found, bystander{known, e.EndpointID, e.IPAddress, c.Labels})
+			}
+		}
+	}
+	return found, nil
+}
+
+// companionsApart are the hardware addresses of the users' containers that a peer or visitor is cut off from.
+func (f *Fleet) companionsApart(number int) (macs []string) {
+	for _, c := range f.companions.placed {
+		if f.Network.Apart(number, c.with) {
+			macs = append(macs, c.mac)
+		}
+	}
+	return macs
+}
+
+// cutCompanions has the users' containers obey the network. Their helpers last as long as they have something to cut.
+func (f *Fleet) cutCompanions(ctx context.Context) error {
+	all := &f.companions
+	if !f.Network.Cut() {
+		all.placed = nil
+	}
+	var errs []error
+	for endpoint := range all.helpers {
+		if _, still := all.placed[endpoint]; !still {
+			errs = append(errs, f.releaseCompanion(ctx, endpoint))
+		}
+	}
+	for endpoint, c := range all.placed {
+		if err := f.cutCompanion(ctx, endpoint, c); err != nil {
+			errs = append(errs, fmt.Errorf("the container %s cannot be cut: %w", c.name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// cutCompanion filters what comes into a container. The peers' own filters are not enough: it would still get what they send.
+func (f *Fleet) cutCompanion(ctx context.Context, endpoint string, c companion) error {
+	ctx, cancel := context.WithTimeout(ctx, startWithin)
+	defer cancel()
+	present := f.Present()
+	if len(present) == 0 {
+		return nil
+	}
+	helper, err := f.companionHelper(ctx, endpoint, c, present[0].Run.image)
+	if err != nil {
+		return err
+	}
+	rules := &hook.Rules{Cut: f.companionsApart(c.with)}
+	var apart fleet.Peer
+	for _, p := range present {
+		if f.Network.Apart(c.with, p.Info.Number) {
+			rules.Cut = append(rules.Cut, p.Run.mac)
+			apart, _ = fleet.Find(f.Peers(), p.Info.Number)
+		}
+	}
+	if _, err := helper.agent.Do(ctx, hook.Request{Do: hook.DoRules, Rules: rules}); err != nil || apart.Addr == "" {
+		return err
+	}
+	if _, err := helper.agent.Do(ctx, hook.Request{Do: hook.DoDial, Addr: apart.Addr, Patience: probeWithin}); err == nil {
+		return fmt.Errorf("it still reaches %s by TCP", apart.Name)
+	}
+	return nil
+}
+
+func (f *Fleet) companionHelper(ctx context.Context, endpoint string, c companion, image string) (*session, error) {
+	all := &f.companions
+	if helper := all.helpers[endpoint]; helper != nil {
+		return helper, nil
+	}
+	if f.foreign {
+		image = f.cfg.Helper
+	}
+	helper, err := f.open(ctx, helperOptions(image, c.container, hook.NoAPI), func(*hook.Event, uint64) {}, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	if all.helpers == nil {
+		all.helpers = map[string]*session{}
+	}
+	all.helpers[endpoint] = helper
+	return helper, nil
+}
+
+// releaseCompanion removes a container's filter, and then its helper.
+func (f *Fleet) releaseCompanion(ctx context.Context, endpoint string) error {
+	ctx, cancel := context.WithTimeout(ctx, startWithin)
+	defer cancel()
+	helper := f.companions.helpers[endpoint]
+	delete(f.companions.helpers, endpoint)
+	_, err := helper.agent.Do(ctx, hook.Request{Do: hook.DoRules, Rules: &hook.Rules{}})
+	f.remove(helper.container)
+	helper.close()
+	if err != nil && !errors.Is(err, base.ErrGone) {
+		return fmt.Errorf("a container beside the peers is still cut: %w", err)
+	}
+	return nil
+}
+
+// followCompanions keeps a cut in force for containers that have started since. The caller holds Doing.
+func (f *Fleet) followCompanions(ctx context.Context) {
+	all := &f.companions
+	if !f.Network.Cut() {
+		all.trouble = ""
+		return
+	}
+	before := all.placed
+	err := f.Recut(ctx)
+	if err == nil && (all.trouble != "" || !maps.Equal(before, all.placed)) {
+		err = f.Obey(ctx)
+	}
+	switch {
+	case err == nil:
+		all.trouble = ""
+	case ctx.Err() == nil && err.Error() != all.trouble:
+		all.trouble = err.Error()
+		f.Emit(fleet.Event{At: time.Now(), Kind: fleet.Leak, Reason: all.trouble})
+	}
+}
+
+// startFollowing has the fleet look every second at what others do to the engine's containers.
+func (f *Fleet) startFollowing() {
+	var ctx context.Context
+	ctx, f.stop = context.WithCancel(context.Background())
+	f.follow.Go(func() { f.followEngine(ctx) })
+}

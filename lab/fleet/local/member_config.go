@@ -1,0 +1,57 @@
+package local
+
+import (
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"hearsay/lab/quantity"
+	"hearsay/peer/keys"
+	"hearsay/peer/node"
+	"hearsay/peer/units"
+	"hearsay/peer/wire"
+)
+
+// memberConfig is the Config of a node that is set up like the fleet's processes.
+func (f *Fleet) memberConfig(name string) (node.Config, error) {
+	cfg := node.Config{Name: name, Listen: "127.0.0.1:0"}
+	if err := wire.CheckName(name); err != nil {
+		return cfg, err
+	}
+	for _, flag := range f.flags {
+		key, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		if err := setFlag(&cfg, key, value); err != nil {
+			return cfg, fmt.Errorf("%s: %w", flag, err)
+		}
+	}
+	return cfg, nil
+}
+
+// setFlag applies a flag of `peer` that all nodes of a mesh should share. It ignores the others.
+func setFlag(cfg *node.Config, flag, value string) (err error) {
+	switch flag {
+	case "group":
+		cfg.NoMulticast = value == "none"
+		if !cfg.NoMulticast {
+			cfg.Group, err = netip.ParseAddrPort(value)
+		}
+	case "interface":
+		cfg.Interfaces = strings.Split(value, ",")
+	case "join":
+		cfg.Join = strings.Split(value, ",")
+	case "key-file":
+		cfg.Keys, err = keys.Open(value)
+	case "links":
+		cfg.Links, err = strconv.Atoi(value)
+	case "serve":
+		cfg.Serve, err = strconv.Atoi(value)
+	case "retain":
+		cfg.Retain, err = units.ParseDuration(value)
+	case "retain-bytes":
+		var size quantity.Bytes
+		err = size.UnmarshalText([]byte(value))
+		cfg.RetainBytes = int(size)
+	}
+	return err
+}

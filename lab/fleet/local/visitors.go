@@ -1,0 +1,67 @@
+package local
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/fleet/base"
+)
+
+// Faults are made inside the lab's own peers, so nothing here can cut two visitors apart. All visitors are therefore on one
+// side, also those that come later or that no peer has seen. The peers of every other side admit only the fleet's own.
+
+// Sides is base.Host's.
+func (f *Fleet) Sides(_ context.Context, n fleet.Network, visitors []base.Visitor) (map[int]int, error) {
+	named := namedVisitors(n)
+	if len(named) == 0 {
+		return nil, nil
+	}
+	lead := named[0]
+	others := named[1:]
+	if slices.Contains(n.Isolated, lead) {
+		for _, v := range visitors {
+			others = append(others, v.Number)
+		}
+	}
+	for _, other := range others {
+		if n.Apart(lead, other) {
+			return nil, fleet.Cannot("the lab cannot cut between %s and %s, since it started neither, and they could join the sides: put them into one group of a partition, or start them as members of labtest",
+				nameOf(visitors, lead), nameOf(visitors, other))
+		}
+	}
+	beside := map[int]int{}
+	for number := fleet.FirstVisitor; number < fleet.FirstVisitor+fleet.MaxVisitors; number++ {
+		if !slices.Contains(named, number) {
+			beside[number] = lead
+		}
+	}
+	return beside, nil
+}
+
+// namedVisitors are the numbers of those that a cut names.
+func namedVisitors(n fleet.Network) []int {
+	named := slices.Concat(n.Isolated, slices.Concat(n.Groups...))
+	return slices.DeleteFunc(named, func(number int) bool { return number < fleet.FirstVisitor })
+}
+
+func nameOf(visitors []base.Visitor, number int) string {
+	for _, v := range visitors {
+		if v.Number == number {
+			return v.Name
+		}
+	}
+	return "visitor " + strconv.Itoa(number)
+}
+
+// admitted are the IDs of the nodes that may dial a peer, or nil if all may. The caller holds Doing.
+func (f *Fleet) admitted(number int) (ids []string) {
+	if !f.Network.Apart(number, fleet.FirstVisitor) {
+		return nil
+	}
+	for _, p := range f.Peers() {
+		ids = append(ids, p.ID) // also of those that have ended: the end of their connections must pass
+	}
+	return ids
+}

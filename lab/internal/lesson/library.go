@@ -1,0 +1,151 @@
+package lesson
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"hearsay/lab/quantity"
+	"hearsay/lab/scenario"
+	"hearsay/lab/scenarios"
+)
+
+// maxKept is how many recordings are kept, of up to 60 MB each. The one that was used longest ago goes, and can be made again.
+const maxKept = 3
+
+// ErrUnknown says that no scenario has a name.
+var ErrUnknown = errors.New("there is no such scenario")
+
+// Library has the scenarios that ship, and those of a folder. Several goroutines may use it.
+type Library struct {
+	folder    string
+	recording chan struct{} // holds a token while a lesson is recorded: one at a time
+
+	mu   sync.Mutex
+	kept []recording // the one that was used last is last
+}
+
+type recording struct {
+	source []byte // a file that was edited is recorded again
+	*Lesson
+}
+
+// Entry names a scenario.
+type Entry struct {
+	Scenario string `json:"scenario"` // its file's name, without .yaml
+	Title    string `json:"title"`
+}
+
+// NewLibrary returns a library. The files of folder, which may be empty, hide shipped scenarios of the same name.
+func NewLibrary(folder string) *Library {
+	return &Library{folder: folder, recording: make(chan struct{}, 1)}
+}
+
+// loaders has for each name what reads its scenario. A name never becomes a path.
+func (l *Library) loaders() (map[string]func() (*scenario.Scenario, error), error) {
+	all := map[string]func() (*scenario.Scenario, error){}
+	err := fs.WalkDir(scenarios.Files, ".", func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		source, err := scenarios.Files.ReadFile(file)
+		all[strings.TrimSuffix(path.Base(file), ".yaml")] = func() (*scenario.Scenario, error) { return scenario.Parse(file, source) }
+		return err
+	})
+	if err != nil || l.folder == "" {
+		return all, err
+	}
+	files, err := os.ReadDir(l.folder)
+	if err != nil {
+		return nil, fmt.Errorf("read the folder of --lessons: %w", err)
+	}
+	for _, file := range files {
+		if name, ok := strings.CutSuffix(file.Name(), ".yaml"); ok && !file.IsDir() {
+			all[name] = func() (*scenario.Scenario, error) { return scenario.Load(filepath.Join(l.folder, file.Name())) }
+		}
+	}
+	return all, nil
+}
+
+// Shipped returns the scenario of that name that ships with the lab. The error names those that do.
+func Shipped(name string) (*scenario.Scenario, error) {
+	all, err := NewLibrary("").loaders()
+	if err != nil {
+		return nil, err
+	}
+	if all[name] == nil {
+		return nil, fmt.Errorf("name a file, or a scenario that ships with the lab: %s", strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+	}
+	return all[name]()
+}
+
+// List returns the scenarios, by name. One with mistakes is listed too, and Open says what they are.
+func (l *Library) List() ([]Entry, error) {
+	all, err := l.loaders()
+	var list []Entry
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		e := Entry{Scenario: name, Title: "(has mistakes)"}
+		if sc, err := all[name](); err == nil {
+			e.Title = sc.Name
+		}
+		list = append(list, e)
+	}
+	return list, err
+}
+
+// Open returns the recording of a scenario with a seed, and makes it if need be.
+func (l *Library) Open(ctx context.Context, name string, seed uint64) (*Lesson, error) {
+	all, err := l.loaders()
+	if err != nil {
+		return nil, err
+	}
+	if all[name] == nil {
+		names := strings.Join(slices.Sorted(maps.Keys(all)), ", ")
+		return nil, fmt.Errorf("%w: %s; choose one of %s, or name your own folder with lab up --lessons", ErrUnknown, quantity.Quote(name, 60), names)
+	}
+	sc, err := all[name]()
+	if err != nil {
+		return nil, err
+	}
+	if found := l.find(name, seed, sc.Source); found != nil {
+		return found, nil
+	}
+	select {
+	case l.recording <- struct{}{}:
+		defer func() { <-l.recording }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if found := l.find(name, seed, sc.Source); found != nil {
+		return found, nil // another page asked for it first
+	}
+	made, err := record(ctx, name, sc, seed)
+	if err != nil {
+		return nil, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.kept = append(slices.Delete(l.kept, 0, max(0, len(l.kept)-maxKept+1)), recording{sc.Source, made})
+	return made, nil
+}
+
+func (l *Library) find(name string, seed uint64, source []byte) *Lesson {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	i := slices.IndexFunc(l.kept, func(r recording) bool { return r.Scenario == name && r.Seed == seed && bytes.Equal(r.source, source) })
+	if i < 0 {
+		return nil
+	}
+	found := l.kept[i]
+	l.kept = append(slices.Delete(l.kept, i, i+1), found)
+	return found.Lesson
+}

@@ -1,0 +1,104 @@
+package labtest
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/peer/node"
+)
+
+// askEvery is how often peers are asked for a value that a test waits for.
+const askEvery = 20 * time.Millisecond
+
+// Send publishes a message with a topic, headers or a value at a peer, and returns the message's ID. Heard and WaitHeard do
+// not see transient messages.
+func (m *Mesh) Send(peer int, post node.Post) (id string) {
+	m.t.Helper()
+	p, err := fleet.Send(m.t.Context(), m.Fleet, peer, post)
+	m.must("send", err)
+	return p.ID
+}
+
+// Set sets a topic's value at a peer, and returns the message's ID. An empty text deletes the value.
+func (m *Mesh) Set(peer int, topic, text string) (id string) {
+	m.t.Helper()
+	return m.Send(peer, node.Post{Topic: topic, Keep: true, Text: []byte(text)})
+}
+
+// Values are the kept values that a peer has now, by topic.
+func (m *Mesh) Values(peer int) map[string]string {
+	m.t.Helper()
+	values, err := m.values(m.t.Context(), peer)
+	m.must("values", err)
+	return values
+}
+
+func (m *Mesh) values(ctx context.Context, peer int) (map[string]string, error) {
+	keeper, ok := m.Fleet.(fleet.Keeper)
+	if !ok || fleet.Foreign(m.Fleet) {
+		return nil, fleet.ErrNoTopics
+	}
+	list, err := keeper.Values(ctx, peer)
+	values := map[string]string{}
+	for _, v := range list {
+		values[v.Topic] = v.Text
+	}
+	return values, err
+}
+
+// WaitValue waits until a topic has this value at these peers, or without peers at all that run. An empty text is no value.
+// It returns how long that took.
+func (m *Mesh) WaitValue(topic, text string, within time.Duration, peers ...int) time.Duration {
+	m.t.Helper()
+	begun := time.Now()
+	for {
+		why := m.otherValue(topic, text, peers)
+		if why == "" {
+			return time.Since(begun)
+		}
+		if time.Since(begun) >= within || m.Fleet.Sleep(m.t.Context(), askEvery) != nil {
+			m.t.Fatalf("labtest: waited %v for %s of %s: %s", within, showValue(text), topic, why)
+			return time.Since(begun)
+		}
+	}
+}
+
+// otherValue says which peer does not have the value, or nothing if all have it.
+func (m *Mesh) otherValue(topic, text string, peers []int) string {
+	if len(peers) == 0 {
+		peers = m.running()
+	}
+	if len(peers) == 0 {
+		return "no peer runs"
+	}
+	for _, number := range peers {
+		values, err := m.values(m.t.Context(), number)
+		if err != nil {
+			return err.Error()
+		}
+		if values[topic] != text {
+			p, _ := fleet.Find(m.Peers(), number)
+			return fmt.Sprintf("%s has %s", p.Name, showValue(values[topic]))
+		}
+	}
+	return ""
+}
+
+func (m *Mesh) running() (numbers []int) {
+	for _, p := range m.Peers() {
+		if p.Answers() == nil {
+			numbers = append(numbers, p.Number)
+		}
+	}
+	return numbers
+}
+
+func showValue(text string) string {
+	if text == "" {
+		return "no value"
+	}
+	return "the value " + strconv.Quote(text)
+}

@@ -1,0 +1,102 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"hearsay/lab/plots"
+	"hearsay/lab/quantity"
+	"hearsay/lab/sim"
+)
+
+// Cost is what the broadcast took over a whole run. The verdict's rmr and ldh cover only the time in which nothing was broken.
+// Negative is not measured.
+type Cost struct {
+	Copies   float64 `json:"copies" says:"received for each delivery, in the whole run"`
+	HopsMean float64 `json:"hops_mean" says:"links to the farthest peer, on average, in the whole run"`
+	HopsMax  int     `json:"hops_max" says:"links to the farthest peer, at most, in the whole run"`
+}
+
+// cost is made of what the folders of all releases have.
+func (d *Data) cost() Cost {
+	c := Cost{Copies: -1, HopsMean: -1, HopsMax: -1}
+	if n := len(d.Samples); n > 0 && d.Samples[n-1].Delivered > 0 {
+		end := &d.Samples[n-1]
+		c.Copies = quantity.Round3(1 + float64(end.Duplicates)/float64(end.Delivered))
+	}
+	if hops := d.hops(); len(hops) > 0 {
+		sum := 0
+		for _, n := range hops {
+			sum += n
+		}
+		c.HopsMean = quantity.Round3(float64(sum) / float64(len(hops)))
+		c.HopsMax = slices.Max(hops)
+	}
+	return c
+}
+
+// hops are those to the farthest peer, of each message that a peer got. Peers of another system do not tell them.
+func (d *Data) hops() (list []int) {
+	for _, m := range d.Messages {
+		if m.Hops > 0 {
+			list = append(list, m.Hops)
+		}
+	}
+	return list
+}
+
+// hopShares is which share of the messages took how many hops.
+func (d *Data) hopShares() []plots.Line {
+	hops := d.hops()
+	if len(hops) == 0 {
+		return nil
+	}
+	count := make([]int, slices.Max(hops)+1)
+	for _, n := range hops {
+		count[n]++
+	}
+	l := plots.Line{Name: fmt.Sprintf("all messages (%d)", len(hops)), Dots: true}
+	for n := slices.Min(hops); n < len(count); n++ {
+		l.Points = append(l.Points, plots.Point{X: float64(n), Y: float64(count[n]) / float64(len(hops))})
+	}
+	return []plots.Line{l}
+}
+
+// common are the verdict's figures. Up to release 0.3, its latencies left out deliveries to peers that had started again. They
+// are then taken from the run's messages.
+func (d *Data) common() sim.Common {
+	f := d.Verdict.Figures
+	var toAll []float64
+	slowest := -1.0
+	for _, m := range d.Messages {
+		slowest = max(slowest, quantity.MS(m.Last))
+		if m.Everywhere() {
+			toAll = append(toAll, quantity.MS(m.Last))
+		}
+	}
+	const rounding = 0.01 // milliseconds
+	if slowest <= f.LatencyMax+rounding {
+		return f
+	}
+	f.LatencyMax = slowest
+	if len(toAll) > 0 {
+		slices.Sort(toAll)
+		f.LatencyP50 = quantity.Rank(toAll, 0.5)
+		f.LatencyP95 = quantity.Rank(toAll, 0.95)
+	}
+	return f
+}
+
+// figures are all of a run's: the verdict's, and its cost before those of the time without faults.
+func (d *Data) figures() []quantity.Figure {
+	all := quantity.Figures(d.common())
+	rmr := slices.IndexFunc(all, func(f quantity.Figure) bool { return f.Name == "rmr" })
+	return slices.Insert(all, max(0, rmr), quantity.Figures(d.cost())...)
+}
+
+// decimals writes a number with at most so many.
+func decimals(v float64, most int) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'f', most, 64), 64) // it reads what it has written
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}

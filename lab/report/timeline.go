@@ -1,0 +1,175 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/lab/scenario"
+	"hearsay/lab/watch"
+)
+
+// begin is the kind of the mark of the peers' start.
+const begin = "begin"
+
+// step is a row of the timeline.
+type step struct {
+	scenario.Mark
+	until     time.Duration // when the fault was over
+	whole     string        // what can be whole after it: the mesh, or each side of a cut
+	harmless  bool          // the mesh was whole right after it
+	frayed    bool          // it was, and links broke before the next step, as under heavy loss
+	recovered bool          // it was not, and that was mended before the next step
+
+	Label   string
+	Bars    []bar
+	Outcome string
+}
+
+// bar is a span of the run, in percent of its length.
+type bar struct {
+	Class       string
+	Left, Width string
+}
+
+func (d *Data) bar(class string, from, to time.Duration) bar {
+	percent := func(t time.Duration) float64 { return 100 * min(1, max(0, float64(t)/float64(max(1, d.Lasted)))) }
+	return bar{class, decimals(percent(from), 2), decimals(percent(to)-percent(from), 2)}
+}
+
+// steps are the marks, each with how the mesh took it.
+func (d *Data) steps() (list []step) {
+	var cut bool
+	links := d.knowsLinks()
+	for i, m := range d.Marks {
+		switch fleet.FaultKind(m.Kind) {
+		case fleet.Partition, fleet.Isolate:
+			cut = true
+		case fleet.Heal:
+			cut = false
+		}
+		s := step{Mark: m, Label: label(m), until: max(d.until(i), d.downUntil(m)), whole: "the mesh", harmless: m.Harmless()}
+		if cut {
+			s.whole = "each side"
+		}
+		mended := m.From() + m.Meshed
+		overtaken := slices.IndexFunc(d.Marks[i+1:], func(next scenario.Mark) bool {
+			// A fault that ends before peers notice it leaves the mesh whole at that very moment.
+			return next.Relinks() && next.At < mended || next.Kind == undoes[m.Kind] && next.At == mended
+		})
+		s.recovered = m.Meshed >= 0 && !s.harmless && overtaken < 0
+		if m.Kind == begin {
+			s.Flowed = -1 // it would measure when the scenario first sends
+		}
+		s.Bars = []bar{d.bar("fault", m.At, s.until)}
+		switch {
+		case !links:
+		case s.harmless && d.frayed(i):
+			s.frayed = true
+			s.Outcome = "links broke later"
+		case s.harmless:
+			s.Outcome = s.whole + " stayed whole"
+		case m.Meshed < 0:
+			s.Outcome = s.whole + " was not whole by the end"
+			s.Bars = append(s.Bars, d.bar("mending", m.From(), d.Lasted))
+		case !s.recovered:
+			next := d.Marks[i+1+overtaken]
+			s.Outcome = fmt.Sprintf("%s was not whole before “%s”", s.whole, next.Kind)
+			s.Bars = append(s.Bars, d.bar("mending", m.From(), next.At))
+		default:
+			s.Outcome = s.whole + " was whole after " + took(m.Meshed)
+			s.Bars = append(s.Bars, d.bar("mending", m.From(), mended))
+		}
+		list = append(list, s)
+	}
+	return list
+}
+
+// frayed reports whether the mesh was seen not to be whole between a mark and the next.
+func (d *Data) frayed(mark int) bool {
+	until := d.Lasted + 1
+	if mark+1 < len(d.Marks) {
+		until = d.Marks[mark+1].At
+	}
+	return slices.ContainsFunc(d.Samples, func(s scenario.Sample) bool { return s.At > d.Marks[mark].End && s.At < until && !s.Meshed })
+}
+
+// label is a step in few words. The lists of a large mesh are counted or cut.
+func label(m scenario.Mark) string {
+	const most = 40
+	if len(m.Text) > most && m.Kind == string(fleet.Partition) {
+		size := func(group string) string { return strconv.Itoa(1 + strings.Count(group, ",")) }
+		return "partition into " + quantity.Join(strings.Split(m.Text, "/"), " and ", size) + " peers"
+	}
+	return quantity.Cut(m.Text, most)
+}
+
+// downUntil is when the peers that a kill or a stop ended all ran again, or the end of the run. Of other steps it is zero.
+func (d *Data) downUntil(m scenario.Mark) (until time.Duration) {
+	if m.Kind != string(fleet.Kill) && m.Kind != string(fleet.Stop) {
+		return 0
+	}
+	hit := strings.Split(strings.TrimPrefix(m.Text, m.Kind+" "), ",")
+	for _, number := range hit {
+		back := slices.IndexFunc(d.Peers, func(l watch.Life) bool {
+			return strconv.Itoa(l.Peer) == number && l.Run > 1 && d.Since(l.Started) >= m.At
+		})
+		if back < 0 {
+			return d.Lasted
+		}
+		until = max(until, d.Since(d.Peers[back].Started))
+	}
+	return until
+}
+
+// undoes says which step ends what others began.
+var undoes = map[string]string{"partition": "heal", "isolate": "heal", "delay": "heal", "loss": "heal", "pause": "resume"}
+
+// until is when the fault of a mark was over: at its own end, or at that of the step which undid it.
+func (d *Data) until(mark int) time.Duration {
+	m := d.Marks[mark]
+	end := undoes[m.Kind]
+	if end == "" {
+		return m.End
+	}
+	for _, later := range d.Marks[mark+1:] {
+		if later.Kind == end || later.Kind == m.Kind && m.Kind == string(fleet.Partition) {
+			return later.End
+		}
+	}
+	return d.Lasted
+}
+
+// traffic is the timeline's row of messages, by when they were sent. A piece has the colour of its worst message.
+func (d *Data) traffic() (bars []bar) {
+	const pieces = 120
+	classes := []string{"", "prompt", "late", "missed"}
+	width := max(1, d.Lasted/pieces)
+	var worst [pieces]int
+	for _, m := range d.Messages {
+		class := 1
+		switch {
+		case m.Reached() < m.Peers() || m.Reached() == 0:
+			class = 3
+		case m.ReachedSoon() < m.Peers():
+			class = 2
+		}
+		piece := min(pieces-1, max(0, int(m.Said/width)))
+		worst[piece] = max(worst[piece], class)
+	}
+	for from := 0; from < pieces; {
+		to := from + 1
+		for to < pieces && worst[to] == worst[from] {
+			to++
+		}
+		if worst[from] > 0 {
+			bars = append(bars, d.bar(classes[worst[from]], time.Duration(from)*width, time.Duration(to)*width))
+		}
+		from = to
+	}
+	return bars
+}

@@ -1,0 +1,66 @@
+package scenario
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/watch"
+)
+
+// harm is how much of the mesh the faults affect at one moment.
+type harm struct {
+	apart  int // peers that have ended, are paused, or are not on the largest side of a cut
+	down   int // those of them that have ended or are paused
+	slowed int // peers with delay, and those with loss
+}
+
+func harmTo(peers []fleet.Peer, network fleet.Network) (h harm) {
+	sides := map[int]int{0: 0}
+	for _, p := range peers {
+		if p.Alive && !p.Paused {
+			sides[network.Side(p.Number)]++
+		} else {
+			h.down++
+		}
+	}
+	h.slowed = len(network.Delay) + len(network.Loss)
+	h.apart = len(peers) - slices.Max(slices.Collect(maps.Values(sides)))
+	return h
+}
+
+// during is the moment of a run that shows its faults best.
+type during struct {
+	network fleet.Network // as the steps have made it
+	broken  bool          // a step has broken something; peers that a scale stops are no fault
+
+	state *watch.State // nil if no fault was seen
+	harm  harm
+}
+
+// lookDuring keeps the mesh as it is now, if that is a better picture of the faults than the one before.
+func (r *run) lookDuring(f *watch.Figures) {
+	peers := r.fleet.Peers()
+	r.mu.Lock()
+	best := r.during
+	r.mu.Unlock()
+	now := harmTo(peers, best.network)
+	more := cmp.Or(cmp.Compare(now.apart, best.harm.apart), cmp.Compare(now.down, best.harm.down), cmp.Compare(now.slowed, best.harm.slowed))
+	if !best.broken || now == (harm{}) || more < 0 || more == 0 && !showsMore(f, &best.state.Figures) {
+		return
+	}
+	state := r.topology()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.during.state = state
+	r.during.harm = now
+}
+
+// made notes a fault that a step has just made. The next may undo it at once, as in a restart.
+func (r *run) made(f fleet.Fault) {
+	r.mu.Lock()
+	r.during.network = r.during.network.With(f)
+	r.mu.Unlock()
+	r.sample(true)
+}

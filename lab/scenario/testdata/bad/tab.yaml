@@ -1,0 +1,6 @@
+name: tab
+peers: 3
+steps:
+	- wait: meshed
+expect:
+	- delivered

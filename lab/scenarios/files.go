@@ -1,0 +1,9 @@
+// Package scenarios has the scenarios that ship with the lab. The page shows each as a lesson.
+package scenarios
+
+import "embed"
+
+// Files are the scenario files. Those in the folder sim run only on the simulator.
+//
+//go:embed *.yaml sim/*.yaml
+var Files embed.FS

@@ -1,0 +1,35 @@
+package watch
+
+import "hearsay/peer/node"
+
+// MQTTView is the MQTT server of a peer. It has neither ages nor counts of messages: with them, each status would be a change
+// that the history must keep.
+type MQTTView struct {
+	Connections int              `json:"connections"`
+	Clients     []MQTTClientView `json:"clients"` // those that the status lists, which may be fewer
+}
+
+// MQTTClientView is a connected MQTT client. The client chooses its ID and user, so show them only as text.
+type MQTTClientView struct {
+	ID         string `json:"id"`
+	User       string `json:"user,omitempty"`
+	Addr       string `json:"addr"`
+	Transport  string `json:"transport"`
+	Protocol   string `json:"protocol"`
+	Persistent bool   `json:"persistent"`
+	Filters    int    `json:"filters"`
+}
+
+// viewMQTT returns nil for a peer without a server.
+func viewMQTT(s *node.MQTTStatus) *MQTTView {
+	if s == nil {
+		return nil
+	}
+	v := &MQTTView{Connections: s.Connections, Clients: []MQTTClientView{}}
+	for _, c := range s.Clients {
+		v.Clients = append(v.Clients, MQTTClientView{
+			ID: c.ID, User: c.User, Addr: c.Addr, Transport: c.Transport, Protocol: c.Protocol, Persistent: c.Persistent, Filters: c.Filters,
+		})
+	}
+	return v
+}

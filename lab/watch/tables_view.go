@@ -1,0 +1,130 @@
+package watch
+
+import (
+	"cmp"
+	"slices"
+
+	"hearsay/lab/quantity"
+)
+
+// Tables compares the peers' kept values.
+type Tables struct {
+	Topics []TopicView `json:"topics"`
+	More   int         `json:"more,omitempty"`   // values of the largest table that Topics has no room for
+	Differ bool        `json:"differ,omitempty"` // the whole tables of the living peers
+	Why    string      `json:"why,omitempty"`    // the lab cannot read tables
+}
+
+// TopicView is one topic at all peers. A peer that is in none of its lists has not told, or is down and had no value.
+type TopicView struct {
+	Topic    string    `json:"topic"`
+	State    string    `json:"state"`              // same, diverged, deleted, on-disk, gone or unknown
+	Versions []Version `json:"versions"`           // in the order in which they were set
+	Without  []int     `json:"without,omitempty"`  // living peers that have no value
+	Replaced []string  `json:"replaced,omitempty"` // the texts of the last writes that lost
+}
+
+// Version is one value of a topic, and where it is.
+type Version struct {
+	ID     string `json:"id"` // of the message that set it
+	Text   string `json:"text"`
+	By     string `json:"by"`
+	Peers  []int  `json:"peers,omitempty"`   // have it in their tables
+	OnDisk []int  `json:"on_disk,omitempty"` // had it when they ended, and have a data folder
+	Gone   []int  `json:"gone,omitempty"`    // likewise, and have none
+}
+
+func (m *Model) tables() *Tables {
+	v := &Tables{Topics: []TopicView{}, Why: m.noTables}
+	if v.Why != "" {
+		return v
+	}
+	for _, t := range m.topics {
+		v.Topics = append(v.Topics, m.viewTopic(t))
+	}
+	slices.SortFunc(v.Topics, func(a, b TopicView) int { return cmp.Compare(a.Topic, b.Topic) })
+	var first *table
+	for _, p := range m.places {
+		if !p.Alive || p.table == nil || p.table.asked.run != p.Run {
+			continue
+		}
+		first = cmp.Or(first, p.table)
+		v.Differ = v.Differ || p.table.sum != first.sum
+		rest := p.table.count
+		for _, t := range m.topics {
+			if p.table.entries[t.name].id != "" {
+				rest--
+			}
+		}
+		v.More = max(v.More, rest)
+	}
+	return v
+}
+
+func (m *Model) viewTopic(t *topic) TopicView {
+	v := TopicView{Topic: t.name, Versions: []Version{}}
+	order := map[string]entry{}
+	for _, p := range m.places {
+		e, known := p.value(t.name)
+		if !known || p.OutOfReach {
+			continue
+		}
+		ended := !p.Alive || p.table.asked.run != p.Run
+		if e.id == "" {
+			if !ended {
+				v.Without = append(v.Without, p.Number)
+			}
+			continue
+		}
+		i := slices.IndexFunc(v.Versions, func(x Version) bool { return x.ID == e.id })
+		if i < 0 {
+			i = len(v.Versions)
+			v.Versions = append(v.Versions, Version{ID: e.id, Text: e.text, By: e.by})
+			order[e.id] = e
+		}
+		switch x := &v.Versions[i]; {
+		case !ended:
+			x.Peers = append(x.Peers, p.Number)
+		case m.hasDisk(p):
+			x.OnDisk = append(x.OnDisk, p.Number)
+		default:
+			x.Gone = append(x.Gone, p.Number)
+		}
+	}
+	slices.SortFunc(v.Versions, func(a, b Version) int {
+		return cmp.Or(order[a.ID].set.Compare(order[b.ID].set), cmp.Compare(a.ID, b.ID))
+	})
+	for _, msg := range t.writes {
+		if msg.overwritten && msg.text != "" {
+			v.Replaced = append(v.Replaced, quantity.Cut(msg.text, maxValue))
+		}
+	}
+	v.State = m.topicState(t, &v)
+	return v
+}
+
+func (m *Model) topicState(t *topic, v *TopicView) string {
+	live := 0
+	for _, x := range v.Versions {
+		if len(x.Peers) > 0 {
+			live++
+		}
+	}
+	unread := slices.ContainsFunc(m.places, func(p *place) bool {
+		_, known := p.value(t.name)
+		return p.OutOfReach || p.Alive && !p.Visitor && (!known || p.tableStale())
+	})
+	switch {
+	case live > 1, live == 1 && len(v.Without) > 0:
+		return "diverged"
+	case live == 1:
+		return "same"
+	case len(t.writes) > 0 && t.writes[len(t.writes)-1].text == "":
+		return "deleted"
+	case slices.ContainsFunc(v.Versions, func(x Version) bool { return len(x.OnDisk) > 0 }):
+		return "on-disk"
+	case unread:
+		return "unknown"
+	}
+	return "gone"
+}

@@ -1,0 +1,56 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"strconv"
+
+	"hearsay/lab/control"
+	"hearsay/lab/internal/lesson"
+	"hearsay/lab/watch"
+)
+
+// inLesson reports whether a request is about a lesson, and not about the running peers.
+func inLesson(r *http.Request) bool { return r.URL.Query().Has("scenario") }
+
+// lesson is the one that a request names.
+func (p *page) lesson(r *http.Request) (*lesson.Lesson, error) {
+	q := r.URL.Query()
+	seed, err := strconv.ParseUint(cmp.Or(q.Get("seed"), "1"), 10, 64)
+	if err != nil {
+		return nil, control.Misused(errors.New("seed: write a whole number, such as 1"))
+	}
+	l, err := p.lessons.Open(r.Context(), q.Get("scenario"), seed)
+	if errors.Is(err, lesson.ErrUnknown) {
+		return nil, &control.Error{Text: err.Error(), Exit: control.ExitUsage, Status: http.StatusNotFound}
+	}
+	if err != nil {
+		return nil, control.Misused(err)
+	}
+	return l, nil
+}
+
+// watchOf is the watch that a request is about.
+func (p *page) watchOf(r *http.Request) (*watch.Watch, error) {
+	if !inLesson(r) {
+		return p.cfg.Watch, nil
+	}
+	l, err := p.lesson(r)
+	if err != nil {
+		return nil, err
+	}
+	return l.Watch, nil
+}
+
+func (p *page) explainInLesson(r *http.Request) (*watch.Account, error) {
+	l, err := p.lesson(r)
+	if err != nil {
+		return nil, err
+	}
+	a, err := l.Watch.Explain(r.URL.Query().Get("message"))
+	if err != nil {
+		return nil, control.Misused(err)
+	}
+	return a, nil
+}
