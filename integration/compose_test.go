@@ -56,7 +56,7 @@ func TestCompose(t *testing.T) {
 	services := map[string]string{}
 	var all []string
 	for _, r := range six {
-		services[r.status.Name] = r.status.Name + "-" + r.status.ID[:4]
+		services[r.status.Name] = r.status.Name
 		all = append(all, services[r.status.Name])
 	}
 	eventually(t, patience, "the message's trace in Jaeger", func() error {
@@ -177,7 +177,8 @@ func composeProject(t *testing.T, name string, files ...string) (c command, comp
 			logs, _ := c.run(context.Background(), "docker", append(slices.Clone(compose), "logs", "--timestamps", "--tail", "500")...)
 			t.Log(logs)
 		}
-		c.always(t, "docker", append(slices.Clone(compose), "down", "--volumes", "--timeout", "5")...)
+		// Nothing is checked from here on, so no container gets time to flush its spans or to say goodbye.
+		c.always(t, "docker", append(slices.Clone(compose), "down", "--volumes", "--timeout", "0")...)
 	})
 	return c, compose
 }

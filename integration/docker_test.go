@@ -33,9 +33,17 @@ var missingCompose = sync.OnceValue(func() string {
 	return ""
 })
 
+func skipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("-short needs no Docker")
+	}
+}
+
 // needDocker skips the test without a Docker engine, or fails it in CI.
 func needDocker(t testing.TB) {
 	t.Helper()
+	skipIfShort(t)
 	if missing := missingDocker(); missing != "" {
 		skip(t, "%s", missing)
 	}
@@ -43,6 +51,7 @@ func needDocker(t testing.TB) {
 
 func needCompose(t testing.TB) {
 	t.Helper()
+	skipIfShort(t)
 	if missing := missingCompose(); missing != "" {
 		skip(t, "%s", missing)
 	}
@@ -81,6 +90,7 @@ var missingComposeImage = sync.OnceValue(func() string {
 
 // Without this test, `go test ./integration` would print a bare "ok" on a machine where every test is skipped.
 func TestDockerAndComposeAreThere(t *testing.T) {
+	skipIfShort(t)
 	missing := missingCompose()
 	if missing == "" {
 		return

@@ -26,7 +26,7 @@ func TestManual(t *testing.T) {
 		name := strings.ToLower(strings.TrimSuffix(filepath.Base(page), ".md"))
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			steps := stepsOf(t, page)
+			steps := slices.DeleteFunc(stepsOf(t, page), inHandlerExperiment(t, page))
 			r := newPageRun(t, "hearsay-compose-"+run+"-"+name)
 			for _, step := range steps {
 				r.do(t, fmt.Sprintf("%s:%d", page, step.line), step)

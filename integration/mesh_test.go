@@ -153,14 +153,17 @@ func (m *mesh) waitAllHeard(within time.Duration) time.Duration {
 	return time.Since(begun)
 }
 
-// stay wants the mesh to be in these parts, and in no others, for a while.
+// stay wants the mesh to be in these parts, and in no others, for a while. Visitors are left out.
 func (m *mesh) stay(during time.Duration, parts ...[]int) {
 	m.t.Helper()
 	ctx, cancel := context.WithTimeout(m.t.Context(), during)
 	defer cancel()
 	var got [][]int
 	if m.Watch.Until(ctx, func(model *watch.Model) bool {
-		got = slices.Clone(model.Parts())
+		got = nil
+		for _, part := range model.Parts() {
+			got = append(got, slices.DeleteFunc(slices.Clone(part), func(n int) bool { return n >= fleet.FirstVisitor }))
+		}
 		return !reflect.DeepEqual(got, parts)
 	}) == nil {
 		m.t.Errorf("the mesh is in the parts %v, want %v", got, parts)

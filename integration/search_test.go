@@ -69,7 +69,7 @@ func TestSearches(t *testing.T) {
 			func(s Span) bool { return s.Service == cut.service() && s.Name == "dial" },
 			func(s Span) bool { return s.Service == cut.service() && s.Name == "heal" },
 		},
-		"What another peer had to do with it": {func(s Span) bool { return s.Service != cut.service() && s.tag("hearsay.peer") == cut.service() }},
+		"What another peer had to do with it": {func(s Span) bool { return s.Service != cut.service() && s.tag("hearsay.peer") == cut.instance() }},
 		"The healing after a fault":           {func(s Span) bool { return s.Name == "heal" && silent(s) && s.tag("hearsay.explanation") != "" }},
 		"A healing that had to wait for the network": {
 			func(s Span) bool { return s.Name == "heal" && s.Duration >= cutFor.Microseconds() },
@@ -92,7 +92,7 @@ func TestSearches(t *testing.T) {
 				if neighbor.id == cut.id {
 					continue
 				}
-				fill := strings.NewReplacer("peer-3-1556", cut.service(), "peer-1-9f2c", neighbor.service(), "=ID", "="+sent.ID).Replace
+				fill := strings.NewReplacer("peer-3-1556", cut.instance(), "peer-3", cut.service(), "peer-1", neighbor.service(), "=ID", "="+sent.ID).Replace
 				err := s.jaeger.finds(query{fill(row.service), row.operation, fill(row.tag)}, promises[title])
 				if err == nil {
 					return nil

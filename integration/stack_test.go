@@ -81,7 +81,10 @@ func (s *stack) do(args ...string) string {
 }
 
 // service is the peer's name in Jaeger.
-func (r replica) service() string { return telemetry.Instance(r.status.Name, wire.ID(r.status.ID)) }
+func (r replica) service() string { return r.status.Name }
+
+// instance is this run of the peer, as other peers' spans name it.
+func (r replica) instance() string { return telemetry.Instance(r.status.Name, wire.ID(r.status.ID)) }
 
 // send publishes a message at a peer.
 func (s *stack) send(from replica, text string) api.Published {

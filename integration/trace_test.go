@@ -61,7 +61,7 @@ func (m *mesh) services(j jaeger) map[int]string {
 		}
 		for _, n := range m.alive() {
 			p := m.Peers()[n-1]
-			want := p.Name + "-" + p.ID[:4]
+			want := p.Name
 			if !slices.Contains(all, want) {
 				return fmt.Errorf("%s is not among %v", want, all)
 			}

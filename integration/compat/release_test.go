@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package compat_test builds the programs of the last release from the repository's history, and checks that its peers and
-// its files work with today's. It needs no Docker.
+// Package compat_test builds the programs of earlier releases from the repository's history, and checks that their peers and
+// their files work with today's. It needs no Docker.
 package compat_test
 
 import (
@@ -15,8 +15,15 @@ import (
 	"testing"
 )
 
-// released is the commit of the last release. .ci/lib.sh names it too.
-const released = "d6d7fa9"
+// releases must keep working. .ci/lib.sh names them too.
+var releases = []struct {
+	commit string
+	// run runs the checks that fit this release alone.
+	run func(t *testing.T, old, current build)
+}{
+	{"d6d7fa9", withoutTopicsAndDisk},
+	{"812cfb3", withTopicsAndDisk},
+}
 
 // build is the peer and the lab of one commit.
 type build struct {
@@ -24,11 +31,22 @@ type build struct {
 	peer, lab string
 }
 
-func TestTheLastReleaseKeepsWorking(t *testing.T) {
-	old := compile(t, unpack(t, released))
+func TestEarlierReleasesKeepWorking(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short builds no earlier release")
+	}
 	current := compile(t, filepath.Join("..", ".."))
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // where peers leave notes
+	for _, release := range releases {
+		t.Run(release.commit, func(t *testing.T) {
+			old := compile(t, unpack(t, release.commit))
+			everyRelease(t, old, current)
+			release.run(t, old, current)
+		})
+	}
+}
 
+func everyRelease(t *testing.T, old, current build) {
 	t.Run("rolling upgrade of an open mesh", func(t *testing.T) { rollingUpgrade(t, old, current, "") })
 	t.Run("rolling upgrade of a keyed mesh", func(t *testing.T) {
 		keyFile := filepath.Join(t.TempDir(), "mesh.key")
@@ -36,12 +54,29 @@ func TestTheLastReleaseKeepsWorking(t *testing.T) {
 		rollingUpgrade(t, old, current, keyFile)
 		doctorAmongOldPeers(t, old, current, keyFile)
 	})
-	t.Run("topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
 	t.Run("the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
 	t.Run("an old peer gets a saved log", func(t *testing.T) { anOldPeerGetsASavedLog(t, old, current) })
-	t.Run("commands and peers of two releases", func(t *testing.T) { commandsFindPeersOfTheOtherRelease(t, old, current) })
+	t.Run("transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
 	t.Run("scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
 	t.Run("run folders", func(t *testing.T) { runFolders(t, old, current) })
+}
+
+func withoutTopicsAndDisk(t *testing.T, old, current build) {
+	t.Run("topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
+	t.Run("commands and peers of two releases", func(t *testing.T) { commandsFindPeersOfTheOtherRelease(t, old, current) })
+	t.Run("an upgrade turns data folders on", func(t *testing.T) { upgradeTurnsDataOn(t, old, current) })
+}
+
+func withTopicsAndDisk(t *testing.T, old, current build) {
+	t.Run("upgrade and rollback with data folders and values", func(t *testing.T) { upgradeAndRollBack(t, old, current) })
+	t.Run("an old data folder opens whole", func(t *testing.T) { folderOpensWhole(t, old, current) })
+	t.Run("an old peer opens today's data folder", func(t *testing.T) { folderOpensWhole(t, current, old) })
+	t.Run("old values move to files of their own", func(t *testing.T) { valuesMoveToTheirFiles(t, old, current) })
+	t.Run("upgrade and rollback of values that no log has", func(t *testing.T) { valuesOutliveTheLogs(t, old, current) })
+	t.Run("values cross a new peer between old ones", func(t *testing.T) { valuesCross(t, old, current) })
+	t.Run("values cross an old peer between new ones", func(t *testing.T) { valuesCross(t, current, old) })
+	t.Run("old commands set and get values", func(t *testing.T) { commandsSetAndGetValues(t, old, current) })
+	t.Run("today's commands set and get old values", func(t *testing.T) { commandsSetAndGetValues(t, current, old) })
 }
 
 // unpack returns a folder with the files of a commit.

@@ -53,12 +53,35 @@ type machine struct {
 // rollingUpgrade starts a mesh of old peers that find each other by multicast and send all the time, and replaces them one by
 // one with today's. Each machine must print each message of the others once, and in order.
 func rollingUpgrade(t *testing.T, old, current build, keyFile string) {
+	mesh := newMesh(t, keyFile)
+	startMesh(t, mesh, old.peer)
+	for _, m := range mesh {
+		m.takeDown(t, mesh)
+		m.bringBack(t, mesh, current.peer)
+
+		// The commands of each release talk to the peers of both.
+		for _, program := range []string{old.peer, current.peer} {
+			for _, target := range []*machine{m, mesh[machines-1]} {
+				output(t, program, append([]string{"status", "--via", target.apiAddr}, keyFlags(keyFile)...)...)
+			}
+		}
+	}
+	endTraffic(t, mesh)
+}
+
+// newMesh returns machines that will find each other by multicast.
+func newMesh(t *testing.T, keyFile string) (mesh []*machine) {
 	group := fmt.Sprintf("239.255.%d.%d:%d", rand.IntN(250), 1+rand.IntN(250), 20000+rand.IntN(12000))
-	var mesh []*machine
 	for i := range machines {
-		m := newMachine(t, fmt.Sprintf("machine-%d", i+1), group, keyFile)
-		m.start(t, old.peer)
-		mesh = append(mesh, m)
+		mesh = append(mesh, newMachine(t, fmt.Sprintf("machine-%d", i+1), group, keyFile))
+	}
+	return mesh
+}
+
+// startMesh starts a peer on each machine, and traffic from all.
+func startMesh(t *testing.T, mesh []*machine, program string) {
+	for _, m := range mesh {
+		m.start(t, program)
 	}
 	for _, m := range mesh {
 		m.awaitLink(t)
@@ -68,23 +91,28 @@ func rollingUpgrade(t *testing.T, old, current build, keyFile string) {
 	}
 	awaitTraffic(t, mesh)
 	awaitDelivery(t, mesh)
+}
 
-	for _, m := range mesh {
-		m.stop(t)
-		awaitTraffic(t, slices.DeleteFunc(slices.Clone(mesh), func(other *machine) bool { return other == m }))
-		m.start(t, current.peer)
-		m.awaitLink(t)
-		m.startSending()
-		awaitTraffic(t, mesh)
-		awaitDelivery(t, mesh)
+// takeDown stops the machine's peer, and waits until it has missed some messages.
+func (m *machine) takeDown(t *testing.T, mesh []*machine) {
+	m.stop(t)
+	awaitTraffic(t, m.others(mesh))
+}
 
-		// The commands of each release talk to the peers of both.
-		for _, program := range []string{old.peer, current.peer} {
-			for _, target := range []*machine{m, mesh[machines-1]} {
-				output(t, program, append([]string{"status", "--via", target.apiAddr}, keyFlags(keyFile)...)...)
-			}
-		}
-	}
+// bringBack starts a peer on the machine, and waits until it has caught up and its own messages arrive.
+func (m *machine) bringBack(t *testing.T, mesh []*machine, program string) {
+	m.start(t, program)
+	m.awaitLink(t)
+	m.startSending()
+	awaitTraffic(t, mesh)
+	awaitDelivery(t, mesh)
+}
+
+func (m *machine) others(mesh []*machine) []*machine {
+	return slices.DeleteFunc(slices.Clone(mesh), func(other *machine) bool { return other == m })
+}
+
+func endTraffic(t *testing.T, mesh []*machine) {
 	total := int64(0)
 	for _, m := range mesh {
 		must(t, m.stopSending())
@@ -201,10 +229,13 @@ func (m *machine) readOutput(t *testing.T) {
 			break // it is being written
 		}
 		m.readUpTo += int64(len(line))
-		var message struct{ Text string }
+		var message struct{ Topic, Text string }
 		var sender string
 		var number int64
 		must(t, json.Unmarshal([]byte(line), &message))
+		if message.Topic != "" {
+			continue // a value
+		}
 		if _, err := fmt.Sscan(message.Text, &sender, &number); err != nil {
 			t.Fatalf("%s printed %s, which nobody sent", m.name, line)
 		}

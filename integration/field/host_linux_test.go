@@ -21,6 +21,9 @@ type host struct {
 // newHost returns a host that has nothing but a loopback interface.
 func newHost(t *testing.T, name string) *host {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("-short needs neither root nor user namespaces")
+	}
 	if unavailable != nil {
 		skipOrFail(t, unavailable)
 	}

@@ -35,17 +35,18 @@ func TestMain(m *testing.M) {
 	case "nameserver":
 		log.Fatal(serveNames())
 	}
+	// Most of each test is waiting. -parallel overrides this.
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
+	flag.Parse()
 	binDir = os.Getenv(isolated)
-	if binDir == "" {
+	if binDir == "" && !testing.Short() {
 		code, err := runIsolated()
 		if err == nil {
 			os.Exit(code)
 		}
 		unavailable = err
-	}
-	// Most of each test is waiting. -parallel overrides this.
-	if err := flag.Set("test.parallel", "6"); err != nil {
-		panic(err)
 	}
 	os.Exit(m.Run())
 }

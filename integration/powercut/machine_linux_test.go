@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/cli"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -39,19 +40,32 @@ type machine struct {
 	process *exec.Cmd
 }
 
-// buildPeer builds the program, once it is clear that images can be mounted here.
-func buildPeer(t *testing.T) string {
+// TestMain is the peer if it is called by that name. So a run under sudo needs no go command, and builds nothing as root.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "peer" {
+		os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	}
+	os.Exit(m.Run())
+}
+
+// peerProgram returns the path of the peer, once it is clear that images can be mounted here.
+func peerProgram(t *testing.T) string {
+	if testing.Short() {
+		t.Skip("-short needs no root")
+	}
 	_, mkfsErr := exec.LookPath("mkfs.ext4")
 	_, loopErr := os.Stat("/dev/loop-control")
 	if os.Getuid() != 0 || mkfsErr != nil || loopErr != nil {
-		const why = "it needs root, loop devices and mkfs.ext4, from Debian's package e2fsprogs"
+		const why = "it needs root (go test -exec sudo), loop devices and mkfs.ext4, from Debian's package e2fsprogs"
 		if os.Getenv("CI") != "" {
 			t.Fatal("not skipped, since this is CI: " + why)
 		}
 		t.Skip(why)
 	}
 	program := filepath.Join(t.TempDir(), "peer")
-	run(t, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "hearsay/peer")
+	self, err := os.Executable()
+	must(t, err)
+	must(t, os.Symlink(self, program))
 	return program
 }
 

@@ -44,7 +44,7 @@ func (s *sender) linePrefix() string {
 }
 
 func TestAPowerCutLosesNothingThatWasAcknowledged(t *testing.T) {
-	program := buildPeer(t)
+	program := peerProgram(t)
 	a, b := newMachine(t, program, "a"), newMachine(t, program, "b")
 	var senders []*sender
 	for i, m := range []*machine{a, a, a, b, b, b} {
@@ -167,7 +167,7 @@ func wantPrinted(t *testing.T, senders []*sender, reader *machine) {
 }
 
 func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
-	program := buildPeer(t)
+	program := peerProgram(t)
 	m, neighbor := newMachine(t, program, "full"), newMachine(t, program, "neighbor")
 	m.start("--quiet")
 	neighbor.start("--join", m.listen)

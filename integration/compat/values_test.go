@@ -1,0 +1,136 @@
+//go:build unix
+
+package compat_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// shortRetain is so short that values soon have no message, and only tables and copies carry them.
+const shortRetain = 2 * time.Second
+
+// valuesCross has values go from peer to peer of one release, through one of the other. The ends never run at the same time.
+func valuesCross(t *testing.T, ends, middle build) {
+	hub := newMachine(t, "middle", "none", "")
+	hub.flags = append(hub.flags, "--retain", shortRetain.String())
+	addr := hub.flags[slices.Index(hub.flags, "--listen")+1]
+	newEnd := func(name string) *machine {
+		m := newMachine(t, name, "none", "")
+		m.flags = append(m.flags, "--retain", shortRetain.String(), "--join", addr)
+		m.start(t, ends.peer)
+		m.awaitLink(t)
+		return m
+	}
+	hub.start(t, middle.peer)
+	left := newEnd("left")
+	want := values{}
+	for _, topic := range []string{"stays", "changes", "goes"} {
+		want.set(t, left, topic, "of the left")
+	}
+	want.set(t, hub, "middle", "of the middle")
+	want.await(t, left, hub)
+	left.stop(t)
+
+	time.Sleep(2 * shortRetain) // those messages expire
+	right := newEnd("right")
+	want.await(t, right)
+	want.set(t, right, "changes", "of the right")
+	want.set(t, right, "goes", "")
+	want.await(t, right, hub)
+	right.stop(t)
+
+	time.Sleep(2 * shortRetain)
+	want.await(t, newEnd("last"), hub)
+}
+
+// valuesOutliveTheLogs upgrades a mesh until no log has a value, and rolls it back. The old peers then need copies.
+func valuesOutliveTheLogs(t *testing.T, old, current build) {
+	mesh := newMesh(t, "")[:3]
+	for _, m := range mesh {
+		m.flags = append(m.flags, "--data", m.dataFolder(), "--retain", shortRetain.String())
+		m.start(t, old.peer)
+	}
+	for _, m := range mesh {
+		m.awaitLink(t)
+	}
+	want := values{}
+	replace := func(m *machine, step, program string, whileDown func()) {
+		want.set(t, m, step+"/"+m.name+"/before", "stays")
+		want.set(t, m, "doomed", step)
+		want.await(t, mesh...)
+		m.stop(t)
+		whileDown()
+		want.set(t, m.others(mesh)[0], step+"/"+m.name+"/during", "stays")
+		want.set(t, m.others(mesh)[0], "doomed", "")
+		m.start(t, program)
+		m.awaitLink(t)
+		want.await(t, mesh...)
+	}
+	for _, m := range mesh {
+		replace(m, "upgrade", current.peer, func() {})
+	}
+	for _, m := range mesh {
+		eventually(t, "the copies end, and the log of "+m.name+" is empty", func() error {
+			if retained := m.status(t).Messages.Retained; retained > 0 {
+				return fmt.Errorf("it has %d messages", retained)
+			}
+			return nil
+		})
+	}
+	want.await(t, mesh...)
+	for _, m := range mesh {
+		replace(m, "rollback", old.peer, func() { m.deleteLog(t) })
+	}
+}
+
+// valuesMoveToTheirFiles has today's peer run once on an old folder. It then needs the old segments no more.
+func valuesMoveToTheirFiles(t *testing.T, old, current build) {
+	m := newLoneMachine(t)
+	want := values{}
+	m.start(t, old.peer)
+	for i := range 50 {
+		want.set(t, m, fmt.Sprint("v/", i%20), fmt.Sprint(i))
+	}
+	want.set(t, m, "v/0", "")
+	m.stop(t)
+	for range 2 {
+		m.start(t, current.peer)
+		want.await(t, m)
+		if got := m.status(t).Values.Deletions; got != 1 {
+			t.Errorf("it remembers %d deletions", got)
+		}
+		m.stop(t)
+		output(t, old.peer, "data", "check", m.dataFolder()) // it exits with 1 for damage
+		m.deleteLog(t)
+	}
+}
+
+// deleteLog deletes the segments and their marker, as a peer would after a minute.
+func (m *machine) deleteLog(t *testing.T) {
+	paths, err := filepath.Glob(filepath.Join(m.dataFolder(), "*seg*"))
+	must(t, err)
+	for _, path := range paths {
+		must(t, os.Remove(path))
+	}
+}
+
+// peerStatus is the part of a status that these tests need.
+type peerStatus struct {
+	Messages struct{ Retained int }
+	Values   node.ValueStatus
+}
+
+func (m *machine) status(t *testing.T) (status peerStatus) {
+	answer, err := m.client.Status(t.Context())
+	must(t, err)
+	must(t, json.Unmarshal(answer, &status))
+	return status
+}

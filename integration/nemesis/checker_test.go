@@ -1,0 +1,126 @@
+package nemesis_test
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A rule is a promise of the manual, named for the way in which it breaks.
+type rule string
+
+const (
+	// docs/disk.md: "Every acknowledged message that has not expired then reaches every reader that resumes". Nothing expires here,
+	// and no disk is damaged, so a gap is no excuse.
+	lost rule = "lost"
+	// docs/resume.md: "A reader gets every message since its position, or is told that something may be missing".
+	lostSilently rule = "lost silently"
+	// docs/resume.md, "Exactly once".
+	repeated rule = "repeated"
+	// docs/disk.md, "Retries": the peer remembers an id, "also across a power cut".
+	publishedTwice rule = "published twice"
+	// docs/delivery.md: "in its publisher's order", where each run of a peer is a publisher.
+	reordered rule = "reordered"
+	// docs/delivery.md: "a reader that catches up gets the runs of one machine in order too".
+	runsReordered rule = "runs reordered"
+	// A reader got a text that no writer sent.
+	invented rule = "invented"
+)
+
+// An anomaly is one broken promise.
+type anomaly struct {
+	Rule    rule
+	Witness string // the reader or writer that saw it
+	Subject string // the message's text
+}
+
+func (a anomaly) String() string { return fmt.Sprintf("%s: %s: %q", a.Rule, a.Witness, a.Subject) }
+
+// check returns all anomalies of a history. It uses nothing else: no status, no log and no data folder.
+func check(h history) []anomaly {
+	var found []anomaly
+	index := map[string]int{} // in h.Writes, by text
+	for i, w := range h.Writes {
+		index[w.Text] = i
+		if len(slices.Compact(slices.Clone(w.IDs))) > 1 {
+			found = append(found, anomaly{publishedTwice, "writer " + w.Writer, w.Text})
+		}
+	}
+	for _, r := range h.Readings {
+		found = append(found, checkIdentity(h.Writes, index, r)...)
+		found = append(found, checkOrder(h.Writes, index, r)...)
+		found = append(found, checkLoss(h.Writes, r)...)
+	}
+	return append(found, checkValues(h)...)
+}
+
+// checkIdentity demands that each delivery is the one message of a write, and comes once.
+func checkIdentity(writes []write, index map[string]int, r reading) []anomaly {
+	var found []anomaly
+	latest := map[string]int{} // in r.Got, by text
+	for i, d := range r.Got {
+		at, written := index[d.Text]
+		before, again := latest[d.Text]
+		switch {
+		case d.Kept: // for checkValues
+			continue
+		case !written:
+			found = append(found, anomaly{invented, r.Reader, d.Text})
+		case again && r.Got[before].ID != d.ID, writes[at].acknowledged() && !slices.Contains(writes[at].IDs, d.ID):
+			found = append(found, anomaly{publishedTwice, r.Reader, d.Text})
+		case again && !wasInterrupted(r, before):
+			found = append(found, anomaly{repeated, r.Reader, d.Text})
+		}
+		latest[d.Text] = i
+	}
+	return found
+}
+
+// wasInterrupted reports whether a delivery was the last command before a kill. docs/scripts.md: "The next run repeats a command
+// that was stopped, or that finished just before a crash". At another peer, messages of other publishers may come before it.
+func wasInterrupted(r reading, i int) bool {
+	return r.MayRepeat && r.Got[i].Session < r.Got[i+1].Session
+}
+
+// checkOrder compares the order of first deliveries with the order in which each writer wrote.
+func checkOrder(writes []write, index map[string]int, r reading) []anomaly {
+	var found []anomaly
+	seen := map[string]bool{}
+	latestOfRun := map[string]int{}
+	latestOfWriter := map[string]int{}
+	for _, d := range r.Got {
+		at, written := index[d.Text]
+		if !written || seen[d.Text] {
+			continue
+		}
+		seen[d.Text] = true
+		writer := writes[at].Writer
+		switch {
+		case at < latestOfRun[d.Origin]:
+			found = append(found, anomaly{reordered, r.Reader, d.Text})
+		case at < latestOfWriter[writer] && r.CatchesUp:
+			found = append(found, anomaly{runsReordered, r.Reader, d.Text})
+		}
+		latestOfRun[d.Origin] = max(at, latestOfRun[d.Origin])
+		latestOfWriter[writer] = max(at, latestOfWriter[writer])
+	}
+	return found
+}
+
+// checkLoss finds the acknowledged messages that a reader lacks.
+func checkLoss(writes []write, r reading) []anomaly {
+	broken := lostSilently
+	if slices.ContainsFunc(r.Got, delivery.reportsLoss) {
+		broken = lost
+	}
+	got := map[string]bool{}
+	for _, d := range r.Got {
+		got[d.Text] = true
+	}
+	var found []anomaly
+	for _, w := range writes {
+		if r.expects(w) && !got[w.Text] {
+			found = append(found, anomaly{broken, r.Reader, w.Text})
+		}
+	}
+	return found
+}
