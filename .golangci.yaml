@@ -1,4 +1,4 @@
-# `make lint` uses this, and keeps the findings in files that were added after the last release.
+# `make lint` uses this, and keeps the findings in files that were added after release d6d7fa9.
 version: "2"
 linters:
   default: standard   # errcheck, govet, ineffassign, staticcheck, unused

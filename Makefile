@@ -21,7 +21,7 @@ bash_completions = $(root)/share/bash-completion/completions
 zsh_completions = $(root)/share/zsh/site-functions
 fish_completions = $(root)/share/fish/vendor_completions.d
 
-.PHONY: all build install uninstall deb dist images test search lint cross compat install-check check clean help need-go
+.PHONY: all build install uninstall deb dist images test race speed search nemesis lint cross compat install-check check clean help need-go
 
 all: build
 
@@ -56,16 +56,25 @@ images: ## Build the images hearsay-peer and hearsay-lab
 test: ## Run all tests, with a fixed seed; those in containers need Docker
 	@.ci/test $(TESTFLAGS)
 
+race: ## Run the tests of packages with goroutines under the race detector
+	@.ci/race $(TESTFLAGS)
+
+speed: ## Compare the speed of the working tree with the last release; ROUNDS is the number of runs of each
+	@.ci/speed $(ROUNDS)
+
 search: ## Run the property tests with fresh seeds; CHECKS is the number of cases for each
 	@.ci/search $(CHECKS)
 
-lint: ## Run golangci-lint on the Go files added since the last release; DIRS narrows it
+nemesis: ## Run the test from outside for an hour, or as long as FOR says; SEED repeats a run's faults
+	CGO_ENABLED=0 go test -trimpath -count=1 -timeout 0 -v -run RandomFaults ./integration/nemesis -nemesis.for $(or $(FOR),1h) -nemesis.seed $(or $(SEED),0)
+
+lint: ## Run golangci-lint on the Go files added since release d6d7fa9; DIRS narrows it
 	@.ci/lint $(DIRS)
 
 cross: ## Vet for macOS and Windows, build for 32-bit arm, and build lab/rivals
 	@.ci/cross
 
-compat: ## Check that the last release's programs, peers and files keep working
+compat: ## Check that the programs, peers and files of earlier releases keep working
 	@.ci/apidiff
 	CGO_ENABLED=0 go test -trimpath -count=1 ./integration/compat
 
@@ -74,8 +83,8 @@ install-check: ## Install from a clone, as a module and from the package; the la
 	@.ci/install/module
 	@.ci/install/deb
 
-check: ## Run everything that CI runs
-	@bash .ci/run
+check: ## Run everything that CI runs; ONLY names some of its groups
+	@bash .ci/run $(ONLY)
 
 clean: ## Remove bin/ and dist/
 	rm -rf bin dist

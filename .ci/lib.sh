@@ -2,8 +2,12 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# The last release, which must keep working. integration/compat names it too.
-released=d6d7fa9
+# The releases that must keep working, the oldest first. integration/compat names them too.
+releases=(d6d7fa9 812cfb3)
+last_release=${releases[${#releases[@]} - 1]}
+
+# The linter looks at the files that were added after this commit.
+lint_base=d6d7fa9
 
 # Tools are kept here.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/hearsay
@@ -39,6 +43,13 @@ need_commit() {
 	git cat-file -e "$1^{commit}" 2>/dev/null || die "this clone lacks commit $1: run 'git fetch --unshallow'"
 }
 
+# unpack COMMIT FOLDER
+unpack() {
+	need_commit "$1"
+	mkdir -p "$2"
+	git archive "$1" | tar -x -C "$2"
+}
+
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 
 # eventually WHAT COMMAND...: waits until the command succeeds, for a minute at most.
@@ -67,3 +78,8 @@ as_images_are_built() {
 	GOFLAGS="$(go env GOFLAGS) -trimpath"
 	export CGO_ENABLED=0 GOFLAGS
 }
+
+# Packages in which one goroutine does everything have no races to detect. Nor have the lab's commands that simulate and draw,
+# which take minutes with -race. The tests in integration/ watch other processes.
+packages_without_race='/(integration|peer/(mesh|overlay|plumtree|trickle|wire|planted)|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
+tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports)'

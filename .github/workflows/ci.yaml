@@ -10,6 +10,10 @@ concurrency:
   cancel-in-progress: true
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [checks, simulations, race, browser, install, tests]   # all those of .ci/run
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -21,7 +25,9 @@ jobs:
           go-version: "1.26"
       # Some tests make network namespaces without root, which Ubuntu's AppArmor rules may forbid.
       - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.group }}
+        env:
+          CI_KEEP_GOING: "1"
   elsewhere:
     strategy:
       fail-fast: false

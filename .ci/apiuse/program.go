@@ -1,0 +1,193 @@
+package main
+
+import (
+	"fmt"
+	"go/constant"
+	"go/types"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// program is the source that is being written. Each exported name gets a function of its own.
+type program struct {
+	body    strings.Builder
+	imports map[string]string // import paths, by the names that the program gives them
+}
+
+// private matches what another module cannot write: a type that is not exported, or is of an internal package.
+var private = regexp.MustCompile(`\bpkg_\w+\.[a-z_]|_internal[_.]`)
+
+var (
+	importName  = regexp.MustCompile(`\bpkg_\w+`)
+	punctuation = regexp.MustCompile(`\W`)
+)
+
+func (p *program) source() string {
+	used := map[string]bool{}
+	for _, name := range importName.FindAllString(p.body.String(), -1) {
+		used[name] = true
+	}
+	head := "package main\n\n"
+	for _, name := range slices.Sorted(maps.Keys(used)) {
+		head += fmt.Sprintf("import %s %q\n", name, p.imports[name])
+	}
+	return head + "\nfunc main() {}\n" + p.body.String()
+}
+
+func (p *program) qualifier(pkg *types.Package) string {
+	name := "pkg_" + punctuation.ReplaceAllString(pkg.Path(), "_")
+	if p.imports == nil {
+		p.imports = map[string]string{}
+	}
+	p.imports[name] = pkg.Path()
+	return name
+}
+
+func (p *program) spell(t types.Type) string {
+	// The compiler names the results of a function that ranges over a function #rv1, #rv2 and so on.
+	return strings.ReplaceAll(types.TypeString(t, p.qualifier), "#rv", "rv")
+}
+
+// statement adds a line, unless it has a type that another module cannot write.
+func (p *program) statement(text string) {
+	if !private.MatchString(text) {
+		p.body.WriteString("\t" + text + "\n")
+	}
+}
+
+// useAs uses an expression, and demands that it fits a type.
+func (p *program) useAs(expression string, t types.Type) {
+	p.statement("_ = " + expression)
+	p.statement("var _ " + p.spell(t) + " = " + expression)
+}
+
+func (p *program) usePackage(pkg *types.Package) {
+	for _, name := range pkg.Scope().Names() {
+		if object := pkg.Scope().Lookup(name); object.Exported() {
+			p.use(object)
+		}
+	}
+}
+
+func (p *program) use(object types.Object) {
+	declared, arguments := p.typeParameters(object)
+	name := p.qualifier(object.Pkg()) + "." + object.Name() + arguments
+	fmt.Fprintf(&p.body, "\nfunc _%s() {\n", declared)
+	switch object := object.(type) {
+	case *types.Const:
+		p.useConstant(name, object)
+	case *types.Var:
+		p.useAs("&"+name, types.NewPointer(object.Type()))
+	case *types.Func:
+		s := object.Signature()
+		p.useAs(name, types.NewSignatureType(nil, nil, nil, s.Params(), s.Results(), s.Variadic()))
+	case *types.TypeName:
+		p.useType(name, instantiate(object.Type()))
+	}
+	p.body.WriteString("}\n")
+}
+
+func (p *program) useConstant(name string, c *types.Const) {
+	p.statement("const _ = " + name)
+	if basic, ok := c.Type().(*types.Basic); !ok || basic.Info()&types.IsUntyped == 0 {
+		p.useAs(name, c.Type())
+	}
+	if c.Val().Kind() == constant.Int || c.Val().Kind() == constant.String {
+		// Another value makes the key false a duplicate, which does not compile.
+		fmt.Fprintf(&p.body, "\t_ = map[bool]int{false: 0, %s == %s: 1}\n", name, c.Val().ExactString())
+	}
+}
+
+// instantiate gives a generic type its own parameters as arguments, since its methods may call them by other names.
+func instantiate(t types.Type) types.Type {
+	named, ok := t.(*types.Named)
+	if !ok || named.TypeParams().Len() == 0 {
+		return t
+	}
+	var arguments []types.Type
+	for parameter := range named.TypeParams().TypeParams() {
+		arguments = append(arguments, parameter)
+	}
+	instance, _ := types.Instantiate(nil, named, arguments, false) // only a validation can fail
+	return instance
+}
+
+// typeParameters returns "[K comparable, V any]" and "[K, V]" for what is generic.
+func (p *program) typeParameters(object types.Object) (declared, arguments string) {
+	generic, ok := object.Type().(interface{ TypeParams() *types.TypeParamList })
+	_, isVariable := object.(*types.Var)
+	if !ok || isVariable || generic.TypeParams().Len() == 0 {
+		return "", ""
+	}
+	for parameter := range generic.TypeParams().TypeParams() {
+		declared += parameter.Obj().Name() + " " + p.spell(parameter.Constraint()) + ", "
+		arguments += parameter.Obj().Name() + ", "
+	}
+	return "[" + declared + "]", "[" + arguments + "]"
+}
+
+func (p *program) useType(name string, t types.Type) {
+	if constraint, ok := t.Underlying().(*types.Interface); ok && !constraint.IsMethodSet() {
+		p.statement("type _ interface{ " + name + " }")
+		return
+	}
+	p.statement("var v " + name)
+	p.statement("_ = &v")
+	if types.Comparable(t) {
+		p.statement("_ = v == v")
+	}
+	for method := range types.NewMethodSet(t).Methods() {
+		if method.Obj().Exported() {
+			p.statement("_ = " + name + "." + method.Obj().Name()) // it needs no pointer
+		}
+	}
+	withMethods := types.Type(types.NewPointer(t))
+	switch underlying := t.Underlying().(type) {
+	case *types.Struct:
+		p.useFields(name, underlying)
+	case *types.Interface:
+		withMethods = t
+		p.implement(underlying)
+	default:
+		p.statement("_ = (*" + p.spell(underlying) + ")(&v)")
+	}
+	for method := range types.NewMethodSet(withMethods).Methods() {
+		if method.Obj().Exported() {
+			p.useAs("v."+method.Obj().Name(), method.Type())
+		}
+	}
+}
+
+func (p *program) useFields(name string, s *types.Struct) {
+	for field := range s.Fields() {
+		if field.Exported() {
+			p.statement(fmt.Sprintf("_ = %s{%s: v.%[2]s}", name, field.Name()))
+		}
+	}
+	p.selectFields(s)
+}
+
+// selectFields also reaches the fields that a private embedded struct promotes.
+func (p *program) selectFields(s *types.Struct) {
+	for field := range s.Fields() {
+		embedded, isStruct := field.Type().Underlying().(*types.Struct)
+		switch {
+		case field.Exported():
+			p.useAs("&v."+field.Name(), types.NewPointer(field.Type()))
+		case field.Embedded() && isStruct:
+			p.selectFields(embedded)
+		}
+	}
+}
+
+// implement demands that the release's methods are still enough, if another module could implement the interface.
+func (p *program) implement(i *types.Interface) {
+	for method := range i.Methods() {
+		if !method.Exported() {
+			return
+		}
+	}
+	p.statement("v = (" + p.spell(i) + ")(nil)")
+}

@@ -1,0 +1,154 @@
+//go:build unix
+
+// Stream sends plain messages from one node to a reader at another, on loopback, and prints four figures: messages a second,
+// and for each message the nanoseconds of processor time, the allocations and the allocated bytes, of both nodes together.
+//
+// .ci/speed builds it with the source of a release too, so it may use only what that release has.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"path/filepath"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+const (
+	// messages fill the log three times, so that eviction is measured too.
+	messages = 1_000_000
+	size     = 100
+	// maxLead is how far the publisher may be ahead of the reader. It is a third of the log, so the reader misses nothing.
+	maxLead = 100_000
+	// patience limits a run that hangs.
+	patience = 5 * time.Minute
+)
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("stream: ")
+	data := flag.String("data", "", "a folder in which both nodes make their data folders")
+	flag.Parse()
+	if err := measure(*data); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func measure(data string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	publisher, err := start("publisher", data)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = publisher.Close() }() // the reader has counted the messages
+	receiver, err := start("receiver", data, publisher.Addr().String())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = receiver.Close() }() // it has published nothing
+	if err := publisher.WaitForPeer(ctx); err != nil {
+		return err
+	}
+
+	before := readUsage()
+	if err := stream(ctx, publisher, receiver); err != nil {
+		return err
+	}
+	after := readUsage()
+	fmt.Println(
+		messages/after.at.Sub(before.at).Seconds(),
+		float64(after.processor-before.processor)/messages,
+		float64(after.memory.Mallocs-before.memory.Mallocs)/messages,
+		float64(after.memory.TotalAlloc-before.memory.TotalAlloc)/messages,
+	)
+	return nil
+}
+
+func start(name, data string, join ...string) (*node.Node, error) {
+	config := node.Config{Name: name, Listen: "127.0.0.1:0", NoMulticast: true, Join: join}
+	if data != "" {
+		config.Data = filepath.Join(data, name)
+	}
+	return node.Start(config)
+}
+
+// stream returns when the reader has all messages, and so have the disks.
+func stream(ctx context.Context, publisher, receiver *node.Node) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	reader := receiver.Subscribe()
+	var received atomic.Int64
+	go func() {
+		if err := publish(ctx, publisher, &received); err != nil {
+			cancel(err)
+		}
+	}()
+	for received.Load() < messages {
+		batch, err := reader.Next(ctx)
+		if err != nil {
+			return errors.Join(err, context.Cause(ctx))
+		}
+		if missed := reader.Missed(); missed > 0 {
+			return fmt.Errorf("the reader has missed %d messages", missed)
+		}
+		received.Add(int64(len(batch)))
+	}
+	return errors.Join(awaitDisk(ctx, publisher), awaitDisk(ctx, receiver))
+}
+
+func publish(ctx context.Context, n *node.Node, received *atomic.Int64) error {
+	text := make([]byte, size)
+	for published := range int64(messages) {
+		for published-received.Load() > maxLead && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		if _, err := n.Publish(ctx, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitDisk waits until a node with a data folder has synced all that it has.
+func awaitDisk(ctx context.Context, n *node.Node) error {
+	if !n.Saves() {
+		return nil
+	}
+	for {
+		status, err := n.Status(ctx)
+		if err = errors.Join(err, n.Sync(ctx)); err != nil {
+			return err
+		}
+		if status.Disk.Skipped > 0 {
+			return fmt.Errorf("%d messages left the log before the disk took them: measure on a quieter machine", status.Disk.Skipped)
+		}
+		if status.Disk.BacklogBytes == 0 {
+			return nil
+		}
+	}
+}
+
+// usage is what this process has used up to a moment.
+type usage struct {
+	at        time.Time
+	processor time.Duration
+	memory    runtime.MemStats
+}
+
+func readUsage() usage {
+	var system syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &system); err != nil {
+		log.Fatal(err)
+	}
+	u := usage{at: time.Now(), processor: time.Duration(system.Utime.Nano() + system.Stime.Nano())}
+	runtime.ReadMemStats(&u.memory)
+	return u
+}
