@@ -89,6 +89,9 @@ func startPeer(t *testing.T, peer, addr string, flags ...string) []string {
 }
 
 func TestExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
 	t.Parallel()
 	peer := build(t, "peer")
 	t.Run("cache", testCache)

@@ -22,8 +22,10 @@ case $release in
 esac
 
 # A newer value follows, so this one is skipped. Otherwise a mistyped release would hold up its correction for ever.
-newest=$("${PEER:-hearsay}" get --raw deploy/web)
-if [ "$newest" != "$release" ]; then
+# Versions compare as texts, byte by byte.
+value=$("${PEER:-hearsay}" get --json deploy/web)
+newest=$(printf '%s\n' "$value" | sed -n 's/.*"version":"\([^"]*\)".*/\1/p')
+if LC_ALL=C expr "v$newest" '>' "v$HEARSAY_VERSION" >/dev/null; then
 	echo "skipping $release, which is superseded" >&2
 	exit 0
 fi

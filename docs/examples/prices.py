@@ -50,30 +50,41 @@ def list_prices():
     show({value["topic"][len(PREFIX):]: value["text"] for value in values})
 
 
-def follow():
-    """Shows the current prices and then their changes, until the stream ends."""
-    prices = {}
+def follow(known):
+    """Shows the current prices and then their changes, until the stream ends.
+
+    known has the version and the price of each item. The price of a deleted one is empty.
+    """
+    came = set()
     live = False
-    for line in call("GET", "/subscribe", topic=PREFIX + "#", current="true", notices="true", keepalive="true"):
+    for line in call("GET", "/subscribe", topic=PREFIX + "#", current="true", deletions="true", notices="true", keepalive="true"):
         if not line.strip():
             continue
         event = json.loads(line)
+        changed = False
         if event.get("kept"):
             item = event["topic"][len(PREFIX):]
-            if event["text"]:
-                prices[item] = event["text"]
-            else:
-                prices.pop(item, None)
-        live = live or "live" in event
-        if live and ("live" in event or "kept" in event):
-            show(prices)
+            came.add(item)
+            # A peer that has restarted may lag, and show an older price.
+            changed = item not in known or event["version"] > known[item][0]
+            if changed:
+                known[item] = (event["version"], event["text"])
+        if "live" in event:
+            live = changed = True
+            # A missing item is not deleted, unless the peer may have forgotten that.
+            if any(price and item not in came and version < event.get("forgotten", "") for item, (version, price) in known.items()):
+                known.clear()
+                return
+        if live and changed:
+            show({item: price for item, (_, price) in known.items() if price})
 
 
 def watch():
     """Each stream begins with the current prices, so there is no position to keep."""
+    known = {}
     while True:
         try:
-            follow()
+            follow(known)
         except BrokenPipeError:
             return  # nobody reads the list any more
         except (OSError, ValueError, http.client.HTTPException) as error:

@@ -7,7 +7,7 @@ info:
 
     It is served by TCP and on a Unix socket. The socket needs no key. By TCP, a keyed peer speaks TLS and admits only
     clients that hold a key of its mesh. Peers of releases without topics answer 404 to /publish, /publish/lines,
-    /subscribe and /values.
+    /subscribe and /values. Releases before 0.4.0 answer 404 to /import, /ask, /members and /presence.
   license: {name: Apache 2.0, identifier: Apache-2.0}
 servers:
   - url: http://127.0.0.1:7070
@@ -21,6 +21,8 @@ paths:
         - $ref: "#/components/parameters/topic"
         - $ref: "#/components/parameters/header"
         - $ref: "#/components/parameters/keep"
+        - $ref: "#/components/parameters/transient"
+        - $ref: "#/components/parameters/ttl"
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/traceparent"
       requestBody: {$ref: "#/components/requestBodies/payload"}
@@ -42,6 +44,8 @@ paths:
         - $ref: "#/components/parameters/topic"
         - $ref: "#/components/parameters/header"
         - $ref: "#/components/parameters/keep"
+        - $ref: "#/components/parameters/transient"
+        - $ref: "#/components/parameters/ttl"
         - {name: ids, in: query, description: Name each message in the answer, schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/traceparent"
       requestBody:
@@ -62,6 +66,32 @@ paths:
         "413": {$ref: "#/components/responses/tooLong"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/partial"}
+  /import:
+    post:
+      operationId: importLines
+      summary: Publish a message for each JSON line, with its own topic, headers and keep
+      parameters:
+        - $ref: "#/components/parameters/transient"
+        - $ref: "#/components/parameters/ttl"
+        - $ref: "#/components/parameters/traceparent"
+      requestBody:
+        description: Any number of lines, each a Message of which only text or base64 is required. Blank lines are skipped.
+        content:
+          application/x-ndjson:
+            schema: {type: string}
+      responses:
+        "200":
+          description: All lines are published
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Imported"}
+        "400": {$ref: "#/components/responses/stopped"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "408": {$ref: "#/components/responses/stopped"}
+        "409": {$ref: "#/components/responses/stopped"}
+        "413": {$ref: "#/components/responses/stopped"}
+        "500": {$ref: "#/components/responses/notSaved"}
+        "503": {$ref: "#/components/responses/stopped"}
   /subscribe:
     get:
       operationId: subscribe
@@ -69,10 +99,14 @@ paths:
       parameters:
         - $ref: "#/components/parameters/filters"
         - {name: current, in: query, description: "Begin with the kept values, also after a position", schema: {type: boolean, default: false}}
+        - {name: deletions, in: query, description: "With current, add the deletions that the peer remembers", schema: {type: boolean, default: false}}
+        - {name: catchup, in: query, description: "With current, put the values behind the messages that wait", schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/after"
         - $ref: "#/components/parameters/history"
         - $ref: "#/components/parameters/keepalive"
         - $ref: "#/components/parameters/notices"
+        - $ref: "#/components/parameters/positions"
+        - $ref: "#/components/parameters/withTransient"
         - $ref: "#/components/parameters/lastEventID"
       responses:
         "200": {$ref: "#/components/responses/stream"}
@@ -88,9 +122,92 @@ paths:
       responses:
         "200":
           description: The messages that set the values, sorted by topic
+          headers:
+            Hearsay-Values: {$ref: "#/components/headers/values"}
           content:
             application/json:
               schema: {type: array, items: {$ref: "#/components/schemas/Message"}}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
+  /ask:
+    post:
+      operationId: ask
+      summary: Publish a request, and stream its answers
+      parameters:
+        - {name: topic, in: query, required: true, schema: {type: string, minLength: 1, examples: [disk/free]}}
+        - $ref: "#/components/parameters/header"
+        - {name: timeout, in: query, description: "The request's time to live, from 1ms to 30s", schema: {type: string, default: 2s}}
+        - {name: all, in: query, description: "Wait for the whole time, and not only for the first answer", schema: {type: boolean, default: false}}
+        - $ref: "#/components/parameters/traceparent"
+      requestBody: {$ref: "#/components/requestBodies/payload"}
+      responses:
+        "200":
+          description: A line for each answer
+          content:
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/Message"}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "408": {$ref: "#/components/responses/slowBody"}
+        "413": {$ref: "#/components/responses/tooLong"}
+        "503": {$ref: "#/components/responses/unavailable"}
+        "504": {$ref: "#/components/responses/noAnswer"}
+  /members:
+    get:
+      operationId: members
+      summary: List the peers in reach
+      parameters:
+        - {name: timeout, in: query, description: "How long answers are collected, from 1ms to 30s", schema: {type: string, default: 1s}}
+      responses:
+        "200":
+          description: The peers that have answered. Those of releases before 0.4.0 do not
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/MemberList"}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
+  /presence:
+    post:
+      operationId: announce
+      summary: Hold a name for as long as the request is open
+      parameters:
+        - {name: name, in: query, required: true, description: It is written like a topic, schema: {type: string, minLength: 1, examples: [till/3]}}
+      requestBody:
+        description: The name's data, at most 4 KiB
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "200":
+          description: One line once the name is held, and then an empty line every 15 seconds
+          content:
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/Token"}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "408": {$ref: "#/components/responses/slowBody"}
+        "409": {$ref: "#/components/responses/tooManyNames"}
+        "413": {$ref: "#/components/responses/tooLong"}
+        "503": {$ref: "#/components/responses/unavailable"}
+    get:
+      operationId: presence
+      summary: List the names that are held, or watch them
+      parameters:
+        - {name: name, in: query, description: "A filter with MQTT's + and #. Without it, all match", schema: {type: string, minLength: 1}}
+        - {name: watch, in: query, description: "Stream the names, and then their changes", schema: {type: boolean, default: false}}
+        - $ref: "#/components/parameters/keepalive"
+      responses:
+        "200":
+          description: A list sorted by name, or with watch an endless stream
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/Token"}}
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/Token"}
+            text/event-stream:
+              schema: {type: string}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}
@@ -119,6 +236,8 @@ paths:
         - $ref: "#/components/parameters/history"
         - $ref: "#/components/parameters/keepalive"
         - $ref: "#/components/parameters/notices"
+        - $ref: "#/components/parameters/positions"
+        - $ref: "#/components/parameters/withTransient"
         - $ref: "#/components/parameters/lastEventID"
       responses:
         "200": {$ref: "#/components/responses/stream"}
@@ -210,6 +329,21 @@ components:
       in: query
       description: Make the payload the topic's value. An empty payload deletes that
       schema: {type: boolean, default: false}
+    transient:
+      name: transient
+      in: query
+      description: Send a transient message, which touches no disk. It cannot have an Idempotency-Key
+      schema: {type: boolean, default: false}
+    ttl:
+      name: ttl
+      in: query
+      description: The time to live, from 1ms to 366d. It needs a topic
+      schema: {type: string, examples: [30s]}
+    withTransient:
+      name: transient
+      in: query
+      description: Include transient messages
+      schema: {type: boolean, default: true}
     filters:
       name: topic
       in: query
@@ -235,6 +369,11 @@ components:
       in: query
       description: Add notices, which have no id
       schema: {type: boolean, default: false}
+    positions:
+      name: positions
+      in: query
+      description: Leave the position out of messages, and send it as a notice at most this often. At most 1h
+      schema: {type: string, examples: [5s]}
     lastEventID:
       name: Last-Event-ID
       in: header
@@ -250,11 +389,16 @@ components:
       in: header
       description: The parent of the message's span (W3C Trace Context)
       schema: {type: string}
+  headers:
+    values:
+      description: With 200, that the peer has no neighbor. With 503, that it lacks values. Absent if they are complete
+      schema: {type: string, enum: [alone, incomplete]}
   requestBodies:
     payload:
       description: Any bytes, at most 64 KiB together with the topic and headers
       content:
-        application/octet-stream: {}
+        application/octet-stream:
+          schema: {type: string, format: binary}
   responses:
     published:
       description: The message is published. A peer with a data folder has synced it
@@ -271,10 +415,19 @@ components:
             anyOf:
               - $ref: "#/components/schemas/Batch"
               - $ref: "#/components/schemas/Error"
+    stopped:
+      description: Only the lines before line are published. Without a line, none is
+      content:
+        application/json:
+          schema:
+            anyOf:
+              - $ref: "#/components/schemas/Imported"
+              - $ref: "#/components/schemas/Error"
     stream:
       description: An endless stream. The schema is that of each line, or of the data of each event
       headers:
         Last-Event-ID: {description: The position at which the stream begins, schema: {type: string}}
+        Hearsay-Values: {$ref: "#/components/headers/values"}
       content:
         application/x-ndjson:
           schema:
@@ -290,11 +443,17 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
     forbidden: {description: "The request comes from another website, or by a name that is not allowed", content: *error}
     slowBody: {description: The body did not arrive within 5 seconds, content: *error}
+    noAnswer: {description: No answer came in time. A responder may have begun all the same, content: *error}
+    tooManyNames: {description: The peer holds as many names as it can, content: *error}
     tableFull: {description: The table of kept values has no room, content: *error}
     tooLong: {description: "The body or a line is too long, and nothing is published", content: *error}
     keyUsed: {description: The Idempotency-Key was used for another message, content: *error}
     notSaved: {description: "The sync failed, and the outcome is unknown. Retry with the same Idempotency-Key", content: *error}
-    unavailable: {description: "The peer is starting, stopping or overloaded", content: *error}
+    unavailable:
+      description: The peer is starting, stopping or overloaded, or lacks values that were asked for
+      headers:
+        Hearsay-Values: {$ref: "#/components/headers/values"}
+      content: *error
   schemas:
     Error:
       type: object
@@ -307,13 +466,27 @@ components:
       properties:
         id: {type: string}
         trace_id: {type: string}
+        transient: {type: boolean, description: It is a transient message. Otherwise it is an event}
+        warning: {type: string, description: The message may not be what the request meant}
     Batch:
       type: object
       required: [count]
       properties:
         count: {type: integer, description: How many lines are published}
         published: {type: array, items: {$ref: "#/components/schemas/Published"}}
+        transient: {type: boolean, description: They are transient messages}
         error: {type: string, description: Why the next line is not}
+        warning: {type: string, description: The messages may not be what the request meant}
+    Imported:
+      type: object
+      required: [count, set, deleted]
+      properties:
+        count: {type: integer, description: How many messages are published}
+        set: {type: integer, description: How many of them set a value}
+        deleted: {type: integer, description: How many of them delete one}
+        transient: {type: integer, description: How many of them are transient}
+        line: {type: integer, description: "The line at which the import stopped, counted from 1"}
+        error: {type: string, description: Why it stopped}
     Message:
       type: object
       required: [id, origin, name, seq, hops, trace_id, time, text]
@@ -324,6 +497,7 @@ components:
         seq: {type: integer, format: int64, description: Its number at this run of the publisher}
         hops: {type: integer}
         trace_id: {type: string}
+        traceparent: {type: string, description: "The span that published it, by W3C Trace Context"}
         time: {type: string, format: date-time}
         topic: {type: string, description: Absent for a plain message}
         headers: {type: object, additionalProperties: {type: string}, description: "Of a key that repeats, the last value"}
@@ -339,17 +513,69 @@ components:
         text: {type: string, description: The payload. Bytes that are not UTF-8 become U+FFFD}
         base64: {type: string, contentEncoding: base64, description: "The exact payload, only if it is not UTF-8"}
         kept: {type: boolean, description: "It sets its topic's value, or deletes that if text is empty"}
+        version: {type: string, description: "Of a kept message. Of two with one topic, the greater text wins"}
         current: {type: boolean, description: It is a value from the peer's table}
+        alone: {type: boolean, description: It is a current value of a peer that has no neighbor}
+        transient: {type: boolean, description: "It is on no disk, and does not move the position"}
+        transient_missed: {type: integer, format: int64, description: How many transient messages before this one are gone}
+        ttl_ms: {type: integer, format: int64, description: What is left of its time to live}
+        stream_ms: {type: integer, format: int64, description: "When ttl_ms was measured, since the stream began"}
         position: {type: string, description: Where to resume after this message}
         missed: {type: integer, format: int64, description: How many messages before this one are gone}
         gap: {type: boolean, description: An unknown number of messages before this one may be missing}
+    MemberList:
+      type: object
+      required: [members]
+      properties:
+        members: {type: array, items: {$ref: "#/components/schemas/Member"}}
+        silent:
+          type: array
+          description: Neighbors of members that did not answer
+          items:
+            type: object
+            required: [id, name, addr]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              addr: {type: string}
+        warnings: {type: array, items: {$ref: "#/components/schemas/Warning"}}
+    Member:
+      type: object
+      required: [id, name, addr, release, uptime_ms, behind]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        addr: {type: string}
+        release: {type: string}
+        keys: {type: array, items: {type: string}, description: The fingerprints of its keys}
+        uptime_ms: {type: integer, format: int64}
+        disk:
+          type: object
+          description: Absent without a data folder
+          required: [bytes, failing]
+          properties:
+            bytes: {type: integer, format: int64}
+            failing: {type: boolean}
+        behind: {type: integer, format: int64, description: How many messages it knows of and does not have yet}
+    Token:
+      type: object
+      properties:
+        event: {type: string, enum: [present, live, arrived, released, silent], description: Only in a watch. live has no other field}
+        id: {type: string, description: "Differs for each announcement, also of one name"}
+        name: {type: string}
+        peer: {type: string, description: The ID of the peer at which it is held}
+        peer_name: {type: string}
+        text: {type: string, description: Its data. Bytes that are not UTF-8 become U+FFFD}
+        base64: {type: string, contentEncoding: base64, description: "The exact data, only if it is not UTF-8"}
     Notice:
       type: object
       properties:
         missed: {type: integer, format: int64, description: Since the last notice}
         gap: {type: boolean}
-        position: {type: string, description: The stream has passed over messages. Only on /subscribe}
+        position: {type: string, description: "Where to resume. On /subscribe, or with positions"}
         live: {type: boolean, description: The current values are complete. Only on /subscribe}
+        alone: {type: boolean, description: "With live. The peer had no neighbor, and others may have newer values"}
+        forgotten: {type: string, description: With live. A version above those of all deletions that the peer has forgotten}
     Warning:
       type: object
       required: [cause, text, remedy]
