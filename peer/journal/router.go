@@ -230,6 +230,7 @@ func (t *Router) inStep(r *Reader) bool {
 // readBatch appends what r is shown of the batch, and moves r behind it.
 func (g *Log) readBatch(r *Reader, list []Message) []Message {
 	t := r.selection.router
+	list = slices.Grow(list, len(r.selection.routed)) // append would leave many smaller lists behind
 	for _, p := range r.selection.routed {
 		c, e := g.At(p)
 		if o := g.Of(e); (r.Own || !o.Own) && e.Seq > r.upTo(o).seq {

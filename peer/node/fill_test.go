@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -49,6 +50,7 @@ func TestSparedReadersGetTheirMessagesAtOnceAndTheirPositionsSoon(t *testing.T) 
 }
 
 // BenchmarkIdleReaders reports the rate of messages between two peers beside 1,000 idle readers, as a ratio to that beside none.
+// It is the median of the rounds.
 func BenchmarkIdleReaders(b *testing.B) {
 	stream := func(idle int) time.Duration {
 		reader, err := Start(Config{Listen: nodetest.Addr(b), NoMulticast: true})
@@ -65,6 +67,7 @@ func BenchmarkIdleReaders(b *testing.B) {
 		sub, err := reader.Listen(ListenOptions{Topics: []string{"busy"}})
 		must(b, err)
 		const count = 300_000
+		runtime.GC() // the logs of the last stream make room for these
 		began := time.Now()
 		go func() {
 			post := Post{Topic: "busy", Text: make([]byte, 100)}
@@ -79,10 +82,13 @@ func BenchmarkIdleReaders(b *testing.B) {
 		}
 		return time.Since(began)
 	}
-	var without, with time.Duration
+	stream(0) // memory that is new to the process would cost more than the readers
+	var ratios []float64
 	for b.Loop() {
-		without += stream(0)
-		with += stream(1000)
+		without := stream(0)
+		with := stream(1000)
+		ratios = append(ratios, float64(without)/float64(with))
 	}
-	b.ReportMetric(float64(without)/float64(with), "ratio")
+	slices.Sort(ratios)
+	b.ReportMetric(ratios[len(ratios)/2], "ratio")
 }
