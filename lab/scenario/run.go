@@ -23,6 +23,8 @@ type Config struct {
 	Began   time.Time // by the fleet's clock; the zero time is now
 	// Progress is told what happens, for people who wait. It may be nil.
 	Progress func(at time.Duration, text string)
+	// Caption is told of each caption step, and of the kinds of frames that it is about. If it is nil, Progress gets the text.
+	Caption func(text string, frames []string)
 }
 
 const (

@@ -16,7 +16,7 @@ import (
 
 // stepReaders read what stands behind a step's name, which is null if nothing does.
 var stepReaders = map[string]func(r *reader, n *yaml.Node, kind string) action{
-	"wait": readWait, "sleep": readSleep, "send": readSend, "stop": readStop,
+	"wait": readWait, "sleep": readSleep, "send": readSend, "stop": readStop, "caption": readCaption,
 	"kill": ofPeers(""), "start": ofPeers("dead"), "pause": ofPeers(""), "resume": ofPeers("all"),
 	"restart": readRestart, "scale": readScale, "churn": readChurn,
 	"partition": readPartition, "isolate": ofPeers(""), "delay": readDelay, "loss": readLoss, "heal": readHeal,
