@@ -23,6 +23,7 @@
 //	marker.go              the marker, and the order in which it may change
 //	saver.go               the [Saver]: when to write, sync and begin a segment; retries; wrong clocks
 //	retention.go           which segments are deleted, and when
+//	budget.go              the limit of bytes: which messages are outdated, and the copying of the others
 //	series.go              what the files of values need: segments without retention, and segments of the log that wait for them
 //
 // # Rules
@@ -33,13 +34,15 @@
 // After a failed write or sync the file's state is unknown. The saver gives up that segment, keeps all records that were not
 // synced, and writes them to a new segment after [RetryInterval]. So it never drops a record, and a record may be stored twice.
 //
-// The oldest segment is retired when it has expired, or when newer ones fill the limit of bytes. In the first minute of a run,
+// The first segment is retired when it has expired, or when newer messages than all of its own fill the limit of bytes. If old
+// messages fill that limit a second time before, its newest are copied, and it is retired then. In the first minute of a run,
 // and until all of that minute is synced, the saver keeps as much as it found.
 //
 // # Invariants
 //
 //   - The first [Saver.Saved] records would survive a power cut.
 //   - A run never writes to a segment of an earlier run. Nothing is truncated or overwritten.
+//   - The folder has the newest messages that fit the limit of bytes, in whatever order they were added.
 //   - Damage costs only the records that it touches.
 //   - The marker may claim too little, and never too much. So no power cut looks like a deleted segment.
 //   - The segment with the only synced copy of the newest note is not deleted.

@@ -30,6 +30,8 @@ type Segment struct {
 	weight int64         // what it counts toward the limit of bytes
 	synced int64         // how many of its bytes are known to have been on the disk
 	values bool          // it may have a kept value
+	ages   ages          // zero while it is open
+	copied bool          // its messages that are not outdated have been added to a later segment
 }
 
 // ErrLaterFormat is returned for a folder to which a later release has written.

@@ -28,6 +28,8 @@ type retention struct {
 	busyAt    time.Time // when a segment was last retired, or a caller waited for a sync
 	notBefore time.Time // when a deletion that failed is tried again
 
+	copiesPending bool // copies of the first segment's messages are not synced yet
+
 	endless         bool   // segments stay until they are superseded
 	supersededBelow uint64 // the number of the first that is not
 	holding         bool   // a retired segment with a value stays until it is released
@@ -56,9 +58,11 @@ func (s *Saver) retireOld(now time.Time) {
 			s.rollDue = true
 			break
 		}
+		if len(s.segments) == 1 {
+			s.close()
+		}
 		s.retention.retired = append(s.retention.retired, s.segments[0])
 		s.segments = slices.Delete(s.segments, 0, 1)
-		s.writing = s.writing && len(s.segments) > 0
 	}
 	if len(s.retention.retired) > before {
 		s.retention.busyAt = now
@@ -74,7 +78,7 @@ func (s *Saver) firstIsDue(now time.Time) bool {
 	if s.retention.endless {
 		return s.segments[0].id.number < s.retention.supersededBelow
 	}
-	return s.settled() && !now.Before(s.expiry()) || s.overBudget()
+	return s.settled() && !now.Before(s.expiry()) || s.firstIsOutdated() || s.firstIsCopied()
 }
 
 // deleteRetired deletes what no marker names any more. The first sync of the next segment sees to that. Only a saver that has
@@ -102,10 +106,14 @@ func (s *Saver) deleteRetired(now time.Time) {
 		}
 	}
 	if err != nil {
-		s.status.DeleteErr = err
-		s.status.Errors++
-		t.notBefore = now.Add(deleteRetry)
+		s.deleteFailed(now, err)
 	}
+}
+
+func (s *Saver) deleteFailed(now time.Time, err error) {
+	s.status.DeleteErr = err
+	s.status.Errors++
+	s.retention.notBefore = now.Add(deleteRetry)
 }
 
 func (t *retention) hasDeletable() bool {
@@ -155,29 +163,6 @@ func (s *Saver) expiry() time.Time {
 		}
 	}
 	return s.retention.started.Add(s.cfg.Retain)
-}
-
-// overBudget reports whether synced segments with newer messages than the first one's fill the budget. Old messages that came
-// late do not push out new ones, as in the log, until they fill the budget a second time.
-func (s *Saver) overBudget() bool {
-	budget := int64(s.cfg.RetainBytes)
-	// A full disk may never let the peer settle, and then a lower budget is the remedy.
-	if stuck := s.retention.settling && s.status.Err != nil; !stuck && !s.settled() {
-		budget = max(budget, s.retention.weightFound)
-	}
-	var newer, all int64
-	for i := 1; i < len(s.segments); i++ {
-		segment := &s.segments[i]
-		if i == len(s.segments)-1 && s.writing && s.written > 0 {
-			break
-		}
-		weight := max(segment.weight, blockSize)
-		all += weight
-		if !segment.newest.Before(s.segments[0].newest) {
-			newer += weight
-		}
-	}
-	return newer >= budget || all >= 2*budget
 }
 
 // weight is what all segments count toward the budget.

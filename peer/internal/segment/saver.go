@@ -52,6 +52,7 @@ type Saver struct {
 
 	pending  []byte    // sealed records that are not synced yet
 	written  int       // how many bytes of pending are in the open segment
+	ages     ageTally  // of the open segment
 	note     encoded   // the newest note; each segment begins with a copy
 	noteIn   uint64    // the number of the last synced segment that has the newest note
 	rollDue  bool      // a new segment is due, even without records
@@ -142,12 +143,15 @@ func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
 		}
 		f.read(segment, convert, func(r *Record) {
 			if !r.Note {
+				s.ages.add(r.Published.UnixNano(), int64(len(r.Body)+Overhead))
 				restore(r)
 				return
 			}
 			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)}
 			s.noteIn = segment.id.number
 		})
+		s.ages.markSynced()
+		s.ages.finish(segment)
 		if segment.opened.IsZero() {
 			segment.opened = ends[i]
 		}
@@ -213,6 +217,14 @@ func (s *Saver) FollowClock(now, wall time.Time) {
 // The error says why not all can be saved; the saver tries again at its Deadline.
 func (s *Saver) Step(now time.Time, waiting bool) error {
 	s.retention.observe(now, s.added)
+	s.saveAndDelete(now, waiting)
+	for s.copyFirst(now) {
+		s.saveAndDelete(now, true)
+	}
+	return s.status.Err
+}
+
+func (s *Saver) saveAndDelete(now time.Time, waiting bool) {
 	if s.status.Err == nil || now.Sub(s.syncedAt) >= RetryInterval {
 		if err := s.save(now, waiting); err != nil {
 			s.fail(now, err)
@@ -223,7 +235,6 @@ func (s *Saver) Step(now time.Time, waiting bool) error {
 	}
 	s.retireOld(now)
 	s.deleteRetired(now)
-	return s.status.Err
 }
 
 func (s *Saver) save(now time.Time, waiting bool) error {
@@ -232,7 +243,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	}
 	allSynced := s.writing && s.syncedOnce && s.written == 0
 	if allSynced && (s.rollDue || now.Sub(s.last().opened) > s.cfg.Retain/segmentShare) {
-		s.writing = false
+		s.close()
 	}
 	if !s.writing {
 		if err := s.open(now); err != nil {
@@ -261,6 +272,8 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	s.syncedAt = now
 	s.pending = s.pending[:0]
 	s.written = 0
+	s.ages.markSynced()
+	s.retention.copiesPending = false
 	s.marking.newest = s.last().id.number
 	s.marking.synced = s.last().Size
 	if !s.syncedOnce { // the first sync of a segment is one of the folder too
@@ -268,7 +281,9 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 		s.writeMarker()
 	}
 	s.syncedOnce = true
-	s.writing = !full
+	if full {
+		s.close()
+	}
 	s.rollDue = s.added > 0 && s.last().header.step != s.step
 	s.noteIn = s.last().id.number
 	return nil
@@ -304,6 +319,14 @@ func (s *Saver) open(now time.Time) error {
 	return s.write(append(head, s.note...))
 }
 
+// close ends the open segment, if there is one.
+func (s *Saver) close() {
+	if s.writing {
+		s.ages.finish(s.last())
+	}
+	s.writing = false
+}
+
 // write appends sealed records to the open segment.
 func (s *Saver) write(records []byte) error {
 	if len(records) == 0 {
@@ -317,7 +340,11 @@ func (s *Saver) write(records []byte) error {
 		copy(e, segment.id.salt[:])
 		segment.weight += e.weight()
 		segment.values = segment.values || MayKeep(e.body())
-		if e.kind() == kindMessage && (newest == nil || e.nanos() > newest.nanos()) {
+		if e.kind() != kindMessage {
+			continue
+		}
+		s.ages.add(e.nanos()-int64(s.skew), e.weight())
+		if newest == nil || e.nanos() > newest.nanos() {
 			newest = e
 		}
 	}
@@ -337,11 +364,12 @@ func (s *Saver) fail(now time.Time, err error) {
 	s.status.Errors++
 	s.status.Err = err
 	s.syncedAt = now
-	if s.writing && !s.syncedOnce && s.remove(s.last().Name) == nil {
+	neverSynced := s.writing && !s.syncedOnce
+	s.close()
+	if neverSynced && s.remove(s.last().Name) == nil {
 		s.segments = s.segments[:len(s.segments)-1]
 		s.number--
 	}
-	s.writing = false
 	s.written = 0
 }
 

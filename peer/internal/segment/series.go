@@ -28,7 +28,7 @@ func BeginNext(s *Saver) uint64 {
 	if len(s.pending) > 0 {
 		panic("segment: a segment ends while records are not synced")
 	}
-	s.writing = false
+	s.close()
 	return s.number
 }
 
