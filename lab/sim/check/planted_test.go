@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/planted"
 )
 
@@ -25,6 +26,7 @@ var tooRare = map[planted.Bug]bool{
 //
 //	go test -tags planted ./lab/sim/check -run Planted -v
 func TestPlantedBugs(t *testing.T) {
+	nightly.Only(t)
 	defer planted.Plant(planted.None)
 	if len(planted.All()) < 12 {
 		t.Errorf("only %d bugs are planted", len(planted.All()))
@@ -46,7 +48,7 @@ func TestPlantedBugs(t *testing.T) {
 			t.Errorf("%s is not found within %d schedules: %s", info.Name, within, info.What)
 			continue
 		}
-		t.Logf("%-16s found by %-11s after %4d schedules: %s", info.Name, first.Violation.Rule, tried, info.What)
+		t.Logf("%-16s found by %-11s after %4d schedules, in seed %d: %s", info.Name, first.Violation.Rule, tried, first.Seed, info.What)
 	}
 }
 
