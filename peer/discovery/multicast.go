@@ -187,6 +187,12 @@ func (m *Multicast) openSockets() error {
 		network = "udp6"
 	}
 	c, err := shared.ListenPacket(context.Background(), network, fmt.Sprintf(":%d", m.group.Port()))
+	if err != nil && !v6 {
+		if bound, groupErr := bindGroup(m.group); groupErr == nil {
+			c = bound
+			err = nil
+		}
+	}
 	if err != nil {
 		return fmt.Errorf("%w: its port cannot be shared: %w", ErrGroup, err)
 	}
