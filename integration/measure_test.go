@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -212,13 +213,15 @@ func measureIdle(t *testing.T) {
 		now := stats(n)
 		used := float64(now.CPUStats.CPUUsage.TotalUsage-before[n].CPUStats.CPUUsage.TotalUsage) / 1e9
 		cpu = append(cpu, 100*used/now.Read.Sub(before[n].Read).Seconds())
-		// With the pages of its program that are in use, as ps counts.
-		rows := strings.Fields(command{}.must(t, "docker", "top", m.container(n), "-o", "pid,rss"))
-		kib, err := strconv.ParseFloat(rows[len(rows)-1], 64)
-		must(t, "docker top", err)
+		rows := strings.Fields(command{}.must(t, "docker", "top", m.container(n), "-o", "pid"))
+		status, err := os.ReadFile("/proc/" + rows[len(rows)-1] + "/status")
+		must(t, "read the status of a peer's process", err)
+		_, own, _ := strings.Cut(string(status), "RssAnon:")
+		kib, err := strconv.ParseFloat(strings.Fields(own)[0], 64)
+		must(t, "RssAnon", err)
 		memory = append(memory, kib/1024)
 	}
-	row(t, "idle peer: resident memory", memory, "MiB", 0, 25)
+	row(t, "idle peer: own memory", memory, "MiB", 0, 25)
 	row(t, "idle peer: CPU, of a core", cpu, "%", 0, 1)
 }
 

@@ -7,17 +7,11 @@ package main
 
 import (
 	"os"
-	"time"
 
 	"hearsay/peer/cli"
-	"hearsay/peer/internal/footprint"
 )
 
-// startTakes is when a command that still runs has read its flags, opened its sockets, and usually made its links.
-const startTakes = 2 * time.Second
-
 func main() {
-	time.AfterFunc(startTakes, func() { _ = footprint.UnmapProgram() }) // after a failure the pages only stay mapped
 	name := cli.CalledAs(os.Args[0], "peer")
 	os.Exit(cli.MainAs(name, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// BenchmarkMemoryAtRest reports the resident memory of the largest of four linked peers, with the part that is anonymous. The rest
-// is pages of the program file, which all peers of a machine share. It takes a minute.
+// BenchmarkMemoryAtRest reports the own memory (RssAnon) of the largest of four linked peers. The rest of a peer's resident size
+// is pages of the program file, which all peers of a machine share, and which the kernel can drop. It takes a minute.
 //
 //	go test ./peer -run '^$' -bench MemoryAtRest
 func BenchmarkMemoryAtRest(b *testing.B) {
@@ -32,13 +32,11 @@ func BenchmarkMemoryAtRest(b *testing.B) {
 		}
 		for _, seconds := range []int{1, 5, 60} {
 			time.Sleep(time.Until(began.Add(time.Duration(seconds) * time.Second)))
-			var resident, anonymous float64
+			var own float64
 			for _, p := range peers {
-				resident = max(resident, p.mebibytes(b, "VmRSS:"))
-				anonymous = max(anonymous, p.mebibytes(b, "RssAnon:"))
+				own = max(own, p.mebibytes(b, "RssAnon:"))
 			}
-			b.ReportMetric(resident, fmt.Sprintf("MiB@%ds", seconds))
-			b.ReportMetric(anonymous, fmt.Sprintf("anonymous-MiB@%ds", seconds))
+			b.ReportMetric(own, fmt.Sprintf("own-MiB@%ds", seconds))
 		}
 		for _, p := range peers {
 			if log, err := os.ReadFile(p.log); err != nil || !strings.Contains(string(log), `msg="link up"`) {
