@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"log"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"sync/atomic"
 	"syscall"
@@ -74,6 +75,10 @@ func measure(data string) error {
 
 func start(name, data string, join ...string) (*node.Node, error) {
 	config := node.Config{Name: name, Listen: "127.0.0.1:0", NoMulticast: true, Join: join}
+	// As in the peer program. This file is also built with releases that lack the field, and always use huge pages.
+	if field := reflect.ValueOf(&config).Elem().FieldByName("HugePages"); field.IsValid() {
+		field.SetBool(true)
+	}
 	if data != "" {
 		config.Data = filepath.Join(data, name)
 	}

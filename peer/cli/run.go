@@ -241,7 +241,7 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
 		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
-		TransientTopics: c.TransientTopics, Release: Version(),
+		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true,
 	}
 	// The library takes zero for the default; here every value was meant.
 	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": c.RetainBytes == 0} {

@@ -3,8 +3,6 @@ package node
 import (
 	"runtime"
 	"runtime/metrics"
-
-	"hearsay/peer/internal/pages"
 )
 
 // Messages that leave the log are garbage, since readers and writers may still hold them. Go collects garbage when there is as
@@ -60,6 +58,5 @@ func (n *Node) collect() {
 
 // useHugePages spares a burst the page faults of a log that grows.
 func (n *Node) useHugePages() {
-	var grower pages.Grower
-	n.mesh.Log().OnBurst(func(buf []byte) { grower.Prepare(n.clock.now(), buf) })
+	n.mesh.Log().OnBurst(func(buf []byte) { n.grower.Prepare(n.clock.now(), buf) })
 }

@@ -85,6 +85,9 @@ type Config struct {
 	// TransientTopics are filters. What this node sends to a topic that matches one is a transient message, unless it has a key.
 	// They are for senders that cannot say so themselves, and concern no other node.
 	TransientTopics []string
+	// HugePages makes a log that grows by megabytes a second ask Linux for huge pages, which speeds up a first burst. They cover
+	// the heap around the log too, so this is for a program whose heap is mostly the node's, as that of the peer program is.
+	HugePages bool
 	// Release is what the node gives as its release when Members asks. Empty is that of this library.
 	Release string
 	// Log receives what an operator wants to know. Nil discards it.

@@ -28,6 +28,7 @@ import (
 
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/outbox"
+	"hearsay/peer/internal/pages"
 	"hearsay/peer/internal/presence"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
@@ -63,6 +64,7 @@ type Node struct {
 	timer     *time.Timer
 	leaving   bool
 	collector collector
+	grower    pages.Grower // of the loop alone
 	mesh      *mesh.Mesh
 	conns     map[wire.Conn]*conn
 	dialling  map[wire.Conn]context.CancelFunc
@@ -166,7 +168,9 @@ func Start(cfg Config) (*Node, error) {
 		mc.Admit = limiter.Admit
 	}
 	n.mesh = mesh.New(mc, now, rng)
-	n.useHugePages()
+	if cfg.HugePages {
+		n.useHugePages()
+	}
 	n.restore(now, saved)
 	n.outgoing.Renumber(n.nextID())
 	n.startTransient()

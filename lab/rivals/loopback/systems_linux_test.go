@@ -35,6 +35,7 @@ type peer struct {
 func startPeer(join []string, heard *counter) member {
 	logBytes, _ := strconv.Atoi(os.Getenv(envLogBytes)) // unset is the default
 	cfg := node.Config{ID: node.NewID(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join, RetainBytes: logBytes, Data: ownFolder()}
+	cfg.HugePages = true // as in the peer program
 	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: "loopback"}, slog.Default())
 	if tel.Enabled() {
 		cfg.Telemetry = tel

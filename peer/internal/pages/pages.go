@@ -36,6 +36,9 @@ func (g *Grower) Prepare(now time.Time, buf []byte) {
 	g.prepareAround(&buf[len(buf)-1])
 }
 
+// Asked is how many huge pages it has asked for since the last pause.
+func (g *Grower) Asked() int { return len(g.huge) }
+
 func (g *Grower) prepareAround(b *byte) {
 	start := uintptr(unsafe.Pointer(b)) &^ (hugeSize - 1) //nolint:gosec // only the kernel gets the address
 	if g.huge[start] {

@@ -21,7 +21,7 @@ func TestMemoryBesideABufferKeepsItsContent(t *testing.T) {
 			t.Errorf("buffer %d has %d of its %d bytes", i, got, size)
 		}
 	}
-	if asked := len(grower.huge); asked < 8 || asked > 64 {
+	if asked := grower.Asked(); asked < 8 || asked > 64 {
 		t.Errorf("16 MiB were prepared as %d huge pages", asked)
 	}
 }
