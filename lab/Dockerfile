@@ -23,7 +23,8 @@ RUN go build -trimpath \
 	go.opentelemetry.io/contrib/bridges/otelslog \
 	go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploggrpc \
 	go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc \
-	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc
+	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc \
+	go.opentelemetry.io/otel/exporters/prometheus
 # So far it is the peer's, word for word. What else takes long:
 RUN go build -trimpath \
 	charm.land/bubbletea/v2 \
