@@ -13,16 +13,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/internal/nightly"
 )
 
-// releases must keep working. .ci/lib.sh names them too.
+// releases must keep working, the oldest first. .ci/lib.sh names them too. A landing checks the last one.
 var releases = []struct {
 	commit string
 	// run runs the checks that fit this release alone.
 	run func(t *testing.T, old, current build)
 }{
 	{"d6d7fa9", withoutTopicsAndDisk},
-	{"812cfb3", withTopicsAndDisk},
+	{"812cfb3", withValuesInTheLog},
+	{"740f801", withMQTT},
 }
 
 // build is the peer and the lab of one commit.
@@ -37,8 +40,11 @@ func TestEarlierReleasesKeepWorking(t *testing.T) {
 	}
 	current := compile(t, filepath.Join("..", ".."))
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // where peers leave notes
-	for _, release := range releases {
+	for i, release := range releases {
 		t.Run(release.commit, func(t *testing.T) {
+			if i < len(releases)-1 {
+				nightly.Only(t)
+			}
 			old := compile(t, unpack(t, release.commit))
 			everyRelease(t, old, current)
 			release.run(t, old, current)
@@ -56,22 +62,39 @@ func everyRelease(t *testing.T, old, current build) {
 	})
 	t.Run("the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
 	t.Run("an old peer gets a saved log", func(t *testing.T) { anOldPeerGetsASavedLog(t, old, current) })
-	t.Run("transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
 	t.Run("scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
 	t.Run("run folders", func(t *testing.T) { runFolders(t, old, current) })
 }
 
 func withoutTopicsAndDisk(t *testing.T, old, current build) {
+	t.Run("transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
 	t.Run("topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
 	t.Run("commands and peers of two releases", func(t *testing.T) { commandsFindPeersOfTheOtherRelease(t, old, current) })
 	t.Run("an upgrade turns data folders on", func(t *testing.T) { upgradeTurnsDataOn(t, old, current) })
+}
+
+func withValuesInTheLog(t *testing.T, old, current build) {
+	withTopicsAndDisk(t, old, current)
+	t.Run("transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
+	t.Run("old values move to files of their own", func(t *testing.T) { valuesMoveToTheirFiles(t, old, current) })
+}
+
+func withMQTT(t *testing.T, old, current build) {
+	withTopicsAndDisk(t, old, current)
+	bothWays := func(name string, check func(t *testing.T, from, to build)) {
+		t.Run(name+" from the release", func(t *testing.T) { check(t, old, current) })
+		t.Run(name+" from today", func(t *testing.T) { check(t, current, old) })
+	}
+	bothWays("value files", valueFilesOpen)
+	bothWays("MQTT sessions and large payloads", mqttStateOpens)
+	bothWays("the files of readers", readersFilesOpen)
+	bothWays("requests", requestsCross)
 }
 
 func withTopicsAndDisk(t *testing.T, old, current build) {
 	t.Run("upgrade and rollback with data folders and values", func(t *testing.T) { upgradeAndRollBack(t, old, current) })
 	t.Run("an old data folder opens whole", func(t *testing.T) { folderOpensWhole(t, old, current) })
 	t.Run("an old peer opens today's data folder", func(t *testing.T) { folderOpensWhole(t, current, old) })
-	t.Run("old values move to files of their own", func(t *testing.T) { valuesMoveToTheirFiles(t, old, current) })
 	t.Run("upgrade and rollback of values that no log has", func(t *testing.T) { valuesOutliveTheLogs(t, old, current) })
 	t.Run("values cross a new peer between old ones", func(t *testing.T) { valuesCross(t, old, current) })
 	t.Run("values cross an old peer between new ones", func(t *testing.T) { valuesCross(t, current, old) })

@@ -113,6 +113,25 @@ func valuesMoveToTheirFiles(t *testing.T, old, current build) {
 	}
 }
 
+// valueFilesOpen has a peer of one release save values. One of the other must have them from DIR/values alone.
+func valueFilesOpen(t *testing.T, writer, reader build) {
+	m := newLoneMachine(t)
+	want := values{}
+	m.start(t, writer.peer)
+	for i := range 50 {
+		want.set(t, m, fmt.Sprint("v/", i%20), fmt.Sprint(i))
+	}
+	want.set(t, m, "v/0", "")
+	m.stop(t)
+	m.deleteLog(t)
+
+	m.start(t, reader.peer)
+	want.await(t, m)
+	if got := m.status(t).Values.Deletions; got != 1 {
+		t.Errorf("it remembers %d deletions", got)
+	}
+}
+
 // deleteLog deletes the segments and their marker, as a peer would after a minute.
 func (m *machine) deleteLog(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(m.dataFolder(), "*seg*"))
