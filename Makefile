@@ -21,7 +21,7 @@ bash_completions = $(root)/share/bash-completion/completions
 zsh_completions = $(root)/share/zsh/site-functions
 fish_completions = $(root)/share/fish/vendor_completions.d
 
-.PHONY: all build install uninstall deb dist images test race speed search nemesis lint cross compat install-check check clean help need-go
+.PHONY: all build install uninstall deb dist images test race speed search nemesis lint cross compat install-check check nightly clean help need-go
 
 all: build
 
@@ -53,10 +53,10 @@ dist: need-go ## Build all archives and packages into dist/, with SHA256SUMS
 images: ## Build the images hearsay-peer and hearsay-lab
 	@COMMIT='$(COMMIT)' .ci/images
 
-test: ## Run all tests, with a fixed seed; those in containers need Docker
+test: ## Run all tests but the nightly ones, with a fixed seed; those in containers need Docker
 	@.ci/test $(TESTFLAGS)
 
-race: ## Run the tests of packages with goroutines under the race detector
+race: ## Run the tests of the packages where goroutines meet under the race detector
 	@.ci/race $(TESTFLAGS)
 
 speed: ## Compare the speed of the working tree with the last release; ROUNDS is the number of runs of each
@@ -75,16 +75,19 @@ cross: ## Vet for macOS and Windows, build for 32-bit arm, and build lab/rivals
 	@.ci/cross
 
 compat: ## Check that the programs, peers and files of earlier releases keep working
-	@.ci/apidiff
-	CGO_ENABLED=0 go test -trimpath -count=1 ./integration/compat
+	@HEARSAY_NIGHTLY=1 .ci/apidiff
+	HEARSAY_NIGHTLY=1 CGO_ENABLED=0 go test -trimpath -count=1 ./integration/compat
 
 install-check: ## Install from a clone, as a module and from the package; the last needs Docker and root
 	@.ci/install/clone
 	@.ci/install/module
 	@.ci/install/deb
 
-check: ## Run everything that CI runs; ONLY names some of its groups
+check: ## Run the checks that decide a landing; ONLY names some of their groups
 	@bash .ci/run $(ONLY)
+
+nightly: ## Run those and all other checks, with fresh seeds; SEED repeats a run's seeds
+	@HEARSAY_NIGHTLY=1 CI_KEEP_GOING=1 bash .ci/run $(ONLY)
 
 clean: ## Remove bin/ and dist/
 	rm -rf bin dist

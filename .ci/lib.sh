@@ -3,8 +3,11 @@
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 # The releases that must keep working, the oldest first. integration/compat names them too.
-releases=(d6d7fa9 812cfb3)
+releases=(d6d7fa9 812cfb3 740f801)
 last_release=${releases[${#releases[@]} - 1]}
+
+# There are two tiers of checks: a landing waits for the first, and `make nightly` runs both.
+nightly() { [ "${HEARSAY_NIGHTLY:-}" = 1 ]; }
 
 # The linter looks at the files that were added after this commit.
 lint_base=d6d7fa9
@@ -79,7 +82,16 @@ as_images_are_built() {
 	export CGO_ENABLED=0 GOFLAGS
 }
 
-# Packages in which one goroutine does everything have no races to detect. Nor have the lab's commands that simulate and draw,
-# which take minutes with -race. The tests in integration/ watch other processes.
-packages_without_race='/(integration|peer/(mesh|overlay|plumtree|trickle|wire|planted)|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
+# with_race prints the packages that .ci/race runs, and without_race the others. In a landing those are the ones whose
+# goroutines share most. Nightly they are all but the pure ones, which have no races, and those that only watch other processes.
+with_race() {
+	if nightly; then
+		go list ./... | grep -vE '/(integration|peer/(mesh|overlay|plumtree|trickle|wire|planted)|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
+	else
+		go list ./... | grep -E '/peer/(node|api|mqtt|internal/(consumer|disk))$'
+	fi
+}
+without_race() { go list ./... | grep -vFx "$(with_race)"; }
+
+# The lab's commands that simulate and draw take minutes with -race.
 tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports)'

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -25,6 +26,7 @@ import (
 //
 // A kill leaves the page cache intact, so this says nothing about syncing. The test with file system images does.
 func TestComposeBlackout(t *testing.T) {
+	nightly.Only(t)
 	t.Parallel()
 	const each = 50 // messages of a sender before the blackout, at least, and after it
 	project := "hearsay-compose-" + run + "-blackout"

@@ -3,6 +3,8 @@ package integration_test
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // Tracing never affects delivery: what takes the traces dies and comes back under traffic, first the collector, then Jaeger
@@ -12,6 +14,7 @@ import (
 //	│ ╳ │ ╳ │ ───► ╳ otel-collector ───► ╳ jaeger
 //	4 ─ 5 ─ 6
 func TestCollector(t *testing.T) {
+	nightly.Only(t)
 	t.Parallel()
 	m, collector, jaeger := traced(t)
 	before := m.heals()

@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -132,6 +133,7 @@ func TestCompose(t *testing.T) {
 
 // The variables that compose.yaml names move the pages, and what ends by itself is started again.
 func TestComposeSettings(t *testing.T) {
+	nightly.Only(t)
 	t.Parallel()
 	needCompose(t)
 	c := command{env: []string{"LAB_PORT=17700", "JAEGER_PORT=26686", "PROMETHEUS_PORT=19090"}}

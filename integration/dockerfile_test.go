@@ -5,16 +5,17 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/labtest"
 )
 
-// The images that people build, by the whole of the Dockerfiles, as they are. It takes minutes, so it is for CI, and for
-// whoever sets HEARSAY_DOCKERFILE=1.
+// The images that people build, by the whole of the Dockerfiles, as they are. It takes minutes, so it is for the nightly
+// tier, and for whoever sets HEARSAY_DOCKERFILE=1.
 //
 //	golang ─► go build ─► scratch + /peer   ─►   1 ─ 2
 func TestDockerfile(t *testing.T) {
-	if os.Getenv("CI") == "" && os.Getenv("HEARSAY_DOCKERFILE") != "1" {
-		t.Skip("it takes minutes; HEARSAY_DOCKERFILE=1 runs it")
+	if os.Getenv("HEARSAY_DOCKERFILE") != "1" {
+		nightly.Only(t)
 	}
 	needDocker(t)
 	tag := "hearsay-integration-dockerfile:" + run

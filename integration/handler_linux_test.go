@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/internal/nightly"
 )
 
 const (
@@ -32,6 +34,7 @@ func inHandlerExperiment(t *testing.T, page string) func(manualStep) bool {
 //	"paid" ─► peer-1 … peer-3 ─► handler, which fails ─► "no paper"
 //	                └────────────────┴──► otel-collector ───► jaeger
 func TestManualTracesIntoAHandler(t *testing.T) {
+	nightly.Only(t)
 	t.Parallel()
 	const page = "docs/tutorial.md"
 	belongs := inHandlerExperiment(t, page)

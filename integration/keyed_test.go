@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/keys"
 )
 
@@ -16,6 +17,7 @@ import (
 //
 //	peer-1 … peer-3 ── lab        stranger: no link, no API, no page
 func TestComposeKeyed(t *testing.T) {
+	nightly.Only(t)
 	t.Parallel()
 	project := "hearsay-compose-" + run + "-keyed"
 	key := keys.Generate()

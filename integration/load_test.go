@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/control"
 	"hearsay/peer/node"
 )
@@ -42,6 +43,7 @@ type load struct {
 //
 // It does not run beside other tests: it takes the machine.
 func TestLoad(t *testing.T) {
+	nightly.Only(t)
 	for _, l := range []load{{peers: 20, publishers: 4, rate: 200}, {peers: 6, publishers: 1, rate: 5000}} {
 		t.Run(fmt.Sprintf("%d peers at %d a second", l.peers, l.rate), func(t *testing.T) { testLoad(t, l) })
 	}

@@ -1,7 +1,8 @@
 // Package integration_test starts peers in containers, breaks them on purpose, and checks that the mesh heals and that
 // nothing is lost: what only a kernel, a bridge and a real network card can say.
 //
-//	go test ./integration                    all of it; it builds the peer's image by itself
+//	go test ./integration                    the main stories; it builds the peer's image by itself
+//	HEARSAY_NIGHTLY=1 go test -timeout 30m ./integration   all stories
 //	go test ./integration -run TestFaults -v  one story
 //	go test ./integration -run TestMeasure -measure.runs 20   how fast it is, as a table
 //

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // The commands of the README and the tutorial, as they are written.
@@ -25,6 +27,9 @@ func TestManual(t *testing.T) {
 	for _, page := range runPages {
 		name := strings.ToLower(strings.TrimSuffix(filepath.Base(page), ".md"))
 		t.Run(name, func(t *testing.T) {
+			if name != "readme" {
+				nightly.Only(t)
+			}
 			t.Parallel()
 			steps := slices.DeleteFunc(stepsOf(t, page), inHandlerExperiment(t, page))
 			r := newPageRun(t, "hearsay-compose-"+run+"-"+name)

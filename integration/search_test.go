@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/watch"
 )
 
@@ -25,6 +26,7 @@ const cutFor = 20 * time.Second
 //	      ╳                              └─► lab
 //	   one peer
 func TestSearches(t *testing.T) {
+	nightly.Only(t)
 	t.Parallel()
 	s := startStack(t, "search", 6)
 	// This one has dialled the most links, so it has some to repair.

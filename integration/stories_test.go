@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/labtest"
 )
 
@@ -139,7 +140,10 @@ func (m *mesh) scale() {
 func TestPartition(t *testing.T) { partition(t, 6, 0) }
 
 // The same where multicast does not pass at all: no one hears the other side's announcements when the cable is back.
-func TestPartitionByName(t *testing.T) { partition(t, 6, 0, byName) }
+func TestPartitionByName(t *testing.T) {
+	nightly.Only(t)
+	partition(t, 6, 0, byName)
+}
 
 // The same with no free slot anywhere: six peers of one link out and one in are a ring, and so is each side. Two full rings
 // have no reason to look for anybody, and no slot for whom they find.
@@ -150,7 +154,10 @@ func TestPartitionByName(t *testing.T) { partition(t, 6, 0, byName) }
 func TestPartitionFull(t *testing.T) { partition(t, 6, 1, byName) }
 
 // The same with twice the links: five peers of two links out and two in are full when each is linked to each.
-func TestPartitionFullFives(t *testing.T) { partition(t, 10, 2, byName) }
+func TestPartitionFullFives(t *testing.T) {
+	nightly.Only(t)
+	partition(t, 10, 2, byName)
+}
 
 // partitionTime is how long the cable is out.
 func partitionTime(t *testing.T) time.Duration {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/keys"
 )
 
@@ -18,6 +19,7 @@ import (
 //
 // A Swarm changes the engine, so this runs in CI, and elsewhere when HEARSAY_SWARM=1 says that it may.
 func TestSwarm(t *testing.T) {
+	nightly.Only(t)
 	if os.Getenv("CI") == "" && os.Getenv("HEARSAY_SWARM") != "1" {
 		t.Skip("it makes a Swarm of this Docker engine and leaves it again; HEARSAY_SWARM=1 allows it")
 	}

@@ -13,9 +13,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, install, tests]   # all those of .ci/run
+        group: [checks, simulations, race, browser, tests]   # all those of a landing
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
         with:
@@ -28,21 +28,3 @@ jobs:
       - run: bash .ci/run ${{ matrix.group }}
         env:
           CI_KEEP_GOING: "1"
-  elsewhere:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [macos-latest, windows-latest]
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
-    env:
-      RAPID_SEED: "1"   # as in .ci/test
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-      - run: go build ./...
-      - run: go vet ./...
-      # The pure packages behave alike everywhere; sockets and signals are Linux's business above.
-      - run: go test ./peer/wire/... ./peer/trickle/... ./peer/overlay/... ./peer/journal/... ./peer/plumtree/... ./peer/mesh/...

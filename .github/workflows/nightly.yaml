@@ -1,0 +1,46 @@
+name: nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+jobs:
+  linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [checks, simulations, race, browser, install, tests]   # all those of .ci/run
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0   # the checks build earlier releases
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      # Some tests make network namespaces without root, which Ubuntu's AppArmor rules may forbid.
+      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+      - run: make nightly ONLY=${{ matrix.group }}
+  elsewhere:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    env:
+      RAPID_SEED: "1"   # as in .ci/test
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - run: go build ./...
+      - run: go vet ./...
+      # The pure packages behave alike everywhere; sockets and signals are Linux's business above.
+      - run: go test ./peer/wire/... ./peer/trickle/... ./peer/overlay/... ./peer/journal/... ./peer/plumtree/... ./peer/mesh/...
