@@ -122,16 +122,29 @@ func (p *page) frames(r *http.Request) (*framelog.Window, error) {
 			return nil, err
 		}
 	}
-	rows, err := strconv.Atoi(cmp.Or(q.Get("rows"), "100"))
-	if err != nil || rows < 1 || rows > maxRows {
-		return nil, control.Misused(fmt.Errorf("rows: say how many, from 1 to %d", maxRows))
+	rows, err := readCount(q, "rows", "100")
+	if err != nil {
+		return nil, err
+	}
+	inFlight, err := readCount(q, "in_flight", "12")
+	if err != nil {
+		return nil, err
 	}
 	filter, err := readFilter(q)
 	if err != nil {
 		return nil, err
 	}
-	w := log.Window(min(at, now), rows, filter)
+	w := log.Window(min(at, now), rows, inFlight, filter)
 	return &w, nil
+}
+
+// readCount reads how many packets of one sort a request wants.
+func readCount(q url.Values, name, byDefault string) (int, error) {
+	n, err := strconv.Atoi(cmp.Or(q.Get(name), byDefault))
+	if err != nil || n < 1 || n > maxRows {
+		return 0, control.Misused(fmt.Errorf("%s: say how many, from 1 to %d", name, maxRows))
+	}
+	return n, nil
 }
 
 // framesOf returns the frames that a request is about, and how far their time has come.

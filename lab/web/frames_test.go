@@ -124,7 +124,8 @@ func TestBadPacesAndLessonsAreRefused(t *testing.T) {
 	}
 	for path, want := range map[string]string{
 		"/api/frames?at=x": "at:", "/api/frames?rows=0": "rows:", "/api/frames?rows=501": "rows:", "/api/frames?peers=root": "peers:",
-		"/api/lesson": "choose one of", "/api/lesson?scenario=values&seed=-1": "seed:", "/api/replay?at=0&scenario=none": "split-brain",
+		"/api/frames?in_flight=501": "in_flight:",
+		"/api/lesson":               "choose one of", "/api/lesson?scenario=values&seed=-1": "seed:", "/api/replay?at=0&scenario=none": "split-brain",
 	} {
 		var e struct{ Error string }
 		if r := s.get(path, &e); r.StatusCode/100 != 4 || !strings.Contains(e.Error, want) {

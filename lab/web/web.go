@@ -10,7 +10,7 @@
 //	POST /api/broadcast    BroadcastChoice: simulated peers flood, or use the tree
 //	POST /api/pace         pauses simulated peers, or slows them down
 //	POST /api/step         lets their time pass until a frame arrives
-//	GET /api/frames        the frames around a moment: ?at=MS&rows=N&skip=VERBS&peers=NUMBERS
+//	GET /api/frames        the frames around a moment: ?at=MS&rows=N&in_flight=N&skip=VERBS&peers=NUMBERS
 //	GET /api/lessons       the scenarios that can be opened as lessons
 //	GET /api/lesson        one of them, recorded: ?scenario=NAME&seed=N, with which replay, traces and frames are about it too
 //	GET /api/lesson/explain  watch.Account of one of its messages

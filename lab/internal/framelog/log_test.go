@@ -44,20 +44,20 @@ func TestAWindowDoesNotKnowTheFuture(t *testing.T) {
 	l.Arrived(ping, 3, ms(16))
 	l.Arrived(held, 2, ms(50))
 
-	w := l.Window(15, 10, Filter{})
+	w := l.Window(15, 10, 12, Filter{})
 	if !slices.Equal(numbers(w), []uint64{held, prompt, ping}) || w.InFlight != 1 || w.Before != 13 || w.After != 16 {
 		t.Fatalf("at 15: %+v", w)
 	}
 	if len(w.Packets[0].Arrivals)+len(w.Packets[2].Arrivals) > 0 {
 		t.Errorf("at 15 later arrivals are known: %+v", w)
 	}
-	if w := l.Window(50, 2, Filter{}); !slices.Equal(numbers(w), []uint64{ping, held}) {
+	if w := l.Window(50, 2, 12, Filter{}); !slices.Equal(numbers(w), []uint64{ping, held}) {
 		t.Errorf("the last two at 50: %+v", w)
 	}
-	if w := l.Window(13, 10, Filter{Skip: []string{"PONG"}}); w.After != 50 || w.Before != 0 {
+	if w := l.Window(13, 10, 12, Filter{Skip: []string{"PONG"}}); w.After != 50 || w.Before != 0 {
 		t.Errorf("a step does not pass over what is skipped: %+v", w)
 	}
-	if w := l.Window(50, 10, Filter{Peers: []int{2}}); !slices.Equal(numbers(w), []uint64{ping, held}) {
+	if w := l.Window(50, 10, 12, Filter{Peers: []int{2}}); !slices.Equal(numbers(w), []uint64{ping, held}) {
 		t.Errorf("of peer 2: %+v", w)
 	}
 }
@@ -70,11 +70,11 @@ func TestAPreludeArrivesWithItsFrame(t *testing.T) {
 	for i, ticket := range []uint64{clock, marks, prune} {
 		l.Arrived(ticket, 2, ms(11+i))
 	}
-	w := l.Window(20, 10, Filter{})
+	w := l.Window(20, 10, 12, Filter{})
 	if len(w.Packets) != 2 || len(w.Packets[0].Frames) != 2 || !slices.Equal(w.Packets[0].Arrivals, []Arrival{{2, 12}}) {
 		t.Errorf("%+v", w)
 	}
-	if w := l.Window(20, 10, Filter{Skip: []string{"IHAVE"}}); !slices.Equal(numbers(w), []uint64{prune}) {
+	if w := l.Window(20, 10, 12, Filter{Skip: []string{"IHAVE"}}); !slices.Equal(numbers(w), []uint64{prune}) {
 		t.Errorf("a prelude is shown without its frame: %+v", w)
 	}
 }
@@ -85,7 +85,7 @@ func TestTheLogIsBoundedAndSaysSo(t *testing.T) {
 		l.Sent(1, 2, []byte("PRUNE\n"), ms(i), ms(i))
 	}
 	l.Arrived(1, 2, ms(maxPackets)) // of a packet that is no longer kept
-	w := l.Window(maxPackets+1, 2, Filter{})
+	w := l.Window(maxPackets+1, 2, 12, Filter{})
 	if len(l.packets) > maxPackets || w.Since != maxPackets/4+1 || !slices.Equal(numbers(w), []uint64{maxPackets, maxPackets + 1}) {
 		t.Errorf("%d packets, %+v", len(l.packets), w)
 	}

@@ -5,9 +5,6 @@ import (
 	"slices"
 )
 
-// maxInFlight bounds the packets under way in a Window. Window.InFlight counts all of them.
-const maxInFlight = 12
-
 // Filter selects packets. The zero value selects all.
 type Filter struct {
 	Skip  []string `json:"skip"`  // verbs: a packet that has no others, apart from preludes, is left out
@@ -57,8 +54,9 @@ func byEnd(a, b Packet) int {
 	return cmp.Or(cmp.Compare(a.end(), b.end()), cmp.Compare(a.Number, b.Number))
 }
 
-// Window returns the network at a moment, with so many of the packets before it.
-func (l *Log) Window(at float64, most int, f Filter) Window {
+// Window returns the network at a moment, with so many of the packets before it, and so many of those under way.
+// Window.InFlight counts all of the latter.
+func (l *Log) Window(at float64, most, mostInFlight int, f Filter) Window {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w := Window{At: at}
@@ -88,7 +86,7 @@ func (l *Log) Window(at float64, most int, f Filter) Window {
 	slices.SortFunc(flying, byEnd)
 	w.InFlight = len(flying)
 	w.Packets = append([]Packet{}, latest(past, most)...)
-	w.Packets = append(w.Packets, flying[:min(len(flying), maxInFlight)]...)
+	w.Packets = append(w.Packets, flying[:min(len(flying), mostInFlight)]...)
 	return w
 }
 

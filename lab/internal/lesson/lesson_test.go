@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/simfleet"
 	"hearsay/lab/internal/framelog"
@@ -29,7 +30,7 @@ func TestALessonIsTheRunOfItsSeed(t *testing.T) {
 	all, err := NewLibrary("").loaders()
 	must(t, err)
 	for name, load := range all {
-		if testing.Short() && name != "partition" && name != "blackout" {
+		if !nightly.On() && name != "partition" && name != "blackout" && name != "split-brain" {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -74,7 +75,7 @@ func TestTheSplitBrainIsRecordedFrameByFrame(t *testing.T) {
 		states = states[i:]
 	}
 	verbs := map[string]bool{}
-	for _, p := range l.Frames.Window(l.Ended, 10_000, framelog.Filter{}).Packets {
+	for _, p := range l.Frames.Window(l.Ended, 10_000, 12, framelog.Filter{}).Packets {
 		for _, f := range p.Frames {
 			verbs[f.Verb] = true
 		}
@@ -91,7 +92,7 @@ func TestARoundOfValuesIsSeen(t *testing.T) {
 	must(t, err)
 	healed := l.State.Faults[len(l.State.Faults)-1].At
 	var verbs []string
-	for _, p := range l.Frames.Window(l.Ended, 10_000, framelog.Filter{}).Packets {
+	for _, p := range l.Frames.Window(l.Ended, 10_000, 12, framelog.Filter{}).Packets {
 		for _, f := range p.Frames {
 			if p.Sent >= healed {
 				verbs = append(verbs, f.Verb)
@@ -118,12 +119,13 @@ func TestAFolderAddsLessons(t *testing.T) {
 	write := func(name, text string) { must(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600)) }
 	const steps = "\nsteps:\n  - wait: meshed\n  - send: {from: 1, text: hello}\nexpect:\n  - lost: 0\n"
 	write("mine.yaml", "name: First\npeers: 2"+steps)
+	write("tree.yaml", "name: My tree\npeers: 2"+steps) // it hides a lesson of the course, and does not take its place
 	write("crowd.yaml", "name: Crowd\npeers: 101"+steps)
 	write("wrong.yaml", "name: Wrong\npeers: many"+steps)
 	library := NewLibrary(folder)
 	list, err := library.List()
 	must(t, err)
-	if !slices.Contains(list, Entry{"mine", "First"}) || !slices.Contains(list, Entry{"split-brain", "A split brain heals"}) {
+	if !slices.Contains(list, Entry{Scenario: "mine", Title: "First"}) || !slices.Contains(list, Entry{Scenario: "tree", Title: "My tree"}) {
 		t.Errorf("the list is %v", list)
 	}
 	first, err := library.Open(t.Context(), "mine", 1)

@@ -43,6 +43,7 @@ type recording struct {
 type Entry struct {
 	Scenario string `json:"scenario"` // its file's name, without .yaml
 	Title    string `json:"title"`
+	Place
 }
 
 // NewLibrary returns a library. The files of folder, which may be empty, hide shipped scenarios of the same name.
@@ -96,6 +97,7 @@ func (l *Library) List() ([]Entry, error) {
 		e := Entry{Scenario: name, Title: "(has mistakes)"}
 		if sc, err := all[name](); err == nil {
 			e.Title = sc.Name
+			e.Place = place(name, sc)
 		}
 		list = append(list, e)
 	}
@@ -132,6 +134,7 @@ func (l *Library) Open(ctx context.Context, name string, seed uint64) (*Lesson, 
 	if err != nil {
 		return nil, err
 	}
+	made.Place = place(name, sc)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.kept = append(slices.Delete(l.kept, 0, max(0, len(l.kept)-maxKept+1)), recording{sc.Source, made})

@@ -36,7 +36,9 @@ type Lesson struct {
 	Began    float64      `json:"began"`
 	Ended    float64      `json:"ended"`
 	Steps    []Step       `json:"steps"`
+	Captions []Caption    `json:"captions,omitempty"`
 	State    *watch.State `json:"state"` // at the end
+	Place
 
 	Watch  *watch.Watch  `json:"-"` // closed: it only answers
 	Frames *framelog.Log `json:"-"`
@@ -79,7 +81,8 @@ func record(ctx context.Context, name string, sc *scenario.Scenario, seed uint64
 
 	l := &Lesson{Scenario: name, Title: sc.Name, Seed: seed, Data: sc.Data, Began: framelog.Millis(f.Now()), Watch: w, Frames: f.Frames()}
 	progress := func(_ time.Duration, text string) { l.Steps = append(l.Steps, Step{framelog.Millis(f.Now()), text}) }
-	result, err := scenario.Run(ctx, sc, e, scenario.Config{Seed: seed, Progress: progress})
+	caption := func(text string, frames []string) { l.addCaption(Caption{framelog.Millis(f.Now()), text, frames}) }
+	result, err := scenario.Run(ctx, sc, e, scenario.Config{Seed: seed, Progress: progress, Caption: caption})
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

@@ -1,0 +1,73 @@
+package lesson
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/lab/internal/framelog"
+)
+
+// arrivals counts the verbs that arrive while the i-th caption is shown.
+func arrivals(l *Lesson, i int) map[string]int {
+	end := l.Ended
+	if i+1 < len(l.Captions) {
+		end = l.Captions[i+1].At
+	}
+	verbs := map[string]int{}
+	for _, p := range l.Frames.Window(end, 10_000, 1, framelog.Filter{}).Packets {
+		if len(p.Arrivals) == 0 || p.Arrivals[0].At <= l.Captions[i].At {
+			continue
+		}
+		for _, f := range p.Frames {
+			verbs[f.Verb] += f.Count
+		}
+	}
+	return verbs
+}
+
+// The captions say what the peers do. A change of the protocol must not make them false unnoticed.
+func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
+	// For each caption: VERB arrives, or VERB=N arrives so many times.
+	want := map[string][]string{
+		"every-link":  {"MSG=0", "MSG", "MSG=0"},
+		"tree":        {"MSG=0", "MSG=0", "MSG=5", "IHAVE MSG=0"},
+		"graft":       {"MSG=0", "IHAVE GRAFT MSG", "FOLLOW MSG=0", "MSG=4 GRAFT=0", "HELLO MSG"},
+		"catch-up":    {"MSG=0", "FOLLOW", "MSG=2", "HELLO GRAFT FOLLOW PRUNE MSG", "MSG=0"},
+		"split-brain": {"MSG=5", "MSG=0", "MSG=4", "MSG", "MSG=0"},
+	}
+	library := NewLibrary("")
+	name := course[0].scenario
+	for number := 1; number <= len(want); number++ {
+		l, err := library.Open(t.Context(), name, 1)
+		must(t, err)
+		if !l.Passed || l.Number != number || l.Teaches == "" || len(l.Captions) != len(want[name]) {
+			t.Fatalf("%s passes: %v, has the place %+v and the captions %+v", name, l.Passed, l.Place, l.Captions)
+		}
+		for i, claims := range want[name] {
+			verbs := arrivals(l, i)
+			for claim := range strings.FieldsSeq(claims) {
+				verb, count, _ := strings.Cut(claim, "=")
+				if fmt.Sprint(verbs[verb]) != cmp.Or(count, fmt.Sprint(max(1, verbs[verb]))) {
+					t.Errorf("%s, %q: want %s among %v", name, l.Captions[i].Text, claim, verbs)
+				}
+			}
+		}
+		name = l.Next
+	}
+	if name != "" {
+		t.Errorf("the course goes on with %s", name)
+	}
+}
+
+func TestCaptionsOfOneInstantAreJoined(t *testing.T) {
+	var l Lesson
+	l.addCaption(Caption{At: 1, Text: "One.", Frames: []string{"messages"}})
+	l.addCaption(Caption{At: 1, Text: "Two.", Frames: []string{"repair"}})
+	l.addCaption(Caption{At: 2, Text: "Three."})
+	if len(l.Captions) != 2 || l.Captions[0].Text != "One. Two." || !slices.Equal(l.Captions[0].Frames, []string{"messages", "repair"}) {
+		t.Errorf("the captions are %+v", l.Captions)
+	}
+}
