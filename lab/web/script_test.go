@@ -30,7 +30,7 @@ func TestScriptSaysYetOnlyOfAMessageThatCanStillCome(t *testing.T) {
 	got := evaluate(t, "holding.js", `
 		const m = { kept: true, heard: 2, owed: 5 }, expired = { ...m, expired: 3 };
 		for (const x of [lacking(expired, "h"), lacking(expired), lacking(m, "!")]) console.log(x.why);`)
-	want := "had the value, which came by a round: the message had expired\nmissed it: no peer kept it any more\ndid not have it yet"
+	want := "had the value, from the table of a neighbor: the message had expired\nmissed it: no peer kept it any more\ndid not have it yet"
 	if got != want {
 		t.Errorf("the reasons are\n%s\nwant\n%s", got, want)
 	}

@@ -105,7 +105,7 @@ func TestMeasureAHundredPeers(t *testing.T) {
 	p.click("#traffic")
 	p.sleep(3 * time.Second)
 	frames("background traffic")
-	p.click("#step-newest")
+	p.pickNewest()
 	p.until("a message is selected", `hearsay.route.account !== null`)
 	worked := p.work()
 	steps := eval[[]float64](p, `(async () => {

@@ -24,7 +24,7 @@ func TestALabThatOnlyWatches(t *testing.T) {
 	p.drawn(6)
 	p.until("told why", `document.getElementById("only").checkVisibility() && document.getElementById("only").textContent === "`+why+`"`)
 	const buttons = `[...document.querySelectorAll(".hands button, .hands input, .hands select")].filter((e) => e.checkVisibility()).map((e) => e.id || e.textContent).join()`
-	if got := eval[string](p, buttons); got != "say-from,say-text,say-topic,say-keep,send,traffic" {
+	if got := eval[string](p, buttons); got != "say-from,say-text,say-topic,send,traffic" {
 		t.Errorf("there are %s, want what it takes to speak", got)
 	}
 	p.click(dot(3))

@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -70,7 +71,7 @@ func TestAMessageTravels(t *testing.T) {
 	p.click("#list .item")
 	p.until("a tree", `document.querySelectorAll("#detail .tree li").length === 6`)
 	text := eval[string](p, `document.getElementById("detail").innerText`)
-	for _, want := range []string{"over here", "from peer-3", "heard by 5 of 5", "sent it", "at once"} {
+	for _, want := range []string{"over here", "from peer-3", "received by 5 of 5", "sent it", "at once"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the tree does not say %q: %s", want, text)
 		}
@@ -179,9 +180,9 @@ func TestCutAndHeal(t *testing.T) {
 	p.until("one part", `document.getElementById("figure-parts").textContent === "1"`)
 	p.until("all of them", `document.getElementById("figure-last").textContent.startsWith("5/5")`)
 	p.until("together", `hearsay.layout.cells.length === 0`)
-	if again := p.where(); fmt.Sprint(again) != fmt.Sprint(home) {
-		t.Errorf("dots do not come back to their places: %v, and they were at %v", again, home)
-	}
+	places, err := json.Marshal(home)
+	must(t, err)
+	p.until("back at their places", fmt.Sprintf(`Object.entries(%s).every(([n, [x, y]]) => hearsay.layout.places.get(+n).to.x === x && hearsay.layout.places.get(+n).to.y === y)`, places))
 	p.quiet()
 }
 
@@ -295,9 +296,9 @@ func TestReplay(t *testing.T) {
 	p.press(",,")
 	p.until("the past", `document.getElementById("live").textContent.startsWith("◷")`)
 	p.drawn(6)
-	if why := eval[string](p, `document.getElementById("cut-do").title`); !strings.Contains(why, "past") {
-		t.Errorf("the mesh can be cut in the past: %q", why)
-	}
+	p.until("no buttons", `!document.getElementById("cut-do").checkVisibility({ visibilityProperty: true })`)
+	p.press("c")
+	p.shows("#outcome", "this is the past")
 	p.press(".")
 	p.drawn(5)
 	p.press(",")

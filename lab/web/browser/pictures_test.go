@@ -28,6 +28,7 @@ var pictures = flag.String("pictures", "", "write pictures of the page into this
 
 func TestMain(m *testing.M) {
 	local.Main() // this program in another role: a peer
+	isolate()
 	os.Exit(m.Run())
 }
 

@@ -36,11 +36,8 @@ func TestTooManyPages(t *testing.T) {
 	}
 	p := l.open(desk)
 	p.until("told why", `document.getElementById("live").textContent.includes("too many pages look on")`)
-	if at := eval[string](p, `document.getElementById("now").textContent`); at != "○ live" {
-		t.Errorf("beside the slider stands %q", at)
-	}
 	cancel()
-	p.until("in", `document.getElementById("live").textContent === "● live" && document.getElementById("now").textContent === "● live"`)
+	p.until("in", `document.getElementById("live").textContent === "● live"`)
 	p.quiet("503")
 }
 
@@ -90,7 +87,7 @@ func TestDeadOfTheOtherSide(t *testing.T) {
 		t.Errorf("the sides are %s", eval[string](p, `JSON.stringify(hearsay.layout.cells.map((c) => c.peers))`))
 	}
 	p.until("said so", `document.getElementById("cell-healed").innerText.includes("each side whole in")`)
-	p.until("told what the areas are", `document.getElementById("wrong").innerText.includes("no message passes between the coloured areas")`)
+	p.until("told what the areas are", `document.getElementById("wrong").innerText.includes("no message passes between the areas")`)
 	p.quiet()
 }
 
@@ -134,7 +131,7 @@ func TestThePastDoesNotKnowTheFuture(t *testing.T) {
 	p.until("what was known then", `document.getElementById("figure-last").textContent.startsWith("3/5")`)
 	p.until("that it lived", `document.getElementById("detail").innerText.includes("runs")`)
 	p.press("\x1b")
-	p.until("the newest of then", `document.getElementById("detail").innerText.includes("heard by 3 of 5")`)
+	p.until("the newest of then", `document.getElementById("detail").innerText.includes("received by 3 of 5")`)
 	p.until("a list of then", `document.querySelector("#list .item").innerText.includes("3/5")`)
 	p.click("#list .item")
 	p.until("who lacked it", `[...document.querySelectorAll("#detail .missing b")].map((b) => b.textContent).join(", ") === "peer-4, peer-5"`)

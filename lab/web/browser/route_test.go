@@ -31,6 +31,13 @@ func (p *page) pick(text string) {
 	p.until("selected", fmt.Sprintf(`hearsay.route.account?.text === %q`, text))
 }
 
+// pickNewest selects the first row of the list, which moves while there is traffic.
+func (p *page) pickNewest() {
+	p.t.Helper()
+	p.until("listed", `document.querySelector("#list .item") !== null`)
+	eval[bool](p, `(document.querySelector("#list .item").click(), true)`)
+}
+
 // marked waits until exactly these peers have a class.
 func (p *page) marked(class string, peers ...int) {
 	p.t.Helper()
@@ -92,7 +99,8 @@ func TestASelectedMessageIsSteppedHopByHop(t *testing.T) {
 	a := l.traced(7, "step by step", 29)
 	p := l.open(desk)
 	p.drawn(30)
-	p.click("#step-newest")
+	p.pick("step by step")
+	p.click("#step-on")
 	p.marked("source", 7)
 	within := func(hops int) (peers []int) {
 		for _, row := range a.Tree[1:] {

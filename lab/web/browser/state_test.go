@@ -33,7 +33,7 @@ func TestASplitBrainAndABlackoutAreSeen(t *testing.T) {
 	l.meshed()
 	p := l.open(desk)
 	p.drawn(4)
-	p.shows("#columns span", "time from topic and text heard took copies")
+	p.shows("#columns span", "time from topic and text got it took copies")
 	p.click("#tab-state")
 	l.post(1, keep("milk", "0.99"))
 	p.shows("#state-values .about", "the same everywhere")
@@ -79,7 +79,7 @@ func TestThePageStepsTheSimulator(t *testing.T) {
 	paused := l.fleet.Now()
 	for steps := 0; eval[bool](p, `hearsay.store.last("messages").heard < 2`); steps++ {
 		before := l.fleet.Now()
-		p.click("#frame-on")
+		p.click("#step-on")
 		p.until("a step", fmt.Sprintf(`hearsay.store.at > %f`, float64(before.UnixMicro())/1000))
 		if steps == 30 {
 			t.Fatal("the steps do not bring the message")
@@ -94,7 +94,7 @@ func TestThePageStepsTheSimulator(t *testing.T) {
 	p.click("#tab-state")
 	p.shows("#state-values .name", names[0])
 	p.inert()
-	p.click("#frame-back")
+	p.click("#step-back")
 	p.shows("#live", "the past")
 	p.click("#now")
 	p.choose("speed", "0.01")
@@ -108,10 +108,10 @@ func TestALessonHasAnAddressForEachMoment(t *testing.T) {
 	l := start(t, 0, 2)
 	p := l.open(desk)
 	p.click("#lessons-open")
-	p.shows("#lessons-list a", "A split brain heals")
+	p.shows("#lessons-course a", "A split brain heals")
 	p.do(chromedp.Navigate(l.server.URL() + "?scenario=split-brain&seed=2&at=12&tab=state"))
 	p.shows(".dot .value", "1.09 1.09 1.09 1.19 1.19 1.19")
-	p.shows("#moment", "12.000 s")
+	p.shows("#moment", "12.000000 s")
 	p.shows("#mark-labels button", "heal")
 	eval[bool](p, `(async () => {
 		while (hearsay.replay.store.tables.topics[0].versions[0].peers.length === 3) {

@@ -52,7 +52,7 @@ func TestCopiesFallWhenFloodingEnds(t *testing.T) {
 	p.until("flooding", `hearsay.lab.broadcast === "flood" && [...hearsay.store.links.values()].every((l) => l.eager)`)
 	p.click("#traffic")
 	p.until("many copies", copies("copies-flood")+" > 3 && "+copies("figure-copies")+" > 3")
-	p.click("#step-newest")
+	p.pickNewest()
 	p.until("a message is selected", `hearsay.route.account !== null`)
 	eval[bool](p, `(hearsay.route.go(Infinity), true)`)
 	p.until("copies are counted at the peers", `[...document.querySelectorAll(".dot .badge")].some((b) => /^×[2-5]$/.test(b.textContent))`)

@@ -41,7 +41,7 @@ export class Broadcast {
     for (const kind of kinds) {
       $("broadcast-" + kind).setAttribute("aria-pressed", String(this.lab.broadcast === kind));
       const copies = copiesOf([...this.#recent.get(kind).values()]);
-      set($("copies-" + kind), copies ? copies.toFixed(1) : "–");
+      set($("copies-" + kind), copies ? copies.toFixed(1) : "");
     }
   }
 }

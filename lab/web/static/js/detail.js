@@ -5,8 +5,9 @@ import { aboutPacket } from "./diagram.js";
 import { $, el, fill } from "./dom.js";
 import { fates, lacking } from "./holding.js";
 import { clientTable } from "./mqtt.js";
+import { treeUntil } from "./newest.js";
 import { clock, count, dayAndClock, ending, list, plain, short, span } from "./text.js";
-import { saidOfFault } from "./strip.js";
+import { isLeaving, nameOfFault, saidOfFault } from "./strip.js";
 import { effectOf, kindOf, textOf } from "./topics.js";
 import { read, waterfall } from "./waterfall.js";
 
@@ -39,13 +40,14 @@ export class Detail {
     fill(this.box, ...children);
     if (focus >= 0) ((thing === this.#filled && buttons()[focus]) || this.box).focus({ preventScroll: true });
     this.#filled = thing;
+    this.box.classList.toggle("unasked", !this.#what || Boolean(this.#what.newest));
     if (this.#what?.kind !== "message" || this.#what.newest) this.route.clear();
   }
 
   hint() {
     this.#what = null;
     this.#asked++;
-    this.#fill(el("p.none", {}, "Click a peer in the picture, or a message in the list. Until then the newest message is shown here."));
+    this.#fill(el("p.none", {}, "The newest message is shown here. Click a peer or a message for its details."));
     this.#newest();
   }
 
@@ -62,7 +64,7 @@ export class Detail {
   /** pick shows what was chosen in a list. */
   pick(tab, v) {
     if (tab === "messages") return this.message(v);
-    if (tab === "events") return v.trace ? this.trace(v.trace, v.text) : this.event(v);
+    if (tab === "events") return v.trace && v.kind !== "fault" ? this.trace(v.trace, v.text) : this.event(v);
     if (tab === "heals") return v.trace ? this.trace(v.trace, `${this.store.name(v.peer)} heals`, v.fault) : this.heal(v);
     return this.trace(v.trace, `${this.store.name(v.peer)} finds ${v.found}`);
   }
@@ -126,7 +128,7 @@ export class Detail {
 
   /** #then is an account as it was at the moment that is shown, when the lab said m of the message. */
   #then(a, m) {
-    const tree = a.tree.filter((t) => m.at + t.at_ms <= this.#until + 0.002);
+    const tree = treeUntil(a, m, this.#until);
     const lacks = (p) => p.alive && !p.unreachable && Date.parse(p.started) <= m.at && !tree.some((t) => t.peer === p.number);
     const held = this.shown.grid?.rows.find((row) => row.n === m.n)?.held;
     const missing = m.heard < m.owed ? [...this.shown.peers.values()].filter(lacks).map((p) => ({ peer: p.number, name: p.name, ...lacking(m, held?.[p.number - 1]) })) : [];
@@ -134,12 +136,12 @@ export class Detail {
   }
 
   #head(a) {
-    const words = [`from ${short(a.name, 30)}${a.probe ? ", which the lab had ask to see whether messages flow," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? "died with its publisher" : `heard by ${a.heard} of ${a.owed}`}`];
+    const words = [`from ${short(a.name, 30)}${a.probe ? ", as a probe of the lab," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? "died with its publisher" : `received by ${a.heard} of ${a.owed}`}`];
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");
     const byRound = a.missing.filter((x) => x.by_round).length;
-    if (byRound) words.push(`; its value came to ${count(byRound, "more peer")} by a round`);
+    if (byRound) words.push(`; its value came to ${count(byRound, "more peer")} when tables were compared`);
     if (a.saved) words.push("; acknowledged after the sync");
     return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null, a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
   }
@@ -154,11 +156,11 @@ export class Detail {
     const out = [];
     if (a.missing.length) {
       const rows = [...byReason(a.missing)].map(([reason, names]) => el("li", {}, el("b", {}, names.join(", ")), " " + reason));
-      out.push(el("h3", {}, "Not heard by"), el("ul.missing", {}, rows));
+      out.push(el("h3", {}, "Not received by"), el("ul.missing", {}, rows));
     }
     if (a.others.length) {
-      const stands = (o) => (o.on_return ? `${short(o.name, 30)} gets it when it returns` : `not owed to ${short(o.name, 30)}`);
-      out.push(el("ul.others", { "aria-label": "Not owed now" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${plain(o.why)}`))));
+      const stands = (o) => (o.on_return ? `${short(o.name, 30)} gets it when it returns` : `not expected at ${short(o.name, 30)}`);
+      out.push(el("ul.others", { "aria-label": "Not expected now" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${plain(o.why)}`))));
       if (a.others.length > 12) out.push(el("p.others", {}, `and ${a.others.length - 12} others`));
     }
     return out;
@@ -222,16 +224,16 @@ export class Detail {
     this.#asked++;
     const heals = f.heals.map((n) => this.store.heals.get(n)).filter(Boolean);
     this.#fill(
-      el("h2", {}, "Fault: " + short(f.what, 60)),
+      el("h2", {}, (isLeaving(f) ? "" : "Fault: ") + short(nameOfFault(f), 60)),
       el("p", {}, clock(f.at, 3) + (f.peers.length ? `, on ${list(f.peers)}` : "")),
       el("p", {}, saidOfFault(f) || "nothing has come of it yet"),
-      heals.length ? el("h3", {}, count(heals.length, "peer") + " had to mend") : null,
+      heals.length ? el("h3", {}, count(heals.length, "peer") + " lost a link") : null,
       el(
         "ul.others",
         {},
         heals.map((h) => el("li", {}, `${short(this.store.name(h.peer), 30)}: ${plain(h.outcome)} after ${span(h.took_ms)} `, h.trace ? el("button", { type: "button", onclick: () => this.trace(h.trace, this.store.name(h.peer) + " heals", f.n) }, "spans") : null)),
       ),
-      this.#traceLink(f.trace, f.what),
+      f.traced ? this.#traceLink(f.trace, f.what) : null,
     );
   }
 

@@ -4,6 +4,7 @@ import { $, el, set } from "./dom.js";
 import { holdings } from "./holding.js";
 import { ringUpTo } from "./layout.js";
 import { clientCount } from "./mqtt.js";
+import { placeTags } from "./tags.js";
 import { count, ending, short } from "./text.js";
 
 // How a peer can stand to the selected message, in words.
@@ -13,7 +14,7 @@ const standings = {
   awaits: "gets the message at a later hop",
   lacks: "does not have the message",
   never: "will never get the message",
-  aside: "the message is not for it",
+  aside: "the message is not expected there",
   probably: "probably has the message",
   "on-disk": "has the message on disk",
   replaced: "has replaced the value",
@@ -38,10 +39,9 @@ export class Dots extends EventTarget {
     for (const type of ["pointerover", "pointerout", "focusin", "focusout"]) box.addEventListener(type, (e) => this.#hover(e));
   }
 
-  /** show has the buttons be the peers, and stand where they should. */
-  show(store, layout, route) {
-    const standing = route.peers();
-    const aside = route.account ? { state: "aside", copies: 0 } : null;
+  /** show has the buttons be the peers, and stand where they should. Standing is how they stand to a message, which may be selected. */
+  show(store, layout, standing, selected) {
+    const aside = selected ? { state: "aside", copies: 0 } : null;
     const places = layout.places;
     this.box.style.setProperty("--r", layout.radius + "px");
     this.box.classList.toggle("small", layout.radius < 9);
@@ -64,8 +64,9 @@ export class Dots extends EventTarget {
     $("empty").hidden = places.size > 0;
   }
 
-  /** showValues writes beneath each dot what it has of one topic. Among many peers only a difference is marked. */
+  /** showValues writes beside each dot what it has of one topic. Among many peers only a difference is marked. It reports a change. */
   showValues(values) {
+    const changed = JSON.stringify([...values]) !== JSON.stringify([...this.#values]);
     const crowd = this.#buttons.size > ringUpTo;
     this.#values = values;
     this.box.classList.toggle("crowd", crowd);
@@ -75,6 +76,17 @@ export class Dots extends EventTarget {
       const classes = "value " + (v?.class ?? "");
       if (b.value.className !== classes) b.value.className = classes;
     }
+    return changed;
+  }
+
+  /** showTags moves each peer's tags off the ways that are drawn. */
+  showTags(layout, ways) {
+    const tagged = [...this.#buttons].filter(([, b]) => b.tags.textContent);
+    const sizes = new Map(tagged.map(([n, b]) => [n, { width: b.tags.offsetWidth, height: b.tags.offsetHeight }]));
+    for (const [n, box] of placeTags(sizes, layout, ways)) {
+      const b = this.#buttons.get(n);
+      b.tags.style.transform = `translate(${(box.left - b.x).toFixed(1)}px, ${(box.top - b.y).toFixed(1)}px)`;
+    }
   }
 
   #make(n) {
@@ -83,11 +95,13 @@ export class Dots extends EventTarget {
     const badge = el("span.badge");
     const value = el("span.value");
     const clients = el("span.clients");
-    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, name, badge, value, clients);
+    const signs = el("span.signs");
+    const tags = el("span.tags", {}, signs, name, value, badge, clients);
+    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, tags);
     // In the order of their numbers, which is the order of the Tab key.
     const after = [...this.#buttons.keys()].filter((m) => m > n).sort((a, b) => a - b)[0];
     this.box.insertBefore(button, after ? this.#buttons.get(after).button : null);
-    return { button, name, badge, value, clients, x: NaN, y: NaN, look: "" };
+    return { button, tags, signs, name, badge, value, clients, x: NaN, y: NaN, look: "" };
   }
 
   #move(b, p) {
@@ -110,6 +124,7 @@ export class Dots extends EventTarget {
     c.toggle("hurt", Boolean(peer.alive && peer.faults?.length));
     c.toggle("chosen", chosen);
     for (const state of Object.keys(standings)) c.toggle(state, state === standing?.state);
+    set(b.signs, (peer.root ? "★" : "") + (c.contains("hurt") ? "⚡" : ""));
     set(b.badge, standing?.copies > 1 ? "×" + standing.copies : (badges.get(standing?.state) ?? ""));
     set(b.clients, String(peer.mqtt?.connections || ""));
     b.button.setAttribute("aria-pressed", String(chosen));

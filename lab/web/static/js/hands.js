@@ -2,11 +2,11 @@
 
 import { $, el, fill, set } from "./dom.js";
 import { plain, short } from "./text.js";
-import { saidOfFault } from "./strip.js";
+import { nameOfFault, saidOfFault } from "./strip.js";
 
 // The buttons of the selected peers: name, key, the fault, what else it says, whether it ends a peer, and which peers it is for.
 const buttons = [
-  { what: "kill", key: "k", title: "end without a word (k)", ends: true, can: (p) => p.alive },
+  { what: "kill", key: "k", title: "end at once, as in a crash (k)", ends: true, can: (p) => p.alive },
   { what: "stop", key: "s", title: "end with a goodbye (s)", ends: true, can: (p) => p.alive && !p.paused },
   { what: "pause", key: "p", title: "as a process that hangs (p)", can: (p) => p.alive && !p.paused },
   { what: "resume", key: "p", title: "go on (p)", needs: "pause", can: (p) => p.paused },
@@ -30,7 +30,8 @@ export class Hands extends EventTarget {
       this.#toggle.set(b.what, e);
       $("faults").append(e);
     }
-    $("faults").append(el("button", { type: "button", id: "blackout", onclick: () => this.blackout() }, "blackout"));
+    $("blackout").addEventListener("click", () => this.blackout());
+    $("say-topic").addEventListener("input", () => this.show());
     $("say").addEventListener("submit", (e) => {
       e.preventDefault();
       this.say();
@@ -64,17 +65,20 @@ export class Hands extends EventTarget {
     set($("only"), plain(only));
     this.#speakers();
     const chosen = [...this.dots.selected].map((n) => this.store.peers.get(n)).filter(Boolean);
-    set($("selected"), chosen.length === 0 ? "no peer selected" : chosen.length === 1 ? short(chosen[0].name, 24) : `${chosen.length} peers`);
+    set($("selected"), chosen.length === 1 ? short(chosen[0].name, 16) : `${chosen.length} peers`);
+    document.body.classList.toggle("choosing", chosen.length > 0);
+    document.body.classList.toggle("past", this.#past);
+    // A button is there when a selected peer can take it. If the lab cannot make its fault, it says why.
     for (const b of buttons) {
       const e = this.#toggle.get(b.what);
-      const some = chosen.filter(b.can);
-      e.hidden = (b.what === "resume" || b.what === "start") && !some.length;
-      if (b.what === "pause") e.hidden = chosen.some((p) => p.paused) && !some.length;
-      if (b.what === "restart") e.hidden = chosen.some((p) => !p.alive) && !some.length;
-      able(e, this.#why || this.lab.why(b.needs ?? b.what) || (some.length ? "" : "select a peer first"), b.title);
+      e.hidden = !chosen.some(b.can);
+      able(e, this.#why || this.lab.why(b.needs ?? b.what), b.title);
     }
+    $("cut-do").hidden = $("blackout").hidden = chosen.length > 0 && !chosen.some((p) => p.alive);
+    $("heal").hidden = this.store.cut.length < 2 && ![...this.store.peers.values()].some((p) => p.faults?.length);
+    $("say-keep").parentElement.hidden = !$("say-topic").value;
     for (const [id, fault, title] of [
-      ["cut-do", "partition", "cut the network between groups (c)"],
+      ["cut-do", "partition", "cut the network between the groups, or around the selected peers (c)"],
       ["heal", "partition", "undo cuts, delays and losses (h)"],
       ["more", "scale", "start one more (+)"],
       ["blackout", "kill", "cut the power of the selected peers, or of all, for two seconds (x)"],
@@ -97,11 +101,7 @@ export class Hands extends EventTarget {
     const box = $("say-text");
     const text = box.value;
     const topic = $("say-topic").value;
-    const keep = $("say-keep").checked;
-    if (keep && !topic) {
-      $("say-topic").focus();
-      return this.tell("A kept value needs a topic, such as prices/eu.", true);
-    }
+    const keep = Boolean(topic) && $("say-keep").checked;
     if (!text && !(keep && (await sure(`This deletes the value of ${short(topic, 80)}.`, "delete it")))) return box.focus();
     const why = this.#why || this.lab.why("send");
     if (why) return this.tell(why, true);
@@ -153,7 +153,7 @@ export class Hands extends EventTarget {
   }
 
   cut() {
-    const typed = $("cut-groups").value.trim() || this.suggestion();
+    const typed = (!this.dots.selected.size && $("cut-groups").value.trim()) || this.suggestion();
     const groups = typed.split(/[|/]/).map((g) => g.trim().split(/[\s,]+/).filter(Boolean));
     return this.#do({ fault: "partition", groups: groups.map((g) => g.join()).join("/") });
   }
@@ -182,7 +182,7 @@ export class Hands extends EventTarget {
 
   /** ask has the lab change something, unless that cannot be done now, and shows its answer. */
   async ask(change) {
-    const why = this.#why || (this.lab.connected ? (this.lab.info?.why ?? "") : "the lab does not answer");
+    const why = this.#why || (this.lab.connected ? (this.lab.info?.why ?? "") : this.lab.absence);
     if (why) return this.tell(why, true);
     try {
       this.tell("");
@@ -193,10 +193,17 @@ export class Hands extends EventTarget {
     }
   }
 
-  tell(text, bad = false) {
+  tell(text, bad = false, trace = null) {
     $("outcome").classList.toggle("bad", bad);
-    set($("outcome"), plain(text));
-    $("outcome").title = plain(text); // where there is no room for all of it
+    fill($("outcome"), text ? plain(text) : null, trace && [" ", trace]);
+  }
+
+  /** #traceOf leads to a fault's trace: in Jaeger if there is one, and else in the details. */
+  #traceOf(f) {
+    if (!f.traced) return null;
+    const href = this.lab.jaeger(f.trace);
+    if (href) return el("a", { href, target: "_blank", rel: "noopener noreferrer" }, href);
+    return el("button", { type: "button", onclick: () => this.dispatchEvent(new CustomEvent("trace", { detail: f })) }, "its trace");
   }
 
   /** faults tells how the mesh takes what was done, as it becomes known. */
@@ -205,7 +212,7 @@ export class Hands extends EventTarget {
       if (f.n < this.#watching) continue;
       this.#watching = f.n;
       const how = saidOfFault(f);
-      if (how) this.tell(`${short(f.what, 36)}: ${how}`);
+      if (how) this.tell(`${short(nameOfFault(f), 36)}: ${how}`, false, this.#traceOf(f));
     }
   }
 

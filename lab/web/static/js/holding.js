@@ -10,7 +10,7 @@ export const holdings = {
   o: { state: "aged", sign: "·", words: "too old", more: "its log no longer reaches back to it" },
   "!": { state: "lacks", sign: "!", words: "not yet" },
   n: { state: "never", sign: "✕", words: "never", more: "no peer can give it the message" },
-  "-": { state: "aside", sign: "", words: "not for it" },
+  "-": { state: "aside", sign: "", words: "not expected" },
 };
 
 /** fates has, by the lab's word for a message that no living peer has, a label and a sentence. */
@@ -27,7 +27,7 @@ export const versionOf = (i) => ({ letter: String.fromCharCode(65 + (i % 26)), c
 /** lacking says why a peer had not heard the message m at a moment in the past. letter is the peer's in the grid, if any. */
 export function lacking(m, letter) {
   const expired = letter === "n" || m.expired >= m.owed - m.heard;
-  if (m.kept && letter === "h") return { by_round: true, why: "had the value, which came by a round" + (expired ? ": the message had expired" : "") };
+  if (m.kept && letter === "h") return { by_round: true, why: "had the value, from the table of a neighbor" + (expired ? ": the message had expired" : "") };
   if (letter === "r") return { why: "had a newer value of this topic" };
   return { why: expired ? "missed it: no peer kept it any more" : "did not have it yet" };
 }

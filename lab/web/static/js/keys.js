@@ -2,13 +2,11 @@
 
 import { $, el } from "./dom.js";
 
-export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, type }) {
+export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, lesson, type }) {
   const table = [
     ["?", "show this", () => $("help").showModal()],
-    ["/", "say something", () => $("say-text").focus(), "says"],
+    ["/", "type a message", () => $("say-text").focus(), "says"],
     ["b", "background traffic on or off", () => traffic.toggle(), "says"],
-    ["]", "the selected or newest message: one hop on", () => toolbar.step(1)],
-    ["[", "one hop back", () => toolbar.step(-1)],
     ["t", "tree layout or ring", () => toolbar.arrange()],
     ["f", "filter the list", () => $("filter").focus()],
     ["1 2 3 4", "messages, events, discoveries, heals", null],
@@ -29,8 +27,9 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, 
     ["+", "one more peer", () => hands.more(), "does"],
     ["o", "flooding on or off (simulated peers)", () => broadcast.choose(), "does"],
     [",  .", "a second back, a second forward", null],
-    [">", "the next frame (simulated peers)", () => pace.step(1)],
-    ["<", "the frame before", () => pace.step(-1)],
+    ["> ]", "one step on: the next frame, or the next hop of a message", () => pace.step(1)],
+    ["< [", "one step back", () => pace.step(-1)],
+    ["n", "in a lesson: the next part", () => lesson.skip()],
     ["space", "play the past, or pause simulated peers", () => pace.toggle()],
     ["l", "back to now", () => replay.goLive()],
   ];
@@ -63,7 +62,7 @@ export function keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, 
     else if (k === ",") replay.step(-1000);
     else if (k === ".") replay.step(1000);
     else {
-      const row = table.find(([key, , f]) => f && key === k);
+      const row = table.find(([key, , f]) => f && key.split(" ").includes(k));
       if (!row) return;
       if (k === "/") unused = false;
       row[2]();

@@ -4,7 +4,8 @@ export class Lab extends EventTarget {
   info = null;
   broadcast = ""; // plumtree or flood, where the peers have the choice
   connected = false;
-  trouble = ""; // why it is not, in the lab's own words if it says anything
+  failed = false; // the last attempt to connect has; until then the page is only connecting
+  trouble = ""; // why it is not connected, in the lab's own words if it says anything
   lesson = null; // its recording, once the lab has made it
   #about = lessonQuery(); // what each question carries: in a lesson, its scenario and seed
   #source = null;
@@ -23,11 +24,12 @@ export class Lab extends EventTarget {
 
   /** #openLesson has the store be the end of a lesson. There is no stream: nothing happens any more. */
   async #openLesson() {
-    this.trouble = "the lab records the lesson";
+    this.trouble = "recording the lesson…";
     this.#tell("connection");
     try {
       this.lesson = await this.#get("/api/lesson");
     } catch (e) {
+      this.failed = true;
       this.trouble = e.message;
       return this.#tell("connection");
     }
@@ -88,6 +90,7 @@ export class Lab extends EventTarget {
     this.#silence = setTimeout(() => this.#again(), 12_000);
     if (!this.connected) {
       this.connected = true;
+      this.failed = false;
       this.trouble = "";
       this.#tell("connection");
     }
@@ -97,8 +100,9 @@ export class Lab extends EventTarget {
     this.#source?.close();
     this.#source = null;
     clearTimeout(this.#silence);
-    if (this.connected || !this.info || this.trouble !== why) {
+    if (!this.failed || this.trouble !== why) {
       this.connected = false;
+      this.failed = true;
       this.trouble = why;
       this.#tell("connection");
     }
@@ -111,9 +115,14 @@ export class Lab extends EventTarget {
     this.dispatchEvent(new Event(type));
   }
 
+  /** absence says why the page is not connected. */
+  get absence() {
+    return this.trouble || (this.failed ? "the lab does not answer" : "connecting…");
+  }
+
   /** why is the reason for which a fault cannot be made here, or nothing. */
   why(fault) {
-    if (!this.connected) return this.trouble || "the lab does not answer";
+    if (!this.connected) return this.absence;
     return fault === "send" && this.info?.token ? "" : this.info?.why || (this.info?.cannot[fault] ?? "");
   }
 

@@ -6,7 +6,6 @@ import { forest, forestOfMessage, treePlaces } from "./forest.js";
 
 export const ringUpTo = 12; // peers; with more, the lines across a ring can no longer be followed
 const leastRadius = 4;
-const notice = 20; // pixels above the parts, for the line that says what they are
 const settle = 450; // ms that a division must last before dots move: parts come and go while peers start
 const drift = 750; // ms that a dot takes to its place
 
@@ -60,10 +59,12 @@ export class Layout {
 
   resize(width, height, top) {
     if (width === this.width && height === this.height && top === this.top) return;
+    // The line above the picture comes with a cut, and the dots must still be seen to drift apart.
+    this.#shape = width === this.width && this.#shape ? "resized" : "";
+    this.#hurry = true;
     this.width = width;
     this.height = height;
     this.top = top;
-    this.#shape = "";
   }
 
   /** #look finds the peers, parts and trees of a store, and their shape: a text that differs if places do. */
@@ -153,8 +154,7 @@ export class Layout {
 
   /** #trees gives each part a cell for its tree, and shrinks the dots until all trees fit. */
   #trees(parts, forests, whole) {
-    const below = { ...whole, y: whole.y + notice, h: whole.h - notice };
-    const cells = parts.length ? divide(parts.map((peers, part) => ({ peers, part })), below) : [{ ...whole, part: 0 }];
+    const cells = parts.length ? divide(parts.map((peers, part) => ({ peers, part })), whole) : [{ ...whole, part: 0 }];
     if (parts.length) this.cells = cells.map((c) => ({ x: c.x + c.w / 2, y: c.y + c.h / 2, rx: c.w / 2 - 4, ry: c.h / 2 - 2, peers: c.peers, part: c.part, square: true }));
     this.radius = Math.max(this.radius, 10); // at which a number can be read
     for (;;) {

@@ -2,6 +2,7 @@
 
 import { $, el, fill, set } from "./dom.js";
 import { fates } from "./holding.js";
+import { nameOfFault } from "./strip.js";
 import { clock, list, plain, short, span } from "./text.js";
 import { matches, textOf, wrongFilter } from "./topics.js";
 
@@ -21,7 +22,7 @@ const kinds = {
     "all but links": (e) => !["link-up", "link-down", "eager", "lazy", "log"].includes(e.kind),
     everything: () => true,
     faults: (e) => e.kind === "fault",
-    "starts and ends": (e) => ["started", "ended", "paused", "resumed", "out-of-reach"].includes(e.kind),
+    "starts and ends": (e) => ["started", "ended", "left", "paused", "resumed", "out-of-reach"].includes(e.kind),
     links: (e) => ["link-up", "link-down", "eager", "lazy"].includes(e.kind),
     roots: (e) => e.kind === "rooted",
     logs: (e) => e.kind === "log",
@@ -32,7 +33,7 @@ const kinds = {
 
 // The titles of the columns, by the names of the cells.
 const titles = {
-  messages: { at: "time", who: "from", text: "topic and text", cover: "heard", took: "took", extra: "copies" },
+  messages: { at: "time", who: "from", text: "topic and text", cover: "got it", took: "took", extra: "copies" },
   events: { at: "time", kind: "kind", who: "peer", text: "what happened" },
   discoveries: { at: "time", who: "peer", text: "found", cover: "outcome", took: "took" },
   heals: { at: "time", who: "peer", text: "loss", cover: "outcome", took: "took" },
@@ -139,6 +140,7 @@ export class Lists extends EventTarget {
     this.#asked = 0;
     if (panels.includes(this.tab)) return;
     const store = this.#from;
+    $("filters").hidden = !store.order[this.tab].length;
     const what = $("filter").value.toLowerCase();
     const keep = kinds[this.tab][$("kind").value] ?? (() => true);
     const topics = this.tab === "messages" ? $("topics").value : "";
@@ -162,7 +164,7 @@ export class Lists extends EventTarget {
     rows.forEach((r, i) => {
       if (box.children[i] !== r) box.insertBefore(r, box.children[i] ?? null);
     });
-    if (!rows.length) fill(box, el("p.none", {}, wrong || (what || topics ? "nothing like that" : nothing[this.tab])));
+    if (!rows.length) fill(box, el("p.none", {}, wrong || (what || topics ? "nothing matches" : nothing[this.tab])));
     for (const [k, r] of this.#rows) if (!there.has(r.row)) this.#rows.delete(k);
   }
 
@@ -236,7 +238,7 @@ export class Lists extends EventTarget {
     return [
       { name: "at", text: clock(h.at, 1) },
       { name: "who", text: short(this.#store.name(h.peer), 20) },
-      { name: "text", text: (h.lost.length ? `lost ${h.lost.map((n) => short(n, 20)).join(", ")}` : "lost a link") + (f ? ` after “${f.what}”` : "") },
+      { name: "text", text: (h.lost.length ? `lost ${h.lost.map((n) => short(n, 20)).join(", ")}` : "lost a link") + (f ? ` after “${nameOfFault(f)}”` : "") },
       { name: "cover", text: plain(h.outcome) },
       { name: "took", text: span(h.took_ms) },
     ];

@@ -5,12 +5,16 @@ import { Detail } from "./detail.js";
 import { Diagram } from "./diagram.js";
 import { $, set } from "./dom.js";
 import { Dots } from "./dots.js";
+import { Flights } from "./flights.js";
 import { Hands } from "./hands.js";
 import { keys } from "./keys.js";
+import { Kinds } from "./kinds.js";
 import { Lab } from "./lab.js";
 import { Layout } from "./layout.js";
+import { showLegend } from "./legend.js";
 import { Lesson } from "./lesson.js";
 import { Lists } from "./lists.js";
+import { Newest } from "./newest.js";
 import { Pace, saidOfPace } from "./pace.js";
 import { Replay } from "./replay.js";
 import { Route } from "./route.js";
@@ -29,21 +33,24 @@ const type = new TypeSize();
 const layout = new Layout();
 const dots = new Dots($("dots"));
 const route = new Route();
-const scene = new Scene($("stage"), $("links"), $("moves"), layout, dots, route);
+const replay = new Replay(lab, now);
+const kinds = new Kinds(dots);
+const flights = new Flights({ lab, replay, kinds, store: now });
+const newest = new Newest(lab, replay);
+const scene = new Scene($("stage"), $("links"), $("moves"), { layout, dots, route, replay, flights, newest });
 const strip = new Strip($("figures"));
 const lists = new Lists(now);
 const detail = new Detail(lab, now, dots, route);
 const hands = new Hands(lab, now, dots);
-const replay = new Replay(lab, now);
-const toolbar = new Toolbar({ scene, layout, route, detail, dots });
+const toolbar = new Toolbar({ scene, layout, route, dots });
 const traffic = new Traffic(lab, now, hands);
 const broadcast = new Broadcast(lab, now, hands);
 const grid = new StateGrid();
-const diagram = new Diagram(lab, replay, dots, now);
-const pace = new Pace({ lab, store: now, replay, diagram, hands });
+const diagram = new Diagram(lab, replay, dots, now, kinds);
 lab.addEventListener("lesson", () => pace.show()); // before the lesson opens the tab of its address
-new Lesson({ lab, replay, lists });
-keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, type });
+const lesson = new Lesson({ lab, replay, lists, kinds });
+const pace = new Pace({ lab, store: now, replay, kinds, hands, route, detail, lesson });
+keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, lesson, type });
 scene.show(now);
 
 /** shown is the store that the picture shows. */
@@ -67,22 +74,35 @@ function refresh() {
 function write() {
   refreshing = 0;
   strip.show(shown(), shown().last("messages"));
-  hands.show();
   hands.suggest();
   lists.redraw();
   toolbar.show();
   pace.show();
   grid.show(shown());
   values();
-  legend();
+  showLegend({ store: shown(), scene, route, replay, flights });
   set($("wrong"), wrong(shown()));
-  if (lab.connected) set($("live"), when());
+  connection();
+  if (realTime === replay.realTime) return;
+  realTime = replay.realTime;
+  scene.pulses.clear();
+  scene.redraw();
 }
+
+let realTime = true; // as the picture shows it
+replay.addEventListener("shown", refresh);
+route.addEventListener("change", refresh);
+pace.addEventListener("step", () => {
+  diagram.show();
+  flights.ask();
+});
+flights.addEventListener("trouble", (e) => hands.tell("The frames cannot be shown: " + e.detail, true));
+hands.addEventListener("trace", (e) => detail.trace(e.detail.trace, e.detail.what));
 
 /** values shows one topic in the picture. */
 function values() {
   const topic = grid.featured(shown());
-  dots.showValues(valuesAt(topic));
+  if (dots.showValues(valuesAt(topic))) scene.redraw();
   set($("featured"), saidOfTopic(topic));
   $("featured").className = topic?.state ?? "";
 }
@@ -103,7 +123,7 @@ scaleType();
 
 /** wrong says what goes on being wrong, and what the coloured areas are. */
 function wrong({ figures, cut }) {
-  const apart = layout.cells.length > 1 ? "no message passes between the coloured areas" : "";
+  const apart = layout.cells.length > 1 ? "no message passes between the areas" : "";
   const words = [figures?.churn, cut.length > 1 ? "The network is cut" + (apart && ": " + apart) : apart && "The mesh is in parts: " + apart];
   return words.filter(Boolean).map((w) => w + ".").join(" ");
 }
@@ -112,6 +132,7 @@ now.addEventListener("change", (e) => {
   now.heard = performance.now();
   detail.changed(e.detail.batch ?? e.detail);
   if (replay.live) hands.faults(e.detail.batch?.faults);
+  if (replay.live && now.pace) replay.show(); // the time at which it is paused
   selectSent();
 });
 
@@ -150,12 +171,12 @@ lab.addEventListener("another", () => {
 
 function connection() {
   const live = $("live");
-  live.classList.toggle("off", !lab.connected);
-  live.classList.toggle("past", !replay.live);
-  set(live, lab.connected ? when() : lab.inLesson ? "○ a lesson" : `○ ${lab.trouble || "the lab does not answer"}; trying again`);
-  if (lab.inLesson) set($("empty"), lab.connected ? "No peers yet." : plain(lab.trouble));
-  document.body.classList.toggle("off", !lab.connected);
-  set($("now"), lab.connected ? "● live" : "○ live");
+  live.classList.toggle("off", lab.failed);
+  live.classList.toggle("waiting", !lab.connected && !lab.failed);
+  live.classList.toggle("past", !replay.live || !replay.moving);
+  set(live, lab.connected ? when() : lab.inLesson ? "○ a lesson" : `○ ${lab.absence}${lab.failed ? "; trying again" : ""}`);
+  set($("empty"), lab.connected ? "No peers yet." : plain(lab.absence));
+  document.body.classList.toggle("off", lab.failed);
   hands.show();
 }
 
@@ -167,6 +188,7 @@ replay.addEventListener("past", () => {
 replay.addEventListener("moment", () => {
   lists.at(replay.store, replay.at);
   detail.at(replay.store, replay.at);
+  if (!replay.moving) scene.redraw();
   refresh();
   connection();
 });
@@ -198,7 +220,7 @@ $("stage").addEventListener("pointermove", (e) => {
   const box = $("stage").getBoundingClientRect();
   const x = e.clientX - box.left;
   const y = e.clientY - box.top;
-  const l = e.target.closest(".dot, .legends, .toolbar") ? null : scene.linkAt(x, y);
+  const l = e.target.closest(".dot, .legend, .toolbar") ? null : scene.linkAt(x, y);
   tip.hidden = !l;
   if (!l) return;
   const s = shown();
@@ -209,16 +231,14 @@ $("stage").addEventListener("pointermove", (e) => {
   tip.style.transform = `translate(${Math.min(x + 12, box.width - tip.offsetWidth - 6)}px, ${Math.max(4, y - 32)}px)`;
 });
 $("stage").addEventListener("pointerleave", () => ($("tip").hidden = true));
-$("stage").addEventListener("click", (e) => e.target.closest(".dot, .legends, .toolbar") || dots.select([]));
+$("stage").addEventListener("click", (e) => e.target.closest(".dot, .legend, .toolbar") || dots.select([]));
 
-function legend() {
-  const n = scene.pulses.slowed;
-  set($("legend-pulse"), n > 1.5 ? `message, slowed down ${Math.round(n)} times` : "message, slowed down");
-}
-
-setInterval(() => replay.tick(), 500);
+setInterval(() => {
+  replay.tick();
+  refresh(); // the layout settles after the last change, also while time stands still
+}, 500);
 
 // For whoever measures the page from outside.
-window.hearsay = { scene, layout, store: now, lab, replay, route, pace };
+window.hearsay = { scene, layout, store: now, lab, replay, route, pace, kinds, flights };
 
 lab.open();

@@ -3,12 +3,13 @@
 import { $, el, fill } from "./dom.js";
 import { clock, plain, short } from "./text.js";
 import { Store } from "./store.js";
+import { isLeaving, nameOfFault } from "./strip.js";
 
 const most = 10 * 60 * 1000; // that the lab keeps
 const least = 10 * 1000;
 const piece = 60; // seconds that are asked for at once
 
-const mends = (fault) => ["heal", "resume", "start", "scale"].includes(fault.kind);
+const mends = (fault) => isLeaving(fault) || ["heal", "resume", "start", "scale"].includes(fault.kind);
 
 export class Replay extends EventTarget {
   live = true;
@@ -58,6 +59,21 @@ export class Replay extends EventTarget {
   /** moving reports whether the moment that is shown changes by itself. */
   get moving() {
     return this.live ? !this.now.pace?.paused : Boolean(this.#playing);
+  }
+
+  /** simulated reports whether the frames are known. */
+  get simulated() {
+    return Boolean(this.lab.lesson || this.now.pace);
+  }
+
+  /** pace is the speed at which the moment that is shown moves, when it does. */
+  get pace() {
+    return this.live ? (this.now.pace?.speed ?? 1) : this.speed;
+  }
+
+  /** realTime reports whether a hop is over too soon to be seen, so that the picture must slow messages down by itself. */
+  get realTime() {
+    return this.moving && this.pace === 1;
   }
 
   #clock() {
@@ -184,13 +200,14 @@ export class Replay extends EventTarget {
     const w = $("when");
     const share = this.live ? 1 : 1 - (this.newest - this.at) / this.reach;
     if (!w.matches(":active")) w.value = String(Math.round(share * Number(w.max))); // else it is being dragged
-    const text = this.live ? "now" : clock(this.at, this.lab.lesson || this.now.pace ? 3 : 1);
+    const text = this.live && this.moving ? "now" : clock(this.live ? this.newest : this.at, !this.simulated ? 1 : this.realTime ? 3 : 6);
     $("moment").textContent = text;
     w.setAttribute("aria-valuetext", text);
-    $("now").setAttribute("aria-pressed", String(this.live));
+    $("now").hidden = this.live;
     $("play").setAttribute("aria-pressed", String(Boolean(this.#playing)));
     $("play").textContent = this.#playing ? "❚❚" : "▶";
     $("replay").classList.toggle("past", !this.live);
+    this.dispatchEvent(new Event("shown"));
   }
 
   /** marks draws faults above the slider: where to look. */
@@ -220,8 +237,8 @@ export class Replay extends EventTarget {
     let free = width; // up to here
     for (const [i, { fault, x }] of [...marks.entries()].reverse()) {
       const roomy = x - (marks[i - 1]?.x ?? -Infinity) > 30 * letter;
-      const word = short(fault.what.split(" ")[0], 12);
-      for (const text of roomy ? [short(fault.what, 24), word] : [word]) {
+      const word = isLeaving(fault) ? "left" : short(fault.what.split(" ")[0], 12);
+      for (const text of roomy ? [short(nameOfFault(fault), 24), word] : [word]) {
         const needs = letter * text.length + 4;
         const left = Math.max(0, Math.min(roomy ? x - 2 : x - needs / 2, free - needs)); // it stays above its mark
         if (left + needs > free || left + needs < Math.min(x, width)) continue;
@@ -233,7 +250,7 @@ export class Replay extends EventTarget {
     const look = JSON.stringify(labels.map((l) => [l.fault.at, l.text]));
     if (look !== this.#labelled) {
       this.#labelled = look;
-      const button = ({ fault, text }) => el("button" + (mends(fault) ? ".mends" : ""), { type: "button", title: `${clock(fault.at, 1)} ${plain(fault.what)}`, onclick: () => this.stopAt(fault.at) }, text);
+      const button = ({ fault, text }) => el("button" + (mends(fault) ? ".mends" : ""), { type: "button", title: `${clock(fault.at, 1)} ${plain(nameOfFault(fault))}`, onclick: () => this.stopAt(fault.at) }, text);
       fill(box, labels.map(button));
     }
     labels.forEach((l, i) => (box.children[i].style.left = l.left + "px"));

@@ -6,7 +6,7 @@ import { along, curve } from "./curve.js";
 import { ringUpTo } from "./layout.js";
 import { Pulses } from "./pulses.js";
 
-const newFor = 2600; // ms that a link looks new
+export const newFor = 2600; // ms that a link looks new
 const stillEvery = 66; // ms between two drawings of what rests, which is most of the work
 const goneFor = 1900; // ms that a lost one is still seen
 
@@ -21,8 +21,10 @@ export class Scene {
   #fresh = 0; // links that look new
   #colors = null;
 
-  constructor(stage, still, moving, layout, dots, route) {
-    Object.assign(this, { stage, still, moving, layout, dots, route });
+  constructor(stage, still, moving, { layout, dots, route, replay, flights, newest }) {
+    Object.assign(this, { stage, still, moving, layout, dots, route, replay, flights, newest });
+    flights.addEventListener("change", () => this.#ask());
+    newest.addEventListener("change", () => this.redraw());
     this.pulses = new Pulses(layout);
     this.pointed = 0; // the peer beneath the pointer: its links stand out, the others step far back
     this.chosen = new Set(); // those that are selected: the others' links step back a little
@@ -34,7 +36,8 @@ export class Scene {
     });
     const resized = new ResizeObserver(() => this.resize());
     resized.observe(stage);
-    resized.observe(stage.querySelector(".legends"));
+    resized.observe(stage.querySelector(".toolbar"));
+    resized.observe(stage.querySelector(".legend"));
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.recolor());
     document.addEventListener("visibilitychange", () => this.redraw());
     this.resize();
@@ -60,7 +63,7 @@ export class Scene {
     this.height = height;
     // The toolbar stands at the top and the legend at the bottom, and no dot beneath them.
     const top = this.stage.querySelector(".toolbar").offsetHeight;
-    const bottom = this.stage.querySelector(".legends").offsetHeight;
+    const bottom = this.stage.querySelector(".legend").offsetHeight;
     this.layout.resize(width, Math.max(10, height - top - bottom - 4), top);
     this.redraw();
   }
@@ -88,14 +91,19 @@ export class Scene {
     const now = performance.now();
     for (const l of gone) this.#gone.set(key(l.from, l.to), { ...l, at });
     if (now - at < 1500) for (const m of messages.filter((m) => this.#animates(m))) this.pulses.add(m, now); // replay: what is long over is not on its way
-    if (batch.links || batch.gone || batch.peers || batch.cut) this.#dirty = true;
+    if (batch.links || batch.gone || batch.peers || batch.cut || !this.replay.realTime) this.#dirty = true;
     this.#ask();
   }
 
   /** #animates reports whether a message is shown on its way. Others would distract from a selected one. */
   #animates(m) {
     const selected = this.route.account;
-    return !selected || (selected.id === m.id && this.route.whole);
+    return this.replay.realTime && (!selected || (selected.id === m.id && this.route.whole));
+  }
+
+  /** standing is how the peers stand to the selected message, or else to the newest. */
+  standing() {
+    return this.route.account ? this.route.peers() : this.newest.peers(this.store);
   }
 
   redraw() {
@@ -114,7 +122,7 @@ export class Scene {
     if (this.layout.arrange(this.store, now)) this.#dirty = true;
     const drifting = this.layout.step(now);
     if (drifting || (this.#dirty && now - this.#stillAt >= stillEvery)) {
-      this.dots.show(this.store, this.layout, this.route);
+      this.dots.show(this.store, this.layout, this.standing(), Boolean(this.route.account));
       this.#drawStill(now, drifting);
       this.#dirty = drifting; // what was left out is drawn when the dots rest
       this.#stillAt = now;
@@ -139,6 +147,14 @@ export class Scene {
     for (const [how, l, shape] of list) this.#line(g, how, shape, this.#strength(l), l.push);
     g.globalAlpha = 1;
     this.#drawRoute(g);
+    if (!drifting) this.dots.showTags(this.layout, this.#ways());
+  }
+
+  /** #ways are the links and the arrows of the selected message, and whether each has arrowheads. */
+  #ways() {
+    const way = ({ from, to }, heads) => ({ from, to, heads, shape: this.#shape(from, to) });
+    const links = [...this.store.links.values()].map((l) => way(l, l.eager));
+    return [...links, ...this.route.arrows().map((a) => way(a, true))].filter((w) => w.shape);
   }
 
   /** #drawRoute draws an arrow for each copy of the selected message, from its sender to its receiver. */
@@ -281,6 +297,7 @@ export class Scene {
     }
     g.globalAlpha = 1;
     if (this.pulses.draw(g, now, c, (a, b) => this.#shape(a, b))) moving = true;
+    if (this.flights.draw(now, this.store, this.layout, (a, b) => this.#shape(a, b))) moving = true;
     return moving || aged;
   }
 

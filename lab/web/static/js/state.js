@@ -76,7 +76,7 @@ export class StateGrid extends EventTarget {
       this.dispatchEvent(new Event("topic"));
     };
     const name = el("button.quiet", { type: "button", title: plain(t.topic) + ": show its values in the picture", "aria-pressed": String(featured), onclick: choose }, plain(t.topic));
-    const unread = (p) => ({ classes: "aside", sign: p.alive ? "?" : "", words: p.alive ? "has not told yet" : "is down" });
+    const unread = (p) => ({ classes: "aside", sign: p.alive ? "?" : "", words: p.alive ? "not read yet" : "is down" });
     const row = line(name, peers, (p) => cells.get(p.number) ?? unread(p));
     row.append(el("p.about", { role: "cell" }, notes));
     return row;

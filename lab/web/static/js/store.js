@@ -6,6 +6,8 @@ const most = { messages: 300, events: 800, discoveries: 300, heals: 300, faults:
 export const key = (a, b) => (a < b ? a + "-" + b : b + "-" + a);
 
 export class Store extends EventTarget {
+  #names = new Map(); // also of peers that have left: events still name them
+
   constructor() {
     super();
     this.clear();
@@ -14,6 +16,7 @@ export class Store extends EventTarget {
   clear() {
     this.seq = 0;
     this.at = 0;
+    this.#names.clear();
     this.peers = new Map();
     this.links = new Map();
     this.cut = [];
@@ -31,7 +34,8 @@ export class Store extends EventTarget {
   state(s) {
     this.seq = s.seq;
     this.at = s.at;
-    this.peers = new Map((s.peers ?? []).map((p) => [p.number, p]));
+    this.peers = new Map();
+    this.#peers(s.peers);
     const before = this.links;
     this.links = new Map();
     for (const l of s.links ?? []) {
@@ -50,7 +54,7 @@ export class Store extends EventTarget {
     if (b.seq <= this.seq) return;
     this.seq = b.seq;
     this.at = b.at;
-    for (const p of b.peers ?? []) this.peers.set(p.number, p);
+    this.#peers(b.peers);
     const gone = [];
     for (const l of b.gone ?? []) {
       const k = key(l.from, l.to);
@@ -69,6 +73,15 @@ export class Store extends EventTarget {
     this.#held(b);
     this.lists(b);
     this.tell("batch", { batch: b, gone, messages: b.messages ?? [], at: now });
+  }
+
+  /** #peers takes new views of peers. One that has left has no place any more. */
+  #peers(list) {
+    for (const p of list ?? []) {
+      this.#names.set(p.number, p.name);
+      if (p.left) this.peers.delete(p.number);
+      else this.peers.set(p.number, p);
+    }
   }
 
   #held({ grid, tables, pace }) {
@@ -108,7 +121,7 @@ export class Store extends EventTarget {
   }
 
   name(n) {
-    return this.peers.get(n)?.name ?? (n ? "peer-" + n : "a stranger");
+    return this.#names.get(n) ?? (n ? "peer-" + n : "a stranger");
   }
 
   /** parts are the members of each part, in the order of the parts' numbers. */

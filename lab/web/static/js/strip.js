@@ -2,7 +2,7 @@
 
 import { el, set } from "./dom.js";
 import { fates } from "./holding.js";
-import { span } from "./text.js";
+import { ranges, span } from "./text.js";
 
 export class Strip {
   constructor(box) {
@@ -59,6 +59,11 @@ export class Strip {
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
     set(this.names.healed, cut ? "each side whole in" : "healed in");
     set(this.cells.healed, span(f.healed_ms));
+    // A figure that has nothing to say leaves its room to the others.
+    this.cells.healed.parentElement.hidden = !(f.healed_ms >= 0);
+    this.cells.expired.parentElement.hidden = !f.expired;
+    this.cells.last.parentElement.hidden = !m;
+    this.cells.copies.parentElement.hidden = !m && !(copies > 1);
   }
 }
 
@@ -76,6 +81,11 @@ export function copiesOf(messages) {
   const heard = messages.reduce((sum, m) => sum + m.heard, 0);
   return heard && 1 + messages.reduce((sum, m) => sum + m.copies, 0) / heard;
 }
+
+/** isLeaving reports whether a fault is only that peers said goodbye. Their neighbors link anew, but nothing has failed. */
+export const isLeaving = (f) => f.kind === "stop" && Boolean(f.observed);
+
+export const nameOfFault = (f) => (isLeaving(f) ? `${ranges(f.peers)} left` : f.what);
 
 /** saidOfFault tells of a fault and how the mesh took it, in a sentence. */
 export const saidOfFault = (f) => f.text ?? "";

@@ -1,17 +1,13 @@
-// The buttons above the picture: its layout, and the steps of the selected message.
+// The buttons above the picture: its layout, and how far the selected message has come.
 
 import { $, set } from "./dom.js";
 import { count, short } from "./text.js";
 import { textOf } from "./topics.js";
 
 export class Toolbar {
-  constructor({ scene, layout, route, detail, dots }) {
-    Object.assign(this, { scene, layout, route, detail });
+  constructor({ scene, layout, route, dots }) {
+    Object.assign(this, { scene, layout, route });
     for (const kind of ["ring", "tree"]) $("layout-" + kind).addEventListener("click", () => this.arrange(kind));
-    $("step-newest").addEventListener("click", () => this.step(1));
-    $("step-first").addEventListener("click", () => route.go(0));
-    $("step-back").addEventListener("click", () => this.step(-1));
-    $("step-on").addEventListener("click", () => this.step(1));
     $("step-close").addEventListener("click", () => dots.select([]));
     route.addEventListener("change", () => this.show());
   }
@@ -23,28 +19,14 @@ export class Toolbar {
     this.show();
   }
 
-  /** step goes one hop on or back. If no message is selected, it begins with the newest at its publisher. */
-  async step(by) {
-    const route = this.route;
-    if (route.account) return route.go(by > 0 && route.whole ? 0 : route.step + by);
-    const newest = this.detail.shown.last("messages");
-    if (!newest) return;
-    const hadFocus = document.activeElement === $("step-newest");
-    await this.detail.message(newest);
-    route.go(0);
-    if (hadFocus) $("step-on").focus();
-  }
-
   show() {
     for (const kind of ["ring", "tree"]) $("layout-" + kind).setAttribute("aria-pressed", String(this.layout.kind === kind));
     const a = this.route.account;
     $("stage").classList.toggle("routed", Boolean(a));
-    $("stepper").hidden = !a;
-    $("step-newest").hidden = Boolean(a) || !this.detail.shown.last("messages");
+    $("picked").hidden = !a;
     if (!a) return;
     set($("step-text"), `“${short(textOf(a), 24)}”`);
     set($("step-hop"), this.#where());
-    for (const id of ["step-first", "step-back"]) $(id).setAttribute("aria-disabled", String(this.route.step === 0));
   }
 
   #where() {

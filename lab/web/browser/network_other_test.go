@@ -1,0 +1,6 @@
+//go:build !linux
+
+package browser
+
+// isolate does nothing: only Linux has network namespaces.
+func isolate() {}

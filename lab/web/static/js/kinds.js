@@ -1,0 +1,61 @@
+// The kinds of frames. Each has a colour and a switch, for the picture, the diagram and the stepper alike.
+
+import { $, el, fill, set } from "./dom.js";
+import { plain } from "./text.js";
+
+// The verbs of each kind. A verb that is in none is "other", and always shown.
+const kinds = {
+  messages: ["MSG"],
+  IHAVE: ["IHAVE"],
+  repair: ["GRAFT", "PRUNE", "FOLLOW", "GAP"],
+  values: ["table", "SUMS", "VALUE", "SYNCED"],
+  links: ["HELLO", "WELCOME", "REFER", "CLOSE", "eof", "reset"],
+  announce: ["HEARSAY"],
+  shuffle: ["SHUFFLE", "SHUFFLEREPLY"],
+  clock: ["CLOCK", "ORIGIN", "LANE"],
+  backfill: ["note", "SKIP", "HISTORY", "OLD", "FLOOR", "MORE", "DONE"],
+  heartbeats: ["ROOT", "PING", "PONG"],
+};
+const atFirst = ["messages", "IHAVE", "repair", "values", "links"];
+const byWeight = ["messages", "repair", "links", "values", "announce", "IHAVE", "other", "shuffle", "backfill", "heartbeats", "clock"]; // the first colours a packet
+const words = { HEARSAY: "announce", table: "note table", eof: "(closed)", reset: "(reset)" };
+
+const kindOf = (verb) => Object.keys(kinds).find((k) => kinds[k].includes(verb)) ?? "other";
+
+/** skipped are the verbs that are left out when only some kinds are shown. Without kinds, those that are shown at first. */
+export const skipped = (shown = atFirst) => Object.keys(kinds).flatMap((kind) => (shown.includes(kind) ? [] : kinds[kind]));
+
+export class Kinds {
+  #shown = [];
+
+  constructor(dots) {
+    this.dots = dots;
+    const box = (kind) => el("input", { type: "checkbox", id: "frames-" + kind, onchange: () => this.choose(Object.keys(kinds).filter((k) => $("frames-" + k).checked)) });
+    fill($("frames-kinds"), Object.keys(kinds).map((kind) => el("label.kind-" + kind, { title: kinds[kind].join(", ") }, box(kind), kind)));
+    this.choose();
+  }
+
+  /** choose shows these kinds, and no others. */
+  choose(shown = atFirst) {
+    this.#shown = Object.keys(kinds).filter((kind) => shown.includes(kind));
+    for (const kind of Object.keys(kinds)) $("frames-" + kind).checked = shown.includes(kind);
+    set($("frames-shown"), "shown: " + (this.#shown.join(", ") || "none"));
+  }
+
+  /** filter selects the frames that are drawn, and at which a step stops. */
+  get filter() {
+    return { skip: skipped(this.#shown), peers: [...this.dots.selected] };
+  }
+
+  /** describe returns a packet's kind, and the names of its frames that are shown, the weightiest first. */
+  describe(packet) {
+    const counts = new Map();
+    for (const f of packet.frames) counts.set(f.verb, (counts.get(f.verb) ?? 0) + f.count);
+    const weight = (verb) => byWeight.indexOf(kindOf(verb));
+    const all = [...counts.keys()].sort((a, b) => weight(a) - weight(b));
+    const shown = all.filter((verb) => kindOf(verb) === "other" || this.#shown.includes(kindOf(verb)));
+    const verbs = shown.length ? shown : all; // a switch has changed since the lab answered
+    const name = (verb) => plain(words[verb] ?? verb) + (counts.get(verb) > 1 ? "×" + counts.get(verb) : "");
+    return { kind: kindOf(verbs[0]), names: verbs.map(name) };
+  }
+}

@@ -1,0 +1,29 @@
+// The legend beneath the picture. It explains what the picture shows now, and nothing else.
+
+import { $, set } from "./dom.js";
+import { newFor } from "./scene.js";
+import { short } from "./text.js";
+import { textOf } from "./topics.js";
+
+export function showLegend({ store, scene, route, replay, flights }) {
+  const keys = new Set([...scene.standing().values()].map((s) => s.state));
+  for (const arrow of route.arrows()) keys.add(arrow.how === "eager" ? "pushed" : arrow.how);
+  if (!route.account) {
+    for (const l of store.links.values()) {
+      keys.add(l.state === "dying" ? "lost" : l.eager ? "eager" : "lazy");
+      if (performance.now() - l.born < newFor) keys.add("new");
+    }
+    for (const p of store.peers.values()) {
+      if (p.root) keys.add("root");
+      if (p.unreachable) keys.add("unreachable");
+      if (p.alive && p.faults?.length) keys.add("hurt");
+    }
+    if (replay.realTime) keys.add("new").add("lost").add("pulse");
+  }
+  if (flights.on) keys.add("frame");
+  for (const item of $("legend").children) item.hidden = !keys.has(item.dataset.key);
+  const slowed = scene.pulses.slowed;
+  set($("legend-pulse"), slowed > 1.5 ? `message, ${Math.round(slowed)}× slower` : "message, slowed down");
+  const m = route.account ? null : store.last("messages");
+  set($("legend-has"), m ? `has “${short(textOf(m), 12)}”` : "has it");
+}
