@@ -159,7 +159,9 @@ func (p *page) until(what, expression string) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
-	_, err := chromedp.Run(ctx, chromedp.Poll[bool](expression, chromedp.WithPollingInterval(20*time.Millisecond), chromedp.WithPollingTimeout(0)))
+	// chromedp.Poll names a script context, and after a navigation that can still be the old page's.
+	poll := `(async () => { while (!(` + expression + `)) await new Promise((go) => setTimeout(go, 20)); return true; })()`
+	_, err := chromedp.Run(ctx, chromedp.Evaluate[bool](poll, chromedp.EvalAwaitPromise))
 	if err != nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
