@@ -30,6 +30,7 @@ func must(t *testing.T, err error) {
 type running struct {
 	t     *testing.T
 	input io.Writer
+	out   *os.File
 	lines *bufio.Scanner
 	stop  func()
 }
@@ -54,12 +55,13 @@ func start(t *testing.T, env []string, program string, args ...string) running {
 		_ = out.Close()
 	}
 	t.Cleanup(stop)
-	return running{t, input, bufio.NewScanner(out), stop}
+	return running{t, input, out, bufio.NewScanner(out), stop}
 }
 
 // until reads lines until one has the text, and returns those before it.
 func (r running) until(text string) (before string) {
 	r.t.Helper()
+	must(r.t, r.out.SetReadDeadline(time.Now().Add(patience)))
 	for r.lines.Scan() {
 		if strings.Contains(r.lines.Text(), text) {
 			return before

@@ -53,37 +53,37 @@ func TestEarlierReleasesKeepWorking(t *testing.T) {
 }
 
 func everyRelease(t *testing.T, old, current build) {
-	t.Run("rolling upgrade of an open mesh", func(t *testing.T) { rollingUpgrade(t, old, current, "") })
-	t.Run("rolling upgrade of a keyed mesh", func(t *testing.T) {
+	beside(t, "rolling upgrade of an open mesh", func(t *testing.T) { rollingUpgrade(t, old, current, "") })
+	beside(t, "rolling upgrade of a keyed mesh", func(t *testing.T) {
 		keyFile := filepath.Join(t.TempDir(), "mesh.key")
 		must(t, os.WriteFile(keyFile, output(t, old.peer, "keygen"), 0o600))
 		rollingUpgrade(t, old, current, keyFile)
 		doctorAmongOldPeers(t, old, current, keyFile)
 	})
-	t.Run("the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
-	t.Run("an old peer gets a saved log", func(t *testing.T) { anOldPeerGetsASavedLog(t, old, current) })
-	t.Run("scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
-	t.Run("run folders", func(t *testing.T) { runFolders(t, old, current) })
+	beside(t, "the doctor among old peers", func(t *testing.T) { doctorAmongOldPeers(t, old, current, "") })
+	beside(t, "an old peer gets a saved log", func(t *testing.T) { anOldPeerGetsASavedLog(t, old, current) })
+	beside(t, "scenario files", func(t *testing.T) { scenarioFiles(t, old, current) })
+	beside(t, "run folders", func(t *testing.T) { runFolders(t, old, current) })
 }
 
 func withoutTopicsAndDisk(t *testing.T, old, current build) {
-	t.Run("transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
-	t.Run("topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
+	beside(t, "transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
+	beside(t, "topics cross an old peer", func(t *testing.T) { topicsCrossAnOldPeer(t, old) })
 	t.Run("commands and peers of two releases", func(t *testing.T) { commandsFindPeersOfTheOtherRelease(t, old, current) })
-	t.Run("an upgrade turns data folders on", func(t *testing.T) { upgradeTurnsDataOn(t, old, current) })
+	beside(t, "an upgrade turns data folders on", func(t *testing.T) { upgradeTurnsDataOn(t, old, current) })
 }
 
 func withValuesInTheLog(t *testing.T, old, current build) {
 	withTopicsAndDisk(t, old, current)
-	t.Run("transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
-	t.Run("old values move to files of their own", func(t *testing.T) { valuesMoveToTheirFiles(t, old, current) })
+	beside(t, "transient messages beside an old peer", func(t *testing.T) { transientBesideAnOldPeer(t, old, current) })
+	beside(t, "old values move to files of their own", func(t *testing.T) { valuesMoveToTheirFiles(t, old, current) })
 }
 
 func withMQTT(t *testing.T, old, current build) {
 	withTopicsAndDisk(t, old, current)
 	bothWays := func(name string, check func(t *testing.T, from, to build)) {
-		t.Run(name+" from the release", func(t *testing.T) { check(t, old, current) })
-		t.Run(name+" from today", func(t *testing.T) { check(t, current, old) })
+		beside(t, name+" from the release", func(t *testing.T) { check(t, old, current) })
+		beside(t, name+" from today", func(t *testing.T) { check(t, current, old) })
 	}
 	bothWays("value files", valueFilesOpen)
 	bothWays("MQTT sessions and large payloads", mqttStateOpens)
@@ -92,14 +92,22 @@ func withMQTT(t *testing.T, old, current build) {
 }
 
 func withTopicsAndDisk(t *testing.T, old, current build) {
-	t.Run("upgrade and rollback with data folders and values", func(t *testing.T) { upgradeAndRollBack(t, old, current) })
-	t.Run("an old data folder opens whole", func(t *testing.T) { folderOpensWhole(t, old, current) })
-	t.Run("an old peer opens today's data folder", func(t *testing.T) { folderOpensWhole(t, current, old) })
-	t.Run("upgrade and rollback of values that no log has", func(t *testing.T) { valuesOutliveTheLogs(t, old, current) })
-	t.Run("values cross a new peer between old ones", func(t *testing.T) { valuesCross(t, old, current) })
-	t.Run("values cross an old peer between new ones", func(t *testing.T) { valuesCross(t, current, old) })
+	beside(t, "upgrade and rollback with data folders and values", func(t *testing.T) { upgradeAndRollBack(t, old, current) })
+	beside(t, "an old data folder opens whole", func(t *testing.T) { folderOpensWhole(t, old, current) })
+	beside(t, "an old peer opens today's data folder", func(t *testing.T) { folderOpensWhole(t, current, old) })
+	beside(t, "upgrade and rollback of values that no log has", func(t *testing.T) { valuesOutliveTheLogs(t, old, current) })
+	beside(t, "values cross a new peer between old ones", func(t *testing.T) { valuesCross(t, old, current) })
+	beside(t, "values cross an old peer between new ones", func(t *testing.T) { valuesCross(t, current, old) })
 	t.Run("old commands set and get values", func(t *testing.T) { commandsSetAndGetValues(t, old, current) })
 	t.Run("today's commands set and get old values", func(t *testing.T) { commandsSetAndGetValues(t, current, old) })
+}
+
+// beside runs a check beside others, since most of each is waiting. Checks that set variables cannot.
+func beside(t *testing.T, name string, check func(t *testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		check(t)
+	})
 }
 
 // unpack returns a folder with the files of a commit.
