@@ -37,6 +37,8 @@ type origin struct {
 	seats     *int    // the count of the link that gave it a seat; nil if it has none
 	forgotten bool
 
+	firstDelivered uint64 // the lowest number that was counted as delivered; 0 if none was
+
 	repair   repairOrigin
 	backfill backfillOrigin
 }

@@ -189,7 +189,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number)
 	a := arrival{Msg: m, link: l, at: at, published: l.publishedAt(m, at), old: l.in.old}
 	l.in.old = false
-	if m.Context.Sampled && a.published >= t.log.Since { // history makes no spans
+	if m.Context.Sampled && !t.isHistory(o, &a) { // history makes no spans
 		a.span = m.Context.Child(t.spans)
 	}
 	if o.Own && t.forged(o, m.Seq, m) {
@@ -268,6 +268,12 @@ func (t *Tree) accept(o *origin, a *arrival) {
 // clockError is more than peers can be wrong about the time of a message.
 const clockError = time.Second
 
+// isHistory reports whether a message is from before our start, so that readers pass over it. Once they have had a message of an
+// origin they get all later ones, even if a faster link makes those seem older.
+func (t *Tree) isHistory(o *origin, a *arrival) bool {
+	return a.published < t.log.Since && (o.firstDelivered == 0 || a.Seq < o.firstDelivered)
+}
+
 // count counts what becomes of a message that we take, and returns the flags that readers need.
 func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
@@ -275,13 +281,16 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	switch {
 	case readersPassed && a.published > clockError:
 		t.drop(a, reasonLate)
-	case a.published < t.log.Since, readersPassed, givenUp:
+	case t.isHistory(o, a), readersPassed, givenUp:
 		t.stats.History++
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
 		t.drop(a, reasonExpired)
 		return journal.Late
 	default:
 		t.stats.Delivered++
+		if o.firstDelivered == 0 || a.Seq < o.firstDelivered {
+			o.firstDelivered = a.Seq
+		}
 		t.stats.Delays.Add(a.at - a.published)
 		if a.span.Sampled {
 			t.processed(a, Delivered, a.way(o), t.push.relays(o, a.Seq))
