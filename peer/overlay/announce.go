@@ -106,6 +106,7 @@ func (o *Overlay) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement
 		if p := o.at(addr); p != nil && p.id == a.ID && !p.linked {
 			o.left(p)
 		}
+		o.root.onGoodbye(o, a.ID)
 		return false
 	}
 	if o.linkTo(a.ID) == nil && !onlySends(a.Slots) { // a link tells us more

@@ -59,9 +59,9 @@
 // Root. The lowest ID is the root, and floods a numbered beacon every two seconds. Each peer passes on every new beacon
 // and follows the lowest root that it hears. A beacon says how many links its sender is away from the root, so that
 // each peer knows its shortest way there, of several the one over the lowest ID: messages take these ways (root.go). A peer
-// gives up its root when a direct link to it breaks, when the neighbor that leads to it follows a higher one, or after six
-// seconds without a beacon. Then it follows the lowest other one, or becomes the root itself. Old beacons of a dead root may
-// still go round: only one that is newer than all that we have seen brings a root back.
+// gives up its root when a direct link to it breaks, when it announces its goodbye, when the neighbor that leads to it follows
+// a higher one, or after six seconds without a beacon. Then it follows the lowest one that it has heard since, or becomes the
+// root itself. Old beacons of a dead root may still go round: only one that is newer than all that we have seen brings it back.
 //
 // Parts. A split mesh has parts, each with its own root. Announcements and HELLO name the sender's newest beacon. If we
 // have not seen that beacon, and it does not come in time, the sender is in another part. We wait up to 300 ms at the root,

@@ -84,7 +84,10 @@ func (r *root) expire(o *Overlay) {
 	r.id, r.seq = "", 0
 	var next *sighting
 	for i := range r.seen {
-		if s := &r.seen[i]; s.id != gone && s.id < o.cfg.ID && o.now.Sub(s.at) < beaconEvery+rootJitter && (next == nil || s.id < next.id) {
+		s := &r.seen[i]
+		// A root from before our last beacon has given way to ours, or has ended. It would send no beacon for us to follow.
+		recent := !s.at.Before(r.heard) && o.now.Sub(s.at) < beaconEvery+rootJitter
+		if recent && s.id > gone && s.id < o.cfg.ID && (next == nil || s.id < next.id) {
 			next = s
 		}
 	}
@@ -160,6 +163,19 @@ func (r *root) lost(o *Overlay, c *conn, reason wire.Reason) {
 	}
 	if c.peer == r.id {
 		r.expire(o)
+	}
+}
+
+// onGoodbye gives up a root that announces its end and is no neighbor. Otherwise we would name it to each newcomer, which would
+// follow it for six seconds and name it to the next. If the datagram was forged, the root's next beacon brings it back.
+func (r *root) onGoodbye(o *Overlay, id wire.ID) {
+	if id != r.id || o.linkTo(id) != nil {
+		return
+	}
+	r.expire(o)
+	if r.id == "" {
+		// Its neighbors begin the election. If all peers did, a large mesh would have thousands of roots.
+		o.set(rootTimer, beaconEvery+o.jitter(rootJitter))
 	}
 }
 
