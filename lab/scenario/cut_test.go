@@ -32,19 +32,19 @@ expect: [lost: 0]
 // neverHeals is an engine that tells of the end of a cut, and whose peers do not find each other again.
 type neverHeals struct {
 	*simfleet.Fleet
-	tell func(fleet.Event)
+	fleet.Hub
 }
 
 func (n *neverHeals) Watch(tell func(fleet.Event)) func() {
-	n.tell = tell
-	return n.Fleet.Watch(tell)
+	own, real := n.Hub.Watch(tell), n.Fleet.Watch(tell)
+	return func() { own(); real() }
 }
 
 func (n *neverHeals) Do(ctx context.Context, f fleet.Fault) error {
 	if f.Kind != fleet.Heal {
 		return n.Fleet.Do(ctx, f)
 	}
-	n.tell(fleet.Event{At: n.Now(), Kind: fleet.Faulted, Fault: &f})
+	n.Hub.Emit(fleet.Event{At: n.Now(), Kind: fleet.Faulted, Fault: &f})
 	return nil
 }
 

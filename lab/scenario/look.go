@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
 
@@ -19,15 +19,24 @@ type Mark struct {
 	End    time.Duration `json:"end_ns"`    // when it had been done
 	Meshed time.Duration `json:"meshed_ns"` // since From; negative: not seen until the end
 	Flowed time.Duration `json:"flowed_ns"` // since From, until the first message after it was everywhere; likewise
+	// Delayed is how long after At the step took effect, if time counts from then. An engine may first start containers.
+	Delayed time.Duration `json:"delayed_ns,omitempty"`
 }
 
-// From is when time begins to count: at the beginning of what breaks or begins, at the end of what mends or lasts.
+// From is when time begins to count: when what breaks or begins took effect, at the end of what mends or lasts.
 func (m *Mark) From() time.Duration {
-	switch m.Kind {
-	case begin, "kill", "stop", "pause", "partition", "isolate", "delay", "loss":
-		return m.At
+	if m.timedFromEffect() {
+		return m.At + m.Delayed
 	}
 	return m.End
+}
+
+func (m *Mark) timedFromEffect() bool {
+	switch m.Kind {
+	case begin, "kill", "stop", "pause", "partition", "isolate", "delay", "loss":
+		return true
+	}
+	return false
 }
 
 func (m Mark) Took() time.Duration { return m.End - m.At }
@@ -61,33 +70,17 @@ func (r *run) shake(ctx context.Context, kind, text string, do func(context.Cont
 	r.during.broken = r.during.broken || m.breaks()
 	r.mu.Unlock()
 	r.watch.Read(func(m *watch.Model) { m.Disturb(true) })
+	effect := effect{kind: kind}
+	unwatch := r.fleet.Watch(effect.observe)
 	err := do(ctx)
+	unwatch()
 	r.watch.Read(func(m *watch.Model) { m.Disturb(false) })
 	m.End = r.since()
-	if kind == string(fleet.Heal) && err == nil && !r.virtual {
-		m.End = r.healed(ctx, m)
-	}
+	effect.date(&m, r.began)
 	r.mu.Lock()
 	r.marks = append(r.marks, m)
 	r.mu.Unlock()
 	return err
-}
-
-// healed is when the network was whole again. The fleet then takes a moment to prove it, in which peers link up already.
-func (r *run) healed(ctx context.Context, by Mark) time.Duration {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	at := time.Duration(-1)
-	err := r.watch.Until(ctx, func(m *watch.Model) bool {
-		if f := m.FaultNumber(m.Made(fleet.Of(fleet.Heal))); f != nil {
-			at = time.UnixMicro(int64(f.At * 1000)).Sub(r.began)
-		}
-		return at >= by.At
-	})
-	if err != nil {
-		return by.End
-	}
-	return at
 }
 
 // lookMarks sees whether the mesh is whole again after what shook it: if events tell so, peers are asked whether they agree.
@@ -122,12 +115,25 @@ func (r *run) allMended() bool {
 	return !slices.ContainsFunc(r.marks, func(m Mark) bool { return m.Meshed < 0 })
 }
 
-// mended is how long the mesh took to be whole after what shook it last, once it is.
-func (r *run) mended(ctx context.Context) time.Duration {
+// unconfirmed says what keeps the mesh from being whole, by the events or by the peers' own word, or nothing.
+func (r *run) unconfirmed(ctx context.Context) string {
 	r.lookMarks(ctx)
+	why := r.notMeshed()
+	if why == "" && !r.allMended() {
+		return "the peers have not confirmed their links"
+	}
+	return why
+}
+
+// mended says how long the mesh took to be whole after what shook it last. Call it once the mesh is.
+func (r *run) mended() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return max(0, r.marks[len(r.marks)-1].Meshed)
+	took := r.marks[len(r.marks)-1].Meshed
+	if took == 0 {
+		return "as soon as the step was done"
+	}
+	return "after " + quantity.Time(took)
 }
 
 // lookOn has the mesh looked at from now on, where time is real. The result ends it, and may be called twice.

@@ -60,7 +60,7 @@ type run struct {
 	mu          sync.Mutex // of what follows; the fleet is never called with it held
 	marks       []Mark
 	speakers    []*speaker
-	workers     map[int]chan fleet.Post
+	workers     map[int]chan turn
 	unreachable []int          // peers that cannot be dialled; they say nothing unless they are named
 	talking     sync.WaitGroup // speakers
 	working     sync.WaitGroup // workers
@@ -100,7 +100,7 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	}
 	r := &run{
 		sc: sc, cfg: cfg, fleet: f, watch: w, virtual: fleet.Virtual(f), foreign: fleet.Foreign(f), began: cfg.Began, every: lookEvery,
-		rng: rand.New(rand.NewPCG(cfg.Seed, 0x7363656e6172696f)), workers: map[int]chan fleet.Post{},
+		rng: rand.New(rand.NewPCG(cfg.Seed, 0x7363656e6172696f)), workers: map[int]chan turn{},
 	}
 	if r.began.IsZero() {
 		r.began = f.Now()

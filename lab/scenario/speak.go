@@ -34,6 +34,15 @@ type speaker struct {
 	any  bool // something was due already
 	done bool
 	quit chan struct{} // closed when it is done
+
+	stopped bool // it was ended before it had said all
+}
+
+// turn is a message that waits for its peer.
+type turn struct {
+	post fleet.Post
+	of   *speaker
+	due  time.Time
 }
 
 // Refused is a message that a peer did not accept, or for which that is not known.
@@ -115,7 +124,7 @@ func (r *run) sayDue(s *speaker) {
 		case by == 0:
 			r.skipped++
 		case !r.virtual:
-			r.hand(by, post) // before others can see that the last one is due no longer
+			r.hand(by, turn{post, s, now}) // before others can see that the last one is due no longer
 		}
 		r.mu.Unlock()
 		if tell {
@@ -167,17 +176,17 @@ func (r *run) publish(ctx context.Context, by int, post fleet.Post) {
 
 // hand gives a message to its peer's worker: one message after the other, so that their order is known, and beside the other
 // peers, so that one that hangs does not silence the rest. The caller holds mu.
-func (r *run) hand(by int, post fleet.Post) {
+func (r *run) hand(by int, next turn) {
 	queue := r.workers[by]
 	if queue == nil {
-		queue = make(chan fleet.Post, maxQueue)
+		queue = make(chan turn, maxQueue)
 		r.workers[by] = queue
 		r.working.Go(func() {
-			for post := range queue {
-				dropped := r.life.Err() != nil
+			for next := range queue {
+				dropped := r.life.Err() != nil || r.stale(next)
 				if !dropped {
 					ctx, cancel := context.WithTimeout(r.life, publishFor)
-					r.publish(ctx, by, post)
+					r.publish(ctx, by, next.post)
 					cancel()
 				}
 				r.mu.Lock()
@@ -190,11 +199,20 @@ func (r *run) hand(by int, post fleet.Post) {
 		})
 	}
 	select {
-	case queue <- post:
+	case queue <- next:
 		r.queued++
 	default:
 		r.skipped++
 	}
+}
+
+// stale reports whether a message is of a send that was stopped, and far behind its time. A slow peer's backlog would outlast
+// the wait at the end of the run, and what it published last would count as lost.
+func (r *run) stale(t turn) bool {
+	now := r.fleet.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return t.of.stopped && now.Sub(t.due) > behind
 }
 
 // unsaid says what sends have still to say that are to say so many messages, or nothing, and how long that takes.
@@ -236,6 +254,7 @@ func (r *run) hush(ctx context.Context) error {
 	talking := false
 	for _, s := range r.speakers {
 		talking = talking || !s.done
+		s.stopped = s.stopped || !s.done
 		s.finish()
 	}
 	said := r.said

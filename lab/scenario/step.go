@@ -88,7 +88,7 @@ func (w *waitStep) do(ctx context.Context, r *run) error {
 	ok, err := r.until(ctx, most, func() bool {
 		why = ""
 		if w.meshed {
-			why = r.notMeshed()
+			why = r.unconfirmed(ctx)
 		}
 		if why == "" && w.delivered {
 			why, _ = r.unsaid()
@@ -105,7 +105,7 @@ func (w *waitStep) do(ctx context.Context, r *run) error {
 	if w.meshed {
 		var f watch.Figures
 		r.watch.Read(func(m *watch.Model) { f = m.Figures() })
-		r.say("meshed after %s: %s, %s", quantity.Time(r.mended(ctx)), quantity.Count(f.Links, "link"), quantity.Count(f.Parts, "part"))
+		r.say("meshed %s: %s, %s", r.mended(), quantity.Count(f.Links, "link"), quantity.Count(f.Parts, "part"))
 	}
 	return nil
 }

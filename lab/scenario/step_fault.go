@@ -169,10 +169,10 @@ func (s *faultStep) do(ctx context.Context, r *run) error {
 	if s.Fault == "restart" || s.Fault == "scale" {
 		text = s.String()
 	}
+	if s.rolling {
+		return r.roll(ctx, text, faults[0].Peers)
+	}
 	return r.shake(ctx, s.Fault, text, func(ctx context.Context) error {
-		if s.rolling {
-			return s.roll(ctx, r, faults[0].Peers)
-		}
 		for _, f := range faults {
 			if f.Unreachable { // before they run: they must not speak
 				r.mu.Lock()
@@ -188,24 +188,38 @@ func (s *faultStep) do(ctx context.Context, r *run) error {
 	})
 }
 
-func (s *faultStep) roll(ctx context.Context, r *run, peers []int) error {
-	for _, n := range peers {
-		for _, k := range []fleet.FaultKind{fleet.Stop, fleet.Start} {
-			if err := r.fleet.Do(ctx, fleet.Of(k, n)); err != nil {
-				return err
+// roll restarts peers one after another. Its mark ends before the last wait, or the mesh would always be whole at that end.
+func (r *run) roll(ctx context.Context, text string, peers []int) error {
+	err := r.shake(ctx, "restart", text, func(ctx context.Context) error {
+		for i, n := range peers {
+			if i > 0 {
+				if err := r.awaitRejoin(ctx, peers[i-1]); err != nil {
+					return err
+				}
 			}
-			r.made(fleet.Of(k, n))
+			for _, k := range []fleet.FaultKind{fleet.Stop, fleet.Start} {
+				if err := r.fleet.Do(ctx, fleet.Of(k, n)); err != nil {
+					return err
+				}
+				r.made(fleet.Of(k, n))
+			}
+			r.say("peer %d is back", n)
 		}
-		r.say("peer %d is back", n)
-		ok, err := r.until(ctx, waitFor, func() bool { return r.notMeshed() == "" })
-		if err != nil {
-			return err
-		}
-		if !ok {
-			return fmt.Errorf("%v after peer %d was started again: %s", waitFor, n, r.notMeshed())
-		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	return nil
+	return r.awaitRejoin(ctx, peers[len(peers)-1])
+}
+
+// awaitRejoin waits until the mesh is whole with a peer that was started again.
+func (r *run) awaitRejoin(ctx context.Context, peer int) error {
+	ok, err := r.until(ctx, waitFor, func() bool { return r.notMeshed() == "" })
+	if err == nil && !ok {
+		return fmt.Errorf("%v after peer %d was started again: %s", waitFor, peer, r.notMeshed())
+	}
+	return err
 }
 
 // churnStep kills peers at random, and starts each again after a while.

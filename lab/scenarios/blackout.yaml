@@ -6,11 +6,13 @@ data: true
 steps:
   - wait: meshed
   - read: all
-  - send: {from: [1, 2, 3], rate: 20/s}
-  - sleep: 1s
+  - send: {from: [1, 2, 3], rate: 20/s, count: 20}
+  - wait: delivered
   - read: none
   - kill: 4
   - send: {from: 2, topic: prices/milk, keep: true, text: "1.19"}
+  - wait: delivered
+  - send: {from: [1, 2, 3], rate: 20/s}
   - sleep: 1500ms
   - blackout: {peers: all, for: 1s}
   - start: 4

@@ -9,7 +9,8 @@ steps:
   - partition: [[1, 2, 3, 4], [5, 6]]
   - wait: meshed
   - send: {from: 1, topic: sensors/hall, transient: true, rate: 20/s, count: 20}
-  - sleep: 2s
+  - wait: delivered
+  - sleep: 1s
   - heal: all
   - wait: {meshed: true, delivered: true}
   - partition: [[1, 2, 3, 4], [5, 6]]
@@ -17,7 +18,8 @@ steps:
   - send: {from: 1, topic: sales, rate: 20/s, count: 3}
   - wait: delivered
   - send: {from: 1, topic: sensors/camera, transient: true, ttl: 1s, size: 32KiB, rate: 40/s, count: 96}
-  - sleep: 4s    # the pictures are stale by now, and owed to no peer
+  - wait: delivered
+  - sleep: 1500ms    # the pictures are stale by now, and owed to no peer
   - heal: all
   - wait: {meshed: true, delivered: true}
 expect:

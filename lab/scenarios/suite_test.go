@@ -93,11 +93,6 @@ func one(t *testing.T, file, name, image string) {
 			t.Errorf("%s: want %s, got %s", e.Name, e.Want, e.Got)
 		}
 	}
-	for _, m := range res.Marks {
-		if file == "partition.yaml" && m.Kind == "heal" && m.Meshed == 0 {
-			t.Error("the mesh was whole in the very instant in which the cut ended: time begins to count too late")
-		}
-	}
 	for _, w := range res.Wrong {
 		t.Log(w)
 	}

@@ -12,8 +12,10 @@ steps:
   - partition: [[1, 2, 3], [4, 5, 6]]
   - send: {from: 1, topic: prices/milk, keep: true, text: "1.09", headers: {unit: EUR}}
   - send: {from: 2, topic: prices/tea, keep: true, text: ""}
+  - wait: delivered
   - sleep: 2s
   - send: {from: 4, topic: prices/milk, keep: true, text: "1.19", headers: {unit: EUR}}
+  - wait: delivered
   - sleep: 2s
   - heal: all
   - wait: {meshed: true, delivered: true}

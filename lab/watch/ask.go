@@ -162,8 +162,8 @@ func (w *Watch) ask(ctx context.Context, f fleet.Fleet, number int) {
 	if err != nil || s == nil {
 		return // it is dying, starting or busy: events tell
 	}
-	w.mu.Lock()
+	unlock = w.lock()
 	w.model.Status(question, s)
-	w.mu.Unlock()
+	unlock()
 	w.nudge()
 }

@@ -55,7 +55,9 @@ func (m *Model) Disturb(begins bool) {
 // lookCalm sees whether it is calm, after peers were asked.
 func (m *Model) lookCalm(now time.Time) {
 	c := &m.calm
-	if c.held || m.meshed() != "" || !m.network.last().Whole() || slices.ContainsFunc(m.places, func(p *place) bool { return p.Paused }) {
+	// Once the mesh is whole, a link that only one end knows yet breaks nothing. A slow machine shows such links more often.
+	broken := len(m.Parts()) > 1 || c.since.IsZero() && m.meshed() != ""
+	if c.held || broken || !m.network.last().Whole() || slices.ContainsFunc(m.places, func(p *place) bool { return p.Paused }) {
 		c.end()
 		return
 	}

@@ -39,11 +39,11 @@ func (msg *message) since(t time.Time) float64 {
 	return sinceMS(msg.said, t)
 }
 
-// dateByPublisher takes the publisher's report. A lab that only watches reads it from a stream, and a network fault
-// delays the stream. So the time in the message counts there.
+// dateByPublisher takes the publisher's report. A busy machine delays the report, and so does a network fault where the lab
+// reads it from a stream. So the time in the message counts.
 func (m *Model) dateByPublisher(msg *message, e *fleet.Event) {
 	at, ok := publishedAt(e)
-	if m.cfg.Own || !ok {
+	if !ok {
 		at = e.At
 	}
 	msg.date(at, byPublisher)

@@ -191,6 +191,10 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	if c, began := p.current(), asked.Add(-time.Duration(s.UptimeMS)*time.Millisecond); c != nil && began.After(c.began) {
 		c.began = began
 	}
+	// It read its uptime at some time between the question and now.
+	if c, upBy := p.current(), m.now.Add(-time.Duration(s.UptimeMS)*time.Millisecond); c != nil && (c.upBy.IsZero() || upBy.Before(c.upBy)) {
+		c.upBy = upBy
+	}
 	p.said = status{at: asked, slots: s.Slots, values: s.Values.Count, mqtt: viewMQTT(s.MQTT)}
 	p.disk = s.Disk != nil
 	m.learnRetention(&s.Messages)

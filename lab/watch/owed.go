@@ -23,8 +23,8 @@ import (
 const (
 	// startGrace is for a peer that starts just when a message is sent: only the peers know exactly which was first.
 	startGrace = 25 * time.Millisecond
-	// handedOn is how long a publisher must have lived after it said something, in a whole network, for its message to be
-	// owed to all though no living peer has it: a second gets it over a link that stalls for a retransmission or two.
+	// handedOn is how long a publisher must have lived after it said something, linked and in a whole network, for its message
+	// to be owed to all though no living peer has it: a second gets it over a link that stalls for a retransmission or two.
 	handedOn = time.Second
 	// lateAfter is how long a message may take where nothing is in its way. After that it is lost.
 	lateAfter = 10 * time.Second
@@ -98,7 +98,7 @@ func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
 		return nil, notOwed
 	case !r.ended.IsZero():
 		return r, wasDue
-	case msg.said.Sub(r.began) < startGrace && m.old(msg, p, r):
+	case msg.said.Sub(later(r.began, r.upBy)) < startGrace && m.old(msg, p, r):
 		return r, notOwed
 	case m.superseded(msg, p, r):
 		return r, lostToValue
@@ -157,11 +157,13 @@ func (m *Model) holders(msg *message) *holders {
 	if by == nil {
 		return h
 	}
+	until = later(until, by.linked.Add(handedOn)) // a peer publishes before it has a link
 	ended := by.ended
 	if !by.killedAt.IsZero() {
 		ended = by.killedAt
 	}
-	if !ended.IsZero() && ended.Before(until) {
+	neverLinked := by.linked.IsZero() && m.cfg.Own && !m.foreign
+	if !ended.IsZero() && (ended.Before(until) || neverLinked) {
 		if by.how != string(fleet.Stop) { // a peer that stops hands on first what it has accepted
 			return h
 		}

@@ -39,6 +39,7 @@ type run struct {
 	how          string    // it ended: kill, stop, crash, silence
 	killedAt     time.Time // when it was about to be killed, which may take a while; or zero
 	linked       time.Time // when its first link came up; or zero
+	upBy         time.Time // when it began at the latest, by its own word; or zero
 }
 
 type runRef struct{ number, run int }

@@ -34,6 +34,8 @@ type run struct {
 	once     sync.Once
 	ending   string // how we end it; empty if we do not
 	released sync.Once
+	dated    sync.Once
+	endedAt  time.Time // when it was first seen to have ended
 
 	mu       sync.Mutex
 	helper   *session   // if there is one
@@ -128,8 +130,9 @@ func (r *run) will(how string) { r.once.Do(func() { r.ending = how }) }
 // over notes that the run has ended: as we said, or else as it seems.
 func (r *run) over(seems string) {
 	r.will(seems)
+	r.dated.Do(func() { r.endedAt = time.Now() }) // removing its containers can take seconds
 	r.release()
-	r.fleet.Over(r.place, r.number, time.Now(), r.ending)
+	r.fleet.Over(r.place, r.number, r.endedAt, r.ending)
 }
 
 // release ends the sessions, and their containers with them: those of helpers, and the peer's own if that is ours.

@@ -1,0 +1,46 @@
+package scenario
+
+import (
+	"time"
+
+	"hearsay/lab/fleet"
+)
+
+// effect finds out from the fleet's events when a step took effect. An engine needs time before that, as to start containers,
+// and after it, as to prove a cut. Neither is time that the mesh took.
+type effect struct {
+	kind string    // of the step
+	at   time.Time // zero if no event has told
+}
+
+func (x *effect) observe(e fleet.Event) {
+	switch x.kind {
+	case begin:
+		if e.Kind == fleet.Started && e.At.After(x.at) {
+			x.at = e.At
+		}
+	case string(fleet.Kill), string(fleet.Stop), string(fleet.Pause):
+		// Neighbors may notice before the engine does.
+		sign := e.Kind == fleet.Ended || e.Kind == fleet.Paused || e.Kind == fleet.LinkDown
+		if sign && (x.at.IsZero() || e.At.Before(x.at)) {
+			x.at = e.At
+		}
+	default:
+		if e.Kind == fleet.Faulted && e.Fault != nil && e.Fault.OfNetwork() {
+			x.at = e.At
+		}
+	}
+}
+
+// date sets the time from which a mark counts, in a run that began then.
+func (x *effect) date(m *Mark, began time.Time) {
+	if x.at.IsZero() {
+		return
+	}
+	at := min(max(x.at.Sub(began), m.At), m.End)
+	if m.timedFromEffect() {
+		m.Delayed = at - m.At
+	} else {
+		m.End = at
+	}
+}
