@@ -14,7 +14,7 @@ const oneGap = time.Second
 // reported is what a reader was told of one publisher's messages that never came here.
 type reported struct {
 	low, high uint64        // the messages after low, up to high
-	published time.Duration // when the last of them was published
+	at        time.Duration // when it was told. A position drops its oldest marks, and this one must outlast that of the publisher
 	counted   bool          // they are in Missed; otherwise a gap was flagged
 }
 
@@ -84,10 +84,10 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	exact := low > 0
 	before := c.reportedOf(a.publisher)
-	if !c.expects(a, exact) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
+	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
 		return
 	}
-	now := reported{low: low, high: a.seq, published: a.published, counted: exact || before.counted}
+	now := reported{low: low, high: a.seq, at: e.now, counted: exact || before.counted}
 	if now.counted {
 		c.Missed += a.seq - max(low, before.high)
 	} else {
@@ -100,18 +100,19 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 		c.reported = map[uint64]reported{}
 	}
 	c.reported[a.publisher] = now
-	r.Mark(reportKey(a.publisher), a.seq, a.published)
+	r.Mark(reportKey(a.publisher), a.seq, now.at)
 }
 
-// expects reports whether the reader is told of an absent message. With numbered, it or its peer has a number of the publisher.
-func (c *Cursor) expects(a lossEvent, numbered bool) bool {
+// expects reports whether the reader is told of an absent message.
+func (c *Cursor) expects(a lossEvent) bool {
 	from := c.ReportFrom - c.margin
 	if a.publisher == outage { // readers that begin with the peers' return are close behind it
 		from = c.ReportFrom
 	}
 	// A position that has dropped marks takes all before a time for read, but its reader cannot have read a late message.
 	takenForRead := a.published < c.unmarkedFrom && (!a.late || a.published < c.ReportFrom)
-	return a.published >= from && (numbered || !takenForRead)
+	// The peer's own number of the publisher does not count here: the position may have dropped the mark of a report.
+	return a.published >= from && (c.marks[a.publisher] > 0 || !takenForRead)
 }
 
 // reportKey is the key under which a position keeps how far its reader was told of a publisher's absent messages. That is not
@@ -130,7 +131,7 @@ func (c *Cursor) reportedOf(publisher uint64) reported {
 func (c *Cursor) EachReport(mark func(key, seq uint64, published time.Duration)) {
 	for _, publisher := range slices.Sorted(maps.Keys(c.reported)) {
 		told := c.reported[publisher]
-		mark(reportKey(publisher), told.high, told.published)
+		mark(reportKey(publisher), told.high, told.at)
 	}
 }
 
