@@ -7,8 +7,10 @@ import (
 	"io"
 	"os"
 	"runtime/debug"
+	"strings"
 	"time"
 
+	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/check"
@@ -27,6 +29,7 @@ type simCheckCmd struct {
 	All      bool          `help:"With --replay or one seed: tell everything, not only what led to the violation."`
 	Planted  string        `help:"Plant a bug, and see it found (needs a build with -tags planted)." placeholder:"NAME"`
 	Digest   bool          `help:"Print one hash of all that was sent, read, told and saved. A change that only moves code keeps it."`
+	Floor    bool          `help:"Fail if a rule was armed less often than it is in 2,000 schedules of 6..12 peers, less a margin."`
 	JSON     bool          `help:"One JSON object on standard output."`
 }
 
@@ -62,6 +65,8 @@ func (c *simCheckCmd) check() error {
 		return errors.New("--seeds 0: at least 1")
 	case c.Parallel < 1 || c.Parallel > maxParallel:
 		return fmt.Errorf("--parallel %d: 1 to %d", c.Parallel, maxParallel)
+	case c.Floor && (c.Replay != "" || c.Trace != "" || c.All):
+		return errors.New("--floor is for a search, and not for one run")
 	case c.Seeds > 1 && c.Replay == "" && (c.Trace != "" || c.All):
 		return errors.New("--trace and --all are for one run: say --replay FILE, or --seeds 1 --from SEED")
 	}
@@ -138,7 +143,11 @@ func (c *simCheckCmd) search(ctx context.Context, s streams) error {
 	if out.Interrupted {
 		interrupted = errInterrupted
 	}
-	return errors.Join(broken, interrupted, printed(s.out, c.JSON, &out, func(w io.Writer) { summary(w, &out) }))
+	var unarmed error
+	if below := r.Armed.BelowFloor(); c.Floor && !r.Stopped && len(below) > 0 {
+		unarmed = errors.New(strings.Join(below, "\n"))
+	}
+	return errors.Join(broken, interrupted, unarmed, printed(s.out, c.JSON, &out, func(w io.Writer) { summary(w, &out) }))
 }
 
 func (c *simCheckCmd) result(r *check.Result, began time.Time) simCheckResult {
@@ -180,6 +189,7 @@ func summary(w io.Writer, r *simCheckResult) {
 	if r.Healed > 0 {
 		fmt.Fprintf(w, "the slowest mesh was whole %s after the last fault (seed %d)\n", quantity.Time(r.Healed), r.Slowest)
 	}
+	printArmed(w, r.Armed)
 	for _, v := range r.Violations {
 		fmt.Fprintf(w, "seed %d: %s: %s\n    %s\n", v.Seed, v.Rule, v.What, v.Replay)
 	}
@@ -189,6 +199,18 @@ func summary(w io.Writer, r *simCheckResult) {
 	}
 	if len(r.Violations) == 0 {
 		fmt.Fprintln(w, "no promise was broken")
+	}
+}
+
+// printArmed says for each rule with exemptions in how many schedules it applied, of those that have its subject.
+func printArmed(w io.Writer, tally armed.Tally) {
+	if len(tally) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "rules were armed in so many of the schedules that have their subject:")
+	for _, rule := range tally.Rules() {
+		c := tally[rule]
+		fmt.Fprintf(w, "    %-10s %6s of %6s  %3d %%\n", rule, quantity.Number(c.Armed), quantity.Number(c.Subject), c.Percent())
 	}
 }
 

@@ -5,25 +5,18 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
 
 // The contract, as a reader sees it: a message whose sender was told "sent" reaches every reader that expects it, or that reader
-// is told, by a count of missed messages or by a gap. And no gap is flagged where the mesh can plainly tell that nothing was
-// missed. The judge sees everything, and believes no peer.
+// is told, by a count of missed messages or by a gap. No count is too high (missed.go), and no gap is flagged for nothing
+// (alarm.go). The judge sees everything, and believes no peer.
 //
 // One loss is excused, since no protocol could notice it: a peer that ran when the message was published never got it, and no
 // trace of it has reached the reader. That peer truthfully says that it was there and saw nothing.
 
-const (
-	// tableOrigins is how many publishers a peer remembers, and positionOrigins how many a position surely names: of its 512
-	// places, some are for other uses.
-	tableOrigins    = 4096
-	positionOrigins = 480
-	// clockSlack is how much longer than a reader's absence a peer must have run to be plainly a witness of it.
-	clockSlack = 3 * time.Second
-)
+// tableOrigins is how many publishers a peer remembers.
+const tableOrigins = 4096
 
 // evidence is what the judge knows of a reader's situation.
 type evidence struct {
@@ -33,94 +26,18 @@ type evidence struct {
 	backfill []sentMessage
 	// acquainted are the peers that must know the position with which the reader went away.
 	acquainted []wire.ID
-	// unclear says that the reader began or resumed where the mesh may not be able to tell what it missed.
-	unclear bool
-	// unclearUntil is until when a fault makes its last resume unclear.
-	unclearUntil time.Duration
-	// resumed is when it last did.
-	resumed time.Duration
-	// fromDisk says that it did so at a peer whose disk knew its position.
-	fromDisk bool
-	// passable are the messages that a count of missed ones may have meant: the reader's peer lacked them when it was told.
-	passable map[sentMessage]bool
-	// dropped are the speakers for which a small position had no room. Only their messages may come again.
-	dropped map[int]bool
+	// stays are the reader's times at its peers, the present one last.
+	stays []stay
+	// full says that its position may have lacked room for all publishers.
+	full bool
+	// rewound says that it has resumed and was told of a gap. It may then expect all that is kept.
+	rewound bool
 }
 
 // sentMessage names a message in the ledger.
 type sentMessage struct {
 	speaker int
 	seq     uint64
-}
-
-// noteLeave notes which peers must know the position that the reader takes along: its own, and those that were linked to that,
-// directly or not, for long enough to hear of the reader.
-func (r *Reader) noteLeave() {
-	w := r.w
-	r.acquainted = []wire.ID{r.at.id}
-	justMended := w.calm.stalled(w.Now()) > 0 && w.Now()-w.lastFault < settled
-	if w.Now()-r.arrived < settled || w.calm.active || justMended || w.cfg.Loss > 0 {
-		return
-	}
-	for i := 0; i < len(r.acquainted); i++ {
-		for _, l := range w.byID[r.acquainted[i]].links {
-			if w.byID[l.id].id == l.id && w.Now()-l.since > settled && !slices.Contains(r.acquainted, l.id) {
-				r.acquainted = append(r.acquainted, l.id)
-			}
-		}
-	}
-}
-
-// noteResume decides whether the mesh can plainly tell what the reader missed: its peer ran all the time, or has just started
-// on a sound LAN among peers that all did.
-func (r *Reader) noteResume(h *Host) {
-	w := r.w
-	witness := func(x *Host) bool {
-		return x.begun() < r.left-clockSlack && !x.firewalled && slices.Contains(r.acquainted, x.id)
-	}
-	if w.Now()-r.left > w.cfg.Retain/2 {
-		r.unclear = true
-	}
-	r.resumed = w.Now()
-	r.fromDisk = h.remembers(r.acquainted)
-	if witness(h) || r.fromDisk {
-		return
-	}
-	witnesses := 0
-	for _, x := range w.hosts {
-		if x == h || !x.alive {
-			continue
-		}
-		if x.sender != nil || x.stopping || !witness(x) {
-			r.unclear = true
-		}
-		witnesses++
-	}
-	lan := w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && w.cfg.Latency.Max <= lanLatency && !w.cfg.NoMulticast && w.cfg.Domains == 1
-	if witnesses == 0 || !lan || h.firewalled || w.calm.stalled(w.Now()) > 0 {
-		r.unclear = true
-	}
-	r.unclearUntil = w.Now() + unrest
-}
-
-// noteDropped notes which of the publishers that the reader has read are not in the position from which it resumes.
-func (r *Reader) noteDropped() {
-	if r.dropped == nil {
-		r.dropped = map[int]bool{}
-	}
-	for k := range r.heard {
-		if r.heard[k].last > 0 && !r.sub.position.Has(r.w.Ledger.Speakers[k].Origin) {
-			r.dropped[k] = true
-		}
-	}
-}
-
-// noteFault notes something that was done to the network or to a long-running peer.
-func (w *World) noteFault() {
-	w.lastFault = w.Now()
-	for _, r := range w.readers {
-		r.unclear = r.unclear || w.Now() < r.unclearUntil
-	}
 }
 
 // overhear reads the whole frames that a peer has received. Its readers must learn of every message that these name.
@@ -158,7 +75,12 @@ func (w *World) overhear(p *pipe, frames []byte) {
 // named notes that a frame has named a message. On a connection that is not a link, or no longer, the peer may ignore it.
 func (w *World) named(p *pipe, m wire.Mark) {
 	k, known := w.Ledger.byName[p.names[m.Number]]
-	if !known || !slices.ContainsFunc(p.to.links, func(l linked) bool { return l.conn == p.toConn }) {
+	if !known {
+		return
+	}
+	s := w.Ledger.Speakers[k]
+	s.named = max(s.named, m.Seq)
+	if !slices.ContainsFunc(p.to.links, func(l linked) bool { return l.conn == p.toConn }) {
 		return
 	}
 	for _, r := range w.readers {
@@ -180,6 +102,7 @@ func (w *World) Reckon() {
 	if len(w.readers) == 0 {
 		return
 	}
+	w.reckonedAt = w.Now()
 	for _, h := range w.hosts {
 		if !h.longRunning() || h.firewalled {
 			continue
@@ -262,7 +185,7 @@ func (r *Reader) due() []sentMessage {
 func (w *World) Untold() func() *Violation {
 	due := make([][]sentMessage, len(w.readers))
 	for i, r := range w.readers {
-		if r.at != nil && !r.at.firewalled {
+		if w.Armed.Note("silent", r.inMesh()) {
 			due[i] = r.due()
 		}
 	}
@@ -271,7 +194,7 @@ func (w *World) Untold() func() *Violation {
 			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool {
 				return r.has(x.speaker, x.seq) || r.gapAt >= w.Ledger.Speakers[x.speaker].Messages[x.seq-1].At
 			})
-			if uint64(len(due[i])) <= r.missed {
+			if r.toldOf(due[i]) {
 				continue
 			}
 			x := due[i][0]
@@ -283,29 +206,35 @@ func (w *World) Untold() func() *Violation {
 	}
 }
 
+// inMesh reports whether the reader reads at a peer to which messages are owed.
+func (r *Reader) inMesh() bool { return r.at != nil && !r.at.firewalled }
+
 // Hidden returns a function that is a violation as long as a reader lacks a message that is due now, and that its peer keeps.
-// A gap does not excuse that, so a wrong clock cannot hide a message behind one. A count of missed messages excuses as many,
-// of those that the peer lacked at the time. A reader whose position could not name all publishers may have passed any.
+// A gap does not excuse that, so a wrong clock cannot hide a message behind one, unless a full position has passed the message.
+// A count of missed messages excuses as many, of those that the peer lacked at the time.
 func (w *World) Hidden() func() *Violation {
 	due := make([][]sentMessage, len(w.readers))
 	for i, r := range w.readers {
-		if r.at == nil || r.at.firewalled || w.crowded() {
+		if !r.inMesh() {
+			w.Armed.Note("hidden", false)
 			continue
 		}
 		keeps := r.at.keeps()
-		due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool {
+		atStake := func(x sentMessage) bool {
 			s := w.Ledger.Speakers[x.speaker]
-			return !slices.Contains(keeps[s.Origin], x.seq) || w.Now()-s.Messages[x.seq-1].At > w.cfg.Retain/2
-		})
+			_, kept := slices.BinarySearch(keeps[s.Origin], x.seq)
+			return kept && w.Now()-s.Messages[x.seq-1].At <= w.cfg.Retain/2
+		}
+		w.Armed.Note("hidden", r.mustRead(atStake))
+		due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })
 	}
 	return func() *Violation {
 		for i, r := range w.readers {
-			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool { return r.has(x.speaker, x.seq) })
-			j := slices.IndexFunc(due[i], func(x sentMessage) bool { return !r.passable[x] })
-			if j < 0 && uint64(len(due[i])) <= r.missed {
+			due[i] = slices.DeleteFunc(due[i], r.hasOrMayPass)
+			if r.toldOf(due[i]) {
 				continue
 			}
-			x := due[i][max(j, 0)]
+			x := due[i][max(slices.IndexFunc(due[i], func(x sentMessage) bool { return !r.passable[x] }), 0)]
 			s := w.Ledger.Speakers[x.speaker]
 			what := fmt.Sprintf("%s has not read number %d of %s, which %s keeps", r.Name, x.seq, s.name, r.at.Name)
 			return &Violation{Rule: "hidden", Host: r.at, From: s, Seq: x.seq, What: what}
@@ -314,69 +243,20 @@ func (w *World) Hidden() func() *Violation {
 	}
 }
 
-// noteMissed is called when the reader is told of missed messages.
-func (r *Reader) noteMissed() {
-	if r.passable == nil {
-		r.passable = map[sentMessage]bool{}
-	}
-	keeps := r.at.keeps()
+func (r *Reader) hasOrMayPass(x sentMessage) bool {
+	return r.has(x.speaker, x.seq) || r.mayPass(&r.w.Ledger.Speakers[x.speaker].Messages[x.seq-1])
+}
+
+// mustRead reports whether a rule is armed: some message is at stake that the reader would have no excuse to lack.
+func (r *Reader) mustRead(atStake func(sentMessage) bool) bool {
 	for k, s := range r.w.Ledger.Speakers {
 		for i := range s.Messages {
-			seq := uint64(i + 1)
-			if _, kept := slices.BinarySearch(keeps[s.Origin], seq); !kept && !r.has(k, seq) {
-				r.passable[sentMessage{k, seq}] = true
-			}
-		}
-	}
-}
-
-// noteGap is called when the reader is told of a gap. A peer that has started since the reader left, and lacks a message that
-// the reader has read, cannot tell a power cut from a restore of its disk from a backup.
-func (r *Reader) noteGap() {
-	if r.w.power.disks == 0 || r.left == 0 || r.at.begun() < r.left || r.sub.cursor.Cause != journal.GapRestored {
-		return
-	}
-	keeps := r.at.keeps()
-	for k, heard := range r.heard {
-		kept := keeps[r.w.Ledger.Speakers[k].Origin]
-		r.unclear = r.unclear || heard.last > 0 && (len(kept) == 0 || kept[len(kept)-1] < heard.last)
-	}
-}
-
-// crowded reports whether more was published than peers keep, or by more publishers than a position surely names. A publisher
-// may take two of its places.
-func (w *World) crowded() bool {
-	speakers := len(w.Ledger.Speakers)
-	return w.Overflown() || speakers >= positionOrigins || w.cfg.Limits > 0 && 2*speakers >= w.cfg.Limits
-}
-
-// FalseAlarm is a violation if a reader that has read everything was told of a gap, though the mesh could plainly tell; or nil.
-func (w *World) FalseAlarm() *Violation {
-	if w.crowded() || w.cfg.Limits > 0 || w.wrongClocks || w.drift > 0 || w.calm.stalled(w.Now()) > w.cfg.Retain/2 {
-		return nil
-	}
-	for _, r := range w.readers {
-		if r.missed > 0 && w.power.disks > 0 && !r.unclear && r.readAll() {
-			what := fmt.Sprintf("%s has read every message, and was told that it missed %d", r.Name, r.missed)
-			return &Violation{Rule: "alarm", Host: r.at, What: what}
-		}
-		if r.gapAt >= 0 && !r.unclear && r.lacksNothing() {
-			what := fmt.Sprintf("%s has read every message, and was told of a gap at %v, though peers had run all the time", r.Name, r.gapAt)
-			return &Violation{Rule: "alarm", Host: r.at, What: what}
-		}
-	}
-	return nil
-}
-
-// readAll reports whether the reader has every message that was published since a little before it began.
-func (r *Reader) readAll() bool {
-	for k, s := range r.w.Ledger.Speakers {
-		for i := range s.Messages {
+			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if !r.has(k, uint64(i+1)) && (m.At >= r.began || !r.w.reachedAll(sentMessage{k, uint64(i + 1)})) {
-				return false
+			if atStake(x) && s.sent() && r.after(m) && !r.looksOlder(k, x.seq) && !r.mayPass(m) && !r.passable[x] {
+				return true
 			}
 		}
 	}
-	return true
+	return false
 }

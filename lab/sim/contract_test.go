@@ -6,8 +6,10 @@ import (
 )
 
 // readingMesh is three peers that have run for ten seconds, and a reader at the last.
-func readingMesh() (*World, []*Host, *Reader) {
-	w := New(Config{Seed: 1})
+func readingMesh() (*World, []*Host, *Reader) { return readingMeshWith(Config{Seed: 1}) }
+
+func readingMeshWith(cfg Config) (*World, []*Host, *Reader) {
+	w := New(cfg)
 	hosts := []*Host{w.Add(Options{}), w.Add(Options{}), w.Add(Options{})}
 	for _, h := range hosts {
 		h.Start()
@@ -47,7 +49,7 @@ func TestAReaderMustBeToldOfAllThatItLacks(t *testing.T) {
 		{"told nothing", 0, -1, false, "silent", "hidden"},
 		{"told of too few", 1, -1, true, "silent", "hidden"},
 		{"told of both", 2, -1, true, "", ""},
-		{"told of two while its peer had both", 2, -1, false, "", "hidden"},
+		{"told of two while its peer had both", 2, -1, false, "silent", "hidden"},
 		{"a gap before them", 0, 10 * time.Second, false, "silent", "hidden"},
 		{"a gap after them", 0, 12 * time.Second, false, "", "hidden"},
 	} {
@@ -92,8 +94,61 @@ func TestAGapIsAFalseAlarmOnlyWhereTheMeshCanTell(t *testing.T) {
 		r.Read(hosts[2])
 		w.Run(10 * time.Second)
 		r.gapAt = w.Now()
+		r.noteGap()
 		if alarm := ruleOf(w.FalseAlarm()) == "alarm"; alarm == restartAll {
 			t.Errorf("all peers restarted: %v; false alarm: %v", restartAll, alarm)
+		}
+	}
+}
+
+// lossyMesh has a reader that was told of two expired messages, and has read nothing since.
+func lossyMesh(t *testing.T) (*World, []*Host, *Reader) {
+	t.Helper()
+	w, hosts, r := readingMeshWith(Config{Seed: 1, Retain: 5 * time.Second})
+	publishTwo(t, hosts[0])
+	hosts[2].Unsubscribe()
+	publishTwo(t, hosts[0])
+	w.Run(7 * time.Second)
+	r.Read(hosts[2])
+	if r.missed != 2 || w.Failed() != nil {
+		t.Fatalf("the reader has missed %d, want 2; %v", r.missed, w.Failed())
+	}
+	return w, hosts, r
+}
+
+func TestALossThatEachPeerRepeatsCountsOnce(t *testing.T) {
+	w, hosts, r := lossyMesh(t)
+	for _, h := range hosts {
+		r.Read(h)
+		if r.sub.Missed() != 2 || r.missed != 2 || w.Failed() != nil {
+			t.Errorf("%s tells of %d, and the judge counts %d; %v", h.Name, r.sub.Missed(), r.missed, w.Failed())
+		}
+	}
+}
+
+func TestACountBeyondWhatTheReaderLacksIsInvented(t *testing.T) {
+	w, _, r := lossyMesh(t)
+	r.missed++
+	r.judgeMissed()
+	if got := ruleOf(w.Failed()); got != "invented" {
+		t.Errorf("the rule is %q", got)
+	}
+}
+
+func TestOnlyAFullPositionMayRepeatAMessage(t *testing.T) {
+	for limits, want := range map[int]bool{2: true, 8: false} {
+		w, hosts, r := readingMeshWith(Config{Seed: 1, Limits: limits})
+		for _, h := range hosts {
+			publishTwo(t, h)
+		}
+		r.Read(hosts[0])
+		m := &w.Ledger.Speakers[0].Messages[0]
+		if r.mayRepeat(m) {
+			t.Errorf("with room for %d, a duplicate is excused without a gap or a fault", limits)
+		}
+		r.gapAt = w.Now()
+		if r.mayRepeat(m) != want {
+			t.Errorf("with room for %d and after a gap, a duplicate is excused: %v", limits, !want)
 		}
 	}
 }

@@ -56,6 +56,8 @@ type Life struct {
 type Speaker struct {
 	*Life
 	Messages []Message // by sequence number, from 1
+
+	named uint64 // the last of them that a frame or a disk has named to any peer; complete only where there are readers
 }
 
 type Message struct {

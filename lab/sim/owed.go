@@ -300,7 +300,7 @@ func (w *World) mistaken() time.Duration {
 // runs of several windows prove nothing. Nor does a peer know of what a publisher had said, and no longer kept,
 // before the peer first heard of it.
 func (w *World) Uncounted() (h *Host, missed int) {
-	if w.Now() > 2*w.cfg.Retain {
+	if !w.Armed.Note("uncounted", w.Now() <= 2*w.cfg.Retain) {
 		return nil, 0
 	}
 	for _, h := range w.hosts {

@@ -30,6 +30,8 @@ type power struct {
 	strangers bool // a peer with a disk has ended that may not have had the clock of all others
 	jumped    bool // the wall clock of a peer with a disk has changed since its first start
 
+	suspectAt time.Duration // when a peer first came back with a disk that may lack messages without a trace; 0 if none has
+
 	ahead time.Duration // by how much in all such clocks were set forward, so that saved messages look older
 
 	apart      time.Duration // for how long in all a peer with a disk was off while another peer ran,
@@ -124,12 +126,19 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 	if h.run > 1 {
 		w.power.ahead += max(h.startError-h.lastError, 0)
 	}
+	if h.run > 1 && (w.power.diskless || h.disk.damaged || h.disk.scrambled) {
+		w.power.suspectAt = cmp.Or(w.power.suspectAt, w.Now())
+	}
 	h.lastError = h.startError
+	for x := range found {
+		s := w.Ledger.Speakers[x.speaker]
+		s.named = max(s.named, x.seq)
+	}
 	if jump := h.startError - h.firstError; jump != 0 {
 		w.power.jumped = true
 		h.misdated = h.misdated || jump.Abs() > w.cfg.Retain/20
 	}
-	if h.disk.damaged || h.misdated || w.cramped() {
+	if sound := !h.disk.damaged && !h.misdated && !w.cramped(); h.run == 1 || !w.Armed.Note("unsaved", sound) {
 		return
 	}
 	for k, s := range w.Ledger.Speakers {
@@ -186,7 +195,7 @@ func (r *Reader) looksOlder(speaker int, seq uint64) bool {
 	if !w.misdating() || speaker < len(r.heard) && r.heard[speaker].first() < seq {
 		return false
 	}
-	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed < w.Ledger.Speakers[speaker].Messages[seq-1].At
+	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed() < w.Ledger.Speakers[speaker].Messages[seq-1].At
 }
 
 // first is the first message that was heard; the highest number there is if none was.
@@ -210,46 +219,35 @@ func (h *Host) remembers(acquainted []wire.ID) bool {
 	return slices.ContainsFunc(h.vouched, func(id wire.ID) bool { return slices.Contains(acquainted, id) })
 }
 
-// lacksNothing reports whether the reader has all that it could be told of. Where all peers have disks and nothing expires,
-// that excludes the messages which a power cut took without a trace.
-func (r *Reader) lacksNothing() bool {
-	w := r.w
-	if r.readAll() {
-		return true
-	}
-	if w.power.disks == 0 || !r.fromDisk || w.Now() > w.cfg.Retain/2 || w.apart() > patienceLeast || w.spoiled() {
-		return false
-	}
-	return r.missed == 0 && len(r.due()) == 0
-}
-
 // Forgotten returns a function that is a violation as long as a reader lacks an acknowledged message that it expects, and that a
-// peer of the whole mesh keeps. Only a reader that has waited at a hole in vain, and was told, may go without.
+// peer of the whole mesh keeps. Only a reader that has waited at a hole in vain, and was told, may go without, or one whose full
+// position has passed the message.
 func (w *World) Forgotten() func() *Violation {
-	type lack struct {
-		*Reader
-		sentMessage
+	if w.power.disks == 0 {
+		return func() *Violation { return nil }
 	}
-	var lacks []lack
-	waited := w.apart()+w.calm.stalled(w.Now()) > patienceLeast
-	for _, r := range w.readers {
-		if r.at == nil || r.at.firewalled || w.crowded() || w.power.disks == 0 {
-			continue
-		}
-		for _, x := range r.due() {
-			if m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]; m.Acknowledged && m.reckoned {
-				lacks = append(lacks, lack{r, x})
-			}
+	atStake := func(x sentMessage) bool {
+		m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
+		return m.Acknowledged && m.reckoned
+	}
+	due := make([][]sentMessage, len(w.readers))
+	for i, r := range w.readers {
+		w.Armed.Note("durable", r.inMesh() && r.mustRead(atStake))
+		if r.inMesh() {
+			due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })
 		}
 	}
+	mayGiveUp := w.apart()+w.calm.stalled(w.Now()) > patienceLeast || w.spoiled()
 	return func() *Violation {
-		for _, x := range lacks {
-			if x.has(x.speaker, x.seq) || x.missed > 0 && (waited || w.spoiled()) {
+		for i, r := range w.readers {
+			due[i] = slices.DeleteFunc(due[i], r.hasOrMayPass)
+			if len(due[i]) == 0 || mayGiveUp && r.toldOf(due[i]) {
 				continue
 			}
+			x := due[i][0]
 			s := w.Ledger.Speakers[x.speaker]
-			what := fmt.Sprintf("%s has not read number %d of %s, which was acknowledged", x.Name, x.seq, s.name)
-			return &Violation{Rule: "durable", Host: x.at, From: s, Seq: x.seq, What: what}
+			what := fmt.Sprintf("%s has not read number %d of %s, which was acknowledged", r.Name, x.seq, s.name)
+			return &Violation{Rule: "durable", Host: r.at, From: s, Seq: x.seq, What: what}
 		}
 		return nil
 	}

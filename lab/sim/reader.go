@@ -21,16 +21,16 @@ type Reader struct {
 	saved string // its position, while it is away
 
 	began   time.Duration
-	arrived time.Duration // at its present peer
-	left    time.Duration // when it last went away
-	history bool          // it asked for what was published before it began
-	heard   []hearing     // by speaker
-	missed  uint64        // as it was told, at all peers together
-	counted uint64        // of these, at its present peer
-	gaps    uint64        // that its present peer has flagged
-	gapAt   time.Duration // when it was last told of a gap; negative if never
-	digest  digest        // of what it read, was told and saved
+	left    time.Duration  // when it last went away
+	history bool           // it asked for what was published before it began
+	heard   []hearing      // by speaker
+	here    map[int]uint64 // by speaker, the last message that it has read at its present peer
+	gaps    uint64         // that its present peer has flagged
+	gapAt   time.Duration  // when it was last told of a gap; negative if never
+	gapDue  bool           // no message has shown that gap yet, so the next peer must repeat it
+	digest  digest         // of what it read, was told and saved
 
+	counts
 	evidence
 }
 
@@ -58,18 +58,22 @@ func (r *Reader) Read(h *Host) {
 		return
 	}
 	r.at = h
-	r.arrived = r.w.Now()
-	r.counted = 0
-	r.gaps = 0
+	r.here = map[int]uint64{}
+	r.takeRepeats()
 	r.sub.notify = r.poll
 	r.poll()
+	if len(r.stays) > 1 {
+		r.w.Armed.Note("invented", r.isAtBound())
+	}
 }
 
 // begin subscribes. The first subscription at a peer that asks for history gets it, however late it comes.
 func (r *Reader) begin(h *Host) {
 	r.began = r.w.Now()
 	r.history = r.history || h.options.History && !h.subscribed
-	r.unclear = r.history // no peer can tell what was published before the oldest one started
+	// No peer can tell what was published before the oldest one started.
+	r.stays = []stay{{began: r.began, unclear: r.history, gapAt: -1}}
+	r.noteStart(h)
 	h.subscribed = true
 	h.mesh.Log().Advance(h.local())
 	if r.history {
@@ -81,11 +85,30 @@ func (r *Reader) begin(h *Host) {
 
 func (r *Reader) resume(h *Host) (err error) {
 	r.noteResume(h)
+	r.w.Armed.Note("twice", !r.full)
 	r.sub, err = h.resume(r.saved, true)
-	if err == nil && r.w.cfg.Limits > 0 {
-		r.noteDropped()
-	}
 	return err
+}
+
+// resumed is when the reader last resumed; 0 if it never has.
+func (r *Reader) resumed() time.Duration {
+	if len(r.stays) < 2 {
+		return 0
+	}
+	return r.stay().began
+}
+
+// takeRepeats takes what a new subscription must tell again, since no message has shown it. That is no further loss.
+func (r *Reader) takeRepeats() {
+	r.counted = r.unshown
+	r.gaps = 0
+	if r.gapDue {
+		r.gaps = 1
+		r.gapAt = r.w.Now()
+	}
+	if r.sub.Missed() < r.counted || r.sub.Gaps() < r.gaps {
+		r.violate(r.at, nil, 0, "silent", "has resumed, and is not told again of a loss that no message has shown")
+	}
 }
 
 // Unsubscribe has all readers at the host save their positions and go away.
@@ -103,6 +126,7 @@ func (r *Reader) leave() {
 		return
 	}
 	r.noteLeave()
+	r.noteFull()
 	r.saved = r.sub.Position()
 	r.digest.addText(r.saved)
 	r.sub.Close()
@@ -113,16 +137,18 @@ func (r *Reader) leave() {
 
 // poll takes what has come.
 func (r *Reader) poll() {
-	if n := r.sub.Missed() - r.counted; n > 0 {
+	n := max(r.sub.Missed(), r.counted) - r.counted
+	if n > 0 {
 		r.counted += n
 		r.missed += n
-		r.noteMissed()
+		r.unshown += n
 		r.digest.add(uint64(r.w.now), n)
 		r.tell("is told that it missed %d", n)
 	}
 	if r.sub.Gaps() > r.gaps {
 		r.gaps = r.sub.Gaps()
 		r.gapAt = r.w.Now()
+		r.gapDue = true
 		r.noteGap()
 		r.digest.add(uint64(r.w.now), r.gaps)
 		r.digest.addText(fmt.Sprint(r.sub.cursor.Cause))
@@ -131,6 +157,10 @@ func (r *Reader) poll() {
 	batch := r.sub.Take()
 	for i := range batch {
 		r.receive(&batch[i])
+	}
+	if n > 0 {
+		r.noteMissed()
+		r.judgeMissed()
 	}
 }
 
@@ -151,7 +181,9 @@ func (r *Reader) receive(m *journal.Message) {
 	switch {
 	case s.Messages[m.Seq-1].text != maphash.Bytes(l.seed, m.Text):
 		r.violate(r.at, s, m.Seq, "unexpected", fmt.Sprintf("reads number %d of %s with another text", m.Seq, s.name))
-	case m.Seq <= heard.last && r.dropped[k]:
+	case m.Missed > r.unshown:
+		r.violate(r.at, s, m.Seq, "invented", fmt.Sprintf("reads number %d of %s with more missed than its subscription counts", m.Seq, s.name))
+	case m.Seq <= heard.last && m.Seq > r.here[k] && r.mayRepeat(&s.Messages[m.Seq-1]):
 	case heard.has(m.Seq):
 		r.violate(r.at, s, m.Seq, "twice", fmt.Sprintf("reads number %d of %s twice", m.Seq, s.name))
 	case m.Seq < heard.last:
@@ -160,6 +192,9 @@ func (r *Reader) receive(m *journal.Message) {
 		heard.gaps = append(heard.gaps, gap{heard.last + 1, m.Seq - 1})
 	}
 	heard.last = max(heard.last, m.Seq)
+	r.here[k] = m.Seq
+	r.unshown -= min(m.Missed, r.unshown)
+	r.gapDue = r.gapDue && !m.Gap
 	if len(r.w.watch) > 0 {
 		r.w.observe(r.at, &Observation{Reader: r, Read: m})
 	}
@@ -186,5 +221,4 @@ func (h *Host) SetClock(wrongBy time.Duration) {
 	if h.alive {
 		h.mesh.Log().FollowClock(wrongBy - h.startError)
 	}
-	h.w.wrongClocks = h.w.wrongClocks || wrongBy != 0
 }

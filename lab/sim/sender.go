@@ -171,7 +171,7 @@ func (h *Host) judgeClose() {
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Told: toldSender[sent]})
 	}
-	if !sent && h.sender.inReach && w.lastFault < h.begun() {
+	if w.Armed.Note("unsent", h.sender.inReach && w.lastFault < h.begun()) && !sent {
 		w.violateAt(h, nil, 0, "unsent", h.Name+" gets an error, though a peer runs in its reach and nothing is wrong")
 	}
 }

@@ -115,6 +115,7 @@ func (w *World) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint
 	}
 	// The later write wins while clocks are right, whatever they showed before.
 	j.misdated[x.topic] = j.misdated[x.topic] || h.clockError != 0 || w.drift > 0 || w.power.jumped
+	w.Armed.Note("overruled", !j.misdated[x.topic])
 	if earlier := j.newest[x.topic]; x.beats(earlier) {
 		j.newest[x.topic] = x
 	} else if !j.misdated[x.topic] && x.at-earlier.at > versionSlack {

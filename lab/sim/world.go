@@ -18,6 +18,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
@@ -53,12 +54,12 @@ type World struct {
 	calm   calm
 	drift  float64 // by how much the speed of any clock ever differed from 1
 
-	lastFault   time.Duration // when something was last done to the network or to a long-running peer
-	wrongClocks bool          // some wall clock has been wrong
-	senders     int           // that were started
-	readers     []*Reader
-	power       power
-	values      *valueJudge // nil unless values are judged
+	lastFault  time.Duration // when something was last done to the network or to a long-running peer
+	reckonedAt time.Duration // when the mesh was whole after the last fault; 0 until then
+	senders    int           // that were started
+	readers    []*Reader
+	power      power
+	values     *valueJudge // nil unless values are judged
 
 	spread *spread // nil unless a run follows values or transient messages
 
@@ -71,6 +72,7 @@ type World struct {
 
 	Ledger Ledger
 	Counts Counts
+	Armed  armed.Tally // the rules that have exemptions, and whether they applied
 
 	watch   []Watcher
 	tap     Tap // nil unless frames are watched

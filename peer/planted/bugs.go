@@ -66,6 +66,10 @@ const (
 	DeleteUnsavedValues
 	LaneToAll
 	IgnoreTransit
+	InventLoss
+	InventGap
+	NeverAskForNames
+	KeepSilentHolders
 	count
 )
 
@@ -128,6 +132,10 @@ var infos = [...]Info{
 	{DeleteUnsavedValues, "delete-unsaved-values", "the files of values get nothing, and old segments of the log are deleted all the same"},
 	{LaneToAll, "lane-to-all", "a neighbor of an earlier release is sent the frames of transient messages"},
 	{IgnoreTransit, "ignore-transit", "the time that a message spends in a stalled link does not count toward its time to live"},
+	{InventLoss, "invent-loss", "a reader that resumes is told of one missed message that does not exist"},
+	{InventGap, "invent-gap", "a reader that resumes is told of a gap for nothing"},
+	{NeverAskForNames, "never-ask-for-names", "a peer that has missed a change of a holder's names does not ask for the list"},
+	{KeepSilentHolders, "keep-silent-holders", "the names of a peer that has crashed stay listed"},
 }
 
 // All lists the bugs.

@@ -52,6 +52,8 @@ type play struct {
 
 	readers  []*sim.Reader // by their numbers minus one; nil where no step names one
 	programs int           // senders and readers so far
+
+	readersBackAt time.Duration // in act two
 }
 
 // Run carries a schedule out. A panic of the peers' code is a violation of the rule "panic".

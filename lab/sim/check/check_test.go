@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x6a7b7834f31ff3bf, 2: 0x456d4b5c2aa198f5, 3: 0x487a8a12d0f15a4a}
+var digests = map[uint64]uint64{1: 0x6a7b7834f31ff3bf, 2: 0xe648ccf763fe037a, 3: 0x487a8a12d0f15a4a}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

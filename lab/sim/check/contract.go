@@ -18,6 +18,8 @@ const (
 	calmWithin = 10 * time.Second
 	// waitMost is the longest that a peer waits for a message that no peer has, however long messages are kept.
 	waitMost = 10 * time.Minute
+	// restedAfter is longer than the judge allows for news to reach every peer of a whole mesh.
+	restedAfter = 7 * time.Second
 	// toldEvery is how often readers are looked at meanwhile.
 	toldEvery = time.Second
 )
@@ -63,6 +65,13 @@ func (p *play) sendersGone() bool {
 
 // readersBack has the readers resume that are away.
 func (p *play) readersBack() bool {
+	p.resumeReaders()
+	p.readersBackAt = p.w.Now()
+	p.w.Reckon()
+	return p.w.Failed() == nil
+}
+
+func (p *play) resumeReaders() {
 	for i, r := range p.readers {
 		if r == nil || !r.Away() {
 			continue
@@ -72,8 +81,6 @@ func (p *play) readersBack() bool {
 			r.Read(h)
 		}
 	}
-	p.w.Reckon()
-	return p.w.Failed() == nil
 }
 
 // Act two starts overlapEach senders of each of overlapSteps steps together: twelve at most.
@@ -101,7 +108,7 @@ func (p *play) sendersHeard() bool {
 	return p.sendersGone() && p.whole() && p.heard()
 }
 
-// told demands that every reader has what it expects or has been told, and that none was alarmed for nothing.
+// told demands that every reader has what it expects or has been told.
 func (p *play) told() bool {
 	if len(p.readers) == 0 {
 		return true
@@ -116,6 +123,34 @@ func (p *play) told() bool {
 	if !p.w.Demand(most, toldEvery, p.o.Stop, func() *sim.Violation { return cmp.Or(forgotten(), untold(), hidden()) }) {
 		return false
 	}
+	return p.w.Failed() == nil
+}
+
+// moved has every reader resume once more, in the mesh at rest. Whatever the faults have left in the peers and the positions,
+// that must cost no message and raise no false alarm.
+func (p *play) moved() bool {
+	if len(p.readers) == 0 {
+		return true
+	}
+	h := p.honest()
+	if h == nil {
+		return true
+	}
+	if !p.w.Pass(max(p.w.Now(), p.readersBackAt+restedAfter), p.o.Stop) {
+		return false
+	}
+	for _, x := range p.hosts {
+		x.Unsubscribe()
+	}
+	if !p.say(h) || !p.w.Run(spreadFor) {
+		return false
+	}
+	p.resumeReaders()
+	return p.w.Run(spreadFor) && p.told() && p.calm()
+}
+
+// calm demands that no reader was alarmed for nothing.
+func (p *play) calm() bool {
 	if v := p.w.FalseAlarm(); v != nil {
 		p.w.Violate(*v)
 	}

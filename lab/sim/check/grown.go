@@ -17,6 +17,9 @@ const (
 // grown demands that the sides of each partition have grown together. It applies where slots allow that without an eviction:
 // every peer opens at least so many links and serves more, and each side has at least so many peers that can be dialled.
 func (p *play) grown() bool {
+	if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Partition }) {
+		p.w.Armed.Note("thin", false)
+	}
 	links, serve := p.s.Config.Slots()
 	few := func(s Slots) bool { return s.Links < grownLinks || s.Serve <= s.Links }
 	if few(Slots{Links: links, Serve: serve}) || slices.ContainsFunc(p.s.Slots, few) {
@@ -50,7 +53,7 @@ func (p *play) thin(group []int) *sim.Violation {
 		}
 	}
 	links := linksBetween(inside, outside)
-	if links >= grownLinks || min(len(inside), len(outside)) < grownLinks {
+	if !p.w.Armed.Note("thin", min(len(inside), len(outside)) >= grownLinks) || links >= grownLinks {
 		return nil
 	}
 	what := fmt.Sprintf("the %d peers on the side of %s have %d of %d links to the other %d", len(inside), inside[0].Name, links, grownLinks, len(outside))

@@ -39,16 +39,24 @@ const (
 	lookEvery = 50 * time.Millisecond
 )
 
+// atRest are rules whose subject is in every schedule, so that one which leaves out their demands counts against them.
+var atRest = []string{"forgotten", "lost", "newcomer", "unkept", "rmr", "loud", "uncounted", "unsettled", "direct"}
+
 // actTwo heals everything, and demands what is promised.
 func (p *play) actTwo() {
 	p.heal()
 	values := p.valueDemands()
 	demands := []func() bool{
 		p.remembered, p.sendersGone, values.note, p.whole, p.readersBack, p.chatted, p.listed, p.owed, p.grown, values.agreed, p.newcomer, p.kept, p.frugal, p.quiet, p.whole,
-		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, values.lasting, p.direct,
+		p.guestsIn, p.sendersHeard, p.counted, p.settled, p.told, p.moved, values.lasting, p.direct,
 	}
 	if len(p.s.Older) > 0 && p.s.keepsValues() { // copies go on for ever, so the mesh never comes to rest
-		demands = []func() bool{p.sendersGone, values.note, p.whole, p.readersBack, p.listed, values.agreed, p.outlived, p.newcomer, values.agreed}
+		demands = []func() bool{
+			p.sendersGone, values.note, p.whole, p.readersBack, p.listed, values.agreed, p.told, p.moved, p.outlived, p.newcomer, values.agreed,
+		}
+	}
+	for _, rule := range atRest {
+		p.w.Armed.Note(rule, false)
 	}
 	for _, demand := range demands {
 		if !demand() || p.stopped() {
@@ -68,7 +76,7 @@ const fewEnough = 15
 
 // remembered demands that of two living former neighbors one knows the address of the other: it may be the only way back.
 func (p *play) remembered() bool {
-	if len(p.hosts) > fewEnough {
+	if !p.w.Armed.Note("forgotten", len(p.hosts) <= fewEnough) {
 		return true
 	}
 	// By its address: somebody's old word may name who was there before.
@@ -87,6 +95,7 @@ func (p *play) remembered() bool {
 }
 
 func (p *play) whole() bool {
+	p.w.Armed.Note("whole", true)
 	begin := p.w.Now()
 	if !p.within(wholeWithin+p.ring(), p.w.Unmeshed) {
 		return false
@@ -97,11 +106,12 @@ func (p *play) whole() bool {
 
 // owed demands that all owed messages are delivered, and waits for others that are still under way.
 func (p *play) owed() bool {
+	p.w.Armed.Note("lost", true)
 	if !p.within(owedWithin+p.ring(), p.w.Undelivered) {
 		return false
 	}
 	copies := uint64(0)
-	if p.w.Overflown() && !p.w.Demand(goneWithin, stillFor, p.o.Stop, func() *sim.Violation {
+	if p.w.Overflown() && p.w.Armed.Note("endless", true) && !p.w.Demand(goneWithin, stillFor, p.o.Stop, func() *sim.Violation {
 		was := copies
 		if copies = p.w.Counts.Copies; copies == was {
 			return nil
@@ -116,7 +126,7 @@ func (p *play) owed() bool {
 
 // kept demands that every peer, the newcomer too, keeps all that is kept, if logs have room for it.
 func (p *play) kept() bool {
-	return p.w.Overflown() || p.within(owedWithin+p.ring()+p.lossy(), p.w.Unkept)
+	return !p.w.Armed.Note("unkept", !p.w.Overflown()) || p.within(owedWithin+p.ring()+p.lossy(), p.w.Unkept)
 }
 
 // heard demands that what was said since everything was healed is everywhere soon.
@@ -163,7 +173,7 @@ func (p *play) counted() bool {
 
 // settled demands that nobody goes on waiting for messages, unless some are gone for good.
 func (p *play) settled() bool {
-	return p.w.Overflown() || !p.w.AllHeard() || p.within(settledWithin, func() *sim.Violation {
+	return !p.w.Armed.Note("unsettled", !p.w.Overflown() && p.w.AllHeard()) || p.within(settledWithin, func() *sim.Violation {
 		for _, h := range p.hosts {
 			if !h.Alive() || p.siphoner(h) {
 				continue
@@ -184,7 +194,7 @@ func (p *play) direct() bool {
 		return true
 	}
 	i := slices.IndexFunc(p.hosts, func(x *sim.Host) bool { return x.Alive() && !p.siphoner(x) && x.LinkedTo(h) && h.LinkedTo(x) })
-	if i < 0 {
+	if !p.w.Armed.Note("direct", i >= 0) {
 		return true
 	}
 	neighbor := p.hosts[i]

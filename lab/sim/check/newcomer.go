@@ -11,7 +11,7 @@ import (
 
 // newcomer has one more peer start, which gets in, hears what is said and is heard.
 func (p *play) newcomer() bool {
-	if !p.findable() {
+	if !p.w.Armed.Note("newcomer", p.findable()) {
 		return true
 	}
 	h := p.startNewcomer()

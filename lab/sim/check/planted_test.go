@@ -22,11 +22,25 @@ var tooRare = map[planted.Bug]bool{
 	planted.NeverCopy: true, planted.OvertakeLog: true, planted.DeleteUnsavedValues: true,
 }
 
+// foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
+// protocol it may take longer, and the nightly tier, which begins at 1, logs the new seeds.
+var foundAt = map[planted.Bug]uint64{
+	planted.PurgePassive: 89, planted.TurnAway: 15, planted.ServeSiphoners: 57, planted.NeverBridge: 29, planted.NeverProbe: 75,
+	planted.NeverElect: 106, planted.TrustShortLived: 46, planted.DropBeyondHole: 116, planted.TrustPosition: 81,
+	planted.IgnoreGone: 432, planted.ForgetAnnounced: 432, planted.AckBeforeSync: 33, planted.VersionByClock: 47,
+	planted.ForgetClocks: 40, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 11,
+	planted.InventGap: 15, planted.NeverAskForNames: 50, planted.KeepSilentHolders: 96,
+}
+
+// onlyBy are bugs for which one rule was written. Another rule that stumbles over them would hide that it is blind.
+var onlyBy = map[planted.Bug]string{
+	planted.InventLoss: "invented", planted.InventGap: "alarm", planted.NeverAskForNames: "presence", planted.KeepSilentHolders: "presence",
+}
+
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
 //
 //	go test -tags planted ./lab/sim/check -run Planted -v
 func TestPlantedBugs(t *testing.T) {
-	nightly.Only(t)
 	defer planted.Plant(planted.None)
 	if len(planted.All()) < 12 {
 		t.Errorf("only %d bugs are planted", len(planted.All()))
@@ -36,19 +50,50 @@ func TestPlantedBugs(t *testing.T) {
 			continue
 		}
 		planted.Plant(info.Bug)
-		var first *Found
-		tried := uint64(0)
-		s := Search{From: 1, Seeds: within, Least: 6, Most: 12, Parallel: runtime.NumCPU()}
-		s.Tell = func(r *Result) { tried = r.Seeds }
-		s.Enough = 1
-		if r := s.Run(); len(r.Found) > 0 {
-			first = &r.Found[0]
+		s := Search{From: max(foundAt[info.Bug], 1), Seeds: within, Least: 6, Most: 12, Parallel: 1, Enough: 1}
+		if nightly.On() {
+			s.From = 1
+			s.Parallel = runtime.NumCPU()
 		}
-		if first == nil {
+		r := s.Run()
+		if len(r.Found) == 0 {
 			t.Errorf("%s is not found within %d schedules: %s", info.Name, within, info.What)
 			continue
 		}
-		t.Logf("%-16s found by %-11s after %4d schedules, in seed %d: %s", info.Name, first.Violation.Rule, tried, first.Seed, info.What)
+		first := r.Found[0]
+		if want := onlyBy[info.Bug]; want != "" && first.Violation.Rule != want {
+			t.Errorf("%s is found by %v, want %s", info.Name, first.Violation, want)
+		}
+		t.Logf("%-24s found by %-11s in seed %4d, from %4d: %s", info.Name, first.Violation.Rule, first.Seed, s.From, info.What)
+	}
+}
+
+// The count of armed rules can be believed: where it says that a rule was armed, a bug at every resume breaks a rule.
+func TestPlantedBugsAreFoundWhereTheirRuleIsArmed(t *testing.T) {
+	defer planted.Plant(planted.None)
+	seeds := uint64(25)
+	if nightly.On() {
+		seeds = 400
+	}
+	for bug, rule := range map[planted.Bug]string{planted.InventGap: "alarm", planted.InventLoss: "invented"} {
+		var armed, found int
+		for seed := uint64(1); seed <= seeds; seed++ {
+			planted.Plant(planted.None)
+			s := Make(seed, 6, 12)
+			if s.Run(Options{}).World.Armed[rule].Armed == 0 {
+				continue
+			}
+			armed++
+			planted.Plant(bug)
+			if s.Run(Options{}).Violation != nil {
+				found++
+			}
+		}
+		t.Logf("%s is armed in %d schedules, and %d of them find %v", rule, armed, found, bug)
+		// What the bug does at an earlier resume can widen an allowance at a later one.
+		if armed == 0 || 5*found < 4*armed {
+			t.Errorf("%s is armed less often than it says", rule)
+		}
 	}
 }
 

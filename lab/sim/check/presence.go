@@ -68,6 +68,7 @@ func (p *play) listed() bool {
 	if !p.s.holds() {
 		return true
 	}
+	p.w.Armed.Note("presence", true)
 	p.w.WatchPresence()
 	extra := p.ring() + p.lossy()
 	if !p.within(max(p.s.End+sim.PresenceWithin-p.w.Now(), listedWithin)+extra, p.w.Mislisted) {

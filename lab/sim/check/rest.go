@@ -33,7 +33,7 @@ const (
 // frugal has one peer speak until hardly a copy is too many.
 func (p *play) frugal() bool {
 	h := p.honest()
-	if h == nil {
+	if !p.w.Armed.Note("rmr", h != nil) {
 		return true
 	}
 	rmr, most := 0.0, rmrMost
@@ -77,6 +77,7 @@ func (p *play) round(h *sim.Host) (rmr float64, ok bool) {
 
 func (p *play) quiet() bool {
 	w := p.w
+	w.Armed.Note("loud", true)
 	for begin := w.Now(); ; {
 		before := w.Counts.Announcements
 		if !w.Run(quietFor) || p.stopped() {

@@ -24,6 +24,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/lab/internal/armed"
 	"hearsay/lab/sim"
 )
 
@@ -55,6 +56,7 @@ type Result struct {
 	Found    []Found       `json:"-"`           // in the order of their seeds
 	Stopped  bool          `json:"-"`           // before all seeds were run
 	Enough   bool          `json:"enough"`      // since there were violations enough
+	Armed    armed.Tally   `json:"armed"`       // how often each rule with exemptions applied
 	Digest   uint64        `json:"-"`           // the sum of the digests of all runs, so their order does not matter
 }
 
@@ -107,6 +109,9 @@ func (r *Result) add(seed uint64, s *Schedule, o *Outcome) {
 	r.Seeds++
 	if o.Idle() && o.Violation == nil {
 		r.Idle++
+	}
+	if o.World != nil {
+		r.Armed.Add(o.World.Armed)
 	}
 	r.Faults += o.Faults
 	r.AtStake += o.AtStake

@@ -102,6 +102,9 @@ func (p *play) valueDemands() *valueDemands { return &valueDemands{play: p} }
 func (d *valueDemands) note() bool {
 	if d.s.keepsValues() {
 		d.disagreement = d.w.Disagreement()
+		d.w.Armed.Note("disagree", true)
+		d.w.Armed.Note("partial", false)
+		d.w.Armed.Note("restless", false)
 	}
 	return true
 }
@@ -128,7 +131,7 @@ func (p *play) outlived() bool {
 // loaded has a newcomer start. When it first takes its table for complete, it must have all values.
 func (p *play) loaded() bool {
 	source := p.honest()
-	if !p.findable() || source == nil || !source.HasAllValues() {
+	if !p.w.Armed.Note("partial", p.findable() && source != nil && source.HasAllValues()) {
 		return true
 	}
 	h := p.startNewcomer()
@@ -143,6 +146,7 @@ func (p *play) loaded() bool {
 
 // still demands that values cost nothing once all peers have them: no round, and no copy.
 func (p *play) still() bool {
+	p.w.Armed.Note("restless", true)
 	work := uint64(math.MaxUint64)
 	return p.w.Demand(3*stillEvery, stillEvery, p.o.Stop, func() *sim.Violation {
 		before := work

@@ -55,6 +55,12 @@ func (e *Evidence) Resume(p position.Fields) Cursor {
 	if p.Gap {
 		c.Flag(Earlier)
 	}
+	if planted.On(planted.InventLoss) {
+		c.Missed++
+	}
+	if planted.On(planted.InventGap) {
+		c.Flag(Unknown)
+	}
 	return c
 }
 

@@ -2,6 +2,8 @@ package presence
 
 import (
 	"time"
+
+	"hearsay/peer/planted"
 )
 
 const (
@@ -91,7 +93,7 @@ func (v *view) next(now time.Time) *Message {
 
 // deadline is when the next ask is due.
 func (v *view) deadline() (due time.Time) {
-	if !v.wanted || v.linkedAt.IsZero() {
+	if !v.wanted || v.linkedAt.IsZero() || planted.On(planted.NeverAskForNames) {
 		return due
 	}
 	for _, h := range v.holders {

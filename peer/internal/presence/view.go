@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -78,6 +79,9 @@ func (v *view) receive(now time.Time, from wire.Origin, name string, m *message,
 	}
 	if until := now.Add(left); until.After(h.until) {
 		h.until = until
+	}
+	if planted.On(planted.KeepSilentHolders) {
+		h.until = now.Add(time.Hour)
 	}
 	if !h.lacking() {
 		h.askAt = now.Add(gatherFor)

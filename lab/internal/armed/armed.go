@@ -1,0 +1,74 @@
+// Package armed counts how often the rules of the fault search were armed.
+//
+// A rule is armed in a schedule if a fault of its kind would have broken it there. Most rules have exemptions, and one that is
+// nearly always exempt passes without proving anything.
+package armed
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Count is how many schedules had a rule's subject, such as a reader that resumes, and in how many of those it was armed.
+type Count struct {
+	Subject int `json:"subject"`
+	Armed   int `json:"armed"`
+}
+
+// Percent is the share of the armed schedules, rounded down.
+func (c Count) Percent() int { return 100 * c.Armed / max(c.Subject, 1) }
+
+// Tally has the Count of each rule. The zero value is empty.
+type Tally map[string]Count
+
+// Note says that a schedule has a rule's subject, and returns armed. The tally is that of one schedule, in which it is enough
+// that the rule is armed once.
+func (t *Tally) Note(rule string, armed bool) bool {
+	c := Count{Subject: 1, Armed: (*t)[rule].Armed}
+	if armed {
+		c.Armed = 1
+	}
+	t.set(rule, c)
+	return armed
+}
+
+// Add adds the tally of further schedules.
+func (t *Tally) Add(other Tally) {
+	for rule, c := range other {
+		sum := (*t)[rule]
+		t.set(rule, Count{Subject: sum.Subject + c.Subject, Armed: sum.Armed + c.Armed})
+	}
+}
+
+func (t *Tally) set(rule string, c Count) {
+	if *t == nil {
+		*t = Tally{}
+	}
+	(*t)[rule] = c
+}
+
+// Rules lists the rules that have had their subject, sorted.
+func (t Tally) Rules() []string { return slices.Sorted(maps.Keys(t)) }
+
+// floors are the least percentages for a search of 2,000 schedules of 6 to 12 peers. Each is five to fifteen points below what
+// seeds 1 to 2,000 reach, so that other seeds pass too.
+var floors = map[string]int{
+	// Peers.
+	"direct": 55, "endless": 90, "forgotten": 90, "lost": 90, "loud": 90, "newcomer": 90, "rmr": 90, "thin": 15,
+	"uncounted": 75, "unkept": 80, "unsettled": 55, "whole": 90,
+	// Senders and readers.
+	"alarm": 50, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
+	// Disks, values and presence.
+	"durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
+}
+
+// BelowFloor has a sentence for each rule that was armed too seldom, or never had its subject.
+func (t Tally) BelowFloor() (list []string) {
+	for _, rule := range slices.Sorted(maps.Keys(floors)) {
+		if c := t[rule]; c.Percent() < floors[rule] {
+			list = append(list, fmt.Sprintf("%s was armed in %d of %d schedules, and its floor is %d %%", rule, c.Armed, c.Subject, floors[rule]))
+		}
+	}
+	return list
+}

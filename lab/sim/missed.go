@@ -1,0 +1,139 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// The judge of `missed`: a reader is told of no more messages than it lacks. Otherwise any large count would excuse any loss.
+
+// startSlack is how long before its start a message may be published that a resumed reader is told of. docs/resume.md has it.
+const startSlack = 2 * time.Second
+
+// counts is the judge's record of what a reader was told that it missed.
+type counts struct {
+	// missed is the sum at all peers. It leaves out what a peer repeats because no message has shown it yet.
+	missed uint64
+	// unshown is as much of that as no message has shown yet. The next peer must repeat it.
+	unshown uint64
+	// counted is the count of the reader's present subscription.
+	counted uint64
+	// passable are the messages that a count may have meant: the reader lacked them then, and its peer could not give them.
+	passable map[sentMessage]bool
+	// had is, by speaker, the last message that the reader's first peer had when the reader began.
+	had []uint64
+	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
+	retold uint64
+}
+
+// noteStart notes what the peer of a new reader has already. The reader cannot miss that, unless it asks for history.
+func (r *Reader) noteStart(h *Host) {
+	r.had = make([]uint64, len(r.w.Ledger.Speakers))
+	keeps := h.keeps()
+	for k, s := range r.w.Ledger.Speakers {
+		if k < len(h.heard) {
+			r.had[k] = h.heard[k].last
+		}
+		if kept := keeps[s.Origin]; len(kept) > 0 && (h.disk == nil || s.Life == r.w.Ledger.runs[h.origin]) {
+			r.had[k] = max(r.had[k], kept[len(kept)-1])
+		}
+	}
+}
+
+// noteMissed is called when the reader has been told of missed messages, and has read those that came with the count.
+func (r *Reader) noteMissed() { r.passable = r.passableNow() }
+
+// passableNow is what passable would be after a count at this instant.
+func (r *Reader) passableNow() map[sentMessage]bool {
+	w := r.w
+	passable := map[sentMessage]bool{}
+	maps.Copy(passable, r.passable)
+	keeps := r.at.keeps()
+	for k, s := range w.Ledger.Speakers {
+		for i := range s.Messages {
+			x := sentMessage{k, uint64(i + 1)}
+			_, kept := slices.BinarySearch(keeps[s.Origin], x.seq)
+			if !r.has(k, x.seq) && (!kept || w.mayHaveExpired(&s.Messages[i])) {
+				passable[x] = true
+			}
+		}
+	}
+	return passable
+}
+
+// mayHaveExpired reports whether a peer may take a message for older than the retention.
+func (w *World) mayHaveExpired(m *Message) bool {
+	return w.Now()-m.At+w.power.ahead > w.window()
+}
+
+// judgeMissed demands that the counts so far stay within what the reader has lacked.
+func (r *Reader) judgeMissed() {
+	if most := r.mostMissed(r.passable); r.missed > most {
+		r.violate(r.at, nil, 0, "invented", fmt.Sprintf("was told that it missed %d messages, and can have missed %d", r.missed, most))
+	}
+}
+
+// isAtBound reports whether the rule is armed: one more missed message would break it.
+func (r *Reader) isAtBound() bool { return r.missed >= r.mostMissed(r.passableNow()) }
+
+func (r *Reader) mostMissed(passable map[sentMessage]bool) uint64 {
+	most := r.retold
+	for k := range r.w.Ledger.Speakers {
+		most += r.countable(k, passable)
+	}
+	return most
+}
+
+// countable is how many messages of a speaker the reader may have been told of.
+//
+// A count is a difference of two numbers. Without a number of the publisher to begin from, it includes the publisher's earlier
+// messages, as docs/delivery.md says. That allowance needs one message that the reader really expects and lacks.
+func (r *Reader) countable(speaker int, passable map[sentMessage]bool) uint64 {
+	var lacked, last uint64
+	messages := r.w.Ledger.Speakers[speaker].Messages
+	for i := range messages {
+		x := sentMessage{speaker, uint64(i + 1)}
+		lacks := passable[x] && r.mayExpect(x) && !r.w.leftNoTrace(x)
+		// A message that a full position would repeat is counted instead, once it has expired.
+		if lacks || r.mayRepeat(&messages[i]) {
+			lacked++
+			last = x.seq
+		}
+	}
+	if r.mayLackNumber(speaker) {
+		return last
+	}
+	return lacked
+}
+
+// mayExpect reports whether peers may take a message for one that the reader expects.
+func (r *Reader) mayExpect(x sentMessage) bool {
+	w := r.w
+	if r.history || r.rewound || w.misdating() {
+		return true
+	}
+	if had := r.hadOf(x.speaker); had > 0 && !r.full {
+		return x.seq > had
+	}
+	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
+	return r.began-m.At-startSlack <= w.mistaken()
+}
+
+func (r *Reader) hadOf(speaker int) uint64 {
+	if speaker < len(r.had) {
+		return r.had[speaker]
+	}
+	return 0
+}
+
+// mayLackNumber reports whether the reader's position may have had no number of a speaker that had published before.
+func (r *Reader) mayLackNumber(speaker int) bool {
+	return r.full || r.hadOf(speaker) == 0 && r.w.Ledger.Speakers[speaker].Messages[0].At <= r.began
+}
+
+// toldOf reports whether the counts so far cover all of these messages.
+func (r *Reader) toldOf(list []sentMessage) bool {
+	return uint64(len(list)) <= r.missed && !slices.ContainsFunc(list, func(x sentMessage) bool { return !r.passable[x] })
+}
