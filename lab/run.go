@@ -178,6 +178,9 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 		return nil, misused(fmt.Errorf("--out: %w", err))
 	}
 	how := scenario.Config{Seed: j.seed, Version: peer.Version(), Began: f.Now()}
+	if c.Engine == "docker" {
+		how.Image = c.Image
+	}
 	folder.Begin(f.Engine(), how.Began)
 	defer f.Watch(folder.Event)()
 	if !j.quiet {
@@ -212,6 +215,9 @@ func (j *job) folder() (*report.Folder, error) {
 
 func (c *runCmd) command(j job) []string {
 	command := []string{programName, "run", j.scenario.File, "--engine", c.Engine, "--seed", strconv.FormatUint(j.seed, 10)}
+	if c.Image != docker.DefaultImage {
+		command = append(command, "--image", c.Image)
+	}
 	if c.Data {
 		command = append(command, "--data")
 	}

@@ -20,7 +20,7 @@ type Quality struct {
 	LDHMean    float64 `json:"ldh_mean" says:"links to the last peer, on average, nothing broken"`
 	LDHMax     int     `json:"ldh_max" says:"links to the last peer, at most, nothing broken"`
 	LatencyP50 float64 `json:"latency_ms_p50" says:"from publishing to the last peer: half of the messages that reached all"`
-	LatencyP95 float64 `json:"latency_ms_p95" says:"95 in a hundred"`
+	LatencyP95 float64 `json:"latency_ms_p95" says:"from publishing to the last peer: 95 % of those messages"`
 	LatencyMax float64 `json:"latency_ms_max" says:"the slowest delivery of any message"`
 	FormedMS   float64 `json:"formed_ms" says:"last start to a whole mesh"`
 	HealedMS   float64 `json:"healed_ms" says:"fault, or its end, to a whole mesh"`

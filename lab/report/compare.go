@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"io"
@@ -26,22 +27,37 @@ type group struct {
 // line is one figure or expectation of both.
 type line struct {
 	Name, A, B string
+	Says       string // what a figure measures
 	Change     string // from A to B; empty if there is nothing to say
 	Bad        bool   // it came true in A and not in B
 	Good       bool   // and the other way round
 }
 
+// remark is the last column of a line of text.
+func (l line) remark() string {
+	if l.Says == "" {
+		return l.Change
+	}
+	return l.Change + "\t" + l.Says
+}
+
 func (c Comparison) groups() []group {
 	a, b := &c.A.Verdict, &c.B.Verdict
+	runs := []line{
+		{Name: "folder", A: c.A.Dir, B: c.B.Dir},
+		{Name: "scenario", A: a.Scenario, B: b.Scenario},
+		{Name: "engine", A: a.Engine, B: b.Engine},
+	}
+	if a.Image != "" || b.Image != "" {
+		runs = append(runs, line{Name: "image", A: cmp.Or(quantity.Plain(a.Image), "–"), B: cmp.Or(quantity.Plain(b.Image), "–")})
+	}
+	runs = append(runs,
+		line{Name: "seed", A: fmt.Sprint(a.Seed), B: fmt.Sprint(b.Seed)},
+		line{Name: "version", A: a.Version, B: b.Version},
+		judged("verdict", word(a.OK), word(b.OK), a.OK, b.OK),
+	)
 	return []group{
-		{"The runs", []line{
-			{Name: "folder", A: c.A.Dir, B: c.B.Dir},
-			{Name: "scenario", A: a.Scenario, B: b.Scenario},
-			{Name: "engine", A: a.Engine, B: b.Engine},
-			{Name: "seed", A: fmt.Sprint(a.Seed), B: fmt.Sprint(b.Seed)},
-			{Name: "version", A: a.Version, B: b.Version},
-			judged("verdict", word(a.OK), word(b.OK), a.OK, b.OK),
-		}},
+		{"The runs", runs},
 		{"Expectations", c.expectations()},
 		{"Figures", c.figures()},
 	}
@@ -73,7 +89,7 @@ func (c Comparison) figures() (list []line) {
 	}
 	for _, f := range all {
 		x, y := value(a, f.Name), value(b, f.Name)
-		l := line{Name: f.Name, A: x, B: y, Change: change(x, y)}
+		l := line{Name: f.Name, A: x, B: y, Says: f.Says, Change: change(x, y)}
 		if fewer := c.fewer(); fewer != "" && timesDeliveries(f.Name) {
 			l.Change = "not comparable: " + fewer
 		}
@@ -154,7 +170,10 @@ func (c Comparison) Text(w io.Writer) error {
 	for _, g := range c.groups() {
 		fmt.Fprintf(t, "%s\tA\tB\t\n", g.Title)
 		for _, l := range g.Lines {
-			fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", l.Name, l.A, l.B, l.Change)
+			fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", l.Name, l.A, l.B, l.remark())
+		}
+		if err := t.Flush(); err != nil { // long names of folders must not push the figures' words off the screen
+			return err
 		}
 	}
 	for _, warning := range c.warnings() {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -92,7 +93,17 @@ func (d *Data) common() sim.Common {
 func (d *Data) figures() []quantity.Figure {
 	all := quantity.Figures(d.common())
 	rmr := slices.IndexFunc(all, func(f quantity.Figure) bool { return f.Name == "rmr" })
-	return slices.Insert(all, max(0, rmr), quantity.Figures(d.cost())...)
+	all = slices.Insert(all, max(0, rmr), quantity.Figures(d.cost())...)
+	for i, f := range all {
+		all[i].Says = cmp.Or(saysOfRun[f.Name], f.Says)
+	}
+	return slices.DeleteFunc(all, func(f quantity.Figure) bool { return d.foreign && slices.Contains(unknownOfForeign, f.Name) })
+}
+
+// saysOfRun are the words for figures that a live lab has of its newest fault, and a run of its worst step.
+var saysOfRun = map[string]string{
+	"healed_ms": "the longest from a step to a whole mesh, even if further steps came between",
+	"flowed_ms": "the longest from a step until a message sent after it was at all peers",
 }
 
 // decimals writes a number with at most so many.

@@ -40,7 +40,8 @@ type Data struct {
 	Source   string            `json:"-"` // the scenario's file
 	Topology map[string]string `json:"-"` // SVG, by before, during and after
 
-	peersLost int // by the peers' own counters; only read where the verdict does not count what expired
+	peersLost int  // by the peers' own counters; only read where the verdict does not count what expired
+	foreign   bool // the peers are of another system
 }
 
 type Message struct {
@@ -129,7 +130,7 @@ func (f *Folder) Save(res *scenario.Result, command []string, started time.Time)
 		write(WriteFile(filepath.Join(f.Dir, "spans.json"), func(w io.Writer) error { return otlp.WriteJSON(w, res.Spans) }))
 	}
 	for i, t := range []*watch.State{res.Before, res.During, res.After} {
-		if t != nil {
+		if t != nil && !d.Verdict.Foreign {
 			write(d.writeTopology(topologies[i], t))
 		}
 	}
@@ -208,8 +209,9 @@ func Load(dir string) (*Data, error) {
 	if d.Verdict.Figures.Expired < 0 {
 		d.peersLost = lostByPeers(read(fileStatuses))
 	}
+	d.markForeign()
 	for _, t := range topologies {
-		if b := read(topologyFile(t)); b != nil {
+		if b := read(topologyFile(t)); b != nil && !d.foreign {
 			d.Topology[t] = string(b)
 		}
 	}
@@ -265,7 +267,11 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	case v.Interrupted:
 		came = "was interrupted"
 	}
-	fmt.Fprintf(w, "%q %s: engine %s, seed %d, %s\n", v.Scenario, came, v.Engine, v.Seed, v.Version)
+	engine := v.Engine
+	if v.Foreign {
+		engine += ", image " + quantity.Plain(v.Image)
+	}
+	fmt.Fprintf(w, "%q %s: engine %s, seed %d, %s\n", v.Scenario, came, engine, v.Seed, v.Version)
 }
 
 func word(ok bool) string {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"hearsay/lab/quantity"
 )
@@ -15,6 +16,9 @@ type headline struct {
 }
 
 func (d *Data) headlines() []headline {
+	if d.foreign {
+		return []headline{d.delivery(), d.latency()}
+	}
 	return []headline{d.delivery(), d.latency(), d.recovery(), d.redundancy(), d.distance()}
 }
 
@@ -104,17 +108,23 @@ func (d *Data) recovery() headline {
 	case worst == nil:
 		return unmeasured(name, "No step broke a link.")
 	}
-	return headline{Name: name, Value: took(worst.Meshed), Text: fmt.Sprintf("From “%s” until %s was whole.", worst.Label, worst.whole)}
+	h := headline{Name: name, Value: took(worst.Meshed), Text: fmt.Sprintf("From “%s” until %s was whole.", worst.Label, worst.whole)}
+	if worst.Meshed == 0 {
+		h = unmeasured(name, fmt.Sprintf("After “%s”, %s was whole %s.", worst.Label, worst.whole, after(0)))
+	}
+	h.Text += leftOut(steps, worst.Meshed)
+	return h
 }
 
-// knowsLinks reports whether the run tells of links: not one of another system, nor a folder with a verdict alone.
-func (d *Data) knowsLinks() bool {
-	for _, s := range d.Samples {
-		if s.Links > 0 || s.Meshed {
-			return len(d.Marks) > 0
+// leftOut names the step that makes healed_ms longer than the slowest recovery, or is empty.
+func leftOut(steps []step, slowest time.Duration) (sentence string) {
+	for _, s := range steps {
+		if s.Kind != begin && !s.Harmless() && s.Meshed > slowest {
+			slowest = s.Meshed
+			sentence = fmt.Sprintf(" The next step came before the recovery from “%s”, so its %s count only in healed_ms.", s.Label, took(s.Meshed))
 		}
 	}
-	return false
+	return sentence
 }
 
 func (d *Data) redundancy() headline {

@@ -82,7 +82,8 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		Missed, Slowest []Message
 		AllMissed       int
 		Files           []string
-	}{Data: d, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
+		Foreign         bool
+	}{Data: d, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
 	for _, m := range d.Messages {
 		if m.Reached() < m.Peers() {
 			v.Missed = append(v.Missed, m)

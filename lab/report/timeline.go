@@ -44,6 +44,7 @@ func (d *Data) bar(class string, from, to time.Duration) bar {
 // steps are the marks, each with how the mesh took it.
 func (d *Data) steps() (list []step) {
 	var cut bool
+	var parted bool // the links across the cut were given up
 	links := d.knowsLinks()
 	for i, m := range d.Marks {
 		switch fleet.FaultKind(m.Kind) {
@@ -55,6 +56,8 @@ func (d *Data) steps() (list []step) {
 		s := step{Mark: m, Label: label(m), until: max(d.until(i), d.downUntil(m)), whole: "the mesh", harmless: m.Harmless()}
 		if cut {
 			s.whole = "each side"
+		} else if parted {
+			s.harmless = false // peers linked again while the lab was still ending the cut
 		}
 		mended := m.From() + m.Meshed
 		overtaken := slices.IndexFunc(d.Marks[i+1:], func(next scenario.Mark) bool {
@@ -62,6 +65,7 @@ func (d *Data) steps() (list []step) {
 			return next.Relinks() && next.At < mended || next.Kind == undoes[m.Kind] && next.At == mended
 		})
 		s.recovered = m.Meshed >= 0 && !s.harmless && overtaken < 0
+		parted = cut && (parted || s.recovered)
 		if m.Kind == begin {
 			s.Flowed = -1 // it would measure when the scenario first sends
 		}
@@ -81,12 +85,20 @@ func (d *Data) steps() (list []step) {
 			s.Outcome = fmt.Sprintf("%s was not whole before “%s”", s.whole, next.Kind)
 			s.Bars = append(s.Bars, d.bar("mending", m.From(), next.At))
 		default:
-			s.Outcome = s.whole + " was whole after " + took(m.Meshed)
+			s.Outcome = s.whole + " was whole " + after(m.Meshed)
 			s.Bars = append(s.Bars, d.bar("mending", m.From(), mended))
 		}
 		list = append(list, s)
 	}
 	return list
+}
+
+// after says when the mesh was whole. Zero is no measurement: the peers were quicker than the lab.
+func after(d time.Duration) string {
+	if d == 0 {
+		return "as soon as the step was done"
+	}
+	return "after " + took(d)
 }
 
 // frayed reports whether the mesh was seen not to be whole between a mark and the next.

@@ -44,7 +44,7 @@ func wantNoneFaster(t *testing.T, a, b *Data, why string) {
 	}
 	lines := regexp.MustCompile(`(?m)^  (latency_|ldh_|flowed_).*`).FindAllString(out.String(), -1)
 	for _, l := range lines {
-		if !strings.HasSuffix(l, "not comparable: "+why) {
+		if !strings.Contains(l, "not comparable: "+why) {
 			t.Errorf("want %q in %q", why, l)
 		}
 	}

@@ -83,6 +83,9 @@ func (c *withinClaim) judgeMeshed(res *Result, marks []*Mark) (string, bool) {
 		}
 		worst = max(worst, m.Meshed)
 	}
+	if worst == 0 {
+		return asSoonAsDone, true
+	}
 	return quantity.Time(worst), worst <= c.within
 }
 

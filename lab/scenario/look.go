@@ -125,13 +125,16 @@ func (r *run) unconfirmed(ctx context.Context) string {
 	return why
 }
 
+// asSoonAsDone stands for a time of zero: peers were quicker than the lab, or had nothing to mend.
+const asSoonAsDone = "as soon as the step was done"
+
 // mended says how long the mesh took to be whole after what shook it last. Call it once the mesh is.
 func (r *run) mended() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	took := r.marks[len(r.marks)-1].Meshed
 	if took == 0 {
-		return "as soon as the step was done"
+		return asSoonAsDone
 	}
 	return "after " + quantity.Time(took)
 }

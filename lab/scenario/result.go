@@ -37,6 +37,9 @@ type Verdict struct {
 	Transient *TransientAccount `json:"transient,omitempty"`
 	// Outlived counts the deliveries before which a time to live ended.
 	Outlived int `json:"outlived,omitempty"`
+	// Image is that of the peers' containers. Foreign says that they are of another system, and tell of messages alone.
+	Image   string `json:"image,omitempty"`
+	Foreign bool   `json:"foreign,omitempty"`
 }
 
 // Undelivered says which deliveries were not made, in a sentence without its full stop, or nothing if all were made.
@@ -187,6 +190,8 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	v := Verdict{Scenario: r.sc.Name, Engine: r.fleet.Engine(), Seed: r.cfg.Seed, Version: r.cfg.Version, OK: ok, Interrupted: res.Interrupted}
 	v.Data = r.sc.Data
+	v.Image = r.cfg.Image
+	v.Foreign = r.foreign
 	v.countKinds(res.Messages)
 	v.Figures = res.figures(r, f)
 	add := func(name, want, got string, ok bool) {

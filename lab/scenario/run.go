@@ -21,6 +21,8 @@ type Config struct {
 	Seed    uint64
 	Version string
 	Began   time.Time // by the fleet's clock; the zero time is now
+	// Image is that of the peers' containers, for the verdict.
+	Image string
 	// Progress is told what happens, for people who wait. It may be nil.
 	Progress func(at time.Duration, text string)
 	// Caption is told of each caption step, and of the kinds of frames that it is about. If it is nil, Progress gets the text.

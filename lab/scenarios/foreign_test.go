@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"hearsay/integration/testimage"
 	"hearsay/lab/engine"
+	"hearsay/lab/report"
 	"hearsay/lab/scenario"
 )
 
@@ -44,6 +46,27 @@ func documented(t *testing.T, helper string) {
 	if f := res.Verdict.Figures; f.Delivered < 3*f.Published/2 || f.Lost == 0 || f.Delivered+f.Lost != 3*f.Published {
 		t.Errorf("of %d messages to 3 peers %d were delivered, and %d lost", f.Published, f.Delivered, f.Lost)
 	}
+	if page := pageOf(t, res); !strings.Contains(page, "hearsay-test-documented") || strings.Contains(page, "whole") {
+		t.Error("the report does not name the image, or tells of a mesh that the lab cannot see")
+	}
+}
+
+// pageOf is the report of a run.
+func pageOf(t *testing.T, res *scenario.Result) string {
+	t.Helper()
+	dir := filepath.Join(cmp.Or(os.Getenv("HEARSAY_EVIDENCE"), t.TempDir()), "foreign")
+	folder, err := report.Create(dir, res.Scenario)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := folder.Save(res, nil, res.Began); err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(dir, "report.html"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(page)
 }
 
 // In wrongProgram each peer is wrong in its own way. The last says nothing at all.
@@ -154,7 +177,7 @@ func foreign(t *testing.T, helper, name, source, dockerfile, story string) *scen
 		t.Fatal(err)
 	}
 	defer e.Close()
-	res, err := scenario.Run(t.Context(), sc, e, scenario.Config{Seed: 1})
+	res, err := scenario.Run(t.Context(), sc, e, scenario.Config{Seed: 1, Image: image})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -129,6 +129,8 @@ func (a Aftermath) whole() string {
 		return fmt.Sprintf("the mesh was not whole after %v: %s", a.Waited, a.Flaw)
 	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
 		return "the mesh was whole already"
+	case a.Kind == fleet.Heal && a.Healed == 0:
+		return "the peers had linked again before the lab had ended the cut at the last one"
 	case a.Ends() && a.Waited > 0:
 		return "" // that messages flow again says it
 	case a.Cut:

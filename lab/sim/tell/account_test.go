@@ -65,7 +65,7 @@ rmr                           0.012          duplicate copies for each delivery,
 ldh_mean                      15.25          links to the last peer, on average, nothing broken
 ldh_max                       16             links to the last peer, at most, nothing broken
 latency_ms_p50                40.1           from publishing to the last peer: half of the messages that reached all
-latency_ms_p95                41             95 in a hundred
+latency_ms_p95                41             from publishing to the last peer: 95 % of those messages
 latency_ms_max                42.5           the slowest delivery of any message
 formed_ms                     5              last start to a whole mesh
 healed_ms                     850            fault, or its end, to a whole mesh
