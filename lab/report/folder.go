@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"hearsay/lab/fleet"
@@ -49,6 +50,9 @@ const (
 
 type Folder struct {
 	Dir string
+
+	mu     sync.Mutex // of Event and close: peers run on while their run is saved
+	closed bool
 
 	began   time.Time
 	engine  string
@@ -109,8 +113,13 @@ func clean(dir string) error {
 // Begin says which engine runs, and when by its clock.
 func (f *Folder) Begin(engine string, at time.Time) { f.engine, f.began = engine, at }
 
-// Event writes down what a fleet tells. It is called for one event at a time.
+// Event writes down what a fleet tells. After Save or Discard it does nothing.
 func (f *Folder) Event(e fleet.Event) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed {
+		return
+	}
 	at := e.At.Sub(f.began)
 	f.links.event(&e, at)
 	f.log(&e, at)
@@ -182,6 +191,9 @@ func (f *Folder) note(err error) {
 
 // close ends the files that were written while the run went on.
 func (f *Folder) close() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.closed = true
 	f.note(f.events.Close())
 	for _, l := range f.logs {
 		f.note(l.Close())
