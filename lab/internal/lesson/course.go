@@ -21,7 +21,7 @@ type unit struct{ scenario, teaches string }
 var course = []unit{
 	{"every-link", "Passing a message over every link reaches all peers, and wastes most copies."},
 	{"tree", "A tree over the same links brings each peer one copy."},
-	{"graft", "The spare links bring a message around a fault, before any peer has noticed it."},
+	{"graft", "The spare links bring a message around a fault, before it is noticed."},
 	{"catch-up", "Both sides of a cut go on, and later get what they missed."},
 	{"split-brain", "Both sides of a cut set one value, and the later write wins."},
 }

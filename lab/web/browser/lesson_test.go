@@ -99,6 +99,21 @@ func TestDuplicatesAreCountedAsTheyArrive(t *testing.T) {
 	p.quiet()
 }
 
+func TestAFrameToAPausedPeerIsSeenToWait(t *testing.T) {
+	l := start(t, 0, 1)
+	p := l.open(desk)
+	p.visit(l, rooms[0], "scenario=graft")
+	p.shows("#lesson-part", "1 of")
+	p.click("#caption-on")
+	p.shows(".dot.root .condition", "paused")
+	for eval[bool](p, `document.querySelector("#flights .kind-repair") === null`) {
+		p.step(1)
+	}
+	p.counts("#flights .kind-messages.stuck", 1)
+	p.flawless()
+	p.quiet()
+}
+
 func TestDotsMoveWhileTimeIsSlow(t *testing.T) {
 	l := start(t, 0, 1)
 	p := l.open(desk)

@@ -183,7 +183,7 @@ func TestAHundredPeersLeaveTimeForSixtyFrames(t *testing.T) {
 	p.quiet()
 }
 
-// TestPicturesOfALesson shows the state and the frames of a split brain.
+// TestPicturesOfALesson shows the state of a split brain, and the frames of a graft.
 func TestPicturesOfALesson(t *testing.T) {
 	if *pictures == "" {
 		t.Skip("no -pictures FOLDER")
@@ -194,15 +194,13 @@ func TestPicturesOfALesson(t *testing.T) {
 	p.shows("#state-values .about", "diverged")
 	p.sleep(3 * time.Second)
 	p.keep("state")
-	p.do(chromedp.Navigate(l.server.URL() + "?scenario=round-of-values&at=17&tab=frames"))
-	p.shows("#featured", "diverged")
-	eval[bool](p, `(async () => {
-		while (hearsay.replay.store.tables.topics[0].versions[0].peers.length > 1) {
-			await hearsay.replay.go((await hearsay.lab.frames(hearsay.replay.at, 1, { skip: ["PING", "PONG", "ROOT", "HEARSAY", "note", "DONE", "SHUFFLE", "SHUFFLEREPLY"] })).after);
-		}
-		return true;
-	})()`)
-	p.sleep(4 * time.Second)
+	p.do(chromedp.Navigate(l.server.URL() + "?scenario=graft&tab=frames"))
+	p.shows("#lesson-part", "1 of")
+	for eval[bool](p, `document.querySelector("#flights .kind-repair.arrived") === null`) {
+		p.step(1)
+	}
+	p.step(1)
+	p.sleep(3 * time.Second)
 	p.keep("frames")
 	p.quiet()
 }

@@ -44,12 +44,15 @@ export class Diagram extends EventTarget {
   #draw(view, unit) {
     const box = $("frames-box");
     const store = this.replay.live ? this.store : this.replay.store;
-    const packets = view.packets.map((p) => ({ ...p, ...this.kinds.describe(p), arrivals: p.arrivals ?? [], end: p.arrivals?.[0]?.at ?? p.due }));
+    // How the mesh came up is no part of a lesson whose captions begin later.
+    const begins = this.lab.lesson?.captions?.[0].at;
+    const told = view.packets.filter((p) => !(begins <= view.at) || p.due >= begins);
+    const packets = told.map((p) => ({ ...p, ...this.kinds.describe(p), arrivals: p.arrivals ?? [], end: p.arrivals?.[0]?.at ?? p.due }));
     const chosen = this.dots.selected;
     const involved = new Set(packets.flatMap((p) => (p.to ? [p.from, p.to] : p.from)));
     const peers = [...new Set([...store.peers.keys(), ...involved])].filter((n) => !chosen.size || chosen.has(n) || involved.has(n)).sort((a, b) => a - b);
     set($("frames-note"), note(view, chosen));
-    const faults = [...this.store.faults.values()].filter((f) => f.at <= view.at && f.at >= (packets[0]?.end ?? 0));
+    const faults = [...this.store.faults.values()].filter((f) => f.at <= view.at && f.at >= (told.length < view.packets.length ? begins : (packets[0]?.end ?? 0)));
     const down = peers.filter((n) => !store.peers.get(n)?.alive);
     const look = JSON.stringify([packets.map((p) => [p.n, p.names, p.arrivals.length, p.end > view.at]), faults.length, peers, down, box.clientWidth, box.clientHeight, unit]);
     if (look !== this.#drawn) {

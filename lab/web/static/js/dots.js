@@ -96,12 +96,13 @@ export class Dots extends EventTarget {
     const value = el("span.value");
     const clients = el("span.clients");
     const signs = el("span.signs");
-    const tags = el("span.tags", {}, signs, name, value, badge, clients);
+    const condition = el("span.condition");
+    const tags = el("span.tags", {}, signs, name, condition, value, badge, clients);
     const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, tags);
     // In the order of their numbers, which is the order of the Tab key.
     const after = [...this.#buttons.keys()].filter((m) => m > n).sort((a, b) => a - b)[0];
     this.box.insertBefore(button, after ? this.#buttons.get(after).button : null);
-    return { button, tags, signs, name, badge, value, clients, x: NaN, y: NaN, look: "" };
+    return { button, tags, signs, condition, name, badge, value, clients, x: NaN, y: NaN, look: "" };
   }
 
   #move(b, p) {
@@ -125,6 +126,7 @@ export class Dots extends EventTarget {
     c.toggle("chosen", chosen);
     for (const state of Object.keys(standings)) c.toggle(state, state === standing?.state);
     set(b.signs, (peer.root ? "★" : "") + (c.contains("hurt") ? "⚡" : ""));
+    set(b.condition, peer.paused ? "paused" : "");
     set(b.badge, standing?.copies > 1 ? "×" + standing.copies : (badges.get(standing?.state) ?? ""));
     set(b.clients, String(peer.mqtt?.connections || ""));
     b.button.setAttribute("aria-pressed", String(chosen));

@@ -6,11 +6,12 @@ import { key } from "./store.js";
 
 const askEvery = 100; // ms between two questions while time passes
 const most = 300; // dots: those that arrive next
-const atOnce = 20; // frames that are shown to arrive at one instant
+const recent = 100; // frames before the moment, among which those are found that arrive at it or are overdue
 const namedUpTo = 30; // dots among which verbs can be read
 const start = 0.2; // the share of a link at which a dot begins: frames that leave a peer together are apart there
 
 export class Flights extends EventTarget {
+  states = new Set(); // of the dots that are drawn, for the legend: their kinds, and "stuck"
   #view = null; // the lab's answer
   #answered = 0; // when it came
   #asked = ""; // what it answers
@@ -40,7 +41,7 @@ export class Flights extends EventTarget {
     if (asked === this.#asked && !(this.on && replay.moving)) return;
     this.#asking = true;
     try {
-      this.#view = this.on ? await this.lab.frames(replay.live ? null : replay.at, atOnce, { ...this.kinds.filter, in_flight: most }) : null;
+      this.#view = this.on ? await this.lab.frames(replay.live ? null : replay.at, recent, { ...this.kinds.filter, in_flight: most }) : null;
     } catch (e) {
       this.#view = null;
       this.dispatchEvent(new CustomEvent("trouble", { detail: e.message }));
@@ -58,25 +59,29 @@ export class Flights extends EventTarget {
     return replay.live ? this.#view.at + Math.max(0, now - this.#answered) * this.store.pace.speed : replay.at;
   }
 
-  /** #dots are the packets under way with the share of the way that they have made, and those that arrive at this instant. */
-  #dots(now) {
+  /** #dots are the packets under way with the share of the way that they have made, those that arrive now, and those that are held up. */
+  #dots(now, store) {
     if (!this.on || !this.#view) return [];
     const at = this.#time(now);
     return this.#view.packets.flatMap((packet) => {
       const arrival = packet.arrivals?.[0]?.at;
-      if (arrival === at) return { packet, share: 1, arrived: true };
-      if (arrival || packet.due <= at) return [];
-      return { packet, share: Math.max(0, (at - packet.sent) / (packet.due - packet.sent)), arrived: false };
+      if (arrival === at) return { packet, share: 1, state: "arrived" };
+      if (arrival) return [];
+      if (packet.due > at) return { packet, share: Math.max(0, (at - packet.sent) / (packet.due - packet.sent)), state: "flying" };
+      // It was overdue when the lab answered. It waits for as long as its link lasts.
+      const waits = packet.due <= this.#view.at && store.links.get(key(packet.from, packet.to))?.since <= packet.sent;
+      return waits ? { packet, share: 0.85, state: "stuck" } : [];
     });
   }
 
   /** draw draws them, and reports whether they move. Shape gives the way from one peer to another. */
   draw(now, store, layout, shape) {
-    const dots = this.#dots(now);
+    const dots = this.#dots(now, store);
+    this.states = new Set(dots.map((d) => (d.state === "stuck" ? d.state : this.kinds.describe(d.packet).kind)));
     const radius = Math.max(4, layout.radius * 0.36);
-    const looks = dots.flatMap(({ packet, share, arrived }) => {
+    const looks = dots.flatMap(({ packet, share, state }) => {
       const { kind, names } = this.kinds.describe(packet);
-      const classes = `frame kind-${kind} ${arrived ? "arrived" : "flying"}`;
+      const classes = `frame kind-${kind} ${state}`;
       const sender = layout.places.get(packet.from);
       // A multicast is a ring that widens around its sender.
       if (sender && !packet.to) return { classes: classes + " multicast", x: sender.x, y: sender.y, radius: layout.radius * (1.3 + share) };

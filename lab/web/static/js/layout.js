@@ -174,7 +174,7 @@ export class Layout {
     const at = new Map();
     const groups = parts.map((peers, part) => ({ peers, part, middle: middle(peers.map((n) => home.get(n))) }));
     const side = whole.w >= whole.h ? "x" : "y";
-    groups.sort((a, b) => a.middle[side] - b.middle[side] || a.part - b.part);
+    groups.sort((a, b) => Math.round(a.middle[side] - b.middle[side]) || a.part - b.part); // a rounding error must not swap the sides
     for (const c of divide(groups, whole)) {
       const spots = rings(c.peers.length, c, this.radius);
       const rx = Math.min(c.w / 2 - 4, spots.rx + this.radius * 2.1);

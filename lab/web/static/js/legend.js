@@ -20,7 +20,7 @@ export function showLegend({ store, scene, route, replay, flights }) {
     }
     if (replay.realTime) keys.add("new").add("lost").add("pulse");
   }
-  if (flights.on) keys.add("frame");
+  for (const state of flights.states) keys.add(state);
   for (const item of $("legend").children) item.hidden = !keys.has(item.dataset.key);
   const slowed = scene.pulses.slowed;
   set($("legend-pulse"), slowed > 1.5 ? `message, ${Math.round(slowed)}× slower` : "message, slowed down");
