@@ -93,7 +93,10 @@ export class Flights extends EventTarget {
       const linked = store.links.has(key(packet.from, packet.to));
       // A green dot is a message, as the legend says. Others have their verb above them.
       const name = kind !== "messages" && dots.length <= namedUpTo ? names[0] : "";
-      return { classes, ...along(way, t), radius, name, trail: path(0, t), dial: linked ? "" : path(0, 1) };
+      // Near its receiver the verb runs away from it, or the peer would cover it.
+      const ahead = way.b.x - along(way, t).x;
+      const anchor = Math.abs(ahead) > 40 * layout.scale || share < 0.5 ? "middle" : ahead > 0 ? "end" : "start";
+      return { classes, ...along(way, t), radius, name, anchor, trail: path(0, t), dial: linked ? "" : path(0, 1) };
     });
     dropCoveredNames(looks, 16 * layout.scale);
     const look = JSON.stringify(looks);
@@ -114,13 +117,13 @@ function dropCoveredNames(looks, line) {
 }
 
 /** frame is one dot. Its trail shows where it comes from. Between peers without a link it has a thin line of its own. */
-function frame({ classes, x, y, radius, name, trail, dial }) {
+function frame({ classes, x, y, radius, name, anchor, trail, dial }) {
   return svg(
     "g",
     { class: classes },
     dial ? svg("path", { class: "dial", d: dial }) : null,
     trail ? svg("path", { class: "trail", d: trail }) : null,
     svg("circle", { cx: x, cy: y, r: radius }),
-    name ? svg("text", { x, y: y - radius - 3 }, name) : null,
+    name ? svg("text", { x, y: y - radius - 3, "text-anchor": anchor }, name) : null,
   );
 }
