@@ -44,7 +44,7 @@ func (n *neverHeals) Do(ctx context.Context, f fleet.Fault) error {
 	if f.Kind != fleet.Heal {
 		return n.Fleet.Do(ctx, f)
 	}
-	n.Hub.Emit(fleet.Event{At: n.Now(), Kind: fleet.Faulted, Fault: &f})
+	n.Emit(fleet.Event{At: n.Now(), Kind: fleet.Faulted, Fault: &f})
 	return nil
 }
 

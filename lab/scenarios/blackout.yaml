@@ -13,7 +13,7 @@ steps:
   - send: {from: 2, topic: prices/milk, keep: true, text: "1.19"}
   - wait: delivered
   - send: {from: [1, 2, 3], rate: 20/s}
-  - sleep: 1500ms
+  - sleep: 1s
   - blackout: {peers: all, for: 1s}
   - start: 4
   - wait: meshed
