@@ -47,8 +47,9 @@
 //
 // Guests. A peer may take links and give none: it offers to serve fewer than it opens, or does not answer when we dial
 // it back (dialback.go). It is a guest. Guests share one in six of the incoming slots. Beyond that share, a guest gets a
-// slot only if it needs one to be in the mesh at all, and is otherwise refused with the reason "siphoner". Guests are the
-// first to make room for a peer that serves (guest.go).
+// slot only if it needs one to be in the mesh at all, and is otherwise refused with the reason "siphoner". The acceptor
+// marks such a slot, and a guest that has got in elsewhere meanwhile declines it. Guests are the first to make room for a peer
+// that serves (guest.go).
 //
 // Senders. A peer that only publishes has no slots at all. It dials one peer, which serves up to 64 of them beside its
 // links. A sender is no neighbor and no candidate (sender.go).

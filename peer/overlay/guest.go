@@ -12,10 +12,17 @@ import (
 //   - A guest without any link may have the slot of a guest that has another link.
 //   - A peer that serves may have the slot of any guest.
 //
+// The acceptor goes by the guest's HELLO, which is out of date when the guest has dialled several peers at once. So it tells the
+// guest that a slot is beyond the share, and the guest declines one that it no longer needs.
+//
 // No guest loses its last link to another guest. So guests do not displace each other for ever where slots are too few.
 
 // guestPart is the guests' share of the incoming slots: one in six.
 const guestPart = 6
+
+// beyondShareMark is the purpose in the HELLO of an acceptor that offers a slot beyond the share. No dial for a link has it, and
+// earlier releases do not look at an acceptor's purpose.
+const beyondShareMark = wire.PurposeVerify
 
 // isVouched reports whether the far side of c is no guest: it has answered at its address, and serves as many links as it
 // opens.
@@ -58,6 +65,15 @@ func (o *Overlay) roomForGuest(c, old *conn) bool {
 	c.priority = true
 	o.refer(victim, wire.ReasonSiphoner, o.referral(victim.peer, nil))
 	return true
+}
+
+// declines reports whether c, our dial, was given a slot beyond the share although we are in that part of the mesh without it.
+func (o *Overlay) declines(c, old *conn) bool {
+	if c.hello.Purpose != beyondShareMark || o.degree() == 0 || old != nil {
+		return false
+	}
+	// While a mesh forms, roots differ for moments. A bridge has waited for that to pass.
+	return c.purpose != wire.PurposeBridge || !o.apartFrom(c.hello)
 }
 
 // spareGuest picks the guest that makes room first: the one that has opened most links, and of those the newest. It passes

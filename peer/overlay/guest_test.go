@@ -69,6 +69,51 @@ func TestGuestsBeyondTheirShare(t *testing.T) {
 	})
 }
 
+func TestAGuestDeclinesASlotBeyondTheShareThatItDoesNotNeed(t *testing.T) {
+	t.Run("the acceptor marks such a slot", func(t *testing.T) {
+		c := newTalk(t, slots(3, 6))
+		c.knocks('n', opening(0))
+		c.wantAmong("this one is in the share", "1 HELLO link")
+		c.knocks('o', opening(0))
+		c.wantAmong("this one is not", "3 HELLO verify")
+	})
+	t.Run("the guest takes the first", func(t *testing.T) {
+		c := newTalk(t, slots(3, 6))
+		for i, who := range []byte("nop") {
+			c.announced(who)
+			c.opened(wire.Conn(i+1), who)
+		}
+		answer := func(conn wire.Conn, who byte, p wire.Purpose) {
+			c.says(conn, hello(who, purpose(p)))
+			c.says(conn, welcome)
+		}
+		answer(1, 'n', beyondShareMark)
+		c.wantAmong("it has no link", "up 1 n")
+		answer(2, 'o', beyondShareMark)
+		c.wantAmong("now it has one", "2 CLOSE siphoner")
+		answer(3, 'p', wire.PurposeLink)
+		c.wantAmong("a slot in the share is always welcome", "up 3 p")
+	})
+}
+
+// Two guests have a link to each other behind their firewall, and the share of the only open peer is taken.
+func TestGuestsThatHaveLinksGetInByABridge(t *testing.T) {
+	times(t, 30, 3*time.Second, func(w *world) time.Duration {
+		w.add()
+		w.addGuest()
+		w.run(5 * time.Second)
+		outside := slices.Clone(w.nodes)
+		office := []*node{w.add(), w.add()}
+		w.split(outside, office)
+		w.run(10 * time.Second)
+		for _, n := range office {
+			delete(w.at, n.addr)
+		}
+		w.mend()
+		return w.steady(time.Minute, func() bool { return len(w.parts()) == 1 })
+	})
+}
+
 // addGuest starts a node at whose address all dials are refused.
 func (w *world) addGuest(opts ...option) *node {
 	n := w.add(opts...)

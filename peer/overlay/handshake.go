@@ -91,11 +91,13 @@ func (o *Overlay) urgency() wire.Purpose {
 	return wire.PurposeUrgent
 }
 
-func (o *Overlay) sayHello(c *conn) {
+func (o *Overlay) sayHello(c *conn) { o.sayHelloFor(c, c.purpose) }
+
+func (o *Overlay) sayHelloFor(c *conn, purpose wire.Purpose) {
 	o.send(c, wire.AppendHello(nil, wire.Hello{
 		Version: wire.Version, ID: o.cfg.ID, Name: o.cfg.Name, Port: o.helloPort(), Slots: o.Slots(),
 		Root: o.root.id, RootSeq: o.root.seq, Uptime: o.now.Sub(o.cfg.Started),
-		Purpose: c.purpose, Context: c.context,
+		Purpose: purpose, Context: c.context,
 	}))
 }
 
@@ -202,7 +204,11 @@ func (o *Overlay) judge(c *conn) {
 		o.refer(c, wire.ReasonFull, o.referral(c.peer, nil))
 	default:
 		o.yieldTo(c, old)
-		o.sayHello(c)
+		if beyondShare {
+			o.sayHelloFor(c, beyondShareMark)
+		} else {
+			o.sayHello(c)
+		}
 		o.send(c, wire.AppendWelcome(nil))
 		if c.purpose == wire.PurposeUrgent { // it may know nobody else, and we may end before it asks
 			o.send(c, wire.AppendShuffleReply(nil, wire.ShuffleReply{Candidates: o.sample(c)}))
@@ -225,6 +231,8 @@ func (o *Overlay) onWelcome(c *conn) {
 	switch {
 	case old != nil && !old.out && o.raced(old) && o.cfg.ID > c.peer:
 		o.close(c, wire.ReasonDuplicate) // both dialled at once, and the lower ID's dial wins
+	case o.declines(c, old):
+		o.close(c, wire.ReasonSiphoner)
 	case o.out < o.cfg.Links || old != nil && old.out || c.swap && o.giveUp(o.spare(true, c.purpose), c):
 		o.yieldTo(c, old)
 		o.up(c)

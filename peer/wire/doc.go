@@ -69,7 +69,7 @@
 //	FLAG       0 or 1
 //	LENGTH     0 to 65536; in a VALUE to 65920. The body of a SUMS is empty, or 256 digests of 16 hex digits
 //	END        0: ask for more. 1: that was all. 2: and the table was complete
-//	PURPOSE    link, urgent, bridge, probe or verify
+//	PURPOSE    link, urgent, bridge, probe or verify. Before WELCOME, verify marks a slot beyond the guests' share
 //	REASON     a word such as full or goodbye; words.go lists them
 //	STATE      seeking, leaving, or - for neither
 //

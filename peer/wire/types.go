@@ -110,7 +110,7 @@ type Hello struct {
 	Root    ID
 	RootSeq uint64
 	Uptime  time.Duration // whole milliseconds on the wire
-	Purpose Purpose       // the acceptor repeats the dialler's
+	Purpose Purpose       // the acceptor repeats the dialler's, or says verify for a slot beyond the guests' share
 	Context Context       // the dial's span, or the accept's
 }
 
