@@ -11,9 +11,13 @@ type diskPolicy struct {
 	// lost messages become a hole and are not jumped, a hole may be split after it was given up, and neighbors are searched
 	// again for each hole.
 	holesMayFill bool
+
+	// ordersRuns says the same. A peer with a disk shows a machine's runs in the order of their times, so links get more CLOCKs.
+	ordersRuns bool
 }
 
 // policy is the present one. It changes when the log is restored, and when the first disk is heard of.
 func (s *shared) policy() diskPolicy {
-	return diskPolicy{keepsForDays: s.log.Saves(), holesMayFill: s.log.AmongDisks()}
+	amongDisks := s.log.AmongDisks()
+	return diskPolicy{keepsForDays: s.log.Saves(), holesMayFill: amongDisks, ordersRuns: amongDisks}
 }

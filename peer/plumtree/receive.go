@@ -33,9 +33,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	case wire.VerbOrigin:
 		t.onOrigin(l, f.Control.(*wire.Named))
 	case wire.VerbClock:
-		l.in.clocked = true
-		l.in.offset = min(t.at(at), t.now) - f.Time
-		l.transit.onClock(f.Time, l.in.offset)
+		l.onClock(f.Time, min(t.at(at), t.now))
 	case wire.VerbMsg:
 		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
 	case wire.VerbIHave:

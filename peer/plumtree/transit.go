@@ -7,8 +7,11 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A message's age is told by the far side's CLOCK, and so leaves out the time that this frame spent on its way: in a stalled
-// link, or in the kernel of a paused peer. For a message with a time to live that time counts too.
+// A message's age is told by the far side's CLOCK. The time at which that arrives leaves out how long it was on its way: in a
+// stalled link, or in the kernel of a paused peer. Such messages would seem newer than later ones that came by another link. So
+// a CLOCK that is later than drift can explain does not move the offset between the two clocks.
+//
+// That offset is an upper bound: in doubt a message is younger. A message with a time to live needs a lower bound.
 //
 // A frame that comes behind a PONG was sent after our PING. So each CLOCK bounds the offset between the two clocks from both
 // sides: by when it came, and by when that PING left. We keep the highest lower bound, which never makes a message too young,
@@ -20,6 +23,11 @@ import (
 const (
 	// tightenEvery is how often a timed link gets a CLOCK behind a PONG. Clocks drift by a few milliseconds in that time.
 	tightenEvery = 10 * time.Second
+	// tightenAmongDisks is less than the time between two pings. Where peers have disks, times decide the order of a machine's
+	// runs, and after ten quiet seconds a stall of one would pass for drift.
+	tightenAmongDisks = 500 * time.Millisecond
+	// driftShare of the time between two CLOCKs may be drift. That is more than the twelfth by which chrony slews a clock.
+	driftShare = 8
 	// leastStall is the shortest time on the way that is counted. Less is the round trip of a LAN.
 	leastStall = 5 * time.Millisecond
 )
@@ -33,15 +41,27 @@ type transit struct {
 	sentAfter   instant // whatever comes from now on was sent after this
 	offset      instant // from the far side's clock to ours, at least
 	tightenedAt instant // when it last got a CLOCK behind a PONG
+
+	shown time.Duration // by its last CLOCK
 }
 
 func newTransit(now instant) transit {
 	return transit{linkedAt: now, sentAfter: unknown, offset: unknown, tightenedAt: unknown}
 }
 
-// onClock takes a CLOCK that shows a time, and gives the offset that its arrival suggests.
-func (x *transit) onClock(shown time.Duration, arrived instant) {
-	x.offset = min(max(x.offset, x.sentAfter-shown), arrived)
+// onClock takes a CLOCK that shows a time, and has arrived at another.
+func (l *link) onClock(shown time.Duration, at instant) {
+	x := &l.transit
+	offset := at - shown
+	x.offset = min(max(x.offset, x.sentAfter-shown), offset)
+	drift := max(shown-x.shown, 0) / driftShare
+	if l.in.clocked && offset-l.in.offset > drift+leastStall {
+		// The far side's clock may also have stood still, as in a suspended machine. Then the lower bound catches up with it.
+		offset = max(l.in.offset, x.offset)
+	}
+	x.shown = shown
+	l.in.offset = offset
+	l.in.clocked = true
 }
 
 // onMarksAnswered is called when the far side says that it has our first marks.
@@ -92,7 +112,11 @@ func (s *shared) tighten(l *link) {
 
 // tightenBehindPong is called when we have answered a ping.
 func (s *shared) tightenBehindPong(l *link) {
-	if x := &l.transit; s.now-x.tightenedAt >= tightenEvery {
+	every := tightenEvery
+	if s.policy().ordersRuns {
+		every = tightenAmongDisks
+	}
+	if x := &l.transit; s.now-x.tightenedAt >= every {
 		x.tightenedAt = s.now
 		s.tighten(l)
 	}

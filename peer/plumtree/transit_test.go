@@ -1,0 +1,30 @@
+package plumtree
+
+import (
+	"testing"
+	"time"
+)
+
+func TestAStallDoesNotMoveTheOffsetAndDriftDoes(t *testing.T) {
+	const ms = time.Millisecond
+	// A CLOCK has shown 0 at our time 0. The last PING that was answered left at pinged.
+	for _, test := range []struct {
+		name              string
+		pinged, shown, at time.Duration
+		want              time.Duration
+	}{
+		{"jitter", 0, 100 * ms, 104 * ms, 4 * ms},
+		{"a slow clock", 0, 10_000 * ms, 11_000 * ms, 1000 * ms},
+		{"a fast clock", 0, 1000 * ms, 900 * ms, -100 * ms},
+		{"a stall", 0, 100 * ms, 2100 * ms, 0},
+		{"a clock that stood still", 2000 * ms, 100 * ms, 2100 * ms, 1900 * ms},
+	} {
+		l := &link{transit: newTransit(0)}
+		l.onClock(0, 0)
+		l.transit.sentAfter = test.pinged
+		l.onClock(test.shown, test.at)
+		if l.in.offset != test.want {
+			t.Errorf("%s: the offset is %v, want %v", test.name, l.in.offset, test.want)
+		}
+	}
+}
