@@ -121,11 +121,11 @@ func (c *cluster) startWriters(seed uint64) (finish func()) {
 }
 
 // leaveLateReaders gives each peer a reader that takes a position and goes away.
-func (c *cluster) leaveLateReaders(inRunOrder bool) (comeBack func()) {
+func (c *cluster) leaveLateReaders() (comeBack func()) {
 	var late []*stream
 	for _, p := range c.peers {
 		s := c.newStream("late at "+p.name, peerNames, false)
-		s.seen.CatchesUp = inRunOrder
+		s.seen.CatchesUp = true
 		s.resume(p)
 		c.await("a late reader has a first message", func() bool {
 			c.writeOnce()

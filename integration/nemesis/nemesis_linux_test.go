@@ -39,7 +39,7 @@ func TestPromisesHoldUnderRandomFaults(t *testing.T) {
 
 func runPlan(t *testing.T, seed uint64, rounds int) {
 	c := newCluster(t, true)
-	lateReadersReturn := c.leaveLateReaders(rounds == longRounds)
+	lateReadersReturn := c.leaveLateReaders()
 	finishWriters := c.startWriters(seed)
 	for _, s := range plan(seed, rounds, c.readerNames()) {
 		c.perform(s)
@@ -47,6 +47,38 @@ func runPlan(t *testing.T, seed uint64, rounds int) {
 	finishWriters()
 	c.awaitMesh()
 	// A repeat or a report of a loss may show only with the next message.
+	c.writeOnce()
+	c.catchUp()
+	lateReadersReturn()
+	c.catchUp()
+	c.wantNoAnomaly()
+}
+
+// The paused peer finds the end of the others' runs in its sockets, and gets their next runs over new links.
+func TestRunsStayInOrderAtAPeerThatWasPaused(t *testing.T) {
+	needHosts(t)
+	t.Parallel()
+	c := newCluster(t, true)
+	lateReadersReturn := c.leaveLateReaders()
+	paused, others := peerNames[:1], peerNames[1:]
+	write := func() {
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		defer cancel()
+		for range 5 {
+			for _, name := range others {
+				c.writers[name].writeNext(ctx)
+			}
+			time.Sleep(writeEvery)
+		}
+		c.must(ctx.Err())
+	}
+	c.peers[0].process.setPaused(true)
+	write()
+	c.perform(step{action: kill, peers: others})
+	c.perform(step{action: start, peers: others})
+	write()
+	c.perform(step{action: unpause, peers: paused})
+	c.awaitMesh()
 	c.writeOnce()
 	c.catchUp()
 	lateReadersReturn()
