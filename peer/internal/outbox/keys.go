@@ -3,6 +3,8 @@ package outbox
 import (
 	"bytes"
 	"hash/maphash"
+	"slices"
+	"sort"
 
 	"hearsay/peer/internal/segment"
 	"hearsay/peer/wire"
@@ -14,8 +16,7 @@ const maxKeys = 4096
 // Keys remembers which message was accepted under each idempotency key, so that a retry makes no second message.
 type Keys struct {
 	messages map[string]keyed
-	ring     []string // the keys in the order in which they came
-	oldest   int      // the index of the oldest key in ring, once that is full
+	order    []string // the keys, the oldest first
 	seed     maphash.Seed
 }
 
@@ -69,28 +70,39 @@ func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Re
 
 // Remember notes that a message was accepted under a key.
 func (k *Keys) Remember(key string, fingerprint Fingerprint, id ID, parent wire.Context) {
-	k.put(key, keyed{id: id, parent: parent, fingerprint: fingerprint})
+	k.put(key, keyed{id: id, parent: parent, fingerprint: fingerprint}, len(k.order))
 }
 
-// Restore remembers the key of a record that an earlier run has saved.
+// Restore remembers the key of a record that an earlier run has saved. All such calls come before any other. Their order says
+// nothing about age, since a crowded folder copies old records behind newer ones.
 func (k *Keys) Restore(r *segment.Record) {
+	isNewer := func(key string) bool { return k.messages[key].restored.Published.After(r.Published) }
+	if _, known := k.messages[r.Key]; known {
+		if isNewer(r.Key) {
+			return
+		}
+		delete(k.messages, r.Key)
+		k.order = slices.DeleteFunc(k.order, func(key string) bool { return key == r.Key })
+	}
+	at := len(k.order)
+	if at > 0 && isNewer(k.order[at-1]) {
+		at = sort.Search(at, func(i int) bool { return isNewer(k.order[i]) })
+	}
 	headLen := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, _ := wire.ParseHead(r.Body[:headLen])
 	restored := *r
 	restored.Body = bytes.Clone(r.Body[:headLen])
-	k.put(r.Key, keyed{ID{r.Origin, r.Seq}, r.Context, k.Fingerprint(&head, r.Body[headLen:]), &restored})
+	k.put(r.Key, keyed{ID{r.Origin, r.Seq}, r.Context, k.Fingerprint(&head, r.Body[headLen:]), &restored}, at)
 }
 
-func (k *Keys) put(key string, m keyed) {
-	_, known := k.messages[key]
+// put remembers a key. A new one gets a place in the order.
+func (k *Keys) put(key string, m keyed, at int) {
+	if _, known := k.messages[key]; !known {
+		k.order = slices.Insert(k.order, at, key)
+	}
 	k.messages[key] = m
-	switch {
-	case known:
-	case len(k.ring) < maxKeys:
-		k.ring = append(k.ring, key)
-	default:
-		delete(k.messages, k.ring[k.oldest])
-		k.ring[k.oldest] = key
-		k.oldest = (k.oldest + 1) % maxKeys
+	if len(k.order) > maxKeys {
+		delete(k.messages, k.order[0])
+		k.order = k.order[1:]
 	}
 }

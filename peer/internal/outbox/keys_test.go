@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"testing"
+	"time"
 
 	"hearsay/peer/internal/segment"
 	"hearsay/peer/wire"
@@ -60,5 +61,33 @@ func TestAnEarlierRunsMessageIsSavedAgainAtItsFirstRetry(t *testing.T) {
 	}
 	if second, _ := k.Retry("key", k.Fingerprint(head, text), text); second != (Retry{ID: first.ID}) {
 		t.Errorf("the second retry gets %+v", second)
+	}
+}
+
+// A crowded folder copies records of its first segment behind newer ones.
+func TestTheNewestKeysAreRestoredInAnyOrder(t *testing.T) {
+	k := NewKeys(maphash.MakeSeed())
+	restore := func(key string, seq uint64) {
+		k.Restore(&segment.Record{Key: key, Seq: seq, Published: time.Unix(int64(seq), 0)})
+	}
+	const copied = 100
+	const last = copied + maxKeys
+	restore("reused", last)
+	for seq := uint64(copied + 1); seq < last; seq++ {
+		restore(fmt.Sprint(seq), seq)
+	}
+	restore("reused", 1)
+	for seq := uint64(2); seq <= copied; seq++ {
+		restore(fmt.Sprint(seq), seq)
+	}
+	k.Remember("new", 0, ID{}, wire.Context{})
+	for seq := uint64(2); seq < last; seq++ {
+		_, known := k.Retry(fmt.Sprint(seq), 0, nil)
+		if want := seq > copied+1; known != want {
+			t.Fatalf("the key of message %d is known: %v, want %v", seq, known, want)
+		}
+	}
+	if retry, _ := k.Retry("reused", 0, nil); retry.ID.Seq != last {
+		t.Errorf("a key that was used twice names message %d, want %d", retry.ID.Seq, last)
 	}
 }
