@@ -9,7 +9,7 @@ import (
 
 // A message's age is told by the far side's CLOCK. The time at which that arrives leaves out how long it was on its way: in a
 // stalled link, or in the kernel of a paused peer. Such messages would seem newer than later ones that came by another link. So
-// a CLOCK that is later than drift can explain does not move the offset between the two clocks.
+// a CLOCK that is later than drift can explain moves the offset between the two clocks only by their usual drift.
 //
 // That offset is an upper bound: in doubt a message is younger. A message with a time to live needs a lower bound.
 //
@@ -26,8 +26,6 @@ const (
 	// tightenAmongDisks is less than the time between two pings. Where peers have disks, times decide the order of a machine's
 	// runs, and after ten quiet seconds a stall of one would pass for drift.
 	tightenAmongDisks = 500 * time.Millisecond
-	// driftShare of the time between two CLOCKs may be drift. That is more than the twelfth by which chrony slews a clock.
-	driftShare = 8
 	// leastStall is the shortest time on the way that is counted. Less is the round trip of a LAN.
 	leastStall = 5 * time.Millisecond
 )
@@ -43,6 +41,7 @@ type transit struct {
 	tightenedAt instant // when it last got a CLOCK behind a PONG
 
 	shown time.Duration // by its last CLOCK
+	drift drift
 }
 
 func newTransit(now instant) transit {
@@ -54,10 +53,15 @@ func (l *link) onClock(shown time.Duration, at instant) {
 	x := &l.transit
 	offset := at - shown
 	x.offset = min(max(x.offset, x.sentAfter-shown), offset)
-	drift := max(shown-x.shown, 0) / driftShare
-	if l.in.clocked && offset-l.in.offset > drift+leastStall {
+	elapsed := max(shown-x.shown, 0)
+	gain := offset - l.in.offset
+	switch {
+	case !l.in.clocked:
+	case gain <= elapsed/driftShare+leastStall:
+		x.drift.add(gain, elapsed)
+	default:
 		// The far side's clock may also have stood still, as in a suspended machine. Then the lower bound catches up with it.
-		offset = max(l.in.offset, x.offset)
+		offset = max(l.in.offset+x.drift.over(elapsed), x.offset)
 	}
 	x.shown = shown
 	l.in.offset = offset

@@ -16,7 +16,7 @@ func TestAStallDoesNotMoveTheOffsetAndDriftDoes(t *testing.T) {
 		{"jitter", 0, 100 * ms, 104 * ms, 4 * ms},
 		{"a slow clock", 0, 10_000 * ms, 11_000 * ms, 1000 * ms},
 		{"a fast clock", 0, 1000 * ms, 900 * ms, -100 * ms},
-		{"a stall", 0, 100 * ms, 2100 * ms, 0},
+		{"a stall", 0, 1000 * ms, 3000 * ms, 1 * ms},
 		{"a clock that stood still", 2000 * ms, 100 * ms, 2100 * ms, 1900 * ms},
 	} {
 		l := &link{transit: newTransit(0)}
@@ -26,5 +26,17 @@ func TestAStallDoesNotMoveTheOffsetAndDriftDoes(t *testing.T) {
 		if l.in.offset != test.want {
 			t.Errorf("%s: the offset is %v, want %v", test.name, l.in.offset, test.want)
 		}
+	}
+}
+
+// Otherwise the messages in a stall would seem older than they are, and a newcomer would take them for history.
+func TestASlowClockDriftsOnDuringAStall(t *testing.T) {
+	l := &link{transit: newTransit(0)}
+	for i := range time.Duration(20) {
+		l.onClock(i*time.Second, i*1100*time.Millisecond)
+	}
+	l.onClock(20*time.Second, 25*time.Second)
+	if got := l.in.offset.Round(time.Millisecond); got != 2*time.Second {
+		t.Errorf("the offset is %v, want 2s", got)
 	}
 }
