@@ -131,7 +131,7 @@ var infos = [...]Info{
 	{OvertakeLog, "overtake-log", "a round brings the last value of a series before its messages"},
 	{DeleteUnsavedValues, "delete-unsaved-values", "the files of values get nothing, and old segments of the log are deleted all the same"},
 	{LaneToAll, "lane-to-all", "a neighbor of an earlier release is sent the frames of transient messages"},
-	{IgnoreTransit, "ignore-transit", "the time that a message spends in a stalled link does not count toward its time to live"},
+	{IgnoreTransit, "ignore-transit", "a stall of a link that could be drift does not count toward the time to live of a message"},
 	{InventLoss, "invent-loss", "a reader that resumes is told of one missed message that does not exist"},
 	{InventGap, "invent-gap", "a reader that resumes is told of a gap for nothing"},
 	{NeverAskForNames, "never-ask-for-names", "a peer that has missed a change of a holder's names does not ask for the list"},
