@@ -22,6 +22,8 @@ type stay struct {
 	unclearUntil time.Duration
 	// fromDisk says that the peer's disk knew the reader's position.
 	fromDisk bool
+	// rewound says that a gap at an earlier peer lets the reader expect all that is kept. A gap here must not excuse itself so.
+	rewound bool
 	// gapAt is when the reader was first told of a new gap here; negative if never.
 	gapAt time.Duration
 }
@@ -52,7 +54,7 @@ func (r *Reader) noteLeave() {
 func (r *Reader) noteResume(h *Host) {
 	w := r.w
 	last := *r.stay()
-	s := stay{began: w.Now(), fromDisk: h.remembers(r.acquainted), gapAt: -1}
+	s := stay{began: w.Now(), fromDisk: h.remembers(r.acquainted), rewound: r.rewound, gapAt: -1}
 	// A reader that leaves before its peer has placed its position takes the doubt along.
 	s.unclear = last.unclear && r.left-last.began < unrest
 	switch {
@@ -177,7 +179,8 @@ func (r *Reader) readAll(in *stay, until time.Duration) bool {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if m.At > until || r.has(k, x.seq) || !r.mayExpect(x) || r.w.leftNoTrace(x) || r.toldBefore(in, m) {
+			expected := in.rewound || r.mayExpectFromStart(x)
+			if m.At > until || r.has(k, x.seq) || !expected || r.w.leftNoTrace(x) || r.toldBefore(in, m) {
 				continue
 			}
 			if _, kept := slices.BinarySearch(keeps[s.Origin], x.seq); r.after(m) || !kept {

@@ -109,9 +109,12 @@ func (r *Reader) countable(speaker int, passable map[sentMessage]bool) uint64 {
 }
 
 // mayExpect reports whether peers may take a message for one that the reader expects.
-func (r *Reader) mayExpect(x sentMessage) bool {
+func (r *Reader) mayExpect(x sentMessage) bool { return r.rewound || r.mayExpectFromStart(x) }
+
+// mayExpectFromStart is mayExpect for a reader that no gap has rewound.
+func (r *Reader) mayExpectFromStart(x sentMessage) bool {
 	w := r.w
-	if r.history || r.rewound || w.misdating() {
+	if r.history || w.misdating() {
 		return true
 	}
 	if had := r.hadOf(x.speaker); had > 0 && !r.full {

@@ -130,6 +130,8 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.ForgetDeletions, "deleted_while_a_peer_was_away", "reverted"},
 		{planted.LaneToAll, "chatter_beside_an_older_peer", "frame"},
 		{planted.IgnoreTransit, "expired_in_a_paused_peer", "expired"},
+		{planted.InventLoss, "reader_beside_an_older_peer", "invented"},
+		{planted.InventGap, "reader_beside_an_older_peer", "alarm"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {
