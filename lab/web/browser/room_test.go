@@ -124,7 +124,10 @@ func TestThePastDoesNotKnowTheFuture(t *testing.T) {
 	p.until("all that are left", `document.getElementById("figure-last").textContent.startsWith("4/4")`)
 	l.say(1, "of the future")
 	p.until("the newest", `document.getElementById("detail").innerText.includes("of the future")`)
+	p.until("one ring at rest", `hearsay.layout.cells.length < 2 && !hearsay.layout.pending`)
+	p.readable() // a click misses a dot that is on its way back into the ring
 	p.click(dot(5))
+	p.shows("#detail h2", "peer-5")
 	p.until("that it is dead", `document.getElementById("detail").innerText.includes("killed")`)
 
 	eval[bool](p, fmt.Sprintf(`(hearsay.replay.go(%f), true)`, then))
