@@ -32,21 +32,52 @@ export function read(answer) {
 export function waterfall(spans, open) {
   const start = Math.min(...spans.map((s) => s.start_us));
   const end = Math.max(...spans.map((s) => s.end_us), start + 1);
-  const rows = tree(spans).slice(0, most);
+  // The lab writes a fault's trace alone. Its rows are told apart by their names, and not by their peers.
+  const steps = spans.filter(stepOf).length;
+  const rows = tree(steps ? spans.toSorted((a, b) => a.end_us - b.end_us) : spans).slice(0, most);
   const axis = linear((end - start) / 1000);
   const ids = new Set(spans.map((s) => s.id));
   const absent = new Set(spans.map((s) => s.parent).filter((id) => id && !ids.has(id)));
+  const took = span((end - start) / 1000);
+  const size = steps ? count(steps, "step") : `${count(spans.length, "span")} of ${count(new Set(spans.map((s) => s.who)).size, "peer")}`;
+  const cells = steps ? stepCells : spanCells;
+  const line = ([s, depth]) => row(s, cells(s, depth, start, axis), open);
   return [
     absent.size ? el("p.bad", {}, `The lab does not have ${count(absent.size, "parent span")} of this trace. Times count from the first span that it has.`) : null,
-    el("p.dim", {}, `${count(spans.length, "span")} of ${count(new Set(spans.map((s) => s.who)).size, "peer")} in ${span((end - start) / 1000)}` + (spans.length > most ? `; the first ${most}` : "")),
-    el("div.waterfall.of-spans", {}, ruler(axis), el("ol.tree.spans", { "aria-label": "Spans" }, rows.map(([s, depth]) => row(s, depth, start, axis, open)))),
+    el("p.dim", {}, `${size} in ${took}` + (spans.length > most ? `; the first ${most}` : "")),
+    el("div.waterfall." + (steps ? "of-steps" : "of-spans"), {}, ruler(axis), el("ol.tree.spans", { "aria-label": "Spans" }, rows.map(line))),
   ];
 }
 
-function row(s, depth, start, axis, open) {
-  const run = bar(axis, (s.start_us - start) / 1000, (s.end_us - start) / 1000, kind(s) + (s.error ? ".failed" : ""));
+function spanCells(s, depth, start, axis) {
   const name = el("span.name", {}, short(s.who, 24));
   name.style.paddingLeft = Math.min(depth, 14) * 0.7 + "em";
+  return [
+    name,
+    lane(s, start, axis, kind(s) + (s.error ? ".failed" : "")),
+    el("span.took", { title: "when it began" }, "+" + span((s.start_us - start) / 1000)),
+    el("span.how", {}, plain(s.name), outcome(s)),
+  ];
+}
+
+/** stepCells is a row of a fault's trace. Many steps begin with the fault, so their ends give the order and the time. */
+function stepCells(s, depth, start, axis) {
+  const { "hearsay.reason": reason, "hearsay.outcome": outcome } = s.attributes;
+  const why = s.error || reason;
+  const failed = s.error || (outcome && outcome !== "linked");
+  return [
+    el(depth ? "span.step" : "b.step", {}, plain(s.name), why ? el("span.dim", {}, ` (${plain(why)})`) : null),
+    lane(s, start, axis, failed ? "failed" : kind({ name: stepOf(s) || s.name })),
+    el("span.took", { title: "from the fault until this was over" }, span((s.end_us - start) / 1000)),
+  ];
+}
+
+/** stepOf is the kind of step that a span of a fault's trace is. It is empty for any other span. */
+const stepOf = (s) => String(s.attributes["hearsay.step"] ?? "");
+
+const lane = (s, start, axis, classes) => el("span.lane", {}, bar(axis, (s.start_us - start) / 1000, (s.end_us - start) / 1000, classes));
+
+function row(s, cells, open) {
   const more = el("dl.more", { hidden: true });
   const toggle = el(
     "button.line",
@@ -59,10 +90,7 @@ function row(s, depth, start, axis, open) {
         if (!more.childElementCount) more.append(...facts(s, open));
       },
     },
-    name,
-    el("span.lane", {}, run),
-    el("span.took", { title: "when it began" }, "+" + span((s.start_us - start) / 1000)),
-    el("span.how", {}, plain(s.name), outcome(s)),
+    cells,
   );
   return el("li", {}, toggle, more);
 }
@@ -84,7 +112,7 @@ function facts(s, open) {
     ...list.flatMap(([k, v]) => fact(k, plain(v))),
     ...(s.events ?? []).flatMap((e) => fact("+" + span((e.at_us - s.start_us) / 1000) + " " + e.name, Object.values(e.attributes ?? {}).map(plain).join(", "))),
     ...(s.links ?? []).filter((l) => l.attributes?.["hearsay.cause"] || l.attributes?.["opentracing.ref_type"] === undefined).flatMap((l) =>
-      fact("link", el("button", { type: "button", onclick: () => open(l.trace, "linked trace") }, short(l.attributes?.["hearsay.cause"] ?? "another trace", 30))),
+      fact("link", el("button", { type: "button", onclick: () => open(l.trace, "linked trace") }, short(l.attributes?.["hearsay.cause"] ?? (stepOf(s) ? "the peer's own trace" : "another trace"), 30))),
     ),
   ];
 }
