@@ -1,13 +1,14 @@
 package hook
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/peer/node"
 )
 
 // looker tells events of a peer by the differences between its statuses. What comes and goes between two of them is
-// not seen, and when it happened is known only to within the time between them.
+// not seen. Where a status does not date a change, as that of a peer before 0.5.0, it is dated by the look.
 type looker struct {
 	links  map[string]node.LinkStatus
 	root   string
@@ -31,7 +32,7 @@ func (l *looker) see(now time.Time, s *node.Status) (events []*Event) {
 	for id, was := range l.links {
 		// A link that is younger than the one we saw is another.
 		if is, still := links[id]; !still || is.Dir != was.Dir || is.SinceMS < was.SinceMS {
-			tell(node.LinkDown, Event{Far: id, Reason: "gone"})
+			tell(node.LinkDown, endOf(now, s, id))
 			delete(l.links, id)
 		}
 	}
@@ -48,11 +49,21 @@ func (l *looker) see(now time.Time, s *node.Status) (events []*Event) {
 		}
 	}
 	if s.Root != l.root {
-		tell(node.Rooted, Event{Far: s.Root})
+		tell(node.Rooted, Event{Far: s.Root, At: now.Add(-time.Duration(s.RootSinceMS) * time.Millisecond)})
 	}
 	if l.began && s.Healed.Count > l.healed {
 		tell(node.Healed, Event{Took: time.Duration(s.Healed.LastMS) * time.Millisecond, Reason: "linked"})
 	}
 	*l = looker{links: links, root: s.Root, healed: s.Healed.Count, began: true}
 	return events
+}
+
+// endOf returns when and why the link to a neighbor ended, as far as the status says.
+func endOf(now time.Time, s *node.Status, neighbor string) Event {
+	for _, ended := range slices.Backward(s.EndedLinks) {
+		if ended.ID == neighbor {
+			return Event{Far: neighbor, Reason: string(ended.Reason), At: now.Add(-time.Duration(ended.AgoMS) * time.Millisecond)}
+		}
+	}
+	return Event{Far: neighbor, Reason: "gone"}
 }

@@ -38,3 +38,14 @@ func TestLooker(t *testing.T) {
 	see("all gone", node.Status{Root: "c", Links: []node.LinkStatus{link("c", "in", false, 1020)}, Healed: node.HealStatus{Count: 4}},
 		"link-down b gone")
 }
+
+func TestALookerTakesTimesAndReasonsFromTheStatus(t *testing.T) {
+	var l looker
+	now := time.Unix(1000, 0)
+	l.see(now.Add(-LookEvery), &node.Status{Root: "a", Links: []node.LinkStatus{{ID: "a"}}})
+	ended := []node.EndedLink{{ID: "a", Reason: "rotate", AgoMS: 9000}, {ID: "a", Reason: "goodbye", AgoMS: 200}}
+	events := l.see(now, &node.Status{Root: "b", RootSinceMS: 150, EndedLinks: ended})
+	if len(events) != 2 || events[0].Reason != "goodbye" || now.Sub(events[0].At) != 200*time.Millisecond || now.Sub(events[1].At) != 150*time.Millisecond {
+		t.Errorf("it tells %+v and %+v", events[0], events[len(events)-1])
+	}
+}

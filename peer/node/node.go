@@ -87,6 +87,7 @@ type Node struct {
 	slowDNS   bool   // the last look-up took resolveFor or longer
 	joinFull  uint64 // how often the join list stood for more addresses than we take
 	watch     watch
+	changes   meshChanges
 	company   company
 	evidence  evidence
 	checkups  checkups

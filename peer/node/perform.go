@@ -41,6 +41,7 @@ func (n *Node) perform() {
 		}
 		n.observe(e)
 		n.noteKeyed(e.Events)
+		n.changes.observe(e.Events)
 		n.watch.happened(n.mesh, e)
 		again = len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced) > 0
 		n.mesh.Done()
@@ -68,6 +69,7 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 		n.logLink(e)
 	case overlay.Down:
 		n.unlinked()
+		n.changes.linkEnded(time.Now(), e)
 		n.watch.linked(e)
 		n.logLink(e)
 		n.noteLoss(e)

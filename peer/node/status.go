@@ -39,6 +39,9 @@ type Status struct {
 	Transient TransientStatus `json:"transient"`
 	Disk      *DiskStatus     `json:"disk,omitempty"` // nil without Config.Data
 	MQTT      *MQTTStatus     `json:"mqtt,omitempty"` // nil without an MQTT server
+
+	RootSinceMS int64       `json:"root_since_ms,omitempty"` // since Root last changed; 0 if it never has
+	EndedLinks  []EndedLink `json:"ended_links,omitempty"`   // the last ones, the oldest first
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
@@ -168,6 +171,7 @@ func (n *Node) status(now time.Time) Status {
 	s.Faults.EvictedAgain = n.evidence.evictions.Repeated
 	s.PortMoved = n.movedTo() != 0
 	s.Warnings = n.warnings(now)
+	n.changes.addTo(&s, now)
 	n.addDisk(&s)
 	n.addRetention(&s, now)
 	for _, r := range n.subs {
