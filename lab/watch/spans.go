@@ -96,7 +96,7 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 	}
 	msg := m.message(id, start)
 	msg.transient = a.flag(attrTransient)
-	msg.trace = otlp.TraceID(s.TraceId)
+	msg.trace = messageTrace(s)
 	if a.value(attrDelay) != nil {
 		msg.date(start.Add(-a.ms(attrDelay)), byReceivers)
 	}
@@ -128,6 +128,14 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 			h.drop = a.text(attrReason)
 		}
 	}
+}
+
+// messageTrace is the trace of the message that a process span is about. A late duplicate is in another, and only links to it.
+func messageTrace(s *tracepb.Span) otlp.TraceID {
+	if len(s.Links) > 0 && len(s.Links[0].TraceId) == len(otlp.TraceID{}) {
+		return otlp.TraceID(s.Links[0].TraceId)
+	}
+	return otlp.TraceID(s.TraceId)
 }
 
 func (m *Model) spanCaughtUp(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {

@@ -25,6 +25,7 @@ type spans struct {
 	tree     recent[plumtree.Event] // what process and catch-up tell of: Grafted and Lost
 
 	openHeals []openHeal // the oldest first
+	late      lateDuplicates
 }
 
 // overlay makes the span of an event, or remembers it for a later one.
@@ -164,7 +165,7 @@ func (s *spans) published(e *plumtree.Event) {
 const lateAfter = time.Second
 
 func (s *spans) processed(e *plumtree.Event) {
-	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, e.Context, e.Start)
+	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, s.late.contextOf(e), e.Start)
 	if span == nil {
 		return
 	}
