@@ -2,11 +2,13 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 
@@ -25,6 +27,7 @@ type askCmd struct {
 	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait, at most 30s. No responder starts later." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print each answer as a line of JSON."`
 	Raw     bool          `env:"-" help:"Send standard input for - byte for byte, and print the answer so, without its sender's name."`
+	Jaeger  string        `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print on standard error where the trace is shown." placeholder:"URL"`
 	Text    []string      `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
 }
 
@@ -37,25 +40,39 @@ func (c *askCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	err = c.ask(client, post, s)
+	trace, err := c.ask(client, post, s)
 	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout {
 		warnIfAlone(client, s, "only its own responders can answer")
+	}
+	// Standard output has the answers alone, also for a script that inherits PEER_JAEGER.
+	if c.Jaeger != "" && trace != "" {
+		_, _ = fmt.Fprintln(s.err, traceURL(c.Jaeger, trace))
 	}
 	return err
 }
 
-// ask prints the answers as they come.
-func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) error {
+// ask prints the answers as they come. It returns the request's trace, if the request was published.
+func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) (trace string, err error) {
 	options := api.AskOptions{Timeout: c.Timeout, All: c.All, Traceparent: os.Getenv("TRACEPARENT")}
 	for answer, err := range client.Ask(context.Background(), post, options) {
 		if err != nil {
-			return err
+			return cmp.Or(trace, unansweredTrace(err)), err
 		}
+		trace = cmp.Or(trace, answer.TraceID)
 		if err := writeLines(s.out, c.format(&answer)); err != nil {
-			return err
+			return trace, err
 		}
 	}
-	return nil
+	return trace, nil
+}
+
+// unansweredTrace returns the trace that a peer names when a request got no answer.
+func unansweredTrace(err error) string {
+	found := regexp.MustCompile(`\(trace ([0-9a-f]{32})\)$`).FindStringSubmatch(err.Error())
+	if found == nil {
+		return ""
+	}
+	return found[1]
 }
 
 // checkTimeout refuses a --timeout for answers that every peer would.

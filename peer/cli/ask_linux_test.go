@@ -109,3 +109,18 @@ func TestBadRequestsAndNamesAreRefusedAtOnce(t *testing.T) {
 	sh.refuses(exitBadUsage, "4096", "announce", "a", strings.Repeat("x", node.MaxTokenData+1))
 	sh.refuses(exitBadUsage, "wildcard", "announce", "a/#")
 }
+
+func TestAskNamesItsTraceInJaegerAnsweredOrNot(t *testing.T) {
+	t.Parallel()
+	const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
+	sh := newShell(t)
+	sh.startPeer("till")
+	sh.listen("--topic", "echo", "--exec", "cat", "--reply")
+	caller := sh.with("TRACEPARENT=00-" + trace + "-00f067aa0ba902b7-01")
+	answered := caller.start("ask", "--jaeger", "http://jaeger/", "--topic", "echo", "--timeout", "30s", "hello")
+	answered.wantOutput("till: hello\n")
+	if log := answered.errs.String(); !strings.HasSuffix(log, "http://jaeger/trace/"+trace+"\n") {
+		t.Errorf("standard error has %q", log)
+	}
+	caller.refuses(exitFailed, "http://jaeger/trace/"+trace, "ask", "--jaeger", "http://jaeger", "--topic", "nobody", "--timeout", "1s")
+}
