@@ -3,7 +3,7 @@
 #
 #   docker compose up -d --build --scale peer=6 --wait
 #   docker compose exec peer /peer send hello
-#   LAB_SOCKET=/var/run/docker.sock LAB_USER=0 docker compose up -d lab     # so that the lab can break them, too
+#   echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d lab     # so that the lab can break them, too
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts
 #
 # LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml), a disk
@@ -32,6 +32,7 @@ services:
       # Messages a second that are traced in the whole mesh, after a burst of 1,000. Jaeger forgets its oldest trace for each
       # new one; at this rate it keeps a heal for more than ten minutes, whatever the load.
       PEER_TRACE_LIMIT: ${PEER_TRACE_LIMIT:-10}
+      PEER_LOG_LEVEL: ${PEER_LOG_LEVEL:-warn}   # the lab's log has the joins and losses; info adds a line for each link
       GOMEMLIMIT: 160MiB   # garbage is collected before the limit below is met
       # So that the lab sees the peers. Whoever is in this network can have a link with any of them, and so hear and say
       # all that its API lets him.
@@ -55,6 +56,7 @@ services:
   otel-collector:
     <<: *locked-down
     image: otel/opentelemetry-collector-contrib:0.162.0
+    attach: false   # `docker compose logs otel-collector` has its log
     configs:
       - source: otel-collector
         target: /etc/otelcol-contrib/config.yaml
@@ -69,6 +71,7 @@ services:
   jaeger:
     <<: *locked-down
     image: jaegertracing/jaeger:2.13.0
+    attach: false
     # Not its own traces among ours, and no more of ours than fit into the memory below. It counts traces, and a message's
     # trace has a span for each peer: keep JAEGER_TRACES times the number of peers below 500,000.
     command:
@@ -92,11 +95,12 @@ services:
       dockerfile: lab/Dockerfile
     image: ${LAB_IMAGE:-hearsay-lab}
     pull_policy: never
-    user: ${LAB_USER:-10001:10001}
+    user: ${LAB_USER:-${LAB_SOCKET:+0}}   # root with the socket, and else the image's own user
     environment:
       GOMEMLIMIT: 320MiB
       LAB_PORT: ${LAB_PORT:-7700}   # the same inside, so that the lab's log says the page's address
       LAB_JAEGER: http://127.0.0.1:${JAEGER_PORT:-16686}   # as a browser on this machine calls it
+      LAB_FAULTS_TO: http://otel-collector:4317
     tmpfs: [/tmp]   # where `docker compose exec lab /lab status` finds the lab
     volumes: ["${LAB_SOCKET:-/dev/null}:/var/run/docker.sock"]
     ports: ["127.0.0.1:${LAB_PORT:-7700}:${LAB_PORT:-7700}"]
@@ -133,6 +137,7 @@ services:
     <<: *locked-down
     profiles: [metrics]
     image: prom/prometheus:v3.5.0
+    attach: false
     command: [--config.file=/etc/prometheus/prometheus.yaml, --storage.tsdb.path=/prometheus, --storage.tsdb.retention.size=200MB]
     configs:
       - {source: prometheus, target: /etc/prometheus/prometheus.yaml}

@@ -40,6 +40,8 @@ func TestCompose(t *testing.T) {
 	six := awaitReplicas(t, project, 6)
 	page := labPage{"http://" + strings.TrimSpace(do("port", "lab", "7700"))}
 	page.awaitPeers(t, 6)
+	labLog := func() string { return do("logs", "lab") }
+	awaitLogLine(t, labLog, "6 peers in one mesh. Page: http://127.0.0.1:7700/   Jaeger: http://127.0.0.1:16686")
 	page.onlyWatches(t)
 	if out, err := c.run(t.Context(), "docker", append(slices.Clone(compose), "exec", "--no-TTY", "peer", "/peer", "status", "--to", "lab:7700")...); err == nil || !strings.Contains(err.Error(), "serves the machine") {
 		t.Errorf("the lab serves another container: %q, %v", out, err)
@@ -85,6 +87,7 @@ func TestCompose(t *testing.T) {
 	// Scaling while it runs, up and down.
 	do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=8", "--wait")
 	awaitReplicas(t, project, 8)
+	awaitLogLine(t, labLog, "peer-8 joined")
 	do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=3", "--wait")
 	three := awaitReplicas(t, project, 3)
 	do("exec", "--no-TTY", "peer", "/peer", "send", "three of us")
@@ -92,8 +95,13 @@ func TestCompose(t *testing.T) {
 
 	// What others do the lab sees, and with the socket it does it itself.
 	page.awaitPeers(t, 3)
+	if out := do("exec", "--no-TTY", "lab", "/lab", "status"); strings.Contains(out, "peer-8") || strings.Contains(labLog(), "without a goodbye") {
+		t.Errorf("after scaling down, the lab says %s%s", out, labLog())
+	}
 	c.must(t, "docker", "kill", three[1].id)
 	page.awaitPeers(t, 2)
+	awaitFaultTrace(t, j, awaitLogLine(t, labLog, "healed without peer-2"), "crash", "peer-2", "peer-1", "peer-3")
+	t.Log(labLog())
 	if out := do("exec", "--no-TTY", "lab", "/lab", "status"); !regexp.MustCompile(`peer-2 +ended`).MatchString(out) {
 		t.Errorf("the lab says of one that was killed: %s", out)
 	}
@@ -108,7 +116,7 @@ func TestCompose(t *testing.T) {
 		t.Log("this engine has no socket on this machine, so the lab is not given it")
 		return
 	}
-	c.env = append(c.env, "LAB_SOCKET="+socket, "LAB_USER=0")
+	c.env = append(c.env, "LAB_SOCKET="+socket)
 	do("up", "--detach", "--no-build", "--wait", "lab")
 	page.url = "http://" + strings.TrimSpace(do("port", "lab", "7700"))
 	page.awaitPeers(t, 2)
@@ -119,7 +127,9 @@ func TestCompose(t *testing.T) {
 		t.Errorf("the lab with the socket gives everybody the token %q, and its log %q", told.Token, token)
 	}
 	out = do("exec", "--no-TTY", "lab", "/lab", "start", "2")
-	out += do("exec", "--no-TTY", "lab", "/lab", "kill", "3")
+	killed := do("exec", "--no-TTY", "lab", "/lab", "kill", "3")
+	awaitFaultTrace(t, j, killed, "kill", "peer-3", "peer-1", "peer-2")
+	out += killed
 	for _, says := range []string{"peer-2 started.", "peer-3", "killed."} {
 		if !strings.Contains(out, says) {
 			t.Errorf("the lab with the socket says %q, want %q in it", out, says)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"hearsay/lab/graph"
 	"hearsay/lab/quantity"
 	"hearsay/lab/top"
+	"hearsay/lab/watch"
 	"hearsay/peer/api"
 	"hearsay/peer/units"
 	"hearsay/peer/wire"
@@ -48,7 +50,18 @@ func (r *remote) fault(ctx context.Context, s streams, q control.FaultRequest) e
 	if err != nil {
 		return err
 	}
-	return r.print(s, o, o.Text, o.OK)
+	text := o.Text
+	if o.TraceURL != "" {
+		text += "\n" + o.TraceURL
+	}
+	return r.print(s, o, text, o.OK)
+}
+
+// withoutLeavers returns the status as people are shown it: a peer that has left has no place.
+func withoutLeavers(st *control.Status) *control.Status {
+	shown := *st
+	shown.Peers = slices.DeleteFunc(slices.Clone(st.Peers), func(p watch.PeerView) bool { return p.Left })
+	return &shown
 }
 
 // peerArgs are peers as people name them, in one word or several.
@@ -83,7 +96,7 @@ func (c *statusCmd) Run(ctx context.Context, s streams) error {
 		return err
 	}
 	return c.print(s, st, fmt.Sprintf("hearsay lab %s: %s, since %v, %s\n%s\n%s", st.Name, st.Engine, time.Since(st.Began).Round(time.Second), st.URL,
-		strings.Join(top.Rows(st), "\n"), top.Summary(st)), true)
+		strings.Join(top.Rows(withoutLeavers(st)), "\n"), top.Summary(st)), true)
 }
 
 type topCmd struct{ statusCmd }
@@ -108,7 +121,7 @@ func (c *graphCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	g := graph.Graph{Title: "hearsay: " + st.Figures.Shape(), Peers: st.Peers, Links: st.Links}
+	g := graph.Graph{Title: "hearsay: " + st.Figures.Shape(), Peers: withoutLeavers(st).Peers, Links: st.Links}
 	var data []byte
 	switch {
 	case c.DOT:
@@ -116,7 +129,7 @@ func (c *graphCmd) Run(ctx context.Context, s streams) error {
 	case c.SVG:
 		data, err = g.SVG()
 	default:
-		return c.print(s, map[string]any{"peers": st.Peers, "links": st.Links, "parts": st.Parts, "cut": st.Cut}, strings.Join(top.Rows(st), "\n")+"\n"+top.Legend, true)
+		return c.print(s, map[string]any{"peers": st.Peers, "links": st.Links, "parts": st.Parts, "cut": st.Cut}, strings.Join(top.Rows(withoutLeavers(st)), "\n")+"\n"+top.Legend, true)
 	}
 	if err == nil {
 		_, err = s.out.Write(data)

@@ -43,9 +43,14 @@ func isTerminal(x any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-func (c *console) hello(l *lab) {
+func (c *console) hello(l *lab, attached bool) {
 	peers := l.Fleet.Peers()
-	c.print(fmt.Sprintf("hearsay lab: %s %s. Page: %s   Ctrl+C ends it all.", quantity.Count(len(peers), "peer"), whereOf(l.Fleet.Engine()), l.url()))
+	if attached {
+		peers = nil // others start them, and may not have yet
+		c.print(fmt.Sprintf("hearsay lab: watching the peers %s. Page: %s", whereOf(l.Fleet.Engine()), l.url()))
+	} else {
+		c.print(fmt.Sprintf("hearsay lab: %s %s. Page: %s   Ctrl+C ends it all.", quantity.Count(len(peers), "peer"), whereOf(l.Fleet.Engine()), l.url()))
+	}
 	if err := fleet.Watches(l.Fleet); err != nil {
 		c.said(err.Error())
 	}

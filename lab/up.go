@@ -16,7 +16,7 @@ import (
 	"hearsay/lab/control"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
+	"hearsay/lab/internal/news"
 	"hearsay/lab/watch"
 	"hearsay/lab/web"
 )
@@ -33,9 +33,10 @@ type upCmd struct {
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
 	dockerFlags
 	composeFlags
-	Jaeger  string `help:"Address of a Jaeger that gets the same traces, to which the page links: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
-	Lessons string `help:"A folder of scenarios that the page offers as lessons, beside those that ship." placeholder:"DIR" type:"existingdir"`
-	JSON    bool   `help:"One JSON object on standard output once the peers run, and nothing more."`
+	Jaeger   string `help:"Address of a Jaeger that gets the same traces, to which the page and the commands link: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
+	FaultsTo string `help:"A collector that gets the traces of faults, and not the peers' spans, over gRPC: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
+	Lessons  string `help:"A folder of scenarios that the page offers as lessons, beside those that ship." placeholder:"DIR" type:"existingdir"`
+	JSON     bool   `help:"One JSON object on standard output once the peers run, and nothing more."`
 }
 
 // openFlag is for peers that the lab starts as processes or containers.
@@ -69,7 +70,7 @@ func (c *upCmd) Run(ctx context.Context, s streams) error {
 			return err
 		}
 	}
-	go l.tellForming(ctx, con)
+	go c.writeLog(ctx, l, con)
 	lines := con.lines(ctx)
 	for {
 		select {
@@ -100,13 +101,13 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 			l.close()
 		}
 	}()
-	if err := c.makeEngine(ctx, l, watch.Options{Listen: c.OTLP, Trouble: con.said}); err != nil {
+	if err := c.makeEngine(ctx, l, watch.Options{Listen: c.OTLP, FaultsTo: c.FaultsTo, Trouble: con.said}); err != nil {
 		return nil, err
 	}
 	l.Watch.Follow(l.Fleet)
 	l.server, err = control.New(control.Config{
 		Fleet: l.Fleet, Watch: l.Watch, Name: c.Name, Listen: c.Listen, Port: c.Port,
-		Private: l.KeyFile != "", Said: con.said,
+		Private: l.KeyFile != "", Jaeger: c.Jaeger, Said: con.said,
 	})
 	if err != nil {
 		return nil, err
@@ -121,7 +122,7 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 		}
 	}
 	l.server.Serve()
-	con.hello(l)
+	con.hello(l, c.attaches())
 	return l, nil
 }
 
@@ -197,30 +198,29 @@ type upInfo struct {
 	Peers   []fleet.Peer `json:"peers"`
 }
 
-// formWithin is how long we wait to tell that the peers have formed a mesh.
-const formWithin = time.Minute
+const (
+	// logEvery is how often the log looks for news: as often as the page gets its figures.
+	logEvery = 250 * time.Millisecond
+	// restFor is longer than compose takes between the starts of two peers, and the lab to find the second.
+	restFor = 2 * time.Second
+)
 
-// tellForming tells when the peers are a mesh for the first time.
-func (l *lab) tellForming(ctx context.Context, con *console) {
-	ctx, cancel := context.WithTimeout(ctx, formWithin)
-	defer cancel()
-	var f watch.Figures
-	least := 1
-	formed := func(m *watch.Model) bool {
-		f = m.Figures()
-		return f.Meshed && f.Peers >= least
+// writeLog prints what happens to the mesh, until ctx ends.
+func (c *upCmd) writeLog(ctx context.Context, l *lab, con *console) {
+	log := news.Log{Page: l.url(), Jaeger: c.Jaeger}
+	if c.attaches() {
+		log.RestFor = restFor
 	}
-	err := l.Watch.Until(ctx, formed)
-	if err == nil && f.Peers == 1 {
-		con.said("one peer, which waits for others")
-		least = 2
-		err = l.Watch.Until(ctx, formed)
-	}
-	switch {
-	case err == nil:
-		con.said(fmt.Sprintf("meshed: %s, one part", quantity.Count(f.Links, "link")))
-	case context.Cause(ctx) == context.DeadlineExceeded && least == 1:
-		con.said(fmt.Sprintf("not meshed after %v: %s", formWithin, f.Why))
+	for ctx.Err() == nil {
+		var lines []string
+		l.Watch.Read(func(m *watch.Model) { lines = log.Look(time.Now(), m) })
+		for _, line := range lines {
+			con.said(line)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(logEvery):
+		}
 	}
 }
 

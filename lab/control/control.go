@@ -52,6 +52,8 @@ type Config struct {
 	Port int
 	// Private keeps other users of this machine out. Without it they can watch, and not do anything.
 	Private bool
+	// Jaeger is the address of the page of a Jaeger that gets the faults' traces. It may be empty.
+	Jaeger string
 	// Said is told, in a sentence, of each thing that was done and how the mesh took it. It may be nil.
 	Said func(text string)
 }

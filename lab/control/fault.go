@@ -34,6 +34,9 @@ type Outcome struct {
 	OK    bool   `json:"ok"` // the mesh is whole, as far as it can be, and every peer hears what it can
 	watch.Recovery
 	Root int `json:"root"` // which peer is the root now; 0 if there is none, or several
+
+	Trace    string `json:"trace,omitempty"`     // of the fault and the recovery
+	TraceURL string `json:"trace_url,omitempty"` // where Jaeger shows it; empty without Config.Jaeger
 }
 
 type action struct {

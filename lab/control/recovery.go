@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/jaeger"
 	"hearsay/lab/watch"
 )
 
@@ -42,8 +43,27 @@ func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
 		o.OK = r.Recovered()
 		o.Text += sentence(r.String())
 	}
-	s.say(o.Text)
+	s.addTrace(ctx, a, o)
+	if o.TraceURL == "" {
+		s.say(o.Text)
+	} else {
+		s.say(o.Text + " Trace: " + o.TraceURL)
+	}
 	return o
+}
+
+// addTrace names the action's trace. Before it gives an address, it waits until the trace is written.
+func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {
+	// A wait that is given up leaves the address right: the trace comes later.
+	_ = s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
+		f := m.FaultNumber(a.number)
+		if f == nil {
+			return true
+		}
+		o.Trace = f.Trace
+		return f.Traced || s.cfg.Jaeger == ""
+	})
+	o.TraceURL = jaeger.TraceURL(s.cfg.Jaeger, o.Trace)
 }
 
 // awaitRecovery returns the recovery once it is complete, or as it is after mendWithin.

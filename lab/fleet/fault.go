@@ -37,6 +37,8 @@ type Fault struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 	// Power makes a Kill a power cut: the peers end at one instant. Simulated disks lose some of what was not synced.
 	Power bool `json:"power,omitempty"`
+	// Leave says of a Stop that the mesh is to be smaller: the peers are not expected back.
+	Leave bool `json:"leave,omitempty"`
 	// Beside is that of the Network after a cut. The fleet sets it.
 	Beside map[int]int `json:"beside,omitempty"`
 }

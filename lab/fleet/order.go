@@ -89,7 +89,7 @@ func (o Order) scale(peers []Peer) (f Fault, err error) {
 	case more == 0:
 		return f, fmt.Errorf("%s are running already", quantity.Count(o.Count, "peer"))
 	case more < 0:
-		return Fault{Kind: Stop, Peers: living[len(living)+more:]}, nil
+		return Fault{Kind: Stop, Peers: living[len(living)+more:], Leave: true}, nil
 	}
 	again := dead[:min(more, len(dead))]
 	f = New(peers, more-len(again))

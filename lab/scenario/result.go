@@ -156,6 +156,7 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 		Scenario: r.sc, Failures: r.fails, Began: r.began, Lasted: r.since(), Wall: time.Since(wall),
 		Marks: r.marks, Samples: r.samples, Skipped: r.skipped, Refused: r.refused, Before: r.before, During: r.during.state, first: map[string]string{},
 	}
+	r.watch.FinishTraces()
 	store := r.watch.Store()
 	res.Spans, res.NoRoom = store.Spans(), store.Forgotten()
 	var f watch.Figures

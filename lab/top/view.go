@@ -143,6 +143,8 @@ func State(p *watch.PeerView) string {
 	switch {
 	case p.OutOfReach:
 		return "out of reach"
+	case p.Left:
+		return "left"
 	case !p.Alive && p.Visitor:
 		return "gone"
 	case !p.Alive:

@@ -31,7 +31,7 @@ func (m *Model) FaultNumber(number int) *Fault { return m.faults.at(number) }
 // Aftermath returns what is known so far of how the mesh took a fault.
 func (m *Model) Aftermath(f *Fault) Aftermath {
 	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
-	a.late = f.unnamed && (f.Healed == 0 || !f.dated())
+	a.late = f.Observed && (f.Healed == 0 || !f.dated())
 	outcomes := map[int]string{} // of each peer's last healing
 	for _, number := range f.Heals {
 		if h := m.heals.at(number); h != nil {

@@ -39,6 +39,12 @@ func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Tim
 	if p := a.text(attrPurpose); s.Name != spanDiscover && (p == "probe" || p == "verify") {
 		return
 	}
+	if s.Name == spanDial {
+		m.moves.add(move{
+			kind: stepDial, peer: by.number, far: a.text(attrPeer), farName: m.foundName(a), start: start, end: end,
+			outcome: a.text(attrOutcome), reason: a.text(attrReason), source: refOf(s),
+		})
+	}
 	trace := hex.EncodeToString(s.TraceId)
 	d := m.found.at(m.found.byTrace[trace])
 	switch {

@@ -28,6 +28,7 @@ const (
 	kindOrder      = "out-of-order"
 	kindUnexpected = "unexpected"
 	kindOutOfReach = "out-of-reach"
+	kindLeft       = "left"
 	kindLog        = string(fleet.Log)
 )
 
@@ -86,11 +87,14 @@ func (m *Model) Event(e fleet.Event) {
 		if e.Reason == fleet.Silent {
 			note.Kind = kindOutOfReach
 		}
+		if p.left {
+			note.Kind = kindLeft
+		}
 	case fleet.Paused:
-		m.paused(p, e.At)
+		m.pausedOrResumed(p, fleet.Pause, e.At)
 		note.Text = "paused"
 	case fleet.Resumed:
-		m.resumed(p, e.At)
+		m.pausedOrResumed(p, fleet.Resume, e.At)
 		note.Text = "resumed"
 	case fleet.LinkUp:
 		note.Far = m.numberOf(e.Far)
@@ -103,7 +107,7 @@ func (m *Model) Event(e fleet.Event) {
 	case fleet.LinkDown:
 		note.Far = m.numberOf(e.Far)
 		note.Text = "lost its link with " + m.farName(e.Far) + ": " + e.Reason
-		m.linkDown(p, e.Far, e.At)
+		m.linkDown(p, e.Far, e.Reason, e.At)
 	case fleet.LinkEager, fleet.LinkLazy:
 		if end := p.ends[e.Far]; end != nil {
 			end.eager, end.told = e.Kind == fleet.LinkEager, e.At
@@ -113,6 +117,7 @@ func (m *Model) Event(e fleet.Event) {
 		note.Text = "link with " + m.farName(e.Far) + " is " + string(e.Kind) + " now"
 	case fleet.Rooted:
 		p.root = e.Far
+		m.moves.add(move{kind: stepRoot, peer: p.Number, far: e.Far, start: e.At, end: e.At})
 		note.Far = m.numberOf(e.Far)
 		note.Text = "follows " + m.farName(e.Far) + " as the root"
 		if note.Far == e.Peer {
@@ -159,10 +164,11 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 	}
 	if p.Alive {
 		p.OutOfReach = how == silence
-		m.finish(p, e.At, string(how))
-		m.died(p, how, e.At)
+		how = m.died(p, how, e.At)
 	}
 	switch {
+	case p.left:
+		return "said goodbye and left"
 	case how == fleet.Kill:
 		return "was killed"
 	case how == fleet.Stop:

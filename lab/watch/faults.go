@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // crash is the fault of a peer that ended by itself.
@@ -28,6 +27,10 @@ type Fault struct {
 	Trace string `json:"trace"`
 	Text  string `json:"text"` // how the mesh took it so far: see Aftermath
 
+	Traced   bool `json:"traced,omitempty"`   // Trace is written, which waits for the recovery
+	Observed bool `json:"observed,omitempty"` // the lab did not make it, and only saw its effect
+	Leave    bool `json:"leave,omitempty"`    // the lab has stopped the peers to make the mesh smaller
+
 	did     fleet.Fault // as the fleet made it; zero if it did not
 	wasCut  bool        // the network was cut before it
 	paused  bool        // a peer stayed paused through it
@@ -37,7 +40,7 @@ type Fault struct {
 	near    map[int]bool     // the Neighbors
 	last    time.Time        // when one of them noticed; zero if none has
 	span    SpanRef
-	unnamed bool          // made from a death that the fleet did not announce
+	notices []notice      // the ends of links that were lost to it
 	network fleet.Network // as it made it
 }
 
@@ -64,6 +67,8 @@ type faultLog struct {
 	ring[Fault]
 	open   []int // numbers of those whose Healed or Flowed is not known
 	newest int   // number of the last that shakes the mesh
+
+	untraced []int // numbers of those whose trace is not written yet
 }
 
 const (
@@ -101,34 +106,14 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 	if did.Kind == fleet.Start && !slices.ContainsFunc(m.places, func(p *place) bool { return p.current() != nil }) {
 		return // the first peers disturb no other
 	}
-	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), at: at, did: did, wasCut: wasCut}
+	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), Leave: did.Leave, at: at, did: did, wasCut: wasCut}
 	if did.Kind == fleet.Partition {
 		f.Peers = slices.Sorted(slices.Values(slices.Concat(did.Groups[1:]...)))
 	}
 	m.openFault(f)
 }
 
-// died notes that a run ended, which is a fault, whatever its cause.
-func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) {
-	for _, i := range m.faults.open {
-		f := m.faults.at(i)
-		switch {
-		case f == nil:
-		case f.deadly() && slices.Contains(f.Peers, p.Number) && at.Sub(f.at).Abs() < announcedFor:
-			return
-		case f.unnamed && f.Kind == how && at.Sub(f.at) < causeSlack:
-			// Several that end within a moment are one fault: half of them killed.
-			f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
-			f.What = string(how) + " " + quantity.List(f.Peers)
-			m.markLost(f)
-			m.faults.touch(f.Number)
-			return
-		}
-	}
-	m.openFault(Fault{Kind: how, What: string(how) + " " + itoa(p.Number), Peers: []int{p.Number}, at: at, unnamed: true})
-}
-
-func (m *Model) openFault(f Fault) {
+func (m *Model) openFault(f Fault) *Fault {
 	m.calm.end()
 	f.network = m.network.last()
 	f.Cut = f.network.Cut()
@@ -153,13 +138,18 @@ func (m *Model) openFault(f Fault) {
 		m.faults.open = slices.Delete(m.faults.open, 0, 1)
 	}
 	m.faults.open = append(m.faults.open, had.Number)
-	if m.cfg.Fault != nil && !f.unnamed {
+	if m.cfg.Fault != nil {
 		had.span = m.cfg.Fault(had)
 		had.Trace = had.span.Trace.String()
+		m.faults.untraced = append(m.faults.untraced, had.Number)
+		m.faults.untraced = m.faults.untraced[max(0, len(m.faults.untraced)-MaxFaults):]
 	}
-	m.note(Event{At: had.at, Kind: string(fleet.Faulted), Text: had.What, Peers: had.Peers})
+	if !had.leaves() {
+		m.note(Event{At: had.at, Kind: string(fleet.Faulted), Text: had.What, Peers: had.Peers})
+	}
 	m.recheck(m.measures.shaken) // it may be mended already, where its effect was told before it
 	m.faults.touch(had.Number)
+	return had
 }
 
 // done reports whether the fault has taken effect, as far as events tell.
@@ -269,11 +259,11 @@ func (m *Model) spared(p *place) {
 }
 
 // noticed says that a peer's end of a link is gone.
-func (m *Model) noticed(p *place, far string, at time.Time) {
+func (m *Model) noticed(p *place, link lostLink) {
 	m.openFaults(func(f *Fault) {
-		if e := (lostEnd{p.Number, far}); f.lost[e] {
+		if e := (lostEnd{p.Number, link.far}); f.lost[e] {
 			delete(f.lost, e)
-			f.last = at
+			f.take(notice{p.Number, link})
 			m.allNoticed(f)
 		}
 	})

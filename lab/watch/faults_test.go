@@ -154,7 +154,8 @@ func TestLinksThatNobodyIsLeftToMissAreStillLost(t *testing.T) {
 		for _, n := range test.fault.Peers {
 			x.event(101, fleet.Ended, n, "", "kill")
 		}
-		if got := x.m.State().Faults[0].Text; !strings.HasPrefix(got, test.want) {
+		faults := x.m.State().Faults // a pause that nobody announced is one too
+		if got := faults[len(faults)-1].Text; !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s: the page is told %q, want %q", name, got, test.want)
 		}
 	}

@@ -22,7 +22,8 @@ type Heal struct {
 	Trace   string   `json:"trace"`
 	Fault   int      `json:"fault"` // that caused it; 0 is none that we know
 
-	end time.Time
+	start, end time.Time
+	span       SpanRef // zero until the peer's span has come
 }
 
 // healMatch is by how much the fleet's word for a mending and the peer's span of it may differ.
@@ -41,6 +42,7 @@ func (m *Model) findHeal(peer int, end time.Time, took time.Duration) *Heal {
 
 func (m *Model) addHeal(h Heal, start time.Time) *Heal {
 	h.At = millis(h.end)
+	h.start = start
 	h.Number = m.heals.add(h)
 	had := m.heals.at(h.Number)
 	had.Number = h.Number
@@ -91,6 +93,7 @@ func (m *Model) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.
 		h = m.addHeal(Heal{Peer: by.number, Took: quantity.MS(end.Sub(start)), end: end}, start)
 	}
 	h.Lost, h.Outcome, h.Trace = names, a.text(attrOutcome), hex.EncodeToString(s.TraceId)
+	h.span = refOf(s)
 	if h.Why == "" {
 		h.Why = a.text(attrReason)
 		for _, e := range s.Events {

@@ -195,7 +195,7 @@ func TestHealedInIsOfTheNewestFault(t *testing.T) {
 	}
 }
 
-// A lab that only watches learns of an end after the neighbors have got over it.
+// A lab that only watches learns of an end after the neighbors have got over it. Beyond announcedFor they do not date it.
 func TestAFaultThatTheLabMissedIsNotTimed(t *testing.T) {
 	for _, reason := range []string{fleet.Gone, fleet.Silent} {
 		s := newStage(t, 1, 0)
@@ -213,7 +213,7 @@ func TestAFaultThatTheLabMissedIsNotTimed(t *testing.T) {
 		s.do(fleet.New(s.Peers(), 5))
 		s.sleep(5 * time.Second)
 		s.do(fleet.Of(fleet.Kill, 5))
-		s.sleep(5 * time.Second)
+		s.sleep(announcedFor + time.Second)
 		end.At = s.Now()
 		end.Reason = reason
 		m.Event(end)

@@ -20,6 +20,9 @@ type lostLink struct {
 	far   string
 	at    time.Time
 	eager bool
+
+	out    bool   // the peer had dialled it, and so replaces it
+	reason string // empty if it is not known
 }
 
 // pair is two places, the lower number first.
@@ -53,6 +56,9 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 	if p.ends[far] == nil && len(p.ends) > 2*node.MaxServe {
 		return // no peer has so many: an engine tells nonsense
 	}
+	if out && p.ends[far] == nil {
+		m.moves.add(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
+	}
 	p.ends[far] = &end{out: out, since: at}
 	if r := p.current(); r != nil && r.linked.IsZero() {
 		r.linked = at
@@ -61,14 +67,15 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 	m.shaken(at)
 }
 
-func (m *Model) linkDown(p *place, far string, at time.Time) {
+func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
 	e := p.ends[far]
 	if e == nil {
 		return
 	}
 	delete(p.ends, far)
-	p.lost.add(lostLink{far, at, e.eager})
-	m.noticed(p, far, at)
+	lost := lostLink{far: far, at: at, eager: e.eager, out: e.out, reason: reason}
+	p.lost.add(lost)
+	m.noticed(p, lost)
 	m.relink(p.Number, m.numberOf(far))
 	m.shaken(at)
 }
@@ -205,7 +212,7 @@ func (m *Model) Status(question Asked, s *node.Status) {
 		p.said.evicted = question.holds - kept
 	}
 	p.Addr, p.root = s.Addr, s.Root
-	m.reconcile(p, asked, s.Links)
+	m.reconcile(p, asked, s.Links, s.EndedLinks)
 	m.recheck(m.measures.shaken) // its slots say how many links it needs
 	m.lookCalm(asked)
 }
@@ -220,7 +227,7 @@ func (m *Model) learnRetention(s *node.MessageStatus) {
 }
 
 // reconcile has the ends of p be those of its status.
-func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus) {
+func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, ended []node.EndedLink) {
 	there := make(map[string]bool, len(links))
 	for i := range links {
 		l := &links[i]
@@ -246,7 +253,18 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus) {
 	}
 	for far, e := range p.ends {
 		if !there[far] && e.since.Before(asked) {
-			m.linkDown(p, far, asked)
+			reason, ago := lastEnd(ended, far)
+			m.linkDown(p, far, reason, asked.Add(-ago))
 		}
 	}
+}
+
+// lastEnd returns why the link to a peer ended and how long ago, if a status says so.
+func lastEnd(ended []node.EndedLink, far string) (reason string, ago time.Duration) {
+	for _, l := range slices.Backward(ended) {
+		if l.ID == far {
+			return string(l.Reason), time.Duration(l.AgoMS) * time.Millisecond
+		}
+	}
+	return "", 0
 }

@@ -98,6 +98,7 @@ type Model struct {
 	found     discoveries
 	heals     ring[Heal]
 	faults    faultLog
+	moves     ring[move]
 	measures  measures
 	counters  Counters
 	calm      calm
@@ -133,6 +134,7 @@ func NewModel(cfg Config) *Model {
 	m.events.limit, m.logs.limit, m.heals.limit = MaxEvents, MaxLogs, MaxHeals
 	m.found.limit, m.found.byTrace = MaxDiscoveries, map[string]int{}
 	m.faults.ring.limit = MaxFaults
+	m.moves.limit = maxMoves
 	m.changes.peers, m.changes.links = map[int]PeerView{}, map[pair]Link{}
 	m.measures.formed, m.measures.healed, m.measures.flowed = -1, -1, -1
 	m.measures.slowest = -1

@@ -284,7 +284,7 @@ func TestDeathsNobodyAnnounced(t *testing.T) {
 		x.event(5000, fleet.Ended, n, "", "exit status 2")
 	}
 	list := x.m.Faults()
-	if f := list[len(list)-1]; len(list) != 2 || f.Kind != "crash" || f.What != "crash 5,6" || f.Trace != "" {
+	if f := list[len(list)-1]; len(list) != 2 || f.Kind != "crash" || f.What != "crash 5,6" || !f.Observed || f.Trace == "" {
 		t.Errorf("%+v", list)
 	}
 }

@@ -20,7 +20,7 @@ func (m *Model) Cut() [][]int {
 	}
 	groups := map[int][]int{}
 	for _, p := range m.places {
-		if p.seen && (!p.Visitor || p.Alive || n.Names(p.Number)) {
+		if p.seen && !p.left && (!p.Visitor || p.Alive || n.Names(p.Number)) {
 			side := n.Side(p.Number)
 			if side < 0 {
 				side = MaxPlaces - side // isolated peers come last
@@ -134,7 +134,7 @@ func (m *Model) shaken(at time.Time) {
 	if at.After(m.measures.shaken) {
 		m.measures.shaken = at
 	}
-	m.recheck(at)
+	m.recheck(m.measures.shaken) // events of different peers come in any order
 }
 
 // recheck sees whether the mesh is whole, if that is news: since at, when the topology was last changed.

@@ -28,6 +28,7 @@ type place struct {
 	table       *table               // as it was read last, perhaps in an earlier run; or nil
 	disk        bool                 // it says that it has a data folder
 
+	left      bool // its last run said goodbye, and no other is expected
 	shielded  bool // it was started so that it cannot be dialled
 	unreached bool // a peer dialled it back, and it did not answer
 }
@@ -166,6 +167,7 @@ func (m *Model) started(p *place, number int, at time.Time) {
 	p.seen, p.Run, p.Alive, p.Paused, p.Started = true, number, true, false, at
 	p.ID, p.Addr, p.root, p.said, p.holds, p.counters, p.unreached = "", "", "", status{}, 0, Counters{}, false
 	p.OutOfReach = false
+	p.left = false
 	p.forgotten = arrears{}
 	p.unexpected = 0
 	p.valueCopies = valueCopies{}

@@ -19,6 +19,8 @@ type PeerView struct {
 	MQTT        *MQTTView       `json:"mqtt,omitempty"` // nil unless it runs, and has an MQTT server
 	// Unlinked says of a visitor that it has no link, and why. It is empty if no peer on its side could take one.
 	Unlinked string `json:"unlinked,omitempty"`
+	// Left says that the peer has said goodbye, and that the lab does not expect it back.
+	Left bool `json:"left,omitempty"`
 }
 
 // MessageView is a message as lists show it. Hops are how it travelled, as far as is known.
@@ -131,6 +133,7 @@ func (m *Model) viewPeer(p *place) PeerView {
 		Faults: m.network.last().On(p.Number), Part: m.parts.of[p.Number], Slots: p.said.slots,
 	}
 	v.Name = p.called()
+	v.Left = p.left
 	if p.Alive {
 		v.MQTT = p.said.mqtt
 	}

@@ -2,7 +2,6 @@ package watch
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"slices"
 	"sync"
@@ -11,7 +10,6 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
 )
 
@@ -28,6 +26,8 @@ type Options struct {
 	NoPage bool
 	// NoForward passes no spans on to a collector.
 	NoForward bool
+	// FaultsTo is a collector that gets the faults' traces and no others, such as http://host:4317. It may be empty.
+	FaultsTo string
 	// Listen is where spans are received; empty means a free port of 127.0.0.1.
 	Listen string
 	// Trouble is told, in a sentence, of what goes wrong. It may be nil.
@@ -38,6 +38,7 @@ type Options struct {
 type Watch struct {
 	store    *otlp.Store
 	forward  *otlp.Forward
+	faultsTo *otlp.Forward
 	receiver *otlp.Receiver
 
 	mu      sync.Mutex
@@ -61,11 +62,17 @@ func New(o Options) (*Watch, error) {
 		store: otlp.NewStore(), changed: make(chan struct{}), wake: make(chan struct{}, 1),
 		stop: func() {}, cancel: func() {},
 	}
-	o.Model.Fault = w.faultSpan
+	o.Model.Fault = faultRef
 	w.model, w.noPage = NewModel(o.Model), o.NoPage
 	var err error
 	if !o.NoForward {
 		if w.forward, err = otlp.NewForward(o.Trouble); err != nil {
+			return nil, err
+		}
+	}
+	if o.FaultsTo != "" {
+		if w.faultsTo, err = otlp.NewForwardTo(o.FaultsTo, o.Trouble); err != nil {
+			w.forward.Close()
 			return nil, err
 		}
 	}
@@ -74,6 +81,7 @@ func New(o Options) (*Watch, error) {
 		w.receiver = otlp.New(cfg)
 	} else if w.receiver, err = otlp.Listen(cfg); err != nil {
 		w.forward.Close()
+		w.faultsTo.Close()
 		return nil, err
 	}
 	return w, nil
@@ -141,7 +149,11 @@ func (w *Watch) Close() {
 	w.stop()
 	w.work.Wait()
 	w.receiver.Close()
+	w.mu.Lock() // not lock, which asks the fleet for the time: it may be closed
+	w.emit(w.model.finishTraces(true))
+	w.mu.Unlock()
 	w.forward.Close()
+	w.faultsTo.Close()
 }
 
 // event takes what the fleet tells. It does not block.
@@ -194,19 +206,20 @@ func (w *Watch) identified() {
 	})
 }
 
-// faultSpan makes a fault's span. It is called with mu held. The same fault at the same time has the same ids.
-func (w *Watch) faultSpan(f *Fault) (ref SpanRef) {
-	at := uint64(f.at.UnixNano())
-	copy(ref.Trace[:], "fault")
-	binary.BigEndian.PutUint64(ref.Trace[8:], at)
-	ref.Trace[7] = byte(f.Number)
-	binary.BigEndian.PutUint64(ref.Span[:], at+uint64(f.Number))
-	w.receiver.Emit(&otlp.Resource{Service: "lab", Instance: "lab"}, &tracepb.Span{
-		TraceId: ref.Trace[:], SpanId: ref.Span[:], Name: "fault " + string(f.Kind), Kind: tracepb.Span_SPAN_KIND_INTERNAL,
-		StartTimeUnixNano: at, EndTimeUnixNano: at + 1, // Jaeger warns of a span that lasts nothing
-		Attributes: attrs{textAttr("hearsay.fault", string(f.Kind)), textAttr("hearsay.what", f.What), textAttr("hearsay.peers", quantity.List(f.Peers))},
-	})
-	return ref
+// FinishTraces writes the traces of all faults that still wait for their recovery, with what is known by now.
+func (w *Watch) FinishTraces() {
+	defer w.lock()()
+	w.emit(w.model.finishTraces(true))
+}
+
+// emit keeps and passes on spans of the lab's own. It is called with mu held, and does not block.
+func (w *Watch) emit(spans []*tracepb.Span) {
+	if len(spans) == 0 {
+		return
+	}
+	lab := &otlp.Resource{Service: "lab", Instance: "lab"}
+	w.receiver.Emit(lab, spans...)
+	otlp.New(otlp.Config{Forward: w.faultsTo}).Emit(lab, spans...)
 }
 
 // run tells subscribers of changes, and asks peers how they are, until ctx ends.
@@ -243,6 +256,7 @@ func (w *Watch) run(ctx context.Context, f fleet.Fleet) {
 func (w *Watch) flush() {
 	defer w.lock()()
 	now := w.model.now
+	w.emit(w.model.finishTraces(false))
 	if pace, paced := fleet.PaceOf(w.fleet); paced {
 		w.model.pace = &pace
 	}

@@ -104,12 +104,12 @@ func TestWatch(t *testing.T) {
 	l.must(l.Do(t.Context(), fleet.Of(fleet.Kill, 4)))
 	s := l.until("healed", func(s *watch.State) bool {
 		f := s.Faults
-		return len(f) > 0 && f[len(f)-1].Healed >= 0 && slices.ContainsFunc(s.Heals, func(h watch.Heal) bool {
+		return len(f) > 0 && f[len(f)-1].Traced && slices.ContainsFunc(s.Heals, func(h watch.Heal) bool {
 			return len(f[len(f)-1].Heals) > 0 && h.Number == f[len(f)-1].Heals[0] && h.Trace != ""
 		})
 	})
 	f := s.Faults[len(s.Faults)-1]
-	if spans := l.spans(f.Trace); len(spans) != 1 || spans[0].Name != "fault kill" || !strings.Contains(fmt.Sprint(spans[0].Attributes), "kill 4") {
+	if spans := l.spans(f.Trace); len(spans) < 2 || spans[0].Name != "fault kill" || !strings.Contains(fmt.Sprint(spans[0].Attributes), "kill 4") {
 		t.Errorf("the fault's span is %+v", spans)
 	}
 	heal := s.Heals[slices.IndexFunc(s.Heals, func(h watch.Heal) bool { return h.Number == f.Heals[0] })]

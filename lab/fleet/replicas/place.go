@@ -93,9 +93,17 @@ func reached(addr string, at netip.Addr) string {
 	return addr
 }
 
-// setPaused notes that a peer is paused or no longer is, and tells if that is news.
-func (f *Fleet) setPaused(r *run, paused bool) {
-	if f.IsPaused(r.place) != paused {
-		f.SetPaused(r.place, paused)
+// setPaused notes that a peer is paused since then or no longer is, and tells if that is news.
+func (f *Fleet) setPaused(r *run, paused bool, since time.Time) {
+	f.Mu.Lock()
+	news := r.place.Info.Paused != paused
+	r.place.Info.Paused = paused
+	f.Mu.Unlock()
+	kind := fleet.Resumed
+	if paused {
+		kind = fleet.Paused
+	}
+	if news {
+		f.Emit(fleet.Event{At: since, Kind: kind, Peer: r.number, Run: r.run})
 	}
 }

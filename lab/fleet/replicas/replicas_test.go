@@ -545,3 +545,19 @@ func TestNothingCanBeBroken(t *testing.T) {
 		}
 	}
 }
+
+func TestAPeerThatSaysGoodbyeHasStopped(t *testing.T) {
+	t.Parallel()
+	one := start(t, "peer-1")
+	two := start(t, "peer-2", one)
+	s := look(t, nil, one.at("127.0.0.1"), two.at("127.0.0.1"))
+	s.waitKind(fleet.LinkUp, 1, 1)
+	s.waitKind(fleet.LinkUp, 2, 1)
+	two.node.Close() // before its API, as in the peer program
+	if e := s.waitKind(fleet.Ended, 2, 1); e.Reason != "stop" {
+		t.Errorf("it ended by %q", e.Reason)
+	}
+	if e := s.waitKind(fleet.LinkDown, 1, 1); e.Reason != "goodbye" {
+		t.Errorf("its neighbor lost the link by %q", e.Reason)
+	}
+}

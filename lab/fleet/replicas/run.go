@@ -3,6 +3,7 @@ package replicas
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/netip"
 	"sync"
@@ -65,14 +66,15 @@ func (f *Fleet) meet(ctx context.Context, at netip.AddrPort, waits *time.Time) {
 
 func (r *run) told(e *hook.Event) { r.fleet.Emit(base.Event(r.number, r.run, e)) }
 
-// watch looks and listens until the run is over, and returns when that was and how: fleet.Gone or fleet.Silent.
+// watch looks and listens until the run is over, and returns when that was and how: stop, fleet.Gone or fleet.Silent.
 func (r *run) watch(ctx context.Context) (time.Time, string) {
 	for {
 		streams, silent := context.WithCancel(ctx)
 		var listening sync.WaitGroup
 		var last time.Time
+		var streamErr error
 		listening.Go(func() {
-			r.eye.Listen()
+			streamErr = r.eye.Listen()
 			last = time.Now()
 			silent()
 		})
@@ -80,6 +82,9 @@ func (r *run) watch(ctx context.Context) (time.Time, string) {
 		at := time.Now()
 		r.eye.Hush()
 		listening.Wait()
+		if how == fleet.Gone {
+			how = endedBy(streamErr)
+		}
 		if how != "" || ctx.Err() != nil {
 			return at, how
 		}
@@ -90,16 +95,25 @@ func (r *run) watch(ctx context.Context) (time.Time, string) {
 				r.eye.Hush()
 				r.eye.Listen()
 			}
-			return last, fleet.Gone
+			return last, endedBy(streamErr)
 		}
 		r.fleet.Emit(fleet.Event{At: time.Now(), Kind: fleet.Missed, Peer: r.number, Run: r.run, Count: 1})
 	}
+}
+
+// endedBy returns how a peer that has gone ended. Only one that stops in good order ends its stream of messages.
+func endedBy(streamErr error) string {
+	if errors.Is(streamErr, io.EOF) {
+		return string(fleet.Stop)
+	}
+	return fleet.Gone
 }
 
 // look looks until the peer's stream ends, which ends ctx, and returns how the run is over, if that is known. A peer that
 // accepts connections and does not answer is paused: it answers an open question as soon as it goes on.
 func (r *run) look(ctx context.Context) (how string) {
 	for ctx.Err() == nil {
+		askedAt := time.Now()
 		asked, cancel := context.WithTimeout(ctx, answerWithin)
 		s, err := r.eye.Look(asked)
 		late := asked.Err() != nil
@@ -110,7 +124,7 @@ func (r *run) look(ctx context.Context) (how string) {
 			r.links = s.Links
 			r.fleet.Mu.Unlock()
 			r.fleet.NoteLinks(r.number, s.Links)
-			r.fleet.setPaused(r, false)
+			r.fleet.setPaused(r, false, time.Now())
 		case errors.Is(err, hook.ErrAnother):
 			return fleet.Gone
 		case ctx.Err() != nil:
@@ -122,7 +136,7 @@ func (r *run) look(ctx context.Context) (how string) {
 			}
 			return fleet.Silent
 		case late:
-			r.fleet.setPaused(r, true)
+			r.fleet.setPaused(r, true, askedAt)
 			continue
 		}
 		r.fleet.Sleep(ctx, hook.LookEvery)

@@ -27,6 +27,7 @@ const (
 // nothing on.
 type Forward struct {
 	client  otlptrace.Client
+	setting string
 	trouble func(string)
 	once    sync.Once
 	waiting chan []*tracepb.ResourceSpans
@@ -41,12 +42,22 @@ func NewForward(trouble func(string)) (*Forward, error) {
 	if endpoint == "" || strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") {
 		return nil, nil
 	}
+	return newForward("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint, trouble)
+}
+
+// NewForwardTo is NewForward to the collector at endpoint, whatever the variables say.
+func NewForwardTo(endpoint string, trouble func(string)) (*Forward, error) {
+	return newForward("--faults-to", endpoint, trouble, otlptracegrpc.WithEndpointURL(endpoint))
+}
+
+// newForward names the setting in its errors.
+func newForward(setting, endpoint string, trouble func(string), options ...otlptracegrpc.Option) (*Forward, error) {
 	if u, err := url.Parse(endpoint); err != nil || u.Host == "" {
-		return nil, fmt.Errorf("OTEL_EXPORTER_OTLP_ENDPOINT=%s is no address: write it as http://host:4317", endpoint)
+		return nil, fmt.Errorf("%s=%s is no address: write it as http://host:4317", setting, endpoint)
 	}
 	f := &Forward{
-		client: otlptracegrpc.NewClient(), trouble: trouble, waiting: make(chan []*tracepb.ResourceSpans, MaxWaiting),
-		closing: make(chan struct{}), done: make(chan struct{}),
+		client: otlptracegrpc.NewClient(options...), setting: setting, trouble: trouble,
+		waiting: make(chan []*tracepb.ResourceSpans, MaxWaiting), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 	if err := f.client.Start(context.Background()); err != nil {
 		return nil, err
@@ -89,7 +100,7 @@ func (f *Forward) send(spans []*tracepb.ResourceSpans) {
 	}
 	if f.dropped.Add(1); f.trouble != nil {
 		f.once.Do(func() {
-			f.trouble("traces are not passed on: is OTEL_EXPORTER_OTLP_ENDPOINT right, and does the collector run? " + err.Error())
+			f.trouble("traces are not passed on: is " + f.setting + " right, and does the collector run? " + err.Error())
 		})
 	}
 }

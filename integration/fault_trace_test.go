@@ -1,0 +1,58 @@
+package integration_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// awaitFaultTrace waits until Jaeger has the trace whose address a text names, and wants it to tell of the loss of a peer:
+// the fault, each of its neighbors that noticed, and the moment at which the mesh was whole.
+func awaitFaultTrace(t *testing.T, j jaeger, text, fault, lost string, neighbors ...string) {
+	t.Helper()
+	found := regexp.MustCompile(`/trace/([0-9a-f]{32})`).FindStringSubmatch(text)
+	if found == nil {
+		t.Fatalf("%q has no address of a trace", text)
+	}
+	want := []string{"the mesh is whole"}
+	for _, name := range neighbors {
+		want = append(want, name+" lost "+lost)
+	}
+	eventually(t, patience, "the fault's trace in Jaeger", func() error {
+		trace, err := j.trace(found[1])
+		if err != nil {
+			return err
+		}
+		t.Log(trace)
+		root := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == "fault "+fault && s.parent() == "" })
+		if root < 0 {
+			return fmt.Errorf("no fault %s is the root of %v", fault, trace)
+		}
+		for _, name := range want {
+			if !slices.ContainsFunc(trace.Spans, func(s Span) bool { return s.Name == name && s.parent() == trace.Spans[root].SpanID }) {
+				return fmt.Errorf("no %q is beneath the fault in %v", name, trace)
+			}
+		}
+		return nil
+	})
+}
+
+// awaitLogLine waits until a log has a line with that text, and returns the last such line.
+func awaitLogLine(t *testing.T, log func() string, text string) (found string) {
+	t.Helper()
+	eventually(t, patience, fmt.Sprintf("the log has %q", text), func() error {
+		all := log()
+		for line := range strings.Lines(all) {
+			if strings.Contains(line, text) {
+				found = line
+			}
+		}
+		if found == "" {
+			return fmt.Errorf("it has:\n%s", all)
+		}
+		return nil
+	})
+	return found
+}

@@ -1,0 +1,219 @@
+// Package news writes the lab's log: a line for each join, loss and heal that the lab did not cause itself, and then one
+// line on the mesh at rest. The commands report the faults that the lab makes. It has no clock, and only reads the model.
+package news
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/jaeger"
+	"hearsay/lab/quantity"
+	"hearsay/lab/watch"
+)
+
+const (
+	// gatherFor is how long a loss waits for others of its kind, with which it shares a line.
+	gatherFor = 500 * time.Millisecond
+	// meshWithin is how long the peers may take to be a mesh before the log says what is wrong.
+	meshWithin = time.Minute
+)
+
+// Log knows what has been written. Set its exported fields before the first Look.
+type Log struct {
+	Page   string // the address of the lab's page
+	Jaeger string // that of Jaeger's; it may be empty
+	// RestFor is how long the peers must stay as they are to be at rest. Others start their peers one by one.
+	RestFor time.Duration
+
+	runs     map[int]watch.PeerView // each peer as it was last seen alive
+	starting map[int]bool           // peers that the lab has begun to start
+	seen     int                    // the number of the last fault that was looked at
+	faults   []pendingFault         // observed ones that are not healed yet
+	changed  time.Time              // when a peer last came or went
+	begun    bool                   // a mesh was reported; the peers before it get no lines
+	current  bool                   // nothing was observed since the last line on the mesh
+	overdue  bool                   // the log has said that the peers are no mesh
+}
+
+type pendingFault struct {
+	number   int
+	seenAt   time.Time
+	reported bool
+}
+
+// Look returns the lines that are new.
+func (l *Log) Look(now time.Time, m *watch.Model) []string {
+	if l.runs == nil {
+		l.runs = map[int]watch.PeerView{}
+		l.starting = map[int]bool{}
+		l.changed = now
+	}
+	state := m.Topology()
+	l.findFaults(now, m)
+	return slices.Concat(l.losses(now, m, state.Peers), l.joins(now, state.Peers), l.rest(now, state))
+}
+
+func (l *Log) findFaults(now time.Time, m *watch.Model) {
+	// The model may have forgotten some, after a long churn.
+	for number := l.seen + 1; number <= l.seen+watch.MaxFaults; number++ {
+		f := m.FaultNumber(number)
+		if f == nil {
+			continue
+		}
+		l.seen = number
+		switch {
+		case f.Observed:
+			l.faults = append(l.faults, pendingFault{number: number, seenAt: now})
+			l.change(now)
+		case f.Kind == fleet.Start:
+			for _, peer := range f.Peers {
+				l.starting[peer] = true
+			}
+		}
+	}
+}
+
+func (l *Log) change(now time.Time) {
+	l.changed = now
+	l.current = false
+	l.overdue = false
+}
+
+func (l *Log) joins(now time.Time, peers []watch.PeerView) (lines []string) {
+	for _, p := range peers {
+		was := l.runs[p.Number]
+		if !p.Alive || p.Visitor || p.Run == was.Run {
+			continue
+		}
+		l.runs[p.Number] = p
+		if l.starting[p.Number] {
+			delete(l.starting, p.Number)
+			continue
+		}
+		l.change(now)
+		switch {
+		case !l.begun:
+		case p.ID != "" && p.ID == was.ID:
+			lines = append(lines, p.Name+" answers again: it ran all the time")
+		default:
+			lines = append(lines, p.Name+" joined")
+		}
+	}
+	return lines
+}
+
+// losses reports each observed fault, and later its recovery.
+func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lines []string) {
+	var pending []pendingFault
+	for _, p := range l.faults {
+		f := m.FaultNumber(p.number)
+		if f == nil {
+			continue
+		}
+		if now.Sub(p.seenAt) < gatherFor {
+			pending = append(pending, p)
+			continue
+		}
+		names := namesOf(peers, f.Peers)
+		if !p.reported {
+			lines = append(lines, names+" "+happened(f))
+			p.reported = true
+		}
+		switch {
+		case f.Kind == fleet.Stop || f.Kind == fleet.Resume: // nothing was broken
+		case f.Traced:
+			lines = append(lines, l.recovery(names, f, m.Aftermath(f)))
+		default:
+			pending = append(pending, p)
+		}
+	}
+	l.faults = pending
+	return lines
+}
+
+func namesOf(peers []watch.PeerView, numbers []int) string {
+	var names []string
+	for _, p := range peers {
+		if slices.Contains(numbers, p.Number) {
+			names = append(names, p.Name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// happened says no more than the lab has seen, in words that fit one peer and several.
+func happened(f *watch.Fault) string {
+	switch f.Kind {
+	case fleet.Stop:
+		return "left"
+	case fleet.Pause:
+		return "stopped answering: paused, or too busy"
+	case fleet.Resume:
+		return "answered again"
+	case "silence":
+		return "went out of reach: the network is cut, or the machine is down"
+	default:
+		return "ended without a goodbye"
+	}
+}
+
+func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
+	line := "healed without " + names
+	if f.Healed < 0 {
+		line = "not healed without " + names
+	}
+	if text := a.String(); text != "" {
+		line += ": " + text
+	}
+	if url := jaeger.TraceURL(l.Jaeger, f.Trace); url != "" {
+		line += ". Trace: " + url
+	}
+	return line
+}
+
+// rest returns the line on the mesh, once after each change.
+func (l *Log) rest(now time.Time, state *watch.State) []string {
+	quiet := now.Sub(l.changed)
+	switch {
+	case l.current || len(l.faults) > 0 || quiet < l.RestFor:
+		return nil
+	case state.Figures.Meshed:
+		l.begun = true
+		l.current = true
+		return []string{shape(state) + ". " + l.addresses()}
+	case quiet >= meshWithin && !l.overdue:
+		l.overdue = true
+		return []string{fmt.Sprintf("not meshed after %v: %s", meshWithin, state.Figures.Why)}
+	}
+	return nil
+}
+
+func shape(state *watch.State) string {
+	running := 0
+	for _, p := range state.Peers {
+		if p.Alive && !p.Paused {
+			running++
+		}
+	}
+	text := "meshed: " + quantity.Count(running, "peer") + " in one mesh"
+	switch f := state.Figures; {
+	case f.Peers == 1:
+		return "one peer, which waits for others"
+	case f.Sides > 1:
+		text = fmt.Sprintf("meshed: %d peers on %d sides of a cut", running, f.Sides)
+	}
+	if paused := state.Figures.Peers - running; paused > 0 {
+		text += fmt.Sprintf(", and %d paused", paused)
+	}
+	return text
+}
+
+func (l *Log) addresses() string {
+	if l.Jaeger == "" {
+		return "Page: " + l.Page
+	}
+	return "Page: " + l.Page + "   Jaeger: " + l.Jaeger
+}
