@@ -83,7 +83,7 @@ export function copiesOf(messages) {
 }
 
 /** isLeaving reports whether a fault is only that peers said goodbye. Their neighbors link anew, but nothing has failed. */
-export const isLeaving = (f) => f.kind === "stop" && Boolean(f.observed);
+export const isLeaving = (f) => f.kind === "stop" && Boolean(f.observed || f.leave);
 
 export const nameOfFault = (f) => (isLeaving(f) ? `${ranges(f.peers)} left` : f.what);
 
