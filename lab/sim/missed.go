@@ -95,7 +95,7 @@ func (r *Reader) countable(speaker int, passable map[sentMessage]bool) uint64 {
 	messages := r.w.Ledger.Speakers[speaker].Messages
 	for i := range messages {
 		x := sentMessage{speaker, uint64(i + 1)}
-		lacks := passable[x] && r.mayExpect(x) && !r.w.leftNoTrace(x)
+		lacks := (passable[x] || r.skipped(x)) && r.mayExpect(x) && !r.w.leftNoTrace(x)
 		// A message that a full position would repeat is counted instead, once it has expired.
 		if lacks || r.mayRepeat(&messages[i]) {
 			lacked++
@@ -106,6 +106,12 @@ func (r *Reader) countable(speaker int, passable map[sentMessage]bool) uint64 {
 		return last
 	}
 	return lacked
+}
+
+// skipped reports whether the reader has read past a message. It lacks that for good, so a count of it is true even if its peer
+// has got the message since. Whether the peer should have given it is for the rule hidden.
+func (r *Reader) skipped(x sentMessage) bool {
+	return x.speaker < len(r.heard) && x.seq < r.heard[x.speaker].last && !r.has(x.speaker, x.seq)
 }
 
 // mayExpect reports whether peers may take a message for one that the reader expects.
