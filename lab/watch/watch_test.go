@@ -109,8 +109,10 @@ func TestWatch(t *testing.T) {
 		})
 	})
 	f := s.Faults[len(s.Faults)-1]
-	if spans := l.spans(f.Trace); len(spans) < 2 || spans[0].Name != "fault kill" || !strings.Contains(fmt.Sprint(spans[0].Attributes), "kill 4") {
-		t.Errorf("the fault's span is %+v", spans)
+	spans := l.spans(f.Trace)
+	root := slices.IndexFunc(spans, func(span *tracepb.Span) bool { return len(span.ParentSpanId) == 0 })
+	if len(spans) < 2 || root < 0 || spans[root].Name != "fault kill" || !strings.Contains(fmt.Sprint(spans[root].Attributes), "kill 4") {
+		t.Errorf("the fault's trace is %+v", spans)
 	}
 	heal := s.Heals[slices.IndexFunc(s.Heals, func(h watch.Heal) bool { return h.Number == f.Heals[0] })]
 	links := 0
