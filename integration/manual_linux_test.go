@@ -124,7 +124,7 @@ func (r *pageRun) jaeger(t *testing.T) jaeger {
 	return jaeger{"http://" + strings.TrimSpace(address)}
 }
 
-// follow checks that an address which a command printed leads to a message's tree over all peers.
+// follow checks that an address which a command printed leads to a message's tree over all peers, or to a fault and its recovery.
 func (r *pageRun) follow(t *testing.T, id string) {
 	t.Helper()
 	j := r.jaeger(t)
@@ -134,6 +134,12 @@ func (r *pageRun) follow(t *testing.T, id string) {
 		trace, err = j.trace(id)
 		if err != nil {
 			return err
+		}
+		if slices.ContainsFunc(trace.Spans, func(s Span) bool { return s.tag("hearsay.fault") != "" }) {
+			if !slices.ContainsFunc(trace.Spans, func(s Span) bool { return s.tag("hearsay.step") == "whole" }) {
+				return fmt.Errorf("the mesh is not whole in %v", trace)
+			}
+			return nil
 		}
 		var services []string
 		for _, s := range trace.Spans {
