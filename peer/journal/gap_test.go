@@ -252,7 +252,7 @@ func TestCrowdedPosition(t *testing.T) {
 	for _, test := range []struct {
 		apart time.Duration
 		gaps  uint64
-	}{{2 * time.Millisecond, 0}, {10 * time.Microsecond, 1}} {
+	}{{5 * time.Millisecond, 0}, {2 * time.Millisecond, 1}, {10 * time.Microsecond, 1}} {
 		p := firstPeer(t)
 		c := p.tail()
 		for i := range count {
@@ -267,7 +267,7 @@ func TestCrowdedPosition(t *testing.T) {
 		}
 
 		c.read(count)
-		p.wait(time.Second)
+		p.wait(loss.Slack + time.Second)
 		again = p.resume(c.save())
 		p.receive(run("b", 1), "next", *p.now)
 		again.want("next")

@@ -43,6 +43,8 @@ type Cursor struct {
 	toldUntil  time.Duration       // see ToldUntil
 	cleared    time.Duration       // it has read, or was told of, the forgotten publishers that published before
 
+	forgotReports bool // reported has overflowed, so a further count might repeat an earlier one
+
 	marks   map[uint64]uint64 // the numbers in the position from which the reader resumed
 	resumed *resumption       // the rest of that position; nil unless the reader has resumed
 }

@@ -13,6 +13,7 @@ type LastNumber struct {
 	Last      uint64        // the number of the last message that came
 	Published time.Duration // when that message was published
 	Lost      uint64        // the broadcast had given up the messages up to this one
+	Uncertain bool          // the publisher is unknown, and may be one that the full table has dropped
 	own       bool          // the publisher was this peer
 }
 
@@ -67,6 +68,7 @@ func (t *lastNumbers) since(since time.Duration, own bool) []absence {
 func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 	before := e.forgotten.find(publisher)
 	claim.givenUp = before.Lost
+	before.Uncertain = before.Last == 0 && e.Overflows()[limitForgotten] > 0
 	return before
 }
 

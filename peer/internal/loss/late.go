@@ -79,9 +79,10 @@ func (all *lateArrivals) addOlder(l lateArrival) bool {
 	return true
 }
 
-// spans reports whether a message that was published before one time may have arrived after another.
+// spans reports whether a message that was published before one time may have arrived after another. That includes the
+// late arrivals that l covers.
 func (l lateArrival) spans(before, after time.Duration) bool {
-	return l != noLateArrival && l.published < before && l.arrived+lateAfter >= after
+	return l != noLateArrival && l.published-lateAfter < before && l.arrived+lateAfter >= after
 }
 
 // cameLate reports whether a recent late arrival spans two times.

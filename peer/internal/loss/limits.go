@@ -19,7 +19,7 @@ const (
 	// are more, the neighbors are told everything anew, at most once in retellEvery.
 	maxNews = MaxShortNotes
 	// maxReported is for how many publishers a cursor remembers what its reader was told. At the limit it forgets all, and the
-	// reader may be told again.
+	// reader is told of gaps from then on, since a count might repeat an earlier one.
 	maxReported = 4096
 )
 

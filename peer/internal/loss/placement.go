@@ -120,7 +120,7 @@ func (s situation) shifted(p *position.Fields, m method, shift, timeError time.D
 	uncertainFrom := never
 	if p.Crowded && !planted.On(planted.SilentCrowding) {
 		w.Since = since - Slack + timeError
-		uncertainFrom = s.instant(p.Complete.Add(shift)) - reorder
+		uncertainFrom = s.instant(p.Complete.Add(shift)) - Slack // two readings of one clock may differ so much
 		w.unmarkedFrom = min(w.Since, uncertainFrom)
 	}
 	if !planted.On(planted.TrustWallClock) { // no position hides what is published after its reader is back

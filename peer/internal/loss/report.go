@@ -87,7 +87,7 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
 		return
 	}
-	now := reported{low: low, high: a.seq, at: e.now, counted: exact || before.counted}
+	now := reported{low: low, high: a.seq, at: e.now, counted: (exact || before.counted) && !c.forgotReports}
 	if now.counted {
 		c.Missed += a.seq - max(low, before.high)
 	} else {
@@ -96,7 +96,9 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if before.counted {
 		now.low = before.low
 	}
-	if c.reported == nil || len(c.reported) == e.limits.reported {
+	_, known := c.reported[a.publisher]
+	if c.reported == nil || !known && len(c.reported) == e.limits.reported {
+		c.forgotReports = len(c.reported) > 0
 		c.reported = map[uint64]reported{}
 	}
 	c.reported[a.publisher] = now
