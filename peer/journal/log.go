@@ -179,9 +179,10 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		g.appends.own++
 	}
 	g.evidence.Appended(e.Published, now)
-	e.Prev = o.Last
+	e.Prev = o.newest
 	c.entries = append(c.entries, e)
 	o.Last, o.Published = Place{c.number, uint32(len(c.entries)) - 1}, e.Published
+	o.newest = o.Last
 	g.appended += g.write(o, c, o.Last, m, now)
 }
 
@@ -201,6 +202,7 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	if o.Last == (Place{}) {
 		g.evidence.Backfilled(e.Published, now)
 		o.Last, o.Published = p, e.Published
+		o.newest = p
 	} else {
 		g.fill(o, c.entry(p), p)
 	}

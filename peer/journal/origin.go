@@ -29,12 +29,14 @@ type Origin struct {
 	RumorAt time.Duration
 	Lost    uint64 // what has not come up to this one is counted as lost
 
+	newest     Place  // of its highest message that is kept: Last, unless that was evicted before earlier ones
 	holes      []Hole // the highest first
 	splits     int    // how often one was split
 	roomy      bool   // some peer has a disk, so they may be split more often
 	lostBefore uint64 // Lost, when the run began
 	serial     uint32 // tells its messages from those of a forgotten origin in the same slot
 	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
+	uncertain  bool   // it may have been here before, and its last number was dropped
 
 	publisher uint64 // see Publisher
 	sealer    wire.Sealer
@@ -89,6 +91,7 @@ func (g *Log) Meet(o *Origin) {
 	g.byPublisher[o.publisher] = o
 	before := g.evidence.Meet(o.publisher, &o.claim)
 	o.Lost = before.Lost
+	o.uncertain = before.Uncertain
 	if before.Last > 0 {
 		o.Upto = before.Last
 		o.Published = before.Published
@@ -131,7 +134,7 @@ func (g *Log) Settle() { g.settled++ }
 // Back yields the messages of an origin, the last first.
 func (g *Log) Back(o *Origin) iter.Seq2[Place, *Entry] {
 	return func(yield func(Place, *Entry) bool) {
-		for p := o.Last; ; {
+		for p := o.newest; ; {
 			_, e := g.At(p)
 			if e == nil || !yield(p, e) {
 				return

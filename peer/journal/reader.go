@@ -26,6 +26,8 @@ type Reader struct {
 	waited  bool    // it passed over messages, since history had yet to bring those before them
 	backlog []Place // messages behind the cursor that it reads first: history that it is owed, and what waited for that
 
+	countDue bool // an origin's last message is gone, and is counted when the reader has the earlier ones
+
 	prepended, settled, expired int // the log's, when it last looked
 
 	started    time.Time       // the log's
@@ -260,6 +262,9 @@ func (g *Log) next(r *Reader) (*Chunk, *Entry) {
 			r.at = g.End()
 		}
 		if g.lookBack(r); len(r.backlog) == 0 {
+			if r.countDue {
+				g.missed(r)
+			}
 			return nil, nil
 		}
 	}
@@ -334,18 +339,29 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 		m.seq = max(m.seq, m.origin.Early)
 	}
 	if seq > m.seq {
-		r.loss.Miss(m.origin.publisher, m.seq, seq)
+		if m.seq == 0 && m.origin.uncertain {
+			r.loss.Flag(loss.Gone) // it may have read them
+		} else {
+			r.loss.Miss(m.origin.publisher, m.seq, seq)
+		}
 		r.pass(m.origin.publisher, seq, published)
 		m.seq, m.marked = seq, true
 	}
 }
 
-// missed counts what r has not read of origins of which nothing is kept any more.
+// missed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
 func (g *Log) missed(r *Reader) {
+	r.countDue = false
 	for o := range g.all {
-		if _, e := g.At(o.Last); e == nil && o.Upto > 0 && (!o.Own || r.Own) {
-			r.miss(r.upTo(o), o.Upto, o.Published)
+		if _, e := g.At(o.Last); e != nil || o.Upto == 0 || o.Own && !r.Own {
+			continue
 		}
+		m := r.upTo(o)
+		if _, e := g.At(o.newest); e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
+			r.countDue = true
+			continue
+		}
+		r.miss(m, o.Upto, o.Published)
 	}
 }
 
