@@ -9,7 +9,8 @@ import (
 
 // A message's age is told by the far side's CLOCK. The time at which that arrives leaves out how long it was on its way: in a
 // stalled link, or in the kernel of a paused peer. Such messages would seem newer than later ones that came by another link. So
-// a CLOCK that is later than drift can explain moves the offset between the two clocks only by their usual drift.
+// a CLOCK that is later than drift can explain moves the offset between the two clocks only by their usual drift. The first
+// CLOCK after the stall corrects that guess.
 //
 // That offset is an upper bound: in doubt a message is younger. A message with a time to live needs a lower bound.
 //
@@ -40,8 +41,10 @@ type transit struct {
 	offset      instant // from the far side's clock to ours, at least
 	tightenedAt instant // when it last got a CLOCK behind a PONG
 
-	shown time.Duration // by its last CLOCK
-	drift drift
+	shown      time.Duration // by its last CLOCK
+	cameAt     instant       // when that came
+	guessedFor time.Duration // for how long CLOCKs have been stalled, so that the offset has moved by the usual drift alone
+	drift      drift
 }
 
 func newTransit(now instant) transit {
@@ -55,15 +58,22 @@ func (l *link) onClock(shown time.Duration, at instant) {
 	x.offset = min(max(x.offset, x.sentAfter-shown), offset)
 	elapsed := max(shown-x.shown, 0)
 	gain := offset - l.in.offset
+	mayDriftFor := elapsed
+	if at-x.cameAt >= clockEvery/2 { // it was not in one queue with the last CLOCK, so it may correct our guess
+		mayDriftFor += x.guessedFor
+	}
 	switch {
 	case !l.in.clocked:
-	case gain <= elapsed/driftShare+leastStall:
-		x.drift.add(gain, elapsed)
+	case gain <= mayDriftFor/driftShare+leastStall:
+		x.drift.add(gain, mayDriftFor)
+		x.guessedFor = 0
 	default:
+		x.guessedFor += elapsed
 		// The far side's clock may also have stood still, as in a suspended machine. Then the lower bound catches up with it.
 		offset = max(l.in.offset+x.drift.over(elapsed), x.offset)
 	}
 	x.shown = shown
+	x.cameAt = at
 	l.in.offset = offset
 	l.in.clocked = true
 }

@@ -29,6 +29,22 @@ func TestAStallDoesNotMoveTheOffsetAndDriftDoes(t *testing.T) {
 	}
 }
 
+func TestAGuessOfTheDriftIsCorrectedAfterTheStall(t *testing.T) {
+	const ms = time.Millisecond
+	l := &link{transit: newTransit(0)}
+	l.onClock(0, 0)
+	// The far side's clock begins to lose a tenth, and two CLOCKs wait in one queue.
+	l.onClock(1000*ms, 2240*ms)
+	l.onClock(2000*ms, 2240*ms)
+	if l.in.offset != 2*ms {
+		t.Errorf("in the stall the offset is %v, want 2ms", l.in.offset)
+	}
+	l.onClock(2100*ms, 2310*ms)
+	if l.in.offset != 210*ms {
+		t.Errorf("after it the offset is %v, want 210ms", l.in.offset)
+	}
+}
+
 // Otherwise the messages in a stall would seem older than they are, and a newcomer would take them for history.
 func TestASlowClockDriftsOnDuringAStall(t *testing.T) {
 	l := &link{transit: newTransit(0)}
