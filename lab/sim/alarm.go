@@ -192,14 +192,15 @@ func (r *Reader) readAll(in *stay, until time.Duration) bool {
 }
 
 // toldBefore reports whether the reader must have been told of a lost message at its last peer, if ever: the mesh was at rest,
-// and the message had long expired. A position keeps what its reader was told.
+// and the message had long expired. A position keeps what its reader was told. Peers may differ on whether the reader expects a
+// message from before its start, so that one may be news at the next peer.
 func (r *Reader) toldBefore(in *stay, m *Message) bool {
 	w := r.w
 	var longest time.Duration
 	for _, h := range w.hosts {
 		longest = max(longest, h.retain())
 	}
-	return w.rested(in.began) && in.began-m.At > 2*longest
+	return r.after(m) && w.rested(in.began) && in.began-m.At > 2*longest
 }
 
 // leftNoTrace reports whether a message ended with its publisher, before a frame or a disk had named it or a later one.

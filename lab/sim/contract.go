@@ -55,6 +55,9 @@ func (w *World) overhear(p *pipe, frames []byte) {
 		if p.inLane {
 			continue // transient messages have origins and numbers of their own
 		}
+		if _, isNote := f.Note(); isNote {
+			continue // it has the form of an ORIGIN, and names none
+		}
 		switch f.Verb {
 		case wire.VerbOrigin:
 			named := f.Control.(*wire.Named)
@@ -244,7 +247,7 @@ func (w *World) Hidden() func() *Violation {
 }
 
 func (r *Reader) hasOrMayPass(x sentMessage) bool {
-	return r.has(x.speaker, x.seq) || r.mayPass(&r.w.Ledger.Speakers[x.speaker].Messages[x.seq-1])
+	return r.has(x.speaker, x.seq) || r.evictedBeforeStart(x) || r.mayPass(&r.w.Ledger.Speakers[x.speaker].Messages[x.seq-1])
 }
 
 // mustRead reports whether a rule is armed: some message is at stake that the reader would have no excuse to lack.

@@ -24,6 +24,8 @@ type counts struct {
 	passable map[sentMessage]bool
 	// had is, by speaker, the last message that the reader's first peer had when the reader began.
 	had []uint64
+	// goneAtStart are the messages up to those that the peer no longer kept then.
+	goneAtStart map[sentMessage]bool
 	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
 	retold uint64
 }
@@ -31,6 +33,7 @@ type counts struct {
 // noteStart notes what the peer of a new reader has already. The reader cannot miss that, unless it asks for history.
 func (r *Reader) noteStart(h *Host) {
 	r.had = make([]uint64, len(r.w.Ledger.Speakers))
+	r.goneAtStart = map[sentMessage]bool{}
 	keeps := h.keeps()
 	for k, s := range r.w.Ledger.Speakers {
 		if k < len(h.heard) {
@@ -38,6 +41,11 @@ func (r *Reader) noteStart(h *Host) {
 		}
 		if kept := keeps[s.Origin]; len(kept) > 0 && (h.disk == nil || s.Life == r.w.Ledger.runs[h.origin]) {
 			r.had[k] = max(r.had[k], kept[len(kept)-1])
+		}
+		for seq := uint64(1); seq <= r.had[k]; seq++ {
+			if _, kept := slices.BinarySearch(keeps[s.Origin], seq); !kept {
+				r.goneAtStart[sentMessage{k, seq}] = true
+			}
 		}
 	}
 }

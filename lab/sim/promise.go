@@ -252,3 +252,9 @@ func (w *World) Forgotten() func() *Violation {
 		return nil
 	}
 }
+
+// evictedBeforeStart reports whether the first peer of a reader of history had evicted a message when the reader began, and has
+// flagged a gap for it. Full logs differ in what they evict, and no peer fetches a message twice.
+func (r *Reader) evictedBeforeStart(x sentMessage) bool {
+	return r.w.Overflown() && r.goneAtStart[x] && r.stays[0].gapAt >= 0
+}
