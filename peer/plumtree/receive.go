@@ -230,6 +230,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		t.lose(o, o.Lacks(a.Seq-1, e.Before), a.Seq-1)
 	}
 	e.Flags |= t.count(o, a)
+	t.dateAsCounted(o, a, &e)
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
 		e.Flags |= journal.Late
 	}
@@ -261,40 +262,6 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	v.told = max(v.told, a.Seq)
 	countCatchUp(a, first)
 	t.repair.onMarkMoved(o, a)
-}
-
-// clockError is more than peers can be wrong about the time of a message.
-const clockError = time.Second
-
-// isHistory reports whether a message is from before our start, so that readers pass over it. Once they have had a message of an
-// origin they get all later ones, even if a faster link makes those seem older.
-func (t *Tree) isHistory(o *origin, a *arrival) bool {
-	return a.published < t.log.Since && (o.firstDelivered == 0 || a.Seq < o.firstDelivered)
-}
-
-// count counts what becomes of a message that we take, and returns the flags that readers need.
-func (t *Tree) count(o *origin, a *arrival) journal.Flags {
-	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
-	givenUp := a.old && o.Upto > 0 && !o.Hole(a.Seq).Awaited
-	switch {
-	case readersPassed && a.published > clockError:
-		t.drop(a, reasonLate)
-	case t.isHistory(o, a), readersPassed, givenUp:
-		t.stats.History++
-	case t.expired(a.published): // we may have forgotten its origin, and had it before
-		t.drop(a, reasonExpired)
-		return journal.Late
-	default:
-		t.stats.Delivered++
-		if o.firstDelivered == 0 || a.Seq < o.firstDelivered {
-			o.firstDelivered = a.Seq
-		}
-		t.stats.Delays.Add(a.at - a.published)
-		if a.span.Sampled {
-			t.processed(a, Delivered, a.way(o), t.push.relays(o, a.Seq))
-		}
-	}
-	return 0
 }
 
 // onFirst is called for the first message of an origin that we take. The name that comes with it is the publisher's.
