@@ -98,3 +98,15 @@ func TestPeersThatLeaveGiveUpTheirPlaces(t *testing.T) {
 	p.counts("#list :is(.is-ended, .is-fault)", 0)
 	p.quiet()
 }
+
+func TestScalingDownIsNoFailure(t *testing.T) {
+	l := start(t, 0, 8)
+	l.meshed()
+	p := l.open(desk)
+	p.drawn(8)
+	must(t, l.fleet.Do(t.Context(), fleet.Fault{Kind: fleet.Stop, Peers: []int{7, 8}, Leave: true}))
+	p.counts(".dot", 6)
+	p.shows("#mark-labels .mends", "7–8 left")
+	p.counts("#mark-labels button:not(.mends)", 0)
+	p.quiet()
+}

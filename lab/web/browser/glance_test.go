@@ -111,3 +111,14 @@ func TestThePageAtAGlance(t *testing.T) {
 	}
 	p.quiet()
 }
+
+func TestTabsAndColumnsFitAProjectorInOrdinaryType(t *testing.T) {
+	l := start(t, 0, 6)
+	l.meshed()
+	p := l.open(screen{width: 1024, height: 768, still: true})
+	p.drawn(6)
+	clipped := eval[[]string](p, `[...document.querySelectorAll(".tabs button, #columns span")].filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.innerText)`)
+	if len(clipped) > 0 {
+		t.Errorf("cut off: %q", clipped)
+	}
+}
