@@ -3,7 +3,7 @@
 #
 #   docker compose up -d --build --scale peer=6 --wait
 #   docker compose exec peer /peer send hello
-#   echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d lab     # so that the lab can break them, too
+#   echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab     # so that the lab can break them, too
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts
 #
 # LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml), a disk

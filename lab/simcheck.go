@@ -207,7 +207,7 @@ func printArmed(w io.Writer, tally armed.Tally) {
 	if len(tally) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "rules were armed in so many of the schedules that have their subject:")
+	fmt.Fprintln(w, "coverage: in how many schedules each rule was armed (could have caught a fault), of those that it concerns:")
 	for _, rule := range tally.Rules() {
 		c := tally[rule]
 		fmt.Fprintf(w, "    %-10s %6s of %6s  %3d %%\n", rule, quantity.Number(c.Armed), quantity.Number(c.Subject), c.Percent())
