@@ -17,6 +17,8 @@ import (
 const (
 	// gatherFor is how long a loss waits for others of its kind, with which it shares a line.
 	gatherFor = 500 * time.Millisecond
+	// reportFor is how long the line on the mesh waits after a fault of the lab, so that a churn gets only one.
+	reportFor = 3 * time.Second
 	// meshWithin is how long the peers may take to be a mesh before the log says what is wrong.
 	meshWithin = time.Minute
 )
@@ -35,6 +37,8 @@ type Log struct {
 	changed  time.Time              // when a peer last came or went
 	begun    bool                   // a mesh was reported; the peers before it get no lines
 	current  bool                   // nothing was observed since the last line on the mesh
+	shape    string                 // of the mesh, as that line had it
+	didAt    time.Time              // when the lab last made a fault itself
 	overdue  bool                   // the log has said that the peers are no mesh
 }
 
@@ -64,6 +68,9 @@ func (l *Log) findFaults(now time.Time, m *watch.Model) {
 			continue
 		}
 		l.seen = number
+		if !f.Observed {
+			l.didAt = now
+		}
 		switch {
 		case f.Observed:
 			l.faults = append(l.faults, pendingFault{number: number, seenAt: now})
@@ -177,13 +184,15 @@ func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
 // rest returns the line on the mesh, once after each change.
 func (l *Log) rest(now time.Time, state *watch.State) []string {
 	quiet := now.Sub(l.changed)
+	outdated := state.Figures.Meshed && shape(state) != l.shape && now.Sub(l.didAt) >= reportFor
 	switch {
-	case l.current || len(l.faults) > 0 || quiet < l.RestFor:
+	case l.current && !outdated || len(l.faults) > 0 || quiet < l.RestFor:
 		return nil
 	case state.Figures.Meshed:
 		l.begun = true
 		l.current = true
-		return []string{shape(state) + ". " + l.addresses()}
+		l.shape = shape(state)
+		return []string{l.shape + ". " + l.addresses()}
 	case quiet >= meshWithin && !l.overdue:
 		l.overdue = true
 		return []string{fmt.Sprintf("not meshed after %v: %s", meshWithin, state.Figures.Why)}

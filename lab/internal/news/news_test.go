@@ -81,7 +81,7 @@ func TestTheLogRestsOnATrueLine(t *testing.T) {
 	s.want(time.Second, "peer-3 ended without a goodbye")
 }
 
-func TestWhatTheLabDoesItselfIsNoNews(t *testing.T) {
+func TestWhatTheLabDoesItselfChangesOnlyTheLineOnTheMesh(t *testing.T) {
 	s := newStory(t)
 	s.join(1)
 	s.want(time.Minute, "one peer, which waits for others. Page: PAGE   Jaeger: JAEGER")
@@ -91,7 +91,7 @@ func TestWhatTheLabDoesItselfIsNoNews(t *testing.T) {
 	s.end(2, "kill", "reset")
 	s.model.Event(fleet.Did(s.now, fleet.Of(fleet.Start, 3)))
 	s.join(3)
-	s.want(time.Minute)
+	s.want(time.Minute, "meshed: 2 peers in one mesh. Page: PAGE   Jaeger: JAEGER")
 }
 
 func TestPeersThatDoNotMeshAreReportedOnce(t *testing.T) {
