@@ -59,7 +59,7 @@ export class Hands extends EventTarget {
 
   show() {
     const only = this.lab.info?.why ?? "";
-    document.body.classList.toggle("watching", Boolean(only));
+    document.body.classList.toggle("watching", Boolean(only) || !this.lab.info);
     document.body.classList.toggle("mute", Boolean(this.lab.info && !this.lab.info.token));
     $("only").hidden = !only;
     set($("only"), plain(only));
