@@ -27,12 +27,18 @@ func (m *Model) announcement(p *place, at time.Time, explains func(fleet.FaultKi
 
 // died takes the end of a living peer, and returns how it ended, with what its neighbors know.
 func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKind {
+	notices := m.earlyNotices(p, at)
 	if f := m.announcement(p, at, deadly); f != nil {
+		// A busy Docker engine reports a kill seconds after the links broke.
+		for _, n := range notices {
+			if f.Kind == fleet.Kill && !n.at.Before(f.at) && brokeOff([]notice{n}) {
+				at = earlier(at, n.at)
+			}
+		}
 		p.left = f.did.Leave
 		m.finish(p, at, string(how))
 		return how
 	}
-	notices := m.earlyNotices(p, at)
 	for _, n := range notices {
 		at = earlier(at, n.at)
 	}

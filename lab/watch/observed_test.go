@@ -27,6 +27,19 @@ func TestNeighborsDateAFaultThatTheLabSeesLate(t *testing.T) {
 	}
 }
 
+func TestASlowEngineDoesNotLengthenTheHealingOfAKill(t *testing.T) {
+	x := circle(t, 6)
+	x.fault(100, fleet.Of(fleet.Kill, 6))
+	x.unlink(101, 1, 6, "eof")
+	x.unlink(102, 4, 6, "eof")
+	x.unlink(103, 2, 6, "reset")
+	x.unlink(107, 5, 6, "reset")
+	x.event(1400, fleet.Ended, 6, "", "kill")
+	if f := x.lastFault(); f.Observed || f.Noticed != 7 || f.Healed != 7 {
+		t.Errorf("noticed after %v ms and whole after %v, want 7 for both", f.Noticed, f.Healed)
+	}
+}
+
 func TestALinkThatAPeerOutlivedDoesNotDateItsEnd(t *testing.T) {
 	x := circle(t, 6)
 	x.unlink(100, 1, 6, "rotate")
