@@ -24,7 +24,7 @@ type counts struct {
 	passable map[sentMessage]bool
 	// had is, by speaker, the last message that the reader's first peer had when the reader began.
 	had []uint64
-	// goneAtStart are the messages up to those that the peer no longer kept then.
+	// goneAtStart are the messages, up to the numbers in had, that the first peer did not keep then.
 	goneAtStart map[sentMessage]bool
 	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
 	retold uint64
