@@ -89,3 +89,32 @@ func TestALinkThatIsBeingMadeDoesNotEndTheSteadyState(t *testing.T) {
 		t.Errorf("it is steady since %v, want %v", since, at(100))
 	}
 }
+
+func TestAStallOfTheMachineIsNoSteadyState(t *testing.T) {
+	for name, test := range map[string]struct {
+		took [2]float64 // milliseconds, in a spell without duplicates and in one with 40 %
+		want float64
+	}{
+		"no stall":    {[2]float64{1, 1}, 0.2},
+		"one stall":   {[2]float64{1, 300}, 0},
+		"always slow": {[2]float64{300, 300}, 0.2},
+	} {
+		x := ownTale(t)
+		for i, took := range test.took {
+			begin := float64(10_000*i + 100)
+			x.m.lookCalm(at(begin))
+			x.say(begin, 1, "forms the tree")
+			for _, p := range x.m.places {
+				p.said.at = at(begin + 3000)
+			}
+			x.m.lookCalm(at(begin + 3000))
+			x.deliver(begin+4000+took, 2, x.say(begin+4000, 1, "hello"))
+			x.m.counters = x.m.counters.plus(Counters{Delivered: 100, Duplicates: uint64(40 * i)})
+			x.m.lookCalm(at(begin + 5000))
+			x.m.Disturb(false)
+		}
+		if rmr, _ := x.m.calm.rates(); rmr != test.want {
+			t.Errorf("%s: the RMR is %v, want %v", name, rmr, test.want)
+		}
+	}
+}

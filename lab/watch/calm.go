@@ -36,14 +36,27 @@ type calm struct {
 
 	total  Counters // of all spells that have ended
 	lasted time.Duration
+
+	stalled bool     // a message of the last spell took longer than flight
+	prompt  Counters // of the spells that have ended without that
 }
 
 func (c *calm) end() {
 	if c.open {
 		s := c.spells[len(c.spells)-1]
 		c.total, c.lasted = c.total.plus(c.last.minus(c.base)), c.lasted+s.until.Sub(s.from)
+		if !c.stalled {
+			c.prompt = c.prompt.plus(c.last.minus(c.base))
+		}
 	}
-	c.since, c.open, c.spoken = time.Time{}, false, false
+	c.since, c.open, c.spoken, c.stalled = time.Time{}, false, false, false
+}
+
+// noteDelivery notices a peer that the machine has not let run. To its neighbors that is a pause, and they graft around it.
+func (c *calm) noteDelivery(said, at time.Time) {
+	if !c.since.IsZero() && said.After(c.since) && at.Sub(said) > flight {
+		c.stalled = true
+	}
 }
 
 // Disturb says that something is about to be done to the peers, or that it has been done.
@@ -89,18 +102,20 @@ func (m *Model) steady(msg *message) bool {
 }
 
 // rates are the duplicates for each delivery, and the announcements in a second, while it was calm; negative if unknown.
+// The duplicates of spells with a stall count only if there are no other spells, so that slow peers are judged too.
 func (c *calm) rates() (rmr, announced float64) {
-	total, lasted := c.total, c.lasted
-	if c.open {
-		s := c.spells[len(c.spells)-1]
-		total, lasted = total.plus(c.last.minus(c.base)), lasted+s.until.Sub(s.from)
+	all := *c
+	all.end()
+	counted := all.prompt
+	if counted.Delivered == 0 {
+		counted = all.total
 	}
 	rmr, announced = -1, -1
-	if total.Delivered > 0 {
-		rmr = float64(total.Duplicates) / float64(total.Delivered)
+	if counted.Delivered > 0 {
+		rmr = float64(counted.Duplicates) / float64(counted.Delivered)
 	}
-	if lasted > 0 {
-		announced = float64(total.Announced) / lasted.Seconds()
+	if all.lasted > 0 {
+		announced = float64(all.total.Announced) / all.lasted.Seconds()
 	}
 	return rmr, announced
 }

@@ -252,6 +252,7 @@ func (m *Model) deliveredAt(e *fleet.Event) {
 	if !h.traced {
 		h.at = e.At
 	}
+	m.calm.noteDelivery(msg.said, h.at)
 	m.messages.touch(msg, e.At)
 }
 
