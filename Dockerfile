@@ -28,6 +28,7 @@ RUN go build -trimpath \
 	go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc \
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc \
 	go.opentelemetry.io/otel/exporters/prometheus
+COPY internal ./internal
 COPY peer ./peer
 # The commit for --version: this argument, or what .git says. The pattern matches nothing in a source archive.
 ARG COMMIT

@@ -36,6 +36,7 @@ RUN go build -trimpath \
 	gonum.org/v1/plot \
 	gonum.org/v1/plot/vg/vgimg \
 	gonum.org/v1/plot/vg/vgsvg
+COPY internal ./internal
 COPY peer ./peer
 COPY lab ./lab
 # The commit for --version: this argument, or what .git says. The pattern matches nothing in a source archive.

@@ -20,9 +20,9 @@ import (
 var pure = []string{
 	"wire", "trickle", "overlay", "journal", "plumtree", "mesh", "planted",
 	"internal/doctor",
-	"internal/segment", "internal/position", "internal/loss", "internal/outbox",
+	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
-	"internal/presence",
+	"../internal/presence",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }
 
@@ -148,7 +148,7 @@ func forbidden(path string) string {
 	case path == "net/netip", path == "math/rand/v2":
 		return ""
 	case first == "hearsay":
-		if slices.Contains(pure, strings.TrimPrefix(path, "hearsay/peer/")) {
+		if slices.Contains(pure, strings.TrimPrefix(path, "hearsay/peer/")) || slices.Contains(pure, ".."+strings.TrimPrefix(path, first)) {
 			return ""
 		}
 		return "what a pure package imports is pure"

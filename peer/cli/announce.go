@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/consumer"
+	"hearsay/peer/cli/internal/consumer"
 	"hearsay/peer/node"
 )
 

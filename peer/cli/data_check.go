@@ -9,8 +9,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/segment"
 )
 
 // dataCheckCmd says how much of a data folder is intact.

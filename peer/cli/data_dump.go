@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )

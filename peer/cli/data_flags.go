@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/node"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/wire"
 )
 

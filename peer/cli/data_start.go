@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/systemd"
+	"hearsay/peer/cli/internal/systemd"
 	"hearsay/peer/node"
 )
 

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/internal/valuefile"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/wire"

@@ -17,8 +17,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/cli/internal/probe"
 	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/doctor/probe"
 	"hearsay/peer/telemetry"
 )
 

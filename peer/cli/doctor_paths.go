@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/internal/doctor"
 )
 

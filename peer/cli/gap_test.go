@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )

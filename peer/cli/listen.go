@@ -15,8 +15,8 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/bookmark"
-	"hearsay/peer/internal/consumer"
+	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/consumer"
 	"hearsay/peer/node"
 )
 

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/journal"
 )
 

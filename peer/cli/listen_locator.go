@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/consumer"
+	"hearsay/peer/cli/internal/consumer"
 )
 
 // locator finds the peer from which `peer listen` reads, across its restarts.

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/node"
 )
 

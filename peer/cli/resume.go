@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 
-	"hearsay/peer/internal/bookmark"
-	"hearsay/peer/internal/consumer"
+	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/consumer"
 )
 
 // claimResume takes the file of --resume for this process, until release is called. An empty path is no file.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/hook"
-	"hearsay/peer/internal/bookmark"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/systemd"
 	"hearsay/peer/internal/socket"
-	"hearsay/peer/internal/systemd"
 	"hearsay/peer/node"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/cli/internal/envfile"
 	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/envfile"
 )
 
 // maxSettings bounds a settings file, so that a wrong path such as /dev/zero is an error.

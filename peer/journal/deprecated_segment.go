@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 )
 
 // The files of a data folder are the concern of package segment. The names here remain for programs outside this folder, which

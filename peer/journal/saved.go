@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/loss"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/wire"
 )
 

@@ -3,8 +3,8 @@ package mesh
 import (
 	"time"
 
-	"hearsay/peer/internal/outbox"
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/outbox"
+	"hearsay/internal/segment"
 	"hearsay/peer/journal"
 )
 

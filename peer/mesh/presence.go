@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"hearsay/peer/internal/presence"
+	"hearsay/internal/presence"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/outbox"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/journal"
 	"hearsay/peer/plumtree"
 )

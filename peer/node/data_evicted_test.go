@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 )
 
 // startSmall starts a node with the smallest log.

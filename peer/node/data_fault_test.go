@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 )
 
 func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {

@@ -1,8 +1,8 @@
 package node
 
 import (
-	"hearsay/peer/internal/outbox"
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/outbox"
+	"hearsay/internal/segment"
 )
 
 // writeAhead gives the writer all messages that the loop has taken, since one of them has a key. It reports false if earlier

@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/outbox"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/journal"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/outbox"
 )
 
 // Sync returns once every message that this node has accepted is on its disk, and would survive a power cut. So are those

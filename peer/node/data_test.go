@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 )
 
 func TestABlackoutLosesNothingThatWasAcknowledged(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/segment"
 	"hearsay/peer/internal/valuefile"
 	"hearsay/peer/journal"
 )

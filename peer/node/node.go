@@ -26,10 +26,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/internal/presence"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/outbox"
 	"hearsay/peer/internal/pages"
-	"hearsay/peer/internal/presence"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 
-	"hearsay/peer/internal/outbox"
+	"hearsay/internal/outbox"
 )
 
 // MaxKey is the longest key of PublishOnce, in bytes: a UUID has 36.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/presence"
+	"hearsay/internal/presence"
 	"hearsay/peer/wire"
 )
 

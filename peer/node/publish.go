@@ -10,7 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"hearsay/peer/internal/outbox"
+	"hearsay/internal/outbox"
 	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/presence"
+	"hearsay/internal/presence"
 )
 
 // asks counts requests: those of this node's callers, and the calls of Members that it answers.

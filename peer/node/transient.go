@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/outbox"
+	"hearsay/internal/outbox"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
 	"hearsay/peer/plumtree"

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/filelock"
-	"hearsay/peer/internal/segment"
 )
 
 const (

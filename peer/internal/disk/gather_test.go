@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 )
 
 const syncTakes = time.Millisecond

@@ -3,7 +3,7 @@ package disk
 import (
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/valuefile"
 )
 

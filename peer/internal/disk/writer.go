@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/outbox"
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/outbox"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/valuefile"
 )
 

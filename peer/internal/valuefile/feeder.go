@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/planted"
 )
 

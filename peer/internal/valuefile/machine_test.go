@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/valuefile"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/journal"

@@ -70,7 +70,7 @@ func TestWhatACrashLeavesOfStandardOutput(t *testing.T) {
 }
 
 func TestThePositionOfAnEarlierReleaseIsRead(t *testing.T) {
-	p := OpenSlots("../../testdata/data/v1", io.Discard, false, slog.New(slog.DiscardHandler))
+	p := OpenSlots("../../../testdata/data/v1", io.Discard, false, slog.New(slog.DiscardHandler))
 	defer p.Close()
 	if _, err := p.Start(); err != nil || p.found.serial != 10 {
 		t.Errorf("found %+v (%v)", p.found, err)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/wire"
 )
 

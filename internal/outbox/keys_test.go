@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/wire"
 )
 

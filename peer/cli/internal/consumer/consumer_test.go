@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 )
 
 func must(t *testing.T, err error) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/journal"
 	"hearsay/peer/node"

@@ -3,7 +3,7 @@ package outbox
 import (
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/wire"
 )
 

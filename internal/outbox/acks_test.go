@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 )
 
 func TestCallersAreAcknowledgedAfterOneSharedSync(t *testing.T) {

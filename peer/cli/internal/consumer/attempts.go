@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/internal/disk"
 )
 

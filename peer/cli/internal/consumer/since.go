@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 )
 
 const (

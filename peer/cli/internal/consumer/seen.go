@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/bookmark"
+	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/internal/disk"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/planted"
 )
 

@@ -74,7 +74,7 @@ func TestFullDiskStopsBeforeTheLines(t *testing.T) {
 // validPosition is one that an earlier release has stored.
 func validPosition(t *testing.T) string {
 	t.Helper()
-	position, err := OpenSlots("../../testdata/data/v1", io.Discard, false, nil).Start()
+	position, err := OpenSlots("../../../testdata/data/v1", io.Discard, false, nil).Start()
 	must(t, err)
 	return position
 }

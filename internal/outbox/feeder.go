@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/internal/segment"
+	"hearsay/internal/segment"
 	"hearsay/peer/wire"
 )
 
