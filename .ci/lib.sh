@@ -88,7 +88,7 @@ with_race() {
 	if nightly; then
 		go list ./... | grep -vE '/(integration|peer/(mesh|overlay|plumtree|trickle|wire|planted)|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
 	else
-		go list ./... | grep -E '/peer/(node|api|mqtt|internal/(consumer|disk))$'
+		go list ./... | grep -E '/peer/(node|api|mqtt|cli/internal/consumer|internal/disk)$'
 	fi
 }
 without_race() { go list ./... | grep -vFx "$(with_race)"; }

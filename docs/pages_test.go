@@ -145,14 +145,14 @@ func TestREADMEListsEveryPage(t *testing.T) {
 }
 
 func TestNoPageLiesAmongTheCode(t *testing.T) {
-	for _, name := range files(t, ".md", "peer", "lab", "integration") {
+	for _, name := range files(t, ".md", "peer", "lab", "internal", "integration") {
 		t.Errorf("move %s into docs/", name)
 	}
 }
 
 func TestCodeNamesPagesThatExist(t *testing.T) {
 	pageName := regexp.MustCompile(`\bdocs/[\w/-]+\.md\b`)
-	names := append(files(t, ".go", "peer", "lab", "integration"), files(t, "", "peer/deploy")...)
+	names := append(files(t, ".go", "peer", "lab", "internal", "integration"), files(t, "", "peer/deploy")...)
 	for _, name := range names {
 		for _, named := range pageName.FindAllString(read(t, name), -1) {
 			if _, err := fs.Stat(repo, named); err != nil {

@@ -36,6 +36,7 @@ type Acks struct {
 
 	waiters []waiter // in the order in which they came
 	held    uint64   // the loop publishes nothing until the message with this count is synced
+	urged   bool     // the loop has begun to wait since the saver last took records
 	evicted []Span   // the messages that will never be saved, sorted
 	err     error    // why the saver's last step failed
 	closed  error    // why nothing more will be saved
@@ -86,8 +87,11 @@ func (a *Acks) lose(s Span) {
 
 func (a *Acks) anyEvicted(s Span) bool { return overlaps(a.evicted, s) }
 
-// Pending reports whether there is something to take.
-func (a *Acks) Pending() bool { return a.fed != a.taken }
+// Pending reports whether the saver should step: there is something to take, or the loop has begun to wait.
+func (a *Acks) Pending() bool { return a.fed != a.taken || a.urged }
+
+// urge passes on the step that Wait or Hold has asked the loop for.
+func (a *Acks) urge(step bool) { a.urged = a.urged || step }
 
 // Take empties the buffer for a saver that is not full. The records are good until the next call. If the buffer was full, the
 // feeder may have more.
@@ -97,6 +101,7 @@ func (a *Acks) Take() (records []byte, wasFull bool) {
 	a.buffer = a.spare[:0]
 	a.spare = records
 	a.taken = a.fed
+	a.urged = false
 	return records, wasFull
 }
 

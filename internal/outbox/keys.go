@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"hearsay/internal/segment"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -76,6 +77,9 @@ func (k *Keys) Remember(key string, fingerprint Fingerprint, id ID, parent wire.
 // Restore remembers the key of a record that an earlier run has saved. All such calls come before any other. Their order says
 // nothing about age, since a crowded folder copies old records behind newer ones.
 func (k *Keys) Restore(r *segment.Record) {
+	if planted.On(planted.ForgetKeys) {
+		return
+	}
 	isNewer := func(key string) bool { return k.messages[key].restored.Published.After(r.Published) }
 	if _, known := k.messages[r.Key]; known {
 		if isNewer(r.Key) {

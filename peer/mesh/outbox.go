@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/journal"
 )
 
-// Outbox saves a peer's log and acknowledges its messages, for a shell that has no goroutines, such as the simulator. It decides
+// Outbox saves a peer's log and acknowledges its messages, for a shell that has no goroutines. It decides
 // nothing itself: the rules are the same code that the node runs.
 //
 // The shell calls Feed after each turn. It calls Step soon after Feed has reported records, while Awaited, and at the saver's deadline.
@@ -37,19 +37,10 @@ func (c *caller) Answer(err error) {
 	c.outbox.answered = append(c.outbox.answered, c)
 }
 
-// logFunc is the log as the outbox reads it.
-type logFunc func(*segment.Record) (outbox.Passed, bool)
-
-func (u logFunc) Next(r *segment.Record) (outbox.Passed, bool) { return u(r) }
-
 // NewOutbox returns the outbox of a peer that has just been restored from the saver's folder. It calls acknowledged with the number
 // of each own message, as soon as a caller would be told that it is saved. The peer must stay in one epoch.
 func (m *Mesh) NewOutbox(now time.Time, saver *journal.Saver, acknowledged func(seq uint64)) *Outbox {
-	cursor := m.Log().Unsaved()
-	log := logFunc(func(r *segment.Record) (outbox.Passed, bool) {
-		ok := m.Log().NextUnsaved(&cursor, r)
-		return outbox.Passed{Own: cursor.Own, Evicted: cursor.OwnEvicted}, ok
-	})
+	log := outbox.NewCursor(m.Log())
 	return &Outbox{mesh: m, saver: saver, feeder: outbox.NewFeeder(log, now), acks: outbox.NewAcks(m.Log().Limit), acknowledged: acknowledged}
 }
 

@@ -9,7 +9,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Presence runs a peer's presence for a shell that has no goroutines, such as the simulator. It decides nothing itself: the rules
+// Presence runs a peer's presence for a shell that has no goroutines. It decides nothing itself: the rules
 // are the same code that the node runs.
 //
 // The shell calls Turn after each turn of the mesh, after each other call, and at the Deadline.

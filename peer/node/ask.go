@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/internal/readers"
 	"hearsay/peer/wire"
 )
 
@@ -117,17 +119,12 @@ func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 		late = left < time.Millisecond || a.ctx.Err() != nil
 		if !late && !n.leaving {
 			request := p.asRequest(topic, left.Truncate(time.Millisecond))
-			a.Request, _ = n.queueOnLoop(request, parentOf(a.ctx), true) // a busy lane is tried again
+			a.Request, _ = n.outgoing.acceptOwn(request, parentOf(a.ctx), true) // a busy lane is tried again
 		}
 	}
-	start := n.startFresh(SubscribeOptions{Own: true})
-	a.sub = n.begin(func(s *Subscription, now time.Time) {
-		start(s, now)
-		n.mesh.Log().Select(&s.reader, []wire.Filter{filter}, false)
-		try(now)
-	})
+	a.sub = n.begin(readers.Options{Own: true, Filters: []wire.Filter{filter}}, func(_ *Subscription, now time.Time) { try(now) })
 	for a.Request.Seq == 0 && !late {
-		time.Sleep(publishRetry)
+		time.Sleep(outbox.RetryEvery)
 		if err := n.call(context.Background(), try); err != nil {
 			return err
 		}

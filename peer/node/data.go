@@ -4,10 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
-	"hearsay/peer/journal"
 	"hearsay/peer/plumtree"
 )
 
@@ -19,36 +16,17 @@ var (
 	errNoData = errors.New("this node saves nothing: give it a folder in Config.Data")
 )
 
-// backlogShare of the log is how far the disk may fall behind before Publish waits.
-const backlogShare = 8
-
 // dataFolder is the loop's part in saving. Without Config.Data there is none.
 type dataFolder struct {
 	folder *disk.Folder
 	writer *disk.Writer
 	found  DiskStatus // at the start
 
-	cursor    unsaved
-	feeder    outbox.Feeder
-	evicted   uint64        // the cursor's, when that was last reported
+	evicted   uint64        // Outbox.Skipped, when that was last reported
 	noRoom    uint64        // Node.noRoom, at that time
 	wallAhead time.Duration // as the writer was told
 	valuesDue time.Time     // when the files of values get the next changes; zero if that is not planned
 }
-
-// unsaved is the log as the outbox reads it.
-type unsaved struct {
-	journal.Unsaved
-	log *journal.Log
-}
-
-func (u *unsaved) Next(r *segment.Record) (outbox.Passed, bool) {
-	ok := u.log.NextUnsaved(&u.Unsaved, r)
-	return outbox.Passed{Own: u.Own, Evicted: u.OwnEvicted}, ok
-}
-
-// bytes is how much of the new messages the cursor has yet to pass.
-func (u *unsaved) bytes() int { return u.log.UnsavedBytes(&u.Unsaved) }
 
 // Saves reports whether the node has a data folder.
 func (n *Node) Saves() bool { return n.store != nil }
@@ -59,7 +37,7 @@ func (n *Node) runWriter() {
 	drain := func() bool {
 		n.after.Lock()
 		defer n.after.Unlock()
-		return n.handOver()
+		return n.outgoing.Save()
 	}
 	drainValues := func() bool {
 		n.after.Lock()
@@ -94,10 +72,10 @@ func (n *Node) save() {
 	if s == nil {
 		return
 	}
-	n.handOver()
+	n.outgoing.Save()
 	n.saveValues(false)
-	if s.cursor.Evicted > s.evicted {
-		s.evicted = s.cursor.Evicted
+	if n.outgoing.Skipped() > s.evicted {
+		s.evicted = n.outgoing.Skipped()
 		n.warn(n.whyUnsaved(), "messages", s.evicted)
 	}
 	if ahead := n.clock.wallAhead(); ahead != s.wallAhead {
@@ -107,14 +85,6 @@ func (n *Node) save() {
 	if n.tel != nil {
 		n.tel.Broadcast(s.writer.Synced()...)
 	}
-}
-
-// handOver gives the writer what is not saved yet. It reports whether the batch had no room for all.
-func (n *Node) handOver() (more bool) {
-	s := n.store
-	acks := s.writer.Lock()
-	defer s.writer.Unlock()
-	return s.feeder.Feed(acks, n.mesh.Self())
 }
 
 // traceSyncs has the writer follow the messages whose publication is traced.
@@ -128,23 +98,6 @@ func (n *Node) traceSyncs(events []plumtree.Event) {
 			n.store.writer.Trace(e, n.mesh.Published()-later)
 		}
 	}
-}
-
-// waitsForDisk reports whether the messages that the loop has taken must not be published yet. A disk that fails holds
-// nothing up.
-func (n *Node) waitsForDisk() bool {
-	s := n.store
-	if s == nil {
-		return false
-	}
-	if n.outgoing.Taken.HasKeys() && !n.writeAhead() {
-		return true
-	}
-	if ahead := s.feeder.Ahead(); ahead > n.mesh.Published() {
-		return s.writer.Hold(ahead)
-	}
-	behind := s.cursor.bytes() > n.cfg.RetainBytes/backlogShare
-	return behind && !n.leaving && s.writer.Err() == nil
 }
 
 // wallAhead is how far the wall clock has been set forward since the start, as of the last check.

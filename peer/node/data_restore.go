@@ -29,7 +29,7 @@ type restoring struct {
 }
 
 // readData locks the data folder and reads it. It returns nil without Config.Data.
-func (n *Node) readData() (*restoring, error) {
+func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 	if n.cfg.Data == "" {
 		return nil, nil
 	}
@@ -55,7 +55,7 @@ func (n *Node) readData() (*restoring, error) {
 			progress.messages++
 		}
 		if record.Key != "" {
-			n.once.keys.Restore(record)
+			keys.Restore(record)
 		}
 	})
 	if err != nil {
@@ -128,8 +128,6 @@ func (n *Node) restore(now time.Time, r *restoring) {
 	}
 	restored := n.mesh.Restore(now, &r.saved)
 	s := n.store
-	s.cursor = unsaved{n.mesh.Log().Unsaved(), n.mesh.Log()}
-	s.feeder = outbox.NewFeeder(&s.cursor, now)
 	s.found.Restored = uint64(restored.Messages)
 	n.logDamage(&r.found)
 	n.logClock(&r.found)

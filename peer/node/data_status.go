@@ -43,8 +43,8 @@ func (n *Node) addDisk(status *Status) {
 	d.SyncUS = w.SyncTime.Microseconds()
 	d.Errors = w.Errors
 	d.Unsynced = w.Unsynced
-	d.BacklogBytes = int64(s.cursor.bytes())
-	d.Skipped = s.cursor.Evicted
+	d.BacklogBytes = int64(n.outgoing.Backlog())
+	d.Skipped = n.outgoing.Skipped()
 	status.Disk = &d
 	n.addValueFiles(status)
 	if d.Failing {

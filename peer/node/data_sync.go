@@ -65,19 +65,20 @@ func (q *outgoing) accepted() uint64 {
 }
 
 // spansOf finds the messages of receipts among those that have been queued.
-func (q *outgoing) spansOf(receipts []Receipt) (messages []outbox.Span, err error) {
+func (q *outgoing) spansOf(receipts []Receipt) ([]outbox.Span, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for i := range receipts {
-		r := &receipts[i]
-		if r.Transient {
-			continue
-		}
-		count, known := q.Count(outbox.ID{Origin: r.Origin, Seq: r.Seq})
-		if !known {
-			return nil, fmt.Errorf("%w: this node has not accepted message %q; pass a receipt that it has returned since its start", ErrNotSaved, r.ID())
-		}
-		messages = outbox.Append(messages, outbox.Span{First: count, Last: count})
+	messages, err := q.Spans(inOutbox(receipts))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNotSaved, err)
 	}
 	return messages, nil
+}
+
+// withRemedy turns the outbox's word for a failing disk into ErrNotSaved.
+func withRemedy(err error) error {
+	if failure, ok := errors.AsType[*outbox.DiskError](err); ok {
+		return notSaved(failure.Err)
+	}
+	return err
 }

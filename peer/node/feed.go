@@ -3,10 +3,9 @@ package node
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/readers"
 	"hearsay/peer/wire"
 )
 
@@ -16,11 +15,6 @@ import (
 // One goroutine at a time may call Next. Any may call the other methods.
 type Feed struct {
 	sub *Subscription
-
-	mu          sync.Mutex        // is taken before that of sub
-	position    *journal.Position // nil unless the feed is resumable
-	batches     uint64            // that Next has counted; sub.takes is ahead for a moment
-	unconfirmed int
 }
 
 // FeedOptions say where a Feed begins. The zero value is now, without filters.
@@ -41,27 +35,13 @@ func (n *Node) Feed(options FeedOptions) (*Feed, error) {
 	if err != nil {
 		return nil, err
 	}
-	start := n.startFresh(SubscribeOptions{Own: true})
+	reading := readers.Options{Feed: true, Filters: filters, Own: true, Resumable: options.Resumable, Gap: options.Gap}
 	if options.Position != "" {
-		if start, err = n.startAt(options.Position, true); err != nil {
+		if reading.From, err = n.parsePosition(options.Position); err != nil {
 			return nil, err
 		}
 	}
-	f := new(Feed)
-	f.sub = n.begin(func(s *Subscription, now time.Time) {
-		start(s, now)
-		s.reader.Refilter(filters, nil)
-		if options.Gap {
-			s.reader.FlagGap()
-		}
-		f.position = s.position
-		s.position = nil // it would move with Next
-		if f.position == nil && options.Resumable {
-			p := n.mesh.Log().Position(&s.reader)
-			f.position = &p
-		}
-	})
-	return f, nil
+	return &Feed{n.begin(reading, nil)}, nil
 }
 
 func parseManyFilters(texts []string) (filters []wire.Filter, err error) {
@@ -77,29 +57,18 @@ func parseManyFilters(texts []string) (filters []wire.Filter, err error) {
 // Next is [Subscription.Next], but also returns messages that have expired meanwhile: see [Node.TimeLeft].
 func (f *Feed) Next(ctx context.Context) ([]Message, error) {
 	batch, err := f.sub.take(ctx)
-	if err != nil {
-		return nil, err
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.batches++
-	for i := 0; f.position != nil && i < len(batch); i++ {
-		if !batch[i].Transient {
-			f.unconfirmed++
-		}
-	}
-	return batch, nil
+	f.sub.reader.Give(len(batch))
+	return batch, err
 }
 
 // Confirm moves the position behind a message of Next. Confirm them in their order. Transient ones may be left out.
 func (f *Feed) Confirm(m *Message) {
-	if f.position == nil || m.Transient {
+	if !f.sub.reader.Located() {
 		return
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.position.Advance(m)
-	f.unconfirmed--
+	f.sub.mu.Lock()
+	defer f.sub.mu.Unlock()
+	f.sub.reader.Confirm(m)
 }
 
 // Position is behind the last confirmed message, and empty unless the feed is resumable. With atEnd, no message that the node has
@@ -107,30 +76,18 @@ func (f *Feed) Confirm(m *Message) {
 func (f *Feed) Position() (position string, atEnd bool) {
 	n := f.sub.node
 	_ = n.call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, it stays where it is
-	if f.position == nil {
-		return "", atEnd
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.position.Stamp(n.clock.now())
-	return f.position.String(), atEnd
+	f.sub.mu.Lock()
+	defer f.sub.mu.Unlock()
+	return f.sub.reader.Position(n.clock.now()), atEnd
 }
 
 // catchUp reports whether the reader is done with all that the node has, and then moves the position over what did not match.
 func (f *Feed) catchUp() bool {
 	s := f.sub
 	s.node.fill(s)
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.queue) > 0 || f.batches != s.takes || f.unconfirmed > 0 {
-		return false
-	}
-	if f.position != nil {
-		f.position.Apply(s.checkpoint)
-	}
-	return s.reader.AtEnd()
+	return s.reader.Settle() && s.reader.AtEnd()
 }
 
 // Add adds filters, and returns the kept values that match any of them, in no stated order. Nothing is missed between those and
@@ -145,7 +102,7 @@ func (f *Feed) Add(ctx context.Context, filters ...string) (values []Message, en
 	}
 	n := f.sub.node
 	err = n.withAllValues(ctx, func(time.Time) {
-		n.publishQueued()
+		n.outgoing.publish()
 		if !f.catchUp() {
 			ends = n.mesh.Log().Ends()
 		}

@@ -1,87 +1,43 @@
 package node
 
-import (
-	"slices"
-	"time"
+// fillAll runs at the end of each turn.
+func (n *Node) fillAll() { n.subs.Turn(n.mesh.Log(), n.clock.now, n.fill) }
 
-	"hearsay/peer/journal"
-)
-
-// With many subscriptions, a turn gives messages only to those for which the router has some. The others are spared for a moment,
-// and then jump over all that has come at once. So a thousand idle readers cost the messages of others almost nothing.
-
-const (
-	// spareFrom is from how many subscriptions on idle ones are spared. To look at fewer costs less than the timer.
-	spareFrom = 16
-	// spareFor is how late an idle subscription may learn of a loss, or of a value that came by no message.
-	spareFor = 100 * time.Millisecond
-)
-
-// sparing is the loop's account of that.
-type sparing struct {
-	filledAt time.Time // when all subscriptions last read
-	until    time.Time // when they must again; zero if none has been spared since
-
-	byReader map[*journal.Reader]*Subscription // all subscriptions
-}
-
-// addSubscription has the turns serve s, whose reader is set.
-func (n *Node) addSubscription(s *Subscription) {
-	if n.sparing.byReader == nil {
-		n.sparing.byReader = map[*journal.Reader]*Subscription{}
+// fill gives a subscription what comes next in the log, wakes its reader, and reports its losses.
+func (n *Node) fill(s *Subscription) {
+	s.mu.Lock()
+	first, lost := s.reader.Fill(n.mesh.Log())
+	missed := s.reader.Losses().Missed
+	s.mu.Unlock()
+	if first {
+		s.signal()
 	}
-	n.sparing.byReader[&s.reader] = s
-	n.subs = append(n.subs, s)
-	n.router.Add(&s.reader)
-}
-
-// removeSubscription undoes addSubscription.
-func (n *Node) removeSubscription(s *Subscription) {
-	delete(n.sparing.byReader, &s.reader)
-	n.subs = slices.DeleteFunc(n.subs, func(other *Subscription) bool { return other == s })
-	n.router.Remove(&s.reader)
-}
-
-// fillAll gives each subscription what comes next, or spares it.
-func (n *Node) fillAll() {
-	log := n.mesh.Log()
-	if n.sparing.until.IsZero() {
-		n.router.Route(log)
-	} else {
-		n.router.Extend(log)
-	}
-	defer n.router.Done()
-	var until time.Time
-	if len(n.subs) >= spareFrom {
-		until = n.spareUntil()
-	}
-	n.sparing.until = until
-	if until.IsZero() {
-		for _, s := range n.subs {
-			n.fill(s)
+	n.transient.missed += lost.Transient
+	n.unread += lost.Missed
+	n.gaps += lost.Gaps
+	if lost.Gaps > 0 || lost.Missed > 0 {
+		select {
+		case s.losses <- struct{}{}:
+		default:
 		}
-		return
 	}
-	for _, r := range n.router.Busy(log) {
-		n.fill(n.sparing.byReader[r])
+	if lost.Gaps > 0 {
+		n.warn(gapWarnings[s.reader.Cause()])
+	}
+	if lost.Missed > 0 && missed >= s.warnAt {
+		s.warnAt = 2 * missed
+		n.log.Warn(n.whyMissed(s), "missed", missed)
 	}
 }
 
-// spareUntil is until when idle subscriptions need not read. It is zero if they must now.
-func (n *Node) spareUntil() time.Time {
-	now := n.clock.now()
-	until := n.sparing.filledAt.Add(spareFor)
-	if now.Before(until) && n.router.Spares(n.mesh.Log()) {
-		return until
-	}
-	n.sparing.filledAt = now
-	return time.Time{}
-}
+// noRoom is how many old messages have come and found the log full of newer ones.
+func (n *Node) noRoom() uint64 { return n.mesh.Log().Limits()["no-room"] }
 
-// fillSpared has the subscriptions read that are being spared.
-func (n *Node) fillSpared() {
-	if !n.sparing.until.IsZero() {
-		n.sparing.filledAt = time.Time{}
-		n.fillAll()
+// whyMissed is what the log says of messages that a reader has missed.
+func (n *Node) whyMissed(s *Subscription) string {
+	if count := n.noRoom(); count > s.noRoom {
+		s.noRoom = count
+		return "a reader has missed old messages that came late, since the log had no room for them beside newer ones: raise --retain-bytes"
 	}
+	return "a reader came too late for messages that are no longer kept; it goes on with what is left"
 }

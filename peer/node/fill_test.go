@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/readers"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -18,7 +19,7 @@ func TestSparedReadersGetTheirMessagesAtOnceAndTheirPositionsSoon(t *testing.T) 
 		publishers := []*testNode{l.add(small), l.add(small)}
 		b := l.add(small)
 		time.Sleep(5 * time.Second)
-		subs := make([]*Subscription, 2*spareFrom)
+		subs := make([]*Subscription, 2*readers.SpareFrom)
 		for i := range subs {
 			subs[i] = l.listen(b, ListenOptions{Topics: []string{fmt.Sprint("t/", i)}})
 			subs[i].Position()
@@ -35,12 +36,12 @@ func TestSparedReadersGetTheirMessagesAtOnceAndTheirPositionsSoon(t *testing.T) 
 			_, err := from.Send(l.t.Context(), Post{Topic: fmt.Sprint("t/", i), Transient: step%2 == 0, Text: []byte(text)})
 			must(l.t, err)
 			got, err := subs[i].Next(l.t.Context())
-			if err != nil || len(got) != 1 || string(got[0].Text) != text || time.Since(began) >= spareFor/2 {
+			if err != nil || len(got) != 1 || string(got[0].Text) != text || time.Since(began) >= readers.SpareFor/2 {
 				l.t.Fatalf("step %d: after %v the reader has %+v (%v)", step, time.Since(began), got, err)
 			}
 			time.Sleep(time.Duration(rng.IntN(10)) * time.Millisecond)
 		}
-		time.Sleep(2 * spareFor)
+		time.Sleep(2 * readers.SpareFor)
 		resumed := l.listen(b, ListenOptions{Position: subs[0].Position()})
 		l.want(resumed)
 		if slices.ContainsFunc(append(subs, resumed), func(s *Subscription) bool { return s.Missed()+s.Gaps()+s.TransientMissed() > 0 }) {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/readers"
 	"hearsay/peer/wire"
 )
 
@@ -406,7 +407,7 @@ func TestMorePublishersThanAPositionHolds(t *testing.T) {
 func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 	n := start(t, Config{Name: "ann"})
 	sub := n.SubscribeAll()
-	const count = 2 * readAhead
+	const count = 2 * readers.ReadAhead
 	for range count {
 		if _, err := n.Publish(t.Context(), []byte("hello")); err != nil {
 			t.Fatal(err)
@@ -421,7 +422,7 @@ func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 		die := n.die
 		n.die = func() { // the loop has ended by now
 			die()
-			n.subs = append(n.subs, obstacle)
+			n.subs.Add(new(readers.Reader), obstacle)
 		}
 	})
 	if err != nil {

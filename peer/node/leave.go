@@ -27,7 +27,7 @@ func (n *Node) Close() error {
 	n.wg.Wait()
 	n.after.Lock()
 	defer n.after.Unlock()
-	if left := int(n.mesh.Unsent()) + n.outgoing.left() + n.transient.outgoing.left(); left > 0 {
+	if left := n.outgoing.Unsent(); left > 0 {
 		if err := n.unsavedAtClose(); err != nil {
 			return errors.Join(&UnsentError{left}, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"hearsay/internal/readers"
 	"hearsay/peer/journal"
 )
 
@@ -46,9 +47,12 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 	if options.Current && n.cfg.SendOnly {
 		return nil, errNoValues
 	}
-	start := n.startFresh(SubscribeOptions{Own: options.Own, History: options.History})
+	reading := readers.Options{
+		Filters: filters, Own: options.Own, History: options.History, Current: options.Current, Deletions: options.Deletions,
+		CatchUp: options.CatchUp, NoTransient: options.NoTransient, Gap: options.Gap,
+	}
 	if options.Position != "" {
-		if start, err = n.startAt(options.Position, options.Own); err != nil {
+		if reading.From, err = n.parsePosition(options.Position); err != nil {
 			return nil, err
 		}
 	}
@@ -57,22 +61,9 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 			return nil, err
 		}
 	}
-	return n.begin(func(s *Subscription, now time.Time) {
-		start(s, now)
-		n.mesh.Log().Select(&s.reader, filters, options.Current)
-		if options.Current && options.Deletions {
-			s.reader.SelectDeletions()
-		}
-		s.eventsOnly = options.NoTransient
-		if options.Current && options.CatchUp {
-			s.reader.CatchUp()
-			s.catchingUp = true
-		}
+	return n.begin(reading, func(s *Subscription, _ time.Time) {
 		s.alone = n.mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.mesh.Log().Forgotten()
-		if options.Gap {
-			s.reader.FlagGap()
-		}
 	}), nil
 }
 
@@ -89,4 +80,12 @@ func rawReader(log *journal.Log) journal.Reader {
 	r := log.Tail(true)
 	r.Raw()
 	return r
+}
+
+// Opening reports whether a subscription with ListenOptions.Current may have more of its first values to give. Once it has
+// been false, the reader has had every value that this node had when the subscription began. It belongs to the reader, as Next does.
+func (s *Subscription) Opening() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.reader.Opening(s.err != nil)
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
@@ -52,11 +53,10 @@ func (n *Node) loop() {
 			patience = time.After(mesh.LeaveFor)
 			n.releaseTokens()
 			n.outgoing.close()
-			n.transient.outgoing.close()
 			n.mesh.Leaving(n.clock.now())
 		}
 		n.endTurn()
-		if n.leaving && n.outgoing.left()+n.transient.outgoing.left() == 0 && n.mesh.HandedOn() {
+		if n.leaving && n.outgoing.HandedOn() {
 			n.part()
 			return
 		}
@@ -85,11 +85,11 @@ func (n *Node) endTurn() {
 	if d := n.mesh.Deadline(); !d.IsZero() && !d.After(now) {
 		n.mesh.Advance(now)
 	}
-	n.publishQueued()
+	n.outgoing.publish()
 	n.perform()
 	n.tendValues()
 	n.tendTransient()
-	n.endFlushes()
+	n.outgoing.EndFlushes()
 	n.noteEvicted()
 	n.watchRetention(now)
 	n.timer.Reset(n.untilDeadline())
@@ -97,8 +97,8 @@ func (n *Node) endTurn() {
 
 func (n *Node) untilDeadline() time.Duration {
 	wait := time.Hour
-	if n.outgoing.Taken.Len()+n.transient.outgoing.Taken.Len() > 0 {
-		wait = publishRetry
+	if n.outgoing.Busy() {
+		wait = outbox.RetryEvery
 	}
 	if d := n.mesh.Deadline(); !d.IsZero() {
 		wait = min(wait, d.Sub(n.clock.now()))
@@ -106,7 +106,7 @@ func (n *Node) untilDeadline() time.Duration {
 	if s := n.store; s != nil && !s.valuesDue.IsZero() {
 		wait = min(wait, s.valuesDue.Sub(n.clock.now()))
 	}
-	if at := n.sparing.until; !at.IsZero() {
+	if at := n.subs.Deadline(); !at.IsZero() {
 		wait = min(wait, at.Sub(n.clock.now()))
 	}
 	// Not 0: a timer that is due when it is set crashes the race detector in a synctest bubble (Go 1.26).

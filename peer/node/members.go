@@ -170,7 +170,8 @@ func (n *Node) answerWho(now time.Time, request *Message) {
 		return
 	}
 	text, _ := json.Marshal(n.describe(now)) // strings and numbers cannot fail
-	if _, err := n.sendOnLoop(Post{Topic: topic, Text: text}, answerParent(request)); err != nil {
+	parent := answerParent(request)
+	if _, err := n.outgoing.acceptOwn(Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -28,16 +29,16 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/internal/presence"
+	"hearsay/internal/readers"
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/pages"
-	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
 )
 
 // ErrClosed is returned once the node has been closed.
-var ErrClosed = errors.New("the node is closed")
+var ErrClosed = outbox.ErrClosed
 
 // Node is one running peer.
 type Node struct {
@@ -57,7 +58,6 @@ type Node struct {
 	calls     chan func(now time.Time)
 	outgoing  outgoing
 	transient transient
-	once      once
 
 	// Of the loop alone, which holds turn except while it waits, and for good once it has ended.
 	turn      sync.Mutex
@@ -70,11 +70,8 @@ type Node struct {
 	dialling  map[wire.Conn]context.CancelFunc
 	open      int // connections whose reader has not ended, those included that were hung up
 	dirty     []*conn
-	subs      []*Subscription
-	router    journal.Router // for those with filters
-	sparing   sparing
+	subs      readers.Set[*Subscription]
 	values    values
-	flushes   []*flushWaiter
 	unread    uint64 // messages that readers missed
 	gaps      uint64 // that readers were told of
 	selfTest  selfTest
@@ -128,17 +125,17 @@ func Start(cfg Config) (*Node, error) {
 		cfg: cfg, log: cfg.Log, tel: cfg.Telemetry, network: cfg.Network,
 		inbox: make(chan *input), calls: make(chan func(time.Time), callsLen),
 		conns: map[wire.Conn]*conn{}, dialling: map[wire.Conn]context.CancelFunc{},
-		rejected: map[wire.Reason]uint64{}, warned: map[string]ration{}, once: newOnce(),
+		rejected: map[wire.Reason]uint64{}, warned: map[string]ration{},
 		stop: make(chan struct{}), leave: make(chan struct{}),
 	}
 	n.life, n.die = context.WithCancel(context.Background())
 	n.outgoing.ready = make(chan struct{}, 1)
-	n.outgoing.Queue = outbox.NewQueue(cfg.RetainBytes)
 	if n.network == nil {
 		n.network = realNetwork{}
 	}
 	n.clock = newClock()
-	saved, err := n.readData() // first, so that no peer waits for this one meanwhile
+	ids := outbox.NewKeys(maphash.MakeSeed())
+	saved, err := n.readData(&ids) // first, so that no peer waits for this one meanwhile
 	if err != nil {
 		return nil, err
 	}
@@ -173,8 +170,7 @@ func Start(cfg Config) (*Node, error) {
 		n.useHugePages()
 	}
 	n.restore(now, saved)
-	n.outgoing.Renumber(n.nextID())
-	n.startTransient()
+	n.openOutbox(now, ids)
 	n.present.state = presence.New(n.mesh.TransientSelf(), cfg.Name, now)
 	n.values.known = make(chan struct{})
 	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.mesh.Log())}
@@ -286,7 +282,7 @@ func (n *Node) shutdown() {
 		n.udp.Close()
 	}
 	close(n.stop) // first, or a reader that wakes would take the end for its own Close, and leave its backlog
-	for _, s := range n.subs {
+	for _, s := range n.subs.All() {
 		s.end(ErrClosed)
 	}
 }

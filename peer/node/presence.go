@@ -178,8 +178,8 @@ func (n *Node) tendPresence(now time.Time) {
 	p := &n.present
 	p.state.Want(now, len(p.watches) > 0)
 	p.state.Advance(now, func(m presence.Message) bool {
-		_, err := n.sendOnLoop(Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{})
-		return err == nil || errors.Is(err, ErrClosed) // a node that leaves has said its last word
+		_, err := n.outgoing.acceptOwn(Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
+		return err == nil || errors.Is(err, ErrClosed)                                                               // a node that leaves has said its last word
 	})
 	if changes := p.state.Changes(); len(changes) > 0 {
 		for _, w := range p.watches {

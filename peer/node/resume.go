@@ -2,9 +2,9 @@ package node
 
 import (
 	"context"
-	"slices"
 	"time"
 
+	"hearsay/internal/readers"
 	"hearsay/peer/journal"
 )
 
@@ -12,24 +12,13 @@ import (
 // on from there. It is an opaque text that is safe in a URL, and grows with the number of publishers that spoke lately:
 // about 15 bytes for each, and 12 KiB at most. One goroutine at a time may call it, or Next.
 func (s *Subscription) Position() string {
-	if s.position == nil {
+	if !s.reader.Located() {
 		s.locate()
 	}
-	s.note()
 	s.mu.Lock()
-	if s.given == len(s.lent) && len(s.queue) == 0 {
-		s.position.Apply(s.checkpoint)
-	}
+	s.reader.Settle()
 	s.mu.Unlock()
-	s.position.Stamp(s.node.clock.now())
-	return s.position.String()
-}
-
-// note moves the position behind what the reader has.
-func (s *Subscription) note() {
-	for ; s.position != nil && s.noted < s.given; s.noted++ {
-		s.position.Advance(&s.lent[s.noted])
-	}
+	return s.reader.Position(s.node.clock.now())
 }
 
 // locate finds the position of a subscription that had none: where it is in the log, less what was not read yet.
@@ -37,8 +26,7 @@ func (s *Subscription) locate() {
 	find := func(time.Time) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		p := s.node.mesh.Log().Position(&s.reader, slices.Concat(s.lent[s.given:], s.queue)...)
-		s.position, s.noted = &p, s.given
+		s.reader.Locate(s.node.mesh.Log())
 	}
 	if s.node.call(context.Background(), find) != nil { // there is no loop any more
 		s.node.after.Lock()
@@ -56,15 +44,15 @@ func (n *Node) Resume(position string) (*Subscription, error) { return n.resume(
 func (n *Node) ResumeAll(position string) (*Subscription, error) { return n.resume(position, true) }
 
 func (n *Node) resume(text string, own bool) (*Subscription, error) {
-	start, err := n.startAt(text, own)
+	from, err := n.parsePosition(text)
 	if err != nil {
 		return nil, err
 	}
-	return n.begin(start), nil
+	return n.begin(readers.Options{From: from, Own: own}, nil), nil
 }
 
-// startAt returns what sets the reader of a subscription that goes on from a position.
-func (n *Node) startAt(text string, own bool) (func(*Subscription, time.Time), error) {
+// parsePosition reads the position from which a subscription goes on.
+func (n *Node) parsePosition(text string) (*journal.Position, error) {
 	p, err := journal.ParsePosition(text)
 	if err != nil {
 		return nil, err
@@ -72,11 +60,5 @@ func (n *Node) startAt(text string, own bool) (func(*Subscription, time.Time), e
 	if age := time.Since(p.Made); age > n.cfg.Retain {
 		n.log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
 	}
-	return func(s *Subscription, now time.Time) {
-		s.reader = n.mesh.Log().Resume(now, &p, own)
-		s.position = &p
-		if !own {
-			s.position.Pass(n.mesh.Self())
-		}
-	}, nil
+	return &p, nil
 }

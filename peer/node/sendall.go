@@ -3,8 +3,10 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/journal"
 )
 
@@ -35,7 +37,7 @@ func (n *Node) SendAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	return receipts, nil
 }
 
-// valuesForOneTurn returns the first posts, as long as they are valid values without a key.
+// valuesForOneTurn returns the first posts, as long as they are values without a key.
 func valuesForOneTurn(posts []Post) []Post {
 	room := valueBytesPerTurn
 	for i := range posts {
@@ -44,7 +46,7 @@ func valuesForOneTurn(posts []Post) []Post {
 		for _, h := range p.Headers {
 			room -= len(h.Key) + len(h.Value)
 		}
-		if room < 0 || !p.Keep || p.Key != "" || p.Check() != nil {
+		if room < 0 || !p.Keep || p.Key != "" {
 			return posts[:i]
 		}
 	}
@@ -60,14 +62,18 @@ func (n *Node) keepAtOnce(ctx context.Context, values []Post, receipts []Receipt
 	err := n.call(ctx, func(now time.Time) {
 		for i := range values {
 			var receipt Receipt
-			post := values[i]
-			n.classify(&post)
-			receipt, refusal = n.queueValue(ctx, now, &post)
-			if receipt.Seq == 0 {
+			post := outbox.Post(values[i])
+			if refusal = n.outgoing.Prepare(&post); refusal != nil {
+				return
+			}
+			if receipt, refusal = n.outgoing.acceptValue(ctx, now, &post); refusal != nil {
 				return
 			}
 			receipts = append(receipts, receipt)
 		}
 	})
+	if errors.Is(refusal, outbox.ErrBusy) {
+		refusal = nil
+	}
 	return receipts, cmp.Or(err, refusal)
 }

@@ -156,8 +156,10 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 }
 
 func (n *Node) status(now time.Time) Status {
-	n.publishQueued() // so that a caller finds what it has just published
-	n.fillSpared()
+	n.outgoing.publish() // so that a caller finds what it has just published
+	if n.subs.StopSparing() {
+		n.fillAll()
+	}
 	m := n.mesh.Status(now)
 	s := StatusOf(&m, now)
 	s.Addr = n.ownAddr().String()
@@ -174,8 +176,8 @@ func (n *Node) status(now time.Time) Status {
 	n.changes.addTo(&s, now)
 	n.addDisk(&s)
 	n.addRetention(&s, now)
-	for _, r := range n.subs {
-		s.Messages.Unread = max(s.Messages.Unread, n.mesh.Log().Unread(&r.reader)+r.waiting())
+	for _, r := range n.subs.All() {
+		s.Messages.Unread = max(s.Messages.Unread, r.waiting())
 	}
 	s.Messages.Gaps = n.gaps
 	s.Transient.Missed = n.transient.missed

@@ -67,7 +67,7 @@ func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error
 	}
 	var s Snapshot
 	err = n.withAllValues(ctx, func(time.Time) {
-		n.publishQueued() // so that the caller finds what it has just set
+		n.outgoing.publish() // so that the caller finds what it has just set
 		s = Snapshot{Values: n.mesh.Log().Values(parsed), Alone: n.mesh.ValueState() == journal.ValuesAlone}
 	})
 	if err != nil {
@@ -167,7 +167,7 @@ func (n *Node) tendValues() {
 		v.loaded = nil
 	}
 	if n.mesh.CopiesDue() {
-		n.outgoing.addCopies(n.mesh.AppendCopy)
+		n.outgoing.acceptCopies()
 	}
 	if stats := n.mesh.Log().ValueTable().Stats(); stats != v.told {
 		n.warnOfValues(&v.told, &stats)

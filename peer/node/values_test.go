@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"hearsay/peer/wire"
 )
 
 func (l *readerLAN) keep(n *testNode, topic, text string) {
@@ -156,8 +154,7 @@ func TestADeletedValueDoesNotComeBack(t *testing.T) {
 
 func TestAValueReplacesOneFromAClockThatIsAhead(t *testing.T) {
 	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
-		ahead := &wire.Head{Topic: "t", Version: uint64(time.Now().Add(5 * time.Hour).UnixMilli())}
-		if _, err := l.nodes[0].enqueue(l.t.Context(), ahead, []byte("early"), ""); err != nil {
+		if err := l.nodes[0].keepAhead(5*time.Hour, "t", []byte("early")); err != nil {
 			l.t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -223,8 +220,7 @@ func TestASendOnlyNodeSetsNoValues(t *testing.T) {
 
 func TestAValueReplacesADeletionFromAClockThatIsAhead(t *testing.T) {
 	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
-		ahead := &wire.Head{Topic: "t", Version: uint64(time.Now().Add(5 * time.Hour).UnixMilli())}
-		if _, err := l.nodes[0].enqueue(l.t.Context(), ahead, nil, ""); err != nil {
+		if err := l.nodes[0].keepAhead(5*time.Hour, "t", nil); err != nil {
 			l.t.Fatal(err)
 		}
 		time.Sleep(time.Second)

@@ -70,6 +70,9 @@ const (
 	InventGap
 	NeverAskForNames
 	KeepSilentHolders
+	ForgetKeys
+	PublishBeforeSync
+	PassUnconfirmed
 	count
 )
 
@@ -136,6 +139,9 @@ var infos = [...]Info{
 	{InventGap, "invent-gap", "a reader that resumes is told of a gap for nothing"},
 	{NeverAskForNames, "never-ask-for-names", "a peer that has missed a change of a holder's names does not ask for the list"},
 	{KeepSilentHolders, "keep-silent-holders", "the names of a peer that has crashed stay listed"},
+	{ForgetKeys, "forget-keys", "a peer does not restore the ids of its messages, so a retry after a restart is a second message"},
+	{PublishBeforeSync, "publish-before-sync", "a message with an id reaches neighbors before its id is on the disk"},
+	{PassUnconfirmed, "pass-unconfirmed", "a feed's position moves over messages that its reader has not confirmed"},
 }
 
 // All lists the bugs.

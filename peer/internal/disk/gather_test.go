@@ -45,8 +45,8 @@ func runCallers(t *testing.T, callers, rounds int, apart, pause time.Duration) (
 				time.Sleep(time.Duration(i) * apart)
 				for range rounds {
 					began := time.Now()
-					w.Lock().Add(&segment.Record{Note: true, Published: began})
-					w.Unlock()
+					w.Borrow().Add(&segment.Record{Note: true, Published: began})
+					w.Return()
 					if err := w.Wait(t.Context(), nil); err != nil {
 						t.Error(err)
 					}

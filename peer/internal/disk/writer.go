@@ -64,14 +64,14 @@ func (w *Writer) signal() {
 	}
 }
 
-// Lock returns the Acks, for adding records. The caller must call Unlock soon, and no other method of the Writer before that.
-func (w *Writer) Lock() *outbox.Acks {
+// Borrow lends the Acks. The caller must call Return soon, and no other method of the Writer before that.
+func (w *Writer) Borrow() *outbox.Acks {
 	w.mu.Lock()
 	return &w.acks
 }
 
-// Unlock has the writer take what was added.
-func (w *Writer) Unlock() {
+// Return has the writer take what was added.
+func (w *Writer) Return() {
 	pending := w.acks.Pending()
 	w.mu.Unlock()
 	if pending {
@@ -97,7 +97,7 @@ func (w *Writer) Wait(ctx context.Context, messages []outbox.Span) error {
 	if answered { // even if ctx has ended
 		return <-done
 	}
-	if step { // otherwise Unlock signals
+	if step { // otherwise Return signals
 		w.signal()
 	}
 	select {
@@ -109,18 +109,6 @@ func (w *Writer) Wait(ctx context.Context, messages []outbox.Span) error {
 		w.acks.Cancel(done)
 		return context.Cause(ctx)
 	}
-}
-
-// Hold is Wait for the loop, which must not block. It reports whether so many own messages are still on their way to a disk
-// that works. If so they are synced at once, and then the loop is woken.
-func (w *Writer) Hold(own uint64) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	hold, step := w.acks.Hold(own)
-	if step {
-		w.signal()
-	}
-	return hold
 }
 
 // Err says why nothing is being saved; nil while the disk works.

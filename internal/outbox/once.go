@@ -1,0 +1,45 @@
+package outbox
+
+import "hearsay/internal/segment"
+
+// once calls accept unless the post is a retry, and remembers its key.
+func (o *Outbox) once(p *Post, accept func() (Receipt, error)) (Receipt, error) {
+	head := p.head()
+	if p.Keep {
+		head.Version = 1
+	}
+	fingerprint := o.keys.Fingerprint(head, p.Text)
+	switch retry, known := o.keys.Retry(p.Key, fingerprint, p.Text); {
+	case retry.Conflict:
+		return Receipt{}, ErrKeyUsed
+	case known:
+		o.saveAgain(retry.Resave)
+		return o.sent(p, retry.ID, retry.Parent), nil
+	}
+	if err := o.diskErr(); err != nil { // only the publisher stores keys
+		return Receipt{}, &DiskError{err}
+	}
+	r, err := accept()
+	if err == nil {
+		o.keys.Remember(p.Key, fingerprint, r.ID, r.Parent)
+	}
+	return r, err
+}
+
+// keyToSave is the key that the queue gets: none without a disk.
+func (o *Outbox) keyToSave(p *Post) string {
+	if o.cfg.Disk == nil {
+		return ""
+	}
+	return p.Key
+}
+
+// saveAgain saves the record of an earlier run's message that is being retried, if there is one.
+func (o *Outbox) saveAgain(r *segment.Record) {
+	if r == nil {
+		return
+	}
+	o.cfg.Disk.Borrow().Add(r)
+	o.cfg.Disk.Return()
+	o.lanes[Events].Adopt(ID{r.Origin, r.Seq})
+}

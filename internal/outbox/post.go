@@ -1,0 +1,103 @@
+package outbox
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/plumtree"
+	"hearsay/peer/wire"
+)
+
+const (
+	// OwnTopics is how the topics of the peers' own transient messages begin.
+	OwnTopics = "$hearsay/"
+	// MaxKey is the longest idempotency key, in bytes.
+	MaxKey = 128
+)
+
+// ErrBadPost is for options that cannot be, or contradict each other.
+var ErrBadPost = errors.New("the message cannot be sent so")
+
+// Post is node.Post, which explains the fields. A pointer to one converts to the other.
+type Post struct {
+	Topic     string
+	Headers   []wire.Header
+	Keep      bool
+	Key       string
+	Text      []byte
+	Transient bool
+	TTL       time.Duration
+	Hidden    bool
+	Replaces  string
+}
+
+// Lane is the lane that a prepared post takes.
+func (p *Post) Lane() Lane {
+	if p.Transient {
+		return Transient
+	}
+	return Events
+}
+
+// Prepare decides the kind of a post, and checks it. It reads only the Config, so any goroutine may call it at any time.
+func (o *Outbox) Prepare(p *Post) error {
+	matches := func(f wire.Filter) bool { return f.Match(p.Topic) }
+	if p.Key == "" && slices.ContainsFunc(o.cfg.TransientTopics, matches) {
+		p.Transient = true
+	}
+	if p.Transient && strings.HasPrefix(p.Topic, OwnTopics) {
+		p.Hidden = true
+	}
+	if len(p.Key) > MaxKey && !p.Transient {
+		return fmt.Errorf("the key has %d bytes, the limit is %d", len(p.Key), MaxKey)
+	}
+	return p.Check()
+}
+
+// Check says why p would be refused, whatever the state of the peer.
+func (p *Post) Check() error {
+	if err := p.checkKind(); err != nil {
+		return err
+	}
+	room := wire.MaxBody
+	if p.Topic != "" || p.Keep || len(p.Headers) > 0 {
+		size, err := p.head().Check()
+		if err != nil {
+			return err
+		}
+		room -= size
+	}
+	if p.Keep || p.TTL > 0 || p.Hidden {
+		room -= wire.KeptRoom
+	}
+	switch {
+	case len(p.Text) <= room:
+		return nil
+	case p.Topic == "":
+		return fmt.Errorf("%w: %d bytes, the limit is %d", plumtree.ErrTooLong, len(p.Text), room)
+	}
+	return fmt.Errorf("%w: %d bytes, the limit is %d, of which %d are left beside its topic and headers", plumtree.ErrTooLong, len(p.Text), wire.MaxBody, room)
+}
+
+func (p *Post) checkKind() error {
+	switch {
+	case p.Transient && p.Key != "":
+		return fmt.Errorf("%w: a transient message is on no disk, so it cannot have an id: leave one of them out", ErrBadPost)
+	case p.TTL != 0 && (p.TTL < time.Millisecond || p.TTL > wire.MaxTTL):
+		return fmt.Errorf("%w: the time to live is %v, and its limits are 1ms and %dd", ErrBadPost, p.TTL, wire.MaxTTL/(24*time.Hour))
+	case p.Replaces != "" && !p.Keep:
+		return fmt.Errorf("%w: only a kept message replaces another: set Keep", ErrBadPost)
+	case p.TTL != 0 && p.Keep && len(p.Text) == 0:
+		return fmt.Errorf("%w: a deletion has no time to live: leave that out", ErrBadPost)
+	case (p.TTL != 0 || p.Hidden) && p.Topic == "":
+		return fmt.Errorf("%w: a message with a time to live, or a hidden one, needs a topic", ErrBadPost)
+	}
+	return nil
+}
+
+func (p *Post) head() *wire.Head {
+	return &wire.Head{Topic: p.Topic, Headers: p.Headers, TTL: p.TTL.Truncate(time.Millisecond), Hidden: p.Hidden}
+}

@@ -1,0 +1,66 @@
+package outbox
+
+import (
+	"errors"
+	"time"
+
+	"hearsay/peer/plumtree"
+)
+
+// Waiting is how many messages of a lane the loop has yet to take. It is shared.
+func (o *Outbox) Waiting(lane Lane) int { return o.lanes[lane].Waiting() }
+
+// Take gives the loop the waiting messages of a lane, unless it still holds earlier ones. It reports whether the lane has
+// gained room. It is shared.
+func (o *Outbox) Take(lane Lane) bool { return o.lanes[lane].Take() }
+
+// Holds reports whether the loop has taken messages of a lane that are not published yet.
+func (o *Outbox) Holds(lane Lane) bool { return o.lanes[lane].Taken.Len() > 0 }
+
+// Busy reports whether that is so in either lane.
+func (o *Outbox) Busy() bool { return o.Holds(Events) || o.Holds(Transient) }
+
+// Publish publishes the taken messages of a lane, in order, until the disk or the core is busy. It reports whether none is left.
+//
+// The driver reads its clock after Take, since the process may be frozen in between. With an earlier time, a peer that has
+// started meanwhile would take the messages for history.
+func (o *Outbox) Publish(now time.Time, lane Lane) (all bool) {
+	if lane == Events && o.waitsForDisk(now) {
+		return false
+	}
+	batch := &o.lanes[lane].Taken
+	for i := range batch.Len() {
+		m, body := batch.At(i)
+		if err := o.publishOne(now, lane, m, body); err != nil {
+			if !errors.Is(err, plumtree.ErrBusy) {
+				panic("outbox: the core refused a message that was checked: " + err.Error())
+			}
+			batch.Drop(i)
+			return false
+		}
+	}
+	batch.Drop(batch.Len())
+	return true
+}
+
+func (o *Outbox) publishOne(now time.Time, lane Lane, m *Message, body []byte) error {
+	accepted := now
+	if m.Accepted > 0 { // only a message with a time to live ages in the queue
+		accepted = o.started.Add(m.Accepted)
+	}
+	switch {
+	case m.Kind == Untraced:
+		return o.core.PublishTransientUntraced(now, body)
+	case lane == Transient:
+		return o.core.PublishTransient(now, accepted, body, m.Kind == Headed, m.Parent)
+	case m.Kind == Plain:
+		return o.core.Publish(now, body, m.Parent)
+	case m.Kind == Headed:
+		return o.core.PublishHeadedSince(now, accepted, body, m.Parent)
+	}
+	err := o.core.PublishCopy(now, body)
+	if err == nil && o.cfg.Disk != nil {
+		o.feeder.Copied(o.core.Published())
+	}
+	return err
+}

@@ -1,0 +1,90 @@
+package outbox
+
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"hearsay/internal/segment"
+	"hearsay/peer/journal"
+	"hearsay/peer/planted"
+	"hearsay/peer/wire"
+)
+
+// backlogShare of the log is how far the disk may fall behind before messages wait for it.
+const backlogShare = 8
+
+// Cursor is the [Log] of a real peer.
+type Cursor struct {
+	journal.Unsaved
+	log *journal.Log
+}
+
+// NewCursor returns a cursor behind what was restored.
+func NewCursor(log *journal.Log) *Cursor { return &Cursor{log.Unsaved(), log} }
+
+// Next is that of [Log].
+func (c *Cursor) Next(r *segment.Record) (Passed, bool) {
+	ok := c.log.NextUnsaved(&c.Unsaved, r)
+	return Passed{Own: c.Own, Evicted: c.OwnEvicted}, ok
+}
+
+// Save gives the disk what is new in the log, and reports whether it had no room for all. The loop of a peer with a disk
+// calls it in each turn: after the links have got what is new, and before the readers do.
+func (o *Outbox) Save() (more bool) {
+	defer o.cfg.Disk.Return()
+	return o.feeder.Feed(o.cfg.Disk.Borrow(), o.core.Self())
+}
+
+// Backlog is how many bytes of new messages wait in the log for the disk.
+func (o *Outbox) Backlog() int { return o.core.Log().UnsavedBytes(&o.cursor.Unsaved) }
+
+// Skipped is how many messages of any peer have left the log before the disk took them.
+func (o *Outbox) Skipped() uint64 { return o.cursor.Evicted }
+
+// waitsForDisk reports whether the taken events must not be published yet. A disk that fails holds nothing up.
+func (o *Outbox) waitsForDisk(now time.Time) bool {
+	if o.cfg.Disk == nil {
+		return false
+	}
+	acks := o.cfg.Disk.Borrow()
+	defer o.cfg.Disk.Return()
+	q := &o.lanes[Events]
+	self := Publisher{Name: o.cfg.Name, Next: ID{o.core.Self(), o.core.Next()}, Published: o.core.Published()}
+	if q.Taken.HasKeys() && !o.feeder.WriteAhead(acks, q, self, now) {
+		return true
+	}
+	if ahead := o.feeder.Ahead(); ahead > self.Published {
+		hold, step := acks.Hold(ahead)
+		acks.urge(step)
+		return hold && !planted.On(planted.PublishBeforeSync)
+	}
+	return o.Backlog() > o.cfg.LogBytes[Events]/backlogShare && !o.closed && acks.Err() == nil
+}
+
+// diskErr says why nothing is being saved. It is nil without a disk.
+func (o *Outbox) diskErr() error {
+	if o.cfg.Disk == nil {
+		return nil
+	}
+	defer o.cfg.Disk.Return()
+	return o.cfg.Disk.Borrow().Err()
+}
+
+// Accepted is the count of the last event. It is shared.
+func (o *Outbox) Accepted() uint64 { return o.lanes[Events].Accepted() }
+
+// Spans finds the events among some receipts, for [Acks.Wait]. It is shared.
+func (o *Outbox) Spans(receipts iter.Seq[Receipt]) (messages []Span, err error) {
+	for r := range receipts {
+		if r.Lane == Transient {
+			continue
+		}
+		count, known := o.lanes[Events].Count(r.ID)
+		if !known {
+			return nil, fmt.Errorf("this node has not accepted message %q; pass a receipt that it has returned since its start", wire.MessageID(r.Origin, r.Seq))
+		}
+		messages = Append(messages, Span{count, count})
+	}
+	return messages, nil
+}

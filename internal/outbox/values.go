@@ -1,0 +1,66 @@
+package outbox
+
+import (
+	"fmt"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// AcceptValue is Accept for a post that sets a value. Its version comes from the table, so the loop calls it, right after it
+// has published what it can. After ErrBusy the loop tries again in RetryEvery. It is shared.
+func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
+	accept := func() (Receipt, error) {
+		head := p.head()
+		var err error
+		if head.Version, err = o.version(now, p, head); err != nil {
+			return Receipt{}, err
+		}
+		if o.closed {
+			return Receipt{}, ErrClosed
+		}
+		return o.sent(p, o.addHeaded(now, p, head, parent), parent), nil
+	}
+	if p.Key != "" {
+		return o.once(p, accept)
+	}
+	return accept()
+}
+
+func (o *Outbox) version(now time.Time, p *Post, head *wire.Head) (uint64, error) {
+	if o.Holds(p.Lane()) && (p.Transient || !o.valueMayQueue()) {
+		return 0, ErrBusy
+	}
+	version, err := o.core.Log().NextVersion(now, head, len(p.Text))
+	if err != nil || p.Replaces == "" {
+		return version, err
+	}
+	return o.followingVersion(p)
+}
+
+// valueMayQueue reports whether a value may be queued behind messages that wait for the disk. With steady traffic some always
+// do. Its version is right as long as no other value is among them.
+func (o *Outbox) valueMayQueue() bool {
+	q := &o.lanes[Events]
+	return o.cfg.Disk != nil && !q.Full() && q.LastValue() <= o.core.Published()
+}
+
+// followingVersion is the version of a value that beats the one which p replaces, and loses to any that was set later elsewhere.
+func (o *Outbox) followingVersion(p *Post) (uint64, error) {
+	if o.Busy() { // the table may lack values that were accepted
+		return 0, ErrBusy
+	}
+	v := o.core.Log().ValueTable().Get(p.Topic)
+	if v == nil || v.Expired || wire.MessageID(v.Origin, v.Seq) != p.Replaces {
+		return 0, fmt.Errorf("%w: that of %.64q is no longer message %.64s; read it again", ErrReplaced, p.Topic, p.Replaces)
+	}
+	return min(v.Version+1, wire.MaxVersion), nil
+}
+
+// AcceptCopies accepts the copies of values that are due, as far as the queue takes them. The loop calls it. It is shared.
+func (o *Outbox) AcceptCopies() (some bool) {
+	for !o.closed && o.lanes[Events].AddCopy(o.core.AppendCopy) {
+		some = true
+	}
+	return some
+}
