@@ -6,11 +6,12 @@
 set -euo pipefail
 [ -n "${WEAR_INSIDE:-}" ] || WEAR_INSIDE=1 exec unshare --mount --net bash "$0" "$@"
 peer=$(realpath "${1:?name the peer binary}")
-seconds=${2:-240}
+seconds=${2:-600}
 work=$(mktemp -d)
 export XDG_RUNTIME_DIR=$work
 writers=(peer idle-reader working-reader)
 rates=(0 1/60 5 200) # messages a second
+mesh=(--group none --interface lo --http none --quiet)
 
 cleanup() {
 	jobs -p | xargs -r kill 2>/dev/null || true
@@ -24,15 +25,19 @@ ip link set lo up
 # kib prints what was written to the file system at a folder.
 kib() { awk '{print int($7 / 2)}' "/sys/block/$(basename "$(findmnt -no SOURCE "$1")")/stat"; }
 
+# new_disk NAME mounts an empty file system at that folder.
+new_disk() {
+	local folder=$work/$1
+	truncate -s 128M "$folder.img"
+	mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 "$folder.img"
+	mkdir "$folder"
+	mount -o loop,noatime "$folder.img" "$folder"
+}
+
 for i in "${!rates[@]}"; do
 	for writer in "${writers[@]}"; do
-		folder=$work/$writer$i
-		truncate -s 128M "$folder.img"
-		mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 "$folder.img"
-		mkdir "$folder"
-		mount -o loop,noatime "$folder.img" "$folder"
+		new_disk "$writer$i"
 	done
-	mesh=(--group none --interface lo --http none --quiet)
 	"$peer" "${mesh[@]}" --name "sensor$i" --listen "127.0.0.1:5000$i" --socket "$work/sensor$i" </dev/null 2>/dev/null &
 	"$peer" "${mesh[@]}" --name "box$i" --listen "127.0.0.1:5010$i" --join "127.0.0.1:5000$i" --socket "$work/box$i" --data "$work/peer$i/data" </dev/null 2>/dev/null &
 	"$peer" listen --wait --socket "$work/box$i" --topic doorbell --resume "$work/idle-reader$i/position" --exec true 2>/dev/null &
@@ -52,16 +57,41 @@ for n in itertools.count(1):
 " > >("$peer" send --socket "$work/sensor$i" --topic sensor --lines >/dev/null 2>&1) &
 done
 
+# 100 values every ten seconds, each sent by itself, at a publisher and its neighbor.
+settings=("--copies 1" "--copies 0 --sync-every 5m")
+for i in "${!settings[@]}"; do
+	new_disk "publisher$i"
+	new_disk "neighbor$i"
+	"$peer" "${mesh[@]}" ${settings[i]} --name "house$i" --listen "127.0.0.1:5020$i" --http "127.0.0.1:707$i" --socket none --data "$work/publisher$i/data" </dev/null 2>/dev/null &
+	"$peer" "${mesh[@]}" ${settings[i]} --name "spare$i" --listen "127.0.0.1:5030$i" --join "127.0.0.1:5020$i" --socket none --data "$work/neighbor$i/data" </dev/null 2>/dev/null &
+	python3 -c "
+import http.client, itertools, time
+time.sleep(10)
+peer = http.client.HTTPConnection('127.0.0.1:707$i')
+start = time.monotonic()
+for n in itertools.count(1):
+    peer.request('POST', f'/publish?keep&topic=sensors/room-{n % 100}', '21.5 C, 40 percent')
+    answer = peer.getresponse()
+    assert answer.read() and answer.status == 200
+    time.sleep(max(0, start + n / 10 - time.monotonic()))
+" &
+done
+
 sleep 75
 declare -A before
 for image in "$work"/*.img; do before[$image]=$(kib "${image%.img}"); done
 sleep "$seconds"
+daily() { echo $((($(kib "$work/$1") - ${before[$work/$1.img]}) * 86400 / seconds / 1024)); }
 echo "MiB a day, by messages a second: ${writers[*]}"
 for i in "${!rates[@]}"; do
 	printf '%s:' "${rates[i]}"
 	for writer in "${writers[@]}"; do
 		[ "$writer${rates[i]}" != working-reader200 ] || continue
-		printf ' %d' $((($(kib "$work/$writer$i") - ${before[$work/$writer$i.img]}) * 86400 / seconds / 1024))
+		printf ' %d' "$(daily "$writer$i")"
 	done
 	echo
+done
+echo "MiB a day, for 100 values every ten seconds: publisher neighbor"
+for i in "${!settings[@]}"; do
+	echo "${settings[i]}: $(daily "publisher$i") $(daily "neighbor$i")"
 done

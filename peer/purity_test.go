@@ -22,7 +22,7 @@ var pure = []string{
 	"internal/doctor",
 	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
-	"../internal/presence", "../internal/readers",
+	"../internal/presence", "../internal/readers", "../internal/replica",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }
 

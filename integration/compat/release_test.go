@@ -89,6 +89,7 @@ func withMQTT(t *testing.T, old, current build) {
 	bothWays("MQTT sessions and large payloads", mqttStateOpens)
 	bothWays("the files of readers", readersFilesOpen)
 	bothWays("requests", requestsCross)
+	beside(t, "copies", func(t *testing.T) { oldPeersAreNoCopies(t, old, current) })
 }
 
 func withTopicsAndDisk(t *testing.T, old, current build) {

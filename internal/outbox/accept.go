@@ -30,8 +30,11 @@ func (e *DiskError) Unwrap() error { return e.Err }
 // Receipt says that a message was accepted.
 type Receipt struct {
 	ID
-	Lane   Lane
-	Parent wire.Context // the publisher's span, if it has one
+	Lane     Lane
+	Parent   wire.Context // the publisher's span, if it has one
+	Copies   int          // as the sender chose
+	Keyed    bool
+	Repeated bool // it answers the retry of a bulk post
 }
 
 // AcceptText is Accept for a plain event of at most wire.MaxBody bytes. It is shared.
@@ -126,5 +129,5 @@ func (o *Outbox) sent(p *Post, id ID, parent wire.Context) Receipt {
 	if p.Transient {
 		o.sentTransient = o.lanes[Transient].Accepted()
 	}
-	return Receipt{ID: id, Lane: p.Lane(), Parent: parent}
+	return Receipt{ID: id, Lane: p.Lane(), Parent: parent, Copies: p.Copies, Keyed: p.Key != ""}
 }

@@ -37,6 +37,7 @@ type Acks struct {
 	waiters []waiter // in the order in which they came
 	held    uint64   // the loop publishes nothing until the message with this count is synced
 	urged   bool     // the loop has begun to wait since the saver last took records
+	news    bool     // see TakeNews
 	evicted []Span   // the messages that will never be saved, sorted
 	err     error    // why the saver's last step failed
 	closed  error    // why nothing more will be saved

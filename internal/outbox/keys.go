@@ -1,23 +1,32 @@
 package outbox
 
 import (
-	"bytes"
 	"hash/maphash"
 	"slices"
 	"sort"
+	"strings"
+	"time"
 
 	"hearsay/internal/segment"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
-// maxKeys is how many keys are remembered. At the limit the oldest is forgotten.
-const maxKeys = 4096
+const (
+	// maxKeys is how many keys are remembered. At the limit the oldest is forgotten.
+	maxKeys = 4096
+	// MaxBulkKeys is how many keys of imports are remembered besides. So an import does not push out the keys of other senders,
+	// and a peer that gets no import needs no memory for one.
+	MaxBulkKeys = 1 << 17
+	// bulkPrefix marks such a key where it is stored.
+	bulkPrefix = "\x00bulk:"
+)
 
 // Keys remembers which message was accepted under each idempotency key, so that a retry makes no second message.
 type Keys struct {
-	messages map[string]keyed
+	messages map[string]*keyed
 	order    []string // the keys, the oldest first
+	bulk     []string // likewise, those of imports
 	seed     maphash.Seed
 }
 
@@ -29,7 +38,13 @@ type keyed struct {
 	id          ID
 	parent      wire.Context
 	fingerprint Fingerprint
-	restored    *segment.Record // an earlier run's, with no more of its body than the head; nil once this run has saved it
+	restored    *restored // nil unless it is an earlier run's, and this run has not saved it
+}
+
+// restored is what a retry does not bring of a record.
+type restored struct {
+	name, key, head   string
+	published, before int64 // in Unix nanoseconds
 }
 
 // Retry is the answer to a key that is known.
@@ -45,7 +60,7 @@ type Retry struct {
 }
 
 // NewKeys returns an empty table, whose fingerprints depend on seed.
-func NewKeys(seed maphash.Seed) Keys { return Keys{messages: map[string]keyed{}, seed: seed} }
+func NewKeys(seed maphash.Seed) Keys { return Keys{messages: map[string]*keyed{}, seed: seed} }
 
 // Fingerprint hashes a message. Of the head's version it matters only whether there is one, since a retry would get another.
 func (k *Keys) Fingerprint(head *wire.Head, text []byte) Fingerprint {
@@ -61,17 +76,30 @@ func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Re
 	}
 	retry = Retry{ID: m.id, Parent: m.parent, Conflict: m.fingerprint != fingerprint}
 	if m.restored != nil && !retry.Conflict {
-		retry.Resave = m.restored
-		retry.Resave.Body = append(retry.Resave.Body, text...)
+		r := m.restored
+		retry.Resave = &segment.Record{
+			Origin: m.id.Origin, Name: r.name, Seq: m.id.Seq, Published: time.Unix(0, r.published), Before: time.Unix(0, r.before),
+			Context: m.parent, Key: r.key, Body: append([]byte(r.head), text...),
+		}
 		m.restored = nil
-		k.messages[key] = m
 	}
 	return retry, true
 }
 
-// Remember notes that a message was accepted under a key.
-func (k *Keys) Remember(key string, fingerprint Fingerprint, id ID, parent wire.Context) {
-	k.put(key, keyed{id: id, parent: parent, fingerprint: fingerprint}, len(k.order))
+// Remember notes that a message was accepted under a new key, which is given as it is stored.
+func (k *Keys) Remember(stored string, fingerprint Fingerprint, id ID, parent wire.Context) {
+	key, order, limit := k.place(stored)
+	k.messages[key] = &keyed{id: id, parent: parent, fingerprint: fingerprint}
+	*order = append(*order, key)
+	k.trim(order, limit)
+}
+
+// place returns the key that a stored one stands for, and the order that it belongs in.
+func (k *Keys) place(stored string) (key string, order *[]string, limit int) {
+	if key, bulk := strings.CutPrefix(stored, bulkPrefix); bulk {
+		return key, &k.bulk, MaxBulkKeys
+	}
+	return stored, &k.order, maxKeys
 }
 
 // Restore remembers the key of a record that an earlier run has saved. All such calls come before any other. Their order says
@@ -80,33 +108,36 @@ func (k *Keys) Restore(r *segment.Record) {
 	if planted.On(planted.ForgetKeys) {
 		return
 	}
-	isNewer := func(key string) bool { return k.messages[key].restored.Published.After(r.Published) }
-	if _, known := k.messages[r.Key]; known {
-		if isNewer(r.Key) {
+	key, order, limit := k.place(r.Key)
+	published := r.Published.UnixNano()
+	isNewer := func(key string) bool { return k.messages[key].restored.published > published }
+	if m, known := k.messages[key]; known {
+		if isNewer(key) || m.id == (ID{r.Origin, r.Seq}) {
 			return
 		}
-		delete(k.messages, r.Key)
-		k.order = slices.DeleteFunc(k.order, func(key string) bool { return key == r.Key })
+		_, former, _ := k.place(m.restored.key)
+		*former = slices.DeleteFunc(*former, func(other string) bool { return other == key })
 	}
-	at := len(k.order)
-	if at > 0 && isNewer(k.order[at-1]) {
-		at = sort.Search(at, func(i int) bool { return isNewer(k.order[i]) })
+	at := len(*order)
+	if at > 0 && isNewer((*order)[at-1]) {
+		at = sort.Search(at, func(i int) bool { return isNewer((*order)[i]) })
+	}
+	if at == 0 && len(*order) == limit { // it would be forgotten at once
+		delete(k.messages, key)
+		return
 	}
 	headLen := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, _ := wire.ParseHead(r.Body[:headLen])
-	restored := *r
-	restored.Body = bytes.Clone(r.Body[:headLen])
-	k.put(r.Key, keyed{ID{r.Origin, r.Seq}, r.Context, k.Fingerprint(&head, r.Body[headLen:]), &restored}, at)
+	rest := &restored{r.Name, r.Key, string(r.Body[:headLen]), published, r.Before.UnixNano()}
+	k.messages[key] = &keyed{ID{r.Origin, r.Seq}, r.Context, k.Fingerprint(&head, r.Body[headLen:]), rest}
+	*order = slices.Insert(*order, at, key)
+	k.trim(order, limit)
 }
 
-// put remembers a key. A new one gets a place in the order.
-func (k *Keys) put(key string, m keyed, at int) {
-	if _, known := k.messages[key]; !known {
-		k.order = slices.Insert(k.order, at, key)
-	}
-	k.messages[key] = m
-	if len(k.order) > maxKeys {
-		delete(k.messages, k.order[0])
-		k.order = k.order[1:]
+// trim forgets the oldest key of an order that is beyond its limit.
+func (k *Keys) trim(order *[]string, limit int) {
+	if len(*order) > limit {
+		delete(k.messages, (*order)[0])
+		*order = (*order)[1:]
 	}
 }

@@ -1,6 +1,10 @@
 package outbox
 
-import "hearsay/internal/segment"
+import (
+	"fmt"
+
+	"hearsay/internal/segment"
+)
 
 // once calls accept unless the post is a retry, and remembers its key.
 func (o *Outbox) once(p *Post, accept func() (Receipt, error)) (Receipt, error) {
@@ -14,14 +18,16 @@ func (o *Outbox) once(p *Post, accept func() (Receipt, error)) (Receipt, error) 
 		return Receipt{}, ErrKeyUsed
 	case known:
 		o.saveAgain(retry.Resave)
-		return o.sent(p, retry.ID, retry.Parent), nil
+		r := o.sent(p, retry.ID, retry.Parent)
+		r.Repeated = p.Bulk
+		return r, nil
 	}
-	if err := o.diskErr(); err != nil { // only the publisher stores keys
-		return Receipt{}, &DiskError{err}
+	if err := o.diskErr(); err != nil {
+		return Receipt{}, &DiskError{needsDisk(err)}
 	}
 	r, err := accept()
 	if err == nil {
-		o.keys.Remember(p.Key, fingerprint, r.ID, r.Parent)
+		o.keys.Remember(p.storedKey(), fingerprint, r.ID, r.Parent)
 	}
 	return r, err
 }
@@ -30,6 +36,14 @@ func (o *Outbox) once(p *Post, accept func() (Receipt, error)) (Receipt, error) 
 func (o *Outbox) keyToSave(p *Post) string {
 	if o.cfg.Disk == nil {
 		return ""
+	}
+	return p.storedKey()
+}
+
+// storedKey is the key as it is saved.
+func (p *Post) storedKey() string {
+	if p.Bulk && p.Key != "" {
+		return bulkPrefix + p.Key
 	}
 	return p.Key
 }
@@ -42,4 +56,8 @@ func (o *Outbox) saveAgain(r *segment.Record) {
 	o.cfg.Disk.Borrow().Add(r)
 	o.cfg.Disk.Return()
 	o.lanes[Events].Adopt(ID{r.Origin, r.Seq})
+}
+
+func needsDisk(cause error) error {
+	return fmt.Errorf("a message with an id needs this peer's own disk: %w", cause)
 }

@@ -3,6 +3,7 @@ package outbox
 import (
 	"time"
 
+	"hearsay/internal/replica"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -25,6 +26,7 @@ const (
 // Core is what the outbox uses of a mesh.Mesh, which imports this package.
 type Core interface {
 	Log() *journal.Log
+	Replicas() *replica.State
 
 	Self() wire.Origin
 	Next() uint64
@@ -62,6 +64,8 @@ type Config struct {
 	TransientTopics []wire.Filter
 	Keys            Keys // with those that the data folder had
 	Disk            Disk // nil without a data folder
+	Copies          int  // for senders that do not choose
+	Visitor         bool // the peer ends soon, so its copies do not count
 }
 
 // Outbox has all rules for a peer's own messages. The package's comment says which methods are shared.
@@ -77,9 +81,12 @@ type Outbox struct {
 	closed        bool
 
 	// Of the loop alone.
-	cursor  *Cursor // nil without a disk
-	feeder  Feeder
-	flushes []flush
+	cursor   *Cursor // nil without a disk
+	feeder   Feeder
+	flushes  []flush
+	requests []*Request // the oldest first
+	promises []promise
+	deadline time.Time
 }
 
 // New returns the outbox of a core that has just been made, and restored if it has a disk.

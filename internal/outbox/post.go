@@ -32,6 +32,9 @@ type Post struct {
 	TTL       time.Duration
 	Hidden    bool
 	Replaces  string
+	Copies    int
+	Async     bool
+	Bulk      bool
 }
 
 // Lane is the lane that a prepared post takes.
@@ -45,7 +48,7 @@ func (p *Post) Lane() Lane {
 // Prepare decides the kind of a post, and checks it. It reads only the Config, so any goroutine may call it at any time.
 func (o *Outbox) Prepare(p *Post) error {
 	matches := func(f wire.Filter) bool { return f.Match(p.Topic) }
-	if p.Key == "" && slices.ContainsFunc(o.cfg.TransientTopics, matches) {
+	if p.Key == "" && p.Copies <= 0 && slices.ContainsFunc(o.cfg.TransientTopics, matches) {
 		p.Transient = true
 	}
 	if p.Transient && strings.HasPrefix(p.Topic, OwnTopics) {
@@ -83,7 +86,12 @@ func (p *Post) Check() error {
 }
 
 func (p *Post) checkKind() error {
+	if err := CheckCopies(p.Copies); err != nil {
+		return fmt.Errorf("%w: %w", ErrBadPost, err)
+	}
 	switch {
+	case p.Transient && p.Copies > 0:
+		return fmt.Errorf("%w: a transient message is on no disk, so it has no copies to wait for: leave one of them out", ErrBadPost)
 	case p.Transient && p.Key != "":
 		return fmt.Errorf("%w: a transient message is on no disk, so it cannot have an id: leave one of them out", ErrBadPost)
 	case p.TTL != 0 && (p.TTL < time.Millisecond || p.TTL > wire.MaxTTL):

@@ -39,7 +39,7 @@ type Queue struct {
 	lastValue uint64      // the count of the last message that sets a value
 
 	epochs  []epoch     // the oldest first
-	adopted map[ID]bool // messages of earlier runs that were saved again; no more than there are keys
+	adopted map[ID]bool // messages of earlier runs that were saved again; no more than keys were restored
 }
 
 // NewQueue returns a queue for a log of so many bytes. Call Renumber before the first message.

@@ -80,11 +80,19 @@ func (o *Outbox) Spans(receipts iter.Seq[Receipt]) (messages []Span, err error) 
 		if r.Lane == Transient {
 			continue
 		}
-		count, known := o.lanes[Events].Count(r.ID)
-		if !known {
-			return nil, fmt.Errorf("this node has not accepted message %q; pass a receipt that it has returned since its start", wire.MessageID(r.Origin, r.Seq))
+		count, err := o.count(r.ID)
+		if err != nil {
+			return nil, err
 		}
 		messages = Append(messages, Span{count, count})
 	}
 	return messages, nil
+}
+
+func (o *Outbox) count(id ID) (uint64, error) {
+	count, known := o.lanes[Events].Count(id)
+	if !known {
+		return 0, fmt.Errorf("this node has not accepted message %q; pass a receipt that it has returned since its start", wire.MessageID(id.Origin, id.Seq))
+	}
+	return count, nil
 }

@@ -29,7 +29,7 @@
 // # Rules
 //
 // [OpenSaver] reads the folder. Then the caller adds records, and calls [Saver.Step] after that and at each deadline. A step
-// writes. It also syncs if a caller waits, if the segment is full, or if the last sync is a second ago.
+// writes. It also syncs if a caller waits, if the segment is full, or if the last sync is a second ago (see [SyncEvery]).
 //
 // After a failed write or sync the file's state is unknown. The saver gives up that segment, keeps all records that were not
 // synced, and writes them to a new segment after [RetryInterval]. So it never drops a record, and a record may be stored twice.

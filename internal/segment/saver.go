@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// syncInterval is the least time between two syncs for which nobody waits. It spares SD cards.
+	// syncInterval is the least time between two syncs for which nobody waits. It spares SD cards. See SyncEvery.
 	syncInterval = time.Second
 	// RetryInterval is how soon a new segment is tried after a failure.
 	RetryInterval = 2 * time.Second
@@ -57,6 +57,9 @@ type Saver struct {
 	noteIn   uint64    // the number of the last synced segment that has the newest note
 	rollDue  bool      // a new segment is due, even without records
 	syncedAt time.Time // when a sync last succeeded, or saving last failed
+
+	syncEvery time.Duration // takes the place of syncInterval, if it is longer
+	noted     bool          // a note is pending
 
 	added uint64 // how many records the caller has added
 	saved uint64 // how many records, from the first on, are synced
@@ -179,6 +182,7 @@ func (s *Saver) Add(records []byte) {
 		e.seal(s.skew)
 		if e.kind() == kindNote {
 			s.note = bytes.Clone(e)
+			s.noted = true
 		}
 	}
 }
@@ -202,6 +206,19 @@ func (s *Saver) Full() bool { return int64(len(s.pending)) >= s.segmentSize() }
 
 func (s *Saver) segmentSize() int64 { return int64(min(s.cfg.RetainBytes/segmentShare, maxSegment)) }
 
+// SyncEvery lets messages that no caller waits for stay unsynced for so long. They are still written at once, so only a power cut
+// loses them.
+func SyncEvery(s *Saver, interval time.Duration) { s.syncEvery = interval }
+
+// interval is the time from one sync to the next. A note is not put off, since readers learn of losses by it. Nor is the sync
+// that ends a failure, or a correction of the clock.
+func (s *Saver) interval() time.Duration {
+	if s.noted || s.rollDue || s.status.Err != nil {
+		return syncInterval
+	}
+	return max(s.syncEvery, syncInterval)
+}
+
 // FollowClock takes the wall clock's reading at the core's time now. If that clock was set forward, it was wrong before, and
 // so are the times that this run has saved. The header of a new segment corrects them all.
 func (s *Saver) FollowClock(now, wall time.Time) {
@@ -213,7 +230,7 @@ func (s *Saver) FollowClock(now, wall time.Time) {
 	s.rollDue = s.added > 0
 }
 
-// Step writes what was added. It syncs if somebody is waiting, if the segment is full, or if the last sync is a second ago.
+// Step writes what was added. It syncs if somebody is waiting, if the segment is full, or if the last sync is an interval ago.
 // The error says why not all can be saved; the saver tries again at its Deadline.
 func (s *Saver) Step(now time.Time, waiting bool) error {
 	s.retention.observe(now, s.added)
@@ -259,7 +276,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 		waiting = false
 	}
 	full := s.last().Size >= s.segmentSize()
-	if !waiting && !full && now.Sub(s.syncedAt) < syncInterval {
+	if !waiting && !full && now.Sub(s.syncedAt) < s.interval() {
 		return nil
 	}
 	if err := s.disk.Sync(s.last().Name); err != nil {
@@ -271,6 +288,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	s.saved = s.added
 	s.syncedAt = now
 	s.pending = s.pending[:0]
+	s.noted = false
 	s.written = 0
 	s.ages.markSynced()
 	s.retention.copiesPending = false
@@ -380,7 +398,7 @@ func (s *Saver) Deadline() time.Time {
 	case s.status.Err != nil:
 		next = s.syncedAt.Add(RetryInterval)
 	case len(s.pending) > 0 || s.rollDue:
-		next = later(s.syncedAt.Add(syncInterval), s.retention.started)
+		next = later(s.syncedAt.Add(s.interval()), s.retention.started)
 	}
 	return sooner(next, sooner(s.retireDeadline(), s.deleteDeadline()))
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strconv"
 	"sync"
 	"time"
 
@@ -24,12 +25,15 @@ var errBody = errors.New("the body cannot be read")
 
 // Imported is the answer to POST /import.
 type Imported struct {
-	Count     int    `json:"count"`               // messages that were published: those of the first lines
-	Set       int    `json:"set"`                 // how many of them set a value
-	Deleted   int    `json:"deleted"`             // how many of them delete one
-	Transient int    `json:"transient,omitempty"` // how many of them are transient
-	Line      int    `json:"line,omitempty"`      // at which the import stopped, from 1 and with blank lines
-	Error     string `json:"error,omitempty"`     // why it stopped
+	Count      int    `json:"count"`                 // messages that were published: those of the first lines
+	Set        int    `json:"set"`                   // how many of them set a value
+	Deleted    int    `json:"deleted"`               // how many of them delete one
+	Transient  int    `json:"transient,omitempty"`   // how many of them are transient
+	Keyed      int    `json:"keyed,omitempty"`       // lines that had an idempotency key
+	Repeated   int    `json:"repeated,omitempty"`    // how many of those were published before, and are not in Count
+	IgnoredIDs int    `json:"ignored_ids,omitempty"` // lines without a key whose "id" looks as if it were meant as one
+	Line       int    `json:"line,omitempty"`        // at which the import stopped, from 1 and with blank lines
+	Error      string `json:"error,omitempty"`       // why it stopped
 }
 
 // ImportOptions apply to each line of an import.
@@ -38,45 +42,63 @@ type ImportOptions struct {
 	Transient bool
 	// TTL is the time to live of each that has none of its own and is no deletion. Zero is none.
 	TTL time.Duration
+	// Copies is that of node.Post.
+	Copies int
+	// Keyed is the sum of Imported.Keyed, if earlier requests had the first lines of the same import.
+	Keyed int
 }
 
-// importLines serves POST /import. It publishes the body part by part, and syncs once.
+// importLines serves POST /import. It publishes the body part by part, and waits until each is acknowledged.
 func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
 	kind, kindErr := kindOf(query)
-	if err := cmp.Or(queryErr, kindErr); err != nil {
+	keyed, keyedErr := strconv.ParseUint(cmp.Or(query.Get("keyed"), "0"), 10, 30)
+	if keyedErr != nil {
+		keyedErr = errors.New("keyed must be a number of lines")
+	}
+	if err := cmp.Or(queryErr, kindErr, keyedErr); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	if r.Header.Get("Idempotency-Key") != "" {
-		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish")
+		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish, or give each line an idempotency_key")
 		return
 	}
 	buffer := importBuffers.Get().(*[MaxBatchBytes]byte)
 	defer importBuffers.Put(buffer) // the node copies what it publishes
 	body := importBody{in: r.Body, conn: http.NewResponseController(w), buffer: buffer[:]}
-	done := importline.Progress{Defaults: importline.Defaults(kind)}
-	var err error
-	lastPart := r.Context()
-	for err == nil && !body.ended {
+	done := importline.Progress{Defaults: importline.Defaults{Transient: kind.Transient, TTL: kind.TTL, Copies: kind.Copies}, Keyed: int(keyed)}
+	var accepted []node.Receipt
+	send := func(ctx context.Context, posts []node.Post) ([]node.Receipt, error) {
+		receipts, err := s.node.SendAll(ctx, posts)
+		accepted = append(accepted, receipts...)
+		return receipts, err
+	}
+	var err, unsaved error
+	for err == nil && unsaved == nil && !body.ended {
 		var lines []byte
 		lines, err = body.next()
 		ctx, cancel := publishContext(r)
-		if stopped := done.Import(ctx, lines, s.node.SendAll); stopped != nil {
+		accepted = accepted[:0]
+		before := done
+		if stopped := done.Import(ctx, lines, send); stopped != nil {
 			err = stopped
 		}
 		cancel()
-		lastPart = ctx
-	}
-	var unsaved error
-	if done.Count > done.Transient {
-		unsaved = s.sync(lastPart, r)
+		if unsaved = s.sync(ctx, r, accepted...); unsaved != nil {
+			done = before
+		}
 	}
 	body.drain()
-	result := Imported{Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient}
+	result := Imported{
+		Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient,
+		Keyed: done.Keyed - int(keyed), Repeated: done.Repeated, IgnoredIDs: done.IgnoredIDs,
+	}
 	switch {
 	case unsaved != nil:
-		fail(w, http.StatusInternalServerError, "the outcome is unknown; a retry sets values again, and repeats other messages: "+unsaved.Error())
+		result.Line = done.Lines + 1
+		advice := someLines(len(accepted)) + "; a retry does no harm to values, and repeats other messages unless they have an idempotency_key"
+		unacknowledged{Imported: &result, Messages: len(accepted)}.fail(w, unsaved, advice)
 	case err != nil:
 		result.Line = done.Lines + 1
 		result.Error = err.Error()
@@ -151,7 +173,11 @@ func (c *Client) Import(ctx context.Context, lines []byte, traceparent string) (
 // ImportWith is [Client.Import] with options.
 func (c *Client) ImportWith(ctx context.Context, lines []byte, options ImportOptions, traceparent string) (Imported, error) {
 	path := "/import"
-	if query := queryOf(&node.Post{Transient: options.Transient, TTL: options.TTL}); len(query) > 0 {
+	query := queryOf(&node.Post{Transient: options.Transient, TTL: options.TTL, Copies: options.Copies})
+	if options.Keyed > 0 {
+		query.Set("keyed", strconv.Itoa(options.Keyed))
+	}
+	if len(query) > 0 {
 		path += "?" + encodeQuery(query)
 	}
 	var result Imported

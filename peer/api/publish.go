@@ -79,13 +79,14 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 	}
 	ctx, cancel := publishContext(r)
 	defer cancel()
+	post.Async = true
 	receipt, err := s.node.Send(ctx, post)
 	if err != nil {
 		fail(w, statusOf(err), "not published: "+err.Error())
 		return
 	}
 	if err := s.sync(ctx, r, receipt); err != nil {
-		fail(w, http.StatusInternalServerError, "the outcome is unknown; retry with the same id (--id, or Idempotency-Key): "+err.Error())
+		unacknowledged{Messages: 1}.fail(w, err, retryAdvice(&post))
 		return
 	}
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
@@ -119,8 +120,10 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := publishContext(r)
 	defer cancel()
 	batch := Batch{Warning: plusWarning(r)}
+	post.Async = true
+	waits := s.node.Saves() || cmp.Or(post.Copies, s.node.Copies()) > 1
 	var unsynced []node.Receipt
-	if s.node.Saves() {
+	if waits {
 		unsynced = make([]node.Receipt, 0, bytes.Count(body, []byte("\n"))+1)
 	}
 	code := http.StatusOK
@@ -134,7 +137,7 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 		}
 		batch.Count++
 		batch.Transient = receipt.Transient
-		if s.node.Saves() {
+		if waits {
 			unsynced = append(unsynced, receipt)
 		}
 		if wantsIDs {
@@ -146,22 +149,19 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	}
 	if batch.Count > 0 && !batch.Transient {
 		if err := s.sync(ctx, r, unsynced...); err != nil {
-			fail(w, http.StatusInternalServerError, "the outcome is unknown, and a retry may repeat lines; to retry safely, send each with an id: "+err.Error())
+			unacknowledged{Messages: batch.Count}.fail(w, err, someLines(batch.Count)+"; a retry may repeat them, unlike one of an import with keys")
 			return
 		}
 	}
 	answer(w, code, batch)
 }
 
-// sync waits for the disk, if the node has one. It has syncFor more than publishing had, which may have used up its own time.
+// sync waits until messages are acknowledged. It has syncFor more than publishing had, which may have used up its own time.
 func (s *Server) sync(publishing context.Context, r *http.Request, receipts ...node.Receipt) error {
-	if !s.node.Saves() {
-		return nil
-	}
 	deadline, _ := publishing.Deadline()
 	ctx, cancel := context.WithDeadlineCause(r.Context(), deadline.Add(syncFor), errSlowDisk)
 	defer cancel()
-	return s.node.SyncMessages(ctx, receipts...)
+	return s.node.Await(ctx, receipts...)
 }
 
 // LineText returns the message that a line of a batch stands for: the line without its LF or CRLF.

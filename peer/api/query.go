@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/peer/internal/copies"
 	"hearsay/peer/internal/ttl"
 	"hearsay/peer/node"
 	"hearsay/peer/units"
@@ -19,10 +20,10 @@ import (
 // parameters are those that each route with topics takes. It refuses others: with a mistyped one it would publish a plain
 // message, or ignore a filter.
 var parameters = map[string][]string{
-	"/publish":       {"topic", "header", "keep", "transient", "ttl"},
-	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "ids"},
+	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies"},
+	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "ids"},
 	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient"},
-	"/import":        {"transient", "ttl"},
+	"/import":        {"transient", "ttl", "copies", "keyed"},
 	"/ask":           {"topic", "header", "all", "timeout"},
 	"/members":       {"timeout"},
 	"/presence":      {"name", "watch", "keepalive"},
@@ -53,7 +54,7 @@ func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
 	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl"}
 	if r.Method == http.MethodPost { // a stream may leave transient messages out, since earlier releases have none
-		names = append(names, "transient")
+		names = append(names, "transient", "copies")
 	}
 	for _, name := range names {
 		if query.Has(name) {
@@ -89,13 +90,19 @@ func postOf(query url.Values) (post node.Post, err error) {
 	}
 	post.Transient = kind.Transient
 	post.TTL = kind.TTL
+	post.Copies = kind.Copies
 	sample := post
 	sample.Text = []byte("?") // without a text it would be taken for a deletion
 	return post, sample.Check()
 }
 
-// kindOf returns whether a query asks for transient messages, and for what time to live.
+// kindOf returns whether a query asks for transient messages, for what time to live, and for how many copies.
 func kindOf(query url.Values) (kind ImportOptions, err error) {
+	if query.Has("copies") {
+		if kind.Copies, err = copies.Parse(strings.Join(query["copies"], ",")); err != nil {
+			return kind, fmt.Errorf("copies: %w", err)
+		}
+	}
 	if kind.Transient, err = bareSwitch(query, "transient"); err != nil || !query.Has("ttl") {
 		return kind, err
 	}
@@ -128,6 +135,9 @@ func queryOf(post *node.Post) url.Values {
 	}
 	if post.Transient {
 		query.Set("transient", "true")
+	}
+	if post.Copies != 0 {
+		query.Set("copies", copies.Format(post.Copies))
 	}
 	if post.TTL != 0 {
 		query.Set("ttl", post.TTL.String())

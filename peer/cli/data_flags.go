@@ -37,7 +37,9 @@ func (c *runCmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File,
 		file.Log = log
 		store = file
 	case c.Data != "":
-		store = bookmark.OpenSlots(c.Data, out, c.JSON, log)
+		slots := bookmark.OpenSlots(c.Data, out, c.JSON, log)
+		slots.SyncEvery = c.SyncEvery
+		store = slots
 		damaged = "the position of standard output is damaged: what was published since the last run may not be printed"
 	}
 	sub, err := subscribeAt(n, store)

@@ -22,9 +22,10 @@ const (
 // deleteCmd deletes kept values.
 type deleteCmd struct {
 	target
-	Yes    bool     `env:"-" help:"Do not ask, although a filter has a wildcard."`
-	JSON   bool     `name:"json" help:"Print the result as JSON."`
-	Filter []string `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
+	Yes    bool       `env:"-" help:"Do not ask, although a filter has a wildcard."`
+	JSON   bool       `name:"json" help:"Print the result as JSON."`
+	Copies copiesFlag `env:"-" help:"When the answer comes, as for send." placeholder:"N"`
+	Filter []string   `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
 }
 
 // deletion is a line of an import that deletes a value.
@@ -53,6 +54,7 @@ func (c *deleteCmd) Run(s *streams) error {
 		}
 	}
 	im := importer{send: senderThrough(client, false)}
+	im.done.Defaults.Copies = int(c.Copies)
 	for part := range slices.Chunk(values, deletionsAtOnce) {
 		var lines bytes.Buffer
 		enc := json.NewEncoder(&lines)
@@ -60,7 +62,7 @@ func (c *deleteCmd) Run(s *streams) error {
 			_ = enc.Encode(deletion{Topic: value.Topic, Keep: true}) // into a buffer
 		}
 		if err := im.add(lines.Bytes()); err != nil {
-			return fmt.Errorf("stopped with %d of %d deleted; run it again for the rest: %w", im.done.Deleted, len(values), err)
+			return fmt.Errorf("stopped with %d of %d known to be deleted; run it again for the rest: %w", im.done.Deleted, len(values), err)
 		}
 	}
 	if c.JSON {

@@ -31,7 +31,11 @@ func (im *importer) add(lines []byte) error {
 		return im.done.Import(context.Background(), lines, im.sendEach)
 	}
 	for {
-		result, err := im.send.imports(lines, api.ImportOptions(im.done.Defaults))
+		d := im.done.Defaults
+		result, err := im.send.imports(lines, api.ImportOptions{Transient: d.Transient, TTL: d.TTL, Copies: d.Copies, Keyed: im.done.Keyed})
+		im.done.Keyed += result.Keyed
+		im.done.Repeated += result.Repeated
+		im.done.IgnoredIDs += result.IgnoredIDs
 		im.done.Count += result.Count
 		im.done.Set += result.Set
 		im.done.Deleted += result.Deleted
@@ -77,6 +81,9 @@ func hasStatus(err error, status int) bool {
 // sendEach is for a sender that takes one message at a time. Its receipts tell only the kind.
 func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []node.Receipt, err error) {
 	for _, post := range posts {
+		if post.Key != "" {
+			return receipts, errors.New("an idempotency_key needs a running peer of release 0.5 or later, which remembers it: leave --once out, or upgrade the peer")
+		}
 		sent, err := im.send.one(post)
 		if err != nil {
 			return receipts, err
@@ -98,6 +105,9 @@ func (im *importer) summary() string {
 	}
 	if done.Transient > 0 {
 		text += fmt.Sprintf(" (%d transient)", done.Transient)
+	}
+	if done.Repeated > 0 {
+		text += fmt.Sprintf(", %d skipped as sent before", done.Repeated)
 	}
 	return text
 }

@@ -25,7 +25,7 @@ func publishLines(ctx context.Context, n *node.Node, in io.Reader, log *slog.Log
 		if size > wire.MaxBody {
 			log.Error("a line of standard input is too long and was not published", "line", number, "bytes", size, "limit", wire.MaxBody)
 		} else if err == nil || size > 0 {
-			if _, err := n.Publish(ctx, line); err != nil {
+			if _, err := n.Send(ctx, node.Post{Text: line, Async: true}); err != nil {
 				log.Warn("standard input is not published any more", "line", number, "err", err)
 				return
 			}

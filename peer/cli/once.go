@@ -27,7 +27,7 @@ type joining struct {
 // join joins the mesh and returns what sends to it. To leave is an error if no long-running peer is
 // known to have everything. What may be wrong with the network or the key is said on standard error.
 //
-// A value must replace the one that the mesh has, so the node that keeps one receives too.
+// A value must replace the one that the mesh has, so the node that keeps one receives too. So does one that needs several links.
 func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err error) {
 	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: logWithName(s.program)}))
 	host, _ := os.Hostname() // without one it is called peer
@@ -54,16 +54,21 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 		return send, fmt.Errorf("not sent: %w within %v", err, j.Within)
 	}
 	transient := false
+	pending := unacknowledged{node: n, within: j.Within}
 	send.one = func(post node.Post) (api.Published, error) {
+		post.Async = true
 		receipt, err := n.Send(callersTrace(), post)
 		if err != nil {
 			return api.Published{}, fmt.Errorf("not sent: %w", err)
 		}
 		transient = transient || receipt.Transient
-		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient}, nil
+		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient}, pending.add(&post, receipt)
 	}
 	send.leave = func() error {
 		defer shutdown(tel, log)
+		if err := pending.await(); err != nil {
+			return errors.Join(err, n.Close())
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), j.Within)
 		defer cancel()
 		_ = n.Flush(ctx) // Close says how many messages are left

@@ -52,6 +52,9 @@ type runCmd struct {
 
 	TransientTopics []string `help:"What is published through this peer on a topic that matches is a transient message, unless it has an id. For senders that cannot say so." placeholder:"FILTER"`
 
+	Copies    copiesFlag    `help:"When a sender that does not choose gets its answer, and an MQTT client its PUBACK: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: 1." placeholder:"N"`
+	SyncEvery time.Duration `default:"1s" help:"How often the data folder is synced while no sender waits for that, up to 1h. Minutes spare an SD card, with --copies 0." placeholder:"DURATION"`
+
 	socketFlags
 	mqttFlags
 
@@ -241,10 +244,10 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
 		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
-		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true,
+		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
 	}
 	// The library takes zero for the default; here every value was meant.
-	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": c.RetainBytes == 0} {
+	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": c.RetainBytes == 0, "sync-every": c.SyncEvery == 0} {
 		if bad {
 			return cfg, flagError(flag, errors.New("0 is not possible"))
 		}
@@ -281,7 +284,7 @@ func setGroup(cfg *node.Config, group string) (err error) {
 var flagOf = map[string]string{
 	"Name": "name", "Listen": "listen", "Advertise": "advertise", "Group": "group", "Interfaces": "interface", "Join": "join",
 	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes", "Data": "data",
-	"TransientTopics": "transient-topics",
+	"TransientTopics": "transient-topics", "Copies": "copies", "SyncEvery": "sync-every",
 }
 
 func nodeError(err error) error {

@@ -31,13 +31,14 @@ type sendCmd struct {
 	ID     string     `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
-	Import bool       `env:"-" help:"Send each JSON line of standard input as a message, with its own topic, headers and keep: what get --json and listen --json print."`
+	Import bool       `env:"-" help:"Send each JSON line of standard input as a message, with its own topic, headers, keep and idempotency_key: also what get --json and listen --json print."`
 	Once   bool       `help:"Need no running peer: join the mesh, send the text and leave."`
 	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
 	Text   []string   `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
 
 	Transient bool           `env:"-" help:"Send a transient message: it touches no disk and evicts no event, and a reader that is away misses it."`
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s: no reader gets the message later, and a value is then deleted. Needs a topic." placeholder:"DURATION"`
+	Copies    copiesFlag     `env:"-" help:"When the answer comes: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: as the peer was started." placeholder:"N"`
 
 	joining `group:"With --once:"`
 }
@@ -124,6 +125,8 @@ func (c *sendCmd) checkKind() error {
 	switch {
 	case c.Transient && c.ID != "":
 		return errors.New("a transient message is on no disk, so it cannot have an id: leave --transient or --id (PEER_ID) out")
+	case c.Transient && c.Copies > 0:
+		return errors.New("a transient message is on no disk, so it has no copies to wait for: leave --transient or --copies out")
 	case c.TTL == nil:
 		return nil
 	case len(c.Topic) == 0 && !c.Import:
@@ -143,7 +146,7 @@ func (c *sendCmd) post() (node.Post, error) {
 	if c.Import {
 		return node.Post{}, nil
 	}
-	post := node.Post{Keep: c.Keep, Key: c.ID, Transient: c.Transient, TTL: orZero(c.TTL)}
+	post := node.Post{Keep: c.Keep, Key: c.ID, Transient: c.Transient, TTL: orZero(c.TTL), Copies: int(c.Copies)}
 	if len(c.Topic) > 0 {
 		post.Topic = c.Topic[0]
 		if err := wire.CheckTopic(post.Topic); err != nil {
@@ -213,7 +216,7 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 
 func (c *sendCmd) open(s *streams) (sender, error) {
 	if c.Once {
-		return c.join(c.KeyFile, c.Keep || c.Import, s)
+		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, s)
 	}
 	client, err := c.client()
 	if err != nil {

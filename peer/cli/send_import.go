@@ -18,10 +18,16 @@ const importChunkBytes = 64 << 10
 // sendImport publishes the JSON lines of standard input, and writes to result what is to be printed at the end.
 func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) error {
 	im := importer{send: send}
-	im.done.Defaults = importline.Defaults{Transient: c.Transient, TTL: orZero(c.TTL)}
+	im.done.Defaults = importline.Defaults{Transient: c.Transient, TTL: orZero(c.TTL), Copies: int(c.Copies)}
 	err := importAll(s.in, &im)
+	if im.done.IgnoredIDs > 0 {
+		s.sayf(`warning: the "id" of %d lines is ignored, so a repeated import sends them again; call it "idempotency_key" to prevent that`, im.done.IgnoredIDs)
+	}
 	if c.JSON {
-		outcome := api.Imported{Count: im.done.Count, Set: im.done.Set, Deleted: im.done.Deleted, Transient: im.done.Transient}
+		outcome := api.Imported{
+			Count: im.done.Count, Set: im.done.Set, Deleted: im.done.Deleted, Transient: im.done.Transient,
+			Keyed: im.done.Keyed, Repeated: im.done.Repeated, IgnoredIDs: im.done.IgnoredIDs,
+		}
 		if err != nil {
 			outcome.Line = im.done.Lines + 1
 			outcome.Error = err.Error()

@@ -128,6 +128,9 @@ func (g *Log) Of(e *Entry) *Origin {
 	return nil
 }
 
+// OriginOf is the origin that has a slot and that [Publisher], or nil.
+func (g *Log) OriginOf(publisher uint64) *Origin { return g.byPublisher[publisher] }
+
 // Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.
 func (g *Log) Settle() { g.settled++ }
 

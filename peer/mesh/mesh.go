@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"hearsay/internal/replica"
 	"hearsay/peer/internal/rounds"
 	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
@@ -58,6 +59,7 @@ type Mesh struct {
 	noteLinks []*noteLink
 	fleeting  bool // it stops, and began to within fleetingFor of its start
 	rounds    *rounds.Rounds
+	replicas  replica.State
 	values    tableState
 	keeper    keeper
 	sealer    wire.Sealer // of Self
@@ -282,6 +284,9 @@ func (m *Mesh) Renew(now time.Time, epoch uint64) {
 // Log is what readers on this machine read.
 func (m *Mesh) Log() *journal.Log { return m.tree.Log() }
 
+// Replicas is what the peer's outbox counts copies with.
+func (m *Mesh) Replicas() *replica.State { return &m.replicas }
+
 // LeaveFor is how long a peer that stops tries to hand on what it has.
 const LeaveFor = 2 * time.Second
 
@@ -372,6 +377,7 @@ func (m *Mesh) Effects() *Effects {
 	m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
 	m.sendRounds(m.out.Broadcast)
 	m.shareNews()
+	m.replicas.Sends(m.sendNotes)
 	return &m.out
 }
 
@@ -441,18 +447,22 @@ func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
 			continue
 		case overlay.SenderUp:
 			m.tree.SenderUp(now, e.Conn)
+			m.replicas.LinkUp(e.Conn, netip.AddrPort{})
 			m.sendCan(e.Conn)
 			continue
 		case overlay.SenderDown:
 			m.tree.LinkDown(now, e.Conn)
+			m.replicas.LinkDown(e.Conn)
 			continue
 		case overlay.Up:
 			m.tree.LinkUp(now, e.Conn, e.Link.Uptime)
+			m.replicas.LinkUp(e.Conn, e.Link.Addr)
 			m.out.Overlay = append(m.out.Overlay, e)
 			m.notesUp(now, &e)
 			continue
 		case overlay.Down:
 			m.tree.LinkDown(now, e.Conn)
+			m.replicas.LinkDown(e.Conn)
 			m.notesDown(e.Conn)
 		}
 		m.out.Overlay = append(m.out.Overlay, e)

@@ -89,6 +89,9 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	if !isNote && !endsMarks {
 		return false
 	}
+	if isNote && !m.cfg.Older && m.replicas.TakeNote(m.ran, conn, note) {
+		return true
+	}
 	if note.Kind == wire.NoteCan {
 		m.takeCan(conn, note.Count)
 	}

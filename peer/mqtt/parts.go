@@ -45,24 +45,37 @@ func (s *Server) keptParts(ctx context.Context, post *node.Post) int {
 	return 0
 }
 
-// send publishes a message of any size, and returns the receipt of the one on its topic.
-func (s *Server) send(ctx context.Context, post *node.Post) (node.Receipt, error) {
+// post is Send without the wait for copies.
+func (s *Server) post(ctx context.Context, post node.Post) (node.Receipt, error) {
+	post.Async = true
+	return s.node.Send(ctx, post)
+}
+
+// sent is the receipts of one payload.
+type sent struct {
+	head  node.Receipt // of the message on its topic
+	parts []node.Receipt
+}
+
+// send publishes a message of any size.
+func (s *Server) send(ctx context.Context, post *node.Post) (sent, error) {
 	if s.keptParts(ctx, post) == 0 {
-		if receipt, err := s.node.Send(ctx, *post); !errors.Is(err, node.ErrTooLong) {
-			return receipt, err
+		if receipt, err := s.post(ctx, *post); !errors.Is(err, node.ErrTooLong) {
+			return sent{head: receipt}, err
 		}
 	}
 	// One at a time, so that the parts of two payloads do not mix.
 	if err := acquire(ctx, s.parting); err != nil {
-		return node.Receipt{}, err
+		return sent{}, err
 	}
 	defer func() { <-s.parting }()
 	before := s.keptParts(ctx, post)
 	count := 0
-	receipt, err := s.node.Send(ctx, *post)
+	receipt, err := s.post(ctx, *post)
+	receipts := sent{head: receipt}
 	if errors.Is(err, node.ErrTooLong) {
 		count = (len(post.Text) + parts.Size - 1) / parts.Size
-		receipt, err = s.sendParts(ctx, post, count)
+		receipts, err = s.sendParts(ctx, post, count)
 	}
 	switch {
 	case !post.Keep:
@@ -71,33 +84,36 @@ func (s *Server) send(ctx context.Context, post *node.Post) (node.Receipt, error
 	default:
 		s.deleteParts(ctx, post.Topic, before, count)
 	}
-	return receipt, err
+	return receipts, err
 }
 
 // sendParts sends the last part first. So a table without room refuses a payload before its predecessor is overwritten.
-func (s *Server) sendParts(ctx context.Context, post *node.Post, count int) (node.Receipt, error) {
+func (s *Server) sendParts(ctx context.Context, post *node.Post, count int) (sent, error) {
 	f := parts.Manifest{Count: count, Checksum: crc32.ChecksumIEEE(post.Text), Last: strings.Repeat("0", 100)}
 	head := *post
 	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients get whole", len(post.Text))
 	head.Headers = append(head.Headers, node.Header{Key: parts.Header, Value: f.String()})
 	if err := head.Check(); err != nil { // with room for any ID
-		return node.Receipt{}, err
+		return sent{}, err
 	}
 	part := node.Post{
 		Headers: []node.Header{{Key: headerTopic, Value: post.Topic}},
 		Keep:    post.Keep, Transient: post.Transient, TTL: post.TTL, Hidden: true,
 	}
+	var receipts []node.Receipt
 	for i := count - 1; i >= 0; i-- {
 		part.Topic = parts.Of(post.Topic) + strconv.Itoa(i)
 		part.Text = post.Text[i*parts.Size : min((i+1)*parts.Size, len(post.Text))]
-		receipt, err := s.node.Send(ctx, part)
+		receipt, err := s.post(ctx, part)
 		if err != nil {
-			return node.Receipt{}, err
+			return sent{}, err
 		}
 		f.Last = receipt.ID()
+		receipts = append(receipts, receipt)
 	}
 	head.Headers[len(head.Headers)-1].Value = f.String()
-	return s.node.Send(ctx, head)
+	receipt, err := s.post(ctx, head)
+	return sent{receipt, receipts}, err
 }
 
 // deleteParts deletes those from one index to another. What it cannot delete, the sweeper does.
@@ -111,7 +127,7 @@ func (s *Server) deleteParts(ctx context.Context, topic string, from, to int) {
 
 // deleteValue deletes one of the server's own values, unless it has changed. After an error it stays for the next sweep.
 func (s *Server) deleteValue(ctx context.Context, m *node.Message) {
-	_, _ = s.node.Send(ctx, node.Post{Topic: m.Topic, Keep: true, Hidden: true, Replaces: m.ID()})
+	_, _ = s.post(ctx, node.Post{Topic: m.Topic, Keep: true, Hidden: true, Replaces: m.ID()})
 }
 
 // payload returns that of a message, or false if parts of it are missing. It waits only for parts that may be on their way:

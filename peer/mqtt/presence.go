@@ -176,7 +176,7 @@ func (s *Server) publishOrphans() {
 	}
 	for some := range slices.Chunk(ended, endedPerMessage) {
 		text, _ := json.Marshal(some) // it has only strings and numbers
-		if _, err := s.node.Send(s.ctx, node.Post{Topic: endedTopic, Hidden: true, Text: text}); err != nil {
+		if _, err := s.post(s.ctx, node.Post{Topic: endedTopic, Hidden: true, Text: text}); err != nil {
 			return // the server or the node stops
 		}
 	}

@@ -14,28 +14,19 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxUnsynced bounds the acknowledgements that wait for the disk. At the limit the server stops reading from that client.
-const maxUnsynced = 4096
-
 // inbound is what the reader of a client keeps.
 type inbound struct {
-	reader     packet.Reader
-	deadline   time.Time       // of the present read; zero if there is none
-	unreleased map[uint16]bool // messages of QoS 2 that were published, and whose PUBREL has not come
-	ended      atomic.Bool     // the reader reads no more
+	reader   packet.Reader
+	deadline time.Time   // of the present read; zero if there is none
+	ended    atomic.Bool // the reader reads no more
 
 	mu       sync.Mutex
 	synced   sync.Cond
 	unsynced []acknowledgement
 	syncing  bool // a goroutine sees to them
-}
 
-// acknowledgement is a PUBACK or PUBREC.
-type acknowledgement struct {
-	kind    packet.Type
-	id      uint16
-	refusal *refusal
-	receipt node.Receipt // zero if nothing was published
+	// unreleased are the messages of QoS 2 that were published, and whose PUBREL has not come. One is false while it lacks copies.
+	unreleased map[uint16]bool
 }
 
 func (in *inbound) init(c *client) {
@@ -128,7 +119,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 	if p.QoS == 2 {
 		a.kind = packet.Pubrec
 	}
-	if repeated := p.QoS == 2 && c.inbound.unreleased[p.ID]; !repeated {
+	if repeated := p.QoS == 2 && c.inbound.holds(p.ID); !repeated {
 		a.receipt, a.refusal = c.publish(p)
 	}
 	if r := a.refusal; r != nil {
@@ -140,19 +131,12 @@ func (c *client) onPublish(p *packet.Packet) error {
 		c.refused(r)
 	}
 	if p.QoS == 2 && a.refusal == nil {
-		c.inbound.hold(p.ID)
+		c.inbound.hold(p.ID, c.server.node.Copies() <= 1)
 	}
 	if p.QoS > 0 {
 		c.acknowledge(&a)
 	}
 	return nil
-}
-
-func (in *inbound) hold(id uint16) {
-	if in.unreleased == nil {
-		in.unreleased = map[uint16]bool{}
-	}
-	in.unreleased[id] = true
 }
 
 // checkProperties finds the protocol errors in those of a message.
@@ -187,15 +171,15 @@ func (c *client) checkTopic(topic string) *refusal {
 	return nil
 }
 
-func (c *client) publish(p *packet.Packet) (node.Receipt, *refusal) {
+func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	if r := c.checkTopic(p.Topic); r != nil {
-		return node.Receipt{}, r
+		return sent{}, r
 	}
 	if c.claim.Will != "" { // no message may follow it
 		c.will.lock <- struct{}{}
 		defer func() { <-c.will.lock }()
 		if c.ctx.Err() != nil {
-			return node.Receipt{}, refusalOf(context.Cause(c.ctx))
+			return sent{}, refusalOf(context.Cause(c.ctx))
 		}
 	}
 	post := postOf(p)
@@ -204,74 +188,17 @@ func (c *client) publish(p *packet.Packet) (node.Receipt, *refusal) {
 	}
 	receipt, err := c.server.send(inTraceOf(c.ctx, p), &post)
 	if err != nil {
-		return node.Receipt{}, refusalOf(err)
+		return sent{}, refusalOf(err)
 	}
 	c.received.Add(1)
 	return receipt, nil
 }
 
-// acknowledge answers a message at once, or with a data folder after the sync. Answers keep their order.
-func (c *client) acknowledge(a *acknowledgement) {
-	if !c.server.node.Saves() {
-		c.answer(&packet.Packet{Type: a.kind, ID: a.id}, a.refusal)
-		return
-	}
-	in := &c.inbound
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for in.syncing && len(in.unsynced) >= maxUnsynced {
-		in.synced.Wait()
-	}
-	in.unsynced = append(in.unsynced, *a)
-	if !in.syncing {
-		in.syncing = true
-		c.server.wg.Go(c.acknowledgeSynced)
-	}
-}
-
-// acknowledgeSynced answers until none waits. One sync serves all that have come meanwhile.
-func (c *client) acknowledgeSynced() {
-	for batch := c.inbound.takeUnsynced(); len(batch) > 0; batch = c.inbound.takeUnsynced() {
-		var receipts []node.Receipt
-		for i := range batch {
-			if batch[i].receipt.Seq > 0 {
-				receipts = append(receipts, batch[i].receipt)
-			}
-		}
-		if err := c.server.sync(c.ctx, receipts...); err != nil {
-			c.end(refusalOf(err))
-		}
-		for i := 0; i < len(batch) && c.ctx.Err() == nil; i++ {
-			c.answer(&packet.Packet{Type: batch[i].kind, ID: batch[i].id}, batch[i].refusal)
-		}
-		c.out.flush(writeSize)
-	}
-}
-
-func (in *inbound) takeUnsynced() []acknowledgement {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	batch := in.unsynced
-	in.unsynced = nil
-	in.syncing = len(batch) > 0
-	in.synced.Broadcast()
-	return batch
-}
-
-// sync waits until messages are on the node's disk, if it has one.
-func (s *Server) sync(ctx context.Context, receipts ...node.Receipt) error {
-	if !s.node.Saves() || len(receipts) == 0 {
-		return nil
-	}
-	return s.node.SyncMessages(ctx, receipts...)
-}
-
 func (c *client) onPubrel(id uint16) {
 	pubcomp := packet.Packet{Type: packet.Pubcomp, ID: id}
-	if !c.inbound.unreleased[id] {
+	if !c.inbound.release(id) {
 		pubcomp.Reason = packet.IDNotFound
 	}
-	delete(c.inbound.unreleased, id)
 	c.answer(&pubcomp, nil)
 }
 

@@ -31,6 +31,7 @@ const (
 	causeBusy        cause = "busy"
 	causeQuota       cause = "quota"
 	causeUnavailable cause = "unavailable"
+	causeCopies      cause = "copies"
 	causeTakenOver   cause = "taken-over"
 	causeDeclared    cause = "declared-dead"
 	causeSkipped     cause = "skipped"
@@ -72,6 +73,9 @@ func refusalOf(err error) *refusal {
 			return &refusal{c, bad.Reason, bad.Text}
 		}
 		return &refusal{causeMalformed, bad.Reason, bad.Text}
+	}
+	if _, short := errors.AsType[*node.CopiesError](err); short {
+		return refuse(causeCopies, packet.Unacceptable, "%v", err)
 	}
 	switch {
 	case errors.Is(err, node.ErrClosed):

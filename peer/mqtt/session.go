@@ -109,7 +109,7 @@ func (c *client) restore(r *record) {
 	}
 	c.filterCount.Store(int64(len(o.filters.byText)))
 	for _, id := range r.Unreleased {
-		c.inbound.hold(id)
+		c.inbound.hold(id, true)
 	}
 }
 
@@ -167,22 +167,23 @@ func (c *client) writeRecord(ctx context.Context, post node.Post) error {
 	post.Topic = c.sessionTopic()
 	post.Keep = true
 	post.Hidden = true
+	post.Copies = min(c.server.node.Copies(), 1) // with more, no client could connect to a lone peer
 	post.Replaces = c.session.written
-	receipt, err := c.server.node.Send(ctx, post)
+	receipt, err := c.server.post(ctx, post)
 	if errors.Is(err, node.ErrReplaced) {
 		if c.session.closed || c.hasSuccessor(ctx) {
 			c.dismiss(errTakenOver)
 			return errTakenOver
 		}
 		post.Replaces = "" // the value was deleted under a client that is still here
-		receipt, err = c.server.node.Send(ctx, post)
+		receipt, err = c.server.post(ctx, post)
 	}
 	if err != nil {
 		return err
 	}
 	c.session.written = receipt.ID()
 	c.session.savedAt.Store(int64(time.Since(c.began)))
-	return c.server.sync(ctx, receipt)
+	return c.server.node.Await(ctx, receipt)
 }
 
 // hasSuccessor reports whether another connection has written the session's value.
@@ -205,7 +206,7 @@ func (c *client) closeSession() {
 	c.session.closed = true
 	var post node.Post
 	if r := c.record(); r.Expiry > 0 {
-		r.Unreleased = slices.Sorted(maps.Keys(c.inbound.unreleased))
+		r.Unreleased = c.inbound.safeUnreleased()
 		post = node.Post{Text: r.encode(), TTL: time.Duration(r.Expiry) * time.Second}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)

@@ -123,7 +123,7 @@ func (s *Server) sendWill(p *packet.Packet) error {
 			post.Replaces = old.ID()
 		}
 	}
-	_, err := s.node.Send(inTraceOf(ctx, p), post)
+	_, err := s.post(inTraceOf(ctx, p), post)
 	if errors.Is(err, node.ErrReplaced) {
 		return nil // that has just come
 	}

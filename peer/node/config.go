@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/discovery"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
@@ -72,6 +73,11 @@ type Config struct {
 	// Data is a folder in which the node saves the messages that it keeps, and from which it restores them at its start. It is
 	// made if need be, and no two nodes may use it at once. Node.Sync waits for the disk. Empty saves nothing.
 	Data string
+	// Copies is Post.Copies for messages that do not choose. From 1 on, Publish and Send wait for them.
+	Copies int
+	// SyncEvery is how often Data is synced while no sender waits for that, from a second to an hour. It is what a power cut
+	// may cost of such messages. Zero means a second.
+	SyncEvery time.Duration
 	// Restoring is told how much of Data has been read, every few megabytes, if it is set. Start calls it.
 	Restoring func(percent int)
 	// History delivers what was said before this node started, too, as far as others keep it.
@@ -162,10 +168,19 @@ func (c Config) withDefaults() (Config, error) {
 		return fail("Retain", "%v is not between 1s and 90 days", c.Retain)
 	case c.SendOnly && c.Data != "":
 		return fail("Data", "a node with SendOnly keeps nothing for others: leave one of them out")
+	case c.SyncEvery != 0 && (c.SyncEvery < time.Second || c.SyncEvery > time.Hour):
+		return fail("SyncEvery", "%v is not between 1s and 1h", c.SyncEvery)
+	case c.SyncEvery > time.Second && c.Data == "":
+		return fail("SyncEvery", "without a data folder nothing is synced: give one, or leave this out")
+	case c.SendOnly && c.Copies > 1:
+		return c, &ConfigError{"Copies", errOneLink}
 	case c.SendOnly && c.History:
 		return fail("History", "a node with SendOnly receives nothing: leave one of them out")
 	case c.RetainBytes < MinRetainBytes:
 		return fail("RetainBytes", "%d bytes are less than the %d that the largest messages need", c.RetainBytes, MinRetainBytes)
+	}
+	if err := outbox.CheckCopies(c.Copies); err != nil {
+		return c, &ConfigError{"Copies", err}
 	}
 	if _, err := parseFilters(c.TransientTopics); err != nil {
 		return c, &ConfigError{"TransientTopics", err}

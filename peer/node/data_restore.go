@@ -62,6 +62,7 @@ func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 		folder.Close()
 		return nil, &ConfigError{"Data", fmt.Errorf("%s: %w", n.cfg.Data, err)}
 	}
+	segment.SyncEvery(saver, n.cfg.SyncEvery)
 	values, err := n.readValues(folder, saver, r)
 	if err != nil {
 		folder.Close()

@@ -66,6 +66,7 @@ func (n *Node) saveValues(all bool) bool {
 		return false
 	}
 	demand.All = all
+	demand.SyncEvery = n.cfg.SyncEvery
 	log := n.mesh.Log()
 	batch := log.ValueFeeder().Next(n.clock.now(), demand, n.mesh.ValueState() == journal.ValuesComplete)
 	if batch == nil {

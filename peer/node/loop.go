@@ -86,6 +86,7 @@ func (n *Node) endTurn() {
 		n.mesh.Advance(now)
 	}
 	n.outgoing.publish()
+	n.outgoing.Tend(now)
 	n.perform()
 	n.tendValues()
 	n.tendTransient()
@@ -105,6 +106,9 @@ func (n *Node) untilDeadline() time.Duration {
 	}
 	if s := n.store; s != nil && !s.valuesDue.IsZero() {
 		wait = min(wait, s.valuesDue.Sub(n.clock.now()))
+	}
+	if at := n.outgoing.Deadline(); !at.IsZero() {
+		wait = min(wait, at.Sub(n.clock.now()))
 	}
 	if at := n.subs.Deadline(); !at.IsZero() {
 		wait = min(wait, at.Sub(n.clock.now()))

@@ -91,6 +91,8 @@ type Node struct {
 	asks      asks
 	present   present
 
+	shortfalls shortfalls
+
 	extensions []func(*Status) // see ExtendStatus
 
 	stop     chan struct{} // closed when the loop has ended

@@ -23,5 +23,9 @@ func (n *Node) PublishOnce(ctx context.Context, key string, text []byte) (Receip
 	if err := n.outgoing.Prepare(&post); err != nil {
 		return Receipt{}, err
 	}
-	return n.outgoing.accept(ctx, &post, true)
+	receipt, err := n.outgoing.accept(ctx, &post, true)
+	if err == nil && n.cfg.Copies > 0 {
+		err = n.Await(ctx, receipt)
+	}
+	return receipt, err
 }

@@ -30,6 +30,8 @@ func (a answer) Answer(err error) { a <- err }
 func (n *Node) openOutbox(now time.Time, keys outbox.Keys) {
 	cfg := outbox.Config{Name: n.cfg.Name, Keys: keys, LogBytes: [outbox.Lanes]int{n.cfg.RetainBytes, n.cfg.RetainBytes / mesh.TransientShare}}
 	cfg.TransientTopics, _ = parseFilters(n.cfg.TransientTopics) // withDefaults has checked them
+	cfg.Copies = n.cfg.Copies
+	cfg.Visitor = n.cfg.SendOnly || n.cfg.ShortLived
 	if n.store != nil {
 		cfg.Disk = n.store.writer
 	}

@@ -23,12 +23,19 @@ type Receipt struct {
 	Seq    uint64
 	// Transient says that it was sent as a transient message, also if Config.TransientTopics has decided that.
 	Transient bool
+	// Repeated says that the key of a Bulk post was known, so that nothing was published.
+	Repeated bool
 
 	parent wire.Context
+	copies int8 // Post.Copies
+	keyed  bool
 }
 
 func receiptOf(r outbox.Receipt) Receipt {
-	return Receipt{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, parent: r.Parent}
+	return Receipt{
+		Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated,
+		parent: r.Parent, copies: int8(r.Copies), keyed: r.Keyed,
+	}
 }
 
 // inOutbox yields receipts as the outbox knows them.
@@ -36,7 +43,7 @@ func inOutbox(receipts []Receipt) iter.Seq[outbox.Receipt] {
 	return func(yield func(outbox.Receipt) bool) {
 		for i := range receipts {
 			r := &receipts[i]
-			known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}}
+			known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed}
 			if r.Transient {
 				known.Lane = outbox.Transient
 			}
@@ -58,13 +65,20 @@ func (r *Receipt) TraceID() string {
 // Publish sends text to every peer. It returns as soon as the message is numbered and kept, and waits only while
 // more is on its way than other peers can take. An error means that the message was not accepted: ErrTooLong,
 // ErrClosed, or the context's. The span in ctx, if there is one, becomes the parent of the message's. Publish
-// copies text, so the caller may use it again at once.
+// copies text, so the caller may use it again at once. With Config.Copies it then waits as [Node.Send] does.
 func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 	if len(text) > wire.MaxBody {
 		return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)
 	}
+	if n.cfg.Copies > 0 {
+		return n.Send(ctx, Post{Text: text})
+	}
+	return n.outgoing.acceptText(ctx, text)
+}
+
+// acceptText is accept for a plain event.
+func (q *outgoing) acceptText(ctx context.Context, text []byte) (Receipt, error) {
 	parent := parentOf(ctx)
-	q := &n.outgoing
 	for {
 		q.mu.Lock()
 		id, err := q.AcceptText(text, parent)

@@ -28,11 +28,14 @@ func (n *Node) PublishAll(ctx context.Context, texts [][]byte) ([]Receipt, error
 	}
 	receipts := make([]Receipt, 0, len(texts))
 	for _, text := range texts {
-		receipt, err := n.Publish(ctx, text)
+		receipt, err := n.outgoing.acceptText(ctx, text)
 		if err != nil {
 			return receipts, err
 		}
 		receipts = append(receipts, receipt)
+	}
+	if n.cfg.Copies > 0 {
+		return receipts, n.Await(ctx, receipts...)
 	}
 	return receipts, nil
 }

@@ -55,6 +55,15 @@ type Post struct {
 	// Replaces is the ID of the message that set the topic's value. With it, Send fails with ErrReplaced if this node has another
 	// value by now, and the new value loses to any that another peer has set later. It needs Keep.
 	Replaces string
+
+	// Copies says when the message is acknowledged: with [Unsynced] at once, with 1 when this node's disk has it, and with 2 or 3
+	// when so many peers have it. See [Node.Await], which Send then calls. Zero is Config.Copies. If that is zero too, Send does
+	// not wait, and Await waits for one copy.
+	Copies int
+	// Async has Send return without waiting for copies. The caller passes the receipt to Await, perhaps with many others.
+	Async bool
+	// Bulk is for the lines of an import. Their keys are remembered apart from the last 4096 others, up to 131,072 of them.
+	Bulk bool
 }
 
 // Check says why Send would refuse p, whatever the state of the node.
@@ -65,8 +74,22 @@ func (p *Post) Check() error { return (*outbox.Post)(p).Check() }
 //
 // A value that is kept replaces the one that this node knows, whatever the clocks say. So a node that has just started first
 // waits for the values of the mesh, for ten seconds at most.
+//
+// An error that comes with a receipt is that of [Node.Await]: the message is published, and lacks copies.
 func (n *Node) Send(ctx context.Context, p Post) (Receipt, error) {
-	post := (*outbox.Post)(&p)
+	receipt, err := n.post(ctx, &p)
+	if err == nil && n.sendWaits(&p) {
+		err = n.Await(ctx, receipt)
+	}
+	return receipt, err
+}
+
+// post is Send without the wait for copies.
+func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
+	if p.Copies > 1 && n.cfg.SendOnly {
+		return Receipt{}, errOneLink
+	}
+	post := (*outbox.Post)(p)
 	if err := n.outgoing.Prepare(post); err != nil {
 		return Receipt{}, err
 	}

@@ -16,13 +16,27 @@ const valueBytesPerTurn = MinRetainBytes / 16
 
 // SendAll sends several messages in order, each as [Node.Send] does. It sets many values much faster. Messages of other
 // goroutines may come between them. After an error the receipts are those of the posts that were accepted, which are the first
-// ones, and the error is that of the next.
+// ones, and the error is that of the next. Then it has not waited for copies; otherwise it waits for all at once.
 func (n *Node) SendAll(ctx context.Context, posts []Post) ([]Receipt, error) {
+	receipts, err := n.postAll(ctx, posts)
+	if err != nil {
+		return receipts, err
+	}
+	var awaited []Receipt
+	for i := range posts {
+		if n.sendWaits(&posts[i]) {
+			awaited = append(awaited, receipts[i])
+		}
+	}
+	return receipts, n.Await(ctx, awaited...)
+}
+
+func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	receipts := make([]Receipt, 0, len(posts))
 	for len(receipts) < len(posts) {
-		// Send waits for the table and for room, so the values behind it need not.
-		first := &posts[len(receipts)]
-		receipt, err := n.Send(ctx, *first)
+		// The first waits for the table and for room, so the values behind it need not.
+		first := posts[len(receipts)]
+		receipt, err := n.post(ctx, &first)
 		if err != nil {
 			return receipts, err
 		}

@@ -175,6 +175,7 @@ func (n *Node) status(now time.Time) Status {
 	s.Warnings = n.warnings(now)
 	n.changes.addTo(&s, now)
 	n.addDisk(&s)
+	n.shortfalls.addTo(&s, now)
 	n.addRetention(&s, now)
 	for _, r := range n.subs.All() {
 		s.Messages.Unread = max(s.Messages.Unread, r.waiting())

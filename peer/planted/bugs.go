@@ -73,6 +73,7 @@ const (
 	ForgetKeys
 	PublishBeforeSync
 	PassUnconfirmed
+	HoldUnsynced
 	count
 )
 
@@ -142,6 +143,7 @@ var infos = [...]Info{
 	{ForgetKeys, "forget-keys", "a peer does not restore the ids of its messages, so a retry after a restart is a second message"},
 	{PublishBeforeSync, "publish-before-sync", "a message with an id reaches neighbors before its id is on the disk"},
 	{PassUnconfirmed, "pass-unconfirmed", "a feed's position moves over messages that its reader has not confirmed"},
+	{HoldUnsynced, "hold-unsynced", "a neighbor with a disk confirms a copy that is only in its memory"},
 }
 
 // All lists the bugs.

@@ -22,6 +22,8 @@ const (
 	envData = "LOOPBACK_DATA"
 	// envSync has JetStream sync each message.
 	envSync = "LOOPBACK_SYNC"
+	// envCopies is how many copies a peer waits for.
+	envCopies = "LOOPBACK_COPIES"
 	// replicas is how many peers hearsay has, and how many servers JetStream.
 	replicas = 3
 )
@@ -29,16 +31,12 @@ const (
 // BenchmarkAcknowledged compares acknowledged messages a second, with so many callers that each wait for their message. A round
 // ends when the last is acknowledged. Three processes save each message. The folders are in TMPDIR, which must be on a real disk.
 //
-// Hearsay's callers are in the first peer, which acknowledges after its own sync. JetStream's are in the server that leads the
+// Hearsay's callers are in the first peer, which acknowledges after its own sync, or a neighbor's too. JetStream's are in the server that leads the
 // stream, connected without a socket, and it acknowledges once two servers have the message. The baseline writes and syncs a file.
 func BenchmarkAcknowledged(b *testing.B) {
 	bare := startProcess(b, "file", nil, []string{envData + "=" + b.TempDir()})
-	peers := &group{b: b}
-	data := []string{envData + "=" + b.TempDir()}
-	for i := range replicas {
-		peers.members = append(peers.members, startProcess(b, "hearsay", peers.upstream("hearsay", i), data))
-	}
-	form(peers)
+	peers := startSavingPeers(b)
+	copying := startSavingPeers(b, envCopies+"=2")
 	relaxed := startCluster(b)
 	syncing := startCluster(b, envSync+"=1")
 	for _, callers := range []int{1, 64} {
@@ -48,9 +46,12 @@ func BenchmarkAcknowledged(b *testing.B) {
 			for b.Loop() {
 				file := (&group{b: b, members: []*process{bare}}).acknowledged(order{Publish: 1000, Size: 100, Callers: 1}, false)
 				hearsay := (&group{b: b, members: peers.members}).acknowledged(o, true)
+				copied := (&group{b: b, members: copying.members}).acknowledged(o, true)
 				synced := (&group{b: b, members: syncing}).acknowledged(o, false)
 				f.add("file/s", file)
 				f.add("hearsay/s", hearsay)
+				f.add("two-copies/s", copied)
+				f.add("two-copies-of-jetstream-sync", copied/synced)
 				f.add("jetstream/s", (&group{b: b, members: relaxed}).acknowledged(o, false))
 				f.add("jetstream-sync/s", synced)
 				f.add("hearsay-of-file", hearsay/file)
@@ -59,6 +60,16 @@ func BenchmarkAcknowledged(b *testing.B) {
 			f.report(b)
 		})
 	}
+}
+
+func startSavingPeers(b *testing.B, env ...string) *group {
+	peers := &group{b: b}
+	env = append(env, envData+"="+b.TempDir())
+	for i := range replicas {
+		peers.members = append(peers.members, startProcess(b, "hearsay", peers.upstream("hearsay", i), env))
+	}
+	form(peers)
+	return peers
 }
 
 // acknowledged has the first member publish, and returns its messages a second. With read, the others must get them all.

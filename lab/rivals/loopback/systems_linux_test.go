@@ -35,7 +35,8 @@ type peer struct {
 func startPeer(join []string, heard *counter) member {
 	logBytes, _ := strconv.Atoi(os.Getenv(envLogBytes)) // unset is the default
 	cfg := node.Config{ID: node.NewID(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join, RetainBytes: logBytes, Data: ownFolder()}
-	cfg.HugePages = true // as in the peer program
+	cfg.Copies, _ = strconv.Atoi(os.Getenv(envCopies)) // likewise
+	cfg.HugePages = true                               // as in the peer program
 	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: "loopback"}, slog.Default())
 	if tel.Enabled() {
 		cfg.Telemetry = tel
@@ -72,7 +73,7 @@ func (p peer) publish(message []byte) {
 	}
 	_, err := p.node.Publish(context.Background(), message)
 	must(err)
-	if p.node.Saves() {
+	if p.node.Saves() && p.node.Copies() == 1 { // for more, Publish has waited
 		must(p.node.Sync(context.Background()))
 	}
 }

@@ -55,7 +55,7 @@ func (w *Writer) settle(sync Sync, err error) (done round, wakeLoop bool, before
 		w.signal() // the batch may have waited for room
 	}
 	traced := w.endTraces(sync)
-	return done, wakeLoop || traced || (before == nil) != (err == nil), before
+	return done, w.acks.TakeNews() || wakeLoop || traced || (before == nil) != (err == nil), before
 }
 
 // report logs when the disk begins to fail, and when it works again.
@@ -63,7 +63,7 @@ func (w *Writer) report(now time.Time, before, err error) {
 	switch {
 	case err != nil && (before == nil || now.Sub(w.logged) >= remindEvery):
 		w.logged = now
-		w.log.Error("messages cannot be saved, so senders get errors; relaying goes on, and saving resumes by itself", "err", err, "remedy", Remedy(err))
+		w.log.Error("messages cannot be saved, so senders get errors unless a neighbor's disk has theirs; relaying goes on, and saving resumes by itself", "err", err, "remedy", Remedy(err))
 	case err == nil && before != nil:
 		w.log.Info("messages are being saved again")
 	}

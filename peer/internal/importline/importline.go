@@ -33,7 +33,9 @@ func Trim(line []byte) []byte {
 }
 
 // Parse returns the message of a trimmed line, which has passed [node.Post.Check]. Its text may share memory with the line.
-func Parse(line []byte) (node.Post, error) {
+func Parse(line []byte) (node.Post, error) { return new(fields).parse(line) }
+
+func (f *fields) parse(line []byte) (node.Post, error) {
 	switch {
 	case len(line) > MaxBytes:
 		return node.Post{}, ErrTooLong
@@ -42,7 +44,6 @@ func Parse(line []byte) (node.Post, error) {
 	case bytes.HasPrefix(line, []byte("\xff\xfe")), bytes.HasPrefix(line, []byte("\xfe\xff")):
 		return node.Post{}, errors.New("it is UTF-16; save it as UTF-8")
 	}
-	var f fields
 	s := scanner{data: line}
 	for s.open('{'); s.more('}'); {
 		f.read(&s, s.key())
@@ -68,13 +69,15 @@ type fields struct {
 	keep       bool
 	transient  bool
 	ttl        time.Duration
+	key        string
+	hasID      bool
 	id         []byte // a message ID, if a peer has printed the line
 	unknown    []byte // the name of a field that no peer of this release prints
 }
 
-// read reads the value of one field. A null is as good as no field.
+// read reads the value of one field. A null is as good as no field, but a key must not vanish so.
 func (f *fields) read(s *scanner, name []byte) {
-	if s.word("null") {
+	if string(name) != "idempotency_key" && s.word("null") {
 		return
 	}
 	switch string(name) {
@@ -97,6 +100,9 @@ func (f *fields) read(s *scanner, name []byte) {
 		f.headerList = readHeaderList(s)
 	case "id":
 		f.id = readID(s)
+		f.hasID = true
+	case "idempotency_key":
+		f.key = readKey(s)
 	case "origin", "name", "seq", "hops", "trace_id", "traceparent", "time", "current", "alone", "version", "position", "missed", "gap", "transient_missed", "stream_ms":
 		s.skipValue()
 	default:
@@ -113,6 +119,17 @@ func readID(s *scanner) []byte {
 	s.skipValue()
 	return nil
 }
+
+func readKey(s *scanner) string {
+	key := s.text("idempotency_key")
+	if s.err == nil && (len(key) == 0 || len(key) > node.MaxKey) {
+		s.fail(fmt.Errorf("idempotency_key has %d bytes, and its limits are 1 and %d", len(key), node.MaxKey))
+	}
+	return string(key)
+}
+
+// ignoresID reports whether the line has an ID that its author may take for an idempotency key.
+func (f *fields) ignoresID() bool { return f.hasID && f.key == "" && !f.keep && !isMessageID(f.id) }
 
 func isMessageID(id []byte) bool {
 	_, _, err := wire.ParseMessageID(string(id))
@@ -165,7 +182,7 @@ func readHeaderList(s *scanner) (list []node.Header) {
 // post refuses what would publish something else than was meant. A later release may print more fields, so a line
 // with a message ID may have unknown ones.
 func (f *fields) post() (node.Post, error) {
-	post := node.Post{Topic: f.topic, Headers: f.headers, Keep: f.keep, Text: f.text, Transient: f.transient, TTL: f.ttl}
+	post := node.Post{Topic: f.topic, Headers: f.headers, Keep: f.keep, Text: f.text, Transient: f.transient, TTL: f.ttl, Key: f.key, Bulk: f.key != ""}
 	// A line does not say whether its message was hidden. The values of the MQTT server are.
 	post.Hidden = strings.HasPrefix(f.topic, parts.Topics) || strings.HasPrefix(f.topic, "$hearsay/session/")
 	if f.headerList != nil {
@@ -174,7 +191,7 @@ func (f *fields) post() (node.Post, error) {
 	var err error
 	switch {
 	case f.unknown != nil && !isMessageID(f.id):
-		return post, fmt.Errorf("it has the unknown field %.64q; a message has topic, headers, text or base64, keep, transient and ttl_ms", f.unknown)
+		return post, fmt.Errorf("it has the unknown field %.64q; a message has topic, headers, text or base64, keep, transient, ttl_ms and idempotency_key", f.unknown)
 	case len(f.base64) > 0:
 		if post.Text, err = base64.StdEncoding.AppendDecode(nil, f.base64); err != nil {
 			return post, fmt.Errorf("base64: %w", err)

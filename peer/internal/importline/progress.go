@@ -3,13 +3,24 @@ package importline
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/node"
 )
 
 // postsAtOnce is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
 const postsAtOnce = 1024
+
+// MaxKeyed bounds the lines of one import that have a key. A peer remembers somewhat more, so that a repetition finds them all,
+// also after smaller imports in between.
+const MaxKeyed = 100_000
+
+const _ = uint(outbox.MaxBulkKeys - MaxKeyed) // it would be negative if a peer remembered fewer
+
+var errTooManyKeys = fmt.Errorf("an import may have %d lines with an idempotency_key, since the peer could not recognize more when they are repeated; "+
+	"import the rest by itself, and do not repeat these afterwards", MaxKeyed)
 
 // SendAll is [node.Node.SendAll], or a function that behaves like it.
 type SendAll func(context.Context, []node.Post) ([]node.Receipt, error)
@@ -24,13 +35,16 @@ func (e *Error) Unwrap() error { return e.Err }
 type Defaults struct {
 	Transient bool
 	TTL       time.Duration // of a line that has none and is no deletion
+	Copies    int
 }
 
 func (d Defaults) apply(post *node.Post) error {
+	post.Async = true
 	if d == (Defaults{}) {
 		return nil
 	}
 	post.Transient = post.Transient || d.Transient
+	post.Copies = d.Copies
 	if deletes := post.Keep && len(post.Text) == 0; post.TTL == 0 && !deletes {
 		post.TTL = d.TTL
 	}
@@ -46,14 +60,19 @@ type Progress struct {
 	Set       int // how many of them set a value
 	Deleted   int // how many of them delete one
 	Transient int // how many of them are transient
+
+	Keyed      int // lines with a key
+	Repeated   int // how many of those were published before
+	IgnoredIDs int // see ignoresID
 }
 
-// Import sends the message of each line, in order. It stops at the first line that is bad or that send refuses.
+// Import sends the message of each line, in order. It stops at the first line that is bad or that send refuses. The caller
+// waits for the acknowledgements.
 func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error {
 	var b batch
 	for len(lines) > 0 {
 		var bad error
-		lines, bad = b.parse(lines, p.Defaults)
+		lines, bad = b.parse(lines, p.Defaults, MaxKeyed-p.Keyed)
 		receipts, err := send(ctx, b.posts)
 		p.count(b.posts[:len(receipts)], receipts)
 		if err != nil {
@@ -61,6 +80,7 @@ func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error
 			return err
 		}
 		p.Lines += b.lines
+		p.IgnoredIDs += b.ignoredIDs
 		if bad != nil {
 			return &Error{bad}
 		}
@@ -69,8 +89,15 @@ func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error
 }
 
 func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
-	p.Count += len(sent)
 	for i := range sent {
+		if sent[i].Key != "" {
+			p.Keyed++
+		}
+		if receipts[i].Repeated {
+			p.Repeated++
+			continue
+		}
+		p.Count++
 		if receipts[i].Transient {
 			p.Transient++
 		}
@@ -89,10 +116,11 @@ type batch struct {
 	posts       []node.Post
 	linesBefore []int // for each post, how many lines of the batch come before its own
 	lines       int   // all lines of the batch
+	ignoredIDs  int
 }
 
 // parse fills the batch anew from the first lines, up to a bad one.
-func (b *batch) parse(lines []byte, defaults Defaults) (rest []byte, err error) {
+func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byte, err error) {
 	*b = batch{posts: b.posts[:0], linesBefore: b.linesBefore[:0]}
 	for ; len(lines) > 0 && len(b.posts) < postsAtOnce; b.lines++ {
 		var line []byte
@@ -101,12 +129,21 @@ func (b *batch) parse(lines []byte, defaults Defaults) (rest []byte, err error) 
 		if len(line) == 0 {
 			continue
 		}
-		post, err := Parse(line)
+		var f fields
+		post, err := f.parse(line)
 		if err == nil {
 			err = defaults.apply(&post)
 		}
 		if err != nil {
 			return nil, err
+		}
+		if post.Key != "" {
+			if keysLeft--; keysLeft < 0 {
+				return nil, errTooManyKeys
+			}
+		}
+		if f.ignoresID() {
+			b.ignoredIDs++
 		}
 		b.posts = append(b.posts, post)
 		b.linesBefore = append(b.linesBefore, b.lines)

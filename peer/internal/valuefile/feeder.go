@@ -30,6 +30,8 @@ type Demand struct {
 	Damaged bool   // the start found damage
 	Lost    bool   // a file was deleted while the peer ran
 	All     bool   // the peer stops
+
+	SyncEvery time.Duration // changes wait at least so long
 }
 
 // Batch is a piece of one pass through the changes of the table.
@@ -93,7 +95,7 @@ func (f *Feeder) isDue(now time.Time, d Demand) bool {
 	if f.table.Unlogged() > f.revision {
 		wait = saveUnloggedAfter
 	}
-	if due := now.Add(wait); f.due.IsZero() || due.Before(f.due) {
+	if due := now.Add(max(wait, d.SyncEvery)); f.due.IsZero() || due.Before(f.due) {
 		f.due = due
 	}
 	return d.All || d.Held > f.released || !now.Before(f.due)

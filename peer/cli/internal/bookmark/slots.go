@@ -54,6 +54,9 @@ func decodeCheckpoint(slot []byte) checkpoint {
 
 // Slots is the [Store] of a data folder, whose lock covers it.
 type Slots struct {
+	// SyncEvery makes syncs rarer than once a second. It is set before the first Print.
+	SyncEvery time.Duration
+
 	path    string
 	out     io.Writer   // gets the lines
 	output  *outputFile // out, if it is a regular file; else nil
@@ -155,7 +158,7 @@ func (s *Slots) note(position string, end outputEnd) {
 	defer s.mu.Unlock()
 	s.noteLive(position, end)
 	if s.timer == nil {
-		s.timer = time.AfterFunc(syncEvery, s.sync)
+		s.timer = time.AfterFunc(max(syncEvery, s.SyncEvery), s.sync)
 	}
 }
 

@@ -1,0 +1,198 @@
+package outbox
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"hearsay/internal/replica"
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+const (
+	// Unsynced is the number of copies of a message that is acknowledged as soon as it is accepted. Zero is the default.
+	Unsynced = -1
+	// MaxCopies is what neighbors alone can give, since a peer opens three links.
+	MaxCopies = 3
+	// CopiesWithin is how long a caller waits for neighbors. It outlasts the replacement of one that has failed in silence.
+	CopiesWithin = 5 * time.Second
+)
+
+var errSlowDisk = errors.New("the disk has not synced in time")
+
+// Shortfall is the answer to a caller whose messages have too few copies.
+type Shortfall struct {
+	Have, Want int
+	Disk       error // why the peer's own disk is not among them
+	Gone       bool  // the messages have left the peer's log, so that it can give them to no further neighbor
+}
+
+func (s *Shortfall) Error() string { return fmt.Sprintf("%d of %d copies", s.Have, s.Want) }
+
+// Request is what a caller waits for.
+//
+// If it is Local, the driver first passes Spans to [Acks.Wait], which needs no turn of the loop. Otherwise, or if that fails,
+// the loop passes it to [Outbox.Await].
+type Request struct {
+	Spans  []Span
+	Local  bool
+	Copies int
+
+	origins []wire.Origin
+	ranges  []replica.Range // one for each of those
+	keyed   bool            // no neighbor stands in for the peer's own disk, which alone stores keys
+	last    uint64          // the highest count
+
+	caller Caller
+	until  time.Time
+	own    *ticket // nil without a disk
+	polls  []*replica.Poll
+}
+
+// CheckCopies says why a peer cannot wait for so many.
+func CheckCopies(copies int) error {
+	if copies < Unsynced || copies > MaxCopies {
+		return fmt.Errorf("%d copies cannot be waited for: the most are %d", copies, MaxCopies)
+	}
+	return nil
+}
+
+// Copies is how many copies a sender's choice stands for. Any goroutine may call it.
+func (o *Outbox) Copies(chosen int) int { return cmp.Or(chosen, o.cfg.Copies, 1) }
+
+// Waits reports whether an acknowledgement takes more than the acceptance. Any goroutine may call it.
+func (o *Outbox) Waits(chosen int) bool {
+	copies := o.Copies(chosen)
+	return copies > 1 || copies == 1 && (o.cfg.Disk != nil || o.cfg.Visitor)
+}
+
+// Request returns what acknowledges some messages: the most that any of them asks for. It is nil if they are acknowledged
+// already. It is shared.
+func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
+	r := new(Request)
+	for receipt := range receipts {
+		if receipt.Lane == Transient || !o.Waits(receipt.Copies) {
+			continue
+		}
+		count, err := o.count(receipt.ID)
+		if err != nil {
+			return nil, err
+		}
+		r.Spans = Append(r.Spans, Span{count, count})
+		r.Copies = max(r.Copies, o.Copies(receipt.Copies))
+		r.keyed = r.keyed || receipt.Keyed
+		r.last = max(r.last, count)
+		r.include(receipt.ID)
+	}
+	if r.Copies == 0 {
+		return nil, nil
+	}
+	r.Local = r.Copies == 1 && o.cfg.Disk != nil
+	return r, nil
+}
+
+func (r *Request) include(id ID) {
+	i := slices.Index(r.origins, id.Origin)
+	if i < 0 {
+		r.origins = append(r.origins, id.Origin)
+		r.ranges = append(r.ranges, replica.Range{Publisher: journal.Publisher(id.Origin), First: id.Seq, Last: id.Seq})
+		return
+	}
+	r.ranges[i].First = min(r.ranges[i].First, id.Seq)
+	r.ranges[i].Last = max(r.ranges[i].Last, id.Seq)
+}
+
+// Await has a caller answered within CopiesWithin: with nil, a *Shortfall or a *DiskError. Tend follows in the same turn.
+func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
+	r.caller = caller
+	r.until = now.Add(CopiesWithin)
+	if o.cfg.Disk != nil {
+		r.own = o.cfg.Disk.Borrow().ticket(r.Spans)
+		o.cfg.Disk.Return()
+	}
+	for _, messages := range r.ranges {
+		r.polls = append(r.polls, o.core.Replicas().Begin(messages))
+	}
+	o.requests = append(o.requests, r)
+}
+
+// Expire has the next Tend answer with the copies that there are.
+func (r *Request) Expire() { r.until = time.Time{} }
+
+// Tend answers callers and neighbors. The loop calls it in each turn, before it asks the core for its effects.
+func (o *Outbox) Tend(now time.Time) {
+	o.serve(now)
+	if len(o.requests) == 0 {
+		return
+	}
+	o.settle(now)
+	o.deadline = o.core.Replicas().Ask(now, o.cfg.Disk != nil)
+	if len(o.requests) > 0 && o.requests[0].until.Before(o.deadline) {
+		o.deadline = o.requests[0].until
+	}
+}
+
+// Deadline is when Tend must be called next. The zero time means never.
+func (o *Outbox) Deadline() time.Time { return o.deadline }
+
+func (o *Outbox) settle(now time.Time) {
+	var acks *Acks
+	if o.cfg.Disk != nil {
+		acks = o.cfg.Disk.Borrow()
+		defer o.cfg.Disk.Return()
+	}
+	o.requests = slices.DeleteFunc(o.requests, func(r *Request) bool {
+		decided, err := o.decide(r, !now.Before(r.until))
+		if !decided {
+			return false
+		}
+		if r.own != nil && !r.own.done {
+			acks.Cancel(r.own)
+		}
+		for _, p := range r.polls {
+			p.End()
+		}
+		r.caller.Answer(err)
+		return true
+	})
+}
+
+// decide returns the answer to a request, if there is one yet. When it is late, there is.
+func (o *Outbox) decide(r *Request, late bool) (decided bool, answer error) {
+	have := MaxCopies
+	for _, p := range r.polls {
+		have = min(have, p.Copies(o.cfg.Disk != nil))
+	}
+	var diskErr error
+	switch {
+	case r.own == nil && o.cfg.Visitor: // its own copy is about to end
+	case r.own == nil, r.own.done && r.own.err == nil:
+		have++
+	case r.own.done:
+		diskErr = r.own.err
+	case late:
+		diskErr = errSlowDisk
+	default:
+		return false, nil
+	}
+	switch {
+	case diskErr != nil && r.keyed:
+		return true, &DiskError{needsDisk(diskErr)}
+	case have >= r.Copies:
+		return true, nil
+	case diskErr != nil && r.Copies == 1 && (late || !o.core.Replicas().DiskInReach()):
+		return true, &DiskError{diskErr}
+	case late:
+		return true, &Shortfall{Have: have, Want: r.Copies, Disk: diskErr, Gone: o.gone(r)}
+	}
+	return false, nil
+}
+
+func (o *Outbox) gone(r *Request) bool {
+	lacks := func(messages replica.Range) bool { return !replica.Keeps(o.core.Log(), messages) }
+	return r.last <= o.core.Published() && slices.ContainsFunc(r.ranges, lacks)
+}

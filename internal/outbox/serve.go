@@ -1,0 +1,60 @@
+package outbox
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/replica"
+	"hearsay/peer/planted"
+)
+
+const (
+	// longRunning is how long a peer without a disk must have run before its copies count, as for a flush.
+	longRunning = time.Second
+	// maxPromises bounds the batches of answers that wait for the disk. At the limit questions wait in their links.
+	maxPromises = 64
+)
+
+// promise is answers to neighbors that wait for a sync.
+type promise struct {
+	synced  *ticket
+	answers []replica.Answer
+}
+
+// serve tells the neighbors that ask which of their messages are safe here.
+func (o *Outbox) serve(now time.Time) {
+	o.keepPromises()
+	switch replicas := o.core.Replicas(); {
+	case !replicas.Wanted():
+	case o.cfg.Visitor, o.closed, o.cfg.Disk == nil && now.Sub(o.started) < longRunning, o.diskErr() != nil:
+		replicas.Decline()
+	case o.cfg.Disk == nil, planted.On(planted.HoldUnsynced):
+		send(replicas.Serve(now, o.core.Log()))
+	case len(o.promises) < maxPromises && !o.Save(): // the disk has been given all that is in the log
+		if answers := replicas.Serve(now, o.core.Log()); len(answers) > 0 {
+			o.promises = append(o.promises, promise{o.cfg.Disk.Borrow().ticket(nil), answers})
+			o.cfg.Disk.Return()
+			o.keepPromises() // all may be synced already
+		}
+	}
+}
+
+func (o *Outbox) keepPromises() {
+	if len(o.promises) == 0 {
+		return
+	}
+	o.cfg.Disk.Borrow()
+	defer o.cfg.Disk.Return()
+	o.promises = slices.DeleteFunc(o.promises, func(p promise) bool {
+		if p.synced.done && p.synced.err == nil {
+			send(p.answers)
+		}
+		return p.synced.done
+	})
+}
+
+func send(answers []replica.Answer) {
+	for _, a := range answers {
+		a.Send()
+	}
+}

@@ -1,0 +1,102 @@
+package replica
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// askEvery is how often an open question is repeated: longer than most syncs of an SD card, and short beside a caller's patience.
+const askEvery = 250 * time.Millisecond
+
+// Poll counts the neighbors that hold a range.
+type Poll struct {
+	Range
+	holders []*link
+	askAt   time.Time // zero if it is new
+	ended   bool
+}
+
+// Begin begins a poll. Ask follows in the same turn.
+func (s *State) Begin(r Range) *Poll {
+	p := &Poll{Range: r}
+	s.polls = append(s.polls, p)
+	return p
+}
+
+// End ends a poll.
+func (p *Poll) End() { p.ended = true }
+
+// Copies is how many neighbors hold the range.
+func (p *Poll) Copies(onlyDisks bool) (count int) {
+	for _, l := range p.holders {
+		if l.counts(onlyDisks) {
+			count++
+		}
+	}
+	return count
+}
+
+func (l *link) counts(onlyDisks bool) bool { return l.askable && !l.down && (l.saves || !onlyDisks) }
+
+// DiskInReach reports whether a neighbor has a data folder.
+func (s *State) DiskInReach() bool {
+	return slices.ContainsFunc(s.links, func(l *link) bool { return l.counts(true) })
+}
+
+func (s *State) onHolds(l *link, r Range) {
+	replaced := func(other *link) bool { return other.down || other.addr == l.addr }
+	for _, p := range s.polls {
+		if r.covers(p.Range) {
+			p.holders = append(slices.DeleteFunc(p.holders, replaced), l)
+		}
+	}
+}
+
+// Ask asks the questions that are due, and returns when the next are. The zero time means never.
+func (s *State) Ask(now time.Time, onlyDisks bool) (next time.Time) {
+	s.polls = slices.DeleteFunc(s.polls, func(p *Poll) bool { return p.ended })
+	var fresh []Range
+	for _, p := range s.polls {
+		switch {
+		case p.askAt.IsZero():
+			fresh = append(fresh, p.Range)
+			p.askAt = now.Add(askEvery)
+		case s.changed || !now.Before(p.askAt):
+			s.want(p.Range, p.holders, onlyDisks)
+			p.askAt = now.Add(askEvery)
+		}
+		if next.IsZero() || p.askAt.Before(next) {
+			next = p.askAt
+		}
+	}
+	s.changed = false
+	for _, r := range merge(fresh) {
+		s.want(r, nil, onlyDisks)
+	}
+	return next
+}
+
+func (s *State) want(r Range, except []*link, onlyDisks bool) {
+	for _, l := range s.links {
+		if l.counts(onlyDisks) && !slices.Contains(except, l) {
+			l.send(noteWant, r)
+		}
+	}
+}
+
+// merge joins the ranges that touch each other, in place.
+func merge(ranges []Range) []Range {
+	slices.SortFunc(ranges, func(a, b Range) int {
+		return cmp.Or(cmp.Compare(a.Publisher, b.Publisher), cmp.Compare(a.First, b.First))
+	})
+	merged := ranges[:0]
+	for _, r := range ranges {
+		if i := len(merged) - 1; i >= 0 && merged[i].Publisher == r.Publisher && r.First <= merged[i].Last+1 {
+			merged[i].Last = max(merged[i].Last, r.Last)
+		} else {
+			merged = append(merged, r)
+		}
+	}
+	return merged
+}

@@ -1,0 +1,43 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"hearsay/peer/node"
+)
+
+// unacknowledged is the answer to a request whose messages were accepted, and not acknowledged.
+type unacknowledged struct {
+	*Imported        // what an import has got acknowledged before
+	Error     string `json:"error"`
+	Messages  int    `json:"unacknowledged"`
+	Copies    *int   `json:"copies,omitempty"` // if they are too few
+}
+
+func (u unacknowledged) fail(w http.ResponseWriter, err error, advice string) {
+	short, isShort := errors.AsType[*node.CopiesError](err)
+	if !isShort {
+		u.Error = "the outcome is unknown; " + advice + ": " + err.Error()
+		answer(w, http.StatusInternalServerError, u)
+		return
+	}
+	u.Error = err.Error() + "; nothing is withdrawn: " + advice
+	u.Copies = &short.Have
+	answer(w, http.StatusGatewayTimeout, u)
+}
+
+func retryAdvice(post *node.Post) string {
+	if post.Key != "" {
+		return "retry with the same id (--id, or Idempotency-Key)"
+	}
+	return "this one message has no id, so a retry may repeat it"
+}
+
+func someLines(count int) string {
+	if count == 1 {
+		return "one message is sent and not acknowledged, and no later one is sent"
+	}
+	return fmt.Sprintf("%d messages are sent and not acknowledged, and no later one is sent", count)
+}

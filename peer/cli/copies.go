@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/peer/internal/copies"
+	"hearsay/peer/node"
+)
+
+// copiesFlag is --copies, as node.Post.Copies has it: zero if the flag is not given.
+type copiesFlag int
+
+func (c *copiesFlag) UnmarshalText(text []byte) error {
+	count, err := copies.Parse(string(text))
+	*c = copiesFlag(count)
+	return err
+}
+
+// awaitedAtOnce bounds the messages of `send --once --copies` that are not acknowledged yet. Neighbors must still keep them.
+const (
+	awaitedAtOnce      = 1024
+	awaitedBytesAtOnce = node.MinRetainBytes / 4
+)
+
+// unacknowledged is those messages.
+type unacknowledged struct {
+	node     *node.Node
+	within   time.Duration
+	receipts []node.Receipt
+	bytes    int
+}
+
+func (u *unacknowledged) add(post *node.Post, receipt node.Receipt) error {
+	if post.Copies <= 0 {
+		return nil
+	}
+	u.receipts = append(u.receipts, receipt)
+	u.bytes += len(post.Text)
+	if len(u.receipts) < awaitedAtOnce && u.bytes < awaitedBytesAtOnce {
+		return nil
+	}
+	return u.await()
+}
+
+func (u *unacknowledged) await() error {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), u.within, fmt.Errorf("--within %v is over", u.within))
+	defer cancel()
+	err := u.node.Await(ctx, u.receipts...)
+	for errors.As(err, new(*node.CopiesError)) && ctx.Err() == nil {
+		err = u.node.Await(ctx, u.receipts...)
+	}
+	u.receipts = u.receipts[:0]
+	u.bytes = 0
+	if err != nil {
+		return fmt.Errorf("%w; nothing is withdrawn, so a retry makes a second message", err)
+	}
+	return nil
+}

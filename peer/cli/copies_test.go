@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/importline"
+)
+
+func TestARepeatedImportWithKeysDoublesNothing(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann", "--data", t.TempDir())
+	var orders strings.Builder
+	for i := range importline.MaxKeyed {
+		fmt.Fprintf(&orders, `{"text":"paid","idempotency_key":"%d"}`+"\n", i)
+	}
+	sh.imports(orders.String(), "0 set, 100000 sent and not kept")
+	j, code := sh.pipe(orders.String()+`{"text":"paid","idempotency_key":"more"}`, "send", "--import", "--json")
+	var got api.Imported
+	must(t, json.Unmarshal([]byte(j.out.String()), &got))
+	if code == exitOK || got.Count != 0 || got.Repeated != 100_000 || got.Line != 100_001 || !strings.Contains(got.Error, "may have 100000 lines") {
+		t.Errorf("exit %d, with %+v", code, got)
+	}
+	if j, code = sh.pipe(`{"text":"paid","idempotency_key":null}`, "send", "--import"); code == exitOK {
+		t.Errorf("a key that is null gives %q", j.out.String())
+	}
+	j, _ = sh.pipe(`{"id":17,"text":"paid"}`, "send", "--import")
+	if !strings.Contains(j.errs.String(), `call it "idempotency_key"`) {
+		t.Errorf("an id that is no key gives %q", j.errs.String())
+	}
+}
+
+func TestSendWaitsForCopies(t *testing.T) {
+	t.Parallel()
+	till, office := newShell(t), newShell(t)
+	seed := freeAddr(t)
+	till.startPeer("ann", "--listen", seed, "--copies", "0", "--sync-every", "5m", "--data", t.TempDir())
+	if j, code := till.pipe("", "send", "--copies", "2", "--id", "17", "paid"); code != 1 || !strings.Contains(j.errs.String(), "1 of 2 copies") {
+		t.Errorf("at a lone peer: exit %d, %s", code, j.errs.String())
+	}
+	office.startPeer("bob", "--join", seed, "--data", t.TempDir()).waitFor("link up")
+	till.send("--copies", "2", "--id", "17", "paid")
+	till.send("--once", "--group", "none", "--interface", "lo", "--join", seed, "--copies", "2", "paid")
+}
