@@ -137,7 +137,7 @@ func (w *World) reckon(x sentMessage) {
 // after reports whether a message was clearly published after the reader began.
 func (r *Reader) after(m *Message) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return m.At > r.began+r.w.drifted(r.w.Now()-m.At+clockEvery)
+	return m.accepted() > r.began+r.w.drifted(r.w.Now()-m.At+clockEvery)
 }
 
 // sent reports whether the speaker's program was told "sent": by Publish at a long-running peer, or by Close.

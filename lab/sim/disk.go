@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -127,6 +128,11 @@ func (d *disk) Remove(name string) error {
 	d.removed = append(d.removed, f)
 	d.room += len(f.bytes)
 	return nil
+}
+
+// hasSynced reports whether a text would survive any power cut.
+func (d *disk) hasSynced(text []byte) bool {
+	return slices.ContainsFunc(d.files, func(f *file) bool { return f.named && bytes.Contains(f.bytes[:f.synced], text) })
 }
 
 // cutPower decides what is left.

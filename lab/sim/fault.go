@@ -94,6 +94,7 @@ func (h *Host) Stop() {
 	if h.sender != nil {
 		h.sender.stayed = !h.sender.SendOnly && h.w.Now()-h.begun() >= longRunning
 	}
+	h.out.box.Close()
 	h.mesh.Leaving(h.local())
 	run := h.run
 	h.w.After(mesh.LeaveFor, func() {
@@ -118,6 +119,7 @@ func (h *Host) leave() {
 }
 
 func (h *Host) finish() {
+	h.noteUnpublished()
 	h.Unsubscribe()
 	if h.paused {
 		h.w.calm.paused--

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/internal/readers"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
@@ -55,7 +57,10 @@ type Host struct {
 	linksChanged bool          // since they were checked
 	linkedUntil  time.Duration // when a link last went; negative if none has
 
-	copier       copier
+	out      *outgoing // of this run
+	answered []func()  // callers that have yet to learn it
+	orders   []*order  // with a key, of all runs
+
 	valueReaders []*valueReader
 	chatReader   *chatReader
 	laneReader   *journal.Reader // of transient messages, for those that watch; nil until there are any
@@ -64,7 +69,7 @@ type Host struct {
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
 	beside     []*Host  // the machines of senders that have this one as their site
 	sender     *sending // nil for a long-running peer
-	subs       []*Subscription
+	subs       readers.Set[*Subscription]
 	subscribed bool          // a reader has begun at this run
 	clockError time.Duration // of its wall clock
 	startError time.Duration // what that was when this run started; it is a part of skew
@@ -230,22 +235,25 @@ func (h *Host) Start() {
 	}
 	h.reader = h.mesh.Log().Tail(false)
 	h.reader.Raw()
-	h.copier = copier{}
 	h.valueReaders = nil
 	h.chatReader = nil
 	h.laneReader = nil
 	h.startPresence()
+	keys := outbox.NewKeys(w.Ledger.seed)
 	if h.disk != nil {
-		h.restore()
+		h.restore(&keys)
 	}
+	h.openOutbox(keys)
 	w.notePower(h)
 	w.note(h, "start")
 	h.perform()
+	h.retryOrders()
 }
 
 // free lets go of the state of a peer that has ended.
 func (h *Host) free() {
 	h.mesh = nil
+	h.out = nil
 	h.reader = journal.Reader{}
 	h.laneReader = nil
 }
@@ -257,17 +265,16 @@ func (h *Host) perform() {
 	}
 	w := h.w
 	for {
+		h.out.box.Tend(h.local())
 		e := h.mesh.Effects()
 		b := e.Broadcast
 		h.readMessages()
-		for _, s := range h.subs {
-			s.fill()
-		}
+		h.fillSubscriptions()
 		h.readValues()
 		h.readTransient()
 		h.showTransient()
 		if len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced)+len(b.Sends)+len(b.Events) == 0 {
-			if h.publishCopies() || h.tendPresence() {
+			if h.tendOutbox() || h.tendPresence() {
 				continue
 			}
 			break
@@ -310,8 +317,10 @@ func (h *Host) perform() {
 		w.spread.lookAt(h)
 	}
 	w.checkHost(h)
+	h.out.box.EndFlushes()
+	defer h.callBack()
 	h.goOn()
-	if h.stopping && h.mesh.HandedOn() {
+	if h.stopping && h.out.box.HandedOn() {
 		h.leave()
 		return
 	}
@@ -331,7 +340,7 @@ func (h *Host) readMessages() {
 
 // arm has the peer woken at its deadline.
 func (h *Host) arm() {
-	d := h.mesh.Deadline()
+	d := h.deadline()
 	if d.IsZero() || h.down {
 		return
 	}
@@ -350,7 +359,7 @@ func (h *Host) wake(at int64) {
 		return // an earlier one came before it
 	}
 	h.wakeAt = 0
-	if d := h.mesh.Deadline(); d.IsZero() || h.global(d) > h.w.now {
+	if d := h.deadline(); d.IsZero() || h.global(d) > h.w.now {
 		h.arm()
 		return
 	}

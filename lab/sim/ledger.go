@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -65,6 +66,7 @@ type Message struct {
 	Heard   int           // peers that it was delivered to
 	Last    time.Duration // when the last of them got it that can be dialled
 	MaxHops int           // to any of these
+	queued  time.Duration // how long before At it was accepted
 	text    uint64
 	before  quantity.Bytes // that had been published before it, by all
 
@@ -73,6 +75,9 @@ type Message struct {
 	lodged   bool // it was delivered at a long-running peer
 	reckoned bool // a peer of the whole mesh kept it
 }
+
+// accepted decides which peers and readers a message is due at. One that was written ahead has that time after a restart.
+func (m *Message) accepted() time.Duration { return m.At - m.queued }
 
 // hearing is what one run has heard of one speaker: all up to last, but for the gaps.
 type hearing struct {
@@ -95,23 +100,13 @@ func (l *Ledger) begin(h *Host) int {
 	return len(l.runs) - 1
 }
 
-// Publish says something at a host. The errors are the peer's own: it is busy, or the text is too long.
+// Publish says something at a host. The errors are the peer's own: its queue is full, or the text is too long.
 func (h *Host) Publish(text []byte) (seq uint64, err error) {
-	if !h.running() || h.stopping {
-		return 0, fmt.Errorf("%s does not run", h.Name)
-	}
-	w := h.w
-	w.Counts.Events++
-	seq = h.mesh.Next()
-	err = h.mesh.Publish(h.local(), text, wire.Context{})
-	if err == nil {
-		w.Ledger.publish(w, h, seq, text)
-	}
-	h.perform()
-	return seq, err
+	r, err := h.send(outbox.Post{Text: text})
+	return r.Seq, err
 }
 
-func (l *Ledger) publish(w *World, h *Host, seq uint64, text []byte) {
+func (l *Ledger) publish(w *World, h *Host, seq uint64, text []byte, accepted time.Duration) {
 	life := l.runs[h.origin]
 	if life.speaker < 0 {
 		life.speaker = len(l.Speakers)
@@ -126,7 +121,7 @@ func (l *Ledger) publish(w *World, h *Host, seq uint64, text []byte) {
 		w.violate("unexpected", fmt.Sprintf("%s published number %d after %d", h.Name, seq, len(s.Messages)))
 		return
 	}
-	s.Messages = append(s.Messages, Message{At: w.Now(), text: maphash.Bytes(l.seed, text), before: l.bytes})
+	s.Messages = append(s.Messages, Message{At: w.Now(), queued: w.Now() - accepted, text: maphash.Bytes(l.seed, text), before: l.bytes})
 	l.Published++
 	l.bytes += quantity.Bytes(len(text) + keptBeside)
 	if len(w.watch) > 0 {

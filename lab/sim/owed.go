@@ -74,7 +74,7 @@ func (h *Host) awaitsOlder(speaker int, seq uint64) bool {
 }
 
 // late reports whether a message was said before the host's peer started: its history, which it gets from those who have it.
-func (h *Host) late(s *Speaker, seq uint64) bool { return s.Messages[seq-1].At <= h.begun() }
+func (h *Host) late(s *Speaker, seq uint64) bool { return s.Messages[seq-1].accepted() <= h.begun() }
 
 // GivenUp counts the deliveries that were due and not made, and are owed no more: the messages are too old, or made room for
 // others.
@@ -87,7 +87,7 @@ func (w *World) GivenUp() (count int) {
 			}
 			for seq := uint64(1); seq < owed; seq++ {
 				m := &s.Messages[seq-1]
-				due := h.options.History || w.afterStart(h, m.At)
+				due := h.options.History || w.afterStart(h, m.accepted())
 				died := s.End >= 0 && m.Heard == 0 // with its publisher
 				if due && !died && !r.has(seq) {
 					count++
@@ -131,7 +131,7 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 	return uint64(sort.Search(len(s.Messages), func(i int) bool {
 		m := &s.Messages[i]
 		age := w.Now() - m.At
-		return (h.options.History || w.afterStart(h, m.At)) && age <= w.window() && w.roomFor(m)
+		return (h.options.History || w.afterStart(h, m.accepted())) && age <= w.window() && w.roomFor(m)
 	})) + 1
 }
 
@@ -317,7 +317,7 @@ func (w *World) Uncounted() (h *Host, missed int) {
 					continue
 				}
 				for seq := g.first; seq <= g.last; seq++ {
-					if w.afterStart(h, s.Messages[seq-1].At) {
+					if w.afterStart(h, s.Messages[seq-1].accepted()) {
 						missed++
 					}
 				}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
@@ -17,15 +18,24 @@ import (
 
 // saving is the state of one run of a peer that has a disk.
 type saving struct {
-	saver   *journal.Saver
-	outbox  *mesh.Outbox
-	stepAt  int64 // of the earliest step in the queue; 0 is none
-	syncing bool  // that step syncs for the callers that wait
+	saver    *journal.Saver
+	acks     outbox.Acks
+	reported uint64 // the count of the last message that the ledger has been told of
+	asked    uint64 // the count of the last message at the last call of Sync
+	stepAt   int64  // of the earliest step in the queue; 0 is none
+	syncing  bool   // that step syncs for the callers that wait
 
 	values    *mesh.ValueFiles // nil at a peer of an earlier release
 	valuesFed bool             // they have a batch for their next step
 	valuesAt  int64            // of that step; 0 is none
 }
+
+// Borrow and Return are those of outbox.Disk. Each turn ends with save, which sees to the step.
+func (s *saving) Borrow() *outbox.Acks { return &s.acks }
+func (s *saving) Return()              {}
+
+// awaited reports whether the next step must sync. A disk that fails waits for its deadline.
+func (s *saving) awaited() bool { return s.acks.Awaited() && s.acks.Err() == nil }
 
 const (
 	// writeLatency and syncLatency are the longest that a disk takes: an SSD that has other work too.
@@ -64,11 +74,14 @@ func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 }
 
 // restore fills the log of a peer that starts.
-func (h *Host) restore() {
+func (h *Host) restore(keys *outbox.Keys) {
 	var saved journal.Saved
 	found := map[sentMessage]bool{}
 	take := func(r *journal.Record) {
 		saved.Add(r)
+		if r.Key != "" {
+			keys.Restore(r)
+		}
 		if k, ok := h.w.Ledger.byName[r.Origin]; ok && h.w.Ledger.Speakers[k].Host == h {
 			found[sentMessage{k, r.Seq}] = true
 		}
@@ -85,7 +98,7 @@ func (h *Host) restore() {
 	saved.Damaged = contents.NewDamage
 	values := h.restoreValues(saver, &saved)
 	h.restored = h.mesh.Restore(h.local(), &saved)
-	h.saving = &saving{saver: saver, values: values, outbox: h.mesh.NewOutbox(h.local(), saver, h.acknowledge)}
+	h.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(cfg.RetainBytes)}
 	if h.options.History {
 		h.reader = h.mesh.Log().History(false)
 	} else {
@@ -106,8 +119,11 @@ func (h *Host) Sync(done func(error)) {
 		done(ErrNoDisk)
 	case h.alive:
 		s := h.saving
-		s.outbox.Sync(done)
-		if s.outbox.Awaited() {
+		last := h.out.box.Accepted()
+		s.acks.Wait([]outbox.Span{{First: min(s.asked+1, last), Last: last}}, &answer{h, done})
+		s.asked = last
+		h.callBack()
+		if s.awaited() {
 			h.save()
 		}
 	}
@@ -120,12 +136,44 @@ func (h *Host) save() {
 		return
 	}
 	h.saveValues()
-	fed := s.outbox.Feed()
+	fed := h.feed()
 	switch deadline := s.saver.Deadline(); {
-	case fed || s.outbox.Awaited():
+	case fed || s.awaited():
 		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(writeLatency)))
 	case !deadline.IsZero():
 		h.stepAt(max(h.global(deadline), h.w.now+1))
+	}
+}
+
+// feed gives the saver as many records as it has room for, and reports whether it got any.
+func (h *Host) feed() (fed bool) {
+	s := h.saving
+	for h.out.box.Save(); s.acks.Pending() && !s.saver.Full(); h.out.box.Save() {
+		records, _ := s.acks.Take()
+		s.saver.Add(records)
+		fed = true
+	}
+	h.reportSynced()
+	return fed
+}
+
+// stepSaver writes, and answers callers. Without sync, the saver syncs only if that is due anyway.
+func (h *Host) stepSaver(sync bool) {
+	s := h.saving
+	s.acks.Settle(s.saver, s.saver.Step(h.local(), sync))
+	h.reportSynced()
+	h.callBack()
+}
+
+// reportSynced tells the ledger of each published message for which a caller would be acknowledged.
+func (h *Host) reportSynced() {
+	s := h.saving
+	for s.reported < min(s.acks.Synced(), h.mesh.Published()) {
+		s.reported++
+		if s.acks.Acknowledged(s.reported) {
+			later := h.mesh.Published() - s.reported
+			h.acknowledge(h.mesh.Next() - 1 - later)
+		}
 	}
 }
 
@@ -153,10 +201,13 @@ func (h *Host) step() {
 		return // its next turn sees to it
 	}
 	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
-	s.outbox.Step(h.local(), syncing)
-	if s.outbox.Awaited() && !syncing && s.stepAt == 0 {
+	h.stepSaver(syncing)
+	if s.awaited() && !syncing && s.stepAt == 0 {
 		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(syncLatency)))
 		s.syncing = true
+	}
+	if s.acks.TakeNews() {
+		h.perform()
 	}
 	h.save()
 }
@@ -173,8 +224,8 @@ func (h *Host) acknowledge(seq uint64) {
 // saveAll syncs what a peer has that stops in good order.
 func (h *Host) saveAll() {
 	for more := h.saving != nil; more; {
-		more = h.saving.outbox.Feed()
-		h.saving.outbox.Step(h.local(), true)
+		more = h.feed()
+		h.stepSaver(true)
 	}
 	if h.saving != nil {
 		h.saving.saver.Stop()

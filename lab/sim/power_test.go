@@ -42,7 +42,7 @@ func wantRead(t *testing.T, s *Subscription, read int, missed, gaps uint64) {
 		t.Fatal(v)
 	}
 	if got := len(s.Take()); got != read || s.Missed() != missed || s.Gaps() != gaps {
-		t.Errorf("%d read, %d missed, %d gaps (%s); want %d, %d and %d", got, s.Missed(), s.Gaps(), s.cursor.Cause, read, missed, gaps)
+		t.Errorf("%d read, %d missed, %d gaps (%s); want %d, %d and %d", got, s.Missed(), s.Gaps(), s.reader.Cause(), read, missed, gaps)
 	}
 }
 
@@ -198,12 +198,12 @@ func TestAPublishersRunsAreReadInOrder(t *testing.T) {
 		readers := []*Subscription{subscribe(t, hosts[1], position), hosts[1].SubscribeHistory()}
 		w.Run(5 * time.Second)
 		for _, s := range readers {
-			for i := 1; i < len(s.queue); i++ {
-				if s.queue[i-1].Published.Sub(s.queue[i].Published) > clockSlack/10 {
-					t.Errorf("%v late, the reader gets %s before %s", late, s.queue[i-1].ID(), s.queue[i].ID())
+			wantRead(t, s, 30, 0, 0)
+			for i := 1; i < len(s.taken); i++ {
+				if s.taken[i-1].Published.Sub(s.taken[i].Published) > clockSlack/10 {
+					t.Errorf("%v late, the reader gets %s before %s", late, s.taken[i-1].ID(), s.taken[i].ID())
 				}
 			}
-			wantRead(t, s, 30, 0, 0)
 		}
 	}
 }

@@ -3,9 +3,13 @@ package sim
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/internal/presence"
+	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
 )
@@ -33,7 +37,9 @@ type heldToken struct {
 
 // attendance is the presence of one run of a peer, and a program that may watch it.
 type attendance struct {
-	*mesh.Presence
+	*presence.State
+	reader  *journal.Reader // nil until the lane opens
+	linked  bool
 	held    []*heldToken // oldest first
 	hasHeld bool
 	watched bool
@@ -49,7 +55,7 @@ func (h *Host) startPresence() {
 	if h.w.tokens == nil || h.options.Older || h.sender != nil {
 		return
 	}
-	h.attendance = &attendance{Presence: h.mesh.NewPresence(h.local()), listed: map[tokenID]bool{}}
+	h.attendance = &attendance{State: presence.New(h.mesh.TransientSelf(), h.Name, h.local()), listed: map[tokenID]bool{}}
 	if h.Number%2 == 1 {
 		h.beginWatch()
 	}
@@ -116,18 +122,44 @@ func (h *Host) tendPresence() (published bool) {
 		return false
 	}
 	a := h.attendance
-	changes := a.Turn(h.local(), len(h.links) > 0, func(text []byte, ttl time.Duration) {
-		published = true
-		h.noteChat(chat{at: h.w.Now(), ttl: ttl, text: string(text)}, len(text))
-		if !a.hasHeld && !a.watched {
-			h.w.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s holds no name and has no reader, and has published %.20q", h.Name, text))
+	if linked := len(h.links) > 0; linked != a.linked {
+		a.linked = linked
+		a.Linked(h.local(), linked)
+	}
+	h.readPresence()
+	a.Advance(h.local(), func(m presence.Message) bool {
+		post := outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text, Transient: true}
+		if _, err := h.out.box.AcceptOwn(h.local(), post, wire.Context{}, false); err != nil {
+			return false
 		}
+		h.out.expect(post)
+		published = h.publishQueued() || published
+		if !a.hasHeld && !a.watched {
+			h.w.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s holds no name and has no reader, and has published %.20q", h.Name, m.Text))
+		}
+		return true
 	})
+	changes := a.Changes()
 	for i := range changes {
 		h.judgeChange(&changes[i])
 	}
 	h.armPresence()
 	return published
+}
+
+func (h *Host) readPresence() {
+	a, lane := h.attendance, h.mesh.Log().Lane()
+	if lane == nil {
+		return
+	}
+	if a.reader == nil {
+		a.reader = new(lane.Delivered(false))
+		filter, _ := wire.ParseFilter(presence.Topic) // it is one
+		lane.Select(a.reader, []wire.Filter{filter}, false)
+	}
+	for _, m := range lane.Read(a.reader, nil, math.MaxInt) {
+		a.Receive(h.local(), m.Origin, m.Name, m.Text, m.TimeLeft(h.local()))
+	}
 }
 
 func (h *Host) armPresence() {

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"time"
 
+	"hearsay/internal/readers"
 	"hearsay/peer/journal"
 )
 
@@ -75,18 +76,13 @@ func (r *Reader) begin(h *Host) {
 	r.stays = []stay{{began: r.began, unclear: r.history, gapAt: -1}}
 	r.noteStart(h)
 	h.subscribed = true
-	h.mesh.Log().Advance(h.local())
-	if r.history {
-		r.sub = h.subscribeRaw(h.mesh.Log().History(true))
-	} else {
-		r.sub = h.subscribeRaw(h.mesh.Log().Tail(true))
-	}
+	r.sub = h.subscribe(readers.Options{History: r.history, Raw: true}) // values have readers and rules of their own
 }
 
 func (r *Reader) resume(h *Host) (err error) {
 	r.noteResume(h)
 	r.w.Armed.Note("twice", !r.full)
-	r.sub, err = h.resume(r.saved, true)
+	r.sub, err = h.resume(r.saved, readers.Options{Raw: true})
 	return err
 }
 
@@ -118,7 +114,7 @@ func (h *Host) Unsubscribe() {
 			r.leave()
 		}
 	}
-	h.subs = nil
+	h.subs = readers.Set[*Subscription]{}
 }
 
 func (r *Reader) leave() {
@@ -137,6 +133,7 @@ func (r *Reader) leave() {
 
 // poll takes what has come.
 func (r *Reader) poll() {
+	batch := r.sub.Take()
 	n := max(r.sub.Missed(), r.counted) - r.counted
 	if n > 0 {
 		r.counted += n
@@ -151,10 +148,9 @@ func (r *Reader) poll() {
 		r.gapDue = true
 		r.noteGap()
 		r.digest.add(uint64(r.w.now), r.gaps)
-		r.digest.addText(fmt.Sprint(r.sub.cursor.Cause))
-		r.tell("is told of a gap: %v", r.sub.cursor.Cause)
+		r.digest.addText(fmt.Sprint(r.sub.reader.Cause()))
+		r.tell("is told of a gap: %v", r.sub.reader.Cause())
 	}
-	batch := r.sub.Take()
 	for i := range batch {
 		r.receive(&batch[i])
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"hearsay/internal/outbox"
 )
 
 // Sender is a short-lived program that starts a peer, publishes one message and closes the peer again.
@@ -19,15 +21,12 @@ type Sender struct {
 // sending is how far a Sender has come.
 type sending struct {
 	Sender
-	waiting  bool // for a link
-	flushing bool // it has published, and waits until that is confirmed
-	stayed   bool // it is ordinary, and ran for longRunning before it began to close
-	inReach  bool // of a long-running peer, when it started
+	waiting bool // for a link
+	stayed  bool // it is ordinary, and ran for longRunning before it began to close
+	inReach bool // of a long-running peer, when it started
 }
 
 const (
-	// publishRetry is package node's: how soon a message is tried again while the core is busy.
-	publishRetry = time.Millisecond
 	// defaultLinks is package node's. A peer serves twice as many.
 	defaultLinks = 3
 	// longRunning is package plumtree's: after so long an ordinary node counts as a peer that stays.
@@ -90,32 +89,26 @@ func (h *Host) after(d time.Duration, f func()) {
 	})
 }
 
-// goOn ends a sender's wait once it has a link, or its message is confirmed.
+// goOn ends a sender's wait once it has a link.
 func (h *Host) goOn() {
-	switch s := h.sender; {
-	case s == nil || h.stopping:
-	case s.waiting && len(h.links) > 0:
+	if s := h.sender; s != nil && !h.stopping && s.waiting && len(h.links) > 0 {
 		s.waiting = false
 		h.after(0, h.publishAndClose)
-	case s.flushing && h.mesh.Confirmed() == h.mesh.Published():
-		s.flushing = false
-		h.after(0, h.Stop)
 	}
 }
 
 func (h *Host) publishAndClose() {
 	s := h.sender
 	if _, err := h.Publish(s.Text); err != nil {
-		h.after(publishRetry, h.publishAndClose)
+		h.after(outbox.RetryEvery, h.publishAndClose)
 		return
 	}
 	if !s.SendOnly || s.Wait == 0 {
 		h.Stop()
 		return
 	}
-	s.flushing = true
 	h.after(s.Wait, h.Stop)
-	h.mesh.Flush(h.local(), h.mesh.Published())
+	h.out.box.Flush(h.local(), &answer{h, func(error) { h.after(0, h.Stop) }})
 	h.perform()
 }
 
@@ -162,7 +155,7 @@ func (w *World) Undisturbed() bool {
 func (h *Host) judgeClose() {
 	w := h.w
 	life := w.Ledger.runs[h.origin]
-	life.closedWell = h.mesh.Unsent() == 0
+	life.closedWell = h.out.box.Unsent() == 0
 	if h.sender == nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/lab/quantity"
 	"hearsay/peer/wire"
 )
@@ -79,7 +80,7 @@ func (s *spread) pace(p *Plan, of *series, publish func(text []byte) error) {
 	wait := time.Duration(float64(time.Second) / p.Rate)
 	if err := publish(p.text(s.from, len(of.sent))); err != nil {
 		s.refusal = err
-		wait = publishRetry
+		wait = outbox.RetryEvery
 	} else {
 		of.sent = append(of.sent, w.Now())
 	}
@@ -88,11 +89,15 @@ func (s *spread) pace(p *Plan, of *series, publish func(text []byte) error) {
 
 func (s *spread) setValue(text []byte) error {
 	topic := valueTopic + strconv.Itoa(len(s.topics)+1)
+	version := uint64(1) // the least that the new value has
+	if v := s.from.mesh.Log().ValueTable().Get(topic); v != nil {
+		version += v.Version
+	}
 	if _, err := s.from.Post(wire.Head{Topic: topic}, true, text); err != nil {
 		return err
 	}
 	s.topics = append(s.topics, topic)
-	s.versions = append(s.versions, s.from.mesh.Log().ValueTable().Get(topic).Version)
+	s.versions = append(s.versions, version)
 	return nil
 }
 
@@ -108,7 +113,7 @@ func (s *spread) lookAt(h *Host) {
 	}
 	for i := int(s.values.got[h.Number-1]); i < len(s.topics); i++ {
 		v := h.mesh.Log().ValueTable().Get(s.topics[i])
-		if v == nil || v.Version != s.versions[i] || v.Name != s.from.Name {
+		if v == nil || v.Version < s.versions[i] || v.Name != s.from.Name {
 			return
 		}
 		s.values.arrived(h, i)

@@ -1,12 +1,14 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
@@ -40,28 +42,16 @@ func (w *World) JudgeTransient() { w.judgesTransient = true }
 
 // PostTransient is Post for a transient message. Without a topic it is a plain one.
 func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64, err error) {
-	if !h.running() || h.stopping {
-		return 0, fmt.Errorf("%s does not run", h.Name)
+	if h.options.Older {
+		return 0, errors.New("a peer of an earlier release has no transient messages")
 	}
-	body := text
+	post := outbox.Post{Text: text}
 	if head.Topic != "" {
-		if err := h.completeHead(&head, keep, len(text)); err != nil {
-			return 0, err
-		}
-		body = append(wire.AppendHead(nil, &head), text...)
+		post = postOf(&head, keep, text)
 	}
-	w := h.w
-	w.Counts.Events++
-	seq = h.mesh.NextTransient()
-	if err = h.mesh.PublishTransient(h.local(), h.local(), body, head.Topic != "", wire.Context{}); err != nil {
-		return 0, err
-	}
-	h.noteChat(chat{w.Now(), head.TTL, string(text), keep}, len(body))
-	if keep {
-		w.noteWrite(h, &head, h.mesh.TransientSelf(), seq, text)
-	}
-	h.perform()
-	return seq, nil
+	post.Transient = true
+	r, err := h.send(post)
+	return r.Seq, err
 }
 
 // noteChat records a transient message of so many bytes that the peer has just published.

@@ -96,13 +96,13 @@ func (w *World) JudgeValues() {
 }
 
 // noteWrite records a write, which must replace the value that its peer has.
-func (w *World) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint64, text []byte) {
+func (w *World) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint64, text []byte, accepted time.Duration) {
 	j := w.values
 	if j == nil {
 		return
 	}
 	w.copiesExpire = w.copiesExpire || head.TTL > 0
-	x := &write{topic: head.Topic, version: head.Version, origin: origin, seq: seq, text: string(text), by: h.Name, at: w.Now(), ttl: head.TTL}
+	x := &write{topic: head.Topic, version: head.Version, origin: origin, seq: seq, text: string(text), by: h.Name, at: accepted, ttl: head.TTL}
 	x.transient = origin != h.mesh.Self()
 	if x.ttl > 0 {
 		end := *x
@@ -121,7 +121,7 @@ func (w *World) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint
 	} else if !j.misdated[x.topic] && x.at-earlier.at > versionSlack {
 		w.violateAt(h, nil, 0, "overruled", fmt.Sprintf("%v loses to %v, which was set %v earlier", x, earlier, x.at-earlier.at))
 	}
-	if got := j.table(h)[x.topic]; got != x.live() {
+	if got := j.table(h)[x.topic]; got != x.live() && accepted == w.Now() { // in the queue it may expire, or lose to a later one
 		w.violateAt(h, nil, 0, "ignored", fmt.Sprintf("%s has published %v, and has %v of %s", h.Name, x, got, x.topic))
 	}
 }

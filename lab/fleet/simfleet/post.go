@@ -81,7 +81,12 @@ func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 		return p.host.PostTransient(head, post.Keep, post.Text)
 	}
 	p.publishing = true
-	defer func() { p.publishing = false }()
+	defer func() {
+		if p.publishing && err == nil {
+			p.queued = append(p.queued, seq)
+		}
+		p.publishing = false
+	}()
 	if post.Topic == "" {
 		return p.host.Publish(post.Text)
 	}
@@ -90,6 +95,10 @@ func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 
 // published takes word that a peer has published. Unless the fleet has asked for that, it is a copy of a value.
 func (f *Fleet) published(p *place, seq uint64) {
+	if len(p.queued) > 0 && p.queued[0] == seq {
+		p.queued = p.queued[1:]
+		return
+	}
 	if p.publishing {
 		p.publishing = false
 		return

@@ -59,6 +59,7 @@ var floors = map[string]int{
 	"uncounted": 75, "unkept": 80, "unsettled": 55, "whole": 90,
 	// Senders and readers.
 	"alarm": 50, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
+	"copies": 65, "doubled": 60, "redelivery": 85,
 	// Disks, values and presence.
 	"durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
 }

@@ -51,6 +51,7 @@ type play struct {
 	healed time.Duration
 
 	readers  []*sim.Reader // by their numbers minus one; nil where no step names one
+	orders   int           // so far
 	programs int           // senders and readers so far
 
 	readersBackAt time.Duration // in act two
@@ -202,6 +203,10 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		p.keep(h, 0, s)
 	case Chat:
 		p.chat(h, 0, s)
+	case Order:
+		p.order(h, 0, s)
+	case Consume:
+		h.Consume(s.Count, s.Every)
 	case Hold:
 		p.hold(h, s)
 	case Release:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/lab/quantity"
 	"hearsay/peer/units"
 	"hearsay/peer/wire"
@@ -75,6 +76,10 @@ func (s *Step) fields() []field {
 			{"topic", &s.Topic, 0, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end},
 			{"size", &s.Bytes, 1, wire.MaxBody / 2}, {"ttl", &s.For, 0, float64(maxChatTTL)},
 		}
+	case Order:
+		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}, {"copies", &s.Copies, 1, outbox.MaxCopies}}
+	case Consume:
+		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}}
 	case Hold:
 		return []field{{"count", &s.Count, 1, maxHeld}, {"size", &s.Bytes, 0, maxHeldBytes}}
 	case Release:

@@ -42,6 +42,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.limits()
 	m.chatter()
 	m.holders()
+	m.orders()
 	m.sort()
 	return m.Schedule
 }

@@ -35,6 +35,7 @@ var foundAt = map[planted.Bug]uint64{
 // onlyBy are bugs for which one rule was written. Another rule that stumbles over them would hide that it is blind.
 var onlyBy = map[planted.Bug]string{
 	planted.InventLoss: "invented", planted.InventGap: "alarm", planted.NeverAskForNames: "presence", planted.KeepSilentHolders: "presence",
+	planted.ForgetKeys: "doubled", planted.PublishBeforeSync: "doubled", planted.PassUnconfirmed: "redelivery", planted.HoldUnsynced: "copies",
 }
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.

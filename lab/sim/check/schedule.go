@@ -62,6 +62,7 @@ type Step struct {
 	For   time.Duration
 	Speed float64
 
+	Copies int           // that an order waits for
 	Reader int           // its number, from 1
 	Topic  int           // likewise
 	Offset time.Duration // of a wall clock
@@ -83,6 +84,10 @@ const (
 	Send       Verb = "send"
 	Keep       Verb = "keep" // it sets the value of a topic, or deletes it with a size of 0
 	Chat       Verb = "chat" // it publishes transient messages, which set a value unless the topic is 0
+
+	// Orders.
+	Order   Verb = "order"   // it sends messages, some with ids, and retries those after each start
+	Consume Verb = "consume" // a reader of them confirms some and reconnects, so many times
 
 	// Presence.
 	Hold    Verb = "hold"    // programs at the peer announce so many names
@@ -117,6 +122,7 @@ const (
 
 var verbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Chat, Partition,
+	Order, Consume,
 	Hold, Release,
 	Job, Once, Read, Recall, Unread, SetTime,
 	Blackout, Flip, Erase, Fill, Unfill,

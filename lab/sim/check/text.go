@@ -209,7 +209,7 @@ func (s *Step) readPeers(text string, most int) (err error) {
 // readRest reads what follows the peers.
 func (s *Step) readRest(words []string) error {
 	example := Step{Verb: s.Verb, Speed: 1.02, Bytes: 100, Share: 0.3, Count: 20, Every: 50 * time.Millisecond, For: 3 * time.Second,
-		Reader: 1, Topic: 1, Offset: -2 * time.Hour,
+		Reader: 1, Topic: 1, Copies: 2, Offset: -2 * time.Hour,
 		Delay: quantity.Spread{Mean: 50 * time.Millisecond, By: 10 * time.Millisecond}}.rest()
 	wrong := fmt.Errorf("after the peers comes %q", example)
 	if len(words) != len(strings.Fields(example)) {

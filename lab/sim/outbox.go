@@ -1,0 +1,227 @@
+package sim
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/peer/mesh"
+	"hearsay/peer/wire"
+)
+
+// A host sends through the peers' own outbox, as package node does. The judges learn of a message when that publishes it.
+
+// outgoing is the outbox of one run of a peer, and its core as the outbox sees it.
+type outgoing struct {
+	*mesh.Mesh
+	host       *Host
+	box        *outbox.Outbox
+	queued     [outbox.Lanes][]accepted // and not yet published, in order
+	published  bool                     // something, in this call of publishQueued
+	publishing bool                     // that call is under way
+	retrying   bool                     // a turn is planned for what is left
+}
+
+// accepted is what a caller has given to the outbox.
+type accepted struct {
+	outbox.Post
+	at time.Duration
+}
+
+// answer is a caller of the outbox. It learns the outcome after the turn, since it may use the peer.
+type answer struct {
+	host *Host
+	done func(error)
+}
+
+func (a *answer) Answer(err error) {
+	a.host.answered = append(a.host.answered, func() { a.done(err) })
+}
+
+func (h *Host) callBack() {
+	for len(h.answered) > 0 {
+		first := h.answered[0]
+		h.answered = h.answered[1:]
+		first()
+	}
+}
+
+// openOutbox follows the restore.
+func (h *Host) openOutbox(keys outbox.Keys) {
+	limit := int(h.w.cfg.RetainBytes)
+	cfg := outbox.Config{Name: h.Name, Keys: keys, LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
+	cfg.Visitor = h.sendOnly()
+	if h.disk != nil {
+		cfg.Disk = h.saving
+	}
+	h.out = &outgoing{Mesh: h.mesh, host: h}
+	h.out.box = outbox.New(cfg, h.out, h.local())
+}
+
+// send has the peer accept a message, and gives it a turn.
+func (h *Host) send(p outbox.Post) (outbox.Receipt, error) {
+	if !h.running() || h.stopping {
+		return outbox.Receipt{}, fmt.Errorf("%s does not run", h.Name)
+	}
+	box := h.out.box
+	if err := box.Prepare(&p); err != nil {
+		return outbox.Receipt{}, err
+	}
+	if p.Keep && !h.KnowsValues() {
+		return outbox.Receipt{}, ErrValuesUnknown
+	}
+	h.w.Counts.Events++
+	before := box.Waiting(p.Lane())
+	r, err := box.Accept(h.local(), &p, wire.Context{})
+	if errors.Is(err, outbox.ErrValue) {
+		h.publishQueued()
+		before = box.Waiting(p.Lane())
+		r, err = box.AcceptValue(h.local(), &p, wire.Context{})
+	}
+	if box.Waiting(p.Lane()) > before { // it is no retry
+		h.out.expect(p)
+	}
+	h.publishQueued()
+	h.perform()
+	return r, err
+}
+
+func (o *outgoing) expect(p outbox.Post) {
+	p.Text = bytes.Clone(p.Text)
+	o.queued[p.Lane()] = append(o.queued[p.Lane()], accepted{p, o.host.w.Now()})
+}
+
+// tendOutbox is publishQueued with the copies of values that are due.
+func (h *Host) tendOutbox() (published bool) {
+	if h.mesh.CopiesDue() {
+		h.out.box.AcceptCopies()
+	}
+	return len(h.out.queued[outbox.Events])+len(h.out.queued[outbox.Transient]) > 0 && h.publishQueued()
+}
+
+// publishQueued gives the outbox its turn, and reports whether it has published.
+func (h *Host) publishQueued() bool {
+	o := h.out
+	if o.publishing { // a watcher has had the peer send
+		return false
+	}
+	o.publishing = true
+	o.published = false
+	for lane := range outbox.Lanes {
+		for all := true; all && (o.box.Holds(lane) || o.box.Take(lane)); {
+			all = o.box.Publish(h.local(), lane)
+		}
+	}
+	o.publishing = false
+	if o.box.Busy() && !o.retrying {
+		o.retrying = true
+		h.after(outbox.RetryEvery, func() {
+			o.retrying = false
+			h.perform()
+		})
+	}
+	return o.published
+}
+
+func (o *outgoing) AppendCopy(b []byte) ([]byte, bool) {
+	longer, added := o.Mesh.AppendCopy(b)
+	if added {
+		_, sealed, _ := bytes.Cut(longer[len(b):], []byte("~"))
+		_, text, _ := bytes.Cut(sealed, []byte(" "))
+		o.expect(outbox.Post{Text: text})
+	}
+	return longer, added
+}
+
+func (o *outgoing) Publish(now time.Time, body []byte, parent wire.Context) error {
+	return o.note(outbox.Events, o.Next(), body, o.Mesh.Publish(now, body, parent))
+}
+
+func (o *outgoing) PublishHeadedSince(now, since time.Time, body []byte, parent wire.Context) error {
+	return o.note(outbox.Events, o.Next(), body, o.Mesh.PublishHeadedSince(now, since, body, parent))
+}
+
+func (o *outgoing) PublishCopy(now time.Time, body []byte) error {
+	return o.note(outbox.Events, o.Next(), body, o.Mesh.PublishCopy(now, body))
+}
+
+func (o *outgoing) PublishTransient(now, since time.Time, body []byte, headed bool, parent wire.Context) error {
+	return o.note(outbox.Transient, o.NextTransient(), body, o.Mesh.PublishTransient(now, since, body, headed, parent))
+}
+
+func (o *outgoing) PublishTransientUntraced(now time.Time, body []byte) error {
+	return o.note(outbox.Transient, o.NextTransient(), body, o.Mesh.PublishTransientUntraced(now, body))
+}
+
+// note tells the judges that number seq is the oldest accepted message of a lane, unless the core has refused it.
+func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error) error {
+	if refusal != nil {
+		return refusal
+	}
+	h := o.host
+	m := &o.queued[lane][0]
+	o.queued[lane] = o.queued[lane][1:]
+	o.published = true
+	origin := o.Self()
+	if lane == outbox.Transient {
+		origin = o.TransientSelf()
+		h.noteChat(chat{m.at, m.TTL, string(m.Text), m.Keep}, len(body))
+	} else {
+		h.notePublished(m.Key)
+		h.w.Ledger.publish(h.w, h, seq, m.Text, m.at)
+	}
+	if m.Keep {
+		head, _ := wire.ParseHead(body[:wire.NewSealer(origin).HeadLen(body, seq)])
+		h.w.noteWrite(h, &head, origin, seq, m.Text, m.at)
+	}
+	return nil
+}
+
+// noteUnpublished is called when a run ends. Its disk may have messages that were written ahead, which the next run passes on.
+func (h *Host) noteUnpublished() {
+	queued := h.out.queued[outbox.Events]
+	if h.disk == nil || !slices.ContainsFunc(queued, func(m accepted) bool { return m.Key != "" }) {
+		return
+	}
+	for i, m := range queued {
+		h.w.Ledger.publish(h.w, h, h.mesh.Next()+uint64(i), m.Text, m.at)
+	}
+}
+
+// deadline is when the core or the outbox needs a turn. The zero time means never.
+func (h *Host) deadline() time.Time {
+	core, box := h.mesh.Deadline(), h.out.box.Deadline()
+	if core.IsZero() || !box.IsZero() && box.Before(core) {
+		return box
+	}
+	return core
+}
+
+// await calls done once a message is acknowledged, or with the reason why it is not. If the peer ends before, it never does.
+func (h *Host) await(r outbox.Receipt, done func(error)) {
+	out := h.out
+	request, err := out.box.Request(slices.Values([]outbox.Receipt{r}))
+	if request == nil {
+		done(err)
+		return
+	}
+	ask := func() {
+		out.box.Await(h.local(), request, &answer{h, done})
+		h.perform()
+	}
+	if !request.Local {
+		ask()
+		return
+	}
+	h.saving.acks.Wait(request.Spans, &answer{h, func(err error) {
+		if err == nil {
+			done(nil)
+		} else {
+			h.after(0, ask)
+		}
+	}})
+	h.perform()
+}
