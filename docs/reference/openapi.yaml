@@ -23,6 +23,7 @@ paths:
         - $ref: "#/components/parameters/keep"
         - $ref: "#/components/parameters/transient"
         - $ref: "#/components/parameters/ttl"
+        - $ref: "#/components/parameters/copies"
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/traceparent"
       requestBody: {$ref: "#/components/requestBodies/payload"}
@@ -36,6 +37,7 @@ paths:
         "422": {$ref: "#/components/responses/keyUsed"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/unavailable"}
+        "504": {$ref: "#/components/responses/tooFewCopies"}
   /publish/lines:
     post:
       operationId: publishLines
@@ -46,6 +48,7 @@ paths:
         - $ref: "#/components/parameters/keep"
         - $ref: "#/components/parameters/transient"
         - $ref: "#/components/parameters/ttl"
+        - $ref: "#/components/parameters/copies"
         - {name: ids, in: query, description: Name each message in the answer, schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/traceparent"
       requestBody:
@@ -66,6 +69,7 @@ paths:
         "413": {$ref: "#/components/responses/tooLong"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/partial"}
+        "504": {$ref: "#/components/responses/tooFewCopies"}
   /import:
     post:
       operationId: importLines
@@ -73,6 +77,8 @@ paths:
       parameters:
         - $ref: "#/components/parameters/transient"
         - $ref: "#/components/parameters/ttl"
+        - $ref: "#/components/parameters/copies"
+        - {name: keyed, in: query, description: How many keys earlier requests of the same import had, schema: {type: integer}}
         - $ref: "#/components/parameters/traceparent"
       requestBody:
         description: Any number of lines, each a Message of which only text or base64 is required. Blank lines are skipped.
@@ -90,8 +96,10 @@ paths:
         "408": {$ref: "#/components/responses/stopped"}
         "409": {$ref: "#/components/responses/stopped"}
         "413": {$ref: "#/components/responses/stopped"}
+        "422": {$ref: "#/components/responses/stopped"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/stopped"}
+        "504": {$ref: "#/components/responses/tooFewCopies"}
   /subscribe:
     get:
       operationId: subscribe
@@ -228,6 +236,7 @@ paths:
         "422": {$ref: "#/components/responses/keyUsed"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/unavailable"}
+        "504": {$ref: "#/components/responses/tooFewCopies"}
     get:
       operationId: messages
       summary: Stream all messages. Every release has this route
@@ -334,6 +343,11 @@ components:
       in: query
       description: Send a transient message, which touches no disk. It cannot have an Idempotency-Key
       schema: {type: boolean, default: false}
+    copies:
+      name: copies
+      in: query
+      description: "When the answer comes: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it"
+      schema: {type: integer, minimum: 0, maximum: 3}
     ttl:
       name: ttl
       in: query
@@ -448,6 +462,17 @@ components:
     tableFull: {description: The table of kept values has no room, content: *error}
     tooLong: {description: "The body or a line is too long, and nothing is published", content: *error}
     keyUsed: {description: The Idempotency-Key was used for another message, content: *error}
+    tooFewCopies:
+      description: Published, with fewer copies than were asked for
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error, copies]
+            properties:
+              error: {type: string}
+              copies: {type: integer, description: How many there are}
+              unacknowledged: {type: integer, description: How many messages were sent}
     notSaved: {description: "The sync failed, and the outcome is unknown. Retry with the same Idempotency-Key", content: *error}
     unavailable:
       description: The peer is starting, stopping or overloaded, or lacks values that were asked for
@@ -485,6 +510,9 @@ components:
         set: {type: integer, description: How many of them set a value}
         deleted: {type: integer, description: How many of them delete one}
         transient: {type: integer, description: How many of them are transient}
+        keyed: {type: integer, description: How many lines had an idempotency_key}
+        repeated: {type: integer, description: How many of those were skipped}
+        ignored_ids: {type: integer, description: How many events without a key had an id that no peer has printed}
         line: {type: integer, description: "The line at which the import stopped, counted from 1"}
         error: {type: string, description: Why it stopped}
     Message:
