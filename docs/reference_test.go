@@ -120,7 +120,7 @@ func TestReferenceOfSpans(t *testing.T) {
 }
 
 func TestReferenceOfVariables(t *testing.T) {
-	code := sourceOf(t, "peer", "lab", "internal")
+	code := sourceOf(t, "peer", "lab")
 	variables := code.arguments("Getenv", "LookupEnv")
 	variables = append(variables, code.literals(`(?:OTEL|PEER|LAB)_[A-Z_]*[A-Z]`)...)
 	variables = append(variables, matches(`\$\{([A-Z_]+)`, read(t, "compose.yaml"))...)

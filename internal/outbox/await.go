@@ -42,15 +42,21 @@ type Request struct {
 	Local  bool
 	Copies int
 
-	origins []wire.Origin
-	ranges  []replica.Range // one for each of those
-	keyed   bool            // no neighbor stands in for the peer's own disk, which alone stores keys
-	last    uint64          // the highest count
+	runs  []run
+	keyed bool   // no neighbor stands in for the peer's own disk, which alone stores keys
+	last  uint64 // the highest count
 
 	caller Caller
 	until  time.Time
 	own    *ticket // nil without a disk
 	polls  []*replica.Poll
+}
+
+// run is the messages of a request that have one origin, and all between them.
+type run struct {
+	replica.Range
+	origin   wire.Origin
+	repeated bool // they are lines that an earlier import has published
 }
 
 // CheckCopies says why a peer cannot wait for so many.
@@ -86,7 +92,7 @@ func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 		r.Copies = max(r.Copies, o.Copies(receipt.Copies))
 		r.keyed = r.keyed || receipt.Keyed
 		r.last = max(r.last, count)
-		r.include(receipt.ID)
+		r.include(&receipt)
 	}
 	if r.Copies == 0 {
 		return nil, nil
@@ -95,15 +101,15 @@ func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 	return r, nil
 }
 
-func (r *Request) include(id ID) {
-	i := slices.Index(r.origins, id.Origin)
-	if i < 0 {
-		r.origins = append(r.origins, id.Origin)
-		r.ranges = append(r.ranges, replica.Range{Publisher: journal.Publisher(id.Origin), First: id.Seq, Last: id.Seq})
-		return
+func (r *Request) include(m *Receipt) {
+	for i := range r.runs {
+		if x := &r.runs[i]; x.origin == m.Origin && x.repeated == m.Repeated {
+			x.First = min(x.First, m.Seq)
+			x.Last = max(x.Last, m.Seq)
+			return
+		}
 	}
-	r.ranges[i].First = min(r.ranges[i].First, id.Seq)
-	r.ranges[i].Last = max(r.ranges[i].Last, id.Seq)
+	r.runs = append(r.runs, run{replica.Range{Publisher: journal.Publisher(m.Origin), First: m.Seq, Last: m.Seq}, m.Origin, m.Repeated})
 }
 
 // Await has a caller answered within CopiesWithin: with nil, a *Shortfall or a *DiskError. Tend follows in the same turn.
@@ -114,8 +120,13 @@ func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 		r.own = o.cfg.Disk.Borrow().ticket(r.Spans)
 		o.cfg.Disk.Return()
 	}
-	for _, messages := range r.ranges {
-		r.polls = append(r.polls, o.core.Replicas().Begin(messages))
+	for _, x := range r.runs {
+		if x.repeated { // lines whose retention is over need no copies, or the import could never get past them
+			x.First = max(x.First, replica.Oldest(o.core.Log(), x.Publisher))
+		}
+		if x.First <= x.Last {
+			r.polls = append(r.polls, o.core.Replicas().Begin(x.Range))
+		}
 	}
 	o.requests = append(o.requests, r)
 }
@@ -131,7 +142,7 @@ func (o *Outbox) Tend(now time.Time) {
 	}
 	o.settle(now)
 	o.deadline = o.core.Replicas().Ask(now, o.cfg.Disk != nil)
-	if len(o.requests) > 0 && o.requests[0].until.Before(o.deadline) {
+	if len(o.requests) > 0 && (o.deadline.IsZero() || o.requests[0].until.Before(o.deadline)) {
 		o.deadline = o.requests[0].until
 	}
 }
@@ -146,6 +157,9 @@ func (o *Outbox) settle(now time.Time) {
 		defer o.cfg.Disk.Return()
 	}
 	o.requests = slices.DeleteFunc(o.requests, func(r *Request) bool {
+		if r.own != nil && r.own.err != nil && !errors.Is(r.own.err, ErrEvicted) && acks.Err() == nil { // the disk works again
+			r.own = acks.ticket(r.Spans)
+		}
 		decided, err := o.decide(r, !now.Before(r.until))
 		if !decided {
 			return false
@@ -193,6 +207,6 @@ func (o *Outbox) decide(r *Request, late bool) (decided bool, answer error) {
 }
 
 func (o *Outbox) gone(r *Request) bool {
-	lacks := func(messages replica.Range) bool { return !replica.Keeps(o.core.Log(), messages) }
-	return r.last <= o.core.Published() && slices.ContainsFunc(r.ranges, lacks)
+	lacks := func(p *replica.Poll) bool { return !replica.Keeps(o.core.Log(), p.Range) }
+	return r.last <= o.core.Published() && slices.ContainsFunc(r.polls, lacks)
 }

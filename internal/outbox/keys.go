@@ -28,6 +28,8 @@ type Keys struct {
 	order    []string // the keys, the oldest first
 	bulk     []string // likewise, those of imports
 	seed     maphash.Seed
+
+	forgotten uint64 // keys of imports, in this run
 }
 
 // Fingerprint is the same for two messages if they have the same topic, headers and text, and both or neither set a value.
@@ -91,6 +93,9 @@ func (k *Keys) Remember(stored string, fingerprint Fingerprint, id ID, parent wi
 	key, order, limit := k.place(stored)
 	k.messages[key] = &keyed{id: id, parent: parent, fingerprint: fingerprint}
 	*order = append(*order, key)
+	if len(k.bulk) > MaxBulkKeys {
+		k.forgotten++
+	}
 	k.trim(order, limit)
 }
 

@@ -61,3 +61,6 @@ func (o *Outbox) saveAgain(r *segment.Record) {
 func needsDisk(cause error) error {
 	return fmt.Errorf("a message with an id needs this peer's own disk: %w", cause)
 }
+
+// ForgottenBulkKeys is how many keys of imports have made room for later ones. It is shared.
+func (o *Outbox) ForgottenBulkKeys() uint64 { return o.keys.forgotten }

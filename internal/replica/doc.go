@@ -22,6 +22,7 @@
 //
 // # Invariants
 //
-//   - A peer says holds only of messages that it has found in its log, one by one.
+//   - A peer says holds only of messages that it has found in its log, one by one. Those that its start has read from the data
+//     folder count as synced, although after a failed sync and a kill the page cache may be alone in having them.
 //   - A copy counts only while the link to its holder is up, and once for each address. So a restarted neighbor is one copy.
 package replica

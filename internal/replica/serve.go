@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/peer/journal"
+	"hearsay/peer/wire"
 )
 
 const (
@@ -97,4 +98,17 @@ func Keeps(log *journal.Log, r Range) bool {
 		next--
 	}
 	return false
+}
+
+// Oldest is the number below which the log has no message of a publisher.
+func Oldest(log *journal.Log, publisher uint64) uint64 {
+	o := log.OriginOf(publisher)
+	if o == nil {
+		return wire.MaxSeq
+	}
+	oldest := o.Upto + 1
+	for _, e := range log.Back(o) {
+		oldest = e.Seq
+	}
+	return oldest
 }

@@ -206,8 +206,8 @@ func (s *Saver) Full() bool { return int64(len(s.pending)) >= s.segmentSize() }
 
 func (s *Saver) segmentSize() int64 { return int64(min(s.cfg.RetainBytes/segmentShare, maxSegment)) }
 
-// SyncEvery lets messages that no caller waits for stay unsynced for so long. They are still written at once, so only a power cut
-// loses them.
+// SyncEvery lets messages that no caller waits for stay in memory for so long, or until they fill a segment. They are not
+// even written before: a file system commits its journal every few seconds for a file that grows, which doubles the wear.
 func SyncEvery(s *Saver, interval time.Duration) { s.syncEvery = interval }
 
 // interval is the time from one sync to the next. A note is not put off, since readers learn of losses by it. Nor is the sync
@@ -256,6 +256,9 @@ func (s *Saver) saveAndDelete(now time.Time, waiting bool) {
 
 func (s *Saver) save(now time.Time, waiting bool) error {
 	if len(s.pending) == 0 && !s.rollDue {
+		return nil
+	}
+	if s.interval() > syncInterval && !waiting && !s.Full() && now.Sub(s.syncedAt) < s.interval() {
 		return nil
 	}
 	allSynced := s.writing && s.syncedOnce && s.written == 0

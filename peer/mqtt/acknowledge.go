@@ -76,7 +76,7 @@ func (c *client) awaitCopies(receipts []node.Receipt) *refusal {
 			r := refusalOf(err)
 			c.refused(r)
 			return r
-		case !isShort || short.Gone:
+		case !isShort || short.Gone || c.inbound.full(): // a client that is not read could die unnoticed
 			c.end(refusalOf(err))
 			return nil
 		}
@@ -92,6 +92,12 @@ func (in *inbound) takeUnsynced() []acknowledgement {
 	in.syncing = len(batch) > 0
 	in.synced.Broadcast()
 	return batch
+}
+
+func (in *inbound) full() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return len(in.unsynced) >= maxUnsynced
 }
 
 // hold notes a message of QoS 2 until its PUBREL. It is safe unless it waits for neighbors.

@@ -58,3 +58,16 @@ func TestAReconnectDoesNotGetAroundTheCopies(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientThatIsNoLongerReadDoesNotWaitForCopies(t *testing.T) {
+	withLAN(t, 0, func(l *lan) {
+		old := l.add(node.Config{Copies: 2}, Config{}).connect("old", v311)
+		for id := range uint16(3 * maxUnsynced) {
+			old.write(&packet.Packet{Type: packet.Publish, Topic: "t", QoS: 1, ID: id + 1})
+		}
+		old.wantEnd(0)
+		if l.lines("1 of 2 copies: check") == 0 {
+			t.Error("the connection has ended for another reason")
+		}
+	})
+}

@@ -59,7 +59,7 @@ func (n *Node) sendWaits(p *Post) bool { return !p.Async && cmp.Or(p.Copies, n.c
 // Post.Copies. Transient messages need none. It may be called again for the same receipts.
 //
 // This node and its neighbors count. With Config.Data only synced disks do, and while this node's own fails, a neighbor's takes
-// its place, except for a message with a key. A node that is SendOnly or ShortLived does not count itself.
+// its place, except for a message with a key. Without a folder, a node that is SendOnly or ShortLived does not count itself.
 //
 // It waits for neighbors for five seconds at most. The error is a *CopiesError, or one of those of [Node.SyncMessages].
 func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
@@ -82,7 +82,9 @@ func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 		case err := <-w.done:
 			return err
 		case <-n.stop:
-			return ErrClosed
+			if len(w.done) == 0 {
+				return ErrClosed
+			}
 		case <-ended:
 			n.tell(func(time.Time) { request.Expire() })
 		}

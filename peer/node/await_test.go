@@ -134,6 +134,9 @@ func TestANeighborsDiskStandsInForAFailingOne(t *testing.T) {
 		wantShort(t, send("third", "", 2), 1, 2)
 		machines[1].fail(syscall.EIO, nil)
 		wantNotSaved("a message without any disk", send("fourth", "", 1))
+		machines[0].fail(nil, nil)
+		machines[1].fail(nil, nil)
+		must(t, send("while both recover", "", 2))
 	})
 }
 
@@ -192,6 +195,44 @@ func TestAnImportsKeysAndOthersOutliveEachOtherAndARestart(t *testing.T) {
 			if first[i].ID() != second[i].ID() || first[i].Repeated || second[i].Repeated != posts[i].Bulk {
 				t.Fatalf("%q gives %+v, and then %+v", posts[i].Key, first[i], second[i])
 			}
+		}
+	})
+}
+
+func TestALongIntervalHoldsUpNeitherAFloodNorTheEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		l := newLAN(t, 1, 1, func(i int, c *Config) {
+			m.configure(i, c)
+			c.RetainBytes, c.SyncEvery = MinRetainBytes, time.Hour
+		})
+		time.Sleep(time.Minute)
+		began := time.Now()
+		for _, text := range numbered(1, 20_000) {
+			_, err := l.nodes[0].Publish(t.Context(), []byte(text))
+			must(t, err)
+		}
+		skipped := l.nodes[0].mustStatus().Disk.Skipped
+		l.close()
+		if took := time.Since(began); took > time.Minute || skipped > 0 || !m.hasSynced("message 20000") {
+			t.Errorf("it takes %v, skips %d messages, or has not synced the last", took, skipped)
+		}
+	})
+}
+
+func TestAnImportGetsPastLinesThatHaveExpired(t *testing.T) {
+	withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
+		var posts []Post
+		for _, key := range []string{"yesterday", "today"} {
+			posts = append(posts, Post{Key: key, Bulk: true, Copies: 2})
+			_, err := l.nodes[0].SendAll(l.t.Context(), posts)
+			must(l.t, err)
+			time.Sleep(2 * time.Minute)
+		}
+		l.stop(l.nodes[1])
+		for range 2 { // a line that is still kept needs its copies, also when it is repeated
+			_, err := l.nodes[0].SendAll(l.t.Context(), append(posts, Post{Key: "now", Bulk: true, Copies: 2}))
+			wantShort(l.t, err, 1, 2)
 		}
 	})
 }

@@ -75,7 +75,7 @@ type Config struct {
 	Data string
 	// Copies is Post.Copies for messages that do not choose. From 1 on, Publish and Send wait for them.
 	Copies int
-	// SyncEvery is how often Data is synced while no sender waits for that, from a second to an hour. It is what a power cut
+	// SyncEvery is how often Data is synced while no sender waits for that, from a second to an hour. It is what a crash
 	// may cost of such messages. Zero means a second.
 	SyncEvery time.Duration
 	// Restoring is told how much of Data has been read, every few megabytes, if it is set. Start calls it.

@@ -163,3 +163,9 @@ func (q *outgoing) wakeCallers(lane outbox.Lane) {
 		q.room[lane] = nil
 	}
 }
+
+func (q *outgoing) forgottenBulkKeys() uint64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.ForgottenBulkKeys()
+}

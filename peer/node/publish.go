@@ -43,7 +43,7 @@ func inOutbox(receipts []Receipt) iter.Seq[outbox.Receipt] {
 	return func(yield func(outbox.Receipt) bool) {
 		for i := range receipts {
 			r := &receipts[i]
-			known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed}
+			known := outbox.Receipt{ID: outbox.ID{Origin: r.Origin, Seq: r.Seq}, Copies: int(r.copies), Keyed: r.keyed, Repeated: r.Repeated}
 			if r.Transient {
 				known.Lane = outbox.Transient
 			}

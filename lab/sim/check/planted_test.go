@@ -28,8 +28,9 @@ var foundAt = map[planted.Bug]uint64{
 	planted.PurgePassive: 89, planted.TurnAway: 15, planted.ServeSiphoners: 57, planted.NeverBridge: 29, planted.NeverProbe: 75,
 	planted.NeverElect: 106, planted.TrustShortLived: 46, planted.DropBeyondHole: 116, planted.TrustPosition: 81,
 	planted.IgnoreGone: 432, planted.ForgetAnnounced: 432, planted.AckBeforeSync: 33, planted.VersionByClock: 47,
-	planted.ForgetClocks: 40, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 11,
+	planted.ForgetClocks: 80, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 68,
 	planted.InventGap: 15, planted.NeverAskForNames: 50, planted.KeepSilentHolders: 96,
+	planted.ForgetKeys: 33, planted.PublishBeforeSync: 151, planted.PassUnconfirmed: 37, planted.HoldUnsynced: 33,
 }
 
 // onlyBy are bugs for which one rule was written. Another rule that stumbles over them would hide that it is blind.
