@@ -120,12 +120,16 @@ func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 		r.own = o.cfg.Disk.Borrow().ticket(r.Spans)
 		o.cfg.Disk.Return()
 	}
+	neighbors := r.Copies - 1
+	if r.Local || o.diskErr() != nil || o.cfg.Visitor {
+		neighbors++
+	}
 	for _, x := range r.runs {
 		if x.repeated { // lines whose retention is over need no copies, or the import could never get past them
 			x.First = max(x.First, replica.Oldest(o.core.Log(), x.Publisher))
 		}
 		if x.First <= x.Last {
-			r.polls = append(r.polls, o.core.Replicas().Begin(x.Range))
+			r.polls = append(r.polls, o.core.Replicas().Begin(x.Range, neighbors))
 		}
 	}
 	o.requests = append(o.requests, r)

@@ -14,8 +14,9 @@
 //
 // # Rules
 //
-// A publisher asks all neighbors that would count, lazy ones too. A peer opens three links, so three copies need no routing.
-// The new questions of one turn are merged. Each is repeated by itself every [askEvery] until its caller has an answer.
+// Each question costs a neighbor a sync. So a publisher asks only as many as it needs, those that have answered first before.
+// The new questions of one turn are merged. Each is repeated by itself every [askEvery], to all neighbors that would count, until
+// its caller has an answer. A peer opens three links, so three copies need no routing.
 //
 // So a neighbor may drop any question: one beyond its limits, one about messages in a hole, and all while its copies would not
 // last. That is so at a visitor, at a peer that stops, and in the first second of a peer without a disk.

@@ -9,17 +9,21 @@ import (
 // askEvery is how often an open question is repeated: longer than most syncs of an SD card, and short beside a caller's patience.
 const askEvery = 250 * time.Millisecond
 
+// askAllEvery is after how many questions all neighbors are asked again, to see which are the quickest.
+const askAllEvery = 64
+
 // Poll counts the neighbors that hold a range.
 type Poll struct {
 	Range
+	needed  int // how many neighbors
 	holders []*link
 	askAt   time.Time // zero if it is new
 	ended   bool
 }
 
-// Begin begins a poll. Ask follows in the same turn.
-func (s *State) Begin(r Range) *Poll {
-	p := &Poll{Range: r}
+// Begin begins a poll that needs so many neighbors. Ask follows in the same turn.
+func (s *State) Begin(r Range, needed int) *Poll {
+	p := &Poll{Range: r, needed: needed}
 	s.polls = append(s.polls, p)
 	return p
 }
@@ -49,6 +53,7 @@ func (s *State) onHolds(l *link, r Range) {
 	for _, p := range s.polls {
 		if r.covers(p.Range) {
 			p.holders = append(slices.DeleteFunc(p.holders, replaced), l)
+			l.quick = l.quick || len(p.holders) <= p.needed
 		}
 	}
 }
@@ -57,13 +62,15 @@ func (s *State) onHolds(l *link, r Range) {
 func (s *State) Ask(now time.Time, onlyDisks bool) (next time.Time) {
 	s.polls = slices.DeleteFunc(s.polls, func(p *Poll) bool { return p.ended })
 	var fresh []Range
+	needed := 0
 	for _, p := range s.polls {
 		switch {
 		case p.askAt.IsZero():
 			fresh = append(fresh, p.Range)
+			needed = max(needed, p.needed)
 			p.askAt = now.Add(askEvery)
 		case s.changed || !now.Before(p.askAt):
-			s.want(p.Range, p.holders, onlyDisks)
+			s.askAll(p.Range, p.holders, onlyDisks)
 			p.askAt = now.Add(askEvery)
 		}
 		if next.IsZero() || p.askAt.Before(next) {
@@ -72,14 +79,26 @@ func (s *State) Ask(now time.Time, onlyDisks bool) (next time.Time) {
 	}
 	s.changed = false
 	for _, r := range merge(fresh) {
-		s.want(r, nil, onlyDisks)
+		s.askQuickest(r, needed, onlyDisks)
 	}
 	return next
 }
 
-func (s *State) want(r Range, except []*link, onlyDisks bool) {
+func (s *State) askQuickest(r Range, needed int, onlyDisks bool) {
+	quick := slices.DeleteFunc(slices.Clone(s.links), func(l *link) bool { return !l.quick || !l.counts(onlyDisks) })
+	if s.asked++; len(quick) < needed || s.asked%askAllEvery == 0 {
+		s.askAll(r, nil, onlyDisks)
+		return
+	}
+	for _, l := range quick[:needed] {
+		l.send(noteWant, r)
+	}
+}
+
+func (s *State) askAll(r Range, except []*link, onlyDisks bool) {
 	for _, l := range s.links {
 		if l.counts(onlyDisks) && !slices.Contains(except, l) {
+			l.quick = false
 			l.send(noteWant, r)
 		}
 	}

@@ -30,6 +30,7 @@ type link struct {
 	askable bool // it takes notes, and stays
 	saves   bool
 	down    bool
+	quick   bool        // its answer has been needed since all were last asked
 	notes   []wire.Note // to be sent
 
 	wants    []want
@@ -49,7 +50,8 @@ type State struct {
 
 	links   []*link
 	polls   []*Poll
-	changed bool // a neighbor has become worth asking
+	asked   uint64 // new questions
+	changed bool   // a neighbor has become worth asking
 }
 
 func (s *State) link(conn wire.Conn) *link {

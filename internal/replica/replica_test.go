@@ -45,7 +45,7 @@ func wantSent(t *testing.T, s *State, kind wire.NoteKind, ranges ...Range) {
 func TestQuestionsAreMergedAndThenRepeatedSingly(t *testing.T) {
 	s := linked("10.0.0.1:49152")
 	for _, seq := range []uint64{2, 1, 7} {
-		s.Begin(span(seq, seq))
+		s.Begin(span(seq, seq), 1)
 	}
 	next := s.Ask(began, false)
 	wantSent(t, s, noteWant, span(1, 2), span(7, 7))
@@ -56,7 +56,7 @@ func TestQuestionsAreMergedAndThenRepeatedSingly(t *testing.T) {
 
 func TestARestartedNeighborIsOneCopy(t *testing.T) {
 	s := linked("10.0.0.1:49152", "10.0.0.1:49152", "10.0.0.2:49152")
-	p := s.Begin(span(1, 2))
+	p := s.Begin(span(1, 2), 2)
 	s.TakeNote(began, 1, noteOf(noteHolds, span(1, 2)))
 	s.TakeNote(began, 2, noteOf(noteHolds, span(1, 2)))
 	s.TakeNote(began, 3, noteOf(noteHolds, span(2, 9)))
@@ -90,4 +90,32 @@ func TestAHoleIsNoCopy(t *testing.T) {
 	if s.Serve(began.Add(2*wantFor), &log); s.Dropped != 1 || s.Wanted() {
 		t.Errorf("%d questions are dropped, want 1; old ones still wait: %v", s.Dropped, s.Wanted())
 	}
+}
+
+func TestOnlyTheQuickestNeighborIsAskedUntilItIsLate(t *testing.T) {
+	s := linked("10.0.0.1:49152", "10.0.0.2:49152")
+	wantAsked := func(now time.Time, want ...wire.Conn) {
+		t.Helper()
+		s.Ask(now, false)
+		var got []wire.Conn
+		s.Sends(func(conn wire.Conn, _ []wire.Note) { got = append(got, conn) })
+		if !slices.Equal(got, want) {
+			t.Errorf("links %v are asked, want %v", got, want)
+		}
+	}
+	answer := func(p *Poll, conns ...wire.Conn) {
+		for _, conn := range conns {
+			s.TakeNote(began, conn, noteOf(noteHolds, p.Range))
+		}
+		p.End()
+	}
+	p := s.Begin(span(1, 1), 1)
+	wantAsked(began, 1, 2)
+	answer(p, 2, 1)
+	p = s.Begin(span(2, 2), 1)
+	wantAsked(began, 2)
+	wantAsked(began.Add(askEvery), 1, 2)
+	answer(p, 1)
+	s.Begin(span(3, 3), 1)
+	wantAsked(began.Add(askEvery), 1)
 }

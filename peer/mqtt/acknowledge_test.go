@@ -3,6 +3,7 @@ package mqtt
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hearsay/peer/mqtt/internal/packet"
@@ -66,6 +67,7 @@ func TestAClientThatIsNoLongerReadDoesNotWaitForCopies(t *testing.T) {
 			old.write(&packet.Packet{Type: packet.Publish, Topic: "t", QoS: 1, ID: id + 1})
 		}
 		old.wantEnd(0)
+		synctest.Wait() // for the log
 		if l.lines("1 of 2 copies: check") == 0 {
 			t.Error("the connection has ended for another reason")
 		}
