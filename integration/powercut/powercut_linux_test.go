@@ -176,19 +176,28 @@ func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
 	}
 	long := strings.Repeat("x", 60_000)
 	sent := 0
-	eventually(t, "a sender gets an error", func() error {
+	eventually(t, "the neighbor's disk stands in", func() error {
 		sent++
-		if _, err := m.call("POST", "/messages", "", long); err == nil || !strings.Contains(err.Error(), "no space left") {
-			return fmt.Errorf("the error is %v", err)
+		_, err := m.call("POST", "/messages", "", long)
+		if status, _ := m.call("GET", "/status", "", ""); err != nil || !strings.Contains(status, "disk-failing") {
+			return fmt.Errorf("the error is %v, and the status %s", err, status)
 		}
 		return nil
 	})
+	if _, err := m.call("POST", "/messages", "new", "refused"); err == nil || !strings.Contains(err.Error(), "no space left") {
+		t.Errorf("a new id gets the error %v", err)
+	}
 	eventually(t, "relaying goes on", func() error {
 		if got := len(neighbor.printed("full: x")); got < sent {
 			return fmt.Errorf("the neighbor has %d of %d", got, sent)
 		}
 		return nil
 	})
+	neighbor.kill()
+	sent++
+	if _, err := m.call("POST", "/messages", "", long); err == nil || !strings.Contains(err.Error(), "no space left") {
+		t.Errorf("with no disk in reach the error is %v", err)
+	}
 	must(t, os.Remove(m.path("filler")))
 	eventually(t, "saving resumes", func() error {
 		_, err := m.call("POST", "/messages", "again", "again")

@@ -26,7 +26,7 @@ func (h *Host) pretend() {
 	if k := l.runs[h.origin].speaker; k >= 0 {
 		seq += uint64(len(l.Speakers[k].Messages))
 	}
-	l.publish(h.w, h, seq, []byte("lost"), w.Now())
+	l.publish(h.w, h, seq, []byte("lost"), h.w.Now())
 }
 
 // What reaches nobody is owed to whom the promises say, and to nobody else.

@@ -167,7 +167,9 @@ func (c *client) writeRecord(ctx context.Context, post node.Post) error {
 	post.Topic = c.sessionTopic()
 	post.Keep = true
 	post.Hidden = true
-	post.Copies = min(c.server.node.Copies(), 1) // with more, no client could connect to a lone peer
+	if !post.Transient {
+		post.Copies = min(c.server.node.Copies(), 1) // with more, no client could connect to a lone peer
+	}
 	post.Replaces = c.session.written
 	receipt, err := c.server.post(ctx, post)
 	if errors.Is(err, node.ErrReplaced) {

@@ -19,16 +19,16 @@ func (n *Node) Flush(ctx context.Context) error {
 		return err
 	}
 	select {
-	case <-done:
-		return nil
+	case err := <-done:
+		return err
 	case <-ctx.Done():
 		n.tell(func(time.Time) { q.CancelFlush(done) })
 		return context.Cause(ctx)
 	case <-n.stop:
 	}
 	select {
-	case <-done:
-		return nil
+	case err := <-done:
+		return err
 	default:
 		return ErrClosed
 	}
