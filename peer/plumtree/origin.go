@@ -76,6 +76,9 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, movedAt: t.now}
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
+		if cap(l.views) < t.log.Slots() { // append would copy a large table five times over, within one turn
+			l.views = slices.Grow(l.views, min(len(l.views), max(t.room-len(l.views), 0)))
+		}
 		l.views = append(l.views, make([]view, t.log.Slots()-len(l.views))...)
 	}
 	t.byName[name] = o
@@ -125,7 +128,8 @@ func (t *Tree) forget(o *origin) {
 	t.backfill.incomplete.remove(o)
 	o.forgotten = true
 	delete(t.byName, o.ID)
-	t.origins = slices.DeleteFunc(t.origins, func(x *origin) bool { return x == o })
+	i := slices.Index(t.origins, o)
+	t.origins = slices.Delete(t.origins, i, i+1)
 	t.log.Forget(&o.Origin)
 }
 

@@ -295,7 +295,8 @@ func (r *repair) settle(o *origin) {
 		return
 	}
 	o.repair.missing = missing{due: never}
-	r.behind = slices.DeleteFunc(r.behind, func(x *origin) bool { return x == o })
+	i := slices.Index(r.behind, o)
+	r.behind = slices.Delete(r.behind, i, i+1)
 	if len(r.behind) == 0 {
 		r.busyUntil = 0
 		r.endCatchUps()
