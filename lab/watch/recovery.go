@@ -130,7 +130,7 @@ func (a Aftermath) whole() string {
 	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
 		return "the mesh was whole already"
 	case a.Kind == fleet.Heal && a.Healed == 0:
-		return "the peers had linked again before the lab had ended the cut at the last one"
+		return "the mesh was whole again before the lab had removed the last cut"
 	case a.Ends() && a.Waited > 0:
 		return "" // that messages flow again says it
 	case a.Cut:
