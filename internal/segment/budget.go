@@ -35,6 +35,15 @@ type dated struct {
 // ages is how old the messages of a closed segment are, the newest first. Unused parts have no weight.
 type ages [quantiles]dated
 
+func (a *ages) oldest() (at int64) {
+	for _, part := range a {
+		if part.weight > 0 {
+			at = part.at
+		}
+	}
+	return at
+}
+
 // ageTally gathers the ages of one segment.
 type ageTally struct {
 	messages []dated
@@ -52,7 +61,7 @@ func (t *ageTally) add(at, weight int64) {
 func (t *ageTally) markSynced() { t.synced = len(t.messages) }
 
 // finish sets the ages of a segment from its synced messages, and begins anew.
-func (t *ageTally) finish(segment *Segment) {
+func (t *ageTally) finish(segment *Segment, least int64) {
 	messages := t.messages[:t.synced]
 	var total, written int64
 	for i, m := range t.messages {
@@ -72,7 +81,7 @@ func (t *ageTally) finish(segment *Segment) {
 		parts[part].weight += m.weight
 	}
 	if total > 0 { // notes, damage and the rest of a block count as its oldest message
-		parts[part].weight += max(segment.weight, blockSize) - written
+		parts[part].weight += max(segment.weight, least) - written
 	}
 	*t = ageTally{messages: t.messages[:0]}
 }
@@ -82,9 +91,9 @@ func newestFirst(a, b dated) int { return cmp.Compare(b.at, a.at) }
 // budget is how much the folder keeps now.
 func (s *Saver) budget() int64 {
 	if s.settled() || s.stuck() {
-		return int64(s.cfg.RetainBytes)
+		return s.limit
 	}
-	return max(int64(s.cfg.RetainBytes), s.retention.weightFound)
+	return max(s.limit, s.retention.weightFound)
 }
 
 // stuck reports whether the disk has not let the peer settle. If it is full, a lower budget is the remedy.
@@ -107,14 +116,17 @@ func (s *Saver) firstIsOutdated() bool {
 	return newer >= s.budget()
 }
 
-// horizon is the time up to which the other segments outdate the messages of the first.
-func (s *Saver) horizon() int64 {
-	var parts []dated
-	for i := 1; i < len(s.segments); i++ {
+// byAge lists the weights of the segments from an index on, the newest first.
+func (s *Saver) byAge(from int) (parts []dated) {
+	for i := from; i < len(s.segments); i++ {
 		parts = append(parts, s.segments[i].ages[:]...)
 	}
 	slices.SortFunc(parts, newestFirst)
-	room := s.budget()
+	return parts
+}
+
+// filledAt is the time since which so many bytes were published.
+func filledAt(parts []dated, room int64) int64 {
 	for _, part := range parts {
 		room -= part.weight
 		if room <= 0 {
@@ -132,7 +144,7 @@ func (s *Saver) crowded() bool {
 	}
 	var sum int64
 	for i := 1; i < closed; i++ {
-		sum += max(s.segments[i].weight, blockSize)
+		sum += max(s.segments[i].weight, s.leastWeight())
 	}
 	return sum >= crowdedAt*s.budget()
 }
@@ -151,7 +163,7 @@ func (s *Saver) copyFirst(now time.Time) bool {
 		return false
 	}
 	first := &s.segments[0]
-	copies, err := s.readSince(*first, s.horizon())
+	copies, err := s.readSince(*first, filledAt(s.byAge(1), s.budget()))
 	if err != nil {
 		s.deleteFailed(now, fmt.Errorf("read %s to keep its newest messages: %w", first.Name, err))
 		return false

@@ -160,7 +160,7 @@ func TestASegmentThatCannotBeReadIsNotDeletedEarly(t *testing.T) {
 
 func TestALowerBudgetMakesRoomOnTheFullDiskOfANewPeer(t *testing.T) {
 	r := newBudgetRun(t)
-	r.cfg.RetainBytes *= 4
+	r.limit *= 4
 	r.receive(130, 30, savedDay.Add(-time.Second), -time.Millisecond)
 	r.disk.failAppend = errDisk
 	r.saverRun = startSaver(t, r.disk, r.now)

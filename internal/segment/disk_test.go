@@ -19,6 +19,7 @@ import (
 type fakeDisk struct {
 	files      map[string]*fakeFile
 	syncs      int
+	read       int // bytes
 	failAppend error
 	failSync   error
 	failRemove error
@@ -47,11 +48,15 @@ func (d *fakeDisk) List() (files []File, _ error) {
 }
 
 func (d *fakeDisk) ReadAt(name string, p []byte, offset int64) (int, error) {
+	if d.files[name] == nil {
+		return 0, fs.ErrNotExist
+	}
+	d.read += len(p)
 	data := d.files[name].data
 	if d.badBlock > 0 && offset < d.badBlock+blockSize && offset+int64(len(p)) > d.badBlock {
 		return copy(p, data[offset:max(offset, d.badBlock)]), io.ErrNoProgress
 	}
-	return copy(p, data[offset:]), nil
+	return copy(p, data[min(offset, int64(len(data))):]), nil
 }
 
 func (d *fakeDisk) Create(name string) error {

@@ -10,7 +10,7 @@
 //	segment   an append-only file of records. Its name has its number, its salt and the version of the format
 //	salt      eight random bytes with which each record of a segment begins. After damage the scanner searches for them
 //	marker    an empty file whose name says which segments must exist
-//	run       a peer from its start to its end
+//	run       a peer from its start to its end. A [Run] is consecutive messages of one
 //	torn      the unfinished write at the end of a segment. It was never synced, so it is no damage
 //	retired   a segment that has left the marker, and waits for its deletion
 //
@@ -24,6 +24,13 @@
 //	saver.go               the [Saver]: when to write, sync and begin a segment; retries; wrong clocks
 //	retention.go           which segments are deleted, and when
 //	budget.go              the limit of bytes: which messages are outdated, and the copying of the others
+//	open.go                the start: which segments are read, and which are known by their indexes
+//	extent.go, stock.go    which messages a segment has, and which a folder has of one origin
+//	indexer.go, bloom.go   where in a segment they lie, and which topics a block may have
+//	indexfile.go           that as a file
+//	catalog.go             what the saver tells readers; it reads a segment again when they find damage
+//	pager.go               reads the next messages for a reader, on any goroutine
+//	survey.go              reads a folder without a saver
 //	series.go              what the files of values need: segments without retention, and segments of the log that wait for them
 //
 // # Rules
@@ -44,6 +51,7 @@
 //   - A run never writes to a segment of an earlier run. Nothing is truncated or overwritten.
 //   - The folder has the newest messages that fit the limit of bytes, in whatever order they were added.
 //   - Damage costs only the records that it touches.
+//   - An index is a cache. Only a reading of the segment itself decides that a message is lost.
 //   - The marker may claim too little, and never too much. So no power cut looks like a deleted segment.
 //   - The segment with the only synced copy of the newest note is not deleted.
 package segment

@@ -32,6 +32,11 @@ type Segment struct {
 	values bool          // it may have a kept value
 	ages   ages          // zero while it is open
 	copied bool          // its messages that are not outdated have been added to a later segment
+
+	extent   *Extent // nil unless the saver has a catalog
+	partial  bool    // that lacks messages or has other times than the file, so it makes no index
+	checks   int     // how often a reader has had the segment read again
+	failures int     // how often that has failed, in a row
 }
 
 // ErrLaterFormat is returned for a folder to which a later release has written.
@@ -62,6 +67,7 @@ type folder struct {
 	marking marking
 	scanner scanner
 	decoder decoder
+	ages    ageTally // of the segment that is being read
 }
 
 // ReadFolder shows visit every intact record, in the order of the files and with the times that were saved. The record is lent.
@@ -73,7 +79,7 @@ func ReadFolder(disk Disk, visit func(segment string, r *Record)) (Contents, err
 	}
 	for i := range f.Segments {
 		s := &f.Segments[i]
-		f.read(s, func(saved time.Time) time.Time { return saved }, func(r *Record) { visit(s.Name, r) })
+		f.read(s, shifted(s.step), func(r *Record, _ block) { visit(s.Name, r) })
 	}
 	return f.Contents, nil
 }
@@ -158,28 +164,29 @@ func (f *folder) readHeader(s *Segment) error {
 	return nil
 }
 
-// read visits the messages and notes of a segment. Their times go through convert.
-func (f *folder) read(s *Segment, convert func(saved time.Time) time.Time, visit func(*Record)) {
+// read visits the messages and notes of a segment.
+func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 	var r Record
 	f.scanner.begin(s, s.Size)
 	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
 		s.weight += e.weight()
-		at := convert(e.time().Add(s.step))
+		at := time.Unix(0, d.of(e))
 		switch e.kind() {
 		case kindHeader:
 			s.opened = at
 		case kindNote:
 			r = Record{Note: true, Published: at, Body: e.body()}
-			visit(&r)
+			visit(&r, f.scanner.placeOf(e))
 		case kindMessage:
 			if !f.decoder.message(e, at, &r) {
 				s.Damaged += int64(len(e))
 				continue
 			}
 			s.Messages++
+			s.partial = s.partial || at.UnixNano() != e.nanos()+d.shift
 			s.values = s.values || MayKeep(r.Body)
 			s.newest = later(s.newest, at)
-			visit(&r)
+			visit(&r, f.scanner.placeOf(e))
 		}
 	}
 	s.weight += s.Damaged + s.Torn
@@ -245,4 +252,25 @@ func (f *folder) lastTime(now time.Time) time.Time {
 		return all
 	}
 	return plausible
+}
+
+// readBlock visits the messages in a piece of a segment, and reports whether that is intact.
+func (f *folder) readBlock(x *Extent, b block, visit func(*Record)) bool {
+	s := Segment{File: x.File, id: x.id}
+	var r Record
+	f.scanner.seek(&s, b)
+	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
+		if e.kind() == kindMessage && f.decoder.message(e, time.Unix(0, x.dating.of(e)), &r) {
+			visit(&r)
+		}
+	}
+	return s.Damaged+s.Torn == 0 && s.Err == nil
+}
+
+// forgetRecords prepares a segment for being read again.
+func (s *Segment) forgetRecords() {
+	*s = Segment{
+		File: s.File, Missing: s.Missing, id: s.id, header: s.header, step: s.step,
+		opened: s.opened, synced: s.synced, values: s.values, copied: s.copied, checks: s.checks,
+	}
 }

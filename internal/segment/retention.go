@@ -62,6 +62,7 @@ func (s *Saver) retireOld(now time.Time) {
 			s.close()
 		}
 		s.retention.retired = append(s.retention.retired, s.segments[0])
+		s.dropIndex(&s.segments[0])
 		s.segments = slices.Delete(s.segments, 0, 1)
 	}
 	if len(s.retention.retired) > before {
@@ -168,7 +169,7 @@ func (s *Saver) expiry() time.Time {
 // weight is what all segments count toward the budget.
 func (s *Saver) weight() (sum int64) {
 	for i := range s.segments {
-		sum += max(s.segments[i].weight, blockSize)
+		sum += max(s.segments[i].weight, s.leastWeight())
 	}
 	return sum
 }

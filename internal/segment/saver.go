@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"hearsay/peer/planted"
@@ -15,8 +14,11 @@ const (
 	syncInterval = time.Second
 	// RetryInterval is how soon a new segment is tried after a failure.
 	RetryInterval = 2 * time.Second
-	// maxSegment bounds a segment, and so what is held in memory until it is synced.
+	// maxSegment bounds a segment, which is deleted as a whole.
 	maxSegment = 16 << 20
+	// maxPending bounds what is held in memory until it is synced.
+	maxPending = 4 << 20
+
 	// segmentShare divides the retention's bytes and time into those of one segment. The log has as many chunks.
 	segmentShare = 16
 	// clockStepMin is the least change of the wall clock that is followed. Smaller ones are drift.
@@ -68,6 +70,8 @@ type Saver struct {
 	marking   marking
 	status    SaverStatus
 	found     Found
+	limit     int64    // of bytes
+	catalog   *catalog // nil unless the log is read from the files
 }
 
 // SaverStatus is a Saver's account of itself.
@@ -80,6 +84,11 @@ type SaverStatus struct {
 	Err       error  // why nothing is being saved; nil once a sync has succeeded again
 	DeleteErr error  // why the oldest segment cannot be deleted
 	MarkErr   error  // why the marker is out of date
+
+	DamagedBytes    int64  // that were found after the start
+	MissingSegments int    // likewise
+	Rechecks        uint64 // segments that were read again, since they or their indexes were damaged
+	IndexErrors     uint64 // indexes that could not be written, and stay in memory
 }
 
 // Found is what was in the folder at the start.
@@ -88,82 +97,6 @@ type Found struct {
 	NewDamage   bool          // a segment is damaged or missing, and the last run did not know that
 	ClockBehind time.Duration // how long before the last saved time the wall clock is
 	ClockAhead  time.Duration // how long after it, if that is too long to be an outage
-}
-
-// OpenSaver hands restore all that is saved, in the order of the files, and the newest note last. Records may be expired or
-// repeated, and their bodies are lent. Their times are the core's, whose clock says now, and none is later than that.
-func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
-	f, err := openFolder(disk)
-	if err != nil {
-		return nil, err
-	}
-	s := &Saver{disk: disk, cfg: cfg, rng: rng, number: f.nextNumber(), marking: f.marking, run: rng.Uint64() | 1}
-	if last := f.lastTime(now); last.After(now) {
-		s.skew = last.Sub(now)
-		s.found.ClockBehind = s.skew
-	} else if !last.IsZero() && now.Sub(last) > clockJump {
-		s.found.ClockAhead = now.Sub(last)
-	}
-	s.restore(f, now, restore)
-	s.found.Contents = Contents{slices.Clone(f.Segments), f.MissingAtEnd}
-	s.damage, s.found.NewDamage = f.damage()
-	s.segments = f.Segments
-	s.retention = retention{started: now, weightFound: s.weight()}
-	if s.marking.oldest == 0 {
-		s.marking.oldest = s.firstNumber()
-	}
-	if len(s.segments) > 0 {
-		// A killed peer may have left records that are only in the page cache. They count as saved from now on.
-		if last := s.last(); disk.Sync(last.Name) == nil {
-			last.synced = max(last.synced, last.Size-last.Torn)
-		} else {
-			s.status.Errors++
-		}
-	}
-	return s, nil
-}
-
-func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
-	now = now.Round(0)
-	// What a wrong clock has dated in the future is as young as it can be: it ended when the next segment began.
-	ends := make([]time.Time, len(f.Segments))
-	end := now
-	for i := len(ends) - 1; i >= 0; i-- {
-		ends[i] = end
-		next := &f.Segments[i]
-		if opened := next.header.opened.Add(next.step - s.skew); !next.header.opened.IsZero() && opened.Before(now) {
-			end = opened
-		}
-	}
-	var note Record
-	for i := range f.Segments {
-		segment := &f.Segments[i]
-		convert := func(saved time.Time) time.Time {
-			if at := saved.Add(-s.skew); !at.After(now) {
-				return at
-			}
-			return ends[i]
-		}
-		f.read(segment, convert, func(r *Record) {
-			if !r.Note {
-				s.ages.add(r.Published.UnixNano(), int64(len(r.Body)+Overhead))
-				restore(r)
-				return
-			}
-			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)}
-			s.noteIn = segment.id.number
-		})
-		s.ages.markSynced()
-		s.ages.finish(segment)
-		if segment.opened.IsZero() {
-			segment.opened = ends[i]
-		}
-	}
-	if note.Note {
-		s.note = AppendRecord(nil, &note)
-		s.note.seal(s.skew)
-		restore(&note)
-	}
 }
 
 // Found tells what OpenSaver met.
@@ -188,10 +121,10 @@ func (s *Saver) Add(records []byte) {
 }
 
 // roomFor is the capacity to which pending grows. Each step copies it into new memory, which is slow to touch. So a stream
-// gets all at once that it will need: a segment, and the batch that fills it.
+// gets all at once that it will need: all that may be pending, and the batch that fills it.
 func (s *Saver) roomFor(needed int) int {
-	segment := int(s.segmentSize())
-	if whole := segment + segment/2; needed > segment/16 && needed <= whole {
+	most := s.pendingSize()
+	if whole := most + most/2; needed > most/16 && needed <= whole {
 		return whole
 	}
 	return 2 * needed
@@ -202,11 +135,24 @@ func (s *Saver) Added() uint64 { return s.added }
 func (s *Saver) Saved() uint64 { return s.saved }
 
 // Full reports whether the caller should add no more for now. That lasts only while the disk fails.
-func (s *Saver) Full() bool { return int64(len(s.pending)) >= s.segmentSize() }
+func (s *Saver) Full() bool { return len(s.pending) >= s.pendingSize() }
 
-func (s *Saver) segmentSize() int64 { return int64(min(s.cfg.RetainBytes/segmentShare, maxSegment)) }
+func (s *Saver) pendingSize() int { return int(min(s.segmentSize(), maxPending)) }
 
-// SyncEvery lets messages that no caller waits for stay in memory for so long, or until they fill a segment. They are not
+// scaled is a size as it is with blocks of the usual size. A simulator's are smaller, and so is all else.
+func (s *Saver) scaled(bytes int64) int64 {
+	if s.catalog == nil {
+		return bytes
+	}
+	return bytes * int64(s.catalog.BlockBytes) / defaultBlock
+}
+
+func (s *Saver) segmentSize() int64 { return min(s.limit/segmentShare, s.scaled(maxSegment)) }
+
+// leastWeight is what the smallest file takes.
+func (s *Saver) leastWeight() int64 { return s.scaled(blockSize) }
+
+// SyncEvery lets messages that no caller waits for stay in memory for so long, or until the saver is full. They are not
 // even written before: a file system commits its journal every few seconds for a file that grows, which doubles the wear.
 func SyncEvery(s *Saver, interval time.Duration) { s.syncEvery = interval }
 
@@ -238,6 +184,7 @@ func (s *Saver) Step(now time.Time, waiting bool) error {
 	for s.copyFirst(now) {
 		s.saveAndDelete(now, true)
 	}
+	s.tendCatalog(now)
 	return s.status.Err
 }
 
@@ -279,7 +226,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 		waiting = false
 	}
 	full := s.last().Size >= s.segmentSize()
-	if !waiting && !full && now.Sub(s.syncedAt) < s.interval() {
+	if !waiting && !full && !s.Full() && now.Sub(s.syncedAt) < s.interval() {
 		return nil
 	}
 	if err := s.disk.Sync(s.last().Name); err != nil {
@@ -290,6 +237,7 @@ func (s *Saver) save(now time.Time, waiting bool) error {
 	s.status.Err = nil
 	s.saved = s.added
 	s.syncedAt = now
+	s.indexPending()
 	s.pending = s.pending[:0]
 	s.noted = false
 	s.written = 0
@@ -343,7 +291,8 @@ func (s *Saver) open(now time.Time) error {
 // close ends the open segment, if there is one.
 func (s *Saver) close() {
 	if s.writing {
-		s.ages.finish(s.last())
+		s.ages.finish(s.last(), s.leastWeight())
+		s.indexClosed()
 	}
 	s.writing = false
 }
@@ -403,6 +352,7 @@ func (s *Saver) Deadline() time.Time {
 	case len(s.pending) > 0 || s.rollDue:
 		next = later(s.syncedAt.Add(s.interval()), s.retention.started)
 	}
+	next = sooner(next, s.catalogDeadline())
 	return sooner(next, sooner(s.retireDeadline(), s.deleteDeadline()))
 }
 

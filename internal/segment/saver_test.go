@@ -256,7 +256,7 @@ func TestALaterFormatIsRefused(t *testing.T) {
 func TestALowerBudgetMakesRoomOnAFullDisk(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	r.cfg.RetainBytes *= 4
+	r.limit *= 4
 	for seq := uint64(1); seq < 20_000; seq += 100 {
 		r.commit(seq, seq+99)
 	}

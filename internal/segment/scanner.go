@@ -28,11 +28,16 @@ type scanner struct {
 
 // begin turns to the first bytes of a segment.
 func (s *scanner) begin(segment *Segment, bytes int64) {
+	s.seek(segment, block{0, min(bytes, segment.Size)})
+}
+
+// seek turns to a piece of a segment. The records of a piece up to readSize are good until the next call.
+func (s *scanner) seek(segment *Segment, b block) {
 	s.segment = segment
 	s.rest = nil
-	s.next = 0
-	s.end = min(bytes, segment.Size)
-	if size := int(min(s.end, readSize)); len(s.buf) < size {
+	s.next = b.from
+	s.end = b.to
+	if size := int(min(b.to-b.from, readSize)); len(s.buf) < size {
 		s.buf = make([]byte, size)
 	}
 }
@@ -128,4 +133,10 @@ func (s *scanner) read(p []byte) {
 		p = p[n:]
 		s.next += int64(n)
 	}
+}
+
+// placeOf is where the last record lies, which is e.
+func (s *scanner) placeOf(e encoded) block {
+	end := s.next - int64(len(s.rest))
+	return block{end - int64(len(e)), end}
 }

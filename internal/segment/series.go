@@ -61,6 +61,9 @@ func Held(s *Saver) (number uint64) {
 			number = segment.id.number
 		}
 	}
+	if c := s.catalog; c != nil && c.valuesDue.number > s.retention.released {
+		number = max(number, c.valuesDue.number)
+	}
 	return number
 }
 

@@ -1,0 +1,261 @@
+package segment
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"math/bits"
+	"slices"
+	"strings"
+	"time"
+	"unique"
+
+	"hearsay/peer/wire"
+)
+
+// An index file is a cache of one closed segment. It is never synced, and whatever is wrong with it, the segment is read again.
+//
+//	index   = head blocks topics keys
+//	section = length(4) crc32c(4) varints
+//
+// The start reads the head alone. Each checksum begins with the segment's salt, and times are as they were saved.
+
+const (
+	// IndexFolder is the name of the indexes' folder within a data folder.
+	IndexFolder = "index"
+	// indexSuffix has the version of the form. An index of another one is deleted.
+	indexSuffix = ".idx1"
+
+	sectionHead = 8
+)
+
+// sections are the offsets of those behind the head, and the size of the file.
+type sections struct{ blocks, topics, keys, end int64 }
+
+var errBadIndex = errors.New("the index is damaged")
+
+func indexName(segment string) string { return strings.TrimSuffix(segment, ".seg") + indexSuffix }
+
+// numbers is a section that is being written.
+type numbers []byte
+
+func (n *numbers) put(values ...int64) {
+	for _, v := range values {
+		*n = binary.AppendVarint(*n, v)
+	}
+}
+
+func (n *numbers) putBytes(b []byte) {
+	n.put(int64(len(b)))
+	*n = append(*n, b...)
+}
+
+func (n *numbers) putRun(r Run, shift int64) {
+	n.put(int64(r.First), int64(r.Last-r.First), r.Oldest-shift, r.Oldest-r.Before, r.Newest-r.Oldest)
+}
+
+func (n *numbers) sealed(id segmentID) []byte {
+	b := binary.LittleEndian.AppendUint32(nil, uint32(len(*n)))
+	return append(binary.LittleEndian.AppendUint32(b, sectionSum(id, *n)), *n...)
+}
+
+func sectionSum(id segmentID, b []byte) uint32 {
+	return crc32.Update(crc32.Checksum(id.salt[:], castagnoli), castagnoli, b)
+}
+
+// encodeIndex returns the index of a segment whose extent has its table, and where its sections lie.
+func encodeIndex(s *Segment, x *Extent) ([]byte, sections) {
+	var head, blocks, topics, keys numbers
+	shift := x.dating.shift
+	blocks.put(int64(len(x.table.blocks)))
+	for i, b := range x.table.blocks {
+		blocks.put(b.from, b.to)
+		topics.putBytes(x.table.topics[i])
+	}
+	for _, runs := range x.table.runs {
+		blocks.put(int64(len(runs)))
+		for _, r := range runs {
+			blocks.putRun(r.Run, shift)
+			blocks.put(int64(r.block))
+		}
+	}
+	for _, k := range x.table.keyed {
+		keys.put(k.from, k.to, int64(k.kind))
+	}
+
+	var values int64
+	if s.values {
+		values = 1
+	}
+	head.put(int64(len(blocks)), int64(len(topics)), x.Size, s.Torn, s.weight, values, int64(x.keys[0]), int64(x.keys[1]))
+	for _, part := range &s.ages {
+		head.put(part.at-shift, part.weight)
+	}
+	head.put(int64(len(x.Parts)))
+	for _, p := range x.Parts {
+		head.putBytes([]byte(p.Origin))
+		head.putBytes([]byte(p.Name))
+		head.put(int64(len(p.Runs)))
+		for _, r := range p.Runs {
+			head.putRun(r, shift)
+		}
+	}
+	file := slices.Concat(head.sealed(s.id), blocks.sealed(s.id), topics.sealed(s.id), keys.sealed(s.id))
+	return file, layout(int64(len(head)), int64(len(blocks)), int64(len(topics)), int64(len(file)))
+}
+
+func layout(head, blocks, topics, size int64) sections {
+	return sections{sectionHead + head, 2*sectionHead + head + blocks, 3*sectionHead + head + blocks + topics, size}
+}
+
+// section is one that is being read. After an error it returns zeros.
+type section struct {
+	rest []byte
+	err  error
+}
+
+// readSection reads the section at an offset of a segment's index, which has a size.
+func readSection(disk Disk, id segmentID, at, size int64) section {
+	name := indexName(id.name())
+	var head [sectionHead]byte
+	if at < 0 {
+		return section{err: errBadIndex}
+	}
+	if n, err := disk.ReadAt(name, head[:], at); n < len(head) {
+		return section{err: cmp.Or(err, errBadIndex)}
+	}
+	length := int64(binary.LittleEndian.Uint32(head[:]))
+	if length > size-at {
+		return section{err: errBadIndex}
+	}
+	b := make([]byte, length)
+	_, _ = disk.ReadAt(name, b, at+sectionHead) // the checksum tells
+	if sectionSum(id, b) != binary.LittleEndian.Uint32(head[4:]) {
+		return section{err: errBadIndex}
+	}
+	return section{rest: b}
+}
+
+// need notes an error unless a condition holds.
+func (s *section) need(ok bool) {
+	if !ok {
+		s.err = cmp.Or(s.err, errBadIndex)
+		s.rest = nil
+	}
+}
+
+func (s *section) number() int64 {
+	v, n := binary.Varint(s.rest)
+	s.rest = s.rest[max(n, 0):]
+	s.need(n > 0)
+	return v
+}
+
+// below reads a number from 0 up to, and without, a limit.
+func (s *section) below(limit int64) int64 {
+	if v := s.number(); 0 <= v && v < limit {
+		return v
+	}
+	s.need(false)
+	return 0
+}
+
+// count reads the length of a list.
+func (s *section) count() int { return int(min(s.below(int64(len(s.rest))), int64(len(s.rest)))) }
+
+func (s *section) bytes() []byte {
+	size := s.count()
+	b := s.rest[:size]
+	s.rest = s.rest[size:]
+	return b
+}
+
+func (s *section) run(shift int64) (r Run) {
+	r.First = uint64(s.number())
+	r.Last = r.First + uint64(s.number())
+	r.Oldest = s.number() + shift
+	r.Before = r.Oldest - s.number()
+	r.Newest = r.Oldest + s.number()
+	s.need(0 < r.First && r.First <= r.Last && r.Last <= wire.MaxSeq)
+	return r
+}
+
+func (s *section) block(size int64) block {
+	b := block{s.below(size), s.below(size + 1)}
+	s.need(b.from < b.to)
+	return b
+}
+
+// readHead returns a segment as if it had been read, by an index of some size. It reports false if that is not the segment's.
+func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
+	head := readSection(disk, s.id, 0, size)
+	length := int64(len(head.rest))
+	x := &Extent{File: s.File, Unread: true, id: s.id, dating: d}
+	x.at = layout(length, head.number(), head.number(), size)
+	head.need(head.number() == s.Size)
+	s.Torn = head.number()
+	head.need(s.synced <= s.Size-s.Torn)
+	s.weight = head.number()
+	s.values = head.number() == 1
+	x.Weight = s.weight
+	x.keys = [keyKinds]int{int(head.number()), int(head.number())}
+	for i := range s.ages {
+		s.ages[i] = dated{head.number() + d.shift, head.number()}
+	}
+	x.Parts = make([]Part, head.count())
+	for i := range x.Parts {
+		p := &x.Parts[i]
+		p.Origin = unique.Make(wire.Origin(head.bytes())).Value() // all segments name the same few
+		p.Name = unique.Make(string(head.bytes())).Value()
+		p.Runs = make([]Run, head.count())
+		head.need(len(p.Runs) > 0)
+		for j := range p.Runs {
+			p.Runs[j] = head.run(d.shift)
+			s.Messages += int(p.Runs[j].Count())
+		}
+	}
+	if _, newest := x.times(); len(x.Parts) > 0 {
+		s.newest = time.Unix(0, newest)
+		head.need(newest < d.limit)
+	}
+	s.extent = x.adopt()
+	return s, head.err == nil
+}
+
+// readTable returns the blocks and their runs, and with topics their filters too.
+func (x *Extent) readTable(disk Disk, topics bool) (*table, error) {
+	if x.table != nil {
+		return x.table, nil
+	}
+	s := readSection(disk, x.id, x.at.blocks, x.at.end)
+	t := &table{blocks: make([]block, s.count()), runs: make([][]blockRun, len(x.Parts))}
+	for i := range t.blocks {
+		t.blocks[i] = s.block(x.Size)
+	}
+	for i := range t.runs {
+		t.runs[i] = make([]blockRun, s.count())
+		for j := range t.runs[i] {
+			t.runs[i][j] = blockRun{s.run(x.dating.shift), int(s.below(int64(len(t.blocks))))}
+		}
+	}
+	if s.err != nil || !topics {
+		return t, s.err
+	}
+	s = readSection(disk, x.id, x.at.topics, x.at.end)
+	for range t.blocks {
+		filter := s.bytes()
+		s.need(bits.OnesCount(uint(len(filter))) == 1)
+		t.topics = append(t.topics, filter)
+	}
+	return t, s.err
+}
+
+// readKeyed returns where the messages with ids lie.
+func (x *Extent) readKeyed(disk Disk) (keyed []keyedRecord, err error) {
+	s := readSection(disk, x.id, x.at.keys, x.at.end)
+	for len(s.rest) > 0 {
+		keyed = append(keyed, keyedRecord{s.block(x.Size), int(s.below(keyKinds))})
+	}
+	return keyed, s.err
+}

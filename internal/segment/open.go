@@ -1,0 +1,250 @@
+package segment
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// OpenSaver hands restore all that is saved, in the order of the files, and the newest note last. Records may be expired or
+// repeated, and their bodies are lent. Their times are the core's, whose clock says now, and none is later than that.
+func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
+	s := &Saver{disk: disk, cfg: cfg, rng: rng, limit: int64(cfg.RetainBytes)}
+	return s.start(now, restore)
+}
+
+// LogConfig is for a log that is read from its files.
+type LogConfig struct {
+	Retain  time.Duration
+	Bytes   int64
+	Indexes Disk
+	// Keys is how many ids of senders, and how many of imports, the caller remembers.
+	Keys [keyKinds]int
+	// BlockBytes is what a reader takes at once. Zero is defaultBlock; a simulator has less.
+	BlockBytes int
+}
+
+const (
+	// defaultBlock takes an SD card about 10 ms, and keeps the indexes at 2 % of the log.
+	defaultBlock = 256 << 10
+	// The start reads the newest segments whatever their indexes say, since a crash has most likely hit those: checkedBlocks of
+	// them, and checkedSegments at least. Each has a copy of the note.
+	checkedBlocks   = 32
+	checkedSegments = 2
+)
+
+// OpenLog is OpenSaver for a saver with a [Catalog]. It reads few of the records. Among those that restore gets are the newest
+// note, the newest messages with ids, and the kept values that have not been released.
+func OpenLog(disk Disk, cfg LogConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
+	cfg.BlockBytes = cmp.Or(cfg.BlockBytes, defaultBlock)
+	s := &Saver{disk: disk, cfg: SaverConfig{Retain: cfg.Retain}, rng: rng, limit: cfg.Bytes}
+	s.catalog = &catalog{LogConfig: cfg, since: now.Add(-cfg.Retain).UnixNano(), gone: map[wire.Origin]Run{}}
+	return s.start(now, restore)
+}
+
+func (s *Saver) start(now time.Time, restore func(*Record)) (*Saver, error) {
+	f, err := openFolder(s.disk)
+	if err != nil {
+		return nil, err
+	}
+	s.number = f.nextNumber()
+	s.marking = f.marking
+	s.run = s.rng.Uint64() | 1
+	if last := f.lastTime(now); last.After(now) {
+		s.skew = last.Sub(now)
+		s.found.ClockBehind = s.skew
+	} else if !last.IsZero() && now.Sub(last) > clockJump {
+		s.found.ClockAhead = now.Sub(last)
+	}
+
+	s.segments = f.Segments
+	s.restore(f, now.Round(0), restore)
+	s.found.Contents = Contents{slices.Clone(f.Segments), f.MissingAtEnd}
+	for i := range s.found.Segments {
+		s.found.Segments[i].extent = nil // or it would outlive its segment
+	}
+	s.damage, s.found.NewDamage = f.damage()
+	s.retention = retention{started: now, weightFound: s.weight()}
+	if s.marking.oldest == 0 {
+		s.marking.oldest = s.firstNumber()
+	}
+	if len(s.segments) > 0 {
+		// A killed peer may have left records that are only in the page cache. They count as saved from now on.
+		if last := s.last(); s.disk.Sync(last.Name) == nil {
+			last.synced = max(last.synced, last.Size-last.Torn)
+		} else {
+			s.status.Errors++
+		}
+	}
+	if s.catalog != nil {
+		s.publish()
+	}
+	return s, nil
+}
+
+// datings are those of the segments that the start has found. What a wrong clock has dated in the future is as young as it can
+// be: it ended when the next segment began.
+func (s *Saver) datings(now time.Time) []dating {
+	list := make([]dating, len(s.segments))
+	d := dating{now: now.UnixNano(), end: now.UnixNano(), limit: now.UnixNano()}
+	if s.catalog != nil {
+		d.limit -= int64(time.Millisecond) // readers tell by their times that these messages are history
+	}
+	for i := len(list) - 1; i >= 0; i-- {
+		segment := &s.segments[i]
+		d.shift = int64(segment.step - s.skew)
+		list[i] = d
+		if opened := segment.header.opened; !opened.IsZero() && opened.UnixNano()+d.shift < d.now {
+			d.end = opened.UnixNano() + d.shift
+		}
+		segment.opened = time.Unix(0, d.end)
+	}
+	return list
+}
+
+func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
+	datings := s.datings(now)
+	if s.catalog != nil {
+		s.readHeads(datings)
+	}
+	var note Record
+	for i := range s.segments {
+		segment := &s.segments[i]
+		if segment.extent != nil && s.restoreKeyed(f, i, restore) {
+			s.catalog.noteExpired(segment.extent)
+			continue
+		}
+		s.scan(f, segment, datings[i], func(r *Record) {
+			if !r.Note {
+				restore(r)
+				return
+			}
+			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)}
+			s.noteIn = segment.id.number
+		})
+		s.writeIndex(segment)
+	}
+	if note.Note {
+		s.note = AppendRecord(nil, &note)
+		s.note.seal(s.skew)
+		restore(&note)
+	}
+}
+
+// scan reads a closed segment, and learns anew all that its records tell.
+func (s *Saver) scan(f *folder, segment *Segment, d dating, visit func(*Record)) {
+	segment.forgetRecords()
+	c := s.catalog
+	var index *indexer
+	if c != nil {
+		index = newIndexer(c.BlockBytes)
+	}
+	f.read(segment, d, func(r *Record, at block) {
+		visit(r)
+		if r.Note {
+			return
+		}
+		published := r.Published.UnixNano()
+		f.ages.add(published, int64(len(r.Body)+Overhead))
+		switch {
+		case c == nil:
+		case published < c.since:
+			segment.partial = true
+			c.expire(r.Origin, runOf(r))
+		default:
+			index.add(r, at)
+		}
+	})
+	f.ages.markSynced()
+	f.ages.finish(segment, s.leastWeight())
+	if c != nil {
+		segment.extent = index.extent(segment, segment.Size, d)
+	}
+}
+
+// readHeads gives their extents to the segments that the start need not read.
+func (s *Saver) readHeads(datings []dating) {
+	c := s.catalog
+	sizes := c.tidy(s.segments)
+	for i := range firstChecked(s.segments, c.BlockBytes) {
+		segment := &s.segments[i]
+		indexed, ok := readHead(c.Indexes, *segment, sizes[indexName(segment.Name)], datings[i])
+		oldest, newest := indexed.extent.times()
+		partlyExpired := oldest < c.since && c.since <= newest
+		unreleased := indexed.values && indexed.id.number > c.valuesSafe.number
+		if ok && !partlyExpired && !unreleased && !segment.header.opened.IsZero() {
+			*segment = indexed
+		}
+	}
+}
+
+// firstChecked is the index of the first segment that is read in any case.
+func firstChecked(segments []Segment, blockBytes int) int {
+	first := len(segments)
+	for left := int64(checkedBlocks * blockBytes); first > 0 && (left > 0 || len(segments)-first < checkedSegments); {
+		first--
+		left -= segments[first].Size
+	}
+	return first
+}
+
+// restoreKeyed hands restore those messages with ids of an indexed segment that the caller may remember. It reports false
+// for damage.
+func (s *Saver) restoreKeyed(f *folder, i int, restore func(*Record)) bool {
+	x := s.segments[i].extent
+	if x.keys == [keyKinds]int{} {
+		return true
+	}
+	room := s.keyRoom(i)
+	if (room[0] <= 0 || x.keys[0] == 0) && (room[1] <= 0 || x.keys[1] == 0) {
+		return true
+	}
+	keyed, err := x.readKeyed(s.catalog.Indexes)
+	if err != nil {
+		return false
+	}
+	var pieces []block
+	for _, k := range keyed {
+		switch last := len(pieces) - 1; {
+		case room[k.kind] <= 0:
+		case last >= 0 && k.from-pieces[last].to < blockSize:
+			pieces[last].to = k.to
+		default:
+			pieces = append(pieces, k.block)
+		}
+	}
+	return !slices.ContainsFunc(pieces, func(b block) bool { return !f.readBlock(x, b, restore) })
+}
+
+// keyRoom is how many ids of a segment the caller can remember beside those of the indexed segments that are wholly newer.
+func (s *Saver) keyRoom(i int) [keyKinds]int {
+	room := s.catalog.Keys
+	newest := s.segments[i].newest.UnixNano()
+	for j := i + 1; j < len(s.segments); j++ {
+		if later := &s.segments[j]; later.extent != nil && later.ages.oldest() >= newest {
+			for kind := range room {
+				room[kind] -= later.extent.keys[kind]
+			}
+		}
+	}
+	return room
+}
+
+// RestoreValues hands restore the messages of all segments with kept values that OpenLog has not read. It is for a folder
+// whose files of values are damaged or gone.
+func RestoreValues(s *Saver, restore func(*Record)) {
+	if s.catalog == nil {
+		return
+	}
+	s.catalog.markValues(segmentID{})
+	f := folder{scanner: scanner{disk: s.disk}}
+	for i := range s.segments {
+		if segment := &s.segments[i]; segment.values && segment.extent.Unread {
+			f.readBlock(segment.extent, block{0, segment.Size}, restore)
+		}
+	}
+	s.publish()
+}
