@@ -22,6 +22,9 @@ const (
 	bulkPrefix = "\x00bulk:"
 )
 
+// KeyLimits are how many keys of senders, and how many of imports, are remembered.
+func KeyLimits() [2]int { return [2]int{maxKeys, MaxBulkKeys} }
+
 // Keys remembers which message was accepted under each idempotency key, so that a retry makes no second message.
 type Keys struct {
 	messages map[string]*keyed

@@ -96,3 +96,6 @@ func (o *Outbox) count(id ID) (uint64, error) {
 	}
 	return count, nil
 }
+
+// Unsaved is Backlog with history.
+func (o *Outbox) Unsaved() int { return o.Backlog() + o.core.Log().UnsavedHistory(&o.cursor.Unsaved) }

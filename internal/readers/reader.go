@@ -27,6 +27,9 @@ type Options struct {
 	NoTransient bool
 	Gap         bool
 
+	Since, Until time.Time
+	ToEnd        bool
+
 	Feed      bool // its filters can change, and without any it gets nothing
 	Resumable bool // it keeps a position from the start
 	Raw       bool // it also gets copies of values, and values that have lost
@@ -38,6 +41,7 @@ type Losses struct{ Missed, Gaps, Transient uint64 }
 // Reader is the state of one subscription.
 type Reader struct {
 	feed   bool
+	endsIn time.Duration  // from its start, with Options.Until
 	cursor journal.Reader // of the loop alone
 
 	// Shared.
@@ -78,6 +82,9 @@ func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader 
 	if o.Raw {
 		r.cursor.Raw()
 	}
+	if o.ToEnd || !o.Until.IsZero() {
+		r.endsIn = log.Until(&r.cursor, o.Until)
+	}
 	if o.Gap {
 		r.cursor.FlagGap()
 	}
@@ -99,6 +106,9 @@ func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journa
 		return cursor
 	}
 	log.Advance(now)
+	if !o.Since.IsZero() {
+		return log.HistorySince(o.Own, o.Since)
+	}
 	if o.History {
 		return log.History(o.Own)
 	}
@@ -140,8 +150,16 @@ func (r *Reader) Cause() journal.GapCause { return r.cursor.Cause }
 // Queued is how many messages wait for Take. It is shared.
 func (r *Reader) Queued() int { return len(r.queue) }
 
-// Unread is how many messages wait in the queue and in the log. It is shared.
-func (r *Reader) Unread(log *journal.Log) uint64 { return log.Unread(&r.cursor) + uint64(len(r.queue)) }
+// Unread is how many messages wait in the log, in the queue, and for their confirmation. It is shared.
+func (r *Reader) Unread(log *journal.Log) uint64 {
+	return log.Unread(&r.cursor) + uint64(len(r.queue)+max(r.unconfirmed, 0))
+}
+
+// EndsIn is how long after its start the time of Options.Until comes.
+func (r *Reader) EndsIn() time.Duration { return r.endsIn }
+
+// Ended reports whether the queue has got all up to that time. The loop calls it.
+func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
 
 // Refilter changes the filters of a feed. The loop calls it.
 func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -85,6 +86,9 @@ func Keeps(log *journal.Log, r Range) bool {
 	if o == nil {
 		return false
 	}
+	if log.InFiles(o, r.First-1, math.MinInt64) {
+		return slices.ContainsFunc(log.Runs(o), func(run [2]uint64) bool { return run[0] <= r.First && r.Last <= run[1] })
+	}
 	next := r.Last
 	for _, e := range log.Back(o) {
 		switch {
@@ -106,9 +110,6 @@ func Oldest(log *journal.Log, publisher uint64) uint64 {
 	if o == nil {
 		return wire.MaxSeq
 	}
-	oldest := o.Upto + 1
-	for _, e := range log.Back(o) {
-		oldest = e.Seq
-	}
+	oldest, _ := log.KeptFrom(o, 1)
 	return oldest
 }

@@ -22,6 +22,7 @@ type disk struct {
 	room    int     // in bytes
 	written digest  // of all bytes that were appended
 	values  *disk   // the folder of values within it; nil until a peer has opened that
+	indexes *disk   // likewise
 
 	damaged   bool // synced bytes were changed or deleted
 	scrambled bool // a power cut has kept later bytes and lost earlier ones, which looks like damage
@@ -140,6 +141,9 @@ func (d *disk) cutPower() {
 	if d.values != nil {
 		d.values.cutPower()
 	}
+	if d.indexes != nil {
+		d.indexes.cutPower()
+	}
 	for _, f := range d.removed {
 		if d.rng.IntN(2) == 0 && d.find(f.name) == nil {
 			d.files = append(d.files, f)
@@ -186,6 +190,9 @@ func (d *disk) tear(f *file) {
 
 // flip changes one bit of all that are stored.
 func (d *disk) flip() {
+	if d.indexes != nil {
+		d.indexes.flip()
+	}
 	if d.values != nil && len(d.values.files) > 0 {
 		d.values.flip()
 		d.damaged = true

@@ -167,7 +167,11 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	}
 	if d.Seq > r.last+1 {
 		r.gaps = append(r.gaps, gap{r.last + 1, d.Seq - 1})
-		if seq := max(w.owedFirst(h, s), r.last+1); seq < d.Seq && seq <= w.owedLast(k) {
+		seq := max(w.owedFirst(h, s), r.last+1)
+		for seq < d.Seq && w.ruined(k, seq) {
+			seq++
+		}
+		if seq < d.Seq && seq <= w.owedLast(k) {
 			w.violateAt(h, s, seq, "skipped", fmt.Sprintf("%s delivered %s and passed over number %d", h.Name, name(), seq))
 			return
 		}

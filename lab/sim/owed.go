@@ -49,7 +49,7 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 				return
 			}
 			for seq := w.owedFirst(h, s); seq <= last; seq++ {
-				if r.has(seq) || slices.Contains(r.forgone, seq) || h.late(s, seq) && !w.somebodyHas(k, seq) {
+				if r.has(seq) || slices.Contains(r.forgone, seq) || h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
 					continue
 				}
 				if count++; len(list) < most {
@@ -175,8 +175,9 @@ func (h *Host) kept(s *Speaker) (list []uint64) {
 	for p := (journal.Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
+			list = append(list, h.keptInFiles()[s.Origin]...)
 			slices.Sort(list)
-			return list
+			return slices.Compact(list)
 		}
 		if o := g.Of(e); o != nil && o.ID == s.Origin {
 			list = append(list, e.Seq)
@@ -187,7 +188,7 @@ func (h *Host) kept(s *Speaker) (list []uint64) {
 // keeps lists all messages in the host's log, by their origins and numbers.
 func (h *Host) keeps() map[wire.Origin][]uint64 {
 	g := h.mesh.Log()
-	all := map[wire.Origin][]uint64{}
+	all := h.keptInFiles()
 	for p := (journal.Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
@@ -223,7 +224,7 @@ func (w *World) Unkept() *Violation {
 		w.listeners(k, func(h *Host, _ hearing) {
 			kept := keeps[h][s.Origin]
 			for seq := first; v == nil && seq <= uint64(len(s.Messages)); seq++ {
-				if _, ok := slices.BinarySearch(kept, seq); all[seq] && !ok {
+				if _, ok := slices.BinarySearch(kept, seq); all[seq] && !ok && !h.unnoticed(k, seq) {
 					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.name)}
 				}
 			}

@@ -3,10 +3,12 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"time"
 
 	"hearsay/internal/outbox"
+	files "hearsay/internal/segment"
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
@@ -19,6 +21,9 @@ import (
 // saving is the state of one run of a peer that has a disk.
 type saving struct {
 	saver    *journal.Saver
+	pager    *files.Pager
+	reading  []*journal.Fetch
+	catalog  *files.Catalog // as the core knows it
 	acks     outbox.Acks
 	reported uint64 // the count of the last message that the ledger has been told of
 	asked    uint64 // the count of the last message at the last call of Sync
@@ -76,18 +81,13 @@ func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 // restore fills the log of a peer that starts.
 func (h *Host) restore(keys *outbox.Keys) {
 	var saved journal.Saved
-	found := map[sentMessage]bool{}
 	take := func(r *journal.Record) {
 		saved.Add(r)
 		if r.Key != "" {
 			keys.Restore(r)
 		}
-		if k, ok := h.w.Ledger.byName[r.Origin]; ok && h.w.Ledger.Speakers[k].Host == h {
-			found[sentMessage{k, r.Seq}] = true
-		}
 	}
-	cfg := journal.SaverConfig{Retain: h.retain(), RetainBytes: int(h.w.cfg.RetainBytes)}
-	saver, err := journal.OpenSaver(h.disk, cfg, h.local(), h.disk.rng, take)
+	saver, err := h.openSaver(&saved, take)
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
 	}
@@ -98,14 +98,16 @@ func (h *Host) restore(keys *outbox.Keys) {
 	saved.Damaged = contents.NewDamage
 	values := h.restoreValues(saver, &saved)
 	h.restored = h.mesh.Restore(h.local(), &saved)
-	h.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(cfg.RetainBytes)}
+	h.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(int(h.w.cfg.RetainBytes)), pager: files.NewPager(h.disk, h.disk.indexes)}
 	if h.options.History {
 		h.reader = h.mesh.Log().History(false)
 	} else {
 		h.reader = h.mesh.Log().Tail(false)
 	}
 	h.reader.Raw()
-	h.judgeRestore(found)
+	own := h.onDisk()
+	maps.DeleteFunc(own, func(m sentMessage, _ bool) bool { return h.w.Ledger.Speakers[m.speaker].Host != h })
+	h.judgeRestore(own)
 }
 
 // Restored tells what the present run of the peer found on its disk.
@@ -135,6 +137,7 @@ func (h *Host) save() {
 	if s == nil || !h.running() {
 		return
 	}
+	h.fetch()
 	h.saveValues()
 	fed := h.feed()
 	switch deadline := s.saver.Deadline(); {
@@ -206,7 +209,7 @@ func (h *Host) step() {
 		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(syncLatency)))
 		s.syncing = true
 	}
-	if s.acks.TakeNews() {
+	if news := s.acks.TakeNews(); h.running() && h.takeCatalog() || news {
 		h.perform()
 	}
 	h.save()
@@ -254,14 +257,14 @@ func (w *World) Blackout(hosts ...*Host) {
 // FlipBits changes so many random bits on the host's disk, if it has one.
 func (h *Host) FlipBits(count int) {
 	for i := 0; h.disk != nil && i < count; i++ {
-		h.disk.flip()
+		h.damage(h.disk.flip)
 	}
 }
 
 // EraseSegment deletes a random file from the host's disk, if it has one.
 func (h *Host) EraseSegment() {
 	if h.disk != nil {
-		h.disk.erase()
+		h.damage(h.disk.erase)
 		h.erased = true
 	}
 }

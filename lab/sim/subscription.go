@@ -68,7 +68,11 @@ func (s *Subscription) Take() []journal.Message {
 		s.taken = append(s.taken, r.Rest()...)
 		r.Give(len(r.Rest()))
 		r.Release()
-		if !more {
+		if s.host.running() {
+			s.host.fetch()
+		}
+		// A caller that is not notified of later pages gets them now.
+		if !more && (s.notify != nil || !s.host.hurryFetch()) {
 			return s.taken
 		}
 	}

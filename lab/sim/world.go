@@ -79,6 +79,8 @@ type World struct {
 	failure *Violation
 	still   int // events at this very instant
 	digest  digest
+
+	hits map[sentMessage][]hit
 }
 
 type Counts struct {

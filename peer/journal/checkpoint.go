@@ -73,7 +73,7 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
 	m.Missed, m.Gap = r.loss.Show()
-	m.early = r.behind
+	m.early = r.behind || r.early
 	if r.changed || m.Gap && r.tracked {
 		m.checkpoint = r.Checkpoint()
 		r.passed = nil
@@ -132,6 +132,10 @@ func (g *Log) completeTo(r *Reader) time.Duration {
 	}
 	for o := range g.all {
 		if m := r.upTo(o); r.Own || !o.Own {
+			after, since := r.need(o)
+			if run, ok := g.nextStored(o, after, since); ok {
+				complete = min(complete, max(since, g.stored.instant(o.stock.Around(run.First).Oldest)))
+			}
 			for _, e := range g.Back(o) {
 				if e.Seq <= m.seq || !r.owed(m, e.Published) {
 					break

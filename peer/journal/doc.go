@@ -53,8 +53,9 @@
 // # The disk
 //
 // An [Unsaved] cursor yields a [Record] for each message that enters the log, and one of notes whenever those change. A
-// [Saver] writes them to segments. At the next start [Saved] gathers them, and [Log.Restore] appends them in the order of their
-// times. They are history: a new reader gets neither them nor what their publishers said while this peer was off. Missing
+// [Saver] writes them to segments. Once they are there, they leave memory (stored.go), and cursors read them in [Pages].
+// At the next start [Log.Restore] learns from the saver's catalog which there are. For a shell without one, [Saved] gathers them all.
+// They are history: a new reader gets neither them nor what their publishers said while this peer was off. Missing
 // numbers become holes.
 //
 // # Invariants

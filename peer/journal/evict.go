@@ -92,12 +92,24 @@ func (g *Log) hold(c *Chunk, o *Origin, e *Entry, size int, now time.Duration) {
 		}
 	}
 	d.backfillLast = now
-	a := o.awaited
-	waiting := a.round > 0 && a.round >= g.settled // readers say so again after each Settle
-	if waiting && e.Seq > a.above && e.Published >= a.since && d.backfillRoom >= size {
+	if g.isAwaited(o, e.Seq, e.Published) && d.backfillRoom >= size {
 		d.backfillRoom -= size
 		c.heldAt = d.backfillBegan // the same for all its chunks, so that the oldest leaves first
 	}
+}
+
+// isAwaited reports whether a reader waits for a message of history. Readers say so again after each Settle.
+func (g *Log) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
+	a := o.awaited
+	return a.round > 0 && a.round >= g.settled-g.awaitSlack() && seq > a.above && published >= a.since
+}
+
+// awaitSlack is how many calls of Settle that may take. With files, history is also asked for between a call and the next read.
+func (g *Log) awaitSlack() int {
+	if g.stored != nil {
+		return 1
+	}
+	return 0
 }
 
 // age is the time by which a chunk is evicted.
@@ -126,9 +138,11 @@ func (g *Log) evictOldest(now time.Duration) {
 }
 
 func (g *Log) evict(i int) {
+	if g.stored == nil || g.noteLeaving(g.chunks[i]) {
+		g.evidence.Evicted()
+	}
 	g.evicted += uint64(g.chunks[i].weight())
 	g.Bytes -= g.chunks[i].weight()
 	g.Messages -= len(g.chunks[i].entries)
 	g.chunks = slices.Delete(g.chunks, i, i+1)
-	g.evidence.Evicted()
 }

@@ -124,8 +124,8 @@ func (v *logView) Publishers(yield func(loss.Publisher) bool) {
 }
 
 func (v *logView) HoldsLast(p loss.Publisher) bool {
-	_, last := (*Log)(v).At(v.origins[p.Slot].Last)
-	return last != nil
+	o := v.origins[p.Slot]
+	return (*Log)(v).keepsLast(o) || o.Hole(o.Upto).Awaited
 }
 
 // originView is a forgotten Origin as package loss sees it.

@@ -13,6 +13,7 @@ type Hole struct {
 	Low, High uint64
 	At        time.Duration // when message High was published, at the latest
 	Awaited   bool          // they may still come, so a reader that is owed one waits. Once false, it stays so
+	Damage    bool          // this run has had them, and the disk has lost them
 	next      Place         // of the message after it
 }
 
@@ -39,7 +40,7 @@ func (g *Log) allowSavedSplits() {
 func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	low := o.Upto
 	g.Append(o, e, m, now)
-	o.holes = slices.Insert(o.holes, 0, Hole{low, m.Seq - 1, e.Before, true, o.Last})
+	o.holes = slices.Insert(o.holes, 0, Hole{Low: low, High: m.Seq - 1, At: e.Before, Awaited: true, next: o.Last})
 	o.lostBefore = max(o.lostBefore, o.Lost)
 	o.Changes++
 	g.countSplit(o)
@@ -124,7 +125,7 @@ func (o *Origin) Owed() (n uint64) {
 }
 
 func (o *Origin) owed(h *Hole) uint64 {
-	if h.At < 0 {
+	if h.At < 0 || h.Damage {
 		return 0
 	}
 	return h.High - min(h.High, max(h.Low, o.Early, o.lostBefore))
@@ -137,10 +138,34 @@ func (g *Log) Wants(o *Origin, seq uint64) uint64 {
 		return 0
 	}
 	h := o.holes[i]
-	if _, next := g.At(h.next); next == nil || seq < h.High && !o.MaySplit() {
+	if !g.mayFill(o, &h) || seq < h.High && !o.MaySplit() {
 		return 0
 	}
 	return min(seq, h.High)
+}
+
+func (g *Log) mayFill(o *Origin, h *Hole) bool {
+	_, next := g.At(h.next)
+	if g.stored == nil {
+		return next != nil
+	}
+	keepsNext := next != nil || o.stock.Has(h.High+1) || o.Hole(h.High+1).Damage
+	return (keepsNext || h.Damage && !g.evidence.HasExpired(h.At)) && g.hasRoom(o, h)
+}
+
+// linkIn puts a message at p among those of its origin in memory, where the one after its hole is in the files.
+func (g *Log) linkIn(o *Origin, e *Entry, p Place) {
+	link := &o.newest
+	for _, later := range g.Back(o) {
+		if later.Seq < e.Seq {
+			break
+		}
+		link = &later.Prev
+	}
+	e.Prev, *link = *link, p
+	if e.Seq == o.Upto {
+		o.Last = p
+	}
 }
 
 // fill links a message at p to those before and after its hole, and leaves what remains of the hole on either side.
@@ -151,8 +176,10 @@ func (g *Log) fill(o *Origin, e *Entry, p Place) {
 		if e.Prev, next.Prev = next.Prev, p; e.Seq == h.High {
 			next.Before = e.Published
 		}
+	} else if g.stored != nil {
+		g.linkIn(o, e, p)
 	}
-	rest := Hole{h.Low, e.Seq - 1, e.Before, h.Awaited, p}
+	rest := Hole{h.Low, e.Seq - 1, e.Before, h.Awaited, h.Damage, p}
 	if o.Changes++; e.Seq == h.High {
 		*h = rest
 	} else {

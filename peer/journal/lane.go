@@ -54,6 +54,8 @@ func (g *Log) joinLane(r *Reader) {
 	cursor.selection.changing = s.changing
 	cursor.selection.raw = s.raw
 	cursor.selection.owner = r
+	cursor.bounded = r.bounded
+	cursor.until = r.until
 	r.lane = &cursor
 	s.router.addToLane(r.lane)
 }

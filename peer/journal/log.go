@@ -42,21 +42,23 @@ type Log struct {
 
 	prepended, settled, expired int // calls of Prepend, Settle and Expire, by which readers know when to look again
 
-	byPublisher  map[uint64]*Origin // those that have a slot
-	evidence     loss.Evidence      // of messages that the log does not hold
-	table        *values.Table
-	lane         *Log // of transient messages; nil until there are some
-	transient    bool // it is the lane of another log
-	valueFeeder  *valuefile.Feeder
-	wallAhead    time.Duration // of the machine's clock, against the log's
-	topics       *[1024]string // see simpleTopic
-	demand       demand        // what readers have yet to get
-	positionRoom int           // see Position.room
-	restored     uint64        // how many messages came from the disk
-	restoredEnd  Place         // behind those
-	appends      tally         // of all that was ever added at the end
-	spare        [][]byte      // memory for full chunks, during a restore
-	onBurst      func([]byte)  // see OnBurst
+	byPublisher    map[uint64]*Origin // those that have a slot
+	evidence       loss.Evidence      // of messages that the log does not hold
+	table          *values.Table
+	lane           *Log // of transient messages; nil until there are some
+	transient      bool // it is the lane of another log
+	valueFeeder    *valuefile.Feeder
+	wallAhead      time.Duration // of the machine's clock, against the log's
+	topics         *[1024]string // see simpleTopic
+	demand         demand        // what readers have yet to get
+	positionRoom   int           // see Position.room
+	restored       uint64        // how many messages came from the disk
+	restoredEnd    Place         // behind those
+	appends        tally         // of all that was ever added at the end
+	spare          [][]byte      // memory for full chunks, during a restore
+	onBurst        func([]byte)  // see OnBurst
+	stored         *stored       // nil unless older messages are read from files
+	prependedBytes int           // like appended
 }
 
 // Chunk is a part of the log, with frames side by side.
@@ -67,7 +69,7 @@ type Chunk struct {
 	opened   time.Duration
 	newest   time.Duration // when the newest of its messages was published
 	heldAt   time.Duration // if readers wait for its history, it counts as published then
-	appended int           // Log.appended when the chunk was begun
+	appended int           // Log.appended when the chunk was begun, or Log.prependedBytes
 	before   tally         // the messages that were added at its end of the log before it was begun
 	own      int           // how many of its messages were published here
 }
@@ -97,6 +99,7 @@ const (
 	Old                      // it came as history
 	Detour                   // it was new, but did not come over the tree all the way
 	parsed                   // its head is more than a simple topic
+	paged                    // it lies in a page, and points to no other
 )
 
 // weight is how many bytes the messages count.
@@ -193,6 +196,7 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		g.front--
 		c = g.open(g.front, c, m, now)
 		c.before.all = uint64(g.prepended)
+		c.appended = g.prependedBytes
 		g.chunks = slices.Insert(g.chunks, 0, c)
 	}
 	e.Flags, e.Seq = e.Flags|Old, m.Seq
@@ -207,7 +211,7 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		g.fill(o, c.entry(p), p)
 	}
 	g.prepended++
-	g.write(o, c, p, m, now)
+	g.prependedBytes += g.write(o, c, p, m, now)
 }
 
 // write completes a new entry, and evicts what must make room for it. It returns how many bytes the message counts.
@@ -230,6 +234,9 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg, now time.Duration
 	weight = int(e.size) + EntryBytes
 	g.Bytes += weight
 	g.Messages++
+	if g.Bytes > g.Limit && g.stored != nil {
+		g.shed(g.Limit)
+	}
 	for g.Bytes > g.Limit && len(g.chunks) > 1 && !planted.On(planted.KeepTooMuch) {
 		g.evictOldest(now)
 	}
@@ -248,7 +255,7 @@ func (g *Log) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration)
 	if before != nil {
 		size, each = 2*len(before.buf)+headMax, len(before.buf)/len(before.entries)
 	}
-	size = max(min(size, chunkMax, g.Limit/chunkShare), chunkMin, headMax+len(m.Body))
+	size = max(min(size, chunkMax, g.tailBytes()/chunkShare), min(chunkMin, g.tailBytes()), headMax+len(m.Body))
 	buf := g.memoryFor(size)
 	if g.onBurst != nil && size == chunkMax && now-before.opened < burstChunk {
 		g.onBurst(buf)
@@ -297,6 +304,9 @@ func (g *Log) Evicted() uint64 { return g.evicted }
 func (g *Log) Expire(then time.Duration) {
 	g.expired++
 	g.evidence.Swept()
+	if g.stored != nil {
+		g.expireStored(then)
+	}
 	for i := len(g.chunks) - 1; i >= 0; i-- {
 		if g.chunks[i].newest < then {
 			g.evict(i)

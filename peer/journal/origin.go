@@ -48,12 +48,14 @@ type Origin struct {
 	jumps    int     // loss.Evidence.Jumps, when its last message came
 
 	heldBack *heldBack // the last such count; nil until there is one
+
+	storedOrigin
 }
 
 // add notes a message that has been put into the log.
 func (o *Origin) add(e *Entry, p Place) {
 	if o.Upto == 0 && e.Seq > 1 {
-		o.holes, o.Changes, o.lostBefore = []Hole{{0, e.Seq - 1, e.Before, true, p}}, 1, o.Lost
+		o.holes, o.Changes, o.lostBefore = []Hole{{High: e.Seq - 1, At: e.Before, Awaited: true, next: p}}, 1, o.Lost
 	}
 	o.Upto = max(o.Upto, e.Seq)
 	if e.Published < 0 {

@@ -30,6 +30,20 @@ type Reader struct {
 
 	prepended, settled, expired int // the log's, when it last looked
 
+	// See reader_pages.go.
+	pages      Pages
+	paging     bool // it reads by a plan, and not at its place
+	hasPaged   bool
+	early      bool          // the message at hand is ahead of older ones
+	held       bool          // its last page has ended, since origins in memory come before what the files have from
+	heldAt     int64         // this time on
+	memoryFrom time.Duration // what it has yet to read in memory may be so old
+
+	// See window.go.
+	bounded bool
+	until   time.Duration
+	stopped bool // some origin has later messages
+
 	started    time.Time       // the log's
 	tracked    bool            // a position follows it
 	clock      loss.Clock      // to which that refers,
@@ -47,9 +61,10 @@ type Reader struct {
 
 // readUpTo is how far a reader has read one origin.
 type readUpTo struct {
-	origin *Origin
-	seq    uint64
-	marked bool // it is owed all that comes behind seq
+	origin  *Origin
+	seq     uint64
+	marked  bool // it is owed all that comes behind seq
+	stopped bool // the next message is later than the reader's end
 
 	skippedAt int // the origin's index in selection.skipped, if it is there
 }
@@ -123,21 +138,25 @@ func (g *Log) History(own bool) Reader {
 	if planted.On(planted.HistoryFromNow) {
 		return g.Tail(own)
 	}
-	r := g.newReader(own, g.now()-g.retain, g.oldestExpected())
+	r := g.history(own, loss.LongAgo)
 	r.selection.recalls = true
+	return r
+}
+
+func (g *Log) history(own bool, since time.Duration) Reader {
+	r := g.newReader(own, max(since, g.now()-g.retain), max(since, g.oldestExpected()))
 	r.loss.Rewind(&g.evidence, g.view(), r.view())
 	for o := range g.all {
 		if o.Upto == 0 || o.Pending() > 0 || o.Own && !own {
 			continue
 		}
-		m := r.upTo(o)
-		m.seq = o.Upto
-		m.marked = true
-		before := o.Published
-		for _, e := range g.Back(o) {
-			m.seq = e.Seq - 1
-			before = e.Before
+		first, before := g.KeptFrom(o, 1)
+		if since > loss.LongAgo && (first == 1 || before < since) {
+			continue // the time says where it begins
 		}
+		m := r.upTo(o)
+		m.seq = first - 1
+		m.marked = true
 		if m.seq > 0 && before >= r.loss.ReportFrom {
 			r.loss.FlagGone(&g.evidence)
 		}
@@ -192,6 +211,7 @@ func (g *Log) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd b
 	if !g.prepare(r) {
 		return list, false
 	}
+	g.followMoves(r)
 	if r.expired != g.expired { // long before their origins are forgotten
 		r.expired = g.expired
 		g.missed(r)
@@ -203,10 +223,10 @@ func (g *Log) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd b
 	}
 	for len(list) < most {
 		c, e := g.next(r)
-		r.caughtUp = e == nil && !r.behind && !r.waited && !g.evidence.Lacking()
+		r.caughtUp = e == nil && !r.paging && !r.stopped && !r.behind && !r.waited && !g.evidence.Lacking()
 		if e == nil {
 			r.selection.routed = r.selection.routed[:0]
-			atEnd = !r.behind && !r.waited && r.prepended == g.prepended
+			atEnd = !r.paging && !r.behind && !r.waited && r.prepended == g.prepended
 			break
 		}
 		o := g.Of(e)
@@ -237,12 +257,10 @@ func (g *Log) leave(r *Reader) {
 	}
 }
 
-// next moves r behind the next message that it has to look at, and returns that; nil if there is none.
+// next moves r behind the next message that it has to look at, and returns that; nil if there is none for now.
 func (g *Log) next(r *Reader) (*Chunk, *Entry) {
 	if r.at == (Place{}) && g.Saves() { // it catches up by time, and not in the order of the log
-		r.at = g.End()
-		r.settled = g.settled - 1
-		g.lookBack(r)
+		r.paging = true
 	}
 	for {
 		for len(r.backlog) > 0 {
@@ -250,6 +268,15 @@ func (g *Log) next(r *Reader) (*Chunk, *Entry) {
 			if r.backlog = r.backlog[1:]; e != nil {
 				return c, e
 			}
+		}
+		if r.paging {
+			if c, e := g.nextPaged(r); e != nil || r.pages.Open() {
+				return c, e
+			}
+			r.at = g.End()
+			r.settled = g.settled - 1
+			g.lookBack(r)
+			continue
 		}
 		if c, e := g.Next(&r.at); e != nil {
 			if r.at.Index == 0 {
@@ -261,7 +288,7 @@ func (g *Log) next(r *Reader) (*Chunk, *Entry) {
 		if r.at == (Place{}) { // history comes newest first, so it is left to lookBack
 			r.at = g.End()
 		}
-		if g.lookBack(r); len(r.backlog) == 0 {
+		if g.lookBack(r); len(r.backlog) == 0 && !r.paging {
 			if r.countDue {
 				g.missed(r)
 			}
@@ -288,7 +315,7 @@ func (r *Reader) upTo(o *Origin) *readUpTo {
 // reads reports whether r reads a message of o now.
 func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 	m := r.upTo(o)
-	if e.Seq <= m.seq || o.Own && !r.Own {
+	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {
 		return false
 	}
 	if !m.marked {
@@ -298,10 +325,15 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 		}
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
-		if _, before := g.At(e.Prev); before != nil && before.Seq > m.seq || o.Hole(e.Seq-1).Awaited {
+		if after, since := r.need(o); g.KeepsBefore(o, e, after, since) || o.Hole(e.Seq-1).Awaited {
 			r.waited = true
 			return false
 		}
+	}
+	if r.endsBefore(e.Published) {
+		r.miss(m, e.Seq-1, e.Before)
+		r.stop(m)
+		return false
 	}
 	if r.owed(m, e.Published) {
 		r.miss(m, e.Seq-1, e.Before)
@@ -338,6 +370,16 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 	if !m.marked && r.Since >= 0 {
 		m.seq = max(m.seq, m.origin.Early)
 	}
+	if !m.marked {
+		r.skipOlderRuns(m, seq)
+	}
+	if seq > m.seq && r.endsBefore(published) { // some of them may lie before its end
+		if !m.stopped {
+			r.loss.Flag(loss.Gone)
+		}
+		r.stop(m)
+		return
+	}
 	if seq > m.seq {
 		if m.seq == 0 && m.origin.uncertain {
 			r.loss.Flag(loss.Gone) // it may have read them
@@ -353,11 +395,13 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 func (g *Log) missed(r *Reader) {
 	r.countDue = false
 	for o := range g.all {
-		if _, e := g.At(o.Last); e != nil || o.Upto == 0 || o.Own && !r.Own {
+		if g.keepsLast(o) || o.Upto == 0 || o.Own && !r.Own || r.upTo(o).stopped {
 			continue
 		}
 		m := r.upTo(o)
-		if _, e := g.At(o.newest); e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
+		after, since := r.need(o)
+		filesHave := g.InFiles(o, after, since) || r.pages.Open() || o.Hole(o.Upto).Awaited
+		if _, e := g.At(o.newest); filesHave || e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
 			r.countDue = true
 			continue
 		}
@@ -381,7 +425,7 @@ func (g *Log) lookBack(r *Reader) {
 		if r.expectsHistoryOf(o) {
 			g.await(r, o)
 		}
-		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && r.owed(m, o.Published) {
+		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && !m.stopped && r.owed(m, o.Published) {
 			if r.waited = r.waited || r.reach(o) < o.Upto; r.reach(o) > m.seq {
 				ready = append(ready, o)
 			}
@@ -392,7 +436,7 @@ func (g *Log) lookBack(r *Reader) {
 	}
 	r.behind = r.loss.FromPast && g.expectsHistory(r)
 	if g.Saves() {
-		r.backlog = g.readableByTime(r, ready)
+		r.backlog = g.plan(r, ready)
 	} else {
 		r.backlog = g.readableByPlace(r, ready)
 	}
@@ -435,6 +479,9 @@ func (g *Log) readable(r *Reader, o *Origin) (list []Place) {
 	for p, e := range g.Back(o) {
 		if e.Seq > reach {
 			continue
+		}
+		if e.Seq <= m.seq && g.stored != nil {
+			break
 		}
 		if list = append(list, p); e.Seq <= m.seq+1 || !r.owed(m, e.Before) {
 			break

@@ -137,20 +137,24 @@ func (g *Log) Earlier(m *Message, filter wire.Filter, most int) (list []Message)
 }
 
 func (g *Log) appendEarlier(list []Message, o *Origin, before uint64, filter wire.Filter, most int) []Message {
-	raw := Reader{selection: selection{raw: true}}
 	for p, e := range g.Back(o) {
 		if len(list) >= most {
 			break
 		}
-		if e.Seq >= before || e.head == 0 {
-			continue
+		if e.Seq < before && e.head > 0 {
+			c, _ := g.At(p)
+			list = g.appendMatch(list, o, c, e, filter)
 		}
-		c, _ := g.At(p)
-		m := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Text: c.Text(e), Transient: g.transient}
-		g.dateMessage(&m, e.Published)
-		if g.selects(&raw, &m, c, e) && !m.Copy && filter.Match(m.Topic) {
-			list = append(list, m)
-		}
+	}
+	return list
+}
+
+func (g *Log) appendMatch(list []Message, o *Origin, c *Chunk, e *Entry, filter wire.Filter) []Message {
+	raw := Reader{selection: selection{raw: true}}
+	m := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Text: c.Text(e), Transient: g.transient}
+	g.dateMessage(&m, e.Published)
+	if g.selects(&raw, &m, c, e) && !m.Copy && filter.Match(m.Topic) {
+		list = append(list, m)
 	}
 	return list
 }

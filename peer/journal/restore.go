@@ -37,7 +37,11 @@ const restoredHops = 1
 // The messages are appended in the order in which they were published, so chunks expire as they would have. Numbers that are
 // missing become holes.
 func (g *Log) Restore(s *Saved, table Table) (did Restored) {
-	g.table.Restore(func() { did = g.restoreAll(s, table) })
+	restore := g.restoreAll
+	if s.catalog != nil {
+		restore = g.restoreStored
+	}
+	g.table.Restore(func() { did = restore(s, table) })
 	return did
 }
 
@@ -129,7 +133,7 @@ func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 	low := o.Upto
 	g.Append(o, Entry{Published: m.published, Before: m.before, Hops: restoredHops}, &msg, m.published)
 	if low > 0 && m.seq > low+1 {
-		o.holes = append(o.holes, Hole{low, m.seq - 1, m.before, true, o.Last})
+		o.holes = append(o.holes, Hole{Low: low, High: m.seq - 1, At: m.before, Awaited: true, next: o.Last})
 		o.Changes++
 	}
 }

@@ -123,7 +123,7 @@ func (t *Router) Extend(g *Log) {
 func (t *Router) Spares(g *Log) bool {
 	at := t.from
 	g.Next(&at)
-	return t.usable && g.Behind(at) <= g.Limit/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
+	return t.usable && g.Behind(at) <= g.tailBytes()/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
 }
 
 // Idle reports whether r has read all that there was, and the batch has nothing for it. Its position, its losses and values that
@@ -204,7 +204,7 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 
 // inStep reports whether r is within the batch, and is owed all the rest of it.
 func (t *Router) inStep(r *Reader) bool {
-	if t == nil || !t.usable || t.done || len(r.backlog) > 0 {
+	if t == nil || !t.usable || t.done || len(r.backlog) > 0 || r.paging || r.bounded {
 		return false
 	}
 	if r.at.Before(t.from) || r.at.Before(r.selection.routedFrom) || !r.at.Before(t.to) {

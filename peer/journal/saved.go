@@ -28,6 +28,11 @@ type Saved struct {
 	weight  int // of the messages that are held
 	shedAt  int // the weight at which the oldest are shed
 	dropped int // how many were shed
+
+	// See InFiles.
+	catalog func() *segment.Catalog
+	tail    int
+	logged  savedValues // those among the messages
 }
 
 // savedRun is what a disk has of one origin.
@@ -64,6 +69,10 @@ func (s *Saved) Add(r *Record) {
 		return
 	}
 	if r.Seq == 0 || r.Seq > wire.MaxSeq || len(r.Body) > wire.MaxBody {
+		return
+	}
+	if s.catalog != nil {
+		s.logged.add(r)
 		return
 	}
 	run := s.run(r)

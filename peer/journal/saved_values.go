@@ -31,24 +31,28 @@ func (s *Saved) AddValue(r *Record) {
 		s.values.floor = max(s.values.floor, valuefile.FloorOf(r.Body))
 		return
 	}
+	s.values.add(r)
+}
+
+func (s *savedValues) add(r *Record) {
 	head, size := keptHead(r.Origin, r.Seq, r.Body)
 	if size == 0 || r.Seq == 0 || r.Seq > wire.MaxSeq || len(r.Body)-size+headSize(&head) > wire.MaxBody {
 		return // a neighbor would refuse it
 	}
 	stamp := values.StampOf(&head, r.Origin, r.Seq)
 	stamp.Expired = head.TTL > 0 && size == len(r.Body)
-	if best, known := s.values.winners[head.Topic]; known && !stamp.Beats(best.stamp) {
+	if best, known := s.winners[head.Topic]; known && !stamp.Beats(best.stamp) {
 		return
 	}
-	if s.values.winners == nil {
-		s.values.winners = map[string]savedValue{}
+	if s.winners == nil {
+		s.winners = map[string]savedValue{}
 	}
 	v := savedValue{*r, stamp}
 	v.Body = bytes.Clone(r.Body)
 	if wire.CheckName(r.Name) != nil {
 		v.Name = wire.SanitizeName(r.Name)
 	}
-	s.values.winners[head.Topic] = v
+	s.winners[head.Topic] = v
 }
 
 // headSize is how much of a message a parsed head takes at least.
@@ -60,13 +64,18 @@ func headSize(h *wire.Head) int {
 // restoreValues offers the table what the files of values have, and starts their cursor behind that.
 func (g *Log) restoreValues(saved *savedValues) {
 	g.table.RaiseFloor(saved.floor)
+	g.offerSaved(saved, true)
+	g.valueFeeder = valuefile.NewFeeder(g.table, g.started, g.table.Revision(), saved.floor)
+}
+
+// offerSaved offers the table values from their own files, or from the log's.
+func (g *Log) offerSaved(saved *savedValues, ownFiles bool) {
 	for _, topic := range slices.Sorted(maps.Keys(saved.winners)) {
 		v := saved.winners[topic]
 		delete(saved.winners, topic)
 		published := min(loss.Bounded(v.Published.Sub(g.started)), -time.Millisecond)
-		g.offerUnkept(&values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: true}, v.Body)
+		g.offerUnkept(&values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: ownFiles}, v.Body)
 	}
-	g.valueFeeder = valuefile.NewFeeder(g.table, g.started, g.table.Revision(), saved.floor)
 }
 
 // ValueFeeder is the cursor that feeds the files of values. It is nil unless the log was restored.

@@ -226,7 +226,7 @@ func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Me
 			return list
 		}
 		s.revision = v.Revision
-		if !v.Replaced && g.needs(r, v) {
+		if !v.Replaced && !r.endsBefore(v.Published) && g.needs(r, v) {
 			list = append(list, g.messageOf(v))
 			m := &list[len(list)-1]
 			m.Current = true
@@ -239,7 +239,7 @@ func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Me
 
 // mayHaveMissed reports whether the table may have a value whose message r expects, and that the log has not shown it.
 func (g *Log) mayHaveMissed(r *Reader) bool {
-	return g.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0
+	return g.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.hasPaged
 }
 
 // needs reports whether r is shown a value of the table, and notes that it has it.

@@ -7,6 +7,9 @@ func (g *Log) Unread(r *Reader) uint64 {
 	}
 	r.loss.ReportLosses(&g.evidence, g.view(), r.view())
 	r.export()
+	if g.followMoves(r); r.paging {
+		return g.unreadInFiles(r)
+	}
 	n := uint64(len(r.backlog))
 	for o := range g.all {
 		if reach := r.reach(o); reach < o.Upto {

@@ -32,6 +32,9 @@ func (g *Log) Unsaved() Unsaved {
 // NextUnsaved fills r with the next record to save, and reports whether there is one. The body lies in the log: read only.
 func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	g.demand.look(u.at)
+	if g.stored != nil {
+		g.stored.unsaved = u
+	}
 	if body := u.notes.Next(&g.evidence, g.view()); body != nil {
 		*r = Record{Note: true, Published: g.Now(), Body: body}
 		return true
@@ -69,6 +72,15 @@ func (g *Log) UnsavedBytes(u *Unsaved) int {
 	at := u.at
 	g.Next(&at)
 	return g.Behind(at)
+}
+
+// UnsavedHistory is UnsavedBytes for history, to the chunk.
+func (g *Log) UnsavedHistory(u *Unsaved) int {
+	i := g.find(u.front.chunk+1) - 1
+	if i < 0 || u.prepended == uint64(g.prepended) {
+		return 0
+	}
+	return g.prependedBytes - g.chunks[i].appended
 }
 
 // nextAppended moves u behind the next new message, and returns that; nil if there is none.

@@ -48,7 +48,11 @@ func (g *Log) OldestCarried() (time.Time, bool) {
 
 // DueValues lists the values that are due.
 func (g *Log) DueValues(h Horizon) Due {
-	return Due{g.table.Due(g.now(), values.Horizon{ByAge: g.now() - h.Age, ByBytes: g.followedBy(h.Bytes), Bytes: h.Bytes, Serves: g.serves})}
+	byBytes := g.followedBy(h.Bytes)
+	if s := g.stored; s != nil {
+		byBytes = max(byBytes, s.instant(s.catalog.FilledSince(int64(h.Bytes)))-1)
+	}
+	return Due{g.table.Due(g.now(), values.Horizon{ByAge: g.now() - h.Age, ByBytes: byBytes, Bytes: h.Bytes, Serves: g.serves})}
 }
 
 // serves reports whether the messages of an origin are still given to other peers.

@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"cmp"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -107,7 +108,7 @@ func (m *Mesh) PublishCopy(now time.Time, body []byte) error {
 
 // valueNotes are what a new neighbor is told.
 func (m *Mesh) valueNotes(l *noteLink) []wire.Note {
-	notes := []wire.Note{{Kind: wire.NoteKeeps, Count: uint64(m.cfg.RetainBytes), Age: m.cfg.Retain}}
+	notes := []wire.Note{{Kind: wire.NoteKeeps, Count: uint64(max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes)), Age: m.cfg.Retain}}
 	if m.values.known {
 		notes = append(notes, m.digestNote(l))
 	}
@@ -125,7 +126,7 @@ func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 	switch note.Kind {
 	case wire.NoteKeeps:
 		l.retain = max(note.Age, leastRetain)
-		l.retainBytes = int(min(max(note.Count, leastBytes), 1<<31-1))
+		l.retainBytes = int(min(max(note.Count, leastBytes), math.MaxInt))
 	case wire.NoteValues:
 		l.digest = note.Subject
 		l.deleted = note.Count

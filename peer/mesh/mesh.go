@@ -30,6 +30,10 @@ type Config struct {
 	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
 	ShortLived  bool // it ends soon, so it lets no peer link to it
 	Saves       bool // the shell saves the log to a disk
+	// DiskBytes is what its folder keeps, where RetainBytes is only what memory holds. DiskChosen says that it is no default.
+	DiskBytes  int64
+	DiskChosen bool
+
 	// Older has the peer offer and take nothing that release 0.3.0 lacks on the wire. It is for simulators.
 	Older bool
 	// Advertise is where others can dial this peer, and JoinPorts how many ports it tries at a host of the join list.

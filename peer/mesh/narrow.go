@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -23,7 +24,11 @@ func (m *Mesh) KeepsMuchLess(conn wire.Conn) (Window, bool) {
 		return Window{}, false
 	}
 	w := m.noteLinks[i].window()
-	return w, w.Retain < m.cfg.Retain/2 || w.Bytes < m.cfg.RetainBytes/2
+	bytes := m.cfg.RetainBytes // defaults differ with the disks
+	if m.cfg.DiskChosen {
+		bytes = int(min(m.cfg.DiskBytes, math.MaxInt))
+	}
+	return w, w.Retain < m.cfg.Retain/2 || w.Bytes < bytes/2
 }
 
 // Older returns the link to the neighbor of an earlier release that keeps least, and its window; 0 if there is no such neighbor.

@@ -28,6 +28,7 @@ type noteLink struct {
 	opening []receivedNote
 
 	keeperLink
+	room roomLink
 }
 
 type receivedNote struct {
@@ -47,6 +48,7 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 	if !m.cfg.Older {
 		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.can()}) // first, since a visitor's table counts for less
 		notes = append(notes, m.rounds.LinkUp(e.Conn)...)
+		notes = append(notes, m.firstRoom(l)...)
 	}
 	m.sendNotes(e.Conn, notes)
 }
@@ -79,6 +81,7 @@ func (l *noteLink) visits() bool { return l.can&wire.CanOnlyVisit != 0 }
 func (m *Mesh) notesDown(conn wire.Conn) {
 	m.noteLinks = slices.DeleteFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn })
 	m.rounds.LinkDown(conn)
+	m.shareRoom()
 	m.Log().Review()
 }
 
@@ -109,7 +112,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 		if l.visits() {
 			m.rounds.Visits(conn)
 		}
-	case isNote && (l.takeValueNote(note, at) || m.rounds.TakeNote(m.age(), conn, note)):
+	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.rounds.TakeNote(m.age(), conn, note)):
 	case isNote && l.ready:
 		m.learn(l, note, at)
 	case isNote && len(l.opening) < loss.MaxNotes:
@@ -127,6 +130,7 @@ func (m *Mesh) notesReady(l *noteLink) {
 		m.learn(l, note.Note, note.at)
 	}
 	l.opening = nil
+	m.shareRoom()
 	if m.shares(l, wire.CanRounds) {
 		m.rounds.Ready(l.conn)
 	}

@@ -14,6 +14,9 @@ type ValueFiles struct{ files *valuefile.Files }
 // OpenValueFiles adds to saved what the files on a disk have. Log is the saver of the same data folder.
 func OpenValueFiles(disk journal.Disk, log *journal.Saver, now time.Time, rng *rand.Rand, saved *journal.Saved) (*ValueFiles, error) {
 	files, err := valuefile.Open(disk, log, now, rng, saved.AddValue)
+	if err == nil {
+		files.Recover(saved.Add)
+	}
 	return &ValueFiles{files}, err
 }
 

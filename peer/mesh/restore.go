@@ -3,6 +3,7 @@ package mesh
 import (
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -39,3 +40,6 @@ func (m *Mesh) meetNeighbors() {
 		}
 	}
 }
+
+// Stored takes the present catalog of the folder, for a peer that was restored from one.
+func (m *Mesh) Stored(now time.Time, c *segment.Catalog) { m.tree.Stored(now, c) }

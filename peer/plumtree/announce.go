@@ -187,7 +187,7 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 		return false
 	}
 	_, last := a.log.At(o.Last)
-	if last == nil {
+	if last == nil && !a.log.InFiles(&o.Origin, 0, unknown) && !o.Hole(o.Upto).Awaited {
 		// A peer that never had the origin is not told of its loss, or peers would remind each other for ever.
 		notDue := o.Published < l.since() || o.taken == 0 && !o.Own
 		if !v.fresh() || !notDue {
@@ -195,7 +195,7 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 		}
 		return false
 	}
-	if l.skips(last) {
+	if last != nil && l.skips(last) || last == nil && v.fresh() && !a.inFiles(l, o) {
 		a.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
 		return true
 	}

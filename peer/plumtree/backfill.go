@@ -1,6 +1,7 @@
 package plumtree
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -58,6 +59,8 @@ type backfillLink struct {
 	at         journal.Place // the cursor that serves it; zero before it begins
 	wantsSlice bool          // it has asked for the next slice
 	sliceAt    instant       // the earliest time for that
+	inFiles    bool          // the cursor has passed all of memory
+	pages      journal.Pages
 }
 
 // backfillView is what backfill knows of one origin at one neighbor.
@@ -420,6 +423,7 @@ func (b *backfill) onHistory(l *link, hasMarks bool) {
 	c.wantsSlice = !hasMarks
 	if hasMarks && c.at != (journal.Place{}) {
 		c.at = journal.Place{}
+		c.inFiles = false
 		for i := range l.views {
 			l.views[i].backfill.wants = 0
 		}
@@ -429,6 +433,9 @@ func (b *backfill) onHistory(l *link, hasMarks bool) {
 // onHistoryMark takes one mark of a HISTORY frame.
 func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	b.tellBelow(l, &o.Origin, seq)
+	if o.Hole(seq).High == o.Upto && l.view(o).has == 0 { // damage has taken the last ones, and any message can be its first
+		seq = cmp.Or(o.Had(seq), seq)
+	}
 	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // told of that, it would graft in vain
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
@@ -438,7 +445,7 @@ func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 
 // serveAt is when l gets its next slice.
 func (b *backfill) serveAt(l *link) instant {
-	if !l.backfill.wantsSlice || l.full {
+	if !l.backfill.wantsSlice || l.full || l.backfill.inFiles && l.backfill.pages.Waits(&b.log) {
 		return never
 	}
 	return max(b.now, l.backfill.sliceAt)
@@ -458,12 +465,19 @@ func (b *backfill) serve(l *link) {
 	var slice []byte
 	more := slices.ContainsFunc(l.views, func(v view) bool { return v.backfill.wants > 0 })
 	for left := historyBytes; more && left > len(slice); left -= historySkipCost {
-		chunk, e := b.log.Previous(&c.at)
+		chunk, e, waits := b.nextOld(l)
+		if waits && len(slice) == 0 {
+			c.wantsSlice = true
+			return
+		}
 		if e == nil {
-			more = false
+			more = waits
 			break
 		}
 		slice = b.appendOld(slice, l, chunk, e)
+	}
+	if !more && b.log.Saves() {
+		b.tellUnserved(l)
 	}
 	b.send(l, wire.AppendMore(slice, more))
 }

@@ -23,6 +23,8 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
 	givenUp := a.old && o.Upto > 0 && !o.Hole(a.Seq).Awaited
 	switch {
+	case a.old && o.Hole(a.Seq).Damage:
+		t.stats.History++
 	case readersPassed && a.published > clockError:
 		t.drop(a, reasonLate)
 	case t.isHistory(o, a), readersPassed, givenUp:

@@ -62,6 +62,9 @@ func (f *flow) onHold(l *link, hops int) { l.flow.heard = min(hops, maxHold) }
 
 // measure notes whether l lags.
 func (f *flow) measure(l *link) {
+	if l.push.pages.Open() && f.push.open(l) {
+		return
+	}
 	most := f.log.Limit / holdShare
 	if l.flow.lags {
 		most /= 2 // or it would lag again at once

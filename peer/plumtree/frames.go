@@ -98,8 +98,7 @@ func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published inst
 
 // tellHole tells the far side that we lack the messages before e, if message next is among them. It reports whether it is.
 func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint64) bool {
-	_, before := s.log.At(e.Prev)
-	if before != nil && before.Seq >= next {
+	if s.log.KeepsBefore(o, e, next-1, unknown) {
 		return false
 	}
 	s.tellLack(l, o, e.Seq-1, e.Before)
@@ -109,7 +108,11 @@ func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uin
 // tellIfGone says GAP if the far side asks for a message that we had, and we keep none of that origin any more.
 func (s *shared) tellIfGone(l *link, o *origin, seq uint64) {
 	_, last := s.log.At(o.Last)
-	if last == nil && seq <= o.Upto {
+	switch {
+	case last != nil, seq > o.Upto, s.log.InFiles(&o.Origin, max(seq, 1)-1, unknown):
+	case o.Hole(o.Upto).Awaited:
+		s.tellLack(l, &o.Origin, o.Upto, o.Published)
+	default:
 		s.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
 	}
 }

@@ -56,7 +56,7 @@ const longRunning = time.Second
 
 func (h *handoff) linkUp(l *link) {
 	newcomer := l.since() > 0
-	keepsOthers := uint64(h.log.Messages) > h.stats.Published // an older peer is pushed all our own messages
+	keepsOthers := h.log.Count() > h.stats.Published // an older peer is pushed all our own messages
 	l.handoff.lacksHistory = newcomer || keepsOthers
 }
 
@@ -144,7 +144,7 @@ func (h *handoff) done() bool {
 	if h.shortLived && h.unsent() > 0 {
 		return false
 	}
-	return h.log.Messages == 0 || slices.ContainsFunc(h.links, h.takesOver)
+	return h.log.Messages == 0 && h.log.Count() == 0 || slices.ContainsFunc(h.links, h.takesOver)
 }
 
 // takesOver reports whether the far side of l has all that we are responsible for, and will hand it on.

@@ -39,6 +39,7 @@ type view struct {
 	sent   uint64  // its mark, with what we have sent
 	skip   uint64  // the mark of its last SKIP
 	skipAt instant // when message skip was published
+	early  uint64  // the files have shown that the messages up to this one are from before its start
 
 	told      uint64 // our mark, as it knows it
 	toldHoles int    // origin.Changes when it was last told what we lack; 0 if it was not

@@ -43,6 +43,8 @@ type pushLink struct {
 	rewindAt instant // the earliest time for that
 	passed   bool    // at has passed a message whose turn had not come, and is set anew when it reaches the end of the log
 	pushAt   instant // the earliest time for the next slice
+
+	pages journal.Pages // while rewind is set
 }
 
 const (
@@ -186,6 +188,9 @@ func (p *push) deadline(l *link) instant {
 	if l.full || !p.open(l) {
 		return never
 	}
+	if c.pages.Waits(&p.log) {
+		return never
+	}
 	if c.rewind {
 		return c.rewindAt
 	}
@@ -202,7 +207,10 @@ func (p *push) advance(l *link) {
 	if l.full || !p.open(l) {
 		return
 	}
-	if c.rewind && p.now >= c.rewindAt {
+	if c.pages.Moved(&p.log) && !c.rewind {
+		c.rewind = p.anyInFiles(l)
+	}
+	if c.rewind && p.now >= c.rewindAt && !p.sendPage(l) {
 		p.rewind(l)
 	}
 	if !c.rewind && p.now >= c.pushAt {
@@ -283,6 +291,10 @@ func (p *push) rewind(l *link) {
 				c.at = place
 			}
 		}
+	}
+	if p.anyInFiles(l) { // they follow messages in memory
+		c.passed = true
+		c.rewindAt = p.now + slicePause
 	}
 	if steps == rewindSteps {
 		c.at = journal.Place{}

@@ -134,7 +134,7 @@ func (t *Tree) onReady(l *link) {
 // onUpTo takes a GAP, FLOOR or SKIP. The frame does not say whether it answers a GRAFT or a HISTORY, so both machines see it.
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	o := t.originOf(l, m.Number)
-	if t.forged(o, m.Seq, nil) || o.Own {
+	if t.forged(o, m.Seq, nil) || o.Own && !o.Top().Damage {
 		return
 	}
 	t.repair.onRumor(l, o, m.Seq, published, verb != wire.VerbSkip)

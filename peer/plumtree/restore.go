@@ -79,7 +79,8 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 		return false
 	}
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
-	evicted := h.Low == 0 && b.log.Bytes > b.log.Limit/2
+	bytes, limit := b.log.Size()
+	evicted := h.Low == 0 && bytes > limit/2
 	lone := !linked && !b.log.WasLinked() && b.linkedAt == unknown
 	patience := unclaimedPatience
 	switch {

@@ -3,6 +3,7 @@ package plumtree
 import (
 	"fmt"
 	"maps"
+	"math"
 
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -42,7 +43,8 @@ func (t *Tree) Stats() Stats {
 		s.Missing = min(s.Missing+o.Owed(), wire.MaxSeq)
 		s.Awaited = min(s.Awaited+t.backfill.pending(o), wire.MaxSeq)
 	}
-	s.Retained, s.RetainedBytes, s.Origins = uint64(t.log.Messages), t.log.Bytes, len(t.origins)
+	bytes, _ := t.log.Size()
+	s.Retained, s.RetainedBytes, s.Origins = t.log.Count(), int(min(bytes, math.MaxInt)), len(t.origins)
 	return s
 }
 

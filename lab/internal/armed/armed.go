@@ -61,7 +61,7 @@ var floors = map[string]int{
 	"alarm": 50, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
 	"copies": 65, "doubled": 60, "redelivery": 85,
 	// Disks, values and presence.
-	"durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
+	"paged": 90, "indexed": 40, "durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
 }
 
 // BelowFloor has a sentence for each rule that was armed too seldom, or never had its subject.

@@ -39,7 +39,7 @@ func TestWhatAReaderGetsAfterABlackout(t *testing.T) {
 		gap         bool
 		by          time.Duration
 	}{
-		{"blackout_of_a_lone_peer", 50, 50, false, 3 * day},
+		{"blackout_of_a_lone_peer", 50, 50, false, 3*day + 10*time.Millisecond},
 		{"blackout_and_a_clock_ahead", 3, 3, false, time.Hour + 12*time.Second},
 		{"blackout_and_returns_days_apart", 13, 13, false, 3*day + 122*time.Second},
 		{"blackout_of_peers_without_disks", 0, 0, true, 0},

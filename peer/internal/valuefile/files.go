@@ -92,3 +92,10 @@ func (f *Files) Deadline() time.Time { return f.saver.Deadline() }
 
 // Stop notes how long the newest file is, so that the next run can tell if it was cut short.
 func (f *Files) Stop() { f.saver.Stop() }
+
+// Recover hands restore the values in those segments of the log that its start has not read, if the files may lack them.
+func (f *Files) Recover(restore func(*segment.Record)) {
+	if f.damaged || len(f.Found().Segments) == 0 {
+		segment.RestoreValues(f.log, restore)
+	}
+}

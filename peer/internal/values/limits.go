@@ -82,7 +82,7 @@ func (t *Table) checkRoom(h *wire.Head, text int) error {
 	case count > t.stats.Count && count > MaxValues:
 		return fmt.Errorf("%w: the limit is %d topics: delete values", ErrFull, MaxValues)
 	case size > t.stats.Bytes && size > t.limit:
-		return fmt.Errorf("%w: the limit is %d bytes, a quarter of --retain-bytes: raise that on all peers, or delete values", ErrFull, t.limit)
+		return t.errNoBytes()
 	}
 	return nil
 }

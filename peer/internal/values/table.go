@@ -15,6 +15,7 @@ const ageError = time.Second
 // Table is the kept values of one peer. Make one with NewTable.
 type Table struct {
 	limit        int  // of bytes, beyond which this peer refuses to set more
+	own          int  // the limit, unless another peer holds less
 	ceiling      int  // of bytes, beyond which it drops the values of others
 	restoring    bool // there is no ceiling
 	maxDeletions int

@@ -1,0 +1,161 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/internal/outbox"
+	files "hearsay/internal/segment"
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// A host with a disk keeps so little in memory that its readers and neighbors keep crossing into the files. Each read takes time.
+
+const (
+	// tailBytes of the log stay in memory: two or three short messages.
+	tailBytes = 256
+	// leastBlock is the block of a file in every fourth world, and the others have up to 64 times that. A segment has 64 blocks.
+	leastBlock = 16
+	// readLatency is the longest that a page takes, and verifyLatency the longest pause before a segment is verified.
+	readLatency   = 500 * time.Microsecond
+	verifyLatency = 200 * time.Millisecond
+)
+
+// openSaver reads the host's folder. A peer of an earlier release takes all of it into memory.
+func (h *Host) openSaver(saved *journal.Saved, take func(*journal.Record)) (saver *journal.Saver, err error) {
+	if h.options.Older {
+		return journal.OpenSaver(h.disk, journal.SaverConfig{Retain: h.retain(), RetainBytes: int(h.w.cfg.RetainBytes)}, h.local(), h.disk.rng, take)
+	}
+	if h.disk.indexes == nil {
+		h.disk.indexes = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x696e6478<<32|uint64(h.Number)))}
+	}
+	h.w.Armed.Note("paged", false)
+	saved.InFiles(tailBytes, func() *files.Catalog { return files.CatalogOf(saver) })
+	cfg := files.LogConfig{
+		Retain: h.retain(), Bytes: int64(h.w.cfg.RetainBytes), Indexes: h.disk.indexes, Keys: outbox.KeyLimits(),
+		BlockBytes: leastBlock << (h.w.cfg.Seed % 4 * 2),
+	}
+	return files.OpenLog(h.disk, cfg, h.local(), h.disk.rng, take)
+}
+
+// fetch begins the reads that the core has asked for.
+func (h *Host) fetch() {
+	for _, f := range h.mesh.Log().Fetches() {
+		latency := readLatency
+		if f.Idle() {
+			latency = verifyLatency
+		}
+		h.saving.reading = append(h.saving.reading, f)
+		h.after(time.Duration(1+h.disk.indexes.rng.Int64N(int64(latency))), func() { h.endFetch(f) })
+	}
+}
+
+func (h *Host) endFetch(f *journal.Fetch) {
+	s := h.saving
+	i := slices.Index(s.reading, f)
+	if i < 0 {
+		return
+	}
+	s.reading = slices.Delete(s.reading, i, i+1)
+	h.w.Armed.Note("paged", !f.Idle())
+	h.w.Armed.Note("indexed", f.Idle())
+	f.Run(s.pager)
+	if bad := h.mesh.Log().Fetched(f); bad != nil {
+		files.Recheck(s.saver, bad)
+	}
+	h.perform()
+}
+
+// hurryFetch ends a read that is under way, and reports whether there was one.
+func (h *Host) hurryFetch() bool {
+	if !h.running() || h.saving == nil {
+		return false
+	}
+	i := slices.IndexFunc(h.saving.reading, func(f *journal.Fetch) bool { return !f.Idle() })
+	if i >= 0 {
+		h.endFetch(h.saving.reading[i])
+	}
+	return i >= 0
+}
+
+// takeCatalog tells the core what the files have, and reports whether that is news.
+func (h *Host) takeCatalog() bool {
+	s := h.saving
+	before := s.catalog
+	s.catalog = files.CatalogOf(s.saver)
+	h.mesh.Stored(h.local(), s.catalog)
+	return s.catalog != before
+}
+
+// onDisk lists the messages that are in the host's folder, whatever the indexes say.
+func (h *Host) onDisk() map[sentMessage]bool {
+	found := map[sentMessage]bool{}
+	_, _ = files.ReadFolder(h.disk, func(_ string, r *journal.Record) { // the saver has opened it
+		if k, ok := h.w.Ledger.byName[r.Origin]; ok {
+			found[sentMessage{k, r.Seq}] = true
+		}
+	})
+	return found
+}
+
+// keptInFiles lists the messages that the peer would serve from its disk, and that are intact there.
+func (h *Host) keptInFiles() map[wire.Origin][]uint64 {
+	all := map[wire.Origin][]uint64{}
+	if h.disk == nil {
+		return all
+	}
+	_, _ = files.ReadFolder(h.disk, func(_ string, r *journal.Record) { // the saver has opened it
+		all[r.Origin] = append(all[r.Origin], r.Seq)
+	})
+	for origin, list := range all {
+		var runs [][2]uint64
+		if o := h.mesh.Log().OriginOf(journal.Publisher(origin)); o != nil {
+			runs = h.mesh.Log().Runs(o)
+		}
+		all[origin] = slices.DeleteFunc(list, func(seq uint64) bool {
+			return !inRuns(runs, seq)
+		})
+	}
+	return all
+}
+
+// unnoticed reports whether the peer takes a message for kept that damage has hit in this run. It finds that out when it next
+// reads the record, and within a day.
+func (h *Host) unnoticed(k int, seq uint64) bool {
+	o := h.mesh.Log().OriginOf(journal.Publisher(h.w.Ledger.Speakers[k].Origin))
+	hit := slices.ContainsFunc(h.w.hits[sentMessage{k, seq}], func(x hit) bool { return x == hit{h, h.run} })
+	return hit && o != nil && inRuns(h.mesh.Log().Runs(o), seq)
+}
+
+func inRuns(runs [][2]uint64, seq uint64) bool {
+	return slices.ContainsFunc(runs, func(run [2]uint64) bool { return run[0] <= seq && seq <= run[1] })
+}
+
+// hit is a run of a peer in which damage has taken a message from its disk.
+type hit struct {
+	host *Host
+	run  uint32
+}
+
+// damage notes which messages a fault of the disk takes from a running peer.
+func (h *Host) damage(fault func()) {
+	w := h.w
+	before := h.onDisk()
+	fault()
+	after := h.onDisk()
+	if w.hits == nil {
+		w.hits = map[sentMessage][]hit{}
+	}
+	for m := range before {
+		if h.alive && !after[m] {
+			w.hits[m] = append(w.hits[m], hit{h, h.run})
+		}
+	}
+}
+
+// ruined reports whether damage has hit a message, and no living peer has an intact copy.
+func (w *World) ruined(k int, seq uint64) bool {
+	return len(w.hits[sentMessage{k, seq}]) > 0 && !w.anyLiving(func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) })
+}

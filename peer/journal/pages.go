@@ -1,0 +1,124 @@
+package journal
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/segment"
+)
+
+// Pages is the part of a cursor that reads the files. The zero value has no page, and waits for none.
+type Pages struct {
+	fetch *Fetch
+	next  int // the index of the page's next entry
+	moves int // the log's, when the cursor last looked
+}
+
+// Need says where a cursor is in an origin: it wants the messages after a number, from the first one that is no older than a time.
+type Need func(*Origin) (after uint64, since time.Duration)
+
+// Open reports whether there is a page, or one is on its way.
+func (p *Pages) Open() bool { return p.fetch != nil }
+
+// Waits reports whether the cursor can do nothing for now: its page has not come, or has ended at damage that the saver has yet
+// to look at.
+func (p *Pages) Waits(g *Log) bool {
+	f := p.fetch
+	if f == nil || !f.done {
+		return f != nil
+	}
+	return p.next == len(f.spans) && f.outcome.Bad != nil && slices.Contains(g.stored.catalog.Extents, f.outcome.Bad)
+}
+
+// Next returns the next message of the page, or without a chunk the last of some that were passed over. At its end it returns nil,
+// and the page is closed unless the cursor waits.
+func (p *Pages) Next(g *Log) (*Chunk, *Entry) {
+	c, e, s := p.take(g)
+	if s.kind >= spanPassed {
+		return nil, e
+	}
+	return c, e
+}
+
+func (p *Pages) take(g *Log) (*Chunk, *Entry, span) {
+	f := p.fetch
+	if f == nil || p.Waits(g) {
+		return nil, nil, span{}
+	}
+	if p.next == len(f.spans) {
+		p.fetch = nil
+		return nil, nil, span{}
+	}
+	p.next++
+	return &f.chunk, &f.chunk.entries[p.next-1], f.spans[p.next-1]
+}
+
+// ask has a page read, and reports whether the fetch wants anything.
+func (p *Pages) ask(g *Log, f *Fetch) bool {
+	if f == nil || len(f.origins) == 0 {
+		return false
+	}
+	p.fetch = f
+	p.next = 0
+	g.stored.fetches = append(g.stored.fetches, f)
+	return true
+}
+
+// Moved reports whether messages have moved to the files since the last call.
+func (p *Pages) Moved(g *Log) bool {
+	if g.stored == nil || p.moves == g.stored.moves {
+		return false
+	}
+	p.moves = g.stored.moves
+	return true
+}
+
+// InFiles reports whether a cursor has to read some of an origin in the files.
+func (g *Log) InFiles(o *Origin, after uint64, since time.Duration) bool {
+	_, ok := g.nextStored(o, after, since)
+	return ok
+}
+
+// nextInFiles returns the run of the files that comes next for a cursor, unless a message in memory comes before it.
+func (g *Log) nextInFiles(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
+	run, ok := g.nextStored(o, after, since)
+	if ok && run.First > after+1 {
+		before := g.inMemory(o, run.First)
+		ok = before == nil || before.Seq <= after || before.Published < since
+	}
+	run.Last = min(run.Last, o.Upto) // a message with an id is saved before it is published
+	return run, ok
+}
+
+// AskForward asks for what comes next of the origins that the cursor has to read in the files. It reports whether there are any.
+func (p *Pages) AskForward(g *Log, need Need) bool {
+	if g.stored == nil {
+		return false
+	}
+	f := g.newFetch()
+	for o := range g.all {
+		after, since := need(o)
+		if run, ok := g.nextInFiles(o, after, since); ok {
+			w := f.want(o, run.First, run.Last)
+			w.Since = g.stored.date(since)
+			w.Ends = run.Newest
+		}
+	}
+	return p.ask(g, f)
+}
+
+// AskBackward asks for the messages up to a number of each origin, the newest first. It reports whether the files have any of
+// those numbers.
+func (p *Pages) AskBackward(g *Log, upto func(*Origin) uint64) bool {
+	if g.stored == nil {
+		return false
+	}
+	f := g.newFetch()
+	f.query.Backward = true
+	for o := range g.all {
+		if seq := upto(o); o.stock.Has(seq) {
+			f.want(o, seq, o.stock.From(seq)[0].First)
+		}
+	}
+	return p.ask(g, f)
+}

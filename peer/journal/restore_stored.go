@@ -1,0 +1,129 @@
+package journal
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"hearsay/internal/segment"
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/wire"
+)
+
+// InFiles says that the messages stay in the files, and only so many bytes of them in memory. From now on Add keeps no more than
+// notes and values. The catalog is asked for by Restore.
+func (s *Saved) InFiles(tail int, catalog func() *segment.Catalog) {
+	s.tail = tail
+	s.catalog = catalog
+}
+
+// restoreStored is restoreAll for a log whose messages stay in the files.
+func (g *Log) restoreStored(saved *Saved, table Table) Restored {
+	s := &stored{catalog: saved.catalog(), tail: saved.tail, zero: g.started.UnixNano(), clock: table.Clock(0), moves: 1}
+	s.since = s.date(g.now() - g.retain)
+	g.stored = s
+	found := s.origins()
+	newest := loss.LongAgo
+	for _, o := range found {
+		newest = max(newest, o.Published)
+	}
+	for _, run := range s.catalog.Gone {
+		newest = max(newest, s.instant(run.Newest))
+	}
+	g.evidence.Restore(g.view(), loss.Saved{
+		Record: saved.note.Body, HasRecord: saved.note.Note, Written: saved.note.Published, Newest: newest, Damaged: saved.Damaged,
+	})
+	g.allowSavedSplits()
+	g.restoreValues(&saved.values)
+	g.offerSaved(&saved.logged, false)
+	g.noteExpired(found)
+
+	did := Restored{Expired: s.catalog.Expired}
+	for i, f := range found {
+		count := int(f.stock.Count(1, f.Upto))
+		if len(found)-i > table.Room { // those that published last get the room
+			did.Forgotten += count
+			g.forgetSaved(f.ID, f.Upto, f.Published)
+			continue
+		}
+		did.Holes += g.restoreOrigin(table.Meet(f.ID, f.Name), f)
+		did.Messages += count
+		did.Publishers++
+	}
+	g.verifyNext()
+	*saved = Saved{}
+	return did
+}
+
+// origins lists those of the catalog, by the time of their last message.
+func (s *stored) origins() (found []*Origin) {
+	parts := map[wire.Origin][]*segment.Part{}
+	for _, x := range s.catalog.Extents {
+		x.AddTo(parts)
+	}
+	for id, list := range parts {
+		o := &Origin{ID: id, Name: list[0].Name, Published: loss.LongAgo}
+		o.stock = o.stock.Update(list, nil, math.MinInt64)
+		for _, run := range o.stock.Runs {
+			o.Upto = run.Last
+			o.Published = max(o.Published, s.instant(run.Newest))
+		}
+		if o.Upto > s.catalog.Gone[id].Last || s.date(o.Published) >= s.since {
+			found = append(found, o)
+		}
+		o.stock = o.stock.Update(nil, nil, s.since)
+	}
+	slices.SortFunc(found, func(a, b *Origin) int { return cmp.Or(cmp.Compare(a.Published, b.Published), cmp.Compare(a.ID, b.ID)) })
+	return found
+}
+
+// noteExpired tells the evidence of the origins that have no message left. They get no mark: if this peer's clock is ahead,
+// neighbors still have them.
+func (g *Log) noteExpired(found []*Origin) {
+	gone := maps.Clone(g.stored.catalog.Gone)
+	for _, o := range found {
+		delete(gone, o.ID)
+	}
+	for _, id := range slices.Sorted(maps.Keys(gone)) {
+		g.evidence.Gone(g.view(), Publisher(id), gone[id].Last, g.stored.instant(gone[id].Newest))
+	}
+}
+
+// forgetSaved makes an origin for which the table has no room a forgotten one.
+func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) {
+	g.evidence.Gone(g.view(), Publisher(id), last, published)
+	o := &Origin{ID: id}
+	g.Meet(o)
+	o.Upto = last
+	o.Published = published
+	g.Forget(o)
+}
+
+// restoreOrigin gives an origin what was found of it, and returns how many holes it has between messages.
+func (g *Log) restoreOrigin(o, found *Origin) (between int) {
+	low := o.Upto
+	o.restored = true
+	o.Upto = max(o.Upto, found.Upto)
+	o.Early = o.Upto
+	o.Published = found.Published
+	o.Last = Place{chunk: middle} // no chunk has that number
+	o.jumps = g.evidence.Jumps()
+	o.lostBefore = o.Lost
+	o.storedOrigin = storedOrigin{stock: found.stock, left: o.Upto, leftAt: o.Published, hadNoRoom: true}
+	previous := loss.LongAgo
+	for _, run := range o.stock.Runs {
+		if run.First > low+1 {
+			o.Changes++
+			if at := max(g.stored.instant(run.Before), previous); !g.evidence.HasExpired(at) {
+				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
+				between += int(min(low, 1))
+			}
+		}
+		low = max(low, run.Last)
+		previous = g.stored.instant(run.Newest)
+	}
+	slices.Reverse(o.holes)
+	return between
+}
