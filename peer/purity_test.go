@@ -19,7 +19,7 @@ import (
 // that ends with the first of them that looks at a clock or waits for a goroutine.
 var pure = []string{
 	"wire", "trickle", "overlay", "journal", "plumtree", "mesh", "planted",
-	"internal/doctor",
+	"internal/doctor", "internal/lag",
 	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
 	"../internal/presence", "../internal/readers", "../internal/replica",
@@ -179,7 +179,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 10e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 10.75e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }

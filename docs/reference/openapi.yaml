@@ -109,6 +109,10 @@ paths:
         - {name: current, in: query, description: "Begin with the kept values, also after a position", schema: {type: boolean, default: false}}
         - {name: deletions, in: query, description: "With current, add the deletions that the peer remembers", schema: {type: boolean, default: false}}
         - {name: catchup, in: query, description: "With current, put the values behind the messages that wait", schema: {type: boolean, default: false}}
+        - {name: since, in: query, description: "Begin at this time, such as 1h or 2026-03-01T14:30:00Z, unless a position is given", schema: {type: string}}
+        - {name: until, in: query, description: "End at this time; now is the present end of the log", schema: {type: string}}
+        - {name: name, in: query, description: "List the reader in GET /readers under this name", schema: {type: string}}
+        - {name: Hearsay-Confirm, in: header, description: "The client says by POST /handled what it has handled. The answer has Hearsay-Stream", schema: {type: boolean}}
         - $ref: "#/components/parameters/after"
         - $ref: "#/components/parameters/history"
         - $ref: "#/components/parameters/keepalive"
@@ -161,6 +165,72 @@ paths:
         "413": {$ref: "#/components/responses/tooLong"}
         "503": {$ref: "#/components/responses/unavailable"}
         "504": {$ref: "#/components/responses/noAnswer"}
+  /handled:
+    post:
+      operationId: handled
+      summary: Say how much of a stream was handled
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [stream, messages]
+              properties:
+                stream: {type: string, description: "The stream's Hearsay-Stream header"}
+                messages: {type: integer, description: "How many of its messages were handled"}
+                position: {type: string, description: "That of the last of them, for a reader with a name"}
+      responses:
+        "200": {description: It is noted}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "410": {description: There is no such stream}
+  /readers:
+    get:
+      operationId: readers
+      summary: List the named readers and persistent MQTT sessions of the mesh
+      parameters:
+        - {name: name, in: query, description: "Only the reader of this name", schema: {type: string}}
+      responses:
+        "200":
+          description: The readers, by name
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [readers]
+                properties:
+                  readers:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, peer, connected, waiting, lag_ms]
+                      properties:
+                        name: {type: string}
+                        mqtt: {type: boolean}
+                        filters: {type: array, items: {type: string}}
+                        peer: {type: string}
+                        connected: {type: boolean}
+                        waiting: {type: integer}
+                        more: {type: boolean, description: "Counting has ended early"}
+                        lag_ms: {type: integer, description: "The age of the oldest waiting message"}
+                        at_risk: {type: boolean}
+                        missed: {type: integer}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
+    delete:
+      operationId: removeReader
+      summary: Take a named reader that has stopped off the list
+      parameters:
+        - {name: name, in: query, required: true, schema: {type: string}}
+      responses:
+        "200": {description: It is removed}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "409": {description: It is connected}
+        "410": {description: No reader has that name}
+        "503": {$ref: "#/components/responses/unavailable"}
   /members:
     get:
       operationId: members

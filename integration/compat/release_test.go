@@ -86,6 +86,8 @@ func withMQTT(t *testing.T, old, current build) {
 		beside(t, name+" from today", func(t *testing.T) { check(t, current, old) })
 	}
 	bothWays("value files", valueFilesOpen)
+	beside(t, "a rollback of a large folder", func(t *testing.T) { aRollbackKeepsTheNewest(t, old, current) })
+	beside(t, "values fit an old peer", func(t *testing.T) { valuesFitAnOldPeer(t, old, current) })
 	bothWays("MQTT sessions and large payloads", mqttStateOpens)
 	bothWays("the files of readers", readersFilesOpen)
 	bothWays("requests", requestsCross)

@@ -121,10 +121,15 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 
 // get returns a response whose body may be long or endless.
 func (c *Client) get(ctx context.Context, path string, query url.Values) (*http.Response, error) {
+	return c.getWith(ctx, path, query, http.Header{})
+}
+
+func (c *Client) getWith(ctx context.Context, path string, query url.Values, header http.Header) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
 	if err != nil {
 		return nil, err
 	}
+	req.Header = header
 	req.URL.RawQuery = encodeQuery(query)
 	endless := http.Client{Transport: c.http.Transport}
 	resp, err := endless.Do(req)

@@ -8,7 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
 	"time"
 
 	"hearsay/peer/node"
@@ -23,11 +26,13 @@ const (
 
 var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
 
-// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap or Live.
+// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap, Live or End.
 type Line struct {
 	Message
 	// Live says that the current values are complete, and that changes follow.
 	Live bool `json:"live,omitempty"`
+	// End says that the stream has come to the end that was asked for.
+	End bool `json:"end,omitempty"`
 	// Forgotten comes with Live: see [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`
 	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.
@@ -41,6 +46,8 @@ type Feed struct {
 	// Alone says that the current values are those of a peer without a neighbor. Other peers may have newer ones.
 	Alone bool
 
+	client  *Client
+	stream  string // its name for Handled; empty if the peer takes no such word
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	body    io.Closer
@@ -73,7 +80,11 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	if options.NoTransient {
 		query.Set("transient", "false")
 	}
-	f := new(Feed)
+	setWindow(query, &options)
+	if options.Name != "" {
+		query.Set("name", options.Name)
+	}
+	f := &Feed{client: c}
 	f.ctx, f.cancel = context.WithCancelCause(ctx)
 	silence := time.AfterFunc(silentFor, func() { f.cancel(errSilent) })
 	defer silence.Stop()
@@ -83,13 +94,13 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		stop := c.watchLoad(f.ctx, f.cancel)
 		defer stop()
 	}
-	resp, err := c.get(f.ctx, "/subscribe", query)
+	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{confirmHeader: {strconv.FormatBool(options.Confirms)}})
 	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient { // such a peer has no transient messages to leave out
 		query.Del("transient")
 		resp, err = c.get(f.ctx, "/subscribe", query)
 	}
 	err = c.needsTopics(err)
-	if errors.Is(err, ErrNoTopics) && len(options.Topics) == 0 && !options.Current && !history {
+	if errors.Is(err, ErrNoTopics) && len(options.Topics) == 0 && !options.Current && !history && !slices.ContainsFunc([]string{"since", "until", "name"}, query.Has) {
 		f.silence = nil
 		resp, err = c.get(f.ctx, "/messages", query)
 	}
@@ -101,6 +112,7 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	f.Alone = resp.Header.Get(valuesHeader) == valuesAlone
 	f.clock = c.newStreamClock(time.Now())
 	f.body = resp.Body
+	f.stream = resp.Header.Get(streamHeader)
 	f.lines = bufio.NewReaderSize(resp.Body, maxLine)
 	return f, nil
 }

@@ -22,12 +22,14 @@ import (
 var parameters = map[string][]string{
 	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies"},
 	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "ids"},
-	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient"},
-	"/import":        {"transient", "ttl", "copies", "keyed"},
-	"/ask":           {"topic", "header", "all", "timeout"},
-	"/members":       {"timeout"},
-	"/presence":      {"name", "watch", "keepalive"},
-	"/values":        {"topic"},
+	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient", "since", "until", "name"},
+
+	"/readers":  {"name"},
+	"/import":   {"transient", "ttl", "copies", "keyed"},
+	"/ask":      {"topic", "header", "all", "timeout"},
+	"/members":  {"timeout"},
+	"/presence": {"name", "watch", "keepalive"},
+	"/values":   {"topic"},
 }
 
 // noParameter is in the refusal of an unknown parameter, in every release. A client knows an earlier release by it.
@@ -52,7 +54,7 @@ func strictQuery(r *http.Request) (url.Values, error) {
 // so topics have routes of their own, which those answer with 404.
 func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
-	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl"}
+	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl", "since", "until"}
 	if r.Method == http.MethodPost { // a stream may leave transient messages out, since earlier releases have none
 		names = append(names, "transient", "copies")
 	}

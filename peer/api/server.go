@@ -48,6 +48,8 @@ type Server struct {
 	log     *slog.Logger
 	options *Options
 	warned  atomic.Pointer[time.Time] // when a client's doubtful filter was last logged
+
+	confirming *confirming
 }
 
 // Options are what an operator may choose about the API.
@@ -153,6 +155,10 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("POST /publish/lines", s.publishLines)
 	s.mux.HandleFunc("POST /import", s.importLines)
 	s.mux.HandleFunc("GET /subscribe", s.subscribe)
+	s.confirming = new(confirming)
+	s.mux.HandleFunc("POST /handled", s.handled)
+	s.mux.HandleFunc("GET /readers", s.readers)
+	s.mux.HandleFunc("DELETE /readers", s.removeReader)
 	s.mux.HandleFunc("GET /values", s.values)
 	s.mux.HandleFunc("POST /ask", s.ask)
 	s.mux.HandleFunc("GET /members", s.members)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/peer/journal"
 	"hearsay/peer/node"
 )
 
@@ -61,7 +62,7 @@ func (s *Server) subscribe(w http.ResponseWriter, r *http.Request) {
 	want.Topics, filterErr = filtersOf(r)
 	currentErr := want.parseCurrent(query)
 	want.progress = want.notices || want.events
-	if err := cmp.Or(queryErr, err, filterErr, currentErr); err != nil {
+	if err := cmp.Or(queryErr, err, filterErr, currentErr, want.parseWindow(query), want.parseReader(r, query)); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
@@ -102,13 +103,16 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 		return
 	}
 	if err != nil {
-		if want.Position != "" && !errors.Is(err, node.ErrBadTopic) {
+		if _, damaged := journal.ParsePosition(want.Position); want.Position != "" && damaged != nil && !errors.Is(err, node.ErrBadTopic) {
 			err = fmt.Errorf("%w; without a position the stream begins with what is said from now on", err)
 		}
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	defer sub.Close()
+	if want.Confirms {
+		defer s.confirming.add(w, sub)()
+	}
 	rc.SetWriteDeadline(time.Now().Add(streamFor))
 	began := time.Now() // before the client can know of the stream
 	first := sub.Position()
@@ -163,6 +167,9 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 		if rc.Flush() != nil { // as it is after a write that has failed
 			return
 		}
+	}
+	if want.ToEnd || !want.Until.IsZero() {
+		out.end()
 	}
 }
 

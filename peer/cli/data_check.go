@@ -42,10 +42,11 @@ type segmentReport struct {
 }
 
 func (c *dataCheckCmd) Run(s *streams) error {
-	content, err := c.read(false)
+	content, err := c.read(nil)
 	if err != nil {
 		return err
 	}
+	content.end()
 	report := content.report()
 	var out bytes.Buffer
 	if c.JSON {
@@ -57,18 +58,18 @@ func (c *dataCheckCmd) Run(s *streams) error {
 }
 
 func (c *folderContent) report() *folderReport {
-	r := &folderReport{OK: c.damage() == nil, Messages: len(c.messages), Segments: []segmentReport{}, MissingAtEnd: c.MissingAtEnd}
+	r := &folderReport{OK: c.damage() == nil, Segments: []segmentReport{}, MissingAtEnd: c.MissingAtEnd}
 	r.Values = c.values.report()
-	for i := range c.messages {
-		m := &c.messages[i]
-		if i == 0 || m.Origin != c.messages[i-1].Origin {
-			r.Publishers++
-		}
-		if i == 0 || m.Published.Before(r.Oldest) {
-			r.Oldest = m.Published.UTC()
-		}
-		if i == 0 || m.Published.After(r.Newest) {
-			r.Newest = m.Published.UTC()
+	for _, stock := range c.Stocks() {
+		r.Publishers++
+		for _, run := range stock.Runs {
+			if oldest := time.Unix(0, run.Oldest); r.Messages == 0 || oldest.Before(r.Oldest) {
+				r.Oldest = oldest.UTC()
+			}
+			if newest := time.Unix(0, run.Newest); r.Messages == 0 || newest.After(r.Newest) {
+				r.Newest = newest.UTC()
+			}
+			r.Messages += int(run.Count())
 		}
 	}
 	for i := range c.Segments {

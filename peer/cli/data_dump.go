@@ -3,10 +3,10 @@ package cli
 import (
 	"bufio"
 	"fmt"
-	"slices"
 
 	"hearsay/internal/segment"
 	"hearsay/peer/api"
+	"hearsay/peer/internal/disk"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -14,7 +14,9 @@ import (
 // dataDumpCmd prints the messages of a data folder.
 type dataDumpCmd struct {
 	dataFolder
-	JSON bool `name:"json" help:"Print the messages as JSON lines."`
+	JSON  bool    `name:"json" help:"Print the messages as JSON lines."`
+	Since *string `env:"-" help:"Begin at this time, such as 1h, 14:30 or '2026-03-01 14:30'." placeholder:"TIME"`
+	Until *string `env:"-" help:"End at this time." placeholder:"TIME"`
 }
 
 // dumpedMessage is a line of `peer data dump --json`.
@@ -25,21 +27,25 @@ type dumpedMessage struct {
 }
 
 func (c *dataDumpCmd) Run(s *streams) error {
-	content, err := c.read(true)
+	times, err := parseWindow(c.Since, c.Until)
 	if err != nil {
 		return err
 	}
-	content.addValues()
-	slices.SortStableFunc(content.messages, func(a, b savedMessage) int { return a.order.Compare(b.order) })
+	content, err := c.read(disk.Read(c.Dir).Sub(segment.IndexFolder))
+	if err != nil {
+		return err
+	}
 	out := bufio.NewWriter(s.out)
 	enc := api.NewEncoder(out)
-	for i := 0; i < len(content.messages) && err == nil; i++ {
-		r := &content.messages[i].Record
+	for r := range content.messages(times.nanos()) {
 		m, copyOf := unpackRecord(r)
 		if c.JSON {
 			err = enc.Encode(dumpedMessage{api.ToMessage(&m), r.Key, copyOf})
 		} else {
 			_, err = out.Write(appendDumped(out.AvailableBuffer(), &m))
+		}
+		if err != nil {
+			break
 		}
 	}
 	if err == nil {
@@ -48,6 +54,7 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	if err != nil {
 		return fmt.Errorf("standard output: %w", err)
 	}
+	content.end()
 	return content.damage()
 }
 

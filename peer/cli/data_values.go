@@ -2,9 +2,11 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"path"
 	"path/filepath"
 	"slices"
@@ -67,16 +69,31 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	c.winners[head.Topic] = v
 }
 
-// addValues adds the values whose messages the log no longer has.
-func (c *folderContent) addValues() {
-	logged := c.messages
+// messages yields those of the log between two times, and among them the values whose messages the log no longer has.
+func (c *folderContent) messages(since, until int64) iter.Seq[*segment.Record] {
+	stocks := c.Stocks()
+	var unlogged []*segment.Record
 	for _, v := range c.values.winners {
-		m := savedMessage{Record: v.Record}
-		if _, found := slices.BinarySearchFunc(logged, m, compareIDs); !found {
-			c.messages = append(c.messages, m)
+		if at := v.Published.UnixNano(); since <= at && at <= until && !stocks[v.Origin].Has(v.Seq) {
+			unlogged = append(unlogged, &v.Record)
 		}
 	}
-	c.sortMessages()
+	slices.SortFunc(unlogged, func(a, b *segment.Record) int {
+		return cmp.Or(a.Published.Compare(b.Published), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Seq, b.Seq))
+	})
+	return func(yield func(*segment.Record) bool) {
+		for r := range c.Messages(since, until) {
+			for ; len(unlogged) > 0 && !unlogged[0].Published.After(r.Published); unlogged = unlogged[1:] {
+				if !yield(unlogged[0]) {
+					return
+				}
+			}
+			if !yield(r) {
+				return
+			}
+		}
+		slices.Values(unlogged)(yield)
+	}
 }
 
 func (c *valueContent) report() valueReport {

@@ -3,7 +3,7 @@ package cli
 import "testing"
 
 func TestThePeerProgramUsesHugePages(t *testing.T) {
-	c := runCmd{Group: "none", Links: 3, Serve: 6, Retain: 1, RetainBytes: 1, SyncEvery: 1}
+	c := runCmd{Group: "none", Links: 3, Serve: 6, Retain: 1, RetainBytes: new(byteSize(1)), SyncEvery: 1}
 	cfg, err := c.config(t.Context())
 	if err != nil || !cfg.HugePages {
 		t.Errorf("HugePages is %v (%v)", cfg.HugePages, err)

@@ -110,7 +110,7 @@ func TestFlagsAsPeopleTypeThem(t *testing.T) {
 	if _, err := parser.Parse([]string{"--retain", "1d", "--retain-bytes", "1.5 GiB", "--json"}); err != nil {
 		t.Fatal(err)
 	}
-	if c.Retain != 24*time.Hour || c.RetainBytes != 3<<29 || !c.History || c.Quiet || !c.JSON || c.LogLevel != "warn" {
+	if c.Retain != 24*time.Hour || *c.RetainBytes != 3<<29 || !c.History || c.Quiet || !c.JSON || c.LogLevel != "warn" {
 		t.Errorf("the flags are read as %+v", c)
 	}
 }

@@ -36,8 +36,11 @@ type listenCmd struct {
 
 	NoTransient bool `env:"-" help:"Leave transient messages out."`
 
-	Since   *time.Duration `env:"-" help:"Begin with the retained messages of this time, such as 1h, unless --resume has a position." placeholder:"DURATION"`
-	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count is not reached." placeholder:"DURATION"`
+	Name string `env:"-" help:"List this reader, and how far it is behind, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
+
+	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position." placeholder:"TIME"`
+	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`
+	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
 
 	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
@@ -46,6 +49,8 @@ type listenCmd struct {
 	DeadLetter  exactTexts     `env:"-" help:"Publish each message that is given up to this topic. Needs --max-attempts." placeholder:"TOPIC"`
 
 	Filter []string `arg:"" optional:"" help:"The same as --topic."`
+
+	window window
 }
 
 // errTimedOut ends a reader at its --timeout.
@@ -108,6 +113,8 @@ func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 		return fmt.Errorf("no peer has answered within --timeout %v; start one, or allow more time", *c.Timeout)
 	case timedOut && r.Left() > 0:
 		return fmt.Errorf("%d of %d messages within --timeout %v", *c.Count-r.Left(), *c.Count, *c.Timeout)
+	case timedOut && c.Until != nil:
+		return fmt.Errorf("--until was not reached within --timeout %v; allow more time", *c.Timeout)
 	case stopped || isBrokenPipe(err):
 		return nil
 	}
@@ -144,7 +151,10 @@ func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *sl
 		History: c.History,
 		Current: c.Current,
 		Latest:  c.Latest,
-		Since:   orZero(c.Since),
+		Since:   c.window.since,
+		Until:   c.window.until,
+		ToEnd:   c.window.toEnd,
+		Name:    c.Name,
 		Count:   orZero(c.Count),
 		Format:  formatText,
 		Log:     log,

@@ -153,7 +153,7 @@ func TestListenHintsAtFiltersAndRefusesIdleFlags(t *testing.T) {
 		"--max-attempts must be":  {"--exec", "true", "--max-attempts", "0"},
 		"--exec-timeout must be":  {"--exec", "true", "--exec-timeout", "0s"},
 		"--timeout must be above": {"--timeout", "0s"},
-		"--since must be":         {"--since", "0s"},
+		"a duration above 0":      {"--since", "0s"},
 	} {
 		sh.refuses(exitBadUsage, text, append([]string{"listen"}, args...)...) // after a hint, for lack of a peer
 	}

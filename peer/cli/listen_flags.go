@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/wire"
 )
 
@@ -19,17 +21,28 @@ func (c *listenCmd) checkFlags() error {
 	if err := errors.Join(c.checkLimits(), c.checkExec()); err != nil {
 		return usageError{err}
 	}
-	return checkFilters(c.filters())
+	return cmp.Or(c.checkWindow(), checkFilters(c.filters()))
+}
+
+func (c *listenCmd) checkWindow() (err error) {
+	if c.window, err = parseWindow(c.Since, c.Until); err != nil {
+		return err
+	}
+	begins := c.Since != nil || c.History || c.Current || c.Resume != ""
+	if c.Until != nil && !begins && c.window.until.Before(time.Now()) {
+		return usageError{errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}
+	}
+	return nil
 }
 
 func (c *listenCmd) checkLimits() error {
 	switch {
+	case c.Name != "" && lag.CheckName(c.Name) != nil:
+		return fmt.Errorf("--name: %w", lag.CheckName(c.Name))
 	case isBelowOne(c.Count):
 		return errors.New("--count must be 1 or more; leave it out to read without end")
 	case isBelowOne(c.Timeout):
 		return errors.New("--timeout must be above 0; leave it out to read without end")
-	case isBelowOne(c.Since):
-		return errors.New("--since must be above 0, such as 1h; leave it out to begin now")
 	case isBelowOne(c.ExecTimeout):
 		return errors.New("--exec-timeout must be above 0; leave it out for no limit")
 	case isBelowOne(c.MaxAttempts):
@@ -65,6 +78,9 @@ func (c *listenCmd) checkExec() error {
 
 // hint warns of what is valid, and probably not meant. The reader would wait for ever without a word.
 func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
+	if c.Name != "" && c.Resume == "" {
+		s.sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets what has come meanwhile")
+	}
 	if c.Reply && c.ExecTimeout == nil {
 		s.sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")
 	}
@@ -100,10 +116,10 @@ func argumentsFollow(k *kong.Context, flag string) bool {
 }
 
 // isBelowOne reports whether a flag is given, and is zero or negative.
-func isBelowOne[T int | time.Duration](flag *T) bool { return flag != nil && *flag < 1 }
+func isBelowOne[T int | time.Duration | byteSize](flag *T) bool { return flag != nil && *flag < 1 }
 
 // orZero is the value of a flag, or zero if it is not given.
-func orZero[T int | time.Duration](flag *T) T {
+func orZero[T int | time.Duration | byteSize](flag *T) T {
 	if flag == nil {
 		return 0
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"net/netip"
 	"os"
@@ -41,7 +42,8 @@ type runCmd struct {
 	AllowHost   api.Hosts     `help:"DNS names by which the HTTP API may be called, as behind a proxy; with the port, if the address of your page has one." placeholder:"NAME"`
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
 	Retain      time.Duration `help:"How long messages are kept for those who missed them. Default: 10m, or 7d with --data." placeholder:"DURATION"`
-	RetainBytes byteSize      `default:"64MiB" help:"How many bytes of messages are kept at most."`
+	RetainBytes *byteSize     `help:"How many bytes of messages are kept at most. Default: 64MiB, or with --data 1GiB if that is at most a tenth of the file system." placeholder:"SIZE"`
+	ValueBytes  *byteSize     `help:"How many bytes the kept values may take. Default: a quarter of --retain-bytes if that is given, or else 16MiB; with --data at least 64MiB." placeholder:"SIZE"`
 	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped. {name} stands for the name of the peer; none is no folder." placeholder:"DIR"`
 	History     bool          `help:"Also print what was said before this peer started, as far as others keep it."`
 	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
@@ -243,11 +245,12 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 	cfg := node.Config{
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
-		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes: int(c.RetainBytes), History: c.History,
+		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes64: int64(orZero(c.RetainBytes)), History: c.History,
+		ValueBytes:      int(min(orZero(c.ValueBytes), math.MaxInt/4)),
 		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
 	}
 	// The library takes zero for the default; here every value was meant.
-	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": c.RetainBytes == 0, "sync-every": c.SyncEvery == 0} {
+	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": isBelowOne(c.RetainBytes), "value-bytes": isBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {
 		if bad {
 			return cfg, flagError(flag, errors.New("0 is not possible"))
 		}
@@ -284,7 +287,7 @@ func setGroup(cfg *node.Config, group string) (err error) {
 var flagOf = map[string]string{
 	"Name": "name", "Listen": "listen", "Advertise": "advertise", "Group": "group", "Interfaces": "interface", "Join": "join",
 	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes", "Data": "data",
-	"TransientTopics": "transient-topics", "Copies": "copies", "SyncEvery": "sync-every",
+	"TransientTopics": "transient-topics", "Copies": "copies", "SyncEvery": "sync-every", "ValueBytes": "value-bytes",
 }
 
 func nodeError(err error) error {

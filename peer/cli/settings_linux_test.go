@@ -154,7 +154,7 @@ func TestHealthTellsOfDamageBesideOK(t *testing.T) {
 	must(t, err)
 	must(t, os.Remove(segments[0]))
 	sh.startPeer("ann", "--data", data)
-	sh.want("ok, but the start found damage", "health")
+	sh.want("ok, but the peer has found damage", "health")
 }
 
 func TestAnotherUserCannotKeepAPeerFromStartingByTakingItsSocket(t *testing.T) {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"math"
 	"reflect"
 	"regexp"
 	"slices"
@@ -53,11 +52,11 @@ func (switchMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) error 
 	return err
 }
 
-// maxByteSize is 1 TiB, or what an int holds.
-const maxByteSize = min(1<<40, math.MaxInt)
+// maxByteSize is 1 TiB.
+const maxByteSize = 1 << 40
 
-// byteSize is a number of bytes that fits into memory.
-type byteSize int
+// byteSize is a number of bytes.
+type byteSize int64
 
 // UnmarshalText parses a size.
 func (b *byteSize) UnmarshalText(text []byte) error {
@@ -66,7 +65,7 @@ func (b *byteSize) UnmarshalText(text []byte) error {
 		return err
 	}
 	if size > maxByteSize {
-		return fmt.Errorf("%q is too large: the limit is %d bytes", text, maxByteSize)
+		return fmt.Errorf("%q is too large: the limit is %d bytes", text, int64(maxByteSize))
 	}
 	*b = byteSize(size)
 	return nil

@@ -71,6 +71,14 @@ groups:
           description: >-
             The traffic fills --retain-bytes before --retain is over. A reader or peer that is away for longer misses messages.
             Raise --retain-bytes on all peers, publish less, or lower --retain.
+      - alert: HearsayReaderAtRisk
+        expr: hearsay_readers_at_risk > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} readers are about to miss messages, as {{ $labels.service_instance_id }} sees it"
+          description: >-
+            The oldest message that waits for a named reader or an MQTT session has used three quarters of its time in the log.
+            `peer readers` names the reader. Start it, speed it up, or remove it.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

@@ -10,7 +10,7 @@ services:
   peer:
     environment:
       PEER_DATA: /data/{name}
-      GOMEMLIMIT: 192MiB   # three times PEER_RETAIN_BYTES, whose default is 64 MiB
+      GOMEMLIMIT: 192MiB   # three times PEER_VALUE_BYTES, whose default is 64 MiB
     volumes: ["data:/data"]
     deploy:
       resources:

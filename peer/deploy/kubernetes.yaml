@@ -36,7 +36,8 @@ spec:
             - {name: PEER_KEY_FILE, value: /run/secrets/hearsay/mesh.key}
             - {name: PEER_METRICS, value: ":9464"}
             - {name: PEER_DATA, value: /data/peer}
-            - {name: PEER_RETAIN_BYTES, value: 64MiB}   # raise GOMEMLIMIT, the memory limit and the storage with it
+            - {name: PEER_RETAIN_BYTES, value: 256MiB}   # raise the storage with it
+            - {name: PEER_VALUE_BYTES, value: 64MiB}   # raise GOMEMLIMIT and the memory limit with it
             - {name: GOMEMLIMIT, value: 192MiB}
           volumeMounts:
             - {name: key, mountPath: /run/secrets/hearsay, readOnly: true}

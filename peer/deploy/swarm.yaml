@@ -14,7 +14,7 @@ services:
       PEER_KEY_FILE: /run/secrets/mesh.key
       PEER_METRICS: 0.0.0.0:9464
       PEER_DATA: /data
-      GOMEMLIMIT: 192MiB   # three times PEER_RETAIN_BYTES, whose default is 64 MiB
+      GOMEMLIMIT: 192MiB   # three times PEER_VALUE_BYTES, whose default is 64 MiB
     healthcheck:   # patient, since the Swarm replaces a task that fails it
       test: ["CMD", "/peer", "health"]
       interval: 5s
@@ -27,7 +27,7 @@ services:
     deploy:
       replicas: 6
       endpoint_mode: dnsrr
-      resources: {limits: {memory: 256M}}   # four times PEER_RETAIN_BYTES
+      resources: {limits: {memory: 256M}}   # four times PEER_VALUE_BYTES
 volumes:
   data:
     name: "{{.Service.Name}}-{{.Task.Slot}}"   # tasks on one node must not share a folder

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"net/netip"
 	"time"
@@ -29,8 +30,10 @@ const (
 	DefaultRetainWithData = 7 * 24 * time.Hour
 	// MaxRetainWithData is the longest retention with Config.Data. Without it the longest is a day.
 	MaxRetainWithData = 90 * 24 * time.Hour
-	// DefaultRetainBytes is what a peer in a small container can keep.
+	// DefaultRetainBytes is what a peer in a small container can keep. With Config.Data it is the most that is in memory.
 	DefaultRetainBytes = 64 << 20
+	// DefaultValueBytesWithData is the default of Config.ValueBytes with a folder.
+	DefaultValueBytesWithData = 64 << 20
 	// MinRetainBytes is what the largest messages need to pass through at all.
 	MinRetainBytes = 1 << 20
 )
@@ -67,9 +70,15 @@ type Config struct {
 	// Links is how many outgoing links are wanted, Serve how many incoming ones are offered. Serve must
 	// not be less than Links. Zero means the default.
 	Links, Serve int
-	// Retain and RetainBytes bound what is kept for those who missed it. Zero means the default.
+	// Retain and RetainBytes bound what is kept for those who missed it. Zero means the default. With Data that is 1 GiB, or a
+	// tenth of the file system if that is less, and at least DefaultRetainBytes.
 	Retain      time.Duration
 	RetainBytes int
+	// RetainBytes64 takes the place of RetainBytes if it is set. It is for 2 GiB and more on a 32-bit machine.
+	RetainBytes64 int64
+	// ValueBytes is how much the kept values may take before the node refuses to set more. Zero means a quarter of
+	// RetainBytes, and with Data at least DefaultValueBytesWithData.
+	ValueBytes int
 	// Data is a folder in which the node saves the messages that it keeps, and from which it restores them at its start. It is
 	// made if need be, and no two nodes may use it at once. Node.Sync waits for the disk. Empty saves nothing.
 	Data string
@@ -151,7 +160,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Retain = orDefault(c.Retain, DefaultRetainWithData)
 	}
 	c.Retain = orDefault(c.Retain, DefaultRetain)
-	c.RetainBytes = orDefault(c.RetainBytes, DefaultRetainBytes)
+	c.settleBytes()
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -176,6 +185,10 @@ func (c Config) withDefaults() (Config, error) {
 		return c, &ConfigError{"Copies", errOneLink}
 	case c.SendOnly && c.History:
 		return fail("History", "a node with SendOnly receives nothing: leave one of them out")
+	case c.Data == "" && c.RetainBytes64 > math.MaxInt:
+		return fail("RetainBytes", "%d bytes do not fit into the memory of this machine: give it a data folder", c.RetainBytes64)
+	case c.ValueBytes != 0 && c.ValueBytes < minValueBytes:
+		return fail("ValueBytes", "%d bytes are less than the least, %d", c.ValueBytes, minValueBytes)
 	case c.RetainBytes < MinRetainBytes:
 		return fail("RetainBytes", "%d bytes are less than the %d that the largest messages need", c.RetainBytes, MinRetainBytes)
 	}

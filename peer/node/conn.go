@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/peer/internal/disk"
 	"hearsay/peer/keys"
 	"hearsay/peer/wire"
 )
@@ -210,12 +211,15 @@ func (c *conn) part() {
 // read is the reader: it hands over what comes, one chunk for each read, and ends with one that says why.
 // Handing over blocks while the loop is behind, which holds the far side back by TCP's own means. It stops
 // early when the node does.
-func (c *conn) read(quickTurn func(*input) bool, inbox chan<- *input, clock *clock, stop <-chan struct{}) {
+func (c *conn) read(quickTurn func(*input) bool, brake *disk.Brake, inbox chan<- *input, clock *clock, stop <-chan struct{}) {
 	defer close(c.done)
 	defer c.net.Close()
 	pool, late := &little, 0
 	from := readerOf(c.net)
 	for {
+		if pool == &much {
+			brake.Wait()
+		}
 		b := pool.Get().(*input)
 		n, err := from.Read(b.buf[headroom:])
 		b.conn, b.at, b.n = c, clock.now(), n

@@ -2,9 +2,12 @@ package node
 
 import (
 	"errors"
+	"sync"
 	"time"
 
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/journal"
 	"hearsay/peer/plumtree"
 )
 
@@ -21,6 +24,14 @@ type dataFolder struct {
 	folder *disk.Folder
 	writer *disk.Writer
 	found  DiskStatus // at the start
+	most   int64      // bytes that the folder keeps while its disk has room
+
+	fetcher *disk.Fetcher
+	mu      sync.Mutex       // for fetched
+	fetched []*journal.Fetch // that have run, and that the log has yet to get
+	catalog *segment.Catalog // as the log knows it
+	damaged int64            // the bytes and segments of which the log has been told
+	pages   uint64
 
 	evicted   uint64        // Outbox.Skipped, when that was last reported
 	noRoom    uint64        // Node.noRoom, at that time
@@ -34,6 +45,7 @@ func (n *Node) Saves() bool { return n.store != nil }
 // runWriter saves until the loop has ended, and then what is left.
 func (n *Node) runWriter() {
 	defer n.store.folder.Close()
+	defer n.store.fetcher.Close()
 	drain := func() bool {
 		n.after.Lock()
 		defer n.after.Unlock()
@@ -73,6 +85,7 @@ func (n *Node) save() {
 		return
 	}
 	n.outgoing.Save()
+	n.setBrake()
 	n.saveValues(false)
 	if n.outgoing.Skipped() > s.evicted {
 		s.evicted = n.outgoing.Skipped()

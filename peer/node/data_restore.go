@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -14,8 +15,6 @@ import (
 const (
 	// progressEvery is how often a long restore logs how far it is.
 	progressEvery = time.Second
-	// manyMessages take the core so long that the log says when it begins with them.
-	manyMessages = 250_000
 )
 
 // restoring is a data folder between being read and entering the core.
@@ -45,10 +44,14 @@ func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 		files = n.cfg.wrapDisk(files)
 	}
 	r := &restoring{began: time.Now()}
-	r.saved.Fit(n.cfg.RetainBytes)
+	var saver *segment.Saver
+	r.saved.InFiles(min(tailBytes, n.cfg.RetainBytes/2), func() *segment.Catalog { return segment.CatalogOf(saver) })
+	allowance := disk.NewAllowance(n.cfg.Data)
 	progress := &restoreProgress{Disk: files, node: n, logged: r.began}
-	cfg := segment.SaverConfig{Retain: n.cfg.Retain, RetainBytes: n.cfg.RetainBytes}
-	saver, err := segment.OpenSaver(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
+	cfg := segment.LogConfig{
+		Retain: n.cfg.Retain, Bytes: cmp.Or(n.cfg.RetainBytes64, allowance.Most()), Indexes: folder.Sub(segment.IndexFolder), Keys: outbox.KeyLimits(),
+	}
+	saver, err = segment.OpenLog(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
 		r.saved.Add(record)
 		r.note(record)
 		if !record.Note {
@@ -68,11 +71,18 @@ func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 		folder.Close()
 		return nil, err
 	}
+	values.Recover(r.saved.Add)
 	progress.report(100)
+	progress.ended = true
 	r.found = saver.Found()
 	r.saved.Damaged = r.found.NewDamage
 	n.store = &dataFolder{folder: folder, writer: disk.NewWriter(saver, n.cfg.RetainBytes, n.clock.now, n.outgoing.signal, n.log)}
 	n.store.writer.SaveValues(values)
+	n.store.most = cfg.Bytes
+	n.store.fetcher = disk.NewFetcher(files, cfg.Indexes, n.onFetched)
+	if n.cfg.RetainBytes64 == 0 {
+		n.store.writer.Allow(allowance)
+	}
 	return r, nil
 }
 
@@ -91,6 +101,7 @@ type restoreProgress struct {
 	total    int64
 	messages int
 	logged   time.Time
+	ended    bool // the saver goes on using this disk
 }
 
 func (p *restoreProgress) List() ([]segment.File, error) {
@@ -108,7 +119,9 @@ func (p *restoreProgress) ReadAt(name string, b []byte, offset int64) (int, erro
 	if p.messages > 0 { // before that the saver jumps about, to find the time
 		percent = int(100 * (p.starts[name] + offset) / p.total)
 	}
-	p.report(percent)
+	if !p.ended {
+		p.report(percent)
+	}
 	return p.Disk.ReadAt(name, b, offset)
 }
 
@@ -116,7 +129,7 @@ func (p *restoreProgress) report(percent int) {
 	if tell := p.node.cfg.Restoring; tell != nil {
 		tell(percent)
 	}
-	if time.Since(p.logged) >= progressEvery || percent == 100 && p.messages >= manyMessages {
+	if time.Since(p.logged) >= progressEvery {
 		p.logged = time.Now()
 		p.node.log.Info("restoring saved messages", "percent_read", percent, "messages", p.messages)
 	}
@@ -133,8 +146,8 @@ func (n *Node) restore(now time.Time, r *restoring) {
 	n.logDamage(&r.found)
 	n.logClock(&r.found)
 	n.logValues(now, r)
-	if restored.Evicted > 0 {
-		n.log.Info("the oldest saved messages do not fit into --retain-bytes, and are left out", "messages", restored.Evicted)
+	if bytes, limit := n.mesh.Log().Size(); bytes > limit+limit/2 {
+		n.log.Info("the oldest saved messages do not fit into --retain-bytes, and are deleted in a minute", "bytes", bytes, "limit", limit)
 	}
 	if restored.Forgotten > 0 {
 		n.log.Warn("the data folder has more publishers than a peer can know, so the messages of the oldest are left out; send through fewer, long-running peers", "messages", restored.Forgotten)

@@ -21,7 +21,10 @@ type DiskStatus struct {
 	BacklogBytes int64  `json:"backlog_bytes"` // of new messages that wait in the log for the writer
 	Skipped      uint64 `json:"skipped"`       // messages that left the log before the writer took them
 
-	// What the start found.
+	Pages    uint64 `json:"pages"`    // reads of the files, for readers and neighbors that are behind
+	Rechecks uint64 `json:"rechecks"` // segments that were read again, since they or their indexes were damaged
+
+	// What the start found, and the damage that was found since.
 	Restored        uint64 `json:"restored"`
 	DamagedBytes    int64  `json:"damaged_bytes"`
 	MissingSegments int    `json:"missing_segments"`
@@ -41,7 +44,11 @@ func (n *Node) addDisk(status *Status) {
 	d.WrittenBytes = w.Written
 	d.Syncs = w.Syncs
 	d.SyncUS = w.SyncTime.Microseconds()
-	d.Errors = w.Errors
+	d.Errors = w.Errors + w.IndexErrors
+	d.Pages = s.pages
+	d.Rechecks = w.Rechecks
+	d.DamagedBytes += w.DamagedBytes
+	d.MissingSegments += w.MissingSegments
 	d.Unsynced = w.Unsynced
 	d.BacklogBytes = int64(n.outgoing.Backlog())
 	d.Skipped = n.outgoing.Skipped()
@@ -54,7 +61,7 @@ func (n *Node) addDisk(status *Status) {
 	if d.DamagedBytes > 0 || d.MissingSegments > 0 {
 		status.Warnings = append(status.Warnings, Warning{
 			Cause:  "disk-damaged",
-			Text:   fmt.Sprintf("the start found damage in the data folder (damaged bytes: %d, missing segments: %d), and messages that no other peer has are lost", d.DamagedBytes, d.MissingSegments),
+			Text:   fmt.Sprintf("the peer has found damage in the data folder (damaged bytes: %d, missing segments: %d), and messages that no other peer has are lost", d.DamagedBytes, d.MissingSegments),
 			Remedy: "check the disk; `peer data check` has details",
 		})
 	}

@@ -50,7 +50,7 @@ func (n *Node) logValues(now time.Time, r *restoring) {
 		n.log.Warn(mayReviveText, "folder", n.cfg.Data, "last_written", days(age)+" ago")
 	}
 	if stats.Bytes > stats.Limit {
-		n.log.Warn("the saved values take more than a quarter of --retain-bytes: all are kept, and this peer refuses to set more; raise it, or delete values", "bytes", stats.Bytes, "limit", stats.Limit)
+		n.log.Warn("the saved values take more than --value-bytes: all are kept, and this peer refuses to set more; raise it, or delete values", "bytes", stats.Bytes, "limit", stats.Limit)
 	}
 }
 

@@ -57,7 +57,7 @@ func parseManyFilters(texts []string) (filters []wire.Filter, err error) {
 // Next is [Subscription.Next], but also returns messages that have expired meanwhile: see [Node.TimeLeft].
 func (f *Feed) Next(ctx context.Context) ([]Message, error) {
 	batch, err := f.sub.take(ctx)
-	f.sub.reader.Give(len(batch))
+	f.sub.give(len(batch))
 	return batch, err
 }
 
@@ -135,5 +135,8 @@ func (n *Node) Earlier(ctx context.Context, m *Message, filter string, most int)
 		return nil, fmt.Errorf("earlier messages: %w", err)
 	}
 	err = n.call(ctx, func(time.Time) { list = n.mesh.Log().Earlier(m, parsed, most) })
+	if err == nil && n.Saves() && len(list) < most {
+		return n.addEarlierStored(ctx, list, m, parsed, most)
+	}
 	return list, err
 }

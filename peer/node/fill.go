@@ -1,14 +1,26 @@
 package node
 
+import (
+	"errors"
+	"io"
+)
+
 // fillAll runs at the end of each turn.
 func (n *Node) fillAll() { n.subs.Turn(n.mesh.Log(), n.clock.now, n.fill) }
 
 // fill gives a subscription what comes next in the log, wakes its reader, and reports its losses.
 func (n *Node) fill(s *Subscription) {
 	s.mu.Lock()
+	if errors.Is(s.err, io.EOF) {
+		s.mu.Unlock()
+		return
+	}
 	first, lost := s.reader.Fill(n.mesh.Log())
 	missed := s.reader.Losses().Missed
 	s.mu.Unlock()
+	if s.reader.Ended(n.mesh.Log()) {
+		s.end(io.EOF)
+	}
 	if first {
 		s.signal()
 	}

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"hearsay/internal/readers"
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/journal"
 )
 
@@ -32,6 +35,32 @@ type ListenOptions struct {
 	Gap bool
 	// Position is where an earlier subscription ended: see Resume. It takes the place of History.
 	Position string
+
+	// Since begins with what was published since then. It takes the place of History, and Position takes its place.
+	Since time.Time
+	// Until ends the subscription behind what was published until then, and ToEnd behind what the node has now. Next then
+	// returns io.EOF, and the position lies before all later messages.
+	Until time.Time
+	ToEnd bool
+
+	// Name lists the reader in [Node.Readers] of every peer, until it is removed. It is written like a topic. The reader must
+	// still keep its own position.
+	Name string
+	// Confirms says that a message counts as handled only when [Subscription.Handled] says so.
+	Confirms bool
+}
+
+// check says what is wrong with the times and the name.
+func (o *ListenOptions) check() error {
+	switch {
+	case o.ToEnd && !o.Until.IsZero():
+		return errors.New("a subscription has one end: leave Until or ToEnd out")
+	case !o.Until.IsZero() && o.Until.Before(o.Since):
+		return fmt.Errorf("until (%s) is before since (%s): exchange them", o.Until.Format(time.RFC3339), o.Since.Format(time.RFC3339))
+	case o.Name != "":
+		return lag.CheckName(o.Name)
+	}
+	return nil
 }
 
 // Listen begins a subscription. The error says what is wrong with the options. Message.Missed and Message.Gap may be about
@@ -41,15 +70,16 @@ type ListenOptions struct {
 // subscription to the next, compare Message.Version. With Current, Listen waits as [Node.Snapshot] does, and may fail with ErrIncomplete.
 func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 	filters, err := parseFilters(options.Topics)
-	if err != nil {
+	if err := cmp.Or(err, options.check()); err != nil {
 		return nil, err
 	}
-	if options.Current && n.cfg.SendOnly {
+	if (options.Current || options.Name != "") && n.cfg.SendOnly {
 		return nil, errNoValues
 	}
 	reading := readers.Options{
 		Filters: filters, Own: options.Own, History: options.History, Current: options.Current, Deletions: options.Deletions,
 		CatchUp: options.CatchUp, NoTransient: options.NoTransient, Gap: options.Gap,
+		Since: options.Since, Until: options.Until, ToEnd: options.ToEnd, Resumable: options.Name != "",
 	}
 	if options.Position != "" {
 		if reading.From, err = n.parsePosition(options.Position); err != nil {
@@ -61,10 +91,21 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 			return nil, err
 		}
 	}
-	return n.begin(reading, func(s *Subscription, _ time.Time) {
+	s := n.begin(reading, func(s *Subscription, _ time.Time) {
 		s.alone = n.mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.mesh.Log().Forgotten()
-	}), nil
+		s.progress.confirms = options.Confirms
+		if wait := s.reader.EndsIn(); wait > 0 {
+			s.ending = time.AfterFunc(wait, func() { n.tell(n.mesh.Log().Advance) })
+		}
+	})
+	if options.Name != "" {
+		if err := s.enlist(&options); err != nil {
+			s.Close()
+			return nil, err
+		}
+	}
+	return s, nil
 }
 
 // Alone reports whether the node had no neighbor when Listen returned the subscription. Other peers may then have newer values.
@@ -87,5 +128,5 @@ func rawReader(log *journal.Log) journal.Reader {
 func (s *Subscription) Opening() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.reader.Opening(s.err != nil)
+	return s.reader.Opening(s.err == ErrClosed)
 }

@@ -85,12 +85,14 @@ func (n *Node) endTurn() {
 	if d := n.mesh.Deadline(); !d.IsZero() && !d.After(now) {
 		n.mesh.Advance(now)
 	}
+	n.takeStored(now)
 	n.outgoing.publish()
 	n.outgoing.Tend(now)
 	n.perform()
 	n.tendValues()
 	n.tendTransient()
 	n.outgoing.EndFlushes()
+	n.fetch()
 	n.noteEvicted()
 	n.watchRetention(now)
 	n.timer.Reset(n.untilDeadline())

@@ -31,6 +31,8 @@ import (
 	"hearsay/internal/presence"
 	"hearsay/internal/readers"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/memory"
 	"hearsay/peer/internal/pages"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
@@ -92,6 +94,8 @@ type Node struct {
 	present   present
 
 	shortfalls shortfalls
+	brake      disk.Brake
+	lags       lags
 
 	extensions []func(*Status) // see ExtendStatus
 
@@ -161,6 +165,14 @@ func Start(cfg Config) (*Node, error) {
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly, Saves: n.Saves(),
 	}
+	if n.Saves() {
+		mc.DiskBytes = n.store.most
+		mc.DiskChosen = cfg.RetainBytes64 != 0
+	}
+	n.evidence.memory = cfg.memoryWarning(memory.Limit)
+	for _, w := range n.evidence.memory {
+		n.log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
+	}
 	if n.tel != nil {
 		mc.Sample = n.tel.Sample
 	}
@@ -168,6 +180,7 @@ func Start(cfg Config) (*Node, error) {
 		mc.Admit = limiter.Admit
 	}
 	n.mesh = mesh.New(mc, now, rng)
+	n.mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
 	if cfg.HugePages {
 		n.useHugePages()
 	}

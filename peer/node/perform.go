@@ -217,7 +217,7 @@ func (n *Node) adopt(id wire.Conn, nc net.Conn) {
 	c := newConn(id, nc)
 	n.conns[id] = c
 	n.open++
-	n.wg.Go(func() { c.read(n.quickTurn, n.inbox, n.clock, n.stop) })
+	n.wg.Go(func() { c.read(n.quickTurn, &n.brake, n.inbox, n.clock, n.stop) })
 	n.wg.Go(func() { c.write(n.drained) })
 }
 

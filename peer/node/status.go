@@ -37,8 +37,9 @@ type Status struct {
 	PortMoved bool            `json:"port_moved,omitempty"` // it wanted TCP port 49152, which was taken
 	Values    ValueStatus     `json:"values"`
 	Transient TransientStatus `json:"transient"`
-	Disk      *DiskStatus     `json:"disk,omitempty"` // nil without Config.Data
-	MQTT      *MQTTStatus     `json:"mqtt,omitempty"` // nil without an MQTT server
+	Disk      *DiskStatus     `json:"disk,omitempty"`    // nil without Config.Data
+	MQTT      *MQTTStatus     `json:"mqtt,omitempty"`    // nil without an MQTT server
+	Readers   *ReadersStatus  `json:"readers,omitempty"` // nil if the mesh has no named reader
 
 	RootSinceMS int64       `json:"root_since_ms,omitempty"` // since Root last changed; 0 if it never has
 	EndedLinks  []EndedLink `json:"ended_links,omitempty"`   // the last ones, the oldest first
@@ -87,7 +88,7 @@ type MessageStatus struct {
 	Gaps       uint64 `json:"gaps"`       // times that a reader on this machine was told that messages may be missing
 	// Delays are how long the delivered ones took.
 	Delays journal.Delays `json:"-"`
-	// RetainedBytes is the memory that Retained takes.
+	// RetainedBytes is what Retained takes, in memory or in the data folder.
 	RetainedBytes int64 `json:"retained_bytes"`
 	// RetainMS and RetainBytes are the limits of Retained: Config's Retain and RetainBytes.
 	RetainMS    int64 `json:"retain_ms,omitempty"`
@@ -183,7 +184,9 @@ func (n *Node) status(now time.Time) Status {
 	s.Messages.Gaps = n.gaps
 	s.Transient.Missed = n.transient.missed
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
-	s.Messages.RetainBytes = int64(n.cfg.RetainBytes)
+	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.mesh.Log().Size()
+	s.Warnings = append(s.Warnings, n.evidence.memory...)
+	n.addReaders(&s, now)
 	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
 	for _, add := range n.extensions {
 		add(&s)

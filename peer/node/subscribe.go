@@ -34,6 +34,9 @@ type Subscription struct {
 	alone     bool   // see Alone
 	forgotten string // see Forgotten
 
+	progress progress
+	ending   *time.Timer // for ListenOptions.Until; nil if that has passed
+
 	reader *readers.Reader
 	mu     sync.Mutex // for the reader's shared methods, and err
 	err    error
@@ -80,6 +83,10 @@ func (n *Node) begin(options readers.Options, also func(s *Subscription, now tim
 		}
 	}
 	err := n.call(context.Background(), func(now time.Time) {
+		if options.ToEnd { // so that the caller finds what it has just published
+			n.outgoing.publish()
+			now = n.clock.now()
+		}
 		open(now)
 		s.noRoom = n.noRoom()
 		n.subs.Add(s.reader, s)
@@ -96,10 +103,11 @@ func (n *Node) begin(options readers.Options, also func(s *Subscription, now tim
 
 // Next returns the messages that are there, at least one, in order; it waits for one if need be. The slice is good
 // until Next is called again, the messages in it for ever. The error is the context's, or ErrClosed once the node has
-// stopped and all is read. One goroutine at a time may call it.
+// stopped and all is read, or io.EOF at the end that ListenOptions give.
+// One goroutine at a time may call it.
 func (s *Subscription) Next(ctx context.Context) ([]Message, error) {
 	batch, err := s.peek(ctx)
-	s.reader.Give(len(batch))
+	s.give(len(batch))
 	return batch, err
 }
 
@@ -121,12 +129,15 @@ func (s *Subscription) take(ctx context.Context) ([]Message, error) {
 	if rest := s.reader.Rest(); len(rest) > 0 { // All was left before its end
 		return rest, nil
 	}
+	s.noteDone()
 	s.reader.Release()
+	s.progress.atHand.Store(0)
 	for {
 		s.mu.Lock()
 		more, err := s.reader.Take(), s.err
 		s.mu.Unlock()
 		if got := s.reader.Rest(); len(got) > 0 {
+			s.progress.atHand.Store(int64(len(got)))
 			if more {
 				s.node.tell(func(time.Time) {})
 			}
@@ -158,8 +169,10 @@ func (s *Subscription) All(ctx context.Context) iter.Seq[Message] {
 				if m.TTL > 0 && s.node.TimeLeft(&m) <= 0 {
 					break // Next passes over it
 				}
-				s.reader.Give(1)
-				if !yield(m) {
+				s.give(1)
+				more := yield(m)
+				s.noteDone()
+				if !more {
 					return
 				}
 			}
@@ -196,17 +209,21 @@ func (s *Subscription) Gaps() uint64 {
 // are one value. The channel is never closed.
 func (s *Subscription) Losses() <-chan struct{} { return s.losses }
 
-// waiting is how many messages the reader has yet to take. The loop calls it.
+// waiting is how many messages the reader has yet to handle. The loop calls it.
 func (s *Subscription) waiting() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.reader.Unread(s.node.mesh.Log())
+	return s.reader.Unread(s.node.mesh.Log()) + s.progress.waiting()
 }
 
 // Close ends the subscription.
 func (s *Subscription) Close() {
 	s.node.tell(func(time.Time) { s.node.subs.Remove(s.reader) })
 	s.end(ErrClosed)
+	if s.ending != nil {
+		s.ending.Stop()
+	}
+	s.progress.listing.close()
 }
 
 func (s *Subscription) end(err error) {
@@ -235,5 +252,8 @@ func (s *Subscription) drain() bool {
 	s.node.after.Lock()
 	defer s.node.after.Unlock()
 	s.node.fill(s)
+	for s.reader.Queued() == 0 && s.node.fetchAfterClose() {
+		s.node.fill(s)
+	}
 	return s.reader.Queued() > 0
 }

@@ -101,7 +101,7 @@ func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) erro
 		case err != nil:
 			return err
 		case state == journal.ValuesOverflowed:
-			return fmt.Errorf("%w: its table has no room for them; give all peers the same --retain-bytes", ErrIncomplete)
+			return fmt.Errorf("%w: its table has no room for them; give all peers the same --value-bytes", ErrIncomplete)
 		case loaded == nil:
 			return nil
 		case progress != before:
@@ -161,6 +161,7 @@ func (n *Node) tendValues() {
 	if !v.isKnown && n.mesh.KnowsValues() {
 		v.isKnown = true
 		close(v.known)
+		n.measureIfDue(n.clock.now())
 	}
 	if v.loaded != nil && n.mesh.ValueState() != journal.ValuesLoading {
 		close(v.loaded)
@@ -182,7 +183,7 @@ func (n *Node) tendValues() {
 // warnOfValues logs what has gone wrong between two counts of the table.
 func (n *Node) warnOfValues(before, now *table.Stats) {
 	if now.Dropped > before.Dropped {
-		n.warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --retain-bytes")
+		n.warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
 	}
 	if now.Forgotten > before.Forgotten {
 		n.warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)

@@ -290,11 +290,11 @@ func TestShortLivedNodesDoNotTakeEachOtherForTheMesh(t *testing.T) {
 func TestATableWithoutRoomSaysSoAndRecovers(t *testing.T) {
 	withReaderLAN(t, 0, time.Hour, func(l *readerLAN) {
 		large := l.add(func(c *Config) { c.RetainBytes = 256 << 20 })
-		small := l.add(nil)
 		const count = 600
 		for i := range count {
 			l.keep(large, fmt.Sprint(i), strings.Repeat("x", 60_000))
 		}
+		small := l.add(func(c *Config) { c.ValueBytes = 16 << 20 }) // beside it they would have been refused
 		time.Sleep(3 * time.Minute)
 		status := small.mustStatus().Values
 		if status.Dropped == 0 || status.Rounds > 3 || !l.log.has("the table of kept values is full") {

@@ -39,6 +39,7 @@ type evidence struct {
 	reach     reach
 	evictions evictions
 	retention retentionWatch
+	memory    []Warning
 }
 
 type heardStranger struct {

@@ -28,7 +28,7 @@ var diskInstruments = []diskInstrument{
 		func(d *node.DiskStatus) int64 { return d.Bytes }},
 	{"hearsay.disk.backlog", "By", "Bytes of new messages that wait in the log for the disk.", false,
 		func(d *node.DiskStatus) int64 { return d.BacklogBytes }},
-	{"hearsay.disk.damaged", "By", "Bytes of damaged records that the start found.", false,
+	{"hearsay.disk.damaged", "By", "Bytes of damaged records that this run has found.", false,
 		func(d *node.DiskStatus) int64 { return d.DamagedBytes }},
 	{"hearsay.disk.segments.missing", "{segment}", "Segments that the start found deleted.", false,
 		func(d *node.DiskStatus) int64 { return int64(d.MissingSegments) }},

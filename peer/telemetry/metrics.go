@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -34,6 +35,7 @@ type metrics struct {
 
 	links, known, root, alone, keys, flapping                       metric.Int64ObservableUpDownCounter
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
+	readerLag, readersAtRisk                                        metric.Int64ObservableUpDownCounter
 	oldest, retention, expectedRetention                            metric.Int64ObservableUpDownCounter
 	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
 	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
@@ -85,7 +87,9 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.alone = level("hearsay.alone", "s", "How long this peer has had no link; 0 while it has one.")
 	m.flapping = level("hearsay.links.flapping", "{peer}", "1 while this peer's links come and go, as behind a path that drops large frames; else 0.")
 	m.missing = level("hearsay.messages.missing", "{message}", "Messages that were announced and have not come yet.")
-	m.unread = level("hearsay.messages.unread", "{message}", "Messages that the slowest reader at this peer has yet to read.")
+	m.unread = level("hearsay.messages.unread", "{message}", "Messages that the slowest reader at this peer has yet to handle.")
+	m.readerLag = level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader or a persistent MQTT session of the mesh.")
+	m.readersAtRisk = level("hearsay.readers.at_risk", "{reader}", "Those whose oldest waiting message has used three quarters of its time in the log.")
 	m.retained = level("hearsay.retained.messages", "{message}", "Messages kept for peers that missed them.")
 	m.retainedBytes = level("hearsay.retained.size", "By", "Bytes of the messages kept.")
 	m.oldest = level("hearsay.retained.age", "s", "Age of the oldest message kept: how far back the log reaches.")
@@ -170,6 +174,9 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	}
 	o.ObserveInt64(m.missing, int64(s.Messages.Missing))
 	o.ObserveInt64(m.unread, int64(s.Messages.Unread))
+	readers := cmp.Or(s.Readers, &node.ReadersStatus{})
+	o.ObserveInt64(m.readerLag, readers.LagMS/1000)
+	o.ObserveInt64(m.readersAtRisk, int64(readers.AtRisk))
 	o.ObserveInt64(m.retained, int64(s.Messages.Retained))
 	o.ObserveInt64(m.retainedBytes, s.Messages.RetainedBytes)
 	o.ObserveInt64(m.oldest, s.Messages.OldestMS/1000)

@@ -99,3 +99,12 @@ tests:
       - expr: count by (alertname, service_instance_id) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples: [{labels: '{alertname="HearsayRetentionShort", service_instance_id="short"}', value: 1}]
+  - name: a reader at risk fires
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_readers_at_risk{service_instance_id="short"}', values: '0x4 1x4'}
+      - {series: 'hearsay_readers_at_risk{service_instance_id="whole"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname, service_instance_id) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="HearsayReaderAtRisk", service_instance_id="short"}', value: 1}]

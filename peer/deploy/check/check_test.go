@@ -92,17 +92,17 @@ func TestKubernetesHasRoomForTheLog(t *testing.T) {
 		size := resource.MustParse(strings.TrimSuffix(m.env[variable], "B"))
 		return size.Value()
 	}
-	log := bytesOf("PEER_RETAIN_BYTES")
+	log, values := bytesOf("PEER_RETAIN_BYTES"), bytesOf("PEER_VALUE_BYTES")
 	for _, room := range []struct {
 		what       string
-		has, times int64
+		has, needs int64
 	}{
-		{"the volume", claim.Spec.Resources.Requests.Storage().Value(), 2},
-		{"GOMEMLIMIT", bytesOf("GOMEMLIMIT"), 3},
-		{"the memory limit", m.peer.Resources.Limits.Memory().Value(), 4},
+		{"the volume", claim.Spec.Resources.Requests.Storage().Value(), log*5/2 + 3*values},
+		{"GOMEMLIMIT", bytesOf("GOMEMLIMIT"), 3 * values},
+		{"the memory limit", m.peer.Resources.Limits.Memory().Value(), 4 * values},
 	} {
-		if room.has < room.times*log {
-			t.Errorf("%s has %d bytes, want %d times the log's %d", room.what, room.has, room.times, log)
+		if room.has < room.needs {
+			t.Errorf("%s has %d bytes, want %d", room.what, room.has, room.needs)
 		}
 	}
 }

@@ -1,6 +1,10 @@
 package disk
 
-import "time"
+import (
+	"time"
+
+	"hearsay/internal/segment"
+)
 
 // remindEvery is how often the log repeats that the disk fails.
 const remindEvery = 10 * time.Minute
@@ -16,7 +20,7 @@ func (w *Writer) commit(now time.Time, urgent bool) round {
 	err := w.saver.Step(now, waited || urgent)
 	sync := Sync{Start: now, End: w.now(), waited: waited}
 	done, wake, before := w.settle(sync, err)
-	if wake {
+	if w.passCatalog() || wake {
 		w.wakeLoop()
 	}
 	w.report(now, before, err)
@@ -27,6 +31,10 @@ func (w *Writer) commit(now time.Time, urgent bool) round {
 func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for _, x := range w.suspects {
+		segment.Recheck(w.saver, x)
+	}
+	w.suspects = nil
 	if !w.saver.Full() {
 		batch, wasFull = w.acks.Take()
 	}

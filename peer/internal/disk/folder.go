@@ -23,14 +23,14 @@ const (
 	lockWait = 2 * time.Second
 )
 
-// Folder is a segment.Disk of real files, for one goroutine at a time.
+// Folder is a segment.Disk of real files, for one goroutine at a time. Any may call ReadAt.
 type Folder struct {
 	path     string
 	parent   *Folder     // nil unless it lies within a data folder
 	lock     io.Closer   // nil if the folder is only read, or has no locks
 	lockFile fs.FileInfo // what lock is on
 
-	sub *Folder // that Sub has returned
+	subs []*Folder // that Sub has returned
 
 	open     *os.File // the file that was created last
 	openName string
@@ -75,8 +75,9 @@ func Open(path string) (*Folder, error) {
 
 // Sub returns a folder within f, which the lock of f guards. It is made with its first file.
 func (f *Folder) Sub(name string) *Folder {
-	f.sub = &Folder{path: filepath.Join(f.path, name), parent: f}
-	return f.sub
+	sub := &Folder{path: filepath.Join(f.path, name), parent: f}
+	f.subs = append(f.subs, sub)
+	return sub
 }
 
 // makeFolder makes a folder and those above it, so that they survive a power cut.
@@ -162,8 +163,8 @@ func (f *Folder) checkWritable() error {
 
 // Close gives the lock back. It syncs nothing.
 func (f *Folder) Close() {
-	if f.sub != nil {
-		f.sub.closeFile()
+	for _, sub := range f.subs {
+		sub.closeFile()
 	}
 	f.closeFile()
 	f.unlock()

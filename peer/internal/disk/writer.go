@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hearsay/internal/outbox"
@@ -26,7 +27,10 @@ type Writer struct {
 	stalled  bool // the log says that old segments cannot be deleted
 	unmarked bool // and that the marker cannot be written
 
-	gathering gathering // likewise
+	gathering gathering  // likewise
+	allowance *Allowance // nil if the limit is fixed
+
+	catalog atomic.Pointer[segment.Catalog]
 
 	mu        sync.Mutex
 	acks      outbox.Acks
@@ -35,6 +39,7 @@ type Writer struct {
 	traces    []Trace
 	status    Status
 	values    valueSlot
+	suspects  []*segment.Extent
 }
 
 // answer is a goroutine that waits for an acknowledgement. It has room for that.
@@ -54,6 +59,7 @@ func NewWriter(saver *segment.Saver, retainBytes int, now func() time.Time, wake
 	w := &Writer{saver: saver, now: now, wakeLoop: wakeLoop, log: log, wake: make(chan struct{}, 1)}
 	w.acks = outbox.NewAcks(retainBytes)
 	w.status.SaverStatus = saver.Status()
+	w.catalog.Store(segment.CatalogOf(saver))
 	return w
 }
 

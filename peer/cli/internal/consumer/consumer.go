@@ -15,7 +15,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// errCounted ends a consumer that has had its --count.
+// errCounted ends a consumer that has had its --count, or has come to its --until.
 var errCounted = errors.New("all messages were read")
 
 // Config says what to read, and what to do with it.
@@ -31,7 +31,10 @@ type Config struct {
 
 	NoTransient bool // leave transient messages out
 
-	Since time.Duration // begin with the retained messages of this time, unless the store has a position
+	Since time.Time // begin with the retained messages since then, unless the store has a position
+	Until time.Time // end behind the messages until then
+	ToEnd bool      // end behind those that the peer has now
+	Name  string    // under which the mesh lists the reader
 
 	Store   bookmark.Store                            // prints, and keeps the position
 	Format  func(lines *bytes.Buffer, m *api.Message) // appends the line of a message
@@ -41,18 +44,19 @@ type Config struct {
 
 // A Consumer takes lines from one feed after another, and moves its position behind each line that it has handled.
 type Consumer struct {
-	cfg     Config
-	conn    *connection
-	options node.ListenOptions // of the next feed, with the position behind all that was handled
-	left    int                // messages until the end; negative without a count
-	lines   bytes.Buffer       // formatted, and not yet printed
-	saved   string             // the position in the store
-	values  *valuesSeen
-	audit   audit
-	expiry  *expiry   // of the message at hand
-	handler *handler  // nil without a command
-	cutoff  time.Time // older messages are skipped
-	unsaved bool      // an event was handled since the position was saved
+	cfg      Config
+	conn     *connection
+	options  node.ListenOptions // of the next feed, with the position behind all that was handled
+	left     int                // messages until the end; negative without a count
+	lines    bytes.Buffer       // formatted, and not yet printed
+	saved    string             // the position in the store
+	values   *valuesSeen
+	audit    audit
+	reporter *reporter // of the present feed
+	expiry   *expiry   // of the message at hand
+	handler  *handler  // nil without a command
+	cutoff   time.Time // older messages are skipped
+	unsaved  bool      // an event was handled since the position was saved
 
 	// What skipped messages have told of losses. The next message that is handled shows it.
 	missed          uint64
@@ -69,9 +73,13 @@ func New(cfg Config) (*Consumer, error) {
 	c := &Consumer{
 		cfg:     cfg,
 		conn:    &connection{locator: cfg.Locator, wait: cfg.Wait, log: cfg.Log},
-		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History || cfg.Since > 0, NoTransient: cfg.NoTransient},
+		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History, NoTransient: cfg.NoTransient, Confirms: true},
 		left:    cmp.Or(cfg.Count, -1),
 	}
+	c.options.Since = cfg.Since
+	c.options.Until = cfg.Until
+	c.options.ToEnd = cfg.ToEnd
+	c.options.Name = cfg.Name
 	c.expiry = new(expiry)
 	position, err := cfg.Store.Start()
 	if err != nil {
@@ -122,13 +130,16 @@ func (c *Consumer) Run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		c.reporter = startReporter(feed)
 		err = c.follow(ctx, feed)
 		feed.Close()
-		if errors.Is(err, errCounted) {
-			return c.commit()
-		}
-		if err == nil {
+		ended := errors.Is(err, errCounted)
+		if err == nil || ended {
 			err = c.commit()
+		}
+		c.reporter.close()
+		if ended {
+			return err
 		}
 		if err != nil {
 			return err
@@ -143,6 +154,11 @@ func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 	c.options.CatchUp = c.values.current && !c.values.pending
 	c.options.Deletions = c.values.current && len(c.values.topics) > 0
 	feed, err := c.conn.open(ctx, c.options)
+	if errors.Is(err, errors.ErrUnsupported) && !c.options.Since.IsZero() { // a peer before release 0.5.0: the cutoff does it
+		c.options.Since = time.Time{}
+		c.options.History = true
+		feed, err = c.conn.open(ctx, c.options)
+	}
 	if errors.Is(err, errors.ErrUnsupported) && (c.options.CatchUp || c.options.Deletions) { // a peer of release 0.3.0
 		c.options.Current = c.values.pending
 		c.options.CatchUp = false
@@ -184,6 +200,8 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 		case err != nil:
 			c.conn.lost(ctx, err)
 			return nil
+		case line.End:
+			return errCounted
 		case line.ID != "":
 			c.expiry.at = line.Expires
 			err = c.take(ctx, &line.Message)
@@ -272,6 +290,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if !m.Transient || !journal.SamePlace(m.Position, c.Position()) {
 		c.moveTo(m.Position)
 	}
+	c.reporter.taken++
 	if result != handled {
 		c.keepLosses(m)
 	}
@@ -349,5 +368,6 @@ func (c *Consumer) commit() (err error) {
 	c.lines.Reset()
 	c.unsaved = false
 	c.saved = c.Position()
+	c.reporter.committed(c.saved)
 	return c.values.save()
 }

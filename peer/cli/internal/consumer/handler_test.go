@@ -95,9 +95,9 @@ func TestSinceSkipsOlderMessages(t *testing.T) {
 	at := func(text, clock string) string { // virtual time begins with the year 2000
 		return fmt.Sprintf(`{"id":%q,"text":%[1]q,"time":"1999-12-31T%s:00Z"}`+"\n", text, clock)
 	}
-	peer := &script{feeds: []string{at("old", "22:59") + at("a", "23:01") + at("late", "20:00") + at("b", "23:30")}}
-	printed, err := consume(t, peer, Config{Count: 2, Since: time.Hour})
-	if err != nil || printed != "a b " || !slices.Equal(peer.queries, []string{"history=true"}) {
+	peer := &script{feeds: []string{"older", at("old", "22:59") + at("a", "23:01") + at("late", "20:00") + at("b", "23:30")}}
+	printed, err := consume(t, peer, Config{Count: 2, Since: time.Date(1999, 12, 31, 23, 0, 0, 0, time.UTC)})
+	if err != nil || printed != "a b " || !slices.Equal(peer.queries, []string{"since=1999-12-31T23%3A00%3A00Z", "history=true"}) {
 		t.Errorf("it prints %q (%v), and asks for %q", printed, err, peer.queries)
 	}
 }
@@ -106,7 +106,11 @@ func TestARunThatResumesKeepsTheFirstCutoff(t *testing.T) {
 	resume := filepath.Join(t.TempDir(), "position")
 	synctest.Test(t, func(t *testing.T) {
 		open := func(since time.Duration, resumed bool) time.Time {
-			cutoff, err := openCutoff(since, resume, resumed)
+			var from time.Time
+			if since > 0 {
+				from = time.Now().Add(-since)
+			}
+			cutoff, err := openCutoff(from, resume, resumed)
 			must(t, err)
 			return cutoff
 		}

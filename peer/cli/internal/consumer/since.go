@@ -27,9 +27,9 @@ func hasSinceHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(sin
 //
 // A run that resumes has the cutoff of the first one. With its own it would lose what came while the reader was away. With
 // none it would get old messages that the first run had not reached, since the log is not in the order of time.
-func openCutoff(since time.Duration, resume string, resumed bool) (cutoff time.Time, err error) {
-	if since > 0 && !resumed {
-		cutoff = time.Now().Add(-since)
+func openCutoff(since time.Time, resume string, resumed bool) (cutoff time.Time, err error) {
+	if !resumed {
+		cutoff = since
 	}
 	if resume == "" {
 		return cutoff, nil
@@ -46,7 +46,7 @@ func openCutoff(since time.Duration, resume string, resumed bool) (cutoff time.T
 		return cutoff, nil
 	case !resumed:
 		err = os.Remove(path) // it belongs to a position that is gone
-	case since > 0:
+	case !since.IsZero():
 		cutoff, _ = time.Parse(time.RFC3339Nano, string(bytes.TrimSpace(data[len(sinceHeading):]))) // a damaged one skips nothing
 	}
 	if err != nil {

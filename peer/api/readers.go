@@ -1,0 +1,144 @@
+package api
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"hearsay/peer/internal/lag"
+	"hearsay/peer/node"
+)
+
+const (
+	// confirmHeader asks for a stream whose client says what it has handled. It is no parameter, which an earlier release would
+	// refuse. The answer names the stream in streamHeader.
+	confirmHeader = "Hearsay-Confirm"
+	streamHeader  = "Hearsay-Stream"
+)
+
+// parseReader reads what a client says of itself.
+func (want *streamRequest) parseReader(r *http.Request, query url.Values) error {
+	want.Name = query.Get("name")
+	want.Confirms = r.Header.Get(confirmHeader) == "true"
+	if query.Has("name") {
+		return lag.CheckName(want.Name)
+	}
+	return nil
+}
+
+// lastWordFor is how long after the end of its stream a client may say what it has handled.
+const lastWordFor = 5 * time.Second
+
+// confirming is the streams whose clients say what they have handled.
+type confirming struct {
+	mu      sync.Mutex
+	streams map[string]*node.Subscription
+}
+
+// add names a stream, and returns the function for its end. Of the streams that have ended, maxStreams wait for a last word.
+func (c *confirming) add(w http.ResponseWriter, sub *node.Subscription) (ended func()) {
+	id := rand.Text()
+	w.Header().Set(streamHeader, id)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.streams == nil {
+		c.streams = map[string]*node.Subscription{}
+	}
+	c.streams[id] = sub
+	remove := func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.streams, id)
+	}
+	if len(c.streams) > maxStreams {
+		return remove
+	}
+	return func() { time.AfterFunc(lastWordFor, remove) }
+}
+
+func (c *confirming) find(id string) *node.Subscription {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.streams[id]
+}
+
+// confirmation is the body of POST /handled.
+type confirmation struct {
+	Stream   string `json:"stream"`
+	Messages uint64 `json:"messages"`
+	Position string `json:"position,omitempty"`
+}
+
+// maxConfirmation has room for the longest position.
+const maxConfirmation = 32 << 10
+
+// handled serves POST /handled.
+func (s *Server) handled(w http.ResponseWriter, r *http.Request) {
+	var c confirmation
+	body := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxConfirmation))
+	body.DisallowUnknownFields()
+	if err := body.Decode(&c); err != nil {
+		fail(w, http.StatusBadRequest, "the body must be a JSON object with stream, messages and position: "+err.Error())
+		return
+	}
+	sub := s.confirming.find(c.Stream)
+	if sub == nil {
+		fail(w, http.StatusGone, "there is no such stream; open one with the header "+confirmHeader+": true, and name what its "+streamHeader+" says")
+		return
+	}
+	if err := sub.Handled(c.Messages, c.Position); err != nil {
+		fail(w, http.StatusBadRequest, "position: "+err.Error())
+		return
+	}
+	answer(w, http.StatusOK, struct{}{})
+}
+
+// readerList is the answer to GET /readers.
+type readerList struct {
+	Readers []node.Reader `json:"readers"`
+}
+
+// readers serves GET /readers.
+func (s *Server) readers(w http.ResponseWriter, r *http.Request) {
+	query, err := strictQuery(r)
+	if err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // its end would end the context
+	list, err := s.node.Readers(r.Context())
+	if err != nil {
+		fail(w, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	if names := query["name"]; len(names) > 0 {
+		list = slices.DeleteFunc(list, func(reader node.Reader) bool { return !slices.Contains(names, reader.Name) })
+	}
+	answer(w, http.StatusOK, readerList{list})
+}
+
+// removeReader serves DELETE /readers.
+func (s *Server) removeReader(w http.ResponseWriter, r *http.Request) {
+	query, err := strictQuery(r)
+	if err := cmp.Or(err, lag.CheckName(query.Get("name"))); err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // its end would end the context
+	switch err := s.node.RemoveReader(r.Context(), query.Get("name")); {
+	case err == nil:
+		answer(w, http.StatusOK, struct{}{})
+	case errors.Is(err, node.ErrNoReader):
+		fail(w, http.StatusGone, err.Error()+"; an MQTT session ends when its client connects with a clean start")
+	case errors.Is(err, node.ErrReaderConnected):
+		fail(w, http.StatusConflict, err.Error())
+	default:
+		fail(w, http.StatusServiceUnavailable, err.Error())
+	}
+}

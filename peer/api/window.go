@@ -1,0 +1,71 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"hearsay/peer/internal/moment"
+	"hearsay/peer/node"
+)
+
+// clockSlack is how far the clock of a client may be ahead.
+const clockSlack = time.Minute
+
+// parseWindow reads since and until. A client with notices may ask for nothing but its first position.
+func (want *streamRequest) parseWindow(query url.Values) (err error) {
+	now := time.Now()
+	if query.Has("since") {
+		if want.Since, err = moment.Parse(query.Get("since"), now); err != nil {
+			return fmt.Errorf("since: %w", err)
+		}
+	}
+	want.ToEnd = moment.IsNow(query.Get("until"))
+	if query.Has("until") && !want.ToEnd {
+		if want.Until, err = moment.Parse(query.Get("until"), now); err != nil {
+			return fmt.Errorf("until: %w", err)
+		}
+	}
+	begins := query.Has("since") || want.History || want.Current || want.Position != ""
+	switch {
+	case want.Since.After(now.Add(clockSlack)):
+		return fmt.Errorf("since is in the future: the peer's clock says %s", now.Format(time.RFC3339))
+	case query.Has("until") && !begins && !want.notices && want.Until.Before(now):
+		return errors.New("until has passed, and the stream would begin now; add since, history or after")
+	}
+	return nil
+}
+
+// setWindow is the reverse of parseWindow.
+func setWindow(query url.Values, options *node.ListenOptions) {
+	if !options.Since.IsZero() && options.Position == "" {
+		query.Set("since", options.Since.UTC().Format(time.RFC3339Nano))
+	}
+	if options.ToEnd {
+		query.Set("until", "now")
+	} else if !options.Until.IsZero() {
+		query.Set("until", options.Until.UTC().Format(time.RFC3339Nano))
+	}
+}
+
+// end ends a stream with until. One that has not come so far is cut, so that its client does not take it for whole.
+func (o *relay) end() {
+	past, cancel := context.WithCancel(context.Background())
+	cancel()
+	if _, err := o.sub.Next(past); !errors.Is(err, io.EOF) {
+		panic(http.ErrAbortHandler)
+	}
+	o.notices.tell(o.w)
+	o.progress.tellLive(o.w)
+	o.progress.tellPosition(o.w)
+	switch {
+	case o.events:
+		_, _ = io.WriteString(o.w, "event: end\ndata: {\"end\":true}\n\n")
+	case o.notices != nil:
+		_, _ = io.WriteString(o.w, "{\"end\":true}\n")
+	}
+}

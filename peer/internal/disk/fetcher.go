@@ -1,0 +1,101 @@
+package disk
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"hearsay/internal/segment"
+	"hearsay/peer/journal"
+)
+
+const (
+	// fetchers is how many pages are read at once, so that one slow read does not stop all readers.
+	fetchers = 2
+	// A fetch that nothing waits for follows a pause of idlePause, and of idleShare times what the last such fetch took.
+	idlePause = time.Second
+	idleShare = 20
+)
+
+// Fetcher runs the log's reads of a folder, in the order in which they came. It has goroutines and buffers only while it has work.
+type Fetcher struct {
+	pagers sync.Pool
+	done   func(*journal.Fetch)
+
+	mu      sync.Mutex
+	queue   []*journal.Fetch // each cursor has one at most
+	running int
+	idle    *time.Timer
+	pause   time.Duration
+	working sync.WaitGroup
+	closed  bool
+}
+
+// NewFetcher returns a fetcher that calls done for each fetch that has run.
+func NewFetcher(files, indexes segment.Disk, done func(*journal.Fetch)) *Fetcher {
+	return &Fetcher{done: done, pause: idlePause, pagers: sync.Pool{New: func() any { return segment.NewPager(files, indexes) }}}
+}
+
+// Add has a fetch run.
+func (r *Fetcher) Add(f *journal.Fetch) {
+	if !f.Idle() {
+		r.enqueue(f)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.idle = time.AfterFunc(r.pause, func() { r.enqueue(f) })
+}
+
+func (r *Fetcher) enqueue(f *journal.Fetch) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.queue = append(r.queue, f)
+	if r.running < fetchers && !r.closed {
+		r.running++
+		r.working.Go(r.work)
+	}
+}
+
+func (r *Fetcher) work() {
+	for f := r.next(); f != nil; f = r.next() {
+		began := time.Now()
+		r.Run(f)
+		if f.Idle() {
+			r.mu.Lock()
+			r.pause = max(idlePause, idleShare*time.Since(began))
+			r.mu.Unlock()
+		}
+		r.done(f)
+	}
+}
+
+func (r *Fetcher) next() *journal.Fetch {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.queue) == 0 {
+		r.running--
+		return nil
+	}
+	f := r.queue[0]
+	r.queue = slices.Delete(r.queue, 0, 1)
+	return f
+}
+
+// Run runs a fetch on the caller's goroutine.
+func (r *Fetcher) Run(f *journal.Fetch) {
+	pager := r.pagers.Get().(*segment.Pager)
+	defer r.pagers.Put(pager)
+	f.Run(pager)
+}
+
+// Close waits for the fetches of cursors. It may be called again.
+func (r *Fetcher) Close() {
+	r.mu.Lock()
+	r.closed = true
+	if r.idle != nil {
+		r.idle.Stop()
+	}
+	r.mu.Unlock()
+	r.working.Wait()
+}

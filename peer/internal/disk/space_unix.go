@@ -1,0 +1,18 @@
+//go:build linux || darwin || freebsd
+
+package disk
+
+import "golang.org/x/sys/unix"
+
+func spaceOf(path string) Space {
+	var fs unix.Statfs_t
+	if unix.Statfs(path, &fs) != nil {
+		return Space{}
+	}
+	return Space{Total: bytesOf(fs.Blocks, fs.Bsize), Free: bytesOf(fs.Bavail, fs.Bsize)}
+}
+
+// bytesOf multiplies two fields whose types depend on the system.
+func bytesOf[Count, Size int32 | uint32 | int64 | uint64](blocks Count, size Size) int64 {
+	return int64(blocks) * int64(size)
+}

@@ -1,0 +1,36 @@
+// Package memory finds out how much memory this process may take.
+package memory
+
+import (
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path"
+	"runtime/debug"
+	"strings"
+)
+
+// Limit is the least of the machine's memory, the limits of the process's control groups, and GOMEMLIMIT. It knows the first two
+// on Linux only.
+func Limit() int64 { return min(limitIn(os.DirFS("/")), debug.SetMemoryLimit(-1)) }
+
+func limitIn(root fs.FS) int64 {
+	least := int64(math.MaxInt64)
+	read := func(name, format string, unit int64) {
+		text, _ := fs.ReadFile(root, name) // most are absent
+		var count int64
+		if _, err := fmt.Sscanf(string(text), format, &count); err == nil && count > 0 {
+			least = min(least, count*unit)
+		}
+	}
+	read("proc/meminfo", "MemTotal: %d", 1<<10)
+	read("sys/fs/cgroup/memory/memory.limit_in_bytes", "%d", 1)
+	read("sys/fs/cgroup/memory.max", "%d", 1)
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	_, group, _ := strings.Cut(string(groups), "0::")
+	for group = path.Clean("/" + strings.TrimSpace(group)); group != "/"; group = path.Dir(group) {
+		read("sys/fs/cgroup"+group+"/memory.max", "%d", 1)
+	}
+	return least
+}
