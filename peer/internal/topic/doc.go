@@ -1,11 +1,10 @@
-// Package topic finds the subscribers of a topic among many, in a time that depends on the topic and not on their number.
+// Package topic finds the filters that match a topic among many. Its memory depends on their number, and not on their depth.
 //
 // Topics and filters are those of MQTT, which package wire checks: levels that / divides, + for one level, and # for all that
-// remain. A [Tree] has one node for each level of a filter, and a subscriber hangs at the node where its filter ends. To match a
-// topic, it follows the level's name and + at each step, and collects the subscribers of # on the way.
+// remain. A [Set] is the filters of one subscriber, and a [Tree] those of all.
 //
-// A Tree may name more subscribers than match: it does not know that wildcards pass over topics that begin with $, and it names a
-// subscriber once for each of its filters. So it narrows the search, and wire.Filter has the last word.
+// Both may name more than match: they do not know that wildcards pass over topics that begin with $, and a Tree names a
+// subscriber once for each of its filters. So they narrow the search, and wire.Filter has the last word.
 //
 // The package is pure. It knows nothing of messages, and is generic in the subscriber.
 package topic

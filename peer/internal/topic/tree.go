@@ -7,107 +7,72 @@ import (
 
 // Tree holds subscribers by their filters. The zero value is empty.
 type Tree[S comparable] struct {
-	root node[S]
+	byStem map[string]Set[*group[S]]
 }
 
-// node is one level of one or more filters.
-type node[S comparable] struct {
-	named    map[string]*node[S] // the next levels, by their names
-	wildcard *node[S]            // the next level +
-	exact    []S                 // subscribers whose filter ends here
-	subtree  []S                 // subscribers whose filter goes on with #
+// group is the subscribers of one filter.
+type group[S comparable] struct {
+	filter      string
+	subscribers []S
+}
+
+func (g *group[S]) String() string { return g.filter }
+
+// stemOf is the levels of a filter before its first wildcard.
+func stemOf(filter string) string {
+	if i := strings.IndexAny(filter, "+#"); i >= 0 {
+		return filter[:max(i-1, 0)]
+	}
+	return filter
 }
 
 // Add subscribes s to a valid filter.
 func (t *Tree[S]) Add(filter string, s S) {
-	n := &t.root
-	for name := range strings.SplitSeq(filter, "/") {
-		if name == "#" {
-			n.subtree = append(n.subtree, s)
-			return
-		}
-		if n.child(name) == nil {
-			n.setChild(name, &node[S]{})
-		}
-		n = n.child(name)
+	if t.byStem == nil {
+		t.byStem = map[string]Set[*group[S]]{}
 	}
-	n.exact = append(n.exact, s)
+	groups := t.byStem[stemOf(filter)]
+	if g := groups.Get(filter); g != nil {
+		g.subscribers = append(g.subscribers, s)
+		return
+	}
+	groups.Add(&group[S]{filter, []S{s}})
+	t.byStem[stemOf(filter)] = groups
 }
 
-// Remove undoes every Add of s to the filter, and frees the nodes that only it needed.
-func (t *Tree[S]) Remove(filter string, s S) { t.root.remove(filter, s) }
+// Remove undoes every Add of s to the filter, and frees what only it needed.
+func (t *Tree[S]) Remove(filter string, s S) {
+	stem := stemOf(filter)
+	groups := t.byStem[stem]
+	g := groups.Get(filter)
+	if g == nil {
+		return
+	}
+	g.subscribers = slices.DeleteFunc(g.subscribers, func(other S) bool { return other == s })
+	switch {
+	case len(g.subscribers) > 0:
+	case groups.Len() == 1:
+		delete(t.byStem, stem)
+	default:
+		groups.Remove(filter)
+		t.byStem[stem] = groups
+	}
+}
 
 // Empty reports whether the tree has no subscriber.
-func (t *Tree[S]) Empty() bool { return t.root.empty() }
+func (t *Tree[S]) Empty() bool { return len(t.byStem) == 0 }
 
 // Match calls visit for the subscribers whose filters may match a topic.
-func (t *Tree[S]) Match(topic string, visit func(S)) { t.root.match(topic, visit) }
-
-func (n *node[S]) child(name string) *node[S] {
-	if name == "+" {
-		return n.wildcard
-	}
-	return n.named[name]
-}
-
-func (n *node[S]) setChild(name string, child *node[S]) {
-	switch {
-	case name == "+":
-		n.wildcard = child
-	case child == nil:
-		delete(n.named, name)
-	case n.named == nil:
-		n.named = map[string]*node[S]{name: child}
-	default:
-		n.named[name] = child
-	}
-}
-
-func (n *node[S]) empty() bool {
-	return len(n.named)+len(n.exact)+len(n.subtree) == 0 && n.wildcard == nil
-}
-
-func (n *node[S]) remove(filter string, s S) {
-	if filter == "#" {
-		n.subtree = without(n.subtree, s)
-		return
-	}
-	name, rest, more := strings.Cut(filter, "/")
-	child := n.child(name)
-	if child == nil {
-		return
-	}
-	if more {
-		child.remove(rest, s)
-	} else {
-		child.exact = without(child.exact, s)
-	}
-	if child.empty() {
-		n.setChild(name, nil)
-	}
-}
-
-func (n *node[S]) match(topic string, visit func(S)) {
-	each(n.subtree, visit)
-	name, rest, more := strings.Cut(topic, "/")
-	for _, child := range [2]*node[S]{n.named[name], n.wildcard} {
-		switch {
-		case child == nil:
-		case more:
-			child.match(rest, visit)
-		default:
-			each(child.exact, visit)
-			each(child.subtree, visit)
+func (t *Tree[S]) Match(topic string, visit func(S)) {
+	for end := range len(topic) + 1 {
+		if end > 0 && end < len(topic) && topic[end] != '/' {
+			continue
 		}
+		groups := t.byStem[topic[:end]]
+		groups.Match(topic, func(g *group[S]) {
+			for _, s := range g.subscribers {
+				visit(s)
+			}
+		})
 	}
-}
-
-func each[S comparable](list []S, visit func(S)) {
-	for _, s := range list {
-		visit(s)
-	}
-}
-
-func without[S comparable](list []S, s S) []S {
-	return slices.DeleteFunc(list, func(other S) bool { return other == s })
 }
