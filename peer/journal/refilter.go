@@ -9,25 +9,12 @@ import (
 )
 
 // filterSet is the filters of a reader that changes them, and may have thousands. Both of its cursors share it.
-type filterSet struct {
-	all  map[wire.Filter]bool
-	tree topic.Tree[wire.Filter]
-}
+type filterSet struct{ topic.Set[wire.Filter] }
 
-func newFilterSet() *filterSet { return &filterSet{all: map[wire.Filter]bool{}} }
-
-// add reports whether the filter is new.
-func (s *filterSet) add(f wire.Filter) bool {
-	if s.all[f] {
-		return false
-	}
-	s.all[f] = true
-	s.tree.Add(f.String(), f)
-	return true
-}
+func newFilterSet() *filterSet { return new(filterSet) }
 
 func (s *filterSet) match(topic string) (found bool) {
-	s.tree.Match(topic, func(f wire.Filter) { found = found || f.Match(topic) })
+	s.Match(topic, func(f wire.Filter) { found = found || f.Match(topic) })
 	return found
 }
 
@@ -45,7 +32,7 @@ func (s *selection) eachFilter(yield func(wire.Filter) bool) {
 		slices.Values(s.filters)(yield)
 		return
 	}
-	for f := range s.changing.all {
+	for _, f := range s.changing.All() {
 		if !yield(f) {
 			return
 		}
@@ -60,12 +47,11 @@ func (r *Reader) Refilter(add, remove []wire.Filter) {
 		s.filters = []wire.Filter{} // nil would select plain messages
 	}
 	for _, f := range remove {
-		delete(s.changing.all, f)
-		s.changing.tree.Remove(f.String(), f)
+		s.changing.Remove(f.String())
 		r.inRouters(func(t *Router, cursor *Reader) { t.filters.Remove(f.String(), cursor) })
 	}
 	for _, f := range add {
-		if s.changing.add(f) {
+		if s.changing.Add(f) {
 			r.inRouters(func(t *Router, cursor *Reader) { t.filters.Add(f.String(), cursor) })
 		}
 	}
@@ -108,7 +94,7 @@ func (g *Log) ValuesOfMany(filters []wire.Filter) (list []Message) {
 	scan := slices.ContainsFunc(filters, hasWildcard)
 	set := newFilterSet()
 	for _, f := range filters {
-		if set.add(f) && !scan {
+		if set.Add(f) && !scan {
 			add(g.table.Get(f.String()))
 		}
 	}
