@@ -28,7 +28,7 @@ func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Recei
 }
 
 func (o *Outbox) version(now time.Time, p *Post, head *wire.Head) (uint64, error) {
-	if o.Holds(p.Lane()) && (p.Transient || !o.valueMayQueue()) {
+	if o.valueMustWait(p) {
 		return 0, ErrBusy
 	}
 	version, err := o.core.Log().NextVersion(now, head, len(p.Text))
@@ -36,6 +36,30 @@ func (o *Outbox) version(now time.Time, p *Post, head *wire.Head) (uint64, error
 		return version, err
 	}
 	return o.followingVersion(p)
+}
+
+// Dater chooses the version of a value, and checks that the table has room. It may change the values of the head's headers.
+type Dater func(now time.Time, head *wire.Head) (uint64, error)
+
+// AcceptDated is AcceptValue for a post without a key, whose writer chooses the version. It is shared.
+func (o *Outbox) AcceptDated(now time.Time, p *Post, parent wire.Context, date Dater) (Receipt, error) {
+	switch {
+	case o.closed:
+		return Receipt{}, ErrClosed
+	case o.valueMustWait(p):
+		return Receipt{}, ErrBusy
+	}
+	head := p.head()
+	version, err := date(now, head)
+	if err != nil {
+		return Receipt{}, err
+	}
+	head.Version = min(version, wire.MaxVersion)
+	return o.sent(p, o.addHeaded(now, p, head, parent), parent), nil
+}
+
+func (o *Outbox) valueMustWait(p *Post) bool {
+	return o.Holds(p.Lane()) && (p.Transient || !o.valueMayQueue())
 }
 
 // valueMayQueue reports whether a value may be queued behind messages that wait for the disk. With steady traffic some always

@@ -36,6 +36,10 @@ type Table struct {
 	stats     Stats
 	overruled Overruled
 	copies    copies
+
+	displaced displaced
+	urgent    uint64 // the revision of the last value with UrgentHeader
+	backdated uint64 // see Backdate
 }
 
 // Stats counts a table.
@@ -78,13 +82,16 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 		if !a.isCopy() && !t.restoring && !old.SameMessage(s) {
 			t.stats.Superseded++
 		}
+		if writtenAfter(a.Head.Headers, old.Headers) {
+			t.setAside(newValue(a, s))
+		}
 		return nil
 	}
 	v := newValue(a, s)
 	if !t.admits(v) {
 		return nil
 	}
-	v.follows = v.Own && old != nil && follows(v, old)
+	v.follows = v.Own && (v.Version == t.backdated || old != nil && follows(v, old))
 	if old != nil && old.Own && !old.follows && !v.Own && v.Published < old.Published-ageError {
 		t.stats.Overruled++
 		t.overruled = Overruled{v.Topic, v.Name}
@@ -93,7 +100,11 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 		v.carried = old.carried // or each reading of a sensor would be copied into the log
 	}
 	t.copies.transient = t.copies.transient || a.Transient
+	t.noteWinner(v, old)
 	t.set(v)
+	if a.Head.Hidden && Header(a.Head.Headers, UrgentHeader) != "" {
+		t.urgent = t.revision
+	}
 	if a.Unlogged || v.Expired {
 		t.unlogged = t.revision
 	}
