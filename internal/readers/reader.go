@@ -53,6 +53,7 @@ type Reader struct {
 	checkpoint  *journal.Checkpoint
 	opening     bool // current values are to follow queue
 	unconfirmed int  // events that a feed with a position has taken
+	amender     Amender
 
 	// Of the program alone. A feed shares its position.
 	batch      []journal.Message // its memory is the next queue's
@@ -119,6 +120,7 @@ func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journa
 // and the new losses. It is shared.
 func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	wasEmpty := len(r.queue) == 0
+	queued := len(r.queue)
 	log.Read(&r.cursor, nil, 0) // counts what a reader with a full queue has missed
 	for !r.full {
 		had := len(r.queue)
@@ -134,6 +136,7 @@ func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 		}
 		r.full = len(r.queue) >= ReadAhead || r.bytes >= readAheadBytes
 	}
+	r.amend(queued)
 	before := r.losses
 	r.losses = Losses{r.cursor.Missed, r.cursor.Gaps, r.cursor.TransientMissed()}
 	r.checkpoint = r.cursor.Checkpoint()

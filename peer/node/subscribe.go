@@ -90,6 +90,7 @@ func (n *Node) begin(options readers.Options, also func(s *Subscription, now tim
 		open(now)
 		s.noRoom = n.noRoom()
 		n.subs.Add(s.reader, s)
+		n.amend(s, &options)
 		n.fill(s)
 	})
 	if err != nil { // there is no loop any more

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/peer/internal/gateway"
 	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
@@ -34,6 +35,7 @@ const (
 type values struct {
 	known   chan struct{} // closed once the node may set values
 	isKnown bool
+	overlay gateway.Overlay // nil if there is none
 
 	loaded chan struct{} // closed when the state is no longer ValuesLoading; nil while nobody waits for that
 
@@ -69,6 +71,9 @@ func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error
 	err = n.withAllValues(ctx, func(time.Time) {
 		n.outgoing.publish() // so that the caller finds what it has just set
 		s = Snapshot{Values: n.mesh.Log().Values(parsed), Alone: n.mesh.ValueState() == journal.ValuesAlone}
+		if o := n.values.overlay; o != nil {
+			s.Values = o.Values(parsed, s.Values)
+		}
 	})
 	if err != nil {
 		return Snapshot{}, err

@@ -92,7 +92,7 @@ func (f *Feeder) isDue(now time.Time, d Demand) bool {
 		return d.Held > f.released
 	}
 	wait := saveAfter
-	if f.table.Unlogged() > f.revision {
+	if f.table.Urgent() > f.revision {
 		wait = saveUnloggedAfter
 	}
 	if due := now.Add(max(wait, d.SyncEvery)); f.due.IsZero() || due.Before(f.due) {
