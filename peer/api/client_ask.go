@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/peer/internal/correlation"
 	"hearsay/peer/node"
 )
 
@@ -132,6 +133,7 @@ func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, tr
 		return Published{}, node.ErrNoRequest
 	}
 	post.Transient = true
+	post.Headers = correlation.Answer(request.AllHeaders(), post.Headers)
 	return c.Post(ctx, post, cmp.Or(traceparent, request.Traceparent))
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/internal/readers"
+	"hearsay/peer/internal/correlation"
 	"hearsay/peer/wire"
 )
 
@@ -169,6 +170,7 @@ func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, er
 		return Receipt{}, ErrNoRequest
 	}
 	p.Transient = true
+	p.Headers = correlation.Answer(request.Headers, p.Headers)
 	if parent := answerParent(request); parentOf(ctx).Trace != parent.Trace {
 		ctx = InTrace(ctx, parent)
 	}

@@ -1,0 +1,21 @@
+// Package correlation lets an MQTT 5 client match a native answer to its request.
+package correlation
+
+import (
+	"slices"
+
+	"hearsay/peer/wire"
+)
+
+// Header has a message's Correlation Data, in base64.
+const Header = "mqtt-correlation"
+
+// Answer returns the headers of an answer with the request's Correlation Data, unless they have their own.
+func Answer(request, answer []wire.Header) []wire.Header {
+	isData := func(h wire.Header) bool { return h.Key == Header }
+	i := slices.IndexFunc(request, isData)
+	if i < 0 || slices.ContainsFunc(answer, isData) {
+		return answer
+	}
+	return append(slices.Clip(answer), request[i])
+}
