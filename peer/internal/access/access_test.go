@@ -71,7 +71,7 @@ func TestDenyWinsAndWhatIsNotListedIsDenied(t *testing.T) {
 		{"", "c", "state//c", 0},
 		{"", "c", "to/c/x", Read},
 		{"bob", "+", "to/c/x", 0},
-		{"bob", "c/x", "to/c/x", 0},
+		{"bob", "c/x", "to/c/x", Read},
 	} {
 		rules := acl.For(test.user, test.client)
 		for _, right := range []Right{Read, Write} {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
 	"hearsay/peer/wire"
 )
@@ -23,12 +22,13 @@ var rightWords = map[string]Right{"read": Read, "write": Write, "readwrite": Rea
 
 // ACL is the rules of an ACL file.
 type ACL struct {
-	users    map[string]Rules // the empty name has those of anonymous clients
-	patterns Rules            // for all clients, with %u and %c
+	users    map[string][]rule // the empty name has those of anonymous clients
+	patterns []rule            // for all clients, with %u and %c
 }
 
-// Rules are those of one client. Deny wins, and what is not listed is denied.
-type Rules []rule
+// Rules are those of one client. As in Mosquitto, the user's own come first, and the patterns count only where those say nothing.
+// Within each, deny wins. What is not listed is denied.
+type Rules struct{ own, patterns []rule }
 
 type rule struct {
 	filter wire.Filter
@@ -37,7 +37,7 @@ type rule struct {
 
 // ParseACL reads `user`, `topic` and `pattern` lines. An error names its line.
 func ParseACL(text string) (*ACL, error) {
-	a := &ACL{users: map[string]Rules{}}
+	a := &ACL{users: map[string][]rule{}}
 	user := ""
 	for number, line := range lines(text) {
 		word, rest := cutWord(line)
@@ -62,8 +62,8 @@ func ParseACL(text string) (*ACL, error) {
 }
 
 func cutWord(text string) (word, rest string) {
-	if i := strings.IndexFunc(text, unicode.IsSpace); i >= 0 {
-		return text[:i], strings.TrimSpace(text[i:])
+	if i := strings.IndexAny(text, blanks); i >= 0 {
+		return text[:i], strings.Trim(text[i:], blanks)
 	}
 	return text, ""
 }
@@ -89,34 +89,42 @@ func (a *ACL) Users() []string {
 
 // For returns the rules of a client. An anonymous one has the empty user.
 func (a *ACL) For(user, clientID string) Rules {
-	rules := slices.Clone(a.users[user])
+	rules := Rules{own: a.users[user]}
+	if strings.ContainsAny(user+clientID, "+#") { // such a name would widen a pattern
+		return rules
+	}
 	names := strings.NewReplacer("%u", user, "%c", clientID)
 	for _, p := range a.patterns {
 		text := p.filter.String()
-		if strings.Contains(text, "%u") && !isLevel(user) || strings.Contains(text, "%c") && !isLevel(clientID) {
+		if user == "" && strings.Contains(text, "%u") {
 			continue
 		}
-		// A filter that has become too long matches no topic.
-		if filter, err := wire.ParseFilter(names.Replace(text)); err == nil {
-			rules = append(rules, rule{filter, p.rights})
+		filter, err := wire.ParseFilter(names.Replace(text))
+		switch {
+		case err == nil:
+			rules.patterns = append(rules.patterns, rule{filter, p.rights})
+		case p.rights == 0: // it has become too long, and may still have matched a topic
+			return Rules{own: rules.own}
 		}
 	}
 	return rules
 }
 
-// isLevel reports whether a name can stand in a filter without widening it.
-func isLevel(name string) bool { return name != "" && !strings.ContainsAny(name, "+#/") }
-
 // Allow reports whether the rules grant a right to a topic.
 func (rules Rules) Allow(right Right, topic string) (allowed bool) {
-	for _, r := range rules {
-		if !r.filter.Match(topic) {
-			continue
+	for _, list := range [2][]rule{rules.own, rules.patterns} {
+		for _, r := range list {
+			if !r.filter.Match(topic) {
+				continue
+			}
+			if r.rights == 0 {
+				return false
+			}
+			allowed = allowed || r.rights&right != 0
 		}
-		if r.rights == 0 {
-			return false
+		if allowed {
+			return true
 		}
-		allowed = allowed || r.rights&right != 0
 	}
-	return allowed
+	return false
 }

@@ -23,6 +23,8 @@ const (
 	maxIterations = 1_000_000
 	// saltBytes is the one length that Mosquitto 2.0 reads.
 	saltBytes = 12
+	// blanks are the spaces of ASCII. To Mosquitto any other is part of a name.
+	blanks = " \t\r\v\f"
 )
 
 // Passwords are the users of a password file.
@@ -41,7 +43,7 @@ type hash struct {
 func lines(text string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		for i, line := range strings.Split(text, "\n") {
-			line = strings.TrimSpace(line)
+			line = strings.Trim(line, blanks)
 			if line != "" && line[0] != '#' && !yield(i+1, line) {
 				return
 			}
@@ -54,13 +56,14 @@ func ParsePasswords(text string) (*Passwords, error) {
 	p := &Passwords{users: map[string]hash{}}
 	for number, line := range lines(text) {
 		user, hashed, found := strings.Cut(line, ":")
+		user = strings.Trim(user, blanks)
 		if !found || user == "" {
 			return nil, fmt.Errorf("line %d is not USER:HASH: remove it, and add the user with `peer passwd`", number)
 		}
 		if _, twice := p.users[user]; twice {
 			return nil, fmt.Errorf("line %d repeats the user %.64q: remove one of them", number, user)
 		}
-		h, ok := parseHash(hashed)
+		h, ok := parseHash(strings.Trim(hashed, blanks))
 		if !ok {
 			return nil, fmt.Errorf("line %d has no hash of the kinds $7$ (PBKDF2) or $6$ (SHA-512): set the password again with `peer passwd`", number)
 		}
@@ -97,14 +100,14 @@ func (h *hash) compute(password string) ([]byte, error) {
 	return sum[:], nil
 }
 
-// Check reports whether a user has this password.
+// Check reports whether a user has this password. An empty one never logs in.
 func (p *Passwords) Check(user, password string) bool {
 	h, known := p.users[user]
 	if !known {
 		h = p.decoy
 	}
 	sum, err := h.compute(password)
-	return err == nil && subtle.ConstantTimeCompare(sum, h.sum) == 1 && known
+	return err == nil && subtle.ConstantTimeCompare(sum, h.sum) == 1 && known && password != ""
 }
 
 // Hash is a user's entry, which changes with the password. It is empty for an unknown user.
