@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hearsay/peer/internal/attempt"
+	"hearsay/peer/plumtree"
 )
 
 func TestADeliveryIsASpanBeneathItsMessage(t *testing.T) {
@@ -17,5 +18,16 @@ func TestADeliveryIsASpanBeneathItsMessage(t *testing.T) {
 	beneath := bytes.Equal(span.TraceId, parent.Trace[:]) && bytes.Equal(span.ParentSpanId, parent.Span[:]) && !bytes.Equal(span.SpanId, parent.Span[:])
 	if !beneath || got["messaging.client.id"] != "till" || got["messaging.destination.name"] != "prices/milk" {
 		t.Errorf("got %v", span)
+	}
+}
+
+func TestAPublicationNamesItsClient(t *testing.T) {
+	c := collect(t, "127.0.0.1:0")
+	tel, _ := begin(t, "http://"+c.addr)
+	tel.Accepted(attempt.Publication{Origin: "a", Seq: 7, ClientID: "sensor"})
+	tel.Accepted(attempt.Publication{Origin: "b", Seq: 7, Transient: true, ClientID: "other"})
+	tel.Broadcast(plumtree.Event{Kind: plumtree.Published, Context: ids(4, 4), Start: at(1), End: at(2), Origin: "a", Seq: 7})
+	if got := values(c.span(t, namePublish).Attributes); got["messaging.client.id"] != "sensor" {
+		t.Errorf("got %v", got)
 	}
 }

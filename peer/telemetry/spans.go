@@ -26,6 +26,8 @@ type spans struct {
 
 	openHeals []openHeal // the oldest first
 	late      lateDuplicates
+
+	publishers *publishers // may be nil
 }
 
 // overlay makes the span of an event, or remembers it for a later one.
@@ -156,6 +158,7 @@ func (s *spans) published(e *plumtree.Event) {
 	span.parent(e.Parent, true)
 	span.link(e.Link)
 	span.add(publishing)
+	span.string(semconv.MessagingClientIDKey, s.publishers.clientOf(e))
 	span.message(e)
 	span.end(e.End)
 }

@@ -57,6 +57,8 @@ type Telemetry struct {
 	metrics *metrics // nil unless metrics are on
 	scrape  http.Handler
 
+	publishers publishers
+
 	traces bool
 	// Each is nil while its signal is off.
 	meters *sdkmetric.MeterProvider
@@ -100,7 +102,7 @@ func start(r Resource, s settings, e exporters, rep *reporter) *Telemetry {
 	t := &Telemetry{sampler: s.sampler, version: r.Version, stop: make(chan struct{}), stopped: make(chan struct{})}
 	t.life, t.endLife = context.WithCancel(context.Background())
 	res := r.describe()
-	spans := &spans{}
+	spans := &spans{publishers: &t.publishers}
 	// The queue comes before the metrics, which may be read from the moment they exist.
 	measured := e.metrics != nil || s.scraped
 	if e.spans != nil || measured {

@@ -17,3 +17,11 @@ type Delivery struct {
 	ClientID  string
 	QoS       int
 }
+
+// A Publication is a message of an MQTT client.
+type Publication struct {
+	Origin    wire.Origin
+	Seq       uint64
+	Transient bool
+	ClientID  string
+}
