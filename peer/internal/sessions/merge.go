@@ -1,0 +1,153 @@
+package sessions
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+const (
+	// maxBacklogs bounds those of a session, since each is a feed. Beyond it a drained one goes, or else the oldest, which is a gap.
+	maxBacklogs = 16
+	// backlogLife is how many seconds a drained backlog waits for messages that a partition holds back.
+	backlogLife = 24 * 60 * 60
+	// overlap is how many seconds a backlog reaches beyond the beginning of the filter that takes over.
+	overlap = 2 * slack
+)
+
+// Backlog is what only a merged record was due. It is read from that record's position, beside the session's own.
+type Backlog struct {
+	ID       string `json:"id"` // of its first position and its spans
+	Position string `json:"position"`
+	Spans    []Span `json:"spans"` // sorted
+	Drained  bool   `json:"drained,omitempty"`
+}
+
+// Span is the messages of one filter in a backlog.
+type Span struct {
+	Text  string `json:"filter"`
+	Tag   uint64 `json:"tag"`
+	From  Second `json:"from,omitempty"`
+	Until Second `json:"until"`
+}
+
+// Has reports whether a message was sent within the span.
+func (s Span) Has(sent Second) bool { return !s.From.Excludes(sent) && sent <= s.Until }
+
+// Over reports whether a backlog may be forgotten.
+func (b *Backlog) Over(now Second) bool {
+	awaits := func(s Span) bool { return !b.Drained || now < s.Until+backlogLife }
+	return !slices.ContainsFunc(b.Spans, awaits)
+}
+
+// Merge returns the session that a connection resumes, or nil if there is none. It changes the records, whose times are by the
+// connection's clock.
+func Merge(records []*Record, connection uint64) *Record {
+	records = slices.DeleteFunc(slices.Clone(records), func(r *Record) bool { return r.Mirror })
+	if len(records) == 0 {
+		return nil
+	}
+	slices.SortFunc(records, func(a, b *Record) int {
+		return cmp.Or(cmp.Compare(b.Since, a.Since), cmp.Compare(b.Written, a.Written))
+	})
+	for _, other := range records[1:] {
+		records[0].Absorb(other, connection)
+	}
+	return records[0]
+}
+
+// Absorb merges another record into r, at a microsecond of the connection that has the session.
+func (r *Record) Absorb(other *Record, now uint64) {
+	if other.Mirror || other.Since < r.Floor {
+		return
+	}
+	r.Floor = max(r.Floor, min(other.Floor, r.Since))
+	r.Resend = r.Resend || other.Resend
+	r.ShownElsewhere = append(r.ShownElsewhere, other.Shown)
+	for _, removal := range other.Removed {
+		r.Removed = Remove(r.Removed, removal)
+	}
+	r.Filters = slices.DeleteFunc(r.Filters, func(f Filter) bool { return r.voids(f.Text, f.Tag) })
+	r.trimBacklogs()
+	var spans []Span
+	for _, f := range other.Filters {
+		if r.voids(f.Text, f.Tag) {
+			continue
+		}
+		if own := r.adopt(f, now); own.First != f.First && own.Queues() && f.Queues() {
+			own.Merged = true
+			spans = append(spans, Span{f.Text, f.Tag, f.Began, cmp.Or(own.Began, SecondOf(now)) + overlap})
+		}
+	}
+	for _, b := range append(slices.Clip(other.Backlogs), newBacklog(other.Position, spans)) {
+		r.addBacklog(b)
+	}
+	r.trimBacklogs()
+}
+
+func (r *Record) voids(filter string, tag uint64) bool {
+	upTo := removedUpTo(r.Removed, filter)
+	return upTo > 0 && tag <= upTo
+}
+
+// adopt adds the filter of another record, or takes its options if they are newer. It returns r's own.
+func (r *Record) adopt(f Filter, now uint64) *Filter {
+	i, found := slices.BinarySearchFunc(r.Filters, f, byText)
+	if !found {
+		r.Filters = slices.Insert(r.Filters, i, Filter{Text: f.Text})
+	}
+	own := &r.Filters[i]
+	if found && own.Tag >= f.Tag {
+		return own
+	}
+	if !own.Queues() { // r's position has passed over its messages
+		own.Grant = Grant{First: now, Began: SecondOf(now)}
+	}
+	own.Tag = f.Tag
+	own.Options = f.Options
+	own.ID = f.ID
+	return own
+}
+
+// addBacklog adds one, unless r has it already. Those from one position become one.
+func (r *Record) addBacklog(b Backlog) {
+	b.Spans = slices.DeleteFunc(b.Spans, func(s Span) bool { return r.voids(s.Text, s.Tag) })
+	if len(b.Spans) == 0 || slices.ContainsFunc(r.Backlogs, func(own Backlog) bool { return own.ID == b.ID }) {
+		return
+	}
+	if i := slices.IndexFunc(r.Backlogs, func(own Backlog) bool { return own.Position == b.Position }); i >= 0 {
+		r.Backlogs[i] = newBacklog(b.Position, union(r.Backlogs[i].Spans, b.Spans))
+		return
+	}
+	r.Backlogs = append(r.Backlogs, b)
+}
+
+func newBacklog(position string, spans []Span) Backlog {
+	return Backlog{ID: Hash(fmt.Sprint(position, spans)), Position: position, Spans: spans}
+}
+
+func union(a, b []Span) []Span {
+	all := slices.Clone(a)
+	for _, s := range b {
+		i, found := slices.BinarySearchFunc(all, s, func(x, y Span) int { return cmp.Compare(x.Text, y.Text) })
+		if found {
+			all[i] = Span{s.Text, max(s.Tag, all[i].Tag), min(s.From, all[i].From), max(s.Until, all[i].Until)}
+		} else {
+			all = slices.Insert(all, i, s)
+		}
+	}
+	return all
+}
+
+func (r *Record) trimBacklogs() {
+	for i := range r.Backlogs {
+		b := &r.Backlogs[i]
+		b.Spans = slices.DeleteFunc(b.Spans, func(s Span) bool { return r.voids(s.Text, s.Tag) })
+	}
+	r.Backlogs = slices.DeleteFunc(r.Backlogs, func(b Backlog) bool { return len(b.Spans) == 0 })
+	for len(r.Backlogs) > maxBacklogs {
+		i := max(slices.IndexFunc(r.Backlogs, func(b Backlog) bool { return b.Drained }), 0)
+		r.Gap = r.Gap || !r.Backlogs[i].Drained
+		r.Backlogs = slices.Delete(r.Backlogs, i, i+1)
+	}
+}
