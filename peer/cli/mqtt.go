@@ -15,12 +15,13 @@ type mqttFlags struct {
 	MQTTPasswords string   `name:"mqtt-passwords" help:"Mosquitto's password file, which the command passwd writes too." placeholder:"FILE"`
 	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics." placeholder:"FILE"`
 	MQTTAnonymous bool     `name:"mqtt-anonymous" help:"Let MQTT clients in without a user name."`
+	MQTTInFlight  int      `name:"mqtt-inflight" default:"64" help:"How many messages of QoS 1 an MQTT client may have to acknowledge, up to 32768." placeholder:"N"`
 	MQTTCert      string   `name:"mqtt-cert" help:"Certificate chain for tls:// and wss://, in PEM." placeholder:"FILE"`
 	MQTTKey       string   `name:"mqtt-key" help:"Private key of --mqtt-cert, in PEM." placeholder:"FILE"`
 }
 
 // mqttFlagOf tells which flag sets a field of mqtt.Config.
-var mqttFlagOf = map[string]string{"Listen": "mqtt", "Passwords": "mqtt-passwords", "ACL": "mqtt-acl", "Cert": "mqtt-cert", "Key": "mqtt-key"}
+var mqttFlagOf = map[string]string{"Listen": "mqtt", "Passwords": "mqtt-passwords", "ACL": "mqtt-acl", "Cert": "mqtt-cert", "Key": "mqtt-key", "InFlight": "mqtt-inflight"}
 
 func mqttError(err error) error {
 	if bad, ok := errors.AsType[*node.ConfigError](err); ok {
@@ -37,7 +38,7 @@ func (c *runCmd) mqttConfig() *mqtt.Config {
 	}
 	return &mqtt.Config{
 		Listen: c.MQTT, Passwords: c.MQTTPasswords, ACL: c.MQTTACL, Anonymous: c.MQTTAnonymous,
-		Cert: c.MQTTCert, Key: c.MQTTKey, AllowHosts: c.AllowHost,
+		Cert: c.MQTTCert, Key: c.MQTTKey, AllowHosts: c.AllowHost, InFlight: c.MQTTInFlight,
 	}
 }
 

@@ -1,15 +1,16 @@
 package mqtt
 
 import (
+	"cmp"
 	"errors"
-	"maps"
-	"slices"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
 
 // maxUnsynced bounds the acknowledgements that wait for their copies. At the limit the server stops reading from that client.
+// While no disk works it reads on, and leaves the further ones unanswered.
 const maxUnsynced = 4096
 
 // acknowledgement is a PUBACK or PUBREC.
@@ -29,8 +30,12 @@ func (c *client) acknowledge(a *acknowledgement) {
 	in := &c.inbound
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for in.syncing && len(in.unsynced) >= maxUnsynced {
+	for in.syncing && len(in.unsynced) >= maxUnsynced && !in.diskFails {
 		in.synced.Wait()
+	}
+	if len(in.unsynced) >= maxUnsynced {
+		in.unanswered = true
+		return
 	}
 	in.unsynced = append(in.unsynced, *a)
 	if !in.syncing {
@@ -44,18 +49,22 @@ func (c *client) acknowledgeSynced() {
 	for batch := c.inbound.takeUnsynced(); len(batch) > 0; batch = c.inbound.takeUnsynced() {
 		var receipts []node.Receipt
 		for i := range batch {
-			if r := &batch[i].receipt; r.head.Seq > 0 {
-				receipts = append(append(receipts, r.parts...), r.head)
-			}
+			receipts = batch[i].receipt.appendTo(receipts)
 		}
-		shortfall := c.awaitCopies(receipts)
+		shortfall, final := c.awaitCopies(receipts)
+		if final {
+			for i := range batch {
+				c.inbound.settle(batch[i].id, batch[i].receipt.head, false) // so that a repeat is published
+			}
+			c.end(shortfall)
+		}
 		for i := 0; i < len(batch) && c.ctx.Err() == nil; i++ {
 			a := &batch[i]
 			if head := &a.receipt.head; head.Seq > 0 && !head.Transient {
-				a.refusal = shortfall
+				a.refusal = cmp.Or(shortfall, a.refusal)
 			}
 			if a.kind == packet.Pubrec && a.receipt.head.Seq > 0 {
-				c.inbound.settle(a.id, a.refusal == nil)
+				c.inbound.settle(a.id, a.receipt.head, a.refusal == nil)
 			}
 			c.answer(&packet.Packet{Type: a.kind, ID: a.id}, a.refusal)
 		}
@@ -64,24 +73,40 @@ func (c *client) acknowledgeSynced() {
 }
 
 // awaitCopies returns what an MQTT 5 client is told if there are too few. An older client cannot be told, so it waits as long as
-// more can come. Any other failure ends the connection.
-func (c *client) awaitCopies(receipts []node.Receipt) *refusal {
+// more can come. After a final refusal, only a new connection has it send the messages again.
+func (c *client) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
 	for c.ctx.Err() == nil {
 		err := c.server.node.Await(c.ctx, receipts...)
 		short, isShort := errors.AsType[*node.CopiesError](err)
+		unsaved := errors.Is(err, node.ErrNotSaved)
+		diskFails := unsaved && !errors.Is(err, outbox.ErrEvicted) && c.version != packet.V5
+		unanswered := c.inbound.noteDisk(diskFails)
 		switch {
+		case err == nil && unanswered:
+			return errUnanswered, true
 		case err == nil || c.ctx.Err() != nil:
-			return nil
-		case isShort && c.version == packet.V5:
+			return nil, false
+		case (isShort || unsaved) && c.version == packet.V5:
 			r := refusalOf(err)
 			c.refused(r)
-			return r
+			return r, false
+		case diskFails:
+			c.refused(refuse(causeUnavailable, 0, "messages are delivered, and their acknowledgements wait for a disk: %v", err))
+			sleep(c.ctx, tick)
 		case !isShort || short.Gone || c.inbound.full(): // a client that is not read could die unnoticed
-			c.end(refusalOf(err))
-			return nil
+			return refusalOf(err), true
 		}
 	}
-	return nil
+	return nil, false
+}
+
+// noteDisk reports whether messages were left unanswered.
+func (in *inbound) noteDisk(fails bool) (unanswered bool) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.diskFails = fails
+	in.synced.Broadcast()
+	return in.unanswered
 }
 
 func (in *inbound) takeUnsynced() []acknowledgement {
@@ -98,48 +123,4 @@ func (in *inbound) full() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return len(in.unsynced) >= maxUnsynced
-}
-
-// hold notes a message of QoS 2 until its PUBREL. It is safe unless it waits for neighbors.
-func (in *inbound) hold(id uint16, safe bool) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if in.unreleased == nil {
-		in.unreleased = map[uint16]bool{}
-	}
-	in.unreleased[id] = in.unreleased[id] || safe
-}
-
-func (in *inbound) holds(id uint16) bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	_, held := in.unreleased[id]
-	return held
-}
-
-// settle comes before a PUBREC. One that refuses gets no PUBREL, and the client may use its ID again.
-func (in *inbound) settle(id uint16, acknowledged bool) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if _, held := in.unreleased[id]; held && acknowledged {
-		in.unreleased[id] = true
-	} else {
-		delete(in.unreleased, id)
-	}
-}
-
-// release takes a PUBREL, and reports whether its ID was held.
-func (in *inbound) release(id uint16) bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	_, held := in.unreleased[id]
-	delete(in.unreleased, id)
-	return held
-}
-
-// safeUnreleased lists the IDs that the next connection may acknowledge without publishing. The others may lack copies.
-func (in *inbound) safeUnreleased() []uint16 {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(in.unreleased)), func(id uint16) bool { return !in.unreleased[id] })
 }

@@ -91,6 +91,36 @@ func BenchmarkIdleClients(b *testing.B) {
 	b.Run("mosquitto", func(b *testing.B) { compare(b, startMosquitto(b, noDelay), startMosquitto(b, noDelay)) })
 }
 
+// BenchmarkFilters reports the resident memory for 100 filters at each of 500 clients.
+func BenchmarkFilters(b *testing.B) {
+	program := buildPeer(b)
+	var filters []string
+	for i := range 100 {
+		filters = append(filters, fmt.Sprintf("site/hall%d/device%d/state/value", i%7, i))
+	}
+	grown := func(server *broker) float64 {
+		var clients []*benchClient
+		for i := range 500 {
+			clients = append(clients, dial(b, server, fmt.Sprint("dashboard-", i)))
+		}
+		before := server.residentKiB(b)
+		for _, c := range clients {
+			c.subscribe(1, filters...)
+			c.await(packet.Suback)
+			check(b, c.err)
+		}
+		return server.residentKiB(b) - before
+	}
+	var ours, theirs float64
+	for b.Loop() {
+		ours += grown(startPeer(b, program))
+		theirs += grown(startMosquitto(b, noDelay))
+	}
+	b.ReportMetric(theirs/1024/float64(b.N), "mosquitto-MiB")
+	b.ReportMetric(ours/theirs, "peer/mosquitto")
+	b.ReportMetric(0, "ns/op")
+}
+
 // BenchmarkRetained times a client that connects, subscribes to 3,000 filters, and gets 10,000 retained messages at QoS 1.
 func BenchmarkRetained(b *testing.B) {
 	const topics, devices = 10_000, 3000

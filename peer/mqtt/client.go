@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/mqtt/internal/roster"
 	"hearsay/peer/node"
@@ -45,22 +47,29 @@ type client struct {
 	keepAlive time.Duration // how long it may be silent; 0 is for ever
 	maxPacket uint32        // that it takes
 	terse     bool          // it wants no text with the reason in an acknowledgement
-	claim     roster.Claim
+	bridge    bridge
+
+	connection roster.Connection
+	opened     time.Time // when it got its number, by the node's clock
+	acceptedAt time.Time
+	writer     dating.Writer // of its last retained message
 
 	accepted   atomic.Bool                  // it has got a CONNACK without an error
 	rules      atomic.Pointer[access.Rules] // nil without an ACL
-	superseded context.Context              // ends when its will is no longer to be published
-	supersede  context.CancelFunc
+	superseded context.Context              // ends when its will is cancelled, or with another cause when that is due at once
+	supersede  context.CancelCauseFunc
 	release    context.CancelFunc // of its token; nil if it has none
 	done       chan struct{}      // closed when the next connection of the client may begin
 
 	feed     *node.Feed
+	view     *view // of the node's loop
 	session  session
 	will     will
 	inbound  inbound
 	outbound outbound
 
 	filterCount         atomic.Int64
+	noLocal             atomic.Int64 // subscriptions with that option
 	received, delivered atomic.Uint64
 }
 
@@ -68,8 +77,10 @@ type client struct {
 func (s *Server) serve(k socket) {
 	c := &client{server: s, socket: k, began: time.Now(), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
-	c.superseded, c.supersede = context.WithCancel(context.Background())
+	c.superseded, c.supersede = context.WithCancelCause(context.Background())
 	c.out.conn = k.Conn
+	c.out.counts = &s.counts.out
+	c.inbound.socket, c.out.writeNow = s.core.Socket(k.Conn)
 	c.out.written.L = &c.out.mu
 	c.out.stalled = func() {
 		c.end(refuse(causeStalled, 0, "the client has not read its messages for %v", stallFor))
@@ -86,6 +97,7 @@ func (s *Server) serve(k socket) {
 	})
 	err := c.connect()
 	if err == nil {
+		c.startBacklogs()
 		s.wg.Go(c.deliver)
 		err = c.receive()
 	}
@@ -128,20 +140,32 @@ func (c *client) finish() {
 	if c.feed != nil {
 		c.feed.Close()
 	}
+	c.dropBacklogs(func(*backlog) bool { return true })
+	c.takeFilters(new(sessions.Record))
 	c.awaitWillDelay()
 	c.publishWill()
 	if c.release != nil {
 		c.release()
 	}
 	c.server.remove(c)
-	c.supersede()
+	c.supersede(nil)
 	close(c.done)
 }
 
 // dismiss ends the connection without a will.
 func (c *client) dismiss(why *refusal) {
-	c.supersede()
+	c.supersede(nil)
 	c.end(why)
+}
+
+// yield ends the connection for a later one at this peer, which waits for the will. A delayed one is cancelled, unless the
+// session ends (section 3.1.4).
+func (c *client) yield(cleanStart bool) {
+	if c.willDelay() == 0 || cleanStart {
+		c.supersede(errTakenOver)
+	}
+	c.dismiss(errTakenOver)
+	<-c.done
 }
 
 // answer gathers a packet that is no message. It carries the reason of a refusal, if there is one, and its text if that fits.
@@ -160,7 +184,7 @@ func (c *client) answer(p *packet.Packet, r *refusal) {
 			}
 		}
 	}
-	c.out.add(p, c.version, math.MaxUint32)
+	c.out.add(p, c.version, c.maxPacket)
 }
 
 // may reports whether the ACL grants the client a right to a topic.
@@ -176,6 +200,7 @@ func (c *client) applyAccess() {
 		acl = files.acl.Load()
 		rules := acl.For(c.user, c.id)
 		c.rules.Store(&rules)
+		c.will.unsaved.CompareAndSwap(false, c.accepted.Load())
 	}
 	if c.user != "" && files.passwords.Load().Hash(c.user) != c.password {
 		c.end(refuse(causePassword, packet.NotAuthorized, "the user %.64q was removed, or has a new password", c.user))

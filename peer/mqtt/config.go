@@ -1,5 +1,5 @@
 // Package mqtt makes a node an MQTT broker. The servers of one mesh are one broker together: topics, headers and kept values are the
-// bus's own, a persistent session follows its client to any peer, and a dead peer's wills are published by another.
+// bus's own, a persistent session follows its client to any peer, and a dead peer's wills are shown by the others.
 //
 //	server, err := mqtt.Start(n, mqtt.Config{Listen: []string{"127.0.0.1:1883"}})
 //	if err != nil { … }
@@ -32,6 +32,9 @@ type Config struct {
 	Anonymous bool
 	// AllowHosts are the names of the web pages that may connect by WebSocket, with their ports, and DNS names of this machine.
 	AllowHosts []string
+	// InFlight is how many messages of QoS 1 a client may have to acknowledge, up to 32,768. Zero is 64.
+	InFlight int
+
 	// Log may be nil.
 	Log *slog.Logger
 	// Telemetry, if it is that of package telemetry, gets a span for each delivery of a traced message.
@@ -88,6 +91,9 @@ func (c *Config) Check(keyed bool) error {
 func (c *Config) addresses(keyed bool) (list []address, err error) {
 	if len(c.Listen) == 0 {
 		return nil, fieldError("Listen", errors.New("MQTT has no address: give one such as 127.0.0.1:1883"))
+	}
+	if c.InFlight < 0 || c.InFlight > maxInFlight {
+		return nil, fieldError("InFlight", fmt.Errorf("%d messages cannot be in flight: give 1 to %d", c.InFlight, maxInFlight))
 	}
 	const remedy = "give a password file (--mqtt-passwords), or allow that (--mqtt-anonymous)"
 	unguarded := c.Passwords == "" && !c.Anonymous

@@ -1,13 +1,14 @@
 package mqtt
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"math"
 	"time"
 
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/mqtt/internal/roster"
 )
@@ -37,6 +38,8 @@ func (c *client) connect() error {
 		return refuse(causeMalformed, 0, "the first packet is not CONNECT: is this an MQTT client, and does it use the right transport?")
 	case err != nil && p.Type != packet.Connect:
 		return err
+	case c.gaveUp():
+		return errBroken
 	}
 	connack := packet.Packet{Type: packet.Connack}
 	if err == nil {
@@ -49,7 +52,9 @@ func (c *client) connect() error {
 		}
 		return r
 	}
+	c.openWill()
 	c.answer(&connack, nil)
+	c.acceptedAt = time.Now()
 	c.accepted.Store(true)
 	c.server.counts.accepted.Add(1)
 	c.server.log.Debug("MQTT: a client has connected", "client", c.id, "user", c.user, "session_present", connack.Present)
@@ -66,6 +71,12 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if err := c.authenticate(p.Login); err != nil {
 		return err
 	}
+	if c.socket.needsPassword && c.user == "" {
+		return refuse(causeOrigin, packet.NotAuthorized, "a client that calls this peer by a name needs a password: give it one, or add the name to --allow-host")
+	}
+	if err := c.describeServer(p, connack); err != nil {
+		return err
+	}
 	c.applyAccess()
 	if err := c.takeWill(p.Login.Will); err != nil {
 		return err
@@ -75,6 +86,10 @@ func (c *client) open(p, connack *packet.Packet) error {
 	case <-c.ctx.Done():
 		return context.Cause(c.ctx)
 	}
+	if !p.Login.Clean || c.session.persistent {
+		s.awaitValues(c.ctx)
+	}
+	s.onLoop(s.followRecords) // for the numbers of earlier connections
 	previous, err := s.admit(c)
 	if err != nil {
 		return err
@@ -82,8 +97,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	s.greeting.remove(c.socket.raw)
 	c.applyAccess() // a file may have changed before the server knew of the client
 	if previous != nil {
-		previous.dismiss(errTakenOver)
-		<-previous.done
+		previous.yield(p.Login.Clean)
 	}
 	mayReturn := p.Login.ClientID != "" || c.session.persistent
 	if mayReturn || p.Login.Will != nil {
@@ -91,11 +105,13 @@ func (c *client) open(p, connack *packet.Packet) error {
 			return err
 		}
 	}
+	if c.ctx.Err() != nil {
+		return context.Cause(c.ctx)
+	}
 	if connack.Present, err = c.openSession(p.Login); err != nil {
 		return unavailable(err)
 	}
-	connack.Properties = c.capabilities(p)
-	return context.Cause(c.ctx)
+	return nil
 }
 
 // unavailable is the refusal of CONNECT for an error of the node, so that the client tries another peer.
@@ -111,7 +127,8 @@ func (c *client) takeLogin(p *packet.Packet) error {
 	l := p.Login
 	c.maxPacket = p.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
 	c.terse = p.Properties.Number(packet.RequestProblemInfo, 1) == 0
-	c.outbound.window = int(min(p.Properties.Number(packet.ReceiveMaximum, maxInFlight), maxInFlight))
+	c.outbound.window = min(int(p.Properties.Number(packet.ReceiveMaximum, maxInFlight)), cmp.Or(c.server.cfg.InFlight, defaultInFlight))
+	c.bridge.is = isBridge(l)
 	c.keepAlive = time.Duration(l.KeepAlive) * time.Second * 3 / 2 // section 3.1.2.10
 	c.session.setExpiry(p)
 	_, enhanced := p.Properties.Find(packet.AuthMethod)
@@ -127,15 +144,9 @@ func (c *client) takeLogin(p *packet.Packet) error {
 	if c.id == "" {
 		c.id = "auto-" + rand.Text()
 	}
-	c.hash = hashOf(c.id)
-	c.claim.Connection = roster.Connection{Name: tokenName(c.id), Peer: c.server.node.ID()}
+	c.hash = sessions.Hash(c.id)
+	c.connection = roster.Connection{Name: sessions.TokenName(c.id), Peer: c.server.node.ID()}
 	return nil
-}
-
-// hashOf stands for any text in one level of a topic. Stored topics have it, so it must never change.
-func hashOf(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:16])
 }
 
 // authenticate sets the user. Without a password file, a name proves nothing, and every client is anonymous.
@@ -143,9 +154,9 @@ func (c *client) authenticate(l *packet.Login) error {
 	s := c.server
 	passwords := s.files.passwords.Load()
 	switch {
-	case passwords == nil, !l.HasUser && s.cfg.Anonymous:
+	case passwords == nil, l.User == "" && s.cfg.Anonymous:
 		return nil
-	case !l.HasUser:
+	case l.User == "":
 		return refuse(causePassword, packet.NotAuthorized, "the client has no user name: give it one from the password file")
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, connectWithin)
@@ -162,33 +173,44 @@ func (c *client) authenticate(l *packet.Login) error {
 	return nil
 }
 
-// capabilities are the properties of CONNACK. Topic aliases are off unless they are announced.
-func (c *client) capabilities(connect *packet.Packet) packet.Properties {
-	list := packet.Properties{{ID: packet.SharedAvailable}, {ID: packet.MaximumPacketSize, Number: uint32(c.server.maxPacket)}}
+// describeServer sets the properties of CONNACK, as far as they fit the client's maximum packet size. Topic aliases are off unless
+// they are announced.
+func (c *client) describeServer(connect, connack *packet.Packet) error {
+	var list packet.Properties
 	if connect.Login.ClientID == "" {
 		list = append(list, packet.Property{ID: packet.AssignedClientID, Text: c.id})
 	}
+	needed := len(list)
 	if connect.Properties.Number(packet.SessionExpiry, 0) > maxExpiry {
 		list = append(list, packet.Property{ID: packet.SessionExpiry, Number: maxExpiry})
 	}
-	return list
+	list = append(list, packet.Property{ID: packet.MaximumPacketSize, Number: uint32(c.server.maxPacket)}, packet.Property{ID: packet.SharedAvailable})
+	for count := len(list); count >= needed; count-- {
+		connack.Properties = list[:count]
+		if uint32(len(packet.Append(nil, connack, c.version))) <= c.maxPacket {
+			return nil
+		}
+	}
+	return refuse(causeTooLarge, packet.TooLarge, "CONNACK does not fit the client's maximum packet size of %d bytes: raise that, or give a client ID", c.maxPacket)
 }
 
 // admit makes c the latest connection of its client, and returns the previous one at this server, if there is one.
 func (s *Server) admit(c *client) (previous *client, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	previous = s.clients[c.claim.Name]
+	previous = s.clients[c.connection.Name]
 	if previous == nil && len(s.clients)-s.delayedWills >= maxClients {
 		return nil, refuse(causeBusy, packet.QuotaExceeded, "this peer has %d clients, which is the limit: connect to another", maxClients)
 	}
-	newest, _ := s.roster.Newest(c.claim.Name)
-	c.claim.Since = max(uint64(max(time.Now().UnixMicro(), 0)), newest.Since+1)
+	c.opened = s.core.Now()
+	s.clock.Observe(c.opened, uint64(max(s.wall().UnixMicro(), 0)), 0)
+	c.connection.Since = s.clock.Next(c.opened)
+	c.writer = dating.Writer{Client: c.connection.Client(), Since: c.connection.Since, Began: s.core.Log.Instant(c.opened)}
 	if previous != nil {
-		c.claim.Since = max(c.claim.Since, previous.claim.Since+1)
 		s.takeCounts(previous)
 	}
-	s.clients[c.claim.Name] = c
+	s.clients[c.connection.Name] = c
+	s.clientsByHash[c.hash] = c
 	return previous, nil
 }
 
@@ -196,7 +218,8 @@ func (s *Server) remove(c *client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.takeCounts(c)
-	if s.clients[c.claim.Name] == c {
-		delete(s.clients, c.claim.Name)
+	if s.clients[c.connection.Name] == c {
+		delete(s.clients, c.connection.Name)
+		delete(s.clientsByHash, c.hash)
 	}
 }

@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"strconv"
@@ -38,9 +39,7 @@ func (c *client) deliver() {
 			c.end(errStopping)
 		}
 		s.catchUp()
-		for i := 0; i < len(batch) && c.ctx.Err() == nil; i++ {
-			s.send(&batch[i], &c.outbound.filters, false)
-		}
+		s.sendBatch(wait, batch)
 	}
 }
 
@@ -49,12 +48,14 @@ func (s *sender) catchUp() {
 	s.noteLosses()
 	for r := s.nextRetained(); r != nil; r = s.nextRetained() {
 		for i := 0; i < len(r.values) && s.ctx.Err() == nil; i++ {
-			s.send(&r.values[i], &r.filters, true)
+			for _, g := range s.grantsOf(r, &r.values[i]) {
+				s.send(&r.values[i], g, nil)
+			}
 		}
 		s.outbound.mu.Lock()
 		if s.ctx.Err() == nil {
 			s.outbound.retainedCount -= len(r.values)
-			s.outbound.progress = true
+			s.outbound.progress = s.outbound.progress || !r.live
 		}
 		s.outbound.mu.Unlock()
 	}
@@ -77,16 +78,45 @@ func (s *sender) nextRetained() *retained {
 	return r
 }
 
-// send sends a message if the client is to get it: a retained one at the start of a subscription, or else one of the feed.
-func (s *sender) send(m *node.Message, subscribed *filters, atStart bool) {
+// grantsOf says how often a retained message goes out, and how.
+func (s *sender) grantsOf(r *retained, m *node.Message) (list []grant) {
+	s.outbound.mu.Lock()
+	defer s.outbound.mu.Unlock()
+	r.filters.matching(m.Topic, func(sub *subscription) {
+		if s.bridge.is && s.isEcho(sub, m) { // its broker may have a newer one
+			return
+		}
+		if r.each || len(list) == 0 {
+			list = append(list, grant{retain: !r.live})
+		}
+		list[len(list)-1].add(sub, m)
+	})
+	return list
+}
+
+// sendNext sends the next message of the feed, if the client is to get it.
+func (s *sender) sendNext(m *node.Message) {
+	g, late := s.match(m)
+	if !g.matches && late.matches && s.isPresent(m) {
+		g = late
+	}
+	s.send(m, g, s.feed)
+}
+
+// isPresent reports whether a new subscription would get a kept message.
+func (s *sender) isPresent(m *node.Message) (present bool) {
+	s.server.onLoop(func(time.Time) { present = m.Current || s.server.isValue(m) })
+	return present
+}
+
+// send sends a message of a feed, or without one a retained message at the start of a subscription.
+func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
+	atStart := from == nil
 	o := &s.outbound
 	var began time.Time
 	if s.server.tracer != nil && m.Context.Sampled && !atStart {
 		began = time.Now()
 	}
-	o.mu.Lock()
-	g := subscribed.match(m, atStart, s.hash)
-	o.mu.Unlock()
 	p := packet.Packet{Type: packet.Publish, Topic: m.Topic}
 	wanted := g.matches && s.accepts(m)
 	if wanted {
@@ -107,7 +137,7 @@ func (s *sender) send(m *node.Message, subscribed *filters, atStart bool) {
 	if wanted {
 		sent, full = s.emit(&p, m, g.ids)
 	}
-	s.track(p.ID, m, atStart)
+	s.track(p.ID, m, from)
 	o.mu.Unlock()
 
 	switch {
@@ -150,12 +180,20 @@ func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
 // emit gathers a PUBLISH. If the client does not take that size, its ID stays 0. The caller has the lock of outbound.
 func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, full bool) {
 	if p.QoS > 0 {
-		p.ID = s.outbound.nextID()
+		s.outbound.number(p, m)
 	}
 	if s.version == packet.V5 {
 		p.Properties = s.propertiesOf(m, ids)
 	}
-	if sent, full = s.out.add(p, s.version, s.maxPacket); !sent {
+	if s.version == packet.V5 && m.Context.Sampled && header(m, traceparent) == "" {
+		traced := *p
+		traced.Properties = append(p.Properties, packet.Property{ID: packet.UserProperty, Key: traceparent, Text: m.Traceparent()})
+		sent, full = s.out.add(&traced, s.version, s.maxPacket)
+	}
+	if !sent {
+		sent, full = s.out.add(p, s.version, s.maxPacket)
+	}
+	if !sent {
 		p.ID = 0
 		return false, false
 	}
@@ -169,7 +207,8 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	list := appendProperties(s.properties[:0], m.Headers)
 	if m.TTL > 0 {
-		seconds := max(math.Ceil(s.server.node.TimeLeft(m).Seconds()), 1)
+		beyond, _ := strconv.ParseUint(cmp.Or(header(m, headerExpiry), "0"), 10, 32)
+		seconds := min(max(math.Ceil(s.server.node.TimeLeft(m).Seconds()), 1)+float64(beyond), math.MaxUint32)
 		list = append(list, packet.Property{ID: packet.MessageExpiry, Number: uint32(seconds)})
 	}
 	for _, id := range ids {
@@ -213,11 +252,7 @@ func (s *sender) noteLosses() {
 	if s.filterCount.Load() == 0 {
 		return
 	}
-	s.missed += newlyMissed
-	s.gap = s.gap || newGaps > 0
-	s.server.counts.missed.Add(newlyMissed + newGaps)
-	s.refused(refuse(causeMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
-		missedText(newlyMissed, newGaps > 0)))
+	s.tellLosses(newlyMissed, newGaps)
 	if newGaps == 0 || acquire(s.ctx, s.session.lock) != nil {
 		return
 	}
@@ -225,6 +260,14 @@ func (s *sender) noteLosses() {
 	if err := s.resendRetained(); err != nil {
 		s.end(refusalOf(err))
 	}
+}
+
+func (s *sender) tellLosses(newlyMissed, newGaps uint64) {
+	s.missed += newlyMissed
+	s.gap = s.gap || newGaps > 0
+	s.server.counts.missed.Add(newlyMissed + newGaps)
+	s.refused(refuse(causeMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
+		missedText(newlyMissed, newGaps > 0)))
 }
 
 // watchLosses wakes the senders whose feeds have lost messages, since none may follow.

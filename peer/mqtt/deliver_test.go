@@ -24,7 +24,7 @@ import (
 func TestEveryQoSCrossesPeersAndSubscribersGetOneAtMost(t *testing.T) {
 	withLAN(t, 3, func(l *lan) {
 		sub := l.peers[2].connect("sub", v311)
-		if got := sub.subscribe(2, "t/+", "t/#", "t/#/x"); !slices.Equal(got, []packet.Reason{1, 1, 0x80}) {
+		if got := sub.subscribe(2, "t/+", "t/#", "$share/g/t"); !slices.Equal(got, []packet.Reason{1, 1, 0x80}) {
 			l.t.Errorf("SUBACK has %v", got)
 		}
 		pub := l.peers[0].connect("", v311)
@@ -325,7 +325,9 @@ func TestATraceparentIsContinuedToTheDelivery(t *testing.T) {
 		d.publish(packet.Packet{Topic: "t", QoS: 1, Payload: []byte("traced"), Properties: packet.Properties{
 			{ID: packet.UserProperty, Key: "traceparent", Text: "00-" + trace + "-00f067aa0ba902b7-01"},
 		}})
-		d.want("untraced", "traced")
+		if got := d.want("untraced", "traced"); len(got[0].Properties) != 0 || len(got[1].Properties) != 1 {
+			l.t.Errorf("got %+v", got)
+		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if len(r.deliveries) != 1 || r.deliveries[0].Parent.Trace.String() != trace || r.deliveries[0].ClientID != "d" {

@@ -60,7 +60,7 @@ func as(user, password string) option {
 func (p *peer) socket() net.Conn {
 	ours, theirs := net.Pipe()
 	p.server.greet(theirs)
-	p.server.wg.Go(func() { p.server.serve(socket{theirs, theirs, overTCP}) })
+	p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: overTCP}) })
 	p.lan.t.Cleanup(func() { _ = ours.Close() })
 	return ours
 }

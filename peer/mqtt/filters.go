@@ -2,21 +2,38 @@ package mqtt
 
 import (
 	"slices"
+	"time"
 
+	"hearsay/internal/readers"
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/topic"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
 
+const (
+	// maxFilterBytes bounds the memory of all clients' filters, each of which counts filterBytes beside its text. A further one is
+	// refused. Sessions resume up to twice that.
+	maxFilterBytes = 64 << 20
+	filterBytes    = 256
+)
+
+var errFilterMemory = refuse(causeQuota, packet.QuotaExceeded,
+	"the filters of this peer's clients take %d MiB, which is the limit: use wildcards, or connect to another peer", maxFilterBytes>>20)
+
 // subscription is one filter of a client.
 type subscription struct {
+	sessions.Grant
 	filter  wire.Filter
-	options packet.Options // with the QoS that was granted
-	id      uint32         // its subscription identifier, or 0
 	barrier *barrier       // nil unless the client lagged when it subscribed
+	id      uint32         // its subscription identifier, or 0
+	options packet.Options // with the QoS that was granted
+	merged  bool
 	removed bool
 }
+
+func (s *subscription) String() string { return s.filter.String() }
 
 // barrier keeps a new filter from matching the older messages that a lagging client has yet to pass.
 type barrier struct {
@@ -24,25 +41,58 @@ type barrier struct {
 }
 
 // filters are subscriptions. The zero value is empty.
-type filters struct {
-	byText map[string]*subscription
-	tree   topic.Tree[*subscription]
+type filters struct{ topic.Set[*subscription] }
+
+func (f *filters) matching(topic string, visit func(*subscription)) {
+	f.Match(topic, func(s *subscription) {
+		if !s.removed && s.filter.Match(topic) {
+			visit(s)
+		}
+	})
 }
 
-func (f *filters) add(s *subscription) {
-	if f.byText == nil {
-		f.byText = map[string]*subscription{}
-	}
-	if text := s.filter.String(); f.byText[text] == nil {
-		f.byText[text] = s
-		f.tree.Add(text, s)
-	}
+func (f *filters) selects(topic string) (found bool) {
+	f.matching(topic, func(*subscription) { found = true })
+	return found
 }
 
-func (f *filters) remove(s *subscription) {
+// putFilter adds a subscription or changes that of its filter, and returns the client's. The caller has both locks.
+func (c *client) putFilter(s *subscription) *subscription {
+	c.countFilter(s, 1)
+	old := c.outbound.filters.Get(s.String())
+	if old == nil {
+		c.outbound.filters.Add(s)
+		return s
+	}
+	c.countFilter(old, -1)
+	s.filter = old.filter // the feed shares its text
+	*old = *s
+	return old
+}
+
+// dropFilter undoes putFilter.
+func (c *client) dropFilter(s *subscription) {
 	s.removed = true
-	delete(f.byText, s.filter.String())
-	f.tree.Remove(s.filter.String(), s)
+	c.outbound.filters.Remove(s.String())
+	c.countFilter(s, -1)
+	for _, b := range c.outbound.backlogs {
+		b.spans.Remove(s.String())
+	}
+}
+
+func (c *client) countFilter(s *subscription, sign int64) {
+	c.filterCount.Add(sign)
+	c.server.filterBytes.Add(sign * int64(filterBytes+len(s.String())))
+	if s.options&packet.NoLocal != 0 {
+		c.noLocal.Add(sign)
+	}
+}
+
+// refilter changes the filters of the feed.
+func (c *client) refilter(add, remove []wire.Filter) {
+	c.server.onLoop(func(time.Time) {
+		c.server.core.WithReader(c.feed, func(r *readers.Reader) { r.Refilter(add, remove) })
+	})
 }
 
 // grant is how a message goes to a client. It comes once, however many filters match.
@@ -53,26 +103,50 @@ type grant struct {
 	ids     []uint32
 }
 
-// match finds the subscriptions of a message: of a retained one at the start of a subscription, or else of one that was published.
-func (f *filters) match(m *node.Message, atStart bool, clientHash string) (g grant) {
-	f.tree.Match(m.Topic, func(s *subscription) {
-		if s.removed || !s.filter.Match(m.Topic) || !atStart && s.passesOver(m, clientHash) {
-			return
-		}
-		g.matches = true
-		g.qos = max(g.qos, s.options.QoS())
-		g.retain = g.retain || atStart || m.Kept && s.options&packet.RetainAsPublished != 0
-		if s.id > 0 && !slices.Contains(g.ids, s.id) {
-			g.ids = append(g.ids, s.id)
-		}
-	})
-	g.qos = min(g.qos, qosOf(m))
-	return g
+func (g *grant) add(s *subscription, m *node.Message) {
+	g.matches = true
+	g.qos = max(g.qos, min(s.options.QoS(), qosOf(m)))
+	g.retain = g.retain || m.Kept && s.options&packet.RetainAsPublished != 0
+	if s.id > 0 && !slices.Contains(g.ids, s.id) {
+		g.ids = append(g.ids, s.id)
+	}
 }
 
-func (s *subscription) passesOver(m *node.Message, clientHash string) bool {
-	if s.barrier != nil && m.Seq <= s.barrier.ends[m.Origin] {
-		return true
+// match finds the subscriptions of a message of the feed. Those that began after it get it only as a retained message, by late.
+func (c *client) match(m *node.Message) (g, late grant) {
+	o := &c.outbound
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	sent := c.sentAt(m)
+	shownAs := header(m, headerShown)
+	logged := shownAs == ""
+	missed := false
+	o.filters.matching(m.Topic, func(s *subscription) {
+		queues := s.options.QoS() > 0
+		old := s.Began.Excludes(sent) || !queues && logged && m.Seq <= o.endsAtConnect[m.Origin]
+		switch {
+		case c.isEcho(s, m):
+		case logged && s.barrier != nil && m.Seq <= s.barrier.ends[m.Origin]:
+		case !old && shownAs != shownAsValue:
+			g.add(s, m)
+		case m.Kept && (s.options&packet.RetainedNever == 0 || !logged):
+			late.add(s, m)
+			late.retain = true
+		default:
+			missed = missed || queues && s.merged && len(o.backlogs) == 0
+		}
+	})
+	if missed && !g.matches { // a partition has held it back for longer than its backlog has waited
+		c.server.counts.missed.Add(1)
 	}
-	return s.options&packet.NoLocal != 0 && header(m, headerClient) == clientHash
+	if len(o.unfinished) > 0 && m.Topic != "" && o.unfinished[m.ID()].ID != 0 { // section 3.10.4
+		g.matches = true
+		g.qos = 1
+	}
+	g.matches = g.matches && !o.overlaps(m, sent)
+	return g, late
+}
+
+func (c *client) isEcho(s *subscription, m *node.Message) bool {
+	return s.options&packet.NoLocal != 0 && header(m, headerClient) == c.hash
 }

@@ -24,6 +24,8 @@ type socket struct {
 	net.Conn
 	raw       net.Conn // beneath TLS and WebSocket; closing it never waits
 	transport string
+
+	needsPassword bool // it has called this peer by a name that --allow-host lacks
 }
 
 func (s *Server) listen(addresses []address) error {
@@ -72,7 +74,7 @@ func (s *Server) accept(l net.Listener, transport string) {
 			continue
 		}
 		s.greet(rawOf(conn))
-		s.wg.Go(func() { s.serve(socket{conn, rawOf(conn), transport}) })
+		s.wg.Go(func() { s.serve(socket{Conn: conn, raw: rawOf(conn), transport: transport}) })
 	}
 }
 

@@ -1,11 +1,13 @@
 package mqtt
 
 import (
-	"context"
 	"encoding/base64"
+	"fmt"
 	"strings"
 	"time"
 
+	"hearsay/peer/internal/correlation"
+	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -21,12 +23,19 @@ const (
 const (
 	headerContentType = "content-type"
 	headerReplyTo     = "reply-to"
-	headerCorrelation = "mqtt-correlation" // in base64
+	headerCorrelation = correlation.Header
 	headerUTF8        = "mqtt-utf8"
 	headerQoS         = "mqtt-qos"    // 0 on a retained message of that QoS, since a value does not say by which lane it came
 	headerClient      = "mqtt-client" // the hash of the publisher's ID, while that has a subscription with No Local
 	headerTopic       = "mqtt-topic"  // of a part: that of its payload
 
+	headerBytes          = "mqtt-bytes"    // the Payload Format is given as 0
+	headerExpiry         = "mqtt-expiry"   // seconds of the Message Expiry beyond the time to live
+	headerClientsReplyTo = "mqtt-reply-to" // a Response Topic that only MQTT clients get
+	headerAfter          = "mqtt-after"    // of a will: the ID of its client's last message in the other lane
+	headerShown          = "mqtt-shown"    // this peer shows the message, and no log has it
+
+	traceparent = "traceparent"
 	ownHeaders  = "mqtt-"
 	userHeaders = "mqtt-user-" // before the key of a user property that is reserved
 )
@@ -50,11 +59,16 @@ func postOf(p *packet.Packet) node.Post {
 		case packet.PayloadFormat:
 			if property.Number == 1 {
 				add(headerUTF8, "1")
+			} else {
+				add(headerBytes, "1")
 			}
 		case packet.UserProperty:
 			add(headerKey(property.Key), property.Text)
 		case packet.MessageExpiry:
 			post.TTL = min(time.Duration(property.Number)*time.Second, wire.MaxTTL)
+			if beyond := property.Number - uint32(post.TTL/time.Second); beyond > 0 {
+				add(headerExpiry, fmt.Sprint(beyond))
+			}
 		}
 	}
 	if post.Keep && post.Transient {
@@ -73,32 +87,25 @@ func headerKey(key string) string {
 	return key
 }
 
-// inTraceOf continues the trace of a message's traceparent property. One that is malformed is ignored, as W3C Trace Context asks.
-func inTraceOf(ctx context.Context, p *packet.Packet) context.Context {
-	for _, property := range p.Properties {
-		if property.Key != "traceparent" {
+// parentIn is the span in a message's traceparent. One that is malformed is ignored, as W3C Trace Context asks.
+func parentIn(headers []node.Header) wire.Context {
+	for _, h := range headers {
+		if h.Key != traceparent {
 			continue
 		}
-		if parent, err := wire.ParseContext(property.Text); err == nil {
-			return node.InTrace(ctx, parent)
+		if parent, err := wire.ParseContext(h.Value); err == nil {
+			return parent
 		}
 	}
-	return ctx
+	return wire.Context{}
 }
 
 // header returns the value of a message's first header with a key, or the empty string.
-func header(m *node.Message, key string) string {
-	for _, h := range m.Headers {
-		if h.Key == key {
-			return h.Value
-		}
-	}
-	return ""
-}
+func header(m *node.Message, key string) string { return values.Header(m.Headers, key) }
 
 // qosOf is the QoS at which a message counts as published.
 func qosOf(m *node.Message) byte {
-	if m.Transient || m.Kept && header(m, headerQoS) == "0" {
+	if m.Transient || (m.Kept || m.Current) && header(m, headerQoS) == "0" {
 		return 0
 	}
 	return 1
@@ -120,11 +127,13 @@ func propertyOf(h node.Header) (_ packet.Property, ok bool) {
 	switch h.Key {
 	case headerContentType:
 		return packet.Property{ID: packet.ContentType, Text: h.Value}, valid
-	case headerReplyTo:
+	case headerReplyTo, headerClientsReplyTo:
 		return packet.Property{ID: packet.ResponseTopic, Text: h.Value}, valid && isTopicName(h.Value)
 	case headerCorrelation:
 		data, err := base64.StdEncoding.DecodeString(h.Value)
 		return packet.Property{ID: packet.CorrelationData, Text: string(data)}, err == nil
+	case headerBytes:
+		return packet.Property{ID: packet.PayloadFormat}, true
 	case headerUTF8:
 		return packet.Property{ID: packet.PayloadFormat, Number: 1}, true
 	}

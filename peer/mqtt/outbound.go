@@ -2,28 +2,38 @@ package mqtt
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
+	"hearsay/peer/wire"
 )
 
 const (
-	// maxInFlight bounds the messages of QoS 1 that a client has not acknowledged. At the limit its cursor in the log waits.
-	maxInFlight = 64
-	// maxFlights bounds those, together with the messages behind them that need no acknowledgement. The cursor waits here too.
+	// defaultInFlight bounds the messages of QoS 1 that a client has not acknowledged. At the limit its cursor in the log waits.
+	defaultInFlight = 64
+	// maxInFlight is the most that Config.InFlight can be: half of the packet IDs.
+	maxInFlight = 1 << 15
+	// maxFlights bounds the messages among those that need no acknowledgement. The cursor waits here too.
 	maxFlights = 4096
 )
 
 // outbound is what a client has subscribed to, and what is on its way to it.
 type outbound struct {
-	window  int // how many messages may be in flight
-	noLocal int // subscriptions with that option; of the reader alone
+	window        int                    // how many messages may be in flight
+	endsAtConnect map[wire.Origin]uint64 // of a session that resumes: the last message of each publisher then
 
 	mu      sync.Mutex
 	changed sync.Cond
 	paused  bool
 	filters filters // a change needs the session's lock too, so either lock allows reading
+
+	backlogs     []*backlog      // likewise
+	overlap      map[string]bool // the IDs of messages that two feeds may bring
+	overlapUntil sessions.Second // none of which was sent later
 
 	barriers      []*barrier
 	retained      []*retained // wait to be sent, before any message that the feed gives later
@@ -34,6 +44,8 @@ type outbound struct {
 	lastID   uint16
 	progress bool // the client has got messages since the last record of its session
 
+	unfinished map[string]sessions.Flight // of the previous connection, by message ID
+
 	missed, gaps uint64 // of the feed, as far as the server has dealt with them
 
 	waiting   context.Context // of the wait for the feed
@@ -42,9 +54,9 @@ type outbound struct {
 
 // flight is a message whose acknowledgement is awaited, or that follows such a one.
 type flight struct {
-	id       uint16        // 0 once it needs no acknowledgement
-	message  *node.Message // to be confirmed to the feed; nil if that is not needed
-	retained bool
+	id      uint16        // 0 once it needs no acknowledgement
+	message *node.Message // nil unless the session can be resumed
+	feed    *node.Feed    // that it is confirmed to; nil for a retained message
 }
 
 func (o *outbound) init(ctx context.Context) {
@@ -76,21 +88,54 @@ func (o *outbound) nextWait(ctx context.Context) context.Context {
 	return o.waiting
 }
 
-// nextID is unused, since there are far fewer flights than IDs.
-func (o *outbound) nextID() uint16 {
+// number gives a PUBLISH of QoS 1 its packet ID. A repeat keeps the one that it had (section 4.4). Any other is unused, since
+// there are far fewer flights than IDs.
+func (o *outbound) number(p *packet.Packet, m *node.Message) {
+	if len(o.unfinished) > 0 {
+		id := o.unfinished[m.ID()].ID
+		delete(o.unfinished, m.ID())
+		if id != 0 && !slices.ContainsFunc(o.flights, func(f flight) bool { return f.id == id }) {
+			p.ID = id
+			p.Dup = true
+			return
+		}
+	}
 	o.lastID = max(o.lastID+1, 1)
-	return o.lastID
+	p.ID = o.lastID
+}
+
+// takeFlights takes those of a record, and returns the topics among them that no filter matches any more.
+func (o *outbound) takeFlights(r *sessions.Record) (topics []string) {
+	o.lastID = r.LastID
+	o.unfinished = map[string]sessions.Flight{}
+	for _, f := range r.InFlight {
+		o.unfinished[f.Message] = f
+		if wire.CheckTopic(f.Topic) == nil && !o.filters.selects(f.Topic) {
+			topics = append(topics, f.Topic)
+		}
+	}
+	return topics
+}
+
+func (o *outbound) savedFlights() []sessions.Flight {
+	list := slices.Collect(maps.Values(o.unfinished))
+	for _, f := range o.flights {
+		if f.id != 0 {
+			list = append(list, sessions.Flight{ID: f.id, Message: f.message.ID(), Topic: f.message.Topic})
+		}
+	}
+	return list
 }
 
 // owesRetained reports whether retained messages wait, or are in flight.
 func (o *outbound) owesRetained() bool {
-	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.retained && f.id != 0 })
+	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.id != 0 })
 }
 
 // awaitRoom waits until another flight may begin, and reports whether the connection still lasts. The caller has the lock.
 func (c *client) awaitRoom(qos byte) bool {
 	o := &c.outbound
-	isFull := func() bool { return qos > 0 && o.inFlight >= o.window || len(o.flights) >= maxFlights }
+	isFull := func() bool { return qos > 0 && o.inFlight >= o.window || len(o.flights) >= o.window+maxFlights }
 	if !isFull() {
 		return true
 	}
@@ -104,16 +149,16 @@ func (c *client) awaitRoom(qos byte) bool {
 }
 
 // track notes a message that was sent or passed over. With an ID, it awaits its acknowledgement. The caller has the lock.
-func (c *client) track(id uint16, m *node.Message, atStart bool) {
+func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	o := &c.outbound
-	confirms := c.session.resumable && !atStart && !m.Transient
+	confirms := c.session.resumable && from != nil && !m.Transient
 	switch {
 	case id == 0 && !confirms:
 	case id == 0 && len(o.flights) == 0:
-		c.feed.Confirm(m)
+		from.Confirm(m)
 	default:
-		f := flight{id: id, retained: atStart}
-		if confirms {
+		f := flight{id: id, feed: from}
+		if c.session.resumable {
 			f.message = new(*m)
 			f.message.Text = nil // it would hold a piece of the log in memory
 		}
@@ -136,8 +181,8 @@ func (c *client) onPuback(id uint16) {
 	o.inFlight--
 	o.progress = true
 	for len(o.flights) > 0 && o.flights[0].id == 0 {
-		if m := o.flights[0].message; m != nil {
-			c.feed.Confirm(m)
+		if f := o.flights[0]; f.message != nil && f.feed != nil {
+			f.feed.Confirm(f.message)
 		}
 		o.flights[0] = flight{}
 		o.flights = o.flights[1:]

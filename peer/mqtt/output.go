@@ -22,12 +22,15 @@ var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // output gathers the packets for a client. Whoever calls flush writes them, unless another goroutine is doing that.
 type output struct {
-	conn    net.Conn
-	stalled func() // is called when the client has not read for stallFor
+	conn     net.Conn
+	writeNow func([]byte) int // writes what conn takes without waiting
+	counts   *traffic
+	stalled  func() // is called when the client has not read for stallFor
 
 	mu      sync.Mutex
 	written sync.Cond
 	pending *[]byte // nil if there is nothing
+	packets int     // how many those are
 	answers int     // how many of the pending packets are no messages
 	writing bool
 	broken  bool // a write has failed. The reader learns that by itself, after what the client has sent before
@@ -50,6 +53,7 @@ func (o *output) add(p *packet.Packet, v packet.Version, limit uint32) (fits, fu
 		*o.pending = (*o.pending)[:before]
 		return false, false
 	}
+	o.packets++
 	if p.Type != packet.Publish {
 		o.answers++
 	}
@@ -94,6 +98,9 @@ func (o *output) write() {
 	for o.pending != nil {
 		b := o.pending
 		o.pending = nil
+		o.counts.packets.Add(uint64(o.packets))
+		o.counts.bytes.Add(uint64(len(*b)))
+		o.packets = 0
 		o.answers = 0
 		o.written.Broadcast()
 		o.mu.Unlock()
@@ -112,6 +119,10 @@ func (o *output) write() {
 }
 
 func (o *output) writeAll(b []byte) bool {
+	if b = b[o.writeNow(b):]; len(b) == 0 {
+		return true
+	}
+	defer func() { _ = o.conn.SetWriteDeadline(time.Time{}) }()
 	for len(b) > 0 {
 		by := time.Now().Add(stallFor)
 		_ = o.conn.SetWriteDeadline(by) // it fails only if Write does

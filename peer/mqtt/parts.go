@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"hearsay/peer/internal/parts"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -25,86 +28,52 @@ const (
 // A count that the format does not allow would be negative here.
 const _ = uint(parts.MaxCount - (maxPayload+packetRoom)/parts.Size - 1)
 
-// value returns a topic's kept value, or nil if it has none.
-func (s *Server) value(ctx context.Context, topic string) (*node.Message, error) {
-	values, err := s.node.Values(ctx, topic)
-	if len(values) == 0 {
-		return nil, err
-	}
-	return &values[0], nil
-}
-
-// keptParts is how many parts a topic's present value has. If the node cannot tell, the sweeper deletes them later.
-func (s *Server) keptParts(ctx context.Context, post *node.Post) int {
-	if !post.Keep {
-		return 0
-	}
-	if old, _ := s.value(ctx, post.Topic); old != nil {
-		return parts.ManifestIn(old.Headers).Count
-	}
-	return 0
-}
-
-// post is Send without the wait for copies.
-func (s *Server) post(ctx context.Context, post node.Post) (node.Receipt, error) {
-	post.Async = true
-	return s.node.Send(ctx, post)
-}
-
 // sent is the receipts of one payload.
 type sent struct {
 	head  node.Receipt // of the message on its topic
 	parts []node.Receipt
 }
 
-// send publishes a message of any size.
-func (s *Server) send(ctx context.Context, post *node.Post) (sent, error) {
-	if s.keptParts(ctx, post) == 0 {
-		if receipt, err := s.post(ctx, *post); !errors.Is(err, node.ErrTooLong) {
-			return sent{head: receipt}, err
-		}
+// appendTo appends those that need copies.
+func (s *sent) appendTo(list []node.Receipt) []node.Receipt {
+	if s.head.Seq == 0 || s.head.Transient {
+		return list
+	}
+	return append(append(list, s.parts...), s.head)
+}
+
+// send publishes a message of any size. The retention is nil unless it is retained.
+func (s *Server) send(ctx context.Context, w write, r *retention) (sent, error) {
+	if receipt, err := s.post(ctx, w); !errors.Is(err, node.ErrTooLong) {
+		return sent{head: receipt}, err
 	}
 	// One at a time, so that the parts of two payloads do not mix.
 	if err := acquire(ctx, s.parting); err != nil {
 		return sent{}, err
 	}
 	defer func() { <-s.parting }()
-	before := s.keptParts(ctx, post)
-	count := 0
-	receipt, err := s.post(ctx, *post)
-	receipts := sent{head: receipt}
-	if errors.Is(err, node.ErrTooLong) {
-		count = (len(post.Text) + parts.Size - 1) / parts.Size
-		receipts, err = s.sendParts(ctx, post, count)
+	count := (len(w.Text) + parts.Size - 1) / parts.Size
+	if r != nil {
+		r.parts = count
 	}
-	switch {
-	case !post.Keep:
-	case err == nil:
-		s.deleteParts(ctx, post.Topic, count, before)
-	default:
-		s.deleteParts(ctx, post.Topic, before, count)
-	}
-	return receipts, err
+	whole, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	// A client that leaves must not leave half a payload.
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(finishWithin, cancel) })()
+	return s.sendParts(whole, w, count)
 }
 
-// sendParts sends the last part first. So a table without room refuses a payload before its predecessor is overwritten.
-func (s *Server) sendParts(ctx context.Context, post *node.Post, count int) (sent, error) {
-	f := parts.Manifest{Count: count, Checksum: crc32.ChecksumIEEE(post.Text), Last: strings.Repeat("0", 100)}
-	head := *post
-	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients get whole", len(post.Text))
-	head.Headers = append(head.Headers, node.Header{Key: parts.Header, Value: f.String()})
+func (s *Server) sendParts(ctx context.Context, w write, count int) (sent, error) {
+	f := parts.Manifest{Count: count, Checksum: crc32.ChecksumIEEE(w.Text), Last: strings.Repeat("0", 100)}
+	head := w
+	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients get whole", len(w.Text))
+	head.Headers = append(slices.Clip(head.Headers), node.Header{Key: parts.Header, Value: f.String()})
 	if err := head.Check(); err != nil { // with room for any ID
 		return sent{}, err
 	}
-	part := node.Post{
-		Headers: []node.Header{{Key: headerTopic, Value: post.Topic}},
-		Keep:    post.Keep, Transient: post.Transient, TTL: post.TTL, Hidden: true,
-	}
 	var receipts []node.Receipt
-	for i := count - 1; i >= 0; i-- {
-		part.Topic = parts.Of(post.Topic) + strconv.Itoa(i)
-		part.Text = post.Text[i*parts.Size : min((i+1)*parts.Size, len(post.Text))]
-		receipt, err := s.post(ctx, part)
+	for i, topic := range partTopics(w.Topic, 0, count) {
+		receipt, err := s.post(ctx, partOf(&w, topic, w.Text[i*parts.Size:min((i+1)*parts.Size, len(w.Text))]))
 		if err != nil {
 			return sent{}, err
 		}
@@ -116,18 +85,21 @@ func (s *Server) sendParts(ctx context.Context, post *node.Post, count int) (sen
 	return sent{receipt, receipts}, err
 }
 
-// deleteParts deletes those from one index to another. What it cannot delete, the sweeper does.
-func (s *Server) deleteParts(ctx context.Context, topic string, from, to int) {
+// partTopics are those of a topic's parts, from one index to another.
+func partTopics(topic string, from, to int) (list []string) {
 	for i := from; i < to; i++ {
-		if part, _ := s.value(ctx, parts.Of(topic)+strconv.Itoa(i)); part != nil {
-			s.deleteValue(ctx, part)
-		}
+		list = append(list, parts.Of(topic)+strconv.Itoa(i))
 	}
+	return list
 }
 
-// deleteValue deletes one of the server's own values, unless it has changed. After an error it stays for the next sweep.
-func (s *Server) deleteValue(ctx context.Context, m *node.Message) {
-	_, _ = s.post(ctx, node.Post{Topic: m.Topic, Keep: true, Hidden: true, Replaces: m.ID()})
+func partOf(w *write, topic string, text []byte) write {
+	part := node.Post{Topic: topic, Text: text, Keep: w.Keep, Transient: w.Transient, TTL: w.TTL, Hidden: true}
+	addHeader(&part, headerTopic, w.Topic)
+	if values.Header(w.Headers, values.WriterHeader) != "" {
+		addHeader(&part, values.WriterHeader, dating.Blank)
+	}
+	return write{Post: part, date: w.date}
 }
 
 // payload returns that of a message, or false if parts of it are missing. It waits only for parts that may be on their way:

@@ -6,56 +6,42 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/roster"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
-// The servers know of each other by presence. Each holds the token "mqtt", and one for each client, whose data is a line of JSON
-// and the will.
+// The servers know of each other by presence. Each holds the token "mqtt", and one for each client, whose data is a line of JSON.
 
 const (
-	serverToken  = "mqtt"
-	clientTokens = serverToken + "/"
-	// endedTopic has lists of the connections whose wills another peer has published.
-	endedTopic = ownLevel + "/mqtt/ended"
-	// endedPerMessage is how many of those fit a message.
-	endedPerMessage = 100
+	serverToken = "mqtt"
+	// serverData tells a server from one of release 0.4.0, which has none.
+	serverData = "records"
 	// handOverWithin is how long a client waits for its previous peer to write the session and let go. A peer that takes longer is
 	// probably dead, and the client gets some messages again.
 	handOverWithin = time.Second
 	handOverPoll   = 5 * time.Millisecond
+	// sightWithin is how long the clients of a server that starts wait until it knows those of the others.
+	sightWithin = 2 * time.Second
 )
 
 // tokenData is the first line of a client's token. Peers of other releases read it, so fields may only be added.
 type tokenData struct {
-	Since    uint64 `json:"since"`
-	Delay    uint32 `json:"will_delay,omitempty"` // seconds
-	Retained bool   `json:"will_retained,omitempty"`
-}
-
-// tokenName is the client's ID as one level of a topic, or its hash if that is too long.
-func tokenName(clientID string) string {
-	name := clientTokens + strings.ReplaceAll(url.PathEscape(clientID), "+", "%2B")
-	if len(name) > wire.MaxTopic {
-		return clientTokens + "%%" + hashOf(clientID)
-	}
-	return name
+	Since uint64 `json:"since"`
+	Delay uint32 `json:"will_delay,omitempty"` // seconds; only in release 0.4.0
 }
 
 // announce holds the client's token, and waits until other peers have given up theirs.
 func (c *client) announce() error {
 	s := c.server
-	line, _ := json.Marshal(tokenData{c.claim.Since, uint32(c.willDelay() / time.Second), c.claim.Retained}) // it has only numbers
+	line, _ := json.Marshal(tokenData{Since: c.connection.Since}) // it has only numbers
 	var held context.Context
 	held, c.release = context.WithCancel(context.Background())
-	if err := s.node.Announce(held, c.claim.Name, append(append(line, '\n'), c.claim.Will...)); err != nil {
+	if err := s.node.Announce(held, c.connection.Name, append(line, '\n')); err != nil {
 		return unavailable(err)
 	}
 	for end := time.Now().Add(handOverWithin); s.isElsewhere(c) && time.Now().Before(end); {
@@ -69,41 +55,33 @@ func (c *client) announce() error {
 func (s *Server) isElsewhere(c *client) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, elsewhere := s.roster.Newest(c.claim.Name)
-	return elsewhere
+	return slices.ContainsFunc(s.roster[c.writer.Client], func(other roster.Connection) bool { return other.Peer != c.connection.Peer })
 }
 
-// claimOf reads a client's token. It reports false for a name that another program has announced.
-func claimOf(t *node.Token) (roster.Claim, bool) {
-	line, will, _ := bytes.Cut(t.Data, []byte("\n"))
+// connectionOf reads a client's token. Its number is 0 for a name that another program has announced.
+func connectionOf(t *node.Token) (roster.Connection, tokenData) {
+	line, _, _ := bytes.Cut(t.Data, []byte("\n"))
 	var data tokenData
-	if json.Unmarshal(line, &data) != nil || data.Since == 0 {
-		return roster.Claim{}, false
+	if json.Unmarshal(line, &data) != nil {
+		data = tokenData{}
 	}
-	return roster.Claim{
-		Connection: roster.Connection{Name: t.Name, Since: data.Since, Peer: t.Peer()},
-		Will:       string(will), Retained: data.Retained, Delay: time.Duration(data.Delay) * time.Second,
-	}, true
+	return roster.Connection{Name: t.Name, Since: data.Since, Peer: t.Peer()}, data
 }
 
 // joinServers holds the server's token, and begins to follow the others.
 func (s *Server) joinServers(held context.Context) error {
-	if err := s.node.Announce(held, serverToken, nil); err != nil {
+	if err := s.node.Announce(held, serverToken, []byte(serverData)); err != nil {
 		return fmt.Errorf("announce the MQTT server: %w", err)
 	}
-	ended, err := s.node.Listen(node.ListenOptions{Topics: []string{endedTopic}})
-	if err != nil {
-		return err
-	}
-	s.wg.Go(func() { s.followEnded(ended) })
 	s.wg.Go(s.followPresence)
 	return nil
 }
 
 func (s *Server) followPresence() {
 	markReady := sync.OnceFunc(func() { close(s.ready) })
+	defer time.AfterFunc(sightWithin, markReady).Stop()
 	for {
-		watch, err := s.node.Presence(s.ctx, clientTokens+"#")
+		watch, err := s.node.Presence(s.ctx, sessions.Tokens+"#")
 		if err == nil {
 			s.takePresent(watch.Present)
 		}
@@ -112,6 +90,7 @@ func (s *Server) followPresence() {
 			var changes []node.PresenceChange
 			changes, err = watch.Next(s.ctx)
 			s.takeChanges(changes)
+			s.followOlderWills(changes)
 		}
 		if s.ctx.Err() != nil || errors.Is(err, node.ErrClosed) {
 			return
@@ -124,7 +103,9 @@ func (s *Server) followPresence() {
 func (s *Server) takePresent(tokens []node.Token) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.roster.Forget()
+	s.sighted = true
+	clear(s.roster)
+	clear(s.older)
 	for _, t := range tokens {
 		s.takeChange(&node.PresenceChange{Kind: node.TokenArrived, Token: t})
 	}
@@ -140,64 +121,21 @@ func (s *Server) takeChanges(changes []node.PresenceChange) {
 
 func (s *Server) takeChange(change *node.PresenceChange) {
 	arrived := change.Kind == node.TokenArrived
-	silent := change.Kind == node.TokenSilent
-	claim, isClient := claimOf(&change.Token)
+	connection, _ := connectionOf(&change.Token)
 	switch {
-	case change.Peer() == s.node.ID() && !isClient:
-	case change.Name == serverToken && arrived:
-		s.roster.ServerArrived(time.Now(), change.Peer())
-	case change.Name == serverToken:
-		s.roster.ServerLeft(time.Now(), change.Peer(), silent)
-	case isClient && arrived:
-		if s.roster.Arrived(claim) {
-			s.toldAgain = append(s.toldAgain, claim.Connection)
-		}
-		if c := s.clients[claim.Name]; c != nil && claim.Supersedes(c.claim.Connection) {
+	case change.Name == serverToken && !arrived:
+		delete(s.older, change.Peer())
+	case change.Name == serverToken && len(change.Data) == 0:
+		s.older[change.Peer()] = true
+		s.mirrorsDue.Store(true)
+	case connection.Since == 0:
+	case arrived:
+		s.roster.Arrived(connection)
+		s.clock.Observe(s.core.Now(), connection.Since, 0)
+		if c := s.clients[connection.Name]; c != nil && connection.Supersedes(c.connection) {
 			c.dismiss(errTakenOver)
 		}
-	case isClient:
-		s.roster.Left(time.Now(), claim.Connection, silent)
-	}
-}
-
-// publishOrphans publishes the wills of dead peers' clients that are due, and names their connections.
-func (s *Server) publishOrphans() {
-	s.mu.Lock()
-	due := s.roster.Due(time.Now())
-	ended := s.toldAgain // the first notice may have expired while their peer was cut off
-	s.toldAgain = nil
-	s.mu.Unlock()
-	for _, claim := range due {
-		s.publishWill(claim.Will, strings.TrimPrefix(claim.Name, clientTokens), func(string) *refusal { return nil }) // its peer has checked it
-		ended = append(ended, claim.Connection)
-	}
-	if len(due) > 0 {
-		s.log.Info("MQTT: a peer has fallen silent, so this one has published the wills of its clients", "wills", len(due))
-	}
-	for some := range slices.Chunk(ended, endedPerMessage) {
-		text, _ := json.Marshal(some) // it has only strings and numbers
-		if _, err := s.post(s.ctx, node.Post{Topic: endedTopic, Hidden: true, Text: text}); err != nil {
-			return // the server or the node stops
-		}
-	}
-}
-
-// followEnded learns which wills others have published. If this peer was only cut off, its clients must connect again, so that they
-// say "online" again.
-func (s *Server) followEnded(sub *node.Subscription) {
-	defer sub.Close()
-	for m := range sub.All(s.ctx) {
-		var ended []roster.Connection
-		if json.Unmarshal(m.Text, &ended) != nil {
-			continue // it is not from a server
-		}
-		s.mu.Lock()
-		for _, connection := range ended {
-			s.roster.Ended(connection)
-			if c := s.clients[connection.Name]; c != nil && c.claim.Connection == connection {
-				c.dismiss(errDeclared)
-			}
-		}
-		s.mu.Unlock()
+	default:
+		s.roster.Left(connection)
 	}
 }

@@ -3,12 +3,15 @@ package mqtt
 import (
 	"context"
 	"errors"
+	"io"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -17,6 +20,8 @@ import (
 // inbound is what the reader of a client keeps.
 type inbound struct {
 	reader   packet.Reader
+	socket   io.Reader
+	warned   bool        // of a Response Topic
 	deadline time.Time   // of the present read; zero if there is none
 	ended    atomic.Bool // the reader reads no more
 
@@ -25,8 +30,10 @@ type inbound struct {
 	unsynced []acknowledgement
 	syncing  bool // a goroutine sees to them
 
-	// unreleased are the messages of QoS 2 that were published, and whose PUBREL has not come. One is false while it lacks copies.
-	unreleased map[uint16]bool
+	diskFails  bool // they wait for a disk that works
+	unanswered bool // some were dropped meanwhile
+
+	unreleased map[uint16]unreleased
 }
 
 func (in *inbound) init(c *client) {
@@ -53,13 +60,16 @@ func (c *client) Read(b []byte) (int, error) {
 		c.inbound.deadline = time.Now().Add(c.keepAlive)
 		_ = c.socket.SetReadDeadline(c.inbound.deadline) // it fails only if Read does
 	}
-	return c.socket.Read(b)
+	n, err := c.inbound.socket.Read(b)
+	c.server.counts.in.bytes.Add(uint64(n))
+	return n, err
 }
 
 // read reads one packet. The error is a refusal, or errBroken.
 func (c *client) read(p *packet.Packet) error {
 	err := c.inbound.reader.Read(p)
 	if err == nil {
+		c.server.counts.in.packets.Add(1)
 		return nil
 	}
 	if bad, ok := errors.AsType[*packet.Error](err); ok {
@@ -115,23 +125,32 @@ func (c *client) onPublish(p *packet.Packet) error {
 	if err := checkProperties(p); err != nil {
 		return err
 	}
+	if p.Topic == "" {
+		return refuse(causeMalformed, packet.ProtocolError, "PUBLISH has an empty topic")
+	}
 	a := acknowledgement{kind: packet.Puback, id: p.ID}
+	repeated := false
 	if p.QoS == 2 {
 		a.kind = packet.Pubrec
+		a.receipt, repeated = c.inbound.repeats(p)
 	}
-	if repeated := p.QoS == 2 && c.inbound.holds(p.ID); !repeated {
+	if !repeated {
 		a.receipt, a.refusal = c.publish(p)
+	}
+	canTell := c.version == packet.V5 && p.QoS > 0
+	if p.QoS == 2 && (a.refusal == nil || !canTell && a.refusal.cause == causeUnretained) {
+		c.inbound.hold(p.ID, unreleased{sum: sessions.Checksum(p.Topic, p.Payload), unsafe: a.receipt})
 	}
 	if r := a.refusal; r != nil {
 		// Where no reason can be given, only the end of the connection tells of a loss. A denial is silent, as in Mosquitto.
-		canTell := c.version == packet.V5 && p.QoS > 0
-		if !canTell && r.cause != causeForbidden || r == errStopping || c.ctx.Err() != nil {
+		lost := r.cause != causeForbidden && r.cause != causeUnretained
+		if !canTell && lost || r == errStopping || r == errTakenOver || c.ctx.Err() != nil {
 			return r
 		}
 		c.refused(r)
 	}
-	if p.QoS == 2 && a.refusal == nil {
-		c.inbound.hold(p.ID, c.server.node.Copies() <= 1)
+	if !canTell {
+		a.refusal = nil
 	}
 	if p.QoS > 0 {
 		c.acknowledge(&a)
@@ -162,7 +181,7 @@ func (c *client) checkTopic(topic string) *refusal {
 		return refuse(causeTopic, packet.BadTopic, "%v", err)
 	}
 	first, _, _ := strings.Cut(topic, "/")
-	if first == "$SYS" || first == "$share" || first == ownLevel && !strings.HasPrefix(topic, replyTopics) {
+	if first == "$SYS" && !bridgeState.Match(topic) || first == "$share" || first == ownLevel && !strings.HasPrefix(topic, replyTopics) {
 		return refuse(causeForbidden, packet.NotAuthorized, "the topic %.64q is reserved: take one that does not begin with %s", topic, first)
 	}
 	if !c.may(access.Write, topic) {
@@ -171,26 +190,58 @@ func (c *client) checkTopic(topic string) *refusal {
 	return nil
 }
 
+// postOf hides a Response Topic from native responders, unless the client may publish there itself: no ACL binds those.
+func (c *client) postOf(p *packet.Packet) node.Post {
+	post := postOf(p)
+	for i, h := range post.Headers {
+		if h.Key != headerReplyTo || c.checkTopic(h.Value) == nil {
+			continue
+		}
+		post.Headers[i].Key = headerClientsReplyTo
+		if !c.inbound.warned {
+			c.inbound.warned = true
+			c.refused(refuse(causeForbidden, 0, "only MQTT clients can answer a request, since its client may not publish to the Response Topic %.64q", h.Value))
+		}
+	}
+	return post
+}
+
 func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	if r := c.checkTopic(p.Topic); r != nil {
 		return sent{}, r
 	}
-	if c.claim.Will != "" { // no message may follow it
+	w := write{Post: c.postOf(p), client: c.id, alone: !c.inbound.reader.Buffered()}
+	w.parent = parentIn(w.Headers)
+	drop, echo := c.judgeStored(&w.Post)
+	if drop {
+		return sent{}, nil
+	}
+	if (c.bridge.is || c.noLocal.Load() > 0) && !echo {
+		w.Headers = append(w.Headers, node.Header{Key: headerClient, Value: c.hash})
+	}
+	if w.Keep {
+		c.writer.Count = min(c.writer.Count+1, dating.Last-1)
+	}
+	r := retention{writer: c.writer}
+	if c.will.record != nil { // no message may follow it
 		c.will.lock <- struct{}{}
 		defer func() { <-c.will.lock }()
 		if c.ctx.Err() != nil {
 			return sent{}, refusalOf(context.Cause(c.ctx))
 		}
+		if p.Topic == c.will.record.Will.Topic {
+			r.reserve = len(w.Text) <= maxWill
+			c.will.noteBirth(&w.Post)
+		}
 	}
-	post := postOf(p)
-	if c.outbound.noLocal > 0 {
-		post.Headers = append(post.Headers, node.Header{Key: headerClient, Value: c.hash})
+	receipt, err := c.server.publish(c.ctx, w, r)
+	if receipt.head.Seq > 0 {
+		c.received.Add(1)
+		c.will.last[laneOf(receipt.head.Transient)] = receipt.head
 	}
-	receipt, err := c.server.send(inTraceOf(c.ctx, p), &post)
 	if err != nil {
-		return sent{}, refusalOf(err)
+		return receipt, refusalOf(err)
 	}
-	c.received.Add(1)
 	return receipt, nil
 }
 
@@ -210,7 +261,7 @@ func (c *client) onDisconnect(p *packet.Packet) error {
 		c.session.expiry.Store(min(expiry.Number, maxExpiry))
 	}
 	if p.Reason == packet.Success {
-		c.supersede()
+		c.supersede(nil)
 	}
 	return errGoodbye
 }

@@ -34,6 +34,7 @@ const (
 	causeCopies      cause = "copies"
 	causeTakenOver   cause = "taken-over"
 	causeDeclared    cause = "declared-dead"
+	causeUnretained  cause = "unretained"
 	causeSkipped     cause = "skipped"
 	causeMissed      cause = "missed" // only in the log, since it has a count of its own
 )
@@ -56,10 +57,11 @@ func refuse(c cause, reason packet.Reason, format string, args ...any) *refusal 
 
 // Why connections end.
 var (
-	errGoodbye   = errors.New("the client has disconnected")
-	errStopping  = &refusal{"", packet.ShuttingDown, "this peer stops: connect to another"}
-	errTakenOver = &refusal{causeTakenOver, packet.TakenOver, "a later connection has the same client ID: if both are meant to run, give each its own"}
-	errDeclared  = &refusal{causeDeclared, packet.Administrative, "this peer was cut off, and another has published the client's will: connect again"}
+	errGoodbye    = errors.New("the client has disconnected")
+	errStopping   = &refusal{"", packet.ShuttingDown, "this peer stops: connect to another"}
+	errTakenOver  = &refusal{causeTakenOver, packet.TakenOver, "a later connection has the same client ID: if both are meant to run, give each its own"}
+	errUnanswered = &refusal{causeUnavailable, 0, "the disk works again, and the client must connect again to repeat what was not acknowledged"}
+	errDeclared   = &refusal{causeDeclared, packet.Administrative, "this peer was cut off for a day, and another has published the client's will: connect again"}
 )
 
 // refusalOf says what an error of the codec or the node means for a client.

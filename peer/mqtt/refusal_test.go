@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
@@ -59,12 +60,12 @@ func TestWhatIsNotOfferedIsAnnouncedAndRefused(t *testing.T) {
 		}
 		var long []string
 		for i := range 1000 {
-			long = append(long, hashOf(numbered(i, i)[0])+hashOf(numbered(-i, -i)[0])+hashOf(noise(i)))
+			long = append(long, sessions.Hash(numbered(i, i)[0])+sessions.Hash(numbered(-i, -i)[0])+sessions.Hash(noise(i)))
 		}
 		if got := d.subscribe(1, long...); got[0] != packet.QuotaExceeded {
 			l.t.Errorf("filters beyond the record get %#x", got[0])
 		}
-		for topic, want := range map[string]packet.Reason{"$SYS/x": packet.NotAuthorized, sessionTopics + "x": packet.NotAuthorized, "a/+": packet.BadTopic} {
+		for topic, want := range map[string]packet.Reason{"$SYS/x": packet.NotAuthorized, sessions.Topics + "x": packet.NotAuthorized, "a/+": packet.BadTopic} {
 			if got := d.publish(packet.Packet{Topic: topic, QoS: 1}); got != want {
 				l.t.Errorf("%s gets %#x", topic, got)
 			}
@@ -79,7 +80,7 @@ func TestWhatIsNotOfferedIsAnnouncedAndRefused(t *testing.T) {
 		for want, change := range map[packet.Reason]option{
 			packet.BadAuthMethod: func(p *packet.Packet) { p.Properties = packet.Properties{{ID: packet.AuthMethod, Text: "SCRAM"}} },
 			packet.BadClientID:   func(p *packet.Packet) { p.Login.ClientID = strings.Repeat("x", maxClientID+1) },
-			packet.NotAuthorized: withWill("$SYS/x"),
+			packet.BadTopic:      withWill("a/+"),
 			packet.TooLarge:      withWill("t", packet.Property{ID: packet.ContentType, Text: strings.Repeat("x", maxWill)}),
 			2:                    func(p *packet.Packet) { *p.Login = packet.Login{Version: packet.V311} },
 		} {
@@ -138,7 +139,7 @@ func TestPasswordsAndRulesHoldAndFollowTheirFiles(t *testing.T) {
 		p := l.add(node.Config{}, cfg)
 		for want, options := range map[packet.Reason][]option{
 			packet.BadPassword: {as("admin", "wrong")}, 4: {v311, as("nobody", "secret")},
-			packet.NotAuthorized: nil, 5: {v311, as("guest", "secret"), withWill("public")},
+			packet.NotAuthorized: nil, 5: {v311},
 		} {
 			if got := try(l.t, p.socket(), "x", options...).connack.Reason; got != want {
 				l.t.Errorf("CONNECT gets %#x, want %#x", got, want)
@@ -151,6 +152,7 @@ func TestPasswordsAndRulesHoldAndFollowTheirFiles(t *testing.T) {
 			l.t.Errorf("a forbidden message gets %#x", got)
 		}
 		old.say("public", "dropped")
+		p.connect("panel", as("guest", "secret"), withWill("public")).drop()
 		admin.say("private", "hidden")
 		admin.say("public", "shown")
 		guest.want("shown")

@@ -9,11 +9,16 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/gateway"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/roster"
 	"hearsay/peer/node"
+	"hearsay/peer/wire"
 )
 
 const (
@@ -33,16 +38,21 @@ const (
 
 // Server is the MQTT server of one node.
 type Server struct {
-	node      *node.Node
-	cfg       Config
-	log       *slog.Logger
-	tracer    tracer // nil if there is none
-	files     *files
-	maxPacket int
+	node       *node.Node
+	core       *gateway.Core
+	table      *values.Table // of the node's loop
+	records    records
+	cfg        Config
+	log        *slog.Logger
+	tracer     tracer     // nil if there is none
+	publishers publishers // likewise
+	files      *files
+	maxPacket  int
 
 	listeners []net.Listener
 	urls      []string
 	greeting  greeting
+	pulse     pulse
 
 	ctx     context.Context
 	stop    context.CancelCauseFunc
@@ -52,19 +62,30 @@ type Server struct {
 	hashing chan struct{} // holds a value for each password that is being checked
 	parting chan struct{} // holds a value while a payload is sent in parts
 
-	counts   counts
-	refusals refusals
+	counts      counts
+	refusals    refusals
+	filterBytes atomic.Int64
+	mirrorsDue  atomic.Bool // a server of release 0.4.0 has come into sight
 
 	// The node's loop takes mu for the status, so its holder must not call the node.
-	mu           sync.Mutex
-	clients      map[string]*client // by the name of their token; those too whose will is delayed
-	delayedWills int
-	roster       *roster.Roster
-	toldAgain    []roster.Connection // whose servers are to be told again that their wills were published
+	mu            sync.Mutex
+	clients       map[string]*client // by the name of their token; those too whose will is delayed
+	delayedWills  int
+	clientsByHash map[string]*client
+	willSlots     map[string]*client // by the topic of their record
+	freeSlots     []string
+	roster        roster.Roster
+	sighted       bool             // the roster has the clients of other peers
+	older         map[wire.ID]bool // servers of release 0.4.0
+	clock         dating.Clock
+	wall          func() time.Time
 }
 
 // tracer is what package telemetry has for deliveries.
 type tracer interface{ Delivered(*attempt.Delivery) }
+
+// publishers is what it has for the clients of messages.
+type publishers interface{ Accepted(attempt.Publication) }
 
 // Start opens the listeners, and serves clients until Close. A node can have one server.
 func Start(n *node.Node, cfg Config) (*Server, error) {
@@ -89,9 +110,12 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 		maxPacket: int(min(status.Messages.RetainBytes/payloadShare, maxPayload)) + packetRoom,
 		ready:     make(chan struct{}), parting: make(chan struct{}, 1),
 		hashing: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), // wrong passwords leave the node half of the machine
-		clients: map[string]*client{}, roster: roster.New(n.ID()),
+		clients: map[string]*client{}, clientsByHash: map[string]*client{}, willSlots: map[string]*client{},
+		core: gateway.Open(n), roster: roster.Roster{}, older: map[wire.ID]bool{}, wall: time.Now,
 	}
 	s.tracer, _ = cfg.Telemetry.(tracer)
+	s.publishers, _ = cfg.Telemetry.(publishers)
+	s.openRecords()
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
 	var held context.Context
 	held, s.release = context.WithCancel(context.Background())
@@ -108,9 +132,12 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	}
 	s.logWarnings()
 	s.every(warnEvery, s.logWarnings)
+	s.every(tick, func() { s.pulse.beat() })
 	s.every(tick, s.rereadFiles)
 	s.every(tick, s.watchLosses)
-	s.every(tick, s.publishOrphans)
+	s.every(tick, s.tendWills)
+	s.every(tick, (&restorer{server: s}).restore)
+	s.every(sysEvery, (&sysReporter{s, map[string]string{}}).report)
 	s.every(tick, (&saver{server: s}).save)
 	s.every(sweepEvery, (&sweeper{server: s}).sweep)
 	return s, nil
@@ -147,6 +174,16 @@ func acquire(ctx context.Context, lock chan struct{}) error {
 	}
 }
 
+// tryAcquire is acquire without the wait.
+func tryAcquire(lock chan struct{}) bool {
+	select {
+	case lock <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
 // Addrs are those of the listeners, in the order of Config.Listen, such as tcp://127.0.0.1:1883.
 func (s *Server) Addrs() []string { return slices.Clone(s.urls) }
 
@@ -159,6 +196,10 @@ func (s *Server) Close() {
 		_ = l.Close() // its HTTP server may have done so
 	}
 	s.wg.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
+	defer cancel()
+	s.mirrorAll(ctx)
+	s.onLoop(func(time.Time) { s.core.SetOverlay(nil) })
 	s.release()
 }
 

@@ -1,37 +1,38 @@
 package mqtt
 
 import (
-	"context"
-	"errors"
-	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
+	"hearsay/peer/wire"
 )
 
 // A persistent session is a kept value: its filters, and the position before the oldest message that is not acknowledged. It has no
-// queue, since the log of every peer is that.
+// queue, since the log of every peer is that. This file opens and merges it, by the rules of package sessions.
 
-const (
-	sessionTopics = ownLevel + "/session/"
-	// maxExpiry is the longest that a session outlasts its connection, in seconds: 90 days, less than a deletion is remembered.
-	maxExpiry = 90 * 24 * 60 * 60
-)
+// maxExpiry is the longest that a session outlasts its connection, in seconds: 90 days, less than a deletion is remembered.
+const maxExpiry = 90 * 24 * 60 * 60
 
 // session is a connection's part in that.
 type session struct {
 	persistent bool          // CONNECT gave it an expiry
 	resumable  bool          // its feed has a position
 	expiry     atomic.Uint32 // seconds
+	savedAt    atomic.Int64  // how long after the start of the connection its record was written
+	unsaved    atomic.Bool   // more than the position has changed since
+	unmerged   atomic.Bool   // another peer has changed one of the client's records
 
-	lock    chan struct{} // is held for a change of the filters, and to write the record
-	written string        // the ID of the message with this connection's last record
-	closed  bool
-	savedAt atomic.Int64 // how long after the start of the connection that was
+	lock     chan struct{} // is held for a change of the filters, to write the record, and for what follows
+	closed   bool
+	floor    uint64
+	removed  []sessions.Removal
+	absorbed []storedSession // to be deleted once this connection's record is written
+	room     int             // bytes of filters that the record is known to take
+	saveDue  bool            // a timer is about to write it
 }
 
 func (s *session) setExpiry(connect *packet.Packet) {
@@ -43,177 +44,195 @@ func (s *session) setExpiry(connect *packet.Packet) {
 	s.persistent = expiry > 0
 }
 
-func (c *client) sessionTopic() string { return sessionTopics + c.hash }
-
-// openSession resumes the client's session or begins one, and reports whether it has resumed.
-func (c *client) openSession(l *packet.Login) (present bool, err error) {
-	var stored *node.Message
-	if l.ClientID != "" {
-		stored, err = c.server.value(c.ctx, c.sessionTopic())
-	}
-	if err != nil && (!l.Clean || c.session.persistent) { // any other client can do without the values
-		return false, err
-	}
-	var r *record
-	if stored != nil && !l.Clean {
-		if r, err = decodeRecord(stored.Text); err != nil {
-			c.refused(refuse(causeUnavailable, 0, "the stored session cannot be read, so a new one begins: %v; are all peers of one release?", err))
-		}
-	}
-	if err := c.openFeed(r); err != nil {
-		return false, err
-	}
-	switch {
-	case c.session.persistent:
-		err = c.saveSession()
-	case stored != nil:
-		err = c.writeRecord(c.ctx, node.Post{})
-	default:
-		err = nil
-	}
-	return r != nil, err
+func (c *client) sessionTopic() string {
+	return sessions.Topics + c.hash + "/" + string(c.connection.Peer)
 }
 
-// openFeed begins the feed, where a record says if there is one.
-func (c *client) openFeed(r *record) (err error) {
-	c.session.resumable = c.session.persistent || r != nil
-	options := node.FeedOptions{Resumable: c.session.resumable}
-	if r != nil {
-		c.restore(r)
-		options.Topics = slices.Collect(maps.Keys(c.outbound.filters.byText))
-		options.Position = r.Position
-	}
-	if c.feed, err = c.server.node.Feed(options); err != nil { // the position is damaged
-		options.Position = ""
-		options.Gap = true
-		c.feed, err = c.server.node.Feed(options)
-	}
-	if err == nil && r != nil && r.Resend {
-		return c.resendRetained()
-	}
-	return err
+// now is the connection's clock, in microseconds. Only ages move it.
+func (c *client) now() uint64 {
+	return c.connection.Since + uint64(c.server.core.Now().Sub(c.opened).Microseconds())
 }
 
-func (c *client) restore(r *record) {
-	o := &c.outbound
-	barriers := map[int]*barrier{}
-	for i, ends := range r.Barriers {
-		barriers[i+1] = o.addBarrier(ends)
-	}
-	for _, saved := range r.Filters {
-		if s, refused := subscriptionOf(packet.Filter{Text: saved.Text, Options: saved.Options}, saved.ID); refused == nil {
-			s.barrier = barriers[saved.Barrier]
-			o.filters.add(s)
-			o.countNoLocal(s, 1)
-		}
-	}
-	c.filterCount.Store(int64(len(o.filters.byText)))
-	for _, id := range r.Unreleased {
-		c.inbound.hold(id, true)
-	}
+// sentAt is when a message was published, by that clock.
+func (c *client) sentAt(m *node.Message) sessions.Second {
+	return sessions.Second((int64(c.connection.Since) - ageOf(m, c.opened).Microseconds()) / 1e6)
 }
 
-// record is the session as it is now. The caller has its lock.
-func (c *client) record() *record {
-	o := &c.outbound
-	o.mu.Lock()
-	o.progress = false
-	o.mu.Unlock()
-	position, atEnd := c.feed.Position()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if atEnd {
-		o.dropBarriers(len(o.barriers))
-	}
-	r := &record{
-		Format: recordFormat, ClientID: c.id, Since: c.claim.Since, Expiry: c.session.expiry.Load(),
-		Position: position, Filters: o.savedFilters(), Resend: o.owesRetained(),
-	}
-	for _, b := range o.barriers {
-		r.Barriers = append(r.Barriers, b.ends)
-	}
-	return r
-}
+// ageOf is that of a message at a time of the node's clock.
+func ageOf(m *node.Message, at time.Time) time.Duration { return m.TTL - m.TimeLeft(at) }
 
-// savedFilters are sorted, so that they compress well.
-func (o *outbound) savedFilters() (list []savedFilter) {
-	for text, s := range o.filters.byText {
-		list = append(list, savedFilter{text, s.options, s.id, slices.Index(o.barriers, s.barrier) + 1})
-	}
-	slices.SortFunc(list, func(a, b savedFilter) int { return strings.Compare(a.Text, b.Text) })
+func (c *client) storedSessions() (list []storedSession) {
+	s := c.server
+	s.onLoop(func(now time.Time) {
+		s.followRecords(now)
+		c.session.unmerged.Store(false)
+		list = s.storedSessions(c.hash)
+	})
 	return list
 }
 
-// recordHasRoom reports whether the record takes more filters. The caller has the session's lock.
-func (c *client) recordHasRoom(added []packet.Filter) bool {
-	r := record{Filters: c.outbound.savedFilters()}
-	for _, f := range added {
-		r.Filters = append(r.Filters, savedFilter{Text: f.Text, Options: f.Options})
-	}
-	return len(r.pack()) <= filterRoom
-}
-
-// saveSession writes the record of a persistent session, and waits for the disk. The caller has the session's lock, or is CONNECT.
-func (c *client) saveSession() error {
-	if !c.session.persistent {
+// decode returns a record by the connection's clock, or nil.
+func (c *client) decode(k storedSession) *sessions.Record {
+	r, err := sessions.Decode(k.text)
+	if err != nil {
+		c.refused(refuse(causeUnavailable, 0, "a stored session cannot be read, and is dropped: %v; are all peers of one release?", err))
 		return nil
 	}
-	return c.writeRecord(c.ctx, node.Post{Text: c.record().encode()})
+	r.Rebase(int64(c.connection.Since)+(k.written-c.writer.Began).Microseconds(), k.written >= 0)
+	return r
 }
 
-// writeRecord sets or deletes the session's value. A connection's first write takes its version from the clock, and later ones only
-// replace that. So a half-open connection beyond a partition cannot overwrite the session of a client that has moved.
-func (c *client) writeRecord(ctx context.Context, post node.Post) error {
-	post.Topic = c.sessionTopic()
-	post.Keep = true
-	post.Hidden = true
-	if !post.Transient {
-		post.Copies = min(c.server.node.Copies(), 1) // with more, no client could connect to a lone peer
-	}
-	post.Replaces = c.session.written
-	receipt, err := c.server.post(ctx, post)
-	if errors.Is(err, node.ErrReplaced) {
-		if c.session.closed || c.hasSuccessor(ctx) {
-			c.dismiss(errTakenOver)
-			return errTakenOver
+// openSession resumes the client's session or begins one, and reports whether it has resumed.
+func (c *client) openSession(l *packet.Login) (present bool, err error) {
+	var records []*sessions.Record
+	c.session.absorbed = c.storedSessions()
+	for _, k := range c.session.absorbed {
+		if r := c.decode(k); r != nil && !l.Clean {
+			records = append(records, r)
+			c.bridge.noteRecord(r, k.written)
 		}
-		post.Replaces = "" // the value was deleted under a client that is still here
-		receipt, err = c.server.post(ctx, post)
 	}
-	if err != nil {
+	if l.Clean {
+		c.session.floor = c.connection.Since
+	}
+	r := sessions.Merge(records, c.now())
+	if err := c.openFeed(r); err != nil {
+		return false, err
+	}
+	c.saveSession(c.ctx, urgently)
+	return r != nil, nil
+}
+
+// openFeed begins the feed, where a record says if there is one.
+func (c *client) openFeed(r *sessions.Record) (err error) {
+	s := c.server
+	o := &c.outbound
+	c.session.resumable = c.session.persistent || r != nil
+	options := node.FeedOptions{Resumable: c.session.resumable}
+	if r != nil {
+		if s.filterBytes.Load() > 2*maxFilterBytes {
+			return errFilterMemory
+		}
+		for _, ends := range r.Barriers {
+			o.addBarrier(ends)
+		}
+		c.takeFilters(r)
+		options.Position = r.Position
+		options.Topics = append(textsOf(o.filters.All()), o.takeFlights(r)...)
+		c.inbound.inherit(r.Received, c.connection.Peer)
+	}
+	if c.feed, err = s.openFeed(options); err != nil {
 		return err
 	}
-	c.session.written = receipt.ID()
-	c.session.savedAt.Store(int64(time.Since(c.began)))
-	return c.server.node.Await(ctx, receipt)
+	err = s.core.Call(c.ctx, func(time.Time) {
+		c.openView(r)
+		if r != nil {
+			o.endsAtConnect = s.core.Log.Ends()
+		}
+	})
+	if err != nil || r == nil {
+		return err
+	}
+	return c.takeDue(r)
 }
 
-// hasSuccessor reports whether another connection has written the session's value.
-func (c *client) hasSuccessor(ctx context.Context) bool {
-	stored, _ := c.server.value(ctx, c.sessionTopic()) // the next write fails too
-	if stored == nil {
-		return false
+// openFeed begins a feed. With a damaged position it begins now, after a gap.
+func (s *Server) openFeed(options node.FeedOptions) (*node.Feed, error) {
+	if feed, err := s.node.Feed(options); err == nil {
+		return feed, nil
 	}
-	r, err := decodeRecord(stored.Text)
-	return err != nil || r.Since != c.claim.Since
+	options.Position = ""
+	options.Gap = true
+	return s.node.Feed(options)
 }
 
-// closeSession writes the last record of the connection, with which the expiry begins.
-func (c *client) closeSession() {
-	if !c.session.persistent {
-		return
+// takeFilters makes a record's filters the client's, and returns the difference.
+func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) {
+	c.session.floor = r.Floor
+	c.session.removed = r.Removed
+	c.session.room = 0
+	o := &c.outbound
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	kept := map[string]bool{}
+	for _, f := range r.Filters {
+		s, refused := subscriptionOf(packet.Filter{Text: f.Text, Options: packet.Options(f.Options)}, f.ID)
+		if refused != nil {
+			continue
+		}
+		kept[f.Text] = true
+		s.Grant = f.Grant
+		s.merged = f.Merged
+		if f.Barrier > 0 && f.Barrier <= len(o.barriers) {
+			s.barrier = o.barriers[f.Barrier-1]
+		}
+		if !f.Queues() {
+			s.Began = max(s.Began, sessions.SecondOf(c.connection.Since))
+		}
+		if c.putFilter(s) == s {
+			added = append(added, s.filter)
+		}
 	}
-	c.session.lock <- struct{}{} // its holder ends with the connection's context
-	defer func() { <-c.session.lock }()
-	c.session.closed = true
-	var post node.Post
-	if r := c.record(); r.Expiry > 0 {
-		r.Unreleased = c.inbound.safeUnreleased()
-		post = node.Post{Text: r.encode(), TTL: time.Duration(r.Expiry) * time.Second}
+	for _, s := range slices.Backward(slices.Clone(o.filters.All())) {
+		if !kept[s.String()] {
+			c.dropFilter(s)
+			removed = append(removed, s.filter)
+		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
-	defer cancel()
-	if err := c.writeRecord(ctx, post); err != nil && !errors.Is(err, errTakenOver) {
-		c.refused(refuse(causeUnavailable, 0, "the session could not be saved, so the client may get messages again: %v", err))
+	return added, removed
+}
+
+// takeDue has the client get what a record says it is due beside its feed.
+func (c *client) takeDue(r *sessions.Record) error {
+	if r.Gap {
+		c.server.counts.missed.Add(1)
+		c.refused(refuse(causeMissed, 0, "a session was merged too often while its messages waited, and may have missed some: mend the network"))
 	}
+	if err := c.takeBacklogs(r.Backlogs); err != nil || !r.Resend {
+		return err
+	}
+	return c.resendRetained()
+}
+
+// mergeSession takes the records that have come since CONNECT. The caller has the session's lock.
+func (c *client) mergeSession() error {
+	var others []*sessions.Record
+	stored := c.storedSessions()
+	isOwn := func(k storedSession) bool { return k.topic == c.sessionTopic() }
+	if !slices.ContainsFunc(stored, isOwn) { // it was deleted under a client that is still here
+		c.session.unsaved.Store(true)
+	}
+	var absorbed []storedSession
+	for _, k := range slices.DeleteFunc(stored, isOwn) {
+		r := c.decode(k)
+		switch {
+		case r == nil || r.Mirror:
+			continue
+		case r.Since > c.connection.Since && k.written > c.writer.Began:
+			return errTakenOver
+		case c.session.floor != c.connection.Since:
+			others = append(others, r)
+		}
+		absorbed = append(absorbed, k)
+		c.session.unsaved.Store(true)
+	}
+	if len(others) > 0 {
+		if err := c.absorb(others); err != nil {
+			return err
+		}
+	}
+	c.session.absorbed = absorbed
+	return nil
+}
+
+func (c *client) absorb(others []*sessions.Record) error {
+	own := c.record()
+	own.Resend = false
+	for _, r := range others {
+		own.Absorb(r, c.now())
+	}
+	c.refilter(c.takeFilters(own))
+	c.server.onLoop(func(time.Time) { c.recallShown(own) })
+	defer c.startBacklogs()
+	return c.takeDue(own)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
@@ -66,22 +67,26 @@ func TestNothingIsAcknowledgedThatTheDiskDoesNotTake(t *testing.T) {
 		d := l.add(node.Config{Data: folder}, Config{}).connect("pub")
 		d.say("t", "saved")
 		must(l.t, os.RemoveAll(folder))
-		d.write(&packet.Packet{Type: packet.Publish, Topic: "t", QoS: 1, ID: 1})
-		d.wantEnd(packet.Unspecified)
+		if got := d.publish(packet.Packet{Topic: "t", QoS: 1}); got != packet.Unspecified {
+			l.t.Errorf("got %#x", got)
+		}
 	})
 }
 
-func TestALaterConnectionTakesOverWithoutWillOrRepeats(t *testing.T) {
+func TestALaterConnectionTakesOverWithoutRepeatsAndWithAWillOnlyAtTheSamePeer(t *testing.T) {
 	withLAN(t, 2, func(l *lan) {
 		watcher := l.peers[0].connect("watcher")
 		watcher.subscribe(1, "state")
 		d := l.peers[0].connect("till/+", persistent, withWill("state"))
 		d.subscribe(1, "t")
-		for _, p := range []*peer{l.peers[0], l.peers[1], l.peers[0]} {
+		for i, p := range []*peer{l.peers[0], l.peers[1], l.peers[0]} {
 			watcher.say("t", "next")
 			d.want("next")
 			later := p.resume("till/+", withWill("state"))
 			d.wantEnd(packet.TakenOver)
+			if i == 0 {
+				watcher.want("offline")
+			}
 			d = later
 		}
 		d.want()
@@ -220,6 +225,7 @@ func TestQoS2IsPublishedOnceAlsoAcrossAMove(t *testing.T) {
 		}
 		d.drop()
 		d = l.peers[1].resume("pub")
+		message.Dup = true
 		d.publish(message)
 		sub.want("once")
 		d.publish(message)
@@ -240,7 +246,7 @@ func TestSilentClientsCauseNoMessage(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		versions := func() (list []string) {
-			values, err := l.peers[0].Values(l.t.Context(), sessionTopics+"+")
+			values, err := l.peers[0].Values(l.t.Context(), sessions.Topics+"#")
 			must(l.t, err)
 			for _, m := range values {
 				list = append(list, m.ID())

@@ -15,9 +15,12 @@ const listedClients = 100
 // counts are the server's since its start. Those of messages are kept by each client, and added here when it leaves.
 type counts struct {
 	accepted, missed, wills atomic.Uint64
+	in, out                 traffic
 
 	received, delivered uint64 // under Server.mu
 }
+
+type traffic struct{ packets, bytes atomic.Uint64 }
 
 // addStatus runs on the node's loop.
 func (s *Server) addStatus(status *node.Status) {
@@ -61,9 +64,6 @@ func (s *Server) countMessages(m *node.MQTTStatus) (online []*client) {
 		if c.accepted.Load() && c.ctx.Err() == nil {
 			online = append(online, c)
 		}
-	}
-	if s.roster.Dropped > 0 {
-		m.Refused[string(causeQuota)] += s.roster.Dropped
 	}
 	return online
 }

@@ -3,7 +3,10 @@ package mqtt
 import (
 	"slices"
 	"strings"
+	"time"
 
+	"hearsay/internal/readers"
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/journal"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -22,8 +25,10 @@ const (
 
 // retained is the values that matched some filters when the client subscribed to them.
 type retained struct {
-	filters filters
+	filters *filters
 	values  []node.Message
+	each    bool // each filter gets its own copy (section 3.8.4)
+	live    bool // they are changes, and go without the retain flag
 }
 
 func (c *client) onSubscribe(p *packet.Packet) error {
@@ -40,7 +45,10 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	full := c.checkRoom(p.Filters)
 	for i, f := range p.Filters {
 		s, r := subscriptionOf(f, p.Properties.Number(packet.SubscriptionID, 0))
-		if r == nil && c.outbound.filters.byText[f.Text] == nil {
+		if r != nil && r.reason == packet.BadFilter && c.version != packet.V5 && len(f.Text) <= wire.MaxTopic {
+			return r // MQTT 3.1.1, section 4.8
+		}
+		if r == nil && c.outbound.filters.Get(f.Text) == nil {
 			r = full
 		}
 		if r != nil {
@@ -49,15 +57,16 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 			continue
 		}
 		suback.Reasons[i] = packet.Reason(s.options.QoS())
+		if c.bridge.is && c.version != packet.V5 {
+			s.options |= packet.NoLocal | packet.RetainAsPublished
+		}
 		wanted = append(wanted, s)
 	}
 	if len(wanted) > 0 {
 		if err := c.subscribe(wanted); err != nil {
 			return refusalOf(err)
 		}
-		if err := c.saveSession(); err != nil {
-			return refusalOf(err)
-		}
+		c.saveFilters()
 	}
 	c.answer(&suback, nil)
 	return nil
@@ -80,10 +89,16 @@ func subscriptionOf(f packet.Filter, id uint32) (*subscription, *refusal) {
 
 // checkRoom says why the client cannot have those of the filters that are new.
 func (c *client) checkRoom(asked []packet.Filter) *refusal {
-	have := c.outbound.filters.byText
-	added := slices.DeleteFunc(slices.Clone(asked), func(f packet.Filter) bool { return have[f.Text] != nil })
+	have := &c.outbound.filters
+	added := slices.DeleteFunc(slices.Clone(asked), func(f packet.Filter) bool { return have.Get(f.Text) != nil })
+	size := 0
+	for _, f := range added {
+		size += filterBytes + len(f.Text)
+	}
 	switch {
-	case len(have)+len(added) > maxFilters:
+	case c.server.filterBytes.Load()+int64(size) > maxFilterBytes:
+		return errFilterMemory
+	case have.Len()+len(added) > maxFilters:
 		return refuse(causeQuota, packet.QuotaExceeded, "the client would have more than %d filters: use wildcards", maxFilters)
 	case c.session.persistent && len(added) > 0 && !c.recordHasRoom(added):
 		return refuse(causeQuota, packet.QuotaExceeded, "the filters of a persistent session must fit one message: use wildcards, or a clean session")
@@ -93,32 +108,58 @@ func (c *client) checkRoom(asked []packet.Filter) *refusal {
 
 // subscribe adds or changes subscriptions, and has their retained messages wait.
 func (c *client) subscribe(wanted []*subscription) error {
-	values, ends, err := c.feed.Add(c.ctx, textsOf(wanted)...)
-	if err != nil {
-		return err
-	}
+	c.server.awaitValues(c.ctx)
+	now := sessions.SecondOf(c.now())
+	kept, ends := c.addToFeed(wanted)
 	o := &c.outbound
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	r := &retained{values: values}
+	r := &retained{filters: new(filters), values: kept, each: true}
 	b := o.addBarrier(ends)
 	for _, s := range wanted {
-		old := o.filters.byText[s.filter.String()]
+		old := o.filters.Get(s.String())
+		s.Grant = sessions.NewGrant(c.session.removed, s.String(), c.connection.Since, now)
 		s.barrier = b
 		if old != nil {
-			o.countNoLocal(old, -1)
-			old.options = s.options
-			old.id = s.id
-			s = old
+			s.Grant = old.Grant
+			s.Renew(c.connection.Since, old.options.QoS() > 0)
+			s.barrier = old.barrier
+			s.merged = old.merged
 		}
-		o.filters.add(s)
-		o.countNoLocal(s, 1)
+		s = c.putFilter(s)
 		if s.options&packet.RetainedNever == 0 && (old == nil || s.options&packet.RetainedIfNew == 0) {
-			r.filters.add(s)
+			r.filters.Add(s)
 		}
 	}
-	c.filterCount.Store(int64(len(o.filters.byText)))
 	return o.addRetained(r)
+}
+
+// addToFeed is node.Feed.Add with the wills that this peer shows, and with its figures.
+func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[wire.Origin]uint64) {
+	s := c.server
+	var set filters
+	added := make([]wire.Filter, len(list))
+	for i, sub := range list {
+		set.Add(sub)
+		added[i] = sub.filter
+	}
+	s.onLoop(func(now time.Time) {
+		s.core.WithReader(c.feed, func(r *readers.Reader) {
+			if !r.Settle() || !drained(r) {
+				ends = s.core.Log.Ends()
+			}
+			r.Refilter(added, nil)
+		})
+		covering := s.records.board.Covering(set.selects)
+		for _, e := range covering {
+			c.view.viewer.Show(e)
+		}
+		kept = s.cover(s.core.Log.ValuesOfMany(added), covering)
+		if slices.ContainsFunc(list, isSys) {
+			kept = append(s.sysValues(now), kept...)
+		}
+	})
+	return kept, ends
 }
 
 func textsOf(list []*subscription) (texts []string) {
@@ -126,12 +167,6 @@ func textsOf(list []*subscription) (texts []string) {
 		texts = append(texts, s.filter.String())
 	}
 	return texts
-}
-
-func (o *outbound) countNoLocal(s *subscription, sign int) {
-	if s.options&packet.NoLocal != 0 {
-		o.noLocal += sign
-	}
 }
 
 func (o *outbound) addBarrier(ends map[wire.Origin]uint64) *barrier {
@@ -153,7 +188,7 @@ func (o *outbound) dropBarriers(count int) {
 }
 
 func (o *outbound) addRetained(r *retained) error {
-	if len(r.values) == 0 || len(r.filters.byText) == 0 {
+	if len(r.values) == 0 || r.filters.Len() == 0 {
 		return nil
 	}
 	if o.retainedCount+len(r.values) > maxRetainedWaiting {
@@ -169,18 +204,15 @@ func (o *outbound) addRetained(r *retained) error {
 // session's lock.
 func (c *client) resendRetained() error {
 	o := &c.outbound
-	r := new(retained)
-	var texts []string
-	for text, s := range o.filters.byText {
+	o.pause(true) // or a later value could come first
+	defer o.pause(false)
+	r := &retained{filters: new(filters)}
+	for _, s := range o.filters.All() {
 		if s.options&packet.RetainedNever == 0 {
-			r.filters.add(s)
-			texts = append(texts, text)
+			r.filters.Add(s)
 		}
 	}
-	var err error
-	if r.values, _, err = c.feed.Add(c.ctx, texts...); err != nil {
-		return err
-	}
+	r.values, _ = c.addToFeed(r.filters.All())
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.addRetained(r)
@@ -192,28 +224,25 @@ func (c *client) onUnsubscribe(p *packet.Packet) error {
 	}
 	defer func() { <-c.session.lock }()
 	unsuback := packet.Packet{Type: packet.Unsuback, ID: p.ID, Reasons: make([]packet.Reason, len(p.Filters))}
-	var removed []string
+	var removed []wire.Filter
 	o := &c.outbound
 	o.mu.Lock()
 	for i, f := range p.Filters {
-		s := o.filters.byText[f.Text]
+		s := o.filters.Get(f.Text)
 		if s == nil {
 			unsuback.Reasons[i] = packet.NoSubscription
 			continue
 		}
-		o.filters.remove(s)
-		o.countNoLocal(s, -1)
-		removed = append(removed, f.Text)
+		c.dropFilter(s)
+		removed = append(removed, s.filter)
+		if c.session.persistent {
+			c.session.removed = sessions.Remove(c.session.removed, sessions.Removal{Text: f.Text, Tag: s.Tag})
+		}
 	}
-	c.filterCount.Store(int64(len(o.filters.byText)))
 	o.mu.Unlock()
 	if len(removed) > 0 {
-		if err := c.feed.Remove(c.ctx, removed...); err != nil {
-			return refusalOf(err)
-		}
-		if err := c.saveSession(); err != nil {
-			return refusalOf(err)
-		}
+		c.refilter(nil, removed)
+		c.saveFilters()
 	}
 	c.answer(&unsuback, nil)
 	return nil

@@ -3,10 +3,13 @@ package mqtt
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"hearsay/peer/internal/parts"
-	"hearsay/peer/node"
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/dating"
 )
 
 const (
@@ -16,7 +19,7 @@ const (
 	saveRate = 1 << 10
 )
 
-// saver writes the progress of connected sessions, as transient values, which cost no disk and evict no message.
+// saver keeps the records of connected clients up to date.
 type saver struct {
 	server *Server
 	debt   int // bytes beyond the rate
@@ -29,15 +32,25 @@ func (v *saver) save() {
 		age    time.Duration
 	}
 	var due []dueSession
+	if v.server.mirrorsDue.Swap(false) {
+		v.server.mirrorAll(v.server.ctx)
+	}
 	for _, c := range v.server.allClients() {
+		if !c.accepted.Load() {
+			continue
+		}
+		c.tendWill()
+		if c.session.unmerged.Load() || c.session.unsaved.Load() {
+			c.tendSession(false)
+		}
 		age := time.Since(c.began) - time.Duration(c.session.savedAt.Load())
-		if c.accepted.Load() && c.session.persistent && age >= saveEvery && c.hasProgress() {
+		if c.session.persistent && age >= saveEvery && c.hasProgress() {
 			due = append(due, dueSession{c, age})
 		}
 	}
 	slices.SortFunc(due, func(a, b dueSession) int { return cmp.Compare(b.age, a.age) })
 	for i := 0; i < len(due) && v.debt < saveRate; i++ {
-		v.debt += due[i].client.saveProgress()
+		v.debt += due[i].client.tendSession(true)
 	}
 }
 
@@ -48,74 +61,98 @@ func (c *client) hasProgress() bool {
 	return c.outbound.progress
 }
 
-// saveProgress returns how many bytes it has written.
-func (c *client) saveProgress() int {
-	select {
-	case c.session.lock <- struct{}{}:
-	default:
-		return 0 // the holder writes a record
-	}
-	defer func() { <-c.session.lock }()
-	if c.ctx.Err() != nil {
+// tendSession merges the session, and writes what has changed. It returns how many bytes that took.
+func (c *client) tendSession(progress bool) int {
+	if !tryAcquire(c.session.lock) {
 		return 0
 	}
-	text := c.record().encode()
-	if err := c.writeRecord(c.ctx, node.Post{Text: text, Transient: true}); err != nil && c.ctx.Err() == nil {
-		c.refused(refusalOf(err))
+	defer func() { <-c.session.lock }()
+	if c.ctx.Err() == nil && c.session.unmerged.Load() {
+		if err := c.mergeSession(); err != nil {
+			c.end(refusalOf(err))
+		}
 	}
-	return len(text)
+	switch {
+	case c.ctx.Err() != nil:
+	case c.session.unsaved.Load():
+		return c.saveSession(c.ctx, urgently)
+	case progress:
+		return c.saveSession(c.ctx, nil)
+	}
+	return 0
 }
 
 // sweeper deletes the values that nobody else will. It wants two sweeps to agree, since a peer may only be cut off.
 type sweeper struct {
 	server   *Server
-	suspects map[string]time.Time // by message ID: when a sweep first found the value abandoned
+	suspects map[values.Stamp]time.Time // when a sweep first found the value abandoned
+}
+
+// abandoned is a value that is deleted if it stays so for its grace.
+type abandoned struct {
+	topic string
+	stamp values.Stamp
+	grace time.Duration
 }
 
 func (w *sweeper) sweep() {
 	s := w.server
-	values, err := s.node.Values(s.ctx, sessionTopics+"+", parts.Topics+"+/+")
-	if err != nil {
+	if _, err := s.node.Values(s.ctx, ownLevel); err != nil {
 		return // the node reports that it lacks values
 	}
-	suspects := map[string]time.Time{}
-	for i := range values {
-		m := &values[i]
-		grace, abandoned := s.isAbandoned(m)
-		if !abandoned {
-			continue
-		}
-		since, known := w.suspects[m.ID()]
+	suspects := map[values.Stamp]time.Time{}
+	for _, a := range append(s.abandonedParts(), s.abandonedSessions()...) {
+		since, known := w.suspects[a.stamp]
 		if !known {
 			since = time.Now()
 		}
-		suspects[m.ID()] = since
-		if known && time.Since(since) >= grace {
-			s.deleteValue(s.ctx, m)
+		suspects[a.stamp] = since
+		if known && time.Since(since) >= a.grace {
+			s.deleteValue(s.ctx, a.topic, a.stamp)
 		}
 	}
 	w.suspects = suspects
 }
 
-// isAbandoned finds a part without a head, and a session whose peer died before it could begin the expiry. The grace is how long
-// that must last.
-func (s *Server) isAbandoned(m *node.Message) (grace time.Duration, abandoned bool) {
-	if topic := header(m, headerTopic); topic != "" {
-		head, err := s.value(s.ctx, topic)
-		return 0, err == nil && (head == nil || parts.Index(m.Topic) >= parts.ManifestIn(head.Headers).Count)
+// abandonedParts are those without a head.
+func (s *Server) abandonedParts() (list []abandoned) {
+	s.onLoop(func(time.Time) {
+		for _, v := range s.table.Since(0) {
+			if v.Deleted() || !strings.HasPrefix(v.Topic, parts.Topics) {
+				continue
+			}
+			head := s.table.Get(values.Header(v.Headers, headerTopic))
+			if head == nil || head.Deleted() || parts.Index(v.Topic) >= parts.ManifestIn(head.Headers).Count {
+				list = append(list, abandoned{topic: v.Topic, stamp: v.Stamp})
+			}
+		}
+	})
+	return list
+}
+
+// abandonedSessions are those whose peer died before it could begin the expiry.
+func (s *Server) abandonedSessions() (list []abandoned) {
+	const longest = maxExpiry * time.Second
+	for _, k := range slices.Concat(s.allSessions()...) {
+		if k.ttl > 0 && k.ttl <= longest {
+			continue
+		}
+		r, err := sessions.Decode(k.text)
+		if err != nil || s.isConnected(r.ClientID) {
+			continue
+		}
+		a := abandoned{topic: k.topic, stamp: k.stamp}
+		if s.core.Log.Instant(s.core.Now())-k.written < longest { // otherwise restarts of all peers could keep it for ever
+			a.grace = time.Duration(r.Expiry) * time.Second
+		}
+		list = append(list, a)
 	}
-	if m.TTL > 0 {
-		return 0, false
-	}
-	r, err := decodeRecord(m.Text)
-	if err != nil {
-		return 0, false
-	}
+	return list
+}
+
+func (s *Server) isConnected(clientID string) bool {
+	name := sessions.TokenName(clientID)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	newest, _ := s.roster.Newest(tokenName(r.ClientID))
-	if time.Since(m.Published) < maxExpiry*time.Second { // otherwise restarts of all peers could keep it for ever
-		grace = time.Duration(r.Expiry) * time.Second
-	}
-	return grace, newest.Name == "" && s.clients[tokenName(r.ClientID)] == nil
+	return len(s.roster[dating.Hash(name)]) > 0 || s.clients[name] != nil
 }

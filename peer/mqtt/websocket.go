@@ -48,9 +48,12 @@ func (h handshakeErrors) Write(line []byte) (int, error) {
 }
 
 func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
-	if r := s.checkPage(r, a); r != nil {
-		s.refused(r)
-		http.Error(w, r.text, http.StatusForbidden)
+	// Paho sends an Origin as a page does. No browser leaves out the User-Agent, and a foreign page has no password.
+	foreign := s.checkPage(r, a)
+	mayLogIn := r.UserAgent() == "" && s.cfg.Passwords != "" && callsItself(r)
+	if foreign != nil && !mayLogIn {
+		s.refused(foreign)
+		http.Error(w, foreign.text, http.StatusForbidden)
 		return
 	}
 	if !s.enter() {
@@ -67,7 +70,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
 	raw := r.Context().Value(rawKey{}).(net.Conn)
 	go func() { // so that the buffers of the HTTP server are freed
 		defer s.wg.Done()
-		s.serve(socket{websocket.NetConn(context.Background(), ws, websocket.MessageBinary), raw, a.transport})
+		s.serve(socket{websocket.NetConn(context.Background(), ws, websocket.MessageBinary), raw, a.transport, foreign != nil})
 	}()
 }
 
@@ -90,6 +93,13 @@ func (s *Server) checkPage(r *http.Request, a address) *refusal {
 		return refuse(causeOrigin, 0, "this peer is not known as %.100q: call it by its address; %s", name, remedy)
 	}
 	return nil
+}
+
+// callsItself reports whether a request has no Origin but the host that it calls.
+func callsItself(r *http.Request) bool {
+	origin := r.Header.Get("Origin")
+	page, err := url.Parse(origin)
+	return origin == "" || err == nil && strings.EqualFold(hostName(page.Host), hostName(r.Host))
 }
 
 func hostName(hostPort string) string {

@@ -1,64 +1,158 @@
 package mqtt
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"net/url"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
+	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/mqtt/internal/wills"
 	"hearsay/peer/node"
 )
 
 const (
-	// maxWill bounds a will with its topic and properties, so that it fits a token. A client with a larger one is refused.
-	maxWill = node.MaxTokenData - 96
+	// maxWill bounds a will with its topic and properties, since every peer keeps it. A client with a larger one is refused. A
+	// larger birth is not recorded.
+	maxWill = 4000
 	// maxDelayedWills bounds those that wait for their delay, since each holds a token. A further one is published at once.
 	maxDelayedWills = 400
 )
 
-// will is a connection's. Its content is in the claim.
+// will is a connection's.
 type will struct {
-	lock      chan struct{} // is held while the client or its will publishes
-	published bool
+	record  *wills.Record // nil if there is none
+	unsaved atomic.Bool   // the table lacks the record as it is now
+
+	lock  chan struct{} // is held while the client or its will publishes, and for what follows
+	slot  string        // the topic of the record; empty while it has none
+	ended bool
+	last  [outbox.Lanes]node.Receipt // of the client's messages
 }
 
-// takeWill checks the will of CONNECT, which may be nil.
+// takeWill checks the will of CONNECT, which may be nil. One that the client may not publish is dropped, as in Mosquitto.
 func (c *client) takeWill(p *packet.Packet) error {
 	if p == nil {
 		return nil
 	}
-	if r := c.checkTopic(p.Topic); r != nil {
-		return r
-	}
 	if err := checkProperties(p); err != nil {
 		return err
 	}
-	c.claim.Delay = time.Duration(p.Properties.Number(packet.WillDelay, 0)) * time.Second
-	c.claim.Retained = p.Retain
-	p.Properties = slices.DeleteFunc(p.Properties, func(p packet.Property) bool { return p.ID == packet.WillDelay })
-	p.ID = 1
-	encoded := packet.Append(nil, p, packet.V5)
-	if len(encoded) > maxWill {
-		return refuse(causeTooLarge, packet.TooLarge, "the will has %d bytes with its topic, the limit is %d", len(encoded), maxWill)
+	if r := c.checkTopic(p.Topic); r != nil && r.cause != causeForbidden {
+		return r
 	}
-	post := postOf(p)
+	delay := time.Duration(p.Properties.Number(packet.WillDelay, 0)) * time.Second
+	p.Properties = slices.DeleteFunc(p.Properties, func(p packet.Property) bool { return p.ID == packet.WillDelay })
+	if size := len(packet.Append(nil, p, packet.V5)); size > maxWill {
+		return refuse(causeTooLarge, packet.TooLarge, "the will has %d bytes with its topic, the limit is %d", size, maxWill)
+	}
+	post := c.postOf(p)
 	if err := post.Check(); err != nil {
 		return err
 	}
-	c.claim.Will = string(encoded)
+	if c.mayLeaveWill(p.Topic) {
+		c.will.record = &wills.Record{Will: recorded(&post), Delay: delay}
+		c.will.record.Delay = c.willDelay()
+	}
 	return nil
+}
+
+func (c *client) mayLeaveWill(topic string) bool {
+	r := c.checkTopic(topic)
+	if r != nil {
+		c.refused(refuse(r.cause, 0, "a will is dropped: %s", r.text))
+	}
+	return r == nil
+}
+
+func recorded(p *node.Post) wills.Message {
+	return wills.Message{Topic: p.Topic, Headers: p.Headers, Text: bytes.Clone(p.Text), Keep: p.Keep, Transient: p.Transient, TTL: p.TTL}
+}
+
+// openWill gives the will a slot, and writes its record.
+func (c *client) openWill() {
+	s := c.server
+	r := c.will.record
+	if r == nil {
+		return
+	}
+	r.Connection = c.connection
+	s.onLoop(func(now time.Time) { r.Version = s.nextVersion(now, r.Will.Topic) })
+	s.mu.Lock()
+	c.will.slot = fmt.Sprintf("%s%s/%d", wills.Topics, s.node.ID(), len(s.willSlots))
+	if last := len(s.freeSlots) - 1; last >= 0 {
+		c.will.slot = s.freeSlots[last]
+		s.freeSlots = s.freeSlots[:last]
+	}
+	s.willSlots[c.will.slot] = c
+	s.mu.Unlock()
+	c.saveWill(urgently)
+}
+
+// saveWill writes the record. The caller has the will's lock, or is CONNECT.
+func (c *client) saveWill(headers []node.Header) {
+	s := c.server
+	c.will.record.Age = s.core.Now().Sub(c.opened)
+	text, _ := json.Marshal(c.will.record) // it has only strings and numbers
+	w := s.recordOf(c.will.slot, text)
+	w.Headers = headers
+	if _, err := s.post(s.ctx, w); err != nil && s.ctx.Err() == nil {
+		c.will.unsaved.Store(true)
+		c.refused(refuse(refusalOf(err).cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
+	}
+}
+
+// tendWill brings the record up to date, or drops a will that the ACL no longer allows.
+func (c *client) tendWill() {
+	w := &c.will
+	if w.record == nil || !w.unsaved.Load() || !tryAcquire(w.lock) {
+		return
+	}
+	defer func() { <-w.lock }()
+	w.unsaved.Store(false)
+	switch {
+	case w.ended:
+	case c.mayLeaveWill(w.record.Will.Topic):
+		c.saveWill(nil)
+	default:
+		c.closeWill(c.server.ctx)
+	}
+}
+
+// noteBirth records and marks a message on the will's topic, unless the table keeps it anyway. The caller has the will's lock.
+func (w *will) noteBirth(post *node.Post) {
+	before := w.record.Birth
+	if post.Keep && w.record.Will.Keep || len(post.Text) > maxWill || post.Check() != nil {
+		w.record.Birth = nil
+		w.unsaved.CompareAndSwap(false, before != nil)
+		return
+	}
+	w.record.Birth = new(recorded(post))
+	w.unsaved.CompareAndSwap(false, before == nil || !bytes.Equal(before.Text, post.Text))
+	addHeader(post, wills.MarkHeader, wills.Mark{Kind: wills.Birth, Source: w.record.Source()}.String())
 }
 
 // willDelay ends with the session at the latest (section 3.1.3.2.2).
 func (c *client) willDelay() time.Duration {
-	return min(c.claim.Delay, time.Duration(c.session.expiry.Load())*time.Second)
+	if c.will.record == nil {
+		return 0
+	}
+	return min(c.will.record.Delay, time.Duration(c.session.expiry.Load())*time.Second)
 }
 
-// awaitWillDelay gives the client time to return. Its token stays meanwhile, in case this peer dies.
+// awaitWillDelay gives the client time to return. Its token stays meanwhile, so that no other peer shows the will.
 func (c *client) awaitWillDelay() {
 	s := c.server
-	if c.claim.Will == "" || c.willDelay() == 0 || !c.accepted.Load() || !s.countDelayed(1) {
+	if c.willDelay() == 0 || !c.accepted.Load() || !s.countDelayed(1) {
 		return
 	}
 	defer s.countDelayed(-1)
@@ -83,52 +177,95 @@ func (s *Server) countDelayed(change int) (ok bool) {
 	return ok
 }
 
-// publishWill publishes the client's will once, if it is due.
+// publishWill publishes the client's will once, if it is due, and deletes its record.
 func (c *client) publishWill() {
-	if !c.accepted.Load() || c.claim.Will == "" {
+	w := &c.will
+	if !c.accepted.Load() || w.record == nil {
 		return
 	}
-	c.will.lock <- struct{}{}
-	defer func() { <-c.will.lock }()
-	if c.will.published || c.superseded.Err() != nil {
+	w.lock <- struct{}{}
+	defer func() { <-w.lock }()
+	if w.ended {
 		return
 	}
-	c.will.published = true
-	c.server.publishWill(c.claim.Will, c.id, c.checkTopic)
-}
-
-// publishWill publishes an encoded will, unless check refuses its topic.
-func (s *Server) publishWill(encoded, client string, check func(topic string) *refusal) {
-	var p packet.Packet
-	err := packet.Decode(&p, []byte(encoded), packet.V5)
-	if r := check(p.Topic); err == nil && r != nil {
-		err = r
-	}
-	if err == nil {
-		err = s.sendWill(&p)
-	}
-	if err != nil {
-		r := refusalOf(err)
-		s.refused(refuse(r.cause, 0, "a will was not published: %s", r.text), "client", client)
-	}
-}
-
-// sendWill has a retained will only replace the value that this peer knows. So it loses to an "online" that is still on its way.
-func (s *Server) sendWill(p *packet.Packet) error {
+	s := c.server
 	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
 	defer cancel()
-	post := postOf(p)
-	if post.Keep {
-		if old, _ := s.value(ctx, post.Topic); old != nil { // without the values, the clock decides
-			post.Replaces = old.ID()
-		}
+	cancelled := errors.Is(context.Cause(c.superseded), context.Canceled)
+	if !cancelled && c.mayLeaveWill(w.record.Will.Topic) {
+		s.onLoop(func(time.Time) {}) // so that the client's messages go out in an earlier turn
+		s.sendWill(ctx, w.record, c.writer.Began, c.id, w.last)
 	}
-	_, err := s.post(inTraceOf(ctx, p), post)
-	if errors.Is(err, node.ErrReplaced) {
-		return nil // that has just come
+	c.closeWill(ctx)
+}
+
+// closeWill frees the slot. The caller has the will's lock.
+func (c *client) closeWill(ctx context.Context) {
+	s := c.server
+	c.will.ended = true
+	_, _ = s.post(ctx, s.recordOf(c.will.slot, nil)) // after an error, the slot's next will replaces it
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.willSlots, c.will.slot)
+	s.freeSlots = append(s.freeSlots, c.will.slot)
+}
+
+// sendWill publishes a will behind the last messages of its client. It reports false if that is worth another try.
+func (s *Server) sendWill(ctx context.Context, r *wills.Record, began time.Duration, client string, last [outbox.Lanes]node.Receipt) (done bool) {
+	m := &r.Will
+	w := write{client: client, parent: parentIn(m.Headers)}
+	w.Post = node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Keep, Transient: m.Transient, TTL: m.TTL}
+	invalid := s.core.Outbox.Prepare((*outbox.Post)(&w.Post)) // it decides the lane
+	addHeader(&w.Post, wills.MarkHeader, r.WillMark().String())
+	if before := last[laneOf(!w.Transient)]; before.Seq > 0 {
+		addHeader(&w.Post, headerAfter, before.ID())
 	}
-	if err == nil {
+	writer := dating.Writer{Client: r.Client(), Since: r.Since, Count: dating.Last, Began: began}
+	receipt, err := s.publish(ctx, w, retention{writer: writer, reserve: true, will: r})
+	if errors.Is(err, errTakenOver) {
+		return true
+	}
+	if err != nil {
+		why := refusalOf(err)
+		s.refused(refuse(why.cause, 0, "a will: %s", why.text), "client", client)
+	}
+	if receipt.head.Seq > 0 {
 		s.counts.wills.Add(1)
 	}
-	return err
+	return receipt.head.Seq > 0 || invalid != nil
+}
+
+func laneOf(transient bool) outbox.Lane {
+	if transient {
+		return outbox.Transient
+	}
+	return outbox.Events
+}
+
+// tendWills does what the board asks for about the connections of other peers, and of this one's earlier runs.
+func (s *Server) tendWills() {
+	var actions []wills.Action
+	s.onLoop(func(now time.Time) {
+		s.followRecords(now)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if !s.sighted {
+			return
+		}
+		var changed bool
+		if actions, changed = s.records.board.Advance(now, s.roster); changed {
+			s.core.FillAll()
+		}
+	})
+	for i := range actions {
+		a := &actions[i]
+		client, _ := url.PathUnescape(strings.TrimPrefix(a.Name, sessions.Tokens)) // a hash stays unnamed
+		switch {
+		case a.Publish && !s.sendWill(s.ctx, &a.Record, a.Began, client, [outbox.Lanes]node.Receipt{}):
+		case strings.HasPrefix(a.Key, wills.Topics):
+			s.deleteValue(s.ctx, a.Key, a.Stamp)
+		default:
+			s.onLoop(func(now time.Time) { s.records.board.Remove(now, a.Key) })
+		}
+	}
 }

@@ -65,29 +65,6 @@ func TestTheWillsOfADeadPeerComeOnceExceptForClientsThatHaveMoved(t *testing.T) 
 	})
 }
 
-func TestAnUnpluggedPeerDeclaresNobodyDeadAndItsClientsConnectAgain(t *testing.T) {
-	withLAN(t, 3, func(l *lan) {
-		var devices []*device
-		for i, id := range []string{"a", "b", "c"} {
-			devices = append(devices, l.peers[i].connect(id, withWill("state/"+id)))
-			time.Sleep(time.Second) // so that the heartbeats end at different times
-		}
-		inside, outside := watch(l.peers[0]), watch(l.peers[1])
-		l.cut(l.peers[0])
-		time.Sleep(time.Minute)
-		inside.want()
-		if got := outside.want("offline")[0]; got.Topic != "state/a" {
-			l.t.Errorf("got the will on %s", got.Topic)
-		}
-		time.Sleep(15 * time.Minute) // longer than the notice is kept
-		l.cut()
-		time.Sleep(time.Minute)
-		devices[0].wantEnd(packet.Administrative)
-		outside.want()
-		devices[1].say("t", "still here")
-	})
-}
-
 func TestAWillThatLosesAfterAPartitionBlamesNoClock(t *testing.T) {
 	withLAN(t, 3, func(l *lan) {
 		old := l.peers[0].connect("till", withWill("state/till"))

@@ -132,6 +132,9 @@ const (
 	flagUser       = 1 << 7
 )
 
+// levelBridge is set in the protocol level by a bridge of Mosquitto.
+const levelBridge = 0x80
+
 func protocolName(v Version) string {
 	if v == V31 {
 		return "MQIsdp"
@@ -141,13 +144,15 @@ func protocolName(v Version) string {
 
 func (d *decoder) connect(p *Packet) {
 	name := d.text()
-	d.version = Version(d.byte())
+	level := d.byte()
+	d.version = Version(level &^ levelBridge)
 	if d.version < V31 || d.version > V5 || name != protocolName(d.version) {
-		d.fail(BadVersion, fmt.Sprintf("the protocol %.16q of level %d is not served: use MQTT 3.1.1 or 5, and for a bridge `try_private false`", name, d.version))
+		d.fail(BadVersion, fmt.Sprintf("the protocol %.16q of level %d is not served: use MQTT 3.1.1 or 5", name, level))
 		return
 	}
 	flags := d.byte()
 	l := &Login{Version: d.version, Clean: flags&flagClean != 0, HasUser: flags&flagUser != 0, HasPassword: flags&flagPassword != 0}
+	l.Bridge = level&levelBridge != 0
 	p.Login = l
 	w := Packet{Type: Publish, QoS: flags >> willQoSShift & 3, Retain: flags&flagWillRetain != 0}
 	strayWill := flags&flagWill == 0 && (w.QoS > 0 || w.Retain)

@@ -106,7 +106,7 @@ func appendConnect(b []byte, p *Packet) []byte {
 	if l.Will != nil {
 		flags |= flagWill | l.Will.QoS<<willQoSShift | bit(l.Will.Retain, flagWillRetain)
 	}
-	b = append(appendString(b, protocolName(l.Version)), byte(l.Version), flags)
+	b = append(appendString(b, protocolName(l.Version)), byte(l.Version)|bit(l.Bridge, levelBridge), flags)
 	b = binary.BigEndian.AppendUint16(b, l.KeepAlive)
 	b = appendProperties(b, p.Properties, l.Version)
 	b = appendString(b, l.ClientID)

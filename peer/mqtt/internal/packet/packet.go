@@ -108,6 +108,7 @@ type Login struct {
 	Version     Version
 	ClientID    string
 	Clean       bool
+	Bridge      bool   // the client is a broker, as Mosquitto says it before MQTT 5
 	KeepAlive   uint16 // seconds
 	HasUser     bool
 	User        string

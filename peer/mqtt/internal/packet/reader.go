@@ -62,3 +62,14 @@ func (r *Reader) fill(size int) error {
 	}
 	return err
 }
+
+// Buffered reports whether bytes of a further packet have come.
+func (r *Reader) Buffered() bool { return r.start < len(r.buffer) }
+
+// Peek waits until that is so. The error is the stream's.
+func (r *Reader) Peek() error {
+	if r.Buffered() {
+		return nil
+	}
+	return r.fill(0)
+}

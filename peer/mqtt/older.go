@@ -1,0 +1,115 @@
+package mqtt
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// This file is for servers of release 0.4.0, in the mesh or after a rollback. They have one record for a session, and their
+// wills are in their tokens.
+
+const (
+	// headerMirror marks the copy of a session for such servers, and orders the copies.
+	headerMirror = "mqtt-mirror"
+	// maxOlderWills bounds the wills from their tokens that this peer shows. Further ones are dropped and counted.
+	maxOlderWills = 10_000
+)
+
+func (s *Server) seesOlder() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.older) > 0
+}
+
+// mirror writes a session's copy, unless a later one is there, or a record that has yet to be merged.
+func (s *Server) mirror(ctx context.Context, r *sessions.Record, ttl time.Duration) {
+	w := s.recordOf(sessions.OldTopics+sessions.Hash(r.ClientID), r.Mirrored().Encode())
+	place := fmt.Sprintf("%016x %016x", r.Since, r.Written)
+	w.Headers = []node.Header{{Key: headerMirror, Value: place}}
+	w.TTL = ttl
+	date := w.date
+	w.date = func(now time.Time, head *wire.Head) (uint64, error) {
+		if v := s.table.Get(head.Topic); v != nil && !v.Deleted() && cmp.Or(values.Header(v.Headers, headerMirror), place) >= place {
+			return 0, errChanged
+		}
+		return date(now, head)
+	}
+	if _, err := s.post(ctx, w); errors.Is(err, node.ErrTooManyValues) {
+		s.refused(refuse(causeQuota, 0, "a session is not copied for peers of release 0.4.0: %v", err), "client", r.ClientID)
+	}
+}
+
+// mirrorAll is for when such a server comes into sight, and for a stop, after which one may get the folder.
+func (s *Server) mirrorAll(ctx context.Context) {
+	for _, stored := range s.allSessions() {
+		var records []*sessions.Record
+		var end time.Duration
+		for _, k := range stored {
+			if r, err := sessions.Decode(k.text); err == nil && !r.Mirror {
+				records = append(records, r)
+				end = max(end, k.written+k.ttl)
+			}
+		}
+		left := end - s.core.Log.Instant(s.core.Now())
+		if r := sessions.Merge(records, 0); r != nil && left >= time.Millisecond {
+			s.mirror(ctx, r, min(left, wire.MaxTTL))
+		}
+	}
+}
+
+// followOlderWills has the board show the wills in the tokens of a server that has fallen silent.
+func (s *Server) followOlderWills(changes []node.PresenceChange) {
+	if !slices.ContainsFunc(changes, func(c node.PresenceChange) bool { return len(willIn(&c.Token)) > 0 }) {
+		return
+	}
+	s.onLoop(func(now time.Time) {
+		board := s.records.board
+		count := 0
+		for e := range board.Entries() {
+			if !strings.HasPrefix(e.Key, wills.Topics) {
+				count++
+			}
+		}
+		for i := range changes {
+			switch e, ok := s.olderWill(now, &changes[i].Token); {
+			case !ok:
+			case changes[i].Kind != node.TokenSilent:
+				board.Remove(now, e.Key)
+			case count >= maxOlderWills:
+				s.refused(refuse(causeQuota, 0, "more than %d wills of dead peers of release 0.4.0 wait, so one is dropped: upgrade those", maxOlderWills))
+			default:
+				count++
+				board.Set(now, e)
+			}
+		}
+	})
+}
+
+func willIn(t *node.Token) []byte {
+	_, encoded, _ := bytes.Cut(t.Data, []byte("\n"))
+	return encoded
+}
+
+func (s *Server) olderWill(now time.Time, t *node.Token) (wills.Entry, bool) {
+	var p packet.Packet
+	connection, data := connectionOf(t)
+	if data.Since == 0 || packet.Decode(&p, willIn(t), packet.V5) != nil || wire.CheckTopic(p.Topic) != nil {
+		return wills.Entry{}, false
+	}
+	r := wills.Record{Connection: connection, Delay: time.Duration(data.Delay) * time.Second, Version: data.Since / 1000, Will: recorded(new(postOf(&p)))}
+	stamp := values.Stamp{Origin: t.Origin, Seq: t.Serial}
+	return wills.Entry{Record: r, Key: stamp.String(), Stamp: stamp, PeerName: t.PeerName, Began: s.core.Log.Instant(now)}, true
+}

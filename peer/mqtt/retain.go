@@ -1,0 +1,184 @@
+package mqtt
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"hearsay/peer/internal/parts"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+const (
+	// partOverhead is more than a part counts in the table beside its text.
+	partOverhead = 1 << 10
+	// leaveToWriter is for how many ticks a displaced write is left to the peer that set it.
+	leaveToWriter = 2
+)
+
+// retention is one retained write, of one message or of many parts. Its Daters run on the loop.
+type retention struct {
+	server  *Server
+	topic   string
+	size    int // of the payload
+	writer  dating.Writer
+	reserve bool          // it is on the topic of a will
+	will    *wills.Record // nil unless it is one
+
+	parts    int    // that it needs
+	oldParts int    // that the topic had
+	version  uint64 // 0 until its first message is accepted
+}
+
+// date gives each message of the write the same version, so that all its parts win or lose together.
+func (r *retention) date(now time.Time, head *wire.Head) (uint64, error) {
+	if r.version == 0 {
+		if err := r.begin(now, head); err != nil {
+			return 0, err
+		}
+	}
+	sign(head, r.writer.Header(r.server.core.Log.Instant(now), r.version))
+	return r.version, nil
+}
+
+func sign(head *wire.Head, writer string) {
+	for i := range head.Headers {
+		if head.Headers[i].Key == values.WriterHeader {
+			head.Headers[i].Value = writer
+		}
+	}
+}
+
+func (r *retention) begin(now time.Time, head *wire.Head) error {
+	s := r.server
+	old := s.table.Get(r.topic)
+	if r.writer.Stale(old) {
+		return errTakenOver
+	}
+	if old != nil {
+		r.oldParts = parts.ManifestIn(old.Headers).Count
+	}
+	topics := partTopics(r.topic, 0, max(r.parts, r.oldParts))
+	if err := r.checkRoom(now, head, topics); err != nil {
+		return err
+	}
+	version := s.nextVersion(now, r.topic)
+	if r.will != nil { // it loses to a birth that is still on its way
+		version = max(dating.Following(s.table, old), r.will.Version)
+		s.table.Backdate(version)
+	}
+	r.version = dating.Shared(s.table, version, topics)
+	return nil
+}
+
+// checkRoom asks for the whole payload at once, so that one without room leaves its predecessor whole.
+func (r *retention) checkRoom(now time.Time, first *wire.Head, partTopics []string) error {
+	s := r.server
+	growth := r.size + r.parts*partOverhead
+	for _, topic := range partTopics {
+		if part := s.table.Get(topic); part != nil && !part.Deleted() {
+			growth -= len(part.Text) + partOverhead
+		}
+	}
+	head := *first
+	head.Topic = r.topic
+	if r.reserve {
+		return s.table.CheckReserve(&head, max(growth, 0))
+	}
+	_, err := s.core.Log.NextVersion(now, &head, max(growth, 0))
+	return err
+}
+
+// addHeader adds one of the server's own, unless the client's have left no room for it.
+func addHeader(post *node.Post, key, value string) {
+	head := wire.Head{Topic: post.Topic, Headers: append(slices.Clip(post.Headers), node.Header{Key: key, Value: value})}
+	if _, err := head.Check(); err == nil {
+		post.Headers = head.Headers
+	}
+}
+
+// publish sends a message of any size. If the table has no room, it goes out unretained, and comes with a refusal for that.
+func (s *Server) publish(ctx context.Context, w write, r retention) (sent, error) {
+	if !w.Keep {
+		return s.send(ctx, w, nil)
+	}
+	receipt, err := s.retain(ctx, w, r)
+	if !errors.Is(err, node.ErrTooManyValues) {
+		return receipt, err
+	}
+	full := refuse(causeUnretained, packet.QuotaExceeded, "a message on %.64q is delivered, but not retained: %v", w.Topic, err)
+	w.Keep = false
+	if receipt, err = s.send(ctx, w, nil); err != nil {
+		return receipt, err
+	}
+	return receipt, full
+}
+
+func (s *Server) retain(ctx context.Context, w write, r retention) (sent, error) {
+	r.server = s
+	r.topic = w.Topic
+	r.size = len(w.Text)
+	w.date = r.date
+	addHeader(&w.Post, values.WriterHeader, dating.Blank)
+	receipt, err := s.send(ctx, w, &r)
+	if err != nil {
+		return receipt, err
+	}
+	for _, topic := range partTopics(w.Topic, r.parts, r.oldParts) {
+		deletion := partOf(&w, topic, nil)
+		deletion.TTL = 0
+		_, _ = s.post(ctx, deletion) // what stays is for the sweeper
+	}
+	return receipt, nil
+}
+
+// restorer sets the writes again that have lost to an earlier one of their client.
+type restorer struct {
+	server *Server
+	waited map[values.Stamp]int // ticks, by displaced write
+}
+
+func (r *restorer) restore() {
+	s := r.server
+	var writes []write
+	waited := map[values.Stamp]int{}
+	s.onLoop(func(now time.Time) {
+		for topic := range s.table.Displaced() {
+			switch v := dating.Displaced(s.table, topic); {
+			case v == nil:
+				s.table.Dismiss(topic)
+			case !v.Own && r.waited[v.Stamp] < leaveToWriter:
+				waited[v.Stamp] = r.waited[v.Stamp] + 1
+			case !v.Hidden: // a part goes with its head
+				list, version := dating.Restoration(s.table, v, partTopics(topic, 0, parts.ManifestIn(v.Headers).Count))
+				for _, v := range list {
+					writes = append(writes, s.restoring(now, v, version))
+				}
+			}
+		}
+	})
+	r.waited = waited
+	for _, w := range writes {
+		_, _ = s.post(s.ctx, w) // after an error it stays displaced
+	}
+}
+
+// restoring is the write that sets a displaced one again.
+func (s *Server) restoring(now time.Time, v *values.Value, version uint64) write {
+	post := node.Post{Topic: v.Topic, Headers: slices.Clone(v.Headers), Text: v.Text, Keep: true, Transient: v.Transient, Hidden: v.Hidden}
+	if v.TTL > 0 && !v.Deleted() {
+		post.TTL = max(v.Published+v.TTL-s.core.Log.Instant(now), time.Millisecond)
+	}
+	writer, _ := dating.WriterOf(v)
+	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
+		s.table.Backdate(version)
+		sign(head, writer.Header(s.core.Log.Instant(now), version))
+		return version, nil
+	}}
+}

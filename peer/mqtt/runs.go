@@ -1,0 +1,47 @@
+package mqtt
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/wire"
+)
+
+const (
+	// runsFile lists the peer IDs that have served MQTT from a data folder. A peer publishes the wills that those have left.
+	// Copies of a folder share only runs that have ended, which would not be so with an ID for the folder.
+	runsFile = "mqtt-runs"
+	// maxRuns bounds them. The wills of an earlier one are shown, as those of any dead peer.
+	maxRuns = 100
+)
+
+// recordRun adds a run to the folder's, and returns the earlier ones, also with an error.
+func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
+	if folder == "" {
+		return nil, nil
+	}
+	path := filepath.Join(folder, runsFile)
+	text, err := readFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	runs := strings.Fields(text)
+	runs = runs[max(len(runs)+1-maxRuns, 0):]
+	for _, id := range runs {
+		earlier = append(earlier, wire.ID(id))
+	}
+	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return earlier, err
+	}
+	_, err = fmt.Fprintln(file, strings.Join(append(runs, string(self)), "\n"))
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return earlier, err
+	}
+	return earlier, errors.Join(os.Rename(file.Name(), path), disk.SyncFolder(folder))
+}

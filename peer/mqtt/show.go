@@ -1,0 +1,231 @@
+package mqtt
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"hearsay/internal/readers"
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/journal"
+	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// This file shows the wills that are due to the readers of this peer, native ones too. All of it runs on the node's loop.
+
+// view amends the messages of one reader.
+type view struct {
+	server *Server
+	viewer *wills.Viewer
+	client *client // nil for a native reader
+
+	since     time.Time // it gets no will that was due before,
+	getsState bool      // except for retained ones
+}
+
+// nativeViews is the server as a gateway.Overlay.
+type nativeViews struct{ *Server }
+
+func (o nativeViews) Reader(options *readers.Options) readers.Amender {
+	v := &view{server: o.Server, since: o.core.Now(), getsState: options.Current || options.From != nil}
+	var shown []wills.Shown
+	switch {
+	case options.From != nil:
+		v.since = options.From.Made
+		shown = o.records.board.RetractedSince(v.since)
+	case options.History:
+		v.since = time.Time{}
+	}
+	v.viewer = o.records.board.Viewer(shown)
+	return v.amend
+}
+
+func (o nativeViews) Values(filters []wire.Filter, list []node.Message) []node.Message {
+	return o.cover(list, o.records.board.Covering(func(topic string) bool {
+		return len(filters) == 0 || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
+	}))
+}
+
+// cover puts retained wills in the place of their topics' values.
+func (s *Server) cover(list []node.Message, covering []*wills.Entry) []node.Message {
+	if len(covering) == 0 {
+		return list
+	}
+	list = slices.DeleteFunc(list, func(m node.Message) bool { return s.records.board.Cover(m.Topic) != nil })
+	for _, e := range covering {
+		if m := shownWill(e); len(m.Text) > 0 && s.node.TimeLeft(&m) > 0 {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []node.Message {
+	for i := first; i < len(queue); i++ {
+		m := &queue[i]
+		if !m.Kept && len(m.Headers) == 0 {
+			continue
+		}
+		if stale := v.observe(m); stale && v.client != nil {
+			withhold(m)
+		}
+	}
+	if cursor.AtEnd() && v.viewer.Behind() {
+		for _, n := range v.viewer.Update(cursor.Selects) {
+			queue = v.appendNotice(queue, n)
+		}
+	}
+	if v.client == nil {
+		return queue
+	}
+	v.server.core.Log.FollowValues(cursor)
+	if v.viewer.Changed {
+		v.client.session.unsaved.Store(true)
+	}
+	return queue
+}
+
+// withhold keeps a message from its client. It stays in the feed, to be confirmed in its turn.
+func withhold(m *node.Message) {
+	m.Topic = ""
+	m.Headers = nil
+}
+
+// observe tells the viewer of a message, and reports whether that would only mislead.
+func (v *view) observe(m *node.Message) (stale bool) {
+	s := v.server
+	mark, marked := wills.MarkIn(m.Headers)
+	if m.Kept {
+		v.viewer.GotValue(m.Topic)
+		if e := s.records.board.Cover(m.Topic); e != nil && m.Current {
+			m.Substitute(shownWill(e))
+			v.viewer.Show(e)
+			return false
+		}
+		stale = dating.Displaced(s.table, m.Topic) != nil && s.isValue(m)
+	}
+	if !marked || m.Kept && mark.Kind == wills.Will {
+		return stale
+	}
+	s.mu.Lock()
+	outdated := v.client != nil && mark.Outdated(m.Origin.ID(), s.roster)
+	s.mu.Unlock()
+	return outdated || v.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, s.core.Now().Add(-ageOf(m, s.core.Now()))) || stale
+}
+
+// isValue reports whether a kept message is still its topic's last word.
+func (s *Server) isValue(m *node.Message) bool {
+	v := s.table.Get(m.Topic)
+	return v != nil && v.Origin == m.Origin && v.Seq == m.Seq
+}
+
+func (v *view) appendNotice(queue []node.Message, n wills.Notice) []node.Message {
+	s := v.server
+	switch {
+	case n.Again != nil:
+		var e wills.Entry
+		e.Stamp.Origin, e.Stamp.Seq, _ = wire.ParseMessageID(n.Again.ID) // it was a message's
+		return append(queue, shown(&e, &wills.Message{Topic: n.Topic, Text: n.Again.Text}, shownAsWill, cmp.Or(n.At, s.core.Now())))
+	case n.Entry == nil && n.At.IsZero():
+		return append(queue, s.presentValue(n.Topic, shownAsValue))
+	case n.Entry == nil:
+		return append(queue, s.presentValue(n.Topic, shownAsRetraction))
+	case n.Birth:
+		m := shown(n.Entry, n.Entry.Birth, shownAsRetraction, cmp.Or(n.At, s.core.Now()))
+		m.Kept = false
+		m.TTL = 0
+		return append(queue, m)
+	}
+	m := shownWill(n.Entry)
+	wanted := !n.At.Before(v.since) || m.Kept && v.getsState
+	if !wanted || s.node.TimeLeft(&m) <= 0 {
+		return queue
+	}
+	return append(queue, m)
+}
+
+// presentValue is what a reader of a topic should end on. Without a value, that is a deletion.
+func (s *Server) presentValue(topic, as string) node.Message {
+	if e := s.records.board.Cover(topic); e != nil {
+		return shownWill(e)
+	}
+	m := node.Message{Name: s.node.Name(), Topic: topic, Kept: true, Current: true, Published: s.core.Now()}
+	filter, _ := wire.ParseFilter(topic) // a bad one matches nothing
+	if list := s.core.Log.ValuesOfMany([]wire.Filter{filter}); len(list) > 0 {
+		m = list[0]
+	}
+	m.Headers = append(slices.Clip(m.Headers), node.Header{Key: headerShown, Value: as})
+	return m
+}
+
+// The values of headerShown.
+const (
+	shownAsWill       = "will"
+	shownAsRetraction = "retraction"
+	shownAsValue      = "value" // that a session may have had before
+)
+
+func shownWill(e *wills.Entry) node.Message { return shown(e, &e.Will, shownAsWill, e.DueAt) }
+
+// shown has the ID of its record, moves no position, and has no version: any real value may follow it.
+func shown(e *wills.Entry, m *wills.Message, as string, at time.Time) node.Message {
+	headers := append(slices.Clip(m.Headers), node.Header{Key: headerShown, Value: as})
+	if m.Transient && !m.Keep {
+		headers = append(headers, node.Header{Key: headerQoS, Value: "0"})
+	}
+	return node.Message{
+		Origin: e.Stamp.Origin, Seq: e.Stamp.Seq, Name: e.PeerName, Hops: 1, Published: at,
+		Topic: m.Topic, Headers: headers, Text: m.Text, Kept: m.Keep, TTL: m.TTL, Current: true,
+	}
+}
+
+// openView has the client's feed show wills. The record may be nil.
+func (c *client) openView(r *sessions.Record) {
+	s := c.server
+	c.view = &view{server: s, client: c, viewer: s.records.board.Viewer(nil)}
+	if r != nil {
+		c.view.viewer = s.records.board.Viewer(shownIn(r.Shown))
+		c.recallShown(r)
+		c.view.viewer.Recall(c.doubtfulValues(!r.Closed))
+	}
+	s.core.WithReader(c.feed, func(reader *readers.Reader) { reader.Amend(c.view.amend) })
+}
+
+func shownIn(text []byte) (list []wills.Shown) {
+	_ = json.Unmarshal(text, &list) // most records have none
+	return list
+}
+
+// recallShown takes what the records that were merged into one have shown.
+func (c *client) recallShown(r *sessions.Record) {
+	for _, text := range r.ShownElsewhere {
+		c.view.viewer.Recall(shownIn(text))
+	}
+	c.server.core.FillAll()
+}
+
+// doubtfulValues lists the topics of retained wills whose value a session that resumes may lack: those that are in no log, or after
+// the death of its peer all.
+func (c *client) doubtfulValues(all bool) (list []wills.Shown) {
+	s := c.server
+	add := func(topic string) {
+		v := s.table.Get(topic)
+		if v != nil && !v.Deleted() && (all || values.Header(v.Headers, headerQoS) == "0") && c.outbound.filters.selects(topic) {
+			list = append(list, wills.Shown{Topic: topic, Retained: true})
+		}
+	}
+	for e := range s.records.board.Entries() {
+		if e.Will.Keep {
+			add(e.Will.Topic)
+		}
+	}
+	for topic := range s.records.published {
+		add(topic)
+	}
+	return list
+}

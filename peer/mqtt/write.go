@@ -1,0 +1,131 @@
+package mqtt
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// errChanged is for a write that was meant for a value which the topic no longer has.
+var errChanged = errors.New("the value has changed")
+
+// write is a message on its way into the node.
+type write struct {
+	node.Post
+	parent wire.Context
+	client string       // its publisher's ID, for the span
+	alone  bool         // no other waits behind it, so it is not worth waking the node's loop
+	date   outbox.Dater // of a value
+}
+
+// post publishes a message, and does not wait for copies.
+func (s *Server) post(ctx context.Context, w write) (node.Receipt, error) {
+	if err := s.core.Outbox.Prepare((*outbox.Post)(&w.Post)); err != nil {
+		return node.Receipt{}, err
+	}
+	if w.Keep {
+		return s.keep(ctx, w)
+	}
+	var r node.Receipt
+	var err error
+	if !w.alone || !s.core.Try(func(now time.Time) { r, err = s.enqueue(now, &w) }) {
+		r, err = s.enqueue(s.core.Now(), &w)
+		s.core.Wake()
+	}
+	if errors.Is(err, outbox.ErrBusy) { // Send waits for room
+		w.Async = true
+		return s.node.Send(node.InTrace(ctx, w.parent), w.Post)
+	}
+	return r, err
+}
+
+// keep is post for a value, which needs a turn of the loop.
+func (s *Server) keep(ctx context.Context, w write) (r node.Receipt, err error) {
+	if err := s.core.AwaitValues(ctx); err != nil {
+		return r, err
+	}
+	set := func(now time.Time) {
+		s.core.Publish() // so that the table has all that was accepted
+		r, err = s.enqueue(now, &w)
+	}
+	for {
+		if !w.alone || !s.core.Try(set) {
+			if err := s.core.Call(ctx, set); err != nil {
+				return r, err
+			}
+		}
+		if !errors.Is(err, outbox.ErrBusy) {
+			return r, err
+		}
+		if !sleep(ctx, outbox.RetryEvery) {
+			return r, context.Cause(ctx)
+		}
+	}
+}
+
+func (s *Server) enqueue(now time.Time, w *write) (_ node.Receipt, err error) {
+	s.core.Shared.Lock()
+	defer s.core.Shared.Unlock()
+	var r outbox.Receipt
+	if w.Keep {
+		r, err = s.core.Outbox.AcceptDated(now, (*outbox.Post)(&w.Post), w.parent, w.date)
+	} else {
+		r, err = s.core.Outbox.Accept(now, (*outbox.Post)(&w.Post), w.parent)
+	}
+	if err == nil && s.publishers != nil && w.client != "" {
+		s.publishers.Accepted(attempt.Publication{Origin: r.Origin, Seq: r.Seq, Transient: w.Transient, ClientID: w.client})
+	}
+	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: w.Transient}, err
+}
+
+// onLoop runs a function in a turn of the node's loop, with all that was accepted in the log. After the node's end it does nothing.
+func (s *Server) onLoop(do func(now time.Time)) {
+	_ = s.core.Call(context.Background(), func(now time.Time) {
+		s.core.Publish()
+		do(now)
+	})
+}
+
+// nextVersion beats the topic's value. It runs on the loop.
+func (s *Server) nextVersion(now time.Time, topic string) uint64 {
+	version, _ := s.core.Log.NextVersion(now, &wire.Head{Topic: topic}, 0) // an empty text always has room
+	return version
+}
+
+// following is a Dater for a write that replaces one value, and loses to any later one.
+func (s *Server) following(old values.Stamp) outbox.Dater {
+	return func(_ time.Time, head *wire.Head) (uint64, error) {
+		v := s.table.Get(head.Topic)
+		if v == nil || v.Stamp != old {
+			return 0, errChanged
+		}
+		version := dating.Following(s.table, v)
+		s.table.Backdate(version)
+		return version, nil
+	}
+}
+
+var urgently = []node.Header{{Key: values.UrgentHeader, Value: "1"}}
+
+// recordOf is the write of one of the server's own records. They are transient values, so they never enter the log.
+func (s *Server) recordOf(topic string, text []byte) write {
+	post := node.Post{Topic: topic, Text: text, Headers: urgently, Keep: true, Transient: true}
+	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
+		// One more, to beat another peer's deletion of the previous version.
+		return s.nextVersion(now, topic) + 1, s.table.CheckReserve(head, len(text))
+	}}
+}
+
+// deleteValue deletes a record or a part, unless it has changed. After an error it stays for the next try.
+func (s *Server) deleteValue(ctx context.Context, topic string, seen values.Stamp) {
+	w := s.recordOf(topic, nil)
+	w.date = s.following(seen)
+	_, _ = s.post(ctx, w)
+}
