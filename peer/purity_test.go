@@ -22,6 +22,7 @@ var pure = []string{
 	"internal/doctor", "internal/lag",
 	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
+	"mqtt/internal/wills", "mqtt/internal/dating", "internal/sessions",
 	"../internal/presence", "../internal/readers", "../internal/replica",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }

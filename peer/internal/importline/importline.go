@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/parts"
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/ttl"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -184,7 +185,7 @@ func readHeaderList(s *scanner) (list []node.Header) {
 func (f *fields) post() (node.Post, error) {
 	post := node.Post{Topic: f.topic, Headers: f.headers, Keep: f.keep, Text: f.text, Transient: f.transient, TTL: f.ttl, Key: f.key, Bulk: f.key != ""}
 	// A line does not say whether its message was hidden. The values of the MQTT server are.
-	post.Hidden = strings.HasPrefix(f.topic, parts.Topics) || strings.HasPrefix(f.topic, "$hearsay/session/")
+	post.Hidden = strings.HasPrefix(f.topic, parts.Topics) || strings.HasPrefix(f.topic, "$hearsay/will/") || sessions.HashIn(f.topic) != ""
 	if f.headerList != nil {
 		post.Headers = f.headerList
 	}
