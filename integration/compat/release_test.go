@@ -89,6 +89,7 @@ func withMQTT(t *testing.T, old, current build) {
 	beside(t, "a rollback of a large folder", func(t *testing.T) { aRollbackKeepsTheNewest(t, old, current) })
 	beside(t, "values fit an old peer", func(t *testing.T) { valuesFitAnOldPeer(t, old, current) })
 	bothWays("MQTT sessions and large payloads", mqttStateOpens)
+	beside(t, "MQTT sessions and wills in one mesh", func(t *testing.T) { mqttCrossesReleases(t, old, current) })
 	bothWays("the files of readers", readersFilesOpen)
 	bothWays("requests", requestsCross)
 	beside(t, "copies", func(t *testing.T) { oldPeersAreNoCopies(t, old, current) })

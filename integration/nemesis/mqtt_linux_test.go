@@ -51,7 +51,7 @@ func (c *cluster) awaitReadings(sensors ...*sensor) {
 // Mosquitto's own clients publish at each peer, and one persistent session reads all of it:
 //
 //	the session at a     a is cut off, and both sides go on
-//	a is killed          another peer publishes the will of its client; the session moves to b
+//	a is killed          another peer shows the will of its client; the session moves to b
 //	all are killed       they restart from their disks; the session moves to c
 func TestNoAcknowledgedMQTTMessageIsLost(t *testing.T) {
 	needHosts(t)
