@@ -140,8 +140,10 @@ func (c *client) finish() {
 	if c.feed != nil {
 		c.feed.Close()
 	}
+	c.session.lock <- struct{}{}
 	c.dropBacklogs(func(*backlog) bool { return true })
 	c.takeFilters(new(sessions.Record))
+	<-c.session.lock
 	c.awaitWillDelay()
 	c.publishWill()
 	if c.release != nil {

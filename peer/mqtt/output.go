@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -85,6 +86,14 @@ func (o *output) flushAside() {
 	if o.writing || o.pending == nil {
 		return
 	}
+	b := o.pending
+	n := o.writeNow(*b)
+	o.counts.bytes.Add(uint64(n))
+	*b = slices.Delete(*b, 0, n)
+	if len(*b) == 0 {
+		recycle(o.take())
+		return
+	}
 	o.writing = true
 	go func() {
 		o.mu.Lock()
@@ -96,18 +105,10 @@ func (o *output) flushAside() {
 // write writes until nothing is pending. The caller has the lock, and has set writing.
 func (o *output) write() {
 	for o.pending != nil {
-		b := o.pending
-		o.pending = nil
-		o.counts.packets.Add(uint64(o.packets))
-		o.counts.bytes.Add(uint64(len(*b)))
-		o.packets = 0
-		o.answers = 0
-		o.written.Broadcast()
+		b := o.take()
 		o.mu.Unlock()
 		ok := o.writeAll(*b)
-		if *b = (*b)[:0]; cap(*b) <= 4*writeSize {
-			buffers.Put(b)
-		}
+		recycle(b)
 		o.mu.Lock()
 		if !ok {
 			o.broken = true
@@ -116,6 +117,24 @@ func (o *output) write() {
 	}
 	o.writing = false
 	o.written.Broadcast()
+}
+
+// take returns what is pending, and counts it as sent.
+func (o *output) take() *[]byte {
+	b := o.pending
+	o.pending = nil
+	o.counts.packets.Add(uint64(o.packets))
+	o.counts.bytes.Add(uint64(len(*b)))
+	o.packets = 0
+	o.answers = 0
+	o.written.Broadcast()
+	return b
+}
+
+func recycle(b *[]byte) {
+	if *b = (*b)[:0]; cap(*b) <= 4*writeSize {
+		buffers.Put(b)
+	}
 }
 
 func (o *output) writeAll(b []byte) bool {

@@ -42,8 +42,8 @@ type modelPeer struct {
 	viewer *Viewer
 	last   map[string]string // that its reader got, by topic
 	gone   map[uint64]bool   // records whose deletion it has
-	sent   [2][]event        // records, and messages
-	got    map[wire.ID]*[2]int
+	sent   [3][]event        // records, births and wills, which may take different lanes
+	got    map[wire.ID]*[3]int
 }
 
 type model struct {
@@ -60,10 +60,12 @@ func (m *model) peer(id wire.ID) *modelPeer { return m.peers[id[0]-'a'] }
 func (m *model) publish(p *modelPeer, r *Record, mark Mark) {
 	// Package dating has its own check. Here the versions follow the connections.
 	e := event{record: *r, mark: mark, version: 2 * r.Since}
+	lane := 1
 	if mark.Kind != Birth {
 		e.version++
+		lane++
 	}
-	p.sent[1] = append(p.sent[1], e)
+	p.sent[lane] = append(p.sent[lane], e)
 }
 
 func (m *model) toggle(device int, p *modelPeer) {
@@ -203,7 +205,7 @@ func check(seed uint64, planted bug) error {
 	ids := []wire.ID{"a", "b", "c"}
 	for _, id := range ids {
 		p := &modelPeer{id: id, table: values.NewTable(1 << 20), last: map[string]string{}, gone: map[uint64]bool{}}
-		p.got = map[wire.ID]*[2]int{"a": {}, "b": {}, "c": {}}
+		p.got = map[wire.ID]*[3]int{"a": {}, "b": {}, "c": {}}
 		p.board = NewBoard(id, nil, p.table)
 		if planted == publishOthers {
 			p.board.earlier = ids

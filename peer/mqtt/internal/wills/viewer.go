@@ -138,8 +138,8 @@ func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time
 	if m.Kind == Birth {
 		v.sift(topic, func(s *Shown) bool {
 			s.Awaits = s.Awaits && !m.follows(s.Source)
-			s.Unsure = s.Unsure || s.Awaits && s.Source.follows(m.Source)
-			return s.Retained || s.Source != m.Source // a will that is still due must follow again
+			s.Unsure = s.Unsure || s.Awaits && (s.Source == m.Source || s.Source.follows(m.Source))
+			return s.Retained || s.Published || s.Source != m.Source // a will that is still due must follow again
 		})
 		return false
 	}
