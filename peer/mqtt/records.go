@@ -161,4 +161,9 @@ func (s *Server) allSessions() (all [][]storedSession) {
 
 // awaitValues gives a peer that has just started the time to load the values. Those that come later still reach their clients,
 // so a table that is full or incomplete refuses nobody.
-func (s *Server) awaitValues(ctx context.Context) { _, _ = s.node.Values(ctx, ownLevel) }
+func (s *Server) awaitValues(ctx context.Context) {
+	if !s.loaded.Load() {
+		_, _ = s.node.Values(ctx, ownLevel)
+		s.loaded.CompareAndSwap(false, ctx.Err() == nil)
+	}
+}

@@ -65,6 +65,7 @@ type Server struct {
 	counts      counts
 	refusals    refusals
 	filterBytes atomic.Int64
+	loaded      atomic.Bool // a client has waited for the values
 	mirrorsDue  atomic.Bool // a server of release 0.4.0 has come into sight
 
 	// The node's loop takes mu for the status, so its holder must not call the node.

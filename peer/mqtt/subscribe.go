@@ -143,7 +143,7 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		set.Add(sub)
 		added[i] = sub.filter
 	}
-	s.onLoop(func(now time.Time) {
+	s.atOnce(func(now time.Time) {
 		s.core.WithReader(c.feed, func(r *readers.Reader) {
 			if !r.Settle() || !drained(r) {
 				ends = s.core.Log.Ends()

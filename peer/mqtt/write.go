@@ -87,10 +87,21 @@ func (s *Server) enqueue(now time.Time, w *write) (_ node.Receipt, err error) {
 
 // onLoop runs a function in a turn of the node's loop, with all that was accepted in the log. After the node's end it does nothing.
 func (s *Server) onLoop(do func(now time.Time)) {
-	_ = s.core.Call(context.Background(), func(now time.Time) {
+	_ = s.core.Call(context.Background(), s.turn(do))
+}
+
+// atOnce is onLoop on the caller's goroutine if the loop is idle, so that a later PUBLISH does not overtake it.
+func (s *Server) atOnce(do func(now time.Time)) {
+	if !s.core.Try(s.turn(do)) {
+		s.onLoop(do)
+	}
+}
+
+func (s *Server) turn(do func(now time.Time)) func(time.Time) {
+	return func(now time.Time) {
 		s.core.Publish()
 		do(now)
-	})
+	}
 }
 
 // nextVersion beats the topic's value. It runs on the loop.
