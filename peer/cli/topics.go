@@ -75,6 +75,9 @@ func appendLine(dst []byte, m *node.Message) []byte {
 	if m.Topic != "" {
 		dst = appendEscaped(append(dst, " ["...), []byte(m.Topic))
 		for _, h := range m.Headers {
+			if isBookkeeping(h.Key) {
+				continue
+			}
 			dst = appendEscaped(append(dst, ' '), []byte(h.Key+"="+h.Value))
 		}
 		dst = append(dst, ']')
