@@ -65,7 +65,7 @@ func valuesFitAnOldPeer(t *testing.T, old, current build) {
 			return nil
 		})
 	}
-	awaitLimit(32 << 20)
+	awaitLimit(30 << 20)
 	mesh[1].stop(t)
 	awaitLimit(64 << 20)
 }

@@ -101,7 +101,7 @@ func (f *Fetch) Run(p *segment.Pager) {
 	if len(f.query.Filters) > fewFilters {
 		f.matcher = newFilterSet()
 		for _, filter := range f.query.Filters {
-			f.matcher.add(filter)
+			f.matcher.Add(filter)
 		}
 	}
 	f.outcome = p.Page(&f.query, (*pageSink)(f))

@@ -126,7 +126,7 @@ func (m *Mesh) openLane(now time.Time) {
 	}
 	c := &m.cfg
 	a.tree = plumtree.New(plumtree.Config{
-		Self: a.self, Name: c.Name, Started: m.started, Retain: TransientRetain, RetainBytes: c.RetainBytes / TransientShare,
+		Self: a.self, Name: c.Name, Started: m.started, Retain: TransientRetain, RetainBytes: c.laneBytes(),
 		Flood: c.Flood, Sample: c.Sample, Admit: c.Admit, SendOnly: c.SendOnly,
 	}, rand.New(rand.NewPCG(journal.Publisher(a.self), 1)))
 	a.tree.Log().Join(a.self)
@@ -258,4 +258,14 @@ func (m *Mesh) laneHandedOn() bool {
 	}
 	taker := slices.ContainsFunc(a.links, func(l *laneLink) bool { return l.capable && !l.sender })
 	return m.unsentTransient() == 0 && (a.tree.Unheard() == 0 || !taker)
+}
+
+// maxLaneWithDisk is room for two of the largest MQTT payloads, which a large folder allows.
+const maxLaneWithDisk = 128 << 20
+
+func (c *Config) laneBytes() int {
+	if c.DiskChosen {
+		return int(min(c.DiskBytes/TransientShare, maxLaneWithDisk))
+	}
+	return c.RetainBytes / TransientShare
 }

@@ -74,7 +74,7 @@ func (c *client) read(p *packet.Packet) error {
 	}
 	if bad, ok := errors.AsType[*packet.Error](err); ok {
 		if bad.Reason == packet.TooLarge && c.accepted.Load() {
-			return refuse(causeTooLarge, bad.Reason, "%s: a payload may have a sixteenth of --retain-bytes, and %d MiB at most; raise that on all peers, or send less",
+			return refuse(causeTooLarge, bad.Reason, "%s: a payload may have 4 MiB, or a sixteenth of --retain-bytes if that is given, and %d MiB at most; raise that on all peers, or send less",
 				bad.Text, maxPayload>>20)
 		}
 		return refusalOf(err)

@@ -102,17 +102,17 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	status, err := n.Status(context.Background())
-	if err != nil {
+	if _, err := n.Status(context.Background()); err != nil { // the node is closed
 		return nil, err
 	}
+	core := gateway.Open(n)
 	s := &Server{
 		node: n, cfg: cfg, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), files: files,
-		maxPacket: int(min(status.Messages.RetainBytes/payloadShare, maxPayload)) + packetRoom,
+		maxPacket: int(min(core.SetBytes/payloadShare, maxPayload)) + packetRoom,
 		ready:     make(chan struct{}), parting: make(chan struct{}, 1),
 		hashing: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), // wrong passwords leave the node half of the machine
 		clients: map[string]*client{}, clientsByHash: map[string]*client{}, willSlots: map[string]*client{},
-		core: gateway.Open(n), roster: roster.Roster{}, older: map[wire.ID]bool{}, wall: time.Now,
+		core: core, roster: roster.Roster{}, older: map[wire.ID]bool{}, wall: time.Now,
 	}
 	s.tracer, _ = cfg.Telemetry.(tracer)
 	s.publishers, _ = cfg.Telemetry.(publishers)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"io"
 	"net"
 	"time"
@@ -16,7 +17,8 @@ func init() {
 func (n *Node) core() *gateway.Core {
 	q := &n.outgoing
 	return &gateway.Core{
-		Folder: n.cfg.Data, Now: n.clock.now, Call: n.call, Try: n.tryTurn, Wake: q.signal, AwaitValues: n.awaitValues,
+		SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
+		Folder:   n.cfg.Data, Now: n.clock.now, Call: n.call, Try: n.tryTurn, Wake: q.signal, AwaitValues: n.awaitValues,
 		Outbox: q.Outbox, Shared: &q.mu, Socket: quickSocket,
 		Log: n.mesh.Log(), Publish: q.publish, WithReader: n.withReader, FillAll: n.subs.StopSparing, SetOverlay: n.setOverlay,
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/lag"
+	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
 )
 
@@ -94,14 +95,11 @@ func (s *Subscription) enlist(options *ListenOptions) error {
 	ctx, release := context.WithCancel(n.life)
 	l := &listing{node: n, release: release}
 	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: n.Name(), Position: s.Position()}
-	err := l.write()
-	if err == nil {
-		err = n.Announce(ctx, lag.Topic(options.Name), nil)
-	}
-	if err != nil {
+	if err := n.Announce(ctx, lag.Topic(options.Name), nil); err != nil {
 		release()
 		return fmt.Errorf("the reader %q cannot be listed: %w", options.Name, err)
 	}
+	l.update() // a full table stops no reader
 	s.progress.listing = l
 	return nil
 }
@@ -136,7 +134,7 @@ func (l *listing) close() {
 func (l *listing) update() {
 	if err := l.write(); err != nil && !errors.Is(err, ErrClosed) {
 		l.node.tell(func(time.Time) {
-			l.node.warn("the progress of a named reader cannot be noted, so it seems further behind than it is", "reader", l.record.Name, "err", err)
+			l.node.warn("the progress of a named reader cannot be noted, so it is not listed, or seems further behind than it is", "reader", l.record.Name, "err", err)
 		})
 	}
 }
@@ -145,7 +143,7 @@ func (l *listing) write() error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	l.mu.Lock()
-	record := l.record
+	record, closed := l.record, l.closed
 	if l.timer != nil {
 		l.timer.Stop()
 		l.timer = nil
@@ -156,7 +154,11 @@ func (l *listing) write() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), listPatience)
 	defer cancel()
-	_, err := l.node.Send(ctx, Post{Topic: lag.Topic(record.Name), Text: record.Text(), Keep: true, Transient: true})
+	post := Post{Topic: lag.Topic(record.Name), Text: record.Text(), Keep: true, Transient: true}
+	if l.written == "" || closed { // a power cut must not take a reader off the list
+		post.Headers = []Header{{Key: table.UrgentHeader, Value: "1"}}
+	}
+	_, err := l.node.Send(ctx, post)
 	if err == nil {
 		l.written = record.Position
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/lag"
+	"hearsay/peer/internal/sessions"
 )
 
 // Reader is a named reader, or a persistent MQTT session, anywhere in the mesh.
@@ -62,7 +63,7 @@ type lags struct {
 }
 
 // Readers lists the named readers and the persistent MQTT sessions of the mesh, and how far each is behind in this node's log.
-// A reader's progress is up to two seconds old.
+// A reader's progress is a few seconds old.
 func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 	connected, err := n.ownNames(ctx)
 	if err != nil {
@@ -79,10 +80,15 @@ func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 
 // ownNames are those that peers announce for their clients.
 func (n *Node) ownNames(ctx context.Context) (map[string]bool, error) {
-	tokens, err := n.Tokens(ctx, ownTopics+"#")
-	names := make(map[string]bool, len(tokens))
-	for i := range tokens {
-		names[tokens[i].Name] = true
+	w, err := n.Presence(ctx, lag.Prefix+"#") // it keeps the lists here for the second look
+	if err != nil {
+		return nil, err
+	}
+	defer w.Close()
+	clients, err := n.Tokens(ctx, sessions.Tokens+"#")
+	names := map[string]bool{}
+	for _, token := range slices.Concat(w.Present, clients) {
+		names[token.Name] = true
 	}
 	return names, err
 }

@@ -40,7 +40,7 @@ func TestNoPeerSetsMoreValuesThanTheSmallestHolds(t *testing.T) {
 		l.add(nil)
 		wantLimit(64 << 20)
 		small := l.add(func(c *Config) { c.ValueBytes = 1 << 20 })
-		wantLimit(32 << 20)
+		wantLimit(30 << 20)
 		l.kill(small)
 		wantLimit(64 << 20)
 	})

@@ -26,7 +26,9 @@ var Open func(Node) *Core
 // Core is the inside of a running node.
 type Core struct {
 	Folder string // empty without one
-	Now    func() time.Time
+	// SetBytes is --retain-bytes if that was given, and otherwise the default of a peer without a folder.
+	SetBytes int64
+	Now      func() time.Time
 
 	// Call runs a function in a turn of the event loop, and waits for it.
 	Call func(context.Context, func(now time.Time)) error

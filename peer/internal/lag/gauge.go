@@ -40,7 +40,7 @@ func Renew(gauges []*Gauge, records []Record, reach time.Time) []*Gauge {
 	renewed := make([]*Gauge, len(records))
 	for i, r := range records {
 		g := known[[2]string{r.Name, r.Position}]
-		if g == nil || g.MQTT != r.MQTT || !slices.Equal(g.Filters, r.Filters) || g.Count > 0 && g.oldest.Before(reach) {
+		if g == nil || g.MQTT != r.MQTT || !slices.Equal(g.counted(), r.counted()) || g.Count > 0 && g.oldest.Before(reach) {
 			g = &Gauge{}
 			if p, err := journal.ParsePosition(r.Position); err == nil {
 				g.position = &p
@@ -87,7 +87,7 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 func (g *Gauge) open(log *journal.Log) {
 	g.cursor = new(log.Peek(g.position))
 	var filters []wire.Filter
-	for _, text := range g.Filters {
+	for _, text := range g.counted() {
 		if f, err := wire.ParseFilter(text); err == nil {
 			filters = append(filters, f)
 		}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"strings"
 
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -23,7 +24,8 @@ const (
 // Record is what the mesh knows of a reader.
 type Record struct {
 	Name     string   `json:"-"`
-	MQTT     bool     `json:"-"` // it is a session, which gets nothing without filters
+	MQTT     bool     `json:"-"` // it is a session,
+	Queued   []string `json:"-"` // for which messages wait only under these filters
 	Filters  []string `json:"filters,omitempty"`
 	Peer     string   `json:"peer"` // at which it has last read
 	Position string   `json:"position"`
@@ -47,19 +49,44 @@ func (r *Record) Text() []byte {
 }
 
 // Filters select the values that may be records.
-func Filters() []string { return []string{Prefix + "#"} }
+func Filters() []string { return append(sessions.Filters(), Prefix+"#") }
 
 // Records returns the readers that some values tell of. One whose record is malformed has no position.
 func Records(values []journal.Message) (list []Record) {
+	writers := make(map[string]string, len(values))
 	for i := range values {
 		if name, named := strings.CutPrefix(values[i].Topic, Prefix); named {
 			r := Record{Name: name}
 			_ = json.Unmarshal(values[i].Text, &r)
 			list = append(list, r)
 		}
+		writers[values[i].Topic] = values[i].Name
+	}
+	kept := func(yield func(string, []byte) bool) {
+		for i := range values {
+			if !yield(values[i].Topic, values[i].Text) {
+				return
+			}
+		}
+	}
+	for _, s := range sessions.List(kept) {
+		list = append(list, Record{Name: s.ClientID, MQTT: true, Queued: s.Queued, Filters: s.Filters, Peer: writers[s.Topics[0]], Position: s.Position})
 	}
 	return list
 }
 
 // Token is the name that is announced while the reader is connected.
-func (r *Record) Token() string { return Topic(r.Name) }
+func (r *Record) Token() string {
+	if r.MQTT {
+		return sessions.TokenName(r.Name)
+	}
+	return Topic(r.Name)
+}
+
+// counted are the filters whose messages wait for the reader.
+func (r *Record) counted() []string {
+	if r.MQTT {
+		return r.Queued
+	}
+	return r.Filters
+}

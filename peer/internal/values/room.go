@@ -18,10 +18,14 @@ func (t *Table) Holds() int { return t.ceiling }
 // HeldBeside is Holds at a peer before release 0.5.0, whose log has so many bytes.
 func HeldBeside(logBytes int) int { return NewTable(logBytes).ceiling }
 
+// sharedReserve of the smallest table is left to the records of gateways, and to writes that cross.
+const sharedReserve = 2 << 20
+
 // Fit has the table refuse what the smallest table in the mesh, which holds so many bytes, could not take.
 func (t *Table) Fit(smallest int) {
 	t.own = cmp.Or(t.own, t.limit)
-	t.limit = min(t.own, smallest)
+	t.limit = min(t.own, smallest-sharedReserve)
+	t.smallest = smallest
 }
 
 // errNoBytes is the refusal at the limit of bytes.

@@ -16,6 +16,7 @@ const ageError = time.Second
 type Table struct {
 	limit        int  // of bytes, beyond which this peer refuses to set more
 	own          int  // the limit, unless another peer holds less
+	smallest     int  // what that peer holds; 0 if none is known
 	ceiling      int  // of bytes, beyond which it drops the values of others
 	restoring    bool // there is no ceiling
 	maxDeletions int
