@@ -100,6 +100,9 @@ func (d *disk) Sync(name string) error {
 		if f.named && name == d.created {
 			return nil
 		}
+	} else if name == d.created { // a real folder notices that too
+		d.failed = true
+		return fs.ErrNotExist
 	}
 	for _, f := range d.files {
 		f.named = true

@@ -14,8 +14,8 @@ import (
 
 const (
 	// noteRoom says that a peer Subject links behind the sender holds Count bytes of values.
-	noteRoom    wire.NoteKind = "room"
-	maxRoomHops               = 32
+	noteRoom    = wire.NoteKind("room")
+	maxRoomHops = 32
 )
 
 // room is such a note. The zero value is none.
