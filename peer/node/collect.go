@@ -14,6 +14,8 @@ const (
 	// as much, collecting took a quarter of the CPU time of a burst.
 	garbageShare = 10
 	garbageMin   = 16 << 20
+	// pageGarbage is about what a page of the files leaves behind.
+	pageGarbage = 384 << 10
 	// scanShare of the log's limit is the most memory with pointers that a program may have, for a collection to be cheap.
 	scanShare = 8
 )
@@ -28,6 +30,9 @@ type collector struct {
 func (n *Node) noteEvicted() {
 	c := &n.collector
 	evicted := n.mesh.Log().Evicted()
+	if n.store != nil {
+		evicted += n.store.pages * pageGarbage
+	}
 	if evicted-c.evictedThen < uint64(max(n.cfg.RetainBytes/garbageShare, garbageMin)) {
 		return
 	}
