@@ -22,7 +22,7 @@ import (
 // Fleet is some peers, numbered from 1. A peer that is started again keeps its number and its name, and is another run
 // with another ID. Several goroutines may call its methods.
 type Fleet interface {
-	// Engine is local, docker, sim or replicas.
+	// Engine is local, docker, sim, replicas or node.
 	Engine() string
 	// Now is the engine's clock, and Sleep lets time pass. With sim, time is virtual.
 	Now() time.Time

@@ -1,4 +1,4 @@
-// Package framelog keeps the newest frames that simulated peers have sent, for the page's space-time diagram.
+// Package framelog keeps the newest frames that simulated peers or a user's nodes have sent, for the page's space-time diagram.
 //
 // It needs to know no verb: a frame is what package wire cuts off, and its verb is its first word.
 package framelog
@@ -33,6 +33,7 @@ type Packet struct {
 	Due      float64   `json:"due"` // when it arrives if no fault holds it up
 	Arrivals []Arrival `json:"arrivals"`
 	Frames   []Frames  `json:"frames"`
+	Lost     string    `json:"lost,omitempty"` // why it will never arrive, where that is known
 
 	joined int // further writes in it that have not arrived yet
 }
@@ -59,6 +60,8 @@ type Log struct {
 	dropped uint64   // packets before these
 	awaited *Filter
 	arrived bool // a packet that awaited selects has arrived
+
+	bodyBytes int // of the packets that Message has added
 }
 
 // Sent is sim.Tap's.

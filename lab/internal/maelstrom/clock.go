@@ -1,0 +1,63 @@
+package maelstrom
+
+import (
+	"time"
+
+	"hearsay/lab/fleet"
+)
+
+// clock is the network's time. It follows the wall clock, by which the nodes run, unless it is held or slowed down.
+type clock struct {
+	wall    time.Time
+	now     time.Time
+	pace    fleet.Pace
+	stalled time.Duration // of the network's time, in which the lab itself could not run
+}
+
+// Advance takes the time of the wall clock, and delivers the messages that are due.
+func (c *Cluster) Advance(wall time.Time) {
+	passed := wall.Sub(c.clock.wall)
+	c.clock.wall = wall
+	if c.clock.pace.Paused {
+		return
+	}
+	c.clock.now = c.clock.now.Add(time.Duration(float64(passed) * c.clock.pace.Speed))
+	for len(c.network.flying) > 0 && !c.network.flying[0].due.After(c.Now()) {
+		c.Step()
+	}
+}
+
+// Deadline is when, by the wall clock, Advance has a message to deliver. The zero time means never.
+func (c *Cluster) Deadline() time.Time {
+	if c.clock.pace.Paused || len(c.network.flying) == 0 {
+		return time.Time{}
+	}
+	left := min(c.network.flying[0].due.Sub(c.Now()), time.Hour) // more could overflow at a low speed
+	return c.clock.wall.Add(time.Duration(float64(left) / c.clock.pace.Speed))
+}
+
+// Now is the network's time.
+func (c *Cluster) Now() time.Time { return c.clock.now }
+
+// Stalled says that the lab could not run for so long, on an overloaded machine or after Ctrl+Z. No node is blamed for that time.
+func (c *Cluster) Stalled(d time.Duration) {
+	if !c.clock.pace.Slowed() {
+		c.clock.stalled += d
+	}
+}
+
+// awake is the time by which requests become overdue.
+func (c *Cluster) awake() time.Time { return c.clock.now.Add(-c.clock.stalled) }
+
+// Pace is how the network's time passes.
+func (c *Cluster) Pace() fleet.Pace { return c.clock.pace }
+
+// SetPace holds the network, slows it down, or lets it run.
+func (c *Cluster) SetPace(p fleet.Pace) { c.clock.pace = p }
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,229 @@
+// Package maelstrom is the network and the client of nodes that speak the broadcast workload of Jepsen's Maelstrom: one JSON
+// object to a line. It is a state machine without processes, clocks or locks. Package nodefleet is its shell.
+//
+//	protocol.go, topology.go   what the lines are, and which neighbors a node is offered
+//	cluster.go                 the nodes, and the faults that hit them
+//	network.go, clock.go       messages between nodes, and the time by which they travel
+//	client.go                  the lab's own requests
+//	values.go, spans.go        which node has which value, and by which message
+//	problems.go                the sentences for nodes that misbehave
+package maelstrom
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/peer/wire"
+)
+
+// Engine is the name of a fleet of such nodes.
+const Engine = "node"
+
+// MaxNodes is how many nodes there can be. Each is two processes, and has buffers of its own.
+const MaxNodes = 100
+
+// Events that only such a fleet has.
+const (
+	Lacks   fleet.Kind = "lacks"   // a read of Peer lacks Message, which it had acknowledged or listed
+	Refused fleet.Kind = "refused" // Peer answered the broadcast of Message with an error, or not in time
+	Problem fleet.Kind = "problem" // Reason is the text of a fleet.NodeProblem
+)
+
+// Shell carries out what a Cluster decides. No method may block, or call the Cluster.
+type Shell interface {
+	// Write queues a line for a node's standard input. It reports false if MaxBacklog bytes are waiting there.
+	Write(node int, line []byte) bool
+	Queue(events ...fleet.Event)
+}
+
+// Tap sees each message between nodes.
+type Tap interface {
+	Message(from, to int, kind, body string, now, due time.Time) (number uint64)
+	Arrived(number uint64, to int, now time.Time)
+	Lost(number uint64, why string)
+}
+
+// Cluster is all nodes. Call Advance before any other method, so that it knows the time.
+type Cluster struct {
+	shell    Shell
+	tap      Tap
+	topology Topology
+	rng      *rand.Rand
+
+	clock    clock
+	nodes    []*node // the newest run of each
+	network  network
+	values   []*value
+	invented map[string]bool
+	lastID   int // of the client's requests
+	lastSpan uint64
+	spans    []*tracepb.ResourceSpans
+	report   fleet.NodeReport
+}
+
+// node is one run of a node.
+type node struct {
+	fleet.Peer
+	client
+	port
+	holdings []holding           // by value; it may be shorter than Cluster.values
+	links    map[int]string      // the IDs of the neighbors that it can reach, by their numbers
+	spans    *tracepb.ScopeSpans // its part of Cluster.spans, or nil
+}
+
+// New returns a cluster without nodes.
+func New(now time.Time, topology Topology, seed uint64, shell Shell, tap Tap) *Cluster {
+	return &Cluster{
+		shell: shell, tap: tap, topology: topology, rng: rand.New(rand.NewPCG(seed, 0)),
+		clock:    clock{wall: now, now: now, pace: fleet.Pace{Speed: 1}},
+		invented: map[string]bool{},
+		report:   fleet.NodeReport{Topology: string(topology), Types: map[string]int{}},
+	}
+}
+
+// Peers are the nodes, in the order of their numbers.
+func (c *Cluster) Peers() []fleet.Peer {
+	peers := make([]fleet.Peer, len(c.nodes))
+	for i, n := range c.nodes {
+		peers[i] = n.Peer
+	}
+	return peers
+}
+
+// Report returns a copy of the counters and the problems.
+func (c *Cluster) Report() fleet.NodeReport {
+	r := c.report
+	r.Types = maps.Clone(r.Types)
+	r.Problems = append([]fleet.NodeProblem{}, r.Problems...)
+	r.Broadcasts = len(c.values)
+	r.Invented = len(c.invented)
+	r.PerBroadcast = -1
+	if r.Broadcasts > 0 {
+		r.PerBroadcast = quantity.Round3(float64(r.Messages) / float64(r.Broadcasts))
+	}
+	return r
+}
+
+// Check says why a fault cannot be made now.
+func (c *Cluster) Check(f fleet.Fault) error {
+	if err := f.Check(c.Peers()); err != nil || f.Kind != fleet.Start {
+		return err
+	}
+	switch last := slices.Max(f.Peers); {
+	case len(c.nodes) > 0 && last > len(c.nodes):
+		return fleet.Cannot("init has told each node that there are %d, so none can be added: start the lab with more peers", len(c.nodes))
+	case last > MaxNodes:
+		return fleet.Cannot("the lab runs at most %d nodes: ask for fewer peers", MaxNodes)
+	}
+	return nil
+}
+
+// Do makes a fault that has passed Check. The shell does its part to the processes.
+func (c *Cluster) Do(f fleet.Fault) {
+	c.shell.Queue(fleet.Did(c.Now(), f))
+	c.network.faults = c.network.faults.With(f)
+	if len(c.nodes) == 0 {
+		c.nodes = make([]*node, len(f.Peers))
+	}
+	for _, number := range f.Peers {
+		n := c.nodes[number-1]
+		switch f.Kind {
+		case fleet.Start:
+			c.start(number)
+		case fleet.Kill, fleet.Stop:
+			c.end(n, string(f.Kind))
+		case fleet.Pause:
+			n.Paused = true
+			c.emit(n, fleet.Event{Kind: fleet.Paused})
+		case fleet.Resume:
+			n.Paused = false
+			n.resumed = c.awake()
+			c.emit(n, fleet.Event{Kind: fleet.Resumed})
+			c.release(n)
+		}
+	}
+	c.relink()
+}
+
+func (c *Cluster) start(number int) {
+	run := 1
+	if before := c.nodes[number-1]; before != nil {
+		run = before.Run + 1
+	}
+	id := fmt.Sprintf("%04x%0*x", number, wire.IDLen-4, run)
+	n := &node{links: map[int]string{}}
+	n.Peer = fleet.Peer{Number: number, Name: Name(number), ID: id, Run: run, Alive: true, Started: c.Now()}
+	c.nodes[number-1] = n
+	c.emit(n, fleet.Event{Kind: fleet.Started, Far: id})
+	c.sendInit(n)
+}
+
+// Ended takes the end of a process that no fault has ended. Status is its exit status, and stderr its last lines there.
+func (c *Cluster) Ended(number int, status, stderr string) {
+	n := c.nodes[number-1]
+	if !n.Alive {
+		return
+	}
+	if n.givenUp {
+		c.abandon(n, silentAtStart(n.awaited(), stderr))
+		return
+	}
+	c.abandon(n, crashed(n.awaited(), status, stderr))
+}
+
+// abandon ends a node for a problem. The shell kills the process of each node that is not alive.
+func (c *Cluster) abandon(n *node, p problem) {
+	c.complain(n, p)
+	n.failure = p.of(n)
+	c.end(n, p.kind)
+	c.relink()
+}
+
+func (c *Cluster) end(n *node, how string) {
+	n.Alive = false
+	n.Paused = false
+	c.emit(n, fleet.Event{Kind: fleet.Ended, Reason: how})
+	for _, r := range n.pending {
+		c.refuse(n, r, fmt.Errorf("%s ended before it answered", n.Name))
+	}
+	n.pending = nil
+	n.holdings = nil
+	c.release(n)
+}
+
+func (c *Cluster) emit(n *node, e fleet.Event) {
+	if e.At.IsZero() {
+		e.At = c.Now()
+	}
+	e.Peer = n.Number
+	e.Run = n.Run
+	c.shell.Queue(e)
+}
+
+// relink reports the edges of the topology as links, as long as messages can pass there.
+func (c *Cluster) relink() {
+	for _, n := range c.nodes {
+		for _, number := range c.topology.neighbors(n.Number, len(c.nodes)) {
+			far := c.nodes[number-1]
+			passable := far.Alive && !c.network.faults.Apart(n.Number, number)
+			id, linked := n.links[number]
+			switch {
+			case !n.Alive:
+			case linked && !passable:
+				delete(n.links, number)
+				c.emit(n, fleet.Event{Kind: fleet.LinkDown, Far: id, Reason: "fault"})
+			case passable && !linked:
+				n.links[number] = far.ID
+				c.emit(n, fleet.Event{Kind: fleet.LinkUp, Far: far.ID})
+				c.emit(n, fleet.Event{Kind: fleet.LinkEager, Far: far.ID})
+			}
+		}
+	}
+}

@@ -1,0 +1,285 @@
+package maelstrom
+
+import (
+	"cmp"
+	"container/heap"
+	"fmt"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+const (
+	// MaxBacklog bounds, in bytes, what one node has under way, and what waits for one node. Further messages are dropped.
+	MaxBacklog = 2 * MaxLine
+	// messageCost and valueCost are the bytes that a message and each value in it take beside its line.
+	messageCost = 200
+	valueCost   = 40
+	// maxShown is how many bytes of a body the Tap gets.
+	maxShown = 4096
+	// maxTypes is how many types are told apart, and maxTypeLength how long one is. Further ones count as otherTypes.
+	maxTypes      = 32
+	maxTypeLength = 40
+	otherTypes    = "(other)"
+	// slowHop is what a hop takes while time is held or slowed down. Without it no message would ever be seen under way.
+	slowHop = time.Millisecond
+)
+
+// A node may write stormRate lines a second, and stormBurst more at once. Each broadcast adds stormCredit for each node, which
+// is twice what acknowledged flooding to all nodes needs. Further lines are dropped.
+const (
+	stormRate   = 1000
+	stormBurst  = 5000
+	stormCredit = 4
+	stormBytes  = 16 << 10 // so many count as a further line
+)
+
+// So many messages of all nodes, in so short a time and without any delivery, get a note. Many nodes on few cores can storm
+// though none reaches stormRate.
+const (
+	maxFruitless    = 20_000
+	fruitlessWithin = 20 * time.Second
+)
+
+type network struct {
+	fruitless      int       // messages since the last delivery
+	fruitlessSince time.Time // by the wall clock
+
+	faults    fleet.Network
+	flying    flights
+	lastSlow  time.Time // when the last message is due that took a slowHop, without its delay
+	stormedAt time.Time // when a storm was last seen, by the wall clock
+}
+
+// port is a node's place in the network.
+type port struct {
+	open        bool      // it gets messages: it has answered topology, or has sent a message itself
+	parked      []*flight // arrived while it was paused or not open
+	parkedBytes int
+	flyingBytes int
+	debt        float64   // lines beyond its rate
+	debtAt      time.Time // by the wall clock
+	lines       int       // that it has written, without its answers to the client
+}
+
+// flight is a message between nodes.
+type flight struct {
+	number    uint64 // the Tap's
+	from      *node
+	to        int
+	kind      string
+	line      []byte
+	carries   []cargo
+	sent, due time.Time
+	lost      bool
+}
+
+func (m *flight) size() int { return len(m.line) + messageCost + valueCost*len(m.carries) }
+
+// Receive takes a line that a node wrote. It reports false in a storm: the shell should then read that node slowly.
+func (c *Cluster) Receive(number int, l *Line) bool {
+	n := c.nodes[number-1]
+	switch {
+	case !n.Alive:
+	case l.flaw != nil && (l.flaw.kind == kindEndless || n.givenUp):
+		c.abandon(n, *l.flaw)
+	case l.flaw == nil && l.dest == clientName && c.answered(n, l):
+	case !c.admit(n, l):
+		return false
+	case l.flaw != nil:
+		c.complain(n, *l.flaw)
+	case l.dest == clientName:
+		c.strayReply(n, l)
+	case c.named(l.src) == nil && l.src != clientName:
+		c.complain(n, unknownSource(l.src))
+	case c.named(l.dest) == nil:
+		c.bounce(n, l)
+	default:
+		c.send(n, c.named(l.dest), l)
+	}
+	return true
+}
+
+// admit reports whether a line is within the node's rate limit.
+func (c *Cluster) admit(n *node, l *Line) bool {
+	n.lines++
+	n.debt = max(0, n.debt-stormRate*c.clock.wall.Sub(n.debtAt).Seconds())
+	n.debtAt = c.clock.wall
+	// A node may send all values again, one by one, when a neighbor is back.
+	if n.debt < float64(stormBurst+stormCredit*len(c.values)) {
+		n.debt += float64(1 + len(l.raw)/stormBytes)
+		return true
+	}
+	if c.named(l.dest) != nil {
+		c.count(l)
+		c.report.Dropped++
+	}
+	if c.Pace().Slowed() {
+		c.complain(n, timersRunOn())
+		return false
+	}
+	c.network.stormedAt = c.clock.wall
+	c.complain(n, storm(l.raw))
+	return false
+}
+
+func (c *Cluster) storming() bool { return c.clock.wall.Sub(c.network.stormedAt) < 2*answerWithin }
+
+func (c *Cluster) bounce(n *node, l *Line) {
+	c.complain(n, unknownDest(l.dest, len(c.nodes)))
+	if id := l.body["msg_id"]; id != nil {
+		c.write(n, encode(l.dest, n.Name, labBody{Type: "error", InReplyTo: id, Code: codeNodeNotFound, Text: "the lab has no such node"}))
+	}
+}
+
+// count counts a message, and returns the type under which it did.
+func (c *Cluster) count(l *Line) string {
+	kind := cmp.Or(strings.Clone(quantity.Cut(l.kind, maxTypeLength)), "(no type)")
+	kind = strings.ReplaceAll(kind, ",", ";") // filters are lists with commas
+	if c.report.Types[kind] == 0 && len(c.report.Types) >= maxTypes {
+		kind = otherTypes
+	}
+	c.report.Types[kind]++
+	c.report.Messages++
+	c.report.Bytes += len(l.raw)
+	return kind
+}
+
+func (c *Cluster) send(from, to *node, l *Line) {
+	m := &flight{from: from, to: to.Number, kind: c.count(l), line: l.raw, carries: from.load(l.values), sent: c.Now()}
+	if from.flyingBytes+m.size() > MaxBacklog {
+		c.report.Dropped++
+		c.complain(from, tooMuchUnderWay())
+		return
+	}
+	c.countFruitless(from, l)
+	m.due = c.due(from)
+	m.lost = from != to && c.rng.Float64() < float64(c.network.faults.Loss[from.Number])
+	m.number = c.tap.Message(from.Number, m.to, m.kind, shown(l.rawBody), m.sent, m.due)
+	from.flyingBytes += m.size()
+	heap.Push(&c.network.flying, m)
+	// It may wait for the reply before it answers init or topology.
+	if !from.open {
+		from.open = true
+		c.release(from)
+	}
+	c.Advance(c.clock.wall)
+}
+
+func (c *Cluster) countFruitless(from *node, l *Line) {
+	net := &c.network
+	if net.fruitless == 0 || c.clock.wall.Sub(net.fruitlessSince) > fruitlessWithin {
+		net.fruitless = 0
+		net.fruitlessSince = c.clock.wall
+	}
+	net.fruitless++
+	if net.fruitless == maxFruitless && !c.storming() && !c.Pace().Slowed() {
+		c.complain(from, fruitless(l.rawBody))
+	}
+}
+
+func shown(body []byte) string {
+	if len(body) <= maxShown {
+		return string(body)
+	}
+	return fmt.Sprintf("%s… (%d bytes in all)", body[:maxShown], len(body))
+}
+
+// due is when a message arrives that a node sends now.
+func (c *Cluster) due(from *node) time.Time {
+	at := c.Now()
+	if c.Pace().Slowed() {
+		// Each gets a moment of its own, so that a step delivers one.
+		at = later(at.Add(slowHop), c.network.lastSlow.Add(time.Microsecond))
+		c.network.lastSlow = at
+	}
+	// Only a delay lets a message overtake one that was held.
+	at = later(at, c.network.lastSlow)
+	delay := c.network.faults.Delay[from.Number]
+	jitter := time.Duration(c.rng.Int64N(int64(2*delay.By)+1)) - delay.By
+	return at.Add(max(0, delay.Mean+jitter))
+}
+
+// Step moves the network's time to the next message, and delivers that. It reports false if none is under way.
+func (c *Cluster) Step() bool {
+	if len(c.network.flying) == 0 {
+		return false
+	}
+	m := heap.Pop(&c.network.flying).(*flight)
+	m.from.flyingBytes -= m.size()
+	c.clock.now = later(c.Now(), m.due)
+	switch {
+	case m.lost:
+		c.drop(m, "the fault loss hit it")
+	case c.network.faults.Apart(m.from.Number, m.to):
+		c.drop(m, "the network is cut")
+	default:
+		c.deliver(m)
+	}
+	return true
+}
+
+func (c *Cluster) deliver(m *flight) {
+	to := c.nodes[m.to-1]
+	waits := to.Paused || !to.open
+	switch {
+	case !to.Alive:
+		c.drop(m, to.Name+" is down")
+	case waits && to.parkedBytes+m.size() > MaxBacklog:
+		c.complain(to, tooMuchParked())
+		c.drop(m, "too much waits for "+to.Name)
+	case waits:
+		to.parked = append(to.parked, m)
+		to.parkedBytes += m.size()
+	case !c.write(to, m.line):
+		c.drop(m, to.Name+" does not read its input")
+	default:
+		c.tap.Arrived(m.number, m.to, c.Now())
+		c.unload(to, m)
+		to.idle = 0
+	}
+}
+
+// release delivers what was parked for a node, or drops it if the node has ended.
+func (c *Cluster) release(n *node) {
+	parked := n.parked
+	n.parked = nil
+	n.parkedBytes = 0
+	for _, m := range parked {
+		c.deliver(m)
+	}
+}
+
+func (c *Cluster) drop(m *flight, why string) {
+	c.report.Dropped++
+	c.tap.Lost(m.number, why)
+}
+
+func (c *Cluster) write(n *node, line []byte) bool {
+	ok := c.shell.Write(n.Number, line)
+	if !ok && !c.storming() {
+		c.complain(n, notReading())
+	}
+	return ok
+}
+
+// flights is a heap. The message that is due first is on top.
+type flights []*flight
+
+func (h flights) Len() int      { return len(h) }
+func (h flights) Swap(i, k int) { h[i], h[k] = h[k], h[i] }
+func (h *flights) Push(m any)   { *h = append(*h, m.(*flight)) }
+
+func (h flights) Less(i, k int) bool {
+	return cmp.Or(h[i].due.Compare(h[k].due), cmp.Compare(h[i].number, h[k].number)) < 0
+}
+
+func (h *flights) Pop() any {
+	last := len(*h) - 1
+	m := (*h)[last]
+	(*h)[last] = nil
+	*h = (*h)[:last]
+	return m
+}

@@ -1,0 +1,87 @@
+package maelstrom
+
+import (
+	"encoding/binary"
+	"time"
+
+	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
+	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+)
+
+// The spans have the names and attributes of a peer's, so that the same queries find them.
+
+const (
+	outcomeDelivered = "delivered"
+	outcomeDuplicate = "duplicate"
+)
+
+// Spans returns those that were made since the last call.
+func (c *Cluster) Spans() []*tracepb.ResourceSpans {
+	spans := c.spans
+	c.spans = nil
+	for _, n := range c.nodes {
+		n.spans = nil
+	}
+	return spans
+}
+
+// SpanCount is how many spans were made so far.
+func (c *Cluster) SpanCount() uint64 { return c.lastSpan }
+
+func (c *Cluster) publishSpan(n *node, v *value) uint64 {
+	return c.addSpan(n, v, c.Now(), &tracepb.Span{Name: "publish mesh", Kind: tracepb.Span_SPAN_KIND_PRODUCER})
+}
+
+// hopSpan begins when the sender got the value, as a bar of the page's waterfall does. That of a duplicate begins when it was sent.
+func (c *Cluster) hopSpan(to *node, m *flight, x cargo, outcome string) uint64 {
+	start := x.since
+	if outcome == outcomeDuplicate {
+		start = m.sent
+	}
+	return c.addSpan(to, c.values[x.index], start, processSpan(x.span,
+		textAttr("hearsay.outcome", outcome),
+		textAttr("hearsay.peer.id", m.from.ID),
+		textAttr("hearsay.peer.name", m.from.Name),
+		textAttr("hearsay.type", m.kind),
+		intAttr("hearsay.hop", int(x.hops)+1),
+	))
+}
+
+// readSpan is a delivery that only a read has shown.
+func (c *Cluster) readSpan(n *node, v *value) uint64 {
+	return c.addSpan(n, v, c.Now(), processSpan(v.root, textAttr("hearsay.outcome", outcomeDelivered), textAttr("hearsay.reason", typeRead)))
+}
+
+func processSpan(parent uint64, attrs ...*commonpb.KeyValue) *tracepb.Span {
+	return &tracepb.Span{Name: "process mesh", Kind: tracepb.Span_SPAN_KIND_CONSUMER, ParentSpanId: spanID(parent), Attributes: attrs}
+}
+
+// addSpan completes a span that ends now, and returns its ID.
+func (c *Cluster) addSpan(n *node, v *value, start time.Time, s *tracepb.Span) uint64 {
+	c.lastSpan++
+	s.TraceId = v.trace[:]
+	s.SpanId = spanID(c.lastSpan)
+	s.StartTimeUnixNano = uint64(start.UnixNano())
+	s.EndTimeUnixNano = max(uint64(c.Now().UnixNano()), s.StartTimeUnixNano+1) // Jaeger warns of a span without a duration
+	s.Attributes = append(s.Attributes, textAttr("messaging.message.id", v.message.ID), intAttr("hearsay.value", v.number()))
+	if n.spans == nil {
+		n.spans = &tracepb.ScopeSpans{}
+		resource := &resourcepb.Resource{Attributes: []*commonpb.KeyValue{
+			textAttr("service.name", n.Name), textAttr("service.instance.id", n.Name), textAttr("hearsay.id", n.ID),
+		}}
+		c.spans = append(c.spans, &tracepb.ResourceSpans{Resource: resource, ScopeSpans: []*tracepb.ScopeSpans{n.spans}})
+	}
+	n.spans.Spans = append(n.spans.Spans, s)
+	return c.lastSpan
+}
+
+func spanID(id uint64) []byte { return binary.BigEndian.AppendUint64(nil, id) }
+
+func textAttr(key, text string) *commonpb.KeyValue {
+	return &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_StringValue{StringValue: text}}}
+}
+
+func intAttr(key string, number int) *commonpb.KeyValue {
+	return &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_IntValue{IntValue: int64(number)}}}
+}

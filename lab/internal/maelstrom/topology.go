@@ -1,0 +1,53 @@
+package maelstrom
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+)
+
+// Topology says which neighbors each node is offered. A node may send to any other all the same.
+type Topology string
+
+// Grid is the default, as in Maelstrom.
+const Grid Topology = "grid"
+
+var topologies = []string{"grid", "line", "total", "tree", "tree2", "tree3", "tree4"}
+
+// UnmarshalText accepts Maelstrom's names.
+func (t *Topology) UnmarshalText(text []byte) error {
+	if !slices.Contains(topologies, string(text)) {
+		return fmt.Errorf("%.40q is no topology: write it as one of %s", text, strings.Join(topologies, ", "))
+	}
+	*t = Topology(text)
+	return nil
+}
+
+// neighbors are those of a node among so many.
+func (t Topology) neighbors(node, count int) (list []int) {
+	for other := 1; other <= count; other++ {
+		if other != node && t.adjacent(min(node, other)-1, max(node, other)-1, count) {
+			list = append(list, other)
+		}
+	}
+	return list
+}
+
+// adjacent takes places that count from 0.
+func (t Topology) adjacent(low, high, count int) bool {
+	switch t {
+	case "total":
+		return true
+	case "line":
+		return high == low+1
+	case "tree", "tree2":
+		return low == (high-1)/2
+	case "tree3":
+		return low == (high-1)/3
+	case "tree4":
+		return low == (high-1)/4
+	}
+	width := int(math.Ceil(math.Sqrt(float64(count))))
+	return high == low+width || high == low+1 && high%width != 0
+}

@@ -1,0 +1,180 @@
+package maelstrom
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"strconv"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/peer/wire"
+)
+
+// Only a read proves that a node has a value. Messages say from where it came, and when.
+
+const (
+	// firstValue is above a node's counters and below its timestamps, and any number type holds it exactly. The values
+	// count up from it, so that a node can compress them.
+	firstValue = 7_000_001
+	// maxValues bounds the broadcasts of one lab, since each read lists them all. Further ones are refused.
+	maxValues = 50_000
+	// maxInvented is how many invented values are told apart. The count stops there.
+	maxInvented = 1000
+	// maxCopies is how many duplicates of a value at one node get a span. The report counts all.
+	maxCopies = 8
+	// maxLabel is how many bytes of a label are kept.
+	maxLabel = 200
+)
+
+// LabelMark stands between the label and the value in a message's text.
+const LabelMark = " = "
+
+type value struct {
+	index   int
+	message fleet.Message // it never changes, so events share it
+	trace   [16]byte
+	root    uint64 // the span of the broadcast
+	void    bool   // its broadcast got a definite error, so no node may have it
+}
+
+func (v *value) number() int { return firstValue + v.index }
+
+// holding is how one run of a node stands to one value.
+type holding struct {
+	span          uint64    // that brought the value; 0 if none has
+	since         time.Time // its arrival, or the last read after that which lacked it
+	expectedAfter int       // reads with a higher ID should list the value; 0 if none should
+	hops          int32     // 0 at the node that got the broadcast, and if no message was recognized
+	copies        uint8
+	listed        bool // by the last read
+}
+
+func (n *node) holding(index int) *holding {
+	if missing := index + 1 - len(n.holdings); missing > 0 {
+		n.holdings = append(n.holdings, make([]holding, missing)...)
+	}
+	return &n.holdings[index]
+}
+
+// cargo is a value in a message, and how it came to the sender.
+type cargo struct {
+	since time.Time
+	span  uint64
+	index int32
+	hops  int32
+}
+
+func (c *Cluster) newValue(n *node, label string) *value {
+	v := &value{index: len(c.values)}
+	c.values = append(c.values, v)
+	// Runs with one seed may share a Jaeger, so the time is a part of the ID.
+	binary.BigEndian.PutUint64(v.trace[:8], c.rng.Uint64()^uint64(c.clock.wall.UnixNano()))
+	binary.BigEndian.PutUint64(v.trace[8:], c.rng.Uint64())
+	text := strconv.Itoa(v.number())
+	if label != "" {
+		text = quantity.Cut(label, maxLabel) + LabelMark + text
+	}
+	seq := uint64(v.number())
+	v.message = fleet.Message{
+		ID: wire.MessageID(wire.NewOrigin(wire.ID(n.ID), 0), seq), Origin: n.ID, Name: n.Name, Seq: seq,
+		TraceID: hex.EncodeToString(v.trace[:]), Time: c.Now().Format(time.RFC3339Nano), Text: text,
+	}
+	c.emit(n, fleet.Event{Kind: fleet.Said, Message: &v.message})
+	v.root = c.publishSpan(n, v)
+	*n.holding(v.index) = holding{span: v.root, since: c.Now()}
+	return v
+}
+
+// load returns the values in a message of this node. A number that the node cannot know as a value is something else.
+func (n *node) load(indexes []int) (list []cargo) {
+	for _, index := range indexes {
+		if index < len(n.holdings) && n.holdings[index].span != 0 {
+			h := &n.holdings[index]
+			list = append(list, cargo{since: h.since, span: h.span, index: int32(index), hops: h.hops})
+		}
+	}
+	return list
+}
+
+// unload takes the values of a message that has arrived. The first message with a value is its hop.
+func (c *Cluster) unload(to *node, m *flight) {
+	for _, x := range m.carries {
+		h := to.holding(int(x.index))
+		if h.span == 0 {
+			*h = holding{span: c.hopSpan(to, m, x, outcomeDelivered), since: c.Now(), hops: x.hops + 1}
+			continue
+		}
+		c.report.Duplicates++
+		if h.copies < maxCopies {
+			h.copies++
+			c.hopSpan(to, m, x, outcomeDuplicate)
+		}
+	}
+}
+
+// compare reports how a read differs from the node's last one.
+func (c *Cluster) compare(n *node, r *request, l *Line) {
+	for _, text := range l.strange {
+		c.invent(n, text, "which was never broadcast: keep each value as the number that it came as, and nothing else")
+	}
+	listed := make([]bool, len(c.values))
+	for _, index := range l.values {
+		switch {
+		case index >= len(c.values):
+			c.invent(n, strconv.Itoa(firstValue+index), "which was not broadcast yet: keep only values that a message has brought")
+		case c.values[index].void:
+			c.invent(n, strconv.Itoa(firstValue+index), "whose broadcast got a definite error: use code 13 if a request may take effect")
+		default:
+			listed[index] = true
+		}
+	}
+	for _, v := range c.values {
+		h := n.holding(v.index)
+		switch {
+		case !listed[v.index]:
+			c.lacks(n, v, r)
+		case !h.listed:
+			c.gained(n, v, r)
+		}
+	}
+}
+
+func (c *Cluster) gained(n *node, v *value, r *request) {
+	h := n.holding(v.index)
+	if h.span == 0 {
+		h.span = c.readSpan(n, v)
+		h.since = c.Now()
+		c.report.Unrecognized++
+		c.complain(n, unrecognized(v.number()))
+	}
+	h.listed = true
+	c.network.fruitless = 0
+	h.expectedAfter = r.id
+	message := v.message
+	message.Hops = int(h.hops)
+	c.emit(n, fleet.Event{At: h.since, Kind: fleet.Delivered, Message: &message})
+}
+
+func (c *Cluster) lacks(n *node, v *value, r *request) {
+	h := n.holding(v.index)
+	h.listed = false
+	h.since = later(h.since, r.at)
+	if h.span != 0 && !v.void {
+		n.idle = 0 // it may store the value by a timer, and the reads must time that
+	}
+	if h.expectedAfter > 0 && r.id > h.expectedAfter {
+		h.expectedAfter = 0
+		c.emit(n, fleet.Event{Kind: Lacks, Message: &v.message})
+	}
+}
+
+func (c *Cluster) invent(n *node, text, why string) {
+	if c.invented[text] || len(c.invented) == maxInvented {
+		return
+	}
+	c.invented[text] = true
+	p := invented(text, why)
+	c.complain(n, p)
+	c.emit(n, fleet.Event{Kind: fleet.Strange, Reason: p.text})
+}

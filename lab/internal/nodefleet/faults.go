@@ -1,0 +1,118 @@
+package nodefleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
+)
+
+const (
+	// startWithin is how long nodes may take for init and topology. They start at once, so each adds startEach.
+	startWithin = 10 * time.Second
+	startEach   = 500 * time.Millisecond
+	// exitWithin is how long a node may take to exit, after SIGTERM or the end of its input. Then it is killed.
+	exitWithin = 2 * time.Second
+)
+
+func (f *Fleet) Can(fleet.FaultKind) error { return nil }
+
+func (f *Fleet) Do(ctx context.Context, fault fleet.Fault) error {
+	f.doing.Lock()
+	defer f.doing.Unlock()
+	defer f.flush()
+	hit, err := f.apply(fault)
+	if err != nil {
+		return err
+	}
+	switch fault.Kind {
+	case fleet.Start:
+		for _, p := range hit {
+			f.run(p)
+		}
+		return f.awaitStart(ctx, hit)
+	case fleet.Kill:
+		finish(hit, 0)
+	case fleet.Stop:
+		signalAll(hit, fault.Kind)
+		finish(hit, exitWithin)
+	case fleet.Pause, fleet.Resume:
+		signalAll(hit, fault.Kind)
+	}
+	return nil
+}
+
+// apply has the cluster make a fault, and returns the processes that it hits.
+func (f *Fleet) apply(fault fleet.Fault) (hit []*process, err error) {
+	f.lock()
+	defer f.unlock()
+	if f.life.Err() != nil {
+		return nil, errClosed
+	}
+	if err := f.cluster.Check(fault); err != nil {
+		return nil, err
+	}
+	for _, number := range fault.Peers {
+		if fault.Kind == fleet.Start {
+			f.prepare(number)
+		}
+		hit = append(hit, f.processes[number])
+	}
+	f.cluster.Do(fault)
+	return hit, nil
+}
+
+// awaitStart waits until the nodes have answered init and topology, and ends those that do not.
+func (f *Fleet) awaitStart(ctx context.Context, all []*process) error {
+	starting := func(p *process) bool { return errors.Is(f.cluster.Started(p.number), maelstrom.ErrStarting) }
+	limited, cancel := context.WithTimeout(ctx, startWithin+startEach*time.Duration(len(all)))
+	defer cancel()
+	err := f.until(limited, func() bool { return !slices.ContainsFunc(all, starting) })
+	if ctx.Err() != nil || errors.Is(err, errClosed) {
+		return err
+	}
+	var failed []*process
+	f.lock()
+	for _, p := range all {
+		if starting(p) {
+			f.cluster.GiveUp(p.number)
+		}
+		if f.cluster.Started(p.number) != nil {
+			p.input.close()
+			failed = append(failed, p)
+		}
+	}
+	f.unlock()
+	if len(failed) == 0 {
+		return nil
+	}
+	finish(failed, exitWithin)
+	f.lock()
+	defer f.unlock()
+	return cmp.Or(f.cluster.Started(failed[0].number), errClosed)
+}
+
+func signalAll(all []*process, fault fleet.FaultKind) {
+	for _, p := range all {
+		p.kept.signal(fault)
+	}
+}
+
+// finish gives processes some time to exit, kills them, and waits until they have gone.
+func finish(all []*process, grace time.Duration) {
+	deadline := time.Now().Add(grace)
+	for _, p := range all {
+		select {
+		case <-p.gone:
+		case <-time.After(time.Until(deadline)):
+			p.kill()
+		}
+	}
+	for _, p := range all {
+		<-p.gone
+	}
+}

@@ -1,0 +1,227 @@
+// Package nodefleet is a fleet of a user's own program, which speaks Maelstrom's protocol. It is the shell around package
+// maelstrom: it has the processes, their pipes and the clock.
+package nodefleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/framelog"
+	"hearsay/lab/internal/maelstrom"
+	"hearsay/peer/node"
+)
+
+const (
+	// tick is how often reads are sent, and watchers get what has happened.
+	tick = 10 * time.Millisecond
+	// stallFrom is how long a tick may take before the rest counts as a stall of the lab.
+	stallFrom = 3 * tick
+	// maxUntold is how many spans may wait for the watchers. Beyond it the nodes' output waits for them.
+	maxUntold = 50_000
+)
+
+var errClosed = errors.New("the lab has ended")
+
+// Config describes the nodes.
+type Config struct {
+	Command  string             // for sh -c
+	Topology maelstrom.Topology // a grid by default
+	Seed     uint64
+	Spans    func(...*tracepb.ResourceSpans)
+}
+
+// Fleet is a fleet.Fleet.
+type Fleet struct {
+	fleet.Hub // events are queued under mu, and told without it
+	cfg       Config
+	frames    framelog.Log
+	life      context.Context
+	end       context.CancelFunc
+	work      sync.WaitGroup
+	doing     sync.Mutex // one fault at a time; taken before mu
+	flushing  sync.Mutex // keeps spans in order; taken before mu
+
+	mu        sync.Mutex // of all that follows
+	cluster   *maelstrom.Cluster
+	processes map[int]*process // the newest of each node
+	stderr    map[int]*tail
+	due       *time.Timer // fires at the cluster's deadline
+	told      uint64      // spans
+}
+
+// New returns a fleet without nodes. The first start says how many there are.
+func New(c Config) (*Fleet, error) {
+	if err := supported(); err != nil {
+		return nil, err
+	}
+	f := &Fleet{cfg: c, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0)}
+	f.life, f.end = context.WithCancel(context.Background())
+	f.cluster = maelstrom.New(time.Now(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
+	f.work.Go(f.deliver)
+	f.work.Go(f.poll)
+	return f, nil
+}
+
+// shell is the fleet as the cluster sees it, with mu held.
+type shell Fleet
+
+func (s *shell) Write(node int, line []byte) bool { return s.processes[node].input.put(line) }
+
+// lock takes mu, and brings the cluster up to the present.
+func (f *Fleet) lock() {
+	f.mu.Lock()
+	f.cluster.Advance(time.Now())
+}
+
+func (f *Fleet) unlock() {
+	if deadline := f.cluster.Deadline(); !deadline.IsZero() {
+		f.due.Reset(time.Until(deadline))
+	}
+	f.mu.Unlock()
+}
+
+// locked runs do between lock and unlock.
+func (f *Fleet) locked(do func()) {
+	f.lock()
+	defer f.unlock()
+	do()
+}
+
+// deliver wakes the cluster for delayed messages. It has a goroutine of its own, so that a slow watcher adds no delay.
+func (f *Fleet) deliver() {
+	for {
+		select {
+		case <-f.life.Done():
+			return
+		case <-f.due.C:
+			f.locked(func() {})
+		}
+	}
+}
+
+func (f *Fleet) poll() {
+	last := time.Now()
+	for (fleet.WallClock{}).Sleep(f.life, tick) == nil {
+		f.lock()
+		f.cluster.Stalled(max(0, time.Since(last)-stallFrom))
+		last = time.Now()
+		f.cluster.Poll()
+		f.unlock()
+		f.flush()
+	}
+}
+
+// flush gives the watchers all events and spans so far.
+func (f *Fleet) flush() {
+	f.flushing.Lock()
+	defer f.flushing.Unlock()
+	f.lock()
+	spans := f.cluster.Spans()
+	f.told = f.cluster.SpanCount()
+	f.unlock()
+	f.Tell()
+	if len(spans) > 0 {
+		f.cfg.Spans(spans...)
+	}
+}
+
+// until waits for a condition, which is called with mu held.
+func (f *Fleet) until(ctx context.Context, condition func() bool) error {
+	for {
+		f.lock()
+		holds := condition()
+		f.unlock()
+		if holds {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-f.life.Done():
+			return errClosed
+		case <-time.After(tick):
+		}
+	}
+}
+
+func (f *Fleet) Engine() string { return maelstrom.Engine }
+
+// Foreign is for fleet.Foreign.
+func (f *Fleet) Foreign() bool { return true }
+
+func (f *Fleet) Peers() []fleet.Peer {
+	f.lock()
+	defer f.unlock()
+	return f.cluster.Peers()
+}
+
+func (f *Fleet) Status(context.Context, int) (*node.Status, error) {
+	return nil, fleet.Cannot("Maelstrom's protocol has no status")
+}
+
+// Report returns the counters and the problems so far.
+func (f *Fleet) Report() fleet.NodeReport {
+	f.lock()
+	defer f.unlock()
+	r := f.cluster.Report()
+	r.Command = f.cfg.Command
+	return r
+}
+
+// Broken reports whether a node has broken the protocol.
+func (f *Fleet) Broken() bool {
+	f.lock()
+	defer f.unlock()
+	return f.cluster.Broken()
+}
+
+// Publish broadcasts the next value, for which text is only a label. It waits for the node's answer, unless the network is
+// held or slowed down: the node may need the network to answer.
+func (f *Fleet) Publish(ctx context.Context, peer int, text []byte) (published fleet.Published, err error) {
+	answer := make(chan error, 1)
+	interrupted := f.until(ctx, func() bool {
+		published, err = f.cluster.Broadcast(peer, string(text), func(err error) { answer <- err })
+		return !errors.Is(err, maelstrom.ErrStarting)
+	})
+	defer f.Tell()
+	if err != nil || f.Pace().Slowed() {
+		return published, cmp.Or(interrupted, err)
+	}
+	select {
+	case err = <-answer:
+	case <-ctx.Done():
+		err = fmt.Errorf("%s has not answered the broadcast", maelstrom.Name(peer))
+	case <-f.life.Done():
+		err = errClosed
+	}
+	return published, err
+}
+
+// ReadAll waits for the answers to all broadcasts, and then reads each running node. Watchers know the result when it returns.
+// It does not wait for a fleet that is Broken.
+func (f *Fleet) ReadAll(ctx context.Context) error {
+	defer f.flush()
+	idle := func() bool { return !f.cluster.Busy() || f.cluster.Broken() }
+	if err := f.until(ctx, idle); err != nil {
+		return err
+	}
+	f.locked(f.cluster.ReadAll)
+	return f.until(ctx, idle)
+}
+
+// Close returns when all processes have ended, with all that they have started.
+func (f *Fleet) Close() error {
+	f.end()
+	f.doing.Lock()
+	defer f.doing.Unlock()
+	f.work.Wait()
+	f.flush()
+	return nil
+}

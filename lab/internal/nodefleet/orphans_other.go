@@ -1,0 +1,10 @@
+//go:build unix && !linux
+
+package nodefleet
+
+import "os/exec"
+
+// Only Linux lets the keeper adopt processes that have left the node's process group.
+
+func adoptOrphans(*exec.Cmd) {}
+func killOrphans()           {}

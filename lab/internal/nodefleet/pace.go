@@ -1,0 +1,70 @@
+package nodefleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/framelog"
+)
+
+const (
+	// leastSpeed is the simulator's.
+	leastSpeed = 1e-5
+	// stepWithin is how long a step waits for a node to send something.
+	stepWithin = time.Second
+)
+
+// Now is the network's time. It falls behind the wall clock while the network is held.
+func (f *Fleet) Now() time.Time {
+	f.lock()
+	defer f.unlock()
+	return f.cluster.Now()
+}
+
+func (f *Fleet) Sleep(ctx context.Context, d time.Duration) error {
+	end := f.Now().Add(d)
+	return f.until(ctx, func() bool { return !f.cluster.Now().Before(end) })
+}
+
+// Frames are the newest messages between nodes.
+func (f *Fleet) Frames() *framelog.Log { return &f.frames }
+
+// Pace is how the network's time passes.
+func (f *Fleet) Pace() fleet.Pace {
+	f.lock()
+	defer f.unlock()
+	return f.cluster.Pace()
+}
+
+// SetPace holds the network, slows it down, or lets it run. The processes run on, and so do their timers.
+func (f *Fleet) SetPace(p fleet.Pace) error {
+	if p.Speed < leastSpeed || p.Speed > 1 {
+		return fmt.Errorf("the speed is %v: choose one from %.5f to 1", p.Speed, leastSpeed)
+	}
+	f.locked(func() { f.cluster.SetPace(p) })
+	return nil
+}
+
+// Step holds the network, and delivers messages up to the first that the filter selects. It reports false if none comes.
+func (f *Fleet) Step(filter framelog.Filter) (arrived bool, err error) {
+	defer f.flush()
+	f.lock()
+	f.cluster.SetPace(fleet.Pace{Paused: true, Speed: f.cluster.Pace().Speed})
+	f.frames.Await(filter)
+	f.unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), stepWithin)
+	defer cancel()
+	err = f.until(ctx, func() bool {
+		for !arrived && f.cluster.Step() {
+			arrived = f.frames.HasArrived()
+		}
+		return arrived
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return false, nil
+	}
+	return arrived, err
+}

@@ -1,0 +1,137 @@
+package nodefleet
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"hearsay/lab/internal/maelstrom"
+)
+
+const (
+	// stormPause is how long the lab waits after a line of a storm. The node's pipe fills, and that slows the node down.
+	stormPause = time.Millisecond
+	// drainWithin is how long the pipes of an ended node are read. Only a process that has escaped keeps them open.
+	drainWithin = time.Second
+)
+
+// process is one run of a node.
+type process struct {
+	number int
+	run    int
+	input  *inbox
+	stderr *tail
+	kept   *kept // nil if it could not be started
+	life   context.Context
+	kill   context.CancelFunc
+	gone   chan struct{} // closed when it has ended, and the cluster knows
+}
+
+// pipes are the lab's ends of a process's standard streams.
+type pipes struct{ stdin, stdout, stderr *os.File }
+
+// prepare makes the next process of a node, so that lines can be queued for it. The caller holds mu.
+func (f *Fleet) prepare(number int) {
+	p := &process{number: number, run: 1, input: newInbox(), gone: make(chan struct{})}
+	p.life, p.kill = context.WithCancel(f.life)
+	if before := f.processes[number]; before != nil {
+		p.run = before.run + 1
+	} else {
+		f.stderr[number] = &tail{}
+	}
+	p.stderr = f.stderr[number]
+	p.stderr.begin(p.run)
+	f.processes[number] = p
+}
+
+// run starts a process, and serves it until it has ended.
+func (f *Fleet) run(p *process) {
+	kept, err := spawn(f.cfg.Command)
+	if err != nil {
+		f.ended(p, "it could not be started: "+err.Error())
+		return
+	}
+	p.kept = kept
+	context.AfterFunc(p.life, kept.release)
+	var streams sync.WaitGroup
+	streams.Go(func() { p.input.copyTo(kept.stdin) })
+	streams.Go(func() { f.readOutput(p, kept.stdout) })
+	streams.Go(func() { f.readStderr(p, kept.stderr) })
+	f.work.Go(func() {
+		status := kept.wait()
+		p.input.close()
+		overdue := time.AfterFunc(drainWithin, kept.close)
+		streams.Wait()
+		overdue.Stop()
+		kept.close()
+		f.ended(p, status)
+	})
+}
+
+func (p pipes) close() { closeAll(p.stdin, p.stdout, p.stderr) }
+
+func closeAll(files ...*os.File) {
+	for _, file := range files {
+		_ = file.Close() // a pipe has nothing to flush, and may be closed already
+	}
+}
+
+func (f *Fleet) ended(p *process, status string) {
+	f.lock()
+	defer f.unlock()
+	if f.isCurrent(p) {
+		f.cluster.Ended(p.number, status, p.stderr.lastWords())
+	}
+	p.kill()
+	close(p.gone)
+}
+
+// isCurrent reports whether the cluster should hear of a process. The caller holds mu.
+func (f *Fleet) isCurrent(p *process) bool { return f.processes[p.number] == p && f.life.Err() == nil }
+
+func (f *Fleet) readOutput(p *process, from io.Reader) {
+	r := bufio.NewReader(from)
+	for p.life.Err() == nil {
+		line, err := readLine(r, maelstrom.MaxLine)
+		endless := len(line) > maelstrom.MaxLine
+		if endless || len(bytes.TrimSpace(line)) > 0 {
+			f.receive(p, maelstrom.Parse(line))
+		}
+		if endless {
+			p.kill()
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+func (f *Fleet) receive(p *process, line *maelstrom.Line) {
+	f.lock()
+	storm := f.isCurrent(p) && !f.cluster.Receive(p.number, line)
+	behind := f.cluster.SpanCount()-f.told > maxUntold
+	f.unlock()
+	if storm {
+		time.Sleep(stormPause)
+	}
+	if behind {
+		f.flush()
+	}
+}
+
+// readLine returns a line with its line break, or a part of it that is longer than limit, or what came before an error.
+func readLine(r *bufio.Reader, limit int) (line []byte, err error) {
+	for len(line) <= limit {
+		part, err := r.ReadSlice('\n')
+		line = append(line, part...)
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return line, err
+		}
+	}
+	return line, nil
+}

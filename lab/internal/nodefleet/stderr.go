@@ -1,0 +1,106 @@
+package nodefleet
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+const (
+	// maxTail is how many lines of a node's standard error are kept for the page, and maxLogLine how many bytes of each.
+	maxTail    = 200
+	maxLogLine = 1000
+	// logBatch is how many lines are read in a tick. A node that logs faster has to wait.
+	logBatch = 200
+	// lastLines are quoted when a node ends, each up to lastLineLength bytes.
+	lastLines      = 4
+	lastLineLength = 160
+)
+
+// Stderr is the end of a node's standard error, over all its runs.
+type Stderr struct {
+	Lines   []string `json:"lines"`
+	Omitted int      `json:"omitted"` // lines before these
+}
+
+// Stderr returns that of a node.
+func (f *Fleet) Stderr(number int) (Stderr, error) {
+	f.lock()
+	t := f.stderr[number]
+	f.unlock()
+	if t == nil {
+		return Stderr{}, fmt.Errorf("there is no peer %d", number)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return Stderr{Lines: append([]string{}, t.lines...), Omitted: t.count - len(t.lines)}, nil
+}
+
+func (f *Fleet) readStderr(p *process, from io.Reader) {
+	r := bufio.NewReader(from)
+	cut := false // the rest of a long line is skipped
+	batchEnd := time.Now().Add(tick)
+	for count := 1; ; count++ {
+		line, err := readLine(r, maxLogLine)
+		if len(line) > 0 && !cut {
+			text := shorten(strings.TrimRight(string(line), "\r\n"), maxLogLine)
+			p.stderr.add(text)
+			f.Queue(fleet.Event{At: f.Now(), Kind: fleet.Log, Peer: p.number, Run: p.run, Reason: quantity.Plain(text)})
+		}
+		if err != nil {
+			return
+		}
+		cut = !bytes.HasSuffix(line, []byte("\n"))
+		if count%logBatch == 0 {
+			f.Tell()
+			time.Sleep(time.Until(batchEnd))
+			batchEnd = time.Now().Add(tick)
+		}
+	}
+}
+
+func shorten(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	return quantity.Cut(text, most) + "…"
+}
+
+// tail is the newest lines of a node.
+type tail struct {
+	mu      sync.Mutex
+	lines   []string
+	count   int // of all lines
+	earlier int // of those before the present run
+}
+
+func (t *tail) add(line string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.count++
+	t.lines = append(t.lines[max(0, len(t.lines)+1-maxTail):], strings.ReplaceAll(line, "\t", "    "))
+}
+
+func (t *tail) begin(run int) {
+	if run > 1 {
+		t.add(fmt.Sprintf("-- started again (run %d)", run))
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.earlier = t.count
+}
+
+// lastWords are the last lines of the present run, as one.
+func (t *tail) lastWords() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := t.lines[len(t.lines)-min(lastLines, t.count-t.earlier):]
+	return quantity.Join(last, " | ", func(line string) string { return shorten(strings.TrimSpace(line), lastLineLength) })
+}
