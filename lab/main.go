@@ -5,6 +5,7 @@
 //	go run ./lab explain last                       how a message travelled
 //	go run ./lab up --engine docker                 the same for the peers of a compose project
 //	go run ./lab run lab/scenarios/FILE.yaml        a story with expectations, and its evidence
+//	go run ./lab --node 'python3 node.py'           your own node, written for Maelstrom, in the place of the peers
 //	go run ./lab sim --peers 1000 --kill 80%        thousands of peers in virtual time
 //
 // Exit codes: 0 good; 1 an expectation failed, a peer misses a message, or a violation was found; 2 bad usage
@@ -32,6 +33,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/fleet/local"
+	"hearsay/lab/internal/nodefleet"
 	peer "hearsay/peer/cli"
 )
 
@@ -84,6 +86,7 @@ type streams struct {
 func main() {
 	local.Main()  // a local peer is this program in another role,
 	docker.Main() // and so is the keeper of containers
+	nodefleet.Main()
 	programName = peer.CalledAs(os.Args[0], usualName)
 	ends := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // as nohup has it

@@ -10,6 +10,7 @@ import (
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/fleet/local"
 	"hearsay/lab/fleet/role"
+	"hearsay/lab/internal/nodefleet"
 )
 
 // asLab has the test program be the lab, as a process of its own.
@@ -18,6 +19,7 @@ const asLab = "the lab"
 func TestMain(m *testing.M) {
 	local.Main()
 	docker.Main()
+	nodefleet.Main()
 	role.Main(asLab, func() int { main(); return 0 })
 	dir, err := os.MkdirTemp("", "hearsay-lab-")
 	if err != nil {

@@ -26,6 +26,7 @@ type runCmd struct {
 	Seed   uint64         `default:"1" help:"What is left to chance, such as which peers half stands for, comes from this number. With sim, all of the run does."`
 	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Folders are kept of those that fail." placeholder:"A..B"`
 	Out    string         `help:"The folder for the evidence. One that holds an earlier run is made anew. Default: one among the system's temporary ones." placeholder:"DIR"`
+	nodeFlags
 	openFlag
 	dataFlag
 	Image string `help:"With --engine docker: the containers' image. It may be of another system: see docs/other-systems.md." default:"${image}" placeholder:"IMAGE"`
@@ -41,6 +42,9 @@ type job struct {
 
 // Run reads all the files before anything starts.
 func (c *runCmd) Run(ctx context.Context, s streams) error {
+	if err := c.checkNode(c.Engine); err != nil {
+		return misused(err)
+	}
 	all, err := c.load(s)
 	if err != nil {
 		return err
@@ -122,9 +126,13 @@ func loadScenario(name string) (*scenario.Scenario, error) {
 	if info, statErr := os.Stat(name); !errors.Is(statErr, os.ErrNotExist) && (statErr != nil || !info.IsDir()) {
 		return nil, err
 	}
+	sc, noExercise := loadExercise(name)
+	if noExercise == nil {
+		return sc, nil
+	}
 	sc, unknown := lesson.Shipped(name)
 	if unknown != nil {
-		return nil, fmt.Errorf("%w; %w", err, unknown)
+		return nil, fmt.Errorf("%w; %w; %w", err, unknown, noExercise)
 	}
 	sc.File = name // the command that repeats the run has it
 	return sc, nil
@@ -164,7 +172,7 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 	started := time.Now()
 	cfg := j.scenario.Engine(c.Engine, j.seed)
 	cfg.Image, cfg.Open = c.Image, c.Open
-	e, err := engine.New(ctx, cfg)
+	e, err := engine.New(ctx, c.withNode(cfg))
 	if err != nil {
 		return nil, misused(err)
 	}
@@ -184,7 +192,7 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 	folder.Begin(f.Engine(), how.Began)
 	defer f.Watch(folder.Event)()
 	if !j.quiet {
-		fmt.Fprintf(s.out, "%s: engine %s, seed %d\n", j.scenario.Name, c.Engine, j.seed)
+		fmt.Fprintf(s.out, "%s: engine %s, seed %d\n", j.scenario.Name, f.Engine(), j.seed)
 		how.Progress = func(at time.Duration, text string) { fmt.Fprintf(s.out, "%7.2f s  %s\n", at.Seconds(), text) }
 	}
 	res, err := scenario.Run(ctx, j.scenario, e, how)
@@ -221,7 +229,7 @@ func (c *runCmd) command(j job) []string {
 	if c.Data {
 		command = append(command, "--data")
 	}
-	return command
+	return append(command, c.nodeArgs()...)
 }
 
 func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {

@@ -17,6 +17,7 @@ import (
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/news"
+	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/watch"
 	"hearsay/lab/web"
 )
@@ -28,6 +29,7 @@ type upCmd struct {
 	Port   int        `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT" env:"LAB_PORT"`
 	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
 	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
+	nodeFlags
 	openFlag
 	dataFlag
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
@@ -118,6 +120,7 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 	})
 	if !c.attaches() {
 		if err := l.Fleet.Do(ctx, fleet.New(nil, c.Peers)); err != nil {
+			printStderr(l.Fleet, con)
 			return nil, err
 		}
 	}
@@ -130,6 +133,9 @@ func (c *upCmd) attaches() bool { return c.Engine == "compose" || c.Engine == "d
 
 // check finds bad flags before anything starts.
 func (c *upCmd) check() error {
+	if err := c.checkNode(c.Engine); err != nil {
+		return err
+	}
 	jaeger, err := url.Parse(c.Jaeger)
 	switch {
 	case c.Peers < 1:
@@ -171,11 +177,11 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		}
 		return c.dockerFlags.attach(ctx, l)
 	}
-	e, err := engine.New(ctx, engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true})
+	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true}))
 	if err != nil {
 		return err
 	}
-	if l.Engine = *e; fleet.Foreign(l.Fleet) {
+	if l.Engine = *e; fleet.Foreign(l.Fleet) && c.Node == nil {
 		return fleet.Cannot("the peers of %q are of another system, which lab run takes, and the page does not", c.Image)
 	}
 	return nil
@@ -207,6 +213,10 @@ const (
 
 // writeLog prints what happens to the mesh, until ctx ends.
 func (c *upCmd) writeLog(ctx context.Context, l *lab, con *console) {
+	if nodes, ok := l.Fleet.(*nodefleet.Fleet); ok {
+		logProblems(ctx, nodes, con)
+		return
+	}
 	log := news.Log{Page: l.url(), Jaeger: c.Jaeger}
 	if c.attaches() {
 		log.RestFor = restFor

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"hearsay/lab/fleet"
@@ -67,13 +68,13 @@ func (s *Server) Fault(ctx context.Context, q FaultRequest) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	slowed := s.slowed()
+	slowed := s.slowed() && (!s.ofNodes() || a.churn != nil)
 	if q.Wait && !slowed {
 		return finish(ctx, a), nil
 	}
 	o := a.outcome()
 	if slowed {
-		o.Text += slowedNote
+		o.Text += s.whySlowed()
 	}
 	s.work.Go(func() { finish(s.ctx, a) })
 	return o, nil
@@ -106,6 +107,9 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 	}
 	a.number = s.numberOf(a.fault)
 	a.said = describe(o, a.fault, fleet.All(f), roots)
+	if s.ofNodes() {
+		a.said = withoutTransports.Replace(a.said)
+	}
 	return a, nil
 }
 
@@ -120,6 +124,9 @@ var done = map[string]string{
 	"kill": " killed", "stop": " stopped", "start": " started", "restart": " restarted", "pause": " paused", "resume": " resumed",
 	"isolate": " cut off from all other peers, by TCP and multicast",
 }
+
+// withoutTransports makes a description fit a user's nodes, which have only pipes.
+var withoutTransports = strings.NewReplacer(", by TCP and multicast", "", ", TCP and multicast", "")
 
 // describe says what was done, in a sentence without its full stop.
 func describe(o fleet.Order, f fleet.Fault, peers []fleet.Peer, roots []int) string {

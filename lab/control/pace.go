@@ -10,6 +10,13 @@ import (
 // slowedNote is added to what was done while the simulator is paused or slowed down: its result may take hours.
 const slowedNote = " The simulator is paused or slowed down, so the result is not known yet."
 
+func (s *Server) whySlowed() string {
+	if s.ofNodes() {
+		return " The network is held or slowed down, so the result is not known yet."
+	}
+	return slowedNote
+}
+
 func (s *Server) slowed() bool {
 	pace, _ := fleet.PaceOf(s.cfg.Fleet)
 	return pace.Slowed()

@@ -8,6 +8,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/jaeger"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/watch"
 )
 
@@ -30,9 +31,10 @@ type recovery struct {
 // aftermath waits until the mesh has recovered from an action, and says how.
 func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
 	o := a.outcome()
-	switch a.fault.Kind {
-	case fleet.Loss: // it breaks no link
-	case fleet.Delay:
+	switch {
+	case s.ofNodes(): // they have no links to mend, and a probe would be one more value
+	case a.fault.Kind == fleet.Loss: // it breaks no link
+	case a.fault.Kind == fleet.Delay:
 		d := s.measureDelay(ctx, a.fault)
 		o.OK = d.proven()
 		o.Text += sentence(d.String())
@@ -51,6 +53,9 @@ func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
 	}
 	return o
 }
+
+// ofNodes reports whether the lab runs a user's own nodes.
+func (s *Server) ofNodes() bool { return s.cfg.Fleet.Engine() == maelstrom.Engine }
 
 // addTrace names the action's trace. Before it gives an address, it waits until the trace is written.
 func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {

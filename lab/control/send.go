@@ -88,7 +88,7 @@ func (s *Server) Fared(ctx context.Context, text string, sent *Sent) {
 	sent.OK = sent.Account != nil && len(sent.Account.Missing) == 0
 	sent.Text = fared(text, sent.Account)
 	if !sent.OK && s.slowed() {
-		sent.Text += "." + slowedNote
+		sent.Text += "." + s.whySlowed()
 	}
 }
 
@@ -160,6 +160,9 @@ func fared(text string, a *watch.Account) string {
 	}
 	if a.Owed == 0 {
 		return head + "no other peer is there to hear it"
+	}
+	if a.Hops == 0 && !a.Traced {
+		return fmt.Sprintf("%sall %d in %s, by an unknown path", head, a.Owed, quantity.Millis(a.TookMS))
 	}
 	s := fmt.Sprintf("%sall %d in %s, %s", head, a.Owed, quantity.Millis(a.TookMS), quantity.Count(a.Hops, "hop"))
 	switch {

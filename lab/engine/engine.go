@@ -34,6 +34,10 @@ type Config struct {
 	Helper string // of docker, beside foreign peers
 	Seed   uint64 // of sim
 	Live   bool   // of sim: time passes with the clock
+
+	// Node is the shell command of a broadcast node for Maelstrom. With it, Name does not count.
+	Node     string
+	Topology string // of such nodes; a grid by default
 }
 
 type Engine struct {
@@ -52,6 +56,9 @@ func New(ctx context.Context, c Config) (e *Engine, err error) {
 			e.Close()
 		}
 	}()
+	if c.Node != "" {
+		return e, e.nodes(c)
+	}
 	c.Watch.Model.Peers(c.Flags)
 	c.Watch.Model.Data = c.Data
 	cfg := fleet.Config{Flags: c.Flags, Data: c.Data}

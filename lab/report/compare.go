@@ -51,6 +51,7 @@ func (c Comparison) groups() []group {
 	if a.Image != "" || b.Image != "" {
 		runs = append(runs, line{Name: "image", A: cmp.Or(quantity.Plain(a.Image), "–"), B: cmp.Or(quantity.Plain(b.Image), "–")})
 	}
+	runs = append(runs, nodeLines(a.Nodes, b.Nodes)...)
 	runs = append(runs,
 		line{Name: "seed", A: fmt.Sprint(a.Seed), B: fmt.Sprint(b.Seed)},
 		line{Name: "version", A: a.Version, B: b.Version},

@@ -97,6 +97,9 @@ func (d *Data) figures() []quantity.Figure {
 	for i, f := range all {
 		all[i].Says = cmp.Or(saysOfRun[f.Name], f.Says)
 	}
+	if d.Verdict.Nodes != nil {
+		return d.nodeFigures(all)
+	}
 	return slices.DeleteFunc(all, func(f quantity.Figure) bool { return d.foreign && slices.Contains(unknownOfForeign, f.Name) })
 }
 

@@ -254,7 +254,7 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	if died := v.Died(); died != "" {
 		fmt.Fprintln(w, died)
 	}
-	for _, sentence := range v.Kinds() {
+	for _, sentence := range append(v.Kinds(), nodeSummary(v)...) {
 		fmt.Fprintln(w, sentence)
 	}
 	if len(v.Unjudged) > 0 {
@@ -268,7 +268,9 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 		came = "was interrupted"
 	}
 	engine := v.Engine
-	if v.Foreign {
+	if v.Nodes != nil {
+		engine += " (" + quantity.Plain(v.Nodes.Command) + ")"
+	} else if v.Foreign {
 		engine += ", image " + quantity.Plain(v.Image)
 	}
 	fmt.Fprintf(w, "%q %s: engine %s, seed %d, %s\n", v.Scenario, came, engine, v.Seed, v.Version)

@@ -16,6 +16,9 @@ type headline struct {
 }
 
 func (d *Data) headlines() []headline {
+	if d.Verdict.Nodes != nil {
+		return []headline{d.delivery(), d.latency(), d.nodeMessages(), d.distance()}
+	}
 	if d.foreign {
 		return []headline{d.delivery(), d.latency()}
 	}
@@ -55,7 +58,7 @@ func (d *Data) delivery() headline {
 	case len(flaws) > 0:
 		h.Bad = true
 		h.Text += " " + strings.Join(flaws, ", ") + "."
-	case due > 0:
+	case due > 0 && d.Verdict.Nodes == nil:
 		h.Text += " None came twice or out of order."
 	}
 	return h
@@ -157,6 +160,9 @@ func (c Comparison) summary() string {
 		parts = append(parts, "latency is not comparable, as "+why)
 	} else if a.LatencyP50 >= 0 && b.LatencyP50 >= 0 {
 		parts = append(parts, fmt.Sprintf("median latency %s against %s", quantity.Millis(b.LatencyP50), quantity.Millis(a.LatencyP50)))
+	}
+	if x, y := c.A.Verdict.Nodes, c.B.Verdict.Nodes; x != nil && y != nil && min(x.Broadcasts, y.Broadcasts) > 0 {
+		parts = append(parts, fmt.Sprintf("messages for each broadcast %s against %s", decimals(y.PerBroadcast, 1), decimals(x.PerBroadcast, 1)))
 	}
 	costA, costB := c.A.cost(), c.B.cost()
 	if costA.Copies >= 0 && costB.Copies >= 0 {

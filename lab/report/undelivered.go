@@ -51,6 +51,7 @@ func (d *Data) Warnings() (list []string) {
 		list = append(list, died)
 	}
 	list = append(list, d.Verdict.Kinds()...)
+	list = append(list, nodeNotes(&d.Verdict)...)
 	if note := d.uncounted(); note != "" {
 		list = append(list, note)
 	}

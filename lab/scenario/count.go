@@ -57,6 +57,10 @@ func (c *countClaim) count(res *Result) int {
 	counts := map[string]int{
 		"lost": f.Lost, "expired": f.Expired, "duplicated": f.Duplicated, "out-of-order": f.OutOfOrder, "unexpected": f.Unexpected,
 	}
+	if nodes := res.Verdict.Nodes; nodes != nil {
+		counts[inventedKind] = nodes.Invented
+		counts[refusedKind] = nodes.Refused
+	}
 	return counts[c.kind]
 }
 
@@ -67,7 +71,7 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 	n := c.count(res)
 	tooMany := c.tooMany(res)
 	got := fmt.Sprint(n)
-	if first := res.first[c.kind]; tooMany && first != "" {
+	if first := res.firstOf(c.kind); tooMany && first != "" {
 		got += ": " + first
 	}
 	if c.kind == "lost" {
@@ -78,6 +82,10 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 	owed := slices.ContainsFunc(res.Messages, func(m watch.Fate) bool {
 		return m.Owed > 0 && (!m.Transient || !eventsOnly) || c.kind == "expired" && m.Expired > 0
 	})
+	if nodes := res.Verdict.Nodes; nodes != nil {
+		// The node that gets a value must keep it too.
+		owed = owed || c.kind != "lost" || nodes.Broadcasts > nodes.Refused+f.NeverRead
+	}
 	switch {
 	case res.Untold > 0:
 		return got + butUntold(res), false

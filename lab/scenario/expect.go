@@ -15,6 +15,7 @@ var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	"meshed": readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
 	"copies": readCopies, "silent": readReaderClaim, "gaps": readReaderClaim, unreadKind: readUnread, valuesKind: readValues,
 	transientMissedKind: readTransientMissed,
+	inventedKind:        readCount, refusedKind: readCount, messagesKind: readMessages,
 }
 
 // needs complains of an expectation that lacks what it must say.

@@ -192,7 +192,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		sc, err := Parse("f.yaml", b)
-		if err == nil && (len(sc.Steps) == 0 || len(sc.Expect) == 0 || sc.Peers < 2) {
+		if err == nil && (len(sc.Steps) == 0 || len(sc.Expect) == 0 || sc.Peers < 1 || sc.Peers < 2 && sc.Topology == "") {
 			t.Errorf("an empty scenario is taken: %+v", sc)
 		}
 		if err != nil && !strings.HasPrefix(err.Error(), "f.yaml:") {

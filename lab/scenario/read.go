@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
@@ -92,7 +93,8 @@ func place(err error) (line int, what string) {
 // read reports whether it is known what each step is: otherwise nobody can say what does not fit together.
 func (s *Scenario) read(r *reader, root *yaml.Node) (known bool) {
 	had := r.mapping(root, "a scenario", fields{
-		"name": &s.Name, "peers": whole{&s.Peers, 2, maxPeers}, "data": &s.Data, "options": func(n *yaml.Node) { s.readOptions(r, n) },
+		"name": &s.Name, "peers": whole{&s.Peers, leastPeers(root), maxPeers}, "data": &s.Data, "options": func(n *yaml.Node) { s.readOptions(r, n) },
+		topologyKey: (*maelstrom.Topology)(&s.Topology),
 		"steps": func(n *yaml.Node) {
 			r.list(n, "steps", func(e *yaml.Node) {
 				entry(r, e, "step", stepReaders, func(kind string, a action) { s.Steps = append(s.Steps, Step{kind, e.Line, a}) })

@@ -40,6 +40,8 @@ type Verdict struct {
 	// Image is that of the peers' containers. Foreign says that they are of another system, and tell of messages alone.
 	Image   string `json:"image,omitempty"`
 	Foreign bool   `json:"foreign,omitempty"`
+	// Nodes is nil unless the peers are a user's own nodes, which speak Maelstrom's protocol.
+	Nodes *fleet.NodeReport `json:"nodes,omitempty"`
 }
 
 // Undelivered says which deliveries were not made, in a sentence without its full stop, or nothing if all were made.
@@ -55,6 +57,8 @@ func (v *Verdict) Undelivered() string {
 	add(f.Expired, "expired (peers were cut off for longer than messages are kept)")
 	if v.Interrupted {
 		add(f.Pending, "pending (held up or on their way when the run was interrupted)")
+	} else if len(v.Unjudged) > 0 {
+		add(f.Pending, "pending (the run ended early)")
 	} else {
 		add(f.Pending, "pending (peers were still cut off, paused or without a link)")
 	}
@@ -172,10 +176,14 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	}
 	res.Untold = f.Untold
 	res.Interrupted = ctx.Err() != nil
-	if res.Interrupted {
+	if res.Interrupted || r.nodesBroken() {
 		res.excuseUnderWay()
 	}
 	for i := range res.Messages {
+		if r.nodes != nil {
+			r.lackingAtNodes(res, &res.Messages[i])
+			continue
+		}
 		res.lacking(&res.Messages[i])
 	}
 	res.Statuses = res.audit.statuses
@@ -202,13 +210,16 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	for _, f := range r.fails {
 		add("steps", "all carried out", fmt.Sprintf("%s (line %d): %s", f.Step, f.Line, f.Text), false)
 	}
+	broken := r.nodesBroken() // before the report, which then has the reason
 	var crashed []string
 	for _, l := range res.Peers {
 		if !l.Ended.IsZero() && l.How != string(fleet.Stop) && l.How != string(fleet.Kill) {
 			crashed = append(crashed, fmt.Sprintf("peer-%d (run %d) at %s", l.Peer, l.Run, quantity.Time(l.Ended.Sub(r.began))))
 		}
 	}
-	if n := len(crashed); n > 0 {
+	if r.nodes != nil {
+		v.judgeNodes(r.nodes.Report())
+	} else if n := len(crashed); n > 0 {
 		add("crashed", "no peer", fmt.Sprintf("%d: %s; its log says why", n, crashed[0]), false)
 	}
 	res.audit.checkTotal(v.Figures.Deliveries())
@@ -224,12 +235,14 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	}
 	res.Verdict = v
 	expect := r.sc.Expect
-	if r.foreign && !slices.ContainsFunc(expect, func(e Expectation) bool { return e.Kind == "unexpected" }) {
+	if r.nodes != nil {
+		expect = withInvented(expect)
+	} else if r.foreign && !slices.ContainsFunc(expect, func(e Expectation) bool { return e.Kind == "unexpected" }) {
 		// Its program may be wrong, and what it prints in vain is the first sign.
 		expect = append(slices.Clip(expect), Expectation{Kind: "unexpected", claim: &countClaim{kind: "unexpected"}})
 	}
 	for _, e := range expect {
-		if res.Interrupted && !res.refuted(e) {
+		if res.Interrupted && !res.refuted(e) || broken {
 			v.Unjudged = append(v.Unjudged, e.Kind)
 			continue
 		}

@@ -57,7 +57,8 @@ type run struct {
 	endLife context.CancelFunc
 	fails   []Failure
 
-	readers *readers // nil if no step reads
+	readers *readers  // nil if no step reads
+	nodes   nodeFleet // nil unless the peers are a user's own nodes
 
 	mu          sync.Mutex // of what follows; the fleet is never called with it held
 	marks       []Mark
@@ -88,7 +89,7 @@ type Failure struct {
 // Engine is what the scenario is to be run on, by the name of an engine.
 func (s *Scenario) Engine(name string, seed uint64) engine.Config {
 	return engine.Config{
-		Name: name, Seed: seed, Flags: s.Options, Data: s.Data, Traced: s.Traced(),
+		Name: name, Seed: seed, Flags: s.Options, Data: s.Data, Traced: s.Traced(), Topology: s.Topology,
 		Watch: watch.Options{NoPage: true, NoPort: name == simfleet.Engine, Model: watch.Config{Own: true, Messages: maxMessages}},
 	}
 }
@@ -104,6 +105,7 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 		sc: sc, cfg: cfg, fleet: f, watch: w, virtual: fleet.Virtual(f), foreign: fleet.Foreign(f), began: cfg.Began, every: lookEvery,
 		rng: rand.New(rand.NewPCG(cfg.Seed, 0x7363656e6172696f)), workers: map[int]chan turn{},
 	}
+	r.nodes, _ = f.(nodeFleet)
 	if r.began.IsZero() {
 		r.began = f.Now()
 	}
@@ -122,6 +124,7 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	}
 	r.settle(ctx)
 	r.silence()
+	r.readNodes(ctx)
 	stop()
 	return r.result(ctx, wall), nil
 }
@@ -148,6 +151,12 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 	if err := s.canPost(f); err != nil {
 		return err
 	}
+	if _, nodes := f.(nodeFleet); nodes {
+		return s.forNodes()
+	}
+	if err := s.forPeers(); err != nil {
+		return err
+	}
 	if fleet.Foreign(f) {
 		return s.foreign()
 	}
@@ -156,13 +165,20 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 
 // steps starts the peers, and does one step after the other until one fails.
 func (r *run) steps(ctx context.Context) error {
-	err := r.shake(ctx, begin, fmt.Sprintf("%d peers start", r.sc.Peers), func(ctx context.Context) error {
+	text := fmt.Sprintf("%d peers start", r.sc.Peers)
+	if r.sc.Peers == 1 {
+		text = "1 peer starts"
+	}
+	err := r.shake(ctx, begin, text, func(ctx context.Context) error {
 		return r.fleet.Do(ctx, fleet.New(nil, r.sc.Peers))
 	})
 	if err != nil {
 		return r.failed(ctx, 1, "start the peers", err)
 	}
 	for _, st := range r.sc.Steps {
+		if r.nodesBroken() {
+			break
+		}
 		r.line = st.Line
 		if err := cmp.Or(st.do(ctx, r), context.Cause(ctx)); err != nil {
 			return r.failed(ctx, st.Line, st.String(), err)
@@ -189,7 +205,7 @@ func (r *run) settle(ctx context.Context) {
 			r.failed(ctx, r.line, "wait for what is to be said", err)
 		}
 	}
-	if r.hush(ctx) != nil {
+	if r.hush(ctx) != nil || r.nodesBroken() {
 		return
 	}
 	most := settleFor
@@ -199,6 +215,7 @@ func (r *run) settle(ctx context.Context) {
 		}
 	}
 	r.say("waiting for what is late")
+	r.readNodes(ctx)
 	unmended := func() string {
 		if len(r.fails) == 0 && !r.allMended() {
 			return cmp.Or(r.notMeshed(), "the mesh is not mended")
@@ -213,7 +230,7 @@ func (r *run) settle(ctx context.Context) {
 	case !ok:
 		r.say("%v later, %s", most, cmp.Or(r.late(), unmended(), r.disagreement(ctx)))
 	}
-	if r.sc.Traced() {
+	if r.sc.Traced() && r.nodes == nil {
 		most := spansFor
 		if r.virtual {
 			most = spansVirtual
@@ -289,7 +306,7 @@ func (r *run) until(ctx context.Context, most time.Duration, so func() bool) (ok
 		tick = tickVirtual
 	}
 	end := r.fleet.Now().Add(most)
-	for !so() {
+	for !so() && !r.nodesBroken() {
 		next := r.fleet.Now().Add(tick)
 		if next.After(end) {
 			return false, nil

@@ -37,6 +37,8 @@ type Scenario struct {
 	Data    bool              // each peer has a data folder
 	Steps   []Step
 	Expect  []Expectation
+	// Topology is empty unless the file is for a user's own nodes, and names theirs.
+	Topology string
 
 	links, serve int // of the Options; 0: as peers have them
 }

@@ -57,7 +57,11 @@ func (r *run) speak(step *sendStep, from []int) {
 	if step.count > 0 {
 		s.left = step.count
 	}
-	r.say("%s", step)
+	if r.nodes != nil {
+		r.say("%s", step.describe("a new value"))
+	} else {
+		r.say("%s", step)
+	}
 	r.mu.Lock()
 	r.speakers = append(r.speakers, s)
 	r.mu.Unlock()
@@ -120,6 +124,9 @@ func (r *run) sayDue(s *speaker) {
 		r.full = r.full || full
 		by := r.nextSpeaker(s, all)
 		post := s.step.post(s.step.words(r.said, by))
+		if r.nodes != nil {
+			post.Text = []byte(s.step.text) // only a label: the fleet chooses the value
+		}
 		switch {
 		case by == 0:
 			r.skipped++
@@ -169,7 +176,7 @@ func (r *run) publish(ctx context.Context, by int, post fleet.Post) {
 		first := len(r.refused) == 1
 		r.mu.Unlock()
 		if first {
-			r.say("peer-%d refused a message: %v (messages.csv has all that were refused)", by, err)
+			r.say("%s refused a message: %v (messages.csv has all that were refused)", r.peerName(by), err)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (w *waitStep) do(ctx context.Context, r *run) error {
 	if !ok {
 		return fmt.Errorf("not within %v: %s", most, why)
 	}
-	if w.meshed {
+	if w.meshed && r.nodes == nil {
 		var f watch.Figures
 		r.watch.Read(func(m *watch.Model) { f = m.Figures() })
 		r.say("meshed %s: %s, %s", r.mended(), quantity.Count(f.Links, "link"), quantity.Count(f.Parts, "part"))

@@ -73,7 +73,10 @@ func (s *sendStep) String() string {
 	if s.text != "" || s.deletes {
 		what = fmt.Sprintf("%.20q", s.text)
 	}
-	what += s.destination() + s.kind()
+	return s.describe(what + s.destination() + s.kind())
+}
+
+func (s *sendStep) describe(what string) string {
 	switch s.count {
 	case 0:
 	case 1:

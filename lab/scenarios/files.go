@@ -7,3 +7,8 @@ import "embed"
 //
 //go:embed *.yaml sim/*.yaml
 var Files embed.FS
+
+// Exercises are the scenarios for a user's own node. They are no lessons.
+//
+//go:embed exercises/*.yaml
+var Exercises embed.FS

@@ -165,7 +165,7 @@ func (m *Model) find(what string) (*message, error) {
 	}
 	var found, probe *message
 	for _, msg := range slices.Backward(l.order) {
-		if msg.trace.String() == what || msg.text == what && !msg.probe {
+		if msg.trace.String() == what || msg.text == what && !msg.probe || m.nodes && msg.labelled(what) {
 			return msg, nil
 		}
 		if msg.text == what && probe == nil {
@@ -200,7 +200,7 @@ func (m *Model) tree(a *Account, msg *message) {
 		switch {
 		case h.from == (runRef{}):
 			by = unknown
-		case h.from.number == msg.origin.number:
+		case h.from.number == msg.origin.number && (!m.nodes || h.from == msg.origin):
 			by = publisher
 		case by < 0 || by == i:
 			by = unknown

@@ -51,6 +51,9 @@ func (m *Model) Aftermath(f *Fault) Aftermath {
 
 // described fills in the Text of copies of faults.
 func (m *Model) described(list []Fault) []Fault {
+	if m.nodes {
+		return list // nothing tells how nodes take a fault
+	}
 	for i := range list {
 		list[i].Text = m.Aftermath(&list[i]).String()
 	}

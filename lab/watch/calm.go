@@ -225,6 +225,9 @@ func (m *Model) untraced(msg *message) string {
 		if !h.delivery() || h.recovered || p == nil || !p.Alive || p.Run != h.to.run || p.unreachable() {
 			continue
 		}
+		if h.how == howRead {
+			return "the lab saw the value in no message to " + p.called()
+		}
 		if !h.traced {
 			return "the trace lacks the delivery at " + p.called()
 		}

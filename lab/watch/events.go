@@ -34,6 +34,9 @@ const (
 
 func (m *Model) Event(e fleet.Event) {
 	m.begin(e.At)
+	if m.nodes && m.nodeEvent(&e) {
+		return
+	}
 	switch e.Kind {
 	case fleet.Faulted:
 		if e.Fault != nil {
@@ -103,6 +106,9 @@ func (m *Model) Event(e fleet.Event) {
 			by = p.called()
 		}
 		note.Text = "linked with " + m.farName(e.Far) + "; " + by + " dialled"
+		if m.nodes {
+			note.Text = "can reach its neighbor " + m.farName(e.Far)
+		}
 		m.linkUp(p, e.Far, e.Reason == "out", e.At)
 	case fleet.LinkDown:
 		note.Far = m.numberOf(e.Far)

@@ -79,6 +79,9 @@ func (m *Model) linkedRuns() (list []*run) {
 // inherited reports whether a message has outlived the runs that had it, as history that later runs took from each other.
 // No peer tells of that, so it is an estimate: each of them had a link while an earlier one lived.
 func (m *Model) inherited(msg *message, linked []*run) bool {
+	if m.nodes {
+		return false
+	}
 	var until time.Time
 	for _, p := range m.places {
 		for i := range p.runs {
@@ -104,6 +107,9 @@ func (m *Model) inherited(msg *message, linked []*run) bool {
 
 // holdings says of each place what it has of a message. Linked are the linkedRuns.
 func (m *Model) holdings(msg *message, linked []*run) []holding {
+	if m.nodes {
+		return m.nodeHoldings(msg)
+	}
 	m.Parts()
 	sources := map[int]bool{} // parts in which a peer has it
 	for _, p := range m.places {

@@ -58,6 +58,11 @@ type message struct {
 	watched     bool        // its topic's values are compared since it came
 	overwritten bool        // it is a value that was seen replaced at every peer that had it
 	restoredBy  map[int]int // by peer: the last run that has told of it as older than its start
+
+	// Only of nodes, and about the one that got the broadcast.
+	refused     bool // it has neither acknowledged the value nor listed it
+	listed      bool // its last read listed the value
+	originLacks bool // it has refused the value, or a read has shown that it lacks it
 }
 
 // how a message came to a peer.
@@ -68,9 +73,11 @@ const (
 	howEager
 	howGraft
 	howCatchUp
+	howMessage // to a node
+	howRead    // likewise, and only its read has shown it
 )
 
-var hows = [...]string{"", "eager", "grafted", "catch-up"}
+var hows = [...]string{"", "eager", "grafted", "catch-up", "message", "read"}
 
 func (h how) String() string { return hows[h] }
 

@@ -124,6 +124,11 @@ func (m *Model) Figures() Figures {
 	} else {
 		f.HealedMS = -1
 	}
+	if m.nodes {
+		// Nodes have no links to form or to heal.
+		f.FormedMS = -1
+		f.HealedMS = -1
+	}
 	for _, l := range m.links {
 		if l.State == LinkDying {
 			f.BrokenLinks++

@@ -112,6 +112,7 @@ type Model struct {
 	virtual      bool   // time is simulated, so all events are dated exactly
 	saves        bool   // the peers have data folders, or acknowledge as if they had
 	foreign      bool   // the peers are of another system
+	nodes        bool   // they speak Maelstrom's protocol: see nodes.go
 	valueCopies  int    // that all peers have published
 	missedEvents uint64 // that a peer had no room to tell of
 }

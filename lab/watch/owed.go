@@ -76,6 +76,9 @@ func (m *Model) stand(msg *message, do func(p *place, r *run, what standing)) {
 
 // owed says how a peer stands to a message as far as that depends on the two alone.
 func (m *Model) owed(msg *message, p *place) (r *run, what standing) {
+	if m.nodes {
+		return msg.nodeOwed(p)
+	}
 	if r, what = m.owedAfterRestart(msg, p); r != nil {
 		return r, what
 	}
@@ -133,6 +136,9 @@ type holders struct {
 }
 
 func (m *Model) holders(msg *message) *holders {
+	if m.nodes {
+		return m.nodeHolders(msg)
+	}
 	h := &holders{sides: map[int]bool{}}
 	net := m.network.last()
 	add := func(r runRef) {
@@ -185,7 +191,7 @@ func (m *Model) blocked(msg *message, p *place, h *holders) standing {
 		return wasUnserved
 	case p.unreachable():
 		return isUnserved
-	case !msg.transient && m.expired(msg, p):
+	case !msg.transient && !m.nodes && m.expired(msg, p):
 		return isExpired
 	case p.Paused || !reach && (!h.firm || msg.saved && p.Started.After(msg.said)):
 		return isBlocked
@@ -245,7 +251,7 @@ func (m *Model) publisher(msg *message) *run {
 
 // neverRead reports whether a message died with its publisher, which alone had it.
 func (m *Model) neverRead(msg *message) bool {
-	if !msg.sure || msg.heard() || msg.saved {
+	if !msg.sure || msg.heard() || msg.saved || msg.refused {
 		return false
 	}
 	h := m.holders(msg)

@@ -65,6 +65,9 @@ func (m *Model) Parts() [][]int {
 		mesh.Peers[i].Unreachable = p.Visitor // without links it is no part
 	}
 	of, list := make(map[int]int, len(m.places)), mesh.Parts()
+	if m.nodes {
+		list = m.nodeParts()
+	}
 	for i, part := range list {
 		for k := range part {
 			part[k]++ // numbers of peers begin at 1
@@ -100,6 +103,9 @@ func (m *Model) linksByPlace() func(place int) []topology.Link {
 func (m *Model) meshed() string {
 	if m.Running() == 0 {
 		return "no peer is running"
+	}
+	if m.nodes {
+		return ""
 	}
 	links, peers := m.linksByPlace(), make([]topology.Peer, len(m.places))
 	for i, p := range m.places {

@@ -123,6 +123,11 @@ func (m *Model) owedOnReturn(msg *message, p *place) bool {
 // reopenFor has the saved messages looked at again that a peer lacks which has just started again.
 func (m *Model) reopenFor(p *place, at time.Time) {
 	l := &m.messages
+	if m.nodes {
+		for _, msg := range l.order {
+			m.reopen(msg)
+		}
+	}
 	if !m.saves || len(p.runs) < 2 {
 		return
 	}

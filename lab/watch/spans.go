@@ -105,6 +105,10 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 	h := m.hop(msg, by)
 	switch a.text(attrOutcome) {
 	case "delivered":
+		if m.nodes {
+			h.takeNodeSpan(from)
+			return
+		}
 		if !h.delivery() {
 			m.counted(msg.transient).delivered++
 		}
@@ -119,6 +123,10 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 			h.how = howEager
 		}
 	case "duplicate":
+		if m.nodes {
+			h.copies = append(h.copies, further{from, end}) // their fleet makes only a few
+			return
+		}
 		// An exporter sends again what it had no answer to.
 		if c := (further{from, start}); len(h.copies) < MaxCopies && !slices.Contains(h.copies, c) {
 			h.copies = append(h.copies, c)

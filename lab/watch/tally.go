@@ -35,11 +35,11 @@ func (m *Model) overdue(msg *message) bool {
 		if n := len(p.pauses); n > 0 && !p.Paused {
 			since = later(since, p.pauses[n-1].from)
 		}
-		if msg.saved {
+		if msg.saved || m.nodes {
 			since = later(since, p.Started)
 		}
 	}
-	return m.now.Sub(since) > lateAfter || m.kept(msg).until.IsZero()
+	return m.now.Sub(since) > lateAfter || !m.nodes && m.kept(msg).until.IsZero()
 }
 
 func later(a, b time.Time) time.Time {

@@ -180,6 +180,7 @@ func (x *Missing) say(a *Account) string {
 		s += "; its part is " + quantity.List(x.Part)
 	}
 	switch {
+	case len(x.Part) == 0: // nodes keep their values for ever
 	case x.Until == nil && a.Saved && x.Later: // it waits on a disk
 	case x.Until == nil && !x.Gone:
 		s += "; no peer keeps it any more"

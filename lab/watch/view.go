@@ -155,6 +155,9 @@ func (m *Model) follows(p *place) int {
 
 // isRoot reports whether a peer is a root: it says so itself, or has the lowest ID. A paused one is as long as others follow it.
 func (m *Model) isRoot(p *place) bool {
+	if m.nodes {
+		return false
+	}
 	if p.Visitor {
 		return m.visitorIsRoot(p)
 	}
@@ -192,9 +195,9 @@ func (m *Model) viewMessage(msg *message) MessageView {
 		}
 		at := msg.since(h.at)
 		v.Took = max(v.Took, at)
-		v.Traced = v.Traced && (h.traced || h.recovered)
+		v.Traced = v.Traced && (h.traced || h.recovered) && h.how != howRead
 		v.Hops.To, v.Hops.From, v.Hops.At = append(v.Hops.To, h.to.number), append(v.Hops.From, h.from.number), append(v.Hops.At, at)
-		letters = append(letters, "-egc"[h.how])
+		letters = append(letters, "-egce-"[h.how])
 	}
 	v.Hops.How = string(letters)
 	return v

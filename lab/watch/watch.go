@@ -10,6 +10,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/watch/otlp"
 )
 
@@ -97,6 +98,9 @@ func (w *Watch) Follow(f fleet.Fleet) {
 		w.fleet = f
 		w.model.virtual = fleet.Virtual(f)
 		w.model.foreign = fleet.Foreign(f)
+		if f.Engine() == maelstrom.Engine {
+			w.model.followNodes()
+		}
 		w.mu.Unlock()
 		w.cancel = f.Watch(w.event)
 		w.Look(f.Now(), f.Peers())

@@ -17,7 +17,10 @@ func (m *Model) whyThisWay(msg *message, h *hop) string {
 	if p == nil {
 		return ""
 	}
-	if h.recovered {
+	if h.how == howRead {
+		return "the lab saw the value in no message, so this is the time of the read"
+	}
+	if h.recovered || m.nodes && p.Run == h.to.run && p.Started.After(msg.said) {
 		return "it got it after its start"
 	}
 	if s := p.pausedAt(msg.said); s != nil {
@@ -28,7 +31,7 @@ func (m *Model) whyThisWay(msg *message, h *hop) string {
 		return "the network between it and " + m.sayer(msg) + " was cut" + lasted(*s)
 	}
 	for _, n := range []int{msg.origin.number, p.Number} {
-		if share, s := m.losing(n, msg.said); s != nil && h.how != howEager {
+		if share, s := m.losing(n, msg.said); s != nil && h.how != howEager && !m.nodes {
 			return share.String() + " of what " + m.name(n) + " sends was lost" + lasted(*s)
 		}
 	}
@@ -107,6 +110,9 @@ func (m *Model) lossBetween(have []int, peer int) (loser int, share quantity.Sha
 
 // missing says why a peer does not have a message that it is owed, and whether it can still have it.
 func (m *Model) missing(msg *message, p *place, what standing) Missing {
+	if m.nodes {
+		return Missing{Peer: p.Number, Name: p.called(), Why: m.whyNodeLacks(msg, p, what), Kept: []int{}, Later: what == isBlocked}
+	}
 	x := Missing{Peer: p.Number, Name: p.called(), Part: m.partOf(p.Number), Kept: []int{}, Later: what == isBlocked}
 	since := func(t time.Time) { x.Since = &t }
 	k := m.kept(msg)
@@ -171,6 +177,8 @@ func (m *Model) notOwed(msg *message, p *place, r *run, what standing) string {
 	switch {
 	case p.Visitor:
 		return "the lab did not start it, and does not see what it receives"
+	case msg.refused && !msg.heard():
+		return m.sayer(msg) + " did not acknowledge the broadcast"
 	case what == diedWith:
 		return m.diedWith(msg)
 	case what == lostToValue:

@@ -11,6 +11,8 @@
 //	POST /api/pace         pauses simulated peers, or slows them down
 //	POST /api/step         lets their time pass until a frame arrives
 //	GET /api/frames        the frames around a moment: ?at=MS&rows=N&in_flight=N&skip=VERBS&peers=NUMBERS
+//	GET /api/nodes         fleet.NodeReport of a user's own nodes
+//	GET /api/stderr        the end of one's standard error: ?peer=NUMBER
 //	GET /api/lessons       the scenarios that can be opened as lessons
 //	GET /api/lesson        one of them, recorded: ?scenario=NAME&seed=N, with which replay, traces and frames are about it too
 //	GET /api/lesson/explain  watch.Account of one of its messages
@@ -89,6 +91,8 @@ func Routes(mux *http.ServeMux, c Config) {
 	handle(mux, "POST /api/pace", p.setPace)
 	handle(mux, "POST /api/step", p.step)
 	handle(mux, "GET /api/frames", p.frames)
+	handle(mux, "GET /api/nodes", p.nodes)
+	handle(mux, "GET /api/stderr", p.stderr)
 	handle(mux, "GET /api/lessons", func(*http.Request) ([]lesson.Entry, error) { return p.lessons.List() })
 	handle(mux, "GET /api/lesson", p.lesson)
 	handle(mux, "GET /api/lesson/explain", p.explainInLesson)

@@ -107,6 +107,9 @@ func (r *Receiver) Emit(res *Resource, spans ...*tracepb.Span) {
 
 func (r *Receiver) Take(rs *tracepb.ResourceSpans) { r.take(true, rs) }
 
+// TakeAll is Take for several, which are passed on in one request.
+func (r *Receiver) TakeAll(all []*tracepb.ResourceSpans) { r.take(true, all...) }
+
 // take keeps and passes on; it returns how many spans were rejected.
 func (r *Receiver) take(tell bool, all ...*tracepb.ResourceSpans) (rejected int) {
 	for _, rs := range all {

@@ -18,6 +18,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/local"
+	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/watch"
 )
 
@@ -28,6 +29,7 @@ var pictures = flag.String("pictures", "", "write pictures of the page into this
 
 func TestMain(m *testing.M) {
 	local.Main() // this program in another role: a peer
+	nodefleet.Main()
 	isolate()
 	os.Exit(m.Run())
 }

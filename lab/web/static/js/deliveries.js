@@ -35,7 +35,7 @@ function row(t, axis, sent, indent, nameOf) {
     "li",
     { "data-peer": t.peer, title: t.from ? `sent by ${short(nameOf(t.from), 30)}` : undefined },
     name,
-    el("span.lane", {}, timed && bar(axis, sent >= 0 ? Math.min(sent, t.at_ms) : t.at_ms, t.at_ms, t.how || "unknown")),
+    el("span.lane", {}, timed && bar(axis, sent >= 0 ? Math.min(sent, t.at_ms) : t.at_ms, t.at_ms, { message: "eager", read: "unknown" }[t.how] ?? (t.how || "unknown"))),
     el("span.took", {}, t.depth ? span(t.at_ms) : ""),
     el("span.how", {}, how(t)),
     why || t.copies?.length ? el("span.why", {}, plain(why), duplicates(t.copies ?? [], Boolean(why))) : null,
@@ -46,7 +46,7 @@ function row(t, axis, sent, indent, nameOf) {
 function how(t) {
   if (t.depth === 0) return "sent it";
   if (t.how === "eager") return t.at_ms < 0 ? "pushed" : t.at_ms < soon ? "at once" : "pushed late";
-  return { grafted: "asked for it", "catch-up": "caught up" }[t.how] ?? "?";
+  return { grafted: "asked for it", "catch-up": "caught up", message: "got it", read: "seen in a read" }[t.how] ?? "?";
 }
 
 function duplicates(copies, afterText) {

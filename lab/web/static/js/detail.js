@@ -6,6 +6,7 @@ import { $, el, fill } from "./dom.js";
 import { fates, lacking } from "./holding.js";
 import { clientTable } from "./mqtt.js";
 import { treeUntil } from "./newest.js";
+import { stderrOf } from "./nodes.js";
 import { clock, count, dayAndClock, ending, list, plain, short, span } from "./text.js";
 import { isLeaving, nameOfFault, saidOfFault } from "./strip.js";
 import { effectOf, kindOf, textOf } from "./topics.js";
@@ -226,7 +227,7 @@ export class Detail {
     this.#fill(
       el("h2", {}, (isLeaving(f) ? "" : "Fault: ") + short(nameOfFault(f), 60)),
       el("p", {}, clock(f.at, 3) + (f.peers.length ? `, on ${list(f.peers)}` : "")),
-      el("p", {}, saidOfFault(f) || "nothing has come of it yet"),
+      this.lab.ofNodes ? null : el("p", {}, saidOfFault(f) || "nothing has come of it yet"),
       heals.length ? el("h3", {}, count(heals.length, "peer") + " lost a link") : null,
       el(
         "ul.others",
@@ -247,6 +248,7 @@ export class Detail {
     const links = [...this.shown.links.values()].filter((l) => l.from === n || l.to === n);
     const state = !p.alive ? ending(p) : p.paused ? "paused" : "runs";
     const words = [state, p.root && "is the root", p.unreachable && "cannot be dialled", ...(p.alive ? p.faults ?? [] : [])].filter(Boolean);
+    if (this.lab.ofNodes) return this.#fill(el("h2", {}, p.name), el("p", {}, words.join(", ") + (p.run > 1 ? `; run ${p.run}` : "")), stderrOf(n));
     if (!p.root && p.follows && p.alive) words.push("follows " + short(this.store.name(p.follows), 30));
     this.#fill(
       el("h2", {}, short(p.name, 63)),

@@ -30,7 +30,7 @@ export class Diagram extends EventTarget {
     const rows = replay.moving ? Math.max(1, Math.floor(box.clientHeight / (unit * 1.5))) : rowsAtRest;
     // A paused simulator still sends what a user has it send.
     const asked = JSON.stringify([replay.live ? this.store.seq : replay.at, rows, this.kinds.filter, box.clientWidth, box.clientHeight, unit]);
-    if (asked === this.#asked && !replay.moving) return;
+    if (asked === this.#asked && !replay.moving && !this.lab.ofNodes) return; // nodes also send while time stands still
     this.#asking = true;
     try {
       this.#draw(await this.lab.frames(replay.live ? null : replay.at, rows, this.kinds.filter), unit);
@@ -54,7 +54,7 @@ export class Diagram extends EventTarget {
     set($("frames-note"), note(view, chosen));
     const faults = [...this.store.faults.values()].filter((f) => f.at <= view.at && f.at >= (told.length < view.packets.length ? begins : (packets[0]?.end ?? 0)));
     const down = peers.filter((n) => !store.peers.get(n)?.alive);
-    const look = JSON.stringify([packets.map((p) => [p.n, p.names, p.arrivals.length, p.end > view.at]), faults.length, peers, down, box.clientWidth, box.clientHeight, unit]);
+    const look = JSON.stringify([packets.map((p) => [p.n, p.names, p.arrivals.length, p.lost, p.end > view.at]), faults.length, peers, down, box.clientWidth, box.clientHeight, unit]);
     if (look !== this.#drawn) {
       this.#drawn = look;
       const sheet = new Sheet(box, unit, peers, rowsOf(packets, faults, view.at));
@@ -194,7 +194,7 @@ export function aboutPacket(p, name) {
   const how = { arrived, flying: "under way", stuck: "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
   return [
     el("h2", {}, `${short(name(p.from), 30)} to ${p.to ? short(name(p.to), 30) : "all, by multicast"}`),
-    el("p", {}, `sent at ${clock(p.sent, 6)}; ${how}`),
+    el("p", {}, `sent at ${clock(p.sent, 6)}; ${p.lost ? "dropped: " + plain(p.lost) : how}`),
     el("ul.frames", {}, p.frames.map((f) => el("li", {}, el("code", {}, plain(f.text || f.verb)), f.count > 1 ? ` and ${f.count - 1} more` : null))),
   ];
 }

@@ -22,6 +22,16 @@ export class Flights extends EventTarget {
     super();
     Object.assign(this, { lab, replay, kinds, store });
     setInterval(() => this.ask(), askEvery);
+    $("flights").addEventListener("click", (e) => this.#pick(e));
+  }
+
+  #pick(e) {
+    const p = this.#view?.packets.find((p) => p.n === Number(e.target.closest(".frame")?.dataset.n));
+    if (!p) return;
+    e.stopPropagation(); // a click on the stage selects nothing
+    const end = p.arrivals?.[0]?.at;
+    const state = end ? "arrived" : p.due > this.at ? "flying" : "stuck";
+    this.dispatchEvent(new CustomEvent("pick", { detail: { ...p, end, state } }));
   }
 
   get on() {
@@ -38,7 +48,7 @@ export class Flights extends EventTarget {
     if (this.#asking || document.hidden) return;
     // A paused simulator still sends what a user has it send.
     const asked = this.on ? JSON.stringify([replay.live ? this.store.seq : replay.at, replay.moving, this.kinds.filter]) : "";
-    if (asked === this.#asked && !(this.on && replay.moving)) return;
+    if (asked === this.#asked && !(this.on && (replay.moving || this.lab.ofNodes))) return;
     this.#asking = true;
     try {
       this.#view = this.on ? await this.lab.frames(replay.live ? null : replay.at, recent, { ...this.kinds.filter, in_flight: most }) : null;
@@ -68,6 +78,7 @@ export class Flights extends EventTarget {
       if (arrival === at) return { packet, share: 1, state: "arrived" };
       if (arrival) return [];
       if (packet.due > at) return { packet, share: Math.max(0, (at - packet.sent) / (packet.due - packet.sent)), state: "flying" };
+      if (packet.lost) return packet.due === at ? { packet, share: 0.6, state: "stuck" } : [];
       // It was overdue when the lab answered. It waits for as long as its link lasts.
       const waits = packet.due <= this.#view.at && store.links.get(key(packet.from, packet.to))?.since <= packet.sent;
       return waits ? { packet, share: 0.85, state: "stuck" } : [];
@@ -92,11 +103,11 @@ export class Flights extends EventTarget {
       const path = (from, to) => "M" + [0, 1, 2, 3, 4, 5, 6, 7, 8].map((i) => along(way, from + ((to - from) * i) / 8)).map((p) => `${p.x.toFixed(1)} ${p.y.toFixed(1)}`).join("L");
       const linked = store.links.has(key(packet.from, packet.to));
       // A green dot is a message, as the legend says. Others have their verb above them.
-      const name = kind !== "messages" && dots.length <= namedUpTo ? names[0] : "";
+      const name = (kind !== "messages" || this.lab.ofNodes) && dots.length <= namedUpTo ? names[0] : "";
       // Near its receiver the verb runs away from it, or the peer would cover it.
       const ahead = way.b.x - along(way, t).x;
       const anchor = Math.abs(ahead) > 40 * layout.scale || share < 0.5 ? "middle" : ahead > 0 ? "end" : "start";
-      return { classes, ...along(way, t), radius, name, anchor, trail: path(0, t), dial: linked ? "" : path(0, 1) };
+      return { number: packet.n, classes, ...along(way, t), radius, name, anchor, trail: path(0, t), dial: linked ? "" : path(0, 1) };
     });
     dropCoveredNames(looks, 16 * layout.scale);
     const look = JSON.stringify(looks);
@@ -117,10 +128,10 @@ function dropCoveredNames(looks, line) {
 }
 
 /** frame is one dot. Its trail shows where it comes from. Between peers without a link it has a thin line of its own. */
-function frame({ classes, x, y, radius, name, anchor, trail, dial }) {
+function frame({ number, classes, x, y, radius, name, anchor, trail, dial }) {
   return svg(
     "g",
-    { class: classes },
+    { class: classes, "data-n": number },
     dial ? svg("path", { class: "dial", d: dial }) : null,
     trail ? svg("path", { class: "trail", d: trail }) : null,
     svg("circle", { cx: x, cy: y, r: radius }),

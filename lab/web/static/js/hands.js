@@ -102,7 +102,7 @@ export class Hands extends EventTarget {
     const text = box.value;
     const topic = $("say-topic").value;
     const keep = Boolean(topic) && $("say-keep").checked;
-    if (!text && !(keep && (await sure(`This deletes the value of ${short(topic, 80)}.`, "delete it")))) return box.focus();
+    if (!text && !this.lab.ofNodes && !(keep && (await sure(`This deletes the value of ${short(topic, 80)}.`, "delete it")))) return box.focus();
     const why = this.#why || this.lab.why("send");
     if (why) return this.tell(why, true);
     box.value = ""; // before the answer: what is typed meanwhile is the next message

@@ -22,17 +22,41 @@ const words = { HEARSAY: "announce", table: "note table", eof: "(closed)", reset
 
 const kindOf = (verb) => Object.keys(kinds).find((k) => kinds[k].includes(verb)) ?? "other";
 
+/** kindOfType gives a node's message its colour. */
+const kindOfType = (type) => (type === "error" ? "repair" : type.endsWith("_ok") ? "other" : "messages");
+
 /** skipped are the verbs that are left out when only some kinds are shown. Without kinds, those that are shown at first. */
 export const skipped = (shown = atFirst) => Object.keys(kinds).flatMap((kind) => (shown.includes(kind) ? [] : kinds[kind]));
 
 export class Kinds {
   #shown = [];
+  #types = null; // of the messages of a user's own nodes, which take the place of the kinds
+  #hidden = new Set(); // of these
 
   constructor(dots) {
     this.dots = dots;
+    this.#offerKinds();
+  }
+
+  #offerKinds() {
     const box = (kind) => el("input", { type: "checkbox", id: "frames-" + kind, onchange: () => this.choose(Object.keys(kinds).filter((k) => $("frames-" + k).checked)) });
     fill($("frames-kinds"), Object.keys(kinds).map((kind) => el("label.kind-" + kind, { title: kinds[kind].join(", ") }, box(kind), kind)));
     this.choose();
+  }
+
+  /** useTypes gives each of these types a switch. With null, the kinds have theirs again. */
+  useTypes(types) {
+    if (JSON.stringify(types) === JSON.stringify(this.#types)) return;
+    this.#types = types;
+    if (!types) return this.#offerKinds();
+    const summarize = () => set($("frames-shown"), "shown: all types" + (this.#hidden.size ? " but " + plain([...this.#hidden].join(", ")) : ""));
+    const toggle = (type) => {
+      if (!this.#hidden.delete(type)) this.#hidden.add(type);
+      summarize();
+    };
+    const box = (type) => el("input", { type: "checkbox", checked: !this.#hidden.has(type), onchange: () => toggle(type) });
+    fill($("frames-kinds"), types.map((type) => el("label.kind-" + kindOfType(type), {}, box(type), plain(type))));
+    summarize();
   }
 
   /** choose shows these kinds, and no others. */
@@ -44,11 +68,12 @@ export class Kinds {
 
   /** filter selects the frames that are drawn, and at which a step stops. */
   get filter() {
-    return { skip: skipped(this.#shown), peers: [...this.dots.selected] };
+    return { skip: this.#types ? [...this.#hidden] : skipped(this.#shown), peers: [...this.dots.selected] };
   }
 
   /** describe returns a packet's kind, and the names of its frames that are shown, the weightiest first. */
   describe(packet) {
+    if (this.#types) return { kind: kindOfType(packet.frames[0].verb), names: [plain(packet.frames[0].verb)] };
     const counts = new Map();
     for (const f of packet.frames) counts.set(f.verb, (counts.get(f.verb) ?? 0) + f.count);
     const weight = (verb) => byWeight.indexOf(kindOf(verb));

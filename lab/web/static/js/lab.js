@@ -18,6 +18,11 @@ export class Lab extends EventTarget {
     this.store = store;
   }
 
+  /** ofNodes reports whether the lab runs a user's own nodes. */
+  get ofNodes() {
+    return this.info?.engine === "node";
+  }
+
   get inLesson() {
     return "scenario" in this.#about;
   }
@@ -173,6 +178,14 @@ export class Lab extends EventTarget {
   /** frames are those around a moment; with null, around now. */
   frames(at, rows, filter) {
     return this.#get("/api/frames", { ...(at === null ? {} : { at }), rows, ...filter });
+  }
+
+  nodes() {
+    return ask("/api/nodes");
+  }
+
+  stderr(peer) {
+    return this.#get("/api/stderr", { peer });
   }
 
   lessons() {

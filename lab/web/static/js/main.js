@@ -15,6 +15,7 @@ import { showLegend } from "./legend.js";
 import { Lesson } from "./lesson.js";
 import { Lists } from "./lists.js";
 import { Newest } from "./newest.js";
+import { Nodes } from "./nodes.js";
 import { Pace, saidOfPace } from "./pace.js";
 import { Replay } from "./replay.js";
 import { Route } from "./route.js";
@@ -50,6 +51,7 @@ const diagram = new Diagram(lab, replay, dots, now, kinds);
 lab.addEventListener("lesson", () => pace.show()); // before the lesson opens the tab of its address
 const lesson = new Lesson({ lab, replay, lists, kinds });
 const pace = new Pace({ lab, store: now, replay, kinds, hands, route, detail, lesson });
+new Nodes({ lab, store: now, kinds, dots });
 keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, lesson, type });
 scene.show(now);
 
@@ -112,6 +114,7 @@ const when = () => (lab.lesson ? "◷ a lesson" : replay.live ? saidOfPace(now.p
 lists.addEventListener("tab", refresh);
 grid.addEventListener("topic", refresh);
 grid.addEventListener("pick", (e) => detail.message(e.detail));
+flights.addEventListener("pick", (e) => detail.packet(e.detail));
 diagram.addEventListener("pick", (e) => detail.packet(e.detail));
 
 function scaleType() {
@@ -228,6 +231,7 @@ $("stage").addEventListener("pointermove", (e) => {
   const arrow = l.state !== "up" || !l.eager ? "–" : l.push[0] && l.push[1] ? "↔" : l.push[0] ? "→" : "←";
   const mode = l.state !== "up" ? l.state : l.eager ? "carries messages" : "only announces messages";
   set(tip, `${from} ${arrow} ${to}: ${mode}; dialled by ${from} ${span(s.at - l.since)} ago` + (l.rtt_us ? `; round trip ${span(l.rtt_us / 1000)}` : ""));
+  if (lab.ofNodes) set(tip, `${from} and ${to} are neighbors in the topology`);
   tip.style.transform = `translate(${Math.min(x + 12, box.width - tip.offsetWidth - 6)}px, ${Math.max(4, y - 32)}px)`;
 });
 $("stage").addEventListener("pointerleave", () => ($("tip").hidden = true));

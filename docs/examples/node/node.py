@@ -1,0 +1,61 @@
+"""A starter for docs/your-node.md. It speaks the protocol, and keeps nothing yet."""
+
+import json
+import sys
+import threading
+import time
+
+
+class Node:
+    """A message of the type x goes to the method on_x. Handlers and tick never run at the same time."""
+
+    def __init__(self):
+        self.name = ""
+        self.neighbors = []
+        self.values = set()
+        self.lock = threading.Lock()
+
+    def on_init(self, src, body):
+        self.name = body["node_id"]
+        self.reply(src, body)
+
+    def on_topology(self, src, body):
+        self.neighbors = body["topology"][self.name]
+        print("my neighbors are", self.neighbors, file=sys.stderr)
+        self.reply(src, body)
+
+    def on_broadcast(self, src, body):
+        # Exercise 1: keep body["message"].
+        self.reply(src, body)
+
+    def on_read(self, src, body):
+        self.reply(src, body, messages=list(self.values))
+
+    def tick(self):
+        """Runs five times a second. Exercise 3 needs it."""
+
+    def send(self, dest, **body):
+        """For example: self.send("n2", type="gossip", values=[7000001])."""
+        print(json.dumps({"src": self.name, "dest": dest, "body": body}), flush=True)
+
+    def reply(self, dest, request, **fields):
+        """Answers a request of the type x with x_ok."""
+        self.send(dest, type=request["type"] + "_ok", in_reply_to=request.get("msg_id"), **fields)
+
+    def run(self):
+        threading.Thread(target=self.keep_ticking, daemon=True).start()
+        for line in sys.stdin:
+            message = json.loads(line)
+            handler = getattr(self, "on_" + message["body"]["type"])
+            with self.lock:
+                handler(message["src"], message["body"])
+
+    def keep_ticking(self):
+        while True:
+            time.sleep(0.2)
+            with self.lock:
+                self.tick()
+
+
+if __name__ == "__main__":
+    Node().run()

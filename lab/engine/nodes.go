@@ -1,0 +1,33 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+
+	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/watch"
+)
+
+// nodes makes a fleet of a user's own program.
+func (e *Engine) nodes(c Config) (err error) {
+	if len(c.Flags) > 0 || c.Data {
+		return errors.New("--node: options, --set and data folders are for hearsay's own peers: leave them out, and put the node's flags into its command")
+	}
+	cfg := nodefleet.Config{Command: c.Node, Topology: maelstrom.Grid, Seed: c.Seed}
+	if c.Topology != "" {
+		if err := cfg.Topology.UnmarshalText([]byte(c.Topology)); err != nil {
+			return fmt.Errorf("--topology: %w", err)
+		}
+	}
+	c.Watch.NoPort = c.Watch.Listen == ""
+	if e.Watch, err = watch.New(c.Watch); err != nil {
+		return err
+	}
+	cfg.Spans = e.Watch.TakeAll
+	f, err := nodefleet.New(cfg)
+	if err == nil {
+		e.Fleet = f
+	}
+	return err
+}

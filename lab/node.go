@@ -1,0 +1,103 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"hearsay/lab/engine"
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/quantity"
+	"hearsay/lab/scenario"
+	"hearsay/lab/scenarios"
+)
+
+// nodeFlags put a user's own program in the place of the peers.
+type nodeFlags struct {
+	Node     *string `help:"Run this shell command in place of each peer: a broadcast node for Maelstrom, such as 'python3 node.py'. See docs/your-node.md." placeholder:"COMMAND"`
+	Topology string  `help:"With --node: the neighbors that nodes are offered: grid, line, total, tree, tree2, tree3 or tree4. Default: the scenario's, or grid." placeholder:"NAME"`
+}
+
+func (n *nodeFlags) checkNode(engineName string) error {
+	switch {
+	case n.Node == nil && n.Topology != "":
+		return errors.New("--topology is for --node: hearsay's own peers choose their neighbors")
+	case n.Node == nil:
+		return nil
+	case strings.TrimSpace(*n.Node) == "":
+		return errors.New("--node is empty: name the command that starts one node, such as 'python3 node.py'")
+	case engineName != "local":
+		return fmt.Errorf("--node runs processes on this machine: leave out --engine %s", engineName)
+	}
+	return nil
+}
+
+func (n *nodeFlags) withNode(c engine.Config) engine.Config {
+	if n.Node != nil {
+		c.Node = *n.Node
+		c.Topology = cmp.Or(n.Topology, c.Topology)
+	}
+	return c
+}
+
+// nodeArgs are the flags as they are typed into a shell.
+func (n *nodeFlags) nodeArgs() (args []string) {
+	if n.Node != nil {
+		args = append(args, "--node", "'"+strings.ReplaceAll(*n.Node, "'", `'\''`)+"'")
+	}
+	if n.Topology != "" {
+		args = append(args, "--topology", n.Topology)
+	}
+	return args
+}
+
+// loadExercise returns the exercise of that name. The error names those that exist.
+func loadExercise(name string) (*scenario.Scenario, error) {
+	if source, err := scenarios.Exercises.ReadFile("exercises/" + name + ".yaml"); err == nil {
+		return scenario.Parse(name, source)
+	}
+	files, _ := fs.Glob(scenarios.Exercises, "exercises/*.yaml") // the pattern is valid
+	names := quantity.Join(files, ", ", func(file string) string { return strings.TrimSuffix(path.Base(file), ".yaml") })
+	return nil, errors.New("the exercises for --node are " + names)
+}
+
+// printStderr prints the standard error of the first node that has ended. A lab that does not start has no page for that.
+func printStderr(f fleet.Fleet, con *console) {
+	nodes, ok := f.(*nodefleet.Fleet)
+	ended := slices.IndexFunc(f.Peers(), func(p fleet.Peer) bool { return !p.Alive })
+	if !ok || ended < 0 {
+		return
+	}
+	stderr, _ := nodes.Stderr(ended + 1) // the node exists
+	for _, line := range stderr.Lines {
+		con.print(maelstrom.Name(ended+1) + " | " + quantity.Plain(line))
+	}
+}
+
+// logProblems prints what the nodes do wrong, until ctx ends.
+func logProblems(ctx context.Context, nodes *nodefleet.Fleet, con *console) {
+	type key struct {
+		node int
+		kind string
+	}
+	toldOfRun := map[key]int{}
+	for (fleet.WallClock{}).Sleep(ctx, logEvery) == nil {
+		var fresh []fleet.NodeProblem
+		for _, p := range nodes.Report().Problems {
+			if toldOfRun[key{p.Node, p.Kind}] < p.Run {
+				toldOfRun[key{p.Node, p.Kind}] = p.Run
+				fresh = append(fresh, p)
+			}
+		}
+		for _, p := range maelstrom.Grouped(fresh) {
+			con.said(p.Text)
+		}
+	}
+}

@@ -1,0 +1,227 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"hearsay/internal/nightly"
+	"hearsay/lab/fleet/role"
+	"hearsay/lab/scenario"
+	"hearsay/lab/watch/otlp"
+)
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// python is the interpreter itself. A version manager's wrapper takes longer to start than a node.
+var python = sync.OnceValues(exec.Command("python3", "-c", "import sys; print(sys.executable, end='')").Output)
+
+// pythonNode is the command of a class in testdata/nodes.py.
+func pythonNode(t *testing.T, class string) string {
+	t.Helper()
+	path, err := python()
+	if testing.Short() || err != nil && os.Getenv("CI") == "" {
+		t.Skip("it needs python3, and takes too long for -short")
+	}
+	noError(t, err)
+	return "'" + string(path) + "' -S testdata/nodes.py " + class
+}
+
+// judge runs a scenario, and returns the lines of the verdict that fail, each as "name: got". It leaves out times that are too
+// long, since those depend on the machine.
+func judge(t *testing.T, file, node string) (failed, folder string) {
+	t.Helper()
+	folder = t.TempDir()
+	code, out, errs := runLab(t, t.Context(), "run", file, "--node", node, "--json", "--out", folder)
+	var v scenario.Verdict
+	if err := json.Unmarshal([]byte(out), &v); err != nil || v.OK != (code == 0) {
+		t.Fatalf("exit %d: %s%s", code, out, errs)
+	}
+	for _, e := range v.Expectations {
+		timed := e.Name == "latency" || e.Name == "delivered"
+		if !e.OK && (!timed || strings.Contains(e.Got, "never")) {
+			failed += e.Name + ": " + e.Got + "\n"
+		}
+	}
+	return failed, folder
+}
+
+func wantPass(t *testing.T, file, node string) (folder string) {
+	t.Helper()
+	failed, folder := judge(t, file, node)
+	if failed != "" {
+		t.Errorf("%s fails %s:\n%s", node, file, failed)
+	}
+	return folder
+}
+
+func wantFailure(t *testing.T, file, node, name, reason string) (folder string) {
+	t.Helper()
+	failed, folder := judge(t, file, node)
+	first, _, _ := strings.Cut(failed, "\n")
+	if !strings.HasPrefix(first, name+": ") || !strings.Contains(first, reason) {
+		t.Errorf("%s in %s: want %s to fail with %q, got:\n%s", node, file, name, reason, failed)
+	}
+	return folder
+}
+
+func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ exercise, before, solution, bar, reason string }{
+		{"1-one", "Node", "Keep", "lost", "its read does not list the value"},
+		{"2-many", "Keep", "Flood", "lost", "no message has brought it"},
+		{"3-partition", "Flood", "Retry", "lost", "a cut drops messages"},
+		{"4-few-messages", "Retry", "Batch", "messages", "for 500 broadcasts"},
+		{"5-crash", "Batch", "Recover", "lost", "it started again with no memory"},
+	} {
+		t.Run(c.exercise, func(t *testing.T) {
+			t.Parallel()
+			a := wantFailure(t, c.exercise, pythonNode(t, c.before), c.bar, c.reason)
+			b := wantPass(t, c.exercise, pythonNode(t, c.solution))
+			_, out, _ := command(t, "compare", a, b)
+			for _, text := range []string{"py " + c.before, "py " + c.solution, "better", "messages_per_broadcast"} {
+				if !strings.Contains(out, text) {
+					t.Errorf("the comparison lacks %q:\n%s", text, out)
+				}
+			}
+		})
+	}
+}
+
+func TestNodeStarterInGoNeedsOneLineForTheFirstExercise(t *testing.T) {
+	t.Parallel()
+	source, err := os.ReadFile("../docs/examples/node/node.go")
+	noError(t, err)
+	solved := strings.Replace(string(source), "// Exercise 1: keep *m.Body.Message.", "n.values[*m.Body.Message] = true", 1)
+	program := filepath.Join(t.TempDir(), "node")
+	noError(t, os.WriteFile(program+".go", []byte(solved), 0o600))
+	if out, err := exec.Command("go", "build", "-o", program, program+".go").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	wantPass(t, "1-one", program)
+}
+
+// shortScenario writes one in which three nodes in a line get one value each.
+func shortScenario(t *testing.T) string {
+	t.Helper()
+	const text = "{name: Short, peers: 3, topology: line, steps: [send: {count: 3}], expect: [lost: 0, traced: {at-least: 100%}]}"
+	file := filepath.Join(t.TempDir(), "short.yaml")
+	noError(t, os.WriteFile(file, []byte(text), 0o600))
+	return file
+}
+
+func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ class, name, reason string }{
+		{"Chatty", "protocol", "no JSON object, `got a value`"},
+		{"UnknownDest", "protocol", `"n99", which does not exist`},
+		{"Crashes", "protocol", "KeyError: 'mesage'"},
+		{"StopsReading", "protocol", "stopped reading"},
+		{"EndlessLine", "protocol", "over 2MiB without a line break"},
+		{"Storm", "protocol", "sends a storm"},
+		{"OtherWorkload", "protocol", "only Maelstrom's broadcast workload"},
+		{"Invents", "invented", "lists 42 in a read"},
+		{"Encoded", "traced", "saw the value in no message"},
+		{"NoSuchClass", "steps", "before it answered init"},
+		{"Unflushed", "steps", "only when its input was closed"},
+		{"NoInitOk", "steps", "sent no init_ok"},
+	} {
+		t.Run(c.class, func(t *testing.T) {
+			if c.class == "Unflushed" || c.class == "NoInitOk" {
+				nightly.Only(t) // each waits for the limit of a start; package maelstrom tests them without a clock
+			}
+			t.Parallel()
+			wantFailure(t, shortScenario(t), pythonNode(t, c.class), c.name, c.reason)
+		})
+	}
+}
+
+func TestNodeFlagsAreChecked(t *testing.T) {
+	t.Parallel()
+	wantBad(t, 2, "--node is empty", "--node", "")
+	wantBad(t, 2, "leave out --engine sim", "--node", "true", "--engine", "sim")
+	wantBad(t, 2, "--topology is for --node", "--topology", "line")
+	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
+	wantBad(t, 2, "hearsay's own peers", "--node", "true", "--data")
+	wantBad(t, 2, "name their command", "run", "1-one", "--engine", "sim")
+	wantBad(t, 2, "1-one, 2-many", "run", "one", "--node", "true")
+	wantBad(t, 3, "means nothing for nodes", "run", "churn", "--node", "true")
+}
+
+// startNodes starts a lab of three nodes as a process, and returns the flag by which commands find it.
+func startNodes(t *testing.T, node string, env ...string) (lab *exec.Cmd, flag string) {
+	t.Helper()
+	path, asRole, err := role.Program(asLab)
+	noError(t, err)
+	lab = exec.Command(path, "--json", "--peers", "3", "--topology", "line", "--node", node)
+	lab.Env = append(append(os.Environ(), asRole), env...)
+	lab.Stderr = os.Stderr
+	out, err := lab.StdoutPipe()
+	noError(t, err)
+	noError(t, lab.Start())
+	t.Cleanup(func() {
+		_ = lab.Process.Kill() // it may have ended
+		_ = lab.Wait()
+	})
+	var info upInfo
+	noError(t, json.NewDecoder(out).Decode(&info))
+	return lab, " --lab " + info.Name
+}
+
+func TestNodesTakeCommandsAndTheirTracesReachACollector(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	store := otlp.NewStore()
+	collector, err := otlp.Listen(otlp.Config{Store: store})
+	noError(t, err)
+	defer collector.Close()
+	lab, flag := startNodes(t, pythonNode(t, "Flood"), "OTEL_EXPORTER_OTLP_ENDPOINT="+collector.Endpoint())
+	want(t, "send hello"+flag, `"hello = 7000001" from n1: all 2 in`, "2 hops")
+	_, id, _ := strings.Cut(want(t, "explain hello"+flag, "└─ n2", "   └─ n3"), "trace ")
+	want(t, "partition 1/2,3"+flag, "The network is cut: n1 | n2, n3.")
+	want(t, "heal"+flag)
+	want(t, "restart n3"+flag, "n3 restarted.")
+	if _, out, _ := command(t, "explain", "7000001"); !strings.Contains(out, "it started again with no memory") {
+		t.Error(out)
+	}
+	wantBad(t, 3, "none can be added", "scale", "4")
+	want(t, "down"+flag)
+	noError(t, lab.Wait())
+	trace, err := otlp.ParseTraceID(strings.TrimSpace(id))
+	noError(t, err)
+	if got := len(store.Spans(trace)); got != 3 {
+		t.Errorf("the collector has spans of %d nodes, want 3", got)
+	}
+}
+
+func TestNodesAndTheirGrandchildrenEndWithTheLab(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		// A named pipe ends when the last process that holds it has ended.
+		name := filepath.Join(t.TempDir(), "held")
+		noError(t, syscall.Mkfifo(name, 0o600))
+		held, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+		noError(t, err)
+		lab, flag := startNodes(t, pythonNode(t, "Forks")+" "+name)
+		want(t, "pause 2"+flag)
+		want(t, "kill 3"+flag)
+		noError(t, lab.Process.Signal(signal))
+		noError(t, held.SetReadDeadline(time.Now().Add(30*time.Second)))
+		if _, err := io.ReadAll(held); err != nil {
+			t.Errorf("a process has outlived a lab that was %v: %v", signal, err)
+		}
+		noError(t, held.Close())
+		_ = lab.Wait() // its status is the signal's
+	}
+}

@@ -1,0 +1,185 @@
+"""Solutions and wrong nodes for the tests, built on the manual's starter. The argument names the class to run."""
+
+import collections
+import json
+import os
+import subprocess
+import sys
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../docs/examples/node"))
+from node import Node
+
+
+class Keep(Node):
+    """Solves exercise 1."""
+
+    def on_broadcast(self, src, body):
+        self.learn(src, [body["message"]])
+        self.reply(src, body)
+
+    def learn(self, src, values):
+        new = set(values) - self.values
+        self.values |= new
+        for neighbor in self.neighbors:
+            if new and neighbor != src:
+                self.pass_on(neighbor, new)
+
+    def pass_on(self, neighbor, values):
+        pass
+
+
+class Flood(Keep):
+    """Solves exercise 2."""
+
+    def pass_on(self, neighbor, values):
+        self.send(neighbor, type="gossip", values=list(values))
+
+    def on_gossip(self, src, body):
+        self.learn(src, body["values"])
+
+
+class Retry(Flood):
+    """Solves exercise 3."""
+
+    unacknowledged = collections.defaultdict(set)
+
+    def pass_on(self, neighbor, values):
+        self.unacknowledged[neighbor] |= values
+        super().pass_on(neighbor, values)
+
+    def on_gossip(self, src, body):
+        super().on_gossip(src, body)
+        self.reply(src, body, values=body["values"])
+
+    def on_gossip_ok(self, src, body):
+        self.unacknowledged[src] -= set(body["values"])
+
+    def tick(self):
+        for neighbor, values in self.unacknowledged.items():
+            if values:
+                self.send(neighbor, type="gossip", values=list(values))
+
+
+class Batch(Retry):
+    """Solves exercise 4."""
+
+    def pass_on(self, neighbor, values):
+        self.unacknowledged[neighbor] |= values
+
+
+class Recover(Batch):
+    """Solves exercise 5."""
+
+    greeted = set()
+
+    def tick(self):
+        super().tick()
+        for neighbor in set(self.neighbors) - self.greeted:
+            self.send(neighbor, type="hello")
+
+    def on_hello(self, src, body):
+        self.pass_on(src, self.values)
+        self.reply(src, body)
+
+    def on_hello_ok(self, src, body):
+        self.greeted.add(src)
+
+
+class Encoded(Flood):
+    def pass_on(self, neighbor, values):
+        super().pass_on(neighbor, [hex(value) for value in values])
+
+    def on_gossip(self, src, body):
+        self.learn(src, [int(value, 16) for value in body["values"]])
+
+
+class Markup(Flood):
+    text = "<img src=x onerror=alert(1)>"
+
+    def pass_on(self, neighbor, values):
+        print(self.text, file=sys.stderr)
+        print(self.text, flush=True)
+        self.send(neighbor, type="gossip", values=list(values), note=self.text)
+
+
+class Invents(Flood):
+    def on_read(self, src, body):
+        self.reply(src, body, messages=[42, *self.values])
+
+
+class Chatty(Flood):
+    def on_broadcast(self, src, body):
+        print("got a value")
+        super().on_broadcast(src, body)
+
+
+class Unflushed(Flood):
+    out = open(1, "w", closefd=False)
+
+    def send(self, dest, **body):
+        print(json.dumps({"src": self.name, "dest": dest, "body": body}), file=self.out)
+
+    def run(self):
+        super().run()
+        self.out.flush()
+
+
+class NoInitOk(Flood):
+    def on_init(self, src, body):
+        pass
+
+
+class UnknownDest(Flood):
+    def on_broadcast(self, src, body):
+        self.send("n99", type="gossip")
+        super().on_broadcast(src, body)
+
+
+class Crashes(Flood):
+    def on_broadcast(self, src, body):
+        self.values.add(body["mesage"])
+
+
+class StopsReading(Flood):
+    def on_read(self, src, body):
+        super().on_read(src, body)
+        if self.values:
+            time.sleep(600)
+
+
+class EndlessLine(Flood):
+    def on_broadcast(self, src, body):
+        while True:
+            sys.stdout.write("x" * 4096)
+
+
+class Storm(Flood):
+    def on_broadcast(self, src, body):
+        super().on_broadcast(src, body)
+        line = json.dumps({"src": self.name, "dest": self.neighbors[0], "body": {"type": "gossip", "values": []}})
+        while True:
+            print(line)
+
+
+class OtherWorkload(Node):
+    def on_broadcast(self, src, body):
+        self.send(src, type="error", in_reply_to=body["msg_id"], code=10, text="only echo")
+
+
+class Forks(Flood):
+    """Starts a child, and a grandchild in a session of its own. They all hold the file of the second argument open."""
+
+    def on_init(self, src, body):
+        self.file = open(sys.argv[2], "w")
+        subprocess.Popen(["sleep", "120"], stdout=self.file)
+        subprocess.run("sleep 120 &", shell=True, stdout=self.file, start_new_session=True)
+        super().on_init(src, body)
+
+    def run(self):
+        super().run()
+        time.sleep(600)
+
+
+globals()[sys.argv[1]]().run()

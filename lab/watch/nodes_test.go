@@ -1,0 +1,52 @@
+package watch
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
+)
+
+func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
+	event := func(kind fleet.Kind, node, run int) fleet.Event {
+		return fleet.Event{Kind: kind, Peer: node, Run: run, Reason: "kill", Message: &fleet.Message{ID: "a", Text: "7000001"}}
+	}
+	reaches := event(fleet.Delivered, 2, 1)
+	refused := event(maelstrom.Refused, 1, 1)
+	killed := event(fleet.Ended, 1, 1)
+	back := event(fleet.Started, 1, 2)
+	for name, c := range map[string]struct {
+		events []fleet.Event
+		lost   int
+		held   string
+	}{
+		"everywhere":             {[]fleet.Event{reaches}, 0, "hh"},
+		"never passed on":        {nil, 1, "h!"},
+		"cut off":                {[]fleet.Event{fleet.Did(time.Time{}, fleet.Of(fleet.Isolate, 2))}, 0, "h!"},
+		"forgotten by both":      {[]fleet.Event{reaches, event(maelstrom.Lacks, 1, 1), event(maelstrom.Lacks, 2, 1)}, 2, "!!"},
+		"refused":                {[]fleet.Event{refused}, 0, "--"},
+		"refused and passed on":  {[]fleet.Event{refused, reaches}, 1, "!h"},
+		"not regained":           {[]fleet.Event{reaches, killed, back}, 1, "!h"},
+		"regained":               {[]fleet.Event{reaches, killed, back, event(fleet.Delivered, 1, 2)}, 0, "hh"},
+		"died with its one node": {[]fleet.Event{killed, back}, 0, "x-"},
+	} {
+		m := NewModel(Config{Own: true})
+		m.followNodes()
+		now := time.Unix(1e9, 0)
+		begin := []fleet.Event{event(fleet.Started, 1, 1), event(fleet.Started, 2, 1), event(fleet.Said, 1, 1)}
+		for _, e := range append(begin, c.events...) {
+			e.At = now
+			m.Event(e)
+			now = now.Add(time.Hour) // values do not age
+			m.Flush(now)
+		}
+		account, err := m.Account("a")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lost := m.Figures().Lost; lost != c.lost || account.Held != c.held {
+			t.Errorf("%s: %d lost and %q held, want %d and %q", name, lost, account.Held, c.lost, c.held)
+		}
+	}
+}
