@@ -241,13 +241,18 @@ func (c *Cluster) expire(n *node) {
 		r := n.pending[0]
 		n.pending = n.pending[1:]
 		n.readSince = time.Time{} // one sentence is enough
-		if lines := n.lines - r.lines; lines >= swampedLines {
-			c.network.stormedAt = c.clock.wall
-			c.fail(n, r, swamped(r.kind, lines))
-		} else {
-			c.fail(n, r, silent(r.kind))
-		}
+		c.fail(n, r, c.stormOr(n, r, silent(r.kind)))
 	}
+}
+
+// stormOr returns a storm as the cause if the node has written much since a request, and otherwise p.
+func (c *Cluster) stormOr(n *node, r *request, p problem) problem {
+	lines := n.lines - r.lines
+	if lines < swampedLines {
+		return p
+	}
+	c.network.stormedAt = c.clock.wall
+	return swamped(r.kind, lines)
 }
 
 // ReadAll asks for a new read of each node. Busy says when that is over.

@@ -260,7 +260,11 @@ func (c *Cluster) drop(m *flight, why string) {
 func (c *Cluster) write(n *node, line []byte) bool {
 	ok := c.shell.Write(n.Number, line)
 	if !ok && !c.storming() {
-		c.complain(n, notReading())
+		p := notReading()
+		if len(n.pending) > 0 {
+			p = c.stormOr(n, n.pending[0], p)
+		}
+		c.complain(n, p)
 	}
 	return ok
 }

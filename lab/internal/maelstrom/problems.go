@@ -184,8 +184,8 @@ func storm(line []byte) problem {
 }
 
 func swamped(request string, lines int) problem {
-	return problem{kind: "storm", text: fmt.Sprintf("sends a storm, %s lines while a %s has waited %v for its answer: answer the client at once, "+
-		againstStorms, quantity.Number(lines), request, answerWithin)}
+	return problem{kind: "storm", text: fmt.Sprintf("sends a storm, %s lines while a %s waits for its answer: answer the client at once, "+
+		againstStorms, quantity.Number(lines), request)}
 }
 
 func fruitless(body []byte) problem {

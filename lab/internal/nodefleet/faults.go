@@ -12,9 +12,11 @@ import (
 )
 
 const (
-	// startWithin is how long nodes may take for init and topology. They start at once, so each adds startEach.
-	startWithin = 10 * time.Second
-	startEach   = 500 * time.Millisecond
+	// startIdle is how long nodes may sit idle without answering init and topology. Time in which one of them works does not
+	// count, up to startWithin: it may be compiling, or the machine may be overloaded. The lab looks after each startRound.
+	startIdle   = 10 * time.Second
+	startWithin = 2 * time.Minute
+	startRound  = time.Second
 	// exitWithin is how long a node may take to exit, after SIGTERM or the end of its input. Then it is killed.
 	exitWithin = 2 * time.Second
 )
@@ -69,11 +71,21 @@ func (f *Fleet) apply(fault fleet.Fault) (hit []*process, err error) {
 // awaitStart waits until the nodes have answered init and topology, and ends those that do not.
 func (f *Fleet) awaitStart(ctx context.Context, all []*process) error {
 	starting := func(p *process) bool { return errors.Is(f.cluster.Started(p.number), maelstrom.ErrStarting) }
-	limited, cancel := context.WithTimeout(ctx, startWithin+startEach*time.Duration(len(all)))
-	defer cancel()
-	err := f.until(limited, func() bool { return !slices.ContainsFunc(all, starting) })
-	if ctx.Err() != nil || errors.Is(err, errClosed) {
-		return err
+	late := slices.Clone(all)
+	idle := time.Duration(0)
+	for began := time.Now(); len(late) > 0 && idle < startIdle && time.Since(began) < startWithin; {
+		round, cancel := context.WithTimeout(ctx, startRound)
+		err := f.until(round, func() bool {
+			late = slices.DeleteFunc(late, func(p *process) bool { return !starting(p) })
+			return len(late) == 0
+		})
+		cancel()
+		if ctx.Err() != nil || errors.Is(err, errClosed) {
+			return err
+		}
+		if !slices.ContainsFunc(late, func(p *process) bool { return p.kept.working() }) {
+			idle += startRound
+		}
 	}
 	var failed []*process
 	f.lock()

@@ -140,6 +140,12 @@ func (k *kept) wait() string {
 	return cmp.Or(strings.TrimSpace(lines.Text()), k.keeper.ProcessState.String())
 }
 
+// working reports whether the keeper is still starting, or the node has something to compute.
+func (k *kept) working() bool {
+	group := int(k.group.Load())
+	return group == 0 || runnable(group)
+}
+
 // release has the keeper kill the node.
 func (k *kept) release() { closeAll(k.lifeline) }
 

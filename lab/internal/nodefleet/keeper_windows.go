@@ -13,5 +13,6 @@ type kept struct{ pipes }
 
 func spawn(string) (*kept, error)    { return nil, supported() }
 func (*kept) wait() string           { return "" }
+func (*kept) working() bool          { return false }
 func (*kept) release()               {}
 func (*kept) signal(fleet.FaultKind) {}

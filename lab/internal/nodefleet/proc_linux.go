@@ -1,0 +1,75 @@
+package nodefleet
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// adoptOrphans makes the keeper the parent of each descendant that loses its own, even outside the node's process group.
+func adoptOrphans(cmd *exec.Cmd) {
+	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // where a sandbox forbids it, the group is still killed
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+}
+
+// killOrphans kills the keeper's children until it has none that it may kill. Each one leaves its own children to the keeper.
+func killOrphans() {
+	for {
+		reaped, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
+		switch {
+		case errors.Is(err, syscall.ECHILD):
+			return
+		case reaped > 0:
+			continue
+		case killChildren() == 0:
+			return
+		}
+		time.Sleep(time.Millisecond)
+	}
+}
+
+func killChildren() (killed int) {
+	for _, p := range tasks("/proc/[0-9]*/stat") {
+		if p.parent == os.Getpid() && syscall.Kill(p.id, syscall.SIGKILL) == nil {
+			killed++
+		}
+	}
+	return killed
+}
+
+// runnable reports whether a thread of a process group runs, or waits for a core or a disk.
+func runnable(group int) bool {
+	busy := func(thread task) bool { return thread.state == "R" || thread.state == "D" }
+	return slices.ContainsFunc(tasks("/proc/[0-9]*/stat"), func(p task) bool {
+		return p.group == group && slices.ContainsFunc(tasks(fmt.Sprintf("/proc/%d/task/*/stat", p.id)), busy)
+	})
+}
+
+// task is a process or a thread.
+type task struct {
+	id, parent, group int
+	state             string
+}
+
+// tasks reads the stat files that match a pattern.
+func tasks(pattern string) (list []task) {
+	files, _ := filepath.Glob(pattern) // the pattern is valid
+	for _, file := range files {
+		stat, _ := os.ReadFile(file) // it is empty if the task has gone
+		id, _, _ := bytes.Cut(stat, []byte(" "))
+		afterName := stat[bytes.LastIndexByte(stat, ')')+1:] // the name may hold anything
+		var t task
+		if _, err := fmt.Sscan(string(id)+string(afterName), &t.id, &t.state, &t.parent, &t.group); err == nil {
+			list = append(list, t)
+		}
+	}
+	return list
+}
