@@ -48,7 +48,12 @@ func (p *page) stepThrough() {
 		p.until("drawn under way", fmt.Sprintf(`document.querySelectorAll("#flights .flying").length === %d`, want.flying))
 		p.until("one row for each step", fmt.Sprintf(`document.querySelectorAll(".packet.arrived").length === %d`, step))
 	}
-	p.click("#flights .flying circle")
+	// Dots are drawn anew while the picture settles, so one script finds a dot and clicks on it.
+	p.until("a dot takes a click", `[...document.querySelectorAll("#flights .flying circle")].some((dot) => {
+		const box = dot.getBoundingClientRect();
+		const onTop = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2) === dot;
+		return onTop && dot.dispatchEvent(new Event("click", { bubbles: true }));
+	})`)
 	p.showsText("detail", "under way")
 	eval[bool](p, `document.querySelector(".packet.arrived").dispatchEvent(new Event("click"))`)
 	p.showsText("detail", "n1 to n2")
@@ -63,6 +68,7 @@ func TestNodesAreSteppedAndTheirTextStaysText(t *testing.T) {
 	p.showsText("problems", "n1 wrote a line that is no JSON object, `"+markup)
 	p.click("#pause")
 	p.showsText("figure-last", "5/5")
+	p.showsText("problems", "likewise 5 other nodes") // from now on the button stays
 	p.click("#problems button")
 	p.showsText("stderr", "my neighbors are ['n2', 'n4']\n"+markup)
 	p.click("#do-restart")
