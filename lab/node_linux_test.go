@@ -87,6 +87,9 @@ func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
 		{"5-crash", "Batch", "Recover", "lost", "it started again with no memory"},
 	} {
 		t.Run(c.exercise, func(t *testing.T) {
+			if c.bar == "messages" {
+				nightly.Only(t) // batches are only full if the machine keeps up with 100 broadcasts a second
+			}
 			t.Parallel()
 			a := wantFailure(t, c.exercise, pythonNode(t, c.before), c.bar, c.reason)
 			b := wantPass(t, c.exercise, pythonNode(t, c.solution))
