@@ -44,8 +44,9 @@ type barrier struct {
 type filters struct{ topic.Set[*subscription] }
 
 func (f *filters) matching(topic string, visit func(*subscription)) {
+	ordinary := topic != "" && topic[0] != '$' // the set is exact for those
 	f.Match(topic, func(s *subscription) {
-		if !s.removed && s.filter.Match(topic) {
+		if !s.removed && (ordinary || s.filter.Match(topic)) {
 			visit(s)
 		}
 	})
