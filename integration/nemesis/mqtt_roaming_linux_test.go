@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -111,6 +113,34 @@ func (c *cluster) performOnPeers(s step) {
 	}
 }
 
+// cutOffAClient has a partition last until its far side shows a will. The client never connects again, so it ends online only
+// if its connection has survived.
+func (c *cluster) cutOffAClient() {
+	c.t.Helper()
+	var topic string
+	c.await("a client that stays has sent its birth", func() bool {
+		id := fmt.Sprint("fixed", c.now().Milliseconds())
+		topic = "state/" + id
+		conn := dialMQTT(c.peers[0], id, func(string, string) {})
+		c.t.Cleanup(conn.drop)
+		return conn.publish(mqttRetain, topic, "online")
+	})
+	awaitState := func(p *peer, want string) {
+		c.t.Helper()
+		c.await("peer "+p.name+" shows the client "+want, func() bool {
+			got, _ := exec.Command(peerProgram, "get", "--via", p.api(), "--raw", topic).Output() // it may not have the topic yet
+			return strings.TrimSpace(string(got)) == want
+		})
+	}
+	near, far := c.peers[0], c.peers[1]
+	awaitState(far, "online")
+	c.perform(step{action: partition, peers: []string{near.name}})
+	awaitState(far, "offline")
+	awaitState(near, "online")
+	c.perform(step{action: heal})
+	awaitState(far, "online")
+}
+
 func TestMQTTClientsThatMoveEndOnTheTruth(t *testing.T) {
 	needHosts(t)
 	t.Parallel()
@@ -141,6 +171,7 @@ func TestMQTTClientsThatMoveEndOnTheTruth(t *testing.T) {
 	}
 	c.awaitRoamers("has published", roamers, func(r *roamer) bool { return r.acknowledged > 0 })
 
+	c.cutOffAClient()
 	for _, s := range plan(seed, shortRounds, []string{"none"}) {
 		c.performOnPeers(s)
 	}
