@@ -135,7 +135,7 @@ func (s *Server) removeReader(w http.ResponseWriter, r *http.Request) {
 	case err == nil:
 		answer(w, http.StatusOK, struct{}{})
 	case errors.Is(err, node.ErrNoReader):
-		fail(w, http.StatusGone, err.Error()+"; an MQTT session ends when its client connects with a clean start")
+		fail(w, http.StatusGone, err.Error()+"; an MQTT session cannot be removed, and ends when its client connects with a clean start")
 	case errors.Is(err, node.ErrReaderConnected):
 		fail(w, http.StatusConflict, err.Error())
 	default:

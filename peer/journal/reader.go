@@ -191,7 +191,8 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	}
 	room := most - len(list)
 	list, atEnd := g.readLog(r, list, most)
-	if r.lane != nil {
+	// A feed's transient value would hide the earlier ones of its topic that are still in the files.
+	if r.lane != nil && (!r.paging || r.selection.changing == nil) {
 		var laneAtEnd bool
 		list, laneAtEnd = g.readLane(r, list, room)
 		atEnd = atEnd && laneAtEnd

@@ -8,6 +8,7 @@ import (
 
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/topic"
+	"hearsay/peer/mqtt/internal/wills"
 	"hearsay/peer/node"
 )
 
@@ -125,9 +126,22 @@ func (s *sender) deliverBacklog(b *backlog) {
 				last[m.Topic] = m
 			}
 			s.send(m, g, b.feed)
+			if g.matches && !m.Kept {
+				s.noteMarked(m)
+			}
 		}
 		s.restate(last)
 		s.out.flush(writeSize)
+	}
+}
+
+// noteMarked tells the view of a will or a birth that a backlog has brought, so that the truth follows if that is outdated.
+func (s *sender) noteMarked(m *node.Message) {
+	if mark, marked := wills.MarkIn(m.Headers); marked {
+		s.server.onLoop(func(now time.Time) {
+			s.view.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, now.Add(-ageOf(m, now)))
+			s.server.core.FillAll()
+		})
 	}
 }
 

@@ -39,7 +39,7 @@ func (c *client) deliver() {
 			c.end(errStopping)
 		}
 		s.catchUp()
-		s.sendBatch(wait, batch)
+		s.sendBatch(batch)
 	}
 }
 

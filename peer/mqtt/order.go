@@ -2,7 +2,6 @@ package mqtt
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
@@ -18,24 +17,25 @@ const (
 	// overtakeAfter is how long a will waits while nothing comes that it waits for.
 	overtakeAfter = 2 * time.Second
 	earlierPoll   = 10 * time.Millisecond
-	// maxHeld bounds the messages that wait behind a will. At the limit it goes out.
-	maxHeld = 4 * readers.ReadAhead
+	// maxHeld and maxHeldBytes bound the messages that wait behind a will. At the limit it goes out.
+	maxHeld      = 4 * readers.ReadAhead
+	maxHeldBytes = 4 << 20
 )
 
 // sendBatch sends messages of the feed.
-func (s *sender) sendBatch(wait context.Context, batch []node.Message) {
+func (s *sender) sendBatch(batch []node.Message) {
 	var patience time.Time // shared, since one loss may concern many wills
 	for ; len(batch) > 0 && s.ctx.Err() == nil; batch = batch[1:] {
 		if header(&batch[0], headerAfter) != "" && !batch[0].Current {
 			patience = cmp.Or(patience, time.Now().Add(overtakeAfter))
-			batch = s.sendEarlier(wait, slices.Clone(batch), patience)
+			batch = s.sendEarlier(slices.Clone(batch), patience)
 		}
 		s.sendNext(&batch[0])
 	}
 }
 
 // sendEarlier sends what must come before the will that begins held, and returns the rest.
-func (s *sender) sendEarlier(wait context.Context, held []node.Message, patience time.Time) []node.Message {
+func (s *sender) sendEarlier(held []node.Message, patience time.Time) []node.Message {
 	origin, seq, _ := wire.ParseMessageID(header(&held[0], headerAfter)) // a bad one waits for nothing
 	expired := !held[0].Transient && ageOf(&held[0], s.server.core.Now()) > node.MaxAskFor
 	for complete := false; ; {
@@ -43,33 +43,37 @@ func (s *sender) sendEarlier(wait context.Context, held []node.Message, patience
 		if held = s.sendUpTo(held, origin, seq); len(held) < before {
 			patience = time.Now().Add(overtakeAfter)
 		}
-		if complete || len(held) >= maxHeld || wait.Err() != nil {
+		if complete || len(held) >= maxHeld || textBytes(held) >= maxHeldBytes || s.ctx.Err() != nil {
 			return held
 		}
 		queued := 0
 		s.server.onLoop(func(time.Time) {
 			arrived := expired || s.server.core.Log.Ends()[origin] >= seq
 			s.server.core.WithReader(s.feed, func(r *readers.Reader) {
-				complete = arrived && drained(r)
+				complete = arrived && r.AtEnd()
 				queued = r.Queued()
 			})
 		})
 		switch {
 		case queued > 0:
-			more, _ := s.feed.Next(wait) // it does not wait
+			more, _ := s.feed.Next(s.ctx) // it does not wait
 			s.catchUp()
 			held = append(held, more...)
 		case complete || time.Now().After(patience):
 			return held
 		default:
 			s.out.flush(writeSize)
-			sleep(wait, earlierPoll)
+			sleep(s.ctx, earlierPoll)
 		}
 	}
 }
 
-// drained reports whether a feed has taken all from the log that this peer has for it. It runs on the loop.
-func drained(r *readers.Reader) bool { return r.AtEnd() }
+func textBytes(list []node.Message) (sum int) {
+	for i := range list {
+		sum += len(list[i].Text)
+	}
+	return sum
+}
 
 // sendUpTo sends the messages of the other lane than the first, in their order, up to a number of an origin. It returns the rest.
 func (s *sender) sendUpTo(held []node.Message, origin wire.Origin, seq uint64) []node.Message {

@@ -66,7 +66,7 @@ func (s *Server) send(ctx context.Context, w write, r *retention) (sent, error) 
 func (s *Server) sendParts(ctx context.Context, w write, count int) (sent, error) {
 	f := parts.Manifest{Count: count, Checksum: crc32.ChecksumIEEE(w.Text), Last: strings.Repeat("0", 100)}
 	head := w
-	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients get whole", len(w.Text))
+	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients and `get --raw` get whole", len(w.Text))
 	head.Headers = append(slices.Clip(head.Headers), node.Header{Key: parts.Header, Value: f.String()})
 	if err := head.Check(); err != nil { // with room for any ID
 		return sent{}, err

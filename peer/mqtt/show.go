@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/readers"
+	"hearsay/peer/internal/position"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/journal"
@@ -32,12 +33,21 @@ type view struct {
 type nativeViews struct{ *Server }
 
 func (o nativeViews) Reader(options *readers.Options) readers.Amender {
+	if !options.Until.IsZero() && options.Until.Before(time.Now()) { // what is shown is the present
+		return nil
+	}
 	v := &view{server: o.Server, since: o.core.Now(), getsState: options.Current || options.From != nil}
 	var shown []wills.Shown
 	switch {
 	case options.From != nil:
+		fields, _ := position.Parse(options.From.String()) // it has just been made
 		v.since = options.From.Made
+		if fields.Complete.Before(v.since) { // it stopped before the end, where wills are shown
+			v.since = fields.Complete
+		}
 		shown = o.records.board.RetractedSince(v.since)
+	case !options.Since.IsZero():
+		v.since = options.Since
 	case options.History:
 		v.since = time.Time{}
 	}

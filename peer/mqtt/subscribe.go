@@ -145,7 +145,7 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 	}
 	s.atOnce(func(now time.Time) {
 		s.core.WithReader(c.feed, func(r *readers.Reader) {
-			if !r.Settle() || !drained(r) {
+			if !r.Settle() || !r.AtEnd() {
 				ends = s.core.Log.Ends()
 			}
 			r.Refilter(added, nil)

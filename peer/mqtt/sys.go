@@ -36,7 +36,7 @@ func (s *Server) sysValues(now time.Time) (list []node.Message) {
 		{"clients/disconnected", fmt.Sprint(offline)},
 		{"clients/total", fmt.Sprint(len(online) + offline)},
 		{"subscriptions/count", fmt.Sprint(filters)},
-		{"retained messages/count", fmt.Sprint(s.table.Stats().Count)},
+		{"retained messages/count", fmt.Sprint(s.table.Visible())},
 		{"messages/received", fmt.Sprint(s.counts.in.packets.Load())},
 		{"messages/sent", fmt.Sprint(s.counts.out.packets.Load())},
 		{"bytes/received", fmt.Sprint(s.counts.in.bytes.Load())},

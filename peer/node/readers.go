@@ -40,7 +40,7 @@ type ReadersStatus struct {
 
 // The errors of RemoveReader.
 var (
-	ErrNoReader        = errors.New("no reader has that name")
+	ErrNoReader        = errors.New("there is no such named reader")
 	ErrReaderConnected = errors.New("that reader is connected: stop it first")
 )
 

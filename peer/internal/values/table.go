@@ -34,6 +34,7 @@ type Table struct {
 	deletedBytes int
 	expiries     expiries
 
+	hidden    int // of stats.Count
 	stats     Stats
 	overruled Overruled
 	copies    copies
@@ -166,6 +167,9 @@ func (t *Table) count(v *Value, sign int) {
 	} else {
 		t.stats.Bytes += sign * v.weight
 		t.stats.Count += sign
+		if v.Hidden {
+			t.hidden += sign
+		}
 	}
 }
 
@@ -175,6 +179,9 @@ func (t *Table) Get(topic string) *Value { return t.byTopic[topic] }
 // Len is how many topics have a value or a deletion, and Weight how many bytes these count.
 func (t *Table) Len() int    { return len(t.byTopic) }
 func (t *Table) Weight() int { return t.stats.Bytes + t.deletedBytes }
+
+// Visible is how many values are not hidden.
+func (t *Table) Visible() int { return t.stats.Count - t.hidden }
 
 // Revision grows with each value that wins.
 func (t *Table) Revision() uint64 { return t.revision }
