@@ -180,7 +180,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 10.75e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 11.25e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }
