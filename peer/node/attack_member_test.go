@@ -194,6 +194,8 @@ const own = "ORIGIN 8 ffffffffffffffffffffffffffffffff.1 stranger\nMSG 0 1 - 8 1
 // lie says something about the speaker's messages.
 func lie(text string) func(*testing.T, *victim) {
 	return func(t *testing.T, v *victim) {
+		// A peer takes any number for a publisher's first, so the lie must not overtake the truth.
+		waitFor(t, "the victim has heard the speaker", func() bool { return status(t, v.Node).Messages.Delivered > 0 })
 		fmt.Fprintf(v.link(t), "CLOCK 5000000\nORIGIN 7 %s forger\n%s", v.origin, text)
 		time.Sleep(300 * time.Millisecond) // it takes effect
 	}
@@ -315,9 +317,16 @@ func invent(t *testing.T, v *victim) {
 	const publishers = 5000
 	v.keeps = 4 * publishers << 10 // four peers take them for real, and need about a kilobyte for each
 	c := v.link(t)
-	frames := []byte("CLOCK 5000000\n") // in one write: a turn for each publisher takes too long with the race detector
+	frames := []byte("CLOCK 5000000\n")
 	for i := range publishers {
 		frames = fmt.Appendf(frames, "ORIGIN %d %032x.1 nobody\nMSG 5000000 1 - %d 1 - 2\nhi\n", i, i+1, i)
+		// These messages are valid, so honest ones queue behind a burst of them for as long as this machine needs for it.
+		// The whole burst comes under the race detector, which judges no delay.
+		if !raced && i%250 == 0 {
+			c.Write(frames)
+			frames = nil
+			time.Sleep(25 * time.Millisecond)
+		}
 	}
 	c.Write(frames)
 	waitFor(t, "the table is full", func() bool { return limit("origins")(status(t, v.Node)) > 0 })
