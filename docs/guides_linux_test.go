@@ -97,8 +97,7 @@ func (b box) expect(t *testing.T, script string, wanted []string, repeat bool) {
 // newBoxes returns the two boxes of the guides, by name.
 func newBoxes(t *testing.T) map[string]box {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "hearsay")
-	must(t, os.Rename(build(t, "peer"), program))
+	program := installed(t)
 	standIns, err := filepath.Abs("testdata/box")
 	must(t, err)
 	folder, err := os.MkdirTemp("", "site") // t.TempDir can be too long for Python's path of a socket
@@ -130,7 +129,7 @@ func newBoxes(t *testing.T) map[string]box {
 	return boxes
 }
 
-// follow runs the blocks of one guide. docs/contributing.md describes the comments that steer it.
+// follow runs the blocks of one guide. .ci/README.md describes the comments that steer it.
 func follow(t *testing.T, page string, boxes map[string]box) {
 	blocks := guideBlock.FindAllStringSubmatch(page, -1)
 	if len(blocks) == 0 || len(blocks) != strings.Count(page, "```sh") {

@@ -118,8 +118,14 @@ func allPages(t *testing.T) []string {
 	return append(files(t, ".md", "docs"), "README.md", "SECURITY.md")
 }
 
+// contributorPages stand beside the code.
+func contributorPages(t *testing.T) []string {
+	t.Helper()
+	return files(t, ".md", "peer", "lab", "internal", "integration", ".ci")
+}
+
 func TestLinksAndAnchorsResolve(t *testing.T) {
-	for _, name := range allPages(t) {
+	for _, name := range append(allPages(t), contributorPages(t)...) {
 		for _, target := range localLinks(t, name) {
 			if _, err := fs.Stat(repo, target.Path); err != nil {
 				t.Errorf("%s links to %s, which does not exist", name, target.Path)
@@ -144,9 +150,26 @@ func TestREADMEListsEveryPage(t *testing.T) {
 	}
 }
 
-func TestNoPageLiesAmongTheCode(t *testing.T) {
-	for _, name := range files(t, ".md", "peer", "lab", "internal", "integration") {
-		t.Errorf("move %s into docs/", name)
+func TestTheDesignListsEveryPageAmongTheCode(t *testing.T) {
+	links := localLinks(t, "docs/design.md")
+	for _, name := range contributorPages(t) {
+		if !slices.ContainsFunc(links, func(link *url.URL) bool { return link.Path == name }) {
+			t.Errorf("add %s to the table of pages in docs/design.md", name)
+		}
+	}
+}
+
+// Programs and alerts of earlier releases name these pages.
+func TestPrintedAddressesKeepWorking(t *testing.T) {
+	for name, heading := range map[string]string{
+		"docs/alerts.md":         "hearsaymeshsplit",
+		"docs/other-systems.md":  "the-contract",
+		"docs/topics.md":         "limits",
+		"docs/reference/http.md": "http-api",
+	} {
+		if !slices.Contains(parsePage(t, name).anchors, heading) {
+			t.Errorf("%s lacks the heading %s", name, heading)
+		}
 	}
 }
 

@@ -30,9 +30,21 @@ func build(t *testing.T, name string) string {
 	return program
 }
 
+// installed builds the peer under the name that the manual has for it.
+func installed(t *testing.T) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "hearsay")
+	if err := os.Rename(build(t, "peer"), program); err != nil {
+		t.Fatal(err)
+	}
+	return program
+}
+
 func output(t *testing.T, program string, args ...string) string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Env = append(os.Environ(), "COLUMNS=2000") // so that --help has each flag on one line
+	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, out)
 	}
@@ -52,7 +64,7 @@ func matches(pattern, text string) []string {
 // A command is what --help says of one.
 type command struct {
 	name      string // such as "sim check"
-	flags     []string
+	help      string
 	variables []string
 }
 
@@ -60,17 +72,9 @@ func commandsOf(t *testing.T, program string) []command {
 	t.Helper()
 	_, list, _ := strings.Cut(output(t, program, "--help"), "Commands:\n")
 	var all []command
-	for _, name := range matches(`(?m)^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*)`, list) {
-		help := output(t, program, append(strings.Fields(name), "--help")...)
-		c := command{name: name, variables: matches(`\$([A-Z][A-Z_]+)`, help)}
-		for _, flag := range matches(`(?m)^ {2,6}(?:-\w, )?--((?:\[no-\])?[a-z][a-z0-9-]*)`, help) {
-			plain, negatable := strings.CutPrefix(flag, "[no-]")
-			c.flags = append(c.flags, "--"+plain)
-			if negatable {
-				c.flags = append(c.flags, "--no-"+plain)
-			}
-		}
-		all = append(all, c)
+	for _, m := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*)`).FindAllStringSubmatch(list, -1) {
+		help := output(t, program, append(strings.Fields(m[1]), "--help")...)
+		all = append(all, command{name: m[1], help: help, variables: matches(`\$([A-Z][A-Z_]+)`, help)})
 	}
 	return all
 }
@@ -86,7 +90,7 @@ func sourceOf(t *testing.T, folders ...string) source {
 		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "lab/rivals/") {
 			continue
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, read(t, name), parser.SkipObjectResolution)
+		file, err := parser.ParseFile(token.NewFileSet(), name, read(t, name), parser.SkipObjectResolution|parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,9 +227,7 @@ func flagName(field string, tag reflect.StructTag) string {
 
 // jsonFields adds the JSON fields of a type to fields, under the name of the object that has them.
 func jsonFields(fields map[string][]string, object string, t reflect.Type) {
-	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
-		t = t.Elem()
-	}
+	t = element(t)
 	if t.Kind() != reflect.Struct {
 		return
 	}
@@ -237,4 +239,12 @@ func jsonFields(fields map[string][]string, object string, t reflect.Type) {
 		fields[object] = append(fields[object], name)
 		jsonFields(fields, name, field.Type)
 	}
+}
+
+// element is what pointers, lists and maps hold in the end.
+func element(t reflect.Type) reflect.Type {
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		t = t.Elem()
+	}
+	return t
 }

@@ -12,16 +12,19 @@ import (
 	"hearsay/peer/node/nodetest"
 )
 
-// recipe returns the first block of commands beneath a heading of scripts.md.
-func recipe(t *testing.T, heading string) string {
+// recipe returns the blocks of commands beneath a heading.
+func recipe(t *testing.T, heading string) []string {
 	t.Helper()
-	_, section, _ := strings.Cut(read(t, "docs/scripts.md"), "### "+heading+"\n")
-	_, rest, found := strings.Cut(section, "```sh\n")
-	if !found {
-		t.Fatalf("scripts.md has no commands beneath %q", heading)
+	_, rest, _ := strings.Cut(read(t, "docs/recipes.md")+read(t, "docs/reference/readers.md"), "\n## "+heading+"\n")
+	section, _, _ := strings.Cut(rest, "\n## ")
+	var blocks []string
+	for _, block := range guideBlock.FindAllStringSubmatch(section, -1) {
+		blocks = append(blocks, block[3])
 	}
-	block, _, _ := strings.Cut(rest, "```")
-	return block
+	if blocks == nil {
+		t.Fatalf("the manual has no commands beneath %q", heading)
+	}
+	return blocks
 }
 
 // site is a folder in which shell commands use a running peer.
@@ -32,7 +35,10 @@ type site struct {
 }
 
 func newSite(t *testing.T, peer string) site {
-	env := startPeer(t, peer, nodetest.Addr(t), "--name", "shop", "--interface", "lo")
+	return siteOf(t, peer, startPeer(t, peer, nodetest.Addr(t), "--name", "shop", "--interface", "lo"))
+}
+
+func siteOf(t *testing.T, peer string, env []string) site {
 	return site{t, t.TempDir(), append(env, "PATH="+filepath.Dir(peer)+":"+os.Getenv("PATH"))}
 }
 
@@ -48,6 +54,20 @@ func (s site) run(commands string) string {
 	return string(out)
 }
 
+// await repeats the commands until they print what is wanted.
+func (s site) await(commands, want string) {
+	s.t.Helper()
+	for end := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+		got := s.run("exec 2>/dev/null; " + commands)
+		if got == want {
+			return
+		}
+		if time.Now().After(end) {
+			s.t.Fatalf("%s prints %q, want %q", commands, got, want)
+		}
+	}
+}
+
 // listen starts a reader, and returns when it reads.
 func (s site) listen(command string) running {
 	r := start(s.t, append(s.env, "FOLDER="+s.folder), "sh", "-c", `cd "$FOLDER"; exec `+command)
@@ -59,46 +79,40 @@ func TestRecipes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
+	if _, err := exec.LookPath("jq"); err != nil && os.Getenv("CI") == "" {
+		t.Skip("jq is not installed")
+	}
 	t.Parallel()
-	peer := build(t, "peer")
+	peer := installed(t)
+	t.Run("history", func(t *testing.T) { testHistory(t, newSite(t, peer)) })
+	t.Run("forward", func(t *testing.T) { testForward(t, peer) })
+	t.Run("jobs", func(t *testing.T) { testJobs(t, newSite(t, peer)) })
+	t.Run("ask", func(t *testing.T) { testAsk(t, newSite(t, peer)) })
+	t.Run("import", func(t *testing.T) { testImport(t, newSite(t, peer)) })
 	t.Run("mirror", func(t *testing.T) { testMirror(t, newSite(t, peer)) })
 	t.Run("replay", func(t *testing.T) { testReplay(t, newSite(t, peer)) })
 }
 
 func testMirror(t *testing.T, s site) {
-	s.run("peer send --topic prices/milk --keep 1.09; peer send --topic prices/tea --keep 3")
-	s.listen(recipe(t, "Mirror values into files"))
-	want := func(files string) {
-		t.Helper()
-		for end := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
-			got := s.run("grep -s . mirror/* || true")
-			if got == files {
-				return
-			}
-			if time.Now().After(end) {
-				t.Fatalf("the mirror has %q, want %q", got, files)
-			}
-		}
-	}
-	want("mirror/prices%2Fmilk:1.09\nmirror/prices%2Ftea:3\n")
-	s.run("peer send --topic prices/milk gossip; peer delete prices/tea; peer send --topic prices/../x --keep 2")
-	want("mirror/prices%2F..%2Fx:2\nmirror/prices%2Fmilk:1.09\n")
+	s.run("hearsay send --topic prices/milk --keep 1.09; hearsay send --topic prices/tea --keep 3")
+	s.listen(recipe(t, "Keep a copy of the values")[0])
+	const files = "grep -s . mirror/* || true"
+	s.await(files, "mirror/prices%2Fmilk:1.09\nmirror/prices%2Ftea:3\n")
+	s.run("hearsay send --topic prices/milk gossip; hearsay delete prices/tea; hearsay send --topic prices/../x --keep 2")
+	s.await(files, "mirror/prices%2F..%2Fx:2\nmirror/prices%2Fmilk:1.09\n")
 }
 
 func testReplay(t *testing.T, s site) {
-	if _, err := exec.LookPath("jq"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("jq is not installed")
-	}
 	const label = "#!/bin/sh\ntext=$(cat); [ -e repaired ] && [ $text != hopeless ] && echo \"printed $HEARSAY_TOPIC $HEARSAY_HEADERS $text\"\n"
 	must(t, os.WriteFile(filepath.Join(s.folder, "label.sh"), []byte(label), 0o600))
 	s.run("install label.sh print-label") // a file that this process has written may be busy, while another test forks
-	reader := s.listen(strings.Replace(recipe(t, "Get past a message that always fails"), "--max-attempts 5", "--max-attempts 1", 1))
-	s.run("peer send --topic orders/1 --header size=L shirt; peer send --topic orders/2 hopeless; peer send --topic orders/3 --keep value")
+	reader := s.listen(strings.Replace(recipe(t, "Get past a message that always fails")[0], "--max-attempts 5", "--max-attempts 1", 1))
+	s.run("hearsay send --topic orders/1 --header size=L shirt; hearsay send --topic orders/2 hopeless; hearsay send --topic orders/3 --keep value")
 	for range 3 {
 		reader.until("is given up")
 	}
 	s.run("touch repaired")
-	replay := recipe(t, "Replay dead letters")
+	replay := recipe(t, "Replay dead letters")[0]
 	if out := s.run(replay); !strings.Contains(out, "0 set, 2 sent") {
 		t.Errorf("the first replay: %s", out)
 	}
@@ -107,4 +121,29 @@ func testReplay(t *testing.T, s site) {
 	if out := s.run(replay); !strings.Contains(out, "0 set, 1 sent") {
 		t.Errorf("the second replay: %s", out)
 	}
+}
+
+func testHistory(t *testing.T, s site) {
+	s.run("hearsay send --topic orders/1 tea; seq 9 | hearsay send --lines --topic 'big hall'; hearsay send plain")
+	s.await(recipe(t, "Replay from a time")[0], "shop [orders/1]: tea\n")
+	s.await(recipe(t, "Find the topic that fills the log")[0], "657 9 big hall\n75 1 orders/1\n69 1 (no topic)\n")
+}
+
+func testJobs(t *testing.T, s site) {
+	blocks := recipe(t, "Instead of a work queue or a lock")
+	s.run(`printf '#!/bin/sh\ncat >> done' > work; chmod +x work; touch done`)
+	s.run(strings.Replace(blocks[0], "1041", "1040", 1) + blocks[0])
+	s.listen(blocks[1])
+	s.await("cat done", "print 1041")
+}
+
+func testAsk(t *testing.T, s site) {
+	blocks := recipe(t, "Ask and answer")
+	s.listen(blocks[0])
+	s.await(strings.TrimSpace(blocks[1])+" | cut -d: -f1", "shop\n")
+}
+
+func testImport(t *testing.T, s site) {
+	s.run("hearsay send --topic prices/milk --keep 1.09; " + recipe(t, "Import and export")[0])
+	s.await("hearsay get '#'", "prices/milk: 1.09\nprices/tea: 2.50\n")
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -45,14 +46,9 @@ func wantOnly(t *testing.T, page, what string, documented, real []string) {
 	}
 }
 
-// sections splits a page at its headings. The first section is what stands before them.
-func sections(text string) []string {
-	return regexp.MustCompile(`(?m)^## `).Split(text, -1)
-}
-
 func TestReferenceOfPeer(t *testing.T) {
 	t.Parallel()
-	checkCommands(t, "peer", build(t, "peer"), sourceOf(t, "peer/cli"))
+	checkCommands(t, "peer", installed(t), sourceOf(t, "peer/cli"))
 }
 
 func TestReferenceOfLab(t *testing.T) {
@@ -62,35 +58,22 @@ func TestReferenceOfLab(t *testing.T) {
 	checkTrace(t, lab)
 }
 
-// checkCommands wants each flag in a section that also names its command: --json of one command says nothing of another's.
+// checkCommands wants the page to say what --help says, and to name what --help hides.
 func checkCommands(t *testing.T, name, program string, code source) {
 	t.Helper()
-	page := "docs/reference/" + name + ".md"
-	text := read(t, page)
-	unlisted := code.unlisted(name)
-	var commands, flags, variables []string
-	for _, c := range commandsOf(t, program) {
-		full := name + " " + c.name
-		commands = append(commands, full)
-		flags = append(flags, c.flags...)
-		variables = append(variables, c.variables...)
-		parts := sections(text)
-		about := parts[0] // has the flags of all commands
-		for _, part := range parts[1:] {
-			if mentions(part, full) {
-				about += part
-			}
-		}
-		for _, flag := range c.flags {
-			if !mentions(about, flag) {
-				t.Errorf("%s lacks `%s` in a section that names `%s`", page, flag, full)
-			}
-		}
+	if runtime.GOOS == "windows" {
+		t.Log("the flags are not checked: here --help has a fixed width")
+		return
 	}
-	wantAll(t, page, "command", commands)
+	page := "docs/reference/" + name + ".md"
+	commands := commandsOf(t, program)
+	wantGenerated(t, page, commandSections(filepath.Base(program), commands))
+	var variables []string
+	for _, c := range commands {
+		variables = append(variables, c.variables...)
+	}
 	wantAll(t, page, "variable", variables)
-	wantAll(t, page, "hidden flag or command", unlisted)
-	wantOnly(t, page, "flag", matches("(?m)^\\| `(--[a-z-]+)`", text), append(flags, unlisted...))
+	wantAll(t, page, "hidden flag or command", code.unlisted(filepath.Base(program)))
 }
 
 // checkTrace looks for the spans, events and attributes of a simulated run, which has the peers' own code make them.
@@ -137,7 +120,7 @@ func TestReferenceOfVariables(t *testing.T) {
 
 func TestReferenceOfRoutes(t *testing.T) {
 	const route = `(?:GET|HEAD|POST|PUT|PATCH|DELETE) /[\w/{}$.-]*`
-	for folder, page := range map[string]string{"peer": "docs/reference/http.md", "lab": "docs/reference/lab.md"} {
+	for folder, page := range map[string]string{"peer": "docs/reference/http.md", "lab": "lab/control/README.md"} {
 		var routes []string
 		for _, pattern := range sourceOf(t, folder).literals(route) {
 			if pattern == "POST /" {
@@ -160,21 +143,7 @@ func TestReferenceOfMessage(t *testing.T) {
 // Each object of the status has a section under its own name, which has its fields.
 func TestReferenceOfStatus(t *testing.T) {
 	const page = "docs/reference/status.md"
-	parts := sections(read(t, page))
-	about := map[string]string{"": parts[0]}
-	for _, part := range parts[1:] {
-		heading, _, _ := strings.Cut(part, "\n")
-		about[heading] = part
-	}
-	fields := map[string][]string{}
-	jsonFields(fields, "", reflect.TypeFor[node.Status]())
-	for object, names := range fields {
-		for _, name := range names {
-			if !mentions(about[object], name) && about[name] == "" {
-				t.Errorf("%s lacks the field `%s` in the section %q", page, name, object)
-			}
-		}
-	}
+	wantGenerated(t, page, fieldSections(t, reflect.TypeFor[node.Status]()))
 
 	var reasons []string
 	for _, reason := range wire.Reasons() {

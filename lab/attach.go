@@ -15,7 +15,7 @@ import (
 type dockerFlags struct {
 	Project string `help:"With --engine docker: the compose project whose peers they are. Default: the only one that runs." placeholder:"NAME"`
 	Own     bool   `help:"With --engine docker: start containers, in place of attaching to compose's."`
-	Image   string `help:"With --own: the containers' image." default:"${image}" placeholder:"IMAGE"`
+	Image   string `help:"With --own: the containers' image. Default: ${default}." default:"${image}" placeholder:"IMAGE"`
 }
 
 // attach watches compose's peers. They send their spans where compose.yaml says, which is elsewhere, unless that file is changed.
@@ -29,7 +29,7 @@ func (c *dockerFlags) attach(ctx context.Context, l *lab) error {
 
 // composeFlags are those of a lab that is itself a service of a compose project.
 type composeFlags struct {
-	PeersAt string  `help:"With --engine compose: where the peers' APIs are, names or addresses, by commas." default:"peer:7070" placeholder:"NAME:PORT" env:"LAB_PEERS_AT"`
+	PeersAt string  `help:"With --engine compose: where the peers' APIs are, names or addresses, by commas. Default: ${default}." default:"peer:7070" placeholder:"NAME:PORT" env:"LAB_PEERS_AT"`
 	KeyFile *string `help:"With --engine compose: the peers' key file, if they have one." placeholder:"FILE" env:"LAB_KEY_FILE"`
 }
 

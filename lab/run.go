@@ -29,7 +29,7 @@ type runCmd struct {
 	nodeFlags
 	openFlag
 	dataFlag
-	Image string `help:"With --engine docker: the containers' image. It may be of another system: see docs/other-systems.md." default:"${image}" placeholder:"IMAGE"`
+	Image string `help:"With --engine docker: the containers' image. It may be of another system: see docs/other-systems.md. Default: ${default}." default:"${image}" placeholder:"IMAGE"`
 	JSON  bool   `help:"The verdict as one JSON object on standard output; one for each run, if there are several."`
 }
 

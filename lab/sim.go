@@ -41,7 +41,7 @@ type simNetwork struct {
 	Domains   int            `default:"1" help:"Multicast domains that the peers are dealt into; they need --join to meet."`
 	Join      bool           `help:"Peers look up a name that stands for some of them."`
 	Retain    time.Duration  `default:"10m" help:"How long peers keep messages for peers that missed them."`
-	RetainMax quantity.Bytes `name:"retain-bytes" default:"1MiB" help:"How much of them."`
+	RetainMax quantity.Bytes `name:"retain-bytes" default:"1MiB" help:"Size of each peer's log."`
 }
 
 func (f *simNetwork) config() sim.Config {

@@ -23,7 +23,7 @@ type simCheckCmd struct {
 	Seeds    uint64        `default:"1000" help:"How many random schedules of faults to run."`
 	From     uint64        `default:"1" help:"The first seed."`
 	Peers    quantity.Span `default:"6..12" help:"How many peers a schedule has."`
-	Parallel int           `default:"${cpus}" help:"How many run side by side: as many as there are processors."`
+	Parallel int           `default:"${cpus}" help:"How many run at a time. Default: the number of processors." placeholder:"N"`
 	Replay   string        `help:"In place of a search, run the schedule in this file (- is standard input), and tell what happens." placeholder:"FILE"`
 	Trace    string        `help:"With --replay or one seed: write the run as spans (OTLP JSON), for Jaeger." placeholder:"FILE" type:"path"`
 	All      bool          `help:"With --replay or one seed: tell everything, not only what led to the violation."`

@@ -14,7 +14,7 @@ import (
 type simCurveCmd struct {
 	Peers    int    `default:"1000" help:"How many peers."`
 	Seeds    int    `default:"3" help:"Runs of each point, with the seeds from --seed on; what is shown is their mean."`
-	Parallel int    `default:"${cpus}" help:"Runs side by side: as many as there are processors."`
+	Parallel int    `default:"${cpus}" help:"How many run at a time. Default: the number of processors." placeholder:"N"`
 	Silent   bool   `help:"The killed peers go with their machines, so their neighbors are not told."`
 	Plots    string `help:"Draw pictures into this folder." placeholder:"DIR" type:"path"`
 	JSON     bool   `help:"One JSON object on standard output."`

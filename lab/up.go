@@ -27,7 +27,7 @@ type upCmd struct {
 	Engine string     `enum:"local,docker,sim,compose" default:"local" help:"What the peers are: processes on this machine, containers, simulated, or those beside this one in a compose project: ${enum}."`
 	Name   string     `help:"What the lab is called where there are several. Default: its port." placeholder:"NAME"`
 	Port   int        `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT" env:"LAB_PORT"`
-	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
+	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
 	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	nodeFlags
 	openFlag

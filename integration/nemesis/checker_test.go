@@ -9,18 +9,18 @@ import (
 type rule string
 
 const (
-	// docs/disk.md: "Every acknowledged message that has not expired then reaches every reader that resumes". Nothing expires here,
+	// docs/delivery.md: "no acknowledged event is lost". Nothing expires here,
 	// and no disk is damaged, so a gap is no excuse.
 	lost rule = "lost"
-	// docs/resume.md: "A reader gets every message since its position, or is told that something may be missing".
+	// docs/reference/readers.md: a reader continues at its position, "or is told what it has missed".
 	lostSilently rule = "lost silently"
-	// docs/resume.md, "Exactly once".
+	// docs/reference/readers.md, "Resume".
 	repeated rule = "repeated"
-	// docs/disk.md, "Retries": the peer remembers an id, "also across a power cut".
+	// docs/delivery.md, "Retries": the peer remembers an id, "also across a power cut".
 	publishedTwice rule = "published twice"
 	// docs/delivery.md: "in its publisher's order", where each run of a peer is a publisher.
 	reordered rule = "reordered"
-	// docs/delivery.md: "a reader that catches up gets the runs of one machine in order too".
+	// docs/delivery.md: "the runs of one machine oldest first".
 	runsReordered rule = "runs reordered"
 	// A reader got a text that no writer sent.
 	invented rule = "invented"
@@ -75,8 +75,8 @@ func checkIdentity(writes []write, index map[string]int, r reading) []anomaly {
 	return found
 }
 
-// wasInterrupted reports whether a delivery was the last command before a kill. docs/scripts.md: "The next run repeats a command
-// that was stopped, or that finished just before a crash". At another peer, messages of other publishers may come before it.
+// wasInterrupted reports whether a delivery was the last command before a kill. The next run repeats that command:
+// see docs/reference/readers.md. At another peer, messages of other publishers may come before it.
 func wasInterrupted(r reading, i int) bool {
 	return r.MayRepeat && r.Got[i].Session < r.Got[i+1].Session
 }

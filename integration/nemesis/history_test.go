@@ -1,5 +1,5 @@
 // Package nemesis_test tests the peer from outside, in the manner of Jepsen. Writers and readers use real processes while a
-// nemesis injects faults. A checker then compares what they saw with the manual's promises. See docs/outside-test.md.
+// nemesis injects faults. A checker then compares what they saw with the manual's promises. See integration/nemesis/README.md.
 //
 //	go test ./integration/nemesis
 package nemesis_test

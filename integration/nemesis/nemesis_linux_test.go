@@ -139,7 +139,7 @@ func TestTheCheckerCatchesABlackoutWithoutData(t *testing.T) {
 	want := []anomaly{{publishedTwice, "writer " + peerNames[0], sentAgain}, {valueLost, "peer " + peerNames[0], onceTopic}}
 	for name, r := range c.readers {
 		for i, writer := range peerNames {
-			// Not lostSilently: docs/resume.md promises a gap.
+			// Not lostSilently: docs/reference/readers.md promises a gap.
 			if slices.Contains(r.reading().Writers, writer) {
 				want = append(want, anomaly{lost, name, unread[i]})
 			}

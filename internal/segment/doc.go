@@ -1,4 +1,4 @@
-// Package segment stores records in the files of a data folder, and reads them back after any crash. docs/reference/files.md has the format.
+// Package segment stores records in the files of a data folder, and reads them back after any crash. README.md has the format.
 //
 // It is pure: it has no clock, goroutines or locks, and reaches files only through a [Disk]. It knows records, and not the log.
 // Which records are saved is decided in package journal, and which messages are acknowledged in package outbox.

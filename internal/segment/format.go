@@ -9,7 +9,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A segment is a file of records, which docs/reference/files.md describes:
+// A segment is a file of records, which README.md describes:
 //
 //	record = salt(8) crc32c(4) length(4) | kind(1) time(8) fields-length(2) fields body
 //

@@ -6,7 +6,7 @@
 // everything that happens does so in an order that the seed alone decides, so that a run can be had
 // again, byte for byte, on any machine.
 //
-// docs/simulator.md lists what is simulated, and what is not.
+// README.md lists what is simulated, and what is not.
 //
 // A World is not safe for concurrent use. Several can run side by side.
 package sim

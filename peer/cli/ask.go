@@ -24,9 +24,9 @@ type askCmd struct {
 	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
 	Header  exactTexts    `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
 	All     bool          `env:"-" help:"Print every answer that comes within --timeout, and not only the first."`
-	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait, at most 30s. No responder starts later." placeholder:"DURATION"`
+	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait, at most 30s. No responder starts later. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print each answer as a line of JSON."`
-	Raw     bool          `env:"-" help:"Send standard input for - byte for byte, and print the answer so, without its sender's name."`
+	Raw     bool          `env:"-" help:"Print only the answer, byte for byte. With -, also send standard input unchanged. Not with --all."`
 	Jaeger  string        `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print on standard error where the trace is shown." placeholder:"URL"`
 	Text    []string      `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
 }

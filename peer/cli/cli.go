@@ -37,10 +37,10 @@ func envOf(flag string) string {
 
 // commands is the command line.
 type commands struct {
-	Run    runCmd    `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, print what others say. This is the default."`
+	Run    runCmd    `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default."`
 	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
 	Listen listenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
-	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer."`
+	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer. Exit 1 if none matches."`
 	Delete deleteCmd `cmd:"" help:"Delete kept values on all peers, and print how many."`
 
 	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none comes."`

@@ -27,16 +27,16 @@ type listenCmd struct {
 	target
 	Topic   exactTexts `env:"-" help:"Read only messages whose topic matches: + is one level, # all the rest. May be repeated. Default: all messages." placeholder:"FILTER"`
 	JSON    bool       `env:"-" name:"json" help:"Print messages as JSON lines."`
-	Resume  string     `env:"-" help:"File that keeps the position, so that the next run goes on there." placeholder:"FILE"`
+	Resume  string     `env:"-" help:"File that keeps the position (offset), so that the next run goes on there." placeholder:"FILE"`
 	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
-	Current bool       `env:"-" help:"Begin with the kept values, unless --resume has had them."`
+	Current bool       `env:"-" help:"Begin with the kept values, except those that an earlier run with this --resume has read."`
 	Wait    bool       `env:"-" help:"If no peer answers yet, wait for one, as at a machine's start."`
 	Count   *int       `env:"-" help:"End after so many messages." placeholder:"N"`
 	Latest  bool       `env:"-" help:"Skip a kept value that is already replaced or deleted."`
 
 	NoTransient bool `env:"-" help:"Leave transient messages out."`
 
-	Name string `env:"-" help:"List this reader, and how far it is behind, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
+	Name string `env:"-" help:"List this reader, and its lag, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
 
 	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position." placeholder:"TIME"`
 	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`

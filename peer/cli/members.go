@@ -17,7 +17,7 @@ import (
 // membersCmd lists the peers in reach.
 type membersCmd struct {
 	target
-	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s." placeholder:"DURATION"`
+	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
 }
 

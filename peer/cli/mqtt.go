@@ -15,7 +15,7 @@ type mqttFlags struct {
 	MQTTPasswords string   `name:"mqtt-passwords" help:"Mosquitto's password file, which the command passwd writes too." placeholder:"FILE"`
 	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics." placeholder:"FILE"`
 	MQTTAnonymous bool     `name:"mqtt-anonymous" help:"Let MQTT clients in without a user name."`
-	MQTTInFlight  int      `name:"mqtt-inflight" default:"64" help:"How many messages of QoS 1 an MQTT client may have to acknowledge, up to 32768." placeholder:"N"`
+	MQTTInFlight  int      `name:"mqtt-inflight" default:"64" help:"How many messages of QoS 1 an MQTT client may have unacknowledged, up to 32768. Default: ${default}." placeholder:"N"`
 	MQTTCert      string   `name:"mqtt-cert" help:"Certificate chain for tls:// and wss://, in PEM." placeholder:"FILE"`
 	MQTTKey       string   `name:"mqtt-key" help:"Private key of --mqtt-cert, in PEM." placeholder:"FILE"`
 }

@@ -28,24 +28,24 @@ const sigTTIN = syscall.Signal(21)
 
 // runCmd runs a peer.
 type runCmd struct {
-	Name        string        `help:"What people see: 1 to 63 printable ASCII characters without spaces. Default: the replica's or the host's name, with the port if that is not 49152." placeholder:"NAME"`
-	Listen      string        `default:":0" help:"TCP address for links; port 0 is the first free one from 49152 up." placeholder:"ADDR"`
+	Name        string        `help:"The peer's name: 1 to 63 printable ASCII characters without spaces. Default: the replica's or the host's name, with the port if that is not 49152." placeholder:"NAME"`
+	Listen      string        `default:":0" help:"TCP address for links; port 0 is the first free one from 49152 up. Default: ${default}." placeholder:"ADDR"`
 	Advertise   string        `help:"Where others can dial this peer behind NAT or a published port: IP:PORT, IP or :PORT, with a port from 49152 up." placeholder:"ADDR"`
-	Group       string        `default:"239.255.77.77:49152" help:"Multicast group for discovery, such as [ff12::4d4d]:49152 where there is only IPv6; none switches it off." placeholder:"ADDR"`
+	Group       string        `default:"239.255.77.77:49152" help:"Multicast group for discovery, such as [ff12::4d4d]:49152 where there is only IPv6; none switches it off. Default: ${default}." placeholder:"ADDR"`
 	Interface   []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join        []string      `help:"Addresses or DNS names of peers to begin with; looked up again for as long as this peer lives." placeholder:"HOST"`
-	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of them too get in, and all that is said is encrypted. Without it the mesh is open." placeholder:"FILE"`
+	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of them too get in, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
 	RequireKey  bool          `help:"Refuse to start without a key."`
-	Links       int           `default:"3" help:"Outgoing links wanted."`
-	Serve       int           `default:"6" help:"Incoming links served; not less than --links."`
-	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API; with none it is only on the socket." placeholder:"ADDR"`
+	Links       int           `default:"3" help:"Outgoing links to open, 1 to 255."`
+	Serve       int           `default:"6" help:"Incoming links to accept, from --links to 255."`
+	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API; with none it is only on the socket. Default: ${default}, a free port that the log names." placeholder:"ADDR"`
 	AllowHost   api.Hosts     `help:"DNS names by which the HTTP API may be called, as behind a proxy; with the port, if the address of your page has one." placeholder:"NAME"`
-	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes." placeholder:"ADDR"`
-	Retain      time.Duration `help:"How long messages are kept for those who missed them. Default: 10m, or 7d with --data." placeholder:"DURATION"`
-	RetainBytes *byteSize     `help:"How many bytes of messages are kept at most. Default: 64MiB, or with --data 1GiB if that is at most a tenth of the file system." placeholder:"SIZE"`
-	ValueBytes  *byteSize     `help:"How many bytes the kept values may take. Default: a quarter of --retain-bytes if that is given, or else 16MiB; with --data at least 64MiB." placeholder:"SIZE"`
+	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes. Default: ${default}." placeholder:"ADDR"`
+	Retain      time.Duration `help:"How long messages are kept: 1s to 24h, or to 90d with --data. Default: 10m, or 7d with --data." placeholder:"DURATION"`
+	RetainBytes *byteSize     `help:"Size of the log, at least 1MiB. Default: 64MiB, or with --data a tenth of the file system, from 64MiB to 1GiB." placeholder:"SIZE"`
+	ValueBytes  *byteSize     `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, or else 16MiB; with --data at least 64MiB." placeholder:"SIZE"`
 	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped. {name} stands for the name of the peer; none is no folder." placeholder:"DIR"`
-	History     bool          `help:"Also print what was said before this peer started, as far as others keep it."`
+	History     bool          `help:"Also print the retained messages from before this peer started."`
 	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
 	Quiet       bool          `help:"Print no deliveries."`
@@ -54,8 +54,8 @@ type runCmd struct {
 
 	TransientTopics []string `help:"What is published through this peer on a topic that matches is a transient message, unless it has an id. For senders that cannot say so." placeholder:"FILTER"`
 
-	Copies    copiesFlag    `help:"When a sender that does not choose gets its answer, and an MQTT client its PUBACK: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: 1." placeholder:"N"`
-	SyncEvery time.Duration `default:"1s" help:"How often the data folder is synced while no sender waits for that, up to 1h. Minutes spare an SD card, with --copies 0." placeholder:"DURATION"`
+	Copies    copiesFlag    `help:"When a message is acknowledged, unless its sender chooses; also for MQTT: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: 1." placeholder:"N"`
+	SyncEvery time.Duration `default:"1s" help:"How often the data folder is synced while no sender waits for that, up to 1h. Minutes spare an SD card, with --copies 0. Default: ${default}." placeholder:"DURATION"`
 
 	socketFlags
 	mqttFlags

@@ -28,7 +28,7 @@ type sendCmd struct {
 	Keep   bool       `env:"-" help:"Make the text the topic's current value. An empty text deletes that."`
 	Jaeger string     `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print where the trace is shown." placeholder:"URL"`
 	JSON   bool       `name:"json" help:"Print each answer as JSON."`
-	ID     string     `name:"id" help:"An id of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
+	ID     string     `name:"id" help:"An idempotency key of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
 	Import bool       `env:"-" help:"Send each JSON line of standard input as a message, with its own topic, headers, keep and idempotency_key: also what get --json and listen --json print."`

@@ -37,23 +37,23 @@ const (
 
 // ValueStats counts kept values.
 type ValueStats struct {
-	Count      int    `json:"count"`       // topics that have a value
-	Deletions  int    `json:"deletions"`   // topics whose deletion is remembered
-	Bytes      int    `json:"bytes"`       // of the values
-	Limit      int    `json:"limit_bytes"` // beyond which this peer refuses to set more
-	Copied     uint64 `json:"copied"`      // copies that this peer has published
-	Superseded uint64 `json:"superseded"`  // kept messages that came after a newer value of their topic
-	Refused    uint64 `json:"refused"`     // values that this peer refused to set, at a limit
-	Dropped    uint64 `json:"dropped"`     // values of other peers for which the table had no room
-	Forgotten  uint64 `json:"forgotten"`   // deletions that are no longer remembered, at their limit
-	Overruled  uint64 `json:"overruled"`   // values of this peer that lost to one that was set earlier
-	Expired    uint64 `json:"expired"`     // values whose time to live has ended
+	Count      int    `json:"count"`       // Topics that have a value
+	Deletions  int    `json:"deletions"`   // Topics whose deletion is remembered
+	Bytes      int    `json:"bytes"`       // Size of the values
+	Limit      int    `json:"limit_bytes"` // Size beyond which this peer refuses to set more
+	Copied     uint64 `json:"copied"`      // Copies that this peer has published for neighbors of earlier releases. They count in messages too
+	Superseded uint64 `json:"superseded"`  // Kept messages that came after a newer value of their topic
+	Refused    uint64 `json:"refused"`     // Values that this peer refused to set, at a limit
+	Dropped    uint64 `json:"dropped"`     // Values of other peers for which it had no room. It then lacks them
+	Forgotten  uint64 `json:"forgotten"`   // Deletions that are no longer remembered, at their limit
+	Overruled  uint64 `json:"overruled"`   // Its own values that lost to one that was set earlier. A clock is wrong
+	Expired    uint64 `json:"expired"`     // Values whose time to live has ended
 
 	// A log alone leaves these zero.
-	State    ValueState `json:"state,omitempty"`
-	Rounds   uint64     `json:"rounds"`   // times that this peer has asked a neighbor for values that differ
-	Received uint64     `json:"received"` // values that came so
-	Sent     uint64     `json:"sent"`     // values that this peer sent when it was asked
+	State    ValueState `json:"state,omitempty"` // complete; alone: it has no neighbor, and answers with what it has; loading: values have yet to come; overflowed: it has no room for them
+	Rounds   uint64     `json:"rounds"`          // Times that it has asked a neighbor for values that differ
+	Received uint64     `json:"received"`        // Values that came in answer
+	Sent     uint64     `json:"sent"`            // Values that it sent when asked
 }
 
 // messageOf is the message that set a value.

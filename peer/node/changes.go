@@ -14,10 +14,10 @@ const maxEndedLinks = 16
 
 // EndedLink is a link that the peer no longer has.
 type EndedLink struct {
-	ID     string      `json:"id"` // of the neighbor
-	Name   string      `json:"name"`
-	Reason wire.Reason `json:"reason"`
-	AgoMS  int64       `json:"ago_ms"`
+	ID     string      `json:"id"`     // The neighbor's ID
+	Name   string      `json:"name"`   // Its name
+	Reason wire.Reason `json:"reason"` // Why the link ended
+	AgoMS  int64       `json:"ago_ms"` // How long ago
 }
 
 // meshChanges are the last changes of a peer's place in the mesh. With them, a client that polls the status learns when

@@ -8,26 +8,25 @@ import (
 
 // DiskStatus tells of the data folder.
 type DiskStatus struct {
-	Failing    bool  `json:"failing"` // nothing is being saved; Status.Warnings says why
-	Bytes      int64 `json:"bytes"`   // of the segments
-	Segments   int   `json:"segments"`
-	ValueBytes int64 `json:"value_bytes"` // of the files of kept values
+	Failing    bool  `json:"failing"`     // Nothing is being saved. A warning has the error
+	Bytes      int64 `json:"bytes"`       // Size of the log's files, the segments
+	Segments   int   `json:"segments"`    // Their number
+	ValueBytes int64 `json:"value_bytes"` // The size of the files of kept values
 
-	WrittenBytes uint64 `json:"written_bytes"`
-	Syncs        uint64 `json:"syncs"`
-	SyncUS       int64  `json:"sync_us"`       // how long they took together, with their writes
-	Errors       uint64 `json:"errors"`        // writes, syncs and deletions that failed
-	Unsynced     uint64 `json:"unsynced"`      // records that the writer has, and has not synced
-	BacklogBytes int64  `json:"backlog_bytes"` // of new messages that wait in the log for the writer
-	Skipped      uint64 `json:"skipped"`       // messages that left the log before the writer took them
+	WrittenBytes uint64 `json:"written_bytes"` // Bytes written
+	Syncs        uint64 `json:"syncs"`         // Syncs that succeeded
+	SyncUS       int64  `json:"sync_us"`       // How long those syncs took together, with the writes just before them
+	Errors       uint64 `json:"errors"`        // Writes, syncs and deletions that failed
+	Unsynced     uint64 `json:"unsynced"`      // Records that the writer has taken and not yet synced
+	BacklogBytes int64  `json:"backlog_bytes"` // New messages that wait in the log for the writer
+	Skipped      uint64 `json:"skipped"`       // Messages that left the log before the writer took them. This peer has not saved them
 
-	Pages    uint64 `json:"pages"`    // reads of the files, for readers and neighbors that are behind
-	Rechecks uint64 `json:"rechecks"` // segments that were read again, since they or their indexes were damaged
+	Pages    uint64 `json:"pages"`    // Reads of the files, for readers and neighbors that are behind
+	Rechecks uint64 `json:"rechecks"` // Segments that were read again, since they or their indexes were damaged
 
-	// What the start found, and the damage that was found since.
-	Restored        uint64 `json:"restored"`
-	DamagedBytes    int64  `json:"damaged_bytes"`
-	MissingSegments int    `json:"missing_segments"`
+	Restored        uint64 `json:"restored"`         // Messages that the start restored
+	DamagedBytes    int64  `json:"damaged_bytes"`    // Damaged records that this run has found
+	MissingSegments int    `json:"missing_segments"` // Segments that this run has found missing
 }
 
 // addDisk adds to a status what the node knows of its data folder.

@@ -32,10 +32,10 @@ type Reader struct {
 
 // ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew for later calls.
 type ReadersStatus struct {
-	Count   int    `json:"count"`
-	AtRisk  int    `json:"at_risk"`
-	LagMS   int64  `json:"lag_ms"`            // the largest
-	Slowest string `json:"slowest,omitempty"` // the reader that has it
+	Count   int    `json:"count"`             // How many there are
+	AtRisk  int    `json:"at_risk"`           // How many are about to miss messages
+	LagMS   int64  `json:"lag_ms"`            // Age of the oldest message that waits for one
+	Slowest string `json:"slowest,omitempty"` // That reader's name
 }
 
 // The errors of RemoveReader.

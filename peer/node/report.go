@@ -4,31 +4,29 @@ import "time"
 
 // MQTTStatus is that of the MQTT server of a node. Counts are since its start.
 type MQTTStatus struct {
-	Listeners   []string `json:"listeners"` // such as tcp://127.0.0.1:1883
-	Connections int      `json:"connections"`
-	Accepted    uint64   `json:"accepted"`  // connections
-	Received    uint64   `json:"received"`  // messages that clients published
-	Delivered   uint64   `json:"delivered"` // messages sent to clients
-	Missed      uint64   `json:"missed"`    // messages that were gone before a client got them; an unknown number counts as one
-	Wills       uint64   `json:"wills"`     // that were published here
-	// Refused counts connections, messages and filters that were refused, and clients that were disconnected, by reason.
-	Refused map[string]uint64 `json:"refused,omitempty"`
-	// Clients are the first 100 of Connections, by ID.
-	Clients []MQTTClient `json:"clients"`
+	Listeners   []string          `json:"listeners"`         // Its addresses, such as tcp://127.0.0.1:1883
+	Connections int               `json:"connections"`       // Connected clients
+	Accepted    uint64            `json:"accepted"`          // Connections that were accepted
+	Received    uint64            `json:"received"`          // Messages that clients published here
+	Delivered   uint64            `json:"delivered"`         // Messages sent to clients
+	Missed      uint64            `json:"missed"`            // Messages that were gone before a client got them. An unknown number counts as one
+	Wills       uint64            `json:"wills"`             // Wills that this peer has published
+	Refused     map[string]uint64 `json:"refused,omitempty"` // Refusals and disconnections, by reason
+	Clients     []MQTTClient      `json:"clients"`           // The MQTT server's first 100 connected clients, by ID
 }
 
 // MQTTClient is a connected MQTT client.
 type MQTTClient struct {
-	ID         string `json:"id"`
-	User       string `json:"user,omitempty"`
-	Addr       string `json:"addr"`
-	Transport  string `json:"transport"` // tcp, tls, ws or wss
-	Protocol   string `json:"protocol"`  // 3.1, 3.1.1 or 5
-	Persistent bool   `json:"persistent"`
-	SinceMS    int64  `json:"since_ms"` // the age of its connection
-	Filters    int    `json:"filters"`
-	Received   uint64 `json:"received"`
-	Delivered  uint64 `json:"delivered"`
+	ID         string `json:"id"`             // The client ID
+	User       string `json:"user,omitempty"` // Its user
+	Addr       string `json:"addr"`           // Its address
+	Transport  string `json:"transport"`      // tcp, tls, ws or wss
+	Protocol   string `json:"protocol"`       // 3.1, 3.1.1 or 5
+	Persistent bool   `json:"persistent"`     // Its session outlasts the connection
+	SinceMS    int64  `json:"since_ms"`       // The connection's age
+	Filters    int    `json:"filters"`        // Number of its filters
+	Received   uint64 `json:"received"`       // Messages from it
+	Delivered  uint64 `json:"delivered"`      // Messages to it
 }
 
 // ExtendStatus has a server that is built on the node add to every later [Node.Status]. The function runs on the node's loop, so

@@ -17,122 +17,109 @@ import (
 
 // Status is what a node knows of itself, in the form of GET /status.
 type Status struct {
-	ID        string          `json:"id"`
-	Name      string          `json:"name"`
-	Addr      string          `json:"addr"`
-	Root      string          `json:"root"`
-	Keys      []string        `json:"keys,omitempty"` // fingerprints; none in an open mesh
-	UptimeMS  int64           `json:"uptime_ms"`
-	Ready     bool            `json:"ready"`
-	Seeking   bool            `json:"seeking"`
-	AloneMS   int64           `json:"alone_since_ms"` // how long it has had no link; 0 while it has one
-	Slots     SlotStatus      `json:"slots"`
-	Links     []LinkStatus    `json:"links"`
-	Known     []KnownStatus   `json:"known"`
-	Messages  MessageStatus   `json:"messages"`
-	Healed    HealStatus      `json:"healed"`
-	Faults    FaultStatus     `json:"faults"`
-	Announce  AnnounceStatus  `json:"announcements"`
-	Warnings  []Warning       `json:"warnings,omitempty"`
-	PortMoved bool            `json:"port_moved,omitempty"` // it wanted TCP port 49152, which was taken
-	Values    ValueStatus     `json:"values"`
-	Transient TransientStatus `json:"transient"`
-	Disk      *DiskStatus     `json:"disk,omitempty"`    // nil without Config.Data
-	MQTT      *MQTTStatus     `json:"mqtt,omitempty"`    // nil without an MQTT server
-	Readers   *ReadersStatus  `json:"readers,omitempty"` // nil if the mesh has no named reader
+	ID        string          `json:"id"`                   // The peer's ID, new at each start
+	Name      string          `json:"name"`                 // Its name
+	Addr      string          `json:"addr"`                 // Its address for links
+	Root      string          `json:"root"`                 // ID of the root that it follows. All peers of a whole mesh have the same
+	Keys      []string        `json:"keys,omitempty"`       // Fingerprints of its keys
+	UptimeMS  int64           `json:"uptime_ms"`            // Time since its start
+	Ready     bool            `json:"ready"`                // What /readyz reports
+	Seeking   bool            `json:"seeking"`              // It is looking for more links
+	AloneMS   int64           `json:"alone_since_ms"`       // How long it has had no link; 0 while it has one
+	Slots     SlotStatus      `json:"slots"`                // Its room for links
+	Links     []LinkStatus    `json:"links"`                // One entry for each neighbor
+	Known     []KnownStatus   `json:"known"`                // The peers that it could dial
+	Messages  MessageStatus   `json:"messages"`             // Events, and the log
+	Healed    HealStatus      `json:"healed"`               // Repairs of its links
+	Faults    FaultStatus     `json:"faults"`               // Connections that ended, by reason, and limits that were reached
+	Announce  AnnounceStatus  `json:"announcements"`        // Discovery by UDP
+	Warnings  []Warning       `json:"warnings,omitempty"`   // Troubles that last, with the network or with the log. Absent if there are none
+	PortMoved bool            `json:"port_moved,omitempty"` // TCP port 49152 was taken, so it has another
+	Values    ValueStatus     `json:"values"`               // The kept values
+	Transient TransientStatus `json:"transient"`            // Transient messages, which are counted only here
+	Disk      *DiskStatus     `json:"disk,omitempty"`       // The data folder. Absent without one
+	MQTT      *MQTTStatus     `json:"mqtt,omitempty"`       // The MQTT server. Absent without one
+	Readers   *ReadersStatus  `json:"readers,omitempty"`    // Named readers and persistent MQTT sessions of the mesh, as measured after the previous call. Absent if there are none
 
-	RootSinceMS int64       `json:"root_since_ms,omitempty"` // since Root last changed; 0 if it never has
-	EndedLinks  []EndedLink `json:"ended_links,omitempty"`   // the last ones, the oldest first
+	RootSinceMS int64       `json:"root_since_ms,omitempty"` // Time since the root last changed
+	EndedLinks  []EndedLink `json:"ended_links,omitempty"`   // The last 16 links that ended, the oldest first. Absent until one has
 }
 
 // SlotStatus is a peer's load: Out of Links wanted, In of Serve offered.
 type SlotStatus struct {
-	Out   int `json:"out"`
-	Links int `json:"links"`
-	In    int `json:"in"`
-	Serve int `json:"serve"`
+	Out   int `json:"out"`   // Outgoing links
+	Links int `json:"links"` // Outgoing links that it wants
+	In    int `json:"in"`    // Incoming links
+	Serve int `json:"serve"` // Incoming links that it offers
 }
 
 // LinkStatus is one link to a neighbor.
 type LinkStatus struct {
-	ID      string `json:"id"`
-	Name    string `json:"name"`
-	Addr    string `json:"addr"`
-	Dir     string `json:"dir"` // out if this peer dialled, else in
-	Eager   bool   `json:"eager"`
-	RTTUS   int64  `json:"rtt_us"`
-	SinceMS int64  `json:"since_ms"` // its age
+	ID      string `json:"id"`       // The neighbor's ID
+	Name    string `json:"name"`     // Its name
+	Addr    string `json:"addr"`     // Its address
+	Dir     string `json:"dir"`      // out if this peer dialled, else in
+	Eager   bool   `json:"eager"`    // The link carries messages, not only their sequence numbers
+	RTTUS   int64  `json:"rtt_us"`   // Round-trip time
+	SinceMS int64  `json:"since_ms"` // The link's age
 }
 
 // KnownStatus is a peer in the passive view.
 type KnownStatus struct {
-	ID   string `json:"id"`
-	Name string `json:"name"`
-	Addr string `json:"addr"`
+	ID   string `json:"id"`   // The peer's ID
+	Name string `json:"name"` // Its name
+	Addr string `json:"addr"` // Its address
 }
 
 // MessageStatus counts messages since the start.
 type MessageStatus struct {
-	Published  uint64 `json:"published"`
-	Delivered  uint64 `json:"delivered"`  // from others
-	Duplicates uint64 `json:"duplicates"` // copies received beyond the first
-	History    uint64 `json:"history"`    // from before the start: kept for others, and not delivered
-	Relayed    uint64 `json:"relayed"`    // copies sent
-	Missing    uint64 `json:"missing"`    // known of and not here yet
-	Awaited    uint64 `json:"awaited"`    // of History, not here yet; 0 when this peer has all that its neighbors keep
-	Retained   uint64 `json:"retained"`   // kept for those who missed them
-	Lost       uint64 `json:"lost"`       // owed to this peer, and no longer kept by anybody it could ask
-	Grafts     uint64 `json:"grafts"`     // links made eager, since a message did not come by itself
-	Prunes     uint64 `json:"prunes"`     // times that another link led to the root
-	Unread     uint64 `json:"unread"`     // by the slowest reader on this machine
-	Gaps       uint64 `json:"gaps"`       // times that a reader on this machine was told that messages may be missing
+	Published  uint64 `json:"published"`  // Messages of this peer
+	Delivered  uint64 `json:"delivered"`  // Messages of others that were published since it started. With --history, older ones too
+	Duplicates uint64 `json:"duplicates"` // Copies received beyond the first
+	History    uint64 `json:"history"`    // Older messages that it has backfilled
+	Relayed    uint64 `json:"relayed"`    // Copies sent
+	Missing    uint64 `json:"missing"`    // Messages since its start that it knows of, and that may still come
+	Awaited    uint64 `json:"awaited"`    // Older messages that may still come. The backfill is complete at 0
+	Retained   uint64 `json:"retained"`   // Messages in its log
+	Lost       uint64 `json:"lost"`       // Messages since its start that will not come
+	Grafts     uint64 `json:"grafts"`     // Times that it requested messages which the tree did not bring
+	Prunes     uint64 `json:"prunes"`     // Times that another link became its path to the root
+	Unread     uint64 `json:"unread"`     // Messages that its slowest connected reader has yet to handle. Beyond the first thousand, those of other topics count too
+	Gaps       uint64 `json:"gaps"`       // Times that one of its readers was told of a gap
 	// Delays are how long the delivered ones took.
-	Delays journal.Delays `json:"-"`
-	// RetainedBytes is what Retained takes, in memory or in the data folder.
-	RetainedBytes int64 `json:"retained_bytes"`
-	// RetainMS and RetainBytes are the limits of Retained: Config's Retain and RetainBytes.
-	RetainMS    int64 `json:"retain_ms,omitempty"`
-	RetainBytes int64 `json:"retain_bytes,omitempty"`
-	// OldestMS is the age of the oldest of Retained. ExpectedRetainMS is RetainMS, or less if the traffic fills RetainBytes sooner.
-	OldestMS         int64 `json:"oldest_ms"`
-	ExpectedRetainMS int64 `json:"expected_retain_ms"`
-	// Dropped counts messages that were not delivered, by reason.
-	Dropped map[string]uint64 `json:"dropped,omitempty"`
+	Delays           journal.Delays    `json:"-"`
+	RetainedBytes    int64             `json:"retained_bytes"`         // Their size, in memory or in the data folder
+	RetainMS         int64             `json:"retain_ms,omitempty"`    // The log's limit of age
+	RetainBytes      int64             `json:"retain_bytes,omitempty"` // The log's present limit of size
+	OldestMS         int64             `json:"oldest_ms"`              // The age of its oldest message: how far back the log reaches
+	ExpectedRetainMS int64             `json:"expected_retain_ms"`     // For how long it keeps a message at this traffic: retain_ms, or less if size cuts that short
+	Dropped          map[string]uint64 `json:"dropped,omitempty"`      // Messages not delivered, by reason. gap: came too early, and comes again. expired: older than retention. late: came after readers had gone on. slow-reader: all that readers missed
 }
 
 // HealStatus tells of lost links that were replaced.
 type HealStatus struct {
-	Count  uint64 `json:"count"`
-	LastMS int64  `json:"last_ms"` // from the loss to the slot filled again
+	Count  uint64 `json:"count"`   // Lost links that were replaced
+	LastMS int64  `json:"last_ms"` // How long the last replacement took
 }
 
 // FaultStatus counts what went wrong, by reason.
 type FaultStatus struct {
-	// Closed counts links and connections that this peer ended, and why; Ended those that the far side
-	// ended, or that broke.
-	Closed map[wire.Reason]uint64 `json:"closed,omitempty"`
-	Ended  map[wire.Reason]uint64 `json:"ended,omitempty"`
-	// Refused counts handshakes that this peer refused or referred elsewhere, and connections that ended without
-	// HELLO; Turned its dials that were refused, referred or failed.
-	Refused map[wire.Reason]uint64 `json:"refused,omitempty"`
-	Turned  map[wire.Reason]uint64 `json:"turned,omitempty"`
-	// Limits counts how often each named limit was reached.
-	Limits map[string]uint64 `json:"limits,omitempty"`
-	// EvictedAgain counts links that ended to make room for another peer, as one to the same neighbor had shortly before.
-	EvictedAgain uint64 `json:"evicted_again"`
+	Closed       map[wire.Reason]uint64 `json:"closed,omitempty"`  // Connections that this peer ended, by reason
+	Ended        map[wire.Reason]uint64 `json:"ended,omitempty"`   // Connections that the other side ended, or that broke
+	Refused      map[wire.Reason]uint64 `json:"refused,omitempty"` // Handshakes that this peer refused or referred, and connections that ended without HELLO
+	Turned       map[wire.Reason]uint64 `json:"turned,omitempty"`  // Its own dials that were refused, referred or failed
+	Limits       map[string]uint64      `json:"limits,omitempty"`  // How often each limit was reached
+	EvictedAgain uint64                 `json:"evicted_again"`     // Links that ended to make room, within two minutes of the last such link to that neighbor
 }
 
 // AnnounceStatus counts datagrams.
 type AnnounceStatus struct {
-	Sent  uint64 `json:"sent"`
-	Heard uint64 `json:"heard"`
-	Bad   uint64 `json:"bad"` // no announcement of this protocol version
-	// OtherKey counts announcements of peers that have none of our keys, Replayed those that were recorded and sent
-	// again. This peer takes no notice of them.
-	OtherKey uint64 `json:"other_key"`
-	Replayed uint64 `json:"replayed"`
-	// Multicast is off, testing, works, or deaf: the peer does not hear its own announcements.
-	Multicast string `json:"multicast"`
+	Sent      uint64 `json:"sent"`      // Announcements sent
+	Heard     uint64 `json:"heard"`     // Announcements received
+	Bad       uint64 `json:"bad"`       // Datagrams that are not announcements of this protocol version
+	OtherKey  uint64 `json:"other_key"` // Ignored announcements of peers with none of its keys
+	Replayed  uint64 `json:"replayed"`  // Ignored replays
+	Multicast string `json:"multicast"` // off, testing, works, or deaf if it does not receive its own announcements
 }
 
 // Status returns a copy of the node's state.

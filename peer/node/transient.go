@@ -19,14 +19,14 @@ const (
 
 // TransientStatus counts transient messages since the start. They count nowhere in MessageStatus.
 type TransientStatus struct {
-	Published     uint64 `json:"published"`
-	Delivered     uint64 `json:"delivered"`  // from others
-	Duplicates    uint64 `json:"duplicates"` // copies received beyond the first
-	Relayed       uint64 `json:"relayed"`    // copies sent
-	Lost          uint64 `json:"lost"`       // known to exist, and gone before they came
-	Missed        uint64 `json:"missed"`     // by readers on this machine
-	Retained      uint64 `json:"retained"`   // kept for half a minute, for neighbors that were cut off
-	RetainedBytes int64  `json:"retained_bytes"`
+	Published     uint64 `json:"published"`      // Messages of this peer
+	Delivered     uint64 `json:"delivered"`      // Messages of others
+	Duplicates    uint64 `json:"duplicates"`     // Copies received beyond the first
+	Relayed       uint64 `json:"relayed"`        // Copies sent
+	Lost          uint64 `json:"lost"`           // Messages that were known to exist, and were gone before they came
+	Missed        uint64 `json:"missed"`         // Messages that readers on this machine did not get
+	Retained      uint64 `json:"retained"`       // Messages of the last half minute, kept for neighbors that were cut off
+	RetainedBytes int64  `json:"retained_bytes"` // Their size
 }
 
 func transientStatus(t *plumtree.Stats) TransientStatus {

@@ -19,9 +19,9 @@ import (
 // Warning is a trouble between a node and its mesh that lasts: why it has no link, that its links come and go, or that
 // its neighbors cannot dial it. Or it is one of its log: the disk fails or was damaged, or size cuts the retention short.
 type Warning struct {
-	Cause  string `json:"cause"` // a stable word, such as dial-timeout or flapping
-	Text   string `json:"text"`
-	Remedy string `json:"remedy"`
+	Cause  string `json:"cause"`  // A stable word: one of the doctor's, or disk-failing, disk-damaged, memory-short, too-few-copies, mqtt-file or retention-short
+	Text   string `json:"text"`   // What the peer has seen
+	Remedy string `json:"remedy"` // What to do
 }
 
 // Flapping reports whether the node's links come and go.

@@ -9,7 +9,7 @@ const (
 	defaultShare = 10
 	// reservedShare of the file system is left to others.
 	reservedShare = 5
-	// peakBytes is how many times its limit a folder may take for a while: see docs/disk.md.
+	// peakBytes is how many times its limit a folder may take for a while: see docs/delivery.md.
 	peakBytes = 2.5
 	// overshoot is by how much a full folder usually exceeds its limit: two segments.
 	overshoot = 32 << 20

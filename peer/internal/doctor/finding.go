@@ -19,7 +19,7 @@ const (
 	Problem Level = "problem"
 )
 
-// Cause is the stable word for a kind of trouble. docs/troubleshooting.md lists them.
+// Cause is the stable word for a kind of trouble. docs/reference/troubleshooting.md lists them.
 type Cause string
 
 // The causes.

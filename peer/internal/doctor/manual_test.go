@@ -12,7 +12,7 @@ func TestTheManualHasEveryCause(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../../docs/troubleshooting.md")
+	page, err := os.ReadFile("../../../docs/reference/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestTheManualHasEveryCause(t *testing.T) {
 	}
 	for _, cause := range declared {
 		if !strings.Contains(string(page), "\n| `"+cause[1]+"` |") {
-			t.Errorf("docs/troubleshooting.md has no row for %s", cause[1])
+			t.Errorf("docs/reference/troubleshooting.md has no row for %s", cause[1])
 		}
 	}
 }

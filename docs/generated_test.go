@@ -1,0 +1,145 @@
+package docs
+
+import (
+	"flag"
+	"fmt"
+	"go/ast"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// This file makes the parts of the reference that are written in the code: flags and status fields.
+
+var update = flag.Bool("update", false, "write the generated parts of the reference anew")
+
+const (
+	updateCommand  = "go test ./docs -run Reference -update"
+	generatedBegin = "<!-- generated: " + updateCommand + " -->\n"
+	generatedEnd   = "<!-- end of generated -->\n"
+)
+
+// wantGenerated fails unless the page has the text between its two marks. With -update it puts the text there.
+func wantGenerated(t *testing.T, page, text string) {
+	t.Helper()
+	old := read(t, page)
+	before, rest, _ := strings.Cut(old, generatedBegin)
+	_, after, found := strings.Cut(rest, generatedEnd)
+	if !found {
+		t.Fatalf("%s lacks the lines\n%s%s", page, generatedBegin, generatedEnd)
+	}
+	wanted := before + generatedBegin + text + "\n" + generatedEnd + after
+	if wanted == old {
+		return
+	}
+	if !*update {
+		t.Fatalf("%s differs from the code: edit the code, and run %s", page, updateCommand)
+	}
+	if err := os.WriteFile(filepath.Join("..", page), []byte(wanted), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+var (
+	helpEntry    = regexp.MustCompile(`(?m)^ +([-<\[]\S*(?: \S+)*) {2,}(.+)$`)
+	helpVariable = regexp.MustCompile(` \(\$(\w+)\)`)
+	flagInText   = regexp.MustCompile(`--[a-z\[][a-z\]-]*`)
+)
+
+// markdown sets the flags and variables of a help text or a comment as code, for a cell of a table.
+func markdown(text string) string {
+	text = flagInText.ReplaceAllString(text, "`$0`")
+	text = helpVariable.ReplaceAllString(text, " (`$1`)")
+	return strings.ReplaceAll(text, "|", `\|`)
+}
+
+// commandSections has a section for each command. An entry that an earlier command has too is only named.
+func commandSections(program string, commands []command) string {
+	var page strings.Builder
+	described := map[string]bool{}
+	for _, c := range commands {
+		usage, rest, _ := strings.Cut(c.help, "\n\n")
+		summary, _, _ := strings.Cut(rest, "\n\n")
+		usage = strings.TrimSuffix(strings.TrimPrefix(usage, "Usage: "), " [flags]")
+		fmt.Fprintf(&page, "\n## %s %s\n\n`%s`: %s\n", program, c.name, usage, markdown(summary))
+
+		var rows, shared []string
+		for _, entry := range helpEntry.FindAllStringSubmatch(c.help, -1) {
+			form, meaning := entry[1], entry[2]
+			name := flagInText.FindString(form)
+			row := fmt.Sprintf("| `%s` | %s |\n", strings.ReplaceAll(form, "|", `\|`), markdown(meaning))
+			switch {
+			case !described[row]:
+				described[row] = true
+				rows = append(rows, row)
+			case name != "" && !allHave(commands, name):
+				shared = append(shared, "`"+name+"`")
+			}
+		}
+		if len(shared) > 0 {
+			page.WriteString("Shared flags: " + strings.Join(shared, ", ") + ".\n")
+		}
+		if len(rows) > 0 {
+			page.WriteString("\n| | meaning |\n|---|---|\n" + strings.Join(rows, ""))
+		}
+	}
+	return page.String()
+}
+
+func allHave(commands []command, flag string) bool {
+	for _, c := range commands {
+		if !strings.Contains(c.help, " "+flag) {
+			return false
+		}
+	}
+	return true
+}
+
+// fieldSections has a table of a struct's JSON fields with their comments, and then a section for each struct in it.
+func fieldSections(t *testing.T, object reflect.Type) string {
+	t.Helper()
+	comments := fieldComments(t, object)
+	table := "\n| field | meaning |\n|---|---|\n"
+	var nested string
+	for _, field := range reflect.VisibleFields(object) {
+		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if name == "" || name == "-" {
+			continue
+		}
+		meaning := markdown(comments[field.Name])
+		if meaning == "" {
+			t.Errorf("%s.%s needs a comment behind it, for the manual", object, field.Name)
+		}
+		if inner := element(field.Type); inner.Kind() == reflect.Struct {
+			nested += fmt.Sprintf("\n## %s\n\n%s.\n%s", name, meaning, fieldSections(t, inner))
+			continue
+		}
+		optional := ""
+		if strings.HasPrefix(options, "omit") {
+			optional = "?"
+		}
+		table += fmt.Sprintf("| `%s`%s | %s |\n", name, optional, meaning)
+	}
+	return table + nested
+}
+
+// fieldComments returns the comment behind each field of a struct, by the field's name.
+func fieldComments(t *testing.T, object reflect.Type) map[string]string {
+	t.Helper()
+	comments := map[string]string{}
+	for _, spec := range nodes[*ast.TypeSpec](sourceOf(t, strings.TrimPrefix(object.PkgPath(), "hearsay/"))) {
+		declared, ok := spec.Type.(*ast.StructType)
+		if !ok || spec.Name.Name != object.Name() {
+			continue
+		}
+		for _, field := range declared.Fields.List {
+			for _, name := range field.Names {
+				comments[name.Name] = strings.TrimSpace(field.Comment.Text())
+			}
+		}
+	}
+	return comments
+}
