@@ -75,16 +75,16 @@ type simPlan struct {
 	Messages  int            `default:"100" help:"Messages that one peer publishes while nothing is broken."`
 	Rate      quantity.Rate  `default:"20/s" help:"How many of them in a second."`
 	Size      quantity.Bytes `default:"100B" help:"Size of a message."`
-	Values    int            `help:"Kept values that one peer sets after its messages, and a survivor again after the fault." placeholder:"20"`
-	Transient int            `help:"Transient messages that one peer publishes after its messages, and a survivor again after the fault." placeholder:"20"`
-	Kill      quantity.Share `help:"Kill this share of the peers at one instant." placeholder:"80%"`
+	Values    int            `help:"Kept values that one peer sets after its messages, and a survivor again after the fault." placeholder:"N"`
+	Transient int            `help:"Transient messages that one peer publishes after its messages, and a survivor again after the fault." placeholder:"N"`
+	Kill      quantity.Share `help:"Kill this share of the peers at one instant, such as 80%." placeholder:"SHARE"`
 	Silent    bool           `help:"The killed peers go with their machines, so their neighbors are not told."`
-	At        *time.Duration `help:"When something breaks; by default when all messages are through." placeholder:"60s"`
+	At        *time.Duration `help:"When something breaks; by default when all messages are through." placeholder:"DURATION"`
 	Partition string         `help:"Cut the network in half: ${enum}." enum:"none,half" default:"none"`
-	For       time.Duration  `help:"How long the partition, or the churn, lasts." placeholder:"120s"`
-	Churn     quantity.Rate  `help:"Kill so many peers in a second, and start them again." placeholder:"1/s"`
+	For       time.Duration  `help:"How long the partition, or the churn, lasts." placeholder:"DURATION"`
+	Churn     quantity.Rate  `help:"Kill peers at this rate, such as 1/s, and start them again." placeholder:"RATE"`
 	Siphoners int            `name:"unreachable" aliases:"siphoners" help:"More peers, which cannot be dialled."`
-	Rest      time.Duration  `help:"In the end let the mesh rest, and count its announcements for so long." placeholder:"60s"`
+	Rest      time.Duration  `help:"In the end let the mesh rest, and count its announcements for so long." placeholder:"DURATION"`
 	Broadcast string         `enum:"plumtree,flood" default:"plumtree" help:"How messages spread: ${enum}."`
 	simNetwork
 }

@@ -5,7 +5,7 @@
 //	if err != nil { … }
 //	defer server.Close() // before the node
 //
-// It speaks MQTT 3.1, 3.1.1 and 5, over TCP, TLS and WebSocket. The manual's page docs/mqtt.md has what it promises and refuses.
+// It speaks MQTT 3.1, 3.1.1 and 5, over TCP, TLS and WebSocket. The manual's page docs/reference/mqtt.md has what it promises and refuses.
 package mqtt
 
 import (

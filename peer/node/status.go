@@ -88,7 +88,7 @@ type MessageStatus struct {
 	Gaps       uint64 `json:"gaps"`       // Times that one of its readers was told of a gap
 	// Delays are how long the delivered ones took.
 	Delays           journal.Delays    `json:"-"`
-	RetainedBytes    int64             `json:"retained_bytes"`         // Their size, in memory or in the data folder
+	RetainedBytes    int64             `json:"retained_bytes"`         // Size of its log, in memory or in the data folder
 	RetainMS         int64             `json:"retain_ms,omitempty"`    // The log's limit of age
 	RetainBytes      int64             `json:"retain_bytes,omitempty"` // The log's present limit of size
 	OldestMS         int64             `json:"oldest_ms"`              // The age of its oldest message: how far back the log reaches

@@ -27,6 +27,19 @@ contents:
   - {src: LICENSE, dst: /usr/share/doc/hearsay/copyright, file_info: *text}
   - {src: README.md, dst: /usr/share/doc/hearsay/README.md, file_info: *text}
   - {src: SECURITY.md, dst: /usr/share/doc/hearsay/SECURITY.md, file_info: *text}
+  - {src: integration/nemesis/README.md, dst: /usr/share/doc/hearsay/integration/nemesis/README.md, file_info: *text}
+  - {src: internal/segment/README.md, dst: /usr/share/doc/hearsay/internal/segment/README.md, file_info: *text}
+  - {src: lab/README.md, dst: /usr/share/doc/hearsay/lab/README.md, file_info: *text}
+  - {src: lab/control/README.md, dst: /usr/share/doc/hearsay/lab/control/README.md, file_info: *text}
+  - {src: lab/scenario/README.md, dst: /usr/share/doc/hearsay/lab/scenario/README.md, file_info: *text}
+  - {src: lab/sim/README.md, dst: /usr/share/doc/hearsay/lab/sim/README.md, file_info: *text}
+  - {src: lab/sim/check/README.md, dst: /usr/share/doc/hearsay/lab/sim/check/README.md, file_info: *text}
+  - {src: peer/README.md, dst: /usr/share/doc/hearsay/peer/README.md, file_info: *text}
+  - {src: peer/cli/README.md, dst: /usr/share/doc/hearsay/peer/cli/README.md, file_info: *text}
+  - {src: peer/internal/doctor/README.md, dst: /usr/share/doc/hearsay/peer/internal/doctor/README.md, file_info: *text}
+  - {src: peer/internal/position/README.md, dst: /usr/share/doc/hearsay/peer/internal/position/README.md, file_info: *text}
+  - {src: peer/mqtt/README.md, dst: /usr/share/doc/hearsay/peer/mqtt/README.md, file_info: *text}
+  - {src: peer/telemetry/README.md, dst: /usr/share/doc/hearsay/peer/telemetry/README.md, file_info: *text}
   - {src: docs/*.md, dst: /usr/share/doc/hearsay/docs/, file_info: *text}
   - {src: docs/guides/*.md, dst: /usr/share/doc/hearsay/docs/guides/, file_info: *text}
   - {src: docs/reference/*.md, dst: /usr/share/doc/hearsay/docs/reference/, file_info: *text}
