@@ -12,14 +12,26 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Token is a name that a running program holds. Its fields are Name, Data, PeerName, Origin and Serial, and its method Peer
-// returns the ID of the peer at which it is held. Origin and Serial together tell it from every other token.
+// Token is a name that a running program holds. Origin and Serial together tell it from every other token. Its fields and method:
+//
+//	Name     string      // written like a topic
+//	Data     []byte      // read only
+//	PeerName string      // of the peer at which it is held
+//	Origin   wire.Origin // one run of that peer
+//	Serial   uint64      // counts the tokens of that run from 1
+//
+//	Peer() wire.ID // of that peer
 type Token = presence.Token
 
-// PresenceChange is an arrival or a departure: a Token, and the field Kind.
+// PresenceChange is an arrival or a departure. Its fields and method:
+//
+//	Kind PresenceKind
+//	Token // embedded, with Name, Data and the rest
+//
+//	Peer() wire.ID // of the peer at which the token is held
 type PresenceChange = presence.Change
 
-// PresenceKind says what has happened to a token.
+// PresenceKind is a string that says what has happened to a token: [TokenArrived], [TokenReleased] or [TokenSilent].
 type PresenceKind = presence.Kind
 
 // The kinds of a PresenceChange.

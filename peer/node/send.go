@@ -11,7 +11,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Header is one header of a message.
+// Header is one header of a message. Headers keep their order, and a key may repeat. Its fields:
+//
+//	Key   string
+//	Value string
 type Header = wire.Header
 
 // The errors of Send, besides those of Publish and PublishOnce. Use errors.Is: each comes with the cause and the limit.

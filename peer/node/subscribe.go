@@ -11,6 +11,39 @@ import (
 )
 
 // Message is a message as it is delivered here. Its Text is shared between readers: do not change it.
+//
+// Its fields, which [journal.Message] declares:
+//
+//	Topic     string        // empty for a plain message
+//	Text      []byte        // the payload; read only
+//	Headers   []Header      // read only
+//	Name      string        // of the peer that has published it
+//	Origin    wire.Origin   // one run of that peer
+//	Seq       uint64        // counts the messages of the origin from 1
+//	Published time.Time     // when it was published
+//	TTL       time.Duration // the age at which it expires; 0 if it does not
+//	Hops      int           // links travelled; 0 for this node's own
+//	Context   wire.Context  // the publisher's span; zero if it is not traced
+//
+//	Transient bool // it is on no disk, and moves no position
+//	Kept      bool // it sets its topic's value, or deletes that if Text is empty
+//	Current   bool // it is a value from the table, and no message from the log
+//	Copy      bool // it repeats a value; only a raw reader gets such a message
+//
+//	Missed          uint64 // messages before it that left the log unread
+//	TransientMissed uint64 // the same for transient messages
+//	Gap             bool   // an unknown number of messages before it may be missing
+//
+// Its methods:
+//
+//	ID() string          // no other message has the same
+//	Version() string     // of two values of a topic, the greater one wins
+//	Expired() bool       // it deletes a value whose time to live has ended
+//	TraceID() string     // its trace, in hex
+//	Traceparent() string // the span that published it, as W3C Trace Context
+//
+//	TimeLeft(now time.Time) time.Duration // by the log's clock; use Node.TimeLeft
+//	Substitute(other Message)             // replaces a current value, and keeps its position
 type Message = journal.Message
 
 // reasonSlowReader is why messages were not delivered to a subscription, in MessageStatus.Dropped.
