@@ -150,7 +150,7 @@ func (b *importBody) next() (lines []byte, err error) {
 	case err != nil:
 		return lines, fmt.Errorf("%w: %w", errBody, err)
 	case len(b.rest) > importline.MaxBytes:
-		return lines, importline.ErrTooLong
+		return lines, importline.TooLong(b.rest)
 	}
 	return lines, nil
 }

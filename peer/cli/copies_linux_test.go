@@ -18,7 +18,7 @@ func TestARepeatedImportWithKeysDoublesNothing(t *testing.T) {
 	for i := range importline.MaxKeyed {
 		fmt.Fprintf(&orders, `{"text":"paid","idempotency_key":"%d"}`+"\n", i)
 	}
-	sh.imports(orders.String(), "0 set, 100000 sent and not kept")
+	sh.imports(orders.String(), "100000 sent")
 	j, code := sh.pipe(orders.String()+`{"text":"paid","idempotency_key":"more"}`, "send", "--import", "--json")
 	var got api.Imported
 	must(t, json.Unmarshal([]byte(j.out.String()), &got))

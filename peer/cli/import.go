@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"hearsay/peer/api"
 	"hearsay/peer/internal/importline"
@@ -96,13 +97,17 @@ func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []n
 // summary says what was done.
 func (im *importer) summary() string {
 	done := im.done
-	text := fmt.Sprintf("%d set", done.Set)
+	var counts []string
+	if done.Set > 0 {
+		counts = append(counts, fmt.Sprintf("%d set", done.Set))
+	}
 	if done.Deleted > 0 {
-		text += fmt.Sprintf(", %d deleted", done.Deleted)
+		counts = append(counts, fmt.Sprintf("%d deleted", done.Deleted))
 	}
-	if others := done.Count - done.Set - done.Deleted; others > 0 {
-		text += fmt.Sprintf(", %d sent and not kept", others)
+	if others := done.Count - done.Set - done.Deleted; others > 0 || done.Count == 0 {
+		counts = append(counts, fmt.Sprintf("%d sent", others))
 	}
+	text := strings.Join(counts, ", ")
 	if done.Transient > 0 {
 		text += fmt.Sprintf(" (%d transient)", done.Transient)
 	}

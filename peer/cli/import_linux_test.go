@@ -75,10 +75,10 @@ func TestWhatListenPrintsIsImportedAsItComes(t *testing.T) {
 	must(t, write.Close())
 	must(t, read.Close())
 	reader := to.listen("--count", "4")
-	from.imports(setLine("a", "1")+setLine("a", "2")+`{"text":"plain"}`+"\n"+setLine("a", ""), "2 set, 1 deleted, 1 sent and not kept")
+	from.imports(setLine("a", "1")+setLine("a", "2")+`{"text":"plain"}`+"\n"+setLine("a", ""), "2 set, 1 deleted, 1 sent")
 	reader.wantOutput("bob [a]: 1\nbob [a]: 2\nbob: plain\nbob [a]: \n")
 	listening.end(os.Interrupt)
-	importing.wantOutput("2 set, 1 deleted, 1 sent and not kept\n")
+	importing.wantOutput("2 set, 1 deleted, 1 sent\n")
 }
 
 func TestABadLineStopsTheImport(t *testing.T) {
@@ -103,7 +103,7 @@ func TestABadLineStopsTheImport(t *testing.T) {
 		t.Errorf("exit %d: %s", code, j.errs.String())
 	}
 	sh.want("once: 1", "get", "once")
-	sh.imports("", "0 set")
+	sh.imports("", "0 sent")
 	sh.refuses(exitBadUsage, "--import < FILE", "send", "--import", "prices.jsonl")
 	sh.refuses(exitBadUsage, "its own topic", "send", "--import", "--keep")
 }

@@ -64,7 +64,7 @@ func importAll(input io.Reader, im *importer) error {
 			return fmt.Errorf("standard input: %w", next.err)
 		}
 		if len(waiting) > importline.MaxBytes {
-			return importline.ErrTooLong
+			return importline.TooLong(waiting)
 		}
 	}
 	return im.add(waiting) // a last line without its end

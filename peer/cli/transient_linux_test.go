@@ -22,7 +22,7 @@ func TestTransientMessagesByCommand(t *testing.T) {
 	if all.wait(); strings.Count(all.out.String(), `"transient":true`) != 4 || strings.Count(all.out.String(), `"ttl_ms":`) != 3 {
 		t.Errorf("a reader gets %s", all.out.String())
 	}
-	sh.imports(all.out.String(), "3 set, 1 sent and not kept (4 transient)")
+	sh.imports(all.out.String(), "3 set, 1 sent (4 transient)")
 	sh.imports(setLine("c", "5")+setLine("b", ""), "1 set, 1 deleted (2 transient)", "--transient", "--ttl", "1h")
 	sh.want(`"ttl_ms":`, "get", "--json", "c")
 	lines, _ = sh.pipe("6\n7\n8\n", "send", "--lines", "--topic", "sensors/a")

@@ -6,6 +6,7 @@ package importline
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -37,13 +38,8 @@ func Trim(line []byte) []byte {
 func Parse(line []byte) (node.Post, error) { return new(fields).parse(line) }
 
 func (f *fields) parse(line []byte) (node.Post, error) {
-	switch {
-	case len(line) > MaxBytes:
-		return node.Post{}, ErrTooLong
-	case bytes.HasPrefix(line, []byte("[")):
-		return node.Post{}, errors.New("it begins a list; put one object on each line, as jq -c '.[]' does")
-	case bytes.HasPrefix(line, []byte("\xff\xfe")), bytes.HasPrefix(line, []byte("\xfe\xff")):
-		return node.Post{}, errors.New("it is UTF-16; save it as UTF-8")
+	if len(line) > MaxBytes {
+		return node.Post{}, TooLong(line)
 	}
 	s := scanner{data: line}
 	for s.open('{'); s.more('}'); {
@@ -54,7 +50,7 @@ func (f *fields) parse(line []byte) (node.Post, error) {
 		s.expected("the end of the line")
 	}
 	if s.err != nil {
-		return node.Post{}, s.err
+		return node.Post{}, cmp.Or(otherFormat(line), s.err)
 	}
 	return f.post()
 }

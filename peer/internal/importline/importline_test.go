@@ -26,7 +26,7 @@ var goodLines = map[string]node.Post{
 }
 
 var badLines = map[string]string{
-	`prices/eu: 1.09`:                    "{ is expected at byte 1",
+	`prices/eu: 1.09`:                    "--json",
 	`{"text":"a"`:                        "a comma or } is expected",
 	`{"text":"a`:                         "a closing quote",
 	`{"text":"a",}`:                      "a name in double quotes",

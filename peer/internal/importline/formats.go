@@ -1,0 +1,66 @@
+package importline
+
+import (
+	"fmt"
+	"regexp"
+	"sync"
+)
+
+const (
+	// sniffBytes is how much of a line tells its format.
+	sniffBytes = 4 << 10
+
+	example     = `{"topic":"a/b","text":"1"}`
+	convertRows = "make each row a line such as " + example + ", or send the rows as texts with `peer send --lines`"
+	unpack      = "unpack it first"
+)
+
+// A format is one that people take for that of an import.
+type format struct {
+	matches      func(line []byte) bool
+	name, remedy string
+}
+
+func pattern(text string) func([]byte) bool { return regexp.MustCompile(text).Match }
+
+func magic(start string) func([]byte) bool {
+	return func(line []byte) bool { return len(line) >= len(start) && string(line[:len(start)]) == start }
+}
+
+// formats are tried in order, and only for a line that is refused.
+var formats = sync.OnceValue(func() []format {
+	return []format{
+		{magic("\xff\xfe"), "UTF-16", "save it as UTF-8"},
+		{magic("\xfe\xff"), "UTF-16", "save it as UTF-8"},
+		{magic("\x1f\x8b"), "a gzip file", unpack},
+		{magic("\x28\xb5\x2f\xfd"), "a zstd file", unpack},
+		{magic("PK\x03\x04"), "a ZIP file or a spreadsheet", "make each message a line such as " + example},
+		{pattern(`^\[\s*([{\["\]]|$)|^,\{"`), "a JSON array (as from GET /values)", "convert it with jq -c '.[]'"},
+		{pattern(`^\{$|^\{\s*"\w+"\s*:\s*("[^"]*",|\w+,|[{\[])$`), "pretty-printed JSON", "put each object on one line with jq -c ."},
+		{pattern(`^(data: ?\{|(id|event|retry): ?\S+$)`), "server-sent events", "keep only their data with sed -n 's/^data: //p'"},
+		{pattern(`^<[?!A-Za-z]`), "XML or HTML", "make each message a line such as " + example},
+		{pattern(`^(---$|- \w+:|\w+:$)`), "YAML", "make each message a line such as " + example},
+		{pattern(`^[^{\s",;][^\t",;]*: `), "text (as from `peer get` or `peer listen`) or YAML", "export with --json, which prints lines such as " + example},
+		{pattern(`^[^{].*\t`), "TSV", convertRows},
+		{pattern(`^[^{].*[,;]`), "CSV", convertRows},
+		{pattern(`^[^{]`), "plain text", "write lines such as " + example + ", or send each line as a text with `peer send --lines`"},
+	}
+})
+
+// otherFormat names the format of a trimmed line that is no JSON object. It returns nil for one that tries to be.
+func otherFormat(line []byte) error {
+	for _, f := range formats() {
+		if f.matches(line[:min(len(line), sniffBytes)]) {
+			return fmt.Errorf("the input looks like %s, and an import takes JSON Lines; %s", f.name, f.remedy)
+		}
+	}
+	return nil
+}
+
+// TooLong returns the error for a line of more than MaxBytes, given its start. It wraps ErrTooLong.
+func TooLong(start []byte) error {
+	if other := otherFormat(Trim(start)); other != nil {
+		return fmt.Errorf("%w: %w", ErrTooLong, other)
+	}
+	return ErrTooLong
+}
