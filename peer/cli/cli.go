@@ -97,6 +97,11 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	if exited >= 0 { // --help, --version
 		return exited
 	}
+	if failed, ok := errors.AsType[*kong.ParseError](err); ok && failed.Context != nil {
+		for _, sentence := range c.settings.unexpanded(failed.Context) {
+			_, _ = fmt.Fprintf(stderr, "%s: %s\n", name, sentence)
+		}
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "%s: %v%s (%s --help lists the flags)\n", name, err, commandHint(parser.Model, args, err), name)
 		return exitBadUsage

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"reflect"
@@ -41,6 +42,11 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 		}
 		inFile := slices.Contains(s.names, name)
 		isKnown := slices.Contains(known, strings.ToUpper(name))
+		if inFile && !ours {
+			if meant, found := withPrefix(word, known); found && os.Getenv(meant) != value {
+				sentences = append(sentences, fmt.Sprintf("the variable %q in %s is no setting; did you mean %s?", name, s.File, meant))
+			}
+		}
 		if !ours || isKnown || len(mistypedVariables(app, []string{entry})) > 0 {
 			continue
 		}
@@ -53,6 +59,17 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 	}
 	slices.Sort(sentences)
 	return sentences
+}
+
+// withPrefix returns the known variable that a name would be with our prefix. It allows no slip, since a settings file may have
+// variables for handlers too: DATE is not meant as PEER_DATA.
+func withPrefix(name string, known []string) (meant string, found bool) {
+	for _, word := range []string{name, kindSuffix.ReplaceAllString(name, "")} {
+		if meant := envOf(cmp.Or(synonyms[word], word)); slices.Contains(known, meant) && meant != envOf("lab") {
+			return meant, true
+		}
+	}
+	return "", false
 }
 
 // meantVariable returns the known variable that a name without its prefix stands for.
@@ -71,7 +88,7 @@ func meantVariable(word string, known []string) (meant string, found bool) {
 
 // doubts returns a sentence for each setting that is used, and probably not as it was meant.
 func (s *settings) doubts(k *kong.Context) []string {
-	sentences := slices.Clone(s.mistakes)
+	sentences := slices.Concat(s.mistakes, s.unexpanded(k))
 	for _, flag := range k.Flags() {
 		value := reflect.Indirect(flag.Target)
 		if !slices.Contains(pathPlaceholders, flag.PlaceHolder) || value.Kind() != reflect.String {

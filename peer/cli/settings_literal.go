@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+)
+
+var (
+	// expansion is what a shell, cmd.exe or a systemd unit would replace.
+	expansion = regexp.MustCompile("\\$[{(A-Za-z_]|`.+`|%[A-Z_]{3,}%|%[Hh]\\b")
+	// dollarTopic is the start of a topic such as $SYS/load.
+	dollarTopic = regexp.MustCompile(`\$(SYS|share|hearsay)/`)
+)
+
+// unexpanded returns a sentence for each of the command's variables whose value was written for a shell, and has met none. The
+// sentences quote no value, since that may be a secret.
+func (s *settings) unexpanded(k *kong.Context) (sentences []string) {
+	names := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool {
+		return !strings.HasPrefix(name, "OTEL_") && !slices.Contains(otherVariables, name)
+	})
+	for _, flag := range k.Flags() {
+		typed := slices.ContainsFunc(k.Path, func(step *kong.Path) bool { return step.Flag == flag })
+		for _, name := range flag.Envs {
+			doubted := slices.Contains(pathPlaceholders, flag.PlaceHolder) && pathDoubt(flag.Name, os.Getenv(name)) != ""
+			if !typed && !doubted {
+				names = append(names, name)
+			}
+		}
+	}
+	for _, name := range names {
+		if !expansion.MatchString(dollarTopic.ReplaceAllString(os.Getenv(name), "")) {
+			continue
+		}
+		remedy := "write the value in full"
+		if name == envOf("name") {
+			remedy += ", or leave it out for the host's name"
+		}
+		sentences = append(sentences, fmt.Sprintf("warning: %s is taken literally, since a settings file expands no variables or commands; %s", name, remedy))
+	}
+	return sentences
+}
