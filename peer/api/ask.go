@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"time"
 
+	"hearsay/peer/internal/unanswered"
 	"hearsay/peer/node"
 	"hearsay/peer/units"
 	"hearsay/peer/wire"
@@ -76,8 +77,11 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	}
 	m, err := answers.Next()
 	if errors.Is(err, context.DeadlineExceeded) {
-		fail(w, http.StatusGatewayTimeout, fmt.Sprintf("no answer on %q within %v; check that a responder listens, or allow more time; a slow one may have begun all the same (trace %s)",
-			post.Topic, timeout, answers.Request.TraceID()))
+		why := "; check that a responder listens, or allow more time; a slow one may have begun all the same"
+		if known, ok := errors.AsType[*unanswered.Error](err); ok {
+			why = ": " + known.Why + "; the request may have had an effect all the same"
+		}
+		fail(w, http.StatusGatewayTimeout, fmt.Sprintf("no answer on %q within %v%s (trace %s)", post.Topic, timeout, why, answers.Request.TraceID()))
 		return
 	}
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 
@@ -41,7 +42,7 @@ func (c *askCmd) Run(s *streams) error {
 		return err
 	}
 	trace, err := c.ask(client, post, s)
-	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout {
+	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout && !saysWhyAlone(err) {
 		warnIfAlone(client, s, "only its own responders can answer")
 	}
 	// Standard output has the answers alone, also for a script that inherits PEER_JAEGER.
@@ -50,6 +51,8 @@ func (c *askCmd) Run(s *streams) error {
 	}
 	return err
 }
+
+func saysWhyAlone(err error) bool { return strings.Contains(err.Error(), doctor.NoLink) }
 
 // ask prints the answers as they come. It returns the request's trace, if the request was published.
 func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) (trace string, err error) {

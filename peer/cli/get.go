@@ -69,7 +69,7 @@ func readValues(client *api.Client, filters []string, s *streams) ([]api.Message
 		return nil, err
 	}
 	if snapshot.Alone {
-		s.sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; if there should be one, run `%s doctor`", s.program)
+		s.sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; %s", companyOf(client).advice(s))
 	}
 	values := snapshot.Values
 	for _, filter := range filters {

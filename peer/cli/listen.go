@@ -56,6 +56,9 @@ type listenCmd struct {
 // errTimedOut ends a reader at its --timeout.
 var errTimedOut = errors.New("--timeout has passed")
 
+// A tooFewError says that the peer has answered, and --count was not reached in time.
+type tooFewError struct{ error }
+
 func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	if err := c.checkFlags(); err != nil {
 		return err
@@ -98,10 +101,15 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	go func() { done <- c.outcome(ctx, r, r.Run(ctx)) }()
 	select {
 	case err = <-done:
-		return err
 	case <-interrupted.Done():
-		return c.waitForLast(done)
+		err = c.waitForLast(done)
 	}
+	if _, short := errors.AsType[tooFewError](err); short {
+		if client, absent := c.client(); absent == nil {
+			warnIfAlone(client, s, "it gets no messages of other peers")
+		}
+	}
+	return err
 }
 
 // outcome is the command's error for that of a reader that has ended.
@@ -112,7 +120,7 @@ func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 	case timedOut && !r.Answered():
 		return fmt.Errorf("no peer has answered within --timeout %v; start one, or allow more time", *c.Timeout)
 	case timedOut && r.Left() > 0:
-		return fmt.Errorf("%d of %d messages within --timeout %v", *c.Count-r.Left(), *c.Count, *c.Timeout)
+		return tooFewError{fmt.Errorf("%d of %d messages within --timeout %v", *c.Count-r.Left(), *c.Count, *c.Timeout)}
 	case timedOut && c.Until != nil:
 		return fmt.Errorf("--until was not reached within --timeout %v; allow more time", *c.Timeout)
 	case stopped || isBrokenPipe(err):

@@ -46,12 +46,12 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 		shutdown(tel, log)
 		return send, nodeError(err)
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), j.Within, errors.New("no other peer was found"))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), j.Within, fmt.Errorf("no other peer was found within %v", j.Within))
 	defer cancel()
 	if err = n.WaitForPeer(ctx); err != nil {
 		n.Close()
 		shutdown(tel, log)
-		return send, fmt.Errorf("not sent: %w within %v", err, j.Within)
+		return send, fmt.Errorf("not sent: %w", err)
 	}
 	transient := false
 	pending := unacknowledged{node: n, within: j.Within}

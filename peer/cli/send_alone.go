@@ -3,10 +3,13 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 
@@ -36,16 +39,39 @@ func (through sender) warningIfAlone(client *api.Client, s *streams) sender {
 
 // warnIfAlone warns if the peer has no neighbor, and names the effect on the command.
 func warnIfAlone(client *api.Client, s *streams, effect string) {
+	if status := companyOf(client); status.AloneMS > 0 {
+		s.sayf("warning: the peer %q has no neighbor, so %s; %s", status.Name, effect, status.advice(s))
+	}
+}
+
+// company is the part of a status that says whether the peer is alone, and why.
+type company struct {
+	Name     string         `json:"name"`
+	AloneMS  int64          `json:"alone_since_ms"`
+	Warnings []node.Warning `json:"warnings"`
+}
+
+// companyOf returns the zero value if the peer does not say. The work is done, so a failure here is none of the command's.
+func companyOf(client *api.Client) (status company) {
 	ctx, cancel := context.WithTimeout(context.Background(), aloneAnswerWithin)
 	defer cancel()
-	var status struct {
-		Name    string `json:"name"`
-		AloneMS int64  `json:"alone_since_ms"`
-	}
-	// The work is done, so a failure here is none of the command's.
 	data, err := client.Status(ctx)
-	if err != nil || json.Unmarshal(data, &status) != nil || status.AloneMS == 0 {
-		return
+	if err != nil || json.Unmarshal(data, &status) != nil {
+		return company{}
 	}
-	s.sayf("warning: the peer %q has no neighbor, so %s; if there should be one, run `%s doctor`", status.Name, effect, s.program)
+	return status
+}
+
+// advice is why the peer is alone and the remedy, or else how to find out.
+func (c company) advice(s *streams) string {
+	var causes []string
+	for _, w := range c.Warnings {
+		if cause, ok := strings.CutPrefix(w.Text, doctor.NoLink); ok {
+			causes = append(causes, cause, withName(w.Remedy, s.program))
+		}
+	}
+	if len(causes) == 0 {
+		return fmt.Sprintf("if there should be one, run `%s doctor`", s.program)
+	}
+	return string(appendEscaped(nil, []byte(strings.Join(causes, "; "))))
 }

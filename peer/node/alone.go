@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/internal/unanswered"
 )
 
 // sayAloneAfter is how long a peer is alone before it says so. Others on one LAN are found within a second.
@@ -20,7 +21,7 @@ type company struct {
 }
 
 // WaitForPeer returns once this node has a link to another peer, so that what it publishes is heard. The error is the
-// context's, or ErrClosed.
+// context's, or ErrClosed. Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
 func (n *Node) WaitForPeer(ctx context.Context) error {
 	for {
 		var links int
@@ -34,7 +35,7 @@ func (n *Node) WaitForPeer(ctx context.Context) error {
 		select {
 		case <-found:
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return unanswered.Explain(ctx, n.whyNoLink)
 		case <-n.stop:
 			return ErrClosed
 		}

@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/outbox"
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/correlation"
+	"hearsay/peer/internal/unanswered"
 	"hearsay/peer/wire"
 )
 
@@ -26,7 +27,7 @@ const (
 	// MaxAsks is the most requests of one node that wait for answers. Each is a subscription.
 	MaxAsks = 1024
 
-	replyPrefix = "$hearsay/reply/"
+	replyPrefix = unanswered.ReplyPrefix
 )
 
 // The errors of Ask and Reply, besides those of Send. Use errors.Is: each comes with the cause.
@@ -47,6 +48,10 @@ type Answers struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	sub    *Subscription
+
+	notices  string // the topic on which responders say that they have failed
+	failures unanswered.Failures
+	answered bool
 }
 
 // CheckRequest says why Ask would refuse p, whatever the state of the node.
@@ -114,6 +119,8 @@ func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
 func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 	topic := replyPrefix + cryptorand.Text()
 	filter, _ := wire.ParseFilter(topic) // it has letters and digits alone
+	a.notices = unanswered.NoticeTopic(topic)
+	notices, _ := wire.ParseFilter(a.notices)
 	late := false
 	try := func(now time.Time) {
 		left := deadline.Sub(now)
@@ -123,7 +130,7 @@ func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 			a.Request, _ = n.outgoing.acceptOwn(request, parentOf(a.ctx), true) // a busy lane is tried again
 		}
 	}
-	a.sub = n.begin(readers.Options{Own: true, Filters: []wire.Filter{filter}}, func(_ *Subscription, now time.Time) { try(now) })
+	a.sub = n.begin(readers.Options{Own: true, Filters: []wire.Filter{filter, notices}}, func(_ *Subscription, now time.Time) { try(now) })
 	for a.Request.Seq == 0 && !late {
 		time.Sleep(outbox.RetryEvery)
 		if err := n.call(context.Background(), try); err != nil {
@@ -136,16 +143,42 @@ func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 	return nil
 }
 
-// Next waits for the next answer. The error is the context's, also at the request's deadline, or ErrClosed.
+// Next waits for the next answer. The error is the context's, also at the request's deadline, or ErrClosed. Use
+// errors.Is: if no answer has come by the deadline, it also says what the node knows, such as that a responder has failed.
 func (a *Answers) Next() (Message, error) {
 	for m := range a.All() {
 		return m, nil
 	}
-	return Message{}, cmp.Or(context.Cause(a.ctx), ErrClosed)
+	return Message{}, cmp.Or(unanswered.Explain(a.ctx, a.whyNone), ErrClosed)
+}
+
+// whyNone says why no answer has come, if that is so and the node knows.
+func (a *Answers) whyNone() string {
+	if a.answered {
+		return ""
+	}
+	if why := a.failures.Why(); why != "" {
+		return why
+	}
+	n := a.sub.node
+	return n.askLoop(n.obstacleToResponders)
 }
 
 // All iterates over the answers until their time is up. It can be left and called again.
-func (a *Answers) All() iter.Seq[Message] { return a.sub.All(a.ctx) }
+func (a *Answers) All() iter.Seq[Message] {
+	return func(yield func(Message) bool) {
+		for m := range a.sub.All(a.ctx) {
+			if m.Topic == a.notices {
+				a.failures.Add(m.Name, m.Text)
+				continue
+			}
+			a.answered = true
+			if !yield(m) {
+				return
+			}
+		}
+	}
+}
 
 // Close ends the wait for answers early. It does not take the request back.
 func (a *Answers) Close() { a.cancel() }
@@ -161,6 +194,9 @@ func ReplyTopic(headers []Header) string {
 
 // Reply answers a request with the text and the headers of p. The answer is transient, and in the request's trace. A responder that
 // lets a request wait asks TimeLeft before it starts the work.
+//
+// A responder that fails can tell an asker that uses Ask why: it sends the reason as a transient message to the [ReplyTopic]
+// followed by "/failed". That is no answer, and shows in the error of [Answers.Next].
 func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, error) {
 	if p.Topic != "" || p.Keep || p.Key != "" {
 		return Receipt{}, fmt.Errorf("%w: an answer has the topic that its request names, is not kept and has no id", ErrBadPost)

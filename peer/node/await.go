@@ -25,8 +25,9 @@ type CopiesError struct {
 	// Gone says that the messages have left this node's log, so that to wait again is in vain.
 	Gone bool
 
-	disks bool  // only those count
-	cause error // of the node's own disk, or of the context
+	disks    bool   // only those count
+	cause    error  // of the node's own disk, or of the context
+	obstacle string // what keeps the node from a link
 }
 
 func (e *CopiesError) Error() string {
@@ -43,6 +44,8 @@ func (e *CopiesError) remedy() string {
 	switch {
 	case e.Gone:
 		return "it has left this peer's log, so it gets no more (see --retain and --retain-bytes)"
+	case e.obstacle != "":
+		return e.obstacle
 	case e.disks:
 		return "check that enough neighbors are linked (`peer status`), with a working --data folder and release 0.5 or later"
 	}
@@ -112,7 +115,7 @@ func (w *copiesWaiter) Answer(err error) {
 		w.done <- withRemedy(err)
 		return
 	}
-	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, disks: n.Saves(), cause: context.Cause(w.ctx)}
+	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, disks: n.Saves(), cause: context.Cause(w.ctx), obstacle: n.obstacle()}
 	if e.cause == nil && short.Disk != nil {
 		e.cause = notSaved(short.Disk)
 	}

@@ -3,10 +3,13 @@ package node
 import (
 	"context"
 	"time"
+
+	"hearsay/peer/internal/unanswered"
 )
 
 // Flush returns once a long-running peer has every message that this node has accepted so far. That is another peer that has
 // run for a second and is not about to stop. The error is the context's, or ErrClosed; the messages may arrive all the same.
+// Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
 func (n *Node) Flush(ctx context.Context) error {
 	done := make(answer, 1)
 	q := &n.outgoing
@@ -23,7 +26,7 @@ func (n *Node) Flush(ctx context.Context) error {
 		return err
 	case <-ctx.Done():
 		n.tell(func(time.Time) { q.CancelFlush(done) })
-		return context.Cause(ctx)
+		return unanswered.Explain(ctx, n.whyNoLink)
 	case <-n.stop:
 	}
 	select {

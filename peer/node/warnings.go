@@ -115,15 +115,20 @@ func (n *Node) logFinding(f doctor.Finding) {
 	n.log.Warn(f.Text, "cause", string(f.Cause), "remedy", f.Remedy)
 }
 
-// whyAlone says what this peer has seen that keeps it from a link.
-func (n *Node) whyAlone() []doctor.Finding {
+// sightings says what this peer has seen of others with which it has no link.
+func (n *Node) sightings() []doctor.Finding {
 	if heard := n.evidence.otherKey.Swap(nil); heard != nil {
 		n.evidence.solitude.Heard(heard.at, heard.Stranger)
 	}
-	found := n.evidence.solitude.Explain(time.Now(), n.setting())
+	return n.evidence.solitude.Explain(time.Now(), n.setting())
+}
+
+// whyAlone says what this peer has seen that keeps it from a link.
+func (n *Node) whyAlone() []doctor.Finding {
+	found := n.sightings()
 	for i := range found {
 		if f := &found[i]; !strings.HasPrefix(f.Text, "no other peer found") {
-			f.Text = "this peer has no link: " + f.Text
+			f.Text = doctor.NoLink + f.Text
 		}
 	}
 	return found

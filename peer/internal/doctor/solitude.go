@@ -18,6 +18,9 @@ const (
 	maxDials = 32
 )
 
+// NoLink begins a warning of a running peer that says why it has no link.
+const NoLink = "this peer has no link: "
+
 // Setting is how a running peer looks for others.
 type Setting struct {
 	Keyed      bool

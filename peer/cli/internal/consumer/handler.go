@@ -3,6 +3,7 @@ package consumer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -135,6 +136,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	span := h.command.beginSpan(m, t.count)
 	p, err := h.command.start(&h.shell, m, t.count, span.traceparent(), stdout)
 	if err != nil {
+		h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", err), "", log)
 		return &startError{err}, nil
 	}
 	defer p.close()
@@ -154,7 +156,9 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	ended := tally{id: t.id, count: t.count}
 	stopped := failure != nil && ctx.Err() != nil
 	span.end(failure, stopped, h.isLast(t.count))
-	if failure == nil && answer != nil {
+	if failure != nil {
+		h.tellFailure(ctx, m, failure, span.traceparent(), log)
+	} else if answer != nil {
 		h.reply(ctx, m, answer, span.traceparent(), log)
 	}
 	if stopped {

@@ -1,16 +1,21 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/unanswered"
 	"hearsay/peer/node"
 )
 
 // maxAnswerBytes bounds an answer. It leaves room in a message for any topic.
 const maxAnswerBytes = 63 << 10
+
+var errLongAnswer = fmt.Errorf("the command has run, and printed more than the %d bytes of an answer", maxAnswerBytes)
 
 // isRequest reports whether an asker waits for the answer to m. To a reader that answers nothing, an event is an event, whatever
 // its headers are.
@@ -50,11 +55,26 @@ func (c *Command) stdoutFor(m *api.Message) (io.Writer, *output) {
 func (h *handler) reply(ctx context.Context, request *api.Message, answer *output, traceparent string, log *slog.Logger) {
 	if len(answer.text) > maxAnswerBytes {
 		log.Error("the command has run, and its output is too long for an answer; print less", "limit_bytes", maxAnswerBytes)
+		h.tellFailure(ctx, request, errLongAnswer, traceparent, log)
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor) // a reader that stops still answers for what it has run
 	defer cancel()
 	if _, err := h.conn.peer.Client.Reply(ctx, request, node.Post{Text: answer.text}, traceparent); err != nil {
 		log.Error("the command has run, and its answer cannot be sent; the asker gets none", "err", err)
+	}
+}
+
+// tellFailure tells the asker why an attempt has given no answer. Nothing that the command has printed is sent.
+func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure error, traceparent string, log *slog.Logger) {
+	topic := unanswered.NoticeTopic(node.ReplyTopic(request.AllHeaders()))
+	if !h.command.Reply || topic == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
+	defer cancel()
+	notice := node.Post{Topic: topic, Text: []byte(failure.Error()), Transient: true}
+	if _, err := h.conn.peer.Client.Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
+		log.Warn("the asker cannot be told that the command has failed", "err", err)
 	}
 }
