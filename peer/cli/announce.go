@@ -50,7 +50,7 @@ func (c *announceCmd) Run(s *streams) (err error) {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case !c.triesAgain(err, held):
+		case !triesAgain(err, held, c.Wait):
 			return err
 		case !told:
 			s.sayf("%q is not held; trying again until a peer answers: %v", c.Name, err)
@@ -79,11 +79,11 @@ type silentPeer interface {
 }
 
 // triesAgain reports whether an error may pass: the peer restarts, or with --wait has yet to start.
-func (c *announceCmd) triesAgain(err error, held bool) bool {
+func triesAgain(err error, answered, wait bool) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
-		return (held || c.Wait) && refusal.Status >= http.StatusInternalServerError
+		return (answered || wait) && refusal.Status >= http.StatusInternalServerError
 	}
 	_, absent := errors.AsType[*consumer.AbsentError](err)
 	_, silent := errors.AsType[silentPeer](err)
-	return held && !errors.Is(err, api.ErrNoRequests) || c.Wait && (absent || silent)
+	return answered && !errors.Is(err, api.ErrNoRequests) || wait && (absent || silent)
 }

@@ -3,8 +3,10 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os/signal"
+	"time"
 
 	"hearsay/peer/api"
 )
@@ -13,8 +15,12 @@ import (
 type whoCmd struct {
 	target
 	Watch  bool   `env:"-" help:"Go on with arrivals and departures."`
+	Wait   bool   `env:"-" help:"If no peer answers yet, wait for one. With --watch, also go on when the peer has restarted."`
 	JSON   bool   `name:"json" help:"Print each name or change as a line of JSON."`
 	Filter string `arg:"" optional:"" help:"A name, or a filter with + for one level and # for all the rest. Default: all names."`
+
+	view presenceView
+	away bool // the user knows that the peer is out of reach
 }
 
 func (c *whoCmd) Run(s *streams) error {
@@ -24,19 +30,67 @@ func (c *whoCmd) Run(s *streams) error {
 		}
 		hintAtWildcards(c.Filter, s)
 	}
-	client, err := c.client()
+	if !c.Watch {
+		return c.untilDone(context.Background(), s)
+	}
+	interrupted, stop := signal.NotifyContext(context.Background(), listenSignals()...)
+	defer stop()
+	ctx, end := context.WithCancel(interrupted)
+	defer end()
+	go whenClosed(ctx, s.out, end)
+	return c.untilDone(ctx, s)
+}
+
+// An outputError is one of standard output, which no other try at the peer mends.
+type outputError struct{ error }
+
+// untilDone lists or watches, and with --wait tries again while the peer is away.
+func (c *whoCmd) untilDone(ctx context.Context, s *streams) error {
+	peers := &locator{asked: c.target}
+	for {
+		err := c.try(ctx, peers, s)
+		_, unwritten := errors.AsType[outputError](err)
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return nil
+		case unwritten || !triesAgain(err, c.view.live, c.Wait):
+			return err
+		case !c.Wait:
+			return fmt.Errorf("%w; add --wait to go on when the peer is back", err)
+		case !c.away:
+			s.sayf("trying again until a peer answers: %v", err)
+			c.away = true
+		}
+		select {
+		case <-time.After(announceRetry):
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (c *whoCmd) try(ctx context.Context, peers *locator, s *streams) error {
+	find := peers.Find
+	if c.view.live {
+		find = peers.Relocate
+	}
+	peer, err := find()
 	if err != nil {
 		return err
 	}
 	if c.Watch {
-		return c.watch(client, s)
+		return c.watch(ctx, peer.Client, s)
 	}
-	tokens, warning, err := client.Tokens(context.Background(), c.Filter)
+	return c.list(ctx, peer.Client, s)
+}
+
+func (c *whoCmd) list(ctx context.Context, client *api.Client, s *streams) error {
+	tokens, warning, err := client.Tokens(ctx, c.Filter)
 	if err != nil {
 		return err
 	}
 	if warning != "" {
-		s.sayf("warning: %s", warning)
+		s.sayf("warning: %s; %s", warning, companyOf(client).advice(s))
 	}
 	if len(tokens) == 0 {
 		s.sayf("no announced name matches")
@@ -49,7 +103,10 @@ func (c *whoCmd) Run(s *streams) error {
 			lines.Write(appendToken(nil, &token))
 		}
 	}
-	return writeLines(s.out, lines.Bytes())
+	if err := writeLines(s.out, lines.Bytes()); err != nil {
+		return outputError{err}
+	}
+	return nil
 }
 
 // appendToken appends NAME at PEER, and after a colon the data if there is any.
@@ -61,28 +118,30 @@ func appendToken(line []byte, token *api.Token) []byte {
 	return append(line, '\n')
 }
 
-func (c *whoCmd) watch(client *api.Client, s *streams) error {
-	interrupted, stop := signal.NotifyContext(context.Background(), listenSignals()...)
-	defer stop()
-	ctx, end := context.WithCancel(interrupted)
-	defer end()
-	go whenClosed(ctx, s.out, end)
+// watch prints one stream.
+func (c *whoCmd) watch(ctx context.Context, client *api.Client, s *streams) error {
+	c.view.begin()
 	for event, err := range client.Presence(ctx, c.Filter) {
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case err != nil:
-			return err
-		case c.JSON:
-			err = api.NewEncoder(s.out).Encode(event)
-		case event.Event == api.EventLive:
-			s.sayf("watching for arrivals and departures")
-		default:
-			err = writeLines(s.out, appendToken(fmt.Appendf(nil, "%-8s ", event.Event), &event.Token))
-		}
 		if err != nil {
 			return err
 		}
+		c.away = false
+		for _, shown := range c.view.take(event) {
+			if err := c.print(&shown, s); err != nil {
+				return outputError{err}
+			}
+		}
 	}
 	return nil
+}
+
+func (c *whoCmd) print(event *api.PresenceEvent, s *streams) error {
+	switch {
+	case c.JSON:
+		return api.NewEncoder(s.out).Encode(event)
+	case event.Event == api.EventLive:
+		s.sayf("watching for arrivals and departures")
+		return nil
+	}
+	return writeLines(s.out, appendToken(fmt.Appendf(nil, "%-8s ", event.Event), &event.Token))
 }
