@@ -131,6 +131,7 @@ func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 		{"Chatty", "protocol", "no JSON object, `got a value`"},
 		{"UnknownDest", "protocol", `"n99", which does not exist`},
 		{"Crashes", "protocol", "KeyError: 'mesage'"},
+		{"CrashesInTick", "protocol", "ValueError: in tick"},
 		{"StopsReading", "protocol", "stopped reading"},
 		{"EndlessLine", "protocol", "over 2MiB without a line break"},
 		{"Storm", "protocol", "sends a storm"},

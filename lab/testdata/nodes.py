@@ -142,6 +142,12 @@ class Crashes(Flood):
         self.values.add(body["mesage"])
 
 
+class CrashesInTick(Keep):
+    def tick(self):
+        if self.values:
+            raise ValueError("in tick")
+
+
 class StopsReading(Flood):
     def on_read(self, src, body):
         super().on_read(src, body)

@@ -1,9 +1,11 @@
 """A starter for docs/your-node.md. It speaks the protocol, and keeps nothing yet."""
 
 import json
+import os
 import sys
 import threading
 import time
+import traceback
 
 
 class Node:
@@ -54,7 +56,11 @@ class Node:
         while True:
             time.sleep(0.2)
             with self.lock:
-                self.tick()
+                try:
+                    self.tick()
+                except Exception:
+                    traceback.print_exc()
+                    os._exit(1)  # an exception alone would end only this thread
 
 
 if __name__ == "__main__":
