@@ -156,6 +156,9 @@ var (
 
 // plain puts the parser's words into ours.
 func plain(err error, args []string) error {
+	if hint := unquotedNode(err, args); hint != nil {
+		return hint
+	}
 	if strings.HasPrefix(err.Error(), "unknown flag --set") {
 		return errors.New("--set is for lab up: a scenario file has options: {retain: 20s}, and lab sim has --retain 20s")
 	}
@@ -172,6 +175,9 @@ func plain(err error, args []string) error {
 	if what, ok := strings.CutPrefix(err.Error(), "unexpected argument "); ok {
 		if len(args) > 0 && what == args[0] {
 			return fmt.Errorf("there is no command %q: lab --help lists them", what)
+		}
+		if strings.HasPrefix(args[0], "-") {
+			args = []string{"up"}
 		}
 		return fmt.Errorf("%q is one argument too many (lab %s --help says more)", what, args[0])
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 
 	"hearsay/lab/engine"
@@ -36,7 +35,7 @@ func (n *nodeFlags) checkNode(engineName string) error {
 	case engineName != "local":
 		return fmt.Errorf("--node runs processes on this machine: leave out --engine %s", engineName)
 	}
-	return nil
+	return checkProgram(*n.Node)
 }
 
 func (n *nodeFlags) withNode(c engine.Config) engine.Config {
@@ -50,7 +49,7 @@ func (n *nodeFlags) withNode(c engine.Config) engine.Config {
 // nodeArgs are the flags as they are typed into a shell.
 func (n *nodeFlags) nodeArgs() (args []string) {
 	if n.Node != nil {
-		args = append(args, "--node", "'"+strings.ReplaceAll(*n.Node, "'", `'\''`)+"'")
+		args = append(args, "--node", shellQuote(*n.Node))
 	}
 	if n.Topology != "" {
 		args = append(args, "--topology", n.Topology)
@@ -68,17 +67,24 @@ func loadExercise(name string) (*scenario.Scenario, error) {
 	return nil, errors.New("the exercises for --node are " + names)
 }
 
-// printStderr prints the standard error of the first node that has ended. A lab that does not start has no page for that.
-func printStderr(f fleet.Fleet, con *console) {
+// printStderr prints the standard error of the node whose problem has ended the start. Such a lab has no page for that.
+func printStderr(f fleet.Fleet, failure error, con *console) {
 	nodes, ok := f.(*nodefleet.Fleet)
-	ended := slices.IndexFunc(f.Peers(), func(p fleet.Peer) bool { return !p.Alive })
-	if !ok || ended < 0 {
+	if !ok {
 		return
 	}
-	stderr, _ := nodes.Stderr(ended + 1) // the node exists
-	for _, line := range stderr.Lines {
-		con.print(maelstrom.Name(ended+1) + " | " + quantity.Plain(line))
+	for _, p := range nodes.Report().Problems {
+		if p.Text == failure.Error() {
+			for _, line := range maelstrom.Traceback(p) {
+				con.print(line)
+			}
+		}
 	}
+}
+
+// withTraceback is a problem's sentence, and below it the node's standard error.
+func withTraceback(p fleet.NodeProblem) string {
+	return strings.Join(append([]string{p.Text}, maelstrom.Traceback(p)...), "\n")
 }
 
 // logProblems prints what the nodes do wrong, until ctx ends.
@@ -97,7 +103,7 @@ func logProblems(ctx context.Context, nodes *nodefleet.Fleet, con *console) {
 			}
 		}
 		for _, p := range maelstrom.Grouped(fresh) {
-			con.said(p.Text)
+			con.said(withTraceback(p))
 		}
 	}
 }

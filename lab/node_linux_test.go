@@ -155,6 +155,12 @@ func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 func TestNodeFlagsAreChecked(t *testing.T) {
 	t.Parallel()
 	wantBad(t, 2, "--node is empty", "--node", "")
+	wantBad(t, 2, "in quotes: --node 'python3 e1.py'", "--node", "python3", "e1.py", "--peers", "2")
+	wantBad(t, 2, "in quotes: --node 'go run n.go'", "--node", "go", "run", "n.go")
+	wantBad(t, 2, "in quotes: --node 'python3 -u e1.py'", "run", "1-one", "--node=python3", "-u", "e1.py")
+	wantBad(t, 2, "too many (lab up --help", "--node", "true", "--peers", "2", "3")
+	wantBad(t, 2, "write --node 'python3 testdata/nodes.py Keep'", "--node", "testdata/nodes.py Keep")
+	wantBad(t, 2, "name an installed interpreter", "--node", "./no-such-node", "--peers", "1")
 	wantBad(t, 2, "leave out --engine sim", "--node", "true", "--engine", "sim")
 	wantBad(t, 2, "--topology is for --node", "--topology", "line")
 	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
@@ -227,5 +233,17 @@ func TestNodesAndTheirGrandchildrenEndWithTheLab(t *testing.T) {
 		}
 		noError(t, held.Close())
 		_ = lab.Wait() // its status is the signal's
+	}
+}
+
+func TestNodeThatCannotStartShowsItsTracebackOnce(t *testing.T) {
+	t.Parallel()
+	for _, args := range [][]string{{"--peers", "2"}, {"run", shortScenario(t), "--out", t.TempDir()}} {
+		_, out, errs := runLab(t, t.Context(), append(args, "--node", pythonNode(t, "Nope"))...)
+		for _, text := range []string{"n1 | Traceback", "globals()", "\nn1 | KeyError: 'Nope'\n", "ended by itself"} {
+			if strings.Count(out+errs, text) != 1 {
+				t.Errorf("%v: want %q once in\n%s%s", args, text, out, errs)
+			}
+		}
 	}
 }

@@ -120,7 +120,7 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 	})
 	if !c.attaches() {
 		if err := l.Fleet.Do(ctx, fleet.New(nil, c.Peers)); err != nil {
-			printStderr(l.Fleet, con)
+			printStderr(l.Fleet, err, con)
 			return nil, err
 		}
 	}

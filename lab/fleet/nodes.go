@@ -27,4 +27,6 @@ type NodeProblem struct {
 	Text  string `json:"text"` // names the node, the cause and the remedy
 	Count int    `json:"count"`
 	Fails bool   `json:"fails"` // it fails a scenario; the others are notes
+
+	Stderr []string `json:"stderr,omitempty"` // the last lines of a node that has ended
 }

@@ -248,6 +248,9 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	for _, e := range v.Expectations {
 		fmt.Fprintf(w, "%-4s  %-12s %-28s %s\n", word(e.OK), e.Name, e.Want, e.Got)
 	}
+	for _, line := range tracebacks(v) {
+		fmt.Fprintln(w, line)
+	}
 	if undelivered := v.Undelivered(); undelivered != "" {
 		fmt.Fprintf(w, "Only %s.\n", undelivered)
 	}

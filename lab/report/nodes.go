@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
@@ -86,4 +87,17 @@ func nodeLines(a, b *fleet.NodeReport) []line {
 		{Name: "node", A: quantity.Plain(a.Command), B: quantity.Plain(b.Command)},
 		{Name: "topology", A: a.Topology, B: b.Topology},
 	}
+}
+
+// tracebacks are the standard error of the nodes whose end the verdict quotes.
+func tracebacks(v *scenario.Verdict) (lines []string) {
+	if v.Nodes == nil {
+		return nil
+	}
+	for _, p := range v.Nodes.Problems {
+		if slices.ContainsFunc(v.Expectations, func(o scenario.Outcome) bool { return strings.Contains(o.Got, p.Text) }) {
+			lines = append(lines, maelstrom.Traceback(p)...)
+		}
+	}
+	return lines
 }

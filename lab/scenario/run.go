@@ -193,6 +193,9 @@ func (r *run) failed(ctx context.Context, line int, step string, err error) erro
 		text = "interrupted"
 	}
 	r.fails = append(r.fails, Failure{Line: line, Step: step, Text: text})
+	if r.nodesBroken() {
+		text = "failed" // the verdict follows at once, with the reason
+	}
 	r.say("%s: %s", step, text)
 	return err
 }

@@ -175,7 +175,7 @@ func (r *run) publish(ctx context.Context, by int, post fleet.Post) {
 		r.refused = append(r.refused, Refused{by, at, err.Error()})
 		first := len(r.refused) == 1
 		r.mu.Unlock()
-		if first {
+		if first && !r.nodesBroken() {
 			r.say("%s refused a message: %v (messages.csv has all that were refused)", r.peerName(by), err)
 		}
 	}

@@ -6,7 +6,7 @@
 //	network.go, clock.go       messages between nodes, and the time by which they travel
 //	client.go                  the lab's own requests
 //	values.go, spans.go        which node has which value, and by which message
-//	problems.go                the sentences for nodes that misbehave
+//	problems.go, crash.go      the sentences for nodes that misbehave
 package maelstrom
 
 import (
@@ -166,7 +166,7 @@ func (c *Cluster) start(number int) {
 }
 
 // Ended takes the end of a process that no fault has ended. Status is its exit status, and stderr its last lines there.
-func (c *Cluster) Ended(number int, status, stderr string) {
+func (c *Cluster) Ended(number int, status string, stderr []string) {
 	n := c.nodes[number-1]
 	if !n.Alive {
 		return

@@ -293,7 +293,7 @@ func TestEachMistakeHasItsSentence(t *testing.T) {
 		"no-request":    func(r *rig) { r.say(1, clientName, acknowledged) },
 		"wrong-type":    func(r *rig) { r.broadcast(1, `"type":"ok"`) },
 		"rejected":      func(r *rig) { r.broadcast(1, `"type":"error","code":10`) },
-		"crash":         func(r *rig) { r.Ended(1, "exit status 1", "oh\x1b") },
+		"crash":         func(r *rig) { r.Ended(1, "exit status 1", []string{"oh\x1b"}) },
 		"invented":      func(r *rig) { r.lists(1, `7000001`) },
 		"broadcast-error": func(r *rig) {
 			r.broadcast(1, `"type":"error","code":13`)
@@ -376,7 +376,7 @@ func TestTheEndOfInputTellsABufferFromSilence(t *testing.T) {
 	r.GiveUp(1)
 	r.GiveUp(2)
 	r.answer(1, typeInit, `"type":"init_ok"`)
-	r.Ended(2, "exit status 0", "")
+	r.Ended(2, "exit status 0", nil)
 	r.wantProblems("not-flushed no-init-ok")
 }
 

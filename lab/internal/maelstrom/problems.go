@@ -15,6 +15,8 @@ type problem struct {
 	kind string
 	text string
 	note bool // the protocol allows it
+
+	stderr []string // the last lines of a node that has ended
 }
 
 // Kinds of problems that other code asks for.
@@ -44,6 +46,7 @@ func (c *Cluster) complain(n *node, p problem) {
 	known.Count++
 	if known.Run != n.Run {
 		known.Run = n.Run
+		known.Stderr = p.stderr
 		known.Text = p.of(n).Error()
 		c.emit(n, fleet.Event{Kind: Problem, Reason: known.Text})
 	}
@@ -107,12 +110,12 @@ func notFlushed(request string) problem {
 		" only when its input was closed: read line by line, and flush standard output after each message (in Python, print(…, flush=True))"}
 }
 
-func silentAtStart(request, stderr string) problem {
+func silentAtStart(request string, stderr []string) problem {
 	text := fmt.Sprintf("sent no %s_ok in time: answer %[1]s with that type and its msg_id as in_reply_to, and flush standard output", request)
 	if request == typeTopology {
 		text += "; " + onlyWorkload
 	}
-	return problem{kind: "no-" + request + "-ok", text: text + lastWords(stderr)}
+	return problem{kind: "no-" + request + "-ok", text: text, stderr: stderr}
 }
 
 func silent(request string) problem {
@@ -127,26 +130,6 @@ func unreadable() problem {
 func notReading() problem {
 	return problem{kind: "not-reading", text: fmt.Sprintf("does not read its input, where %v are waiting, so messages for it are dropped: never block the loop that reads",
 		quantity.Bytes(MaxBacklog))}
-}
-
-func crashed(request, status, stderr string) problem {
-	text := "ended by itself (" + status + ")"
-	switch request {
-	case typeInit:
-		text += " before it answered init: check that the command runs in a shell, and keeps reading standard input"
-	case typeTopology:
-		text += " before it answered topology: " + onlyWorkload
-	default:
-		text += ": mend the error, and keep it running until its input ends"
-	}
-	return problem{kind: "crash", text: text + lastWords(stderr)}
-}
-
-func lastWords(stderr string) string {
-	if stderr == "" {
-		return ""
-	}
-	return "; its standard error ends with `" + quantity.Plain(stderr) + "`"
 }
 
 func unknownDest(dest string, nodes int) problem {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -19,9 +20,8 @@ const (
 	maxLogLine = 1000
 	// logBatch is how many lines are read in a tick. A node that logs faster has to wait.
 	logBatch = 200
-	// lastLines are quoted when a node ends, each up to lastLineLength bytes.
-	lastLines      = 4
-	lastLineLength = 160
+	// lastLines are shown when a node ends: enough for a traceback.
+	lastLines = 30
 )
 
 // Stderr is the end of a node's standard error, over all its runs.
@@ -97,10 +97,9 @@ func (t *tail) begin(run int) {
 	t.earlier = t.count
 }
 
-// lastWords are the last lines of the present run, as one.
-func (t *tail) lastWords() string {
+// lastWords are the last lines of the present run.
+func (t *tail) lastWords() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	last := t.lines[len(t.lines)-min(lastLines, t.count-t.earlier):]
-	return quantity.Join(last, " | ", func(line string) string { return shorten(strings.TrimSpace(line), lastLineLength) })
+	return slices.Clone(t.lines[len(t.lines)-min(lastLines, t.count-t.earlier):])
 }

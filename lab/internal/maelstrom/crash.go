@@ -1,0 +1,61 @@
+package maelstrom
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+func crashed(request, status string, stderr []string) problem {
+	text := "ended by itself (" + status + ")"
+	if request == typeInit || request == typeTopology {
+		text += " before it answered " + request
+	}
+	if line := errorLine(stderr); line != "" {
+		text += ", after writing `" + excerpt([]byte(line)) + "`"
+	}
+	switch {
+	case request == typeInit && (status == "exit status 126" || status == "exit status 127"):
+		text += ": the shell cannot run the command; name an installed interpreter, as in --node 'python3 node.py', or a path, as in --node ./mynode"
+	case status == "exit status 0":
+		text += ": keep reading standard input until it ends"
+	case len(stderr) == 0:
+		text += ": it wrote no error, so try the command in a shell"
+	default:
+		text += ": fix the error"
+	}
+	if request == typeTopology {
+		text += "; " + onlyWorkload
+	}
+	return problem{kind: "crash", text: text, stderr: stderr}
+}
+
+// namesError matches the line of a traceback that has the error. Python puts it last; Go, Node.js, Ruby and Java do not.
+var namesError = regexp.MustCompile(`^(panic|fatal error): |^(\S.*)?(Error|Exception)\b`)
+
+// errorLine is the last line that names an error, or else the last that is not empty.
+func errorLine(stderr []string) (last string) {
+	for _, line := range slices.Backward(stderr) {
+		if namesError.MatchString(line) {
+			return line
+		}
+		last = cmp.Or(last, strings.TrimSpace(line))
+	}
+	return last
+}
+
+// Traceback is the standard error of a problem for a terminal, each line behind the node's name. It is empty if the
+// problem's text has all of it.
+func Traceback(p fleet.NodeProblem) (lines []string) {
+	if len(p.Stderr) == 1 && strings.Contains(p.Text, p.Stderr[0]) {
+		return nil
+	}
+	for _, line := range p.Stderr {
+		lines = append(lines, Name(p.Node)+" | "+quantity.Plain(line))
+	}
+	return lines
+}

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Hints for the usual mistakes in the command of --node.
+
+// interpreters run source files, by their extensions.
+var interpreters = map[string]string{".py": "python3", ".js": "node", ".mjs": "node", ".rb": "ruby", ".go": "go run"}
+
+func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+// checkProgram refuses a command that begins with a source file which the shell cannot run. The command is not blank.
+func checkProgram(command string) error {
+	program := strings.Fields(command)[0]
+	interpreter := interpreters[filepath.Ext(program)]
+	if info, err := os.Stat(program); interpreter != "" && err == nil && info.Mode().IsRegular() && !isScript(program) {
+		return fmt.Errorf("--node: %s needs its interpreter: write --node %s", program, shellQuote(interpreter+" "+command))
+	}
+	return nil
+}
+
+// isScript reports whether the shell finds a program, and that names its own interpreter.
+func isScript(program string) bool {
+	path, _ := exec.LookPath(program) // empty if there is none
+	source, err := os.ReadFile(path)
+	return err == nil && bytes.HasPrefix(source, []byte("#!"))
+}
+
+// unquotedNode explains an error of the parser that is about a word after the command of --node. Otherwise it returns nil.
+func unquotedNode(err error, args []string) error {
+	i := slices.IndexFunc(args, func(arg string) bool { return arg == "--node" || strings.HasPrefix(arg, "--node=") })
+	if i < 0 {
+		return nil
+	}
+	words := args[i+1:]
+	if first, joined := strings.CutPrefix(args[i], "--node="); joined {
+		words = append([]string{first}, words...)
+	}
+	if end := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "--") }); end >= 0 {
+		words = words[:end]
+	}
+	blamed := func(word string) bool {
+		return strings.HasPrefix(err.Error(), "unexpected argument "+word) || strings.HasPrefix(err.Error(), "unknown flag "+word)
+	}
+	if len(words) < 2 || !slices.ContainsFunc(words[1:], blamed) {
+		return nil
+	}
+	return fmt.Errorf("--node takes one argument, so put the command in quotes: --node %s", shellQuote(strings.Join(words, " ")))
+}
