@@ -14,6 +14,7 @@ import (
 
 	"hearsay/lab/control"
 	"hearsay/lab/graph"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/lab/top"
 	"hearsay/lab/watch"
@@ -95,8 +96,12 @@ func (c *statusCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	return c.print(s, st, fmt.Sprintf("hearsay lab %s: %s, since %v, %s\n%s\n%s", st.Name, st.Engine, time.Since(st.Began).Round(time.Second), st.URL,
-		strings.Join(top.Rows(withoutLeavers(st)), "\n"), top.Summary(st)), true)
+	text := fmt.Sprintf("hearsay lab %s: %s, since %v, %s\n%s\n%s", st.Name, st.Engine, time.Since(st.Began).Round(time.Second), st.URL,
+		strings.Join(top.Rows(withoutLeavers(st)), "\n"), top.Summary(st))
+	for _, p := range st.Problems {
+		text += "\n" + withTraceback(p)
+	}
+	return c.print(s, st, text, true)
 }
 
 type topCmd struct{ statusCmd }
@@ -129,7 +134,11 @@ func (c *graphCmd) Run(ctx context.Context, s streams) error {
 	case c.SVG:
 		data, err = g.SVG()
 	default:
-		return c.print(s, map[string]any{"peers": st.Peers, "links": st.Links, "parts": st.Parts, "cut": st.Cut}, strings.Join(top.Rows(withoutLeavers(st)), "\n")+"\n"+top.Legend, true)
+		text := strings.Join(top.Rows(withoutLeavers(st)), "\n")
+		if st.Engine != maelstrom.Engine {
+			text += "\n" + top.Legend
+		}
+		return c.print(s, map[string]any{"peers": st.Peers, "links": st.Links, "parts": st.Parts, "cut": st.Cut}, text, true)
 	}
 	if err == nil {
 		_, err = s.out.Write(data)
@@ -186,7 +195,11 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	return c.print(s, sent, sent.Text+"\n"+"trace "+sent.TraceID, sent.OK)
+	outcome := sent.Text
+	for _, p := range sent.Problems {
+		outcome += "\n" + p.Text
+	}
+	return c.print(s, sent, outcome+"\n"+"trace "+sent.TraceID, sent.OK)
 }
 
 func (c *sendCmd) ttl() (time.Duration, error) {

@@ -247,3 +247,20 @@ func TestNodeThatCannotStartShowsItsTracebackOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeProblemsReachASecondShell(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	_, flag := startNodes(t, pythonNode(t, "Crashes"))
+	want(t, "status"+flag, "NODE  STATE  PART  NEIGHBORS\n", " n1 n3\n")
+	wantBad(t, 2, "have no root", "kill", "root")
+	wantBad(t, 1, "lab status shows the nodes' problems", "send", "hello")
+	eventuallySays(t, "last message expected at no other peer", "status")
+	want(t, "status"+flag, "n1 ended by itself", "\nn1 | KeyError: 'mesage'")
+	want(t, "restart all"+flag, "n2, n3 restarted. Left out: n1,", "start dead")
+	want(t, "start dead"+flag)
+	if out := want(t, "status"+flag); strings.Contains(out, "KeyError") {
+		t.Errorf("the problem of an earlier run is still shown:\n%s", out)
+	}
+	_, flag = startNodes(t, pythonNode(t, "Chatty"))
+	want(t, "send hello"+flag, "all 2 in", "n1 wrote a line that is no JSON object")
+}

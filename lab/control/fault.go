@@ -102,15 +102,29 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 	}
 	for _, fault := range faults {
 		if err := f.Do(s.ctx, fault); err != nil {
-			return nil, err
+			return nil, s.pointToProblems(err)
 		}
 	}
 	a.number = s.numberOf(a.fault)
-	a.said = describe(o, a.fault, fleet.All(f), roots)
+	a.said = describe(o, a.fault, fleet.All(f), roots) + notRestarted(o, a.fault, f.Peers())
 	if s.ofNodes() {
 		a.said = withoutTransports.Replace(a.said)
 	}
 	return a, nil
+}
+
+// notRestarted is a further sentence about the peers that a restart of all has left out, or empty.
+func notRestarted(o fleet.Order, f fleet.Fault, peers []fleet.Peer) string {
+	var ended []string
+	for _, p := range peers {
+		if !p.Alive && !p.OutOfReach && !slices.Contains(f.Peers, p.Number) {
+			ended = append(ended, p.Name)
+		}
+	}
+	if o.Fault != "restart" || o.Peers != "all" || len(ended) == 0 {
+		return ""
+	}
+	return ". Left out: " + quantity.Names(ended) + ", which had ended (use: start dead)"
 }
 
 // numberOf returns the watch's number for a fault that the fleet has just made.

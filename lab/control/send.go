@@ -48,6 +48,8 @@ type Sent struct {
 	OK      bool           `json:"ok"`             // all peers have it that should
 	Text    string         `json:"text,omitempty"` // how it fared, in a sentence
 	Account *watch.Account `json:"account,omitempty"`
+
+	Problems []fleet.NodeProblem `json:"problems,omitempty"` // of a user's own nodes, since each last started
 }
 
 // Send publishes a text, and waits until all peers have it.
@@ -73,7 +75,7 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 	}
 	p, err := fleet.Send(ctx, s.cfg.Fleet, from, post)
 	if err != nil {
-		return nil, fmt.Errorf("not published: %w", err)
+		return nil, fmt.Errorf("not published: %w", s.pointToProblems(err))
 	}
 	sent := &Sent{Published: p, From: from, OK: true}
 	if !q.NoWait {
@@ -87,6 +89,7 @@ func (s *Server) Fared(ctx context.Context, text string, sent *Sent) {
 	sent.Account = s.heard(ctx, sent.ID, heardWithin)
 	sent.OK = sent.Account != nil && len(sent.Account.Missing) == 0
 	sent.Text = fared(text, sent.Account)
+	sent.Problems = s.problems()
 	if !sent.OK && s.slowed() {
 		sent.Text += "." + s.whySlowed()
 	}
@@ -97,7 +100,7 @@ func (s *Server) speaker(what string) (int, error) {
 	if what != "" {
 		p, err := s.named(what)
 		if err == nil && p.Answers() != nil {
-			err = Misused(p.Answers())
+			err = Misused(s.pointToProblems(p.Answers()))
 		}
 		return p.Number, err
 	}
@@ -110,7 +113,7 @@ func (s *Server) speaker(what string) (int, error) {
 			none = "all living peers are paused (lab resume all)"
 		}
 	}
-	return 0, Misused(errors.New(none))
+	return 0, Misused(s.pointToProblems(errors.New(none)))
 }
 
 // heard waits until a message is everywhere, if that does not take too long, and then for its spans.

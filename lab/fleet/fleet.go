@@ -95,6 +95,8 @@ type Peer struct {
 	Started time.Time `json:"started"`
 	// OutOfReach says that Alive is false only because the lab cannot reach the peer. It may still run, behind a cut.
 	OutOfReach bool `json:"out_of_reach,omitempty"`
+	// Rootless says that its kind of peer has no root, as with a user's own nodes.
+	Rootless bool `json:"-"`
 	// API is where this machine reaches its HTTP API; empty if that is not known, or it cannot.
 	API string `json:"api,omitempty"`
 	// Visitor says that the fleet did not start it: see Visitors. Beside is the peer on whose side a cut has put it, or 0.

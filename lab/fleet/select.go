@@ -34,11 +34,15 @@ func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, erro
 			root = p
 		}
 	}
+	hint := ""
+	if len(dead) > 0 && root.Number == 0 && FaultKind(verb) != Start {
+		hint = ": all have ended (start them again with: lab start dead)"
+	}
 	for _, word := range strings.Split(what, ",") {
 		word = strings.TrimSpace(word)
 		some := func(n int) error {
 			if n > len(choice) {
-				return fmt.Errorf("%q: only %d peers %s", word, len(choice), those)
+				return fmt.Errorf("%q: only %d peers %s%s", word, len(choice), those, hint)
 			}
 			for _, i := range rng.Perm(len(choice))[:n] {
 				list = append(list, choice[i])
@@ -56,6 +60,9 @@ func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, erro
 		case "any":
 			err = some(1)
 		case "root":
+			if root.Rootless {
+				return nil, fmt.Errorf("your own nodes have no root: name one, such as %d, or use any", root.Number)
+			}
 			if root.Number > 0 {
 				list = append(list, root.Number)
 			}
@@ -77,7 +84,7 @@ func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, erro
 		}
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("no peer matches %q right now", what)
+		return nil, fmt.Errorf("no peer matches %q right now%s", what, hint)
 	}
 	slices.Sort(list)
 	return slices.Compact(list), nil
@@ -108,6 +115,9 @@ func names(peers []Peer) string {
 	}
 	if len(list) == 0 {
 		return "no peers were started yet"
+	}
+	if peers[0].Rootless {
+		return "there are " + strings.Join(list, ", ") + "; also any, random 2, half, all and dead"
 	}
 	return "there are " + strings.Join(list, ", ") + "; also root, any, random 2, half, all and dead"
 }

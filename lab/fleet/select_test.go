@@ -84,6 +84,8 @@ func TestOrders(t *testing.T) {
 		{"rrrr", Order{Fault: "delay", By: &by}, "delay 50ms 1,2,3,4"},
 		{"rrrr", Order{Fault: "delay", Peers: "1,2"}, "say by how much"},
 		{"rrrr", Order{Fault: "loss", Share: &share, Peers: "all"}, "loss 5% 1,2,3,4"},
+		{"dd", Order{Fault: "restart", Peers: "all"}, "lab start dead"},
+		{"dd", Order{Fault: "kill", Peers: "any"}, "lab start dead"},
 		{"rrrr", Order{Fault: "heal"}, "heal"},
 		{"rrrr", Order{Fault: "partition", Groups: "1,2/3,4"}, "partition 1,2/3,4"},
 		{"rrdr", Order{Fault: "partition", Groups: "2"}, "partition 1,4/2"},

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"hearsay/lab/control"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
@@ -70,7 +71,11 @@ func (m *model) render() string {
 		}
 	}
 	if m.help {
-		for _, l := range wrap(Legend, m.width) {
+		legend := Legend
+		if m.status.Engine == maelstrom.Engine {
+			legend = "NEIGHBORS are those in the topology that a node can reach."
+		}
+		for _, l := range wrap(legend, m.width) {
 			line("", l)
 		}
 	}
@@ -89,6 +94,9 @@ func (m *model) window(n int) (first, last int) {
 
 // Rows is a table of the peers: a header, and a row for each.
 func Rows(st *control.Status) []string {
+	if st.Engine == maelstrom.Engine {
+		return table(nodeCells(st))
+	}
 	cells := [][]string{{"PEER", "STATE", "ID", "ADDRESS", "PART", "LINKS"}}
 	for i := range st.Peers {
 		p := &st.Peers[i]
@@ -104,6 +112,31 @@ func Rows(st *control.Status) []string {
 		}
 		cells = append(cells, row)
 	}
+	return table(cells)
+}
+
+// nodeCells are for a user's own nodes, which have no address, and whose links have no direction.
+func nodeCells(st *control.Status) [][]string {
+	far := map[int][]int{}
+	for _, l := range st.Links {
+		if l.State == watch.LinkWhole {
+			far[l.From] = append(far[l.From], l.To)
+			far[l.To] = append(far[l.To], l.From)
+		}
+	}
+	cells := [][]string{{"NODE", "STATE", "PART", "NEIGHBORS"}}
+	for i := range st.Peers {
+		p := &st.Peers[i]
+		part := ""
+		if p.Part > 0 {
+			part = fmt.Sprint(p.Part)
+		}
+		cells = append(cells, []string{p.Name, State(p), part, quantity.Join(far[p.Number], " ", maelstrom.Name)})
+	}
+	return cells
+}
+
+func table(cells [][]string) []string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, row := range cells {
@@ -204,6 +237,9 @@ func Summary(st *control.Status) string {
 	if len(st.Cut) > 0 {
 		parts = append(parts, "cut "+quantity.Groups(st.Cut))
 	}
+	if len(st.Problems) > 0 {
+		parts = append(parts, quantity.Count(len(st.Problems), "problem"))
+	}
 	if st.Churn != "" {
 		parts = append(parts, st.Churn)
 	}
@@ -211,6 +247,8 @@ func Summary(st *control.Status) string {
 	case m == nil:
 	case m.Died:
 		parts = append(parts, "last message died with its publisher")
+	case m.Owed == 0:
+		parts = append(parts, "last message expected at no other peer")
 	case m.Took < 0:
 		parts = append(parts, fmt.Sprintf("last message %d/%d", m.Heard, m.Owed))
 	default:

@@ -41,6 +41,9 @@ func (a *Account) String() string {
 		when = "about " + when
 	}
 	fate := fmt.Sprintf("heard by %d of %d", a.Heard, a.Owed)
+	if a.Owed == 0 {
+		fate = "expected at no other peer"
+	}
 	if a.Died {
 		fate = "died with its publisher"
 	}

@@ -159,7 +159,7 @@ func (c *Cluster) start(number int) {
 	}
 	id := fmt.Sprintf("%04x%0*x", number, wire.IDLen-4, run)
 	n := &node{links: map[int]string{}}
-	n.Peer = fleet.Peer{Number: number, Name: Name(number), ID: id, Run: run, Alive: true, Started: c.Now()}
+	n.Peer = fleet.Peer{Number: number, Name: Name(number), ID: id, Run: run, Alive: true, Started: c.Now(), Rootless: true}
 	c.nodes[number-1] = n
 	c.emit(n, fleet.Event{Kind: fleet.Started, Far: id})
 	c.sendInit(n)

@@ -137,7 +137,7 @@ export class Detail {
   }
 
   #head(a) {
-    const words = [`from ${short(a.name, 30)}${a.probe ? ", as a probe of the lab," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? "died with its publisher" : `received by ${a.heard} of ${a.owed}`}`];
+    const words = [`from ${short(a.name, 30)}${a.probe ? ", as a probe of the lab," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? "died with its publisher" : a.owed ? `received by ${a.heard} of ${a.owed}` : "expected at no other peer"}`];
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");

@@ -207,7 +207,7 @@ export class Lists extends EventTarget {
       { name: "who", text: m.probe ? "lab" : short(m.name, 20) },
       { name: "topic", text: plain(m.topic), class: m.kept ? "kept" : "" },
       { name: "text", text: (m.transient ? "(transient) " : "") + short(textOf(m), 160), class: fate === "replaced" ? "replaced" : "" },
-      { name: "cover", text: `${m.heard}/${m.owed}`, class: all ? "" : "bad" },
+      { name: "cover", text: m.owed ? `${m.heard}/${m.owed}` : "–", class: all ? "" : "bad" },
       { name: "took", text: fate ? fates[fate].label : took, class: (fate ? fate === "gone" : m.expired) ? "bad" : "" },
       { name: "extra", text: m.traced && m.heard ? ((m.heard + m.copies) / m.heard).toFixed(1) + "×" : "" },
     ];

@@ -53,7 +53,7 @@ export class Strip {
     const cut = f.parts > 1 && store.cut.length > 1;
     this.cells.parts.parentElement.title = !f.meshed ? f.why : cut ? "the network is cut, and each side is a mesh" : "one mesh, and every peer has two neighbors";
     const fate = store.fates.get(m?.n);
-    set(this.cells.last, m?.died ? "died" : fate ? fates[fate].label : m ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
+    set(this.cells.last, m?.died ? "died" : fate ? fates[fate].label : m?.owed ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
     this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && (m.heard < m.owed || fate === "gone"));
     const copies = copiesOf(newestTraced(store)) || f.rmr + 1;
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
