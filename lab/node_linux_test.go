@@ -137,7 +137,7 @@ func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 		{"Storm", "protocol", "sends a storm"},
 		{"OtherWorkload", "protocol", "only Maelstrom's broadcast workload"},
 		{"Invents", "invented", "lists 42 in a read"},
-		{"Encoded", "traced", "saw the value in no message"},
+		{"Encoded", "traced", "7000001: the lab saw the value in no message"},
 		{"NoSuchClass", "steps", "before it answered init"},
 		{"Unflushed", "steps", "only when its input was closed"},
 		{"NoInitOk", "steps", "sent no init_ok"},
@@ -263,4 +263,21 @@ func TestNodeProblemsReachASecondShell(t *testing.T) {
 	}
 	_, flag = startNodes(t, pythonNode(t, "Chatty"))
 	want(t, "send hello"+flag, "all 2 in", "n1 wrote a line that is no JSON object")
+}
+
+func TestNodeMessagesAreExplainedWithTheirTypes(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	_, flag := startNodes(t, pythonNode(t, "Retry"))
+	want(t, "send hello"+flag)
+	eventuallySays(t, "s   gossip", "explain", "hello")
+	eventuallySays(t, " (gossip", "explain", "hello") // an acknowledgement or a retry
+}
+
+func TestNodeReportNamesValuesAsTheNodesDo(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile(filepath.Join(wantPass(t, shortScenario(t), pythonNode(t, "Flood")), "report.html"))
+	noError(t, err)
+	if !strings.Contains(string(page), `7000001</td><td class="t">n`) {
+		t.Error("the report has no row for 7000001")
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/plots"
 	"hearsay/lab/quantity"
 )
@@ -33,7 +34,8 @@ var (
 func parse(source string) *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"css": func() template.CSS { return template.CSS(pageCSS) }, "took": took, "join": strings.Join, "peer": peerName, "plain": quantity.Plain,
-		"half": func(d time.Duration) time.Duration { return d / 2 },
+		"half":  func(d time.Duration) time.Duration { return d / 2 },
+		"value": maelstrom.Value, "node": maelstrom.Name,
 	}).Parse(source + headlinesHTML))
 }
 

@@ -107,7 +107,7 @@ func (c *withinClaim) judgeDelivered(res *Result, marks []*Mark) (string, bool) 
 			}
 			owed += f.Owed
 			if len(f.Lacking) > 0 {
-				return fmt.Sprintf("message %d never reached %s", f.Number, f.Lacking[0]), false
+				return fmt.Sprintf("%s never reached %s", res.messageName(f.Number), f.Lacking[0]), false
 			}
 			worst = max(worst, f.Last.Sub(at))
 		}
@@ -167,7 +167,7 @@ func (c *tracedClaim) want() string     { return "at least " + c.least.String() 
 func (c *tracedClaim) check(k *checker) { k.spoken() }
 
 func (c *tracedClaim) judge(res *Result) (string, bool) {
-	whole, of, first := traced(res.Messages)
+	whole, of, first := traced(res.Messages, res.messageName)
 	if of == 0 {
 		return "no message was owed to any peer", false
 	}

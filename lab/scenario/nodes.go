@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -92,6 +93,14 @@ func (r *run) peerName(number int) string {
 		return maelstrom.Name(number)
 	}
 	return fmt.Sprintf("peer-%d", number)
+}
+
+// messageName is what a sentence calls a message. Nodes know it only by its value.
+func (res *Result) messageName(number int) string {
+	if res.Verdict.Nodes != nil {
+		return strconv.Itoa(maelstrom.Value(number))
+	}
+	return fmt.Sprintf("message %d", number)
 }
 
 // lackingAtNodes is Result.lacking with the value and the reason.

@@ -300,7 +300,7 @@ func (res *Result) figures(r *run, w watch.Figures) sim.Common {
 }
 
 // traced counts the messages that were owed to a peer, and those whose trace is one tree. First is the first failure.
-func traced(all []watch.Fate) (whole, of int, first string) {
+func traced(all []watch.Fate, name func(number int) string) (whole, of int, first string) {
 	for i := range all {
 		switch f := &all[i]; {
 		case f.Owed == 0:
@@ -308,7 +308,7 @@ func traced(all []watch.Fate) (whole, of int, first string) {
 			whole, of = whole+1, of+1
 		default:
 			if of++; first == "" {
-				first = fmt.Sprintf("message %d: %s", f.Number, f.Untraced)
+				first = name(f.Number) + ": " + f.Untraced
 			}
 		}
 	}

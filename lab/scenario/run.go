@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -240,7 +241,7 @@ func (r *run) settle(ctx context.Context) {
 		}
 		r.say("waiting for the last spans")
 		r.until(ctx, most, func() (all bool) {
-			r.watch.Read(func(m *watch.Model) { whole, of, _ := traced(m.Fates()); all = whole == of })
+			r.watch.Read(func(m *watch.Model) { whole, of, _ := traced(m.Fates(), strconv.Itoa); all = whole == of })
 			return all
 		})
 	}

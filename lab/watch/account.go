@@ -63,12 +63,14 @@ type Telling struct {
 	Hops  int       `json:"hops"`
 	Extra bool      `json:"extra,omitempty"` // it was not owed the message
 	More  []Further `json:"copies,omitempty"`
+	Type  string    `json:"type,omitempty"` // of the message, between a user's own nodes
 }
 
 type Further struct {
 	From int     `json:"from"`
 	Name string  `json:"name"`
 	AtMS float64 `json:"at_ms"`
+	Type string  `json:"type,omitempty"` // of the message, between a user's own nodes
 }
 
 // Missing is a peer that is owed the message and does not have it.
@@ -240,14 +242,14 @@ func (m *Model) teller(msg *message, h *hop) int {
 func (m *Model) telling(msg *message, h *hop, depth int) Telling {
 	t := Telling{
 		Depth: depth, Peer: h.to.number, Name: m.name(h.to.number), From: h.from.number, AtMS: msg.since(h.at),
-		How: h.how.String(), Hops: h.links, Why: m.whyThisWay(msg, h),
+		How: h.how.String(), Hops: h.links, Why: m.whyThisWay(msg, h), Type: h.kind,
 	}
 	if p := m.known(h.to.number); p != nil {
 		_, what := m.owed(msg, p)
 		t.Extra = what == hasExtra
 	}
 	for _, c := range h.copies {
-		t.More = append(t.More, Further{c.from.number, m.name(c.from.number), msg.since(c.at)})
+		t.More = append(t.More, Further{c.from.number, m.name(c.from.number), msg.since(c.at), c.kind})
 	}
 	return t
 }

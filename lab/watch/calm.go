@@ -259,6 +259,9 @@ func (m *Model) Late() string {
 			if what == isDue {
 				if count++; count == 1 {
 					first = p.called() + " lacks message " + itoa(msg.number) + " of " + m.sayer(msg)
+					if m.nodes {
+						first = p.called() + " lacks " + msg.text + ", given to " + m.sayer(msg)
+					}
 				}
 			}
 		})

@@ -93,6 +93,7 @@ type hop struct {
 	held      time.Duration
 	asked     time.Duration // before it came; zero if it was not asked for
 	copies    []further
+	kind      string // the type of a node's message
 	recovered bool   // the peer got it as one that is older than its run, and so made no span
 	drop      string // it was not delivered, and why; then it is no delivery
 }
@@ -100,6 +101,7 @@ type hop struct {
 type further struct {
 	from runRef
 	at   time.Time
+	kind string // as in hop
 }
 
 func (m *Model) message(id string, at time.Time) *message {

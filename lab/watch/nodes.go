@@ -72,7 +72,8 @@ func (m *Model) nodeAnswered(msg *message, e *fleet.Event) {
 }
 
 // takeNodeSpan takes from where a value came. From is zero if only a read has shown it.
-func (h *hop) takeNodeSpan(from runRef) {
+func (h *hop) takeNodeSpan(from runRef, kind string) {
+	h.kind = kind
 	h.from = from
 	h.traced = true
 	h.how = howMessage

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,9 @@ func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
 		account, err := m.Account("a")
 		if err != nil {
 			t.Fatal(err)
+		}
+		if late := m.Late(); c.lost > 0 && !strings.Contains(late, "lacks 7000001, given to") {
+			t.Errorf("%s: %q does not name the value", name, late)
 		}
 		if lost := m.Figures().Lost; lost != c.lost || account.Held != c.held {
 			t.Errorf("%s: %d lost and %q held, want %d and %q", name, lost, account.Held, c.lost, c.held)

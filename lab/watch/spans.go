@@ -30,6 +30,7 @@ const (
 	attrPeerName = "hearsay.peer.name"
 	attrOutcome  = "hearsay.outcome"
 	attrReason   = "hearsay.reason"
+	attrType     = "hearsay.type"
 	attrHop      = "hearsay.hop"
 	attrHeld     = "hearsay.held_ms"
 	attrGraft    = "hearsay.graft_ms"
@@ -106,7 +107,7 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 	switch a.text(attrOutcome) {
 	case "delivered":
 		if m.nodes {
-			h.takeNodeSpan(from)
+			h.takeNodeSpan(from, a.text(attrType))
 			return
 		}
 		if !h.delivery() {
@@ -124,11 +125,11 @@ func (m *Model) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end ti
 		}
 	case "duplicate":
 		if m.nodes {
-			h.copies = append(h.copies, further{from, end}) // their fleet makes only a few
+			h.copies = append(h.copies, further{from, end, a.text(attrType)}) // their fleet makes only a few
 			return
 		}
 		// An exporter sends again what it had no answer to.
-		if c := (further{from, start}); len(h.copies) < MaxCopies && !slices.Contains(h.copies, c) {
+		if c := (further{from: from, at: start}); len(h.copies) < MaxCopies && !slices.Contains(h.copies, c) {
 			h.copies = append(h.copies, c)
 		}
 	case "dropped":

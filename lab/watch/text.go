@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -139,7 +140,7 @@ func (t *Telling) say() string {
 	if t.Depth == 0 {
 		return fmt.Sprintf("%-8s published", quantity.Plain(t.Name))
 	}
-	how := t.How
+	how := cmp.Or(quantity.Plain(t.Type), t.How)
 	switch {
 	case how == "":
 		how = "sender unknown: its trace data is missing"
@@ -156,6 +157,9 @@ func (t *Telling) say() string {
 			break
 		}
 		s += fmt.Sprintf("      %s copy from %s at %s", ordinals[i], quantity.Plain(c.Name), millisOrUnknown(c.AtMS))
+		if c.Type != "" {
+			s += " (" + quantity.Plain(c.Type) + ")"
+		}
 	}
 	return s
 }

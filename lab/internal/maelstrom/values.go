@@ -40,6 +40,9 @@ type value struct {
 
 func (v *value) number() int { return firstValue + v.index }
 
+// Value is that of the nth broadcast, from 1.
+func Value(nth int) int { return firstValue + nth - 1 }
+
 // holding is how one run of a node stands to one value.
 type holding struct {
 	span          uint64    // that brought the value; 0 if none has

@@ -45,6 +45,7 @@ function row(t, axis, sent, indent, nameOf) {
 /** how is how a message came, in everyday words. */
 function how(t) {
   if (t.depth === 0) return "sent it";
+  if (t.type) return short(t.type, 14);
   if (t.how === "eager") return t.at_ms < 0 ? "pushed" : t.at_ms < soon ? "at once" : "pushed late";
   return { grafted: "asked for it", "catch-up": "caught up", message: "got it", read: "seen in a read" }[t.how] ?? "?";
 }
@@ -52,5 +53,5 @@ function how(t) {
 function duplicates(copies, afterText) {
   if (!copies.length) return null;
   const title = copies.map((c) => `${short(c.name, 24)} at ${span(c.at_ms)}`).join(", ");
-  return el("span.copy", { title }, (afterText ? "; " : "") + "again from " + copies.map((c) => short(c.name, 24)).join(", "));
+  return el("span.copy", { title }, (afterText ? "; " : "") + "again from " + copies.map((c) => short(c.name, 24) + (c.type ? ` (${short(c.type, 24)})` : "")).join(", "));
 }
