@@ -94,7 +94,7 @@ func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
 			a := wantFailure(t, c.exercise, pythonNode(t, c.before), c.bar, c.reason)
 			b := wantPass(t, c.exercise, pythonNode(t, c.solution))
 			_, out, _ := command(t, "compare", a, b)
-			for _, text := range []string{"py " + c.before, "py " + c.solution, "better", "messages_per_broadcast"} {
+			for _, text := range []string{"A fails " + c.bar, "better", "messages_per_broadcast"} {
 				if !strings.Contains(out, text) {
 					t.Errorf("the comparison lacks %q:\n%s", text, out)
 				}

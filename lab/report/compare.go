@@ -64,6 +64,14 @@ func (c Comparison) groups() []group {
 	}
 }
 
+// absent stands in for an expectation that a run's verdict lacks.
+func (d *Data) absent(name string) string {
+	if slices.Contains(d.Verdict.Unjudged, name) {
+		return "not judged"
+	}
+	return "–"
+}
+
 func judged(name, a, b string, inA, inB bool) line {
 	l := line{Name: name, A: a, B: b, Bad: inA && !inB, Good: !inA && inB}
 	switch {
@@ -94,7 +102,14 @@ func (c Comparison) figures() (list []line) {
 		if fewer := c.fewer(); fewer != "" && timesDeliveries(f.Name) {
 			l.Change = "not comparable: " + fewer
 		}
+		if strings.Contains(x+y, ".") { // 4.114 beside 4,119 would look alike
+			l.A = strings.ReplaceAll(x, ",", "")
+			l.B = strings.ReplaceAll(y, ",", "")
+		}
 		list = append(list, l)
+	}
+	if c.ofNodes() {
+		return c.nodeFigures(list)
 	}
 	return list
 }
@@ -109,6 +124,10 @@ func timesDeliveries(figure string) bool {
 func (c Comparison) fewer() string {
 	a, b := c.A.deliveries(), c.B.deliveries()
 	switch {
+	case c.A.endedEarly():
+		return "A ended early"
+	case c.B.endedEarly():
+		return "B ended early"
 	case a.Undelivered() > b.Undelivered():
 		return "A left more undelivered"
 	case a.Undelivered() < b.Undelivered():
@@ -121,6 +140,9 @@ func (c Comparison) fewer() string {
 
 // warnings are those of both runs, each with its run's letter.
 func (c Comparison) warnings() (list []string) {
+	if c.ofNodes() {
+		list = c.nodeWarnings()
+	}
 	for _, w := range c.A.Warnings() {
 		list = append(list, "A: "+w)
 	}
@@ -139,6 +161,8 @@ func change(a, b string) string {
 	switch {
 	case errA != nil || errB != nil || x == y:
 		return ""
+	case (x == 0 || math.Abs(y/x) >= 10) && math.Abs(y-x) >= 1000:
+		return fmt.Sprintf("%+.0f", y-x)
 	case x == 0 || math.Abs(y/x) >= 10:
 		return fmt.Sprintf("%+.4g", y-x)
 	}
@@ -147,10 +171,10 @@ func change(a, b string) string {
 
 // expectations are those of both runs: of one name and wish side by side.
 func (c Comparison) expectations() (list []line) {
-	left := slices.Clone(c.B.Verdict.Expectations)
-	got := func(e scenario.Outcome) string { return word(e.OK) + ", " + e.Got }
-	for _, e := range c.A.Verdict.Expectations {
-		l := line{Name: e.Name + ": " + e.Want, A: got(e), B: "–"}
+	left := c.B.outcomesBeside(c.A)
+	got := func(e scenario.Outcome) string { return strings.TrimSuffix(word(e.OK)+", "+e.Got, ", ") }
+	for _, e := range c.A.outcomesBeside(c.B) {
+		l := line{Name: e.Name + ": " + e.Want, A: got(e), B: c.B.absent(e.Name)}
 		if i := slices.IndexFunc(left, func(f scenario.Outcome) bool { return f.Name == e.Name && f.Want == e.Want }); i >= 0 {
 			l = judged(l.Name, l.A, got(left[i]), e.OK, left[i].OK)
 			left = slices.Delete(left, i, i+1)
@@ -158,7 +182,7 @@ func (c Comparison) expectations() (list []line) {
 		list = append(list, l)
 	}
 	for _, f := range left {
-		list = append(list, line{Name: f.Name + ": " + f.Want, A: "–", B: got(f)})
+		list = append(list, line{Name: f.Name + ": " + f.Want, A: c.A.absent(f.Name), B: got(f)})
 	}
 	return list
 }
@@ -167,6 +191,9 @@ func (c Comparison) expectations() (list []line) {
 func (c Comparison) Worse() bool { return !c.Object().OK }
 
 func (c Comparison) Text(w io.Writer) error {
+	if c.ofNodes() {
+		return c.nodeText(w)
+	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, g := range c.groups() {
 		fmt.Fprintf(t, "%s\tA\tB\t\n", g.Title)

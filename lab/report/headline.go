@@ -154,6 +154,9 @@ func (d *Data) distance() headline {
 
 // summary says in a sentence what B gains or loses against A, and what it pays.
 func (c Comparison) summary() string {
+	if c.A.endedEarly() || c.B.endedEarly() {
+		return "The figures are not comparable, as " + c.fewer() + "."
+	}
 	var parts []string
 	a, b := c.A.common(), c.B.common()
 	if why := c.fewer(); why != "" {

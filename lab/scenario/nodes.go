@@ -3,6 +3,7 @@ package scenario
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -173,6 +174,7 @@ func (c *messagesClaim) judge(res *Result) (string, bool) {
 	if nodes.Broadcasts == 0 {
 		return "never measured: nothing was broadcast", false
 	}
-	got := fmt.Sprintf("%g (%s for %s)", nodes.PerBroadcast, quantity.Number(nodes.Messages), quantity.Count(nodes.Broadcasts, "broadcast"))
+	each := math.Ceil(100*float64(nodes.Messages)/float64(nodes.Broadcasts)) / 100 // rounded down, a failure could read as the limit
+	got := fmt.Sprintf("%g (%d for %s)", each, nodes.Messages, quantity.Count(nodes.Broadcasts, "broadcast"))
 	return got, nodes.PerBroadcast <= c.most
 }
