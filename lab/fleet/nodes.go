@@ -15,6 +15,10 @@ type NodeReport struct {
 	Duplicates   int     `json:"duplicates" says:"times that a message brought a value to a node again"`
 	Unrecognized int     `json:"unrecognized" says:"deliveries that only a read showed, and no message"`
 
+	// StalledMS is for how long the lab waited for the machine, of the ElapsedMS since the first broadcast.
+	StalledMS float64 `json:"stalled_ms"`
+	ElapsedMS float64 `json:"elapsed_ms"`
+
 	Types    map[string]int `json:"types"` // Messages by the type of their body
 	Problems []NodeProblem  `json:"problems"`
 }

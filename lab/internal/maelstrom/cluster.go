@@ -57,15 +57,16 @@ type Cluster struct {
 	topology Topology
 	rng      *rand.Rand
 
-	clock    clock
-	nodes    []*node // the newest run of each
-	network  network
-	values   []*value
-	invented map[string]bool
-	lastID   int // of the client's requests
-	lastSpan uint64
-	spans    []*tracepb.ResourceSpans
-	report   fleet.NodeReport
+	clock        clock
+	nodes        []*node // the newest run of each
+	atFirstValue clock
+	network      network
+	values       []*value
+	invented     map[string]bool
+	lastID       int // of the client's requests
+	lastSpan     uint64
+	spans        []*tracepb.ResourceSpans
+	report       fleet.NodeReport
 }
 
 // node is one run of a node.
@@ -107,6 +108,8 @@ func (c *Cluster) Report() fleet.NodeReport {
 	r.PerBroadcast = -1
 	if r.Broadcasts > 0 {
 		r.PerBroadcast = quantity.Round3(float64(r.Messages) / float64(r.Broadcasts))
+		r.StalledMS = quantity.MS(c.clock.stalled - c.atFirstValue.stalled)
+		r.ElapsedMS = quantity.MS(c.Now().Sub(c.atFirstValue.now))
 	}
 	return r
 }

@@ -394,3 +394,15 @@ func FuzzALineNeverBreaksTheCluster(f *testing.F) {
 		r.wantGossip(3, 1)
 	})
 }
+
+func TestStallsAreReportedFromTheFirstBroadcast(t *testing.T) {
+	r := running(t)
+	for range 3 {
+		r.pass(3 * time.Second)
+		r.Stalled(time.Second)
+		r.broadcast(1, `"type":"broadcast_ok"`)
+	}
+	if got := r.Report(); got.StalledMS != 2000 || got.ElapsedMS != 6000 {
+		t.Errorf("stalled for %v of %v ms, want 2000 of 6000", got.StalledMS, got.ElapsedMS)
+	}
+}

@@ -24,6 +24,7 @@ const (
 	KindInvented = "invented"
 	kindEndless  = "endless-line"
 	kindSilent   = "no-answer"
+	kindStorm    = "storm"
 )
 
 const (
@@ -56,6 +57,9 @@ func (c *Cluster) complain(n *node, p problem) {
 func (c *Cluster) Broken() bool {
 	return slices.ContainsFunc(c.report.Problems, func(p fleet.NodeProblem) bool { return p.Fails })
 }
+
+// Timed reports whether a problem is a missed deadline or a rate, which depend on the machine too.
+func Timed(p fleet.NodeProblem) bool { return p.Kind == kindSilent || p.Kind == kindStorm }
 
 // Grouped returns the first problem of each kind, whose text then counts the other nodes. All nodes run one program.
 func Grouped(problems []fleet.NodeProblem) []fleet.NodeProblem {
@@ -162,12 +166,12 @@ func rejected(request string, code int, text string) problem {
 }
 
 func storm(line []byte) problem {
-	return problem{kind: "storm", text: fmt.Sprintf("sends a storm of over %s lines a second, such as `%s`, and the lab drops the excess: "+
+	return problem{kind: kindStorm, text: fmt.Sprintf("sends a storm of over %s lines a second, such as `%s`, and the lab drops the excess: "+
 		againstStorms, quantity.Number(stormRate), excerpt(line))}
 }
 
 func swamped(request string, lines int) problem {
-	return problem{kind: "storm", text: fmt.Sprintf("sends a storm, %s lines while a %s waits for its answer: answer the client at once, "+
+	return problem{kind: kindStorm, text: fmt.Sprintf("sends a storm, %s lines while a %s waits for its answer: answer the client at once, "+
 		againstStorms, quantity.Number(lines), request)}
 }
 

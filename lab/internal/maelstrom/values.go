@@ -70,6 +70,9 @@ type cargo struct {
 
 func (c *Cluster) newValue(n *node, label string) *value {
 	v := &value{index: len(c.values)}
+	if v.index == 0 {
+		c.atFirstValue = c.clock
+	}
 	c.values = append(c.values, v)
 	// Runs with one seed may share a Jaeger, so the time is a part of the ID.
 	binary.BigEndian.PutUint64(v.trace[:8], c.rng.Uint64()^uint64(c.clock.wall.UnixNano()))
