@@ -33,7 +33,7 @@ func topicsAndBlackout(t *testing.T, engine string) {
 	eventuallySays(t, "peer-3 gets it when it returns: killed", "explain", "overnight")
 	want(t, "blackout --for 100ms", "peer-1, peer-2 lost power for", "started again from disk")
 	want(t, "start 3")
-	eventuallySays(t, "heard by 2 of 2", "explain", "overnight")
+	eventuallySays(t, "received by 2 of 2", "explain", "overnight")
 	if code, out, errs := command(t, "send", "--topic", "prices/eu", "--keep", ""); code != 0 || !strings.Contains(out, `the deletion of "prices/eu"`) {
 		t.Errorf("exit %d, %q, %q", code, out, errs)
 	}

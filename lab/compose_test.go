@@ -39,7 +39,7 @@ func TestLabThatOnlyWatches(t *testing.T) {
 	for _, args := range []string{"kill 3", "partition 1/2,3", "heal", "down"} {
 		wantBad(t, 3, "this lab only watches: the Docker engine cannot be used", strings.Fields(args)...)
 	}
-	want(t, "explain hello", `"hello" from peer-2`, "heard by 2 of 2")
+	want(t, "explain hello", `"hello" from peer-2`, "received by 2 of 2")
 	r, err := http.Get(st.URL + "api/page")
 	if err != nil {
 		t.Fatal(err)

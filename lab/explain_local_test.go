@@ -64,7 +64,7 @@ func TestExplainAgreesWithThePeers(t *testing.T) {
 		}
 		said[p.ID] = from
 	}
-	until("heard by all", func(m *watch.Model) bool {
+	until("received by all", func(m *watch.Model) bool {
 		f := m.Figures()
 		return f.Meshed && f.Missing == f.Lost && f.Published == messages
 	})

@@ -19,13 +19,13 @@ func TestExplain(t *testing.T) {
 	up(t, "--engine", "sim", "--peers", "4")
 	wantBad(t, exitUsage, "no message was sent yet", "explain")
 	want(t, "send --from 2 hello", "all 3 in")
-	want(t, "explain hello", `"hello" from peer-2`, "heard by 3 of 3", "└─ ", "eager", "trace ")
+	want(t, "explain hello", `"hello" from peer-2`, "received by 3 of 3", "└─ ", "eager", "trace ")
 	wantBad(t, exitUsage, "say last", "explain", "never said")
 
 	want(t, "pause 3")
 	command(t, "send", "--from", "2", "are", "you", "there?")
 	code, out, errs := command(t, "explain")
-	if code != exitFailed || errs != "" || !strings.Contains(out, "not heard by\n   peer-3    paused since") || !strings.Contains(out, "kept for it by 3 peers until") {
+	if code != exitFailed || errs != "" || !strings.Contains(out, "not received by\n   peer-3    paused since") || !strings.Contains(out, "kept for it by 3 peers until") {
 		t.Errorf("one misses it: exit %d, %q, %s", code, errs, out)
 	}
 	code, out, _ = command(t, "explain", "--json", "are you there?")
@@ -34,7 +34,7 @@ func TestExplain(t *testing.T) {
 		t.Errorf("as JSON: exit %d, %v: %s", code, err, out)
 	}
 	want(t, "resume 3")
-	want(t, "explain "+a.ID, "heard by 3 of 3", "it was paused for")
+	want(t, "explain "+a.ID, "received by 3 of 3", "it was paused for")
 
 	// The lab's own question after a fault is not the last that a person said.
 	want(t, "send good night", "all 3 in")

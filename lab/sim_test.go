@@ -134,8 +134,8 @@ func TestSimAccountOfWhatWasGivenUp(t *testing.T) {
 	t.Parallel()
 	args := strings.Fields("sim --peers 30 --within 1s --partition half --for 5s --retain-bytes 64KiB --size 64KiB")
 	code, out, errs := runLab(t, t.Context(), args...)
-	if code != 0 || errs != "" || !strings.Contains(out, " deliveries given up: peers keep 64KiB of what is said (--retain-bytes)") || !strings.Contains(out, "\ngiven_up ") ||
-		strings.Contains(out, "all that had been said is") || strings.Contains(out, "caught_up_ms") {
+	if code != 0 || errs != "" || !strings.Contains(out, " deliveries given up: peers keep 64KiB of what is published (--retain-bytes)") || !strings.Contains(out, "\ngiven_up ") ||
+		strings.Contains(out, "all that had been published is") || strings.Contains(out, "caught_up_ms") {
 		t.Errorf("exit %d, %q, and\n%s", code, errs, out)
 	}
 	_, out, _ = runLab(t, t.Context(), append(args, "--json")...)

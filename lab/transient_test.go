@@ -17,7 +17,7 @@ func sendKinds(t *testing.T, engine string) {
 	s := up(t, "--peers", "3", "--data", "--engine", engine)
 	want(t, "send --transient 21.5", `"21.5" (transient) from peer-1: all 2 in`)
 	want(t, "send --topic offers --ttl 1d cheap", `"cheap" on "offers" (`, "to live) from peer-1: synced; all 2 in")
-	want(t, "explain 21.5", "(transient)", "heard by 2 of 2")
+	want(t, "explain 21.5", "(transient)", "received by 2 of 2")
 	wantBad(t, control.ExitUsage, "needs a topic", "send", "--ttl", "1s", "x")
 	wantBad(t, control.ExitUsage, "its limits are 1ms and 366d", "send", "--topic", "t", "--ttl", "0s", "x")
 	wantBad(t, control.ExitUsage, "the peers' own", "send", "--topic", "$hearsay/t", "--transient", "x")

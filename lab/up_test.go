@@ -156,7 +156,7 @@ func TestTheFirstMinute(t *testing.T) {
 	want(t, "--version", "hearsay ")
 	want(t, "status", "peer-5", "root", "meshed", "1 part", "http://127.0.0.1:")
 	want(t, "send --from 3 are you all there", `"are you all there" from peer-3: all 4 in`, "trace ")
-	want(t, "explain last", `"are you all there" from peer-3`, "heard by 4 of 4")
+	want(t, "explain last", `"are you all there" from peer-3`, "received by 4 of 4")
 
 	var o control.Outcome
 	out := want(t, "kill root --json")

@@ -156,13 +156,13 @@ func fared(text string, a *watch.Account) string {
 		head += "synced; "
 	}
 	if len(a.Missing) > 0 {
-		return fmt.Sprintf("%sheard by %d of %d; %s", head, a.Heard, a.Owed, a.Missed())
+		return fmt.Sprintf("%sreceived by %d of %d; %s", head, a.Heard, a.Owed, a.Missed())
 	}
 	if a.Owed == 0 && len(a.Others) > 0 && (a.Transient || a.TTLMS > 0) {
-		return fmt.Sprintf("%sheard by none; %s: %s", head, a.Others[0].Name, a.Others[0].Why)
+		return fmt.Sprintf("%sreceived by none; %s: %s", head, a.Others[0].Name, a.Others[0].Why)
 	}
 	if a.Owed == 0 {
-		return head + "no other peer is there to hear it"
+		return head + "no other peer is there to receive it"
 	}
 	if a.Hops == 0 && !a.Traced {
 		return fmt.Sprintf("%sall %d in %s, by an unknown path", head, a.Owed, quantity.Millis(a.TookMS))

@@ -13,7 +13,7 @@ type Quality struct {
 	Pending    int     `json:"pending" says:"deliveries that a cut, a pause or the lack of a link still holds up"`
 	Duplicated int     `json:"duplicated" says:"deliveries of what was delivered before"`
 	OutOfOrder int     `json:"out_of_order" says:"deliveries after a later one of the same publisher"`
-	Unexpected int     `json:"unexpected" says:"deliveries of what no peer said"`
+	Unexpected int     `json:"unexpected" says:"deliveries of what no peer published"`
 	NeverRead  int     `json:"never_read" says:"messages that died with their publisher"`
 	Reliable   float64 `json:"reliability" as:"share" says:"of the deliveries to all living peers were made"`
 	RMR        float64 `json:"rmr" says:"duplicate copies for each delivery, nothing broken"`

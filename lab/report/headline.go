@@ -91,7 +91,7 @@ func (d *Data) latency() headline {
 func (d *Data) recovery() headline {
 	const name = "Slowest recovery"
 	if !d.knowsLinks() {
-		return unmeasured(name, "The run does not tell of links.")
+		return unmeasured(name, "The run has no data on links.")
 	}
 	steps := d.steps()
 	if last := steps[len(steps)-1]; last.Meshed < 0 {
@@ -147,7 +147,7 @@ func (d *Data) distance() headline {
 	const name = "Hops"
 	c := d.cost()
 	if c.HopsMax < 0 {
-		return unmeasured(name, "No delivery told of its hops.")
+		return unmeasured(name, "No delivery reported its hops.")
 	}
 	return headline{Name: name, Value: decimals(c.HopsMean, 1), Text: fmt.Sprintf("Links from the publisher to the farthest peer, on average; at most\u00a0%d.", c.HopsMax)}
 }

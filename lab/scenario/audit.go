@@ -92,7 +92,7 @@ func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown in
 	for _, b := range balances {
 		s := statuses[b.Peer]
 		if s == nil {
-			disagreements = append(disagreements, fmt.Sprintf("peer-%d runs and does not tell its counters", b.Peer))
+			disagreements = append(disagreements, fmt.Sprintf("peer-%d runs and does not report its counters", b.Peer))
 			continue
 		}
 		own := &s.Messages

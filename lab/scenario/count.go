@@ -90,7 +90,7 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 	case res.Untold > 0:
 		return got + butUntold(res), false
 	case !owed:
-		return got + ", but no delivery was owed to any peer", false
+		return got + ", but no delivery was expected at any peer", false
 	}
 	return got, n >= c.least && !tooMany
 }
@@ -104,7 +104,7 @@ func butExpired(n int) string {
 }
 
 func butUntold(res *Result) string {
-	return fmt.Sprintf(", but peers could not tell of %d events", res.Untold)
+	return fmt.Sprintf(", but peers could not report %d events", res.Untold)
 }
 
 // reliabilityClaim is about the share of deliveries that were made, of those to all living peers.

@@ -51,7 +51,7 @@ func (c *withinClaim) check(k *checker) {
 		return
 	}
 	if k.spoken(); c.after == begin {
-		k.fail("nothing is said before the peers begin", "say after which step: delivered: {within: 5s, after: heal}")
+		k.fail("nothing is published before the peers begin", "say after which step: delivered: {within: 5s, after: heal}")
 	}
 }
 
@@ -149,7 +149,7 @@ func (c *rmrClaim) judge(res *Result) (string, bool) {
 		v = float64(all.Duplicates) / float64(all.Counters.Delivered)
 	}
 	if v < 0 {
-		return "never measured: nothing was delivered in a time without faults; let peers speak for 5s or more before the first", false
+		return "never measured: nothing was delivered in a time without faults; let peers publish for 5s or more before the first", false
 	}
 	return fmt.Sprintf("%.3f", v), v <= c.most
 }
@@ -169,7 +169,7 @@ func (c *tracedClaim) check(k *checker) { k.spoken() }
 func (c *tracedClaim) judge(res *Result) (string, bool) {
 	whole, of, first := traced(res.Messages, res.messageName)
 	if of == 0 {
-		return "no message was owed to any peer", false
+		return "no message was expected at any peer", false
 	}
 	share := float64(whole) / float64(of)
 	got := fmt.Sprintf("%.4g%% (%d of %d)", 100*share, whole, of)

@@ -206,7 +206,7 @@ func (r *run) settle(ctx context.Context) {
 	if why, _ := r.unsaid(); why != "" && len(r.fails) == 0 {
 		r.say("%s", why)
 		if _, err := r.until(ctx, maxFor, func() bool { why, _ := r.unsaid(); return why == "" }); err != nil && ctx.Err() == nil {
-			r.failed(ctx, r.line, "wait for what is to be said", err)
+			r.failed(ctx, r.line, "wait for what is to be published", err)
 		}
 	}
 	if r.hush(ctx) != nil || r.nodesBroken() {
@@ -218,11 +218,11 @@ func (r *run) settle(ctx context.Context) {
 			most = max(most, w.patience())
 		}
 	}
-	r.say("waiting for what is late")
+	r.say("waiting for outstanding deliveries")
 	r.readNodes(ctx)
 	unmended := func() string {
 		if len(r.fails) == 0 && !r.allMended() {
-			return cmp.Or(r.notMeshed(), "the mesh is not mended")
+			return cmp.Or(r.notMeshed(), "the mesh has not recovered")
 		}
 		return ""
 	}
@@ -230,7 +230,7 @@ func (r *run) settle(ctx context.Context) {
 	switch {
 	case err != nil && len(r.fails) > 0: // the engine has failed before
 	case err != nil:
-		r.failed(ctx, r.line, "wait for what is late", err)
+		r.failed(ctx, r.line, "wait for outstanding deliveries", err)
 	case !ok:
 		r.say("%v later, %s", most, cmp.Or(r.late(), unmended(), r.disagreement(ctx)))
 	}
@@ -265,7 +265,7 @@ func (r *run) late() (why string) {
 	queued := r.queued
 	r.mu.Unlock()
 	if queued > 0 {
-		return quantity.Count(queued, "message") + " wait to be said"
+		return quantity.Count(queued, "message") + " wait to be published"
 	}
 	r.watch.Read(func(m *watch.Model) { why = m.Late() })
 	return cmp.Or(why, r.readers.late())

@@ -135,7 +135,7 @@ func (r *run) sayDue(s *speaker) {
 		}
 		r.mu.Unlock()
 		if tell {
-			r.say("%s and %s are what an account can hold: nothing more is sent", quantity.Count(maxMessages, "message"), quantity.Count(maxDeliveries, "delivery"))
+			r.say("%s and %s are the most that a run can track: nothing more is sent", quantity.Count(maxMessages, "message"), quantity.Count(maxDeliveries, "delivery"))
 		}
 		if by > 0 && r.virtual {
 			r.publish(context.Background(), by, post)
@@ -233,7 +233,7 @@ func (r *run) unsaid() (why string, takes time.Duration) {
 		}
 	}
 	if left > 0 {
-		why = fmt.Sprintf("%d of %d messages are still to be said", left, of)
+		why = fmt.Sprintf("%d of %d messages are still to be published", left, of)
 	}
 	return why, takes
 }
@@ -243,7 +243,7 @@ func (r *run) mute() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if slices.ContainsFunc(r.speakers, func(s *speaker) bool { return !s.done && !s.any }) {
-		return "nothing was said yet"
+		return "nothing was published yet"
 	}
 	return ""
 }

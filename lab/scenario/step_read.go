@@ -115,7 +115,7 @@ func (c *readerClaim) judge(res *Result) (string, bool) {
 	case a == nil || a.Expected == 0:
 		return "nothing was sent after the reader began", false
 	case res.Untold > 0:
-		return fmt.Sprintf("peers could not tell of %d events", res.Untold), false
+		return fmt.Sprintf("peers could not report %d events", res.Untold), false
 	case a.Wrong != "":
 		return a.Wrong, false
 	case c.kind == "gaps":

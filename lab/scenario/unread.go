@@ -66,7 +66,7 @@ func (c *unreadClaim) judge(res *Result) (string, bool) {
 	case a == nil || a.Acknowledged == 0:
 		return "nothing was acknowledged after the reader began", false
 	case res.Untold > 0:
-		return fmt.Sprintf("peers could not tell of %d events", res.Untold), false
+		return fmt.Sprintf("peers could not report %d events", res.Untold), false
 	case res.Reader.Wrong != "":
 		return res.Reader.Wrong, false
 	}

@@ -63,7 +63,7 @@ func (r *run) askValues(ctx context.Context) *ValuesAccount {
 		}
 		list, err := r.fleet.(fleet.Keeper).Values(ctx, p.Number)
 		if err != nil {
-			a.Disagree = fmt.Sprintf("%s does not tell its values: %v", p.Name, err)
+			a.Disagree = fmt.Sprintf("%s does not report its values: %v", p.Name, err)
 			return a
 		}
 		a.Peers++

@@ -164,7 +164,7 @@ func TestVerdictCatches(t *testing.T) {
 				}
 			}
 		}, "out-of-order"},
-		{"a delivery of what no peer said", func(l *liar) {
+		{"a delivery of what no peer published", func(l *liar) {
 			l.events = nthDelivery(50, func(e fleet.Event, tell func(fleet.Event)) {
 				tell(e)
 				m := *e.Message
@@ -413,7 +413,7 @@ func TestCounted(t *testing.T) {
 		})
 	}
 	v := tell(t, newLiar(t, 1), countedStory("  - send: {rate: 10/s, count: 100}\n  - wait: {delivered: true, timeout: 2s}")).Verdict
-	if e := v.Expectations[0]; v.OK || e.Name != "steps" || !strings.Contains(e.Got, "not within 2s: 79 of 100 messages are still to be said") {
+	if e := v.Expectations[0]; v.OK || e.Name != "steps" || !strings.Contains(e.Got, "not within 2s: 79 of 100 messages are still to be published") {
 		t.Errorf("a wait that is too short: %+v", v)
 	}
 }

@@ -19,7 +19,7 @@ steps:
   - wait: delivered
   - send: {from: 1, topic: sensors/camera, transient: true, ttl: 1s, size: 32KiB, rate: 40/s, count: 96}
   - wait: delivered
-  - sleep: 1500ms    # the pictures are stale by now, and owed to no peer
+  - sleep: 1500ms    # the pictures are stale by now, and expected at no peer
   - heal: all
   - wait: {meshed: true, delivered: true}
 expect:

@@ -114,7 +114,7 @@ func wrong(t *testing.T, helper string) {
 	all := strings.Join(res.Wrong, "\n")
 	for _, said := range []string{
 		`peer-1 printed line 1, "I am well", which is not NAME: TEXT`,
-		`peer-2 printed line 1, "peer-1: what it never said", which no peer said`,
+		`peer-2 printed line 1, "peer-1: what it never said", which no peer published`,
 		`peer-4 lacks message`,
 	} {
 		if !strings.Contains(all, said) {

@@ -1,5 +1,5 @@
 # A switch fails between two halves of a room. Both go on talking among themselves; when the switch is back,
-# the halves find each other, and everybody hears all that was said meanwhile.
+# the halves find each other, and every peer receives all that was published meanwhile.
 name: Two halves talk, and meet again
 peers: 6
 steps:

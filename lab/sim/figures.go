@@ -13,7 +13,7 @@ type Common struct {
 	Peers     int `json:"peers"`
 	Published int `json:"published" says:"messages"`
 	Delivered int `json:"delivered" says:"deliveries"`
-	Lost      int `json:"lost" says:"deliveries that were owed and not made"`
+	Lost      int `json:"lost" says:"deliveries that were expected and not made"`
 	quantity.Quality
 
 	// Of the simulator alone.
@@ -35,9 +35,9 @@ type Figures struct {
 	Living   int     `json:"survivors"`
 	Parts    int     `json:"parts"`        // at the end of the fault, if there was one
 	Largest  int     `json:"largest_part"` // of them
-	RMRAfter float64 `json:"rmr_after" says:"duplicate copies for each delivery, of what another peer said when all was well again"`
+	RMRAfter float64 `json:"rmr_after" says:"duplicate copies for each delivery, of what another peer published when all was well again"`
 	First    First   `json:"first_after"`
-	CaughtMS float64 `json:"caught_up_ms" says:"ms from the fault, or its end, until all that had been said by then was everywhere"` // -1 also if some of it was given up
+	CaughtMS float64 `json:"caught_up_ms" says:"ms from the fault, or its end, until all that had been published by then was everywhere"` // -1 also if some of it was given up
 	Stale    int     `json:"stale" says:"deliveries made after the time for which they had to be kept"`
 	GivenUp  int     `json:"given_up" says:"those of expired that were due to peers that can be dialled"`
 	Churned  int     `json:"churned" says:"peers were killed by turns and started again"`

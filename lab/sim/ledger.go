@@ -180,7 +180,7 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	r.last = d.Seq
 	m.lodged = m.lodged || h.sender == nil
 	if before := h.begun() - m.At; before > w.mistaken() && !h.options.History && !w.misdating() {
-		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was said %v before it started", h.Name, name(), before))
+		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was published %v before it started", h.Name, name(), before))
 		return
 	}
 	if age := at - m.At; age > w.cfg.Retain+w.cfg.Retain/20+2*time.Second {

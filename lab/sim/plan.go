@@ -157,15 +157,15 @@ func (p *Plan) checkFaults() error {
 	case p.For > 0 && !p.lasting():
 		return fmt.Errorf("--for %v: nothing lasts so long: say --partition half or --churn 1/s too", p.For)
 	case p.For >= maxRest:
-		return fmt.Errorf("--for %v: less than %v, for which peers can keep what is said", p.For, maxRest)
+		return fmt.Errorf("--for %v: less than %v, for which peers can keep what is published", p.For, maxRest)
 	case p.For >= retain:
-		return fmt.Errorf("--for %v: what is said is kept for %v only: say --retain %v", p.For, retain, min(2*p.For, maxRest))
+		return fmt.Errorf("--for %v: what is published is kept for %v only: say --retain %v", p.For, retain, min(2*p.For, maxRest))
 	case p.At != 0 && !p.broken():
 		return fmt.Errorf("--at %v: nothing breaks then: say --kill, --partition or --churn too", p.At)
 	case p.At < 0 || p.At > maxRest:
 		return fmt.Errorf("--at %v: up to %v", p.At, maxRest)
 	case p.At != 0 && p.At < p.spoken():
-		return fmt.Errorf("--at %v: the peers start and %d messages are said until %v: say --at %v, fewer --messages or a higher --rate",
+		return fmt.Errorf("--at %v: the peers start and %d messages are published until %v: say --at %v, fewer --messages or a higher --rate",
 			p.At, p.Messages, p.spoken(), p.spoken()+time.Second)
 	}
 	return nil

@@ -87,12 +87,12 @@ func (r *Run) Do(stop func() bool) error {
 		do    func() bool
 	}{
 		{"peers find each other", r.form},
-		{"one peer speaks", r.speak},
-		{"one peer speaks", r.spreadBefore},
+		{"one peer publishes", r.speak},
+		{"one peer publishes", r.spreadBefore},
 		{"something breaks", r.breakIt},
 		{"the mesh heals", r.heal},
 		{"the mesh heals", r.spreadAfter},
-		{"one peer speaks on", r.speakOn},
+		{"one peer publishes more", r.speakOn},
 		{"the mesh rests", r.rest},
 	} {
 		r.Phase = step.phase

@@ -172,7 +172,7 @@ func TestARunCanBeStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := &r.Figures
-	if !r.Stopped || r.Phase != "one peer speaks" || r.Times.End > 2*time.Second {
+	if !r.Stopped || r.Phase != "one peer publishes" || r.Times.End > 2*time.Second {
 		t.Errorf("stopped %v in phase %q at %v", r.Stopped, r.Phase, r.Times.End)
 	}
 	// What was found until then is there, and nothing else.

@@ -21,7 +21,7 @@ const (
 	plain   = "\x1b[0m"
 )
 
-const keys = "↑↓ choose  x kill  s stop/start  r restart  p pause/resume  i isolate  c cut in half  h heal  +/- peers  m say  ? help  q quit"
+const keys = "↑↓ choose  x kill  s stop/start  r restart  p pause/resume  i isolate  c cut in half  h heal  +/- peers  m send  ? help  q quit"
 
 // Legend says what the signs among LINKS mean.
 const Legend = `LINKS are neighbors: > dialled, < was dialled, ) and ( where only announcements of messages go,
@@ -64,7 +64,7 @@ func (m *model) render() string {
 		}
 	}
 	if m.typing {
-		line(bold, "peer-"+m.name()+" says: "+string(m.text)+"▏")
+		line(bold, "peer-"+m.name()+" sends: "+string(m.text)+"▏")
 	} else {
 		for _, l := range wrap(keys, m.width) {
 			line(dim, l)

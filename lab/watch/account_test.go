@@ -31,13 +31,13 @@ func TestAccountOfATree(t *testing.T) {
 	x.again(113.9, 6, 3, w) // its exporter had no answer, and sends it again
 	x.now(200)
 	x.want("last", `
-"are you there?" from peer-2, 15:04:05.112: heard by 4 of 4 in 1.9 ms; 1 duplicate copy
+"are you there?" from peer-2, 15:04:05.112: received by 4 of 4 in 1.9 ms; 1 duplicate copy
 peer-2   published
 ├─ peer-1    0.4 ms   eager
 │  ├─ peer-5    0.9 ms   eager
 │  └─ peer-6    1.1 ms   eager      second copy from peer-3 at 1.9 ms
 └─ peer-3    1.9 ms   grafted: its eager link to peer-4 was lost 11 ms before
-not owed to peer-4: killed 12 ms before this was said
+not expected at peer-4: killed 12 ms before this was published
 trace 4bf92f3577b34da6a3ce929d0e020001
 `)
 	for _, what := range []string{w.ID, w.TraceID, w.Text, w.ID[:20]} {
@@ -78,14 +78,14 @@ func TestAccountOfWhoMissesIt(t *testing.T) {
 	x.hear(200.5, 3, 2, "eager", w)
 	x.now(300)
 	x.want("last", `
-"hello" from peer-2, 15:04:05.200: heard by 2 of 4 in 0.5 ms; no duplicates
+"hello" from peer-2, 15:04:05.200: received by 2 of 4 in 0.5 ms; no duplicates
 peer-2   published
 ├─ peer-1    0.4 ms   eager
 └─ peer-3    0.5 ms   eager
-not heard by
-   peer-5    paused since 15:04:05.150 (50 ms before this was said); kept for it by 4 peers until 15:14:05.200
-   peer-6    the network between it and the peers that have it is cut since 15:04:05.170 (30 ms before this was said); kept for it by 4 peers until 15:14:05.200
-not owed to peer-4: started 30 ms after this was said
+not received by
+   peer-5    paused since 15:04:05.150 (50 ms before this was published); kept for it by 4 peers until 15:14:05.200
+   peer-6    the network between it and the peers that have it is cut since 15:04:05.170 (30 ms before this was published); kept for it by 4 peers until 15:14:05.200
+not expected at peer-4: started 30 ms after this was published
 trace 4bf92f3577b34da6a3ce929d0e020001
 `)
 	// The cut ends, they catch up, and the account says why they had to.
@@ -95,13 +95,13 @@ trace 4bf92f3577b34da6a3ce929d0e020001
 	x.hear(1190, 6, 1, "catch-up", w)
 	x.now(2000)
 	x.want("last", `
-"hello" from peer-2, 15:04:05.200: heard by 4 of 4 in 990 ms; no duplicates
+"hello" from peer-2, 15:04:05.200: received by 4 of 4 in 990 ms; no duplicates
 peer-2   published
 ├─ peer-1    0.4 ms   eager
 │  ├─ peer-5    980 ms   catch-up: it was paused for 1.0 s
 │  └─ peer-6    990 ms   catch-up: the network between it and peer-2 was cut for 1.0 s
 └─ peer-3    0.5 ms   eager
-not owed to peer-4: started 30 ms after this was said
+not expected at peer-4: started 30 ms after this was published
 trace 4bf92f3577b34da6a3ce929d0e020001
 `)
 }
@@ -156,14 +156,14 @@ func TestAccountWithoutSpans(t *testing.T) {
 	}
 	x.now(300)
 	x.want("last", `
-"hello" from peer-2, 15:04:05.200: heard by 4 of 4 in 4.0 ms
+"hello" from peer-2, 15:04:05.200: received by 4 of 4 in 4.0 ms
 peer-2   published
 reached by an unknown path
    peer-1    1.0 ms   sender unknown: its trace data is missing
    peer-3    2.0 ms   sender unknown: its trace data is missing
    peer-5    3.0 ms   sender unknown: its trace data is missing
    peer-6    4.0 ms   sender unknown: its trace data is missing
-not owed to peer-4: killed 100 ms before this was said
+not expected at peer-4: killed 100 ms before this was published
 missing from the trace: 4 delivery spans (late, dropped or not sampled); a delivery without a span has the time at which it was reported
 trace 4bf92f3577b34da6a3ce929d0e020001
 `)

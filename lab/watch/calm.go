@@ -253,7 +253,7 @@ func (m *Model) Late() string {
 	count, first := 0, ""
 	for _, msg := range m.messages.open {
 		if m.unsaid(msg) {
-			return m.sayer(msg) + " has not told that it said message " + itoa(msg.number)
+			return m.sayer(msg) + " has not reported that it published message " + itoa(msg.number)
 		}
 		m.stand(msg, func(p *place, _ *run, what standing) {
 			if what == isDue {

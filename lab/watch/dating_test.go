@@ -20,7 +20,7 @@ func TestNoTimeIsInventedWithoutThePublishSpan(t *testing.T) {
 	x.hear(20201, 3, 2, "eager", w)
 	x.now(30000)
 	x.want("last", `
-"hello" from peer-1, at an unknown time: heard by 2 of 2; no duplicates
+"hello" from peer-1, at an unknown time: received by 2 of 2; no duplicates
 peer-1   published
 └─ peer-2         ?   catch-up
    └─ peer-3         ?   eager

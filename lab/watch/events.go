@@ -141,7 +141,7 @@ func (m *Model) Event(e fleet.Event) {
 		note.Text = quantity.Cut(e.Reason, MaxText)
 	case fleet.Missed:
 		m.missedEvents += e.Count
-		note.Text = "told of more than could be taken: " + quantity.Count(int(e.Count), "event") + " are missing here"
+		note.Text = "reported more than the lab could take: " + quantity.Count(int(e.Count), "event") + " are missing here"
 	}
 	m.note(note)
 }

@@ -274,17 +274,17 @@ func (m *Model) unexpected(p *place, at runRef, msg *message, e *fleet.Event) st
 	r := p.current()
 	switch {
 	case at == msg.origin:
-		return "which it said itself"
+		return "which it published itself"
 	case msg.sum != crc32.ChecksumIEEE([]byte(e.Message.Text)):
-		return "which was said with another text"
+		return "which was published with another text"
 	case msg.topic != e.Message.Topic || msg.kept != e.Message.Kept || msg.headers != api.NewHeaders(e.Message.AllHeaders()):
-		return "which was said with another topic or other headers"
+		return "which was published with another topic or other headers"
 	case !m.cfg.Own:
 		return ""
 	case msg.origin.number == 0:
-		return "which no peer said"
+		return "which no peer published"
 	case r != nil && r.number == at.run && r.began.Sub(msg.said) > newborn && msg.told:
-		return "which was said " + quantity.Time(r.began.Sub(msg.said)) + " before it started"
+		return "which was published " + quantity.Time(r.began.Sub(msg.said)) + " before it started"
 	}
 	return ""
 }

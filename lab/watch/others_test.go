@@ -6,19 +6,19 @@ import (
 )
 
 func TestManyOthersAreOneLine(t *testing.T) {
-	others := []Other{{Peer: 2, Name: "peer-2", Why: "killed 1.2 s before this was said"}}
+	others := []Other{{Peer: 2, Name: "peer-2", Why: "killed 1.2 s before this was published"}}
 	for n := 4; n <= 9; n++ {
 		if n != 6 {
-			others = append(others, Other{Peer: n, Name: "peer-" + itoa(n), Why: "stopped " + itoa(n) + ".5 s before this was said"})
+			others = append(others, Other{Peer: n, Name: "peer-" + itoa(n), Why: "stopped " + itoa(n) + ".5 s before this was published"})
 		}
 	}
-	others = append(others, Other{Peer: 10, Name: "peer-10", Why: "stopped 1m5s before this was said"}, Other{Peer: 11, Name: "peer-11", Why: "had not started"})
+	others = append(others, Other{Peer: 10, Name: "peer-10", Why: "stopped 1m5s before this was published"}, Other{Peer: 11, Name: "peer-11", Why: "had not started"})
 	var b strings.Builder
 	writeOthers(&b, others)
-	want := "not owed to peer-2: killed 1.2 s before this was said\n" +
-		"not owed to peer-4: stopped 4.5 s before this was said\n" +
-		"not owed to peer-11: had not started\n" +
-		"nor to 5 other peers, for reasons like these\n"
+	want := "not expected at peer-2: killed 1.2 s before this was published\n" +
+		"not expected at peer-4: stopped 4.5 s before this was published\n" +
+		"not expected at peer-11: had not started\n" +
+		"nor at 5 other peers, for reasons like these\n"
 	if b.String() != want {
 		t.Errorf("it says\n%s\nwant\n%s", b.String(), want)
 	}

@@ -365,7 +365,7 @@ func (m *Model) settle(now time.Time) {
 		}
 		if m.unsaid(msg) {
 			m.measures.unexpected++
-			m.note(Event{At: now, Kind: kindUnexpected, Peer: msg.origin.number, Text: "did not say " + quantity.Quote(msg.text, 40) + ", which others delivered"})
+			m.note(Event{At: now, Kind: kindUnexpected, Peer: msg.origin.number, Text: "did not publish " + quantity.Quote(msg.text, 40) + ", which others delivered"})
 		}
 		return true
 	})

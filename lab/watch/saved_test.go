@@ -34,7 +34,7 @@ func TestWhatAProgramPrintsBeforeItsStartIsToldCountsForItsNewRun(t *testing.T) 
 }
 
 func TestAPeerThatIsDownIsPromisedWhatItWillBeOwed(t *testing.T) {
-	const promised, notPromised = "peer-3 gets it when it returns: killed 100 ms before", "not owed to peer-3: killed 100 ms before"
+	const promised, notPromised = "peer-3 gets it when it returns: killed 100 ms before", "not expected at peer-3: killed 100 ms before"
 	save := func(x *tale, w words) {
 		x.m.Event(fleet.Event{At: at(w.at), Kind: fleet.Saved, Peer: w.from, Run: 1, Message: &w.Message})
 	}
@@ -52,9 +52,9 @@ func TestAPeerThatIsDownIsPromisedWhatItWillBeOwed(t *testing.T) {
 		"it is not":             {func(*tale, words) {}, notPromised},
 		"it has expired":        {func(x *tale, w words) { save(x, w); x.now(11 * 60_000) }, notPromised},
 		"a later value is kept": {func(x *tale, w words) { save(x, w); value(x, 300, "new") }, notPromised},
-		"a newcomer has ended":  {func(x *tale, w words) { save(x, w); x.start(300, 4); x.kill(400, 4) }, "not owed to peer-4"},
+		"a newcomer has ended":  {func(x *tale, w words) { save(x, w); x.start(300, 4); x.kill(400, 4) }, "not expected at peer-4"},
 		"two are down":          {func(x *tale, w words) { save(x, w); x.kill(201, 2) }, "peer-2, peer-3 are down, and get it when they return"},
-		"it has returned":       {func(x *tale, w words) { save(x, w); x.start(300, 3) }, "heard by 0 of 2"},
+		"it has returned":       {func(x *tale, w words) { save(x, w); x.start(300, 3) }, "received by 0 of 2"},
 	} {
 		x := newTale(t, 3)
 		x.kill(100, 3)

@@ -41,7 +41,7 @@ func (a *Account) String() string {
 	case a.MissingSpans.Estimated:
 		when = "about " + when
 	}
-	fate := fmt.Sprintf("heard by %d of %d", a.Heard, a.Owed)
+	fate := fmt.Sprintf("received by %d of %d", a.Heard, a.Owed)
 	if a.Owed == 0 {
 		fate = "expected at no other peer"
 	}
@@ -64,7 +64,7 @@ func (a *Account) String() string {
 	}
 	a.writeTree(&b)
 	if len(a.Missing) > 0 {
-		b.WriteString("not heard by\n")
+		b.WriteString("not received by\n")
 		for _, x := range a.Missing {
 			fmt.Fprintf(&b, "   %-9s %s\n", quantity.Plain(x.Name), x.say(a))
 		}
@@ -180,7 +180,7 @@ func (x *Missing) say(a *Account) string {
 	if x.Since != nil {
 		s += " since " + clock(*x.Since)
 		if d := a.Said.Sub(*x.Since); d > 0 {
-			s += " (" + quantity.Time(d) + " before this was said)"
+			s += " (" + quantity.Time(d) + " before this was published)"
 		}
 	}
 	if len(x.Part) > 1 {
@@ -229,9 +229,9 @@ func writeOthers(b *strings.Builder, others []Other) {
 			continue
 		}
 		known[kind] = true
-		fmt.Fprintf(b, "not owed to %s: %s\n", quantity.Plain(o.Name), o.Why)
+		fmt.Fprintf(b, "not expected at %s: %s\n", quantity.Plain(o.Name), o.Why)
 	}
 	if more > 0 {
-		fmt.Fprintf(b, "nor to %s, for reasons like these\n", quantity.Count(more, "other peer"))
+		fmt.Fprintf(b, "nor at %s, for reasons like these\n", quantity.Count(more, "other peer"))
 	}
 }

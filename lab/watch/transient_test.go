@@ -28,8 +28,8 @@ func TestAnAccountNamesTheKindAndWhatEndedTheWait(t *testing.T) {
 	}
 	s.sleep(30 * time.Second)
 	for text, wants := range map[string][]string{
-		"warm": {`"warm" (transient)`, "not owed to peer-3: it is transient"},
-		"open": {"to live)", "not owed to peer-3: its time to live of"},
+		"warm": {`"warm" (transient)`, "not expected at peer-3: it is transient"},
+		"open": {"to live)", "not expected at peer-3: its time to live of"},
 	} {
 		for _, want := range wants {
 			if got := s.account(text).String(); !strings.Contains(got, want) {

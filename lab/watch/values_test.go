@@ -30,7 +30,7 @@ func TestAValueThatLostIsNotMissedWhereTheLabReadsAsAnyReader(t *testing.T) {
 	if f := s.m.Figures(); f.Lost != 0 || f.Missing != 0 || f.Delivered != 1 {
 		t.Errorf("lost %d, missing %d, delivered %d; want 0, 0, 1", f.Lost, f.Missing, f.Delivered)
 	}
-	if text := s.account("old").String(); !strings.Contains(text, "not owed to peer-2: it has a newer value") {
+	if text := s.account("old").String(); !strings.Contains(text, "not expected at peer-2: it has a newer value") {
 		t.Errorf("the account is:\n%s", text)
 	}
 }

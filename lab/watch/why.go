@@ -59,7 +59,7 @@ func (m *Model) whyThisWay(msg *message, h *hop) string {
 // fromSaid is how long something was before or after a message was said.
 func fromSaid(t, said time.Time) string {
 	if t.After(said) {
-		return quantity.Time(t.Sub(said)) + " after this was said"
+		return quantity.Time(t.Sub(said)) + " after this was published"
 	}
 	return quantity.Time(said.Sub(t)) + " before"
 }
@@ -186,7 +186,7 @@ func (m *Model) notOwed(msg *message, p *place, r *run, what standing) string {
 	case what == wasDue && r.began.After(msg.said):
 		return ended(r.how) + " again before it had it"
 	case what == wasDue:
-		return ended(r.how) + " " + quantity.Time(r.ended.Sub(msg.said)) + " after this was said, before it had it"
+		return ended(r.how) + " " + quantity.Time(r.ended.Sub(msg.said)) + " after this was published, before it had it"
 	case !msg.sure:
 		return "sent from outside this lab, so not tracked"
 	case r != nil && p.unreachable():
@@ -196,11 +196,11 @@ func (m *Model) notOwed(msg *message, p *place, r *run, what standing) string {
 	}
 	for i := range p.runs {
 		if p.runs[i].began.After(msg.said) {
-			return "started " + quantity.Time(p.runs[i].began.Sub(msg.said)) + " after this was said"
+			return "started " + quantity.Time(p.runs[i].began.Sub(msg.said)) + " after this was published"
 		}
 	}
 	if c := p.current(); c != nil && !c.ended.IsZero() {
-		return ended(c.how) + " " + quantity.Time(msg.said.Sub(c.ended)) + " before this was said"
+		return ended(c.how) + " " + quantity.Time(msg.said.Sub(c.ended)) + " before this was published"
 	}
 	return "had not started"
 }
@@ -217,7 +217,7 @@ func (m *Model) diedWith(msg *message) string {
 	if by.how == string(fleet.Kill) {
 		how = "was killed"
 	}
-	return "it died with " + name + ", which " + how + " " + quantity.Time(by.ended.Sub(msg.said)) + " after this was said"
+	return "it died with " + name + ", which " + how + " " + quantity.Time(by.ended.Sub(msg.said)) + " after this was published"
 }
 
 func ended(how string) string {

@@ -35,7 +35,7 @@ func TestLossIsTheReason(t *testing.T) {
 	x := six(t)
 	x.fault(150, fleet.Fault{Kind: fleet.Loss, Share: 1, Peers: []int{1}})
 	w := x.say(200, 1, "hello")
-	const why = "100% of what peer-1 sends is lost since 15:04:05.150 (50 ms before this was said)"
+	const why = "100% of what peer-1 sends is lost since 15:04:05.150 (50 ms before this was published)"
 	x.now(300)
 	x.wantWhy(2, why)
 	for _, n := range []int{2, 5, 6} {
@@ -122,9 +122,9 @@ func TestNeverRead(t *testing.T) {
 	x.want("last words", `
 "last words" from peer-2, 15:04:05.200: died with its publisher
 peer-2   published
-not owed to peer-1: it died with peer-2, which was killed 2.0 s after this was said
-not owed to peer-4: killed 100 ms before this was said
-nor to 3 other peers, for reasons like these
+not expected at peer-1: it died with peer-2, which was killed 2.0 s after this was published
+not expected at peer-4: killed 100 ms before this was published
+nor at 3 other peers, for reasons like these
 trace 4bf92f3577b34da6a3ce929d0e020001
 `)
 	figures := func(missing, never int) {

@@ -88,7 +88,7 @@ func (i *interpreter) heard(number int, line string) *hook.Event {
 	if acknowledges && published {
 		return &hook.Event{Kind: string(fleet.Saved), At: time.Now(), Message: &own}
 	}
-	why := "which no peer said"
+	why := "which no peer published"
 	if !strings.Contains(line, ": ") {
 		why = "which is not NAME: TEXT"
 	}
@@ -165,7 +165,7 @@ func (t *texts) add(m api.Message) (api.Message, error) {
 	case strings.ContainsAny(m.Text, "\r\n"):
 		return m, errors.New("a peer of another system reads lines, and this text has several")
 	case again:
-		return m, fmt.Errorf("%s has said this before: a peer of another system tells no ids, so each of its texts must be new", m.Name)
+		return m, fmt.Errorf("%s has published this before: a peer of another system tells no ids, so each of its texts must be new", m.Name)
 	case len(t.said) == maxTexts:
 		return m, fmt.Errorf("%d messages are remembered, and no more can be", maxTexts)
 	case t.said == nil:

@@ -59,7 +59,7 @@ func TestInterpreter(t *testing.T) {
 	}
 	for _, want := range []string{
 		`printed line 2, "hello", which is not NAME: TEXT`,
-		`printed line 3, "peer-1: what it never said", which no peer said`,
+		`printed line 3, "peer-1: what it never said", which no peer published`,
 		`printed line 4, which is longer than 1 MiB: what follows is not read`,
 	} {
 		if e := <-two.told; e.Kind != "strange" || e.Reason != want {

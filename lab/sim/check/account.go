@@ -75,7 +75,7 @@ func (a *Account) Observe(w *sim.World, h *sim.Host, o *sim.Observation) {
 		l.text = o.Told
 	case o.Published > 0:
 		l.kind, l.from, l.seq = said, h.ID(), o.Published
-		l.text = fmt.Sprintf("says number %d", o.Published)
+		l.text = fmt.Sprintf("publishes number %d", o.Published)
 	case o.Delivery != nil:
 		d := o.Delivery
 		l.kind, l.from, l.seq = heard, d.Origin.ID(), d.Seq

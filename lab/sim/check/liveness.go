@@ -116,7 +116,7 @@ func (p *play) owed() bool {
 		if copies = p.w.Counts.Copies; copies == was {
 			return nil
 		}
-		return &sim.Violation{Rule: "endless", What: "copies of messages still go round, though nobody speaks"}
+		return &sim.Violation{Rule: "endless", What: "copies of messages still go round, though nobody publishes"}
 	}) {
 		return false
 	}

@@ -49,7 +49,7 @@ func (p *play) frugal() bool {
 			return p.heard()
 		}
 	}
-	p.w.Violate(sim.Violation{Rule: "rmr", What: fmt.Sprintf("after %v there are %.2f duplicate copies for each delivery of what %s says", rmrWithin, rmr, h.Name)})
+	p.w.Violate(sim.Violation{Rule: "rmr", What: fmt.Sprintf("after %v there are %.2f duplicate copies for each delivery of what %s publishes", rmrWithin, rmr, h.Name)})
 	return false
 }
 

@@ -161,10 +161,10 @@ func (c *Curve) Table(w io.Writer) {
 	if c.Silent {
 		how = "goes at one instant, with its machines and without a word"
 	}
-	fmt.Fprintf(w, "%s peers, of which a share %s; one of the others speaks at that very instant.\n", quantity.Number(c.Peers), how)
+	fmt.Fprintf(w, "%s peers, of which a share %s; one of the others publishes at that very instant.\n", quantity.Number(c.Peers), how)
 	fmt.Fprintf(w, "Shares are of the survivors, and means of %s.\n\n", c.means())
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "failed\tbroadcast\tlargest part left\theard before one mesh\twithin 1 s\tin the end\tby all after\tone mesh after\t\n")
+	fmt.Fprint(t, "failed\tbroadcast\tlargest part left\treceived before one mesh\twithin 1 s\tin the end\tby all after\tone mesh after\t\n")
 	for _, p := range c.Points {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t\n", quantity.Percent(p.Failed), p.Broadcast, tenth(p.Largest), tenth(p.Before),
 			tenth(p.InSecond), tenth(p.Reliable), orNever(p.FlowedMS), orNever(p.HealedMS))
@@ -206,7 +206,7 @@ func (c *Curve) Pictures() []plots.Chart {
 	}
 	x := plots.Axis{Label: "peers that fail at one instant", Max: 1, Unit: plots.Percent}
 	shares := plots.Chart{
-		Name: "curve", Title: "How many survivors hear the first message after a failure", Subtitle: how,
+		Name: "curve", Title: "How many survivors receive the first message after a failure", Subtitle: how,
 		X: x, Y: plots.Axis{Label: "survivors", Max: 1, Unit: plots.Percent},
 		Lines: []plots.Line{
 			c.line("plumtree", "plumtree, within a second", func(p *Point) float64 { return p.InSecond }),
@@ -221,8 +221,8 @@ func (c *Curve) Pictures() []plots.Chart {
 		Name: "curve-time", Title: "How long it takes after a failure", Subtitle: how,
 		X: x, Y: plots.Axis{Label: "time since the failure", Unit: plots.Millis, Log: true},
 		Lines: []plots.Line{
-			c.line("plumtree", "plumtree: all have heard", func(p *Point) float64 { return p.FlowedMS }),
-			c.line("flood", "flood: all have heard", func(p *Point) float64 { return p.FlowedMS }),
+			c.line("plumtree", "plumtree: all have it", func(p *Point) float64 { return p.FlowedMS }),
+			c.line("flood", "flood: all have it", func(p *Point) float64 { return p.FlowedMS }),
 			c.line("plumtree", "one mesh again", func(p *Point) float64 { return p.HealedMS }),
 		},
 	}

@@ -73,7 +73,7 @@ func events(r *sim.Run) (list []event) {
 		if n := r.GivenUp.Said; n > 0 {
 			heard = "not all peers have all of it\n" + gaveUp(p, n)
 		}
-		at(t.Said, "one peer has said %s, %s a second, and %s", quantity.Count(p.Messages, "message"), number(p.Rate), heard)
+		at(t.Said, "one peer has published %s, %s a second, and %s", quantity.Count(p.Messages, "message"), number(p.Rate), heard)
 	}
 	if p.Values+p.Transient > 0 {
 		at(t.Spread, "one peer has published %s", spread(f.Values, f.Transient))
@@ -92,12 +92,12 @@ func events(r *sim.Run) (list []event) {
 	}
 	at(t.Healed, "one mesh again, after %s", quantity.Time(t.Healed-t.Ended))
 	if n := r.GivenUp.CaughtUp; n > 0 {
-		at(t.CaughtUp, "what peers still keep of what had been said is everywhere, after %s\n%s", quantity.Time(t.CaughtUp-t.Ended), gaveUp(p, n))
+		at(t.CaughtUp, "what peers still keep of what had been published is everywhere, after %s\n%s", quantity.Time(t.CaughtUp-t.Ended), gaveUp(p, n))
 	} else {
-		at(t.CaughtUp, "all that had been said is everywhere, after %s", quantity.Time(t.CaughtUp-t.Ended))
+		at(t.CaughtUp, "all that had been published is everywhere, after %s", quantity.Time(t.CaughtUp-t.Ended))
 	}
 	if f.RMRAfter >= 0 {
-		at(t.SaidOn, "another one has spoken on: peers received %.2f copies of each message", f.RMRAfter+1)
+		at(t.SaidOn, "another peer has published more: peers received %.2f copies of each message", f.RMRAfter+1)
 	}
 	at(t.Quiet, "the mesh rests")
 	if v := r.World.Failed(); v != nil {
@@ -131,7 +131,7 @@ func spread(values, transient sim.Spread) string {
 
 // gaveUp says why not everybody has heard everything.
 func gaveUp(p *sim.Plan, n int) string {
-	return fmt.Sprintf("%s given up: peers keep %v of what is said (--retain-bytes), for %v (--retain)", quantity.Count(n, "delivery"), p.RetainBytes, p.Retain)
+	return fmt.Sprintf("%s given up: peers keep %v of what is published (--retain-bytes), for %v (--retain)", quantity.Count(n, "delivery"), p.RetainBytes, p.Retain)
 }
 
 func broke(p *sim.Plan) string {
@@ -170,9 +170,9 @@ func ended(p *sim.Plan, churned int) string {
 func firstHeard(f *sim.Figures) string {
 	x := f.First
 	if x.Reliable < 0 {
-		return "no peer spoke at this instant"
+		return "no peer published at this instant"
 	}
-	s := fmt.Sprintf("one of them speaks at this very instant: %s hear it within a second", quantity.Percent(x.InSecond))
+	s := fmt.Sprintf("one of them publishes at this very instant: %s receive it within a second", quantity.Percent(x.InSecond))
 	if x.MS99 >= 0 {
 		s += fmt.Sprintf(", 99 %% after %s", quantity.Millis(x.MS99))
 	}

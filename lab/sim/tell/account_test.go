@@ -41,24 +41,24 @@ func TestAccount(t *testing.T) {
     0.000 s  the peers start, one by one
    10.000 s  the last one has started
    10.005 s  one mesh, 5.0 ms after that
-   15.050 s  one peer has said 100 messages, 20 a second, and all peers have them
+   15.050 s  one peer has published 100 messages, 20 a second, and all peers have them
    15.050 s  8,000 peers killed at one instant
              2,000 peers left, in 870 parts; the largest has 30
-             one of them speaks at this very instant: 99.95 % hear it within a second, 99 % after 300 ms, all after 1.2 s
-   15.700 s  all that had been said is everywhere, after 650 ms
+             one of them publishes at this very instant: 99.95 % receive it within a second, 99 % after 300 ms, all after 1.2 s
+   15.700 s  all that had been published is everywhere, after 650 ms
    15.900 s  one mesh again, after 850 ms
-   17.000 s  another one has spoken on: peers received 1.02 copies of each message
+   17.000 s  another peer has published more: peers received 1.02 copies of each message
   137.000 s  the mesh rests
   197.000 s  the end
 
 published                     120            messages
 delivered                     1,040,000      deliveries
-lost                          0              deliveries that were owed and not made
+lost                          0              deliveries that were expected and not made
 expired                       0              deliveries never made: a cut or a pause outlasted the retention
 pending                       0              deliveries that a cut, a pause or the lack of a link still holds up
 duplicated                    0              deliveries of what was delivered before
 out_of_order                  0              deliveries after a later one of the same publisher
-unexpected                    0              deliveries of what no peer said
+unexpected                    0              deliveries of what no peer published
 never_read                    1              messages that died with their publisher
 reliability                   100 %          of the deliveries to all living peers were made
 rmr                           0.012          duplicate copies for each delivery, nothing broken
@@ -75,13 +75,13 @@ virtual_ms                    197,000        simulated time
 wall_ms                       61,000         real time
 events                        42,000,000     simulated
 rss_bytes                     1,677,721,600  memory of the simulator
-rmr_after                     0.02           duplicate copies for each delivery, of what another peer said when all was well again
+rmr_after                     0.02           duplicate copies for each delivery, of what another peer published when all was well again
 first_after.reliability       100 %          of the living peers have the first message after the fault in the end
 first_after.within_1s         99.95 %        had it a second later
 first_after.before_healed     99 %           had it before the mesh was one again
 first_after.ms_to_99_percent  300            99 % had it after so many ms
 first_after.ms_to_all         1,200          and all of them
-caught_up_ms                  650            ms from the fault, or its end, until all that had been said by then was everywhere
+caught_up_ms                  650            ms from the fault, or its end, until all that had been published by then was everywhere
 stale                         0              deliveries made after the time for which they had to be kept
 given_up                      0              those of expired that were due to peers that can be dialled
 history                       0              older messages that newcomers copied to keep them for others; rmr leaves them out
@@ -133,15 +133,15 @@ func TestWhatWasGivenUp(t *testing.T) {
 	var b strings.Builder
 	story(&b, r)
 	for _, want := range []string{
-		"one peer has said 1 message, 20 a second, and not all peers have all of it\n             1 delivery given up: peers keep 64KiB of what is said (--retain-bytes), for 1m0s (--retain)",
-		"what peers still keep of what had been said is everywhere",
+		"one peer has published 1 message, 20 a second, and not all peers have all of it\n             1 delivery given up: peers keep 64KiB of what is published (--retain-bytes), for 1m0s (--retain)",
+		"what peers still keep of what had been published is everywhere",
 		"2,000 deliveries given up",
 	} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("the story does not say %q:\n%s", want, &b)
 		}
 	}
-	if strings.Contains(b.String(), "all that had been said") || strings.Contains(b.String(), "and everybody") {
+	if strings.Contains(b.String(), "all that had been published") || strings.Contains(b.String(), "and everybody") {
 		t.Errorf("the story is too good:\n%s", &b)
 	}
 }

@@ -42,7 +42,7 @@ func coverage(r *sim.Run, x *sim.Recording, how string) plots.Chart {
 	c := plots.Chart{
 		Name: "coverage", Title: "How soon all peers have a message", Subtitle: how,
 		X: plots.Axis{Label: "time since the message was published", Log: true, Unit: plots.Millis},
-		Y: plots.Axis{Label: "peers that have heard it", Max: 1, Unit: plots.Percent},
+		Y: plots.Axis{Label: "peers that have received it", Max: 1, Unit: plots.Percent},
 	}
 	c.Lines = append(c.Lines, plots.Times("while nothing was broken", x.Steady, x.Due))
 	if len(x.First) > 0 {
@@ -92,7 +92,7 @@ func mending(r *sim.Run, x *sim.Recording, how string) plots.Chart {
 
 func hops(r *sim.Run, x *sim.Recording, how string) plots.Chart {
 	return plots.Chart{
-		Name: "hops", Title: "How many links from the speaker", Subtitle: fmt.Sprintf("%s; the last to hear is %s away", how, quantity.Count(len(x.Hops)-1, "link")),
+		Name: "hops", Title: "How many links from the publisher", Subtitle: fmt.Sprintf("%s; the last receiver is %s away", how, quantity.Count(len(x.Hops)-1, "link")),
 		X: plots.Axis{Label: "links that the message came over"}, Y: plots.Axis{Label: "deliveries", Unit: plots.Percent},
 		Lines: []plots.Line{shares("", x.Hops)},
 	}
