@@ -18,6 +18,8 @@ type NodeReport struct {
 	// StalledMS is for how long the lab waited for the machine, of the ElapsedMS since the first broadcast.
 	StalledMS float64 `json:"stalled_ms"`
 	ElapsedMS float64 `json:"elapsed_ms"`
+	// SlowMachine says that a scenario has failed in a way that those stalls can explain.
+	SlowMachine bool `json:"slow_machine,omitempty"`
 
 	Types    map[string]int `json:"types"` // Messages by the type of their body
 	Problems []NodeProblem  `json:"problems"`

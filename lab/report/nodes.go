@@ -72,28 +72,12 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 			list = append(list, "Note: "+p.Text+".")
 		}
 	}
-	if slowMachine(v) {
+	if v.Nodes.SlowMachine {
 		list = append(list, fmt.Sprintf("Note: the machine was too slow for this run: it held the lab up for %s of %s. "+
 			"That lengthens times and adds retries, so a correct node can fail. Close other programs, and run it again. "+
 			"If this note stays, the nodes' own messages may be the load.", quantity.Millis(v.Nodes.StalledMS), quantity.Millis(v.Nodes.ElapsedMS)))
 	}
 	return list
-}
-
-// A machine is slow if it has held the lab up for so long, and for such a share of the run.
-const (
-	slowFromMS = 500
-	slowShare  = 0.1
-)
-
-// slowMachine reports whether a run has failed in a way that the machine can explain. It does not pass for that: a wasteful
-// node overloads the machine too.
-func slowMachine(v *scenario.Verdict) bool {
-	timed := func(e scenario.Outcome) bool {
-		return !e.OK && slices.Contains([]string{"messages", "latency", "delivered"}, e.Name)
-	}
-	return v.Nodes.StalledMS >= max(slowFromMS, slowShare*v.Nodes.ElapsedMS) &&
-		(slices.ContainsFunc(v.Expectations, timed) || slices.ContainsFunc(v.Nodes.Problems, maelstrom.Timed))
 }
 
 // nodeLines say which nodes two runs had.

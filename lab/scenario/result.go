@@ -249,6 +249,9 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 		got, ok := e.judge(res)
 		add(e.Kind, e.want(), got, ok)
 	}
+	if v.Nodes != nil {
+		v.Nodes.SlowMachine = v.slowMachine(expect)
+	}
 	res.Verdict = v
 }
 
