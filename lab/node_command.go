@@ -48,7 +48,8 @@ func unquotedNode(err error, args []string) error {
 		words = words[:end]
 	}
 	blamed := func(word string) bool {
-		return strings.HasPrefix(err.Error(), "unexpected argument "+word) || strings.HasPrefix(err.Error(), "unknown flag "+word)
+		return strings.HasPrefix(err.Error(), "unexpected argument "+word) || strings.HasPrefix(err.Error(), "unknown flag "+word) ||
+			strings.HasSuffix(err.Error(), `, not "`+word+`"`) // the run of go run is a command of ours too
 	}
 	if len(words) < 2 || !slices.ContainsFunc(words[1:], blamed) {
 		return nil
