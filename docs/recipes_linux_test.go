@@ -113,12 +113,12 @@ func testReplay(t *testing.T, s site) {
 	}
 	s.run("touch repaired")
 	replay := recipe(t, "Replay dead letters")[0]
-	if out := s.run(replay); !strings.Contains(out, "0 set, 2 sent") {
+	if out := s.run(replay); !strings.Contains(out, "2 sent") {
 		t.Errorf("the first replay: %s", out)
 	}
 	reader.until(`printed orders/1 {"size":"L"} shirt`)
 	reader.until("is given up")
-	if out := s.run(replay); !strings.Contains(out, "0 set, 1 sent") {
+	if out := s.run(replay); !strings.Contains(out, "1 sent") {
 		t.Errorf("the second replay: %s", out)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // MaxFilters is the most filters of one reader or one call of Values. Each costs a look at every message.
 const MaxFilters = 64
 
-// ValueStatus counts kept values.
+// ValueStatus counts kept values. [journal.ValueStats] has its fields.
 type ValueStatus = journal.ValueStats
 
 // ErrIncomplete is for a node that knows of values which it does not have. It comes with the cause.
