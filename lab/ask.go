@@ -195,11 +195,7 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	outcome := sent.Text
-	for _, p := range sent.Problems {
-		outcome += "\n" + p.Text
-	}
-	return c.print(s, sent, outcome+"\n"+"trace "+sent.TraceID, sent.OK)
+	return c.print(s, sent, sent.Text+"\n"+sent.Warning+"trace "+sent.TraceID, sent.OK)
 }
 
 func (c *sendCmd) ttl() (time.Duration, error) {

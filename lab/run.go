@@ -84,6 +84,9 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 		if len(bad) > 0 {
 			fmt.Fprintf(s.out, ": %s", strings.Join(bad[:min(10, len(bad))], "; "))
 		}
+		if len(bad) > 10 {
+			fmt.Fprintf(s.out, "; and %d more", len(bad)-10)
+		}
 		fmt.Fprintln(s.out)
 	}
 	if len(bad) > 0 || ctx.Err() != nil {

@@ -227,3 +227,16 @@ func TestRunTakesTheNameOfAShippedScenario(t *testing.T) {
 		t.Errorf("a wrong name gives exit %d: %s", code, errs)
 	}
 }
+
+func TestRunDoesNotCountWhatNoPeerCouldSend(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "dark.yaml")
+	const story = "name: dark\npeers: 3\nsteps: [wait: meshed, send: {from: all, rate: 10/s}, sleep: 1s, blackout: all, sleep: 1s, stop: send]\nexpect: [lost: 0]\n"
+	if err := os.WriteFile(file, []byte(story), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, text, errs := runLab(t, t.Context(), "run", file, "--engine", "sim", "--out", t.TempDir())
+	if !strings.Contains(text, "stop sending: 21 messages; 20 more were due and not sent") {
+		t.Errorf("%s%s", text, errs)
+	}
+}

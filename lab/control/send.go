@@ -49,7 +49,8 @@ type Sent struct {
 	Text    string         `json:"text,omitempty"` // how it fared, in a sentence
 	Account *watch.Account `json:"account,omitempty"`
 
-	Problems []fleet.NodeProblem `json:"problems,omitempty"` // of a user's own nodes, since each last started
+	// Warning has a line for each problem of a user's own nodes. It is no list, since Sent must stay comparable.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Send publishes a text, and waits until all peers have it.
@@ -89,7 +90,9 @@ func (s *Server) Fared(ctx context.Context, text string, sent *Sent) {
 	sent.Account = s.heard(ctx, sent.ID, heardWithin)
 	sent.OK = sent.Account != nil && len(sent.Account.Missing) == 0
 	sent.Text = fared(text, sent.Account)
-	sent.Problems = s.problems()
+	for _, p := range s.problems() {
+		sent.Warning += p.Text + "\n"
+	}
 	if !sent.OK && s.slowed() {
 		sent.Text += "." + s.whySlowed()
 	}

@@ -128,7 +128,7 @@ func (v *Verdict) judgeNodes(report fleet.NodeReport) {
 	v.Nodes = &report
 	for _, p := range maelstrom.Grouped(report.Problems) {
 		if p.Fails && !slices.ContainsFunc(v.Expectations, func(o Outcome) bool { return sameCause(o.Got, p, report) }) {
-			v.Expectations = append(v.Expectations, Outcome{Name: "protocol", Want: "kept", Got: p.Text})
+			v.Expectations = append(v.Expectations, Outcome{Name: "protocol", Want: "no violation", Got: p.Text})
 			v.OK = false
 		}
 	}

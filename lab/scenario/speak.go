@@ -264,11 +264,14 @@ func (r *run) hush(ctx context.Context) error {
 		s.stopped = s.stopped || !s.done
 		s.finish()
 	}
-	said := r.said
+	summary := quantity.Count(r.said-r.skipped, "message")
+	if r.skipped > 0 {
+		summary += fmt.Sprintf("; %d more were due and not sent, since their peers were down or busy", r.skipped)
+	}
 	r.mu.Unlock()
 	if talking {
 		r.watch.Poll(ctx)
-		r.say("stop sending: %s", quantity.Count(said, "message"))
+		r.say("stop sending: %s", summary)
 	}
 	if ctx.Err() != nil {
 		return errors.New("interrupted")
