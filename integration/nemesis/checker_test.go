@@ -20,7 +20,7 @@ const (
 	publishedTwice rule = "published twice"
 	// docs/delivery.md: "in its publisher's order", where each run of a peer is a publisher.
 	reordered rule = "reordered"
-	// docs/delivery.md: "the runs of one machine oldest first".
+	// docs/delivery.md: a reader that catches up "gets that machine's older messages first".
 	runsReordered rule = "runs reordered"
 	// A reader got a text that no writer sent.
 	invented rule = "invented"
