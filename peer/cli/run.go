@@ -52,7 +52,7 @@ type runCmd struct {
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
 	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
 
-	TransientTopics []string `help:"What is published through this peer on a topic that matches is a transient message, unless it has an id. For senders that cannot say so." placeholder:"FILTER"`
+	TransientTopics []string `help:"What is published through this peer on a topic that matches is a transient message, unless its sender gives it an id or asks for copies. For senders that cannot say so." placeholder:"FILTER"`
 
 	Copies    copiesFlag    `help:"When a message is acknowledged, unless its sender chooses; also for MQTT: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: 1." placeholder:"N"`
 	SyncEvery time.Duration `default:"1s" help:"How often the data folder is synced while no sender waits for that, up to 1h. Minutes spare an SD card, with --copies 0. Default: ${default}." placeholder:"DURATION"`
