@@ -102,7 +102,9 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 		add(set.nobody())
 	}
 	if set.MovedTo != 0 {
-		add(Moved(set.MovedTo))
+		moved := Moved(set.MovedTo)
+		moved.Text += ", which matters only to a firewall or another peer's --join"
+		add(moved)
 	}
 	return found
 }
