@@ -68,8 +68,8 @@ func TestAClientThatIsNoLongerReadDoesNotWaitForCopies(t *testing.T) {
 		}
 		old.wantEnd(0)
 		synctest.Wait() // for the log
-		if l.lines("1 of 2 copies: check") == 0 {
-			t.Error("the connection has ended for another reason")
+		if l.lines("MQTT: published with 1 of 2 copies") == 0 {
+			l.t.Errorf("the connection has ended for another reason:\n%s", l.logged.String())
 		}
 	})
 }
