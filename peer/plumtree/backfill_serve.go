@@ -2,9 +2,10 @@ package plumtree
 
 import (
 	"cmp"
+	"slices"
+
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
-	"slices"
 )
 
 // The serving side of backfill: a neighbor asks for history, and gets it slice by slice.
