@@ -111,6 +111,24 @@ func TestSysHasThisPeersFiguresAndCausesNoWrites(t *testing.T) {
 	})
 }
 
+func TestASysFigureIsSentWhenItDiffersFromWhatThatClientHas(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		p := l.peers[0]
+		d := p.connect("monitor")
+		time.Sleep(sysEvery + time.Second)
+		visitor := p.connect("between two reports")
+		d.subscribe(1, "$SYS/broker/clients/connected")
+		visitor.leave()
+		time.Sleep(sysEvery)
+		d.want("2", "1")
+
+		second := p.connect("second")
+		second.subscribe(1, "$SYS/broker/clients/connected")
+		time.Sleep(sysEvery)
+		second.want("2")
+	})
+}
+
 func TestTheWindowIsASetting(t *testing.T) {
 	withLAN(t, 0, func(l *lan) {
 		d := l.add(node.Config{}, Config{InFlight: 100}).connect("d", v311)

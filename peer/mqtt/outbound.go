@@ -38,6 +38,7 @@ type outbound struct {
 	barriers      []*barrier
 	retained      []*retained // wait to be sent, before any message that the feed gives later
 	retainedCount int         // of their values
+	sys           sysSent
 
 	flights  []flight // in the order of the feed, from the oldest one that is not acknowledged
 	inFlight int      // how many of them are not

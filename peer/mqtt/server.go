@@ -138,7 +138,7 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	s.every(tick, s.watchLosses)
 	s.every(tick, s.tendWills)
 	s.every(tick, (&restorer{server: s}).restore)
-	s.every(sysEvery, (&sysReporter{s, map[string]string{}}).report)
+	s.every(sysEvery, s.reportSys)
 	s.every(tick, (&saver{server: s}).save)
 	s.every(sweepEvery, (&sweeper{server: s}).sweep)
 	return s, nil

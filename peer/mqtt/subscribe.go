@@ -196,6 +196,7 @@ func (o *outbound) addRetained(r *retained) error {
 	}
 	o.retained = append(o.retained, r)
 	o.retainedCount += len(r.values)
+	o.sys.note(r)
 	o.interrupt()
 	return nil
 }

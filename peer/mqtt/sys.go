@@ -2,7 +2,6 @@ package mqtt
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -52,26 +51,54 @@ func (s *Server) sysValues(now time.Time) (list []node.Message) {
 
 func isSys(s *subscription) bool { return strings.HasPrefix(s.String(), "$SYS/") }
 
-// sysReporter sends the figures that have changed.
-type sysReporter struct {
-	server *Server
-	last   map[string]string
+// sysSent is what one client has of the figures.
+type sysSent struct {
+	texts map[string]string // by topic
+	fresh bool              // it got some since the last report began, which may be newer than that report's
 }
 
-func (r *sysReporter) report() {
-	s := r.server
-	var changed []node.Message
-	s.onLoop(func(now time.Time) { changed = s.sysValues(now) })
-	changed = slices.DeleteFunc(changed, func(m node.Message) bool { return r.last[m.Topic] == string(m.Text) })
-	for i := range changed {
-		r.last[changed[i].Topic] = string(changed[i].Text)
-	}
-	for _, c := range s.allClients() {
-		o := &c.outbound
-		o.mu.Lock()
-		if len(o.retained) == 0 && slices.ContainsFunc(changed, func(m node.Message) bool { return o.filters.selects(m.Topic) }) {
-			_ = o.addRetained(&retained{filters: &o.filters, values: changed, live: true}) // a client that is so far behind does without
+// note records the figures with which these retained messages begin.
+func (s *sysSent) note(r *retained) {
+	for i := 0; i < len(r.values) && strings.HasPrefix(r.values[i].Topic, sysTopics); i++ {
+		m := &r.values[i]
+		if !r.filters.selects(m.Topic) {
+			continue
 		}
-		o.mu.Unlock()
+		if s.texts == nil {
+			s.texts = map[string]string{}
+		}
+		s.texts[m.Topic] = string(m.Text)
+		s.fresh = true
 	}
+}
+
+// reportSys sends each subscriber the figures that differ from those that it has.
+func (s *Server) reportSys() {
+	clients := s.allClients()
+	for _, c := range clients {
+		c.outbound.mu.Lock()
+		c.outbound.sys.fresh = false
+		c.outbound.mu.Unlock()
+	}
+	var figures []node.Message
+	s.onLoop(func(now time.Time) { figures = s.sysValues(now) })
+	for _, c := range clients {
+		c.outbound.addFigures(figures)
+	}
+}
+
+// addFigures leaves a client to the next report if it subscribes during this one, or is behind.
+func (o *outbound) addFigures(figures []node.Message) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.sys.fresh || o.paused || len(o.retained) > 0 {
+		return
+	}
+	var changed []node.Message
+	for i := range figures {
+		if m := &figures[i]; o.filters.selects(m.Topic) && o.sys.texts[m.Topic] != string(m.Text) {
+			changed = append(changed, *m)
+		}
+	}
+	_ = o.addRetained(&retained{filters: &o.filters, values: changed, live: true}) // the next report tries again
 }
