@@ -121,7 +121,10 @@ func (s *sender) deliverBacklog(b *backlog) {
 		last := map[string]*node.Message{}
 		for i := 0; i < len(batch) && s.ctx.Err() == nil; i++ {
 			m := &batch[i]
-			g := s.matchBacklog(b, m)
+			var g grant
+			if m.Kept || !s.server.isOutdatedWill(m) { // the present value follows a kept one
+				g = s.matchBacklog(b, m)
+			}
 			if g.matches && m.Kept {
 				last[m.Topic] = m
 			}
@@ -136,10 +139,11 @@ func (s *sender) deliverBacklog(b *backlog) {
 }
 
 // noteMarked tells the view of a will or a birth that a backlog has brought, so that the truth follows if that is outdated.
+// It is dated now, since the answer bears its date and comes by the main feed, whose subscription is younger than the will.
 func (s *sender) noteMarked(m *node.Message) {
 	if mark, marked := wills.MarkIn(m.Headers); marked {
 		s.server.onLoop(func(now time.Time) {
-			s.view.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, now.Add(-ageOf(m, now)))
+			s.view.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, now)
 			s.server.core.FillAll()
 		})
 	}

@@ -122,10 +122,19 @@ func (v *view) observe(m *node.Message) (stale bool) {
 	if !marked || m.Kept && mark.Kind == wills.Will {
 		return stale
 	}
-	s.mu.Lock()
-	outdated := v.client != nil && mark.Outdated(m.Origin.ID(), s.roster)
-	s.mu.Unlock()
+	outdated := v.client != nil && s.isOutdatedWill(m)
 	return outdated || v.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, s.core.Now().Add(-ageOf(m, s.core.Now()))) || stale
+}
+
+// isOutdatedWill reports whether m is the will of a client that is connected to another peer by now.
+func (s *Server) isOutdatedWill(m *node.Message) bool {
+	mark, marked := wills.MarkIn(m.Headers)
+	if !marked {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return mark.Outdated(m.Origin.ID(), s.roster)
 }
 
 // isValue reports whether a kept message is still its topic's last word.

@@ -176,6 +176,46 @@ func TestAWillFollowsItsClientsMessagesOfTheOtherLane(t *testing.T) {
 	}
 }
 
+func TestAWillGoesOnWaitingWhileItsReaderSubscribes(t *testing.T) {
+	withLAN(t, 2, func(l *lan) {
+		a, b := l.peers[0], l.peers[1]
+		watcher := watch(b)
+		watcher.retain("other", "value")
+		l.cut(a)
+		last, err := a.Send(l.t.Context(), node.Post{Topic: "state/data", Text: []byte("last")})
+		must(l.t, err)
+		b.send(node.Post{Topic: "state/death", Transient: true, Text: []byte("offline"), Headers: []node.Header{{Key: headerAfter, Value: last.ID()}}})
+		time.Sleep(overtakeAfter / 4)
+		watcher.subscribe(1, "other")
+		time.Sleep(overtakeAfter / 4)
+		l.cut()
+		watcher.want("value", "last", "offline")
+	})
+}
+
+func TestAnOutdatedWillInAMergedQueueIsWithheldOrFollowedByTheBirth(t *testing.T) {
+	for returnsAs, want := range map[string][]string{"plug": {"old birth"}, "another ID": {"old birth", "offline", "online"}} {
+		withLAN(t, 2, func(l *lan) {
+			a, b := l.peers[0], l.peers[1]
+			l.settle(b)
+			d := a.connect("panel", persistent)
+			d.subscribe(1, "state/#")
+			d.leave()
+			plug := a.connect("plug", withWill("state/plug"), unretained(1))
+			plug.say("state/plug", "old birth")
+			plug.drop()
+			time.Sleep(10 * time.Second)
+			d = b.connect("panel", persistent)
+			d.subscribe(1, "state/#")
+			time.Sleep(10 * time.Second)
+			b.connect(returnsAs, withWill("state/plug"), unretained(1)).say("state/plug", "online")
+			d.want("online")
+			l.settle()
+			d.want(want...)
+		})
+	}
+}
+
 func TestRandomClientIDsLeaveNoDeletions(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		for range 20 {

@@ -148,6 +148,9 @@ func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time
 	if i >= 0 {
 		before := &v.byTopic[topic][i]
 		repeated = !before.Published && !before.Unsure && before.Awaits
+		if before.Published && before.at.After(s.at) { // another feed of the reader has brought it
+			s.at = before.at
+		}
 	}
 	if i >= 0 || s.Awaits || v.board.stands(&s) {
 		v.put(s)
