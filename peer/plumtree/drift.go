@@ -3,8 +3,9 @@ package plumtree
 import "time"
 
 const (
-	// driftShare of the time between two CLOCKs may be drift. That is more than the twelfth by which chrony slews a clock.
-	driftShare = 8
+	// driftShare of the time between two CLOCKs may be drift. chrony slews a clock by up to a twelfth, so two clocks that
+	// it slews in opposite directions differ by 18 %.
+	driftShare = 4
 	// leastDrift is twice the rate by which ntpd corrects a clock at most. Jitter hides so little, so it is always assumed.
 	leastDrift = 0.001
 	// driftMemory is how far back the measurement looks: long against jitter, and short against a slew.

@@ -15,6 +15,7 @@ func TestAStallDoesNotMoveTheOffsetAndDriftDoes(t *testing.T) {
 	}{
 		{"jitter", 0, 100 * ms, 104 * ms, 4 * ms},
 		{"a slow clock", 0, 10_000 * ms, 11_000 * ms, 1000 * ms},
+		{"clocks that chrony slews apart", 0, 1100 * ms, 1300 * ms, 200 * ms},
 		{"a fast clock", 0, 1000 * ms, 900 * ms, -100 * ms},
 		{"a stall", 0, 1000 * ms, 3000 * ms, 1 * ms},
 		{"a clock that stood still", 2000 * ms, 100 * ms, 2100 * ms, 1900 * ms},
@@ -34,14 +35,14 @@ func TestAGuessOfTheDriftIsCorrectedAfterTheStall(t *testing.T) {
 	l := &link{transit: newTransit(0)}
 	l.onClock(0, 0)
 	// The far side's clock begins to lose a tenth, and two CLOCKs wait in one queue.
-	l.onClock(1000*ms, 2240*ms)
-	l.onClock(2000*ms, 2240*ms)
+	l.onClock(1000*ms, 2340*ms)
+	l.onClock(2000*ms, 2340*ms)
 	if l.in.offset != 2*ms {
 		t.Errorf("in the stall the offset is %v, want 2ms", l.in.offset)
 	}
-	l.onClock(2100*ms, 2310*ms)
-	if l.in.offset != 210*ms {
-		t.Errorf("after it the offset is %v, want 210ms", l.in.offset)
+	l.onClock(2200*ms, 2420*ms)
+	if l.in.offset != 220*ms {
+		t.Errorf("after it the offset is %v, want 220ms", l.in.offset)
 	}
 }
 

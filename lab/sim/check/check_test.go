@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0xf6f201c32ff66d3f, 2: 0x5f6c7e2a510818d3, 3: 0x363d4e4829e54a37}
+var digests = map[uint64]uint64{1: 0x4b68e9e5e6aed4ce, 2: 0x633af32288077a3c, 3: 0x363d4e4829e54a37}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
