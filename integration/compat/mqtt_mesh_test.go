@@ -13,12 +13,13 @@ import (
 	"hearsay/peer/node/nodetest"
 )
 
-// mqttCrossesReleases moves a session from today's peer to an old one and back, and then kills the old one under a client.
-func mqttCrossesReleases(t *testing.T, old, current build) {
+// mqttCrossesReleases moves a session from a peer of one release to one of the other and back, and then kills the latter under a
+// client. The filter selects the records of a session that both releases read.
+func mqttCrossesReleases(t *testing.T, dies, survives build, records string) {
 	needMosquittoClients(t)
 	mesh := newMesh(t, "")[:2]
 	var flags [2][]string
-	for i, program := range []string{current.peer, old.peer} {
+	for i, program := range []string{survives.peer, dies.peer} {
 		addr := nodetest.Addr(t)
 		host, port, err := net.SplitHostPort(addr)
 		must(t, err)
@@ -30,19 +31,19 @@ func mqttCrossesReleases(t *testing.T, old, current build) {
 	awaitOutput := func(at int, want string, args ...string) {
 		t.Helper()
 		eventually(t, fmt.Sprint(args, " has ", want), func() error {
-			if got, _ := command(current.peer, append(args, "--via", mesh[at].apiAddr)...).CombinedOutput(); !bytes.Contains(got, []byte(want)) {
+			if got, _ := command(survives.peer, append(args, "--via", mesh[at].apiAddr)...).CombinedOutput(); !bytes.Contains(got, []byte(want)) {
 				return fmt.Errorf("it has %q", got)
 			}
 			return nil
 		})
 	}
 	session := []string{"-c", "-i", "till", "-W", "60"}
-	for at, filter := range []string{"from-new", "from-old"} {
+	for at, filter := range []string{"from-first", "from-second"} {
 		output(t, "mosquitto_sub", slices.Concat(flags[at], session, []string{"-t", filter, "-E"})...)
-		awaitOutput(1-at, filter, "get", "$hearsay/session/+")
+		awaitOutput(1-at, filter, "get", records)
 		output(t, "mosquitto_pub", append(flags[at], "-t", filter, "-m", filter)...)
 		// The other filter's message may come again.
-		others := []string{"-t", "unused", "-T", []string{"from-old", "from-new"}[at], "-C", "1"}
+		others := []string{"-t", "unused", "-T", []string{"from-second", "from-first"}[at], "-C", "1"}
 		if got := output(t, "mosquitto_sub", slices.Concat(flags[1-at], session, others)...); string(got) != filter+"\n" {
 			t.Errorf("the session has queued %q for %s", got, filter)
 		}

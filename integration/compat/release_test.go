@@ -6,6 +6,7 @@ package compat_test
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -26,12 +27,21 @@ var releases = []struct {
 	{"d6d7fa9", withoutTopicsAndDisk},
 	{"812cfb3", withValuesInTheLog},
 	{"740f801", withMQTT},
+	{"4df0781a", withIndexes},
 }
 
 // build is the peer and the lab of one commit.
 type build struct {
 	source    string
 	peer, lab string
+}
+
+func TestMain(m *testing.M) {
+	// Most of each check is waiting. -parallel overrides this.
+	if err := flag.Set("test.parallel", "4"); err != nil {
+		panic(err)
+	}
+	os.Exit(m.Run())
 }
 
 func TestEarlierReleasesKeepWorking(t *testing.T) {
@@ -80,19 +90,32 @@ func withValuesInTheLog(t *testing.T, old, current build) {
 }
 
 func withMQTT(t *testing.T, old, current build) {
-	withTopicsAndDisk(t, old, current)
-	bothWays := func(name string, check func(t *testing.T, from, to build)) {
-		beside(t, name+" from the release", func(t *testing.T) { check(t, old, current) })
-		beside(t, name+" from today", func(t *testing.T) { check(t, current, old) })
-	}
-	bothWays("value files", valueFilesOpen)
+	withValueFiles(t, old, current)
 	beside(t, "a rollback of a large folder", func(t *testing.T) { aRollbackKeepsTheNewest(t, old, current) })
 	beside(t, "values fit an old peer", func(t *testing.T) { valuesFitAnOldPeer(t, old, current) })
-	bothWays("MQTT sessions and large payloads", mqttStateOpens)
-	beside(t, "MQTT sessions and wills in one mesh", func(t *testing.T) { mqttCrossesReleases(t, old, current) })
-	bothWays("the files of readers", readersFilesOpen)
-	bothWays("requests", requestsCross)
+	beside(t, "MQTT sessions and wills in one mesh", func(t *testing.T) { mqttCrossesReleases(t, old, current, "$hearsay/session/+") })
 	beside(t, "copies", func(t *testing.T) { oldPeersAreNoCopies(t, old, current) })
+}
+
+func withIndexes(t *testing.T, old, current build) {
+	bothWays(t, "MQTT sessions and wills in one mesh", old, current, func(t *testing.T, dies, survives build) {
+		mqttCrossesReleases(t, dies, survives, "$hearsay/client/+/+")
+	})
+	withValueFiles(t, old, current)
+	bothWays(t, "indexes", old, current, indexesAreUsed)
+	bothWays(t, "a log is copied from the disk", old, current, aLogIsCopied)
+	bothWays(t, "named readers", old, current, namedReadersCross)
+	bothWays(t, "MQTT records of a killed peer", old, current, mqttRecordsOpen)
+	bothWays(t, "copies", old, current, copiesCross)
+	beside(t, "run folders of nodes", func(t *testing.T) { nodeRunFolders(t, old, current) })
+}
+
+func withValueFiles(t *testing.T, old, current build) {
+	withTopicsAndDisk(t, old, current)
+	bothWays(t, "value files", old, current, valueFilesOpen)
+	bothWays(t, "MQTT sessions and large payloads", old, current, mqttStateOpens)
+	bothWays(t, "the files of readers", old, current, readersFilesOpen)
+	bothWays(t, "requests", old, current, requestsCross)
 }
 
 func withTopicsAndDisk(t *testing.T, old, current build) {
@@ -112,6 +135,12 @@ func beside(t *testing.T, name string, check func(t *testing.T)) {
 		t.Parallel()
 		check(t)
 	})
+}
+
+// bothWays runs a check as for an upgrade, and as for a rollback.
+func bothWays(t *testing.T, name string, old, current build, check func(t *testing.T, from, to build)) {
+	beside(t, name+" from the release", func(t *testing.T) { check(t, old, current) })
+	beside(t, name+" from today", func(t *testing.T) { check(t, current, old) })
 }
 
 // unpack returns a folder with the files of a commit.

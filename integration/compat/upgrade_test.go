@@ -181,6 +181,12 @@ func (m *machine) stop(t *testing.T) {
 	must(t, err)
 }
 
+func (m *machine) kill(t *testing.T) {
+	must(t, m.process.Process.Kill())
+	_ = m.process.Wait() // with an error, since it was killed
+	m.process = nil
+}
+
 func (m *machine) awaitLink(t *testing.T) {
 	eventually(t, m.name+" has a link", func() error {
 		answer, err := m.client.Status(t.Context())

@@ -1,0 +1,83 @@
+//go:build unix
+
+package compat_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// nodesScenario is short, and expects nothing that depends on the machine's speed.
+const nodesScenario = `name: three in a line
+peers: 3
+topology: line
+steps:
+  - send: {count: 5, rate: 50/s}
+expect:
+  - lost: 0
+`
+
+// nodeRunFolders has today's lab read what the release wrote about nodes for Maelstrom's protocol: a run that passed, and one whose
+// node crashed. Nothing in their verdicts may get lost, and each must compare with a run of today.
+func nodeRunFolders(t *testing.T, old, current build) {
+	needPython(t)
+	scenario := filepath.Join(t.TempDir(), "line.yaml")
+	must(t, os.WriteFile(scenario, []byte(nodesScenario), 0o600))
+	run := func(b build, class string, wantExit int) (folder string) {
+		folder = t.TempDir()
+		node := fmt.Sprintf("python3 -S '%s' %s", filepath.Join(old.source, "lab", "testdata", "nodes.py"), class)
+		cmd := command(b.lab, "run", scenario, "--node", node, "--out", folder)
+		if said, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != wantExit {
+			t.Fatalf("%s: %v, want the exit code %d\n%s", cmd, err, wantExit, said)
+		}
+		return folder
+	}
+	today := run(current, "Flood", 0)
+	for _, c := range []struct {
+		class      string
+		exit       int
+		page, told string // what the report and the comparison must have of the object nodes
+	}{
+		{"Flood", 0, "10 gossip", "messages_per_broadcast"},
+		{"Crashes", 1, "KeyError", "KeyError"},
+	} {
+		folder := run(old, c.class, c.exit)
+		written, err := os.ReadFile(filepath.Join(folder, "verdict.json"))
+		must(t, err)
+		pageFile := filepath.Join(folder, "report.html")
+		must(t, os.Remove(pageFile))
+
+		read := output(t, current.lab, "report", folder, "--json")
+		wantFields(t, "verdict", compact(t, written), compact(t, read))
+		if page, err := os.ReadFile(pageFile); err != nil || !bytes.Contains(page, []byte(c.page)) {
+			t.Errorf("the page of %s lacks %q (%v)", c.class, c.page, err)
+		}
+		told := output(t, current.lab, "compare", folder, today, "--out", filepath.Join(t.TempDir(), "both.html"))
+		if !strings.Contains(string(told), c.told) {
+			t.Errorf("the comparison with %s lacks %q:\n%s", c.class, c.told, told)
+		}
+	}
+}
+
+func compact(t *testing.T, text []byte) json.RawMessage {
+	var b bytes.Buffer
+	must(t, json.Compact(&b, text))
+	return b.Bytes()
+}
+
+func needPython(t *testing.T) {
+	const why = "it needs python3"
+	if _, err := exec.LookPath("python3"); err == nil {
+		return
+	}
+	if os.Getenv("CI") != "" {
+		t.Fatal("not skipped, since this is CI: " + why)
+	}
+	t.Skip(why)
+}
