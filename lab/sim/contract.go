@@ -67,6 +67,9 @@ func (w *World) overhear(p *pipe, frames []byte) {
 			p.names[named.Number] = named.Origin
 		case wire.VerbMsg:
 			w.named(p, wire.Mark{Number: f.Msg.Number, Seq: f.Msg.Seq})
+			if k, known := w.Ledger.byName[p.names[f.Msg.Number]]; known {
+				p.to.count(sentMessage{k, f.Msg.Seq}, n)
+			}
 		case wire.VerbIHave, wire.VerbGap, wire.VerbFloor, wire.VerbSkip:
 			for _, m := range f.Marks {
 				w.named(p, m)

@@ -18,6 +18,7 @@ type disk struct {
 	removed []*file // since the folder was last synced; a power cut may bring them back
 	created string  // the file that was created last
 	ordered bool    // its file system never keeps later bytes without the earlier ones
+	stalled bool    // it takes nothing, and reports no error
 	limited bool    // only room is left
 	room    int     // in bytes
 	written digest  // of all bytes that were appended

@@ -230,10 +230,13 @@ func (w *World) Partition(groups ...[]int) {
 	w.changed()
 }
 
-// Heal makes the network whole: no groups, no rules. Processes stay as they are.
+// Heal makes the network whole: no groups, no rules, no narrow lines. Processes stay as they are.
 func (w *World) Heal() {
 	w.groups, w.ruled = false, false
 	clear(w.rules)
+	for _, h := range w.hosts {
+		h.Narrow(0)
+	}
 	w.note(nil, "heal")
 	w.changed()
 	w.hasten(nil, nil)
@@ -311,7 +314,7 @@ func (w *World) disturb() {
 	} else {
 		c.wrong[n-1].to = now
 	}
-	c.active = w.groups || len(w.rules) > 0 || c.paused > 0
+	c.active = w.groups || len(w.rules) > 0 || w.narrowed || c.paused > 0
 	switch wrong := c.active; {
 	case wrong && c.since < 0:
 		c.since = now

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/internal/readers"
+	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
@@ -74,6 +75,9 @@ type Host struct {
 	clockError time.Duration // of its wall clock
 	startError time.Duration // what that was when this run started; it is a part of skew
 
+	uplink, downlink line
+	meter            *meter // nil unless its Traffic is counted
+
 	disk       *disk   // nil if it has none
 	saving     *saving // of this run
 	restored   journal.Restored
@@ -94,8 +98,9 @@ type Options struct {
 	Data         bool // it has a disk, and saves messages
 	Older        bool // it is of release 0.3.0, as far as the wire and the disk show
 
-	// Retain is its own retention; 0 is the World's. It may only be longer, since the judges go by that.
-	Retain time.Duration
+	// Retain and RetainBytes are its own limits; 0 is the World's.
+	Retain      time.Duration
+	RetainBytes quantity.Bytes
 }
 
 // end is our end of a connection: the pipe that we write to.
@@ -122,8 +127,6 @@ func (h *Host) Paused() bool { return h.paused }
 
 // Stopping reports whether the peer hands on what it has, and ends then.
 func (h *Host) Stopping() bool { return h.stopping }
-
-func (h *Host) retain() time.Duration { return max(h.options.Retain, h.w.cfg.Retain) }
 
 func (h *Host) running() bool { return h.alive && !h.paused }
 
@@ -219,8 +222,14 @@ func (h *Host) Start() {
 	c := mesh.Config{
 		ID: h.id, Epoch: uint64(h.run), Name: h.Name, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,
-		Retain: h.retain(), RetainBytes: int(w.cfg.RetainBytes), History: h.options.History, Flood: w.cfg.Flood,
+		Retain: h.retain(), RetainBytes: h.memory(), History: h.options.History, Flood: w.cfg.Flood,
 		SendOnly: h.sendOnly(), Older: h.options.Older,
+	}
+	if h.outgrowsMemory() {
+		c.DiskBytes = int64(h.retainBytes())
+	}
+	if h.meter != nil {
+		h.meter.received = map[sentMessage]bool{}
 	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
@@ -469,7 +478,7 @@ func (h *Host) receive(p *pipe, b []byte) {
 		w.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
 		return
 	}
-	if len(w.readers) > 0 {
+	if len(w.readers) > 0 || w.metered {
 		w.overhear(p, b[:used])
 	}
 	h.noteServer(p.from)

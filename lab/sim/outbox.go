@@ -51,7 +51,7 @@ func (h *Host) callBack() {
 
 // openOutbox follows the restore.
 func (h *Host) openOutbox(keys outbox.Keys) {
-	limit := int(h.w.cfg.RetainBytes)
+	limit := h.memory()
 	cfg := outbox.Config{Name: h.Name, Keys: keys, LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
 	cfg.Visitor = h.sendOnly()
 	if h.disk != nil {

@@ -66,7 +66,7 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 func (h *Host) awaitsOlder(speaker int, seq uint64) bool {
 	w := h.w
 	s := w.Ledger.Speakers[speaker]
-	if !h.options.History || h.retain() == w.cfg.Retain || s.End < 0 || seq > uint64(len(s.Messages)) {
+	if !h.options.History || h.retain() <= w.cfg.Retain || s.End < 0 || seq > uint64(len(s.Messages)) {
 		return false
 	}
 	age := w.Now() - s.Messages[seq-1].At
@@ -131,7 +131,7 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 	return uint64(sort.Search(len(s.Messages), func(i int) bool {
 		m := &s.Messages[i]
 		age := w.Now() - m.At
-		return (h.options.History || w.afterStart(h, m.accepted())) && age <= w.window() && w.roomFor(m)
+		return (h.options.History || w.afterStart(h, m.accepted())) && age <= h.window() && h.roomFor(m)
 	})) + 1
 }
 
@@ -213,7 +213,6 @@ func (w *World) Unkept() *Violation {
 		}
 	}
 	for k, s := range w.Ledger.Speakers {
-		first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= w.window() })) + 1
 		all := map[uint64]bool{}
 		w.listeners(k, func(h *Host, _ hearing) {
 			for _, seq := range keeps[h][s.Origin] {
@@ -222,6 +221,10 @@ func (w *World) Unkept() *Violation {
 		})
 		var v *Violation
 		w.listeners(k, func(h *Host, _ hearing) {
+			if w.Ledger.bytes > h.room() {
+				return
+			}
+			first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= h.window() })) + 1
 			kept := keeps[h][s.Origin]
 			for seq := first; v == nil && seq <= uint64(len(s.Messages)); seq++ {
 				if _, ok := slices.BinarySearch(kept, seq); all[seq] && !ok && !h.unnoticed(k, seq) {
@@ -263,15 +266,16 @@ func (w *World) drifted(d time.Duration) time.Duration {
 // roomFor reports whether a message cannot have had to make room for others. Logs evict in the order in which
 // messages arrived, which may be late, so all that was said counts: since the beginning, or since everything
 // was through.
-func (w *World) roomFor(m *Message) bool {
+func (h *Host) roomFor(m *Message) bool {
+	w := h.w
 	l := &w.Ledger
 	if w.tableFull() {
 		return false
 	}
 	if m.before >= l.through {
-		return l.bytes-l.through <= w.cfg.RetainBytes
+		return l.bytes-l.through <= h.room()
 	}
-	return l.bytes <= w.cfg.RetainBytes
+	return l.bytes <= h.room()
 }
 
 // Overflown reports whether more was said than peers keep, or by more publishers than they remember.

@@ -26,7 +26,7 @@ const (
 // openSaver reads the host's folder. A peer of an earlier release takes all of it into memory.
 func (h *Host) openSaver(saved *journal.Saved, take func(*journal.Record)) (saver *journal.Saver, err error) {
 	if h.options.Older {
-		return journal.OpenSaver(h.disk, journal.SaverConfig{Retain: h.retain(), RetainBytes: int(h.w.cfg.RetainBytes)}, h.local(), h.disk.rng, take)
+		return journal.OpenSaver(h.disk, journal.SaverConfig{Retain: h.retain(), RetainBytes: h.memory()}, h.local(), h.disk.rng, take)
 	}
 	if h.disk.indexes == nil {
 		h.disk.indexes = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x696e6478<<32|uint64(h.Number)))}
@@ -34,7 +34,7 @@ func (h *Host) openSaver(saved *journal.Saved, take func(*journal.Record)) (save
 	h.w.Armed.Note("paged", false)
 	saved.InFiles(tailBytes, func() *files.Catalog { return files.CatalogOf(saver) })
 	cfg := files.LogConfig{
-		Retain: h.retain(), Bytes: int64(h.w.cfg.RetainBytes), Indexes: h.disk.indexes, Keys: outbox.KeyLimits(),
+		Retain: h.retain(), Bytes: int64(h.retainBytes()), Indexes: h.disk.indexes, Keys: outbox.KeyLimits(),
 		BlockBytes: leastBlock << (h.w.cfg.Seed % 4 * 2),
 	}
 	return files.OpenLog(h.disk, cfg, h.local(), h.disk.rng, take)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"math"
 
 	"hearsay/peer/wire"
 )
@@ -26,6 +27,9 @@ type pipe struct {
 	dead     bool  // nothing comes out of it any more
 	slow     bool  // it is in the World's list
 	inLane   bool  // its frames are those of transient messages; known only where there are readers
+	inLine   bool  // it waits for its turn on a narrow line
+	carried  int   // bytes that have crossed that line, and are not read yet
+	busy     bool  // its last read was large
 	partial  []byte
 	names    map[int]wire.Origin // by the numbers that its writer gave them; kept only where there are readers
 }
@@ -176,10 +180,21 @@ func (p *pipe) arrive(w *World) {
 		p.waiting = true
 		return
 	}
-	for p.head < len(p.segments) && p.segments[p.head].at <= w.now && !p.dead {
+	most := p.readable(w)
+	if most == 0 {
+		return
+	}
+	read := 0
+	for p.head < len(p.segments) && p.segments[p.head].at <= w.now && !p.dead && read < most {
 		s := p.segments[p.head]
-		p.segments[p.head] = segment{}
-		p.head++
+		if len(s.frame) > most-read {
+			s = segment{frame: s.frame[:most-read]}
+			p.segments[p.head].frame = p.segments[p.head].frame[most-read:]
+		} else {
+			p.segments[p.head] = segment{}
+			p.head++
+		}
+		read += len(s.frame)
 		p.bytes -= len(s.frame)
 		w.tapArrival(s.ticket, h)
 		if s.end != "" {
@@ -193,6 +208,8 @@ func (p *pipe) arrive(w *World) {
 			return
 		}
 	}
+	p.carried = 0
+	p.busy = read >= largeRead
 	if p.head == len(p.segments) && p.segments != nil {
 		w.drained = append(w.drained, p.segments[:0])
 		p.segments, p.head = nil, 0
@@ -206,6 +223,23 @@ func (p *pipe) arrive(w *World) {
 	}
 	h.perform()
 	p.schedule(w)
+}
+
+// readable is how many bytes the peer may read now. If none, the pipe waits for its line or for the brake.
+func (p *pipe) readable(w *World) int {
+	switch l := p.line(); {
+	case p.to.brakes(p):
+		return 0
+	case l != nil && p.carried > 0:
+		return p.carried
+	case l != nil && p.due(w, 1) > 0:
+		p.waiting = true
+		l.join(w, p)
+		return 0
+	case p.to.outgrowsMemory():
+		return readSize
+	}
+	return math.MaxInt
 }
 
 // burst cuts off a random part of what is under way, often in the middle of a frame: its writer died while writing.

@@ -25,6 +25,7 @@ type saving struct {
 	reading  []*journal.Fetch
 	catalog  *files.Catalog // as the core knows it
 	acks     outbox.Acks
+	brake    brake
 	reported uint64 // the count of the last message that the ledger has been told of
 	asked    uint64 // the count of the last message at the last call of Sync
 	stepAt   int64  // of the earliest step in the queue; 0 is none
@@ -98,7 +99,7 @@ func (h *Host) restore(keys *outbox.Keys) {
 	saved.Damaged = contents.NewDamage
 	values := h.restoreValues(saver, &saved)
 	h.restored = h.mesh.Restore(h.local(), &saved)
-	h.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(int(h.w.cfg.RetainBytes)), pager: files.NewPager(h.disk, h.disk.indexes)}
+	h.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(h.memory()), pager: files.NewPager(h.disk, h.disk.indexes)}
 	if h.options.History {
 		h.reader = h.mesh.Log().History(false)
 	} else {
@@ -140,6 +141,7 @@ func (h *Host) save() {
 	h.fetch()
 	h.saveValues()
 	fed := h.feed()
+	h.setBrake()
 	switch deadline := s.saver.Deadline(); {
 	case fed || s.awaited():
 		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(writeLatency)))
@@ -200,8 +202,8 @@ func (h *Host) step() {
 	syncing := s.syncing
 	s.stepAt = 0
 	s.syncing = false
-	if h.paused {
-		return // its next turn sees to it
+	if h.paused || h.disk.stalled {
+		return // its next turn sees to it, or the end of the stall
 	}
 	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
 	h.stepSaver(syncing)
@@ -224,8 +226,11 @@ func (h *Host) acknowledge(seq uint64) {
 	}
 }
 
-// saveAll syncs what a peer has that stops in good order.
+// saveAll syncs what a peer has that stops in good order. It does not outwait a disk that stalls.
 func (h *Host) saveAll() {
+	if h.disk != nil && h.disk.stalled {
+		return
+	}
 	for more := h.saving != nil; more; {
 		more = h.feed()
 		h.stepSaver(true)

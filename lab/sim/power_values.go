@@ -29,7 +29,7 @@ func (h *Host) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.Val
 // saveValues hands the files what is due, and sees to their next step.
 func (h *Host) saveValues() {
 	s := h.saving
-	if s.values == nil || s.valuesFed {
+	if s.values == nil || s.valuesFed || h.disk.stalled {
 		return
 	}
 	at := h.w.now + 1
@@ -51,7 +51,7 @@ func (h *Host) saveValues() {
 			return
 		}
 		s.valuesAt = 0
-		if !h.paused {
+		if !h.paused && !h.disk.stalled {
 			h.stepValues()
 		}
 		s.valuesFed = false

@@ -110,7 +110,7 @@ func (p *play) addPeers() {
 		o.Older = slices.Contains(p.s.Older, n)
 		if slices.Contains(p.s.Data, n) {
 			o.Data = true
-			o.Retain = p.s.DataRetain
+			o.Retain = max(p.s.DataRetain, p.s.retain())
 		}
 		if len(p.s.JoinPeers) > 0 {
 			o.Join = p.s.JoinPeers
@@ -120,7 +120,17 @@ func (p *play) addPeers() {
 				o.Links, o.Serve = x.Links, x.Serve
 			}
 		}
-		p.hosts = append(p.hosts, p.w.Add(o))
+		for _, k := range p.s.Keeps {
+			if slices.Contains(k.Peers, n) {
+				o.Retain = k.For
+				o.RetainBytes = k.Bytes
+			}
+		}
+		h := p.w.Add(o)
+		if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Narrow && slices.Contains(s.Peers, n) }) {
+			h.Meter()
+		}
+		p.hosts = append(p.hosts, h)
 	}
 }
 
@@ -219,8 +229,14 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		h.Unsubscribe()
 	case SetTime:
 		h.SetClock(s.Offset)
-	case Flip, Erase, Fill, Unfill:
+	case Flip, Erase, Fill, Unfill, Stall, Unstall:
 		spoilDisk(s, h)
+	case Narrow:
+		p.stake.begin(p.w, h.Number, h.Number)
+		h.Narrow(s.Bytes)
+	case Widen:
+		p.stake.end(p.w, between(h.Number, h.Number))
+		h.Narrow(0)
 	}
 }
 

@@ -44,6 +44,7 @@ func (s *Schedule) fields() []field {
 		{"join", &s.JoinPeers, 1, peers},
 		{"retain", &s.Retain, float64(time.Second), float64(maxEnd)},
 		{"retain-bytes", &s.RetainBytes, 1, 1 << 50},
+		{"memory", &s.Memory, 1, 1 << 50},
 		{"limits", &s.Limits, 2, 16},
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
@@ -59,7 +60,7 @@ func (s *Step) fields() []field {
 	switch s.Verb {
 	case Skew:
 		return []field{{"", &s.Speed, 1 / maxSpeed, maxSpeed}}
-	case Slow:
+	case Slow, Narrow:
 		return []field{{"", &s.Bytes, 1, 1 << 50}}
 	case Lag:
 		return []field{{"", &s.Delay, 0, 0}}

@@ -43,6 +43,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.chatter()
 	m.holders()
 	m.orders()
+	m.scarcity()
 	m.sort()
 	return m.Schedule
 }

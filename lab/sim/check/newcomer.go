@@ -74,6 +74,7 @@ func (p *play) heal() {
 	for _, h := range p.hosts {
 		h.Resume()
 		h.FreeDisk()
+		h.UnstallDisk()
 		h.Firewall(p.siphoner(h))
 	}
 	p.w.Heal()

@@ -177,5 +177,9 @@ func spoilDisk(s *Step, h *sim.Host) {
 		h.FillDisk(s.Bytes)
 	case Unfill:
 		h.FreeDisk()
+	case Stall:
+		h.StallDisk()
+	case Unstall:
+		h.UnstallDisk()
 	}
 }

@@ -21,6 +21,7 @@ type Schedule struct {
 	DataRetain time.Duration // their retention, if it is longer than that of the others
 	Older      []int         // of the peers: they are of release 0.3.0
 	Slots      []Slots
+	Keeps      []Keeps
 	Steps      []Step
 	End        time.Duration // of act one
 }
@@ -29,6 +30,13 @@ type Schedule struct {
 type Slots struct {
 	Peers        []int
 	Links, Serve int
+}
+
+// Keeps are the limits of the logs of some peers that differ from the others in them.
+type Keeps struct {
+	Peers []int
+	Bytes quantity.Bytes
+	For   time.Duration
 }
 
 // Limits on a schedule that is read: what no run in memory could do is a mistake.
@@ -107,6 +115,11 @@ const (
 	Erase    Verb = "erase"    // one of its segments
 	Fill     Verb = "fill"     // so many bytes are left on its disk
 	Unfill   Verb = "unfill"
+	Stall    Verb = "stall" // its disk takes nothing, and reports no error
+	Unstall  Verb = "unstall"
+
+	Narrow Verb = "narrow" // all its links share a line of so many bytes a second
+	Widen  Verb = "widen"
 
 	Partition Verb = "partition"
 
@@ -125,7 +138,8 @@ var verbs = []Verb{
 	Order, Consume,
 	Hold, Release,
 	Job, Once, Read, Recall, Unread, SetTime,
-	Blackout, Flip, Erase, Fill, Unfill,
+	Blackout, Flip, Erase, Fill, Unfill, Stall, Unstall,
+	Narrow, Widen,
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,
 }
 

@@ -125,6 +125,11 @@ func (s *Schedule) drop(n int) {
 		s.Slots[i].Peers = less(s.Slots[i].Peers)
 	}
 	s.Slots = slices.DeleteFunc(s.Slots, func(o Slots) bool { return len(o.Peers) == 0 })
+	s.Keeps = slices.Clone(s.Keeps)
+	for i := range s.Keeps {
+		s.Keeps[i].Peers = less(s.Keeps[i].Peers)
+	}
+	s.Keeps = slices.DeleteFunc(s.Keeps, func(k Keeps) bool { return len(k.Peers) == 0 })
 	var steps []Step
 	for _, was := range s.Steps {
 		now := was
@@ -165,6 +170,7 @@ func (k *shrinker) plainer() (any bool) {
 	for i, f := range k.best.fields() {
 		any = !f.value().IsZero() && k.change(func(c *Schedule) { c.fields()[i].value().SetZero() }) || any
 	}
+	any = len(k.best.Keeps) > 0 && k.change(func(c *Schedule) { c.Keeps = nil }) || any
 	return len(k.best.Slots) > 0 && k.change(func(c *Schedule) { c.Slots = nil }) || any
 }
 

@@ -27,6 +27,9 @@ func (s *Schedule) String() string {
 	for _, o := range s.Slots {
 		fmt.Fprintf(&b, "slots %s %d/%d\n", quantity.List(o.Peers), o.Links, o.Serve)
 	}
+	for _, k := range s.Keeps {
+		fmt.Fprintf(&b, "keeps %s %v/%v\n", quantity.List(k.Peers), k.Bytes, k.For)
+	}
 	for _, step := range s.Steps {
 		fmt.Fprintln(&b, step)
 	}
@@ -82,6 +85,8 @@ func Parse(text string) (*Schedule, error) {
 			err = s.readStep(words)
 		case name == "slots" && len(words) == 3:
 			err = s.readSlots(words[1], words[2])
+		case name == "keeps" && len(words) == 3:
+			err = s.readKeeps(words[1], words[2])
 		case had[name]:
 			err = errors.New("there is such a line already")
 		case len(words) != 2:
@@ -136,6 +141,23 @@ func (s *Schedule) readSlots(peers, slots string) (err error) {
 		return fmt.Errorf("%w: write it as 2,3 1/2", err)
 	}
 	s.Slots = append(s.Slots, o)
+	return nil
+}
+
+// readKeeps reads 2,3 64KiB/10m: peers, and the limits of their logs.
+func (s *Schedule) readKeeps(peers, limits string) (err error) {
+	var k Keeps
+	size, age, _ := strings.Cut(limits, "/")
+	if k.Peers, err = readPeers(peers, s.Peers); err == nil {
+		err = field{"", &k.Bytes, 1, 1 << 50}.read(size)
+	}
+	if err == nil {
+		err = field{"", &k.For, float64(time.Second), float64(maxEnd)}.read(age)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: write it as 2,3 64KiB/10m", err)
+	}
+	s.Keeps = append(s.Keeps, k)
 	return nil
 }
 

@@ -1,0 +1,87 @@
+package check
+
+import (
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"hearsay/lab/quantity"
+)
+
+// Schedules in which something is scarce: memory, a disk's time, a peer's log or a line.
+
+// scarcePercent of the schedules are such. HEARSAY_SIM_SCARCE sets it.
+var scarcePercent, _ = strconv.Atoi(os.Getenv("HEARSAY_SIM_SCARCE"))
+
+// scarcity has a source of chance of its own, so the other schedules do not depend on it.
+func (m *maker) scarcity() {
+	m.rng = rand.New(rand.NewPCG(m.Seed, 0x736361726365))
+	if !m.chance(scarcePercent) || m.RetainBytes > 0 || m.Bandwidth > 0 || len(m.Older) > 0 || m.orphans {
+		return
+	}
+	m.RetainBytes = 16 << 20
+	at := m.time(m.settled, max(m.settled, min(m.End, 10*time.Second)-time.Second))
+	one(m, m.smallMemory, m.smallMemory, m.smallLogs, m.narrowLine)(at)
+}
+
+// flood has a peer publish so many KiB within about a second.
+func (m *maker) flood(at time.Duration, kib int) {
+	size := one(m, 1, 2, 4)
+	count := kib / size
+	m.add(Step{At: at, Verb: Send, Peers: m.speaker(), Count: count, Every: max(time.Second/time.Duration(count), time.Millisecond).Round(time.Millisecond), Bytes: quantity.Bytes(size << 10)})
+}
+
+// smallMemory has more published than memory holds, often while disks stall or are full.
+func (m *maker) smallMemory(at time.Duration) {
+	if len(m.Data) == 0 {
+		m.Data = m.some(one(m, m.Peers, m.number(1, m.Peers)))
+		m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Skew || s.Verb == SetTime && s.At > 0 })
+	}
+	kib := one(m, 64, 128)
+	m.Memory = quantity.Bytes(kib << 10)
+	m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Send && s.Bytes > m.Memory/8 })
+	m.flood(at, kib*m.number(1, 3))
+	for range m.number(0, 2) {
+		peers := []int{one(m, m.Data...)}
+		from := m.time(at-time.Second, min(at+3*time.Second, m.End))
+		until := m.late(from, 300*time.Millisecond, 40*time.Second)
+		if m.chance(60) {
+			m.add(Step{At: from, Verb: Stall, Peers: peers})
+			m.add(Step{At: until, Verb: Unstall, Peers: peers})
+		} else {
+			m.add(Step{At: from, Verb: Fill, Peers: peers, Bytes: one[quantity.Bytes](m, 0, 100, 8<<10)})
+			m.add(Step{At: until, Verb: Unfill, Peers: peers})
+		}
+	}
+}
+
+// smallLogs has some peers keep fewer bytes than are published, or keep them for a short time.
+func (m *maker) smallLogs(at time.Duration) {
+	k := Keeps{Peers: m.some(m.number(1, m.Peers/2)), Bytes: 64 << 10, For: m.retain()}
+	if m.chance(30) {
+		k.Bytes = m.RetainBytes
+		k.For = min(k.For, m.time(5*time.Second, 20*time.Second))
+	}
+	m.Keeps = []Keeps{k}
+	m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Send && s.Bytes > k.Bytes/8 })
+	m.flood(at, one(m, 96, 192))
+}
+
+// narrowLine has more published than the line of one peer carries in several seconds.
+func (m *maker) narrowLine(at time.Duration) {
+	peers := m.speaker()
+	kib := one(m, 32, 64, 128)
+	m.add(Step{At: one(m, 0, at), Verb: Narrow, Peers: peers, Bytes: quantity.Bytes(kib << 10)})
+	m.flood(at, kib*m.number(2, 6))
+	m.End = max(m.End, at+m.time(4*time.Second, 12*time.Second))
+}
+
+// retain is the retention of most peers.
+func (s *Schedule) retain() time.Duration {
+	if s.Retain == 0 {
+		return 10 * time.Minute
+	}
+	return s.Retain
+}
