@@ -18,10 +18,13 @@ const backlogShare = 8
 type Cursor struct {
 	journal.Unsaved
 	log *journal.Log
+
+	syncing   *ticket // of the sync that the log has asked for; nil if there is none
+	syncingTo uint64  // how many messages had entered the log by then
 }
 
 // NewCursor returns a cursor behind what was restored.
-func NewCursor(log *journal.Log) *Cursor { return &Cursor{log.Unsaved(), log} }
+func NewCursor(log *journal.Log) *Cursor { return &Cursor{Unsaved: log.Unsaved(), log: log} }
 
 // Next is that of [Log].
 func (c *Cursor) Next(r *segment.Record) (Passed, bool) {
@@ -33,7 +36,26 @@ func (c *Cursor) Next(r *segment.Record) (Passed, bool) {
 // calls it in each turn: after the links have got what is new, and before the readers do.
 func (o *Outbox) Save() (more bool) {
 	defer o.cfg.Disk.Return()
-	return o.feeder.Feed(o.cfg.Disk.Borrow(), o.core.Self())
+	acks := o.cfg.Disk.Borrow()
+	more = o.feeder.Feed(acks, o.core.Self())
+	o.cursor.syncWanted(acks, !more)
+	return more
+}
+
+// syncWanted tells the log of the sync that it has asked for. It begins one when the disk has been given all.
+func (c *Cursor) syncWanted(acks *Acks, fedAll bool) {
+	saving := c.log.Saving()
+	if c.syncing == nil && saving.Wanted > saving.Synced && fedAll && acks.Err() == nil {
+		c.syncing = acks.ticket(nil)
+		c.syncingTo = saving.Entered
+	}
+	if c.syncing == nil || !c.syncing.done {
+		return
+	}
+	if c.syncing.err == nil {
+		saving.Synced = c.syncingTo
+	}
+	c.syncing = nil
 }
 
 // Backlog is how many bytes of new messages wait in the log for the disk.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/lack"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -163,6 +164,9 @@ func (r *Reader) EndsIn() time.Duration { return r.endsIn }
 
 // Ended reports whether the queue has got all up to that time. The loop calls it.
 func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
+
+// Incomplete says why the reader may not have had all messages of its time. The loop calls it.
+func (r *Reader) Incomplete() lack.Cause { return r.cursor.Incomplete() }
 
 // Refilter changes the filters of a feed. The loop calls it.
 func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }

@@ -12,8 +12,9 @@ import (
 type Hole struct {
 	Low, High uint64
 	At        time.Duration // when message High was published, at the latest
-	Awaited   bool          // they may still come, so a reader that is owed one waits. Once false, it stays so
-	Damage    bool          // this run has had them, and the disk has lost them
+	Awaited   bool          // they may still come, so a reader that is owed one waits
+	Damage    bool          // this run has had them, and the disk has lost them or never took them
+	GivenUp   bool          // they were counted as lost. They are awaited again once one of them comes
 	next      Place         // of the message after it
 }
 
@@ -50,6 +51,7 @@ func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 func (g *Log) AppendBeyondLost(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	g.AppendBeyond(o, e, m, now)
 	o.holes[0].Awaited = false
+	o.holes[0].GivenUp = true
 }
 
 func (g *Log) countSplit(o *Origin) {
@@ -101,11 +103,16 @@ func (o *Origin) Awaited(yield func(*Hole) bool) {
 	}
 }
 
+// holdsUp reports whether readers wait for a hole.
+func (o *Origin) holdsUp(h Hole) bool { return h.Awaited && !o.Stalled }
+
 // GiveUp no longer awaits a hole. It returns how many of its messages were Owed.
 func (o *Origin) GiveUp(h *Hole) (lost uint64) {
+	lost = o.owed(h)
 	h.Awaited = false
+	h.GivenUp = true
 	o.Changes++
-	return o.owed(h)
+	return lost
 }
 
 // Pending is how many messages of history may still come, at most.
@@ -125,7 +132,7 @@ func (o *Origin) Owed() (n uint64) {
 }
 
 func (o *Origin) owed(h *Hole) uint64 {
-	if h.At < 0 || h.Damage {
+	if h.At < 0 || h.Damage || h.GivenUp {
 		return 0
 	}
 	return h.High - min(h.High, max(h.Low, o.Early, o.lostBefore))
@@ -179,7 +186,7 @@ func (g *Log) fill(o *Origin, e *Entry, p Place) {
 	} else if g.stored != nil {
 		g.linkIn(o, e, p)
 	}
-	rest := Hole{h.Low, e.Seq - 1, e.Before, h.Awaited, h.Damage, p}
+	rest := Hole{Low: h.Low, High: e.Seq - 1, At: e.Before, Awaited: true, Damage: h.Damage, GivenUp: h.GivenUp, next: p}
 	if o.Changes++; e.Seq == h.High {
 		*h = rest
 	} else {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/lack"
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/internal/valuefile"
 	"hearsay/peer/internal/values"
@@ -59,6 +60,9 @@ type Log struct {
 	onBurst        func([]byte)  // see OnBurst
 	stored         *stored       // nil unless older messages are read from files
 	prependedBytes int           // like appended
+
+	judge  func(lack.Query) lack.Verdict // see Consult
+	saving lack.Saving
 }
 
 // Chunk is a part of the log, with frames side by side.

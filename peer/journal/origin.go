@@ -23,6 +23,9 @@ type Origin struct {
 	Changes int    // grows whenever its holes change; 0 if it never had one
 	Early   uint64 // the messages up to this one were published before this peer started
 
+	// Stalled says that its history does not come for now, since the disk takes nothing. Readers go on without it.
+	Stalled bool
+
 	// Rumor is the highest number that may be false, such as one that a neighbor named without sending the message.
 	// What we lack up to it counts as published at RumorAt.
 	Rumor   uint64

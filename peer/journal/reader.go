@@ -43,6 +43,7 @@ type Reader struct {
 	bounded bool
 	until   time.Duration
 	stopped bool // some origin has later messages
+	window  window
 
 	started    time.Time       // the log's
 	tracked    bool            // a position follows it
@@ -144,7 +145,11 @@ func (g *Log) History(own bool) Reader {
 }
 
 func (g *Log) history(own bool, since time.Duration) Reader {
-	r := g.newReader(own, max(since, g.now()-g.retain), max(since, g.oldestExpected()))
+	reportFrom := since
+	if g.evidence.HasExpired(since) {
+		reportFrom = g.oldestExpected()
+	}
+	r := g.newReader(own, max(since, g.now()-g.retain), reportFrom)
 	r.loss.Rewind(&g.evidence, g.view(), r.view())
 	for o := range g.all {
 		if o.Upto == 0 || o.Pending() > 0 || o.Own && !own {
@@ -209,6 +214,7 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 func (g *Log) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd bool) {
 	defer g.leave(r)
 	r.caughtUp = false
+	r.window.idle = false
 	if !g.prepare(r) {
 		return list, false
 	}
@@ -224,10 +230,14 @@ func (g *Log) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd b
 	}
 	for len(list) < most {
 		c, e := g.next(r)
-		r.caughtUp = e == nil && !r.paging && !r.stopped && !r.behind && !r.waited && !g.evidence.Lacking()
 		if e == nil {
 			r.selection.routed = r.selection.routed[:0]
-			atEnd = !r.paging && !r.behind && !r.waited && r.prepended == g.prepended
+			r.window.idle = !r.paging && r.prepended == g.prepended
+			if r.behind && r.window.idle && !r.waited { // a push may have brought what it waited for
+				r.behind = g.expectsHistory(r)
+			}
+			r.caughtUp = !r.paging && !r.stopped && !r.behind && !r.waited && !g.evidence.Lacking()
+			atEnd = r.window.idle && !r.behind && !r.waited
 			break
 		}
 		o := g.Of(e)
@@ -326,7 +336,7 @@ func (g *Log) reads(r *Reader, o *Origin, e *Entry) bool {
 		}
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
-		if after, since := r.need(o); g.KeepsBefore(o, e, after, since) || o.Hole(e.Seq-1).Awaited {
+		if after, since := r.need(o); g.KeepsBefore(o, e, after, since) || o.holdsUp(o.Hole(e.Seq-1)) {
 			r.waited = true
 			return false
 		}
@@ -355,7 +365,7 @@ func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
 // reach is how far r may read o. Beyond that lies history that r is owed, and that may still come.
 func (r *Reader) reach(o *Origin) uint64 {
 	for h := range o.Awaited {
-		if m := r.upTo(o); m.seq < h.High && r.owed(m, h.At) {
+		if m := r.upTo(o); o.holdsUp(*h) && m.seq < h.High && r.owed(m, h.At) {
 			return h.Low
 		}
 	}
@@ -401,7 +411,7 @@ func (g *Log) missed(r *Reader) {
 		}
 		m := r.upTo(o)
 		after, since := r.need(o)
-		filesHave := g.InFiles(o, after, since) || r.pages.Open() || o.Hole(o.Upto).Awaited
+		filesHave := g.InFiles(o, after, since) || r.pages.Open() || o.holdsUp(o.Hole(o.Upto))
 		if _, e := g.At(o.newest); filesHave || e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
 			r.countDue = true
 			continue
@@ -471,7 +481,7 @@ func (g *Log) expectsHistory(r *Reader) bool {
 func (r *Reader) expectsHistoryOf(o *Origin) bool {
 	seq, published, claimed := o.claim.Pending(o.Upto)
 	m := r.upTo(o)
-	return claimed && published < 0 && seq > m.seq && r.owed(m, published) || r.reach(o) < o.Upto
+	return claimed && !o.Stalled && published < 0 && seq > m.seq && r.owed(m, published) || r.reach(o) < o.Upto
 }
 
 // readable lists the messages of o that r may read next, in their order.

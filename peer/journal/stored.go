@@ -24,6 +24,7 @@ type stored struct {
 	clock   time.Duration // what the TIME of a frame adds to the log's
 	unsaved *Unsaved      // the cursor that feeds the files
 	moves   int           // grows whenever a cursor's next message may have moved there
+	holed   []*Origin     // see Holed
 
 	fetches  []*Fetch      // that the shell has yet to take
 	checking *Fetch        // of the segment that is being verified
@@ -108,9 +109,7 @@ func (g *Log) replaceParts(o *Origin, former, added []*segment.Part, gone map[*s
 			}
 		}
 	}
-	holes := len(o.holes) // a disk may give again what it has refused
-	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool { return h.Damage && o.stock.Count(h.Low+1, h.High) == h.High-h.Low })
-	o.Changes += holes - len(o.holes)
+	o.closeHoles()
 	return o.Changes != before
 }
 
@@ -213,7 +212,10 @@ func (g *Log) noteLeaving(c *Chunk) (lost bool) {
 		if e.Flags&Late != 0 {
 			o.lateUpto = max(o.lateUpto, e.Seq)
 		}
-		lost = lost || e.Seq == o.Upto && !o.stock.Has(e.Seq)
+		if !o.stock.Has(e.Seq) {
+			lost = lost || e.Seq == o.Upto
+			g.leaveUnsaved(o, e)
+		}
 	}
 	return lost
 }

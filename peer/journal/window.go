@@ -1,9 +1,27 @@
 package journal
 
-import "time"
+import (
+	"time"
+
+	"hearsay/internal/lack"
+	"hearsay/peer/internal/loss"
+)
+
+// window is what a reader needs to end, and to say whether it has had all of its time.
+type window struct {
+	asOf       time.Duration // it gets what the neighbors have at this time: its end, or when it began if that is later
+	idle       bool          // its last Read has left nothing that it could read, but it may wait for more
+	incomplete lack.Cause    // why it may not have had all; empty if it has
+}
 
 // HistorySince is [Log.History] for what was published since a time, by the machine's clock.
-func (g *Log) HistorySince(own bool, t time.Time) Reader { return g.history(own, g.byWall(t)) }
+func (g *Log) HistorySince(own bool, t time.Time) Reader {
+	r := g.history(own, g.byWall(t))
+	if g.evidence.HasExpired(g.byWall(t)) {
+		r.window.incomplete = lack.Expired
+	}
+	return r
+}
 
 // Until has r read each origin only up to its first message that was published after a time, by the machine's clock. The zero time
 // is now. It returns how long it is until then.
@@ -13,11 +31,43 @@ func (g *Log) Until(r *Reader, t time.Time) time.Duration {
 	if !t.IsZero() {
 		r.until = g.byWall(t)
 	}
+	r.window.asOf = max(r.until, g.now())
 	return r.until - g.now()
 }
 
-// Ended reports whether the time of [Log.Until] has passed, and r has read all up to it that this peer has or awaits as history.
-func (g *Log) Ended(r *Reader) bool { return r.bounded && r.AtEnd() && g.now() >= r.until }
+// Ended reports whether the time of [Log.Until] has passed, r has read all up to it that this peer has, and no more is on its way.
+func (g *Log) Ended(r *Reader) bool {
+	if !r.bounded || !r.window.idle || g.now() < r.until {
+		return false
+	}
+	verdict := g.verdictFor(r)
+	// Where nothing can come, r ends before the messages that wait behind a hole. Its position then loses none of them.
+	if verdict.Wait || verdict.Cause == "" && !r.AtEnd() {
+		return false
+	}
+	switch w := &r.window; {
+	case w.incomplete != "":
+	case r.Missed > 0 || r.Gaps > 0:
+		w.incomplete = lack.Lost
+	default:
+		w.incomplete = verdict.Cause
+	}
+	return true
+}
+
+func (g *Log) verdictFor(r *Reader) lack.Verdict {
+	if g.judge == nil {
+		return lack.Verdict{}
+	}
+	q := lack.Query{Since: r.Since, Until: r.until, AsOf: r.window.asOf}
+	if r.loss.HasMarks() { // it expects all that follows those, however old
+		q.Since = loss.LongAgo
+	}
+	return g.judge(q)
+}
+
+// Incomplete says why r may not have had all messages of its time. Until it has Ended, only lack.Expired is known.
+func (r *Reader) Incomplete() lack.Cause { return r.window.incomplete }
 
 func (g *Log) byWall(t time.Time) time.Duration { return g.instant(t.Round(0)) - g.wallAhead }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/replica"
+	"hearsay/peer/internal/loss"
 	"hearsay/peer/internal/rounds"
 	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
@@ -67,6 +68,9 @@ type Mesh struct {
 	values    tableState
 	keeper    keeper
 	sealer    wire.Sealer // of Self
+
+	catchUp      catchUp
+	handoverAsOf uint64 // the Subject of the note "takeover"
 }
 
 // Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
@@ -107,6 +111,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
 	}, rng)
 	m.Log().Join(m.Self())
+	m.catchUp = catchUp{savedAsOf: loss.LongAgo, hasAsOf: loss.LongAgo}
 	m.rounds = rounds.New(m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
 	m.keeper = newKeeper(m.Self())
 	m.sealer = wire.NewSealer(m.Self())
@@ -467,7 +472,7 @@ func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
 		case overlay.Down:
 			m.tree.LinkDown(now, e.Conn)
 			m.replicas.LinkDown(e.Conn)
-			m.notesDown(e.Conn)
+			m.notesDown(&e)
 		}
 		m.out.Overlay = append(m.out.Overlay, e)
 	}

@@ -15,6 +15,7 @@ const fleetingFor = time.Second
 // noteLink is one neighbor in the exchange of notes, by which readers learn whether they have missed something.
 type noteLink struct {
 	conn     wire.Conn
+	name     uint64    // the hash of the neighbor's
 	started  time.Time // when the neighbor did
 	upgraded bool      // it has sent a note, so it understands ours
 	ready    bool      // it has said what it has
@@ -28,7 +29,8 @@ type noteLink struct {
 	opening []receivedNote
 
 	keeperLink
-	room roomLink
+	room     roomLink
+	handover handoverLink
 }
 
 type receivedNote struct {
@@ -42,8 +44,9 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 		m.sendCan(e.Conn)
 		return
 	}
-	l := &noteLink{conn: e.Conn, started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
+	l := &noteLink{conn: e.Conn, name: nameHash(e.Link.Name), started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
 	m.noteLinks = append(m.noteLinks, l)
+	m.describe(l)
 	notes := append(m.Log().AllNotes(), m.valueNotes(l)...)
 	if !m.cfg.Older {
 		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.can()}) // first, since a visitor's table counts for less
@@ -66,9 +69,9 @@ func (m *Mesh) can() uint64 {
 	case m.cfg.Older:
 		return 0
 	case m.cfg.ShortLived:
-		return wire.CanRounds | wire.CanLanes | wire.CanOnlyVisit
+		return wire.CanRounds | wire.CanLanes | canTell | wire.CanOnlyVisit
 	}
-	return wire.CanRounds | wire.CanLanes
+	return wire.CanRounds | wire.CanLanes | canTell
 }
 
 // shares reports whether both ends of a link can do something.
@@ -78,9 +81,10 @@ func (m *Mesh) shares(l *noteLink, ability uint64) bool { return l.can&m.can()&a
 func (l *noteLink) visits() bool { return l.can&wire.CanOnlyVisit != 0 }
 
 // notesDown ends the exchange. What the neighbor has announced may never come now.
-func (m *Mesh) notesDown(conn wire.Conn) {
-	m.noteLinks = slices.DeleteFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn })
-	m.rounds.LinkDown(conn)
+func (m *Mesh) notesDown(e *overlay.Effect) {
+	m.noteLinks = slices.DeleteFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == e.Conn })
+	m.rounds.LinkDown(e.Conn)
+	m.noteLeft(e)
 	m.shareRoom()
 	m.Log().Review()
 }
@@ -113,12 +117,16 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 			m.rounds.Visits(conn)
 		}
 	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.rounds.TakeNote(m.age(), conn, note)):
+	case isNote && m.shares(l, canTell) && (m.tree.TakeNote(conn, note) || m.takeHandover(l, note)):
 	case isNote && l.ready:
 		m.learn(l, note, at)
 	case isNote && len(l.opening) < loss.MaxNotes:
 		l.opening = append(l.opening, receivedNote{note, at})
 	case endsMarks && !l.ready:
 		m.notesReady(l)
+	}
+	if note.Kind == wire.NoteCan || note.Kind == wire.NoteKeeps {
+		m.describe(l)
 	}
 	return isNote
 }
@@ -130,6 +138,7 @@ func (m *Mesh) notesReady(l *noteLink) {
 		m.learn(l, note.Note, note.at)
 	}
 	l.opening = nil
+	m.countCompany()
 	m.shareRoom()
 	if m.shares(l, wire.CanRounds) {
 		m.rounds.Ready(l.conn)
@@ -145,6 +154,9 @@ func (m *Mesh) notesReady(l *noteLink) {
 // shareNews tells the neighbors what the log has learned.
 func (m *Mesh) shareNews() {
 	m.meetNeighbors()
+	if m.Log().Company().Overdue() {
+		m.countCompany()
+	}
 	news := m.Log().News()
 	if len(news) == 0 {
 		return

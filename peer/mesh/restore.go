@@ -22,11 +22,20 @@ func (m *Mesh) learn(l *noteLink, note wire.Note, at time.Time) {
 	if note.Kind == wire.NoteDisk {
 		l.savesFor = time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
 	}
-	if note.Kind == wire.NoteGone && m.Log().Saves() && l.savesFor < m.cfg.Retain.Truncate(time.Millisecond) {
+	if note.Kind == wire.NoteGone && m.keepsLess(l) {
 		m.Log().LearnGoneThere(note, at)
 		return
 	}
 	m.Log().Learn(note, at)
+}
+
+// keepsLess reports whether a neighbor may have dropped a message that this peer would keep.
+func (m *Mesh) keepsLess(l *noteLink) bool {
+	retain := l.window().Retain
+	if m.Log().Saves() {
+		retain = l.savesFor
+	}
+	return retain < m.cfg.Retain.Truncate(time.Millisecond) || m.hasLessRoom(l)
 }
 
 // meetNeighbors tells the log of a peer with a disk who takes part.

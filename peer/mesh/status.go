@@ -3,6 +3,7 @@ package mesh
 import (
 	"time"
 
+	"hearsay/internal/lack"
 	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
 	"hearsay/peer/plumtree"
@@ -22,6 +23,7 @@ type Status struct {
 	Ready     bool // it has a link, or has been alone long enough to be the first
 	Seeking   bool
 	IsRoot    bool
+	State     lack.State
 }
 
 // LinkStatus is one link, and how messages go over it.
@@ -53,9 +55,9 @@ func (m *Mesh) Status(now time.Time) Status {
 	if m.lane.tree != nil {
 		s.Transient = m.lane.tree.Stats()
 	}
-	if m.rounds.Awaits() { // whoever waits for history before the next restart must wait for values too
-		s.Tree.Awaited = max(s.Tree.Awaited, 1)
-	}
+	account := m.Account()
+	s.State = account.State
+	s.Tree.Awaited = account.Awaited
 	s.Ready = len(s.Links) > 0 || now.Sub(m.started) >= aloneAfter
 	return s
 }

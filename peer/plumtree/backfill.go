@@ -21,6 +21,8 @@ import (
 //   - The message at the top of a hole may have died with its holders. So a neighbor that lacks it announces the next lower one
 //     that it has. We ask for that one once the origin has been silent for 200 ms, since a living publisher would fill the hole
 //     from the top. This splits the hole, at most 32 times for an origin, or 4,096 among disks ("splits").
+//   - We ask none while half of our memory waits for the disk ("disk-behind"), so a slow disk makes a slow copy. No hole is given up
+//     meanwhile, but after 30 s readers go on without them.
 //   - Neighbors are told DONE 1 when we await no history, and DONE 0 when we do again.
 //
 // Give up. Readers that are due messages in a hole wait for them. We give a hole up, and count what was due as lost:
@@ -29,7 +31,7 @@ import (
 //   - just before it expires, if no neighbor has any of it. Otherwise when it has expired and no history has come for 20 s;
 //   - after ten minutes without progress, or sooner at a peer with a disk (restore.go).
 //
-// We still take its messages if they come, but our FLOOR for it becomes a GAP.
+// Our FLOOR for it becomes a GAP. We still take its messages if they come, and then await the rest again.
 //
 // Serve. A second cursor goes backward through the log. Each request gets 64 KiB, every message after an OLD, and then MORE.
 // Where we lack the next message, we say FLOOR or GAP and send no more of that origin. Among disks we also announce the next
@@ -45,6 +47,7 @@ type backfill struct {
 	cameAt   instant // when a message last came that opened or narrowed a hole at the start of an origin
 	due      instant // when to ask the next link, or to look at what is awaited
 	linkedAt instant // when a neighbor last told its marks on a new link
+	pausedAt instant // since when we ask for nothing, since the disk is behind; never if it is not
 
 	mayHaveLinked bool // the disk is newly damaged, and has messages of others
 }
@@ -54,6 +57,8 @@ type backfillLink struct {
 	restsUntil instant // we do not ask it before
 	unfinished bool    // it has not answered all that it was last asked for
 	toldDone   bool    // it knows that we await no history
+	brought    bool    // we have taken some of its last answer
+	spent      bool    // its last turn brought nothing, or there was nothing to ask it for
 
 	at         journal.Place // the cursor that serves it; zero before it begins
 	wantsSlice bool          // it has asked for the next slice
@@ -141,6 +146,7 @@ func (b *backfill) linkDown(l *link) {
 }
 
 func (b *backfill) endTurn() {
+	b.from.backfill.spent = !b.from.backfill.brought
 	b.from = nil
 	b.due = b.now
 }
@@ -205,12 +211,15 @@ func (b *backfill) advance() {
 	if b.now < b.due {
 		return
 	}
-	b.from = nil
+	if b.from != nil {
+		b.endTurn()
+	}
 	b.due = never
 	if b.cfg.SendOnly {
 		return
 	}
 	b.dropComplete()
+	b.followDisk()
 	done := b.reviewHoles()
 	b.log.Settle()
 	for _, l := range b.links {
@@ -219,7 +228,45 @@ func (b *backfill) advance() {
 			b.send(l, wire.AppendDone(nil, done))
 		}
 	}
-	b.nextLink(b.last, b.ask)
+	if b.pausedAt == never {
+		b.nextLink(b.last, b.ask)
+	} else {
+		b.askIn(holeCheckEvery)
+	}
+}
+
+// followDisk pauses backfill while the disk is behind. The time of a pause does not count against a hole.
+func (b *backfill) followDisk() {
+	wasPaused := b.pausedAt != never
+	switch {
+	case len(b.incomplete.list) == 0 || !b.log.DiskBehind():
+		b.pausedAt = never
+	case !wasPaused:
+		b.pausedAt = b.now
+		b.stats.Limits["disk-behind"]++
+	}
+	if !wasPaused && b.pausedAt == never {
+		return
+	}
+	for _, o := range b.incomplete.list {
+		o.backfill.progressAt = b.now
+		o.Stalled = b.isStalled()
+	}
+}
+
+// isStalled reports whether the disk has kept backfill waiting for as long as readers should.
+func (b *backfill) isStalled() bool { return b.pausedAt <= b.now-unclaimedPatience }
+
+// mayRegain reports whether a neighbor may have messages of o that we have given up, and has yet to be asked for them.
+func (b *backfill) mayRegain(o *origin) bool {
+	top := b.log.Wants(&o.Origin, o.Upto)
+	if top == 0 || b.expired(o.Top().At) {
+		return false
+	}
+	return slices.ContainsFunc(b.links, func(l *link) bool {
+		v := l.view(o)
+		return l.counts() && !l.backfill.spent && min(v.has, top) > v.backfill.lack.upto
+	})
 }
 
 // reviewHoles gives up the holes that no longer come, and reports whether we await no history.
@@ -314,11 +361,13 @@ func (b *backfill) ask(l *link) bool {
 		}
 	}
 	if len(marks) == 0 || planted.On(planted.NoHistory) {
+		l.backfill.spent = l.ready
 		return false
 	}
 	b.sendMarks(l, wire.AppendHistory, marks)
 	b.send(l, wire.AppendHistory(nil, nil))
 	l.backfill.unfinished = true
+	l.backfill.brought = false
 	b.from = l
 	b.last = l
 	b.turnEnds = b.now + historyTurn
@@ -382,6 +431,8 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 		b.cameAt = b.now
 		o.backfill.progressAt = b.now
 		l.backfill.restsUntil = 0
+		l.backfill.brought = true
+		l.backfill.spent = false
 		b.repair.announce.afterHistory()
 	} else {
 		b.stats.Limits["history"]++
@@ -408,7 +459,7 @@ func (b *backfill) onMore(l *link, more bool) {
 		return
 	}
 	l.backfill.unfinished = more
-	if !more || b.now >= b.turnEnds {
+	if !more || b.now >= b.turnEnds || b.log.DiskBehind() {
 		b.endTurn()
 		return
 	}

@@ -60,9 +60,9 @@ func (c *talk) up(link int, uptime time.Duration) {
 	c.bytes(link, wire.AppendClock(nil, c.clock(0)))
 }
 
-// clock is what the clocks of all neighbors showed some time ago.
+// clock is what the clocks of all neighbors showed some time ago. By it they keep messages for longer than the tree does.
 func (c *talk) clock(age time.Duration) time.Duration {
-	return max(0, c.now.Add(-age).Sub(c.tree.cfg.Started)+20*time.Minute)
+	return max(0, c.now.Add(-age).Sub(c.tree.cfg.Started)+2*time.Hour)
 }
 
 // follow says which link leads to the root; 0 is none.

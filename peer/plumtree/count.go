@@ -21,7 +21,7 @@ func (t *Tree) isHistory(o *origin, a *arrival) bool {
 // count counts what becomes of a message that we take, and returns the flags that readers need.
 func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
-	givenUp := a.old && o.Upto > 0 && !o.Hole(a.Seq).Awaited
+	givenUp := a.old && o.Hole(a.Seq).GivenUp
 	switch {
 	case a.old && o.Hole(a.Seq).Damage:
 		t.stats.History++

@@ -39,6 +39,7 @@ func (c *incomplete) find(o *origin) (int, bool) {
 func (b *backfill) dropComplete() {
 	asked := func(v *view) bool { return v.backfill.asked > 0 }
 	b.incomplete.list = slices.DeleteFunc(b.incomplete.list, func(o *origin) bool {
+		o.Stalled = false
 		return o.Upto > 0 && o.Top().High == 0 && !b.anyView(o, asked)
 	})
 }

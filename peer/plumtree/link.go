@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	account "hearsay/internal/lack"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -21,6 +22,8 @@ type link struct {
 	views   []view  // by origin.Slot
 	seats   *int    // how many origins have a reserved entry because this link named them
 
+	far account.Neighbor // what the far side has said of itself
+
 	in      inbound
 	out     outbound
 	transit transit
@@ -31,15 +34,17 @@ type link struct {
 	backfill backfillLink
 	flow     flowLink
 	handoff  handoffLink
+	word     wordLink
 }
 
 // view is what a link's far side has of one origin, and what it knows of us.
 type view struct {
-	has    uint64  // its mark, as it says
-	sent   uint64  // its mark, with what we have sent
-	skip   uint64  // the mark of its last SKIP
-	skipAt instant // when message skip was published
-	early  uint64  // the files have shown that the messages up to this one are from before its start
+	has     uint64  // its mark, as it says
+	opening uint64  // its mark when the link began
+	sent    uint64  // its mark, with what we have sent
+	skip    uint64  // the mark of its last SKIP
+	skipAt  instant // when message skip was published
+	early   uint64  // the files have shown that the messages up to this one are from before its start
 
 	told      uint64 // our mark, as it knows it
 	toldHoles int    // origin.Changes when it was last told what we lack; 0 if it was not
@@ -71,6 +76,7 @@ type lack struct {
 	published instant // when message upto was published, at the latest
 	gone      bool    // it said GAP, so it does not expect to get them
 	goneSince instant // when it first said so
+	limited   bool    // it said GAP, but keeps less than we do, so that counts as FLOOR
 }
 
 // update takes a GAP or FLOOR that has just come, and reports whether it is news. A gap above our mark that only grows is none.

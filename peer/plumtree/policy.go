@@ -3,8 +3,8 @@ package plumtree
 // diskPolicy is all that disks change about the broadcast. The machines ask it, and not the log. With the zero value, messages live
 // in memory for minutes, and one that no running peer has is gone.
 type diskPolicy struct {
-	// keepsForDays says that this peer has a disk. So it does not trust a neighbor's shorter retention, gives up holes that no
-	// neighbor claims, looks at those rarely, and forgets origins with expired messages first. restore.go has the numbers.
+	// keepsForDays says that this peer has a disk. So it gives up holes that no neighbor claims,
+	// looks at those rarely, and forgets origins with expired messages first. restore.go has the numbers.
 	keepsForDays bool
 
 	// holesMayFill says that some peer of the mesh has a disk. That may return late, or damaged, with any part of an origin. So

@@ -76,6 +76,7 @@ func (t *Tree) Partial(now time.Time, conn wire.Conn, partial bool) {
 	t.Advance(now)
 	if l := t.link(conn); l != nil {
 		t.repair.onPartial(l, partial)
+		t.word.onBytes(l)
 	}
 }
 
@@ -118,6 +119,9 @@ func (t *Tree) onReady(l *link) {
 			l.view(o).learn(o.Upto)
 		}
 	}
+	for i := range l.views {
+		l.views[i].opening = l.views[i].has
+	}
 	t.beginCatchUp(l)
 	t.answerMarks(l)
 	if l.sender {
@@ -143,8 +147,9 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 		v.skip = m.Seq
 		v.skipAt = published
 	} else {
-		gone := verb == wire.VerbGap && !t.expiredOnlyAt(l, published)
-		said := lack{upto: m.Seq, published: published, gone: gone, goneSince: t.now}
+		said := lack{upto: m.Seq, published: published, goneSince: t.now}
+		said.limited = verb == wire.VerbGap && t.goneOnlyAt(l, o, published)
+		said.gone = verb == wire.VerbGap && !said.limited
 		t.backfill.onLack(l, o, said)
 		t.repair.onLack(l, o, said)
 	}

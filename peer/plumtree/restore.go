@@ -12,8 +12,6 @@ import (
 // history. It keeps messages for days, so it differs from other peers in this:
 //
 //   - Its table has room for 10,000 origins.
-//   - A neighbor with a shorter retention cannot know that a message is gone. Its GAP for what only it takes for expired counts as
-//     FLOOR. So the messages become a hole, which a later neighbor can fill.
 //   - After a power cut all peers may await the same hole. One that no neighbor has is given up after 30 seconds without news.
 //   - It takes 5 seconds if the peer had no neighbor before it stopped, or if the hole is the beginning of an origin and the log is
 //     more than half full: then the beginning was evicted. Damage may take the note that it had a neighbor. So a damaged disk
@@ -41,6 +39,7 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 		return &o.Origin
 	}
 	t.room = maxSavedOrigins
+	t.word.startedAt = t.now
 	damaged := s.Damaged
 	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})
 	for _, o := range t.origins {
@@ -57,25 +56,17 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	return did
 }
 
-// retention is how long the far side keeps messages, and whether it has told that: its clock began so long before it did.
-func (l *link) retention() (time.Duration, bool) { return l.started - l.in.offset, l.in.clocked }
-
-// expiredOnlyAt reports whether this peer has a disk, and would keep a message that is too old for the far side of l.
-func (s *shared) expiredOnlyAt(l *link, published instant) bool {
-	retention, known := l.retention()
-	shorter := known && retention < s.cfg.Retain-s.cfg.Retain/8
-	return s.policy().keepsForDays && shorter && s.now-published > retention-clockError && !s.expired(published)
-}
-
 // mayReturn reports whether lost messages of o may still be on a disk that is off. The last was published at the given time.
 // They then become a hole, since a number that is jumped can never be taken, nor passed on to newcomers.
 func (s *shared) mayReturn(o *origin, published instant) bool {
 	return s.policy().holesMayFill && o.MaySplit() && !s.expired(published)
 }
 
-// unclaimedTooLong reports whether a peer with a disk has awaited a hole long enough that no neighbor has.
+// unclaimedTooLong reports whether a hole that no neighbor has was awaited long enough. That is for a peer with a disk, and for a
+// hole that is gone at a neighbor with smaller limits.
 func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
-	if !b.policy().keepsForDays {
+	goneThere := func(v *view) bool { return v.backfill.lack.limited && v.backfill.lack.upto >= h.High }
+	if !b.policy().keepsForDays && !b.anyView(o, goneThere) {
 		return false
 	}
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })

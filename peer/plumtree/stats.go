@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"hearsay/peer/journal"
-	"hearsay/peer/wire"
 )
 
 // Stats counts since the start, except for Missing, Awaited, Retained, RetainedBytes and Origins, which are of now.
@@ -38,11 +37,7 @@ func (t *Tree) Stats() Stats {
 	s.Dropped, s.Limits = maps.Clone(s.Dropped), maps.Clone(s.Limits)
 	s.Limits["splits"] = t.log.Splintered
 	maps.Copy(s.Limits, t.log.Limits())
-	for _, o := range t.origins {
-		s.Missing = min(s.Missing+t.repair.missing(o), wire.MaxSeq)
-		s.Missing = min(s.Missing+o.Owed(), wire.MaxSeq)
-		s.Awaited = min(s.Awaited+t.backfill.pending(o), wire.MaxSeq)
-	}
+	s.Missing, s.Awaited = t.countLacks()
 	bytes, _ := t.log.Size()
 	s.Retained, s.RetainedBytes, s.Origins = t.log.Count(), int(min(bytes, math.MaxInt)), len(t.origins)
 	return s

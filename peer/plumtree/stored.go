@@ -12,13 +12,21 @@ import (
 //
 //   - A push cursor that is set anew first gets all that comes next in the files. It holds publishers back only if it did before.
 //   - Backfill serves memory first, and then the files.
-//   - Messages that the disk has lost become holes, which backfill mends.
+//   - Messages that the disk has lost, or has not taken in time, become holes, which backfill mends.
 
 // Stored takes the present catalog of the folder.
 func (t *Tree) Stored(now time.Time, c *segment.Catalog) {
 	t.Advance(now)
-	for _, o := range t.log.Stored(c) {
+	t.mend(t.log.Stored(c))
+}
+
+// mend has backfill get what this run has had of some origins, and has no more.
+func (t *Tree) mend(origins []*journal.Origin) {
+	for _, o := range origins {
 		damaged := t.byName[o.ID]
+		if damaged == nil {
+			continue
+		}
 		for _, l := range t.links {
 			l.view(damaged).backfill.lack = lack{} // it spoke of other holes
 		}

@@ -40,6 +40,7 @@ type Tree struct {
 	backfill backfill
 	flow     flow
 	handoff  handoff
+	word     word
 
 	given Effects // what the last call of Effects returned
 }
@@ -60,9 +61,11 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	s := &t.shared
 	t.push = push{shared: s}
 	t.repair = repair{shared: s, push: &t.push, announce: announcer{shared: s, push: &t.push, due: never, delay: ihaveDelayMin}}
-	t.backfill = backfill{shared: s, repair: &t.repair, due: never, linkedAt: unknown}
+	t.backfill = backfill{shared: s, repair: &t.repair, due: never, linkedAt: unknown, pausedAt: never}
 	t.flow = flow{shared: s, push: &t.push}
 	t.handoff = handoff{shared: s, push: &t.push}
+	t.word = word{shared: s, push: &t.push, announce: &t.repair.announce, unlinkedAt: unknown, wanted: unknown}
+	t.log.Consult(t.Judge)
 	t.self = t.meet(cfg.Self, cfg.Name)
 	t.self.Own = true
 	if cfg.History {
@@ -96,6 +99,7 @@ func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *lin
 		seats:   new(int),
 		out:     outbound{clockAt: unknown},
 		transit: newTransit(t.now),
+		word:    wordLink{askedAt: unknown, heardAt: unknown},
 	}
 	t.links = append(t.links, l)
 	t.push.linkUp(l)
@@ -117,6 +121,9 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.push.linkDown(l)
 	t.repair.linkDown(l)
 	t.backfill.linkDown(l)
+	if l.counts() {
+		t.word.unlinkedAt = t.now
+	}
 }
 
 // Follow says that conn leads to the root from now on. If it is zero, there is no link.
@@ -161,7 +168,7 @@ func (t *Tree) Eager(conn wire.Conn) bool {
 func (t *Tree) Deadline() time.Time {
 	d := min(t.repair.deadline(), t.backfill.due, t.sweepAt)
 	for _, l := range t.links {
-		d = min(d, t.push.deadline(l), t.backfill.serveAt(l), t.handoff.pingAt(l))
+		d = min(d, t.push.deadline(l), t.backfill.serveAt(l), t.handoff.pingAt(l), t.word.askAt(l))
 	}
 	return t.when(d)
 }
@@ -170,6 +177,7 @@ func (t *Tree) Deadline() time.Time {
 // lacks. While one that is not full is behind, another call returns the next slice. What it returns is good until the next
 // call; the bytes that it refers to are good for ever.
 func (t *Tree) Effects() *Effects {
+	t.mend(t.log.Holed())
 	t.repair.advance()
 	t.backfill.advance()
 	t.sweep()
@@ -180,6 +188,7 @@ func (t *Tree) Effects() *Effects {
 		t.flow.measure(l)
 	}
 	t.flow.advance()
+	t.word.advance()
 	t.out, t.given = t.given, t.out
 	clear(t.out.Sends)
 	clear(t.out.Events)

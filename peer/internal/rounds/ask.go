@@ -37,8 +37,10 @@ type askLink struct {
 	wanted   bool          // its table differed from ours
 	wantedAt time.Duration // it is not asked before
 	synced   bool          // we have had its digest, or a whole round from it
+	demanded bool          // it is asked at once, whatever its digest was
 
 	open     bool          // a round is under way
+	askedAt  time.Duration // when that began
 	heardAt  time.Duration // when that last made progress
 	dropped  uint64        // how many values the table had dropped when it began
 	answered bool          // its last slice has come, and some values may still wait
@@ -98,10 +100,13 @@ func (r *Rounds) askNext() {
 	}
 	for _, l := range r.links {
 		a := &l.ask
-		if !l.capable || !a.wanted || a.open || a.answered || !r.mayAsk(l) || !r.reached(a.wantedAt) {
+		if !l.capable || a.open || a.answered {
 			continue
 		}
-		*a = askLink{synced: a.synced, open: true, heardAt: r.now, dropped: r.table.Stats().Dropped}
+		if !a.demanded && (!a.wanted || !r.mayAsk(l) || !r.reached(a.wantedAt)) {
+			continue
+		}
+		*a = askLink{synced: a.synced, open: true, askedAt: r.now, heardAt: r.now, dropped: r.table.Stats().Dropped}
 		sums := r.table.Sums()
 		r.sends = append(r.sends, Send{l.conn, wire.AppendSums(nil, &sums)})
 		r.stats.Rounds++
@@ -201,6 +206,7 @@ func (r *Rounds) endRound(l *link) {
 	a := &l.ask
 	a.answered = false
 	a.synced = true
+	l.levelAsOf = a.askedAt
 	switch {
 	case r.table.Stats().Dropped > a.dropped:
 		a.wanted = true

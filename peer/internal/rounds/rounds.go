@@ -69,6 +69,8 @@ type link struct {
 	tellAt  time.Duration // when it is told our digest, if that differs from told
 	covered bool          // it has had our digest, or a whole round from us
 
+	levelAsOf time.Duration // we have all values that it had at this time
+
 	ask   askLink
 	serve serveLink
 }

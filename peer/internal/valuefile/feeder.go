@@ -58,12 +58,21 @@ type Feeder struct {
 	due      time.Time // when the next pass begins; zero if nothing has changed
 	batches  int       // of the pass that is under way; 0 if none is
 
+	synced uint64 // the revision of the last pass that the files have ended
+	wanted uint64 // the changes up to this one do not wait
+
 	encoder segment.Encoder
 }
 
 // NewFeeder returns a cursor behind the revision and the floor that the files have.
 func NewFeeder(table *values.Table, started time.Time, revision, floor uint64) *Feeder {
-	return &Feeder{table: table, started: started, revision: revision, floor: floor}
+	return &Feeder{table: table, started: started, revision: revision, synced: revision, floor: floor}
+}
+
+// Has reports whether the files have synced the changes up to a revision. Otherwise those are due at once.
+func (f *Feeder) Has(revision uint64) bool {
+	f.wanted = max(f.wanted, revision)
+	return f.synced >= revision
 }
 
 // Deadline is when Next has a batch without a further change. The zero time means never.
@@ -78,6 +87,7 @@ func (f *Feeder) Next(now time.Time, d Demand, complete bool) *Batch {
 	}
 	b := Batch{}
 	if f.batches == 0 {
+		f.synced = f.revision
 		repairs := d.Damaged && complete || d.Lost
 		if !f.isDue(now, d) && !repairs {
 			return nil
@@ -98,7 +108,7 @@ func (f *Feeder) isDue(now time.Time, d Demand) bool {
 	if due := now.Add(max(wait, d.SyncEvery)); f.due.IsZero() || due.Before(f.due) {
 		f.due = due
 	}
-	return d.All || d.Held > f.released || !now.Before(f.due)
+	return d.All || d.Held > f.released || f.wanted > f.revision || !now.Before(f.due)
 }
 
 func (f *Feeder) cut(now time.Time, d Demand, b Batch) *Batch {

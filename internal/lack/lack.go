@@ -1,0 +1,96 @@
+// Package lack has the terms in which a peer answers one question: do I have everything?
+//
+// The answer is worked out in one place, peer/plumtree/account.go, from the holes in the log, the marks of the neighbors, and the
+// evidence of absent messages. Nothing stores it. The status, the end of a read by time, and the two waits all ask there.
+//
+// A peer compares itself with its neighbors, and with what they know to exist. Of a peer that it has never met, and cannot reach,
+// it knows nothing.
+package lack
+
+import (
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// State says in a word whether a peer has what its neighbors have.
+type State string
+
+// The states.
+const (
+	// Loading means that messages or values are known to exist that have yet to come, or that the peer has only begun to look.
+	Loading State = "loading"
+	// Complete means that the peer has all that its neighbors have told of, as far as its limits let it keep that.
+	Complete State = "complete"
+	// Alone means that the peer has no neighbor to compare itself with.
+	Alone State = "alone"
+)
+
+// Account is what a peer lacks now.
+type Account struct {
+	State   State
+	Missing uint64 // messages since its start that are known to exist, and have not come
+	Awaited uint64 // older or unsaved messages that may still come; at least 1 while it may not be relied on
+}
+
+// Cause says why an answer may not be whole. It is empty if the answer is.
+type Cause string
+
+// The causes.
+const (
+	// Expired means that the reader asked for a time that is older than the retention.
+	Expired Cause = "expired"
+	// Lost means that the reader was told of missed messages, or of a gap.
+	Lost Cause = "lost"
+	// NoNeighbor means that the peer is alone.
+	NoNeighbor Cause = "alone"
+	// Unreached means that a neighbor has vanished or does not answer, or that messages exist which no neighbor has.
+	Unreached Cause = "unreached"
+	// DiskStalled means that neighbors have more, and the peer's disk takes nothing.
+	DiskStalled Cause = "disk"
+)
+
+// Query asks whether a peer has the messages that were published between two times. Times count from the peer's start.
+type Query struct {
+	Since time.Duration
+	Until time.Duration
+	AsOf  time.Duration // only a word that a neighbor gives after this time counts
+}
+
+// Verdict answers a Query. The zero value means that the peer has them all.
+type Verdict struct {
+	Wait  bool  // some may be on their way, so the answer is open
+	Cause Cause // none is on its way, and yet some may be missing
+}
+
+// Neighbor is what the far side of a link has said of itself.
+type Neighbor struct {
+	Answers  bool // it tells all its marks when it is asked
+	Visitor  bool // it ends soon, so its word does not count
+	LessRoom bool // it keeps clearly fewer bytes than this peer
+}
+
+// Handover is how far a neighbor has come in taking over all that a peer has.
+type Handover struct {
+	Done     bool
+	Holder   wire.Conn // the neighbor that holds it all, or is nearest to that; 0 if there is none
+	Lacks    uint64    // how many messages that one still lacks
+	Obstacle Obstacle  // empty if it is copying
+}
+
+// Obstacle says why no neighbor holds all that a peer has.
+type Obstacle string
+
+// The obstacles.
+const (
+	// NobodyThere means that the peer has no neighbor that stays.
+	NobodyThere Obstacle = "alone"
+	// OlderRelease means that the neighbor cannot tell what it holds.
+	OlderRelease Obstacle = "older-release"
+	// NoDisk means that the peer has a data folder, and the neighbor has none.
+	NoDisk Obstacle = "no-disk"
+	// KeepsLess means that the neighbor's limits are too small for the peer's messages or values.
+	KeepsLess Obstacle = "keeps-less"
+	// DiskBehind means that the neighbor waits for its disk.
+	DiskBehind Obstacle = "disk-behind"
+)

@@ -1,0 +1,25 @@
+package journal
+
+import (
+	"iter"
+
+	"hearsay/internal/lack"
+	"hearsay/peer/internal/loss"
+)
+
+// The broadcast keeps the account of what a peer lacks (package lack). This file has what it needs of the log besides the holes.
+
+// Consult has the log ask a function whether the peer has the messages of a time. Without one, the log has them all.
+func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.judge = judge }
+
+// Expected yields the last messages of publishers that are known to exist, and may still come.
+func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.view()) }
+
+// Company is the neighbors that the peer remembers.
+func (g *Log) Company() *loss.Company { return (*loss.Company)(&g.evidence) }
+
+// Saving is how far the log is on the disk.
+func (g *Log) Saving() *lack.Saving {
+	g.saving.Entered = g.appends.all - g.restored + uint64(g.prepended)
+	return &g.saving
+}

@@ -1,0 +1,113 @@
+package mesh
+
+import (
+	"math"
+	"time"
+
+	"hearsay/internal/lack"
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/journal"
+	"hearsay/peer/overlay"
+	"hearsay/peer/wire"
+)
+
+// The broadcast has the account of the messages that a peer lacks. This file adds the values and the disk to it.
+
+// canTell is a part of the count of a wire.NoteCan: the sender answers the notes "tell" and "takeover".
+const canTell = wire.CanLanes << 1
+
+// catchUp is how far this peer is known to have caught up, for those that wait for it.
+type catchUp struct {
+	savedAsOf time.Duration // it has all that its neighbors had at this time, on its disk if it has one
+
+	// It has had all that they had at hasAsOf since the log had so many messages, and the table this revision.
+	hasAsOf  time.Duration
+	entered  uint64
+	revision uint64
+}
+
+// Account says what this peer lacks now.
+func (m *Mesh) Account() lack.Account {
+	a := m.tree.Account()
+	if m.rounds.Awaits() {
+		a.State = lack.Loading
+		a.Awaited = max(a.Awaited, 1)
+	}
+	return a
+}
+
+// CaughtUp reports whether this peer has all messages and values that its neighbors had at a time, and has saved them. It has
+// the neighbors and the disk asked, so the caller asks again.
+func (m *Mesh) CaughtUp(now, since time.Time) bool {
+	m.pump(now)
+	done, _ := m.caughtUp(since.Sub(m.started))
+	return done
+}
+
+// caughtUp also reports whether the disk is what this peer waits for.
+func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
+	c := &m.catchUp
+	log := m.Log()
+	verdict := m.tree.Judge(lack.Query{Since: loss.LongAgo, Until: asOf, AsOf: asOf})
+	hasValues := m.rounds.Level(asOf) && m.ValueState() != journal.ValuesLoading
+	// A peer that is out of reach is no reason to wait: this one has caught up with the others.
+	if verdict.Wait || verdict.Cause == lack.NoNeighbor || verdict.Cause == lack.DiskStalled || !hasValues {
+		c.hasAsOf = c.savedAsOf
+		return false, log.DiskBehind()
+	}
+	if c.savedAsOf < asOf && c.hasAsOf == c.savedAsOf {
+		c.hasAsOf = asOf
+		c.entered = log.Saving().Entered
+		_, c.revision = log.Digest()
+	}
+	if m.hasSaved(c.entered, c.revision) {
+		c.savedAsOf = c.hasAsOf
+	}
+	return c.savedAsOf >= asOf, c.savedAsOf < asOf
+}
+
+// hasSaved reports whether the disk, if there is one, has so many messages, and the values up to a revision.
+func (m *Mesh) hasSaved(messages, revision uint64) bool {
+	log := m.Log()
+	if !log.Saves() {
+		return true
+	}
+	hasMessages := log.Saving().Has(messages)
+	hasValues := log.ValueFeeder().Has(revision)
+	return hasMessages && hasValues
+}
+
+// describe tells the broadcast what a neighbor has said of itself so far.
+func (m *Mesh) describe(l *noteLink) {
+	m.tree.Describe(l.conn, lack.Neighbor{Answers: m.shares(l, canTell), Visitor: l.visits(), LessRoom: m.hasLessRoom(l)})
+}
+
+// hasLessRoom reports whether a neighbor keeps clearly fewer bytes than this peer. Logs of one size differ by a chunk or a segment.
+func (m *Mesh) hasLessRoom(l *noteLink) bool {
+	own := min(max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes), math.MaxInt)
+	return int64(l.window().Bytes) < own-own/8
+}
+
+// noteLeft is called when a link has ended.
+func (m *Mesh) noteLeft(e *overlay.Effect) {
+	if m.keeper.leaving { // its neighbors stay
+		return
+	}
+	if e.Reason == wire.ReasonGoodbye {
+		m.Log().Company().Goodbye(nameHash(e.Link.Name))
+	}
+	m.countCompany()
+}
+
+// countCompany tells the log which neighbors are there.
+func (m *Mesh) countCompany() {
+	var names []uint64
+	for _, l := range m.noteLinks {
+		if l.ready && !l.visits() {
+			names = append(names, l.name)
+		}
+	}
+	m.Log().Company().Present(names, len(names) >= max(m.cfg.Links, 1))
+}
+
+func nameHash(name string) uint64 { return journal.Publisher(wire.Origin(name)) }

@@ -1,0 +1,148 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	account "hearsay/internal/lack"
+	"hearsay/peer/wire"
+)
+
+// This file is the one account of what we lack. It keeps no state: it reads what repair and backfill work from.
+//
+//   - Above our marks we lack what a neighbor offers.
+//   - Below them we lack the holes that are awaited, and those that were given up, until each neighbor has been asked for them.
+//   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds after the last news of it.
+//   - We know of nothing that a neighbor has not told. So a verdict waits for a new word of each (word.go).
+//   - For two seconds after the start, or after the last link has ended, we may not have found the neighbors that have more.
+
+const (
+	// searchFor is how long a peer looks for neighbors before it relies on having none, or only new ones.
+	searchFor = 2 * time.Second
+	// underWayFor is how long a message may be under way before a peer that lacks it counts as loading.
+	underWayFor = time.Second
+)
+
+// Account says what we lack now.
+func (t *Tree) Account() account.Account {
+	a := account.Account{State: t.state()}
+	a.Missing, a.Awaited = t.countLacks()
+	// A peer that has restarted among others, and has found none of them, has copied nothing yet.
+	unfound := t.backfill.linkedAt == unknown && t.log.Company().Misses()
+	if a.State == account.Loading || unfound {
+		a.Awaited = max(a.Awaited, 1)
+	}
+	return a
+}
+
+func (t *Tree) countLacks() (missing, awaited uint64) {
+	for _, o := range t.origins {
+		missing = min(missing+t.repair.missing(o), wire.MaxSeq)
+		missing = min(missing+o.Owed(), wire.MaxSeq)
+		awaited = min(awaited+t.backfill.pending(o), wire.MaxSeq)
+	}
+	return missing, awaited
+}
+
+func (t *Tree) state() account.State {
+	all := account.Query{Since: unknown, Until: never}
+	switch {
+	case t.cfg.SendOnly:
+		return account.Complete // it keeps nothing of others
+	case t.isSearching():
+		return account.Loading
+	case !t.hasNeighbor():
+		return account.Alone
+	case slices.ContainsFunc(t.repair.behind, t.isOverdue), t.lacksHistory(all), t.expected(all).Wait:
+		return account.Loading
+	}
+	return account.Complete
+}
+
+// Judge says whether we have the messages of a time. It has the neighbors asked for their word, so the caller asks again.
+func (t *Tree) Judge(q account.Query) account.Verdict {
+	wait := account.Verdict{Wait: true}
+	switch {
+	case t.isSearching(), !t.hasNeighbor() && t.now < t.word.unlinkedAt+searchFor:
+		return wait
+	case !t.hasNeighbor():
+		return account.Verdict{Cause: account.NoNeighbor}
+	}
+	heard := t.word.heardSince(q.AsOf)
+	offered := func(o *origin) bool { return o.Published <= q.Until && t.repair.offered(o) } // what follows a message is no older
+	switch lacksHistory := t.lacksHistory(q); {
+	case heard.Wait, slices.ContainsFunc(t.repair.behind, offered):
+		return wait
+	case lacksHistory && t.backfill.isStalled():
+		return account.Verdict{Cause: account.DiskStalled}
+	case lacksHistory:
+		return wait
+	}
+	if expected := t.expected(q); expected != (account.Verdict{}) {
+		return expected
+	}
+	if t.log.Company().Misses() {
+		return account.Verdict{Cause: account.Unreached}
+	}
+	return heard
+}
+
+// counts reports whether the far side of l has told its marks, and stays.
+func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
+
+func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }
+
+// isSearching reports whether we have just started, and have not found all that we may: a neighbor that has had the time to look
+// itself, and those that we remember.
+func (t *Tree) isSearching() bool {
+	if t.now >= t.word.startedAt+searchFor {
+		return false
+	}
+	settled := func(l *link) bool { return l.counts() && t.now-l.started >= searchFor }
+	return !slices.ContainsFunc(t.links, settled) || t.log.Company().Misses()
+}
+
+// isOverdue reports whether a neighbor offers messages of o that are not merely under way.
+func (t *Tree) isOverdue(o *origin) bool {
+	late := t.now-max(o.Published, t.repair.behindSince) > underWayFor
+	return slices.ContainsFunc(t.links, func(l *link) bool {
+		return t.repair.offers(l, o) && (late || l.view(o).opening > l.after(o))
+	})
+}
+
+// lacksHistory reports whether backfill may yet bring messages of a time.
+func (t *Tree) lacksHistory(q account.Query) bool {
+	return slices.ContainsFunc(t.backfill.incomplete.list, func(o *origin) bool {
+		if o.Upto == 0 {
+			return t.backfill.pending(o) > 0 && t.anyView(o, func(v *view) bool { return v.skip > 0 && v.skipAt >= q.Since })
+		}
+		for h := range o.Awaited {
+			if h.At >= q.Since {
+				return true
+			}
+		}
+		return o.Top().At >= q.Since && t.backfill.mayRegain(o)
+	})
+}
+
+// expected judges the messages of a time that are known to exist, whether or not a neighbor offers them.
+func (t *Tree) expected(q account.Query) (v account.Verdict) {
+	for x := range t.log.Expected() {
+		news := x.Since
+		if known := t.log.OriginOf(x.Publisher); known != nil {
+			o := t.byName[known.ID]
+			if o.Published > q.Until {
+				continue
+			}
+			news = max(news, o.movedAt, o.repair.rumorSince)
+		}
+		switch {
+		case x.Published < q.Since:
+		case t.now-news < unclaimedPatience:
+			return account.Verdict{Wait: true}
+		default:
+			v.Cause = account.Unreached
+		}
+	}
+	return v
+}
