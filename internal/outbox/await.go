@@ -18,8 +18,14 @@ const (
 	Unsynced = -1
 	// MaxCopies is what neighbors alone can give, since a peer opens three links.
 	MaxCopies = 3
-	// CopiesWithin is how long a caller waits for neighbors. It outlasts the replacement of one that has failed in silence.
+	// CopiesWithin is how long a caller waits for neighbors that make no progress. It outlasts the replacement of one that has
+	// failed in silence.
 	CopiesWithin = 5 * time.Second
+	// CopiesLimit is how long it waits for those that do ("slow-copies"). A line that is always overloaded never catches up, and
+	// its senders must learn that. A minute carries 15 MB at 2 Mbit/s.
+	CopiesLimit = time.Minute
+	// reviewEvery is how often a wait beyond CopiesWithin is looked at.
+	reviewEvery = time.Second
 )
 
 var errSlowDisk = errors.New("the disk has not synced in time")
@@ -29,6 +35,7 @@ type Shortfall struct {
 	Have, Want int
 	Disk       error // why the peer's own disk is not among them
 	Gone       bool  // the messages have left the peer's log, so that it can give them to no further neighbor
+	Slow       bool  // the missing copies were still on their way at CopiesLimit
 }
 
 func (s *Shortfall) Error() string { return fmt.Sprintf("%d of %d copies", s.Have, s.Want) }
@@ -47,8 +54,9 @@ type Request struct {
 	last  uint64 // the highest count
 
 	caller Caller
-	until  time.Time
-	own    *ticket // nil without a disk
+	until  time.Time // when the wait ends, unless the missing copies are on their way
+	limit  time.Time // when it ends in any case; zero if the caller has given up
+	own    *ticket   // nil without a disk
 	polls  []*replica.Poll
 }
 
@@ -112,10 +120,11 @@ func (r *Request) include(m *Receipt) {
 	r.runs = append(r.runs, run{replica.Range{Publisher: journal.Publisher(m.Origin), First: m.Seq, Last: m.Seq}, m.Origin, m.Repeated})
 }
 
-// Await has a caller answered within CopiesWithin: with nil, a *Shortfall or a *DiskError. Tend follows in the same turn.
+// Await has a caller answered within CopiesLimit: with nil, a *Shortfall or a *DiskError. Tend follows in the same turn.
 func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 	r.caller = caller
 	r.until = now.Add(CopiesWithin)
+	r.limit = now.Add(CopiesLimit)
 	if o.cfg.Disk != nil {
 		r.own = o.cfg.Disk.Borrow().ticket(r.Spans)
 		o.cfg.Disk.Return()
@@ -136,7 +145,10 @@ func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 }
 
 // Expire has the next Tend answer with the copies that there are.
-func (r *Request) Expire() { r.until = time.Time{} }
+func (r *Request) Expire() {
+	r.until = time.Time{}
+	r.limit = time.Time{}
+}
 
 // Tend answers callers and neighbors. The loop calls it in each turn, before it asks the core for its effects.
 func (o *Outbox) Tend(now time.Time) {
@@ -146,8 +158,10 @@ func (o *Outbox) Tend(now time.Time) {
 	}
 	o.settle(now)
 	o.deadline = o.core.Replicas().Ask(now, o.cfg.Disk != nil)
-	if len(o.requests) > 0 && (o.deadline.IsZero() || o.requests[0].until.Before(o.deadline)) {
-		o.deadline = o.requests[0].until
+	for _, r := range o.requests {
+		if o.deadline.IsZero() || r.until.Before(o.deadline) {
+			o.deadline = r.until
+		}
 	}
 }
 
@@ -164,9 +178,18 @@ func (o *Outbox) settle(now time.Time) {
 		if r.own != nil && r.own.err != nil && !errors.Is(r.own.err, ErrEvicted) && acks.Err() == nil { // the disk works again
 			r.own = acks.ticket(r.Spans)
 		}
-		decided, err := o.decide(r, !now.Before(r.until))
+		late := !now.Before(r.until)
+		coming := late && o.coming(now, r)
+		if coming && now.Before(r.limit) {
+			r.until = now.Add(min(reviewEvery, r.limit.Sub(now)))
+			late = false
+		}
+		decided, err := o.decide(r, late)
 		if !decided {
 			return false
+		}
+		if short, ok := errors.AsType[*Shortfall](err); ok {
+			short.Slow = coming && !r.limit.IsZero()
 		}
 		if r.own != nil && !r.own.done {
 			acks.Cancel(r.own)
@@ -177,6 +200,23 @@ func (o *Outbox) settle(now time.Time) {
 		r.caller.Answer(err)
 		return true
 	})
+}
+
+// coming reports whether a request lacks copies of neighbors, and enough of those have made progress lately.
+func (o *Outbox) coming(now time.Time, r *Request) (coming bool) {
+	needed := r.Copies
+	if r.own == nil && !o.cfg.Visitor || r.own != nil && r.own.err == nil {
+		needed--
+	}
+	onlyDisks := o.cfg.Disk != nil
+	for _, p := range r.polls {
+		lacking := needed - p.Copies(onlyDisks)
+		if o.core.Replicas().Coming(p, now.Add(-CopiesWithin), onlyDisks) < lacking {
+			return false
+		}
+		coming = coming || lacking > 0
+	}
+	return coming
 }
 
 // decide returns the answer to a request, if there is one yet. When it is late, there is.

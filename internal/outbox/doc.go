@@ -40,6 +40,7 @@
 //
 // The peer's own disk is a copy when the messages are synced, and all records that were added before the caller came. All callers
 // that wait at the same time share one sync. Package replica counts the neighbors' copies, which also stand in for a disk that fails.
+// A caller waits for them for [CopiesWithin] after their last progress, and for [CopiesLimit] in all.
 //
 // If one message of a batch has a key, the whole batch is written ahead, after all messages before it. A disk that fails holds
 // nothing up: then the batch is added out of its turn, and published without its sync.

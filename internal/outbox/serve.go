@@ -24,7 +24,11 @@ type promise struct {
 // serve tells the neighbors that ask which of their messages are safe here.
 func (o *Outbox) serve(now time.Time) {
 	o.keepPromises()
-	switch replicas := o.core.Replicas(); {
+	replicas := o.core.Replicas()
+	if !o.cfg.Visitor {
+		replicas.ReportProgress(now, o.core.Log())
+	}
+	switch {
 	case !replicas.Wanted():
 	case o.cfg.Visitor, o.closed, o.cfg.Disk == nil && now.Sub(o.started) < longRunning, o.diskErr() != nil:
 		replicas.Decline()

@@ -7,10 +7,12 @@
 //
 // # Notes
 //
-//	want  PUBLISHER LAST COUNT   tell me when you have these COUNT messages up to LAST
-//	holds PUBLISHER LAST COUNT   I have each of them, synced if I have a data folder
+//	want   PUBLISHER LAST COUNT   tell me when you have these COUNT messages up to LAST
+//	holds  PUBLISHER LAST COUNT   I have each of them, synced if I have a data folder
+//	behind AGE                    I have taken messages in the last second, and the newest is this old
 //
-// COUNT travels in the place of a note's age. Earlier releases ignore both kinds, so they relay and never count.
+// COUNT travels in the place of a note's age. Releases before 0.5 ignore all three, so they relay and never count.
+// Release 0.5 never says behind, so a caller does not wait longer for it.
 //
 // # Rules
 //

@@ -9,6 +9,9 @@ import (
 // askEvery is how often an open question is repeated: longer than most syncs of an SD card, and short beside a caller's patience.
 const askEvery = 250 * time.Millisecond
 
+// askAtLeastEvery is how often an old one is. The pause grows with its age, since questions take room on a slow line too.
+const askAtLeastEvery = time.Second
+
 // askAllEvery is after how many questions all neighbors are asked again, to see which are the quickest.
 const askAllEvery = 64
 
@@ -17,6 +20,7 @@ type Poll struct {
 	Range
 	needed  int // how many neighbors
 	holders []*link
+	began   time.Time // when it was first asked
 	askAt   time.Time // zero if it is new
 	ended   bool
 }
@@ -68,10 +72,11 @@ func (s *State) Ask(now time.Time, onlyDisks bool) (next time.Time) {
 		case p.askAt.IsZero():
 			fresh = append(fresh, p.Range)
 			needed = max(needed, p.needed)
+			p.began = now
 			p.askAt = now.Add(askEvery)
 		case s.changed || !now.Before(p.askAt):
 			s.askAll(p.Range, p.holders, onlyDisks)
-			p.askAt = now.Add(askEvery)
+			p.askAt = now.Add(min(max(now.Sub(p.began)/16, askEvery), askAtLeastEvery))
 		}
 		if next.IsZero() || p.askAt.Before(next) {
 			next = p.askAt

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	noteWant  wire.NoteKind = "want"
-	noteHolds wire.NoteKind = "holds"
+	noteWant   wire.NoteKind = "want"
+	noteHolds  wire.NoteKind = "holds"
+	noteBehind wire.NoteKind = "behind"
 )
 
 // Range is the messages of a publisher from First to Last.
@@ -27,11 +28,14 @@ func (r Range) covers(other Range) bool {
 type link struct {
 	conn    wire.Conn
 	addr    netip.AddrPort
+	asks    bool // it takes notes, so it may wait for copies
 	askable bool // it takes notes, and stays
 	saves   bool
 	down    bool
 	quick   bool        // its answer has been needed since all were last asked
 	notes   []wire.Note // to be sent
+
+	progressAt time.Time // when it last said that it is working off a backlog
 
 	wants    []want
 	lookups  uint64    // messages that its wants have cost
@@ -52,6 +56,7 @@ type State struct {
 	polls   []*Poll
 	asked   uint64 // new questions
 	changed bool   // a neighbor has become worth asking
+	report  report
 }
 
 func (s *State) link(conn wire.Conn) *link {
@@ -83,18 +88,21 @@ func (s *State) TakeNote(now time.Time, conn wire.Conn, note wire.Note) (ours bo
 	switch l := s.link(conn); {
 	case l == nil:
 	case note.Kind == wire.NoteCan:
+		l.asks = true
 		l.askable = l.addr.IsValid() && note.Count&wire.CanOnlyVisit == 0
 		s.changed = true
 	case note.Kind == wire.NoteDisk:
 		l.saves = note.Count > 0
 		s.changed = true
+	case note.Kind == noteBehind:
+		l.progressAt = now
 	case count == 0 || count > note.Count: // no range
 	case note.Kind == noteWant:
 		s.onWant(now, l, r)
 	case note.Kind == noteHolds:
 		s.onHolds(l, r)
 	}
-	return note.Kind == noteWant || note.Kind == noteHolds
+	return note.Kind == noteWant || note.Kind == noteHolds || note.Kind == noteBehind
 }
 
 // Sends hands over the notes that are due. They are good until send returns.

@@ -94,6 +94,10 @@ func (c *Client) Health(ctx context.Context) (warning string, err error) {
 const maxAnswer = 4 << 20
 
 func (c *Client) do(ctx context.Context, method, path string, header http.Header, body io.Reader) ([]byte, error) {
+	return c.doBy(ctx, &c.http, method, path, header, body)
+}
+
+func (c *Client) doBy(ctx context.Context, client *http.Client, method, path string, header http.Header, body io.Reader) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
 		return nil, err
@@ -101,7 +105,7 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 	if header != nil {
 		req.Header = header
 	}
-	resp, err := c.http.Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		return nil, c.unanswered(err)
 	}

@@ -86,7 +86,10 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 		WroteHeaders:         func() { sent.Store(true) },
 		GotFirstResponseByte: func() { sent.Store(false) },
 	})
-	body, err := c.do(ctx, http.MethodPost, path, header, bytes.NewReader(post.Text))
+	ctx, stop := c.whilePeerAnswers(ctx)
+	defer stop()
+	patient := http.Client{Transport: c.http.Transport, Timeout: postFor}
+	body, err := c.doBy(ctx, &patient, http.MethodPost, path, header, bytes.NewReader(post.Text))
 	if err != nil && sent.Load() {
 		err = fmt.Errorf("%w; %s may still arrive", err, what)
 	}

@@ -85,7 +85,7 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 			err = stopped
 		}
 		cancel()
-		if unsaved = s.sync(ctx, r, accepted...); unsaved != nil {
+		if unsaved = s.sync(ctx, r, kind.Copies, accepted...); unsaved != nil {
 			done = before
 		}
 	}

@@ -85,7 +85,7 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		fail(w, statusOf(err), "not published: "+err.Error())
 		return
 	}
-	if err := s.sync(ctx, r, receipt); err != nil {
+	if err := s.sync(ctx, r, post.Copies, receipt); err != nil {
 		unacknowledged{Messages: 1}.fail(w, err, retryAdvice(&post))
 		return
 	}
@@ -148,7 +148,7 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 		batch.Warning = publishWarning(r, &post, "last line")
 	}
 	if batch.Count > 0 && !batch.Transient {
-		if err := s.sync(ctx, r, unsynced...); err != nil {
+		if err := s.sync(ctx, r, post.Copies, unsynced...); err != nil {
 			unacknowledged{Messages: batch.Count}.fail(w, err, someLines(batch.Count)+"; a retry may repeat them, unlike one of an import with keys")
 			return
 		}
@@ -157,7 +157,11 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // sync waits until messages are acknowledged. It has syncFor more than publishing had, which may have used up its own time.
-func (s *Server) sync(publishing context.Context, r *http.Request, receipts ...node.Receipt) error {
+// A wait for the copies of neighbors has the node's limits instead.
+func (s *Server) sync(publishing context.Context, r *http.Request, copies int, receipts ...node.Receipt) error {
+	if cmp.Or(copies, s.node.Copies()) > 1 {
+		return s.node.Await(r.Context(), receipts...)
+	}
 	deadline, _ := publishing.Deadline()
 	ctx, cancel := context.WithDeadlineCause(r.Context(), deadline.Add(syncFor), errSlowDisk)
 	defer cancel()

@@ -26,6 +26,7 @@ type CopiesError struct {
 	Gone bool
 
 	disks    bool   // only those count
+	slow     bool   // the copies were still on their way
 	cause    error  // of the node's own disk, or of the context
 	obstacle string // what keeps the node from a link
 }
@@ -44,6 +45,8 @@ func (e *CopiesError) remedy() string {
 	switch {
 	case e.Gone:
 		return "it has left this peer's log, so it gets no more (see --retain and --retain-bytes)"
+	case e.slow:
+		return fmt.Sprintf("the neighbors are still behind after %v: send less, or give them a faster line or disk", outbox.CopiesLimit)
 	case e.obstacle != "":
 		return e.obstacle
 	case e.disks:
@@ -64,7 +67,8 @@ func (n *Node) sendWaits(p *Post) bool { return !p.Async && cmp.Or(p.Copies, n.c
 // This node and its neighbors count. With Config.Data only synced disks do, and while this node's own fails, a neighbor's takes
 // its place, except for a message with a key. Without a folder, a node that is SendOnly or ShortLived does not count itself.
 //
-// It waits for neighbors for five seconds at most. The error is a *CopiesError, or one of those of [Node.SyncMessages].
+// It waits for neighbors for five seconds, and for up to a minute while they are working off a backlog, as behind a slow line.
+// The error is a *CopiesError, or one of those of [Node.SyncMessages].
 func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 	q := &n.outgoing
 	q.mu.Lock()
@@ -115,12 +119,12 @@ func (w *copiesWaiter) Answer(err error) {
 		w.done <- withRemedy(err)
 		return
 	}
-	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, disks: n.Saves(), cause: context.Cause(w.ctx), obstacle: n.obstacle()}
+	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: n.Saves(), cause: context.Cause(w.ctx), obstacle: n.obstacle()}
 	if e.cause == nil && short.Disk != nil {
 		e.cause = notSaved(short.Disk)
 	}
 	if !errors.Is(w.ctx.Err(), context.Canceled) && !n.cfg.SendOnly && !n.cfg.ShortLived { // a visitor has only its caller to tell
-		n.shortfalls = shortfalls{n.shortfalls.count + 1, e, n.clock.now()}
+		n.shortfalls.add(e, n.clock.now())
 		n.warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
 	}
 	w.done <- &e
@@ -129,8 +133,18 @@ func (w *copiesWaiter) Answer(err error) {
 // shortfalls is the loop's account of senders that have got too few copies.
 type shortfalls struct {
 	count uint64
+	slow  uint64 // how many of them have waited until the limit
 	last  CopiesError
 	at    time.Time // of the last; zero if a later sender has got as many
+}
+
+func (s *shortfalls) add(e CopiesError, now time.Time) {
+	s.count++
+	if e.slow {
+		s.slow++
+	}
+	s.last = e
+	s.at = now
 }
 
 func (s *shortfalls) addTo(status *Status, now time.Time) {

@@ -37,6 +37,7 @@ func (n *Node) onTransient(m *Message) {
 func (n *Node) addServiceLimits(limits map[string]uint64) {
 	own := map[string]uint64{"asks": n.asks.refused.Load(), "members": n.asks.whoDeclined, "presence-watch": n.present.overruns}
 	own["copies"] = n.shortfalls.count
+	own["slow-copies"] = n.shortfalls.slow
 	own["import-keys"] = n.outgoing.forgottenBulkKeys()
 	own["wants"] = n.mesh.Replicas().Dropped
 	for _, counts := range []map[string]uint64{own, n.present.state.Limits()} {
