@@ -26,12 +26,12 @@ expect:
 // nodeRunFolders has today's lab read what the release wrote about nodes for Maelstrom's protocol: a run that passed, and one whose
 // node crashed. Nothing in their verdicts may get lost, and each must compare with a run of today.
 func nodeRunFolders(t *testing.T, old, current build) {
-	needPython(t)
+	python := needPython(t)
 	scenario := filepath.Join(t.TempDir(), "line.yaml")
 	must(t, os.WriteFile(scenario, []byte(nodesScenario), 0o600))
 	run := func(b build, class string, wantExit int) (folder string) {
 		folder = t.TempDir()
-		node := fmt.Sprintf("python3 -S '%s' %s", filepath.Join(old.source, "lab", "testdata", "nodes.py"), class)
+		node := fmt.Sprintf("'%s' -S '%s' %s", python, filepath.Join(old.source, "lab", "testdata", "nodes.py"), class)
 		cmd := command(b.lab, "run", scenario, "--node", node, "--out", folder)
 		if said, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != wantExit {
 			t.Fatalf("%s: %v, want the exit code %d\n%s", cmd, err, wantExit, said)
@@ -71,13 +71,15 @@ func compact(t *testing.T, text []byte) json.RawMessage {
 	return b.Bytes()
 }
 
-func needPython(t *testing.T) {
+// needPython returns the interpreter itself. A version manager's wrapper takes longer to start than a node.
+func needPython(t *testing.T) string {
 	const why = "it needs python3"
-	if _, err := exec.LookPath("python3"); err == nil {
-		return
-	}
-	if os.Getenv("CI") != "" {
+	path, err := exec.Command("python3", "-c", "import sys; print(sys.executable, end='')").Output()
+	if err != nil && os.Getenv("CI") != "" {
 		t.Fatal("not skipped, since this is CI: " + why)
 	}
-	t.Skip(why)
+	if err != nil {
+		t.Skip(why)
+	}
+	return string(path)
 }
