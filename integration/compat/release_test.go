@@ -98,14 +98,14 @@ func withMQTT(t *testing.T, old, current build) {
 }
 
 func withIndexes(t *testing.T, old, current build) {
-	bothWays(t, "MQTT sessions and wills in one mesh", old, current, func(t *testing.T, dies, survives build) {
+	backNightly(t, "MQTT sessions and wills in one mesh", old, current, func(t *testing.T, dies, survives build) {
 		mqttCrossesReleases(t, dies, survives, "$hearsay/client/+/+")
 	})
 	withValueFiles(t, old, current)
-	bothWays(t, "indexes", old, current, indexesAreUsed)
-	bothWays(t, "a log is copied from the disk", old, current, aLogIsCopied)
+	backNightly(t, "indexes", old, current, indexesAreUsed)
+	backNightly(t, "a log is copied from the disk", old, current, aLogIsCopied)
 	bothWays(t, "named readers", old, current, namedReadersCross)
-	bothWays(t, "MQTT records of a killed peer", old, current, mqttRecordsOpen)
+	backNightly(t, "MQTT records of a killed peer", old, current, mqttRecordsOpen)
 	bothWays(t, "copies", old, current, copiesCross)
 	beside(t, "run folders of nodes", func(t *testing.T) { nodeRunFolders(t, old, current) })
 }
@@ -141,6 +141,16 @@ func beside(t *testing.T, name string, check func(t *testing.T)) {
 func bothWays(t *testing.T, name string, old, current build, check func(t *testing.T, from, to build)) {
 	beside(t, name+" from the release", func(t *testing.T) { check(t, old, current) })
 	beside(t, name+" from today", func(t *testing.T) { check(t, current, old) })
+}
+
+// backNightly is bothWays for a slow check: a landing waits only for the upgrade.
+func backNightly(t *testing.T, name string, old, current build, check func(t *testing.T, from, to build)) {
+	bothWays(t, name, old, current, func(t *testing.T, from, to build) {
+		if from == current {
+			nightly.Only(t)
+		}
+		check(t, from, to)
+	})
 }
 
 // unpack returns a folder with the files of a commit.
