@@ -19,6 +19,7 @@ func (n *Node) fill(s *Subscription) {
 	missed := s.reader.Losses().Missed
 	s.mu.Unlock()
 	if s.reader.Ended(n.mesh.Log()) {
+		s.noteIncomplete(s.reader.Incomplete())
 		s.end(io.EOF)
 	}
 	if first {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/lack"
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/lag"
 	"hearsay/peer/journal"
@@ -39,7 +40,8 @@ type ListenOptions struct {
 	// Since begins with what was published since then. It takes the place of History, and Position takes its place.
 	Since time.Time
 	// Until ends the subscription behind what was published until then, and ToEnd behind what the node has now. Next then
-	// returns io.EOF, and the position lies before all later messages.
+	// returns io.EOF, and the position lies before all later messages. It first waits for those that the neighbors have and the
+	// node lacks. [Subscription.Incomplete] then says whether some may be missing all the same.
 	Until time.Time
 	ToEnd bool
 
@@ -95,6 +97,9 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		s.alone = n.mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.mesh.Log().Forgotten()
 		s.progress.confirms = options.Confirms
+		if s.reader.Incomplete() == lack.Expired { // other causes are known only at the end
+			s.noteIncomplete(lack.Expired)
+		}
 		if wait := s.reader.EndsIn(); wait > 0 {
 			s.ending = time.AfterFunc(wait, func() { n.tell(n.mesh.Log().Advance) })
 		}

@@ -35,6 +35,8 @@ type Member struct {
 	Disk *MemberDisk `json:"disk,omitempty"`
 	// Behind is how many messages the peer knows of and does not have yet.
 	Behind uint64 `json:"behind"`
+	// State says whether it has caught up. It is empty for a peer of a release before 0.6.0.
+	State LogState `json:"state,omitempty"`
 }
 
 // MemberDisk tells of a member's data folder.
@@ -143,6 +145,7 @@ func (n *Node) describe(now time.Time) whoAnswer {
 	answer := whoAnswer{Member: Member{
 		ID: s.ID, Name: s.Name, Addr: n.ownAddr().String(), Release: cmp.Or(n.cfg.Release, "v"+release.Number),
 		Keys: n.cfg.Keys.Fingerprints(), UptimeMS: s.UptimeMS, Behind: s.Messages.Missing + s.Messages.Awaited,
+		State: s.Messages.State,
 	}}
 	if s.Disk != nil {
 		answer.Disk = &MemberDisk{Bytes: s.Disk.Bytes + s.Disk.ValueBytes, Failing: s.Disk.Failing}

@@ -88,6 +88,7 @@ type Node struct {
 	watch     watch
 	changes   meshChanges
 	company   company
+	states    stateWatch
 	evidence  evidence
 	checkups  checkups
 	asks      asks

@@ -73,13 +73,15 @@ type KnownStatus struct {
 
 // MessageStatus counts messages since the start.
 type MessageStatus struct {
+	State LogState `json:"state"` // complete if it has what its neighbors have, loading while it catches up, or alone
+
 	Published  uint64 `json:"published"`  // Messages of this peer
 	Delivered  uint64 `json:"delivered"`  // Messages of others that were published since it started. With --history, older ones too
 	Duplicates uint64 `json:"duplicates"` // Copies received beyond the first
 	History    uint64 `json:"history"`    // Older messages that it has backfilled
 	Relayed    uint64 `json:"relayed"`    // Copies sent
 	Missing    uint64 `json:"missing"`    // Messages since its start that it knows of, and that may still come
-	Awaited    uint64 `json:"awaited"`    // Older messages that may still come. The backfill is complete at 0
+	Awaited    uint64 `json:"awaited"`    // Older messages that may still come. At least 1 while the state is loading, or a restarted peer looks for its neighbors
 	Retained   uint64 `json:"retained"`   // Messages in its log
 	Lost       uint64 `json:"lost"`       // Messages since its start that will not come
 	Grafts     uint64 `json:"grafts"`     // Times that it requested messages which the tree did not bring
@@ -238,6 +240,7 @@ func (s *selfTest) word(multicast bool) string {
 func messageStatus(m *mesh.Status) MessageStatus {
 	t := &m.Tree
 	return MessageStatus{
+		State:     LogState(m.State),
 		Published: t.Published, Delivered: t.Delivered, Duplicates: t.Duplicates, History: t.History, Relayed: t.Relayed,
 		Missing: t.Missing, Awaited: t.Awaited, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
 		Grafts: t.Grafts, Prunes: t.Prunes, Delays: t.Delays,

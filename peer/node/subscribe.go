@@ -61,7 +61,7 @@ var gapWarnings = map[journal.GapCause]string{
 }
 
 // Subscription is the messages delivered since it began, in order. Next, All, Buffered and Position belong to its reader:
-// one goroutine at a time may call them. Any goroutine may call Missed, Gaps, Losses and Close.
+// one goroutine at a time may call them. Any goroutine may call Missed, Gaps, Losses, Incomplete and Close.
 type Subscription struct {
 	node      *Node
 	alone     bool   // see Alone
@@ -75,6 +75,8 @@ type Subscription struct {
 	err    error
 	wake   chan struct{}
 	losses chan struct{} // holds a token when Missed or Gaps has risen
+
+	incomplete Warning // see Incomplete; under mu
 
 	warnAt uint64 // at how many missed messages the log is told again; of the loop alone
 	noRoom uint64 // Node.noRoom, when the reader began or was last warned of

@@ -1,0 +1,58 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+
+	"hearsay/internal/lack"
+)
+
+// findNeighbor is the remedy for a peer that has no neighbor, and has seen no reason.
+const findNeighbor = "if there should be one, start it, or run `peer doctor`"
+
+// Incomplete says why a read by time may lack messages, and is nil if it is whole. That is final once Next has returned io.EOF.
+// Until then, and without an end, only expired is known. Any goroutine may call it. The causes are:
+//
+//	expired    ListenOptions.Since is older than the retention
+//	lost       the reader was told of missed messages, or of a gap
+//	alone      the node has no neighbor, so it cannot know what it lacks
+//	unreached  a peer that may have some of the messages is out of reach
+//	disk       the neighbors have more, and the node's disk takes nothing
+func (s *Subscription) Incomplete() *Warning {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.incomplete.Cause == "" {
+		return nil
+	}
+	return new(s.incomplete)
+}
+
+// noteIncomplete keeps what the reader knows, for Incomplete. The loop calls it.
+func (s *Subscription) noteIncomplete(cause lack.Cause) {
+	warning := s.node.explainIncomplete(cause)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.incomplete = warning
+}
+
+func (n *Node) explainIncomplete(cause lack.Cause) Warning {
+	w := Warning{Cause: string(cause)}
+	switch cause {
+	case lack.Expired:
+		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", days(n.cfg.Retain))
+		w.Remedy = "begin at a later time, or raise --retain on all peers"
+	case lack.Lost:
+		w.Text = "messages were gone before they could be read"
+		w.Remedy = "the peer's log says why; see --retain and --retain-bytes"
+	case lack.NoNeighbor:
+		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
+		w.Remedy = cmp.Or(n.obstacle(), findNeighbor)
+	case lack.Unreached:
+		w.Text = "a peer that may have some of the messages is out of reach"
+		w.Remedy = "read again when it is back; `peer members` lists the peers in reach"
+	case lack.DiskStalled:
+		w.Text = "the neighbors have messages that the peer cannot copy, since its disk is full, broken or stalled"
+		w.Remedy = "read at another peer, or mend the disk (`peer health`)"
+	}
+	return w
+}

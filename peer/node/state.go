@@ -1,0 +1,94 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// LogState says whether a peer has the messages of the peers that it can reach.
+type LogState string
+
+// The states of a log.
+const (
+	LogLoading  LogState = "loading"  // it lacks messages or values that may still come, or has yet to hear from a neighbor
+	LogComplete LogState = "complete" // it has what its neighbors have
+	LogAlone    LogState = "alone"    // it has no neighbor, so it cannot know what it lacks
+)
+
+// stateEvery is how often the state is worked out while it is watched. That takes a look at every publisher.
+const stateEvery = 250 * time.Millisecond
+
+// WatchState returns a channel that receives LogAlone when the node loses its last neighbor, or at once if it has none, and then
+// LogComplete when it has caught up again. In between, readers lack what other peers publish. A value that was not received is
+// replaced by the next. The channel is closed when the context or the node ends.
+func (n *Node) WatchState(ctx context.Context) <-chan LogState {
+	w := &stateWatcher{states: make(chan LogState, 1), told: LogComplete}
+	if err := n.call(ctx, func(time.Time) { n.addStateWatcher(w) }); err != nil {
+		close(w.states)
+		return w.states
+	}
+	go func() {
+		select {
+		case <-ctx.Done():
+		case <-n.stop:
+		}
+		_ = n.call(context.Background(), func(time.Time) { n.states.remove(w) }) // a node that has stopped sends no more
+		close(w.states)
+	}()
+	return w.states
+}
+
+// stateWatch is the loop's list of the calls of WatchState. The zero value has none.
+type stateWatch struct {
+	watchers []*stateWatcher
+	planned  bool // a look at the state
+}
+
+type stateWatcher struct {
+	states chan LogState
+	told   LogState // LogAlone or LogComplete
+}
+
+func (n *Node) addStateWatcher(w *stateWatcher) {
+	n.states.watchers = append(n.states.watchers, w)
+	n.lookAtState()
+}
+
+func (s *stateWatch) remove(w *stateWatcher) {
+	s.watchers = slices.DeleteFunc(s.watchers, func(other *stateWatcher) bool { return other == w })
+}
+
+// lookAtState tells the watchers of a change, and plans the next look.
+func (n *Node) lookAtState() {
+	s := &n.states
+	if len(s.watchers) == 0 || n.leaving {
+		return
+	}
+	state := LogState(n.mesh.Account().State)
+	for _, w := range s.watchers {
+		w.tell(state)
+	}
+	if s.planned {
+		return
+	}
+	s.planned = true
+	time.AfterFunc(stateEvery, func() {
+		n.tell(func(time.Time) {
+			s.planned = false
+			n.lookAtState()
+		})
+	})
+}
+
+func (w *stateWatcher) tell(state LogState) {
+	if state == LogLoading || state == w.told {
+		return
+	}
+	w.told = state
+	select {
+	case <-w.states:
+	default:
+	}
+	w.states <- state
+}

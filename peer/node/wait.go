@@ -1,0 +1,98 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/peer/internal/unanswered"
+)
+
+// The pause between two looks of a wait doubles from the first to the longest. Most waits are over after one round trip.
+const (
+	waitPauseFirst   = 5 * time.Millisecond
+	waitPauseLongest = stateEvery
+)
+
+var errNoLog = errors.New("a node with SendOnly keeps no log of other peers' messages: use Flush, or start it without SendOnly")
+
+// WaitOptions are those of [Node.WaitCaughtUp] and [Node.WaitHandedOver].
+type WaitOptions struct {
+	// AllowAlone also ends WaitCaughtUp once the node has looked for other peers, and knows of none. It is for a site with one peer.
+	AllowAlone bool
+	// Progress is called at once, then a few times a second, and with Done at the end. It runs on the caller's goroutine, and may be nil.
+	Progress func(WaitProgress)
+}
+
+// WaitProgress says how far a wait has come.
+type WaitProgress struct {
+	Done bool `json:"done"`
+	// Left is how many messages are known to be still to copy.
+	Left uint64 `json:"left"`
+	// Holder is the name of the neighbor that takes over, in a wait for a handover. It is empty if there is none.
+	Holder string `json:"holder,omitempty"`
+	// Cause is why the wait goes on: copying, alone, disk-failing or values-overflowed; for a handover copying, alone, no-disk,
+	// keeps-less, disk-behind or older-release. It is empty with Done.
+	Cause string `json:"cause,omitempty"`
+	// Text says all that in words, and Remedy what to do if it lasts.
+	Text   string `json:"text"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// WaitCaughtUp returns once this node has all messages and values that its neighbors had at the call, with Config.Data on its disk.
+// It cannot know of peers that are out of reach. The error is the context's, or ErrClosed. Use errors.Is: a deadline comes with the
+// cause and the remedy.
+func (n *Node) WaitCaughtUp(ctx context.Context, options WaitOptions) error {
+	return n.wait(ctx, options.Progress, func(now, since time.Time) WaitProgress {
+		return n.catchUpProgress(now, since, options.AllowAlone)
+	})
+}
+
+// WaitHandedOver returns once one neighbor holds all messages and values that this node had at the call, on a disk if this node has
+// Config.Data. The node's machine can then be retired, if its senders had stopped before. The errors are those of [Node.WaitCaughtUp].
+func (n *Node) WaitHandedOver(ctx context.Context, options WaitOptions) error {
+	return n.wait(ctx, options.Progress, n.handoverProgress)
+}
+
+// wait calls look on the loop until that is done.
+func (n *Node) wait(ctx context.Context, report func(WaitProgress), look func(now, since time.Time) WaitProgress) error {
+	if n.cfg.SendOnly {
+		return errNoLog
+	}
+	var since time.Time
+	var last WaitProgress
+	poll := func(now time.Time) {
+		if since.IsZero() {
+			n.outgoing.publish() // what the caller has just published counts
+			now = n.clock.now()
+			since = now
+		}
+		last = look(now, since)
+	}
+	for pause := waitPauseFirst; ; pause = min(2*pause, waitPauseLongest) {
+		if err := n.call(ctx, poll); err != nil {
+			return waitError(ctx, err, &last)
+		}
+		if report != nil {
+			report(last)
+		}
+		if last.Done {
+			return nil
+		}
+		select {
+		case <-time.After(pause):
+		case <-n.stop:
+			return ErrClosed
+		case <-ctx.Done():
+			return waitError(ctx, context.Cause(ctx), &last)
+		}
+	}
+}
+
+// waitError adds the last progress to a deadline.
+func waitError(ctx context.Context, err error, last *WaitProgress) error {
+	if errors.Is(err, ErrClosed) || last.Cause == "" {
+		return err
+	}
+	return unanswered.Explain(ctx, func() string { return last.Text + "; " + last.Remedy })
+}

@@ -1,0 +1,123 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/internal/lack"
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/journal"
+)
+
+const (
+	// causeCopying is the cause of a wait that needs only time.
+	causeCopying = "copying"
+	allowTime    = "allow more time; if it does not get on, check the links (`peer status`)"
+)
+
+// catchUpProgress is one look of WaitCaughtUp.
+func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
+	overflowed := n.mesh.ValueState() == journal.ValuesOverflowed
+	if n.mesh.CaughtUp(now, since) && !overflowed {
+		return WaitProgress{Done: true, Text: "caught up with " + n.neighborNames(now)}
+	}
+	account := n.mesh.Account()
+	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
+	alone := account.State == lack.Alone
+	switch diskErr := n.diskFailure(); {
+	case alone && allowAlone && p.Left == 0:
+		return WaitProgress{Done: true, Text: "the peer has no neighbor to catch up with"}
+	case alone && allowAlone:
+		p.Cause = string(LogAlone)
+		p.Text = "the peer has no neighbor, but knows of a peer or of messages that it cannot reach"
+		p.Remedy = cmp.Or(n.obstacle(), "start that peer; if it is gone for good, allow ten minutes")
+	case alone:
+		p.Cause = string(LogAlone)
+		p.Text = "the peer has no neighbor, so it cannot know what it lacks"
+		p.Remedy = cmp.Or(n.obstacle(), findNeighbor)
+	case n.company.links == 0:
+		p.Text = "the peer is looking for neighbors"
+	case diskErr != nil:
+		p.Cause = "disk-failing"
+		p.Text = "messages cannot be saved: " + diskErr.Error()
+		p.Remedy = disk.Remedy(diskErr)
+	case overflowed:
+		p.Cause = "values-overflowed"
+		p.Text = "the peer has no room for all kept values"
+		p.Remedy = "give all peers the same --value-bytes"
+	case p.Left > 1: // 1 also stands for a number that is not known yet
+		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
+	case n.mesh.ValueState() == journal.ValuesLoading:
+		p.Text = "the peer is loading the kept values"
+	case n.Saves():
+		p.Text = "the peer waits for a neighbor's answer, or for its own disk"
+	default:
+		p.Text = "the peer waits for a neighbor's answer"
+	}
+	return p
+}
+
+// handoverProgress is one look of WaitHandedOver.
+func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
+	handover := n.mesh.HandOver(now, since)
+	p := WaitProgress{Done: handover.Done, Left: handover.Lacks}
+	if c := n.conns[handover.Holder]; c != nil {
+		p.Holder = c.name
+	}
+	holder := cmp.Or(p.Holder, "a neighbor")
+	if p.Done {
+		p.Text = "handed over to " + holder
+		return p
+	}
+	switch handover.Obstacle {
+	case lack.NobodyThere:
+		p.Cause = string(LogAlone)
+		p.Text = "the peer has no neighbor that could take over"
+		p.Remedy = cmp.Or(n.obstacle(), "start the peer that replaces it; if that runs, run `peer doctor`")
+	case lack.NoDisk:
+		p.Cause = "no-disk"
+		p.Text = "no neighbor has a data folder"
+		p.Remedy = "start one of them with --data"
+	case lack.KeepsLess:
+		p.Cause = "keeps-less"
+		p.Text = "the neighbors' limits are too small for this peer's log"
+		p.Remedy = "give one of them this peer's --retain, --retain-bytes and --value-bytes"
+	case lack.DiskBehind:
+		p.Cause = "disk-behind"
+		p.Text = holder + " has not saved everything yet"
+		p.Remedy = "allow more time, and check its disk (`peer members`)"
+	case lack.OlderRelease:
+		p.Cause = "older-release"
+		p.Text = "the neighbors are of a release before 0.6.0, and cannot say what they hold"
+		p.Remedy = "upgrade one of them"
+	default:
+		p.Cause = causeCopying
+		p.Text = holder + " has yet to confirm what it holds"
+		p.Remedy = allowTime
+		if p.Left > 0 {
+			p.Text = fmt.Sprintf("%s lacks %d of this peer's messages", holder, p.Left)
+		}
+	}
+	return p
+}
+
+// neighborNames lists the neighbors for a sentence.
+func (n *Node) neighborNames(now time.Time) string {
+	var names []string
+	for _, link := range n.mesh.Status(now).Links {
+		names = append(names, link.Name)
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
+
+// diskFailure is why nothing is being saved. It is nil if the disk works, or if there is none.
+func (n *Node) diskFailure() error {
+	if !n.Saves() {
+		return nil
+	}
+	return n.store.writer.Status().Err
+}

@@ -1,0 +1,138 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+type waitMethod func(context.Context, WaitOptions) error
+
+// waitAMinute returns the last progress of a wait, and its error.
+func waitAMinute(t *testing.T, wait waitMethod, options WaitOptions) (last WaitProgress, err error) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	options.Progress = func(p WaitProgress) { last = p }
+	err = wait(ctx, options)
+	return last, err
+}
+
+func wantDone(t *testing.T, wait waitMethod, options WaitOptions, text string) {
+	t.Helper()
+	if last, err := waitAMinute(t, wait, options); err != nil || !last.Done || last.Cause != "" || last.Text != text {
+		t.Errorf("the wait ends with %+v (%v), want %q", last, err, text)
+	}
+}
+
+func wantHeldUp(t *testing.T, wait waitMethod, cause, remedy string) {
+	t.Helper()
+	last, err := waitAMinute(t, wait, WaitOptions{})
+	if !errors.Is(err, context.DeadlineExceeded) || last.Done || last.Cause != cause || !strings.Contains(err.Error(), remedy) {
+		t.Errorf("the wait ends with %+v (%v), want %s and %q", last, err, cause, remedy)
+	}
+}
+
+// startOn starts node i with the folder of a machine, and returns at once.
+func (l *lan) startOn(i int, m *machine) *testNode {
+	return l.start(i, uint64(time.Now().UnixNano()), m.configure)
+}
+
+func (n *testNode) sendSome(t *testing.T, count int) {
+	t.Helper()
+	for range count {
+		_, err := n.Send(t.Context(), Post{Topic: "orders", Text: make([]byte, 1000)})
+		must(t, err)
+	}
+}
+
+func TestANodeThatHasCaughtUpHasMessagesAndValues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, nil)
+		old := l.nodes[0]
+		_, err := old.Send(t.Context(), Post{Topic: "price", Keep: true, Text: []byte("1")})
+		must(t, err)
+		old.sendSome(t, 3000)
+		fresh := l.start(2, 1, nil)
+		if s := fresh.mustStatus().Messages; s.State != LogLoading || s.Awaited == 0 {
+			t.Errorf("at its start the node is %s, and awaits %d", s.State, s.Awaited)
+		}
+		wantDone(t, fresh.WaitCaughtUp, WaitOptions{}, "caught up with peer-1")
+		if s := fresh.mustStatus(); s.Messages.Retained != 3001 || s.Values.Count != 1 || s.Messages.State != LogComplete {
+			t.Errorf("then it has %+v and %d values", s.Messages, s.Values.Count)
+		}
+		list, err := old.Members(t.Context())
+		must(t, err)
+		for _, m := range list.Members {
+			if m.State != LogComplete || m.Behind != 0 {
+				t.Errorf("the member %+v", m)
+			}
+		}
+	})
+}
+
+func TestALoneNodeHasCaughtUpOnlyIfThatIsAllowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLAN(t, 1, 1, nil).nodes[0]
+		wantDone(t, n.WaitCaughtUp, WaitOptions{AllowAlone: true}, "the peer has no neighbor to catch up with")
+		wantHeldUp(t, n.WaitCaughtUp, "alone", "peer doctor")
+		wantHeldUp(t, n.WaitHandedOver, "alone", "replaces it")
+	})
+}
+
+func TestAllowAloneStillWaitsForANeighborThatIsThere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, nil)
+		l.nodes[0].sendSome(t, 10)
+		wantDone(t, l.start(2, 1, nil).WaitCaughtUp, WaitOptions{AllowAlone: true}, "caught up with peer-1")
+	})
+}
+
+func TestAHandoverNeedsANeighborWithAWorkingDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 0, nil)
+		old := l.startOn(1, newMachine(t))
+		l.start(2, 1, nil)
+		old.sendSome(t, 10)
+		wantHeldUp(t, old.WaitHandedOver, "no-disk", "--data")
+
+		disk := newMachine(t)
+		heir := l.startOn(3, disk)
+		disk.fail(syscall.ENOSPC, syscall.ENOSPC)
+		wantHeldUp(t, old.WaitHandedOver, "disk-behind", "check its disk")
+		wantHeldUp(t, heir.WaitCaughtUp, "disk-failing", "cannot be saved")
+
+		disk.fail(nil, nil)
+		wantDone(t, old.WaitHandedOver, WaitOptions{}, "handed over to peer-3")
+		if s := heir.mustStatus(); s.Messages.Retained != 10 || s.Disk.Unsynced != 0 {
+			t.Errorf("the holder has %d messages, and %d are not synced", s.Messages.Retained, s.Disk.Unsynced)
+		}
+	})
+}
+
+func TestAHandoverNeedsANeighborThatKeepsAsMuch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, nil)
+		l.nodes[0].sendSome(t, 3000)
+		l.start(2, 1, func(_ int, c *Config) { c.RetainBytes = MinRetainBytes })
+		wantHeldUp(t, l.nodes[0].WaitHandedOver, "keeps-less", "--retain-bytes")
+	})
+}
+
+func TestAWaitEndsWithItsNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, nil)
+		n := l.nodes[0]
+		time.AfterFunc(5*time.Second, func() { _ = n.Close() })
+		if err := n.WaitCaughtUp(t.Context(), WaitOptions{}); !errors.Is(err, ErrClosed) {
+			t.Errorf("the wait ends with %v", err)
+		}
+		sender := l.start(2, 1, func(_ int, c *Config) { c.SendOnly = true })
+		if err := sender.WaitHandedOver(t.Context(), WaitOptions{}); !errors.Is(err, errNoLog) {
+			t.Errorf("that of a sender ends with %v", err)
+		}
+	})
+}
