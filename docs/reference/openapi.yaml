@@ -7,7 +7,8 @@ info:
 
     It is served by TCP and on a Unix socket. The socket needs no key. By TCP, a keyed peer speaks TLS and admits only
     clients that hold a key of its mesh. Peers of releases without topics answer 404 to /publish, /publish/lines,
-    /subscribe and /values. Releases before 0.4.0 answer 404 to /import, /ask, /members and /presence.
+    /subscribe and /values. Releases before 0.4.0 answer 404 to /import, /ask, /members and /presence, and
+    those before 0.6.0 to the routes beneath /wait.
   license: {name: Apache 2.0, identifier: Apache-2.0}
 servers:
   - url: http://127.0.0.1:7070
@@ -246,6 +247,33 @@ paths:
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}
+  /wait/caught-up:
+    get:
+      operationId: waitCaughtUp
+      summary: Wait until the peer has all that its neighbors have now
+      parameters:
+        - $ref: "#/components/parameters/waitTimeout"
+        - $ref: "#/components/parameters/progress"
+        - {name: alone, in: query, description: Also succeed if the peer knows of no other, schema: {type: boolean, default: false}}
+      responses:
+        "200": {$ref: "#/components/responses/waited"}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
+        "504": {$ref: "#/components/responses/notDone"}
+  /wait/handed-over:
+    get:
+      operationId: waitHandedOver
+      summary: Wait until a neighbor holds all that the peer has now
+      parameters:
+        - $ref: "#/components/parameters/waitTimeout"
+        - $ref: "#/components/parameters/progress"
+      responses:
+        "200": {$ref: "#/components/responses/waited"}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
+        "504": {$ref: "#/components/responses/notDone"}
   /presence:
     post:
       operationId: announce
@@ -458,6 +486,16 @@ components:
       in: query
       description: Leave the position out of messages, and send it as a notice at most this often. At most 1h
       schema: {type: string, examples: [5s]}
+    waitTimeout:
+      name: timeout
+      in: query
+      description: How long to wait at most. Without it there is no limit
+      schema: {type: string, examples: [10m]}
+    progress:
+      name: progress
+      in: query
+      description: Answer at once, with a line each second. The last has done or error
+      schema: {type: boolean, default: false}
     lastEventID:
       name: Last-Event-ID
       in: header
@@ -520,6 +558,18 @@ components:
               - $ref: "#/components/schemas/Notice"
         text/event-stream:
           schema: {type: string}
+    waited:
+      description: The wait is done. With progress, the last line says whether it is
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Wait"}
+        application/x-ndjson:
+          schema: {$ref: "#/components/schemas/Wait"}
+    notDone:
+      description: The timeout has passed
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Wait"}
     badRequest:
       description: A bad parameter, topic, filter, header or position
       content: &error
@@ -655,6 +705,18 @@ components:
             bytes: {type: integer, format: int64}
             failing: {type: boolean}
         behind: {type: integer, format: int64, description: How many messages it knows of and does not have yet}
+        state: {type: string, enum: [loading, complete, alone], description: Whether it has caught up. Absent before release 0.6.0}
+    Wait:
+      type: object
+      required: [done, left, text]
+      properties:
+        done: {type: boolean}
+        left: {type: integer, format: int64, description: How many messages are known to be still to copy}
+        holder: {type: string, description: The neighbor that takes over}
+        cause: {type: string, description: Why the wait goes on. http.md lists the causes}
+        text: {type: string, description: The progress in words}
+        remedy: {type: string}
+        error: {type: string, description: Why the wait has ended before it was done}
     Token:
       type: object
       properties:
@@ -674,6 +736,10 @@ components:
         live: {type: boolean, description: The current values are complete. Only on /subscribe}
         alone: {type: boolean, description: "With live. The peer had no neighbor, and others may have newer values"}
         forgotten: {type: string, description: With live. A version above those of all deletions that the peer has forgotten}
+        state: {type: string, enum: [alone, complete], description: "The peer has no neighbor, or has caught up again"}
+        end: {type: boolean, description: until is reached}
+        incomplete: {type: string, description: "Why the read may lack messages: expired, lost, alone, unreached or disk. With end, and for expired also at the start"}
+        warning: {type: string, description: With incomplete. The cause in words and the remedy}
     Warning:
       type: object
       required: [cause, text, remedy]

@@ -26,13 +26,19 @@ const (
 
 var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
 
-// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap, Live or End.
+// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap, Live, State, Incomplete or End.
 type Line struct {
 	Message
 	// Live says that the current values are complete, and that changes follow.
 	Live bool `json:"live,omitempty"`
 	// End says that the stream has come to the end that was asked for.
 	End bool `json:"end,omitempty"`
+	// Incomplete is the cause for which a read by time may lack messages: see [node.Subscription.Incomplete]. It comes with End, and
+	// for expired also when the stream begins. Warning then has it in words, with the remedy. A peer before release 0.6.0 sends neither.
+	Incomplete string `json:"incomplete,omitempty"`
+	Warning    string `json:"warning,omitempty"`
+	// State says that the peer is alone, or has caught up again: see [node.Node.WatchState].
+	State node.LogState `json:"state,omitempty"`
 	// Forgotten comes with Live: see [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`
 	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.

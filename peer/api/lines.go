@@ -24,7 +24,7 @@ type lineWriter struct {
 
 // streamed are the types of the lines of such a stream.
 type streamed interface {
-	Message | Token | PresenceEvent
+	Message | Token | PresenceEvent | waitLine
 }
 
 func beginLines(w http.ResponseWriter, events bool) *lineWriter {

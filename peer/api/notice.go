@@ -21,6 +21,18 @@ type notifier struct {
 	events bool   // the stream is server-sent events
 	missed uint64 // as much of the subscription's as notices have told
 	gaps   uint64 // likewise
+	state  stateTeller
+}
+
+// writeNotice writes a line, or an event of this name. A write that fails makes the next flush fail.
+func writeNotice[T notice | windowNotice | stateNotice](w io.Writer, events bool, name string, line T) {
+	if events {
+		_, _ = io.WriteString(w, "event: "+name+"\ndata: ")
+	}
+	_ = NewEncoder(w).Encode(line)
+	if events {
+		_, _ = io.WriteString(w, "\n")
+	}
 }
 
 // tell writes a notice if there is a new loss, and reports whether the stream goes on.
@@ -37,18 +49,11 @@ func (n *notifier) tell(w http.ResponseWriter) bool {
 	n.gaps = gaps
 	rc := http.NewResponseController(w)
 	_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
-	// A write that fails makes Flush fail.
-	if n.events {
-		_, _ = io.WriteString(w, "event: loss\ndata: ")
-	}
-	_ = NewEncoder(w).Encode(news)
-	if n.events {
-		_, _ = io.WriteString(w, "\n")
-	}
+	writeNotice(w, n.events, "loss", news)
 	return rc.Flush() == nil
 }
 
-// untilLoss returns a context that also ends at the next loss. Once stop has returned, a later call sees all further losses.
+// untilLoss returns a context that also ends at the next loss, or change of the peer's state. Once stop has returned, a later call sees all further losses.
 func (n *notifier) untilLoss(parent context.Context) (ctx context.Context, stop func()) {
 	if n == nil {
 		return parent, func() {}
@@ -59,6 +64,9 @@ func (n *notifier) untilLoss(parent context.Context) (ctx context.Context, stop 
 		defer close(done)
 		select {
 		case <-n.sub.Losses():
+			cancel()
+		case state, open := <-n.state.changes:
+			n.state.received(state, open)
 			cancel()
 		case <-ctx.Done():
 		}

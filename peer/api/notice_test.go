@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,8 +41,12 @@ func TestNoticeComesWithoutAMessage(t *testing.T) {
 	plain, _ := stream(t, s, after)
 	lines, _ := stream(t, s, after+"&notices=true")
 	events, _ := stream(t, s, after+"&notices=true", "Accept", "text/event-stream")
-	if !lines.Scan() || lines.Text() != `{"gap":true}` {
-		t.Fatalf("the first line is %q", lines.Text())
+	var notices []string // the peer finds both at about the same time
+	for len(notices) < 2 && lines.Scan() {
+		notices = append(notices, lines.Text())
+	}
+	if slices.Sort(notices); !slices.Equal(notices, []string{`{"gap":true}`, `{"state":"alone"}`}) {
+		t.Fatalf("the first lines are %q", notices)
 	}
 	for events.Scan() && events.Text() != "event: loss" {
 	}

@@ -30,6 +30,9 @@ var parameters = map[string][]string{
 	"/members":  {"timeout"},
 	"/presence": {"name", "watch", "keepalive"},
 	"/values":   {"topic"},
+
+	"/wait/caught-up":   {"timeout", "progress", "alone"},
+	"/wait/handed-over": {"timeout", "progress"},
 }
 
 // noParameter is in the refusal of an unknown parameter, in every release. A client knows an earlier release by it.

@@ -162,6 +162,8 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("GET /values", s.values)
 	s.mux.HandleFunc("POST /ask", s.ask)
 	s.mux.HandleFunc("GET /members", s.members)
+	s.mux.HandleFunc("GET /wait/caught-up", s.waitCaughtUp)
+	s.mux.HandleFunc("GET /wait/handed-over", s.waitHandedOver)
 	s.mux.HandleFunc("POST /presence", s.announce)
 	s.mux.HandleFunc("GET /presence", s.presence)
 	if k := n.Keys(); k != nil && !s.onSocket() {

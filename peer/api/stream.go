@@ -20,7 +20,7 @@ type streamRequest struct {
 	node.ListenOptions
 	events     bool // server-sent events in place of JSON lines
 	blankLines bool // as keep-alive
-	notices    bool // of losses
+	notices    bool // of losses, and of the peer's state
 	progress   bool // it is told where it is, also without a message
 
 	// positions is the least time between two positions, which messages then lack. With zero each message has one.
@@ -136,6 +136,12 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	if events && warning != "" {
 		fmt.Fprintf(w, ": %s\n\n", warning)
 	}
+	var notices *notifier
+	if want.notices {
+		notices = &notifier{sub: sub, events: events, state: watchState(r.Context(), s.node)}
+		notices.tellExpired(w)
+		notices.tellState(w)
+	}
 	rc.Flush()
 	keepAlive := "" // an empty line would trip a reader of JSON lines that has not asked for it
 	if events {
@@ -143,10 +149,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	} else if want.blankLines {
 		keepAlive = "\n"
 	}
-	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, began: began}
-	if want.notices {
-		out.notices = &notifier{sub: sub, events: events}
-	}
+	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, began: began, notices: notices}
 	keepAliveAfter := cmp.Or(s.options.keepAlive, keepAliveEvery)
 	turn := keepAliveAfter
 	if want.progress || out.bare {
@@ -156,6 +159,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	positionDue := time.Now().Add(want.positions)
 	for due := time.Now().Add(keepAliveAfter); out.run(turn) && s.admits(r); {
 		rc.SetWriteDeadline(time.Now().Add(streamFor))
+		notices.tellState(w)
 		if !time.Now().Before(positionDue) {
 			out.progress.tellPosition(w)
 			positionDue = time.Now().Add(want.positions)

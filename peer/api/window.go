@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"time"
 
+	"hearsay/internal/lack"
 	"hearsay/peer/internal/moment"
 	"hearsay/peer/node"
 )
@@ -62,10 +63,30 @@ func (o *relay) end() {
 	o.notices.tell(o.w)
 	o.progress.tellLive(o.w)
 	o.progress.tellPosition(o.w)
-	switch {
-	case o.events:
-		_, _ = io.WriteString(o.w, "event: end\ndata: {\"end\":true}\n\n")
-	case o.notices != nil:
-		_, _ = io.WriteString(o.w, "{\"end\":true}\n")
+	if o.events || o.notices != nil {
+		last := windowNoticeOf(o.sub.Incomplete())
+		last.End = true
+		writeNotice(o.w, o.events, "end", last)
+	}
+}
+
+// windowNotice says that a read by time has ended, that it may lack messages, or both.
+type windowNotice struct {
+	End        bool   `json:"end,omitempty"`
+	Incomplete string `json:"incomplete,omitempty"`
+	Warning    string `json:"warning,omitempty"`
+}
+
+func windowNoticeOf(incomplete *node.Warning) windowNotice {
+	if incomplete == nil {
+		return windowNotice{}
+	}
+	return windowNotice{Incomplete: incomplete.Cause, Warning: incomplete.Text + "; " + incomplete.Remedy}
+}
+
+// tellExpired says at the start of a stream that its time has expired. The stream may have no end, or be resumed without its since.
+func (n *notifier) tellExpired(w io.Writer) {
+	if incomplete := n.sub.Incomplete(); incomplete != nil && incomplete.Cause == string(lack.Expired) {
+		writeNotice(w, n.events, "incomplete", windowNoticeOf(incomplete))
 	}
 }

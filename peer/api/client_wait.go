@@ -1,0 +1,58 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"hearsay/peer/internal/unanswered"
+	"hearsay/peer/node"
+)
+
+// WaitCaughtUp is [node.Node.WaitCaughtUp] at the peer. Progress comes about once a second. A peer of a release before 0.6.0 gives
+// an error that wraps [errors.ErrUnsupported].
+func (c *Client) WaitCaughtUp(ctx context.Context, options node.WaitOptions) error {
+	query := url.Values{}
+	if options.AllowAlone {
+		query.Set("alone", "true")
+	}
+	return c.wait(ctx, "/wait/caught-up", query, options.Progress)
+}
+
+// WaitHandedOver is [node.Node.WaitHandedOver] at the peer, in the way of [Client.WaitCaughtUp].
+func (c *Client) WaitHandedOver(ctx context.Context, options node.WaitOptions) error {
+	return c.wait(ctx, "/wait/handed-over", url.Values{}, options.Progress)
+}
+
+func (c *Client) wait(ctx context.Context, path string, query url.Values, report func(node.WaitProgress)) error {
+	query.Set("progress", "true")
+	l, err := c.open(ctx, http.MethodGet, path, query, nil, "")
+	if errors.Is(err, ErrNoRequests) {
+		return fmt.Errorf("the peer at %s is of a release before 0.6.0, and cannot say when it is done: upgrade it (%w)", c.where(), errors.ErrUnsupported)
+	}
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	var why string
+	for {
+		line, err := readLine[waitLine](l)
+		switch {
+		case err != nil && ctx.Err() != nil:
+			return unanswered.Explain(ctx, func() string { return why })
+		case err != nil:
+			return noAnswer{fmt.Errorf("the peer at %s has stopped answering: %w", c.where(), err)}
+		case line.Error != "":
+			return &Refusal{Status: http.StatusServiceUnavailable, text: fmt.Sprintf("the peer at %s: %s", c.where(), line.Error)}
+		}
+		if report != nil {
+			report(line.WaitProgress)
+		}
+		if line.Done {
+			return nil
+		}
+		why = line.Text + "; " + line.Remedy
+	}
+}
