@@ -51,6 +51,7 @@ type commands struct {
 
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
 	Health healthCmd `cmd:"" help:"Exit 0 if a running peer answers that it is well."`
+	Wait   waitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
 	Doctor doctorCmd `cmd:"" help:"Check this machine and the way to the mesh, with the flags of a peer. Exit 1 if something is wrong."`
 	Data   dataCmd   `cmd:"" help:"Look into a data folder, without starting a peer."`
 	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: ${name} keygen > mesh.key"`

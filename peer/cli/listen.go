@@ -42,6 +42,9 @@ type listenCmd struct {
 	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`
 	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
 
+	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may lack messages. Without it that is a warning."`
+	AllowAlone      bool `env:"-" help:"Accept a peer that has no neighbor, as at a site with one peer."`
+
 	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
 	MaxAttempts *int           `env:"-" help:"Give a message up after so many failed attempts, and go on. With --resume they count across restarts. Default: never." placeholder:"N"`
@@ -104,7 +107,7 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	case <-interrupted.Done():
 		err = c.waitForLast(done)
 	}
-	if _, short := errors.AsType[tooFewError](err); short {
+	if _, short := errors.AsType[tooFewError](err); short && !c.AllowAlone {
 		if client, absent := c.client(); absent == nil {
 			warnIfAlone(client, s, "it gets no messages of other peers")
 		}
@@ -124,9 +127,17 @@ func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 	case timedOut && c.Until != nil:
 		return fmt.Errorf("--until was not reached within --timeout %v; allow more time", *c.Timeout)
 	case stopped || isBrokenPipe(err):
-		return nil
+		return c.stoppedEarly()
 	}
 	return err
+}
+
+// stoppedEarly is the command's error after a signal, or when its output was closed.
+func (c *listenCmd) stoppedEarly() error {
+	if c.RequireComplete && c.Until != nil {
+		return errors.New("the read was stopped before --until, so it lacks messages; run it again")
+	}
+	return nil
 }
 
 // waitForLast waits for the reader after a signal. One that prints to a full pipe would never end.
@@ -138,7 +149,7 @@ func (c *listenCmd) waitForLast(done <-chan error) error {
 	case err := <-done:
 		return err
 	case <-time.After(flushFor):
-		return nil
+		return c.stoppedEarly()
 	}
 }
 
@@ -168,6 +179,8 @@ func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *sl
 		Log:     log,
 	}
 	cfg.NoTransient = c.NoTransient
+	cfg.RequireComplete = c.RequireComplete
+	cfg.AllowAlone = c.AllowAlone
 	if c.JSON {
 		cfg.Format = formatJSON
 	}

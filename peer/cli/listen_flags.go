@@ -28,6 +28,9 @@ func (c *listenCmd) checkWindow() (err error) {
 	if c.window, err = parseWindow(c.Since, c.Until); err != nil {
 		return err
 	}
+	if c.RequireComplete && c.Since == nil && c.Until == nil {
+		return usageError{errors.New("--require-complete is for a read by time: add --since or --until")}
+	}
 	begins := c.Since != nil || c.History || c.Current || c.Resume != ""
 	if c.Until != nil && !begins && c.window.until.Before(time.Now()) {
 		return usageError{errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}

@@ -52,3 +52,15 @@ func (l *locator) connect(at target) (consumer.Endpoint, error) {
 	l.last = consumer.Endpoint{Client: client, Address: cmp.Or(at.Socket, at.Via)}
 	return l.last, nil
 }
+
+// findSame is Find until that has succeeded, and then Relocate.
+func (l *locator) findSame() (consumer.Endpoint, error) {
+	if l.last.Client == nil {
+		return l.Find()
+	}
+	peer, err := l.Relocate()
+	if err != nil {
+		return peer, &consumer.AbsentError{Err: err}
+	}
+	return peer, nil
+}

@@ -47,11 +47,12 @@ func (c *membersCmd) Run(s *streams) error {
 }
 
 func membersTable(members []node.Member) []byte {
-	rows := [][]string{{"NAME", "ADDRESS", "RELEASE", "KEY", "UPTIME", "DISK", "BEHIND"}}
+	rows := [][]string{{"NAME", "ADDRESS", "RELEASE", "KEY", "UPTIME", "DISK", "BEHIND", "STATE"}}
 	for _, m := range members {
 		rows = append(rows, []string{
 			m.Name, m.Addr, m.Release, cmp.Or(strings.Join(m.Keys, ","), "none"),
 			uptimeText(time.Duration(m.UptimeMS) * time.Millisecond), diskText(m.Disk), strconv.FormatUint(m.Behind, 10),
+			cmp.Or(string(m.State), "-"),
 		})
 	}
 	return alignColumns(rows)

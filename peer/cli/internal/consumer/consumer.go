@@ -15,7 +15,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// errCounted ends a consumer that has had its --count, or has come to its --until.
+// errCounted ends a consumer that has had its --count, has come to its --until, or can no longer meet --require-complete.
 var errCounted = errors.New("all messages were read")
 
 // Config says what to read, and what to do with it.
@@ -36,6 +36,9 @@ type Config struct {
 	ToEnd bool      // end behind those that the peer has now
 	Name  string    // under which the mesh lists the reader
 
+	RequireComplete bool // a read that may lack messages is an error
+	AllowAlone      bool // a peer without a neighbor is no cause for that, nor for a warning
+
 	Store   bookmark.Store                            // prints, and keeps the position
 	Format  func(lines *bytes.Buffer, m *api.Message) // appends the line of a message
 	Command *Command                                  // runs for each message in place of Format; may be nil
@@ -52,6 +55,7 @@ type Consumer struct {
 	saved    string             // the position in the store
 	values   *valuesSeen
 	audit    audit
+	whole    completeness
 	reporter *reporter // of the present feed
 	expiry   *expiry   // of the message at hand
 	handler  *handler  // nil without a command
@@ -81,6 +85,7 @@ func New(cfg Config) (*Consumer, error) {
 	c.options.ToEnd = cfg.ToEnd
 	c.options.Name = cfg.Name
 	c.expiry = new(expiry)
+	c.whole = completeness{required: cfg.RequireComplete, allowAlone: cfg.AllowAlone, bounded: cfg.ToEnd || !cfg.Until.IsZero(), log: cfg.Log}
 	position, err := cfg.Store.Start()
 	if err != nil {
 		cfg.Log.Error("the resume file is damaged: messages since the last run may be missing", "file", cfg.Store.Path(), "err", err)
@@ -139,7 +144,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 		}
 		c.reporter.close()
 		if ended {
-			return err
+			return cmp.Or(err, c.whole.failure())
 		}
 		if err != nil {
 			return err
@@ -166,6 +171,11 @@ func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 		feed, err = c.conn.open(ctx, c.options)
 	}
 	c.audit.begin(c.options.Current)
+	if err == nil && c.cfg.RequireComplete {
+		if err = requireAccount(ctx, c.conn); err != nil {
+			feed.Close()
+		}
+	}
 	return feed, err
 }
 
@@ -200,8 +210,13 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 		case err != nil:
 			c.conn.lost(ctx, err)
 			return nil
-		case line.End:
-			return errCounted
+		case line.End || line.Incomplete != "":
+			c.whole.note(&line)
+			if line.End || c.whole.hopeless() {
+				return errCounted
+			}
+		case line.State != "":
+			c.whole.logState(line.State)
 		case line.ID != "":
 			c.expiry.at = line.Expires
 			err = c.take(ctx, &line.Message)
@@ -209,6 +224,10 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			err = c.live(&line)
 		case line.Missed > 0 || line.Gap:
 			c.warnOfLoss(&line.Message)
+			c.whole.noteLoss()
+			if c.whole.hopeless() {
+				return errCounted
+			}
 			if c.values.current && (!c.options.Current || c.options.CatchUp) { // changes may be among what is lost
 				if err := c.commit(); err != nil {
 					return err

@@ -14,6 +14,7 @@
 //	latest.go      --latest: whether a value is replaced
 //	expiry.go      the time to live of the message at hand
 //	since.go       --since, and its file FILE.since
+//	complete.go    whether a read by time is whole, and --require-complete
 //	report.go      tells the peer what was handled
 //	seen.go        the kept values that were handled, and their file FILE.values
 //	snapshot.go    where those and the peer's values disagree

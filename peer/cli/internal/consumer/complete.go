@@ -1,0 +1,92 @@
+package consumer
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"hearsay/internal/lack"
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+const (
+	mayLack = "the read may lack messages"
+	// lostWarning stands in for the peer's words, since a later feed does not know of an earlier one's loss.
+	lostWarning = "messages were gone before they could be read; the peer's log says why; see --retain and --retain-bytes"
+)
+
+var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot say whether a read is whole: upgrade it")
+
+// completeness is what all feeds of a run have said of messages that it may lack.
+type completeness struct {
+	required   bool // see Config.RequireComplete
+	allowAlone bool
+	bounded    bool // the read has an end
+	log        *slog.Logger
+
+	warning string // of the first cause, with its remedy; empty while the read is whole
+}
+
+// note takes a notice with End or Incomplete.
+func (c *completeness) note(line *api.Line) {
+	cause := lack.Cause(line.Incomplete)
+	if cause == "" || c.warning != "" || cause == lack.NoNeighbor && c.allowAlone {
+		return
+	}
+	c.warning = cmp.Or(line.Warning, line.Incomplete)
+	if cause == lack.NoNeighbor {
+		c.warning += "; if it is the only peer, add --allow-alone"
+	}
+	if !c.required {
+		c.log.Warn(mayLack+": "+c.warning, "incomplete", line.Incomplete)
+	}
+}
+
+// noteLoss takes a loss, which has a warning of its own.
+func (c *completeness) noteLoss() { c.warning = cmp.Or(c.warning, lostWarning) }
+
+// hopeless reports whether a read without an end must fail now. One with an end first gives all that there is.
+func (c *completeness) hopeless() bool { return !c.bounded && c.failure() != nil }
+
+// failure is the error of a read that ends now.
+func (c *completeness) failure() error {
+	if !c.required || c.warning == "" {
+		return nil
+	}
+	return fmt.Errorf("%s: %s", mayLack, c.warning)
+}
+
+// logState says that the peer is alone, or has caught up again. A read with an end says only what holds at that end.
+func (c *completeness) logState(state node.LogState) {
+	switch {
+	case c.bounded || c.allowAlone:
+	case state == node.LogAlone:
+		c.log.Warn("the peer has no neighbor, so no messages of other peers come; if there should be one, run `peer doctor`", "state", state)
+	case state == node.LogComplete:
+		c.log.Info("the peer has caught up with its neighbors", "state", state)
+	}
+}
+
+// requireAccount fails at a peer that would end a short read like a whole one.
+func requireAccount(ctx context.Context, conn *connection) error {
+	var data json.RawMessage
+	err := conn.call(ctx, func(peer *api.Client) (err error) {
+		data, err = peer.Status(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	var status struct{ Messages struct{ State node.LogState } }
+	if err := json.Unmarshal(data, &status); err != nil {
+		return fmt.Errorf("the peer's status: %w", err)
+	}
+	if status.Messages.State == "" {
+		return errCannotTell
+	}
+	return nil
+}

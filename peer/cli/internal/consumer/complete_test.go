@@ -1,0 +1,63 @@
+package consumer
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
+	const (
+		status      = `{"messages":{"state":"complete"}}`
+		olderStatus = `{"messages":{"awaited":0}}`
+		end         = `{"end":true}` + "\n"
+		endAlone    = `{"end":true,"incomplete":"alone","warning":"no neighbor"}` + "\n"
+		expired     = `{"incomplete":"expired","warning":"too old"}` + "\n"
+		endExpired  = `{"end":true,"incomplete":"expired","warning":"too old"}` + "\n"
+		missed      = `{"missed":3}` + "\n"
+		alone       = `{"state":"alone"}` + "\n"
+		caughtUp    = `{"state":"complete"}` + "\n"
+	)
+	a, b := message("a", "p1"), message("b", "p2")
+	bounded := Config{ToEnd: true}
+	strict := Config{ToEnd: true, RequireComplete: true}
+	strictWithoutEnd := Config{Since: time.Unix(1, 0), RequireComplete: true}
+	for name, test := range map[string]struct {
+		cfg             Config
+		feeds           []string
+		printed         string
+		logged, failure string // the log has the one once; empty is no warning, and no error
+	}{
+		"a whole read is silent":            {strict, []string{a + end, status}, "a ", "", ""},
+		"a short one warns":                 {bounded, []string{alone + a + endAlone}, "a ", "no neighbor", ""},
+		"it warns of one cause once":        {bounded, []string{expired + a + endExpired}, "a ", "too old", ""},
+		"the switch fails it, at its end":   {strict, []string{expired + a + endExpired, status}, "a ", "", "too old"},
+		"alone names the way out":           {strict, []string{a + endAlone, status}, "a ", "", "--allow-alone"},
+		"alone may be allowed":              {Config{ToEnd: true, RequireComplete: true, AllowAlone: true}, []string{a + endAlone, status}, "a ", "", ""},
+		"an expiry outlasts a reconnection": {strict, []string{expired + a, status, b + end, status}, "a b ", "trying again", "too old"},
+		"so does a loss":                    {strict, []string{missed + a, status, b + end, status}, "a b ", "missed=3", "were gone"},
+		"a count does not hide it":          {Config{ToEnd: true, RequireComplete: true, Count: 1}, []string{expired + a + b, status}, "a ", "", "too old"},
+		"without an end, an expiry warns":   {Config{Count: 1}, []string{expired + a}, "a ", "too old", ""},
+		"or fails at once":                  {strictWithoutEnd, []string{expired + a, status}, "", "", "too old"},
+		"as a loss does":                    {strictWithoutEnd, []string{a + missed + b, status}, "a ", "missed=3", "were gone"},
+		"an earlier release cannot tell":    {strict, []string{a + end, olderStatus}, "", "", "upgrade it"},
+		"a reader logs that it is alone":    {Config{Count: 1}, []string{alone + a}, "a ", "state=alone", ""},
+		"and that its peer has caught up":   {Config{Count: 1}, []string{alone + caughtUp + a}, "a ", "has caught up", ""},
+		"unless it expects to be alone":     {Config{Count: 1, AllowAlone: true}, []string{alone + a}, "a ", "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var log bytes.Buffer
+			test.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
+			printed, err := consume(t, &script{feeds: test.feeds}, test.cfg)
+			if printed != test.printed || (err == nil) != (test.failure == "") || !strings.Contains(fmt.Sprint(err), test.failure) {
+				t.Errorf("it has printed %q, and ends with %v", printed, err)
+			}
+			if test.logged == "" && strings.Contains(log.String(), "WARN") || test.logged != "" && strings.Count(log.String(), test.logged) != 1 {
+				t.Errorf("the log has:\n%s", &log)
+			}
+		})
+	}
+}

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestListenSaysWhenItsAnswerMayBeShort(t *testing.T) {
+	t.Parallel()
+	office, till, tillsPeer := twoPeers(t, "till")
+	till.send("paid")
+	wantRun := func(code int, printed, said string, flags ...string) {
+		t.Helper()
+		j := office.start(append([]string{"listen"}, flags...)...)
+		got := j.wait()
+		warns := strings.Contains(j.errs.String(), "may lack messages")
+		if got != code || j.out.String() != printed || warns != (said != "") || !strings.Contains(j.errs.String(), said) {
+			t.Errorf("%q: exit %d, %q, %q; want %d, %q, %q", flags, got, j.out.String(), j.errs.String(), code, printed, said)
+		}
+	}
+	const paid = "till: paid\n"
+	wantRun(exitOK, paid, "", "--since", "5m", "--until", "now", "--require-complete")
+	wantRun(exitOK, paid, "raise --retain", "--since", "1h", "--until", "now")
+	wantRun(exitOK, paid, "incomplete=expired", "--since", "1h", "--count", "1")
+	wantRun(exitFailed, "paid", "raise --retain", "--since", "1h", "--until", "now", "--require-complete", "--exec", "cat")
+	wantRun(exitFailed, "", "raise --retain", "--since", "1h", "--require-complete")
+
+	live := office.listen()
+	tillsPeer.end(os.Interrupt)
+	live.waitFor("state=alone")
+	wantRun(exitOK, paid, "incomplete=alone", "--history", "--until", "now")
+	wantRun(exitFailed, paid, "--allow-alone", "--history", "--until", "now", "--require-complete")
+	wantRun(exitOK, paid, "", "--history", "--until", "now", "--require-complete", "--allow-alone")
+
+	office.refuses(exitBadUsage, "add --since or --until", "listen", "--require-complete")
+	stopped := office.listen("--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--require-complete")
+	if code := stopped.end(os.Interrupt); code != exitFailed {
+		t.Errorf("a read that is stopped before its end exits with %d", code)
+	}
+}

@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/consumer"
+	"hearsay/peer/node"
+)
+
+const (
+	// waitRetryEvery is how often a wait tries to reach a peer that does not answer.
+	waitRetryEvery = 100 * time.Millisecond
+	// waitQuietFor is how long a wait prints no progress. Most are over by then.
+	waitQuietFor = 500 * time.Millisecond
+)
+
+// waitCmd waits for a running peer.
+type waitCmd struct {
+	CaughtUp   caughtUpCmd   `cmd:"" help:"Wait until a peer has all messages and values that its neighbors have now. Use it after a start."`
+	HandedOver handedOverCmd `cmd:"" help:"Wait until a neighbor holds all messages and values that a peer has now. Use it before the machine is retired."`
+}
+
+// waitFlags are those of both waits.
+type waitFlags struct {
+	target
+	Timeout *time.Duration `env:"-" help:"Exit 1 after this time, and say what is in the way. Default: no limit." placeholder:"DURATION"`
+}
+
+type caughtUpCmd struct {
+	waitFlags
+	AllowAlone bool `env:"-" help:"Also succeed if the peer knows of no other, as at a site with one peer."`
+}
+
+type handedOverCmd struct{ waitFlags }
+
+func (c *caughtUpCmd) Run(s *streams) error {
+	w := waiter{streams: s, goal: "caught up", wait: (*api.Client).WaitCaughtUp, allowAlone: c.AllowAlone}
+	if !c.AllowAlone {
+		w.ifAlone = "; if it is the only peer, add --allow-alone"
+	}
+	return w.run(&c.waitFlags)
+}
+
+func (c *handedOverCmd) Run(s *streams) error {
+	w := waiter{streams: s, goal: "handed over", wait: (*api.Client).WaitHandedOver}
+	return w.run(&c.waitFlags)
+}
+
+// waiter is one wait, across starts of its peer.
+type waiter struct {
+	*streams
+	goal       string // as in "not caught up"
+	wait       func(*api.Client, context.Context, node.WaitOptions) error
+	allowAlone bool
+	ifAlone    string // ends the remedy for a peer without a neighbor
+
+	began   time.Time
+	pending string // why the wait goes on, with the remedy
+	printed string // the last line of progress
+	result  string
+}
+
+func (w *waiter) run(flags *waitFlags) error {
+	if isBelowOne(flags.Timeout) {
+		return usageError{errors.New("--timeout must be above 0; leave it out for no limit")}
+	}
+	ctx := context.Background()
+	if flags.Timeout != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, *flags.Timeout)
+		defer cancel()
+	}
+	w.began = time.Now()
+	peers := &locator{asked: flags.target}
+	for ctx.Err() == nil {
+		err := w.try(ctx, peers)
+		switch {
+		case err == nil:
+			return writeLines(w.out, []byte(w.result+"\n"))
+		case ctx.Err() != nil:
+		case !mayYetAnswer(err):
+			return err
+		default:
+			w.pending = err.Error()
+			w.print(w.pending)
+			time.Sleep(waitRetryEvery)
+		}
+	}
+	why := cmp.Or(w.pending, "the peer has not answered; check that it is not paused or overloaded")
+	return fmt.Errorf("not %s within --timeout %v: %s", w.goal, *flags.Timeout, why)
+}
+
+// try finds the peer, and waits for as long as that answers.
+func (w *waiter) try(ctx context.Context, peers *locator) error {
+	peer, err := peers.findSame()
+	if err != nil {
+		return err
+	}
+	return w.wait(peer.Client, ctx, node.WaitOptions{AllowAlone: w.allowAlone, Progress: w.note})
+}
+
+func (w *waiter) note(p node.WaitProgress) {
+	text := string(appendEscaped(nil, []byte(p.Text))) // it has the names of other peers
+	if p.Done {
+		w.result = text
+		return
+	}
+	w.pending = text + "; " + string(appendEscaped(nil, []byte(p.Remedy)))
+	if p.Cause == string(node.LogAlone) {
+		w.pending += w.ifAlone
+	}
+	if p.Cause == "copying" { // it needs no remedy
+		w.print(text)
+		return
+	}
+	w.print(w.pending)
+}
+
+// print shows progress, unless it is the same as before.
+func (w *waiter) print(line string) {
+	if line == w.printed || time.Since(w.began) < waitQuietFor {
+		return
+	}
+	w.printed = line
+	w.sayf("waiting: %s", withName(line, w.program))
+}
+
+// noAnswer is the client's error for a peer that is absent, silent, or has hung up.
+type noAnswer interface {
+	error
+	NoAnswer()
+}
+
+// mayYetAnswer reports whether an error is that of a peer which is starting or restarting.
+func mayYetAnswer(err error) bool {
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
+		return refusal.Status >= http.StatusInternalServerError
+	}
+	_, absent := errors.AsType[*consumer.AbsentError](err)
+	_, silent := errors.AsType[noAnswer](err)
+	return absent || silent
+}
