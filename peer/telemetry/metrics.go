@@ -43,6 +43,8 @@ type metrics struct {
 
 	evictedAgain metric.Int64ObservableCounter
 
+	state, awaited metric.Int64ObservableUpDownCounter
+
 	values    valueMetrics
 	transient transientMetrics
 	mqtt      mqttMetrics
@@ -87,6 +89,8 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.alone = level("hearsay.alone", "s", "How long this peer has had no link; 0 while it has one.")
 	m.flapping = level("hearsay.links.flapping", "{peer}", "1 while this peer's links come and go, as behind a path that drops large frames; else 0.")
 	m.missing = level("hearsay.messages.missing", "{message}", "Messages that were announced and have not come yet.")
+	m.awaited = level("hearsay.messages.awaited", "{message}", "Older messages that this peer has yet to copy; at least 1 while it is loading.")
+	m.state = level("hearsay.messages.state", "{peer}", "1 for the state of this peer's log, and 0 for the others: complete if it has what its neighbors have, loading while it catches up, or alone.")
 	m.unread = level("hearsay.messages.unread", "{message}", "Messages that the slowest reader at this peer has yet to handle.")
 	m.readerLag = level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader or a persistent MQTT session of the mesh.")
 	m.readersAtRisk = level("hearsay.readers.at_risk", "{reader}", "Those whose oldest waiting message has used three quarters of its time in the log.")
@@ -173,6 +177,8 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 		o.ObserveInt64(m.keys, 1, metric.WithAttributes(keyKey.String(key)))
 	}
 	o.ObserveInt64(m.missing, int64(s.Messages.Missing))
+	o.ObserveInt64(m.awaited, int64(s.Messages.Awaited))
+	m.observeState(o, s.Messages.State)
 	o.ObserveInt64(m.unread, int64(s.Messages.Unread))
 	readers := cmp.Or(s.Readers, &node.ReadersStatus{})
 	o.ObserveInt64(m.readerLag, readers.LagMS/1000)

@@ -36,6 +36,7 @@ func busy(context.Context) (node.Status, error) {
 		Slots: node.SlotStatus{Out: 3, In: 2}, Known: make([]node.KnownStatus, 7),
 		Messages: node.MessageStatus{
 			Published: 10, Delivered: 20, Duplicates: 5, Relayed: 30, Lost: 1, Grafts: 1, Prunes: 2, Missing: 6, Unread: 8,
+			State: node.LogLoading, Awaited: 11,
 			Dropped: map[string]uint64{"old": 4, "hold-full": 2}, Retained: 30, RetainedBytes: 3000,
 			OldestMS: 40_000, RetainMS: 600_000, ExpectedRetainMS: 50_000,
 			Delays: journal.Delays{Counts: [12]uint64{1: 19, 11: 1}, Sum: 20 * time.Minute},
@@ -65,6 +66,8 @@ func TestMetrics(t *testing.T) {
 		"hearsay.keys":                    {"/7c1f09aa": 1, "/e3b5d210": 1},
 		"hearsay.alone":                   {"": 7},
 		"hearsay.messages.missing":        {"": 6},
+		"hearsay.messages.awaited":        {"": 11},
+		"hearsay.messages.state":          {"/loading": 1, "/complete": 0, "/alone": 0},
 		"hearsay.messages.unread":         {"": 8},
 		"hearsay.messages.published":      {"": 10},
 		"hearsay.messages.delivered":      {"": 20},

@@ -49,6 +49,7 @@ const (
 	keyKey       = attribute.Key("hearsay.key")       // of metrics: the fingerprint of a key
 	keyDirection = attribute.Key("hearsay.direction") // of metrics: out or in
 	keyWhose     = attribute.Key("hearsay.whose")     // of metrics: ours or theirs
+	keyState     = attribute.Key("hearsay.state")     // of metrics: loading, complete or alone
 	keyLimit     = attribute.Key("hearsay.limit")     // of metrics: which limit was met
 	keySignal    = attribute.Key("hearsay.signal")    // of metrics: events, traces, metrics or logs
 )
