@@ -138,7 +138,8 @@ func (o *Origin) owed(h *Hole) uint64 {
 	return h.High - min(h.High, max(h.Low, o.Early, o.lostBefore))
 }
 
-// Wants returns the last message up to seq that Prepend can take, or 0. The message after its hole must still be kept.
+// Wants returns the last message up to seq that Prepend can take, or 0. In memory, the message after its hole must still be
+// kept. Files have room by age, wherever that message is.
 func (g *Log) Wants(o *Origin, seq uint64) uint64 {
 	i := o.below(seq)
 	if i < 0 {
@@ -156,8 +157,8 @@ func (g *Log) mayFill(o *Origin, h *Hole) bool {
 	if g.stored == nil {
 		return next != nil
 	}
-	keepsNext := next != nil || o.stock.Has(h.High+1) || o.Hole(h.High+1).Damage
-	return (keepsNext || h.Damage && !g.evidence.HasExpired(h.At)) && g.hasRoom(o, h)
+	keepsNext := next != nil || o.stock.Has(h.High+1)
+	return (keepsNext || !g.evidence.HasExpired(h.At)) && g.hasRoom(o, h)
 }
 
 // linkIn puts a message at p among those of its origin in memory, where the one after its hole is in the files.
