@@ -42,7 +42,7 @@ const (
 	Expired Cause = "expired"
 	// Lost means that the reader was told of missed messages, or of a gap.
 	Lost Cause = "lost"
-	// NoNeighbor means that the peer is alone.
+	// NoNeighbor means that the peer is alone, and knows of no peer or message that it lacks.
 	NoNeighbor Cause = "alone"
 	// Unreached means that a neighbor has vanished or does not answer, or that messages exist which no neighbor has.
 	Unreached Cause = "unreached"

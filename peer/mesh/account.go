@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"hearsay/internal/lack"
@@ -51,7 +52,7 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 	verdict := m.tree.Judge(lack.Query{Since: loss.LongAgo, Until: asOf, AsOf: asOf})
 	hasValues := m.rounds.Level(asOf) && m.ValueState() != journal.ValuesLoading
 	// A peer that is out of reach is no reason to wait: this one has caught up with the others.
-	if verdict.Wait || verdict.Cause == lack.NoNeighbor || verdict.Cause == lack.DiskStalled || !hasValues {
+	if verdict.Wait || verdict.Cause == lack.DiskStalled || !hasValues || !slices.ContainsFunc(m.noteLinks, (*noteLink).stays) {
 		c.hasAsOf = c.savedAsOf
 		return false, log.DiskBehind()
 	}
@@ -99,11 +100,14 @@ func (m *Mesh) noteLeft(e *overlay.Effect) {
 	m.countCompany()
 }
 
+// stays reports whether a neighbor has said what it has, and does not end soon.
+func (l *noteLink) stays() bool { return l.ready && !l.visits() }
+
 // countCompany tells the log which neighbors are there.
 func (m *Mesh) countCompany() {
 	var names []uint64
 	for _, l := range m.noteLinks {
-		if l.ready && !l.visits() {
+		if l.stays() {
 			names = append(names, l.name)
 		}
 	}

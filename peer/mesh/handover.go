@@ -46,7 +46,7 @@ func (m *Mesh) HandOver(now, since time.Time) lack.Handover {
 	m.handoverAsOf = max(m.handoverAsOf, asOf) // the latest wait serves the earlier ones
 	best := lack.Handover{Obstacle: lack.NobodyThere}
 	for _, l := range m.noteLinks {
-		if !l.ready || l.visits() {
+		if !l.stays() {
 			continue
 		}
 		if h := m.handOverTo(now, l, asOf); compareHandovers(h, best) < 0 {

@@ -66,7 +66,7 @@ func (t *Tree) Judge(q account.Query) account.Verdict {
 	case t.isSearching(), !t.hasNeighbor() && t.now < t.word.unlinkedAt+searchFor:
 		return wait
 	case !t.hasNeighbor():
-		return account.Verdict{Cause: account.NoNeighbor}
+		return t.judgeAlone(q)
 	}
 	heard := t.word.heardSince(q.AsOf)
 	offered := func(o *origin) bool { return o.Published <= q.Until && t.repair.offered(o) } // what follows a message is no older
@@ -85,6 +85,22 @@ func (t *Tree) Judge(q account.Query) account.Verdict {
 		return account.Verdict{Cause: account.Unreached}
 	}
 	return heard
+}
+
+// judgeAlone is Judge without a neighbor. It waits for a hole until a lone peer has given it up (restore.go). It says NoNeighbor only
+// if we know of nothing more, so that a site with one peer can rely on that answer.
+func (t *Tree) judgeAlone(q account.Query) account.Verdict {
+	lacksHistory := t.lacksHistory(q)
+	isNew := func(o *origin) bool {
+		return o.Pending() > 0 && t.now-o.backfill.progressAt <= unclaimedPatience+holeCheckEvery
+	}
+	switch {
+	case lacksHistory && slices.ContainsFunc(t.backfill.incomplete.list, isNew) && t.backfill.pausedAt == never:
+		return account.Verdict{Wait: true}
+	case lacksHistory, t.expected(q) != account.Verdict{}, t.log.Company().Misses():
+		return account.Verdict{Cause: account.Unreached}
+	}
+	return account.Verdict{Cause: account.NoNeighbor}
 }
 
 // counts reports whether the far side of l has told its marks, and stays.

@@ -1,0 +1,132 @@
+package plumtree
+
+import (
+	"testing"
+	"time"
+
+	account "hearsay/internal/lack"
+)
+
+func (c *talk) wantState(why string, want account.State) {
+	c.t.Helper()
+	c.tree.Advance(c.now)
+	if a := c.tree.Account(); a.State != want || a.Awaited == 0 != (want != account.Loading) {
+		c.t.Fatalf("%s: the account is %+v, and not %s", why, a, want)
+	}
+}
+
+func TestAPeerLoadsUntilItHasWhatANewNeighborHad(t *testing.T) {
+	c := newTalk(t, 1)
+	c.msg(1, 'a', 1, 0)
+	c.wantState("it has all", account.Complete)
+	c.up(2, time.Hour)
+	c.say(2, "IHAVE a.3")
+	c.say(2, "IHAVE")
+	c.msg(2, 'a', 2, 0)
+	c.wantState("one message is still to come", account.Loading)
+	c.msg(2, 'a', 3, 0)
+	c.wantState("it has come", account.Complete)
+}
+
+func TestAMessageThatIsUnderWayIsNoLoading(t *testing.T) {
+	c := newTalk(t, 2)
+	c.msg(1, 'a', 1, 0)
+	c.wait(time.Minute)
+	c.say(2, "IHAVE a.2")
+	c.wantState("it was just announced", account.Complete)
+	c.wait(2 * underWayFor)
+	c.wantState("it is overdue", account.Loading)
+}
+
+// smallNeighborLacks has a neighbor with a small log say that messages 2 to 5 are gone, and send the sixth.
+func smallNeighborLacks(t *testing.T) *talk {
+	c := newTalk(t, 1)
+	c.tree.Describe(1, account.Neighbor{LessRoom: true})
+	c.msg(1, 'a', 1, 0)
+	for range 2 {
+		c.say(1, "GAP 1s a.5")
+		c.msg(1, 'a', 6, 0)
+		c.wait(gapPatience + graftPatience)
+	}
+	return c
+}
+
+func TestASmallNeighborDoesNotDecideWhatIsGone(t *testing.T) {
+	c := smallNeighborLacks(t)
+	c.wait(unclaimedPatience - 5*time.Second)
+	c.wantState("a larger neighbor may come", account.Loading)
+	c.up(2, time.Hour)
+	c.say(2, "IHAVE a.6")
+	c.say(2, "IHAVE")
+	c.wait(liveFirst)
+	for seq := uint64(5); seq > 1; seq-- {
+		c.old(2, 'a', seq, 30*time.Second)
+	}
+	c.more(2, false)
+	c.wait(time.Second)
+	if got := c.delivered(); got != "a1 a2 a3 a4 a5 a6" || c.reader.Missed > 0 {
+		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed)
+	}
+}
+
+func TestALossBesideSmallNeighborsIsToldLater(t *testing.T) {
+	c := smallNeighborLacks(t)
+	c.wait(unclaimedPatience + time.Second)
+	if got := c.delivered(); got != "a1 a6" || c.reader.Missed != 4 {
+		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed)
+	}
+	c.wantState("no neighbor has more", account.Complete)
+}
+
+func TestAHoleThatWasGivenUpIsLoadedFromALateNeighbor(t *testing.T) {
+	c := smallNeighborLacks(t)
+	c.wait(unclaimedPatience + time.Second)
+	c.up(2, time.Hour)
+	c.say(2, "IHAVE a.6")
+	c.say(2, "IHAVE")
+	c.wantState("the new neighbor has yet to be asked", account.Loading)
+	c.wait(liveFirst)
+	c.old(2, 'a', 5, 35*time.Second)
+	if a := c.tree.Account(); a.Awaited != 3 || a.Missing != 0 {
+		t.Errorf("after the first of four messages, the account is %+v", a)
+	}
+	for seq := uint64(4); seq > 1; seq-- {
+		c.old(2, 'a', seq, 35*time.Second)
+	}
+	c.more(2, false)
+	c.wantState("all have come", account.Complete)
+	if lost := c.tree.Stats().Lost; lost != 4 {
+		t.Errorf("%d messages were counted as lost, and not 4", lost)
+	}
+}
+
+func TestAVerdictDoesNotWaitForMessagesAfterItsTime(t *testing.T) {
+	c := newTalk(t, 1)
+	c.msg(1, 'a', 1, 0)
+	first := c.tree.now
+	c.wait(time.Second)
+	c.msg(1, 'a', 2, 0)
+	c.say(1, "IHAVE a.9")
+	c.tree.Partial(c.now, 1, false)
+	for until, wait := range map[instant]bool{first + time.Millisecond: false, c.tree.now + time.Millisecond: true} {
+		if v := c.tree.Judge(account.Query{Since: unknown, Until: until, AsOf: first}); v != (account.Verdict{Wait: wait}) {
+			t.Errorf("the verdict until %v is %+v", until, v)
+		}
+	}
+}
+
+func TestAMessageThatNoNeighborHasIsNotWaitedForLong(t *testing.T) {
+	c := newTalk(t, 1)
+	c.msg(1, 'a', 1, 0)
+	c.say(1, "SKIP 0s a.3")
+	c.tree.Partial(c.now, 1, false)
+	q := account.Query{Since: unknown, Until: c.tree.now + time.Second, AsOf: c.tree.now}
+	if v := c.tree.Judge(q); !v.Wait {
+		t.Errorf("at first the verdict is %+v", v)
+	}
+	c.wait(unclaimedPatience + time.Second)
+	c.tree.Advance(c.now)
+	if v := c.tree.Judge(q); v != (account.Verdict{Cause: account.Unreached}) {
+		t.Errorf("in the end the verdict is %+v", v)
+	}
+}
