@@ -13,7 +13,7 @@
 //
 // What history has yet to bring of an origin is a list of holes ([Hole]). Usually there is one, before the first message, and
 // history takes its last message each time. If nobody has that one, history goes on with a lower one, which splits the hole.
-// The caller says when a hole is no longer awaited.
+// The caller says when a hole is no longer awaited. It also says when a read by time may end ([Log.Consult]).
 //
 // A [Reader] is a cursor: a place in the log, and for each origin the number of the last message that it has read. So any
 // number of readers, however slow, cost no copies. What it is owed, and leaves the log before it has read that, is counted
@@ -54,6 +54,7 @@
 //
 // An [Unsaved] cursor yields a [Record] for each message that enters the log, and one of notes whenever those change. A
 // [Saver] writes them to segments. Once they are there, they leave memory (stored.go), and cursors read them in [Pages].
+// Those that must leave it before become holes (unsaved_holes.go).
 // At the next start [Log.Restore] learns from the saver's catalog which there are. For a shell without one, [Saved] gathers them all.
 // They are history: a new reader gets neither them nor what their publishers said while this peer was off. Missing
 // numbers become holes.

@@ -103,6 +103,11 @@ func (t *Tree) judgeAlone(q account.Query) account.Verdict {
 	return account.Verdict{Cause: account.NoNeighbor}
 }
 
+// Drained reports whether we lack nothing that a neighbor has said it has.
+func (t *Tree) Drained() bool {
+	return len(t.repair.behind) == 0 && !slices.ContainsFunc(t.backfill.incomplete.list, t.backfill.isClaimed)
+}
+
 // counts reports whether the far side of l has told its marks, and stays.
 func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
 

@@ -313,6 +313,16 @@ func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
 	return b.anyView(o, func(v *view) bool { return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low) })
 }
 
+// isClaimed reports whether some neighbor may have history of o that we await.
+func (b *backfill) isClaimed(o *origin) bool {
+	for h := range o.Awaited {
+		if b.claimed(o, h) {
+			return true
+		}
+	}
+	return o.Upto == 0 && b.pending(o) > 0
+}
+
 // unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	return b.policy().holesMayFill && slices.ContainsFunc(b.links, func(l *link) bool {

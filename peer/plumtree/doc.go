@@ -31,6 +31,9 @@
 // changes. All five share the log, the table of origins, the links, and a view of each far side (shared.go). Any machine that
 // is asked for a message that we lack answers with GAP or FLOOR (frames.go).
 //
+// What we lack, and whether more may come, is read from these machines in one place (account.go). For that, word has neighbors tell
+// all their marks (word.go).
+//
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
 // publish.go), and gives each a turn in Effects. A peer that only publishes runs a part of this (sender.go).
 // One with a disk begins with what it has saved, and waits for holes by other rules (restore.go, policy.go).

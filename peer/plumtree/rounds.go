@@ -28,23 +28,3 @@ func (t *Tree) Announce(conn wire.Conn) {
 		t.repair.announce.tellAll(l)
 	}
 }
-
-// Drained reports whether we lack nothing that a neighbor has said it has.
-func (t *Tree) Drained() bool {
-	for _, o := range t.origins {
-		if t.repair.waitsFor(o) || t.backfill.pending(o) > 0 && t.backfill.isClaimed(o) {
-			return false
-		}
-	}
-	return true
-}
-
-// isClaimed reports whether some neighbor may have history of o that we await.
-func (b *backfill) isClaimed(o *origin) bool {
-	for h := range o.Awaited {
-		if b.claimed(o, h) {
-			return true
-		}
-	}
-	return o.Upto == 0
-}
