@@ -15,6 +15,7 @@ type Hole struct {
 	Awaited   bool          // they may still come, so a reader that is owed one waits
 	Damage    bool          // this run has had them, and the disk has lost them or never took them
 	GivenUp   bool          // they were counted as lost. They are awaited again once one of them comes
+	Opened    time.Duration // when the caller began to wait for them; it is the caller's to set
 	next      Place         // of the message after it
 }
 
@@ -187,7 +188,7 @@ func (g *Log) fill(o *Origin, e *Entry, p Place) {
 	} else if g.stored != nil {
 		g.linkIn(o, e, p)
 	}
-	rest := Hole{Low: h.Low, High: e.Seq - 1, At: e.Before, Awaited: true, Damage: h.Damage, GivenUp: h.GivenUp, next: p}
+	rest := Hole{Low: h.Low, High: e.Seq - 1, At: e.Before, Awaited: true, Damage: h.Damage, GivenUp: h.GivenUp, Opened: h.Opened, next: p}
 	if o.Changes++; e.Seq == h.High {
 		*h = rest
 	} else {

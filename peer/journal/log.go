@@ -215,6 +215,7 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 		g.fill(o, c.entry(p), p)
 	}
 	g.prepended++
+	g.evidence.Copied(now)
 	g.prependedBytes += g.write(o, c, p, m, now)
 }
 

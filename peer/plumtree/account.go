@@ -92,7 +92,12 @@ func (t *Tree) Judge(q account.Query) account.Verdict {
 func (t *Tree) judgeAlone(q account.Query) account.Verdict {
 	lacksHistory := t.lacksHistory(q)
 	isNew := func(o *origin) bool {
-		return o.Pending() > 0 && t.now-o.backfill.progressAt <= unclaimedPatience+holeCheckEvery
+		for h := range o.Awaited {
+			if t.now-o.waitsSince(h) <= unclaimedPatience+holeCheckEvery {
+				return true
+			}
+		}
+		return false
 	}
 	switch {
 	case lacksHistory && slices.ContainsFunc(t.backfill.incomplete.list, isNew) && t.backfill.pausedAt == never:

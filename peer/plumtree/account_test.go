@@ -1,10 +1,13 @@
 package plumtree
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	account "hearsay/internal/lack"
+	"hearsay/peer/wire"
 )
 
 func (c *talk) wantState(why string, want account.State) {
@@ -128,5 +131,39 @@ func TestAMessageThatNoNeighborHasIsNotWaitedForLong(t *testing.T) {
 	c.tree.Advance(c.now)
 	if v := c.tree.Judge(q); v != (account.Verdict{Cause: account.Unreached}) {
 		t.Errorf("in the end the verdict is %+v", v)
+	}
+}
+
+func TestAPeerThatFallsBehindAgainAndAgainGivesUpItsEarlierHoles(t *testing.T) {
+	c := smallNeighborLacks(t)
+	for seq := uint64(10); seq <= 40; seq += 10 {
+		c.wait(8 * time.Second)
+		for range 2 {
+			c.say(1, fmt.Sprintf("GAP 1s a.%d", seq-1))
+			c.msg(1, 'a', seq, 0)
+			c.wait(gapPatience + graftPatience)
+		}
+	}
+	if got := c.delivered(); !strings.HasPrefix(got, "a1 a6") {
+		t.Errorf("after 40 seconds it has delivered %q", got)
+	}
+}
+
+func TestALongCopyDoesNotGiveUpItsOldestPublisher(t *testing.T) {
+	c := newTalk(t, 1, func(cfg *Config) { cfg.Retain = time.Hour })
+	c.tree.log.Join(letter('s'))
+	c.say(1, "SKIP 30m b.1")
+	c.say(1, "SKIP 20m a.30")
+	c.say(1, "IHAVE a.30 b.1")
+	for seq := uint64(30); seq > 0; seq-- {
+		c.old(1, 'a', seq, c.tree.now+19*time.Minute)
+		c.wait(30 * time.Second)
+		c.tree.log.Advance(c.now)
+		c.tree.log.Review()
+		for _, note := range c.tree.log.News() {
+			if note.Kind == wire.NoteGone {
+				t.Fatalf("with %d messages to come, it says that the last of them is gone", seq)
+			}
+		}
 	}
 }

@@ -58,7 +58,7 @@ type backfillLink struct {
 	unfinished bool    // it has not answered all that it was last asked for
 	toldDone   bool    // it knows that we await no history
 	brought    bool    // we have taken some of its last answer
-	spent      bool    // its last turn brought nothing, or there was nothing to ask it for
+	spent      bool    // its last answer was whole and brought nothing, or there was nothing to ask it for
 
 	at         journal.Place // the cursor that serves it; zero before it begins
 	wantsSlice bool          // it has asked for the next slice
@@ -79,7 +79,7 @@ type backfillView struct {
 
 // backfillOrigin is what backfill knows of one origin.
 type backfillOrigin struct {
-	progressAt instant // when a hole last opened, or history last came for one
+	progressAt instant // when history last came for one of its holes
 	rank       int     // its place in the order of the table
 }
 
@@ -146,7 +146,8 @@ func (b *backfill) linkDown(l *link) {
 }
 
 func (b *backfill) endTurn() {
-	b.from.backfill.spent = !b.from.backfill.brought
+	c := &b.from.backfill
+	c.spent = !c.brought && !c.unfinished
 	b.from = nil
 	b.due = b.now
 }
@@ -190,9 +191,17 @@ func (b *backfill) onFirst(o *origin, a *arrival) {
 // onHole is called when o may have got a hole.
 func (b *backfill) onHole(o *origin) {
 	b.incomplete.add(o)
-	o.backfill.progressAt = b.now
+	for h := range o.Awaited {
+		if h.Opened == 0 {
+			h.Opened = max(b.now, 1)
+		}
+	}
 	b.askIn(0)
 }
+
+// waitsSince is since when nothing has come for a hole. A later hole does not prolong that, or a peer that falls behind again and
+// again would give up none.
+func (o *origin) waitsSince(h *journal.Hole) instant { return max(h.Opened, o.backfill.progressAt) }
 
 // onJump is called when a hole has opened above our former mark. A neighbor that has said FLOOR for its top is not asked, yet
 // a damaged disk may have the rest of it. So among disks the search of each neighbor begins anew at its mark.
@@ -296,7 +305,7 @@ func (b *backfill) reviewHoles() (done bool) {
 // hopeless reports whether readers should go on without the messages of a hole.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 	switch {
-	case b.outwaited(o.backfill.progressAt), b.unclaimedTooLong(o, h):
+	case b.outwaited(o.waitsSince(h)), b.unclaimedTooLong(o, h):
 		return true
 	case b.log.Wants(&o.Origin, h.High) == 0:
 		return true

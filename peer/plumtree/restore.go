@@ -81,5 +81,5 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 		return false
 	}
 	// New links do not put it off for ever: maxWait counts from the last progress.
-	return b.now-max(o.backfill.progressAt, b.linkedAt) >= patience && !b.claimed(o, h)
+	return b.now-max(o.waitsSince(h), b.linkedAt) >= patience && !b.claimed(o, h)
 }

@@ -26,6 +26,8 @@ type absences struct {
 	expected newest // this peer or a neighbor lacks them, and they may still come
 	lacking  bool   // at the last review, some message was still to come
 	losses   losses // what has gone, for the readers that are here
+
+	copiedAt time.Duration // when a message of history last came
 }
 
 const (
@@ -140,6 +142,9 @@ func (l *losses) total() int { return l.trimmed + len(l.queue) }
 // Lacking reports whether some message was still to come at the last review.
 func (e *Evidence) Lacking() bool { return e.absences.lacking }
 
+// Copied says that a message of history has come.
+func (e *Evidence) Copied(now time.Duration) { e.absences.copiedAt = now }
+
 // Gone says that a message will not come, and that no later one of its publisher may show that.
 func (e *Evidence) Gone(log Log, publisher, seq uint64, published time.Duration) {
 	e.learnGone(log, absence{publisher: publisher, seq: seq, published: published})
@@ -248,6 +253,9 @@ func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 
 func (e *Evidence) isOverdue(a absence) bool {
 	waited := e.now - a.waitingSince
+	if a.published < 0 { // history comes newest first, so this message may be the last of a long copy
+		waited = min(waited, e.now-e.absences.copiedAt)
+	}
 	return e.HasExpired(a.published) || waited > maxWait || a.unlikely && waited > unlikelyFor
 }
 
