@@ -37,6 +37,7 @@
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
 // publish.go), and gives each a turn in Effects. A peer that only publishes runs a part of this (sender.go).
 // One with a disk begins with what it has saved, and waits for holes by other rules (restore.go, policy.go).
+// One whose own line is full avoids second copies (congestion.go).
 //
 // # The life of a message
 //

@@ -21,12 +21,15 @@ import (
 //     means that the tree is broken, so the link also gets new messages for one second. PRUNE ends both, and a FOLLOW.
 //   - A message is a detour if it came announced or on a lazy link, and is less than 500 ms old. We announce it before we push it.
 //     Otherwise the far side would think that the tree works.
-//   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits.
+//   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits. So does that of a lazy link while
+//     our own line is full (congestion.go).
 //   - When we are about to stop, every link is pushed everything.
 type push struct {
 	*shared
 	parent *link // nil if we are the root, or have no link
 	toAll  bool  // lazy links get messages too
+
+	congestedUntil instant // until when our own line counts as full (congestion.go)
 }
 
 // pushLink is the cursor of one link.
@@ -198,7 +201,7 @@ func (p *push) deadline(l *link) instant {
 	if next == nil {
 		return never
 	}
-	return max(p.now, c.pushAt)
+	return max(p.now, p.sliceAt(l))
 }
 
 // advance gives l its turn.
@@ -213,7 +216,7 @@ func (p *push) advance(l *link) {
 	if c.rewind && p.now >= c.rewindAt && !p.sendPage(l) {
 		p.rewind(l)
 	}
-	if !c.rewind && p.now >= c.pushAt {
+	if !c.rewind && p.now >= p.sliceAt(l) {
 		p.sendSlice(l)
 		p.flush(l)
 	}

@@ -12,7 +12,8 @@ import (
 //
 //   - Any message may be the first that we have of its origin. After that we take the one after our mark, and history that
 //     backfill wants.
-//   - A lower number is a duplicate. A higher one is dropped, unless repair believes that we may go on. It comes again.
+//   - A lower number is a duplicate. A higher one is dropped, unless repair believes that we may go on, or our line is full
+//     (congestion.go). It comes again.
 
 // Receive takes a frame from conn; at is when its bytes arrived. It keeps none of the frame's memory. A reason that is not
 // empty says what the far side did that no peer may; the caller closes the link. Frames from a link that is not up are
@@ -209,9 +210,9 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 			t.accept(o, &a)
 		}
 		t.backfill.onOld(o, &a, taken)
-	case a.jumps(o) && (m.Seq-1 > v.repair.lack.upto || !t.repair.believes(l, o)):
+	case a.jumps(o) && (m.Seq-1 > v.repair.lack.upto || !t.repair.believes(l, o) && !t.repair.passesGap(l, o, m.Seq)):
 		t.drop(&a, reasonGap)
-		t.repair.miss(o)
+		t.repair.onDropped(o)
 	case m.Seq > o.Upto:
 		t.noteStall(&a)
 		t.accept(o, &a)
@@ -226,7 +227,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 // accept takes a message into the log, from which readers and links get it.
 func (t *Tree) accept(o *origin, a *arrival) {
 	first := o.Upto == 0
-	opensHole := a.jumps(o) && !t.repair.givesUp(a.link, o)
+	opensHole := a.jumps(o) && o.MaySplit() && !t.repair.givesUp(a.link, o)
 	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(a.Hops)}
 	if t.repair.isDetour(a) {
 		e.Flags = journal.Detour

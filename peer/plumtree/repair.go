@@ -18,7 +18,8 @@ import (
 //     grafted neighbor announces more, and not at all if its link goes down or it says that it lacks the messages.
 //   - On a slow line the rest is only queued. So a graft is put off while eager links bring messages that we were waiting for,
 //     by a millisecond for each 64 bytes, and while an eager or the grafted link is in the middle of a frame. It is put off by
-//     250 ms at most, plus four times as long as we have been behind, and never by more than 2.5 s.
+//     250 ms at most, plus four times as long as we have been behind, and never by more than 2.5 s. A peer whose own line is full waits
+//     longer, and has its own rule to go on (congestion.go).
 //   - A new parent link is grafted at once, before the FOLLOW, if it has what we lack.
 //
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
@@ -41,6 +42,8 @@ type repair struct {
 	behindSince instant   // since when there have been any
 	lateAt      instant   // when a message last came that was late: queues are long then
 	busyUntil   instant   // until when the messages that eager links brought put a graft off
+	graftedAt   instant   // when we last grafted a link
+	duplicateAt instant   // when a duplicate last came
 }
 
 // repairLink is what repair knows of one link.
@@ -74,6 +77,7 @@ type missing struct {
 	due      instant // when to graft a link, or another one
 	from     *link   // the link that was grafted for it; nil if none was
 	patience instant // how long from may bring nothing
+	dropped  bool    // we have dropped a message since the last graft, and since our mark last moved
 }
 
 const (
@@ -243,6 +247,7 @@ func (r *repair) onMarkMoved(o *origin, a *arrival) {
 		o.repair.from = nil // the tree works again
 	}
 	o.repair.by = a.link.conn
+	o.repair.dropped = false
 	o.repair.since = r.now
 	a.link.repair.progressAt = r.now
 	if r.now-a.published > graftDelayMin && !a.old {
@@ -253,6 +258,7 @@ func (r *repair) onMarkMoved(o *origin, a *arrival) {
 
 // onDuplicate is called for a second copy.
 func (r *repair) onDuplicate(o *origin, a *arrival) {
+	r.duplicateAt = r.now
 	if a.Seq < o.Upto && a.published > o.Published { // it is newer than a later one, so our mark may be forged
 		o.Rumor = max(o.Rumor, o.Upto)
 		r.announce.soon()
@@ -338,7 +344,7 @@ func (r *repair) graftAt(o *origin) instant {
 func (r *repair) onDue(o *origin) {
 	m := &o.repair
 	m.due = never
-	at := r.graftAt(o)
+	at := max(r.graftAt(o), r.heldUntil(o))
 	if r.now < at {
 		m.due = at
 		return
@@ -372,6 +378,7 @@ func (r *repair) graft(l *link, o *origin) {
 			continue
 		}
 		m.from = l
+		m.dropped = false
 		m.asked = l.after(x) + 1
 		m.patience = min(max(graftPatience, 2*r.delay.at(r.now), 2*m.patience), graftPatienceMax)
 		m.due = r.now + m.patience
@@ -380,6 +387,7 @@ func (r *repair) graft(l *link, o *origin) {
 	}
 	r.sendMarks(l, wire.AppendGraft, marks)
 	l.repair.grafted = true
+	r.graftedAt = r.now
 	r.stats.Grafts++
 }
 
