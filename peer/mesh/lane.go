@@ -191,6 +191,8 @@ func (a *lane) follow(now time.Time, e *overlay.Effect) {
 		a.tree.Log().Review()
 	case overlay.Toward:
 		a.tree.Follow(now, e.Conn)
+	case overlay.Congested:
+		a.tree.Congested(now)
 	case overlay.Asked:
 		a.tree.Asked(e.Conn)
 	case overlay.Answered:

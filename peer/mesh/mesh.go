@@ -194,6 +194,7 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		linked = m.overlay.Alive(now, conn)
 		lane = m.lane.link(conn)
 	}
+	m.overlay.Took(conn, used)
 	m.tree.Partial(now, conn, used < len(b))
 	if m.lane.tree != nil {
 		m.lane.tree.Partial(now, conn, used < len(b))
@@ -444,6 +445,11 @@ func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
 			continue
 		case overlay.Toward:
 			m.tree.Follow(now, e.Conn)
+			continue
+		case overlay.Congested:
+			if m.tree.Congested(now) {
+				m.overlay.Shed(now)
+			}
 			continue
 		case overlay.Asked:
 			m.tree.Asked(e.Conn)

@@ -73,6 +73,7 @@ type link struct {
 	vouched bool      // the neighbor can be dialled, and serves as many links as it opens
 	words   bucket    // ROOT and SHUFFLE frames that it may still send
 	beacon  wire.Root // the last that it brought of the root that we follow
+	backlog backlog
 
 	unverified bool           // the last dial-back has failed, or the neighbor serves too few links to need one
 	advertised netip.AddrPort // where the neighbor says that it can be dialled, if not at addr

@@ -6,7 +6,7 @@
 // flooded over links, shows when the mesh has split, and which way leads to the root.
 //
 // The package is pure: it has no sockets, clock, goroutines, locks or logger. The caller, which we call the shell, says
-// what happened (Accepted, Opened, Closed, Alive, Receive, Heard, Joined), and calls Advance at Deadline. After each
+// what happened (Accepted, Opened, Closed, Alive, Took, Receive, Heard, Joined), and calls Advance at Deadline. After each
 // call it does what Effects says. The same seed and the same calls give the same result.
 //
 // # State
@@ -63,6 +63,9 @@
 // gives up its root when a direct link to it breaks, when it announces its goodbye, when the neighbor that leads to it follows
 // a higher one, or after six seconds without a beacon. Then it follows the lowest one that it has heard since, or becomes the
 // root itself. Old beacons of a dead root may still go round: only one that is newer than all that we have seen brings it back.
+//
+// Slow lines. A parent is kept while its beacons only wait behind messages (backlog.go). A peer whose own line is full becomes a
+// leaf of the tree, even if it is the root (line.go).
 //
 // Parts. A split mesh has parts, each with its own root. Announcements and HELLO name the sender's newest beacon. If we
 // have not seen that beacon, and it does not come in time, the sender is in another part. We wait up to 300 ms at the root,

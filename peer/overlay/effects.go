@@ -40,6 +40,8 @@ const (
 	// SenderUp says that Conn brings the messages of a peer that only sends, and SenderDown that it has ended.
 	SenderUp
 	SenderDown
+	// Congested says that messages are queued for our own line. It is repeated each second while they are.
+	Congested
 )
 
 // Effect is one thing that the shell must do. Effects are performed in order.

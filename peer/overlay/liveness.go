@@ -18,9 +18,11 @@ const (
 func (o *Overlay) pingAll() {
 	o.set(pingTimer, pingEvery)
 	o.forgetAnswers()
+	o.judgeLine()
 	for _, c := range o.conns {
 		if c.state == up {
 			o.ping(c)
+			c.backlog.onPingSent(c.nonce)
 		}
 	}
 }
@@ -64,6 +66,7 @@ func (c *conn) stopping() bool { return c.slots == wire.Slots{} }
 
 // onPong measures the round trip, smoothed as TCP does it (RFC 6298 section 2.3).
 func (o *Overlay) onPong(c *conn, p *wire.Pong) {
+	c.backlog.onPong(p.Nonce)
 	if c.pinged.IsZero() || p.Nonce != c.nonce {
 		return
 	}
@@ -71,6 +74,7 @@ func (o *Overlay) onPong(c *conn, p *wire.Pong) {
 	o.effect(Effect{Action: Answered, Conn: c.id, Leaves: c.stopping() && c.peer < o.cfg.ID})
 	rtt := o.now.Sub(c.pinged)
 	c.pinged = time.Time{}
+	c.backlog.onRoundTrip(rtt)
 	if c.rtt == 0 {
 		c.rtt = rtt
 	} else {

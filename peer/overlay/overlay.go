@@ -55,6 +55,7 @@ type Overlay struct {
 
 	timers   [timers]time.Time
 	root     root
+	line     line
 	heal     heal
 	mix      mix
 	crowd    crowd

@@ -27,8 +27,8 @@ const (
 	electWithin = 500 * time.Millisecond
 	// aloneFor is how long a peer without links looks for others before it becomes its own root.
 	aloneFor = 1500 * time.Millisecond
-	// staleBeacons is how many beacons a link may be behind and still lead to the root. Where much is said, they wait
-	// behind messages.
+	// staleBeacons is how many beacons a link may be behind and still lead to the root. The parent link may be further
+	// behind while they wait in its queues (backlog.go).
 	staleBeacons = 2
 	// maxSeen bounds the roots whose newest beacon we remember. We remember them so that a dead root's beacons that
 	// still go round do not bring it back. Where hundreds start at the same time and cannot hear each other, many take
@@ -133,7 +133,11 @@ func (r *root) beacon(o *Overlay) {
 func (r *root) flood(o *Overlay, b wire.Root, but *conn) {
 	frame := wire.AppendRoot(nil, b)
 	for _, c := range o.conns {
-		if c.state == up && c != but {
+		switch {
+		case c.state != up || c == but:
+		case o.isLeaf():
+			o.send(c, wire.AppendRoot(nil, r.toldTo(o, c, b)))
+		default:
 			o.send(c, frame)
 		}
 	}
@@ -143,7 +147,7 @@ func (r *root) flood(o *Overlay, b wire.Root, but *conn) {
 func (r *root) linked(o *Overlay, c *conn) {
 	r.head(o)
 	if r.id != "" {
-		o.send(c, wire.AppendRoot(nil, wire.Root{ID: r.id, Seq: r.seq, Hops: r.hops}))
+		o.send(c, wire.AppendRoot(nil, r.toldTo(o, c, wire.Root{ID: r.id, Seq: r.seq, Hops: r.hops})))
 	} else {
 		o.hasten(rootTimer, o.between(0, electWithin))
 	}
@@ -261,7 +265,11 @@ func (o *Overlay) onRoot(c *conn, f *wire.Root) {
 		hops = r.hops
 	}
 	if isNew || f.ID == r.id && f.ID != was { // those who follow our old root by way of us leave it, too
-		r.flood(o, wire.Root{ID: f.ID, Seq: f.Seq, Hops: hops}, c)
+		but := c
+		if f.Hops > hops {
+			but = nil // it is farther from the root, so it may follow us, although a quicker path has brought it the beacon
+		}
+		r.flood(o, wire.Root{ID: f.ID, Seq: f.Seq, Hops: hops}, but)
 	}
 }
 
@@ -276,7 +284,11 @@ func (r *root) head(o *Overlay) {
 			continue
 		}
 		hops := wire.MaxHops
-		if c.beacon.ID == r.id && c.beacon.Seq+staleBeacons >= r.seq {
+		allowed := uint64(staleBeacons)
+		if c.id == r.way {
+			allowed += c.backlog.beacons()
+		}
+		if c.beacon.ID == r.id && c.beacon.Seq+allowed >= r.seq {
 			hops = c.beacon.Hops
 		}
 		if way == nil || hops < least || hops == least && c.peer < way.peer {
