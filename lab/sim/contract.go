@@ -68,9 +68,12 @@ func (w *World) overhear(p *pipe, frames []byte) {
 		case wire.VerbMsg:
 			w.named(p, wire.Mark{Number: f.Msg.Number, Seq: f.Msg.Seq})
 			if k, known := w.Ledger.byName[p.names[f.Msg.Number]]; known {
-				p.to.count(sentMessage{k, f.Msg.Seq}, n)
+				p.to.noteArrival(sentMessage{k, f.Msg.Seq}, n)
 			}
 		case wire.VerbIHave, wire.VerbGap, wire.VerbFloor, wire.VerbSkip:
+			if f.Verb == wire.VerbIHave && w.notesArrivals {
+				p.to.toldBy[p.toConn] = true
+			}
 			for _, m := range f.Marks {
 				w.named(p, m)
 			}
@@ -229,7 +232,7 @@ func (w *World) Hidden() func() *Violation {
 		atStake := func(x sentMessage) bool {
 			s := w.Ledger.Speakers[x.speaker]
 			_, kept := slices.BinarySearch(keeps[s.Origin], x.seq)
-			return kept && w.Now()-s.Messages[x.seq-1].At <= w.cfg.Retain/2
+			return kept && w.Now()-s.Messages[x.seq-1].At <= min(w.cfg.Retain, r.at.retain())/2
 		}
 		w.Armed.Note("hidden", r.mustRead(atStake))
 		due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })

@@ -7,8 +7,11 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"slices"
+	"time"
 
+	files "hearsay/internal/segment"
 	"hearsay/peer/journal"
+	"hearsay/peer/wire"
 )
 
 // disk is a host's data folder. A power cut keeps what was synced, and a random part of the rest.
@@ -24,6 +27,11 @@ type disk struct {
 	written digest  // of all bytes that were appended
 	values  *disk   // the folder of values within it; nil until a peer has opened that
 	indexes *disk   // likewise
+
+	listed map[wire.Origin][]uint64 // what messages returns; nil after a change
+
+	outage      outage
+	unstalledAt time.Duration // 0 if it never was
 
 	damaged   bool // synced bytes were changed or deleted
 	scrambled bool // a power cut has kept later bytes and lost earlier ones, which looks like damage
@@ -72,6 +80,7 @@ func (d *disk) ReadAt(name string, p []byte, offset int64) (int, error) {
 }
 
 func (d *disk) Create(name string) error {
+	d.listed = nil
 	if d.find(name) != nil {
 		return fs.ErrExist
 	}
@@ -82,6 +91,7 @@ func (d *disk) Create(name string) error {
 
 // Append writes as much as there is room for. What goes to a file that was deleted is lost without an error.
 func (d *disk) Append(name string, p []byte) (err error) {
+	d.listed = nil
 	if d.limited && len(p) > d.room {
 		p = p[:d.room]
 		d.failed = true
@@ -125,6 +135,7 @@ func (d *disk) Mark(former, name string) error {
 }
 
 func (d *disk) Remove(name string) error {
+	d.listed = nil
 	f := d.find(name)
 	if f == nil {
 		return fs.ErrNotExist
@@ -140,8 +151,31 @@ func (d *disk) hasSynced(text []byte) bool {
 	return slices.ContainsFunc(d.files, func(f *file) bool { return f.named && bytes.Contains(f.bytes[:f.synced], text) })
 }
 
+// messages lists the intact records by their origins and numbers, whatever the indexes say. The result is read only.
+func (d *disk) messages() map[wire.Origin][]uint64 {
+	if d.listed == nil {
+		d.listed = map[wire.Origin][]uint64{}
+		_, _ = files.ReadFolder(d, func(_ string, r *journal.Record) { // the saver has opened it
+			d.listed[r.Origin] = append(d.listed[r.Origin], r.Seq)
+		})
+	}
+	return d.listed
+}
+
+// synced is a disk with only what would survive any power cut.
+func (d *disk) synced() *disk {
+	sure := &disk{}
+	for _, f := range d.files {
+		if f.named {
+			sure.files = append(sure.files, &file{name: f.name, bytes: f.bytes[:f.synced]})
+		}
+	}
+	return sure
+}
+
 // cutPower decides what is left.
 func (d *disk) cutPower() {
+	d.listed = nil
 	if d.values != nil {
 		d.values.cutPower()
 	}
@@ -194,6 +228,7 @@ func (d *disk) tear(f *file) {
 
 // flip changes one bit of all that are stored.
 func (d *disk) flip() {
+	d.listed = nil
 	if d.indexes != nil {
 		d.indexes.flip()
 	}
@@ -221,6 +256,7 @@ func (d *disk) flip() {
 
 // erase deletes one segment.
 func (d *disk) erase() {
+	d.listed = nil
 	segments := slices.DeleteFunc(slices.Clone(d.files), func(f *file) bool { return f.marker })
 	if len(segments) > 0 {
 		victim := segments[d.rng.IntN(len(segments))]

@@ -76,7 +76,10 @@ type Host struct {
 	startError time.Duration // what that was when this run started; it is a part of skew
 
 	uplink, downlink line
-	meter            *meter // nil unless its Traffic is counted
+	traffic          Traffic
+	longestTransit   time.Duration                 // of anything that it has read from a connection
+	arrivals         map[sentMessage]time.Duration // when this run last received each; nil unless the World notes that
+	toldBy           map[wire.Conn]bool            // the connections on which this run has received marks; likewise
 
 	disk       *disk   // nil if it has none
 	saving     *saving // of this run
@@ -179,6 +182,9 @@ func (w *World) Add(o Options) *Host {
 	if o.Data {
 		h.addDisk()
 	}
+	if h.keepsLess() {
+		w.lesser = append(w.lesser, h)
+	}
 	w.hosts, w.ignores = append(w.hosts, h), append(w.ignores, 0)
 	return h
 }
@@ -228,8 +234,9 @@ func (h *Host) Start() {
 	if h.outgrowsMemory() {
 		c.DiskBytes = int64(h.retainBytes())
 	}
-	if h.meter != nil {
-		h.meter.received = map[sentMessage]bool{}
+	if w.notesArrivals {
+		h.arrivals = map[sentMessage]time.Duration{}
+		h.toldBy = map[wire.Conn]bool{}
 	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
@@ -478,7 +485,7 @@ func (h *Host) receive(p *pipe, b []byte) {
 		w.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
 		return
 	}
-	if len(w.readers) > 0 || w.metered {
+	if len(w.readers) > 0 || w.notesArrivals {
 		w.overhear(p, b[:used])
 	}
 	h.noteServer(p.from)

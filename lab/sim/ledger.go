@@ -68,6 +68,8 @@ type Message struct {
 	MaxHops int           // to any of these
 	queued  time.Duration // how long before At it was accepted
 	text    uint64
+	topic   string
+	event   bool           // every reader of its topic gets it: it is no value or copy of one, and has no time to live
 	before  quantity.Bytes // that had been published before it, by all
 
 	Acknowledged bool // its publisher has said that it is synced
@@ -106,7 +108,7 @@ func (h *Host) Publish(text []byte) (seq uint64, err error) {
 	return r.Seq, err
 }
 
-func (l *Ledger) publish(w *World, h *Host, seq uint64, text []byte, accepted time.Duration) {
+func (l *Ledger) publish(w *World, h *Host, seq uint64, m *accepted) {
 	life := l.runs[h.origin]
 	if life.speaker < 0 {
 		life.speaker = len(l.Speakers)
@@ -121,9 +123,12 @@ func (l *Ledger) publish(w *World, h *Host, seq uint64, text []byte, accepted ti
 		w.violate("unexpected", fmt.Sprintf("%s published number %d after %d", h.Name, seq, len(s.Messages)))
 		return
 	}
-	s.Messages = append(s.Messages, Message{At: w.Now(), queued: w.Now() - accepted, text: maphash.Bytes(l.seed, text), before: l.bytes})
+	s.Messages = append(s.Messages, Message{
+		At: w.Now(), queued: w.Now() - m.at, text: maphash.Bytes(l.seed, m.Text), before: l.bytes,
+		topic: m.Topic, event: !m.Keep && !m.Hidden && m.TTL == 0,
+	})
 	l.Published++
-	l.bytes += quantity.Bytes(len(text) + keptBeside)
+	l.bytes += quantity.Bytes(len(m.Text) + keptBeside)
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Published: seq})
 	}
@@ -168,13 +173,18 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	if d.Seq > r.last+1 {
 		r.gaps = append(r.gaps, gap{r.last + 1, d.Seq - 1})
 		seq := max(w.owedFirst(h, s), r.last+1)
-		for seq < d.Seq && w.ruined(k, seq) {
-			seq++
+		holds := cachedHolds()
+		var givenUp []uint64
+		for ; seq < d.Seq && (w.ruined(k, seq) || h.mayGiveUp(sentMessage{k, seq}, holds)); seq++ {
+			if !w.ruined(k, seq) {
+				givenUp = append(givenUp, seq)
+			}
 		}
 		if seq < d.Seq && seq <= w.owedLast(k) {
 			w.violateAt(h, s, seq, "skipped", fmt.Sprintf("%s delivered %s and passed over number %d", h.Name, name(), seq))
 			return
 		}
+		r.forgone = append(r.forgone, givenUp...)
 		r.forgone = append(r.forgone, w.forgone(h, k, r.last+1, d.Seq-1)...)
 	}
 	r.last = d.Seq

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"hearsay/lab/quantity"
@@ -28,12 +29,59 @@ func (h *Host) memory() int {
 // outgrowsMemory reports whether the peer's disk keeps more than its memory.
 func (h *Host) outgrowsMemory() bool { return h.memory() < int(h.retainBytes()) }
 
+// owedFor is a retention, less the error in peers' idea of a message's age.
+func (w *World) owedFor(retain time.Duration) time.Duration { return retain*9/10 - w.drifted(retain) }
+
 // window is how long a message is owed to the peer. A longer retention than the World's adds nothing, since other peers must
 // pass the message on.
-func (h *Host) window() time.Duration {
-	retain := min(h.retain(), h.w.cfg.Retain)
-	return retain*9/10 - h.w.drifted(retain)
-}
+func (h *Host) window() time.Duration { return h.w.owedFor(min(h.retain(), h.w.cfg.Retain)) }
 
 // room is how many bytes of messages are owed to the peer, likewise.
 func (h *Host) room() quantity.Bytes { return min(h.retainBytes(), h.w.cfg.RetainBytes) }
+
+// shouldKeep reports whether a message is within the peer's own limits, even if all that was ever published is in its log.
+func (h *Host) shouldKeep(m *Message) bool {
+	w := h.w
+	return w.Now()-m.At <= w.owedFor(h.retain()) && w.Ledger.bytes <= h.retainBytes() && !w.tableFull()
+}
+
+// keepsLess reports whether the peer has a lower limit than most.
+func (h *Host) keepsLess() bool {
+	return h.retain() < h.w.cfg.Retain || h.retainBytes() < h.w.cfg.RetainBytes
+}
+
+// drops reports whether such a limit may have cost the peer a message.
+func (h *Host) drops(m *Message) bool { return h.keepsLess() && !h.shouldKeep(m) }
+
+// beyondSome reports whether a peer that keeps less than most may have dropped a message. It then comes only by way of others.
+func (w *World) beyondSome(m *Message) bool {
+	return slices.ContainsFunc(w.lesser, func(h *Host) bool { return h.drops(m) })
+}
+
+// canFetch reports whether a peer keeps a message that h reaches through peers which should keep it too.
+func (h *Host) canFetch(x sentMessage, holds func(*Host) holdings) bool {
+	m := h.w.message(x)
+	reached := []*Host{h}
+	for i := 0; i < len(reached); i++ {
+		if holds(reached[i])[x] {
+			return true
+		}
+		for _, l := range reached[i].links {
+			if far := h.neighbor(l); far != nil && !far.drops(m) && !slices.Contains(reached, far) {
+				reached = append(reached, far)
+			}
+		}
+	}
+	return false
+}
+
+// cachedHolds returns Host.holds for one instant, which reads each disk only once.
+func cachedHolds() func(*Host) holdings {
+	known := map[*Host]holdings{}
+	return func(h *Host) holdings {
+		if known[h] == nil {
+			known[h] = h.holds()
+		}
+		return known[h]
+	}
+}

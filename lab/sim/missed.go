@@ -16,6 +16,8 @@ const startSlack = 2 * time.Second
 type counts struct {
 	// missed is the sum at all peers. It leaves out what a peer repeats because no message has shown it yet.
 	missed uint64
+	// countedAt is when that last rose.
+	countedAt time.Duration
 	// unshown is as much of that as no message has shown yet. The next peer must repeat it.
 	unshown uint64
 	// counted is the count of the reader's present subscription.
@@ -63,7 +65,7 @@ func (r *Reader) passableNow() map[sentMessage]bool {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			_, kept := slices.BinarySearch(keeps[s.Origin], x.seq)
-			if !r.has(k, x.seq) && (!kept || w.mayHaveExpired(&s.Messages[i])) {
+			if !r.has(k, x.seq) && (!kept || w.mayHaveExpired(&s.Messages[i]) || w.Now()-s.Messages[i].At > r.at.window()) {
 				passable[x] = true
 			}
 		}
@@ -154,3 +156,6 @@ func (r *Reader) mayLackNumber(speaker int) bool {
 func (r *Reader) toldOf(list []sentMessage) bool {
 	return uint64(len(list)) <= r.missed && !slices.ContainsFunc(list, func(x sentMessage) bool { return !r.passable[x] })
 }
+
+// wasToldOf reports whether a count or a gap may have meant a message.
+func (r *Reader) wasToldOf(x sentMessage) bool { return r.passable[x] || r.gapAt >= r.w.message(x).At }

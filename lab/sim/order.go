@@ -70,11 +70,35 @@ func (h *Host) place(o *order) {
 		o.run = h.run
 		o.at = w.Now()
 	}
+	began := w.Now()
 	h.await(r, func(err error) {
 		if err == nil {
 			h.judgeCopies(o)
 		}
+		h.judgeWait(o, began, err)
 	})
+}
+
+// copiesLimit is less than a sender waits for copies that make progress.
+const copiesLimit = 55 * time.Second
+
+// judgeWait demands that a narrow line alone fails no wait for copies that enough neighbors can give.
+func (h *Host) judgeWait(o *order, began time.Duration, err error) {
+	w := h.w
+	if !w.narrowed {
+		return
+	}
+	able := 1
+	for _, l := range h.links {
+		if far := h.neighbor(l); far != nil && l.since < began-settled && (far.disk != nil || h.disk == nil) && !far.options.Older {
+			able++
+		}
+	}
+	onlyNarrow := !w.groups && !w.ruled && w.calm.paused == 0 && w.calm.slow == 0 && w.lastFault <= began && w.cfg.Loss == 0
+	armed := onlyNarrow && able >= o.post.Copies && !w.spoiled() && w.Now()-began < copiesLimit
+	if w.Armed.Note("impatient", armed) && err != nil {
+		w.violateAt(h, nil, 0, "impatient", fmt.Sprintf("%s gives up on the copies of %.12q after %v: %v", h.Name, o.post.Text, w.Now()-began, err))
+	}
 }
 
 // judgeCopies looks into the disks at an acknowledgement, as if the power failed now. Where the publisher has none, it counts
@@ -89,7 +113,7 @@ func (h *Host) judgeCopies(o *order) {
 			have++
 		case x.disk != nil && x.disk.hasSynced(o.post.Text):
 			have++
-		case x.disk != nil && x.disk.damaged:
+		case x.disk != nil && (x.disk.damaged || x.keepsLess() && (x.cramped() || w.Now()-o.at > x.window())):
 			sound = false
 		}
 	}
@@ -109,5 +133,5 @@ func (h *Host) hasHad(id outbox.ID) bool {
 
 // mustStillHave reports whether the host's disk must still have what it has synced at a time.
 func (h *Host) mustStillHave(at time.Duration) bool {
-	return !h.disk.damaged && !h.disk.failed && !h.misdated && !h.w.cramped() && h.w.Now()-at < h.w.window()
+	return !h.disk.damaged && !h.disk.failed && !h.misdated && !h.cramped() && h.w.Now()-at < h.window()
 }

@@ -131,7 +131,7 @@ func (o *outgoing) AppendCopy(b []byte) ([]byte, bool) {
 	if added {
 		_, sealed, _ := bytes.Cut(longer[len(b):], []byte("~"))
 		_, text, _ := bytes.Cut(sealed, []byte(" "))
-		o.expect(outbox.Post{Text: text})
+		o.expect(outbox.Post{Text: text, Hidden: true})
 	}
 	return longer, added
 }
@@ -171,7 +171,7 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 		h.noteChat(chat{m.at, m.TTL, string(m.Text), m.Keep}, len(body))
 	} else {
 		h.notePublished(m.Key)
-		h.w.Ledger.publish(h.w, h, seq, m.Text, m.at)
+		h.w.Ledger.publish(h.w, h, seq, m)
 	}
 	if m.Keep {
 		head, _ := wire.ParseHead(body[:wire.NewSealer(origin).HeadLen(body, seq)])
@@ -187,7 +187,7 @@ func (h *Host) noteUnpublished() {
 		return
 	}
 	for i, m := range queued {
-		h.w.Ledger.publish(h.w, h, h.mesh.Next()+uint64(i), m.Text, m.at)
+		h.w.Ledger.publish(h.w, h, h.mesh.Next()+uint64(i), &m)
 	}
 }
 

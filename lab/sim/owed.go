@@ -38,6 +38,7 @@ func (m Missing) String() string {
 // Missing lists what is owed to peers that run now and was not delivered to them, up to most of them; the
 // first result is how many there are. Siphoners are owed nothing.
 func (w *World) Missing(most int) (count int, list []Missing) {
+	holds := cachedHolds()
 	for k, s := range w.Ledger.Speakers {
 		last := w.owedLast(k)
 		w.listeners(k, func(h *Host, r hearing) {
@@ -50,6 +51,12 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 			}
 			for seq := w.owedFirst(h, s); seq <= last; seq++ {
 				if r.has(seq) || slices.Contains(r.forgone, seq) || h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
+					continue
+				}
+				if x := (sentMessage{k, seq}); (w.beyondSome(w.message(x)) || w.mayLeaveUnsaved()) && !h.canFetch(x, holds) {
+					if r.last < seq {
+						break // the later ones wait behind it
+					}
 					continue
 				}
 				if count++; len(list) < most {
@@ -175,7 +182,7 @@ func (h *Host) kept(s *Speaker) (list []uint64) {
 	for p := (journal.Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
-			list = append(list, h.keptInFiles()[s.Origin]...)
+			list = append(list, h.keptInFilesOf(s.Origin)...)
 			slices.Sort(list)
 			return slices.Compact(list)
 		}
@@ -212,6 +219,7 @@ func (w *World) Unkept() *Violation {
 			keeps[h] = h.keeps()
 		}
 	}
+	holds := cachedHolds()
 	for k, s := range w.Ledger.Speakers {
 		all := map[uint64]bool{}
 		w.listeners(k, func(h *Host, _ hearing) {
@@ -227,7 +235,11 @@ func (w *World) Unkept() *Violation {
 			first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= h.window() })) + 1
 			kept := keeps[h][s.Origin]
 			for seq := first; v == nil && seq <= uint64(len(s.Messages)); seq++ {
-				if _, ok := slices.BinarySearch(kept, seq); all[seq] && !ok && !h.unnoticed(k, seq) {
+				x := sentMessage{k, seq}
+				if _, ok := slices.BinarySearch(kept, seq); !all[seq] || ok || h.unnoticed(k, seq) {
+					continue
+				}
+				if !w.beyondSome(w.message(x)) || h.canFetch(x, holds) {
 					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.name)}
 				}
 			}
@@ -240,7 +252,7 @@ func (w *World) Unkept() *Violation {
 }
 
 // window is how long a message is owed: the retention window, less the error in peers' idea of its age.
-func (w *World) window() time.Duration { return w.cfg.Retain*9/10 - w.drifted(w.cfg.Retain) }
+func (w *World) window() time.Duration { return w.owedFor(w.cfg.Retain) }
 
 // afterStart reports whether h can tell that a message was published after it started. Clocks drift apart while the message
 // ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance,

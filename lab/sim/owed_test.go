@@ -3,6 +3,8 @@ package sim
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/outbox"
 )
 
 // peers starts some on a LAN and lets them mesh.
@@ -26,7 +28,7 @@ func (h *Host) pretend() {
 	if k := l.runs[h.origin].speaker; k >= 0 {
 		seq += uint64(len(l.Speakers[k].Messages))
 	}
-	l.publish(h.w, h, seq, []byte("lost"), h.w.Now())
+	l.publish(h.w, h, seq, &accepted{outbox.Post{Text: []byte("lost")}, h.w.Now()})
 }
 
 // What reaches nobody is owed to whom the promises say, and to nobody else.

@@ -90,15 +90,7 @@ func (h *Host) takeCatalog() bool {
 }
 
 // onDisk lists the messages that are in the host's folder, whatever the indexes say.
-func (h *Host) onDisk() map[sentMessage]bool {
-	found := map[sentMessage]bool{}
-	_, _ = files.ReadFolder(h.disk, func(_ string, r *journal.Record) { // the saver has opened it
-		if k, ok := h.w.Ledger.byName[r.Origin]; ok {
-			found[sentMessage{k, r.Seq}] = true
-		}
-	})
-	return found
-}
+func (h *Host) onDisk() holdings { return h.w.holdingsOf(h.disk.messages()) }
 
 // keptInFiles lists the messages that the peer would serve from its disk, and that are intact there.
 func (h *Host) keptInFiles() map[wire.Origin][]uint64 {
@@ -106,19 +98,19 @@ func (h *Host) keptInFiles() map[wire.Origin][]uint64 {
 	if h.disk == nil {
 		return all
 	}
-	_, _ = files.ReadFolder(h.disk, func(_ string, r *journal.Record) { // the saver has opened it
-		all[r.Origin] = append(all[r.Origin], r.Seq)
-	})
-	for origin, list := range all {
-		var runs [][2]uint64
-		if o := h.mesh.Log().OriginOf(journal.Publisher(origin)); o != nil {
-			runs = h.mesh.Log().Runs(o)
-		}
-		all[origin] = slices.DeleteFunc(list, func(seq uint64) bool {
-			return !inRuns(runs, seq)
-		})
+	for origin := range h.disk.messages() {
+		all[origin] = h.keptInFilesOf(origin)
 	}
 	return all
+}
+
+func (h *Host) keptInFilesOf(origin wire.Origin) []uint64 {
+	o := h.mesh.Log().OriginOf(journal.Publisher(origin))
+	if h.disk == nil || o == nil {
+		return nil
+	}
+	runs := h.mesh.Log().Runs(o)
+	return slices.DeleteFunc(slices.Clone(h.disk.messages()[origin]), func(seq uint64) bool { return !inRuns(runs, seq) })
 }
 
 // unnoticed reports whether the peer takes a message for kept that damage has hit in this run. It finds that out when it next

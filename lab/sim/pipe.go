@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"hearsay/peer/wire"
 )
@@ -36,6 +37,7 @@ type pipe struct {
 
 // segment is what one write handed over: a frame, a piece of one, or an end.
 type segment struct {
+	sent  int64
 	at    int64
 	frame []byte
 	end   wire.Reason // the stream ends here: eof or reset
@@ -53,7 +55,7 @@ func (p *pipe) push(w *World, frame []byte, end wire.Reason) {
 		p.segments = w.drained[last]
 		w.drained = w.drained[:last]
 	}
-	p.segments = append(p.segments, segment{at, frame, end, w.tapWrite(p, frame, end, at)})
+	p.segments = append(p.segments, segment{w.now, at, frame, end, w.tapWrite(p, frame, end, at)})
 	p.bytes += len(frame)
 	if !p.full && p.bytes > highMark+kernelBytes {
 		p.full = true // its writer is to wait
@@ -188,7 +190,7 @@ func (p *pipe) arrive(w *World) {
 	for p.head < len(p.segments) && p.segments[p.head].at <= w.now && !p.dead && read < most {
 		s := p.segments[p.head]
 		if len(s.frame) > most-read {
-			s = segment{frame: s.frame[:most-read]}
+			s = segment{sent: s.sent, frame: s.frame[:most-read]}
 			p.segments[p.head].frame = p.segments[p.head].frame[most-read:]
 		} else {
 			p.segments[p.head] = segment{}
@@ -203,6 +205,7 @@ func (p *pipe) arrive(w *World) {
 			break
 		}
 		w.Counts.Bytes += uint64(len(s.frame))
+		h.longestTransit = max(h.longestTransit, time.Duration(w.now-s.sent))
 		h.receive(p, s.frame)
 		if w.failure != nil {
 			return

@@ -279,6 +279,7 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 	if h.disk != nil {
 		h.disk.limited = true
 		h.disk.room = int(min(room, 1<<30))
+		h.noteOutage()
 	}
 }
 
@@ -286,5 +287,6 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 func (h *Host) FreeDisk() {
 	if h.disk != nil {
 		h.disk.limited = false
+		h.noteOutage()
 	}
 }

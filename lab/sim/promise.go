@@ -104,6 +104,7 @@ func (h *Host) noteEnd() {
 		calmUntil = w.calm.since
 	}
 	mended := w.calm.slow == 0 || !w.calm.active && w.Now()-w.lastFault > unrest
+	mended = mended && !h.disk.stalledSince(w.Now()-savedWithin)
 	still := calmUntil-max(w.power.linkedAt, h.begun()) > savedWithin && mended && w.cfg.Loss == 0 && w.cfg.Bandwidth == 0
 	known := h.component(savedWithin)
 	if still {
@@ -138,13 +139,13 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 		w.power.jumped = true
 		h.misdated = h.misdated || jump.Abs() > w.cfg.Retain/20
 	}
-	if sound := !h.disk.damaged && !h.misdated && !w.cramped(); h.run == 1 || !w.Armed.Note("unsaved", sound) {
+	if sound := !h.disk.damaged && !h.misdated && !h.cramped(); h.run == 1 || !w.Armed.Note("unsaved", sound) {
 		return
 	}
 	for k, s := range w.Ledger.Speakers {
 		for i := 0; s.Host == h && i < len(s.Messages); i++ {
 			m, seq := &s.Messages[i], uint64(i+1)
-			if m.Acknowledged && w.Now()-m.At < w.window() && !found[sentMessage{k, seq}] {
+			if m.Acknowledged && w.Now()-m.At < h.window() && !found[sentMessage{k, seq}] {
 				w.violateAt(h, s, seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, seq))
 				return
 			}
@@ -162,6 +163,11 @@ func (w *World) misdating() bool {
 // the least budget of a real peer.
 func (w *World) cramped() bool { return w.Overflown() || w.cfg.RetainBytes < 1<<20 }
 
+// cramped is World.cramped for a peer that may have a smaller log.
+func (h *Host) cramped() bool {
+	return h.w.cramped() || h.w.Ledger.bytes > h.retainBytes() || h.retainBytes() < 1<<20
+}
+
 // spoiled reports whether any disk may have lost or refused what it was to keep.
 func (w *World) spoiled() bool {
 	return w.cramped() || slices.ContainsFunc(w.hosts, func(h *Host) bool {
@@ -172,7 +178,7 @@ func (w *World) spoiled() bool {
 // onDisk reports whether a message was acknowledged by a host that runs now, and whose disk is sound.
 func (w *World) onDisk(origin wire.Origin, seq uint64) bool {
 	s := w.Ledger.Speakers[w.Ledger.byName[origin]]
-	return s.Messages[seq-1].Acknowledged && s.Host.holdsValues() && !s.Host.disk.damaged && !s.Host.disk.failed && !w.cramped()
+	return s.Messages[seq-1].Acknowledged && s.Host.holdsValues() && !s.Host.disk.damaged && !s.Host.disk.failed && !s.Host.cramped()
 }
 
 // diesUnseen reports whether a message may be gone without a word if it has left no trace, although all peers had it. With disks,
@@ -183,7 +189,7 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 		return false
 	case m.Acknowledged: // a peer alone knows that nobody repairs its damage
 		alone := s.Host.alive && (w.power.alone == 0 || w.power.alone > s.Host.begun()+unrest)
-		return !alone || s.Host.misdated || w.cramped() || s.Host.erased
+		return !alone || s.Host.misdated || s.Host.cramped() || s.Host.erased
 	}
 	return s.Host.disk != nil || w.power.unwarned || w.spoiled() || w.misdating()
 }
@@ -237,10 +243,12 @@ func (w *World) Forgotten() func() *Violation {
 			due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })
 		}
 	}
-	mayGiveUp := w.apart()+w.calm.stalled(w.Now()) > patienceLeast || w.spoiled()
+	mayGiveUp := w.apart()+w.calm.stalled(w.Now()) > patienceLeast || w.spoiled() || slices.ContainsFunc(w.hosts, (*Host).outwaitedDisk)
 	return func() *Violation {
 		for i, r := range w.readers {
 			due[i] = slices.DeleteFunc(due[i], r.hasOrMayPass)
+			// The rule hasty judges whether a reader was told too soon of a message that some peers have dropped.
+			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool { return w.beyondSome(w.message(x)) && r.wasToldOf(x) })
 			if len(due[i]) == 0 || mayGiveUp && r.toldOf(due[i]) {
 				continue
 			}

@@ -138,6 +138,7 @@ func (r *Reader) poll() {
 	if n > 0 {
 		r.counted += n
 		r.missed += n
+		r.countedAt = r.w.Now()
 		r.unshown += n
 		r.digest.add(uint64(r.w.now), n)
 		r.tell("is told that it missed %d", n)
@@ -186,6 +187,7 @@ func (r *Reader) receive(m *journal.Message) {
 		r.violate(r.at, s, m.Seq, "order", fmt.Sprintf("reads number %d of %s after number %d", m.Seq, s.name, heard.last))
 	case m.Seq > heard.last+1:
 		heard.gaps = append(heard.gaps, gap{heard.last + 1, m.Seq - 1})
+		r.judgePassed(k, heard.gaps[len(heard.gaps)-1])
 	}
 	heard.last = max(heard.last, m.Seq)
 	r.here[k] = m.Seq

@@ -9,39 +9,18 @@ type Traffic struct {
 	Wasted quantity.Bytes
 }
 
-// meter counts a host's Traffic.
-type meter struct {
-	Traffic
-	received map[sentMessage]bool // in this run
-}
-
 // Meter has the host's Traffic counted. It must be called before any peer starts.
-func (h *Host) Meter() {
-	h.meter = &meter{}
-	h.w.metered = true
-}
+func (h *Host) Meter() { h.w.NoteArrivals() }
 
-// Traffic is zero unless Meter was called.
-func (h *Host) Traffic() Traffic {
-	if h.meter == nil {
-		return Traffic{}
-	}
-	return h.meter.Traffic
-}
+// Traffic is zero unless it is counted.
+func (h *Host) Traffic() Traffic { return h.traffic }
 
-// count notes a message that has arrived in a frame of some size.
-func (h *Host) count(x sentMessage, size int) {
-	m := h.meter
-	if m == nil {
-		return
-	}
-	again := m.received[x] || h.w.Ledger.Speakers[x.speaker].Life == h.w.Ledger.runs[h.origin]
-	m.received[x] = true
+func (h *Host) countTraffic(size int, wasted bool) {
 	if h.downlink.rate == 0 {
 		return
 	}
-	m.Bytes += quantity.Bytes(size)
-	if again {
-		m.Wasted += quantity.Bytes(size)
+	h.traffic.Bytes += quantity.Bytes(size)
+	if wasted {
+		h.traffic.Wasted += quantity.Bytes(size)
 	}
 }

@@ -54,8 +54,12 @@ type World struct {
 	calm   calm
 	drift  float64 // by how much the speed of any clock ever differed from 1
 
-	narrowed bool // a host is behind a narrow line
-	metered  bool // the Traffic of a host is counted
+	narrowed bool    // a host is behind a narrow line
+	lesser   []*Host // those with a lower limit than the Config's
+
+	notesArrivals bool
+	replays       []*replay
+	waits         []*wait
 
 	lastFault  time.Duration // when something was last done to the network or to a long-running peer
 	reckonedAt time.Duration // when the mesh was whole after the last fault; 0 until then

@@ -88,6 +88,9 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 	if s.holds() {
 		p.w.JudgePresence()
 	}
+	if s.asks() || s.has(Narrow) || len(s.Keeps) > 0 || s.Memory > 0 {
+		p.w.NoteArrivals()
+	}
 	p.addPeers()
 	p.addReaders()
 	if p.actOne() {
@@ -126,11 +129,7 @@ func (p *play) addPeers() {
 				o.RetainBytes = k.Bytes
 			}
 		}
-		h := p.w.Add(o)
-		if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Narrow && slices.Contains(s.Peers, n) }) {
-			h.Meter()
-		}
-		p.hosts = append(p.hosts, h)
+		p.hosts = append(p.hosts, p.w.Add(o))
 	}
 }
 
@@ -213,6 +212,16 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		p.keep(h, 0, s)
 	case Chat:
 		p.chat(h, 0, s)
+	case Post:
+		p.post(h, 0, s)
+	case Replay:
+		p.replay(h, s)
+	case Await:
+		p.programs++
+		h.Await()
+	case Handover:
+		p.programs++
+		h.HandOver(handoverFor)
 	case Order:
 		p.order(h, 0, s)
 	case Consume:

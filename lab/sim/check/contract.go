@@ -113,17 +113,22 @@ func (p *play) told() bool {
 	if len(p.readers) == 0 {
 		return true
 	}
-	most := waitMost
-	if p.s.Retain > 0 {
-		most = min(most, max(p.s.Retain, p.s.DataRetain))
-	}
-	// Peers look for what has expired eight times in a window.
-	most += most/8 + goneWithin
+	most := p.longestWait() + goneWithin
 	untold, hidden, forgotten := p.w.Untold(), p.w.Hidden(), p.w.Forgotten()
 	if !p.w.Demand(most, toldEvery, p.o.Stop, func() *sim.Violation { return cmp.Or(forgotten(), untold(), hidden()) }) {
 		return false
 	}
 	return p.w.Failed() == nil
+}
+
+// longestWait is how long a peer may wait for a message that no peer has.
+func (p *play) longestWait() time.Duration {
+	most := max(p.s.retain(), p.s.DataRetain)
+	for _, k := range p.s.Keeps {
+		most = max(most, k.For)
+	}
+	most = min(most, waitMost)
+	return most + most/8 // peers look for what has expired eight times in a window
 }
 
 // moved has every reader resume once more, in the mesh at rest. Whatever the faults have left in the peers and the positions,

@@ -77,6 +77,10 @@ func (s *Step) fields() []field {
 			{"topic", &s.Topic, 0, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end},
 			{"size", &s.Bytes, 1, wire.MaxBody / 2}, {"ttl", &s.For, 0, float64(maxChatTTL)},
 		}
+	case Post:
+		return []field{{"topic", &s.Topic, 1, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 1, wire.MaxBody / 2}}
+	case Replay:
+		return []field{{"ago", &s.For, 0, end}, {"until", &s.Offset, -end, float64(maxReplayAhead)}, {"filters", &s.Count, 0, maxFilters}}
 	case Order:
 		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}, {"copies", &s.Copies, 1, outbox.MaxCopies}}
 	case Consume:

@@ -24,6 +24,29 @@ func (m *maker) scarcity() {
 	m.RetainBytes = 16 << 20
 	at := m.time(m.settled, max(m.settled, min(m.End, 10*time.Second)-time.Second))
 	one(m, m.smallMemory, m.smallMemory, m.smallLogs, m.narrowLine)(at)
+	m.questions(at)
+}
+
+// questions has programs ask peers whether they have everything: around the flood, and soon after a peer has started.
+func (m *maker) questions(at time.Duration) {
+	for topic := 1; topic <= 3; topic++ {
+		m.add(Step{At: m.time(0, at), Verb: Post, Peers: m.speaker(), Topic: topic, Count: m.number(1, 6), Every: m.soon(time.Millisecond, time.Second), Bytes: 40})
+	}
+	starts := slices.DeleteFunc(slices.Clone(m.Steps), func(s Step) bool { return s.At < at || s.Verb != Start && s.Verb != Restart })
+	for range m.number(2, 5) {
+		s := Step{At: m.time(at, min(m.End, at+10*time.Second)), Verb: one(m, Replay, Replay, Await, Handover), Peers: m.speaker()}
+		if len(starts) > 0 && m.chance(50) {
+			start := one(m, starts...)
+			s.At = start.At + one(m, 0, 20*time.Millisecond, time.Second)
+			s.Peers = []int{one(m, start.Peers...)}
+		}
+		if s.Verb == Replay {
+			s.For = one(m, 0, 3*time.Second, 8*time.Second, time.Minute)
+			s.Offset = one(m, 0, 0, -time.Second, 2*time.Second)
+			s.Count = one(m, 0, 0, 1, 2, maxFilters)
+		}
+		m.add(s)
+	}
 }
 
 // flood has a peer publish so many KiB within about a second.
@@ -71,11 +94,25 @@ func (m *maker) smallLogs(at time.Duration) {
 
 // narrowLine has more published than the line of one peer carries in several seconds.
 func (m *maker) narrowLine(at time.Duration) {
+	if m.chance(70) && !m.has(Blackout) { // peers would run through the days of a blackout
+		m.Loss = 0
+		m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return !slices.Contains(harmless, s.Verb) })
+	}
 	peers := m.speaker()
 	kib := one(m, 32, 64, 128)
-	m.add(Step{At: one(m, 0, at), Verb: Narrow, Peers: peers, Bytes: quantity.Bytes(kib << 10)})
+	narrowed := one(m, 0, at)
+	if m.chance(30) && len(m.mortal(slices.Clone(peers))) > 0 { // it catches up over the line
+		narrowed = at + 2*time.Second
+		m.End = max(m.End, narrowed)
+		m.add(Step{At: at, Verb: Stop, Peers: peers})
+		m.add(Step{At: narrowed, Verb: Start, Peers: peers})
+	}
+	m.add(Step{At: narrowed, Verb: Narrow, Peers: peers, Bytes: quantity.Bytes(kib << 10)})
 	m.flood(at, kib*m.number(2, 6))
 	m.End = max(m.End, at+m.time(4*time.Second, 12*time.Second))
+	if m.chance(40) && !m.keepsValues() {
+		m.add(Step{At: at + time.Second, Verb: Order, Peers: m.speaker(), Count: 2, Every: time.Second, Copies: one(m, 2, 3)})
+	}
 }
 
 // retain is the retention of most peers.

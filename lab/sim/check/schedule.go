@@ -73,7 +73,7 @@ type Step struct {
 	Copies int           // that an order waits for
 	Reader int           // its number, from 1
 	Topic  int           // likewise
-	Offset time.Duration // of a wall clock
+	Offset time.Duration // of a wall clock, or of the end of a replay from now
 }
 
 type Verb string
@@ -92,6 +92,12 @@ const (
 	Send       Verb = "send"
 	Keep       Verb = "keep" // it sets the value of a topic, or deletes it with a size of 0
 	Chat       Verb = "chat" // it publishes transient messages, which set a value unless the topic is 0
+
+	// Programs that ask whether the peer has everything.
+	Post     Verb = "post"     // it publishes events on a topic
+	Replay   Verb = "replay"   // a read by time
+	Await    Verb = "await"    // a wait until it has caught up
+	Handover Verb = "handover" // a wait until a neighbor holds all that it has
 
 	// Orders.
 	Order   Verb = "order"   // it sends messages, some with ids, and retries those after each start
@@ -135,6 +141,7 @@ const (
 
 var verbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Chat, Partition,
+	Post, Replay, Await, Handover,
 	Order, Consume,
 	Hold, Release,
 	Job, Once, Read, Recall, Unread, SetTime,

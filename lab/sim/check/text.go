@@ -260,6 +260,9 @@ func (s *Step) check() error {
 			return fmt.Errorf("peer %d is in two parts", in[i])
 		}
 	}
+	if s.Verb == Replay && s.For > 0 && s.Offset < -s.For {
+		return errors.New("the read ends before it begins")
+	}
 	if s.Reader > 0 && len(s.Peers) > 1 {
 		return errors.New("a reader reads at one peer")
 	}

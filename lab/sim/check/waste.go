@@ -1,0 +1,53 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"hearsay/lab/sim"
+)
+
+// wasteAllowance is what a narrow line may waste beyond a tenth of its messages: two of the largest, while the tree forms.
+const wasteAllowance = 128 << 10
+
+// harmless are the steps that give no cause for a duplicate.
+var harmless = []Verb{Start, Narrow, Widen, Send, Post, Order, Consume, Read, Recall, Unread, Replay, Await, Handover, SetTime}
+
+// thrifty demands that a narrow line has carried hardly any message twice. It applies where nothing else goes wrong, since a link
+// that ends takes its queue along, and a late packet looks like a lost one.
+func (p *play) thrifty() bool {
+	if !p.s.has(Narrow) {
+		return true
+	}
+	if !p.w.Armed.Note("waste", p.s.onlyNarrow()) {
+		return true
+	}
+	for _, h := range p.hosts {
+		if t := h.Traffic(); t.Wasted > t.Bytes/10+wasteAllowance {
+			what := fmt.Sprintf("the narrow line of %s has carried %d KiB of messages, and %d KiB of them in vain", h.Name, t.Bytes>>10, t.Wasted>>10)
+			p.w.Violate(sim.Violation{Rule: "waste", Host: h, What: what})
+			return false
+		}
+	}
+	return true
+}
+
+// onlyNarrow reports whether nothing else goes wrong from the first narrow line on. A peer may catch up after an earlier fault.
+func (s *Schedule) onlyNarrow() bool {
+	narrowed := s.Steps[slices.IndexFunc(s.Steps, func(step Step) bool { return step.Verb == Narrow })].At
+	lasting := 0 // cuts
+	for _, step := range s.Steps {
+		switch {
+		case slices.Contains(harmless, step.Verb):
+		case step.At > narrowed:
+			return false
+		case step.Verb == Cut:
+			lasting++
+		case step.Verb == Free:
+			lasting--
+		case step.Verb != Stop && step.Verb != Kill:
+			return false
+		}
+	}
+	return lasting <= 0 && s.Loss <= lossyFrom
+}

@@ -1,0 +1,76 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// The judges of "I have everything" compare a peer with what others had at an earlier time. They note each arrival themselves.
+
+// NoteArrivals has the World note when each peer receives each message. Replay, Await, HandOver and Traffic need that. It must be
+// called before any peer starts.
+func (w *World) NoteArrivals() { w.notesArrivals = true }
+
+// noteArrival is called for a message that has come in a frame of some size.
+func (h *Host) noteArrival(x sentMessage, size int) {
+	if !h.w.notesArrivals {
+		return
+	}
+	_, again := h.arrivals[x]
+	h.countTraffic(size, again || h.w.Ledger.Speakers[x.speaker].Life == h.w.Ledger.runs[h.origin])
+	h.arrivals[x] = h.w.Now()
+}
+
+func (w *World) message(x sentMessage) *Message {
+	return &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
+}
+
+// holdings is a set of messages.
+type holdings map[sentMessage]bool
+
+// inOrder lists them by speaker and number.
+func (s holdings) inOrder() []sentMessage {
+	return slices.SortedFunc(maps.Keys(s), func(a, b sentMessage) int {
+		if a.speaker != b.speaker {
+			return a.speaker - b.speaker
+		}
+		return int(a.seq) - int(b.seq)
+	})
+}
+
+// holds lists what the peer keeps, in memory or on its disk.
+func (h *Host) holds() holdings { return h.w.holdingsOf(h.keeps()) }
+
+func (w *World) holdingsOf(byOrigin map[wire.Origin][]uint64) holdings {
+	all := holdings{}
+	for origin, list := range byOrigin {
+		k, known := w.Ledger.byName[origin]
+		for _, seq := range list {
+			if known && seq <= uint64(len(w.Ledger.Speakers[k].Messages)) {
+				all[sentMessage{k, seq}] = true
+			}
+		}
+	}
+	return all
+}
+
+// heldSince lists what the peer keeps now, and has kept since before a time.
+func (h *Host) heldSince(at time.Duration) holdings {
+	all := h.holds()
+	maps.DeleteFunc(all, func(x sentMessage, _ bool) bool {
+		return max(h.begun(), h.w.message(x).At, h.arrivals[x]) >= at
+	})
+	return all
+}
+
+// neighbor is the far side of a link, if that run still lives, stays, and is no guest. Otherwise it is nil.
+func (h *Host) neighbor(l linked) *Host {
+	far := h.w.byID[l.id]
+	if far.id != l.id || !far.longRunning() || far.stopping || far.firewalled {
+		return nil
+	}
+	return far
+}

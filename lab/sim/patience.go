@@ -1,0 +1,71 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+)
+
+// When a peer may give up on a message that it should keep, and that another peer still has.
+
+// mayGiveUp reports whether the peer may tell its readers now that a message is gone, because of other peers' limits or of its own
+// disk. Beside neighbors that keep less it must wait for one that has the message. While its disk takes nothing, it must wait for that.
+func (h *Host) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
+	w := h.w
+	m := w.message(x)
+	if h.drops(m) || h.outwaitedDisk() {
+		return true
+	}
+	if !w.beyondSome(m) && !w.mayLeaveUnsaved() {
+		return false
+	}
+	if !w.anyLiving(func(other *Host) bool { return !other.drops(m) && holds(other)[x] }) {
+		return true
+	}
+	// A neighbor that should keep the message, and lacks it, may have waited in the peer's place.
+	waitedSince := max(m.At, h.begun())
+	offered := false
+	for _, l := range h.links {
+		far := h.neighbor(l)
+		switch {
+		case far == nil || far.drops(m):
+		case !holds(far)[x]:
+			waitedSince = min(waitedSince, max(m.At, far.begun()))
+		case w.Now()-max(l.since, far.arrivals[x], w.lastFault) > unrest && !w.calm.active:
+			offered = true
+		}
+	}
+	return w.Now()-waitedSince > patienceLeast && !offered
+}
+
+// outwaitedDisk reports whether the peer's disk has taken nothing for as long as readers wait for it.
+func (h *Host) outwaitedDisk() bool {
+	return h.disk != nil && h.outgrowsMemory() && h.disk.outage.lasted(h.w.Now()) > patienceLeast
+}
+
+// mayLeaveUnsaved reports whether a peer may have lost messages from its memory while its disk took nothing.
+func (w *World) mayLeaveUnsaved() bool {
+	return w.cfg.Memory > 0 && slices.ContainsFunc(w.hosts, func(h *Host) bool {
+		return h.disk != nil && h.disk.outage.lasted(w.Now()) > 0
+	})
+}
+
+// judgePassed is called when a reader goes on without some messages of a speaker. Its peer must not have given up too soon.
+func (r *Reader) judgePassed(speaker int, passed gap) {
+	w := r.w
+	if len(w.lesser) == 0 || r.full || r.at.firewalled || w.spoiled() || w.misdating() || w.cfg.Limits > 0 {
+		return
+	}
+	holds := cachedHolds()
+	for seq := passed.first; seq <= passed.last; seq++ {
+		x := sentMessage{speaker, seq}
+		m := w.message(x)
+		if !r.after(m) || !w.beyondSome(m) || r.passable[x] && r.stay().began > r.countedAt || w.Now()-m.At > r.at.window() {
+			continue
+		}
+		if w.Armed.Note("hasty", true) && !r.at.mayGiveUp(x, holds) {
+			what := fmt.Sprintf("goes on without %s, which a peer with a larger log has", w.nameOfMessage(x))
+			r.violate(r.at, w.Ledger.Speakers[speaker], seq, "hasty", what)
+			return
+		}
+	}
+}

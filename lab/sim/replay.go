@@ -1,0 +1,210 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"hearsay/internal/readers"
+	"hearsay/peer/wire"
+)
+
+// The judge of reads by time: each ends, and has all messages of its time or says that it may not.
+
+// Replay is a read between two times.
+type Replay struct {
+	Ago     time.Duration // it begins so long before now; 0 is with all that is kept
+	Until   time.Duration // it ends so long after now, or before now if this is negative
+	Filters []string      // none is all messages
+}
+
+// replay is one Replay at one run of a peer.
+type replay struct {
+	host    *Host
+	run     uint32
+	sub     *Subscription
+	filters []wire.Filter
+
+	began        time.Duration
+	since, until time.Duration // by the World's clock; since is negative for all that is kept
+	fromStart    bool          // it has no since
+	last         map[int]uint64
+	read         holdings
+	ended        bool
+}
+
+// Replay begins a read by time, as package node does, if the peer runs. The filters must be valid.
+func (h *Host) Replay(spec Replay) {
+	if !h.running() || h.stopping {
+		return
+	}
+	w := h.w
+	r := &replay{host: h, run: h.run, began: w.Now(), fromStart: spec.Ago == 0, last: map[int]uint64{}, read: holdings{}}
+	r.since = w.Now() - time.Duration(float64(spec.Ago)/h.speed)
+	r.until = w.Now() + time.Duration(float64(spec.Until)/h.speed)
+	for _, text := range spec.Filters {
+		filter, err := wire.ParseFilter(text)
+		if err != nil {
+			panic(err)
+		}
+		r.filters = append(r.filters, filter)
+	}
+	wall := h.local().Add(h.clockError - h.startError)
+	options := readers.Options{Filters: r.filters, History: true, Until: wall.Add(spec.Until)}
+	if !r.fromStart {
+		options.Since = wall.Add(-spec.Ago)
+	}
+	w.replays = append(w.replays, r)
+	w.Armed.Note("short", false)
+	r.sub = h.subscribe(options)
+	r.sub.notify = r.poll
+	if r.sub.reader.EndsIn() > 0 {
+		h.after(r.until-w.Now()+1, r.wake)
+	}
+	r.sub.fill()
+	h.perform()
+}
+
+// wake is the node's timer for the end.
+func (r *replay) wake() {
+	if h := r.host; h.running() {
+		h.mesh.Log().Advance(h.local())
+		h.perform()
+	}
+}
+
+// poll takes what has come, and judges the end.
+func (r *replay) poll() {
+	if r.ended {
+		return
+	}
+	w := r.host.w
+	for _, m := range r.sub.Take() {
+		k, known := w.Ledger.byName[m.Origin]
+		x := sentMessage{k, m.Seq}
+		switch {
+		case m.Kept: // values have rules of their own
+			continue
+		case !known || m.Seq > uint64(len(w.Ledger.Speakers[k].Messages)):
+			w.violateAt(r.host, nil, 0, "unexpected", fmt.Sprintf("%v gets %s, which no peer published", r, m.ID()))
+			return
+		case !r.matches(w.message(x)):
+			r.violate(x, "unexpected", "gets %s, which no filter matches")
+		case m.Seq <= r.last[k]:
+			r.violate(x, "order", "gets %s twice, or after a later one")
+		}
+		r.last[k] = m.Seq
+		r.read[x] = true
+	}
+	if !r.sub.reader.Ended(r.sub.log) {
+		return
+	}
+	r.ended = true
+	r.host.after(0, r.sub.Close) // the turn is still going through the subscriptions
+	cause := r.sub.reader.Incomplete()
+	r.host.tell("ends a read by time with %d messages, incomplete: %q", len(r.read), cause)
+	if cause == "" {
+		r.judgeWhole()
+	}
+}
+
+func (r *replay) matches(m *Message) bool {
+	return len(r.filters) == 0 || slices.ContainsFunc(r.filters, func(f wire.Filter) bool { return m.topic != "" && f.Match(m.topic) })
+}
+
+// judgeWhole is called for a read that has ended without a warning.
+func (r *replay) judgeWhole() {
+	h := r.host
+	w := h.w
+	if len(h.links) == 0 {
+		w.violateAt(h, nil, 0, "short", fmt.Sprintf("%v ends without a warning, although the peer is alone", r))
+		return
+	}
+	if w.misdating() {
+		return
+	}
+	for _, x := range r.expected().inOrder() {
+		if m := w.message(x); m.event && r.matches(m) && r.covers(m) && w.Armed.Note("short", true) && !r.read[x] {
+			r.violate(x, "short", "ends without a warning, and without %s")
+			return
+		}
+	}
+}
+
+// expected lists what the peer or its neighbors had when the end was due. A read from a time also expects what the peer has
+// delivered, and what has expired there.
+func (r *replay) expected() holdings {
+	h := r.host
+	w := h.w
+	due := max(r.began, r.until)
+	all := h.heldSince(due)
+	for _, l := range h.links {
+		if far := h.neighbor(l); far != nil {
+			maps.Copy(all, far.heldSince(due))
+		}
+	}
+	if r.fromStart { // it asks only for what this peer should keep
+		maps.DeleteFunc(all, func(x sentMessage, _ bool) bool { return !h.shouldKeep(w.message(x)) })
+		return all
+	}
+	for k, s := range w.Ledger.Speakers {
+		for i := range s.Messages {
+			x := sentMessage{k, uint64(i + 1)}
+			delivered := k < len(h.heard) && h.heard[k].has(x.seq) && h.arrivals[x] < due
+			expired := r.began-s.Messages[i].At > h.retain()+w.drifted(h.retain()) && s.Messages[i].Heard > 0
+			if delivered || expired {
+				all[x] = true
+			}
+		}
+	}
+	return all
+}
+
+// covers reports whether a message was clearly published in the time of the read. Its age is passed on from clock to clock.
+func (r *replay) covers(m *Message) bool {
+	w := r.host.w
+	slack := time.Millisecond + w.drifted(w.Now()-m.At+time.Second)
+	begun := r.fromStart || m.accepted()-slack-w.overaged() > r.since
+	return begun && m.At+slack+w.underaged() < r.until
+}
+
+func (r *replay) String() string {
+	return fmt.Sprintf("the read by time that began at %s at %v", r.host.Name, r.began)
+}
+
+// violate takes a sentence with a %s for the message.
+func (r *replay) violate(x sentMessage, rule, what string) {
+	w := r.host.w
+	w.violateAt(r.host, w.Ledger.Speakers[x.speaker], x.seq, rule, r.String()+" "+fmt.Sprintf(what, w.nameOfMessage(x)))
+}
+
+// Unended is a violation if a read by time goes on after its end, or nil.
+func (w *World) Unended() *Violation {
+	for _, r := range w.replays {
+		if h := r.host; !r.ended && h.alive && h.run == r.run && slices.Contains(h.subs.All(), r.sub) {
+			return &Violation{Rule: "unended", Host: h, What: fmt.Sprintf("%v has not ended", r)}
+		}
+	}
+	return nil
+}
+
+// underaged is by how much a message may seem younger than it is. Peers do not count its time on the wire, or in the queue of
+// a connection, and it passes each peer once at most.
+func (w *World) underaged() (sum time.Duration) {
+	for _, h := range w.hosts {
+		sum += h.longestTransit
+	}
+	return sum
+}
+
+func (w *World) nameOfMessage(x sentMessage) string {
+	return fmt.Sprintf("number %d of %s", x.seq, w.Ledger.Speakers[x.speaker].name)
+}
+
+// tell notes for the account what a program at the host is told.
+func (h *Host) tell(format string, args ...any) {
+	if len(h.w.watch) > 0 {
+		h.w.observe(h, &Observation{Told: fmt.Sprintf(format, args...)})
+	}
+}
