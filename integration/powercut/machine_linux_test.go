@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/integration/internal/diskimage"
 	"hearsay/peer/cli"
 	"hearsay/peer/node/nodetest"
 )
@@ -33,10 +34,8 @@ type machine struct {
 	name    string
 	listen  string
 	api     string
-	image   string
-	root    string // where the image is mounted
+	disk    *diskimage.Disk
 	log     string
-	mounted bool
 	process *exec.Cmd
 }
 
@@ -53,14 +52,11 @@ func peerProgram(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("-short needs no root")
 	}
-	_, mkfsErr := exec.LookPath("mkfs.ext4")
-	_, loopErr := os.Stat("/dev/loop-control")
-	if os.Getuid() != 0 || mkfsErr != nil || loopErr != nil {
-		const why = "it needs root (go test -exec sudo), loop devices and mkfs.ext4, from Debian's package e2fsprogs"
+	if err := diskimage.Check(); err != nil {
 		if os.Getenv("CI") != "" {
-			t.Fatal("not skipped, since this is CI: " + why)
+			t.Fatal("not skipped, since this is CI:", err)
 		}
-		t.Skip(why)
+		t.Skip(err)
 	}
 	program := filepath.Join(t.TempDir(), "peer")
 	self, err := os.Executable()
@@ -72,38 +68,21 @@ func peerProgram(t *testing.T) string {
 func newMachine(t *testing.T, program, name string) *machine {
 	dir := t.TempDir()
 	m := &machine{t: t, program: program, name: name, listen: nodetest.Addr(t), api: nodetest.Addr(t)}
-	m.image = filepath.Join(dir, "disk.img")
-	m.root = filepath.Join(dir, "disk")
 	m.log = filepath.Join(dir, "log")
-	must(t, os.Mkdir(m.root, 0o700))
-	must(t, os.WriteFile(m.image, nil, 0o600))
-	must(t, os.Truncate(m.image, imageSize))
-	run(t, "mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-E", "lazy_itable_init=0,lazy_journal_init=0", m.image)
+	var err error
+	m.disk, err = diskimage.New(filepath.Join(dir, "disk"), imageSize)
+	must(t, err)
 	t.Cleanup(func() {
 		m.kill()
-		m.unmount()
+		must(t, m.disk.Close())
 		if t.Failed() {
 			t.Logf("%s logged:\n%s", name, m.logged())
 		}
 	})
-	m.mount()
 	return m
 }
 
-// mount has the journal committed only when somebody syncs.
-func (m *machine) mount() {
-	run(m.t, "mount", "-o", "loop,commit=600", m.image, m.root)
-	m.mounted = true
-}
-
-func (m *machine) unmount() {
-	if m.mounted {
-		run(m.t, "umount", "--lazy", m.root) // a child of another test may hold a file for a moment
-		m.mounted = false
-	}
-}
-
-func (m *machine) path(name string) string { return filepath.Join(m.root, name) }
+func (m *machine) path(name string) string { return m.disk.Path(name) }
 
 func (m *machine) logged() string {
 	log, _ := os.ReadFile(m.log) // there is none before the first start
@@ -143,16 +122,6 @@ func (m *machine) kill() {
 		_ = m.process.Wait()         // with an error, since it was killed
 		m.process = nil
 	}
-}
-
-// losePower replaces the disk of a killed peer by what has reached the device.
-func (m *machine) losePower() {
-	device, err := os.ReadFile(m.image)
-	must(m.t, err)
-	m.unmount()
-	must(m.t, os.Remove(m.image))
-	must(m.t, os.WriteFile(m.image, device, 0o600))
-	m.mount()
 }
 
 var client = http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}

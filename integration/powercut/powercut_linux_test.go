@@ -1,14 +1,12 @@
 package powercut_test
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 )
 
@@ -111,7 +109,7 @@ func cutUnderLoad(t *testing.T, senders []*sender, machines ...*machine) (real b
 	busy.Wait()
 	real = true
 	for _, m := range machines {
-		m.losePower()
+		must(t, m.disk.LosePower())
 		control, _ := os.ReadFile(m.path("control")) // it is empty or gone
 		real = real && len(control) == 0
 	}
@@ -171,9 +169,7 @@ func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
 	m, neighbor := newMachine(t, program, "full"), newMachine(t, program, "neighbor")
 	m.start("--quiet")
 	neighbor.start("--join", m.listen)
-	if err := os.WriteFile(m.path("filler"), make([]byte, imageSize), 0o600); !errors.Is(err, syscall.ENOSPC) {
-		t.Fatalf("the disk does not fill up: %v", err)
-	}
+	must(t, m.disk.Fill())
 	long := strings.Repeat("x", 60_000)
 	sent := 0
 	eventually(t, "the neighbor's disk stands in", func() error {
@@ -198,18 +194,18 @@ func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
 	if _, err := m.call("POST", "/messages", "", long); err == nil || !strings.Contains(err.Error(), "no space left") {
 		t.Errorf("with no disk in reach the error is %v", err)
 	}
-	must(t, os.Remove(m.path("filler")))
+	must(t, m.disk.Free())
 	eventually(t, "saving resumes", func() error {
 		_, err := m.call("POST", "/messages", "again", "again")
 		return err
 	})
 	m.kill()
-	m.losePower()
+	must(t, m.disk.LosePower())
 	if got := strings.Count(run(t, program, "data", "dump", m.path("data")), long); got != sent {
 		t.Errorf("the disk has %d of the %d messages that were accepted", got, sent)
 	}
 
-	run(t, "mount", "-o", "remount,ro", m.root)
+	must(t, m.disk.MakeReadOnly())
 	cmd := m.command()
 	said, _ := cmd.CombinedOutput() // the exit code tells
 	if cmd.ProcessState.ExitCode() != 2 || strings.Count(string(said), "\n") != 1 || !strings.Contains(string(said), "read-only file system") {

@@ -1,0 +1,74 @@
+package diskimage
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+)
+
+// filler is the file that takes the free space.
+const filler = "filler"
+
+// Freeze makes every write and sync wait until [Disk.Thaw]. A process that waits so cannot end, so thaw before waiting for one.
+func (d *Disk) Freeze() error { return d.change("fsfreeze", "--freeze") }
+
+// Thaw ends [Disk.Freeze].
+func (d *Disk) Thaw() error { return d.change("fsfreeze", "--unfreeze") }
+
+// MakeReadOnly mounts the disk anew, for reading only.
+func (d *Disk) MakeReadOnly() error { return d.change("mount", "-o", "remount,ro") }
+
+// change runs a program with the mount point as its last argument.
+func (d *Disk) change(program string, args ...string) error {
+	if err := d.checkMounted(); err != nil {
+		return err
+	}
+	return d.guard.run(program, append(args, d.root)...)
+}
+
+// Fill takes all free blocks. It allocates them without writing, so the image stays sparse.
+func (d *Disk) Fill() error {
+	if err := d.checkMounted(); err != nil {
+		return err
+	}
+	file, err := os.Create(d.Path(filler))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	var size int64
+	for piece := int64(1 << 30); piece >= blockSize; {
+		switch err := syscall.Fallocate(int(file.Fd()), 0, size, piece); {
+		case err == nil:
+			size += piece
+		case errors.Is(err, syscall.ENOSPC):
+			piece /= 2
+		case !errors.Is(err, syscall.EINTR):
+			return fmt.Errorf("fill %s: %w", d.root, err)
+		}
+	}
+	return nil
+}
+
+// Free ends [Disk.Fill].
+func (d *Disk) Free() error { return os.Remove(d.Path(filler)) }
+
+// LosePower replaces the disk by what has reached the device. End its programs first.
+func (d *Disk) LosePower() error {
+	device, err := os.ReadFile(d.image)
+	if err != nil {
+		return err
+	}
+	if err := d.Close(); err != nil {
+		return err
+	}
+	// The unmount may still be writing to the old file.
+	if err := os.Remove(d.image); err != nil {
+		return err
+	}
+	if err := os.WriteFile(d.image, device, 0o600); err != nil {
+		return err
+	}
+	return d.mount()
+}
