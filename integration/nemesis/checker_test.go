@@ -48,7 +48,12 @@ func check(h history) []anomaly {
 	for _, r := range h.Readings {
 		found = append(found, checkIdentity(h.Writes, index, r)...)
 		found = append(found, checkOrder(h.Writes, index, r)...)
-		found = append(found, checkLoss(h.Writes, r)...)
+		found = append(found, checkLoss(h, r)...)
+	}
+	for _, r := range h.Replays {
+		found = append(found, checkIdentity(h.Writes, index, r.reading)...)
+		found = append(found, checkOrder(h.Writes, index, r.reading)...)
+		found = append(found, checkReplay(h, r)...)
 	}
 	return append(found, checkValues(h)...)
 }
@@ -65,7 +70,7 @@ func checkIdentity(writes []write, index map[string]int, r reading) []anomaly {
 			continue
 		case !written:
 			found = append(found, anomaly{invented, r.Reader, d.Text})
-		case again && r.Got[before].ID != d.ID, writes[at].acknowledged() && !slices.Contains(writes[at].IDs, d.ID):
+		case again && r.Got[before].ID != d.ID, len(writes[at].IDs) > 0 && !slices.Contains(writes[at].IDs, d.ID):
 			found = append(found, anomaly{publishedTwice, r.Reader, d.Text})
 		case again && !wasInterrupted(r, before):
 			found = append(found, anomaly{repeated, r.Reader, d.Text})
@@ -85,42 +90,47 @@ func wasInterrupted(r reading, i int) bool {
 func checkOrder(writes []write, index map[string]int, r reading) []anomaly {
 	var found []anomaly
 	seen := map[string]bool{}
-	latestOfRun := map[string]int{}
-	latestOfWriter := map[string]int{}
+	type source struct{ writer, publisher string }
+	latestOfRun := map[source]int{}
+	latestOfMachine := map[source]int{}
 	for _, d := range r.Got {
 		at, written := index[d.Text]
 		if !written || seen[d.Text] {
 			continue
 		}
 		seen[d.Text] = true
-		writer := writes[at].Writer
+		run := source{writes[at].Writer, d.Origin}
+		machine := source{writes[at].Writer, writes[at].Machine}
 		switch {
-		case at < latestOfRun[d.Origin]:
+		case at < latestOfRun[run]:
 			found = append(found, anomaly{reordered, r.Reader, d.Text})
-		case at < latestOfWriter[writer] && r.CatchesUp:
+		case at < latestOfMachine[machine] && r.CatchesUp:
 			found = append(found, anomaly{runsReordered, r.Reader, d.Text})
 		}
-		latestOfRun[d.Origin] = max(at, latestOfRun[d.Origin])
-		latestOfWriter[writer] = max(at, latestOfWriter[writer])
+		latestOfRun[run] = max(at, latestOfRun[run])
+		latestOfMachine[machine] = max(at, latestOfMachine[machine])
 	}
 	return found
 }
 
 // checkLoss finds the acknowledged messages that a reader lacks.
-func checkLoss(writes []write, r reading) []anomaly {
+func checkLoss(h history, r reading) []anomaly {
 	broken := lostSilently
 	if slices.ContainsFunc(r.Got, delivery.reportsLoss) {
 		broken = lost
 	}
+	var found []anomaly
+	for _, w := range h.withoutExcused(r, r.lacks(h.Writes)) {
+		found = append(found, anomaly{broken, r.Reader, w.Text})
+	}
+	return found
+}
+
+// lacks returns the writes that the reader must get, and has not got.
+func (r reading) lacks(writes []write) []write {
 	got := map[string]bool{}
 	for _, d := range r.Got {
 		got[d.Text] = true
 	}
-	var found []anomaly
-	for _, w := range writes {
-		if r.expects(w) && !got[w.Text] {
-			found = append(found, anomaly{broken, r.Reader, w.Text})
-		}
-	}
-	return found
+	return slices.DeleteFunc(slices.Clone(writes), func(w write) bool { return !r.expects(w) || got[w.Text] })
 }

@@ -23,12 +23,25 @@ type cluster struct {
 	since    time.Duration      // when every reader had got a message
 
 	valueWriters []*writer
+	floods       []write
+	replays      []replay
+	outages      []outage
+	retired      []*peer
+	vanished     []time.Duration
+
+	// replacing guards a change of peers against the streams. The slice itself is never changed.
+	replacing sync.Mutex
 }
 
 // newCluster returns when the mesh is whole, and every reader has had a message.
 func newCluster(t *testing.T, withData bool) *cluster {
 	w := newWorkspace(t)
-	c := &cluster{workspace: w, withData: withData, peers: newPeers(w, withData), writers: map[string]*writer{}}
+	return startCluster(w, newPeers(w, withData))
+}
+
+// startCluster is newCluster for peers that are prepared.
+func startCluster(w *workspace, peers []*peer) *cluster {
+	c := &cluster{workspace: w, withData: peers[0].folder != "", peers: peers, writers: map[string]*writer{}}
 	for _, p := range c.peers {
 		p.start()
 		c.writers[p.name] = &writer{peer: p}
@@ -37,7 +50,7 @@ func newCluster(t *testing.T, withData bool) *cluster {
 	c.readers = map[string]reader{
 		"listen": newFileListener(w),
 		"exec":   newExecListener(w, peerNames[:2]),
-		"lines":  c.newStream("lines", peerNames, false),
+		"lines":  c.newStream("lines", writersAt(peerNames), false),
 		"events": c.newStream("events", peerNames[1:], true),
 		"mirror": newMirror(w),
 	}
@@ -49,7 +62,13 @@ func newCluster(t *testing.T, withData bool) *cluster {
 }
 
 func (c *cluster) newStream(name string, writers []string, events bool) *stream {
-	return &stream{workspace: c.workspace, peers: c.peers, events: events, seen: reading{Reader: name, Writers: writers}}
+	return &stream{workspace: c.workspace, peers: c.currentPeers, events: events, seen: reading{Reader: name, Writers: writers}}
+}
+
+func (c *cluster) currentPeers() []*peer {
+	c.replacing.Lock()
+	defer c.replacing.Unlock()
+	return c.peers
 }
 
 func (c *cluster) readerNames() []string { return slices.Sorted(maps.Keys(c.readers)) }
@@ -100,11 +119,12 @@ func (c *cluster) startWriters(seed uint64) (finish func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	stop := make(chan struct{})
 	var running sync.WaitGroup
-	for i, name := range peerNames {
+	for i, p := range c.peers {
 		random := rand.New(rand.NewPCG(seed, uint64(1+i)))
-		running.Go(func() { c.writers[name].run(ctx, stop, random) })
+		messages := c.writers[p.name]
+		running.Go(func() { messages.run(ctx, stop, random) })
 		valueRandom := rand.New(rand.NewPCG(seed, uint64(1+len(peerNames)+i)))
-		values := newValueWriter(c.peers[i], valueRandom)
+		values := newValueWriter(p, valueRandom)
 		c.valueWriters = append(c.valueWriters, values)
 		running.Go(func() { values.run(ctx, stop, valueRandom) })
 	}
@@ -124,7 +144,7 @@ func (c *cluster) startWriters(seed uint64) (finish func()) {
 func (c *cluster) leaveLateReaders() (comeBack func()) {
 	var late []*stream
 	for _, p := range c.peers {
-		s := c.newStream("late at "+p.name, peerNames, false)
+		s := c.newStream("late at "+p.name, writersAt(peerNames), false)
 		s.seen.CatchesUp = true
 		s.resume(p)
 		c.await("a late reader has a first message", func() bool {
@@ -144,10 +164,7 @@ func (c *cluster) leaveLateReaders() (comeBack func()) {
 }
 
 func (c *cluster) history() history {
-	var h history
-	for _, name := range peerNames {
-		h.Writes = append(h.Writes, c.writers[name].history()...)
-	}
+	h := history{Writes: c.writes(), Replays: c.replays, Outages: c.outages, Vanished: c.vanished}
 	for _, name := range c.readerNames() {
 		if r := c.readers[name].reading(); r.Mirrors {
 			h.Mirrors = append(h.Mirrors, r)
@@ -159,17 +176,38 @@ func (c *cluster) history() history {
 	for _, s := range c.late {
 		h.Readings = append(h.Readings, s.reading())
 	}
-	// Standard output has a position only with a data folder. It has the messages of the other peers.
+	// Standard output has a position only with a data folder.
 	if c.withData {
-		for _, p := range c.peers {
-			others := slices.DeleteFunc(slices.Clone(peerNames), func(name string) bool { return name == p.name })
-			h.Readings = append(h.Readings, reading{Reader: "stdout of " + p.name, Writers: others, Got: parseLines(c.read(p.output()), 0)})
+		for _, p := range slices.Concat(c.peers, c.retired) {
+			h.Readings = append(h.Readings, p.stdout())
 		}
 	}
 	for i := range h.Readings {
 		h.Readings[i].Since = max(h.Readings[i].Since, c.since)
 	}
 	return h
+}
+
+// writes returns those of all writers and floods, without those of values.
+func (c *cluster) writes() []write {
+	var writes []write
+	for _, name := range slices.Sorted(maps.Keys(c.writers)) {
+		writes = append(writes, c.writers[name].history()...)
+	}
+	return append(writes, c.floods...)
+}
+
+// stdout returns what the peer has printed: the messages of the other peers.
+func (p *peer) stdout() reading {
+	others := slices.DeleteFunc(slices.Clone(peerNames), func(name string) bool { return name == p.name })
+	return reading{
+		Reader:  "stdout of " + p.machine,
+		Writers: writersAt(others),
+		Since:   p.joined,
+		Until:   p.leaving,
+		Visits:  []visit{{Machine: p.machine}},
+		Got:     p.printed(p.output(), 0),
+	}
 }
 
 // catchUp waits until no reader lacks a message, and all have the last values. If patience ends first, the checker says which.
@@ -183,6 +221,7 @@ func (c *cluster) catchUp() {
 // verdict saves the history, and returns its anomalies.
 func (c *cluster) verdict() []anomaly {
 	c.t.Helper()
+	clear(c.outputs) // a program may have changed what it had printed
 	h := c.history()
 	data, err := json.MarshalIndent(h, "", "\t")
 	c.must(err)
@@ -200,7 +239,14 @@ func (c *cluster) summarize(h history) {
 	}
 	c.t.Logf("%d writes, %d acknowledgements, %d failed attempts", len(h.Writes), acknowledgements, failed)
 	c.t.Logf("%d writes of values, to %d topics", len(h.ValueWrites), len(topicsOf(h.ValueWrites)))
-	for _, r := range slices.Concat(h.Readings, h.Mirrors) {
+	for _, o := range h.Outages {
+		c.t.Logf("the disk of %s took nothing for %v", o.Machine, (o.To - o.From).Round(time.Second/10))
+	}
+	readings := slices.Concat(h.Readings, h.Mirrors)
+	for _, r := range h.Replays {
+		readings = append(readings, r.reading)
+	}
+	for _, r := range readings {
 		var missed, gaps int
 		for _, d := range r.Got {
 			missed += d.Missed
@@ -217,8 +263,17 @@ const anomaliesShown = 10
 
 func (c *cluster) wantNoAnomaly() {
 	c.t.Helper()
+	for _, p := range c.peers {
+		c.audit(p, checkEnd) // a short answer without a warning gets no second chance
+	}
+	c.report(c.verdict())
+}
+
+// report fails the test if there are anomalies.
+func (c *cluster) report(found []anomaly) {
+	c.t.Helper()
 	counts := map[rule]int{}
-	for _, a := range c.verdict() {
+	for _, a := range found {
 		counts[a.Rule]++
 		if counts[a.Rule] <= anomaliesShown {
 			c.t.Error(a)

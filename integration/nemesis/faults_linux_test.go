@@ -47,6 +47,16 @@ func (c *cluster) perform(s step) {
 		c.readers[s.reader].kill()
 	case resumeReader:
 		c.readers[s.reader].resume(chosen[0])
+	case flood:
+		c.flood(chosen[0])
+	case freeze, fill:
+		c.breakDisk(chosen[0], s.action)
+	case thaw, free:
+		c.mendDisk(chosen[0], s.action)
+	case replace, replaceStalled:
+		c.replace(chosen[0], s.action == replaceStalled)
+	case audit:
+		c.wantWholeLog(chosen[0])
 	}
 }
 
@@ -116,5 +126,5 @@ func (c *cluster) awaitCut(receivers, senders []*peer) {
 }
 
 func (s status) hasLinkTo(p *peer) bool {
-	return slices.Contains(s.Links, link{Name: p.name})
+	return slices.Contains(s.Links, link{Name: p.machine})
 }

@@ -13,6 +13,10 @@ import (
 type history struct {
 	Writes   []write // those of one writer are in their order
 	Readings []reading
+	Replays  []replay // the last one of each audit
+	Outages  []outage
+	// Vanished are the times at which a peer was retired whose goodbye could not reach all others.
+	Vanished []time.Duration
 
 	ValueWrites []write
 	Mirrors     []reading
@@ -29,25 +33,37 @@ type write struct {
 
 	Acknowledged time.Duration // for the first time
 	Topic        string        // of the value that it sets; empty for a message that is not kept
+	Machine      string        // the --name of the peer that took it
+	Padded       bool          // it is a message of a flood, so padding follows its text
 	Deletes      bool          // it deletes that value, so Text is only its key
 }
 
-func (w write) acknowledged() bool { return len(w.IDs) > 0 }
+// acknowledged does not need an ID, since the answer to an import has none.
+func (w write) acknowledged() bool { return len(w.IDs) > 0 || w.Acknowledged > 0 }
 
 // A reading is what one reader got, in all its sessions.
 type reading struct {
 	Reader    string
 	Writers   []string      // whose messages it must get
 	Since     time.Duration // it must get the writes that began later
+	Until     time.Duration // and were acknowledged earlier; 0 for no limit
 	MayRepeat bool          // the last message before a kill may come again, as with --exec
 	CatchesUp bool          // its peer had all messages when it resumed, so one machine's runs must come in order
 	Mirrors   bool          // it follows the values, and gets nothing else
+	Visits    []visit       // in their order
 	Got       []delivery
+}
+
+// A visit is the beginning of a reader's session at a peer.
+type visit struct {
+	Machine string
+	At      time.Duration
 }
 
 // expects reports whether the reader must get a message.
 func (r reading) expects(w write) bool {
-	return w.acknowledged() && w.Begun >= r.Since && slices.Contains(r.Writers, w.Writer)
+	inTime := w.Begun >= r.Since && (r.Until == 0 || w.Acknowledged < r.Until)
+	return w.acknowledged() && inTime && slices.Contains(r.Writers, w.Writer)
 }
 
 // A delivery is a message as a reader got it. The JSON names are those of the API.

@@ -30,11 +30,12 @@ type listener struct {
 	flags   []string
 	outputs []string // the files to which it has printed
 	process *process
+	at      *peer // of the latest session
 }
 
 // newFileListener appends all messages to one file.
 func newFileListener(w *workspace) *listener {
-	return &listener{workspace: w, promise: reading{Reader: "listen", Writers: peerNames}, flags: []string{"--json"}}
+	return &listener{workspace: w, promise: reading{Reader: "listen", Writers: writersAt(peerNames)}, flags: []string{"--json"}}
 }
 
 // newExecListener runs a command for the messages of some writers.
@@ -57,6 +58,8 @@ func (l *listener) resume(at *peer) {
 	l.must(l.openToAppend(name + ".log").Close())
 	logged := len(l.read(name + ".log"))
 	args := []string{peerProgram, "listen", "--via", at.api(), "--resume", l.path(name + ".position")}
+	l.at = at
+	l.promise.Visits = append(l.promise.Visits, visit{at.machine, l.now()})
 	l.process = l.spawn(name, l.outputs[len(l.outputs)-1], append(args, l.flags...)...)
 	l.await(name+" listens at peer "+at.name, func() bool {
 		return strings.Contains(l.read(name + ".log")[logged:], "msg=listening peer="+at.api())
@@ -72,7 +75,7 @@ func (l *listener) kill() {
 func (l *listener) reading() reading {
 	r := l.promise
 	for session, output := range l.outputs {
-		r.Got = append(r.Got, parseLines(l.read(output), session)...)
+		r.Got = append(r.Got, l.printed(output, session)...)
 	}
 	return r
 }
@@ -81,6 +84,7 @@ func (l *listener) reading() reading {
 func parseLines(text string, session int) []delivery {
 	var got []delivery
 	for line := range strings.Lines(text[:strings.LastIndex(text, "\n")+1]) {
+		line = withoutPadding(line)
 		d := delivery{Session: session}
 		if err := json.Unmarshal([]byte(line), &d); err != nil {
 			d.Text = line // the checker reports it as invented

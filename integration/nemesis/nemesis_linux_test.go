@@ -21,27 +21,33 @@ const longRounds = 40
 func TestPromisesHoldUnderRandomFaults(t *testing.T) {
 	needHosts(t)
 	t.Parallel()
-	seed := *seedFlag
-	if seed == 0 {
-		seed = 1 + rand.Uint64N(1e9)
-	}
 	rounds := shortRounds
 	if *forFlag > 0 {
 		rounds = longRounds
 	}
+	forEachSeed(t, *seedFlag, func(t *testing.T, seed uint64) {
+		c := newCluster(t, true)
+		c.runPlan(seed, plan(seed, rounds, c.readerNames()))
+	})
+}
+
+// forEachSeed runs a test for one seed after another, until it fails or -nemesis.for has passed. For 0 it draws the first seed.
+func forEachSeed(t *testing.T, seed uint64, test func(t *testing.T, seed uint64)) {
+	if seed == 0 {
+		seed = 1 + rand.Uint64N(1e9)
+	}
 	for end := time.Now().Add(*forFlag); ; seed++ {
-		passed := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { runPlan(t, seed, rounds) })
+		passed := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { test(t, seed) })
 		if !passed || time.Now().After(end) {
 			return
 		}
 	}
 }
 
-func runPlan(t *testing.T, seed uint64, rounds int) {
-	c := newCluster(t, true)
+func (c *cluster) runPlan(seed uint64, steps []step) {
 	lateReadersReturn := c.leaveLateReaders()
 	finishWriters := c.startWriters(seed)
-	for _, s := range plan(seed, rounds, c.readerNames()) {
+	for _, s := range steps {
 		c.perform(s)
 	}
 	finishWriters()

@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
+
+	"hearsay/integration/internal/diskimage"
 )
 
 // client uses no proxy. Each request has a connection of its own, so that net/http never repeats one unseen.
@@ -15,36 +18,54 @@ var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 // lanCount numbers the LANs. Those that exist at one time need different subnets.
 var lanCount atomic.Int32
 
+// A lan is a bridge with hosts.
+type lan struct {
+	bridge string
+	subnet string // an address without its last number
+	hosts  int
+}
+
 // A peer is a host, which is a network namespace, and the peer that runs on it.
 type peer struct {
 	*workspace
-	name    string
+	lan     *lan
+	name    string // in plans. Its replacement has the same one
+	machine string // its --name, which also names its files
 	ip      string
 	hostPID string // of the process that holds the namespace
 	flags   []string
-	process *process // the latest run
+	folder  string          // its --data; empty for none
+	disk    *diskimage.Disk // which holds the folder; nil if that is in the workspace
+	process *process        // the latest run
+	joined  time.Duration   // when it had caught up, if it is not one of the first peers
+	leaving time.Duration   // when its replacement began; 0 before that
 }
 
 // newPeers makes a bridge with a host for each peer. The test's own namespace has an address on the bridge too, so writers and
 // readers reach every peer, also during a partition.
 func newPeers(w *workspace, withData bool) []*peer {
-	lan := lanCount.Add(1)
-	subnet := fmt.Sprintf("10.9.%d.", lan%256)
-	bridge := fmt.Sprint("br", lan)
-	w.run("ip", "link", "add", "name", bridge, "up", "type", "bridge", "mcast_snooping", "0")
-	w.t.Cleanup(func() { w.run("ip", "link", "delete", bridge) })
+	number := lanCount.Add(1)
+	l := &lan{bridge: fmt.Sprint("br", number), subnet: fmt.Sprintf("10.9.%d.", number%256)}
+	w.run("ip", "link", "add", "name", l.bridge, "up", "type", "bridge", "mcast_snooping", "0")
+	w.t.Cleanup(func() { w.run("ip", "link", "delete", l.bridge) })
 	var peers []*peer
-	for i, name := range peerNames {
-		p := &peer{workspace: w, name: name, ip: subnet + strconv.Itoa(i+1)}
-		p.flags = []string{"--name", name, "--http", p.api(), "--socket", "none", "--json"}
+	for _, name := range peerNames {
+		p := l.newPeer(w, name, name)
 		if withData {
-			p.flags = append(p.flags, "--data", w.path(name+".data"))
+			p.folder = w.path(name + ".data")
 		}
-		p.makeHost(bridge)
 		peers = append(peers, p)
 	}
-	w.run("ip", "addr", "add", subnet+"254/24", "dev", bridge)
+	w.run("ip", "addr", "add", l.subnet+"254/24", "dev", l.bridge)
 	return peers
+}
+
+func (l *lan) newPeer(w *workspace, name, machine string) *peer {
+	l.hosts++
+	p := &peer{workspace: w, lan: l, name: name, machine: machine, ip: l.subnet + strconv.Itoa(l.hosts)}
+	p.flags = []string{"--name", machine, "--http", p.api(), "--socket", "none", "--json"}
+	p.makeHost(l.bridge)
+	return p
 }
 
 func (p *peer) makeHost(bridge string) {
@@ -55,7 +76,7 @@ func (p *peer) makeHost(bridge string) {
 		_ = holder.Wait()
 	})
 	p.hostPID = strconv.Itoa(holder.Process.Pid)
-	port := bridge + p.name
+	port := bridge + p.machine
 	p.run("ip", "link", "add", "name", port, "up", "master", bridge, "type", "veth", "peer", "name", "eth0", "netns", p.hostPID)
 	p.run(p.onHost("sh", "-ec", "ip link set lo up; ip addr add "+p.ip+"/24 dev eth0; ip link set eth0 up")...)
 }
@@ -69,13 +90,17 @@ func (p *peer) api() string { return p.ip + ":7070" }
 
 func (p *peer) url(path string) string { return "http://" + p.api() + path }
 
-func (p *peer) output() string { return p.name + ".out" }
+func (p *peer) output() string { return p.machine + ".out" }
 
 // start begins a new run, and waits until it has read its data folder. It does not wait for a link.
 func (p *peer) start() {
 	p.t.Helper()
-	p.process = p.spawn(p.name, p.output(), append(p.onHost(peerProgram), p.flags...)...)
-	p.await("peer "+p.name+" answers", func() bool {
+	args := slices.Concat(p.onHost(peerProgram), p.flags)
+	if p.folder != "" {
+		args = append(args, "--data", p.folder)
+	}
+	p.process = p.spawn(p.machine, p.output(), args...)
+	p.await("peer "+p.machine+" answers", func() bool {
 		_, ok := p.status()
 		return ok
 	})
@@ -83,8 +108,11 @@ func (p *peer) start() {
 
 // A status tells the nemesis whether a step has taken effect. The checker never sees one.
 type status struct {
-	Root  string
-	Links []link
+	Root     string
+	Links    []link
+	Messages struct {
+		RetainedBytes int64 `json:"retained_bytes"`
+	}
 }
 
 type link struct{ Name string }

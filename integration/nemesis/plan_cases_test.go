@@ -41,6 +41,24 @@ func TestAShortPlanHasEveryFault(t *testing.T) {
 	}
 }
 
+func TestAStoragePlanHasEveryFaultOfStorage(t *testing.T) {
+	for seed := range uint64(200) {
+		steps := storagePlan(seed, sampleReaders)
+		first := func(a action) int { return slices.IndexFunc(steps, func(s step) bool { return s.action == a }) }
+		for _, fault := range []action{flood, freeze, fill, replace, replaceStalled} {
+			if first(fault) < 0 {
+				t.Errorf("seed %d has no %s", seed, fault)
+			}
+		}
+		if first(flood) > min(first(replace), first(replaceStalled)) {
+			t.Errorf("seed %d replaces a peer whose log fits into memory", seed)
+		}
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.delay > toleratedOutage }) {
+			t.Errorf("seed %d has no long outage", seed)
+		}
+	}
+}
+
 func TestEveryStepIsPossibleAndEveryFaultEnds(t *testing.T) {
 	for seed := range uint64(200) {
 		awaits := map[string]action{} // the action that ends the fault of a peer, a reader or the network
@@ -50,7 +68,7 @@ func TestEveryStepIsPossibleAndEveryFaultEnds(t *testing.T) {
 			}
 			awaits[name] = to
 		}
-		for _, s := range plan(seed, 20, sampleReaders) {
+		for _, s := range slices.Concat(plan(seed, 20, sampleReaders), storagePlan(seed, sampleReaders)) {
 			switch s.action {
 			case partition, deafen:
 				for _, name := range peerNames {
@@ -67,12 +85,24 @@ func TestEveryStepIsPossibleAndEveryFaultEnds(t *testing.T) {
 				for _, name := range s.peers {
 					change(s, name, "", unpause)
 				}
-			case start, unpause:
+			case freeze:
+				change(s, s.peers[0], "", thaw)
+			case fill:
+				change(s, s.peers[0], "", free)
+			case flood:
+				change(s, s.peers[0], "", "")
+			case replace, replaceStalled, audit:
+				for _, name := range slices.Concat(peerNames, sampleReaders, []string{"network"}) {
+					change(s, name, "", "")
+				}
+			case start, unpause, thaw, free:
 				change(s, s.peers[0], s.action, "")
 			case killReader:
 				change(s, s.reader, "", resumeReader)
 			case resumeReader:
-				change(s, s.peers[0], "", "")
+				if end := awaits[s.peers[0]]; end != thaw && end != free { // a peer with a broken disk serves readers
+					change(s, s.peers[0], "", "")
+				}
 				change(s, s.reader, resumeReader, "")
 			}
 		}

@@ -25,6 +25,15 @@ const (
 	unpause      action = "unpause"
 	killReader   action = "kill reader"
 	resumeReader action = "resume reader" // at the peer
+
+	flood          action = "flood"       // the peer publishes more than fits into memory
+	freeze         action = "freeze disk" // writes and syncs wait
+	thaw           action = "thaw disk"
+	fill           action = "fill disk"
+	free           action = "free disk"
+	replace        action = "replace"               // by a new machine with an empty folder
+	replaceStalled action = "replace, with a stall" // of the new machine's disk during the copy
+	audit          action = "audit"                 // the peer's whole log is read
 )
 
 // A step is one action of the nemesis.
@@ -84,30 +93,25 @@ type planner struct {
 
 // plan returns the steps for a seed. More rounds only add steps.
 func plan(seed uint64, rounds int, readers []string) []step {
-	p := planner{
-		random:  rand.New(rand.NewPCG(seed, 0)),
-		network: deck[action]{cards: []action{partition, deafen, heal, heal}},
-		faults:  deck[peerFault]{cards: []peerFault{{kill, 2}, {kill, len(peerNames)}, {terminate, 1}, {pause, 2}}},
-		readers: deck[string]{cards: readers},
-	}
+	p := newPlanner(seed, readers)
 	for range rounds {
 		p.round()
 	}
 	return p.steps
 }
 
+func newPlanner(seed uint64, readers []string) *planner {
+	return &planner{
+		random:  rand.New(rand.NewPCG(seed, 0)),
+		network: deck[action]{cards: []action{partition, deafen, heal, heal}},
+		faults:  deck[peerFault]{cards: []peerFault{{kill, 2}, {kill, len(peerNames)}, {terminate, 1}, {pause, 2}}},
+		readers: deck[string]{cards: readers},
+	}
+}
+
 // round begins faults that overlap, and ends them in a random order. The next round does not wait for the mesh to recover.
 func (p *planner) round() {
-	var ends []step
-	// A partition comes first, since only peers that run can show its effect.
-	if cut := p.network.draw(p.random); cut != heal {
-		p.add(step{action: cut, peers: p.somePeers(2)})
-		ends = append(ends, step{action: heal})
-	}
-	for _, reader := range slices.Compact([]string{p.readers.draw(p.random), p.readers.draw(p.random)}) {
-		p.add(step{action: killReader, reader: reader})
-		ends = append(ends, step{action: resumeReader, reader: reader, peers: p.somePeers(1)})
-	}
+	ends := p.disturb()
 	fault := p.faults.draw(p.random)
 	victims := peerNames
 	if fault.most < len(peerNames) {
@@ -122,6 +126,20 @@ func (p *planner) round() {
 		ends = append(ends, step{action: undo, peers: []string{victim}})
 	}
 	p.end(shuffled(p.random, ends), victims)
+}
+
+// disturb kills readers, perhaps during a partition, and returns the steps that end this.
+func (p *planner) disturb() (ends []step) {
+	// A partition comes first, since only peers that run can show its effect.
+	if cut := p.network.draw(p.random); cut != heal {
+		p.add(step{action: cut, peers: p.somePeers(2)})
+		ends = append(ends, step{action: heal})
+	}
+	for _, reader := range slices.Compact([]string{p.readers.draw(p.random), p.readers.draw(p.random)}) {
+		p.add(step{action: killReader, reader: reader})
+		ends = append(ends, step{action: resumeReader, reader: reader, peers: p.somePeers(1)})
+	}
+	return ends
 }
 
 // end adds the steps that end a round's faults. A reader resumes only when its peer is back.

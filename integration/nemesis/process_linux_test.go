@@ -21,15 +21,16 @@ const (
 
 // A workspace is a test with its folder and its clock.
 type workspace struct {
-	t     *testing.T
-	dir   string
-	begun time.Time
+	t       *testing.T
+	dir     string
+	begun   time.Time
+	outputs map[string]*output // by the name of the file
 }
 
 // newWorkspace makes a folder, which is kept if the test fails.
 func newWorkspace(t *testing.T) *workspace {
 	dir, err := os.MkdirTemp("", "hearsay-nemesis-")
-	w := &workspace{t: t, dir: dir, begun: time.Now()}
+	w := &workspace{t: t, dir: dir, begun: time.Now(), outputs: map[string]*output{}}
 	w.must(err)
 	t.Cleanup(func() {
 		if t.Failed() {

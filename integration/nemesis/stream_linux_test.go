@@ -16,14 +16,13 @@ import (
 // When its connection breaks, it moves to the next peer.
 type stream struct {
 	*workspace
-	peers  []*peer
+	peers  func() []*peer
 	events bool   // it reads server-sent events with a filter, and not all messages as JSON lines
 	end    func() // ends the session, and waits for that
 
 	mu       sync.Mutex
 	seen     reading
 	position string
-	opened   int // responses that have begun a stream
 }
 
 func (s *stream) resume(at *peer) {
@@ -32,8 +31,9 @@ func (s *stream) resume(at *peer) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var session sync.WaitGroup
 	session.Go(func() {
-		for i := slices.Index(s.peers, at); ctx.Err() == nil; i++ {
-			s.follow(ctx, s.peers[i%len(s.peers)])
+		for i := slices.Index(s.peers(), at); ctx.Err() == nil; i++ {
+			peers := s.peers()
+			s.follow(ctx, peers[i%len(peers)])
 			time.Sleep(retryAfter)
 		}
 	})
@@ -56,7 +56,7 @@ func (s *stream) reading() reading {
 func (s *stream) openedCount() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.opened
+	return len(s.seen.Visits)
 }
 
 // follow reads one response until it breaks.
@@ -77,7 +77,7 @@ func (s *stream) follow(ctx context.Context, at *peer) {
 	}
 	s.store(response.Header.Get("Last-Event-ID"), "")
 	s.mu.Lock()
-	s.opened++
+	s.seen.Visits = append(s.seen.Visits, visit{at.machine, s.now()})
 	s.mu.Unlock()
 	if s.events {
 		s.readEvents(bufio.NewReader(response.Body))
@@ -120,7 +120,7 @@ func (s *stream) readLines(body *bufio.Reader) {
 			return
 		}
 		var message struct{ Position string }
-		_ = json.Unmarshal([]byte(line), &message) // store keeps a bad line for the checker
+		_ = json.Unmarshal([]byte(withoutPadding(line)), &message) // store keeps a bad line for the checker
 		s.store(message.Position, line)
 	}
 }

@@ -33,6 +33,10 @@ type writer struct {
 	peer  *peer
 	shape func(*write) // makes a new write one of a value; nil for other writers
 
+	// turn is held by run while it writes, so that the writer moves only between two messages.
+	turn  sync.Mutex
+	moved int // its writes before this one went to another peer
+
 	mu       sync.Mutex
 	writes   []write
 	failures int // attempts without an acknowledgement
@@ -41,10 +45,12 @@ type writer struct {
 // run writes until stop is closed. It finishes the write that it has begun, unless ctx ends.
 func (w *writer) run(ctx context.Context, stop <-chan struct{}, random *rand.Rand) {
 	for ctx.Err() == nil {
+		w.turn.Lock()
 		latest := w.writeNext(ctx)
 		if random.IntN(repeatEvery) == 0 {
-			w.publish(ctx, max(0, latest-random.IntN(repeatWithin)))
+			w.publish(ctx, max(w.moved, latest-random.IntN(repeatWithin)))
 		}
+		w.turn.Unlock()
 		select {
 		case <-stop:
 			return
@@ -53,11 +59,22 @@ func (w *writer) run(ctx context.Context, stop <-chan struct{}, random *rand.Ran
 	}
 }
 
+// moveTo has the writer use another peer from now on. It reports false, and does nothing, while a write is under way.
+func (w *writer) moveTo(p *peer) bool {
+	if !w.turn.TryLock() {
+		return false
+	}
+	defer w.turn.Unlock()
+	w.peer = p
+	w.moved = len(w.history())
+	return true
+}
+
 // writeNext publishes a new message, and returns its index.
 func (w *writer) writeNext(ctx context.Context) int {
 	w.mu.Lock()
 	i := len(w.writes)
-	w.writes = append(w.writes, write{Writer: w.peer.name, Text: fmt.Sprintf("%s-%d", w.peer.name, i), Begun: w.peer.now()})
+	w.writes = append(w.writes, write{Writer: w.peer.name, Machine: w.peer.machine, Text: fmt.Sprintf("%s-%d", w.peer.name, i), Begun: w.peer.now()})
 	if w.shape != nil {
 		w.shape(&w.writes[i])
 	}
