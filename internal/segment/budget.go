@@ -16,6 +16,7 @@ import (
 //   - The first segment is outdated when messages that are newer than all of its own fill the budget.
 //   - Until then older messages pile up behind it. When the folder is crowded, the saver copies those messages of the first segment
 //     that are not outdated to the open one. Once they are synced, the first segment may go.
+//   - Notes, damage and the rest of a small file's block outdate no message. They only crowd the folder, and copying leaves them out.
 
 const (
 	// crowdedAt is how many budgets make a folder crowded. A new peer's history and the messages that outdate it just fit, so it
@@ -61,14 +62,11 @@ func (t *ageTally) add(at, weight int64) {
 func (t *ageTally) markSynced() { t.synced = len(t.messages) }
 
 // finish sets the ages of a segment from its synced messages, and begins anew.
-func (t *ageTally) finish(segment *Segment, least int64) {
+func (t *ageTally) finish(segment *Segment) {
 	messages := t.messages[:t.synced]
-	var total, written int64
-	for i, m := range t.messages {
-		written += m.weight
-		if i < t.synced {
-			total = written
-		}
+	var total int64
+	for _, m := range messages {
+		total += m.weight
 	}
 	slices.SortFunc(messages, newestFirst)
 	parts := &segment.ages
@@ -79,9 +77,6 @@ func (t *ageTally) finish(segment *Segment, least int64) {
 		}
 		parts[part].at = m.at
 		parts[part].weight += m.weight
-	}
-	if total > 0 { // notes, damage and the rest of a block count as its oldest message
-		parts[part].weight += max(segment.weight, least) - written
 	}
 	*t = ageTally{messages: t.messages[:0]}
 }

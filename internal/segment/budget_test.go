@@ -174,3 +174,17 @@ func TestALowerBudgetMakesRoomOnTheFullDiskOfANewPeer(t *testing.T) {
 	r.wait(time.Minute)
 	r.wantNewest()
 }
+
+func TestNotesDoNotPushOutMessages(t *testing.T) {
+	for _, size := range []int{10 << 10, 100 << 10} { // the second is larger than a segment
+		r := newBudgetRun(t)
+		for range 150 {
+			r.Add(AppendRecord(nil, &Record{Note: true, Published: r.now, Body: make([]byte, size)}))
+			r.receive(8, 0, r.now, 0)
+		}
+		r.wantNewest()
+		if s := r.Status(); s.Bytes > 3*testBudget || s.Written > 4*150*uint64(size+8000) {
+			t.Errorf("with notes of %d bytes the folder has %d bytes, and %d were written", size, s.Bytes, s.Written)
+		}
+	}
+}

@@ -159,7 +159,7 @@ func (s *Saver) scan(f *folder, segment *Segment, d dating, visit func(*Record))
 		}
 	})
 	f.ages.markSynced()
-	f.ages.finish(segment, s.leastWeight())
+	f.ages.finish(segment)
 	if c != nil {
 		segment.extent = index.extent(segment, segment.Size, d)
 	}

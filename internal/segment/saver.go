@@ -21,6 +21,8 @@ const (
 
 	// segmentShare divides the retention's bytes and time into those of one segment. The log has as many chunks.
 	segmentShare = 16
+	// noteShare of a full segment is the most that the note at its head takes.
+	noteShare = 4
 	// clockStepMin is the least change of the wall clock that is followed. Smaller ones are drift.
 	clockStepMin = time.Minute
 )
@@ -147,7 +149,10 @@ func (s *Saver) scaled(bytes int64) int64 {
 	return bytes * int64(s.catalog.BlockBytes) / defaultBlock
 }
 
-func (s *Saver) segmentSize() int64 { return min(s.limit/segmentShare, s.scaled(maxSegment)) }
+// segmentSize is when a segment is full. It must be well above what an empty one takes, or copying would free no room.
+func (s *Saver) segmentSize() int64 {
+	return max(min(s.limit/segmentShare, s.scaled(maxSegment)), s.leastWeight()+noteShare*int64(len(s.note)))
+}
 
 // leastWeight is what the smallest file takes.
 func (s *Saver) leastWeight() int64 { return s.scaled(blockSize) }
@@ -181,7 +186,7 @@ func (s *Saver) FollowClock(now, wall time.Time) {
 func (s *Saver) Step(now time.Time, waiting bool) error {
 	s.retention.observe(now, s.added)
 	s.saveAndDelete(now, waiting)
-	for s.copyFirst(now) {
+	for left := len(s.segments); left > 0 && s.copyFirst(now); left-- { // never its own copies, so that a step ends
 		s.saveAndDelete(now, true)
 	}
 	s.tendCatalog(now)
@@ -291,7 +296,7 @@ func (s *Saver) open(now time.Time) error {
 // close ends the open segment, if there is one.
 func (s *Saver) close() {
 	if s.writing {
-		s.ages.finish(s.last(), s.leastWeight())
+		s.ages.finish(s.last())
 		s.indexClosed()
 	}
 	s.writing = false
