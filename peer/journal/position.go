@@ -160,10 +160,13 @@ func (p *Position) moveSince(since time.Time) bool {
 	return later
 }
 
-// expire forgets publishers of which nothing was kept any more when the newest message was published. Otherwise a position
-// would grow with each short run of a program, for ever.
+// markSpareShare of a position's room is never freed. A mark is exact, and the time that takes its place is an estimate.
+const markSpareShare = 8
+
+// expire forgets publishers of which nothing was kept any more when the newest message was published, as long as the position is
+// large. Otherwise each short run of a program would make it longer, until it is full.
 func (p *Position) expire() {
-	for len(p.marks) > 0 {
+	for len(p.marks) > p.maxMarks()/markSpareShare {
 		i := p.oldest()
 		if p.newest.Sub(p.marks[i].Published) <= 2*p.kept {
 			return

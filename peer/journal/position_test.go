@@ -14,7 +14,7 @@ func run(publisher string, n int) wire.Origin {
 	return wire.NewOrigin(wire.ID(strings.Repeat(publisher, wire.IDLen)), uint64(n))
 }
 
-// A position is as long as the list of those that spoke lately, and does not say a second time what the others said. An
+// A position with many publishers is as long as the list of those that spoke lately, and does not say a second time what the others said. An
 // earlier run of the reader itself counts as if it had spoken until the next one began.
 func TestPositionForgets(t *testing.T) {
 	const kept = 10 * time.Minute
@@ -22,13 +22,16 @@ func TestPositionForgets(t *testing.T) {
 	p := NewPosition(now, kept)
 	p.Pass(run("c", 1))
 	p.Read(run("a", 1), 1, now)
-	short := len(p.String())
-	for i := range 100 {
+	const spared = position.MaxPublishers / markSpareShare
+	for i := range 200 {
 		p.Read(run("b", i), 1, now)
 		now = now.Add(time.Minute)
-		if most := short + 21*12*4/3 + 1; len(p.String()) > most {
-			t.Fatalf("after %d publishers the position has %d bytes, and not %d", i+1, len(p.String()), most)
+		if _ = p.String(); len(p.marks) != min(i+3, spared) {
+			t.Fatalf("after %d publishers the position has %d marks", i+3, len(p.marks))
 		}
+	}
+	for i := range 100 {
+		p.Read(run("d", i), 1, now)
 	}
 	q, err := ParsePosition(p.String())
 	if err != nil {
@@ -40,8 +43,8 @@ func TestPositionForgets(t *testing.T) {
 		t.Error("a position forgets before its reader has read on")
 	}
 	q.Read(run("b", 1), 1, now.Add(time.Hour))
-	if len(q.String()) != short || q.marks[q.find(run("c", 1))].Seq != All {
-		t.Errorf("the reader's own mark is gone, or others are not: %d bytes, want %d", len(q.String()), short)
+	if _ = q.String(); len(q.marks) != spared || q.marks[q.find(run("c", 1))].Seq != All {
+		t.Errorf("the reader's own mark is gone, or others are not: %d marks, want %d", len(q.marks), spared)
 	}
 }
 
