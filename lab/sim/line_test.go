@@ -7,8 +7,8 @@ import (
 
 func TestAllLinksShareANarrowLine(t *testing.T) {
 	w := New(Config{Seed: 1, RetainBytes: 16 << 20})
+	w.NoteArrivals()
 	slow := w.Add(Options{})
-	slow.Meter()
 	senders := []*Host{w.Add(Options{}), w.Add(Options{})}
 	for _, h := range w.hosts {
 		h.Start()

@@ -26,6 +26,8 @@ type counts struct {
 	passable map[sentMessage]bool
 	// had is, by speaker, the last message that the reader's first peer had when the reader began.
 	had []uint64
+	// firstPeer is where the reader began.
+	firstPeer *Host
 	// goneAtStart are the messages, up to the numbers in had, that the first peer did not keep then.
 	goneAtStart map[sentMessage]bool
 	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
@@ -35,6 +37,7 @@ type counts struct {
 // noteStart notes what the peer of a new reader has already. The reader cannot miss that, unless it asks for history.
 func (r *Reader) noteStart(h *Host) {
 	r.had = make([]uint64, len(r.w.Ledger.Speakers))
+	r.firstPeer = h
 	r.goneAtStart = map[sentMessage]bool{}
 	keeps := h.keeps()
 	for k, s := range r.w.Ledger.Speakers {

@@ -9,10 +9,7 @@ type Traffic struct {
 	Wasted quantity.Bytes
 }
 
-// Meter has the host's Traffic counted. It must be called before any peer starts.
-func (h *Host) Meter() { h.w.NoteArrivals() }
-
-// Traffic is zero unless it is counted.
+// Traffic is zero unless the World notes arrivals.
 func (h *Host) Traffic() Traffic { return h.traffic }
 
 func (h *Host) countTraffic(size int, wasted bool) {
