@@ -43,7 +43,7 @@ type listenCmd struct {
 	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
 
 	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may lack messages. Without it that is a warning."`
-	AllowAlone      bool `env:"-" help:"Accept a peer that has no neighbor, as at a site with one peer."`
+	AllowAlone      bool `env:"-" help:"Do not warn or fail if the peer knows of no other, as at a site with one peer."`
 
 	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`

@@ -15,7 +15,7 @@ const findNeighbor = "if there should be one, start it, or run `peer doctor`"
 //
 //	expired    ListenOptions.Since is older than the retention
 //	lost       the reader was told of missed messages, or of a gap
-//	alone      the node has no neighbor, so it cannot know what it lacks
+//	alone      the node has no neighbor, and knows of no other peer, as at a site with one
 //	unreached  a peer that may have some of the messages is out of reach
 //	disk       the neighbors have more, and the node's disk takes nothing
 func (s *Subscription) Incomplete() *Warning {

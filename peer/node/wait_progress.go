@@ -27,8 +27,9 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 	account := n.mesh.Account()
 	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
 	alone := account.State == lack.Alone
+	knowsOfMore := p.Left > 0 || n.mesh.Log().Company().Misses()
 	switch diskErr := n.diskFailure(); {
-	case alone && allowAlone && p.Left == 0:
+	case alone && allowAlone && !knowsOfMore:
 		return WaitProgress{Done: true, Text: "the peer has no neighbor to catch up with"}
 	case alone && allowAlone:
 		p.Cause = string(LogAlone)

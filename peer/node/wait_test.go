@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -91,6 +92,21 @@ func TestAllowAloneStillWaitsForANeighborThatIsThere(t *testing.T) {
 	})
 }
 
+func TestAllowAloneDoesNotExcuseACut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 2, nil)
+		n := l.nodes[0]
+		must(t, n.WaitCaughtUp(t.Context(), WaitOptions{}))
+		l.net.partition(cutAll)
+		wantState(t, n.WatchState(t.Context()), LogAlone)
+		if last, err := waitAMinute(t, n.WaitCaughtUp, WaitOptions{AllowAlone: true}); err == nil || last.Cause != "alone" {
+			t.Errorf("in the first minute the wait ends with %+v (%v)", last, err)
+		}
+		time.Sleep(10 * time.Minute)
+		wantDone(t, n.WaitCaughtUp, WaitOptions{AllowAlone: true}, "the peer has no neighbor to catch up with")
+	})
+}
+
 func TestAHandoverNeedsANeighborWithAWorkingDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLAN(t, 1, 0, nil)
@@ -119,6 +135,18 @@ func TestAHandoverNeedsANeighborThatKeepsAsMuch(t *testing.T) {
 		l.nodes[0].sendSome(t, 3000)
 		l.start(2, 1, func(_ int, c *Config) { c.RetainBytes = MinRetainBytes })
 		wantHeldUp(t, l.nodes[0].WaitHandedOver, "keeps-less", "--retain-bytes")
+	})
+}
+
+func TestANodeWithoutRoomForTheValuesHasNotCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, func(_ int, c *Config) { c.ValueBytes = 64 << 20 })
+		for i := range 580 { // every table takes 32 MiB from others
+			_, err := l.nodes[0].Send(t.Context(), Post{Topic: strconv.Itoa(i), Keep: true, Text: make([]byte, 60_000)})
+			must(t, err)
+		}
+		small := l.start(2, 1, func(_ int, c *Config) { c.ValueBytes = 1 << 20 })
+		wantHeldUp(t, small.WaitCaughtUp, "values-overflowed", "--value-bytes")
 	})
 }
 
