@@ -58,7 +58,8 @@ func sign(head *wire.Head, writer string) {
 func (r *retention) begin(now time.Time, head *wire.Head) error {
 	s := r.server
 	old := s.table.Get(r.topic)
-	if r.writer.Stale(old) {
+	abandoned := r.will != nil && r.will.Peer != s.node.ID() // the board decided on it in an earlier turn
+	if r.writer.Stale(old) || abandoned && !r.will.Covers(old) {
 		return errTakenOver
 	}
 	if old != nil {
@@ -69,8 +70,8 @@ func (r *retention) begin(now time.Time, head *wire.Head) error {
 		return err
 	}
 	version := s.nextVersion(now, r.topic)
-	if r.will != nil { // it loses to a birth that is still on its way
-		version = max(dating.Following(s.table, old), r.will.Version)
+	if r.will != nil {
+		version = r.will.VersionIn(s.table)
 		s.table.Backdate(version)
 	}
 	r.version = dating.Shared(s.table, version, topics)

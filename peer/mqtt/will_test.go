@@ -4,7 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/peer/node"
 )
 
 func watch(p *peer) *device {
@@ -45,6 +48,39 @@ func TestADelayedWillWaitsForItsClientToReturnAnywhere(t *testing.T) {
 		watcher.want()
 		time.Sleep(10 * time.Second)
 		watcher.want("offline")
+	})
+}
+
+func TestTheWillOfADeadPeerIsShownAfterItsDelay(t *testing.T) {
+	withLAN(t, 2, func(l *lan) {
+		watcher := watch(l.peers[1])
+		l.peers[0].connect("till", persistent, withWill("state/till", packet.Property{ID: packet.WillDelay, Number: 60}))
+		time.Sleep(time.Second)
+		l.peers[0].kill()
+		time.Sleep(time.Minute)
+		watcher.want()
+		time.Sleep(15 * time.Second)
+		watcher.want("offline")
+	})
+}
+
+func TestAnAbandonedWillSparesAValueThatComesJustBeforeItIsPublished(t *testing.T) {
+	withLAN(t, 2, func(l *lan) {
+		a, b := l.peers[0], l.peers[1]
+		a.connect("plug", withWill("state/plug")).retain("state/plug", "online")
+		time.Sleep(time.Second)
+		l.settle(a)
+		var abandoned []wills.Entry
+		b.server.onLoop(func(time.Time) {
+			for e := range b.server.records.board.Entries() {
+				abandoned = append(abandoned, *e)
+			}
+		})
+		b.connect("office").retain("state/plug", "retired")
+		done := b.server.sendWill(l.t.Context(), &abandoned[0].Record, abandoned[0].Began, "plug", [outbox.Lanes]node.Receipt{})
+		if got := b.value("state/plug"); got != "retired" || !done {
+			l.t.Errorf("the value is %q, and the will is done: %t", got, done)
+		}
 	})
 }
 

@@ -51,6 +51,12 @@ func (r *Record) Covers(v *values.Value) bool {
 	return v.Version < r.Version || v.Origin.ID() == r.Peer
 }
 
+// VersionIn is the version at which a retained will is published. It beats the value in the table, and loses to a later one that is
+// still on its way.
+func (r *Record) VersionIn(table *values.Table) uint64 {
+	return max(dating.Following(table, table.Get(r.Will.Topic)), r.Version)
+}
+
 // Source is the connection that a will or a birth is of.
 type Source struct {
 	Client uint64 // the hash of its name
