@@ -25,8 +25,6 @@ var (
 	levels    = []string{"a", "a", "b", "a b", "$a", "ä", ""}
 )
 
-func pick[T comparable](random *rand.Rand, list ...T) T { return list[random.IntN(len(list))] }
-
 func generatePath(random *rand.Rand, names []string) string {
 	path := pick(random, names...)
 	for path == "" || random.IntN(3) == 0 {

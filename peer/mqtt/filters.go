@@ -127,7 +127,7 @@ func (c *client) match(m *node.Message) (g, late grant) {
 		old := s.Began.Excludes(sent) || !queues && logged && m.Seq <= o.endsAtConnect[m.Origin]
 		switch {
 		case c.isEcho(s, m):
-		case logged && s.barrier != nil && m.Seq <= s.barrier.ends[m.Origin]:
+		case logged && !m.Current && s.barrier != nil && m.Seq <= s.barrier.ends[m.Origin]:
 		case !old && shownAs != shownAsValue:
 			g.add(s, m)
 		case m.Kept && (s.options&packet.RetainedNever == 0 || !logged):

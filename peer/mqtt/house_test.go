@@ -21,6 +21,8 @@ func seeds(landing, atNight uint64) uint64 {
 	return landing
 }
 
+func pick[T comparable](random *rand.Rand, list ...T) T { return list[random.IntN(len(list))] }
+
 // house is three whole peers under random faults, with plugs and a till that move between them.
 type house struct {
 	*lan

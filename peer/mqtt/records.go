@@ -22,6 +22,7 @@ type records struct {
 	erased    uint64              // the table's, at that time
 	sessions  map[string][]string // the topics of a client's records, by its hash
 	published map[string]bool     // the topics whose value is a will
+	values    sessions.Watermarks // of the values that the table has had, other than hidden ones
 	board     *wills.Board
 }
 
@@ -114,6 +115,9 @@ func (s *Server) takeSessionRecord(now time.Time, v *values.Value) {
 // takeRetained learns the number of a connection from its write. If that is the will of one that lives here, this peer was cut off
 // for a day, and the client must send its birth again.
 func (s *Server) takeRetained(now time.Time, v *values.Value) {
+	if !v.Hidden {
+		s.records.values.Add(v.Stamp)
+	}
 	delete(s.records.published, v.Topic)
 	w, ok := dating.WriterOf(v)
 	if !ok {

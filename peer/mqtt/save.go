@@ -33,8 +33,9 @@ func (c *client) record() *sessions.Record {
 	position, atEnd := c.feed.Position()
 	r := &sessions.Record{
 		ClientID: c.id, Since: c.connection.Since, Expiry: c.session.expiry.Load(), Position: position, Closed: c.session.closed,
-		Floor: c.session.floor, Removed: c.session.removed, Backlogs: c.savedBacklogs(), Shown: c.savedView(), Written: c.now(),
+		Floor: c.session.floor, Removed: c.session.removed, Backlogs: c.savedBacklogs(), Written: c.now(),
 	}
+	r.Shown, r.Values = c.savedView()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	r.Resend = o.owesRetained()
@@ -56,21 +57,23 @@ func (c *client) record() *sessions.Record {
 	return r
 }
 
-func (c *client) savedView() (text []byte) {
+func (c *client) savedView() (text []byte, had *sessions.Watermarks) {
 	s := c.server
 	var shown []wills.Shown
-	s.onLoop(func(time.Time) {
+	s.onLoop(func(now time.Time) {
+		s.followRecords(now)
 		s.core.WithReader(c.feed, func(r *readers.Reader) {
 			if r.Settle() {
 				c.view.viewer.Confirm()
 			}
+			had = c.view.present.save(r, &s.records.values)
 		})
 		shown = c.view.viewer.Save()
 	})
 	if len(shown) > 0 {
 		text, _ = json.Marshal(shown) // it has only strings and numbers
 	}
-	return text
+	return text, had
 }
 
 func (o *outbound) savedFilters() (list []sessions.Filter) {

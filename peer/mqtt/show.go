@@ -25,6 +25,8 @@ type view struct {
 	viewer *wills.Viewer
 	client *client // nil for a native reader
 
+	present presentValues // of a client
+
 	since     time.Time // it gets no will that was due before,
 	getsState bool      // except for retained ones
 }
@@ -76,6 +78,9 @@ func (s *Server) cover(list []node.Message, covering []*wills.Entry) []node.Mess
 }
 
 func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []node.Message {
+	if v.client != nil {
+		queue = v.present.amend(v.server.core.Log, cursor, queue, first)
+	}
 	for i := first; i < len(queue); i++ {
 		m := &queue[i]
 		if !m.Kept && len(m.Headers) == 0 {
@@ -222,6 +227,7 @@ func shownIn(text []byte) (list []wills.Shown) {
 
 // recallShown takes what the records that were merged into one have shown.
 func (c *client) recallShown(r *sessions.Record) {
+	c.view.present.resume(r.Values)
 	for _, text := range r.ShownElsewhere {
 		c.view.viewer.Recall(shownIn(text))
 	}

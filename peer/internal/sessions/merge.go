@@ -63,6 +63,7 @@ func (r *Record) Absorb(other *Record, now uint64) {
 	}
 	r.Floor = max(r.Floor, min(other.Floor, r.Since))
 	r.Resend = r.Resend || other.Resend
+	r.Values = Intersect(r.Values, other.Values) // either peer may have replaced a value of the client's by an older one
 	r.ShownElsewhere = append(r.ShownElsewhere, other.Shown)
 	for _, removal := range other.Removed {
 		r.Removed = Remove(r.Removed, removal)

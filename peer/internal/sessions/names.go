@@ -3,7 +3,7 @@
 // A peer writes only its own [Record] of a session, so a client that moves in a partition leaves several. The peer that has the
 // client merges them, and deletes the others. Filters are an observed-remove set. Positions cannot be merged: their maximum skips
 // messages, and their minimum repeats a session's whole life. So the latest connection gives the position, and what only another
-// record was due becomes a [Backlog].
+// record was due becomes a [Backlog]. Which kept values the client has is said by [Watermarks], and a merge takes their minimum.
 package sessions
 
 import (

@@ -19,7 +19,7 @@ const (
 	// A record of more than plainBytes is compressed. It may then have maxBytes, which leaves a message room for its head.
 	plainBytes = 4 << 10
 	maxBytes   = 60 << 10
-	// FilterRoom is what its filters may take of that. The rest is for the position, of 12 KiB at most.
+	// FilterRoom is what its filters may take of that. The rest is for the position, of 12 KiB at most, and the watermarks.
 	FilterRoom = 44 << 10
 	// maxUnpacked bounds a record that is read: more than 10,000 of the longest filters can take.
 	maxUnpacked = 16 << 20
@@ -45,6 +45,9 @@ type Record struct {
 	Shown    json.RawMessage `json:"shown,omitempty"`  // the wills that the client has been shown
 	Mirror   bool            `json:"mirror,omitempty"` // it is a copy for peers of release 0.4.0
 	Closed   bool            `json:"closed,omitempty"` // its connection has ended
+
+	// Values are those that the client has, of the topics of its filters. Releases up to 0.5.0 leave it nil.
+	Values *Watermarks `json:"values,omitempty"`
 
 	// Only a closing record has these, since they go stale at once.
 	Received   []Received `json:"received,omitempty"`
