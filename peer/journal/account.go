@@ -2,6 +2,7 @@ package journal
 
 import (
 	"iter"
+	"time"
 
 	"hearsay/internal/lack"
 	"hearsay/peer/internal/loss"
@@ -17,6 +18,14 @@ func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.
 
 // Company is the neighbors that the peer remembers.
 func (g *Log) Company() *loss.Company { return (*loss.Company)(&g.evidence) }
+
+// Horizon is the time up to which messages have found no room in the log. It is long ago unless the log has been full.
+func (g *Log) Horizon() time.Duration {
+	if s := g.stored; s != nil {
+		return s.instant(s.catalog.Horizon)
+	}
+	return g.crowdedOut
+}
 
 // Saving is how far the log is on the disk.
 func (g *Log) Saving() *lack.Saving {

@@ -133,6 +133,7 @@ func (g *Log) evictOldest(now time.Duration) {
 	if c, d := g.chunks[pick], &g.demand; c.number < middle && now-d.backfillLast <= backfillPause && (c.number == g.front || c.opened >= d.backfillBegan) {
 		d.noRoom += uint64(len(c.entries))
 	}
+	g.crowdedOut = max(g.crowdedOut, g.chunks[pick].newest)
 	g.relink(pick)
 	g.evict(pick)
 }

@@ -61,6 +61,8 @@ type Log struct {
 	stored         *stored       // nil unless older messages are read from files
 	prependedBytes int           // like appended
 
+	crowdedOut time.Duration // when the newest message was published that memory has evicted for room
+
 	judge  func(lack.Query) lack.Verdict // see Consult
 	saving lack.Saving
 }
@@ -168,7 +170,7 @@ func New(started time.Time, limit int, retain time.Duration) Log {
 	return Log{
 		Limit: limit, span: retain / chunkShare, front: middle - 1, back: middle, started: started, retain: retain,
 		byPublisher: map[uint64]*Origin{}, evidence: loss.New(started, retain), table: values.NewTable(limit),
-		restoredEnd: Place{middle + 1, 0}, demand: demand{unreadFrom: endOfAll},
+		crowdedOut: loss.LongAgo, restoredEnd: Place{middle + 1, 0}, demand: demand{unreadFrom: endOfAll},
 	}
 }
 

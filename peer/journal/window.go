@@ -10,6 +10,7 @@ import (
 // window is what a reader needs to end, and to say whether it has had all of its time.
 type window struct {
 	asOf       time.Duration // it gets what the neighbors have at this time: its end, or when it began if that is later
+	asked      bool          // the neighbors have been asked what they have
 	idle       bool          // its last Read has left nothing that it could read, but it may wait for more
 	incomplete lack.Cause    // why it may not have had all; empty if it has
 }
@@ -37,12 +38,13 @@ func (g *Log) Until(r *Reader, t time.Time) time.Duration {
 
 // Ended reports whether the time of [Log.Until] has passed, r has read all up to it that this peer has, and no more is on its way.
 func (g *Log) Ended(r *Reader) bool {
-	if !r.bounded || !r.window.idle || g.now() < r.until {
+	if !r.bounded || g.now() < r.until || r.window.asked && !r.window.idle {
 		return false
 	}
-	verdict := g.verdictFor(r)
+	verdict := g.verdictFor(r) // the first one is not put off, since a neighbor may be gone when a long read ends
+	r.window.asked = true
 	// Where nothing can come, r ends before the messages that wait behind a hole. Its position then loses none of them.
-	if verdict.Wait || verdict.Cause == "" && !r.AtEnd() {
+	if !r.window.idle || verdict.Wait || verdict.Cause == "" && !r.AtEnd() {
 		return false
 	}
 	switch w := &r.window; {

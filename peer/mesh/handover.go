@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/lack"
+	"hearsay/peer/internal/loss"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -130,7 +131,7 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	h.answeredAt = m.ran
 	answer := wire.Note{Subject: question.Subject}
 	switch done, waitsForDisk := m.caughtUp(h.takesAsOf); {
-	case !m.hasRoomFor(question):
+	case !m.hasRoomFor(l, question):
 		answer.Kind = noteNoRoom
 	case done:
 		answer.Kind = noteHasAll
@@ -146,7 +147,12 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	m.sendNotes(l.conn, []wire.Note{answer})
 }
 
-func (m *Mesh) hasRoomFor(question wire.Note) bool {
+// hasRoomFor reports whether this peer keeps what the asker does. With a smaller log it must have evicted nothing of that age, not
+// even for messages that the asker has yet to get.
+func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
-	return question.Count <= uint64(limit) && question.Age <= m.cfg.Retain && m.ValueState() != journal.ValuesOverflowed
+	smaller := limit < int64(l.window().Bytes)
+	hasEvicted := m.Log().Horizon() >= m.age()-question.Age-loss.Slack
+	fits := question.Count <= uint64(limit) && question.Age <= m.cfg.Retain && (!smaller || !hasEvicted)
+	return fits && m.ValueState() != journal.ValuesOverflowed
 }

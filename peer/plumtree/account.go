@@ -62,13 +62,13 @@ func (t *Tree) state() account.State {
 // Judge says whether we have the messages of a time. It has the neighbors asked for their word, so the caller asks again.
 func (t *Tree) Judge(q account.Query) account.Verdict {
 	wait := account.Verdict{Wait: true}
+	heard := t.word.heardSince(q.AsOf)
 	switch {
 	case t.isSearching(), !t.hasNeighbor() && t.now < t.word.unlinkedAt+searchFor:
 		return wait
 	case !t.hasNeighbor():
 		return t.judgeAlone(q)
 	}
-	heard := t.word.heardSince(q.AsOf)
 	offered := func(o *origin) bool { return o.Published <= q.Until && t.repair.offered(o) } // what follows a message is no older
 	switch lacksHistory := t.lacksHistory(q); {
 	case heard.Wait, slices.ContainsFunc(t.repair.behind, offered):

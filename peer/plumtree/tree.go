@@ -64,7 +64,7 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	t.backfill = backfill{shared: s, repair: &t.repair, due: never, linkedAt: unknown, pausedAt: never}
 	t.flow = flow{shared: s, push: &t.push}
 	t.handoff = handoff{shared: s, push: &t.push}
-	t.word = word{shared: s, push: &t.push, announce: &t.repair.announce, unlinkedAt: unknown, wanted: unknown}
+	t.word = word{shared: s, push: &t.push, announce: &t.repair.announce, unlinkedAt: unknown, cutOffAt: unknown, wanted: unknown}
 	t.log.Consult(t.Judge)
 	t.self = t.meet(cfg.Self, cfg.Name)
 	t.self.Own = true
@@ -121,9 +121,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.push.linkDown(l)
 	t.repair.linkDown(l)
 	t.backfill.linkDown(l)
-	if l.counts() {
-		t.word.unlinkedAt = t.now
-	}
+	t.word.linkDown(l)
 }
 
 // Follow says that conn leads to the root from now on. If it is zero, there is no link.

@@ -13,7 +13,7 @@ import (
 //   - For a verdict we send each neighbor the note "tell". It tells all its marks, and then answers with "told". One question is
 //     open on a link at a time, and serves all verdicts that wait.
 //   - A neighbor of an earlier release does not answer. Any frame of it shows at least that the link works.
-//   - A neighbor that has not answered in 30 seconds is not waited for, and the verdict says so.
+//   - A neighbor that has not answered in 30 seconds is not waited for, and the verdict says so. So it does if the link ends first.
 //   - Once a second, a link that is behind is told the marks of what waits for it, as rumors. Its far side passes those on, so all
 //     peers behind a slow line know that they lag.
 type word struct {
@@ -23,6 +23,7 @@ type word struct {
 
 	startedAt  instant // when we began to look for neighbors
 	unlinkedAt instant // when a link last ended
+	cutOffAt   instant // when one last ended whose word was wanted
 	wanted     instant // each neighbor is to give its word after this time
 	lagAt      instant // when links that are behind are told next
 }
@@ -72,8 +73,21 @@ func (w *word) onBytes(l *link) {
 	}
 }
 
+func (w *word) linkDown(l *link) {
+	if !l.counts() {
+		return
+	}
+	w.unlinkedAt = w.now
+	if l.word.heardAt < w.wanted {
+		w.cutOffAt = w.now
+	}
+}
+
 // heardSince judges whether each neighbor has given its word since a time, and has the others asked.
 func (w *word) heardSince(at instant) (v account.Verdict) {
+	if w.cutOffAt >= at {
+		v.Cause = account.Unreached
+	}
 	for _, l := range w.links {
 		switch {
 		case l.sender, l.far.Visitor, l.word.heardAt >= at:
