@@ -93,13 +93,15 @@ func (o *Overlay) Shed(now time.Time) {
 	}
 }
 
-// becomeLeaf repeats the last beacon, so that our children leave us at once.
+// becomeLeaf sends a beacon, so that our children leave us at once. Only a new one is passed on, and shows them other paths.
 func (r *root) becomeLeaf(o *Overlay, busiest *conn) {
 	if o.IsRoot() && r.way != busiest.id {
 		r.way = busiest.id
 		o.effect(Effect{Action: Toward, Conn: r.way})
 	}
-	if r.id != "" {
+	if o.IsRoot() {
+		r.beacon(o)
+	} else if r.id != "" {
 		r.flood(o, wire.Root{ID: r.id, Seq: r.seq, Hops: r.hops}, nil)
 	}
 }
