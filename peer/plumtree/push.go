@@ -19,6 +19,7 @@ import (
 //   - If we lack the next message that the far side needs, it gets FLOOR or GAP, and then the later ones.
 //   - A GRAFT has a lazy link pushed all that its far side lacks, of every origin, to the end of the log. A second GRAFT within half a second
 //     means that the tree is broken, so the link also gets new messages for one second. PRUNE ends both, and a FOLLOW.
+//   - The first GRAFT on a new parent link, before its FOLLOW, does not have messages sent again. They are on their way.
 //   - A message is a detour if it came announced or on a lazy link, and is less than 500 ms old. We announce it before we push it.
 //     Otherwise the far side would think that the tree works.
 //   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits. So does that of a lazy link while
@@ -62,6 +63,9 @@ const (
 	// again, they may be duplicates at peers further on, and we do not notice.
 	graftFor   = time.Second
 	graftAgain = 500 * time.Millisecond
+	// crossingFor is how long after the start of a link its first GRAFT may have crossed what we push anyway. Its far side has
+	// not waited for gapPatience yet, so it does not ask for messages that it has dropped.
+	crossingFor = gapPatience
 	// settleFor is how long a cursor waits after the tree has changed, until the far side has told what it got from others.
 	settleFor = 2 * time.Millisecond
 	// rewindSteps is how far a cursor is moved back message by message. One that must go farther begins at the start of the
@@ -171,7 +175,13 @@ func (p *push) onPrune(l *link) {
 
 // onGraftMark takes one mark of a GRAFT. It says what the far side has, where we may have that wrong.
 func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
-	l.view(o).sent = seq
+	v := l.view(o)
+	opening := l.push.graftedAt == unknown && p.now-l.transit.linkedAt < crossingFor
+	if opening && l == p.parent && !l.push.child {
+		v.sent = max(v.sent, seq)
+	} else {
+		v.sent = seq
+	}
 	p.tellIfGone(l, o, seq+1)
 }
 

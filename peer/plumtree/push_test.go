@@ -146,3 +146,21 @@ func TestDetourIsPassedOn(t *testing.T) {
 	c.msg(1, 'c', 1, time.Second)
 	c.want("a catch-up is not announced, or a slow link would be grafted for it", "deliver c1", "2 MSG c1")
 }
+
+func TestAGraftThatCrossesTheCatchUpDoesNotRepeatIt(t *testing.T) {
+	c := newTalk(t, 0)
+	if err := c.publish("s1"); err != nil {
+		t.Fatal(err)
+	}
+	c.up(1, time.Hour)
+	c.follow(1)
+	c.say(1, "IHAVE")
+	c.wait(settleFor)
+	c.wantSaw("the link is eager", "1 MSG s1", true)
+	c.say(1, "GRAFT s.0")
+	c.wait(graftPatience)
+	c.wantSaw("the message is on its way", "1 MSG s1", false)
+	c.say(1, "GRAFT s.0")
+	c.wait(settleFor)
+	c.wantSaw("it has not come", "1 MSG s1", true)
+}
