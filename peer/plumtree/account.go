@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	account "hearsay/internal/lack"
+	"hearsay/internal/lack"
 	"hearsay/peer/wire"
 )
 
@@ -24,12 +24,12 @@ const (
 )
 
 // Account says what we lack now.
-func (t *Tree) Account() account.Account {
-	a := account.Account{State: t.state()}
+func (t *Tree) Account() lack.Account {
+	a := lack.Account{State: t.state()}
 	a.Missing, a.Awaited = t.countLacks()
 	// A peer that has restarted among others, and has found none of them, has copied nothing yet.
 	unfound := t.backfill.linkedAt == unknown && t.log.Company().Misses()
-	if a.State == account.Loading || unfound {
+	if a.State == lack.Loading || unfound {
 		a.Awaited = max(a.Awaited, 1)
 	}
 	return a
@@ -44,24 +44,24 @@ func (t *Tree) countLacks() (missing, awaited uint64) {
 	return missing, awaited
 }
 
-func (t *Tree) state() account.State {
-	all := account.Query{Since: unknown, Until: never}
+func (t *Tree) state() lack.State {
+	all := lack.Query{Since: unknown, Until: never}
 	switch {
 	case t.cfg.SendOnly:
-		return account.Complete // it keeps nothing of others
+		return lack.Complete // it keeps nothing of others
 	case t.isSearching():
-		return account.Loading
+		return lack.Loading
 	case !t.hasNeighbor():
-		return account.Alone
+		return lack.Alone
 	case slices.ContainsFunc(t.repair.behind, t.isOverdue), t.lacksHistory(all), t.expected(all).Wait:
-		return account.Loading
+		return lack.Loading
 	}
-	return account.Complete
+	return lack.Complete
 }
 
 // Judge says whether we have the messages of a time. It has the neighbors asked for their word, so the caller asks again.
-func (t *Tree) Judge(q account.Query) account.Verdict {
-	wait := account.Verdict{Wait: true}
+func (t *Tree) Judge(q lack.Query) lack.Verdict {
+	wait := lack.Verdict{Wait: true}
 	heard := t.word.heardSince(q.AsOf)
 	switch {
 	case t.isSearching(), !t.hasNeighbor() && t.now < t.word.unlinkedAt+searchFor:
@@ -74,22 +74,22 @@ func (t *Tree) Judge(q account.Query) account.Verdict {
 	case heard.Wait, slices.ContainsFunc(t.repair.behind, offered):
 		return wait
 	case lacksHistory && t.backfill.isStalled():
-		return account.Verdict{Cause: account.DiskStalled}
+		return lack.Verdict{Cause: lack.DiskStalled}
 	case lacksHistory:
 		return wait
 	}
-	if expected := t.expected(q); expected != (account.Verdict{}) {
+	if expected := t.expected(q); expected != (lack.Verdict{}) {
 		return expected
 	}
 	if t.log.Company().Misses() {
-		return account.Verdict{Cause: account.Unreached}
+		return lack.Verdict{Cause: lack.Unreached}
 	}
 	return heard
 }
 
 // judgeAlone is Judge without a neighbor. It waits for a hole until a lone peer has given it up (restore.go). It says NoNeighbor only
 // if we know of nothing more, so that a site with one peer can rely on that answer.
-func (t *Tree) judgeAlone(q account.Query) account.Verdict {
+func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	lacksHistory := t.lacksHistory(q)
 	isNew := func(o *origin) bool {
 		for h := range o.Awaited {
@@ -101,11 +101,11 @@ func (t *Tree) judgeAlone(q account.Query) account.Verdict {
 	}
 	switch {
 	case lacksHistory && slices.ContainsFunc(t.backfill.incomplete.list, isNew) && t.backfill.pausedAt == never:
-		return account.Verdict{Wait: true}
-	case lacksHistory, t.expected(q) != account.Verdict{}, t.log.Company().Misses():
-		return account.Verdict{Cause: account.Unreached}
+		return lack.Verdict{Wait: true}
+	case lacksHistory, t.expected(q) != lack.Verdict{}, t.log.Company().Misses():
+		return lack.Verdict{Cause: lack.Unreached}
 	}
-	return account.Verdict{Cause: account.NoNeighbor}
+	return lack.Verdict{Cause: lack.NoNeighbor}
 }
 
 // Drained reports whether we lack nothing that a neighbor has said it has.
@@ -137,7 +137,7 @@ func (t *Tree) isOverdue(o *origin) bool {
 }
 
 // lacksHistory reports whether backfill may yet bring messages of a time.
-func (t *Tree) lacksHistory(q account.Query) bool {
+func (t *Tree) lacksHistory(q lack.Query) bool {
 	return slices.ContainsFunc(t.backfill.incomplete.list, func(o *origin) bool {
 		if o.Upto == 0 {
 			return t.backfill.pending(o) > 0 && t.anyView(o, func(v *view) bool { return v.skip > 0 && v.skipAt >= q.Since })
@@ -152,7 +152,7 @@ func (t *Tree) lacksHistory(q account.Query) bool {
 }
 
 // expected judges the messages of a time that are known to exist, whether or not a neighbor offers them.
-func (t *Tree) expected(q account.Query) (v account.Verdict) {
+func (t *Tree) expected(q lack.Query) (v lack.Verdict) {
 	for x := range t.log.Expected() {
 		news := x.Since
 		if known := t.log.OriginOf(x.Publisher); known != nil {
@@ -165,9 +165,9 @@ func (t *Tree) expected(q account.Query) (v account.Verdict) {
 		switch {
 		case x.Published < q.Since:
 		case t.now-news < unclaimedPatience:
-			return account.Verdict{Wait: true}
+			return lack.Verdict{Wait: true}
 		default:
-			v.Cause = account.Unreached
+			v.Cause = lack.Unreached
 		}
 	}
 	return v

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	account "hearsay/internal/lack"
+	"hearsay/internal/lack"
 	"hearsay/peer/wire"
 )
 
-func (c *talk) wantState(why string, want account.State) {
+func (c *talk) wantState(why string, want lack.State) {
 	c.t.Helper()
 	c.tree.Advance(c.now)
-	if a := c.tree.Account(); a.State != want || a.Awaited == 0 != (want != account.Loading) {
+	if a := c.tree.Account(); a.State != want || a.Awaited == 0 != (want != lack.Loading) {
 		c.t.Fatalf("%s: the account is %+v, and not %s", why, a, want)
 	}
 }
@@ -21,14 +21,14 @@ func (c *talk) wantState(why string, want account.State) {
 func TestAPeerLoadsUntilItHasWhatANewNeighborHad(t *testing.T) {
 	c := newTalk(t, 1)
 	c.msg(1, 'a', 1, 0)
-	c.wantState("it has all", account.Complete)
+	c.wantState("it has all", lack.Complete)
 	c.up(2, time.Hour)
 	c.say(2, "IHAVE a.3")
 	c.say(2, "IHAVE")
 	c.msg(2, 'a', 2, 0)
-	c.wantState("one message is still to come", account.Loading)
+	c.wantState("one message is still to come", lack.Loading)
 	c.msg(2, 'a', 3, 0)
-	c.wantState("it has come", account.Complete)
+	c.wantState("it has come", lack.Complete)
 }
 
 func TestAMessageThatIsUnderWayIsNoLoading(t *testing.T) {
@@ -36,15 +36,15 @@ func TestAMessageThatIsUnderWayIsNoLoading(t *testing.T) {
 	c.msg(1, 'a', 1, 0)
 	c.wait(time.Minute)
 	c.say(2, "IHAVE a.2")
-	c.wantState("it was just announced", account.Complete)
+	c.wantState("it was just announced", lack.Complete)
 	c.wait(2 * underWayFor)
-	c.wantState("it is overdue", account.Loading)
+	c.wantState("it is overdue", lack.Loading)
 }
 
 // smallNeighborLacks has a neighbor with a small log say that messages 2 to 5 are gone, and send the sixth.
 func smallNeighborLacks(t *testing.T) *talk {
 	c := newTalk(t, 1)
-	c.tree.Describe(1, account.Neighbor{LessRoom: true})
+	c.tree.Describe(1, lack.Neighbor{LessRoom: true})
 	c.msg(1, 'a', 1, 0)
 	for range 2 {
 		c.say(1, "GAP 1s a.5")
@@ -57,7 +57,7 @@ func smallNeighborLacks(t *testing.T) *talk {
 func TestASmallNeighborDoesNotDecideWhatIsGone(t *testing.T) {
 	c := smallNeighborLacks(t)
 	c.wait(unclaimedPatience - 5*time.Second)
-	c.wantState("a larger neighbor may come", account.Loading)
+	c.wantState("a larger neighbor may come", lack.Loading)
 	c.up(2, time.Hour)
 	c.say(2, "IHAVE a.6")
 	c.say(2, "IHAVE")
@@ -78,7 +78,7 @@ func TestALossBesideSmallNeighborsIsToldLater(t *testing.T) {
 	if got := c.delivered(); got != "a1 a6" || c.reader.Missed != 4 {
 		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed)
 	}
-	c.wantState("no neighbor has more", account.Complete)
+	c.wantState("no neighbor has more", lack.Complete)
 }
 
 func TestAHoleThatWasGivenUpIsLoadedFromALateNeighbor(t *testing.T) {
@@ -87,7 +87,7 @@ func TestAHoleThatWasGivenUpIsLoadedFromALateNeighbor(t *testing.T) {
 	c.up(2, time.Hour)
 	c.say(2, "IHAVE a.6")
 	c.say(2, "IHAVE")
-	c.wantState("the new neighbor has yet to be asked", account.Loading)
+	c.wantState("the new neighbor has yet to be asked", lack.Loading)
 	c.wait(liveFirst)
 	c.old(2, 'a', 5, 35*time.Second)
 	if a := c.tree.Account(); a.Awaited != 3 || a.Missing != 0 {
@@ -97,7 +97,7 @@ func TestAHoleThatWasGivenUpIsLoadedFromALateNeighbor(t *testing.T) {
 		c.old(2, 'a', seq, 35*time.Second)
 	}
 	c.more(2, false)
-	c.wantState("all have come", account.Complete)
+	c.wantState("all have come", lack.Complete)
 	if lost := c.tree.Stats().Lost; lost != 4 {
 		t.Errorf("%d messages were counted as lost, and not 4", lost)
 	}
@@ -112,7 +112,7 @@ func TestAVerdictDoesNotWaitForMessagesAfterItsTime(t *testing.T) {
 	c.say(1, "IHAVE a.9")
 	c.tree.Partial(c.now, 1, false)
 	for until, wait := range map[instant]bool{first + time.Millisecond: false, c.tree.now + time.Millisecond: true} {
-		if v := c.tree.Judge(account.Query{Since: unknown, Until: until, AsOf: first}); v != (account.Verdict{Wait: wait}) {
+		if v := c.tree.Judge(lack.Query{Since: unknown, Until: until, AsOf: first}); v != (lack.Verdict{Wait: wait}) {
 			t.Errorf("the verdict until %v is %+v", until, v)
 		}
 	}
@@ -123,13 +123,13 @@ func TestAMessageThatNoNeighborHasIsNotWaitedForLong(t *testing.T) {
 	c.msg(1, 'a', 1, 0)
 	c.say(1, "SKIP 0s a.3")
 	c.tree.Partial(c.now, 1, false)
-	q := account.Query{Since: unknown, Until: c.tree.now + time.Second, AsOf: c.tree.now}
+	q := lack.Query{Since: unknown, Until: c.tree.now + time.Second, AsOf: c.tree.now}
 	if v := c.tree.Judge(q); !v.Wait {
 		t.Errorf("at first the verdict is %+v", v)
 	}
 	c.wait(unclaimedPatience + time.Second)
 	c.tree.Advance(c.now)
-	if v := c.tree.Judge(q); v != (account.Verdict{Cause: account.Unreached}) {
+	if v := c.tree.Judge(q); v != (lack.Verdict{Cause: lack.Unreached}) {
 		t.Errorf("in the end the verdict is %+v", v)
 	}
 }

@@ -69,12 +69,12 @@ type backfillLink struct {
 
 // backfillView is what backfill knows of one origin at one neighbor.
 type backfillView struct {
-	lack  lack   // what it has no history of
-	below uint64 // it has this message, by its last IHAVE or OLD, and has not been asked for it since
-	asked uint64 // the value of below for which it was last asked; 0 if it was asked for something else
-	again uint64 // where the next search begins, when that from below has ended; 0 if none does
-	older uint64 // it may have any message up to this one, whatever its GAP says: we have not searched so far down
-	wants uint64 // the next message that it has asked us for
+	lack  shortfall // what it has no history of
+	below uint64    // it has this message, by its last IHAVE or OLD, and has not been asked for it since
+	asked uint64    // the value of below for which it was last asked; 0 if it was asked for something else
+	again uint64    // where the next search begins, when that from below has ended; 0 if none does
+	older uint64    // it may have any message up to this one, whatever its GAP says: we have not searched so far down
+	wants uint64    // the next message that it has asked us for
 }
 
 // backfillOrigin is what backfill knows of one origin.
@@ -173,7 +173,7 @@ func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 }
 
 // onLack takes a GAP or FLOOR.
-func (b *backfill) onLack(l *link, o *origin, said lack) {
+func (b *backfill) onLack(l *link, o *origin, said shortfall) {
 	l.view(o).backfill.lack.update(said, o.Upto)
 }
 

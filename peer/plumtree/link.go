@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	account "hearsay/internal/lack"
+	"hearsay/internal/lack"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -22,7 +22,7 @@ type link struct {
 	views   []view  // by origin.Slot
 	seats   *int    // how many origins have a reserved entry because this link named them
 
-	far account.Neighbor // what the far side has said of itself
+	far lack.Neighbor // what the far side has said of itself
 
 	in      inbound
 	out     outbound
@@ -70,8 +70,8 @@ type named struct {
 	origin    *origin // once we know it
 }
 
-// lack is a neighbor's GAP or FLOOR: it does not have what we need of an origin, up to a number.
-type lack struct {
+// shortfall is a neighbor's GAP or FLOOR: it does not have what we need of an origin, up to a number.
+type shortfall struct {
 	upto      uint64
 	published instant // when message upto was published, at the latest
 	gone      bool    // it said GAP, so it does not expect to get them
@@ -80,7 +80,7 @@ type lack struct {
 }
 
 // update takes a GAP or FLOOR that has just come, and reports whether it is news. A gap above our mark that only grows is none.
-func (k *lack) update(said lack, mark uint64) (news bool) {
+func (k *shortfall) update(said shortfall, mark uint64) (news bool) {
 	news = !k.gone || k.upto <= mark && k.upto != said.upto
 	if !news {
 		said.goneSince = k.goneSince

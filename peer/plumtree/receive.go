@@ -148,7 +148,7 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 		v.skip = m.Seq
 		v.skipAt = published
 	} else {
-		said := lack{upto: m.Seq, published: published, goneSince: t.now}
+		said := shortfall{upto: m.Seq, published: published, goneSince: t.now}
 		said.limited = verb == wire.VerbGap && t.goneOnlyAt(l, o, published)
 		said.gone = verb == wire.VerbGap && !said.limited
 		t.backfill.onLack(l, o, said)

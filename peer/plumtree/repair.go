@@ -56,9 +56,9 @@ type repairLink struct {
 
 // repairView is what repair knows of one origin at one neighbor.
 type repairView struct {
-	lack      lack    // what it cannot push
-	lackSince instant // when it began to lack the message after our mark
-	rumor     uint64  // the highest rumor that it knows
+	lack      shortfall // what it cannot push
+	lackSince instant   // when it began to lack the message after our mark
+	rumor     uint64    // the highest rumor that it knows
 }
 
 // repairOrigin is what repair knows of one origin.
@@ -199,7 +199,7 @@ func (r *repair) expireRumor(o *origin) {
 }
 
 // onLack takes a GAP or FLOOR.
-func (r *repair) onLack(l *link, o *origin, said lack) {
+func (r *repair) onLack(l *link, o *origin, said shortfall) {
 	v := l.view(o)
 	if v.repair.lack.upto <= o.Upto {
 		v.repair.lackSince = r.now

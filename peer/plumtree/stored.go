@@ -28,7 +28,7 @@ func (t *Tree) mend(origins []*journal.Origin) {
 			continue
 		}
 		for _, l := range t.links {
-			l.view(damaged).backfill.lack = lack{} // it spoke of other holes
+			l.view(damaged).backfill.lack = shortfall{} // it spoke of other holes
 		}
 		t.backfill.onJump(damaged)
 		t.repair.announce.soon()

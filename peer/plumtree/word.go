@@ -3,7 +3,7 @@ package plumtree
 import (
 	"time"
 
-	account "hearsay/internal/lack"
+	"hearsay/internal/lack"
 	"hearsay/peer/wire"
 )
 
@@ -43,7 +43,7 @@ const (
 )
 
 // Describe takes what the far side of conn has said of itself.
-func (t *Tree) Describe(conn wire.Conn, far account.Neighbor) {
+func (t *Tree) Describe(conn wire.Conn, far lack.Neighbor) {
 	if l := t.link(conn); l != nil {
 		l.far = far
 	}
@@ -84,9 +84,9 @@ func (w *word) linkDown(l *link) {
 }
 
 // heardSince judges whether each neighbor has given its word since a time, and has the others asked.
-func (w *word) heardSince(at instant) (v account.Verdict) {
+func (w *word) heardSince(at instant) (v lack.Verdict) {
 	if w.cutOffAt >= at {
-		v.Cause = account.Unreached
+		v.Cause = lack.Unreached
 	}
 	for _, l := range w.links {
 		switch {
@@ -95,7 +95,7 @@ func (w *word) heardSince(at instant) (v account.Verdict) {
 			v.Wait = true
 			w.wanted = max(w.wanted, at)
 		default:
-			v.Cause = account.Unreached
+			v.Cause = lack.Unreached
 		}
 	}
 	return v
