@@ -2,6 +2,7 @@ package journal
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/peer/internal/loss"
@@ -58,11 +59,41 @@ func (g *Log) plan(r *Reader, ready []*Origin) []Place {
 		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !held || g.stored.date(o.Published) > heldAt })
 	}
 	if places := g.readableByTime(r, inMemory); len(places) > 0 {
-		return places
+		r.early = true // the files may have older ones
+		return g.beforeFiles(r, inMemory, places)
 	}
 	r.paging = r.pages.ask(g, f)
-	r.memoryFrom = g.oldestInMemory()
+	r.memoryFrom = min(g.oldestInMemory(), g.oldestHistory())
 	return nil
+}
+
+// oldestHistory is when the oldest message of history in memory was published. Origins take turns, so it may lie anywhere in its
+// chunk. History leaves memory first, so mostly there is none to look at.
+func (g *Log) oldestHistory() time.Duration {
+	oldest := loss.Century
+	for _, c := range g.chunks[:g.find(middle)] {
+		for i := range c.entries {
+			oldest = min(oldest, c.entries[i].Published)
+		}
+	}
+	return oldest
+}
+
+// beforeFiles cuts a list of places in memory, which is ordered by time, where one of its origins ends that goes on in the files.
+// It leaves one place at least, since times may go back a little.
+func (g *Log) beforeFiles(r *Reader, origins []*Origin, places []Place) []Place {
+	horizon := loss.Century
+	for _, o := range origins {
+		if g.hasInFiles(r, o) {
+			horizon = min(horizon, o.Published)
+		}
+	}
+	for i := 1; i < len(places); i++ {
+		if _, e := g.At(places[i]); e.Published > horizon {
+			return places[:i]
+		}
+	}
+	return places
 }
 
 // fetchFor returns the fetch for the origins whose next message is in the files, and those whose next one is in memory.
@@ -103,16 +134,32 @@ func (g *Log) nextPaged(r *Reader) (*Chunk, *Entry) {
 			r.early = false
 			return nil, nil
 		}
-		switch o := g.Of(e); {
-		case o == nil:
-		case s.kind == spanStop:
+		o := g.Of(e)
+		if o == nil {
+			continue
+		}
+		g.skipOlderInMemory(r, o, s.first)
+		switch s.kind {
+		case spanStop:
 			g.reads(r, o, e)
-		case s.kind == spanPassed:
+		case spanPassed:
 			g.passOver(r, o, *e, s.first)
 		default:
 			r.early = s.kind == spanEarly || e.Published > r.memoryFrom
 			return c, e
 		}
+	}
+}
+
+// skipOlderInMemory moves r behind the messages below a number that memory has, if those lie before its time. Otherwise they would
+// count as missed together with a hole that follows them.
+func (g *Log) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
+	m := r.upTo(o)
+	if m.marked || below <= m.seq+1 {
+		return
+	}
+	if e := g.inMemory(o, below); e != nil && !r.owed(m, e.Published) {
+		g.reads(r, o, e)
 	}
 }
 
@@ -157,13 +204,16 @@ func (g *Log) EarlierStored(m *Message, filter wire.Filter, ran *Fetch) (list []
 			list = g.appendMatch(list, o, &ran.chunk, &ran.chunk.entries[i], filter)
 		}
 	}
-	if !o.stock.Has(upto) {
+	runs := o.stock.Runs
+	begun := sort.Search(len(runs), func(i int) bool { return runs[i].First > upto })
+	if begun == 0 {
 		return list, nil
 	}
+	run := runs[begun-1] // it may end below upto: at a hole, or at history that is not saved yet
 	next = g.newFetch()
 	next.query.Backward = true
 	next.query.Filters = []wire.Filter{filter}
-	next.want(o, upto, o.stock.From(upto)[0].First)
+	next.want(o, min(upto, run.Last), run.First)
 	return list, next
 }
 

@@ -1,0 +1,10 @@
+package journal
+
+// Unshown is what the reader of a position has missed, and no message has shown yet.
+func (p *Position) Unshown() (missed uint64, gap bool) { return p.missed, p.gaps > 0 }
+
+// Early reports whether older messages are still to come for the reader of m.
+func (m *Message) Early() bool { return m.early }
+
+// Holes are all that an origin has, the highest first.
+func (o *Origin) Holes() []Hole { return o.holes }
