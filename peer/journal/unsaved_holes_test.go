@@ -3,6 +3,7 @@ package journal_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -113,6 +114,28 @@ func (r *overflowRun) checkCover(t *rapid.T, p *journaltest.Publisher) {
 			t.Fatalf("message %d of %s was taken: %t, is kept: %t, and has the hole %+v", seq, p.Name, took[seq], has[seq], h)
 		case inHole && !h.Awaited && !r.gaveUp[o]:
 			t.Fatalf("message %d of %s is not awaited: %+v", seq, p.Name, h)
+		}
+	}
+}
+
+func TestTheDiskIsBehindWhenHalfOfMemoryWaitsForIt(t *testing.T) {
+	const memory = 32 << 10
+	for _, history := range []bool{false, true} {
+		peer := journaltest.Start(journaltest.Config{Block: 256, Tail: 256, Memory: memory}, firstStart)
+		peer.Save()
+		p := publisherAt(0, make([]time.Duration, 500)...)
+		for count := uint64(0); count < p.Last() && !peer.DiskBehind(); count++ {
+			if history {
+				peer.Backfill(p, p.Last()-count)
+			} else {
+				peer.Receive(p, count+1)
+			}
+		}
+		if peer.Bytes <= memory/2 || peer.Bytes > memory/2+256 {
+			t.Errorf("history %t: the disk is behind at %d of %d bytes", history, peer.Bytes, memory)
+		}
+		if peer.Save(); peer.DiskBehind() {
+			t.Errorf("history %t: the disk is behind, and has all", history)
 		}
 	}
 }

@@ -60,13 +60,15 @@ func TestAGaugeCountsWhatLiesBehindThePosition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		peer := journaltest.Start(journaltest.Config{Block: rapid.SampledFrom([]int{16, 256, 0}).Draw(t, "block"), Tail: 256}, began)
 		known, other := journaltest.NewPublisher(0), journaltest.NewPublisher(1)
+		peer.Wait(time.Minute)
 		traffic := func() {
 			for range rapid.IntRange(0, 12).Draw(t, "bursts") {
-				from := known
-				if rapid.Bool().Draw(t, "other") {
-					from = other
+				topic := rapid.SampledFrom([]string{"", "a/x", "a/y", "b/x"}).Draw(t, "topic")
+				if rapid.Bool().Draw(t, "other") { // its messages take a minute, so the first that waits need not be the oldest
+					peer.Receive(other, other.Publish(journaltest.Message{Published: peer.Now().Add(-time.Minute), Head: wire.Head{Topic: topic}}))
+				} else {
+					publish(peer, known, topic, rapid.IntRange(1, 4).Draw(t, "count"))
 				}
-				publish(peer, from, rapid.SampledFrom([]string{"", "a/x", "a/y", "b/x"}).Draw(t, "topic"), rapid.IntRange(1, 4).Draw(t, "count"))
 				peer.Wait(time.Second)
 			}
 			peer.Save()
