@@ -196,8 +196,11 @@ func (p pair) both() []*subscriber { return []*subscriber{p.memory, p.files} }
 
 // wantSame has both read all that they can, and compares that.
 func (p pair) wantSame(t *rapid.T, m *mesh) {
-	p.memory.readAll()
-	p.files.readAll()
+	for _, s := range p.both() {
+		s.readAll()
+		s.peer.Settle() // only then does a reader see that a hole beyond its end is none of its concern
+		s.readAll()
+	}
 	if got, want := p.files.outcome(t, m), p.memory.outcome(t, m); !got.equal(want) {
 		t.Fatalf("for %+v\nfiles give   %v\nmemory gives %v", p.files.query, got, want)
 	}
