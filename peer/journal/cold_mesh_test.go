@@ -27,8 +27,9 @@ var (
 type mesh struct {
 	memory, files *journaltest.Peer
 	publishers    []*journaltest.Publisher
-	times         []time.Time // at which something was published
-	version       uint64      // of the last kept value
+	own           []wire.Origin // the publishers that the peers have been, one in each run
+	times         []time.Time   // at which something was published
+	version       uint64        // of the last kept value
 }
 
 // newMesh starts the peers, after the publishers have published some history. The peer with files has so many bytes of memory, or

@@ -152,7 +152,9 @@ func (s *subscriber) outcome(t *rapid.T, m *mesh) outcome {
 		out.missed += got.Missed
 		out.gap = out.gap || got.Gap
 		if got.Kept && !s.Raw {
-			if present := s.peer.Values(parseFilters(got.Topic)); present[0].ID() == got.ID() {
+			// A reader of others' messages gets a value of its own peer only if it was shown one that lost to that.
+			expected := s.Own || !slices.Contains(m.own, got.Origin)
+			if present := s.peer.Values(parseFilters(got.Topic)); expected && present[0].ID() == got.ID() {
 				out.values[got.Topic] = string(got.Text)
 			}
 			continue

@@ -52,6 +52,7 @@ func TestPagesReadAsMemoryDoes(t *testing.T) {
 func (r *coldRun) addOwn() {
 	own := journaltest.NewPublisher(len(r.publishers))
 	own.Own = true
+	r.own = append(r.own, own.ID)
 	r.publishers = append(r.publishers, own)
 	for _, peer := range r.peers() {
 		peer.Origin(own)
