@@ -72,6 +72,7 @@ type subscriber struct {
 	reader   journal.Reader
 	position journal.Position
 	got      []journal.Message
+	start    map[wire.Origin]uint64 // the last messages before a reader of what is new
 }
 
 func subscribe(peer *journaltest.Peer, q query) *subscriber {
@@ -83,6 +84,7 @@ func subscribe(peer *journaltest.Peer, q query) *subscriber {
 		s.reader = peer.HistorySince(q.Own, q.Since)
 	default:
 		s.reader = peer.Tail(q.Own)
+		s.start = peer.Ends()
 	}
 	s.narrow()
 	s.position = peer.Position(&s.reader)
@@ -153,7 +155,8 @@ func (s *subscriber) outcome(t *rapid.T, m *mesh) outcome {
 		out.gap = out.gap || got.Gap
 		if got.Kept && !s.Raw {
 			// A reader of others' messages gets a value of its own peer only if it was shown one that lost to that.
-			expected := s.Own || !slices.Contains(m.own, got.Origin)
+			// One that has read pages may get a value from before its start, if that came later as history.
+			expected := (s.Own || !slices.Contains(m.own, got.Origin)) && got.Seq > s.start[got.Origin]
 			if present := s.peer.Values(parseFilters(got.Topic)); expected && present[0].ID() == got.ID() {
 				out.values[got.Topic] = string(got.Text)
 			}
