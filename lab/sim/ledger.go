@@ -68,6 +68,7 @@ type Message struct {
 	MaxHops int           // to any of these
 	queued  time.Duration // how long before At it was accepted
 	text    uint64
+	size    int // of the text
 	topic   string
 	event   bool           // every reader of its topic gets it: it is no value or copy of one, and has no time to live
 	before  quantity.Bytes // that had been published before it, by all
@@ -125,7 +126,7 @@ func (l *Ledger) publish(w *World, h *Host, seq uint64, m *accepted) {
 	}
 	s.Messages = append(s.Messages, Message{
 		At: w.Now(), queued: w.Now() - m.at, text: maphash.Bytes(l.seed, m.Text), before: l.bytes,
-		topic: m.Topic, event: !m.Keep && !m.Hidden && m.TTL == 0,
+		size: len(m.Text), topic: m.Topic, event: !m.Keep && !m.Hidden && m.TTL == 0,
 	})
 	l.Published++
 	l.bytes += quantity.Bytes(len(m.Text) + keptBeside)

@@ -28,7 +28,7 @@ type counts struct {
 	had []uint64
 	// firstPeer is where the reader began.
 	firstPeer *Host
-	// goneAtStart are the messages, up to the numbers in had, that the first peer did not keep then.
+	// goneAtStart are the messages that the first peer had had or published by then, and did not keep.
 	goneAtStart map[sentMessage]bool
 	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
 	retold uint64
@@ -47,7 +47,11 @@ func (r *Reader) noteStart(h *Host) {
 		if kept := keeps[s.Origin]; len(kept) > 0 && (h.disk == nil || s.Life == r.w.Ledger.runs[h.origin]) {
 			r.had[k] = max(r.had[k], kept[len(kept)-1])
 		}
-		for seq := uint64(1); seq <= r.had[k]; seq++ {
+		last := r.had[k]
+		if s.Life == r.w.Ledger.runs[h.origin] {
+			last = uint64(len(s.Messages))
+		}
+		for seq := uint64(1); seq <= last; seq++ {
 			if _, kept := slices.BinarySearch(keeps[s.Origin], seq); !kept {
 				r.goneAtStart[sentMessage{k, seq}] = true
 			}

@@ -133,7 +133,7 @@ func (r *replay) judgeWhole() {
 }
 
 // expected lists what the peer or its neighbors had when the end was due. A read from a time also expects what the peer has
-// delivered, and what has expired there.
+// delivered, and what has expired there. A link that ends in this very turn still counts.
 func (r *replay) expected() holdings {
 	h := r.host
 	w := h.w

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/lack"
+	"hearsay/lab/quantity"
+	"hearsay/peer/journal"
 )
 
 // The judges of the two waits: until a peer has caught up, and until a neighbor has taken over all that it has.
@@ -101,12 +103,21 @@ func (h *Host) compare(has holdings, l linked, asOf time.Duration, claim string)
 		return
 	}
 	for _, x := range far.heldSince(asOf).inOrder() {
-		if h.shouldKeep(w.message(x)) && w.Armed.Note("behind", true) && !has[x] && !h.unnoticed(x.speaker, x.seq) {
+		if h.shouldKeep(w.message(x)) && w.Armed.Note("behind", true) && !has[x] && !h.unchecked(x) {
 			what := fmt.Sprintf("%s %s, and lacks %s, which %s had at %v", h.Name, claim, w.nameOfMessage(x), far.Name, asOf)
 			w.violateAt(h, w.Ledger.Speakers[x.speaker], x.seq, "behind", what)
 			return
 		}
 	}
+}
+
+// unchecked reports whether the peer takes a message for kept that damage has hit. It checks its files in the background.
+func (h *Host) unchecked(x sentMessage) bool {
+	if h.disk == nil || !h.disk.damaged {
+		return false
+	}
+	o := h.mesh.Log().OriginOf(journal.Publisher(h.w.Ledger.Speakers[x.speaker].Origin))
+	return o != nil && inRuns(h.mesh.Log().Runs(o), x.seq) && !h.onDisk()[x] && h.arrivals[x] <= h.disk.damagedAt
 }
 
 // secured lists what the peer keeps. If it has a disk, only what would survive a power cut counts.
@@ -169,13 +180,48 @@ func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
 	default:
 		has = holder.holds()
 	}
-	for _, x := range h.heldSince(began).inOrder() {
-		expiring := w.Now()-w.message(x).At > w.owedFor(h.retain()) || w.misdating()
-		damaged := holder.disk != nil && holder.disk.damaged && (!holder.alive || holder.unnoticed(x.speaker, x.seq))
+	if w.misdating() {
+		return
+	}
+	var lacking []sentMessage
+	handed := h.heldSince(began).inOrder()
+	for _, x := range handed {
+		expiring := w.Now()-w.message(x).At > w.owedFor(h.retain())
+		damaged := holder.disk != nil && holder.disk.damaged && (!holder.alive || holder.unchecked(x))
 		if !expiring && !damaged && w.Armed.Note("stranded", true) && !has[x] {
-			what := fmt.Sprintf("%s has handed over to %s, which lacks %s", h.Name, holder.Name, w.nameOfMessage(x))
-			w.violateAt(holder, w.Ledger.Speakers[x.speaker], x.seq, "stranded", what)
-			return
+			lacking = append(lacking, x)
 		}
 	}
+	if w.sizeOf(lacking) > holder.mayHaveEvicted(h, has, began) {
+		x := lacking[0]
+		what := fmt.Sprintf("%s has handed over to %s, which lacks %d of its %d messages, such as %s", h.Name, holder.Name, len(lacking), len(handed), w.nameOfMessage(x))
+		w.violateAt(holder, w.Ledger.Speakers[x.speaker], x.seq, "stranded", what)
+	}
+}
+
+// mayHaveEvicted is how much a holder with a full log may have evicted of what another peer has. It makes room for what else has come
+// during the wait, and two full logs of one size differ by a chunk.
+func (h *Host) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
+	w := h.w
+	if w.Ledger.bytes <= h.retainBytes() {
+		return 0
+	}
+	if w.Ledger.bytes > other.retainBytes() {
+		size = h.retainBytes() / 8
+	}
+	handed := other.heldSince(began)
+	for x := range has {
+		if m := w.message(x); !handed[x] && max(m.At, h.arrivals[x]) >= began {
+			size += quantity.Bytes(m.size + keptBeside)
+		}
+	}
+	return size
+}
+
+// sizeOf is the size of some messages' texts, and one more for each, since a text may be empty.
+func (w *World) sizeOf(list []sentMessage) (size quantity.Bytes) {
+	for _, x := range list {
+		size += quantity.Bytes(w.message(x).size + 1)
+	}
+	return size
 }

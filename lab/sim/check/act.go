@@ -238,13 +238,21 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		h.Unsubscribe()
 	case SetTime:
 		h.SetClock(s.Offset)
-	case Flip, Erase, Fill, Unfill, Stall, Unstall:
+	case Stall, Fill:
+		if h.HasDisk() {
+			p.stake.begin(p.w, h.Number, itsDisk)
+		}
+		spoilDisk(s, h)
+	case Unstall, Unfill:
+		p.stake.end(p.w, between(h.Number, itsDisk))
+		spoilDisk(s, h)
+	case Flip, Erase:
 		spoilDisk(s, h)
 	case Narrow:
-		p.stake.begin(p.w, h.Number, h.Number)
+		p.stake.begin(p.w, h.Number, itsLine)
 		h.Narrow(s.Bytes)
 	case Widen:
-		p.stake.end(p.w, between(h.Number, h.Number))
+		p.stake.end(p.w, between(h.Number, itsLine))
 		h.Narrow(0)
 	}
 }
@@ -279,6 +287,8 @@ type during struct {
 
 const (
 	forever = time.Duration(math.MaxInt64)
+	// itsDisk and itsLine take the place of the second peer.
+	itsDisk, itsLine = -2, -3
 	// after is for how long an end of a peer makes itself felt: a silent one is noticed after three seconds.
 	after = 4 * time.Second
 )

@@ -21,7 +21,7 @@ func TestWatchingChangesNothing(t *testing.T) {
 		if told := s.Run(Options{Account: NewAccount()}); told.Digest != plain.Digest {
 			t.Errorf("seed %d is another run when it is watched", seed)
 		}
-		if s.Bandwidth > 0 || len(s.Data) > 0 || strings.Contains(s.String(), " slow ") || strings.Contains(s.String(), " kill ") || strings.Contains(s.String(), " restart ") {
+		if s.Bandwidth > 0 || s.has(Narrow) || len(s.Keeps) > 0 || len(s.Data) > 0 || strings.Contains(s.String(), " slow ") || strings.Contains(s.String(), " kill ") || strings.Contains(s.String(), " restart ") {
 			continue // a frame with a context in it is longer, and so takes longer, or is cut at another place
 		}
 		s.Jitter, s.Loss = 0, 0 // they are drawn for each piece that is written, and longer frames make other pieces

@@ -2,9 +2,7 @@ package check
 
 import (
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"time"
 
 	"hearsay/lab/quantity"
@@ -12,13 +10,18 @@ import (
 
 // Schedules in which something is scarce: memory, a disk's time, a peer's log or a line.
 
-// scarcePercent of the schedules are such. HEARSAY_SIM_SCARCE sets it.
-var scarcePercent, _ = strconv.Atoi(os.Getenv("HEARSAY_SIM_SCARCE"))
+const (
+	// scarcePercent of the schedules that can be such are. Each takes as long as two or three others.
+	scarcePercent = 5
+	// scarceFrom is the seed from which on all of them are, for a search of only these.
+	scarceFrom = 1_000_000_000_000
+)
 
 // scarcity has a source of chance of its own, so the other schedules do not depend on it.
 func (m *maker) scarcity() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x736361726365))
-	if !m.chance(scarcePercent) || m.RetainBytes > 0 || m.Bandwidth > 0 || len(m.Older) > 0 || m.orphans {
+	drawn := m.chance(scarcePercent) || m.Seed >= scarceFrom
+	if !drawn || m.RetainBytes > 0 || m.Bandwidth > 0 || len(m.Older) > 0 || m.orphans {
 		return
 	}
 	m.RetainBytes = 16 << 20
@@ -53,7 +56,8 @@ func (m *maker) questions(at time.Duration) {
 func (m *maker) flood(at time.Duration, kib int) {
 	size := one(m, 1, 2, 4)
 	count := kib / size
-	m.add(Step{At: at, Verb: Send, Peers: m.speaker(), Count: count, Every: max(time.Second/time.Duration(count), time.Millisecond).Round(time.Millisecond), Bytes: quantity.Bytes(size << 10)})
+	every := max(time.Second/time.Duration(count), time.Millisecond).Round(time.Millisecond)
+	m.add(Step{At: at, Verb: Send, Peers: m.speaker(), Count: count, Every: every, Bytes: quantity.Bytes(size << 10)})
 }
 
 // smallMemory has more published than memory holds, often while disks stall or are full.
@@ -66,10 +70,14 @@ func (m *maker) smallMemory(at time.Duration) {
 	m.Memory = quantity.Bytes(kib << 10)
 	m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Send && s.Bytes > m.Memory/8 })
 	m.flood(at, kib*m.number(1, 3))
+	if m.chance(15) { // longer than readers wait for a disk
+		m.End = max(m.End, at+45*time.Second)
+	}
 	for range m.number(0, 2) {
 		peers := []int{one(m, m.Data...)}
 		from := m.time(at-time.Second, min(at+3*time.Second, m.End))
-		until := m.late(from, 300*time.Millisecond, 40*time.Second)
+		until := one(m, m.late(from, 300*time.Millisecond, 10*time.Second), min(m.End, from+40*time.Second))
+		m.absence(peers, at, 50)
 		if m.chance(60) {
 			m.add(Step{At: from, Verb: Stall, Peers: peers})
 			m.add(Step{At: until, Verb: Unstall, Peers: peers})
@@ -90,6 +98,32 @@ func (m *maker) smallLogs(at time.Duration) {
 	m.Keeps = []Keeps{k}
 	m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Send && s.Bytes > k.Bytes/8 })
 	m.flood(at, one(m, 96, 192))
+	m.absence(m.speaker(), at, 70)
+}
+
+// absence has a peer miss the flood, in so many schedules of a hundred. A reader resumes there, and at first it may be cut off from
+// some peers.
+func (m *maker) absence(peer []int, at time.Duration, percent int) {
+	if !m.chance(percent) || len(m.mortal(slices.Clone(peer))) == 0 {
+		return
+	}
+	reader := 1
+	for _, s := range m.Steps {
+		reader = max(reader, s.Reader+1)
+	}
+	back := at + m.time(time.Second, 3*time.Second)
+	m.End = max(m.End, back+4*time.Second)
+	m.add(Step{At: at - 500*time.Millisecond, Verb: Read, Peers: peer, Reader: reader})
+	m.add(Step{At: at, Verb: one(m, Stop, Kill), Peers: peer})
+	for _, k := range m.Keeps {
+		larger := slices.DeleteFunc(m.some(m.Peers), func(p int) bool { return p == peer[0] || slices.Contains(k.Peers, p) })
+		if len(larger) > 0 {
+			m.add(Step{At: back, Verb: Cut, Peers: peer, To: larger, Both: true})
+			m.add(Step{At: m.late(back, time.Second, 10*time.Second), Verb: Free, Peers: peer, To: larger, Both: true})
+		}
+	}
+	m.add(Step{At: back, Verb: Start, Peers: peer})
+	m.add(Step{At: back, Verb: Read, Peers: peer, Reader: reader})
 }
 
 // narrowLine has more published than the line of one peer carries in several seconds.
@@ -113,12 +147,4 @@ func (m *maker) narrowLine(at time.Duration) {
 	if m.chance(40) && !m.keepsValues() {
 		m.add(Step{At: at + time.Second, Verb: Order, Peers: m.speaker(), Count: 2, Every: time.Second, Copies: one(m, 2, 3)})
 	}
-}
-
-// retain is the retention of most peers.
-func (s *Schedule) retain() time.Duration {
-	if s.Retain == 0 {
-		return 10 * time.Minute
-	}
-	return s.Retain
 }

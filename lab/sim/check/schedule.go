@@ -153,6 +153,9 @@ var verbs = []Verb{
 // between reports whether it happens between peers.
 func (v Verb) between() bool { return slices.Index(verbs, v) >= slices.Index(verbs, Cut) }
 
+// retain is the retention of most peers.
+func (s *Schedule) retain() time.Duration { return cmp.Or(s.Retain, 10*time.Minute) }
+
 func (s *Schedule) sort() {
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 }

@@ -36,7 +36,7 @@ func TestSeedsMakeSchedules(t *testing.T) {
 			idle++
 		}
 	}
-	for _, v := range []Verb{Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition, Cut, Clog, Slow, Lag, Lose, Flap, Free, Job, Once, Read, Recall, Unread, SetTime, Blackout, Flip, Erase, Fill, Unfill} {
+	for _, v := range []Verb{Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition, Cut, Clog, Slow, Lag, Lose, Flap, Free, Job, Once, Read, Recall, Unread, SetTime, Blackout, Flip, Erase, Fill, Unfill, Stall, Narrow, Post, Replay, Await, Handover} {
 		if verbs[v] == 0 {
 			t.Errorf("no schedule has %s", v)
 		}
@@ -64,6 +64,8 @@ func TestParseComplaints(t *testing.T) {
 		{head + "domains 2\n1s end", "join list"},
 		{head + "slots 1 3/2\n", "write it as 2,3 1/2"},
 		{head + "slots 9 1/2\n", "none of the peers"},
+		{head + "keeps 1 64KiB\n", "write it as 2,3 64KiB/10m"},
+		{head + "5s replay 1 ago 1s until -2s filters 0\n", "ends before it begins"},
 		{head + "join 5\n", "none of the peers 1 to 4"},
 		{head + "retain 1ms\n", "line 2: retain"},
 		{head + "1s\n", "after the time comes"},
