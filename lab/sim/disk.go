@@ -31,7 +31,6 @@ type disk struct {
 	listed map[wire.Origin][]uint64 // what messages returns; nil after a change
 
 	outage      outage
-	damagedAt   time.Duration // when it last was
 	unstalledAt time.Duration // 0 if it never was
 
 	damaged   bool // synced bytes were changed or deleted

@@ -50,13 +50,16 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 				return
 			}
 			for seq := w.owedFirst(h, s); seq <= last; seq++ {
-				if r.has(seq) || slices.Contains(r.forgone, seq) || h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
+				if r.has(seq) || slices.Contains(r.forgone, seq) {
 					continue
 				}
 				if x := (sentMessage{k, seq}); (w.beyondSome(w.message(x)) || w.mayLeaveUnsaved()) && !h.canFetch(x, holds) {
 					if r.last < seq {
 						break // the later ones wait behind it
 					}
+					continue
+				}
+				if h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
 					continue
 				}
 				if count++; len(list) < most {

@@ -136,7 +136,6 @@ func (h *Host) damage(fault func()) {
 	w := h.w
 	before := h.onDisk()
 	fault()
-	h.disk.damagedAt = w.Now()
 	after := h.onDisk()
 	if w.hits == nil {
 		w.hits = map[sentMessage][]hit{}

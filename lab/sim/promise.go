@@ -264,5 +264,7 @@ func (w *World) Forgotten() func() *Violation {
 // evictedBeforeStart reports whether the first peer of a reader of history had evicted a message when the reader began, and has
 // flagged a gap for it. Full logs differ in what they evict, and no peer fetches a message twice.
 func (r *Reader) evictedBeforeStart(x sentMessage) bool {
-	return (r.w.Overflown() || r.firstPeer.drops(r.w.message(x))) && r.goneAtStart[x] && r.stays[0].gapAt >= 0
+	m := r.w.message(x)
+	noRoom := r.firstPeer.drops(m) && !r.after(m) // a small log does not fetch what it would evict
+	return (noRoom || r.w.Overflown() && r.goneAtStart[x]) && r.stays[0].gapAt >= 0
 }

@@ -117,7 +117,7 @@ func (h *Host) unchecked(x sentMessage) bool {
 		return false
 	}
 	o := h.mesh.Log().OriginOf(journal.Publisher(h.w.Ledger.Speakers[x.speaker].Origin))
-	return o != nil && inRuns(h.mesh.Log().Runs(o), x.seq) && !h.onDisk()[x] && h.arrivals[x] <= h.disk.damagedAt
+	return o != nil && inRuns(h.mesh.Log().Runs(o), x.seq) && !h.onDisk()[x]
 }
 
 // secured lists what the peer keeps. If it has a disk, only what would survive a power cut counts.
