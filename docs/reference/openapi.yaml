@@ -736,7 +736,7 @@ components:
         live: {type: boolean, description: The current values are complete. Only on /subscribe}
         alone: {type: boolean, description: "With live. The peer had no neighbor, and others may have newer values"}
         forgotten: {type: string, description: With live. A version above those of all deletions that the peer has forgotten}
-        state: {type: string, enum: [alone, complete], description: "The peer has no neighbor, or has caught up again"}
+        state: {type: string, enum: [alone, loading, complete], description: "The peer has no neighbor, lacks messages, or has caught up again"}
         end: {type: boolean, description: until is reached}
         incomplete: {type: string, description: "Why the read may lack messages: expired, lost, alone, unreached or disk. With end, and for expired also at the start"}
         warning: {type: string, description: With incomplete. The cause in words and the remedy}

@@ -31,6 +31,8 @@ type Account struct {
 	State   State
 	Missing uint64 // messages since its start that are known to exist, and have not come
 	Awaited uint64 // older or unsaved messages that may still come; at least 1 while it may not be relied on
+
+	Unoffered uint64 // older messages that it would keep, and that no neighbor has; they count as Awaited for a while
 }
 
 // Cause says why an answer may not be whole. It is empty if the answer is.

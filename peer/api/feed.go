@@ -37,7 +37,7 @@ type Line struct {
 	// for expired also when the stream begins. Warning then has it in words, with the remedy. A peer before release 0.6.0 sends neither.
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
-	// State says that the peer is alone, or has caught up again: see [node.Node.WatchState].
+	// State says that the peer is alone, is catching up, or has caught up again: see [node.Node.WatchState].
 	State node.LogState `json:"state,omitempty"`
 	// Forgotten comes with Live: see [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`

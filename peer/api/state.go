@@ -7,7 +7,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// stateNotice says that the peer is alone, or has caught up again.
+// stateNotice says that the peer is alone, is catching up, or has caught up again.
 type stateNotice struct {
 	State node.LogState `json:"state"`
 }
@@ -15,14 +15,14 @@ type stateNotice struct {
 // stateTeller follows the peer's state for one stream. The zero value tells nothing.
 type stateTeller struct {
 	changes <-chan node.LogState // nil once it is closed
-	alone   bool                 // by the last change
-	told    bool                 // the client takes the peer for alone
+	latest  node.LogState        // by the last change
+	told    node.LogState        // as the client knows it
 }
 
 func watchState(ctx context.Context, n *node.Node) stateTeller {
-	t := stateTeller{changes: n.WatchState(ctx)}
+	t := stateTeller{changes: n.WatchState(ctx), latest: node.LogComplete, told: node.LogComplete}
 	select {
-	case state, open := <-t.changes: // a peer that is alone says so at once
+	case state, open := <-t.changes: // a peer that is alone or behind says so at once
 		t.received(state, open)
 	default:
 	}
@@ -34,18 +34,14 @@ func (t *stateTeller) received(state node.LogState, open bool) {
 		t.changes = nil
 		return
 	}
-	t.alone = state == node.LogAlone
+	t.latest = state
 }
 
 // tellState writes a notice if the state has changed. Nothing may be waiting in untilLoss.
 func (n *notifier) tellState(w io.Writer) {
-	if n == nil || n.state.alone == n.state.told {
+	if n == nil || n.state.latest == n.state.told {
 		return
 	}
-	n.state.told = n.state.alone
-	line := stateNotice{State: node.LogComplete}
-	if n.state.alone {
-		line.State = node.LogAlone
-	}
-	writeNotice(w, n.events, "state", line)
+	n.state.told = n.state.latest
+	writeNotice(w, n.events, "state", stateNotice{State: n.state.latest})
 }

@@ -95,6 +95,9 @@ func (o *Origin) Had(seq uint64) uint64 {
 	return min(seq, o.Upto)
 }
 
+// Holes yields all holes, the highest first.
+func (o *Origin) Holes(yield func(Hole) bool) { slices.Values(o.holes)(yield) }
+
 // Awaited yields the holes that are awaited, the lowest first.
 func (o *Origin) Awaited(yield func(*Hole) bool) {
 	for i := len(o.holes) - 1; i >= 0; i-- {

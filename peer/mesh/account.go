@@ -1,7 +1,7 @@
 package mesh
 
 import (
-	"math"
+	"cmp"
 	"slices"
 	"time"
 
@@ -22,9 +22,10 @@ type catchUp struct {
 	savedAsOf time.Duration // it has all that its neighbors had at this time, on its disk if it has one
 
 	// It has had all that they had at hasAsOf since the log had so many messages, and the table this revision.
-	hasAsOf  time.Duration
-	entered  uint64
-	revision uint64
+	hasAsOf    time.Duration
+	entered    uint64
+	revision   uint64
+	backfilled int // the log's at that time
 }
 
 // Account says what this peer lacks now.
@@ -56,8 +57,10 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 		c.hasAsOf = c.savedAsOf
 		return false, log.DiskBehind()
 	}
-	if c.savedAsOf < asOf && c.hasAsOf == c.savedAsOf {
+	repaired := c.backfilled != log.Backfilled() // what has come as history since then must be saved too
+	if c.savedAsOf < asOf && (c.hasAsOf == c.savedAsOf || repaired) {
 		c.hasAsOf = asOf
+		c.backfilled = log.Backfilled()
 		c.entered = log.Saving().Entered
 		_, c.revision = log.Digest()
 	}
@@ -85,9 +88,12 @@ func (m *Mesh) describe(l *noteLink) {
 
 // hasLessRoom reports whether a neighbor keeps clearly fewer bytes than this peer. Logs of one size differ by a chunk or a segment.
 func (m *Mesh) hasLessRoom(l *noteLink) bool {
-	own := min(max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes), math.MaxInt)
-	return int64(l.window().Bytes) < own-own/8
+	own := max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes)
+	return l.logBytes() < own-own/8
 }
+
+// logBytes is how many bytes of messages a neighbor keeps.
+func (l *noteLink) logBytes() int64 { return int64(cmp.Or(l.toldBytes, assumedBytes)) }
 
 // noteLeft is called when a link has ended.
 func (m *Mesh) noteLeft(e *overlay.Effect) {

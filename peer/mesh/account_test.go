@@ -221,3 +221,33 @@ func TestAPeerBehindASlowLinkKnowsThatItLags(t *testing.T) {
 		t.Errorf("once it has all, its account is %+v", a)
 	}
 }
+
+func TestAPeerLearnsOfOneThatItsNeighborMisses(t *testing.T) {
+	l := settledLAN(t, 3)
+	l.peers[0].stopped = true
+	l.run(10 * time.Second)
+	newcomer := l.peers[1]
+	newcomer.Log().Company().Goodbye(nameHash(l.peers[0].cfg.Name)) // as if they had never met
+	newcomer.countCompany()
+	if _, cause, _ := newcomer.readUntilNow(); cause != lack.Unreached {
+		t.Errorf("it is told %q", cause)
+	}
+}
+
+func TestATimeLongBeforeAPeerVanishedIsWhole(t *testing.T) {
+	l := settledLAN(t, 3)
+	until := l.now
+	l.run(2 * time.Minute)
+	l.peers[0].stopped = true
+	l.run(10 * time.Second)
+	h := l.peers[1]
+	r := h.Log().History(true)
+	h.Log().Until(&r, until)
+	h.await("the end of the read", func() bool {
+		h.Log().Read(&r, nil, math.MaxInt)
+		return h.Log().Ended(&r)
+	})
+	if r.Incomplete() != "" {
+		t.Errorf("it is told %q", r.Incomplete())
+	}
+}

@@ -48,6 +48,7 @@ type keeper struct {
 type keeperLink struct {
 	retain      time.Duration // zero until it has said
 	retainBytes int
+	toldBytes   uint64 // as it has said them, however few
 
 	digest   uint64
 	deleted  uint64    // the digest of its deletions
@@ -127,6 +128,7 @@ func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 	case wire.NoteKeeps:
 		l.retain = max(note.Age, leastRetain)
 		l.retainBytes = int(min(max(note.Count, leastBytes), math.MaxInt))
+		l.toldBytes = note.Count
 	case wire.NoteValues:
 		l.digest = note.Subject
 		l.deleted = note.Count

@@ -87,11 +87,11 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 	return h
 }
 
-// takeoverNote leaves out what the log has beyond its limits, since that is about to go.
+// takeoverNote leaves out what the log has beyond its limit of bytes, since that is about to go.
 func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 	bytes, limit := m.Log().Size()
 	oldest := m.Log().Reach(now).Oldest
-	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: min(oldest, m.cfg.Retain)}
+	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: oldest}
 }
 
 // compareHandovers puts the one first that is nearer to its end.
@@ -147,12 +147,12 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	m.sendNotes(l.conn, []wire.Note{answer})
 }
 
-// hasRoomFor reports whether this peer keeps what the asker does. With a smaller log it must have evicted nothing of that age, not
-// even for messages that the asker has yet to get.
+// hasRoomFor reports whether this peer keeps what the asker does, and for as long. With a smaller log it must have evicted nothing
+// of that age, not even for messages that the asker has yet to get.
 func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
-	smaller := limit < int64(l.window().Bytes)
+	smaller := limit < l.logBytes()
 	hasEvicted := m.Log().Horizon() >= m.age()-question.Age-loss.Slack
-	fits := question.Count <= uint64(limit) && question.Age <= m.cfg.Retain && (!smaller || !hasEvicted)
+	fits := question.Count <= uint64(limit) && m.cfg.Retain >= l.retain && (!smaller || !hasEvicted)
 	return fits && m.ValueState() != journal.ValuesOverflowed
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"hearsay/internal/lack"
 )
 
 // LogState says whether a peer has the messages of the peers that it can reach.
@@ -19,9 +21,9 @@ const (
 // stateEvery is how often the state is worked out while it is watched. That takes a look at every publisher.
 const stateEvery = 250 * time.Millisecond
 
-// WatchState returns a channel that receives LogAlone when the node loses its last neighbor, or at once if it has none, and then
-// LogComplete when it has caught up again. In between, readers lack what other peers publish. A value that was not received is
-// replaced by the next. The channel is closed when the context or the node ends.
+// WatchState returns a channel that receives LogAlone while the node has no neighbor, LogLoading while it knows of messages that it
+// lacks, and then LogComplete when it has caught up again. In between, readers lack what other peers publish. A value that was not
+// received is replaced by the next. The channel is closed when the context or the node ends.
 func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 	w := &stateWatcher{states: make(chan LogState, 1), told: LogComplete}
 	if err := n.call(ctx, func(time.Time) { n.addStateWatcher(w) }); err != nil {
@@ -47,7 +49,7 @@ type stateWatch struct {
 
 type stateWatcher struct {
 	states chan LogState
-	told   LogState // LogAlone or LogComplete
+	told   LogState
 }
 
 func (n *Node) addStateWatcher(w *stateWatcher) {
@@ -65,9 +67,12 @@ func (n *Node) lookAtState() {
 	if len(s.watchers) == 0 || n.leaving {
 		return
 	}
-	state := LogState(n.mesh.Account().State)
-	for _, w := range s.watchers {
-		w.tell(state)
+	account := n.mesh.Account()
+	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1 // that is no news after a start
+	if !searching {
+		for _, w := range s.watchers {
+			w.tell(LogState(account.State))
+		}
 	}
 	if s.planned {
 		return
@@ -82,7 +87,7 @@ func (n *Node) lookAtState() {
 }
 
 func (w *stateWatcher) tell(state LogState) {
-	if state == LogLoading || state == w.told {
+	if state == w.told {
 		return
 	}
 	w.told = state

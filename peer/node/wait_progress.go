@@ -21,10 +21,15 @@ const (
 // catchUpProgress is one look of WaitCaughtUp.
 func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
 	overflowed := n.mesh.ValueState() == journal.ValuesOverflowed
-	if n.mesh.CaughtUp(now, since) && !overflowed {
-		return WaitProgress{Done: true, Text: "caught up with " + n.neighborNames(now)}
-	}
+	done := n.mesh.CaughtUp(now, since) && !overflowed
 	account := n.mesh.Account()
+	if done {
+		text := "caught up with " + n.neighborNames(now)
+		if account.Unoffered > 0 {
+			text += fmt.Sprintf("; %d older messages are at no neighbor: they have expired there, or are on a peer that is off", account.Unoffered)
+		}
+		return WaitProgress{Done: true, Text: text}
+	}
 	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
 	alone := account.State == lack.Alone
 	knowsOfMore := p.Left > 0 || n.mesh.Log().Company().Misses()
@@ -49,6 +54,9 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 		p.Cause = "values-overflowed"
 		p.Text = "the peer has no room for all kept values"
 		p.Remedy = "give all peers the same --value-bytes"
+	case account.Unoffered >= p.Left && p.Left > 0:
+		p.Text = fmt.Sprintf("no neighbor has %d older messages, and the peer waits for another that may", account.Unoffered)
+		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or ten minutes without --data"
 	case p.Left > 1: // 1 also stands for a number that is not known yet
 		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
 	case n.mesh.ValueState() == journal.ValuesLoading:

@@ -27,6 +27,9 @@ const (
 func (t *Tree) Account() lack.Account {
 	a := lack.Account{State: t.state()}
 	a.Missing, a.Awaited = t.countLacks()
+	for _, o := range t.backfill.incomplete.list {
+		a.Unoffered = min(a.Unoffered+t.backfill.unoffered(o), wire.MaxSeq)
+	}
 	// A peer that has restarted among others, and has found none of them, has copied nothing yet.
 	unfound := t.backfill.linkedAt == unknown && t.log.Company().Misses()
 	if a.State == lack.Loading || unfound {
@@ -81,7 +84,7 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	if expected := t.expected(q); expected != (lack.Verdict{}) {
 		return expected
 	}
-	if t.log.Company().Misses() {
+	if t.word.missesPeer(q.Until) {
 		return lack.Verdict{Cause: lack.Unreached}
 	}
 	return heard
@@ -102,7 +105,7 @@ func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	switch {
 	case lacksHistory && slices.ContainsFunc(t.backfill.incomplete.list, isNew) && t.backfill.pausedAt == never:
 		return lack.Verdict{Wait: true}
-	case lacksHistory, t.expected(q) != lack.Verdict{}, t.log.Company().Misses():
+	case lacksHistory, t.expected(q) != lack.Verdict{}, t.word.missesPeer(q.Until):
 		return lack.Verdict{Cause: lack.Unreached}
 	}
 	return lack.Verdict{Cause: lack.NoNeighbor}

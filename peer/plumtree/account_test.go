@@ -79,6 +79,9 @@ func TestALossBesideSmallNeighborsIsToldLater(t *testing.T) {
 		t.Errorf("it delivers %q, and has missed %d", got, c.reader.Missed)
 	}
 	c.wantState("no neighbor has more", lack.Complete)
+	if n := c.tree.Account().Unoffered; n != 4 {
+		t.Errorf("it counts %d messages that no neighbor has, and not 4", n)
+	}
 }
 
 func TestAHoleThatWasGivenUpIsLoadedFromALateNeighbor(t *testing.T) {

@@ -332,6 +332,17 @@ func (b *backfill) isClaimed(o *origin) bool {
 	return o.Upto == 0 && b.pending(o) > 0
 }
 
+// unoffered is how many messages in the holes of o we would keep, and no neighbor has.
+func (b *backfill) unoffered(o *origin) (n uint64) {
+	for h := range o.Holes {
+		wanted := !b.expired(h.At) && h.At > b.log.Horizon()
+		if wanted && (!h.Awaited || !b.claimed(o, &h)) {
+			n += h.High - h.Low
+		}
+	}
+	return n
+}
+
 // unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	return b.policy().holesMayFill && slices.ContainsFunc(b.links, func(l *link) bool {
@@ -358,7 +369,7 @@ func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 // splits reports whether message seq may come from anywhere in its hole.
 func (b *backfill) splits(o *origin, seq uint64) bool {
 	h := o.Hole(seq)
-	repairs := b.policy().holesMayFill && h.High > 0 && !b.expired(h.At) // a disk may return long after the hole was given up
+	repairs := h.High > 0 && !b.expired(h.At) // a neighbor may have a part of a hole that was given up
 	return (h.Awaited || repairs) && b.now-o.movedAt >= splitAfter
 }
 

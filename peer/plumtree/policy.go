@@ -8,8 +8,7 @@ type diskPolicy struct {
 	keepsForDays bool
 
 	// holesMayFill says that some peer of the mesh has a disk. That may return late, or damaged, with any part of an origin. So
-	// lost messages become a hole and are not jumped, a hole may be split after it was given up, and neighbors are searched
-	// again for each hole.
+	// lost messages become a hole and are not jumped, and neighbors are searched again for each hole.
 	holesMayFill bool
 
 	// ordersRuns says the same. A peer with a disk shows a machine's runs in the order of their times, so links get more CLOCKs.

@@ -14,6 +14,9 @@ import (
 const (
 	// maxCompany is how many names are remembered. One that is missed is enough, and each makes the saved record longer.
 	maxCompany = 4
+	// unnoticedFor is how long before its link ended a neighbor's messages may have stopped coming. A cut takes three seconds to
+	// show, and the rest is for queues.
+	unnoticedFor = time.Minute
 	// noteNeighbor is only saved, and never sent. Subject is the hash of a neighbor's name.
 	noteNeighbor wire.NoteKind = "neighbor"
 )
@@ -23,6 +26,7 @@ type company struct {
 	names       []uint64      // hashes, in the order in which they were met
 	missed      bool          // one of them is not a neighbor now, and the peer has too few
 	missedSince time.Duration // when that began
+	restored    bool          // it has been missed since the start, so it may have messages of any time before
 }
 
 // Company is the evidence of who belongs to the mesh.
@@ -47,6 +51,7 @@ func (e *Company) Present(names []uint64, enough bool) {
 		c.missedSince = e.now
 	}
 	c.missed = !enough && slices.ContainsFunc(c.names, absent)
+	c.restored = c.restored && c.missed
 }
 
 // Goodbye forgets a neighbor that has stopped cleanly, since it has handed on what it had. Present follows.
@@ -57,6 +62,19 @@ func (e *Company) Goodbye(name uint64) {
 
 // Misses reports whether a former neighbor is out of reach.
 func (e *Company) Misses() bool { return e.company.missed }
+
+// MissedFrom is the time from which on a neighbor that is out of reach may have messages that this peer lacks. It is never if
+// there is no such neighbor.
+func (e *Company) MissedFrom() time.Duration {
+	switch c := &e.company; {
+	case !c.missed:
+		return never
+	case c.restored:
+		return LongAgo
+	default:
+		return c.missedSince - unnoticedFor
+	}
+}
 
 // Overdue reports whether Present is due, although no link has changed.
 func (e *Company) Overdue() bool { return e.company.missed && e.now-e.company.missedSince > maxWait }
@@ -73,5 +91,6 @@ func (c *company) restore(name uint64) {
 	if len(c.names) < maxCompany {
 		c.names = append(c.names, name)
 		c.missed = true
+		c.restored = true
 	}
 }

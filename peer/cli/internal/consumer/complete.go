@@ -60,12 +60,14 @@ func (c *completeness) failure() error {
 	return fmt.Errorf("%s: %s", mayLack, c.warning)
 }
 
-// logState says that the peer is alone, or has caught up again. A read with an end says only what holds at that end.
+// logState says that the peer is alone, is behind, or has caught up. A read with an end says only what holds at that end.
 func (c *completeness) logState(state node.LogState) {
 	switch {
 	case c.bounded || c.allowAlone:
 	case state == node.LogAlone:
 		c.log.Warn("the peer has no neighbor, so no messages of other peers come; if there should be one, run `peer doctor`", "state", state)
+	case state == node.LogLoading:
+		c.log.Info("the peer is catching up with its neighbors", "state", state)
 	case state == node.LogComplete:
 		c.log.Info("the peer has caught up with its neighbors", "state", state)
 	}
