@@ -110,8 +110,12 @@ func (w *World) Unmeshed() *Violation {
 }
 
 // Undelivered is a violation if something is owed to a peer and was not delivered, or nil.
-func (w *World) Undelivered() *Violation {
-	n, list := w.Missing(1)
+func (w *World) Undelivered() *Violation { return lost(w.Missing(1)) }
+
+// Overdue is Undelivered without the messages that wait behind one whose only copy damage has destroyed.
+func (w *World) Overdue() *Violation { return lost(w.missing(1, false)) }
+
+func lost(n int, list []Missing) *Violation {
 	if n == 0 {
 		return nil
 	}

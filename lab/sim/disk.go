@@ -30,6 +30,9 @@ type disk struct {
 
 	listed map[wire.Origin][]uint64 // what messages returns; nil after a change
 
+	stepping bool // the saver is in a step
+	appends  int  // in that step
+
 	outage      outage
 	unstalledAt time.Duration // 0 if it never was
 
@@ -92,6 +95,7 @@ func (d *disk) Create(name string) error {
 // Append writes as much as there is room for. What goes to a file that was deleted is lost without an error.
 func (d *disk) Append(name string, p []byte) (err error) {
 	d.listed = nil
+	d.countAppend()
 	if d.limited && len(p) > d.room {
 		p = p[:d.room]
 		d.failed = true

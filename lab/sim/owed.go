@@ -37,7 +37,10 @@ func (m Missing) String() string {
 
 // Missing lists what is owed to peers that run now and was not delivered to them, up to most of them; the
 // first result is how many there are. Siphoners are owed nothing.
-func (w *World) Missing(most int) (count int, list []Missing) {
+func (w *World) Missing(most int) (count int, list []Missing) { return w.missing(most, true) }
+
+// missing lists the deliveries that wait behind a destroyed message only if it is asked to.
+func (w *World) missing(most int, behindRuined bool) (count int, list []Missing) {
 	holds := cachedHolds()
 	for k, s := range w.Ledger.Speakers {
 		last := w.owedLast(k)
@@ -58,6 +61,9 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 						break // the later ones wait behind it
 					}
 					continue
+				}
+				if !behindRuined && r.last < seq && w.ruined(k, seq) {
+					break
 				}
 				if h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
 					continue

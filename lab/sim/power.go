@@ -165,7 +165,7 @@ func (h *Host) feed() (fed bool) {
 // stepSaver writes, and answers callers. Without sync, the saver syncs only if that is due anyway.
 func (h *Host) stepSaver(sync bool) {
 	s := h.saving
-	s.acks.Settle(s.saver, s.saver.Step(h.local(), sync))
+	s.acks.Settle(s.saver, h.boundedStep(sync))
 	h.reportSynced()
 	h.callBack()
 }

@@ -28,6 +28,9 @@ const (
 	// goneWithin is added where more was said than peers keep: a peer asks all its neighbors before it gives up.
 	goneWithin = 40 * time.Second
 
+	// lateDiskWithin is how long the manual lets a peer wait for a destroyed message, which a disk that boots late may have.
+	lateDiskWithin = 30 * time.Second
+
 	// lossyWithin is added where packets are lost: dials fail, and TCP waits ever longer.
 	lossyWithin = 15 * time.Second
 	lossyFrom   = 0.001
@@ -107,7 +110,7 @@ func (p *play) whole() bool {
 // owed demands that all owed messages are delivered, and waits for others that are still under way.
 func (p *play) owed() bool {
 	p.w.Armed.Note("lost", true)
-	if !p.within(owedWithin+p.ring(), p.w.Undelivered) {
+	if !p.within(owedWithin+p.ring(), p.w.Overdue) || !p.within(lateDiskWithin, p.w.Undelivered) {
 		return false
 	}
 	copies := uint64(0)
