@@ -129,7 +129,7 @@ func (c *connection) isTemporary(err error) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return refusal.Status >= http.StatusInternalServerError
 	}
-	if _, ok := errors.AsType[noAnswer](err); ok && c.wait {
+	if _, ok := errors.AsType[noAnswer](err); ok && (c.wait || c.down) { // a peer hangs up once when its restore ends
 		return true
 	}
 	return c.opened && !errors.Is(err, api.ErrNoTopics)
