@@ -56,7 +56,7 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 		p.Remedy = "give all peers the same --value-bytes"
 	case account.Unoffered >= p.Left && p.Left > 0:
 		p.Text = fmt.Sprintf("no neighbor has %d older messages, and the peer waits for another that may", account.Unoffered)
-		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or ten minutes without --data"
+		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or without --data up to ten minutes"
 	case p.Left > 1: // 1 also stands for a number that is not known yet
 		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
 	case n.mesh.ValueState() == journal.ValuesLoading:

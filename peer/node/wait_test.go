@@ -164,3 +164,21 @@ func TestAWaitEndsWithItsNode(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeWithALongerRetentionSaysWhatNoNeighborHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLAN(t, 1, 1, func(_ int, c *Config) { c.Retain = time.Minute })
+		brief := l.nodes[0]
+		brief.sendSome(t, 100)
+		time.Sleep(2 * time.Minute)
+		brief.sendSome(t, 5)
+		long := l.start(2, 1, nil)
+		time.Sleep(5 * time.Second)
+		states := long.WatchState(t.Context())
+		wantState(t, states, LogLoading)
+		wantDone(t, long.WaitCaughtUp, WaitOptions{},
+			"caught up with peer-1; 100 older messages are at no neighbor: they have expired there, or are on a peer that is off")
+		wantState(t, states, LogComplete)
+		wantHeldUp(t, long.WaitHandedOver, "keeps-less", "--retain")
+	})
+}
