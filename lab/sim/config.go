@@ -34,6 +34,8 @@ type Config struct {
 	RetainBytes  quantity.Bytes
 	// Memory is how much of its log a peer with a disk holds in memory. Zero is RetainBytes.
 	Memory quantity.Bytes
+	// SyncEvery is the flag of the peers with a disk, for their logs. Zero is a second.
+	SyncEvery time.Duration
 	// Limits, from 2 to 16, takes the place of each limit on the evidence of loss, and of a position's room for publishers. So a
 	// short run crosses them. Zero leaves them as they are.
 	Limits int

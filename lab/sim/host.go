@@ -61,6 +61,7 @@ type Host struct {
 	out      *outgoing // of this run
 	answered []func()  // callers that have yet to learn it
 	orders   []*order  // with a key, of all runs
+	batches  []*batch  // of all runs
 
 	valueReaders []*valueReader
 	chatReader   *chatReader

@@ -20,6 +20,7 @@ type order struct {
 	run       uint32    // in which that was new
 	at        time.Duration
 	published bool // under that ID, so other peers may have it
+	batched   bool // it is retried with its batch
 }
 
 // Order sends a short text that no other message has. If keyed, the text is its id too, and it is retried at once and after
@@ -37,9 +38,15 @@ func (h *Host) Order(text []byte, keyed bool, copies int) {
 func (h *Host) retryOrders() {
 	if h.disk == nil { // its ids have ended with the run
 		h.orders = nil
+		h.batches = nil
 	}
 	for _, o := range h.orders {
-		h.place(o)
+		if !o.batched {
+			h.place(o)
+		}
+	}
+	for _, b := range h.batches {
+		b.retry()
 	}
 }
 
@@ -49,17 +56,32 @@ func (h *Host) notePublished(key string) {
 	}
 }
 
-// place sends an order. A retry must not make a second message.
+// place sends an order, and waits for its copies.
 func (h *Host) place(o *order) {
+	r, err := h.offer(o, true)
+	if err != nil {
+		return
+	}
+	began := h.w.Now()
+	h.await(r, func(err error) {
+		if err == nil {
+			h.judgeCopies(o)
+		}
+		h.judgeWait(o, began, err)
+	})
+}
+
+// offer is submit for an order. A retry must not make a second message.
+func (h *Host) offer(o *order, turn bool) (outbox.Receipt, error) {
 	w := h.w
 	before := *o
 	o.published = false
-	r, err := h.send(o.post)
+	r, err := h.submit(o.post, turn)
 	if err != nil || r.ID == o.id {
 		o.published = o.published || before.published
 	}
 	if err != nil {
-		return
+		return r, err
 	}
 	known := before.run == h.run || before.published && w.Armed.Note("doubled", h.mustStillHave(before.at))
 	if r.ID != o.id {
@@ -70,13 +92,7 @@ func (h *Host) place(o *order) {
 		o.run = h.run
 		o.at = w.Now()
 	}
-	began := w.Now()
-	h.await(r, func(err error) {
-		if err == nil {
-			h.judgeCopies(o)
-		}
-		h.judgeWait(o, began, err)
-	})
+	return r, nil
 }
 
 // copiesLimit is less than a sender waits for copies that make progress.

@@ -62,7 +62,10 @@ func (h *Host) openOutbox(keys outbox.Keys) {
 }
 
 // send has the peer accept a message, and gives it a turn.
-func (h *Host) send(p outbox.Post) (outbox.Receipt, error) {
+func (h *Host) send(p outbox.Post) (outbox.Receipt, error) { return h.submit(p, true) }
+
+// submit has the peer accept a message. Without turn, the caller gives it one after further messages.
+func (h *Host) submit(p outbox.Post, turn bool) (outbox.Receipt, error) {
 	if !h.running() || h.stopping {
 		return outbox.Receipt{}, fmt.Errorf("%s does not run", h.Name)
 	}
@@ -84,8 +87,10 @@ func (h *Host) send(p outbox.Post) (outbox.Receipt, error) {
 	if box.Waiting(p.Lane()) > before { // it is no retry
 		h.out.expect(p)
 	}
-	h.publishQueued()
-	h.perform()
+	if turn {
+		h.publishQueued()
+		h.perform()
+	}
 	return r, err
 }
 
@@ -202,8 +207,13 @@ func (h *Host) deadline() time.Time {
 
 // await calls done once a message is acknowledged, or with the reason why it is not. If the peer ends before, it never does.
 func (h *Host) await(r outbox.Receipt, done func(error)) {
+	h.awaitAll([]outbox.Receipt{r}, done)
+}
+
+// awaitAll is await for several messages, with one answer for all.
+func (h *Host) awaitAll(receipts []outbox.Receipt, done func(error)) {
 	out := h.out
-	request, err := out.box.Request(slices.Values([]outbox.Receipt{r}))
+	request, err := out.box.Request(slices.Values(receipts))
 	if request == nil {
 		done(err)
 		return

@@ -92,6 +92,9 @@ func (h *Host) restore(keys *outbox.Keys) {
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
 	}
+	if !h.options.Older {
+		files.SyncEvery(saver, h.w.cfg.SyncEvery)
+	}
 	contents := saver.Found()
 	if _, missing := contents.Damage(); missing > 0 && !h.erased {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))

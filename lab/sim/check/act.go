@@ -224,6 +224,8 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		h.HandOver(handoverFor)
 	case Order:
 		p.order(h, 0, s)
+	case Batch:
+		h.Batch(s.Count, s.Every, s.Copies, func() bool { return p.over })
 	case Consume:
 		h.Consume(s.Count, s.Every)
 	case Hold:

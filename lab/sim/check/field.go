@@ -51,6 +51,7 @@ func (s *Schedule) fields() []field {
 		{"older", &s.Older, 1, peers},
 		{"data", &s.Data, 1, peers},
 		{"data-retain", &s.DataRetain, float64(time.Second), float64(maxEnd)},
+		{"sync-every", &s.SyncEvery, float64(time.Second), float64(time.Hour)},
 	}
 }
 
@@ -81,7 +82,7 @@ func (s *Step) fields() []field {
 		return []field{{"topic", &s.Topic, 1, maxTopics}, {"count", &s.Count, 1, maxCount}, {"every", &s.Every, 0, end}, {"size", &s.Bytes, 1, wire.MaxBody / 2}}
 	case Replay:
 		return []field{{"ago", &s.For, 0, end}, {"until", &s.Offset, -end, float64(maxReplayAhead)}, {"filters", &s.Count, 0, maxFilters}}
-	case Order:
+	case Order, Batch:
 		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}, {"copies", &s.Copies, 1, outbox.MaxCopies}}
 	case Consume:
 		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}}

@@ -44,6 +44,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.holders()
 	m.orders()
 	m.scarcity()
+	m.batches()
 	m.sort()
 	return m.Schedule
 }

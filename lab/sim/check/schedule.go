@@ -70,7 +70,7 @@ type Step struct {
 	For   time.Duration
 	Speed float64
 
-	Copies int           // that an order waits for
+	Copies int           // that an order waits for, or the most in a batch
 	Reader int           // its number, from 1
 	Topic  int           // likewise
 	Offset time.Duration // of a wall clock, or of the end of a replay from now
@@ -101,6 +101,7 @@ const (
 
 	// Orders.
 	Order   Verb = "order"   // it sends messages, some with ids, and retries those after each start
+	Batch   Verb = "batch"   // it sends events and values, some with ids, and waits once for the copies of all
 	Consume Verb = "consume" // a reader of them confirms some and reconnects, so many times
 
 	// Presence.
@@ -142,7 +143,7 @@ const (
 var verbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Keep, Chat, Partition,
 	Post, Replay, Await, Handover,
-	Order, Consume,
+	Order, Batch, Consume,
 	Hold, Release,
 	Job, Once, Read, Recall, Unread, SetTime,
 	Blackout, Flip, Erase, Fill, Unfill, Stall, Unstall,

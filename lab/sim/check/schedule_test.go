@@ -36,7 +36,7 @@ func TestSeedsMakeSchedules(t *testing.T) {
 			idle++
 		}
 	}
-	for _, v := range []Verb{Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition, Cut, Clog, Slow, Lag, Lose, Flap, Free, Job, Once, Read, Recall, Unread, SetTime, Blackout, Flip, Erase, Fill, Unfill, Stall, Narrow, Post, Replay, Await, Handover} {
+	for _, v := range []Verb{Start, Stop, Kill, Crash, Restart, Pause, Resume, Firewall, Unfirewall, Skew, Send, Partition, Cut, Clog, Slow, Lag, Lose, Flap, Free, Job, Once, Read, Recall, Unread, SetTime, Blackout, Flip, Erase, Fill, Unfill, Stall, Narrow, Post, Replay, Await, Handover, Batch} {
 		if verbs[v] == 0 {
 			t.Errorf("no schedule has %s", v)
 		}

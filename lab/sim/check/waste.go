@@ -11,7 +11,7 @@ import (
 const wasteAllowance = 128 << 10
 
 // harmless are the steps that give no cause for a duplicate.
-var harmless = []Verb{Start, Narrow, Widen, Send, Post, Order, Consume, Read, Recall, Unread, Replay, Await, Handover, SetTime}
+var harmless = []Verb{Start, Narrow, Widen, Send, Post, Order, Batch, Consume, Read, Recall, Unread, Replay, Await, Handover, SetTime}
 
 // thrifty demands that a narrow line has carried hardly any message twice. It applies where nothing else goes wrong, since a link
 // that ends takes its queue along, and a late packet looks like a lost one.
