@@ -110,7 +110,8 @@ func (p *play) whole() bool {
 // owed demands that all owed messages are delivered, and waits for others that are still under way.
 func (p *play) owed() bool {
 	p.w.Armed.Note("lost", true)
-	if !p.within(owedWithin+p.ring(), p.w.Overdue) || !p.within(lateDiskWithin, p.w.Undelivered) {
+	due := p.w.Now() + owedWithin + p.ring()
+	if !p.within(due-p.w.Now(), p.w.Overdue) || !p.within(due+lateDiskWithin-p.w.Now(), p.w.Undelivered) {
 		return false
 	}
 	copies := uint64(0)
