@@ -5,6 +5,3 @@ func (p *Position) Unshown() (missed uint64, gap bool) { return p.missed, p.gaps
 
 // Early reports whether older messages are still to come for the reader of m.
 func (m *Message) Early() bool { return m.early }
-
-// Holes are all that an origin has, the highest first.
-func (o *Origin) Holes() []Hole { return o.holes }

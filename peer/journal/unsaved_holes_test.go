@@ -81,7 +81,7 @@ func (r *overflowRun) check(t *rapid.T) {
 // checkOrder looks at the list of holes.
 func (r *overflowRun) checkOrder(t *rapid.T, p *journaltest.Publisher) {
 	o := r.files.Origin(p)
-	holes := o.Holes()
+	holes := slices.Collect(o.Holes)
 	above := o.Upto
 	for _, h := range holes {
 		if h.Low >= h.High || h.High > above {
