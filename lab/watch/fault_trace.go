@@ -81,12 +81,7 @@ func (m *Model) rootsAgreed() bool {
 
 // traceOf returns the fault's span, and beneath it one for each step of the recovery.
 func (m *Model) traceOf(f *Fault) []*tracepb.Span {
-	steps := m.steps(f)
-	end := f.at
-	for _, s := range steps {
-		end = later(end, s.end)
-	}
-	root := labSpan(f.span, "fault "+string(f.Kind), f.at, end)
+	root := labSpan(f.span, "fault "+string(f.Kind), f.at, f.at)
 	root.Attributes = textAttrs("hearsay.fault", string(f.Kind), "hearsay.what", f.What, "hearsay.peers", quantity.List(f.Peers))
 	if f.Observed {
 		root.Attributes = append(root.Attributes, textAttr("hearsay.observed", "true"))
@@ -99,12 +94,15 @@ func (m *Model) traceOf(f *Fault) []*tracepb.Span {
 	}
 	spans := []*tracepb.Span{root}
 	omitted := 0
-	for _, s := range steps {
+	for _, s := range m.steps(f) {
+		span := s.span(f, len(spans))
+		// Jaeger takes a span that ends after its parent for clock skew.
+		root.EndTimeUnixNano = max(root.EndTimeUnixNano, span.EndTimeUnixNano)
 		if len(spans) > maxSteps && (s.kind == stepNoticed || s.kind == stepDial) {
 			omitted++
 			continue
 		}
-		spans = append(spans, s.span(f, len(spans)))
+		spans = append(spans, span)
 	}
 	if omitted > 0 {
 		root.Attributes = append(root.Attributes, textAttr("hearsay.omitted", itoa(omitted)))

@@ -36,7 +36,7 @@ func byStep(t *testing.T, f *Fault, spans []*tracepb.Span) map[string][]*tracepb
 		step := attrs(span.Attributes).text("hearsay.step")
 		steps[step] = append(steps[step], span)
 		root := steps[""][0]
-		inside := span.StartTimeUnixNano >= root.StartTimeUnixNano && span.EndTimeUnixNano <= root.EndTimeUnixNano+1
+		inside := span.StartTimeUnixNano >= root.StartTimeUnixNano && span.EndTimeUnixNano <= root.EndTimeUnixNano
 		if ids[string(span.SpanId)] || step != "" && (!inside || !bytes.Equal(span.ParentSpanId, root.SpanId)) {
 			t.Errorf("%v is no new child within %v", span, root)
 		}

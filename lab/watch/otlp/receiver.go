@@ -102,13 +102,19 @@ func (r *Receiver) Close() {
 
 // Emit takes spans of the lab's own. They must not be changed afterwards.
 func (r *Receiver) Emit(res *Resource, spans ...*tracepb.Span) {
-	r.take(false, &tracepb.ResourceSpans{Resource: res.proto(), ScopeSpans: []*tracepb.ScopeSpans{{Spans: spans}}})
+	r.take(false, onLabHost(&tracepb.ResourceSpans{Resource: res.proto(), ScopeSpans: []*tracepb.ScopeSpans{{Spans: spans}}}))
 }
 
-func (r *Receiver) Take(rs *tracepb.ResourceSpans) { r.take(true, rs) }
+func (r *Receiver) Take(rs *tracepb.ResourceSpans) { r.take(true, onLabHost(rs)) }
 
 // TakeAll is Take for several, which are passed on in one request.
-func (r *Receiver) TakeAll(all []*tracepb.ResourceSpans) { r.take(true, all...) }
+func (r *Receiver) TakeAll(all []*tracepb.ResourceSpans) {
+	hosted := make([]*tracepb.ResourceSpans, len(all))
+	for i, rs := range all {
+		hosted[i] = onLabHost(rs)
+	}
+	r.take(true, hosted...)
+}
 
 // take keeps and passes on; it returns how many spans were rejected.
 func (r *Receiver) take(tell bool, all ...*tracepb.ResourceSpans) (rejected int) {

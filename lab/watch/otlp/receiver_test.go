@@ -79,7 +79,7 @@ func TestReceive(t *testing.T) {
 	if n := answer.GetPartialSuccess().GetRejectedSpans(); n != 1 {
 		t.Errorf("%d spans were rejected, and one has no id", n)
 	}
-	if len(told) != 1 || *told[0] != (Resource{"peer", "peer-1-ab12", "ab12"}) {
+	if len(told) != 1 || *told[0] != (Resource{Service: "peer", Instance: "peer-1-ab12", PeerID: "ab12"}) {
 		t.Errorf("told of %+v", told)
 	}
 	got := kept(store, 1)

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"slices"
 
 	"go.opentelemetry.io/collector/pdata/ptrace"
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
@@ -33,6 +34,24 @@ type Resource struct {
 	Service  string // service.name: peer, or lab
 	Instance string // service.instance.id: peer-3-9f2c
 	PeerID   string // hearsay.id; empty if it is no peer
+
+	host string // host.id
+}
+
+const (
+	attrHost = "host.id"
+	// labHost is the host of all spans that are made in the lab's own process.
+	labHost = "lab"
+)
+
+// onLabHost gives spans the lab's host, unless they name one. Jaeger warns of clock skew if a span without a host ends after its
+// parent, as each hop of a message does.
+func onLabHost(rs *tracepb.ResourceSpans) *tracepb.ResourceSpans {
+	if readResource(rs.Resource).host != "" {
+		return rs
+	}
+	attributes := append(slices.Clip(rs.Resource.GetAttributes()), String(attrHost, labHost))
+	return &tracepb.ResourceSpans{Resource: &resourcepb.Resource{Attributes: attributes}, ScopeSpans: rs.ScopeSpans, SchemaUrl: rs.SchemaUrl}
 }
 
 func readResource(r *resourcepb.Resource) *Resource {
@@ -45,6 +64,8 @@ func readResource(r *resourcepb.Resource) *Resource {
 			out.Instance = kv.Value.GetStringValue()
 		case "hearsay.id":
 			out.PeerID = kv.Value.GetStringValue()
+		case attrHost:
+			out.host = kv.Value.GetStringValue()
 		}
 	}
 	return out
@@ -57,6 +78,9 @@ func (r *Resource) proto() *resourcepb.Resource {
 	}
 	if r.PeerID != "" {
 		out.Attributes = append(out.Attributes, String("hearsay.id", r.PeerID))
+	}
+	if r.host != "" {
+		out.Attributes = append(out.Attributes, String(attrHost, r.host))
 	}
 	return out
 }
