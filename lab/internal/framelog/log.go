@@ -61,7 +61,8 @@ type Log struct {
 	awaited *Filter
 	arrived bool // a packet that awaited selects has arrived
 
-	bodyBytes int // of the packets that Message has added
+	bodyBytes int            // of the packets that Message has added
+	spill     func([]Packet) // gets those that go; it may be nil
 }
 
 // Sent is sim.Tap's.

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// Client stands for the lab's client in a packet, where a node has its number.
+const Client = -1
+
 // maxBodyBytes bounds the bodies of all messages in a Log. Beyond it the oldest quarter goes.
 const maxBodyBytes = 16 << 20
 
@@ -16,6 +19,9 @@ func (l *Log) Message(from, to int, kind, body string, now, due time.Time) uint6
 		old := l.packets[:len(l.packets)/4]
 		for i := range old {
 			l.bodyBytes -= len(old[i].Frames[0].Text)
+		}
+		if l.spill != nil {
+			l.spill(slices.Clone(old))
 		}
 		l.dropped += uint64(len(old))
 		l.packets = slices.Delete(l.packets, 0, len(old))

@@ -23,3 +23,18 @@ func TestBodiesAreBounded(t *testing.T) {
 		t.Errorf("the newest is %d, lost for %q", p.Number, p.Lost)
 	}
 }
+
+func TestAStepStopsAtADropAndAtTheClientOnlyIfAsked(t *testing.T) {
+	var l Log
+	send := func(ms int64, from, to int, kind string) uint64 {
+		return l.Message(from, to, kind, "{}", time.UnixMilli(ms), time.UnixMilli(ms))
+	}
+	l.Arrived(send(2, Client, 1, "read"), 1, time.UnixMilli(2))
+	l.Arrived(send(3, 1, Client, "broadcast_ok"), Client, time.UnixMilli(3))
+	l.Lost(send(4, 1, 2, "read"), "a cut")
+	for want, f := range map[float64]Filter{2: {Reads: true}, 3: {Client: true}, 4: {}} {
+		if got := l.Window(1, 1, 1, f).After; got != want {
+			t.Errorf("with %+v the next stop is at %v, want %v", f, got, want)
+		}
+	}
+}

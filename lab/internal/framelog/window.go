@@ -5,15 +5,24 @@ import (
 	"slices"
 )
 
-// Filter selects packets. The zero value selects all.
+// Filter selects packets. The zero value selects all between peers.
 type Filter struct {
 	Skip  []string `json:"skip"`  // verbs: a packet that has no others, apart from preludes, is left out
 	Peers []int    `json:"peers"` // only what these send or receive, and multicasts
+
+	Client bool `json:"client"` // also the client's requests and their answers, but for reads
+	Reads  bool `json:"reads"`  // also its reads, of which there are many
 }
 
 func (f *Filter) selects(p *Packet) bool {
 	if len(f.Peers) > 0 && p.To != 0 && !slices.Contains(f.Peers, p.From) && !slices.Contains(f.Peers, p.To) {
 		return false
+	}
+	if p.From == Client || p.To == Client {
+		if verb := p.Frames[0].Verb; verb == "read" || verb == "read_ok" {
+			return f.Reads
+		}
+		return f.Client
 	}
 	bare := !slices.ContainsFunc(p.Frames, Frames.meaningful)
 	return slices.ContainsFunc(p.Frames, func(x Frames) bool { return (bare || x.meaningful()) && !slices.Contains(f.Skip, x.Verb) })
@@ -25,7 +34,7 @@ type Window struct {
 	// Packets are the last that had arrived or were overdue, in that order, and then the next that were under way.
 	Packets  []Packet `json:"packets"`
 	InFlight int      `json:"in_flight"`
-	// Before and After are the nearest other moments at which a packet arrived.
+	// Before and After are the nearest other moments at which a packet arrived or was dropped.
 	Before float64 `json:"before"`
 	After  float64 `json:"after"`
 	// Since is from when on the log has everything, once it has dropped packets.
@@ -91,7 +100,7 @@ func (l *Log) Window(at float64, most, mostInFlight int, f Filter) Window {
 }
 
 func (w *Window) noteArrival(p *Packet) {
-	if len(p.Arrivals) == 0 {
+	if len(p.Arrivals) == 0 && p.Lost == "" {
 		return
 	}
 	switch at := p.end(); {
