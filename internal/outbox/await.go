@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/replica"
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -179,7 +180,7 @@ func (o *Outbox) settle(now time.Time) {
 			r.own = acks.ticket(r.Spans)
 		}
 		late := !now.Before(r.until)
-		coming := late && o.coming(now, r)
+		coming := late && o.coming(now, r) && !planted.On(planted.IgnoreProgress)
 		if coming && now.Before(r.limit) {
 			r.until = now.Add(min(reviewEvery, r.limit.Sub(now)))
 			late = false

@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/lack"
 	"hearsay/peer/internal/loss"
+	"hearsay/peer/planted"
 )
 
 // window is what a reader needs to end, and to say whether it has had all of its time.
@@ -58,7 +59,7 @@ func (g *Log) Ended(r *Reader) bool {
 }
 
 func (g *Log) verdictFor(r *Reader) lack.Verdict {
-	if g.judge == nil {
+	if g.judge == nil || planted.On(planted.EndWithoutVerdict) {
 		return lack.Verdict{}
 	}
 	q := lack.Query{Since: r.Since, Until: r.until, AsOf: r.window.asOf}

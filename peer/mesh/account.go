@@ -9,6 +9,7 @@ import (
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -73,7 +74,7 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 // hasSaved reports whether the disk, if there is one, has so many messages, and the values up to a revision.
 func (m *Mesh) hasSaved(messages, revision uint64) bool {
 	log := m.Log()
-	if !log.Saves() {
+	if !log.Saves() || planted.On(planted.CatchUpUnsaved) {
 		return true
 	}
 	hasMessages := log.Saving().Has(messages)

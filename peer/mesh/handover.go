@@ -8,6 +8,7 @@ import (
 	"hearsay/internal/lack"
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -133,7 +134,7 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	switch done, waitsForDisk := m.caughtUp(h.takesAsOf); {
 	case !m.hasRoomFor(l, question):
 		answer.Kind = noteNoRoom
-	case done:
+	case done, planted.On(planted.HandOverAtOnce):
 		answer.Kind = noteHasAll
 	case waitsForDisk:
 		answer.Kind = noteSaving

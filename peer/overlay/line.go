@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -45,7 +46,7 @@ func (o *Overlay) judgeLine() {
 	wasLeaf := o.isLeaf()
 	parent := o.conn(o.root.way)
 	suspect := inflow >= inflowMin || count >= 2 || wasLeaf && parent != nil && parent.backlog.found
-	if !suspect {
+	if !suspect || planted.On(planted.IgnoreFullLine) {
 		return
 	}
 	alone := o.degree() == 1 // the line may be the neighbor's, and no other link could share it

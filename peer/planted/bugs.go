@@ -74,6 +74,13 @@ const (
 	PublishBeforeSync
 	PassUnconfirmed
 	HoldUnsynced
+	EndWithoutVerdict
+	AwaitForEver
+	CatchUpUnsaved
+	HandOverAtOnce
+	TrustSmallLogs
+	IgnoreProgress
+	IgnoreFullLine
 	count
 )
 
@@ -144,6 +151,13 @@ var infos = [...]Info{
 	{PublishBeforeSync, "publish-before-sync", "a message with an id reaches neighbors before its id is on the disk"},
 	{PassUnconfirmed, "pass-unconfirmed", "a feed's position moves over messages that its reader has not confirmed"},
 	{HoldUnsynced, "hold-unsynced", "a neighbor with a disk confirms a copy that is only in its memory"},
+	{EndWithoutVerdict, "end-without-verdict", "a read by time ends with what its peer happens to have"},
+	{AwaitForEver, "await-for-ever", "a verdict waits for the word of neighbors that have given it"},
+	{CatchUpUnsaved, "catch-up-unsaved", "a peer says that it has caught up before its disk has the messages"},
+	{HandOverAtOnce, "hand-over-at-once", "a neighbor says that it holds all of a peer's messages as soon as it is asked"},
+	{TrustSmallLogs, "trust-small-logs", "a message counts as gone because a neighbor with a smaller log has dropped it"},
+	{IgnoreProgress, "ignore-progress", "a wait for copies fails after five seconds, although they are under way"},
+	{IgnoreFullLine, "ignore-full-line", "a peer behind a narrow line goes on relaying and grafting"},
 }
 
 // All lists the bugs.

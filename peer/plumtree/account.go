@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/lack"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -74,7 +75,7 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	}
 	offered := func(o *origin) bool { return o.Published <= q.Until && t.repair.offered(o) } // what follows a message is no older
 	switch lacksHistory := t.lacksHistory(q); {
-	case heard.Wait, slices.ContainsFunc(t.repair.behind, offered):
+	case heard.Wait, planted.On(planted.AwaitForEver), slices.ContainsFunc(t.repair.behind, offered):
 		return wait
 	case lacksHistory && t.backfill.isStalled():
 		return lack.Verdict{Cause: lack.DiskStalled}

@@ -1,6 +1,10 @@
 package plumtree
 
-import "time"
+import (
+	"time"
+
+	"hearsay/peer/planted"
+)
 
 // A GAP speaks only for the neighbor that says it. One that keeps less than we do, by age or by bytes, cannot know that a message is
 // gone. So its GAP counts as FLOOR: the messages become a hole, which a later neighbor can fill.
@@ -14,5 +18,5 @@ func (s *shared) goneOnlyAt(l *link, o *origin, published instant) bool {
 	retention, known := l.retention()
 	shorter := known && retention < s.cfg.Retain-s.cfg.Retain/8
 	tooOld := shorter && s.now-published > retention-clockError
-	return (l.far.LessRoom || tooOld) && !s.expired(published) && o.MaySplit()
+	return (l.far.LessRoom || tooOld) && !s.expired(published) && o.MaySplit() && !planted.On(planted.TrustSmallLogs)
 }

@@ -20,6 +20,8 @@ var tooRare = map[planted.Bug]bool{
 	planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true, planted.IgnoreJumps: true,
 	planted.TrustDisks: true, planted.AckFailedWrite: true, planted.NeverMix: true,
 	planted.NeverCopy: true, planted.OvertakeLog: true, planted.DeleteUnsavedValues: true,
+	planted.EndWithoutVerdict: true, planted.AwaitForEver: true, planted.CatchUpUnsaved: true, planted.HandOverAtOnce: true,
+	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
@@ -134,6 +136,13 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.IgnoreTransit, "expired_in_a_paused_peer", "expired"},
 		{planted.InventLoss, "reader_beside_an_older_peer", "invented"},
 		{planted.InventGap, "reader_beside_an_older_peer", "alarm"},
+		{planted.EndWithoutVerdict, "replay_after_a_partition", "short"},
+		{planted.AwaitForEver, "replay_after_a_partition", "unended"},
+		{planted.CatchUpUnsaved, "waits_while_the_disk_stalls", "behind"},
+		{planted.HandOverAtOnce, "waits_while_the_disk_stalls", "stranded"},
+		{planted.TrustSmallLogs, "returns_beside_smaller_logs", "hasty"},
+		{planted.IgnoreProgress, "copies_over_a_narrow_line", "impatient"},
+		{planted.IgnoreFullLine, "slow_root_gets_each_message_once", "waste"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {
