@@ -197,11 +197,11 @@ func TestNodesTakeCommandsAndTheirTracesReachACollector(t *testing.T) {
 	noError(t, err)
 	defer collector.Close()
 	lab, flag := startNodes(t, pythonNode(t, "Flood"), "OTEL_EXPORTER_OTLP_ENDPOINT="+collector.Endpoint())
-	want(t, "send hello"+flag, `"hello = 7000001" from n1: all 2 in`, "2 hops")
-	_, id, _ := strings.Cut(want(t, "explain hello"+flag, "└─ n2", "   └─ n3"), "trace ")
-	want(t, "partition 1/2,3"+flag, "The network is cut: n1 | n2, n3.")
+	want(t, "send hello"+flag, `"hello = 7000001" from n0: all 2 in`, "2 hops")
+	_, id, _ := strings.Cut(want(t, "explain hello"+flag, "└─ n1", "   └─ n2"), "trace ")
+	want(t, "partition 1/2,3"+flag, "The network is cut: n0 | n1, n2.")
 	want(t, "heal"+flag)
-	want(t, "restart n3"+flag, "n3 restarted.")
+	want(t, "restart n2"+flag, "n2 restarted.")
 	if _, out, _ := command(t, "explain", "7000001"); !strings.Contains(out, "it started again with no memory") {
 		t.Error(out)
 	}
@@ -240,7 +240,7 @@ func TestNodeThatCannotStartShowsItsTracebackOnce(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"--peers", "2"}, {"run", shortScenario(t), "--out", t.TempDir()}} {
 		_, out, errs := runLab(t, t.Context(), append(args, "--node", pythonNode(t, "Nope"))...)
-		for _, text := range []string{"n1 | Traceback", "globals()", "\nn1 | KeyError: 'Nope'\n", "ended by itself"} {
+		for _, text := range []string{"n0 | Traceback", "globals()", "\nn0 | KeyError: 'Nope'\n", "ended by itself"} {
 			if strings.Count(out+errs, text) != 1 {
 				t.Errorf("%v: want %q once in\n%s%s", args, text, out, errs)
 			}
@@ -251,18 +251,18 @@ func TestNodeThatCannotStartShowsItsTracebackOnce(t *testing.T) {
 func TestNodeProblemsReachASecondShell(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	_, flag := startNodes(t, pythonNode(t, "Crashes"))
-	want(t, "status"+flag, "NODE  STATE  PART  NEIGHBORS\n", " n1 n3\n")
+	want(t, "status"+flag, "NODE  STATE  PART  NEIGHBORS\n", " n0 n2\n")
 	wantBad(t, 2, "have no root", "kill", "root")
 	wantBad(t, 1, "lab status shows the nodes' problems", "send", "hello")
 	eventuallySays(t, "last message expected at no other peer", "status")
-	want(t, "status"+flag, "n1 ended by itself", "\nn1 | KeyError: 'mesage'")
-	want(t, "restart all"+flag, "n2, n3 restarted. Left out: n1,", "start dead")
+	want(t, "status"+flag, "n0 ended by itself", "\nn0 | KeyError: 'mesage'")
+	want(t, "restart all"+flag, "n1, n2 restarted. Left out: n0,", "start dead")
 	want(t, "start dead"+flag)
 	if out := want(t, "status"+flag); strings.Contains(out, "KeyError") {
 		t.Errorf("the problem of an earlier run is still shown:\n%s", out)
 	}
 	_, flag = startNodes(t, pythonNode(t, "Chatty"))
-	want(t, "send hello"+flag, "all 2 in", "n1 wrote a line that is no JSON object")
+	want(t, "send hello"+flag, "all 2 in", "n0 wrote a line that is no JSON object")
 }
 
 func TestNodeMessagesAreExplainedWithTheirTypes(t *testing.T) {

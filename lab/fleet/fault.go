@@ -134,11 +134,19 @@ func (p Peer) Answers() error {
 	case p.OutOfReach:
 		return fmt.Errorf("%s is out of reach: the network to it is cut, or its machine is down", p.Name)
 	case !p.Alive:
-		return fmt.Errorf("%s has ended (start it again with: lab start %d)", p.Name, p.Number)
+		return fmt.Errorf("%s has ended (start it again with: lab start %s)", p.Name, p.typed())
 	case p.Paused:
-		return fmt.Errorf("%s is paused and cannot answer (resume it first with: lab resume %d)", p.Name, p.Number)
+		return fmt.Errorf("%s is paused and cannot answer (resume it first with: lab resume %s)", p.Name, p.typed())
 	}
 	return nil
+}
+
+// typed is the peer in a command. A user's own node goes by its name, since its number differs from the one in that.
+func (p Peer) typed() string {
+	if p.Rootless {
+		return p.Name
+	}
+	return fmt.Sprint(p.Number)
 }
 
 // fits says why something cannot be done to a peer as it is now.

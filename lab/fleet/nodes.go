@@ -1,9 +1,23 @@
 package fleet
 
+import "time"
+
 // NodeReport is what the lab, as their network and their client, has seen of nodes that speak Maelstrom's protocol.
 type NodeReport struct {
 	Command  string `json:"command"`
 	Topology string `json:"topology"`
+	// Workload is empty in a verdict of release 0.5.0, which had only broadcast.
+	Workload string `json:"workload,omitempty"`
+	// Names are those of the nodes, in the order of their numbers: n0 is 1. Release 0.5.0 wrote none, and called that node n1.
+	Names []string `json:"names,omitempty"`
+
+	Operations int `json:"operations,omitempty" says:"requests of the clients, without the lab's own reads"`
+	Succeeded  int `json:"succeeded,omitempty" says:"operations that got a valid answer"`
+	Unanswered int `json:"unanswered,omitempty" says:"requests that got no answer in time"`
+	Wrong      int `json:"wrong,omitempty" says:"echoes, IDs or final sums that are wrong"`
+	// PerOperation and Stable are Maelstrom's figures. Only a scenario with clients has them.
+	PerOperation float64          `json:"msgs_per_op,omitempty" says:"messages between nodes for each operation"`
+	Stable       *StableLatencies `json:"stable_latencies,omitempty"`
 
 	Broadcasts   int     `json:"broadcasts" says:"values that the lab gave to a node"`
 	Refused      int     `json:"refused" says:"broadcasts that a node answered with an error"`
@@ -15,7 +29,7 @@ type NodeReport struct {
 	Duplicates   int     `json:"duplicates" says:"times that a message brought a value to a node again"`
 	Unrecognized int     `json:"unrecognized" says:"deliveries that only a read showed, and no message"`
 
-	// StalledMS is for how long the lab waited for the machine, of the ElapsedMS since the first broadcast.
+	// StalledMS is for how long the lab waited for the machine, of the ElapsedMS since the first operation.
 	StalledMS float64 `json:"stalled_ms"`
 	ElapsedMS float64 `json:"elapsed_ms"`
 	// SlowMachine says that a scenario has failed in a way that those stalls can explain.
@@ -23,16 +37,47 @@ type NodeReport struct {
 
 	Types    map[string]int `json:"types"` // Messages by the type of their body
 	Problems []NodeProblem  `json:"problems"`
+	Services []NodeService  `json:"services,omitempty"` // those that a node has used
+	// FirstFailure is nil unless a scenario has failed at a moment that is known.
+	FirstFailure *NodeFailure `json:"first_failure,omitempty"`
 }
 
 // NodeProblem is one kind of trouble with one node.
 type NodeProblem struct {
-	Node  int    `json:"node"`
-	Run   int    `json:"run"` // the last in which it happened
-	Kind  string `json:"kind"`
-	Text  string `json:"text"` // names the node, the cause and the remedy
-	Count int    `json:"count"`
-	Fails bool   `json:"fails"` // it fails a scenario; the others are notes
+	Node  int       `json:"node"`
+	Name  string    `json:"name,omitempty"`
+	Run   int       `json:"run"`         // the last in which it happened
+	At    time.Time `json:"at,omitzero"` // when it first did in that run
+	Kind  string    `json:"kind"`
+	Text  string    `json:"text"` // names the node, the cause and the remedy
+	Count int       `json:"count"`
+	Fails bool      `json:"fails"` // it fails a scenario; the others are notes
 
 	Stderr []string `json:"stderr,omitempty"` // the last lines of a node that has ended
+}
+
+// NodeFailure is a moment at which a node was wrong.
+type NodeFailure struct {
+	At   time.Time `json:"at"` // by Fleet.Now's clock
+	Node int       `json:"node"`
+	Name string    `json:"name"`
+	Text string    `json:"text"`
+}
+
+// NodeService is a key-value store that the lab runs for the nodes.
+type NodeService struct {
+	Number     int    `json:"number"` // above those of all nodes
+	Name       string `json:"name"`
+	Requests   int    `json:"requests"`
+	StaleReads int    `json:"stale_reads"`
+}
+
+// StableLatencies are quantiles of the time from a value's acknowledgement to the last read that lacked it.
+type StableLatencies struct {
+	P50MS float64 `json:"p50_ms" says:"until no read lacks a value: half of the values"`
+	P95MS float64 `json:"p95_ms" says:"until no read lacks a value: 95 % of the values"`
+	P99MS float64 `json:"p99_ms" says:"until no read lacks a value: 99 % of the values"`
+	MaxMS float64 `json:"max_ms" says:"until no read lacks a value: the slowest value"`
+	// Slowest is the last read that lacked the slowest value. It is nil if no read lacked one.
+	Slowest *NodeFailure `json:"slowest,omitempty"`
 }

@@ -61,7 +61,7 @@ func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, erro
 			err = some(1)
 		case "root":
 			if root.Rootless {
-				return nil, fmt.Errorf("your own nodes have no root: name one, such as %d, or use any", root.Number)
+				return nil, fmt.Errorf("your own nodes have no root: name one, such as %s, or use any", root.Name)
 			}
 			if root.Number > 0 {
 				list = append(list, root.Number)

@@ -143,7 +143,8 @@ func (f *Folder) Event(e fleet.Event) {
 	line, err := json.Marshal(struct {
 		MS float64 `json:"ms"` // since the run began
 		fleet.Event
-	}{quantity.MS(at), e})
+		Name string `json:"name,omitempty"` // of a user's own node
+	}{quantity.MS(at), e, f.nodeName(e.Peer)})
 	f.note(err)
 	f.events.bytes += len(line)
 	_, err = f.events.Write(append(line, '\n'))
@@ -172,6 +173,10 @@ func (f *Folder) log(e *fleet.Event, at time.Duration) {
 	if l == nil {
 		l = f.open(filepath.Join(dirPeers, peerName(e.Peer)+".log"))
 		f.logs[e.Peer] = l
+		if name := f.nodeName(e.Peer); name != "" {
+			// A file system without links has only the first name.
+			_ = os.Link(filepath.Join(f.Dir, dirPeers, peerName(e.Peer)+".log"), filepath.Join(f.Dir, dirPeers, name+".log"))
+		}
 	}
 	if l.bytes > maxLog {
 		return

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"hearsay/lab/fleet"
@@ -14,6 +15,46 @@ import (
 )
 
 // What a report has of a user's own nodes, which speak Maelstrom's protocol.
+
+// nodeWords names nodes and values as their run did. Release 0.5.0 wrote no names, counted from n1, and had no value 0.
+type nodeWords struct{ report *fleet.NodeReport }
+
+func (w nodeWords) Name(number int) string {
+	if w.report.Names == nil {
+		return "n" + strconv.Itoa(number)
+	}
+	return maelstrom.Name(number)
+}
+
+func (w nodeWords) Value(nth int) int {
+	if w.report.Names == nil {
+		return maelstrom.Value(1) + nth - 1
+	}
+	return maelstrom.Value(nth)
+}
+
+// nodeName is empty unless the number is that of a user's own node.
+func (f *Folder) nodeName(number int) string {
+	if f.engine != maelstrom.Engine || number == 0 {
+		return ""
+	}
+	return maelstrom.Name(number)
+}
+
+// writePeerTable is writeTable for a table with a column peer. For nodes, a last column has the name of each.
+func (d *Data) writePeerTable(file, head string, rows func(emit func(...any))) error {
+	if d.Verdict.Nodes == nil {
+		return writeTable(d.Dir, file, head, rows)
+	}
+	names := map[string]string{}
+	for i, name := range d.Verdict.Nodes.Names {
+		names[peerName(i+1)] = name
+	}
+	column := slices.Index(strings.Fields(head), "peer")
+	return writeTable(d.Dir, file, head+" name", func(emit func(...any)) {
+		rows(func(row ...any) { emit(append(row, names[fmt.Sprint(row[column])])...) })
+	})
+}
 
 // unknownOfNodes are the figures that mean nothing for a set of values, or that fleet.NodeReport has under another name.
 var unknownOfNodes = []string{

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/plots"
 	"hearsay/lab/quantity"
 )
@@ -34,8 +33,7 @@ var (
 func parse(source string) *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"css": func() template.CSS { return template.CSS(pageCSS) }, "took": took, "join": strings.Join, "peer": peerName, "plain": quantity.Plain,
-		"half":  func(d time.Duration) time.Duration { return d / 2 },
-		"value": maelstrom.Value, "node": maelstrom.Name,
+		"half": func(d time.Duration) time.Duration { return d / 2 },
 	}).Parse(source + headlinesHTML))
 }
 
@@ -85,7 +83,8 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		AllMissed       int
 		Files           []string
 		Foreign         bool
-	}{Data: d, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
+		Node            nodeWords
+	}{Data: d, Node: nodeWords{d.Verdict.Nodes}, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
 	for _, m := range d.Messages {
 		if m.Reached() < m.Peers() {
 			v.Missed = append(v.Missed, m)

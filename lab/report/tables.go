@@ -59,7 +59,7 @@ func inert(text string) string {
 // writeTables writes what a spreadsheet may want.
 func writeTables(d *Data, res *scenario.Result) error {
 	const messages = "number id trace_id peer run said_ms accepted bytes steady owed delivered within_1s last_ms hops lacking error expired pending topic kept saved transient ttl_ms"
-	return errors.Join(writeTable(d.Dir, "messages.csv", messages, func(emit func(...any)) {
+	return errors.Join(d.writePeerTable("messages.csv", messages, func(emit func(...any)) {
 		for i, m := range d.Messages {
 			f := &res.Messages[i]
 			emit(m.Number, f.ID, m.Trace, peerName(m.Peer), f.Run, m.Said, true, f.Size, m.Steady, m.Owed, m.Made, m.Soon, m.Last, m.Hops, m.Lacking, "", m.Expired, m.Pending,
@@ -68,7 +68,7 @@ func writeTables(d *Data, res *scenario.Result) error {
 		for _, m := range res.Refused {
 			emit("", "", "", peerName(m.Peer), "", m.At, false, "", "", 0, 0, 0, "", 0, "", m.Err, 0, 0, "", false, false, "", "")
 		}
-	}), writeTable(d.Dir, "deliveries.csv", "message peer run after_ms hops", func(emit func(...any)) {
+	}), d.writePeerTable("deliveries.csv", "message peer run after_ms hops", func(emit func(...any)) {
 		n := 0
 		for i := range res.Messages {
 			m := &res.Messages[i]
@@ -135,7 +135,7 @@ func (l *links) write(d *Data) error {
 	for _, p := range d.Peers {
 		names[p.ID] = peerName(p.Peer)
 	}
-	return writeTable(d.Dir, "links.csv", "peer run far far_id dir up_ms down_ms reason", func(emit func(...any)) {
+	return d.writePeerTable("links.csv", "peer run far far_id dir up_ms down_ms reason", func(emit func(...any)) {
 		for _, k := range l.all {
 			emit(peerName(k.peer), k.run, names[k.far], k.far, k.dir, k.up, k.down, k.reason)
 		}

@@ -37,12 +37,20 @@ type nodeFleet interface {
 	ReadAll(context.Context) error
 }
 
-// leastPeers is 1 in a file for nodes, which names a topology: a single node can lose a value too.
-func leastPeers(root *yaml.Node) int {
+// isForNodes reports whether a file names a topology.
+func isForNodes(root *yaml.Node) bool {
 	for i := 0; i < len(root.Content); i += 2 {
 		if root.Content[i].Value == topologyKey {
-			return 1
+			return true
 		}
+	}
+	return false
+}
+
+// leastPeers is 1 in a file for nodes: a single node can lose a value too.
+func (r *reader) leastPeers() int {
+	if r.nodes {
+		return 1
 	}
 	return 2
 }
@@ -94,6 +102,11 @@ func (r *run) peerName(number int) string {
 		return maelstrom.Name(number)
 	}
 	return fmt.Sprintf("peer-%d", number)
+}
+
+// peerWords is peerName within a sentence.
+func (r *run) peerWords(number int) string {
+	return strings.Replace(r.peerName(number), "-", " ", 1)
 }
 
 // messageName is what a sentence calls a message. Nodes know it only by its value.

@@ -20,6 +20,8 @@ import (
 type reader struct {
 	file string
 	errs []complaint
+
+	nodes bool // the file is for a user's own nodes
 }
 
 // maxComplaints is how many are shown; the first one of a misread file causes most of the others.

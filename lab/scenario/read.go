@@ -92,8 +92,9 @@ func place(err error) (line int, what string) {
 
 // read reports whether it is known what each step is: otherwise nobody can say what does not fit together.
 func (s *Scenario) read(r *reader, root *yaml.Node) (known bool) {
+	r.nodes = isForNodes(root)
 	had := r.mapping(root, "a scenario", fields{
-		"name": &s.Name, "peers": whole{&s.Peers, leastPeers(root), maxPeers}, "data": &s.Data, "options": func(n *yaml.Node) { s.readOptions(r, n) },
+		"name": &s.Name, "peers": whole{&s.Peers, r.leastPeers(), maxPeers}, "data": &s.Data, "options": func(n *yaml.Node) { s.readOptions(r, n) },
 		topologyKey: (*maelstrom.Topology)(&s.Topology),
 		"steps": func(n *yaml.Node) {
 			r.list(n, "steps", func(e *yaml.Node) {

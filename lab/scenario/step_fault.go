@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 )
 
@@ -166,6 +167,9 @@ func (s *faultStep) do(ctx context.Context, r *run) error {
 		return err
 	}
 	text := faults[0].String()
+	if r.nodes != nil {
+		text = maelstrom.FaultText(faults[0])
+	}
 	if s.Fault == "restart" || s.Fault == "scale" {
 		text = s.String()
 	}
@@ -203,7 +207,7 @@ func (r *run) roll(ctx context.Context, text string, peers []int) error {
 				}
 				r.made(fleet.Of(k, n))
 			}
-			r.say("peer %d is back", n)
+			r.say("%s is back", r.peerWords(n))
 		}
 		return nil
 	})
@@ -217,7 +221,7 @@ func (r *run) roll(ctx context.Context, text string, peers []int) error {
 func (r *run) awaitRejoin(ctx context.Context, peer int) error {
 	ok, err := r.until(ctx, waitFor, func() bool { return r.notMeshed() == "" })
 	if err == nil && !ok {
-		return fmt.Errorf("%v after peer %d was started again: %s", waitFor, peer, r.notMeshed())
+		return fmt.Errorf("%v after %s was started again: %s", waitFor, r.peerWords(peer), r.notMeshed())
 	}
 	return err
 }
@@ -279,6 +283,9 @@ func (r *reader) peers(n *yaml.Node, what string) peers {
 	for _, word := range strings.Split(n.Value, ",") {
 		first, rest, _ := strings.Cut(strings.TrimSpace(word), " ")
 		known := rest == "" && (slices.Contains([]string{"root", "any", "half", "all", "dead"}, first) || numberOf(first) > 0)
+		if maelstrom.Number(first) > 0 && !r.nodes {
+			known = false
+		}
 		if !known && (first != "random" || numberOf(rest) == 0) {
 			r.fail(n.Line, fmt.Sprintf("%q is no peer", word), "%s", peersHelp)
 		}
@@ -296,8 +303,11 @@ func numbers(peers string) (list []int) {
 	return list
 }
 
-// numberOf is the number in 3 or peer-3; zero if there is none, or it is written as in 03.
+// numberOf is the number in 3 or peer-3, or that of the node n2; zero if there is none, or it is written as in 03.
 func numberOf(word string) int {
+	if number := maelstrom.Number(word); number > 0 {
+		return number
+	}
 	digits := strings.TrimPrefix(word, "peer-")
 	n, _ := strconv.Atoi(digits)
 	if n < 1 || strconv.Itoa(n) != digits {

@@ -34,6 +34,10 @@ const (
 	Lacks   fleet.Kind = "lacks"   // a read of Peer lacks Message, which it had acknowledged or listed
 	Refused fleet.Kind = "refused" // Peer answered the broadcast of Message with an error, or not in time
 	Problem fleet.Kind = "problem" // Reason is the text of a fleet.NodeProblem
+
+	Service  fleet.Kind = "service"  // a node has first used the service with the number Peer, whose name is Reason
+	Answered fleet.Kind = "answered" // Peer has answered with Reason: an echo, an ID, or a counter that differs from its last one
+	Added    fleet.Kind = "added"    // Peer has acknowledged an add; Count is the sum of all those
 )
 
 // Shell carries out what a Cluster decides. No method may block, or call the Cluster.
@@ -103,6 +107,9 @@ func (c *Cluster) Report() fleet.NodeReport {
 	r := c.report
 	r.Types = maps.Clone(r.Types)
 	r.Problems = append([]fleet.NodeProblem{}, r.Problems...)
+	for _, n := range c.nodes {
+		r.Names = append(r.Names, n.Name)
+	}
 	r.Broadcasts = len(c.values)
 	r.Invented = len(c.invented)
 	r.PerBroadcast = -1
@@ -130,7 +137,9 @@ func (c *Cluster) Check(f fleet.Fault) error {
 
 // Do makes a fault that has passed Check. The shell does its part to the processes.
 func (c *Cluster) Do(f fleet.Fault) {
-	c.shell.Queue(fleet.Did(c.Now(), f))
+	did := fleet.Did(c.Now(), f)
+	did.Reason = FaultText(f)
+	c.shell.Queue(did)
 	c.network.faults = c.network.faults.With(f)
 	if len(c.nodes) == 0 {
 		c.nodes = make([]*node, len(f.Peers))

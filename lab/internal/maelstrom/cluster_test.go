@@ -55,7 +55,7 @@ func (r *rig) greet(node int) {
 func (r *rig) pass(d time.Duration) { r.Advance(r.clock.wall.Add(d)) }
 
 func (r *rig) say(node int, dest, fields string) bool {
-	return r.Receive(node, Parse(fmt.Appendf(nil, `{"src":"n%d","dest":%q,"body":{%s}}`+"\n", node, dest, fields)))
+	return r.Receive(node, Parse(fmt.Appendf(nil, `{"src":%q,"dest":%q,"body":{%s}}`+"\n", Name(node), dest, fields)))
 }
 
 // answer replies to the node's newest request of a type.
@@ -136,7 +136,7 @@ func TestTopologies(t *testing.T) {
 func TestValuesAreFoundInAnyBody(t *testing.T) {
 	for body, want := range map[string][]int{
 		`{"a":[{"b":7000002},7000001,7000002]}`:           {0, 1},
-		`{"7000001":true,"id":"n1-7000003"}`:              {0, 2},
+		`{"7000001":true,"id":"n0-7000003"}`:              {0, 2},
 		`[7000001.0,7.000002e+06,7.000003E6]`:             {0, 1, 2},
 		`[17000001,70000011,0.7000001,7000001.5,7000000]`: nil,
 	} {
@@ -149,13 +149,13 @@ func TestValuesAreFoundInAnyBody(t *testing.T) {
 func TestTheFirstMessageIsTheHopAndAReadProvesIt(t *testing.T) {
 	r := running(t)
 	r.broadcast(1, acknowledged)
-	r.say(1, "n2", gossip)
+	r.say(1, "n1", gossip)
 	r.pass(time.Millisecond)
 	arrival := r.Now()
-	r.say(2, "n3", gossip)
+	r.say(2, "n2", gossip)
 	r.pass(time.Millisecond)
 	for range 2 * maxCopies {
-		r.say(1, "n3", gossip)
+		r.say(1, "n2", gossip)
 	}
 	r.wantEvents(fleet.Delivered, 0)
 	r.lists(3, "7000001")
@@ -167,7 +167,7 @@ func TestTheFirstMessageIsTheHopAndAReadProvesIt(t *testing.T) {
 	atN2 := spans[1].ScopeSpans[0].Spans
 	atN3 := spans[2].ScopeSpans[0].Spans
 	if !slices.Equal(atN3[0].ParentSpanId, atN2[0].SpanId) || len(atN3) != 1+maxCopies || r.Report().Duplicates != 2*maxCopies {
-		t.Errorf("n3 has the spans %v, and the report is %+v", atN3, r.Report())
+		t.Errorf("n2 has the spans %v, and the report is %+v", atN3, r.Report())
 	}
 	r.lists(3, "")
 	r.wantEvents(Lacks, 1)
@@ -177,7 +177,7 @@ func TestTheFirstMessageIsTheHopAndAReadProvesIt(t *testing.T) {
 func TestAnIgnoredMessageDoesNotTimeTheDelivery(t *testing.T) {
 	r := running(t)
 	r.broadcast(1, acknowledged)
-	r.say(1, "n2", gossip)
+	r.say(1, "n1", gossip)
 	r.pass(time.Second)
 	r.lists(2, "")
 	r.lists(2, "7000001")
@@ -201,7 +201,7 @@ func TestARangeIsJudgedByRead(t *testing.T) {
 	for range 3 {
 		r.broadcast(1, acknowledged)
 	}
-	r.say(1, "n2", `"range":[7000001,7000003]`)
+	r.say(1, "n1", `"range":[7000001,7000003]`)
 	r.lists(2, "7000001,7000002,7000003")
 	r.wantEvents(fleet.Delivered, 3)
 	r.wantProblems("unrecognized")
@@ -216,9 +216,9 @@ func TestFaultsDropMessages(t *testing.T) {
 	} {
 		r := running(t)
 		r.Do(fault)
-		r.say(1, "n2", gossip)
+		r.say(1, "n1", gossip)
 		r.Do(fleet.Of(fleet.Heal))
-		r.say(1, "n3", gossip)
+		r.say(1, "n2", gossip)
 		r.wantGossip(2, 0)
 		r.wantGossip(3, 1)
 		if r.Report().Dropped != 1 {
@@ -230,7 +230,7 @@ func TestFaultsDropMessages(t *testing.T) {
 func TestMessagesWaitForADelayAPauseAndAStart(t *testing.T) {
 	r := running(t)
 	r.Do(fleet.Fault{Kind: fleet.Delay, Peers: []int{1}, By: quantity.Spread{Mean: time.Second}})
-	r.say(1, "n2", gossip)
+	r.say(1, "n1", gossip)
 	r.pass(time.Second - 1)
 	r.wantGossip(2, 0)
 	r.Advance(r.Deadline())
@@ -238,7 +238,7 @@ func TestMessagesWaitForADelayAPauseAndAStart(t *testing.T) {
 
 	r.read(r.nodes[1])
 	r.Do(fleet.Of(fleet.Pause, 2))
-	r.say(3, "n2", gossip)
+	r.say(3, "n1", gossip)
 	r.pass(time.Minute)
 	r.wantGossip(2, 1)
 	r.Do(fleet.Of(fleet.Resume, 2))
@@ -247,7 +247,7 @@ func TestMessagesWaitForADelayAPauseAndAStart(t *testing.T) {
 
 	r.Do(fleet.Of(fleet.Kill, 2))
 	r.Do(fleet.Of(fleet.Start, 2))
-	r.say(3, "n2", gossip)
+	r.say(3, "n1", gossip)
 	r.wantGossip(2, 2)
 	r.greet(2)
 	r.wantGossip(2, 3)
@@ -257,8 +257,8 @@ func TestMessagesWaitForADelayAPauseAndAStart(t *testing.T) {
 func TestAHeldNetworkDeliversOneMessageForEachStep(t *testing.T) {
 	r := running(t)
 	r.SetPace(fleet.Pace{Paused: true, Speed: 1})
-	r.say(1, "n2", gossip)
-	r.say(1, "n2", gossip)
+	r.say(1, "n1", gossip)
+	r.say(1, "n1", gossip)
 	for want := range 3 {
 		r.pass(time.Minute)
 		r.Poll()
@@ -281,15 +281,15 @@ func TestEachMistakeHasItsSentence(t *testing.T) {
 	writes := func(line string) func(*rig) { return func(r *rig) { r.Receive(1, Parse([]byte(line))) } }
 	large := func(r *rig) {
 		for range 5 {
-			r.say(1, "n2", `"a":"`+strings.Repeat("x", MaxLine/2)+`"`)
+			r.say(1, "n1", `"a":"`+strings.Repeat("x", MaxLine/2)+`"`)
 		}
 	}
 	for want, mistake := range map[string]func(*rig){
 		"not-json":      writes("\x1b[2Jhello\n"),
-		"not-a-message": writes(`{"Src":"n1","Dest":"n2","Body":{}}` + "\n"),
+		"not-a-message": writes(`{"Src":"n0","Dest":"n1","Body":{}}` + "\n"),
 		"no-line-break": writes(`{}`),
 		"endless-line":  writes(strings.Repeat("x", MaxLine+1)),
-		"unknown-src":   writes(`{"src":"me","dest":"n2","body":{}}` + "\n"),
+		"unknown-src":   writes(`{"src":"me","dest":"n1","body":{}}` + "\n"),
 		"no-request":    func(r *rig) { r.say(1, clientName, acknowledged) },
 		"wrong-type":    func(r *rig) { r.broadcast(1, `"type":"ok"`) },
 		"rejected":      func(r *rig) { r.broadcast(1, `"type":"error","code":10`) },
@@ -320,17 +320,17 @@ func TestEachMistakeHasItsSentence(t *testing.T) {
 		},
 		"not-reading": func(r *rig) {
 			r.full = true
-			r.say(1, "n2", gossip)
+			r.say(1, "n1", gossip)
 		},
 		"storm": func(r *rig) {
 			for range stormBurst + 10 {
-				r.say(1, "n2", gossip)
+				r.say(1, "n1", gossip)
 			}
 			r.wantGossip(2, stormBurst)
 		},
 		"fruitless": func(r *rig) {
 			for i := range maxFruitless {
-				r.say(1+i%3, "n2", gossip)
+				r.say(1+i%3, "n1", gossip)
 				r.pass(time.Second / stormRate / 2)
 			}
 		},
@@ -355,7 +355,7 @@ func TestAStormOnASlowMachineIsNotTakenForSilence(t *testing.T) {
 	r := running(t)
 	r.Poll()
 	for range swampedLines {
-		r.say(1, "n2", gossip)
+		r.say(1, "n1", gossip)
 	}
 	r.pass(answerWithin + 1)
 	r.Poll()
@@ -381,16 +381,16 @@ func TestTheEndOfInputTellsABufferFromSilence(t *testing.T) {
 }
 
 func FuzzALineNeverBreaksTheCluster(f *testing.F) {
-	f.Add(`{"src":"n1","dest":"c1","body":{"type":"read_ok","in_reply_to":8,"messages":[7000001,7000009,null]}}`)
-	f.Add(`{"src":"n1","dest":"n0","body":{"type":7,"msg_id":[]}}`)
-	f.Add(`{"src":"n1","dest":"n1","body":{"v":7000001e0}}`)
+	f.Add(`{"src":"n0","dest":"c1","body":{"type":"read_ok","in_reply_to":8,"messages":[7000001,7000009,null]}}`)
+	f.Add(`{"src":"n0","dest":"n-1","body":{"type":7,"msg_id":[]}}`)
+	f.Add(`{"src":"n0","dest":"n0","body":{"v":7000001e0}}`)
 	f.Fuzz(func(t *testing.T, line string) {
 		r := running(t)
 		r.broadcast(1, acknowledged)
 		r.Poll()
 		r.Receive(1, Parse([]byte(line+"\n")))
 		clear(r.input)
-		r.say(2, "n3", gossip)
+		r.say(2, "n2", gossip)
 		r.wantGossip(3, 1)
 	})
 }

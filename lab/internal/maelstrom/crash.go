@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"hearsay/lab/fleet"
@@ -54,8 +55,9 @@ func Traceback(p fleet.NodeProblem) (lines []string) {
 	if len(p.Stderr) == 1 && strings.Contains(p.Text, p.Stderr[0]) {
 		return nil
 	}
+	name := cmp.Or(p.Name, "n"+strconv.Itoa(p.Node)) // as release 0.5.0 named it
 	for _, line := range p.Stderr {
-		lines = append(lines, Name(p.Node)+" | "+quantity.Plain(line))
+		lines = append(lines, name+" | "+quantity.Plain(line))
 	}
 	return lines
 }

@@ -19,7 +19,7 @@ func TestACrashQuotesTheLineWithTheError(t *testing.T) {
 		if !strings.Contains(p.Text, "`"+want+"`") {
 			t.Errorf("%q does not quote %q", p.Text, want)
 		}
-		if got := strings.Join(Traceback(p), "\n"); strings.ReplaceAll(got, "n1 | ", "") != stderr {
+		if got := strings.Join(Traceback(p), "\n"); strings.ReplaceAll(got, "n0 | ", "") != stderr {
 			t.Errorf("the traceback is %q, want %q", got, stderr)
 		}
 	}

@@ -41,12 +41,13 @@ func (c *Cluster) complain(n *node, p problem) {
 	i := slices.IndexFunc(c.report.Problems, func(known fleet.NodeProblem) bool { return known.Node == n.Number && known.Kind == p.kind })
 	if i < 0 {
 		i = len(c.report.Problems)
-		c.report.Problems = append(c.report.Problems, fleet.NodeProblem{Node: n.Number, Kind: p.kind, Fails: !p.note})
+		c.report.Problems = append(c.report.Problems, fleet.NodeProblem{Node: n.Number, Name: n.Name, Kind: p.kind, Fails: !p.note})
 	}
 	known := &c.report.Problems[i]
 	known.Count++
 	if known.Run != n.Run {
 		known.Run = n.Run
+		known.At = c.Now()
 		known.Stderr = p.stderr
 		known.Text = p.of(n).Error()
 		c.emit(n, fleet.Event{Kind: Problem, Reason: known.Text})
@@ -137,7 +138,7 @@ func notReading() problem {
 }
 
 func unknownDest(dest string, nodes int) problem {
-	return problem{kind: "unknown-dest", text: fmt.Sprintf("sent a message to %s, which does not exist: dest is one of n1 to %s, or the client %s; the lab has no services such as lin-kv",
+	return problem{kind: "unknown-dest", text: fmt.Sprintf("sent a message to %s, which does not exist: dest is one of n0 to %s, or the client %s; the lab has no services such as lin-kv",
 		quote(dest), Name(nodes), clientName)}
 }
 

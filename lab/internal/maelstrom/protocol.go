@@ -7,14 +7,10 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // MaxLine bounds a node's line, in bytes. It holds all values four times over. A longer one ends the node.
 const MaxLine = 2 << 20
-
-// clientName is the src of the lab's requests.
-const clientName = "c1"
 
 // The types of the lab's requests.
 const (
@@ -33,18 +29,6 @@ const (
 // definite reports whether an error code promises that the request had no effect.
 func definite(code int) bool {
 	return slices.Contains([]int{1, 10, 11, 12, 14, 20, 21, 22, 30}, code)
-}
-
-// Name is a node's name in the protocol.
-func Name(number int) string { return "n" + strconv.Itoa(number) }
-
-// named returns the node of that name, or nil.
-func (c *Cluster) named(name string) *node {
-	number, _ := strconv.Atoi(strings.TrimPrefix(name, "n")) // 0 is no node
-	if number < 1 || number > len(c.nodes) || c.nodes[number-1].Name != name {
-		return nil
-	}
-	return c.nodes[number-1]
 }
 
 // labBody is the body of any message that the lab writes.

@@ -3,7 +3,7 @@ name: "Exercise 3: a partition"
 peers: 6
 topology: grid
 steps:
-  - partition: [[1, 2, 3], [4, 5, 6]]
+  - partition: [[n0, n1, n2], [n3, n4, n5]]
   - send: {count: 40, rate: 20/s}
   - sleep: 4s
   - heal: all

@@ -5,7 +5,7 @@ topology: grid
 steps:
   - send: {count: 20, rate: 20/s}
   - wait: {delivered: true, timeout: 10s}
-  - kill: [3, 6]
+  - kill: [n2, n5]
   - send: {count: 20, rate: 20/s}
   - sleep: 2s
   - start: dead

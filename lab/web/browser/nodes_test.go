@@ -29,7 +29,7 @@ func (p *page) showsText(id, text string) {
 	p.until(text, fmt.Sprintf(`document.getElementById(%q)?.innerText.includes(%q)`, id, text))
 }
 
-// stepThrough holds the network, broadcasts at n1, delivers its two messages, and opens the first.
+// stepThrough holds the network, broadcasts at n0, delivers its two messages, and opens the first.
 func (p *page) stepThrough() {
 	p.t.Helper()
 	p.drawn(6)
@@ -56,7 +56,7 @@ func (p *page) stepThrough() {
 	})`)
 	p.showsText("detail", "under way")
 	eval[bool](p, `document.querySelector(".packet.arrived").dispatchEvent(new Event("click"))`)
-	p.showsText("detail", "n1 to n2")
+	p.showsText("detail", "n0 to n1")
 	p.showsText("detail", `"type": "gossip", "values": [7000001]`)
 }
 
@@ -65,12 +65,12 @@ func TestNodesAreSteppedAndTheirTextStaysText(t *testing.T) {
 	p := startNodes(t, "Markup").open(desk)
 	p.stepThrough()
 	p.showsText("detail", markup)
-	p.showsText("problems", "n1 wrote a line that is no JSON object, `"+markup)
+	p.showsText("problems", "n0 wrote a line that is no JSON object, `"+markup)
 	p.click("#pause")
 	p.showsText("figure-last", "5/5")
 	p.showsText("problems", "likewise 5 other nodes") // from now on the button stays
 	p.click("#problems button")
-	p.showsText("stderr", "my neighbors are ['n2', 'n4']\n"+markup)
+	p.showsText("stderr", "my neighbors are ['n1', 'n3']\n"+markup)
 	p.click("#do-restart")
 	p.showsText("stderr", "started again")
 	p.until("without its value", `hearsay.store.grid.rows[0].held === "!hhhhh"`)

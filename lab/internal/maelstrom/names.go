@@ -1,0 +1,81 @@
+package maelstrom
+
+import (
+	"strconv"
+	"strings"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// The lab numbers nodes from 1, as it does peers. Maelstrom names them from n0.
+
+const (
+	// Client is the number of each client, for a Tap.
+	Client = -1
+	// firstService is the number of the first of serviceNames.
+	firstService = MaxNodes + 1
+)
+
+const (
+	seqKV = "seq-kv"
+	linKV = "lin-kv"
+	lwwKV = "lww-kv"
+)
+
+var serviceNames = []string{seqKV, linKV, lwwKV}
+
+// clientName is the src of the lab's requests, where one client serves all nodes.
+const clientName = "c1"
+
+// Name is what the protocol calls a node, a service or the client.
+func Name(number int) string {
+	switch {
+	case number == Client:
+		return clientName
+	case number >= firstService && number < firstService+len(serviceNames):
+		return serviceNames[number-firstService]
+	}
+	return "n" + strconv.Itoa(number-1)
+}
+
+// Number is that of the node with a name such as n0, or 0 if no node can have the name.
+func Number(name string) int {
+	index, err := strconv.Atoi(strings.TrimPrefix(name, "n"))
+	if err != nil || index < 0 || index >= MaxNodes || Name(index+1) != name {
+		return 0
+	}
+	return index + 1
+}
+
+// IsClient reports whether a name is one such as c1.
+func IsClient(name string) bool {
+	digits, found := strings.CutPrefix(name, "c")
+	return found && digits != "" && countDigits([]byte(digits)) == len(digits)
+}
+
+// named returns the node of that name, or nil.
+func (c *Cluster) named(name string) *node {
+	number := Number(name)
+	if number == 0 || number > len(c.nodes) {
+		return nil
+	}
+	return c.nodes[number-1]
+}
+
+// FaultText is a fault as people type it, with the nodes' names: partition n0,n1/n2.
+func FaultText(f fleet.Fault) string {
+	list := func(numbers []int) string { return quantity.Join(numbers, ",", Name) }
+	if f.Kind == fleet.Partition {
+		return string(f.Kind) + " " + quantity.Join(f.Groups, "/", list)
+	}
+	nodes := f.Peers
+	f.Peers = nil
+	if f.OfNetwork() && len(nodes) > maxListed {
+		return strings.TrimSpace(f.String()) + " at " + quantity.Count(len(nodes), "node")
+	}
+	return strings.TrimSpace(strings.TrimSpace(f.String()) + " " + list(nodes))
+}
+
+// maxListed is how many nodes of a network fault are named.
+const maxListed = 12
