@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/quickio"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
@@ -80,7 +81,8 @@ func (s *Server) serve(k socket) {
 	c.superseded, c.supersede = context.WithCancelCause(context.Background())
 	c.out.conn = k.Conn
 	c.out.counts = &s.counts.out
-	c.inbound.socket, c.out.writeNow = s.core.Socket(k.Conn)
+	c.inbound.socket = quickio.ReaderOf(k.Conn)
+	c.out.quick.Attach(k.Conn)
 	c.out.written.L = &c.out.mu
 	c.out.stalled = func() {
 		c.end(refuse(causeStalled, 0, "the client has not read its messages for %v", stallFor))

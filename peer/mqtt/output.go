@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/peer/internal/quickio"
 	"hearsay/peer/mqtt/internal/packet"
 )
 
@@ -23,10 +24,10 @@ var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // output gathers the packets for a client. Whoever calls flush writes them, unless another goroutine is doing that.
 type output struct {
-	conn     net.Conn
-	writeNow func([]byte) int // writes what conn takes without waiting
-	counts   *traffic
-	stalled  func() // is called when the client has not read for stallFor
+	conn    net.Conn
+	quick   quickio.Writer // writes what conn takes without waiting
+	counts  *traffic
+	stalled func() // is called when the client has not read for stallFor
 
 	mu      sync.Mutex
 	written sync.Cond
@@ -87,7 +88,7 @@ func (o *output) flushAside() {
 		return
 	}
 	b := o.pending
-	n := o.writeNow(*b)
+	n := o.quick.Write(*b)
 	o.counts.bytes.Add(uint64(n))
 	*b = slices.Delete(*b, 0, n)
 	if len(*b) == 0 {
@@ -138,7 +139,7 @@ func recycle(b *[]byte) {
 }
 
 func (o *output) writeAll(b []byte) bool {
-	if b = b[o.writeNow(b):]; len(b) == 0 {
+	if b = b[o.quick.Write(b):]; len(b) == 0 {
 		return true
 	}
 	defer func() { _ = o.conn.SetWriteDeadline(time.Time{}) }()

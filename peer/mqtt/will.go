@@ -215,7 +215,7 @@ func (s *Server) sendWill(ctx context.Context, r *wills.Record, began time.Durat
 	m := &r.Will
 	w := write{client: client, parent: parentIn(m.Headers)}
 	w.Post = node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Keep, Transient: m.Transient, TTL: m.TTL}
-	invalid := s.core.Outbox.Prepare((*outbox.Post)(&w.Post)) // it decides the lane
+	invalid := s.core.Sender.Prepare((*outbox.Post)(&w.Post)) // it decides the lane
 	addHeader(&w.Post, wills.MarkHeader, r.WillMark().String())
 	if before := last[laneOf(!w.Transient)]; before.Seq > 0 {
 		addHeader(&w.Post, headerAfter, before.ID())

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/node"
@@ -27,62 +28,14 @@ type write struct {
 
 // post publishes a message, and does not wait for copies.
 func (s *Server) post(ctx context.Context, w write) (node.Receipt, error) {
-	if err := s.core.Outbox.Prepare((*outbox.Post)(&w.Post)); err != nil {
-		return node.Receipt{}, err
-	}
-	if w.Keep {
-		return s.keep(ctx, w)
-	}
-	var r node.Receipt
-	var err error
-	if !w.alone || !s.core.Try(func(now time.Time) { r, err = s.enqueue(now, &w) }) {
-		r, err = s.enqueue(s.core.Now(), &w)
-		s.core.Wake()
-	}
-	if errors.Is(err, outbox.ErrBusy) { // Send waits for room
-		w.Async = true
-		return s.node.Send(node.InTrace(ctx, w.parent), w.Post)
-	}
-	return r, err
-}
-
-// keep is post for a value, which needs a turn of the loop.
-func (s *Server) keep(ctx context.Context, w write) (r node.Receipt, err error) {
-	if err := s.core.AwaitValues(ctx); err != nil {
-		return r, err
-	}
-	set := func(now time.Time) {
-		s.core.Publish() // so that the table has all that was accepted
-		r, err = s.enqueue(now, &w)
-	}
-	for {
-		if !w.alone || !s.core.Try(set) {
-			if err := s.core.Call(ctx, set); err != nil {
-				return r, err
-			}
-		}
-		if !errors.Is(err, outbox.ErrBusy) {
-			return r, err
-		}
-		if !sleep(ctx, outbox.RetryEvery) {
-			return r, context.Cause(ctx)
+	options := sending.Options{Parent: w.parent, TryTurn: w.alone, Date: w.date}
+	if client := w.client; client != "" && s.publishers != nil {
+		options.Accepted = func(r outbox.Receipt) {
+			s.publishers.Accepted(attempt.Publication{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, ClientID: client})
 		}
 	}
-}
-
-func (s *Server) enqueue(now time.Time, w *write) (_ node.Receipt, err error) {
-	s.core.Shared.Lock()
-	defer s.core.Shared.Unlock()
-	var r outbox.Receipt
-	if w.Keep {
-		r, err = s.core.Outbox.AcceptDated(now, (*outbox.Post)(&w.Post), w.parent, w.date)
-	} else {
-		r, err = s.core.Outbox.Accept(now, (*outbox.Post)(&w.Post), w.parent)
-	}
-	if err == nil && s.publishers != nil && w.client != "" {
-		s.publishers.Accepted(attempt.Publication{Origin: r.Origin, Seq: r.Seq, Transient: w.Transient, ClientID: w.client})
-	}
-	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: w.Transient}, err
+	r, err := s.core.Sender.Post(ctx, (*outbox.Post)(&w.Post), options)
+	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient}, err
 }
 
 // onLoop runs a function in a turn of the node's loop, with all that was accepted in the log. After the node's end it does nothing.
@@ -99,7 +52,7 @@ func (s *Server) atOnce(do func(now time.Time)) {
 
 func (s *Server) turn(do func(now time.Time)) func(time.Time) {
 	return func(now time.Time) {
-		s.core.Publish()
+		s.core.Sender.Publish()
 		do(now)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/peer/internal/doctor"
 	"hearsay/peer/internal/unanswered"
+	"hearsay/peer/node/internal/shell"
 )
 
 // sayAloneAfter is how long a peer is alone before it says so. Others on one LAN are found within a second.
@@ -26,7 +27,7 @@ func (n *Node) WaitForPeer(ctx context.Context) error {
 	for {
 		var links int
 		var found chan struct{}
-		if err := n.call(ctx, func(time.Time) { links, found = n.company.links, n.company.found }); err != nil {
+		if err := n.shell.Call(ctx, func(time.Time) { links, found = n.company.links, n.company.found }); err != nil {
 			return err
 		}
 		if links > 0 {
@@ -36,7 +37,7 @@ func (n *Node) WaitForPeer(ctx context.Context) error {
 		case <-found:
 		case <-ctx.Done():
 			return unanswered.Explain(ctx, n.whyNoLink)
-		case <-n.stop:
+		case <-n.shell.Done():
 			return ErrClosed
 		}
 	}
@@ -51,7 +52,7 @@ func (n *Node) linked() {
 		return
 	}
 	if len(c.said) > 0 {
-		n.log.Info("found another peer", "after", time.Since(c.since).Round(time.Millisecond))
+		n.shell.Log.Info("found another peer", "after", time.Since(c.since).Round(time.Millisecond))
 	}
 	n.presenceLinked(true)
 	close(c.found)
@@ -76,24 +77,22 @@ func (n *Node) alone(now time.Time) {
 // explainSoon looks at the evidence after sayAloneAfter, and again for as long as the peer has been alone since that time. The
 // log gets each cause once.
 func (n *Node) explainSoon(since time.Time) {
-	time.AfterFunc(sayAloneAfter, func() {
-		n.tell(func(time.Time) {
-			c := &n.company
-			if c.since != since {
-				return
+	n.shell.After(sayAloneAfter, func(time.Time) {
+		c := &n.company
+		if c.since != since {
+			return
+		}
+		for _, f := range n.whyAlone() {
+			if slices.Contains(c.said, f.Cause) {
+				continue
 			}
-			for _, f := range n.whyAlone() {
-				if slices.Contains(c.said, f.Cause) {
-					continue
-				}
-				c.said = append(c.said, f.Cause)
-				n.evidence.reach.saidMoved = n.evidence.reach.saidMoved || f.Cause == doctor.PortMoved
-				if !n.justLogged(f.Cause) {
-					n.logFinding(f)
-				}
+			c.said = append(c.said, f.Cause)
+			n.evidence.reach.saidMoved = n.evidence.reach.saidMoved || f.Cause == doctor.PortMoved
+			if !n.justLogged(f.Cause) {
+				n.logFinding(f)
 			}
-			n.explainSoon(since)
-		})
+		}
+		n.explainSoon(since)
 	})
 }
 
@@ -104,7 +103,7 @@ func (n *Node) justLogged(cause doctor.Cause) bool {
 	case doctor.OtherKey:
 		at = time.Unix(0, n.strangers.named.Load())
 	case doctor.OtherVersion:
-		at = n.warned[otherVersionText].began
+		at = n.shell.WarnedAt(otherVersionText)
 	}
-	return time.Since(at) <= complainEvery
+	return time.Since(at) <= shell.ComplainEvery
 }

@@ -42,7 +42,7 @@ func (n *Node) sendDatagram(data []byte, to netip.AddrPort) {
 		err = n.udp.Send(data)
 	}
 	if err != nil {
-		n.warn("announcement not sent; will go on trying", "err", err)
+		n.shell.Warn("announcement not sent; will go on trying", "err", err)
 	}
 	if s := &n.selfTest; !s.until.IsZero() && time.Now().After(s.until) {
 		s.until, s.failed = time.Time{}, true
@@ -50,7 +50,7 @@ func (n *Node) sendDatagram(data []byte, to netip.AddrPort) {
 		if len(n.cfg.Join) > 0 {
 			remedy = "relying on --join"
 		}
-		n.log.Warn("multicast does not work here: this peer did not hear its own announcement; "+remedy,
+		n.shell.Log.Warn("multicast does not work here: this peer did not hear its own announcement; "+remedy,
 			"cause", string(doctor.MulticastDeaf), "group", n.cfg.Group.String())
 	}
 }
@@ -66,7 +66,7 @@ func (n *Node) hear() {
 				return
 			}
 		case <-n.udp.Changes():
-			if !n.tell(n.mesh.Reannounce) {
+			if !n.shell.Tell(n.shell.Mesh.Reannounce) {
 				return
 			}
 			continue
@@ -77,23 +77,23 @@ func (n *Node) hear() {
 			continue
 		}
 		a, err := wire.ParseAnnouncement(line)
-		ok := n.tell(func(now time.Time) {
+		ok := n.shell.Tell(func(now time.Time) {
 			switch {
 			case err != nil:
 				n.selfTest.bad++
-				n.log.Debug("not an announcement", "from", d.From.String(), "err", err)
+				n.shell.Log.Debug("not an announcement", "from", d.From.String(), "err", err)
 				n.otherVersion(d.From, err)
 				return
-			case a.ID == n.id:
+			case a.ID == n.shell.ID:
 				if s := &n.selfTest; !s.until.IsZero() || s.failed {
 					s.until, s.failed = time.Time{}, false
-					n.log.Debug("multicast works: heard our own announcement")
+					n.shell.Log.Debug("multicast works: heard our own announcement")
 				}
 				// The core hears it too: it counts a stranger who claims our ID.
 			}
 			n.selfTest.heard++
 			n.noteCaller(&a)
-			n.mesh.Heard(now, d.From, &a)
+			n.shell.Mesh.Heard(now, d.From, &a)
 		})
 		if !ok {
 			return
@@ -107,6 +107,6 @@ const otherVersionText = "a peer here speaks another version of the protocol; me
 func (n *Node) otherVersion(from netip.AddrPort, err error) {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Reason == wire.ReasonVersion {
 		n.noteOtherVersion(from, e)
-		n.warn(otherVersionText, "cause", string(doctor.OtherVersion), "addr", from.Addr().String(), "err", err)
+		n.shell.Warn(otherVersionText, "cause", string(doctor.OtherVersion), "addr", from.Addr().String(), "err", err)
 	}
 }

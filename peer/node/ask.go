@@ -95,7 +95,7 @@ func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
 	if !bounded {
 		end = now.Add(cmp.Or(p.TTL, DefaultAskFor))
 	}
-	deadline := n.clock.now().Add(min(end.Sub(now), cmp.Or(p.TTL, MaxAskFor)))
+	deadline := n.shell.Now().Add(min(end.Sub(now), cmp.Or(p.TTL, MaxAskFor)))
 	if n.asks.open.Add(1) > MaxAsks {
 		n.asks.open.Add(-1)
 		n.asks.refused.Add(1)
@@ -125,15 +125,16 @@ func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 	try := func(now time.Time) {
 		left := deadline.Sub(now)
 		late = left < time.Millisecond || a.ctx.Err() != nil
-		if !late && !n.leaving {
+		if !late && !n.shell.Leaving() {
 			request := p.asRequest(topic, left.Truncate(time.Millisecond))
-			a.Request, _ = n.outgoing.acceptOwn(request, parentOf(a.ctx), true) // a busy lane is tried again
+			accepted, _ := n.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // a busy lane is tried again
+			a.Request = receiptOf(accepted)
 		}
 	}
 	a.sub = n.begin(readers.Options{Own: true, Filters: []wire.Filter{filter, notices}}, func(_ *Subscription, now time.Time) { try(now) })
 	for a.Request.Seq == 0 && !late {
 		time.Sleep(outbox.RetryEvery)
-		if err := n.call(context.Background(), try); err != nil {
+		if err := n.shell.Call(context.Background(), try); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sending"
 )
 
 // Unsynced is the value of Post.Copies and Config.Copies for a message that is acknowledged as soon as the node has it, and
@@ -56,7 +57,7 @@ func (e *CopiesError) remedy() string {
 }
 
 // Copies is what Await waits for if a message does not choose: [Unsynced], or 1 to 3.
-func (n *Node) Copies() int { return n.outgoing.Copies(0) }
+func (n *Node) Copies() int { return n.sender.Copies() }
 
 // sendWaits reports whether Send calls Await.
 func (n *Node) sendWaits(p *Post) bool { return !p.Async && cmp.Or(p.Copies, n.cfg.Copies) > 0 }
@@ -70,10 +71,7 @@ func (n *Node) sendWaits(p *Post) bool { return !p.Async && cmp.Or(p.Copies, n.c
 // It waits for neighbors for five seconds, and for up to a minute while they are working off a backlog, as behind a slow line.
 // The error is a *CopiesError, or one of those of [Node.SyncMessages].
 func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
-	q := &n.outgoing
-	q.mu.Lock()
-	request, err := q.Request(inOutbox(receipts))
-	q.mu.Unlock()
+	request, err := n.sender.Request(inOutbox(receipts))
 	if request == nil {
 		return err
 	}
@@ -82,52 +80,31 @@ func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 			return err
 		}
 	}
-	w := &copiesWaiter{node: n, ctx: ctx, want: request.Copies, done: make(answer, 1)}
-	n.tell(func(now time.Time) { q.Await(now, request, w) })
-	for ended := ctx.Done(); ; ended = nil {
-		select {
-		case err := <-w.done:
-			return err
-		case <-n.stop:
-			if len(w.done) == 0 {
-				return ErrClosed
-			}
-		case <-ended:
-			n.tell(func(time.Time) { request.Expire() })
-		}
-	}
+	want := request.Copies
+	return n.sender.Await(ctx, request, func(err error) error { return n.explainCopies(ctx, want, err) })
 }
 
-// copiesWaiter is a call of Await that the loop answers.
-type copiesWaiter struct {
-	node *Node
-	ctx  context.Context
-	want int
-	done answer
-}
-
-func (w *copiesWaiter) Answer(err error) {
-	n := w.node
+// explainCopies turns the outbox's answer to a call of Await into that call's error, and counts it. It runs on the loop.
+func (n *Node) explainCopies(ctx context.Context, want int, err error) error {
 	short, isShort := errors.AsType[*outbox.Shortfall](err)
 	if !isShort {
-		if err == nil && w.want >= n.shortfalls.last.Want {
+		if err == nil && want >= n.shortfalls.last.Want {
 			n.shortfalls.at = time.Time{}
 		}
-		if err != nil && w.ctx.Err() != nil {
-			err = context.Cause(w.ctx)
+		if err != nil && ctx.Err() != nil {
+			err = context.Cause(ctx)
 		}
-		w.done <- withRemedy(err)
-		return
+		return sending.WithRemedy(err)
 	}
-	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: n.Saves(), cause: context.Cause(w.ctx), obstacle: n.obstacle()}
+	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: n.Saves(), cause: context.Cause(ctx), obstacle: n.obstacle()}
 	if e.cause == nil && short.Disk != nil {
-		e.cause = notSaved(short.Disk)
+		e.cause = sending.NotSaved(short.Disk)
 	}
-	if !errors.Is(w.ctx.Err(), context.Canceled) && !n.cfg.SendOnly && !n.cfg.ShortLived { // a visitor has only its caller to tell
-		n.shortfalls.add(e, n.clock.now())
-		n.warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
+	if !errors.Is(ctx.Err(), context.Canceled) && !n.cfg.SendOnly && !n.cfg.ShortLived { // a visitor has only its caller to tell
+		n.shortfalls.add(e, n.shell.Now())
+		n.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
 	}
-	w.done <- &e
+	return &e
 }
 
 // shortfalls is the loop's account of senders that have got too few copies.
@@ -152,4 +129,11 @@ func (s *shortfalls) addTo(status *Status, now time.Time) {
 		text := fmt.Sprintf("a sender's message has got %d of %d copies, and is not acknowledged", s.last.Have, s.last.Want)
 		status.Warnings = append(status.Warnings, Warning{Cause: "too-few-copies", Text: text, Remedy: s.last.remedy()})
 	}
+}
+
+// Flush returns once a long-running peer has every message that this node has accepted so far. That is another peer that has
+// run for a second and is not about to stop. The error is the context's, or ErrClosed; the messages may arrive all the same.
+// Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
+func (n *Node) Flush(ctx context.Context) error {
+	return n.sender.Flush(ctx, n.whyNoLink)
 }

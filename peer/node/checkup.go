@@ -64,7 +64,7 @@ func (n *Node) finish(id wire.Conn) {
 
 // reply dials the doctor back, tells it the result, and hangs up.
 func (n *Node) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
-	status := n.mesh.Status(n.clock.now())
+	status := n.shell.Mesh.Status(n.shell.Now())
 	r := doctor.Reply{Dialled: back, Reason: wire.ReasonBusy, Heard: slices.Contains(n.checkups.heard, caller)}
 	for _, l := range status.Links {
 		r.Neighbors = append(r.Neighbors, wire.Candidate{ID: l.ID, Name: l.Name, Addr: l.Addr})
@@ -82,9 +82,9 @@ func (n *Node) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
 	n.checkups.running++
 	self := status.Self
 	hello := wire.Hello{Version: wire.Version, ID: self.ID, Name: self.Name, Port: self.Port, Slots: self.Slots, Purpose: wire.PurposeProbe}
-	n.wg.Go(func() {
+	n.shell.Go(func() {
 		r.Answered, r.Reason = n.dialBack(back, hello)
-		n.tell(func(time.Time) {
+		n.shell.Tell(func(time.Time) {
 			n.checkups.running--
 			send()
 		})
@@ -93,7 +93,7 @@ func (n *Node) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
 
 // dialBack says hello at addr. It returns who answered, or why TCP did not connect.
 func (n *Node) dialBack(addr netip.AddrPort, hello wire.Hello) (wire.ID, wire.Reason) {
-	ctx, cancel := context.WithTimeout(n.life, doctor.DialBackFor)
+	ctx, cancel := context.WithTimeout(n.dials, doctor.DialBackFor)
 	defer cancel()
 	raw, err := n.network.Dial(ctx, addr)
 	if err != nil {

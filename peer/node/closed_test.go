@@ -115,18 +115,6 @@ func TestBadID(t *testing.T) {
 	}
 }
 
-// Messages grow old while the machine sleeps, though the clock of the package time stands still then.
-func TestSleepingMachine(t *testing.T) {
-	c := newClock()
-	begun := c.now()
-	c.asleep = func() time.Duration { return c.before + 8*time.Hour }
-	c.drift = -8 * time.Hour // as if the wall clock had gone on
-	c.check()
-	if passed := c.now().Sub(begun).Round(time.Hour); passed != 8*time.Hour {
-		t.Errorf("after eight hours of sleep, %v have passed", passed)
-	}
-}
-
 // A peer that keeps messages for a second only still keeps its links.
 func TestShortRetention(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -29,7 +29,7 @@ type collector struct {
 // noteEvicted asks for a collection if enough has left the log since the last.
 func (n *Node) noteEvicted() {
 	c := &n.collector
-	evicted := n.mesh.Log().Evicted()
+	evicted := n.shell.Mesh.Log().Evicted()
 	if n.store != nil {
 		evicted += n.store.pages * pageGarbage
 	}
@@ -49,7 +49,7 @@ func (n *Node) collect() {
 	for {
 		select {
 		case <-n.collector.requests:
-		case <-n.stop:
+		case <-n.shell.Done():
 			return
 		}
 		metrics.Read(samples)
@@ -63,5 +63,5 @@ func (n *Node) collect() {
 
 // useHugePages spares a burst the page faults of a log that grows.
 func (n *Node) useHugePages() {
-	n.mesh.Log().OnBurst(func(buf []byte) { n.grower.Prepare(n.clock.now(), buf) })
+	n.shell.Mesh.Log().OnBurst(func(buf []byte) { n.grower.Prepare(n.shell.Now(), buf) })
 }

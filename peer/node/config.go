@@ -12,6 +12,7 @@ import (
 	"hearsay/peer/discovery"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
+	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
 )
 
@@ -235,4 +236,13 @@ func orDefault[T comparable](v, def T) T {
 		return def
 	}
 	return v
+}
+
+// outbox is the outbox's share of a config with its defaults.
+func (c *Config) outbox(keys outbox.Keys) outbox.Config {
+	transient, _ := parseFilters(c.TransientTopics) // withDefaults has checked them
+	return outbox.Config{
+		Name: c.Name, Keys: keys, TransientTopics: transient, Copies: c.Copies, Visitor: c.SendOnly || c.ShortLived,
+		LogBytes: [outbox.Lanes]int{c.RetainBytes, c.RetainBytes / mesh.TransientShare},
+	}
 }

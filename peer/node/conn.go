@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/loop"
+	"hearsay/peer/internal/quickio"
 	"hearsay/peer/keys"
 	"hearsay/peer/wire"
 )
@@ -67,7 +69,7 @@ type conn struct {
 	name    string   // the neighbor's
 	checkup *checkup // nil unless `peer doctor` asks
 	gate    gate     // nil unless a lab waits for the first frame
-	quick   quickWriter
+	quick   quickio.Writer
 	joined  []byte // the outbox in one piece, for quick
 
 	// handedOver counts reads on their way to the loop. A later one must not overtake them by quickTurn.
@@ -84,7 +86,7 @@ type conn struct {
 
 func newConn(id wire.Conn, c net.Conn) *conn {
 	made := &conn{id: id, net: c, wake: make(chan struct{}, 1), done: make(chan struct{})}
-	made.quick.attach(c)
+	made.quick.Attach(c)
 	return made
 }
 
@@ -144,7 +146,7 @@ func (c *conn) writeQuickly() bool {
 	for _, b := range c.outbox.slices {
 		c.joined = append(c.joined, b...)
 	}
-	c.outbox.drop(c.quick.write(c.joined))
+	c.outbox.drop(c.quick.Write(c.joined))
 	return c.outbox.bytes == 0
 }
 
@@ -211,18 +213,18 @@ func (c *conn) part() {
 // read is the reader: it hands over what comes, one chunk for each read, and ends with one that says why.
 // Handing over blocks while the loop is behind, which holds the far side back by TCP's own means. It stops
 // early when the node does.
-func (c *conn) read(quickTurn func(*input) bool, brake *disk.Brake, inbox chan<- *input, clock *clock, stop <-chan struct{}) {
+func (c *conn) read(quickTurn func(*input) bool, brake *disk.Brake, inbox chan<- *input, clock *loop.Clock, stop <-chan struct{}) {
 	defer close(c.done)
 	defer c.net.Close()
 	pool, late := &little, 0
-	from := readerOf(c.net)
+	from := quickio.ReaderOf(c.net)
 	for {
 		if pool == &much {
 			brake.Wait()
 		}
 		b := pool.Get().(*input)
 		n, err := from.Read(b.buf[headroom:])
-		b.conn, b.at, b.n = c, clock.now(), n
+		b.conn, b.at, b.n = c, clock.Now(), n
 		if pool = &little; n >= readLittle/2 {
 			pool = &much
 		}

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 	"hearsay/peer/plumtree"
 )
@@ -14,7 +15,7 @@ import (
 var (
 	// ErrNotSaved is for a message that is not known to be on the disk. It comes with the cause. From Sync and SyncMessages it
 	// means that the message may be delivered all the same; from Send and PublishOnce that it was not accepted.
-	ErrNotSaved = errors.New("not saved to the disk")
+	ErrNotSaved = sending.ErrNotSaved
 
 	errNoData = errors.New("this node saves nothing: give it a folder in Config.Data")
 )
@@ -34,7 +35,7 @@ type dataFolder struct {
 	pages   uint64
 
 	evicted   uint64        // Outbox.Skipped, when that was last reported
-	noRoom    uint64        // Node.noRoom, at that time
+	noRoom    uint64        // Shell.NoRoom, at that time
 	wallAhead time.Duration // as the writer was told
 	valuesDue time.Time     // when the files of values get the next changes; zero if that is not planned
 }
@@ -46,17 +47,15 @@ func (n *Node) Saves() bool { return n.store != nil }
 func (n *Node) runWriter() {
 	defer n.store.folder.Close()
 	defer n.store.fetcher.Close()
-	drain := func() bool {
-		n.after.Lock()
-		defer n.after.Unlock()
-		return n.outgoing.Save()
+	drain := func() (more bool) {
+		n.shell.AfterEnd(func() { more = n.sender.Unsaved().Save() })
+		return more
 	}
-	drainValues := func() bool {
-		n.after.Lock()
-		defer n.after.Unlock()
-		return n.saveValues(true)
+	drainValues := func() (more bool) {
+		n.shell.AfterEnd(func() { more = n.saveValues(true) })
+		return more
 	}
-	n.store.writer.Run(n.stop, drain, drainValues, ErrClosed)
+	n.store.writer.Run(n.shell.Done(), drain, drainValues, ErrClosed)
 }
 
 // unsavedAtClose says why the last sync failed.
@@ -64,14 +63,14 @@ func (n *Node) unsavedAtClose() error {
 	if n.store == nil || n.store.writer.Err() == nil {
 		return nil
 	}
-	return notSaved(n.store.writer.Err())
+	return sending.NotSaved(n.store.writer.Err())
 }
 
 // whyUnsaved is what the log says of messages that were evicted before they were saved.
 func (n *Node) whyUnsaved() string {
 	s := n.store
 	before := s.noRoom
-	s.noRoom = n.noRoom()
+	s.noRoom = n.shell.NoRoom()
 	if s.noRoom > before {
 		return "old messages came late, and this peer has not saved them, since the log had no room for them beside newer ones: raise --retain-bytes"
 	}
@@ -84,14 +83,14 @@ func (n *Node) save() {
 	if s == nil {
 		return
 	}
-	n.outgoing.Save()
+	n.sender.Unsaved().Save()
 	n.setBrake()
 	n.saveValues(false)
-	if n.outgoing.Skipped() > s.evicted {
-		s.evicted = n.outgoing.Skipped()
-		n.warn(n.whyUnsaved(), "messages", s.evicted)
+	if n.sender.Unsaved().Skipped() > s.evicted {
+		s.evicted = n.sender.Unsaved().Skipped()
+		n.shell.Warn(n.whyUnsaved(), "messages", s.evicted)
 	}
-	if ahead := n.clock.wallAhead(); ahead != s.wallAhead {
+	if ahead := n.shell.Clock.WallAhead(); ahead != s.wallAhead {
 		s.wallAhead = ahead
 		s.writer.FollowClock(ahead)
 	}
@@ -106,12 +105,9 @@ func (n *Node) traceSyncs(events []plumtree.Event) {
 		return
 	}
 	for i := range events {
-		if e := &events[i]; e.Kind == plumtree.Published && e.Origin == n.mesh.Self() {
-			later := n.mesh.Next() - 1 - e.Seq
-			n.store.writer.Trace(e, n.mesh.Published()-later)
+		if e := &events[i]; e.Kind == plumtree.Published && e.Origin == n.shell.Mesh.Self() {
+			later := n.shell.Mesh.Next() - 1 - e.Seq
+			n.store.writer.Trace(e, n.shell.Mesh.Published()-later)
 		}
 	}
 }
-
-// wallAhead is how far the wall clock has been set forward since the start, as of the last check.
-func (c *clock) wallAhead() time.Duration { return c.drift - time.Duration(c.slept.Load()) }

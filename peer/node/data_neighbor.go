@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
 )
 
@@ -18,14 +19,12 @@ func (n *Node) compareWindow(e *overlay.Effect) {
 		return
 	}
 	conn, name := e.Conn, e.Link.Name
-	time.AfterFunc(windowToldWithin, func() {
-		n.tell(func(time.Time) {
-			switch w, less := n.mesh.KeepsMuchLess(conn); {
-			case less && w.Told:
-				n.warn(keepsLessText, "peer", name, "retain", days(w.Retain), "retain_bytes", w.Bytes)
-			case less:
-				n.warn(keepsLessText, "peer", name, "retain", "unknown: it is of an earlier release")
-			}
-		})
+	n.shell.After(windowToldWithin, func(time.Time) {
+		switch w, less := n.shell.Mesh.KeepsMuchLess(conn); {
+		case less && w.Told:
+			n.shell.Warn(keepsLessText, "peer", name, "retain", shell.Days(w.Retain), "retain_bytes", w.Bytes)
+		case less:
+			n.shell.Warn(keepsLessText, "peer", name, "retain", "unknown: it is of an earlier release")
+		}
 	})
 }

@@ -15,7 +15,7 @@ const brakeShare = 16
 
 // fetch ends a turn: it has the pages read that cursors have asked for.
 func (n *Node) fetch() {
-	for _, f := range n.mesh.Log().Fetches() {
+	for _, f := range n.shell.Mesh.Log().Fetches() {
 		n.store.fetcher.Add(f)
 	}
 }
@@ -25,7 +25,7 @@ func (n *Node) onFetched(f *journal.Fetch) {
 	n.store.mu.Lock()
 	n.store.fetched = append(n.store.fetched, f)
 	n.store.mu.Unlock()
-	n.outgoing.signal()
+	n.shell.Wake()
 }
 
 // takeStored begins a turn: it gives the core what has come from the files.
@@ -40,11 +40,11 @@ func (n *Node) takeStored(now time.Time) {
 		return
 	}
 	s.catalog = c
-	n.mesh.Stored(now, c)
+	n.shell.Mesh.Stored(now, c)
 	n.evidence.retention.nextLook = 0
 	if w := s.writer.Status(); w.DamagedBytes+int64(w.MissingSegments) > s.damaged {
 		s.damaged = w.DamagedBytes + int64(w.MissingSegments)
-		n.warn("the data folder is damaged: the intact messages stay, and neighbors are asked for the rest. Readers wait for that, up to ten minutes if the neighbors are away; "+
+		n.shell.Warn("the data folder is damaged: the intact messages stay, and neighbors are asked for the rest. Readers wait for that, up to ten minutes if the neighbors are away; "+
 			"check the disk (`peer data check` has details)", "folder", n.cfg.Data, "damaged_bytes", w.DamagedBytes, "missing_segments", w.MissingSegments)
 	}
 }
@@ -60,7 +60,7 @@ func (n *Node) takeFetched() bool {
 		if !f.Idle() {
 			s.pages++
 		}
-		if bad := n.mesh.Log().Fetched(f); bad != nil {
+		if bad := n.shell.Mesh.Log().Fetched(f); bad != nil {
 			s.writer.Recheck(bad)
 		}
 	}
@@ -73,7 +73,7 @@ func (n *Node) fetchAfterClose() bool {
 		return false
 	}
 	n.store.fetcher.Close()
-	for _, f := range n.mesh.Log().Fetches() {
+	for _, f := range n.shell.Mesh.Log().Fetches() {
 		if !f.Idle() {
 			n.store.fetcher.Run(f)
 			n.onFetched(f)
@@ -83,7 +83,7 @@ func (n *Node) fetchAfterClose() bool {
 }
 
 func (n *Node) setBrake() {
-	if n.outgoing.Unsaved() <= n.cfg.RetainBytes/brakeShare {
+	if n.sender.Unsaved().Unsaved() <= n.cfg.RetainBytes/brakeShare {
 		n.brake.Set(false, 0)
 		return
 	}
@@ -100,9 +100,9 @@ func (n *Node) addEarlierStored(ctx context.Context, list []Message, m *Message,
 			if f != nil {
 				n.onFetched(f) // so that damage is looked into
 			}
-			more, f = n.mesh.Log().EarlierStored(m, filter, f)
+			more, f = n.shell.Mesh.Log().EarlierStored(m, filter, f)
 		}
-		if err := n.call(ctx, step); err != nil {
+		if err := n.shell.Call(ctx, step); err != nil {
 			return nil, err
 		}
 		list = append(list, more...)

@@ -90,7 +90,7 @@ func (l *pagedLAN) wantNumbers(sub *Subscription, first, last, step int) {
 func (l *pagedLAN) wantLittleInMemory(n *testNode) {
 	l.t.Helper()
 	var bytes int
-	must(l.t, n.call(l.t.Context(), func(time.Time) { bytes = n.mesh.Log().Bytes }))
+	must(l.t, n.call(l.t.Context(), func(time.Time) { bytes = n.shell.Mesh.Log().Bytes }))
 	if s := n.mustStatus(); bytes > tailBytes+1<<20 || s.Messages.Retained != pagedCount || s.Disk.Skipped > 0 {
 		l.t.Errorf("%d bytes are in memory, %d messages are kept, and %d were not saved", bytes, s.Messages.Retained, s.Disk.Skipped)
 	}
@@ -106,7 +106,7 @@ func TestReadersGetTheFilesByTimeAndTopic(t *testing.T) {
 		if unread := n.mustStatus().Messages.Unread; unread != pagedCount {
 			l.t.Errorf("%d are unread", unread)
 		}
-		origin := n.mesh.Self()
+		origin := n.shell.Mesh.Self()
 		for range 2 {
 			l.wantLittleInMemory(n)
 			l.wantRead(n, ListenOptions{History: true, Topics: []string{"rare"}}, 100, pagedCount, 100)

@@ -10,6 +10,7 @@ import (
 	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
 	"hearsay/peer/journal"
+	"hearsay/peer/node/internal/shell"
 )
 
 const (
@@ -37,7 +38,7 @@ func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 		return nil, &ConfigError{"Data", err}
 	}
 	if !folder.Locked() {
-		n.log.Warn("the file system of the data folder has no locks; make sure that no other peer uses it", "folder", n.cfg.Data)
+		n.shell.Log.Warn("the file system of the data folder has no locks; make sure that no other peer uses it", "folder", n.cfg.Data)
 	}
 	var files segment.Disk = folder
 	if n.cfg.wrapDisk != nil {
@@ -51,7 +52,7 @@ func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 	cfg := segment.LogConfig{
 		Retain: n.cfg.Retain, Bytes: cmp.Or(n.cfg.RetainBytes64, allowance.Most()), Indexes: folder.Sub(segment.IndexFolder), Keys: outbox.KeyLimits(),
 	}
-	saver, err = segment.OpenLog(progress, cfg, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
+	saver, err = segment.OpenLog(progress, cfg, n.shell.Now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
 		r.saved.Add(record)
 		r.note(record)
 		if !record.Note {
@@ -76,7 +77,7 @@ func (n *Node) readData(keys *outbox.Keys) (*restoring, error) {
 	progress.ended = true
 	r.found = saver.Found()
 	r.saved.Damaged = r.found.NewDamage
-	n.store = &dataFolder{folder: folder, writer: disk.NewWriter(saver, n.cfg.RetainBytes, n.clock.now, n.outgoing.signal, n.log)}
+	n.store = &dataFolder{folder: folder, writer: disk.NewWriter(saver, n.cfg.RetainBytes, n.shell.Now, n.shell.Wake, n.shell.Log)}
 	n.store.writer.SaveValues(values)
 	n.store.most = cfg.Bytes
 	n.store.fetcher = disk.NewFetcher(files, cfg.Indexes, n.onFetched)
@@ -131,7 +132,7 @@ func (p *restoreProgress) report(percent int) {
 	}
 	if time.Since(p.logged) >= progressEvery {
 		p.logged = time.Now()
-		p.node.log.Info("restoring saved messages", "percent_read", percent, "messages", p.messages)
+		p.node.shell.Log.Info("restoring saved messages", "percent_read", percent, "messages", p.messages)
 	}
 }
 
@@ -140,20 +141,20 @@ func (n *Node) restore(now time.Time, r *restoring) {
 	if r == nil {
 		return
 	}
-	restored := n.mesh.Restore(now, &r.saved)
+	restored := n.shell.Mesh.Restore(now, &r.saved)
 	s := n.store
 	s.found.Restored = uint64(restored.Messages)
 	n.logDamage(&r.found)
 	n.logClock(&r.found)
 	n.logValues(now, r)
-	if bytes, limit := n.mesh.Log().Size(); bytes > limit+limit/2 {
-		n.log.Info("the oldest saved messages do not fit into --retain-bytes, and are deleted in a minute", "bytes", bytes, "limit", limit)
+	if bytes, limit := n.shell.Mesh.Log().Size(); bytes > limit+limit/2 {
+		n.shell.Log.Info("the oldest saved messages do not fit into --retain-bytes, and are deleted in a minute", "bytes", bytes, "limit", limit)
 	}
 	if restored.Forgotten > 0 {
-		n.log.Warn("the data folder has more publishers than a peer can know, so the messages of the oldest are left out; send through fewer, long-running peers", "messages", restored.Forgotten)
+		n.shell.Log.Warn("the data folder has more publishers than a peer can know, so the messages of the oldest are left out; send through fewer, long-running peers", "messages", restored.Forgotten)
 	}
 	took := time.Since(r.began).Round(time.Millisecond)
-	n.log.Info("saving messages", "folder", n.cfg.Data, "restored", restored.Messages, "expired", restored.Expired, "took", took)
+	n.shell.Log.Info("saving messages", "folder", n.cfg.Data, "restored", restored.Messages, "expired", restored.Expired, "took", took)
 }
 
 func (n *Node) logDamage(found *segment.Found) {
@@ -164,32 +165,24 @@ func (n *Node) logDamage(found *segment.Found) {
 		torn = found.Segments[count-1].Torn
 	}
 	if torn > 0 {
-		n.log.Info("the last run ended within a write, which was not acknowledged and is skipped", "bytes", torn)
+		n.shell.Log.Info("the last run ended within a write, which was not acknowledged and is skipped", "bytes", torn)
 	}
 	if status.DamagedBytes == 0 && status.MissingSegments == 0 {
 		return
 	}
 	details := []any{"folder", n.cfg.Data, "damaged_bytes", status.DamagedBytes, "missing_segments", status.MissingSegments}
 	if found.NewDamage {
-		n.log.Warn("the data folder is damaged: the intact messages are restored, and neighbors are asked for the rest, whose ids (--id) are lost; check the disk (`peer data check` has details)", details...)
+		n.shell.Log.Warn("the data folder is damaged: the intact messages are restored, and neighbors are asked for the rest, whose ids (--id) are lost; check the disk (`peer data check` has details)", details...)
 	} else {
-		n.log.Info("the data folder has damage that an earlier run found; it goes when its messages expire", details...)
+		n.shell.Log.Info("the data folder has damage that an earlier run found; it goes when its messages expire", details...)
 	}
 }
 
 func (n *Node) logClock(found *segment.Found) {
 	if found.ClockBehind > time.Minute {
-		n.log.Warn("this machine's clock is behind the time of the saved messages, so the time that it was off does not count toward their age; check the clock", "behind", days(found.ClockBehind))
+		n.shell.Log.Warn("this machine's clock is behind the time of the saved messages, so the time that it was off does not count toward their age; check the clock", "behind", shell.Days(found.ClockBehind))
 	}
 	if found.ClockAhead > 0 {
-		n.log.Warn("this machine's clock is far ahead of the saved messages, so they count as expired; their files stay for now. If the clock is wrong, set it and start again", "ahead", days(found.ClockAhead))
+		n.shell.Log.Warn("this machine's clock is far ahead of the saved messages, so they count as expired; their files stay for now. If the clock is wrong, set it and start again", "ahead", shell.Days(found.ClockAhead))
 	}
-}
-
-// days writes a long duration in days.
-func days(d time.Duration) string {
-	if d < 48*time.Hour {
-		return d.Round(time.Second).String()
-	}
-	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }

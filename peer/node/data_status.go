@@ -49,8 +49,8 @@ func (n *Node) addDisk(status *Status) {
 	d.DamagedBytes += w.DamagedBytes
 	d.MissingSegments += w.MissingSegments
 	d.Unsynced = w.Unsynced
-	d.BacklogBytes = int64(n.outgoing.Backlog())
-	d.Skipped = n.outgoing.Skipped()
+	d.BacklogBytes = int64(n.sender.Unsaved().Backlog())
+	d.Skipped = n.sender.Unsaved().Skipped()
 	status.Disk = &d
 	n.addValueFiles(status)
 	if d.Failing {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"hearsay/internal/outbox"
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/sending"
 )
 
 // Sync returns once every message that this node has accepted is on its disk, and would survive a power cut. So are those
@@ -22,7 +22,7 @@ func (n *Node) Sync(ctx context.Context) error {
 	if n.store == nil {
 		return errNoData
 	}
-	err := n.awaitSync(ctx, []outbox.Span{{First: 1, Last: n.outgoing.accepted()}})
+	err := n.awaitSync(ctx, n.sender.All())
 	if errors.Is(err, outbox.ErrEvicted) {
 		return fmt.Errorf("%w; Sync speaks for all messages since the start, so ask SyncMessages about later ones, or restart the node", err)
 	}
@@ -35,7 +35,7 @@ func (n *Node) SyncMessages(ctx context.Context, receipts ...Receipt) error {
 	if n.store == nil {
 		return errNoData
 	}
-	messages, err := n.outgoing.spansOf(receipts)
+	messages, err := n.sender.Spans(inOutbox(receipts))
 	if err != nil || len(messages) == 0 && len(receipts) > 0 {
 		return err
 	}
@@ -47,38 +47,5 @@ func (n *Node) awaitSync(ctx context.Context, messages []outbox.Span) error {
 	if err == nil || errors.Is(err, ErrClosed) || err == context.Cause(ctx) {
 		return err
 	}
-	return notSaved(err)
-}
-
-func notSaved(cause error) error {
-	if errors.Is(cause, outbox.ErrEvicted) {
-		return fmt.Errorf("%w: %w", ErrNotSaved, cause)
-	}
-	return fmt.Errorf("%w: %w; %s", ErrNotSaved, cause, disk.Remedy(cause))
-}
-
-// accepted is how many messages have been queued since the start.
-func (q *outgoing) accepted() uint64 {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.Accepted()
-}
-
-// spansOf finds the messages of receipts among those that have been queued.
-func (q *outgoing) spansOf(receipts []Receipt) ([]outbox.Span, error) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	messages, err := q.Spans(inOutbox(receipts))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNotSaved, err)
-	}
-	return messages, nil
-}
-
-// withRemedy turns the outbox's word for a failing disk into ErrNotSaved.
-func withRemedy(err error) error {
-	if failure, ok := errors.AsType[*outbox.DiskError](err); ok {
-		return notSaved(failure.Err)
-	}
-	return err
+	return sending.NotSaved(err)
 }

@@ -10,11 +10,12 @@ import (
 	"hearsay/peer/internal/disk"
 	"hearsay/peer/internal/valuefile"
 	"hearsay/peer/journal"
+	"hearsay/peer/node/internal/shell"
 )
 
 // readValues reads the files of values of a data folder, whose log has the given saver.
 func (n *Node) readValues(folder *disk.Folder, log *segment.Saver, r *restoring) (*valuefile.Files, error) {
-	files, err := valuefile.Open(folder.Sub(valuefile.Folder), log, n.clock.now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
+	files, err := valuefile.Open(folder.Sub(valuefile.Folder), log, n.shell.Now(), rand.New(rand.NewPCG(seeds(0))), func(record *segment.Record) {
 		r.saved.AddValue(record)
 		r.note(record)
 	})
@@ -38,19 +39,19 @@ func (n *Node) logValues(now time.Time, r *restoring) {
 	n.store.found.DamagedBytes += bytes
 	n.store.found.MissingSegments += missing
 	if bytes > 0 || missing > 0 {
-		n.log.Warn("the files of kept values are damaged: the intact values are restored, and neighbors are asked for the rest; until one answers, values may be missing or old. Check the disk",
+		n.shell.Log.Warn("the files of kept values are damaged: the intact values are restored, and neighbors are asked for the rest; until one answers, values may be missing or old. Check the disk",
 			"folder", filepath.Join(n.cfg.Data, valuefile.Folder), "damaged_bytes", bytes, "missing_segments", missing)
 	}
-	stats := n.mesh.ValueStats()
+	stats := n.shell.Mesh.ValueStats()
 	if stats.Count == 0 {
 		return
 	}
 	n.values.savedUntil = r.written
 	if age := now.Sub(r.written); age > journal.DeletionLife {
-		n.log.Warn(mayReviveText, "folder", n.cfg.Data, "last_written", days(age)+" ago")
+		n.shell.Log.Warn(mayReviveText, "folder", n.cfg.Data, "last_written", shell.Days(age)+" ago")
 	}
 	if stats.Bytes > stats.Limit {
-		n.log.Warn("the saved values take more than --value-bytes: all are kept, and this peer refuses to set more; raise it, or delete values", "bytes", stats.Bytes, "limit", stats.Limit)
+		n.shell.Log.Warn("the saved values take more than --value-bytes: all are kept, and this peer refuses to set more; raise it, or delete values", "bytes", stats.Bytes, "limit", stats.Limit)
 	}
 }
 
@@ -67,8 +68,8 @@ func (n *Node) saveValues(all bool) bool {
 	}
 	demand.All = all
 	demand.SyncEvery = n.cfg.SyncEvery
-	log := n.mesh.Log()
-	batch := log.ValueFeeder().Next(n.clock.now(), demand, n.mesh.ValueState() == journal.ValuesComplete)
+	log := n.shell.Mesh.Log()
+	batch := log.ValueFeeder().Next(n.shell.Now(), demand, n.shell.Mesh.ValueState() == journal.ValuesComplete)
 	if batch == nil {
 		s.valuesDue = log.ValueFeeder().Deadline()
 		return false

@@ -2,6 +2,7 @@ package node
 
 import (
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
 )
@@ -9,7 +10,7 @@ import (
 // evictions is what a node knows of links that made room for other peers.
 type evictions struct {
 	doctor.Evictions
-	lines ration // of the log
+	lines shell.Ration // of the log
 }
 
 // noteEviction notes the end of a link, and warns if peers keep evicting each other.
@@ -17,14 +18,14 @@ func (n *Node) noteEviction(e *overlay.Effect) {
 	if e.Reason != wire.ReasonRoom {
 		return
 	}
-	now := n.clock.now()
+	now := n.shell.Now()
 	seen := &n.evidence.evictions
 	seen.Evicted(now, e.Link.ID, e.Link.Name, e.Link.Out)
 	f, evicting := seen.Explain(now)
 	if !evicting {
 		return
 	}
-	if due, _ := seen.lines.take(now, 1); due {
+	if due, _ := seen.lines.Take(now, 1); due {
 		n.logFinding(f)
 	}
 }

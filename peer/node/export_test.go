@@ -2,54 +2,59 @@ package node
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/wire"
 )
 
-// PublishAtOnce publishes as many of the texts as there is room for, in one call, which no program can.
+// call runs f on the node's loop.
+func (n *Node) call(ctx context.Context, f func(now time.Time)) error { return n.shell.Call(ctx, f) }
+
+// PublishAtOnce publishes as many of the texts as there is room for, in one turn, which no program can.
 func (n *Node) PublishAtOnce(texts [][]byte) (published int) {
-	q := &n.outgoing
 	if _, err := n.Publish(context.Background(), texts[0]); err != nil { // it waits for room
 		panic(err)
 	}
 	published++
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for _, text := range texts[1:] {
-		if _, err := q.AcceptText(text, wire.Context{}); err != nil {
-			break
+	noWait, cancel := context.WithCancel(context.Background())
+	cancel()
+	err := n.call(context.Background(), func(time.Time) {
+		for _, text := range texts[1:] {
+			if _, err := n.sender.PostText(noWait, text, wire.Context{}); err != nil {
+				break
+			}
+			published++
 		}
-		q.added(outbox.Events)
-		published++
+	})
+	if err != nil {
+		panic(err)
 	}
 	return published
 }
 
-// PublishAfterStall stalls the loop just before it takes what waits, as SIGSTOP may. At the end of the stall it publishes text,
-// and returns that time.
-func (n *Node) PublishAfterStall(stall time.Duration, text []byte) time.Time {
-	q := &n.outgoing
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.signal()
-	time.Sleep(stall)
-	if _, err := q.AcceptText(text, wire.Context{}); err != nil {
+// PublishAfterStall publishes text, and stalls the loop just before it takes that, as SIGSTOP may. It returns the end of the stall.
+func (n *Node) PublishAfterStall(stall time.Duration, text []byte) (end time.Time) {
+	underLock := func(outbox.Receipt) {
+		n.shell.Wake()
+		time.Sleep(stall)
+		end = time.Now()
+	}
+	if _, err := n.sender.Post(context.Background(), &outbox.Post{Text: text}, sending.Options{Accepted: underLock}); err != nil {
 		panic(err)
 	}
-	q.signal()
-	return time.Now()
+	return end
 }
 
 // keepAhead sets a value as a node does whose wall clock is ahead.
 func (n *Node) keepAhead(by time.Duration, topic string, text []byte) error {
-	var refusal error
-	err := n.call(context.Background(), func(now time.Time) {
-		n.mesh.Log().FollowClock(by)
-		_, refusal = n.outgoing.acceptValue(context.Background(), now, &outbox.Post{Topic: topic, Keep: true, Text: text})
-		n.mesh.Log().FollowClock(0)
-	})
-	return errors.Join(err, refusal)
+	date := func(now time.Time, head *wire.Head) (uint64, error) {
+		log := n.shell.Mesh.Log()
+		log.FollowClock(by)
+		defer log.FollowClock(0)
+		return log.NextVersion(now, head, len(text))
+	}
+	_, err := n.sender.Post(context.Background(), &outbox.Post{Topic: topic, Keep: true, Text: text}, sending.Options{Date: date})
+	return err
 }

@@ -75,10 +75,10 @@ func (f *Feed) Confirm(m *Message) {
 // lies beyond it.
 func (f *Feed) Position() (position string, atEnd bool) {
 	n := f.sub.node
-	_ = n.call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, it stays where it is
+	_ = n.shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, it stays where it is
 	f.sub.mu.Lock()
 	defer f.sub.mu.Unlock()
-	return f.sub.reader.Position(n.clock.now()), atEnd
+	return f.sub.reader.Position(n.shell.Now()), atEnd
 }
 
 // catchUp reports whether the reader is done with all that the node has, and then moves the position over what did not match.
@@ -102,12 +102,12 @@ func (f *Feed) Add(ctx context.Context, filters ...string) (values []Message, en
 	}
 	n := f.sub.node
 	err = n.withAllValues(ctx, func(time.Time) {
-		n.outgoing.publish()
+		n.sender.Publish()
 		if !f.catchUp() {
-			ends = n.mesh.Log().Ends()
+			ends = n.shell.Mesh.Log().Ends()
 		}
 		f.sub.reader.Refilter(parsed, nil)
-		values = n.mesh.Log().ValuesOfMany(parsed)
+		values = n.shell.Mesh.Log().ValuesOfMany(parsed)
 	})
 	return values, ends, err
 }
@@ -118,7 +118,7 @@ func (f *Feed) Remove(ctx context.Context, filters ...string) error {
 	if err != nil {
 		return err
 	}
-	return f.sub.node.call(ctx, func(time.Time) { f.sub.reader.Refilter(nil, parsed) })
+	return f.sub.node.shell.Call(ctx, func(time.Time) { f.sub.reader.Refilter(nil, parsed) })
 }
 
 // Lost returns [Subscription.Missed] and [Subscription.Gaps].
@@ -134,7 +134,7 @@ func (n *Node) Earlier(ctx context.Context, m *Message, filter string, most int)
 	if err != nil {
 		return nil, fmt.Errorf("earlier messages: %w", err)
 	}
-	err = n.call(ctx, func(time.Time) { list = n.mesh.Log().Earlier(m, parsed, most) })
+	err = n.shell.Call(ctx, func(time.Time) { list = n.shell.Mesh.Log().Earlier(m, parsed, most) })
 	if err == nil && n.Saves() && len(list) < most {
 		return n.addEarlierStored(ctx, list, m, parsed, most)
 	}

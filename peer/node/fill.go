@@ -6,7 +6,7 @@ import (
 )
 
 // fillAll runs at the end of each turn.
-func (n *Node) fillAll() { n.subs.Turn(n.mesh.Log(), n.clock.now, n.fill) }
+func (n *Node) fillAll() { n.subs.Turn(n.shell.Mesh.Log(), n.shell.Now, n.fill) }
 
 // fill gives a subscription what comes next in the log, wakes its reader, and reports its losses.
 func (n *Node) fill(s *Subscription) {
@@ -15,10 +15,10 @@ func (n *Node) fill(s *Subscription) {
 		s.mu.Unlock()
 		return
 	}
-	first, lost := s.reader.Fill(n.mesh.Log())
+	first, lost := s.reader.Fill(n.shell.Mesh.Log())
 	missed := s.reader.Losses().Missed
 	s.mu.Unlock()
-	if s.reader.Ended(n.mesh.Log()) {
+	if s.reader.Ended(n.shell.Mesh.Log()) {
 		s.noteIncomplete(s.reader.Incomplete())
 		s.end(io.EOF)
 	}
@@ -35,20 +35,17 @@ func (n *Node) fill(s *Subscription) {
 		}
 	}
 	if lost.Gaps > 0 {
-		n.warn(gapWarnings[s.reader.Cause()])
+		n.shell.Warn(gapWarnings[s.reader.Cause()])
 	}
 	if lost.Missed > 0 && missed >= s.warnAt {
 		s.warnAt = 2 * missed
-		n.log.Warn(n.whyMissed(s), "missed", missed)
+		n.shell.Log.Warn(n.whyMissed(s), "missed", missed)
 	}
 }
 
-// noRoom is how many old messages have come and found the log full of newer ones.
-func (n *Node) noRoom() uint64 { return n.mesh.Log().Limits()["no-room"] }
-
 // whyMissed is what the log says of messages that a reader has missed.
 func (n *Node) whyMissed(s *Subscription) string {
-	if count := n.noRoom(); count > s.noRoom {
+	if count := n.shell.NoRoom(); count > s.noRoom {
 		s.noRoom = count
 		return "a reader has missed old messages that came late, since the log had no room for them beside newer ones: raise --retain-bytes"
 	}

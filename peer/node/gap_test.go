@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"testing"
@@ -81,8 +82,8 @@ func (l *readerLAN) publishAsMany(n *testNode, count int) {
 		time.Sleep(time.Second)
 		var published error
 		err := n.call(l.t.Context(), func(now time.Time) {
-			n.mesh.Renew(now, uint64(now.Unix()))
-			published = n.mesh.Publish(now, []byte("hello"), wire.Context{})
+			n.shell.Mesh.Renew(now, uint64(now.Unix()))
+			published = n.shell.Mesh.Publish(now, []byte("hello"), wire.Context{})
 		})
 		if err := errors.Join(err, published); err != nil {
 			l.t.Fatal(err)
@@ -405,7 +406,8 @@ func TestMorePublishersThanAPositionHolds(t *testing.T) {
 
 // A reader that wakes while its node ends the subscriptions still gets what waits in the log.
 func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
-	n := start(t, Config{Name: "ann"})
+	network := &closingNetwork{Network: SystemNetwork()}
+	n := start(t, Config{Name: "ann", Network: network})
 	sub := n.SubscribeAll()
 	const count = 2 * readers.ReadAhead
 	for range count {
@@ -418,16 +420,7 @@ func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 	// The node ends its subscriptions in order, and waits at this one, which it must not fill before.
 	obstacle := &Subscription{node: n, wake: make(chan struct{}, 1)}
 	obstacle.mu.Lock()
-	err := n.call(t.Context(), func(time.Time) {
-		die := n.die
-		n.die = func() { // the loop has ended by now
-			die()
-			n.subs.Add(new(readers.Reader), obstacle)
-		}
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	network.closing = func() { n.subs.Add(new(readers.Reader), obstacle) } // the last turn has filled the readers by then
 	closed := make(chan error)
 	go func() { closed <- n.Close() }()
 	eventually(t, "the subscription has ended", func() bool {
@@ -451,11 +444,34 @@ func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 func TestStatusEndsWithItsContext(t *testing.T) {
 	withReaderLAN(t, 1, time.Minute, func(l *readerLAN) {
 		n := l.nodes[0]
-		n.tell(func(time.Time) { time.Sleep(time.Second) })
+		n.shell.Tell(func(time.Time) { time.Sleep(time.Second) })
 		ctx, cancel := context.WithTimeout(l.t.Context(), time.Millisecond)
 		defer cancel()
 		if _, err := n.Status(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			l.t.Errorf("Status of a busy node returns %v", err)
 		}
 	})
+}
+
+// closingNetwork calls a function when the node closes its listener.
+type closingNetwork struct {
+	Network
+	closing func()
+}
+
+type closingListener struct {
+	net.Listener
+	network *closingNetwork
+}
+
+func (c *closingNetwork) Listen(addr string) (net.Listener, error) {
+	l, err := c.Network.Listen(addr)
+	return closingListener{l, c}, err
+}
+
+func (l closingListener) Close() error {
+	if l.network.closing != nil {
+		l.network.closing()
+	}
+	return l.Listener.Close()
 }

@@ -2,9 +2,6 @@ package node
 
 import (
 	"cmp"
-	"io"
-	"net"
-	"time"
 
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/gateway"
@@ -15,34 +12,11 @@ func init() {
 }
 
 func (n *Node) core() *gateway.Core {
-	q := &n.outgoing
 	return &gateway.Core{
-		SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
-		Folder:   n.cfg.Data, Now: n.clock.now, Call: n.call, Try: n.tryTurn, Wake: q.signal, AwaitValues: n.awaitValues,
-		Outbox: q.Outbox, Shared: &q.mu, Socket: quickSocket,
-		Log: n.mesh.Log(), Publish: q.publish, WithReader: n.withReader, FillAll: n.subs.StopSparing, SetOverlay: n.setOverlay,
+		Loop: n.shell.Loop, Sender: n.sender,
+		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
+		Log: n.shell.Mesh.Log(), WithReader: n.withReader, FillAll: n.subs.StopSparing, SetOverlay: n.setOverlay,
 	}
-}
-
-// tryTurn is quickTurn for any function.
-func (n *Node) tryTurn(f func(now time.Time)) bool {
-	if !n.turn.TryLock() {
-		return false
-	}
-	defer n.turn.Unlock()
-	if n.leaving {
-		return false
-	}
-	n.checkClock()
-	f(n.clock.now())
-	n.endTurn()
-	return true
-}
-
-func quickSocket(c net.Conn) (io.Reader, func([]byte) int) {
-	w := new(quickWriter)
-	w.attach(c)
-	return readerOf(c), w.write
 }
 
 func (n *Node) withReader(f gateway.Feed, use func(*readers.Reader)) {

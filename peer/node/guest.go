@@ -31,21 +31,19 @@ func (n *Node) explainReach() {
 	if port := n.movedTo(); port != 0 && !r.saidMoved {
 		r.saidMoved = true
 		f := doctor.Moved(port)
-		n.log.Info(f.Text, "cause", string(f.Cause), "remedy", f.Remedy) // no warning: each further peer of a machine moves
+		n.shell.Log.Info(f.Text, "cause", string(f.Cause), "remedy", f.Remedy) // no warning: each further peer of a machine moves
 	}
 	if r.saidGuest || r.check != nil || n.cfg.SendOnly {
 		return
 	}
-	r.check = time.AfterFunc(doctor.GuestAfter, func() {
-		n.tell(func(now time.Time) {
-			r.check = nil
-			if f, guest := n.whyGuest(now); guest {
-				r.saidGuest = true
-				n.logFinding(f)
-			} else if _, later := n.whyGuest(now.Add(doctor.GuestAfter)); later {
-				n.explainReach() // its links are too young to tell
-			}
-		})
+	r.check = n.shell.After(doctor.GuestAfter, func(now time.Time) {
+		r.check = nil
+		if f, guest := n.whyGuest(now); guest {
+			r.saidGuest = true
+			n.logFinding(f)
+		} else if _, later := n.whyGuest(now.Add(doctor.GuestAfter)); later {
+			n.explainReach() // its links are too young to tell
+		}
 	})
 }
 
@@ -55,7 +53,7 @@ func (n *Node) whyGuest(now time.Time) (f doctor.Finding, guest bool) {
 		return f, false
 	}
 	var neighbors []doctor.Neighbor
-	for _, l := range n.mesh.Status(now).Links {
+	for _, l := range n.shell.Mesh.Status(now).Links {
 		local := l.Addr.Addr().IsLoopback()
 		if c := n.conns[l.Conn]; c != nil {
 			own, _ := netip.ParseAddrPort(c.net.LocalAddr().String()) // without one, it is another machine

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"hearsay/internal/lack"
+	"hearsay/peer/node/internal/shell"
 )
 
 // findNeighbor is the remedy for a peer that has no neighbor, and has seen no reason.
@@ -39,7 +40,7 @@ func (n *Node) explainIncomplete(cause lack.Cause) Warning {
 	w := Warning{Cause: string(cause)}
 	switch cause {
 	case lack.Expired:
-		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", days(n.cfg.Retain))
+		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", shell.Days(n.cfg.Retain))
 		w.Remedy = "begin at a later time, or raise --retain on all peers"
 	case lack.Lost:
 		w.Text = "messages were gone before they could be read"

@@ -9,6 +9,7 @@ import (
 
 	"hearsay/peer/internal/doctor"
 	"hearsay/peer/keys"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
 )
@@ -21,7 +22,7 @@ const (
 )
 
 func (n *Node) logKeys(what string) {
-	n.log.Info(what, "file", n.cfg.Keys.Path(), "keys", n.cfg.Keys.Fingerprints())
+	n.shell.Log.Info(what, "file", n.cfg.Keys.Path(), "keys", n.cfg.Keys.Fingerprints())
 }
 
 // renewKeys follows the key file.
@@ -33,27 +34,27 @@ func (n *Node) renewKeys() {
 	for {
 		select {
 		case <-tick.C:
-		case <-n.stop:
+		case <-n.shell.Done():
 			return
 		}
 		changed, err := n.cfg.Keys.Reload()
 		switch {
 		case err == nil:
 			if told {
-				n.log.Info("the key file can be used again", "file", n.cfg.Keys.Path())
+				n.shell.Log.Info("the key file can be used again", "file", n.cfg.Keys.Path())
 			}
 			trouble, told = "", false
 		case err.Error() != trouble:
 			trouble, told = err.Error(), false // perhaps it is being written just now
 		case !told:
 			told = true
-			n.log.Error("the key file cannot be used; this peer keeps the keys that it has", "err", err)
+			n.shell.Log.Error("the key file cannot be used; this peer keeps the keys that it has", "err", err)
 		}
 		if changed {
 			n.strangers.named.Store(0)
 			n.logKeys("the keys have changed")
 		}
-		if !n.tell(n.replaceExpired) {
+		if !n.shell.Tell(n.replaceExpired) {
 			return
 		}
 	}
@@ -77,10 +78,10 @@ func (n *Node) replaceExpired(now time.Time) {
 		fallthrough
 	case now.Sub(n.expiring) < expireWithin:
 		for _, id := range expired {
-			n.mesh.Relink(now, id)
+			n.shell.Mesh.Relink(now, id)
 		}
 	default:
-		n.mesh.Break(now, expired[rand.IntN(len(expired))], wire.ReasonKey)
+		n.shell.Mesh.Break(now, expired[rand.IntN(len(expired))], wire.ReasonKey)
 	}
 }
 
@@ -95,7 +96,7 @@ type strangers struct {
 func (n *Node) heardStranger(from netip.AddrPort, announcement []byte, err error) {
 	if err == keys.ErrReplay {
 		n.strangers.replayed.Add(1)
-		n.tell(n.tellTime)
+		n.shell.Tell(n.tellTime)
 		return
 	}
 	n.strangers.otherKey.Add(1)
@@ -110,7 +111,7 @@ func (n *Node) heardStranger(from netip.AddrPort, announcement []byte, err error
 func (n *Node) tellTime(now time.Time) {
 	if now.Sub(n.strangers.toldTime) >= time.Second {
 		n.strangers.toldTime = now
-		n.mesh.Reannounce(now)
+		n.shell.Mesh.Reannounce(now)
 	}
 }
 
@@ -118,15 +119,15 @@ func (n *Node) tellTime(now time.Time) {
 // keys changed, since other meshes may be here for good.
 func (n *Node) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
 	now, last := time.Now().UnixNano(), n.strangers.named.Load()
-	if last != 0 && (!wasNeighbor || now-last < int64(complainEvery)) || !n.strangers.named.CompareAndSwap(last, now) {
+	if last != 0 && (!wasNeighbor || now-last < int64(shell.ComplainEvery)) || !n.strangers.named.CompareAndSwap(last, now) {
 		return
 	}
 	if n.cfg.Keys == nil {
-		n.log.Warn("there seems to be a peer with a key, and this one has none; to be in its mesh, start this one with its --key-file",
+		n.shell.Log.Warn("there seems to be a peer with a key, and this one has none; to be in its mesh, start this one with its --key-file",
 			"cause", string(doctor.OtherKey), "addr", addr.String())
 		return
 	}
-	n.log.Warn("there is a peer that has none of this one's keys; if both belong to one mesh, give them the same key file",
+	n.shell.Log.Warn("there is a peer that has none of this one's keys; if both belong to one mesh, give them the same key file",
 		"cause", string(doctor.OtherKey), "addr", addr.String(), "file", n.cfg.Keys.Path(), "keys", n.cfg.Keys.Fingerprints())
 }
 

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"hearsay/peer/keys"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/node/nodetest"
 	"hearsay/peer/wire"
 )
@@ -214,7 +215,7 @@ func TestLeftBehind(t *testing.T) {
 	if a, b := statusOf(t, nodes[0]).Keys, statusOf(t, nodes[2]).Keys; len(a) != 2 || len(b) != 1 || a[0] != b[0] || a[0] == a[1] {
 		t.Errorf("the fingerprints of two keys are %v, that of the first one %v", a, b)
 	}
-	aWhileAgo := time.Now().Add(-2 * complainEvery).UnixNano()
+	aWhileAgo := time.Now().Add(-2 * shell.ComplainEvery).UnixNano()
 	nodes[3].strangers.named.Store(aWhileAgo)
 	writeKeys(t, theirs, next)
 	eventually(t, "they are parted", func() bool {

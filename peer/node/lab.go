@@ -18,17 +18,17 @@ type starter interface {
 // if the node has ended.
 func pause(n *Node, until <-chan struct{}) bool {
 	stopped := make(chan struct{})
-	n.tell(func(time.Time) {
+	n.shell.Tell(func(time.Time) {
 		close(stopped)
 		select {
 		case <-until:
-		case <-n.leave:
+		case <-n.shell.Stopping():
 		}
 	})
 	select {
 	case <-stopped:
 		return true
-	case <-n.stop:
+	case <-n.shell.Done():
 		return false
 	}
 }
@@ -58,5 +58,5 @@ func (c *conn) admits(frames []byte) bool {
 func (n *Node) turnAway(now time.Time, c *conn) {
 	delete(n.conns, c.id)
 	c.flush(true)
-	n.mesh.Closed(now, c.id, wire.ReasonTimeout)
+	n.shell.Mesh.Closed(now, c.id, wire.ReasonTimeout)
 }

@@ -22,12 +22,10 @@ func (e *UnsentError) Error() string {
 // A node that has run for less than a second, or is SendOnly, relies only on a long-running peer, as Flush does. So programs
 // that start, publish and close at the same time do not take each other for the mesh.
 func (n *Node) Close() error {
-	n.stopOnce.Do(func() { close(n.leave) })
-	<-n.stop
-	n.wg.Wait()
-	n.after.Lock()
-	defer n.after.Unlock()
-	if left := n.outgoing.Unsent(); left > 0 {
+	n.shell.Stop()
+	var left int
+	n.shell.AfterEnd(func() { left = n.sender.Unsent() })
+	if left > 0 {
 		if err := n.unsavedAtClose(); err != nil {
 			return errors.Join(&UnsentError{left}, err)
 		}
@@ -36,8 +34,22 @@ func (n *Node) Close() error {
 	return n.unsavedAtClose()
 }
 
-// part says goodbye to the neighbors. It is the last thing that the loop does.
-func (n *Node) part() {
-	n.mesh.Leave(n.clock.now())
+// beginLeaving is the first turn after Close.
+func (n *Node) beginLeaving() {
+	n.releaseTokens()
+	n.sender.Close()
+	n.shell.Mesh.Leaving(n.shell.Now())
+}
+
+// lastTurn says goodbye to the neighbors, and closes the sockets.
+func (n *Node) lastTurn() {
+	n.shell.Mesh.Leave(n.shell.Now())
 	n.perform()
+	n.listener.Close()
+	for _, c := range n.conns {
+		c.net.Close()
+	}
+	if n.udp != nil {
+		n.udp.Close()
+	}
 }

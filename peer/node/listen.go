@@ -10,6 +10,7 @@ import (
 	"hearsay/internal/lack"
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/lag"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 )
 
@@ -76,7 +77,7 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		return nil, err
 	}
 	if (options.Current || options.Name != "") && n.cfg.SendOnly {
-		return nil, errNoValues
+		return nil, sending.ErrNoValues
 	}
 	reading := readers.Options{
 		Filters: filters, Own: options.Own, History: options.History, Current: options.Current, Deletions: options.Deletions,
@@ -94,14 +95,14 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		}
 	}
 	s := n.begin(reading, func(s *Subscription, _ time.Time) {
-		s.alone = n.mesh.ValueState() == journal.ValuesAlone
-		s.forgotten = n.mesh.Log().Forgotten()
+		s.alone = n.shell.Mesh.ValueState() == journal.ValuesAlone
+		s.forgotten = n.shell.Mesh.Log().Forgotten()
 		s.progress.confirms = options.Confirms
 		if s.reader.Incomplete() == lack.Expired { // other causes are known only at the end
 			s.noteIncomplete(lack.Expired)
 		}
 		if wait := s.reader.EndsIn(); wait > 0 {
-			s.ending = time.AfterFunc(wait, func() { n.tell(n.mesh.Log().Advance) })
+			s.ending = n.shell.After(wait, n.shell.Mesh.Log().Advance)
 		}
 	})
 	if options.Name != "" {

@@ -4,119 +4,79 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/loop"
 	"hearsay/peer/keys"
-	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
 )
 
-const (
-	// turnSize is how many bytes one turn takes before it performs what they ask for: enough that a busy loop writes
-	// large pieces, few enough that a message is not held up by those behind it. A read counts as readLittle at least.
-	turnSize = readSize
-	// turnCalls is how many calls it takes.
-	turnCalls = 16
-)
+// turnSize is how many bytes one turn takes before it performs what they ask for: enough that a busy loop writes
+// large pieces, few enough that a message is not held up by those behind it. A read counts as readLittle at least.
+const turnSize = readSize
 
-// loop owns n.mesh, n.conns and n.dialling. A turn takes what has come, lets the core think, and does what it asks for. While
-// the loop waits, it lends all that to a reader: see quickTurn.
-func (n *Node) loop() {
-	defer n.timer.Stop()
-	leave := n.leave
-	var patience <-chan time.Time
-	n.endTurn()
-	for {
-		var b *input
-		var call func(time.Time)
-		n.turn.Unlock()
-		select {
-		case <-leave:
-			leave = nil
-		case <-patience:
-			n.turn.Lock()
-			n.part()
-			return
-		case b = <-n.inbox:
-		case call = <-n.calls:
-		case <-n.outgoing.ready:
-		case <-n.timer.C:
-		}
-		n.turn.Lock()
-		n.checkClock()
-		switch {
-		case b != nil:
-			n.takeTurn(b)
-		case call != nil:
-			call(n.clock.now())
-			n.callMore()
-		case leave == nil && !n.leaving:
-			n.leaving = true
-			patience = time.After(mesh.LeaveFor)
-			n.releaseTokens()
-			n.outgoing.close()
-			n.mesh.Leaving(n.clock.now())
-		}
-		n.endTurn()
-		if n.leaving && n.outgoing.HandedOn() {
-			n.part()
-			return
-		}
+// run is the goroutine of the loop.
+func (n *Node) run() {
+	loop.Run(n.shell.Loop, n.inbox, n.takeTurn)
+	// Done is closed by now. Otherwise a reader that wakes would take the end for its own Close, and leave its backlog.
+	for _, s := range n.subs.All() {
+		s.end(ErrClosed)
 	}
+}
+
+// beginTurn has the core follow a wall clock that was set.
+func (n *Node) beginTurn() {
+	ahead := n.shell.Clock.WallAhead()
+	if ahead.Abs() < time.Second { // what is left of a sleep
+		ahead = 0
+	}
+	n.shell.Mesh.Log().FollowClock(ahead)
 }
 
 // quickTurn takes a turn for a small read on the reader's own goroutine, if the loop is waiting. It reports whether it did. To
 // wake the loop costs more than such a turn, and a message would pay for it at every hop.
 func (n *Node) quickTurn(b *input) bool {
-	if b.n >= readLittle/2 || b.end != "" || b.conn.handedOver.Load() > 0 || !n.turn.TryLock() {
+	if b.n >= readLittle/2 || b.end != "" || b.conn.handedOver.Load() > 0 {
 		return false
 	}
-	defer n.turn.Unlock()
-	if n.leaving { // only the loop can end
-		return false
-	}
-	n.checkClock()
-	n.take(b)
-	n.endTurn()
-	return true
+	return n.shell.Try(func(now time.Time) { n.take(now, b) })
 }
 
-// endTurn does what is due, and what the core asks for.
-func (n *Node) endTurn() {
-	now := n.clock.now()
-	if d := n.mesh.Deadline(); !d.IsZero() && !d.After(now) {
-		n.mesh.Advance(now)
+// endTurn does what is due, and what the core asks for. It returns the time until the next deadline.
+func (n *Node) endTurn() time.Duration {
+	now := n.shell.Now()
+	if d := n.shell.Mesh.Deadline(); !d.IsZero() && !d.After(now) {
+		n.shell.Mesh.Advance(now)
 	}
 	n.takeStored(now)
-	n.outgoing.publish()
-	n.outgoing.Tend(now)
+	n.sender.Publish()
+	n.sender.Tend(now)
 	n.perform()
 	n.tendValues()
 	n.tendTransient()
-	n.outgoing.EndFlushes()
+	n.sender.EndFlushes()
 	n.fetch()
 	n.noteEvicted()
 	n.watchRetention(now)
-	n.timer.Reset(n.untilDeadline())
+	return n.untilDeadline()
 }
 
 func (n *Node) untilDeadline() time.Duration {
 	wait := time.Hour
-	if n.outgoing.Busy() {
+	if n.sender.Busy() {
 		wait = outbox.RetryEvery
 	}
-	if d := n.mesh.Deadline(); !d.IsZero() {
-		wait = min(wait, d.Sub(n.clock.now()))
+	if d := n.shell.Mesh.Deadline(); !d.IsZero() {
+		wait = min(wait, d.Sub(n.shell.Now()))
 	}
 	if s := n.store; s != nil && !s.valuesDue.IsZero() {
-		wait = min(wait, s.valuesDue.Sub(n.clock.now()))
+		wait = min(wait, s.valuesDue.Sub(n.shell.Now()))
 	}
-	if at := n.outgoing.Deadline(); !at.IsZero() {
-		wait = min(wait, at.Sub(n.clock.now()))
+	if at := n.sender.Deadline(); !at.IsZero() {
+		wait = min(wait, at.Sub(n.shell.Now()))
 	}
 	if at := n.subs.Deadline(); !at.IsZero() {
-		wait = min(wait, at.Sub(n.clock.now()))
+		wait = min(wait, at.Sub(n.shell.Now()))
 	}
-	// Not 0: a timer that is due when it is set crashes the race detector in a synctest bubble (Go 1.26).
-	return max(time.Nanosecond, wait)
+	return wait
 }
 
 // takeTurn takes b and what others have read.
@@ -124,7 +84,7 @@ func (n *Node) takeTurn(b *input) {
 	for size := 0; ; {
 		size += max(b.n, readLittle)
 		b.conn.handedOver.Add(-1)
-		n.take(b)
+		n.take(n.shell.Now(), b)
 		if size >= turnSize {
 			return
 		}
@@ -136,19 +96,8 @@ func (n *Node) takeTurn(b *input) {
 	}
 }
 
-func (n *Node) callMore() {
-	for range turnCalls - 1 {
-		select {
-		case f := <-n.calls:
-			f(n.clock.now())
-		default:
-			return
-		}
-	}
-}
-
 // take hands what was read to the core.
-func (n *Node) take(b *input) {
+func (n *Node) take(now time.Time, b *input) {
 	defer b.release()
 	c := b.conn
 	if b.end != "" {
@@ -157,7 +106,6 @@ func (n *Node) take(b *input) {
 	if n.conns[c.id] != c {
 		return // hung up meanwhile; its reader is draining
 	}
-	now := n.clock.now()
 	frames := c.frames(b)
 	if !c.admits(frames) {
 		n.turnAway(now, c)
@@ -165,8 +113,8 @@ func (n *Node) take(b *input) {
 	}
 	used, err := 0, n.checkKey(c, b, frames)
 	if err != nil {
-		n.mesh.Break(now, c.id, wire.ReasonKey)
-	} else if used, err = n.mesh.Receive(now, c.id, frames, b.at); n.mesh.Forged() {
+		n.shell.Mesh.Break(now, c.id, wire.ReasonKey)
+	} else if used, err = n.shell.Mesh.Receive(now, c.id, frames, b.at); n.shell.Mesh.Forged() {
 		n.renew(now, c)
 	}
 	if err != nil {
@@ -179,7 +127,7 @@ func (n *Node) take(b *input) {
 	}
 	delete(n.conns, c.id)
 	c.flush(true)
-	n.mesh.Closed(now, c.id, b.end)
+	n.shell.Mesh.Closed(now, c.id, b.end)
 }
 
 // logBroken tells of a connection that was closed for what it sent.
@@ -189,5 +137,5 @@ func (n *Node) logBroken(c *conn, err error) {
 		n.nameStranger(remoteOf(c.net), false)
 		return
 	}
-	n.warn("closed a connection for what it sent (`peer status` counts all by reason)", "addr", c.net.RemoteAddr().String(), "err", err)
+	n.shell.Warn("closed a connection for what it sent (`peer status` counts all by reason)", "addr", c.net.RemoteAddr().String(), "err", err)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/internal/release"
 )
 
@@ -64,7 +65,7 @@ type whoAnswer struct {
 // Peers of a release before 0.4.0 do not answer.
 func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	var own whoAnswer
-	if err := n.call(ctx, func(now time.Time) { own = n.describe(now) }); err != nil {
+	if err := n.shell.Call(ctx, func(now time.Time) { own = n.describe(now) }); err != nil {
 		return MemberList{}, err
 	}
 	request := Post{Topic: whoTopic}
@@ -139,7 +140,7 @@ func (l *MemberList) warn() {
 
 // describe returns this peer's answer to whoTopic.
 func (n *Node) describe(now time.Time) whoAnswer {
-	core := n.mesh.Status(now)
+	core := n.shell.Mesh.Status(now)
 	s := StatusOf(&core, now)
 	n.addDisk(&s)
 	answer := whoAnswer{Member: Member{
@@ -174,7 +175,7 @@ func (n *Node) answerWho(now time.Time, request *Message) {
 	}
 	text, _ := json.Marshal(n.describe(now)) // strings and numbers cannot fail
 	parent := answerParent(request)
-	if _, err := n.outgoing.acceptOwn(Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
+	if _, err := n.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++
 	}
 }

@@ -19,12 +19,10 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
-	"sync"
 	"time"
 
 	"hearsay/internal/outbox"
@@ -32,10 +30,13 @@ import (
 	"hearsay/internal/readers"
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/loop"
 	"hearsay/peer/internal/memory"
 	"hearsay/peer/internal/pages"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
 
@@ -45,10 +46,9 @@ var ErrClosed = outbox.ErrClosed
 // Node is one running peer.
 type Node struct {
 	cfg      Config
-	log      *slog.Logger
-	tel      Telemetry // nil when there is none
-	clock    *clock
-	id       wire.ID
+	shell    *shell.Shell
+	sender   *sending.Sender
+	tel      Telemetry      // nil when there is none
 	addr     netip.AddrPort // of the listener
 	network  Network
 	listener net.Listener
@@ -57,17 +57,11 @@ type Node struct {
 
 	// The loop's inputs. Each is bounded; whoever finds one full waits, or is held back by TCP.
 	inbox     chan *input // without a buffer: a link waits with one read, so one that says much does not hold up the others
-	calls     chan func(now time.Time)
-	outgoing  outgoing
 	transient transient
 
-	// Of the loop alone, which holds turn except while it waits, and for good once it has ended.
-	turn      sync.Mutex
-	timer     *time.Timer
-	leaving   bool
+	// Of the loop alone.
 	collector collector
 	grower    pages.Grower // of the loop alone
-	mesh      *mesh.Mesh
 	conns     map[wire.Conn]*conn
 	dialling  map[wire.Conn]context.CancelFunc
 	open      int // connections whose reader has not ended, those included that were hung up
@@ -80,8 +74,7 @@ type Node struct {
 	strangers strangers
 	rejected  map[wire.Reason]uint64 // what the shell itself turned away
 	expiring  time.Time              // since when there are links whose key was removed; zero if there are none
-	warned    map[string]ration      // of the log, by the text of the warning
-	links     ration                 // of the log, for links that come up and go down
+	links     shell.Ration           // of the log, for links that come up and go down
 	resolving bool
 	slowDNS   bool   // the last look-up took resolveFor or longer
 	joinFull  uint64 // how often the join list stood for more addresses than we take
@@ -100,18 +93,10 @@ type Node struct {
 
 	extensions []func(*Status) // see ExtendStatus
 
-	stop     chan struct{} // closed when the loop has ended
-	after    sync.Mutex    // of what is the loop's, from then on
-	stopOnce sync.Once
-	leave    chan struct{}   // closed to ask the loop to end
-	life     context.Context // of dials and look-ups
-	die      context.CancelFunc
-	wg       sync.WaitGroup
+	dials context.Context // of dials and look-ups
 }
 
 const (
-	// callsLen is how many calls of other goroutines may wait for the loop.
-	callsLen = 64
 	// maxConns bounds connections of any kind, handshakes included: more than every slot that a peer
 	// can offer and every handshake that the overlay lets wait. At the limit a new one is closed at
 	// once, and counted as busy.
@@ -129,18 +114,19 @@ func Start(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Log, tel: cfg.Telemetry, network: cfg.Network,
-		inbox: make(chan *input), calls: make(chan func(time.Time), callsLen),
+		cfg: cfg, tel: cfg.Telemetry, network: cfg.Network,
+		inbox: make(chan *input),
 		conns: map[wire.Conn]*conn{}, dialling: map[wire.Conn]context.CancelFunc{},
-		rejected: map[wire.Reason]uint64{}, warned: map[string]ration{},
-		stop: make(chan struct{}), leave: make(chan struct{}),
+		rejected: map[wire.Reason]uint64{},
 	}
-	n.life, n.die = context.WithCancel(context.Background())
-	n.outgoing.ready = make(chan struct{}, 1)
+	n.shell = shell.New(loop.New(loop.Steps{
+		BeginTurn: n.beginTurn, EndTurn: n.endTurn,
+		BeginLeaving: n.beginLeaving, MayEnd: func() bool { return n.sender.HandedOn() }, End: n.lastTurn,
+	}), cfg.Log)
+	n.dials = n.shell.Context()
 	if n.network == nil {
 		n.network = realNetwork{}
 	}
-	n.clock = newClock()
 	ids := outbox.NewKeys(maphash.MakeSeed())
 	saved, err := n.readData(&ids) // first, so that no peer waits for this one meanwhile
 	if err != nil {
@@ -153,15 +139,15 @@ func Start(cfg Config) (*Node, error) {
 	if cfg.Keys != nil {
 		n.logKeys("this mesh has a key")
 	} else if !cfg.SendOnly && !cfg.ShortLived { // a sender would warn at each run, of what the peers have chosen
-		n.log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
+		n.shell.Log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
 	}
-	now := n.clock.now()
+	now := n.shell.Now()
 	rng := rand.New(rand.NewPCG(seeds(cfg.Seed)))
-	if n.id = cfg.ID; n.id == "" {
-		n.id = wire.NewID(rng)
+	if n.shell.ID = cfg.ID; n.shell.ID == "" {
+		n.shell.ID = wire.NewID(rng)
 	}
 	mc := mesh.Config{
-		ID: n.id, Epoch: newEpoch(), Name: cfg.Name, Port: n.addr.Port(),
+		ID: n.shell.ID, Epoch: sending.NewEpoch(), Name: cfg.Name, Port: n.addr.Port(),
 		Advertise: n.advertised(), JoinPorts: joinPorts(cfg.Join), ShortLived: cfg.ShortLived,
 		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly, Saves: n.Saves(),
@@ -172,7 +158,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	n.evidence.memory = cfg.memoryWarning(memory.Limit)
 	for _, w := range n.evidence.memory {
-		n.log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
+		n.shell.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
 	}
 	if n.tel != nil {
 		mc.Sample = n.tel.Sample
@@ -180,37 +166,35 @@ func Start(cfg Config) (*Node, error) {
 	if limiter, ok := n.tel.(TraceLimiter); ok {
 		mc.Admit = limiter.Admit
 	}
-	n.mesh = mesh.New(mc, now, rng)
-	n.mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
+	n.shell.Mesh = mesh.New(mc, now, rng)
+	n.shell.Mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
 	if cfg.HugePages {
 		n.useHugePages()
 	}
 	n.restore(now, saved)
-	n.openOutbox(now, ids)
-	n.present.state = presence.New(n.mesh.TransientSelf(), cfg.Name, now)
-	n.values.known = make(chan struct{})
-	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.mesh.Log())}
+	box := cfg.outbox(ids)
+	if n.store != nil {
+		box.Disk = n.store.writer
+	}
+	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, box, cfg.SendOnly, now)
+	n.present.state = presence.New(n.shell.Mesh.TransientSelf(), cfg.Name, now)
+	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.shell.Mesh.Log())}
 	n.company.found = make(chan struct{})
 	n.alone(now)
 	n.selfTest.begin(now, n.udp != nil)
-	n.turn.Lock()
-	n.timer = time.NewTimer(time.Hour)
 	n.collector.requests = make(chan struct{}, 1)
-	n.wg.Go(n.collect)
-	n.wg.Go(n.accept)
+	n.shell.Go(n.collect)
+	n.shell.Go(n.accept)
 	if n.udp != nil {
-		n.wg.Go(n.hear)
+		n.shell.Go(n.hear)
 	}
 	if n.cfg.Keys != nil {
-		n.wg.Go(n.renewKeys)
+		n.shell.Go(n.renewKeys)
 	}
 	if n.Saves() {
-		n.wg.Go(n.runWriter)
+		n.shell.Go(n.runWriter)
 	}
-	go func() {
-		n.loop()
-		n.shutdown()
-	}()
+	go n.run()
 	return n, nil
 }
 
@@ -230,7 +214,7 @@ func (n *Node) openSockets(cfg *Config) (err error) {
 	}
 	if host := n.boundHost(); host.IsValid() {
 		cfg.Listen = n.addr.String() // its host may have been a name
-		n.life = withSource(n.life, host)
+		n.dials = withSource(n.dials, host)
 	}
 	if !cfg.NoMulticast {
 		if n.udp, err = n.network.Multicast(*cfg); err != nil {
@@ -270,7 +254,7 @@ func seeds(seed uint64) (a, b uint64) {
 }
 
 // ID is the node's peer ID, drawn at its start.
-func (n *Node) ID() wire.ID { return n.id }
+func (n *Node) ID() wire.ID { return n.shell.ID }
 
 // NewID draws a peer ID for Config.ID.
 func NewID() wire.ID { return wire.NewID(rand.New(rand.NewPCG(seeds(0)))) }
@@ -285,53 +269,4 @@ func (n *Node) Keys() *keys.Ring { return n.cfg.Keys }
 func (n *Node) Name() string { return n.cfg.Name }
 
 // Done is closed once the node has stopped.
-func (n *Node) Done() <-chan struct{} { return n.stop }
-
-// shutdown runs after the loop: it closes what is open and waits for everybody.
-func (n *Node) shutdown() {
-	n.listener.Close()
-	n.die()
-	for _, c := range n.conns {
-		c.net.Close()
-	}
-	if n.udp != nil {
-		n.udp.Close()
-	}
-	close(n.stop) // first, or a reader that wakes would take the end for its own Close, and leave its backlog
-	for _, s := range n.subs.All() {
-		s.end(ErrClosed)
-	}
-}
-
-// call runs f on the loop and waits until it has run.
-func (n *Node) call(ctx context.Context, f func(now time.Time)) error {
-	done := make(chan struct{})
-	select {
-	case n.calls <- func(now time.Time) { f(now); close(done) }:
-	case <-n.stop:
-		return ErrClosed
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	select {
-	case <-done:
-		return nil
-	case <-n.stop: // f has run by now, or never will
-	}
-	select {
-	case <-done:
-		return nil
-	default:
-		return ErrClosed
-	}
-}
-
-// tell has f run on the loop soon. It reports whether the node still runs.
-func (n *Node) tell(f func(now time.Time)) bool {
-	select {
-	case n.calls <- f:
-		return true
-	case <-n.stop:
-		return false
-	}
-}
+func (n *Node) Done() <-chan struct{} { return n.shell.Done() }

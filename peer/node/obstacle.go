@@ -1,9 +1,11 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/internal/loop"
 )
 
 // explainWithin is how long a call whose deadline has passed waits for the loop to say why.
@@ -43,17 +45,8 @@ func (n *Node) whyNoLink() string { return n.askLoop(n.obstacle) }
 
 // askLoop returns what why says on the loop, or "" if the loop is too busy.
 func (n *Node) askLoop(why func() string) string {
-	said := make(chan string, 1)
-	late := time.After(explainWithin)
-	for calls := n.calls; ; calls = nil {
-		select {
-		case calls <- func(time.Time) { said <- why() }:
-		case text := <-said:
-			return text
-		case <-late:
-			return ""
-		case <-n.stop:
-			return ""
-		}
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), explainWithin)
+	defer cancel()
+	text, _ := loop.Ask(ctx, n.shell.Loop, func(time.Time) string { return why() }) // without an answer there is nothing to add
+	return text
 }

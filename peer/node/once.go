@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sending"
 )
 
 // MaxKey is the longest key of PublishOnce, in bytes: a UUID has 36.
@@ -20,10 +21,8 @@ var ErrKeyUsed = outbox.ErrKeyUsed
 // key is refused with ErrNotSaved.
 func (n *Node) PublishOnce(ctx context.Context, key string, text []byte) (Receipt, error) {
 	post := outbox.Post{Key: key, Text: text}
-	if err := n.outgoing.Prepare(&post); err != nil {
-		return Receipt{}, err
-	}
-	receipt, err := n.outgoing.accept(ctx, &post, true)
+	accepted, err := n.sender.Post(ctx, &post, sending.Options{Parent: parentOf(ctx), Once: true})
+	receipt := receiptOf(accepted)
 	if err == nil && n.cfg.Copies > 0 {
 		err = n.Await(ctx, receipt)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
 )
@@ -21,13 +22,15 @@ const (
 	// resolveSlowlyFor is the limit after a look-up that took so long. It outlasts the system's own failover, which waits
 	// five seconds for each of three name servers.
 	resolveSlowlyFor = 20 * time.Second
+	// linkLines is how many links are logged in shell.ComplainEvery: a peer that starts among others, or loses many, changes some dozens.
+	linkLines = 128
 )
 
 // perform does what the core asks for. It never blocks. Telling the core that a link is full or closed may make it
 // ask for more, so it goes on until nothing is left; what is left to send is left for the next turn.
 func (n *Node) perform() {
 	for again := true; again; {
-		e := n.mesh.Effects()
+		e := n.shell.Mesh.Effects()
 		n.noteEvents(e.Events)
 		for i := range e.Overlay {
 			n.performOverlay(&e.Overlay[i])
@@ -42,9 +45,9 @@ func (n *Node) perform() {
 		n.observe(e)
 		n.noteKeyed(e.Events)
 		n.changes.observe(e.Events)
-		n.watch.happened(n.mesh, e)
+		n.watch.happened(n.shell.Mesh, e)
 		again = len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced) > 0
-		n.mesh.Done()
+		n.shell.Mesh.Done()
 		again = n.flush() || again
 	}
 	n.save()
@@ -84,11 +87,11 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 
 // logLink tells of a link that came up or went down. A stranger can link and leave as often as it likes.
 func (n *Node) logLink(e *overlay.Effect) {
-	ok, left := n.links.take(time.Now(), linkLines)
+	ok, left := n.links.Take(time.Now(), linkLines)
 	if !ok {
 		return
 	}
-	args := []any{"peer", e.Link.Name, "id", e.Link.ID.Short(), "addr", e.Link.Addr.String(), "dir", direction(e.Link.Out)}
+	args := []any{"peer", e.Link.Name, "id", e.Link.ID.Short(), "addr", e.Link.Addr.String(), "dir", shell.Direction(e.Link.Out)}
 	what := "link up"
 	if e.Action == overlay.Down {
 		what, args = "link down", append(args, "reason", e.Reason)
@@ -96,14 +99,7 @@ func (n *Node) logLink(e *overlay.Effect) {
 	if left > 0 {
 		args = append(args, "unlogged_before", left)
 	}
-	n.log.InfoContext(InTrace(context.Background(), e.Link.Context), what, args...)
-}
-
-func direction(out bool) string {
-	if out {
-		return "out"
-	}
-	return "in"
+	n.shell.Log.InfoContext(InTrace(context.Background(), e.Link.Context), what, args...)
 }
 
 // send queues frame for the end of the turn.
@@ -151,13 +147,13 @@ func (n *Node) flush() (ended bool) {
 			delete(n.conns, c.id)
 			c.net.Close()
 			n.rejected[wire.ReasonSlow]++
-			n.mesh.Closed(n.clock.now(), c.id, wire.ReasonSlow)
+			n.shell.Mesh.Closed(n.shell.Now(), c.id, wire.ReasonSlow)
 			ended = true
 			continue
 		}
 		if !c.full && queued > highMark {
 			c.full = true
-			n.mesh.Full(n.clock.now(), c.id, true)
+			n.shell.Mesh.Full(n.shell.Now(), c.id, true)
 		}
 	}
 	n.dirty = n.dirty[:0]
@@ -166,22 +162,22 @@ func (n *Node) flush() (ended bool) {
 
 // drained is called by a writer whose queue has fallen below the low mark.
 func (n *Node) drained(c *conn) {
-	n.tell(func(now time.Time) {
+	n.shell.Tell(func(now time.Time) {
 		if c.full && n.conns[c.id] == c {
 			c.full = false
-			n.mesh.Full(now, c.id, false)
+			n.shell.Mesh.Full(now, c.id, false)
 		}
 	})
 }
 
 // dial opens a connection on a goroutine of its own; the overlay bounds how many.
 func (n *Node) dial(id wire.Conn, addr netip.AddrPort) {
-	ctx, cancel := context.WithTimeout(n.life, dialFor)
+	ctx, cancel := context.WithTimeout(n.dials, dialFor)
 	n.dialling[id] = cancel
-	n.wg.Go(func() {
+	n.shell.Go(func() {
 		defer cancel()
 		c, err := n.network.Dial(ctx, addr)
-		told := n.call(context.Background(), func(now time.Time) {
+		told := n.shell.Call(context.Background(), func(now time.Time) {
 			if n.dialling[id] == nil {
 				if err == nil {
 					c.Close()
@@ -190,13 +186,13 @@ func (n *Node) dial(id wire.Conn, addr netip.AddrPort) {
 			}
 			delete(n.dialling, id)
 			if err != nil {
-				n.log.Debug("dial failed", "addr", addr.String(), "err", err)
+				n.shell.Log.Debug("dial failed", "addr", addr.String(), "err", err)
 				n.noteDialError(id, err)
-				n.mesh.Closed(now, id, dialReason(err))
+				n.shell.Mesh.Closed(now, id, dialReason(err))
 				return
 			}
 			n.adopt(id, n.cfg.Keys.Client(c))
-			n.mesh.Opened(now, id, remoteOf(c))
+			n.shell.Mesh.Opened(now, id, remoteOf(c))
 		})
 		if told != nil && err == nil {
 			c.Close()
@@ -217,8 +213,8 @@ func (n *Node) adopt(id wire.Conn, nc net.Conn) {
 	c := newConn(id, nc)
 	n.conns[id] = c
 	n.open++
-	n.wg.Go(func() { c.read(n.quickTurn, &n.brake, n.inbox, n.clock, n.stop) })
-	n.wg.Go(func() { c.write(n.drained) })
+	n.shell.Go(func() { c.read(n.quickTurn, &n.brake, n.inbox, n.shell.Clock, n.shell.Done()) })
+	n.shell.Go(func() { c.write(n.drained) })
 }
 
 // accept takes what dials us.
@@ -231,24 +227,24 @@ func (n *Node) accept() {
 				return
 			}
 			// Out of file descriptors, most likely: others may free some.
-			n.tell(func(time.Time) { n.warn("no connection can be accepted; will go on trying", "err", err) })
+			n.shell.Tell(func(time.Time) { n.shell.Warn("no connection can be accepted; will go on trying", "err", err) })
 			select {
 			case <-time.After(pause):
 				pause = min(2*pause, time.Second)
 				continue
-			case <-n.stop:
+			case <-n.shell.Done():
 				return
 			}
 		}
 		pause = time.Millisecond
-		told := n.call(context.Background(), func(now time.Time) {
+		told := n.shell.Call(context.Background(), func(now time.Time) {
 			if n.open >= maxConns {
 				n.rejected[wire.ReasonBusy]++
 				nc.Close()
 				return
 			}
 			remote := remoteOf(nc)
-			id := n.mesh.Accepted(now, remote)
+			id := n.shell.Mesh.Accepted(now, remote)
 			n.adopt(id, n.cfg.Keys.Server(nc))
 			n.conns[id].gate, _ = nc.(gate)
 		})
@@ -276,23 +272,23 @@ func (n *Node) resolve() {
 	if n.slowDNS {
 		limit = resolveSlowlyFor
 	}
-	n.wg.Go(func() {
+	n.shell.Go(func() {
 		begun := time.Now()
-		ctx, cancel := context.WithTimeout(n.life, limit)
+		ctx, cancel := context.WithTimeout(n.dials, limit)
 		defer cancel()
 		addrs, err := n.network.Resolve(ctx, n.cfg.Join)
 		slow := time.Since(begun) >= resolveFor
-		n.tell(func(now time.Time) {
+		n.shell.Tell(func(now time.Time) {
 			n.resolving = false
 			n.slowDNS = slow
 			if len(addrs) == discovery.MaxResolved {
 				n.joinFull++
 			}
 			if err != nil {
-				n.warn("--join: not all names can be resolved; will go on trying", "err", err)
+				n.shell.Warn("--join: not all names can be resolved; will go on trying", "err", err)
 			}
 			n.evidence.solitude.Resolved(err)
-			n.mesh.Joined(now, addrs)
+			n.shell.Mesh.Joined(now, addrs)
 			if slow && limit == resolveFor {
 				n.resolve()
 			}

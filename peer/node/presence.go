@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/internal/presence"
 	"hearsay/peer/wire"
 )
@@ -89,8 +90,8 @@ func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
 	}
 	var serial uint64
 	refusal := ErrClosed
-	err := n.call(ctx, func(now time.Time) {
-		if !n.leaving {
+	err := n.shell.Call(ctx, func(now time.Time) {
+		if !n.shell.Leaving() {
 			serial, refusal = n.present.state.Hold(name, data)
 			n.tendPresence(now)
 		}
@@ -102,7 +103,7 @@ func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
 		return refusal
 	}
 	context.AfterFunc(ctx, func() {
-		n.tell(func(now time.Time) {
+		n.shell.Tell(func(now time.Time) {
 			n.present.state.Release(serial)
 			n.tendPresence(now)
 		})
@@ -136,12 +137,12 @@ func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, err
 		w.filter = &parsed
 	}
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
-	err := n.call(ctx, func(now time.Time) {
+	err := n.shell.Call(ctx, func(now time.Time) {
 		n.present.watches = append(n.present.watches, w)
 		n.tendPresence(now)
 	})
 	context.AfterFunc(w.ctx, func() {
-		n.tell(func(now time.Time) {
+		n.shell.Tell(func(now time.Time) {
 			n.present.watches = slices.DeleteFunc(n.present.watches, func(other *PresenceWatch) bool { return other == w })
 			n.tendPresence(now)
 		})
@@ -162,7 +163,7 @@ func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, err
 func (n *Node) beginWatch(w *PresenceWatch) error {
 	var lacking []string
 	for waited := time.Duration(0); waited < presencePatience; waited += presencePoll {
-		err := n.call(w.ctx, func(now time.Time) {
+		err := n.shell.Call(w.ctx, func(now time.Time) {
 			n.tendPresence(now)
 			state := n.present.state
 			lacking = state.Lacking()
@@ -190,8 +191,8 @@ func (n *Node) tendPresence(now time.Time) {
 	p := &n.present
 	p.state.Want(now, len(p.watches) > 0)
 	p.state.Advance(now, func(m presence.Message) bool {
-		_, err := n.outgoing.acceptOwn(Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
-		return err == nil || errors.Is(err, ErrClosed)                                                               // a node that leaves has said its last word
+		_, err := n.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
+		return err == nil || errors.Is(err, ErrClosed)                                                                  // a node that leaves has said its last word
 	})
 	if changes := p.state.Changes(); len(changes) > 0 {
 		for _, w := range p.watches {
@@ -202,11 +203,11 @@ func (n *Node) tendPresence(now time.Time) {
 	}
 	if count := p.state.Limits()["presence-bytes"]; count > p.crowded {
 		p.crowded = count
-		n.warn("the announced names of the mesh have no room in this peer, so it does not list all: announce them with less data", "limit_bytes", presence.MaxViewBytes)
+		n.shell.Warn("the announced names of the mesh have no room in this peer, so it does not list all: announce them with less data", "limit_bytes", presence.MaxViewBytes)
 	}
 	switch due := p.state.Deadline(); {
 	case !due.IsZero() && p.timer == nil:
-		p.timer = time.AfterFunc(max(due.Sub(now), time.Nanosecond), func() { n.tell(n.tendPresence) })
+		p.timer = n.shell.After(max(due.Sub(now), time.Nanosecond), n.tendPresence)
 	case !due.IsZero():
 		p.timer.Reset(max(due.Sub(now), time.Nanosecond))
 	case p.timer != nil:
@@ -217,14 +218,14 @@ func (n *Node) tendPresence(now time.Time) {
 // presenceLinked says that the node has got its first link, or lost its last. The core's effects are being performed, so what
 // follows from it waits for a later turn.
 func (n *Node) presenceLinked(linked bool) {
-	n.present.state.Linked(n.clock.now(), linked)
+	n.present.state.Linked(n.shell.Now(), linked)
 	if linked && len(n.present.watches) > 0 {
-		go n.tell(n.tendPresence)
+		go n.shell.Tell(n.tendPresence)
 	}
 }
 
 // releaseTokens tells the mesh that the tokens of a node that stops are released.
 func (n *Node) releaseTokens() {
 	n.present.state.ReleaseAll()
-	n.tendPresence(n.clock.now())
+	n.tendPresence(n.shell.Now())
 }

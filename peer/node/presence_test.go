@@ -108,7 +108,7 @@ func TestPresenceCostsNothingWithoutTokens(t *testing.T) {
 		l.wantChanges(w, time.Minute)
 		for _, n := range l.nodes {
 			_ = n.call(t.Context(), func(time.Time) {
-				if n.mesh.Log().Lane() != nil {
+				if n.shell.Mesh.Log().Lane() != nil {
 					t.Errorf("%s has opened the second lane", n.Name())
 				}
 			})

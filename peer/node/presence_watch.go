@@ -82,7 +82,7 @@ func (w *PresenceWatch) Next(ctx context.Context) ([]PresenceChange, error) {
 			err = context.Cause(ctx)
 		case <-w.ctx.Done():
 			err = context.Cause(w.ctx)
-		case <-w.node.stop:
+		case <-w.node.shell.Done():
 			err = ErrClosed
 		}
 	}

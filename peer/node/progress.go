@@ -92,7 +92,7 @@ type listing struct {
 // enlist lists a new subscription under its name.
 func (s *Subscription) enlist(options *ListenOptions) error {
 	n := s.node
-	ctx, release := context.WithCancel(n.life)
+	ctx, release := context.WithCancel(n.shell.Context())
 	l := &listing{node: n, release: release}
 	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: n.Name(), Position: s.Position()}
 	if err := n.Announce(ctx, lag.Topic(options.Name), nil); err != nil {
@@ -133,8 +133,8 @@ func (l *listing) close() {
 
 func (l *listing) update() {
 	if err := l.write(); err != nil && !errors.Is(err, ErrClosed) {
-		l.node.tell(func(time.Time) {
-			l.node.warn("the progress of a named reader cannot be noted, so it is not listed, or seems further behind than it is", "reader", l.record.Name, "err", err)
+		l.node.shell.Tell(func(time.Time) {
+			l.node.shell.Warn("the progress of a named reader cannot be noted, so it is not listed, or seems further behind than it is", "reader", l.record.Name, "err", err)
 		})
 	}
 }

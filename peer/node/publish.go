@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"math/rand/v2"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
 )
@@ -73,24 +73,17 @@ func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
 	if n.cfg.Copies > 0 {
 		return n.Send(ctx, Post{Text: text})
 	}
-	return n.outgoing.acceptText(ctx, text)
+	return postText(ctx, n.sender, text)
 }
 
-// acceptText is accept for a plain event.
-func (q *outgoing) acceptText(ctx context.Context, text []byte) (Receipt, error) {
+// postText is Publish without its checks, and without the wait for copies.
+func postText(ctx context.Context, sender *sending.Sender, text []byte) (Receipt, error) {
 	parent := parentOf(ctx)
-	for {
-		q.mu.Lock()
-		id, err := q.AcceptText(text, parent)
-		if err == nil {
-			q.added(outbox.Events)
-			q.mu.Unlock()
-			return Receipt{Origin: id.Origin, Seq: id.Seq, parent: parent}, nil
-		}
-		if err := q.refused(ctx, outbox.Events, err); err != nil {
-			return Receipt{}, err
-		}
+	id, err := sender.PostText(ctx, text, parent)
+	if err != nil {
+		return Receipt{}, err
 	}
+	return Receipt{Origin: id.Origin, Seq: id.Seq, parent: parent}, nil
 }
 
 // parentOf is the span in ctx, if there is one.
@@ -108,13 +101,6 @@ func (n *Node) renew(now time.Time, c *conn) {
 	if n.cfg.Keys != nil {
 		remedy = "it has a key of this mesh: give a new one to all others"
 	}
-	n.warn("a peer speaks in this one's name, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
-	n.mesh.Renew(now, newEpoch())
-	q := &n.outgoing
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.Renumber()
+	n.shell.Warn("a peer speaks in this one's name, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
+	n.sender.Renew(now)
 }
-
-// newEpoch returns one that nobody can guess: whoever could would speak in it first.
-func newEpoch() uint64 { return rand.Uint64() }

@@ -28,7 +28,7 @@ func (n *Node) PublishAll(ctx context.Context, texts [][]byte) ([]Receipt, error
 	}
 	receipts := make([]Receipt, 0, len(texts))
 	for _, text := range texts {
-		receipt, err := n.outgoing.acceptText(ctx, text)
+		receipt, err := postText(ctx, n.sender, text)
 		if err != nil {
 			return receipts, err
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/internal/quickio"
 	"hearsay/peer/wire"
 )
 
@@ -40,7 +41,7 @@ func TestASocketSaysWhyItHasEnded(t *testing.T) {
 	}
 	for want, end := range endings {
 		near, far := socketPair(t)
-		from := readerOf(near)
+		from := quickio.ReaderOf(near)
 		if _, err := far.Write([]byte("PING")); err != nil {
 			t.Fatal(err)
 		}

@@ -73,7 +73,7 @@ func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 		return nil, err
 	}
 	var list []Reader
-	err = n.call(ctx, func(now time.Time) { list = n.listReaders(now, connected) })
+	err = n.shell.Call(ctx, func(now time.Time) { list = n.listReaders(now, connected) })
 	slices.SortStableFunc(list, func(a, b Reader) int { return strings.Compare(a.Name, b.Name) })
 	return list, err
 }
@@ -123,24 +123,24 @@ func (n *Node) measureReaders(ctx context.Context) error {
 	}
 	records := lag.Records(values)
 	var gauges []*lag.Gauge
-	err = n.call(ctx, func(now time.Time) {
-		gauges = lag.Renew(n.lags.gauges, records, now.Add(-n.mesh.Log().Reach(now).Oldest))
+	err = n.shell.Call(ctx, func(now time.Time) {
+		gauges = lag.Renew(n.lags.gauges, records, now.Add(-n.shell.Mesh.Log().Reach(now).Oldest))
 	})
 	left := slices.Clone(gauges)
 	for end := time.Now().Add(gaugeFor); err == nil && len(left) > 0 && time.Now().Before(end); time.Sleep(gaugePause) {
 		left = slices.DeleteFunc(left, func(g *lag.Gauge) (done bool) {
-			err = cmp.Or(err, n.call(ctx, func(time.Time) { done = g.Step(n.mesh.Log()) }))
+			err = cmp.Or(err, n.shell.Call(ctx, func(time.Time) { done = g.Step(n.shell.Mesh.Log()) }))
 			return done
 		})
 	}
 	if err != nil {
 		return err
 	}
-	return n.call(ctx, func(time.Time) { n.lags.gauges = gauges })
+	return n.shell.Call(ctx, func(time.Time) { n.lags.gauges = gauges })
 }
 
 func (n *Node) listReaders(now time.Time, connected map[string]bool) []Reader {
-	reach := n.mesh.Log().Reach(now).Expected
+	reach := n.shell.Mesh.Log().Reach(now).Expected
 	list := make([]Reader, len(n.lags.gauges))
 	for i, g := range n.lags.gauges {
 		list[i] = Reader{Name: g.Name, MQTT: g.MQTT, Filters: g.Filters, Peer: g.Peer, Waiting: g.Count, More: !g.Exact}
@@ -160,11 +160,11 @@ func (n *Node) listReaders(now time.Time, connected map[string]bool) []Reader {
 // measureIfDue begins the next measurement for the status.
 func (n *Node) measureIfDue(now time.Time) {
 	l := &n.lags
-	if !l.running && !now.Before(l.dueAt) && !n.cfg.ShortLived && n.mesh.Log().ValueTable().Len() > 0 {
+	if !l.running && !now.Before(l.dueAt) && !n.cfg.ShortLived && n.shell.Mesh.Log().ValueTable().Len() > 0 {
 		l.running = true
-		n.wg.Go(func() {
-			_ = n.measureReaders(n.life) // the state of the values says why it fails
-			n.tell(func(end time.Time) {
+		n.shell.Go(func() {
+			_ = n.measureReaders(n.shell.Context()) // the state of the values says why it fails
+			n.shell.Tell(func(end time.Time) {
 				l.running = false
 				l.dueAt = end.Add(max(gaugeEvery, gaugeShare*end.Sub(now)))
 			})

@@ -15,12 +15,10 @@ func (n *Node) rejoinWhileAlone(since time.Time) {
 	if !ok {
 		return
 	}
-	time.AfterFunc(rejoinEvery, func() {
-		n.tell(func(time.Time) {
-			if n.company.since.Equal(since) {
-				group.Rejoin()
-				n.rejoinWhileAlone(since)
-			}
-		})
+	n.shell.After(rejoinEvery, func(time.Time) {
+		if n.company.since.Equal(since) {
+			group.Rejoin()
+			n.rejoinWhileAlone(since)
+		}
 	})
 }

@@ -32,5 +32,5 @@ type MQTTClient struct {
 // ExtendStatus has a server that is built on the node add to every later [Node.Status]. The function runs on the node's loop, so
 // it must neither block nor call the node.
 func (n *Node) ExtendStatus(add func(*Status)) {
-	n.tell(func(time.Time) { n.extensions = append(n.extensions, add) })
+	n.shell.Tell(func(time.Time) { n.extensions = append(n.extensions, add) })
 }

@@ -18,7 +18,7 @@ func (s *Subscription) Position() string {
 	s.mu.Lock()
 	s.reader.Settle()
 	s.mu.Unlock()
-	return s.reader.Position(s.node.clock.now())
+	return s.reader.Position(s.node.shell.Now())
 }
 
 // locate finds the position of a subscription that had none: where it is in the log, less what was not read yet.
@@ -26,12 +26,10 @@ func (s *Subscription) locate() {
 	find := func(time.Time) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.reader.Locate(s.node.mesh.Log())
+		s.reader.Locate(s.node.shell.Mesh.Log())
 	}
-	if s.node.call(context.Background(), find) != nil { // there is no loop any more
-		s.node.after.Lock()
-		defer s.node.after.Unlock()
-		find(time.Now())
+	if s.node.shell.Call(context.Background(), find) != nil { // there is no loop any more
+		s.node.shell.AfterEnd(func() { find(time.Now()) })
 	}
 }
 
@@ -58,7 +56,7 @@ func (n *Node) parsePosition(text string) (*journal.Position, error) {
 		return nil, err
 	}
 	if age := time.Since(p.Made); age > n.cfg.Retain {
-		n.log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
+		n.shell.Log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
 	}
 	return &p, nil
 }

@@ -263,8 +263,8 @@ func TestPositionBeforeManyPublishers(t *testing.T) {
 		for epoch := range uint64(600) {
 			time.Sleep(time.Second)
 			n.call(t.Context(), func(now time.Time) {
-				n.mesh.Renew(now, epoch+1)
-				n.mesh.Publish(now, []byte("hello"), wire.Context{})
+				n.shell.Mesh.Renew(now, epoch+1)
+				n.shell.Mesh.Publish(now, []byte("hello"), wire.Context{})
 			})
 		}
 		resumed, err := n.ResumeAll(sub.Position())

@@ -3,6 +3,8 @@ package node
 import (
 	"fmt"
 	"time"
+
+	"hearsay/peer/node/internal/shell"
 )
 
 const (
@@ -23,7 +25,7 @@ type retentionWatch struct {
 // watchRetention runs in each turn, and warns before the log evicts messages that have not expired.
 func (n *Node) watchRetention(now time.Time) {
 	w := &n.evidence.retention
-	log := n.mesh.Log()
+	log := n.shell.Mesh.Log()
 	taken := log.Evicted() + uint64(log.Bytes)
 	if taken < w.nextLook {
 		return
@@ -34,13 +36,13 @@ func (n *Node) watchRetention(now time.Time) {
 	}
 	if warning, short := n.retentionWarning(log.Reach(now).Expected); short {
 		w.warnedAt = now
-		n.log.Warn(warning.Text, "cause", warning.Cause, "remedy", warning.Remedy)
+		n.shell.Log.Warn(warning.Text, "cause", warning.Cause, "remedy", warning.Remedy)
 	}
 }
 
 // addRetention adds to a status how far back the log reaches.
 func (n *Node) addRetention(status *Status, now time.Time) {
-	reach := n.mesh.Log().Reach(now)
+	reach := n.shell.Mesh.Log().Reach(now)
 	status.Messages.OldestMS = reach.Oldest.Milliseconds()
 	status.Messages.ExpectedRetainMS = reach.Expected.Milliseconds()
 	if warning, short := n.retentionWarning(reach.Expected); short {
@@ -55,7 +57,7 @@ func (n *Node) retentionWarning(expected time.Duration) (w Warning, short bool) 
 	return Warning{
 		Cause: retentionShort,
 		Text: fmt.Sprintf("at this traffic --retain-bytes holds messages for about %s, and not for the %s of --retain: a reader or peer that is away for longer misses some",
-			days(max(expected, time.Second)), days(n.cfg.Retain)),
+			shell.Days(max(expected, time.Second)), shell.Days(n.cfg.Retain)),
 		Remedy: "raise --retain-bytes on all peers, publish less, or lower --retain to what you need",
 	}, true
 }

@@ -191,7 +191,7 @@ func TestAReaderThatOutstayedTheRetentionLearnsWhatChanged(t *testing.T) {
 func TestPeersForgetTheSameDeletionsAndComeToRest(t *testing.T) {
 	withReaderLAN(t, 3, time.Minute, func(l *readerLAN) {
 		a, b := l.nodes[0], l.nodes[1]
-		must(l.t, a.call(l.t.Context(), func(time.Time) { a.mesh.Log().ValueTable().LimitDeletions(16) }))
+		must(l.t, a.call(l.t.Context(), func(time.Time) { a.shell.Mesh.Log().ValueTable().LimitDeletions(16) }))
 		first := l.listen(b, ListenOptions{Own: true})
 		for i := range 40 {
 			l.keep(b, fmt.Sprint(i), "")
@@ -213,7 +213,7 @@ func TestPeersForgetTheSameDeletionsAndComeToRest(t *testing.T) {
 
 // setClock has a peer's wall clock be wrong by so much.
 func (l *readerLAN) setClock(n *testNode, wrongBy time.Duration) {
-	must(l.t, n.call(l.t.Context(), func(time.Time) { n.clock.wall = func() time.Time { return time.Now().Add(wrongBy) } }))
+	must(l.t, n.call(l.t.Context(), func(time.Time) { n.shell.Clock.Wall = func() time.Time { return time.Now().Add(wrongBy) } }))
 }
 
 func TestTheLaterWriteWinsAfterAWrongClock(t *testing.T) {

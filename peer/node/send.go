@@ -1,12 +1,11 @@
 package node
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -28,8 +27,6 @@ var (
 	// ErrReplaced is for a Post with Replaces whose topic has another value by now, or none.
 	ErrReplaced = outbox.ErrReplaced
 )
-
-var errNoValues = errors.New("a node with SendOnly receives nothing, so it does not know the kept values: leave SendOnly out")
 
 // Post is a message to be sent.
 type Post struct {
@@ -92,33 +89,6 @@ func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
 	if p.Copies > 1 && n.cfg.SendOnly {
 		return Receipt{}, errOneLink
 	}
-	post := (*outbox.Post)(p)
-	if err := n.outgoing.Prepare(post); err != nil {
-		return Receipt{}, err
-	}
-	receipt, err := n.outgoing.accept(ctx, post, false)
-	if errors.Is(err, outbox.ErrValue) {
-		return n.keep(ctx, *post)
-	}
-	return receipt, err
-}
-
-// keep has the loop accept a value.
-func (n *Node) keep(ctx context.Context, p outbox.Post) (Receipt, error) {
-	if err := n.awaitValues(ctx); err != nil {
-		return Receipt{}, err
-	}
-	for {
-		var receipt Receipt
-		var refusal error
-		callErr := n.call(ctx, func(now time.Time) { receipt, refusal = n.outgoing.acceptValue(ctx, now, &p) })
-		if err := cmp.Or(callErr, refusal); !errors.Is(err, outbox.ErrBusy) {
-			return receipt, err
-		}
-		select {
-		case <-time.After(outbox.RetryEvery):
-		case <-ctx.Done():
-			return Receipt{}, context.Cause(ctx)
-		}
-	}
+	accepted, err := n.sender.Post(ctx, (*outbox.Post)(p), sending.Options{Parent: parentOf(ctx)})
+	return receiptOf(accepted), err
 }

@@ -1,12 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 )
 
@@ -44,7 +42,7 @@ func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 		if !first.Keep {
 			continue
 		}
-		if receipts, err = n.keepAtOnce(ctx, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
+		if receipts, err = keepAtOnce(ctx, n.sender, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
 			return receipts, err
 		}
 	}
@@ -68,26 +66,18 @@ func valuesForOneTurn(posts []Post) []Post {
 }
 
 // keepAtOnce sets values in one turn, until one would have to wait. It appends their receipts.
-func (n *Node) keepAtOnce(ctx context.Context, values []Post, receipts []Receipt) ([]Receipt, error) {
+func keepAtOnce(ctx context.Context, sender *sending.Sender, values []Post, receipts []Receipt) ([]Receipt, error) {
 	if len(values) == 0 {
 		return receipts, nil
 	}
-	var refusal error
-	err := n.call(ctx, func(now time.Time) {
+	posts := func(yield func(outbox.Post) bool) {
 		for i := range values {
-			var receipt Receipt
-			post := outbox.Post(values[i])
-			if refusal = n.outgoing.Prepare(&post); refusal != nil {
+			if !yield(outbox.Post(values[i])) {
 				return
 			}
-			if receipt, refusal = n.outgoing.acceptValue(ctx, now, &post); refusal != nil {
-				return
-			}
-			receipts = append(receipts, receipt)
 		}
-	})
-	if errors.Is(refusal, outbox.ErrBusy) {
-		refusal = nil
 	}
-	return receipts, cmp.Or(err, refusal)
+	collect := func(r outbox.Receipt) { receipts = append(receipts, receiptOf(r)) }
+	err := sender.PostValues(ctx, posts, sending.Options{Parent: parentOf(ctx), Accepted: collect})
+	return receipts, err
 }

@@ -20,14 +20,14 @@ type asks struct {
 
 // onTransient is called on the loop with each transient message under $hearsay/, this peer's own too.
 func (n *Node) onTransient(m *Message) {
-	if m.Origin.ID() == n.id {
+	if m.Origin.ID() == n.shell.ID {
 		return
 	}
 	switch m.Topic {
 	case whoTopic:
-		n.answerWho(n.clock.now(), m)
+		n.answerWho(n.shell.Now(), m)
 	case presence.Topic:
-		now := n.clock.now()
+		now := n.shell.Now()
 		n.present.state.Receive(now, m.Origin, m.Name, m.Text, n.TimeLeft(m))
 		n.tendPresence(now)
 	}
@@ -38,8 +38,8 @@ func (n *Node) addServiceLimits(limits map[string]uint64) {
 	own := map[string]uint64{"asks": n.asks.refused.Load(), "members": n.asks.whoDeclined, "presence-watch": n.present.overruns}
 	own["copies"] = n.shortfalls.count
 	own["slow-copies"] = n.shortfalls.slow
-	own["import-keys"] = n.outgoing.forgottenBulkKeys()
-	own["wants"] = n.mesh.Replicas().Dropped
+	own["import-keys"] = n.sender.ForgottenBulkKeys()
+	own["wants"] = n.shell.Mesh.Replicas().Dropped
 	for _, counts := range []map[string]uint64{own, n.present.state.Limits()} {
 		for name, count := range counts {
 			if count > 0 {

@@ -26,16 +26,16 @@ const stateEvery = 250 * time.Millisecond
 // received is replaced by the next. The channel is closed when the context or the node ends.
 func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 	w := &stateWatcher{states: make(chan LogState, 1), told: LogComplete}
-	if err := n.call(ctx, func(time.Time) { n.addStateWatcher(w) }); err != nil {
+	if err := n.shell.Call(ctx, func(time.Time) { n.addStateWatcher(w) }); err != nil {
 		close(w.states)
 		return w.states
 	}
 	go func() {
 		select {
 		case <-ctx.Done():
-		case <-n.stop:
+		case <-n.shell.Done():
 		}
-		_ = n.call(context.Background(), func(time.Time) { n.states.remove(w) }) // a node that has stopped sends no more
+		_ = n.shell.Call(context.Background(), func(time.Time) { n.states.remove(w) }) // a node that has stopped sends no more
 		close(w.states)
 	}()
 	return w.states
@@ -64,10 +64,10 @@ func (s *stateWatch) remove(w *stateWatcher) {
 // lookAtState tells the watchers of a change, and plans the next look.
 func (n *Node) lookAtState() {
 	s := &n.states
-	if len(s.watchers) == 0 || n.leaving {
+	if len(s.watchers) == 0 || n.shell.Leaving() {
 		return
 	}
-	account := n.mesh.Account()
+	account := n.shell.Mesh.Account()
 	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1 // that is no news after a start
 	if !searching {
 		for _, w := range s.watchers {
@@ -78,11 +78,9 @@ func (n *Node) lookAtState() {
 		return
 	}
 	s.planned = true
-	time.AfterFunc(stateEvery, func() {
-		n.tell(func(time.Time) {
-			s.planned = false
-			n.lookAtState()
-		})
+	n.shell.After(stateEvery, func(time.Time) {
+		s.planned = false
+		n.lookAtState()
 	})
 }
 

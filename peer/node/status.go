@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/loop"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
 
@@ -126,31 +128,15 @@ type AnnounceStatus struct {
 
 // Status returns a copy of the node's state.
 func (n *Node) Status(ctx context.Context) (Status, error) {
-	// Not call, which waits for the loop once that has the function. The channel has room for an answer that comes too late.
-	answer := make(chan Status, 1)
-	select {
-	case n.calls <- func(now time.Time) { answer <- n.status(now) }:
-	case <-n.stop:
-		return Status{}, ErrClosed
-	case <-ctx.Done():
-		return Status{}, context.Cause(ctx)
-	}
-	select {
-	case s := <-answer:
-		return s, nil
-	case <-n.stop:
-		return Status{}, ErrClosed
-	case <-ctx.Done():
-		return Status{}, context.Cause(ctx)
-	}
+	return loop.Ask(ctx, n.shell.Loop, n.status)
 }
 
 func (n *Node) status(now time.Time) Status {
-	n.outgoing.publish() // so that a caller finds what it has just published
+	n.sender.Publish() // so that a caller finds what it has just published
 	if n.subs.StopSparing() {
 		n.fillAll()
 	}
-	m := n.mesh.Status(now)
+	m := n.shell.Mesh.Status(now)
 	s := StatusOf(&m, now)
 	s.Addr = n.ownAddr().String()
 	if since := n.company.since; !since.IsZero() {
@@ -173,7 +159,7 @@ func (n *Node) status(now time.Time) Status {
 	s.Messages.Gaps = n.gaps
 	s.Transient.Missed = n.transient.missed
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
-	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.mesh.Log().Size()
+	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.shell.Mesh.Log().Size()
 	s.Warnings = append(s.Warnings, n.evidence.memory...)
 	n.addReaders(&s, now)
 	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
@@ -200,7 +186,7 @@ func StatusOf(m *mesh.Status, now time.Time) Status {
 	}
 	for _, l := range m.Links {
 		s.Links = append(s.Links, LinkStatus{
-			ID: string(l.ID), Name: l.Name, Addr: l.Addr.String(), Dir: direction(l.Out), Eager: l.Eager,
+			ID: string(l.ID), Name: l.Name, Addr: l.Addr.String(), Dir: shell.Direction(l.Out), Eager: l.Eager,
 			RTTUS: l.RTT.Microseconds(), SinceMS: now.Sub(l.Since).Milliseconds(),
 		})
 	}

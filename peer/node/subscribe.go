@@ -79,7 +79,7 @@ type Subscription struct {
 	incomplete Warning // see Incomplete; under mu
 
 	warnAt uint64 // at how many missed messages the log is told again; of the loop alone
-	noRoom uint64 // Node.noRoom, when the reader began or was last warned of
+	noRoom uint64 // Shell.NoRoom, when the reader began or was last warned of
 }
 
 // SubscribeOptions say what a subscription gets.
@@ -112,26 +112,24 @@ func (n *Node) SubscribeWith(options SubscribeOptions) *Subscription {
 func (n *Node) begin(options readers.Options, also func(s *Subscription, now time.Time)) *Subscription {
 	s := &Subscription{node: n, wake: make(chan struct{}, 1), losses: make(chan struct{}, 1)}
 	open := func(now time.Time) {
-		s.reader = readers.Open(n.mesh.Log(), now, n.mesh.Self(), options)
+		s.reader = readers.Open(n.shell.Mesh.Log(), now, n.shell.Mesh.Self(), options)
 		if also != nil {
 			also(s, now)
 		}
 	}
-	err := n.call(context.Background(), func(now time.Time) {
+	err := n.shell.Call(context.Background(), func(now time.Time) {
 		if options.ToEnd { // so that the caller finds what it has just published
-			n.outgoing.publish()
-			now = n.clock.now()
+			n.sender.Publish()
+			now = n.shell.Now()
 		}
 		open(now)
-		s.noRoom = n.noRoom()
+		s.noRoom = n.shell.NoRoom()
 		n.subs.Add(s.reader, s)
 		n.amend(s, &options)
 		n.fill(s)
 	})
 	if err != nil { // there is no loop any more
-		n.after.Lock()
-		defer n.after.Unlock()
-		open(time.Now())
+		n.shell.AfterEnd(func() { open(time.Now()) })
 		s.err = err
 	}
 	return s
@@ -152,7 +150,7 @@ func (s *Subscription) peek(ctx context.Context) ([]Message, error) {
 	for {
 		batch, err := s.take(ctx)
 		if err == nil && s.reader.Perishes() {
-			batch = s.reader.Unexpired(s.node.clock.now())
+			batch = s.reader.Unexpired(s.node.shell.Now())
 		}
 		if len(batch) > 0 || err != nil {
 			return batch, err
@@ -175,7 +173,7 @@ func (s *Subscription) take(ctx context.Context) ([]Message, error) {
 		if got := s.reader.Rest(); len(got) > 0 {
 			s.progress.atHand.Store(int64(len(got)))
 			if more {
-				s.node.tell(func(time.Time) {})
+				s.node.shell.Tell(func(time.Time) {})
 			}
 			return got, nil
 		}
@@ -249,12 +247,12 @@ func (s *Subscription) Losses() <-chan struct{} { return s.losses }
 func (s *Subscription) waiting() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.reader.Unread(s.node.mesh.Log()) + s.progress.waiting()
+	return s.reader.Unread(s.node.shell.Mesh.Log()) + s.progress.waiting()
 }
 
 // Close ends the subscription.
 func (s *Subscription) Close() {
-	s.node.tell(func(time.Time) { s.node.subs.Remove(s.reader) })
+	s.node.shell.Tell(func(time.Time) { s.node.subs.Remove(s.reader) })
 	s.end(ErrClosed)
 	if s.ending != nil {
 		s.ending.Stop()
@@ -279,17 +277,18 @@ func (s *Subscription) signal() {
 }
 
 // drain gets what is left in the log once the node has stopped, when there is no loop any more to fill the queue.
-func (s *Subscription) drain() bool {
+func (s *Subscription) drain() (found bool) {
 	select {
-	case <-s.node.stop:
+	case <-s.node.shell.Done():
 	default:
 		return false // it was closed by its reader
 	}
-	s.node.after.Lock()
-	defer s.node.after.Unlock()
-	s.node.fill(s)
-	for s.reader.Queued() == 0 && s.node.fetchAfterClose() {
+	s.node.shell.AfterEnd(func() {
 		s.node.fill(s)
-	}
-	return s.reader.Queued() > 0
+		for s.reader.Queued() == 0 && s.node.fetchAfterClose() {
+			s.node.fill(s)
+		}
+		found = s.reader.Queued() > 0
+	})
+	return found
 }

@@ -51,13 +51,13 @@ func (n *Node) TimeLeft(m *Message) time.Duration {
 	if m.TTL == 0 {
 		return math.MaxInt64
 	}
-	return m.TimeLeft(n.clock.now())
+	return m.TimeLeft(n.shell.Now())
 }
 
 // tendTransient runs after each turn. It hands the peers' own messages to onTransient.
 func (n *Node) tendTransient() {
 	t := &n.transient
-	lane := n.mesh.Log().Lane()
+	lane := n.shell.Mesh.Log().Lane()
 	if lane == nil {
 		return
 	}
@@ -81,9 +81,9 @@ func (n *Node) tendTransient() {
 // warnOfOlder says that a neighbor has no part in the transient messages that flow.
 func (n *Node) warnOfOlder() {
 	t := &n.transient
-	conn, _ := n.mesh.Older()
-	if now := n.mesh.Log().Now(); n.conns[conn] != nil && (t.warnedAt.IsZero() || now.Sub(t.warnedAt) >= olderWarnEvery) {
+	conn, _ := n.shell.Mesh.Older()
+	if now := n.shell.Mesh.Log().Now(); n.conns[conn] != nil && (t.warnedAt.IsZero() || now.Sub(t.warnedAt) >= olderWarnEvery) {
 		t.warnedAt = now
-		n.log.Warn("a neighbor is of an earlier release, so it neither gets nor passes on transient messages, requests and presence: upgrade it", "peer", n.conns[conn].name)
+		n.shell.Log.Warn("a neighbor is of an earlier release, so it neither gets nor passes on transient messages, requests and presence: upgrade it", "peer", n.conns[conn].name)
 	}
 }

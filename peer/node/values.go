@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"hearsay/peer/internal/gateway"
+	"hearsay/peer/internal/sending"
 	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
 
@@ -33,8 +35,6 @@ const (
 
 // values is the loop's part in kept values.
 type values struct {
-	known   chan struct{} // closed once the node may set values
-	isKnown bool
 	overlay gateway.Overlay // nil if there is none
 
 	loaded chan struct{} // closed when the state is no longer ValuesLoading; nil while nobody waits for that
@@ -69,8 +69,8 @@ func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error
 	}
 	var s Snapshot
 	err = n.withAllValues(ctx, func(time.Time) {
-		n.outgoing.publish() // so that the caller finds what it has just set
-		s = Snapshot{Values: n.mesh.Log().Values(parsed), Alone: n.mesh.ValueState() == journal.ValuesAlone}
+		n.sender.Publish() // so that the caller finds what it has just set
+		s = Snapshot{Values: n.shell.Mesh.Log().Values(parsed), Alone: n.shell.Mesh.ValueState() == journal.ValuesAlone}
 		if o := n.values.overlay; o != nil {
 			s.Values = o.Values(parsed, s.Values)
 		}
@@ -85,16 +85,16 @@ func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error
 // withAllValues runs read on the loop, as soon as the table may be read.
 func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) error {
 	if n.cfg.SendOnly {
-		return errNoValues
+		return sending.ErrNoValues
 	}
 	var progress uint64
 	for stalled := time.Duration(0); stalled <= loadPatience; stalled += time.Second {
 		var state journal.ValueState
 		var loaded chan struct{}
 		before := progress
-		err := n.call(ctx, func(now time.Time) {
-			state = n.mesh.ValueState()
-			progress = n.mesh.ValueProgress()
+		err := n.shell.Call(ctx, func(now time.Time) {
+			state = n.shell.Mesh.ValueState()
+			progress = n.shell.Mesh.ValueProgress()
 			switch state {
 			case journal.ValuesLoading:
 				loaded = n.values.whenLoaded()
@@ -115,7 +115,7 @@ func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) erro
 		select {
 		case <-loaded:
 		case <-time.After(time.Second):
-		case <-n.stop:
+		case <-n.shell.Done():
 			return ErrClosed
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -146,58 +146,39 @@ func parseFilters(texts []string) ([]wire.Filter, error) {
 	return filters, nil
 }
 
-func (n *Node) awaitValues(ctx context.Context) error {
-	if n.cfg.SendOnly {
-		return errNoValues
-	}
-	select {
-	case <-n.values.known:
-		return nil
-	case <-n.stop:
-		return ErrClosed
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
 // tendValues runs after each turn. It queues the copies that are due, and tells of the table's state.
 func (n *Node) tendValues() {
 	v := &n.values
-	if !v.isKnown && n.mesh.KnowsValues() {
-		v.isKnown = true
-		close(v.known)
-		n.measureIfDue(n.clock.now())
+	if n.sender.TendValues() {
+		n.measureIfDue(n.shell.Now())
 	}
-	if v.loaded != nil && n.mesh.ValueState() != journal.ValuesLoading {
+	if v.loaded != nil && n.shell.Mesh.ValueState() != journal.ValuesLoading {
 		close(v.loaded)
 		v.loaded = nil
 	}
-	if n.mesh.CopiesDue() {
-		n.outgoing.acceptCopies()
-	}
-	if stats := n.mesh.Log().ValueTable().Stats(); stats != v.told {
+	if stats := n.shell.Mesh.Log().ValueTable().Stats(); stats != v.told {
 		n.warnOfValues(&v.told, &stats)
 		v.told = stats
 	}
-	if floor := n.mesh.Log().ValueTable().Floor(); !v.savedUntil.IsZero() && int64(floor) > v.savedUntil.UnixMilli() {
+	if floor := n.shell.Mesh.Log().ValueTable().Floor(); !v.savedUntil.IsZero() && int64(floor) > v.savedUntil.UnixMilli() {
 		v.savedUntil = time.Time{}
-		n.warn(mayReviveText, "folder", n.cfg.Data, "deletions_forgotten_until", time.UnixMilli(int64(floor)).Format(time.DateTime))
+		n.shell.Warn(mayReviveText, "folder", n.cfg.Data, "deletions_forgotten_until", time.UnixMilli(int64(floor)).Format(time.DateTime))
 	}
 }
 
 // warnOfValues logs what has gone wrong between two counts of the table.
 func (n *Node) warnOfValues(before, now *table.Stats) {
 	if now.Dropped > before.Dropped {
-		n.warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
+		n.shell.Warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
 	}
 	if now.Forgotten > before.Forgotten {
-		n.warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
+		n.shell.Warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
 	}
 	if now.Overruled > before.Overruled {
-		lost := n.mesh.Log().ValueTable().LastOverruled()
-		n.warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
+		lost := n.shell.Mesh.Log().ValueTable().LastOverruled()
+		n.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
 	}
-	if conn, window := n.mesh.Older(); now.Copied > before.Copied && n.conns[conn] != nil {
+	if conn, window := n.shell.Mesh.Older(); now.Copied > before.Copied && n.conns[conn] != nil {
 		n.warnOfCopies(n.conns[conn].name, window)
 	}
 }
@@ -205,9 +186,9 @@ func (n *Node) warnOfValues(before, now *table.Stats) {
 // warnOfCopies says what a neighbor of an earlier release costs, once in copiesWarnEvery.
 func (n *Node) warnOfCopies(neighbor string, window mesh.Window) {
 	v := &n.values
-	if now := n.clock.now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= copiesWarnEvery {
+	if now := n.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= copiesWarnEvery {
 		v.copiesWarned = now
-		n.log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
-			"the sooner the less that neighbor keeps: upgrade it", "peer", neighbor, "retain", days(window.Retain), "retain_bytes", window.Bytes)
+		n.shell.Log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
+			"the sooner the less that neighbor keeps: upgrade it", "peer", neighbor, "retain", shell.Days(window.Retain), "retain_bytes", window.Bytes)
 	}
 }

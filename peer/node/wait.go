@@ -63,14 +63,14 @@ func (n *Node) wait(ctx context.Context, report func(WaitProgress), look func(no
 	var last WaitProgress
 	poll := func(now time.Time) {
 		if since.IsZero() {
-			n.outgoing.publish() // what the caller has just published counts
-			now = n.clock.now()
+			n.sender.Publish() // what the caller has just published counts
+			now = n.shell.Now()
 			since = now
 		}
 		last = look(now, since)
 	}
 	for pause := waitPauseFirst; ; pause = min(2*pause, waitPauseLongest) {
-		if err := n.call(ctx, poll); err != nil {
+		if err := n.shell.Call(ctx, poll); err != nil {
 			return waitError(ctx, err, &last)
 		}
 		if report != nil {
@@ -81,7 +81,7 @@ func (n *Node) wait(ctx context.Context, report func(WaitProgress), look func(no
 		}
 		select {
 		case <-time.After(pause):
-		case <-n.stop:
+		case <-n.shell.Done():
 			return ErrClosed
 		case <-ctx.Done():
 			return waitError(ctx, context.Cause(ctx), &last)

@@ -20,9 +20,9 @@ const (
 
 // catchUpProgress is one look of WaitCaughtUp.
 func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
-	overflowed := n.mesh.ValueState() == journal.ValuesOverflowed
-	done := n.mesh.CaughtUp(now, since) && !overflowed
-	account := n.mesh.Account()
+	overflowed := n.shell.Mesh.ValueState() == journal.ValuesOverflowed
+	done := n.shell.Mesh.CaughtUp(now, since) && !overflowed
+	account := n.shell.Mesh.Account()
 	if done {
 		text := "caught up with " + n.neighborNames(now)
 		if account.Unoffered > 0 {
@@ -32,7 +32,7 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 	}
 	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
 	alone := account.State == lack.Alone
-	knowsOfMore := p.Left > 0 || n.mesh.Log().Company().Misses()
+	knowsOfMore := p.Left > 0 || n.shell.Mesh.Log().Company().Misses()
 	switch diskErr := n.diskFailure(); {
 	case alone && allowAlone && !knowsOfMore:
 		return WaitProgress{Done: true, Text: "the peer has no neighbor to catch up with"}
@@ -59,7 +59,7 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or without --data up to ten minutes"
 	case p.Left > 1: // 1 also stands for a number that is not known yet
 		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
-	case n.mesh.ValueState() == journal.ValuesLoading:
+	case n.shell.Mesh.ValueState() == journal.ValuesLoading:
 		p.Text = "the peer is loading the kept values"
 	case n.Saves():
 		p.Text = "the peer waits for a neighbor's answer, or for its own disk"
@@ -71,7 +71,7 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 
 // handoverProgress is one look of WaitHandedOver.
 func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
-	handover := n.mesh.HandOver(now, since)
+	handover := n.shell.Mesh.HandOver(now, since)
 	p := WaitProgress{Done: handover.Done, Left: handover.Lacks}
 	if c := n.conns[handover.Holder]; c != nil {
 		p.Holder = c.name
@@ -116,7 +116,7 @@ func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
 // neighborNames lists the neighbors for a sentence.
 func (n *Node) neighborNames(now time.Time) string {
 	var names []string
-	for _, link := range n.mesh.Status(now).Links {
+	for _, link := range n.shell.Mesh.Status(now).Links {
 		names = append(names, link.Name)
 	}
 	slices.Sort(names)

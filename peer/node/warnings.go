@@ -12,6 +12,7 @@ import (
 
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
 )
@@ -35,7 +36,7 @@ type evidence struct {
 	flaps     doctor.Flaps
 	details   map[wire.Conn]string // why connections failed in this turn
 	otherKey  atomic.Pointer[heardStranger]
-	flapLines ration // of the log
+	flapLines shell.Ration // of the log
 	reach     reach
 	evictions evictions
 	retention retentionWatch
@@ -96,8 +97,8 @@ func (n *Node) noteLoss(e *overlay.Effect) {
 	if !doctor.Broke(e.Reason) {
 		return
 	}
-	now := n.clock.now()
-	tree := n.mesh.Status(now).Tree
+	now := n.shell.Now()
+	tree := n.shell.Mesh.Status(now).Tree
 	n.evidence.flaps.Lost(doctor.Loss{
 		Peer: e.Link.ID, Name: e.Link.Name, Addr: e.Link.Addr, Reason: e.Reason, Up: e.Link.Since, Down: now,
 		Missing: tree.Missing + tree.Awaited, Received: tree.Delivered + tree.History,
@@ -106,13 +107,13 @@ func (n *Node) noteLoss(e *overlay.Effect) {
 	if !flapping {
 		return
 	}
-	if due, _ := n.evidence.flapLines.take(now, 1); due {
+	if due, _ := n.evidence.flapLines.Take(now, 1); due {
 		n.logFinding(f)
 	}
 }
 
 func (n *Node) logFinding(f doctor.Finding) {
-	n.log.Warn(f.Text, "cause", string(f.Cause), "remedy", f.Remedy)
+	n.shell.Log.Warn(f.Text, "cause", string(f.Cause), "remedy", f.Remedy)
 }
 
 // sightings says what this peer has seen of others with which it has no link.

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
 
@@ -44,7 +45,7 @@ func TestWatch(t *testing.T) {
 			}
 			switch e.Kind {
 			case LinkUp:
-				links[string(e.Peer)] = direction(e.Out)
+				links[string(e.Peer)] = shell.Direction(e.Out)
 			case LinkDown:
 				if e.Peer == victim.ID() {
 					lost = e.Reason

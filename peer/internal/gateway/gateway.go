@@ -3,13 +3,10 @@ package gateway
 
 import (
 	"context"
-	"io"
-	"net"
-	"sync"
 	"time"
 
-	"hearsay/internal/outbox"
 	"hearsay/internal/readers"
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -23,32 +20,25 @@ type (
 // Open returns the core of a node. Package node sets it.
 var Open func(Node) *Core
 
+// Loop is the node's event loop, as far as a server may use it. Package loop explains the methods.
+type Loop interface {
+	Now() time.Time
+	Call(context.Context, func(now time.Time)) error
+	Try(func(now time.Time)) bool
+}
+
 // Core is the inside of a running node.
 type Core struct {
-	Folder string // empty without one
+	Loop
+	// Sender takes the server's messages, as it takes those of the node's own callers.
+	Sender *sending.Sender
+	// Folder is the node's data folder. It is empty without one.
+	Folder string
 	// SetBytes is --retain-bytes if that was given, and otherwise the default of a peer without a folder.
 	SetBytes int64
-	Now      func() time.Time
-
-	// Call runs a function in a turn of the event loop, and waits for it.
-	Call func(context.Context, func(now time.Time)) error
-	// Try takes such a turn on the caller's goroutine if the loop is idle, and reports whether it did.
-	Try func(func(now time.Time)) bool
-	// Wake has the loop take a turn soon.
-	Wake func()
-	// AwaitValues waits until the node may set values.
-	AwaitValues func(context.Context) error
-
-	Outbox *outbox.Outbox
-	Shared sync.Locker // for the shared methods of Outbox
-
-	// Socket returns the cheapest way to read a connection, and a function that writes as much as it takes without waiting.
-	Socket func(net.Conn) (io.Reader, func([]byte) int)
 
 	// The rest may be used only in a turn.
 	Log *journal.Log
-	// Publish publishes what Outbox has accepted, as far as it can.
-	Publish func()
 	// WithReader fills a feed, and lends its reader.
 	WithReader func(Feed, func(*readers.Reader))
 	// FillAll has this turn fill idle readers too.

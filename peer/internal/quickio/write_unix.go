@@ -1,22 +1,22 @@
 //go:build unix
 
-package node
+package quickio
 
 import (
 	"net"
 	"syscall"
 )
 
-// quickWriter writes to a socket without waiting. The zero value writes nothing.
-type quickWriter struct {
+// Writer writes to a socket without waiting. The zero value writes nothing.
+type Writer struct {
 	socket  syscall.RawConn
 	attempt func(fd uintptr) bool // made once, so that a write allocates nothing
 	data    []byte
 	written int
 }
 
-// attach has w write to c, if that is a plain TCP connection.
-func (w *quickWriter) attach(c net.Conn) {
+// Attach has w write to c, if that is a plain TCP connection.
+func (w *Writer) Attach(c net.Conn) {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return
@@ -33,8 +33,8 @@ func (w *quickWriter) attach(c net.Conn) {
 	}
 }
 
-// write writes as much of b as the kernel takes at once, and returns how much that was.
-func (w *quickWriter) write(b []byte) int {
+// Write writes as much of b as the kernel takes at once, and returns how much that was.
+func (w *Writer) Write(b []byte) int {
 	if w.socket == nil {
 		return 0
 	}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package node
+package quickio
 
 import (
 	"errors"
@@ -19,8 +19,8 @@ type socketReader struct {
 	err     error
 }
 
-// readerOf returns the cheapest way to read c.
-func readerOf(c net.Conn) io.Reader {
+// ReaderOf returns the cheapest way to read c.
+func ReaderOf(c net.Conn) io.Reader {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return c

@@ -1,6 +1,6 @@
 //go:build unix && (!linux || race)
 
-package node
+package quickio
 
 import "syscall"
 

@@ -1,4 +1,4 @@
-package node
+package shell
 
 import (
 	"testing"
@@ -7,11 +7,11 @@ import (
 
 func TestRation(t *testing.T) {
 	const size = 16
-	var r ration
+	var r Ration
 	now := time.Unix(1e9, 0)
 	logged := 0
 	for range 100 {
-		if ok, left := r.take(now, size); ok {
+		if ok, left := r.Take(now, size); ok {
 			logged++
 			if left != 0 {
 				t.Fatalf("%d left out before anything was", left)
@@ -21,13 +21,13 @@ func TestRation(t *testing.T) {
 	if logged != size {
 		t.Errorf("%d lines at once, want %d", logged, size)
 	}
-	if ok, _ := r.take(now.Add(complainEvery-1), size); ok {
+	if ok, _ := r.Take(now.Add(ComplainEvery-1), size); ok {
 		t.Error("one more before its time")
 	}
-	if ok, left := r.take(now.Add(complainEvery), size); !ok || left != 101-size {
+	if ok, left := r.Take(now.Add(ComplainEvery), size); !ok || left != 101-size {
 		t.Errorf("then: %v, with %d left out, want %d", ok, left, 101-size)
 	}
-	if ok, left := r.take(now.Add(complainEvery), size); !ok || left != 0 {
+	if ok, left := r.Take(now.Add(ComplainEvery), size); !ok || left != 0 {
 		t.Errorf("and the next: %v, with %d left out", ok, left)
 	}
 }

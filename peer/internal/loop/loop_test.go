@@ -1,0 +1,63 @@
+package loop
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// idle is a loop whose turns do nothing, and that may end at once.
+func idle() *Loop {
+	nothing := func() {}
+	return New(Steps{
+		BeginTurn: nothing, EndTurn: func() time.Duration { return time.Hour },
+		BeginLeaving: nothing, MayEnd: func() bool { return true }, End: nothing,
+	})
+}
+
+func TestAQuickTurnNeedsAWaitingLoop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := idle()
+		want := func(taken bool, when string) {
+			t.Helper()
+			ran := false
+			if got := l.Try(func(time.Time) { ran = true }); got != taken || ran != taken {
+				t.Errorf("%s, Try returns %v, and its function has run: %v", when, got, ran)
+			}
+		}
+		want(false, "before Run")
+		go Run[int](l, nil, nil)
+		synctest.Wait()
+		want(true, "while the loop waits")
+		if err := l.Call(t.Context(), func(time.Time) { want(false, "in a turn") }); err != nil {
+			t.Error(err)
+		}
+		l.Stop()
+		want(false, "after the end")
+	})
+}
+
+func TestAskEndsWithItsContextAndCallDoesNot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := idle()
+		go Run[int](l, nil, nil)
+		defer l.Stop()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		slow := func(time.Time) int {
+			time.Sleep(time.Minute)
+			return 1
+		}
+		var called int
+		if err := l.Call(ctx, func(now time.Time) { called = slow(now) }); err != nil || called != 1 {
+			t.Errorf("Call returns %v, with the result %d", err, called)
+		}
+		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := Ask(ctx, l, slow); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Ask returns %v", err)
+		}
+	})
+}

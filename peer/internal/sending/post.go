@@ -1,0 +1,135 @@
+package sending
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/peer/wire"
+)
+
+// Options say how a post is accepted.
+type Options struct {
+	// Parent is the publisher's span, if it has one.
+	Parent wire.Context
+	// Once makes the post's key count even if it is empty.
+	Once bool
+	// TryTurn publishes the post in a quick turn if the loop is idle. It is for a post behind which no other waits.
+	TryTurn bool
+	// Date chooses the version of a value without a key. With nil, the value replaces the one that the node knows.
+	Date outbox.Dater
+	// Accepted gets the receipt before the message can be published, unless it is nil. It runs under the Sender's lock, so it must
+	// neither block nor send.
+	Accepted func(outbox.Receipt)
+}
+
+// Prepare checks a post, and decides its lane. Post does that too.
+func (s *Sender) Prepare(p *outbox.Post) error { return s.outbox.Prepare(p) }
+
+// Post returns once a copy of p is accepted. It waits for room, and with a value for those of the neighbors, but not for copies.
+func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (outbox.Receipt, error) {
+	if err := s.outbox.Prepare(p); err != nil {
+		return outbox.Receipt{}, err
+	}
+	if p.Keep && p.Key == "" {
+		return s.postValue(ctx, *p, o)
+	}
+	receipt, err := s.postMessage(ctx, p, &o)
+	if errors.Is(err, outbox.ErrValue) { // its key is new, so it is no retry
+		return s.postValue(ctx, *p, o)
+	}
+	return receipt, err
+}
+
+// postMessage is Post for what needs no turn of the loop.
+func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
+	inTurn := func(now time.Time) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		receipt, err = s.accept(now, p, o)
+	}
+	if o.TryTurn && s.loop.Try(inTurn) && !errors.Is(err, outbox.ErrBusy) {
+		return receipt, WithRemedy(err)
+	}
+	for {
+		var now time.Time
+		if p.TTL > 0 {
+			now = s.loop.Now()
+		}
+		s.mu.Lock()
+		receipt, err = s.accept(now, p, o)
+		if err == nil {
+			s.added(receipt.Lane)
+			s.mu.Unlock()
+			return receipt, nil
+		}
+		if err := s.refused(ctx, p.Lane(), err); err != nil {
+			return outbox.Receipt{}, err
+		}
+	}
+}
+
+// accept runs under the lock.
+func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
+	if o.Once {
+		receipt, err = s.outbox.AcceptOnce(now, p, o.Parent)
+	} else {
+		receipt, err = s.outbox.Accept(now, p, o.Parent)
+	}
+	if err == nil && o.Accepted != nil {
+		o.Accepted(receipt)
+	}
+	return receipt, err
+}
+
+// PostText is Post for a plain event of at most wire.MaxBody bytes, on a shorter path.
+func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context) (outbox.ID, error) {
+	for {
+		s.mu.Lock()
+		id, err := s.outbox.AcceptText(text, parent)
+		if err == nil {
+			s.added(outbox.Events)
+			s.mu.Unlock()
+			return id, nil
+		}
+		if err := s.refused(ctx, outbox.Events, err); err != nil {
+			return outbox.ID{}, err
+		}
+	}
+}
+
+// PostOwn accepts a transient message of the peer itself. It runs on the loop, and so fails with outbox.ErrBusy instead of waiting.
+func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (outbox.Receipt, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	receipt, err := s.outbox.AcceptOwn(s.loop.Now(), p, parent, mayTrace)
+	s.added(outbox.Transient)
+	return receipt, err
+}
+
+// refused unlocks. If the lane was only full, it waits for room and returns nil.
+func (s *Sender) refused(ctx context.Context, lane outbox.Lane, why error) error {
+	if !errors.Is(why, outbox.ErrBusy) {
+		s.mu.Unlock()
+		return WithRemedy(why)
+	}
+	if s.room[lane] == nil {
+		s.room[lane] = make(chan struct{})
+	}
+	room := s.room[lane]
+	s.mu.Unlock()
+	select {
+	case <-room:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// added tells the loop of a lane's first message.
+func (s *Sender) added(lane outbox.Lane) {
+	if s.outbox.Waiting(lane) == 1 {
+		s.loop.Wake()
+	}
+}

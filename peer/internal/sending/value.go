@@ -1,0 +1,89 @@
+package sending
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/peer/internal/loop"
+)
+
+// ErrNoValues is for a node that is asked to read or set values, and has none.
+var ErrNoValues = errors.New("a node with SendOnly receives nothing, so it does not know the kept values: leave SendOnly out")
+
+// postValue is Post for a prepared value.
+func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (receipt outbox.Receipt, refusal error) {
+	if err := s.awaitValues(ctx); err != nil {
+		return outbox.Receipt{}, err
+	}
+	set := func(now time.Time) { receipt, refusal = s.acceptValue(now, &p, &o) }
+	for {
+		if !o.TryTurn || !s.loop.Try(set) {
+			if err := s.loop.Call(ctx, set); err != nil {
+				return outbox.Receipt{}, err
+			}
+		}
+		if !errors.Is(refusal, outbox.ErrBusy) {
+			return receipt, refusal
+		}
+		select {
+		case <-time.After(outbox.RetryEvery):
+		case <-ctx.Done():
+			return outbox.Receipt{}, context.Cause(ctx)
+		}
+	}
+}
+
+// PostValues sets values in one turn, until one would have to wait. Their receipts go to o.Accepted. Call it only after Post has set a
+// value, since it does not wait for those of the neighbors.
+func (s *Sender) PostValues(ctx context.Context, values iter.Seq[outbox.Post], o Options) error {
+	var refusal error
+	err := s.loop.Call(ctx, func(now time.Time) {
+		for p := range values {
+			if refusal = s.outbox.Prepare(&p); refusal != nil {
+				return
+			}
+			if _, refusal = s.acceptValue(now, &p, &o); refusal != nil {
+				return
+			}
+		}
+	})
+	if errors.Is(refusal, outbox.ErrBusy) {
+		refusal = nil
+	}
+	return cmp.Or(err, refusal)
+}
+
+// acceptValue runs on the loop, whose turn then publishes the value. It may fail with outbox.ErrBusy.
+func (s *Sender) acceptValue(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
+	s.Publish() // so that the table has all that was accepted
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if o.Date != nil {
+		receipt, err = s.outbox.AcceptDated(now, p, o.Parent, o.Date)
+	} else {
+		receipt, err = s.outbox.AcceptValue(now, p, o.Parent)
+	}
+	if err == nil && o.Accepted != nil {
+		o.Accepted(receipt)
+	}
+	return receipt, WithRemedy(err)
+}
+
+// awaitValues waits until the node may set values.
+func (s *Sender) awaitValues(ctx context.Context) error {
+	if s.sendOnly {
+		return ErrNoValues
+	}
+	select {
+	case <-s.known:
+		return nil
+	case <-s.loop.Done():
+		return loop.ErrClosed
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,47 @@
+package shell
+
+import (
+	"log/slog"
+	"time"
+
+	"hearsay/peer/internal/loop"
+	"hearsay/peer/mesh"
+	"hearsay/peer/wire"
+)
+
+// Shell is what all parts of a node share.
+type Shell struct {
+	*loop.Loop
+	// ID and Mesh are set once the data folder has been read and the sockets are open.
+	ID   wire.ID
+	Mesh *mesh.Mesh
+	// Log is the operator's log.
+	Log *slog.Logger
+
+	warned map[string]Ration // limits the rate of each warning, by its text
+}
+
+// New returns a shell that has no core yet.
+func New(l *loop.Loop, log *slog.Logger) *Shell {
+	return &Shell{Loop: l, Log: log, warned: map[string]Ration{}}
+}
+
+// Warn logs a warning, and the same text again after ComplainEvery at the earliest. It runs on the loop.
+func (s *Shell) Warn(text string, args ...any) {
+	r := s.warned[text]
+	ok, left := r.Take(time.Now(), 1)
+	s.warned[text] = r
+	if !ok {
+		return
+	}
+	if left > 0 {
+		args = append(args, "unlogged_before", left)
+	}
+	s.Log.Warn(text, args...)
+}
+
+// WarnedAt is when Warn last logged a text, or zero. It runs on the loop.
+func (s *Shell) WarnedAt(text string) time.Time { return s.warned[text].began }
+
+// NoRoom is how many old messages have come and found the log full of newer ones. It runs on the loop.
+func (s *Shell) NoRoom() uint64 { return s.Mesh.Log().Limits()["no-room"] }
