@@ -76,7 +76,7 @@ func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 		return err
 	}
 	if request.Local {
-		if err := n.awaitSync(ctx, request.Spans); !errors.Is(err, ErrNotSaved) {
+		if err := n.folder.Sync(ctx, request.Spans); !errors.Is(err, ErrNotSaved) {
 			return err
 		}
 	}

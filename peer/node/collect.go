@@ -29,10 +29,7 @@ type collector struct {
 // noteEvicted asks for a collection if enough has left the log since the last.
 func (n *Node) noteEvicted() {
 	c := &n.collector
-	evicted := n.shell.Mesh.Log().Evicted()
-	if n.store != nil {
-		evicted += n.store.pages * pageGarbage
-	}
+	evicted := n.shell.Mesh.Log().Evicted() + n.folder.Pages()*pageGarbage
 	if evicted-c.evictedThen < uint64(max(n.cfg.RetainBytes/garbageShare, garbageMin)) {
 		return
 	}

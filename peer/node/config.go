@@ -13,6 +13,7 @@ import (
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/wire"
 )
 
@@ -239,10 +240,22 @@ func orDefault[T comparable](v, def T) T {
 }
 
 // outbox is the outbox's share of a config with its defaults.
-func (c *Config) outbox(keys outbox.Keys) outbox.Config {
+func (c *Config) outbox(keys outbox.Keys, disk outbox.Disk) outbox.Config {
 	transient, _ := parseFilters(c.TransientTopics) // withDefaults has checked them
 	return outbox.Config{
-		Name: c.Name, Keys: keys, TransientTopics: transient, Copies: c.Copies, Visitor: c.SendOnly || c.ShortLived,
+		Name: c.Name, Keys: keys, Disk: disk, TransientTopics: transient, Copies: c.Copies, Visitor: c.SendOnly || c.ShortLived,
 		LogBytes: [outbox.Lanes]int{c.RetainBytes, c.RetainBytes / mesh.TransientShare},
 	}
+}
+
+// folder is the data folder's share.
+func (c *Config) folder() folder.Config {
+	share := folder.Config{
+		Path: c.Data, Retain: c.Retain, MemoryBytes: c.RetainBytes, DiskBytes: c.RetainBytes64,
+		SyncEvery: c.SyncEvery, Restoring: c.Restoring, WrapDisk: c.wrapDisk,
+	}
+	if c.Telemetry != nil {
+		share.Synced = c.Telemetry.Broadcast
+	}
+	return share
 }

@@ -1,15 +1,14 @@
 package node
 
 import (
+	"context"
 	"errors"
-	"sync"
-	"time"
+	"fmt"
 
-	"hearsay/internal/segment"
+	"hearsay/internal/outbox"
 	"hearsay/peer/internal/disk"
 	"hearsay/peer/internal/sending"
-	"hearsay/peer/journal"
-	"hearsay/peer/plumtree"
+	"hearsay/peer/node/internal/folder"
 )
 
 var (
@@ -20,94 +19,92 @@ var (
 	errNoData = errors.New("this node saves nothing: give it a folder in Config.Data")
 )
 
-// dataFolder is the loop's part in saving. Without Config.Data there is none.
-type dataFolder struct {
-	folder *disk.Folder
-	writer *disk.Writer
-	found  DiskStatus // at the start
-	most   int64      // bytes that the folder keeps while its disk has room
-
-	fetcher *disk.Fetcher
-	mu      sync.Mutex       // for fetched
-	fetched []*journal.Fetch // that have run, and that the log has yet to get
-	catalog *segment.Catalog // as the log knows it
-	damaged int64            // the bytes and segments of which the log has been told
-	pages   uint64
-
-	evicted   uint64        // Outbox.Skipped, when that was last reported
-	noRoom    uint64        // Shell.NoRoom, at that time
-	wallAhead time.Duration // as the writer was told
-	valuesDue time.Time     // when the files of values get the next changes; zero if that is not planned
-}
-
 // Saves reports whether the node has a data folder.
-func (n *Node) Saves() bool { return n.store != nil }
+func (n *Node) Saves() bool { return n.folder != nil }
 
-// runWriter saves until the loop has ended, and then what is left.
-func (n *Node) runWriter() {
-	defer n.store.folder.Close()
-	defer n.store.fetcher.Close()
-	drain := func() (more bool) {
-		n.shell.AfterEnd(func() { more = n.sender.Unsaved().Save() })
-		return more
+// Sync returns once every message that this node has accepted is on its disk, and would survive a power cut. So are those
+// that it has received, unless the disk is far behind. Calls that wait at the same time share one sync.
+//
+// The error is ErrNotSaved with its cause, ErrClosed or the context's. It leaves open whether the messages are saved and
+// delivered: to repeat one safely, send it with a key. Without Config.Data, Sync always fails.
+//
+// If the disk fails for so long that accepted messages leave the log unsaved, they are never saved. Sync cannot know which
+// messages its caller means, so from then on it still syncs, and always returns ErrNotSaved. [Node.SyncMessages] fails only for
+// those messages. A message with a key is never among them.
+func (n *Node) Sync(ctx context.Context) error {
+	if n.folder == nil {
+		return errNoData
 	}
-	drainValues := func() (more bool) {
-		n.shell.AfterEnd(func() { more = n.saveValues(true) })
-		return more
+	err := n.folder.Sync(ctx, n.sender.All())
+	if errors.Is(err, outbox.ErrEvicted) {
+		return fmt.Errorf("%w; Sync speaks for all messages since the start, so ask SyncMessages about later ones, or restart the node", err)
 	}
-	n.store.writer.Run(n.shell.Done(), drain, drainValues, ErrClosed)
+	return err
 }
 
-// unsavedAtClose says why the last sync failed.
-func (n *Node) unsavedAtClose() error {
-	if n.store == nil || n.store.writer.Err() == nil {
-		return nil
+// SyncMessages is [Node.Sync] for the messages of the receipts, which this node has returned. It does not wait for later
+// messages, and does not fail because others are lost. Transient messages are not saved, so it does not wait for them.
+func (n *Node) SyncMessages(ctx context.Context, receipts ...Receipt) error {
+	if n.folder == nil {
+		return errNoData
 	}
-	return sending.NotSaved(n.store.writer.Err())
+	messages, err := n.sender.Spans(inOutbox(receipts))
+	if err != nil || len(messages) == 0 && len(receipts) > 0 {
+		return err
+	}
+	return n.folder.Sync(ctx, messages)
 }
 
-// whyUnsaved is what the log says of messages that were evicted before they were saved.
-func (n *Node) whyUnsaved() string {
-	s := n.store
-	before := s.noRoom
-	s.noRoom = n.shell.NoRoom()
-	if s.noRoom > before {
-		return "old messages came late, and this peer has not saved them, since the log had no room for them beside newer ones: raise --retain-bytes"
-	}
-	return "messages left the log before the disk took them, so this peer has not saved them: the disk fails, or is too slow for this traffic"
+// DiskStatus tells of the data folder.
+type DiskStatus struct {
+	Failing    bool  `json:"failing"`     // Nothing is being saved. A warning has the error
+	Bytes      int64 `json:"bytes"`       // Size of the log's files, the segments
+	Segments   int   `json:"segments"`    // Their number
+	ValueBytes int64 `json:"value_bytes"` // The size of the files of kept values
+
+	WrittenBytes uint64 `json:"written_bytes"` // Bytes written
+	Syncs        uint64 `json:"syncs"`         // Syncs that succeeded
+	SyncUS       int64  `json:"sync_us"`       // How long those syncs took together, with the writes just before them
+	Errors       uint64 `json:"errors"`        // Writes, syncs and deletions that failed
+	Unsynced     uint64 `json:"unsynced"`      // Records that the writer has taken and not yet synced
+	BacklogBytes int64  `json:"backlog_bytes"` // New messages that wait in the log for the writer
+	Skipped      uint64 `json:"skipped"`       // Messages that left the log before the writer took them. This peer has not saved them
+
+	Pages    uint64 `json:"pages"`    // Reads of the files, for readers and neighbors that are behind
+	Rechecks uint64 `json:"rechecks"` // Segments that were read again, since they or their indexes were damaged
+
+	Restored        uint64 `json:"restored"`         // Messages that the start restored
+	DamagedBytes    int64  `json:"damaged_bytes"`    // Damaged records that this run has found
+	MissingSegments int    `json:"missing_segments"` // Segments that this run has found missing
 }
 
-// save runs in each turn: after the links have got what is new, and before the readers do.
-func (n *Node) save() {
-	s := n.store
-	if s == nil {
+// addDisk adds a data folder to a status, unless that is nil.
+func addDisk(status *Status, f *folder.Status) {
+	if f == nil {
 		return
 	}
-	n.sender.Unsaved().Save()
-	n.setBrake()
-	n.saveValues(false)
-	if n.sender.Unsaved().Skipped() > s.evicted {
-		s.evicted = n.sender.Unsaved().Skipped()
-		n.shell.Warn(n.whyUnsaved(), "messages", s.evicted)
+	log := &f.Log
+	status.Disk = &DiskStatus{
+		Failing: log.Err != nil, Bytes: log.Bytes, Segments: log.Segments, ValueBytes: f.Values.Bytes,
+		WrittenBytes: log.Written + f.Values.Written, Syncs: log.Syncs, SyncUS: log.SyncTime.Microseconds(),
+		Errors:   log.Errors + log.IndexErrors + f.Values.Errors,
+		Unsynced: log.Unsynced, BacklogBytes: int64(f.BacklogBytes), Skipped: f.Skipped,
+		Pages: f.Pages, Rechecks: log.Rechecks,
+		Restored: f.Restored, DamagedBytes: f.DamagedBytes, MissingSegments: f.MissingSegments,
 	}
-	if ahead := n.shell.Clock.WallAhead(); ahead != s.wallAhead {
-		s.wallAhead = ahead
-		s.writer.FollowClock(ahead)
+	switch {
+	case log.Err != nil:
+		warning := Warning{Cause: "disk-failing", Text: "messages cannot be saved: " + log.Err.Error(), Remedy: disk.Remedy(log.Err)}
+		status.Warnings = append(status.Warnings, warning)
+	case f.Values.Err != nil:
+		warning := Warning{Cause: "disk-failing", Text: "kept values cannot be saved: " + f.Values.Err.Error(), Remedy: disk.Remedy(f.Values.Err)}
+		status.Warnings = append(status.Warnings, warning)
 	}
-	if n.tel != nil {
-		n.tel.Broadcast(s.writer.Synced()...)
-	}
-}
-
-// traceSyncs has the writer follow the messages whose publication is traced.
-func (n *Node) traceSyncs(events []plumtree.Event) {
-	if n.store == nil {
-		return
-	}
-	for i := range events {
-		if e := &events[i]; e.Kind == plumtree.Published && e.Origin == n.shell.Mesh.Self() {
-			later := n.shell.Mesh.Next() - 1 - e.Seq
-			n.store.writer.Trace(e, n.shell.Mesh.Published()-later)
-		}
+	if f.DamagedBytes > 0 || f.MissingSegments > 0 {
+		status.Warnings = append(status.Warnings, Warning{
+			Cause:  "disk-damaged",
+			Text:   fmt.Sprintf("the peer has found damage in the data folder (damaged bytes: %d, missing segments: %d), and messages that no other peer has are lost", f.DamagedBytes, f.MissingSegments),
+			Remedy: "check the disk; `peer data check` has details",
+		})
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/peer/node/internal/folder"
 )
 
 // pagedCount messages of pagedSize are more than memory holds, and than a start reads.
@@ -91,7 +93,7 @@ func (l *pagedLAN) wantLittleInMemory(n *testNode) {
 	l.t.Helper()
 	var bytes int
 	must(l.t, n.call(l.t.Context(), func(time.Time) { bytes = n.shell.Mesh.Log().Bytes }))
-	if s := n.mustStatus(); bytes > tailBytes+1<<20 || s.Messages.Retained != pagedCount || s.Disk.Skipped > 0 {
+	if s := n.mustStatus(); bytes > folder.TailBytes+1<<20 || s.Messages.Retained != pagedCount || s.Disk.Skipped > 0 {
 		l.t.Errorf("%d bytes are in memory, %d messages are kept, and %d were not saved", bytes, s.Messages.Retained, s.Disk.Skipped)
 	}
 }

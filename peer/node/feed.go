@@ -136,7 +136,7 @@ func (n *Node) Earlier(ctx context.Context, m *Message, filter string, most int)
 	}
 	err = n.shell.Call(ctx, func(time.Time) { list = n.shell.Mesh.Log().Earlier(m, parsed, most) })
 	if err == nil && n.Saves() && len(list) < most {
-		return n.addEarlierStored(ctx, list, m, parsed, most)
+		return n.folder.AddEarlier(ctx, list, m, parsed, most)
 	}
 	return list, err
 }

@@ -26,12 +26,12 @@ func (n *Node) Close() error {
 	var left int
 	n.shell.AfterEnd(func() { left = n.sender.Unsent() })
 	if left > 0 {
-		if err := n.unsavedAtClose(); err != nil {
+		if err := n.folder.LastSyncError(); err != nil {
 			return errors.Join(&UnsentError{left}, err)
 		}
 		return &UnsentError{left}
 	}
-	return n.unsavedAtClose()
+	return n.folder.LastSyncError()
 }
 
 // beginLeaving is the first turn after Close.

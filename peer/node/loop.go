@@ -46,14 +46,16 @@ func (n *Node) endTurn() time.Duration {
 	if d := n.shell.Mesh.Deadline(); !d.IsZero() && !d.After(now) {
 		n.shell.Mesh.Advance(now)
 	}
-	n.takeStored(now)
+	if n.folder.TakeStored(now) {
+		n.evidence.retention.nextLook = 0
+	}
 	n.sender.Publish()
 	n.sender.Tend(now)
 	n.perform()
 	n.tendValues()
 	n.tendTransient()
 	n.sender.EndFlushes()
-	n.fetch()
+	n.folder.Fetch()
 	n.noteEvicted()
 	n.watchRetention(now)
 	return n.untilDeadline()
@@ -67,8 +69,8 @@ func (n *Node) untilDeadline() time.Duration {
 	if d := n.shell.Mesh.Deadline(); !d.IsZero() {
 		wait = min(wait, d.Sub(n.shell.Now()))
 	}
-	if s := n.store; s != nil && !s.valuesDue.IsZero() {
-		wait = min(wait, s.valuesDue.Sub(n.shell.Now()))
+	if at := n.folder.Deadline(); !at.IsZero() {
+		wait = min(wait, at.Sub(n.shell.Now()))
 	}
 	if at := n.sender.Deadline(); !at.IsZero() {
 		wait = min(wait, at.Sub(n.shell.Now()))

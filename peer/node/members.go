@@ -142,7 +142,7 @@ func (l *MemberList) warn() {
 func (n *Node) describe(now time.Time) whoAnswer {
 	core := n.shell.Mesh.Status(now)
 	s := StatusOf(&core, now)
-	n.addDisk(&s)
+	addDisk(&s, n.folder.Status())
 	answer := whoAnswer{Member: Member{
 		ID: s.ID, Name: s.Name, Addr: n.ownAddr().String(), Release: cmp.Or(n.cfg.Release, "v"+release.Number),
 		Keys: n.cfg.Keys.Fingerprints(), UptimeMS: s.UptimeMS, Behind: s.Messages.Missing + s.Messages.Awaited,

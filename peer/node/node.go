@@ -14,12 +14,9 @@ package node
 
 import (
 	"context"
-	cryptorand "crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
@@ -29,13 +26,13 @@ import (
 	"hearsay/internal/presence"
 	"hearsay/internal/readers"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/disk"
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/internal/memory"
 	"hearsay/peer/internal/pages"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
@@ -52,8 +49,8 @@ type Node struct {
 	addr     netip.AddrPort // of the listener
 	network  Network
 	listener net.Listener
-	udp      Multicast   // nil when there is none
-	store    *dataFolder // nil without Config.Data
+	udp      Multicast      // nil when there is none
+	folder   *folder.Folder // nil without Config.Data
 
 	// The loop's inputs. Each is bounded; whoever finds one full waits, or is held back by TCP.
 	inbox     chan *input // without a buffer: a link waits with one read, so one that says much does not hold up the others
@@ -88,7 +85,6 @@ type Node struct {
 	present   present
 
 	shortfalls shortfalls
-	brake      disk.Brake
 	lags       lags
 
 	extensions []func(*Status) // see ExtendStatus
@@ -128,12 +124,12 @@ func Start(cfg Config) (*Node, error) {
 		n.network = realNetwork{}
 	}
 	ids := outbox.NewKeys(maphash.MakeSeed())
-	saved, err := n.readData(&ids) // first, so that no peer waits for this one meanwhile
+	n.folder, err = folder.Open(n.shell, cfg.folder(), &ids) // first, so that no peer waits for this one meanwhile
 	if err != nil {
-		return nil, err
+		return nil, &ConfigError{"Data", err}
 	}
 	if err := n.openSockets(&cfg); err != nil {
-		n.abandonData()
+		n.folder.Abandon()
 		return nil, err
 	}
 	if cfg.Keys != nil {
@@ -142,7 +138,7 @@ func Start(cfg Config) (*Node, error) {
 		n.shell.Log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
 	}
 	now := n.shell.Now()
-	rng := rand.New(rand.NewPCG(seeds(cfg.Seed)))
+	rng := shell.NewRand(cfg.Seed)
 	if n.shell.ID = cfg.ID; n.shell.ID == "" {
 		n.shell.ID = wire.NewID(rng)
 	}
@@ -153,7 +149,7 @@ func Start(cfg Config) (*Node, error) {
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly, Saves: n.Saves(),
 	}
 	if n.Saves() {
-		mc.DiskBytes = n.store.most
+		mc.DiskBytes = n.folder.Limit()
 		mc.DiskChosen = cfg.RetainBytes64 != 0
 	}
 	n.evidence.memory = cfg.memoryWarning(memory.Limit)
@@ -171,12 +167,8 @@ func Start(cfg Config) (*Node, error) {
 	if cfg.HugePages {
 		n.useHugePages()
 	}
-	n.restore(now, saved)
-	box := cfg.outbox(ids)
-	if n.store != nil {
-		box.Disk = n.store.writer
-	}
-	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, box, cfg.SendOnly, now)
+	n.folder.Restore(now)
+	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
 	n.present.state = presence.New(n.shell.Mesh.TransientSelf(), cfg.Name, now)
 	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.shell.Mesh.Log())}
 	n.company.found = make(chan struct{})
@@ -191,9 +183,7 @@ func Start(cfg Config) (*Node, error) {
 	if n.cfg.Keys != nil {
 		n.shell.Go(n.renewKeys)
 	}
-	if n.Saves() {
-		n.shell.Go(n.runWriter)
-	}
+	n.folder.Start(n.sender.Unsaved())
 	go n.run()
 	return n, nil
 }
@@ -243,21 +233,11 @@ func multicastError(err error) error {
 	return &ConfigError{"Group", err}
 }
 
-// seeds returns the two halves of the seed, drawn if it is zero.
-func seeds(seed uint64) (a, b uint64) {
-	if seed != 0 {
-		return seed, ^seed
-	}
-	var buf [16]byte
-	cryptorand.Read(buf[:])
-	return binary.LittleEndian.Uint64(buf[:8]), binary.LittleEndian.Uint64(buf[8:])
-}
-
 // ID is the node's peer ID, drawn at its start.
 func (n *Node) ID() wire.ID { return n.shell.ID }
 
 // NewID draws a peer ID for Config.ID.
-func NewID() wire.ID { return wire.NewID(rand.New(rand.NewPCG(seeds(0)))) }
+func NewID() wire.ID { return wire.NewID(shell.NewRand(0)) }
 
 // Addr is the address of the node's listener.
 func (n *Node) Addr() netip.AddrPort { return n.addr }

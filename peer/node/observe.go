@@ -36,7 +36,7 @@ func (n *Node) observe(e *mesh.Effects) {
 	n.tel.Announced(e.Announced...)
 	n.tel.Overlay(e.Events...)
 	n.tel.Broadcast(e.Broadcast.Events...)
-	n.traceSyncs(e.Broadcast.Events)
+	n.folder.TraceSyncs(e.Broadcast.Events)
 }
 
 // InTrace returns a context whose span is c: what is published or logged with it belongs to that trace.

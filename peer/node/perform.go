@@ -50,7 +50,7 @@ func (n *Node) perform() {
 		n.shell.Mesh.Done()
 		again = n.flush() || again
 	}
-	n.save()
+	n.folder.Save()
 	n.fillAll()
 }
 
@@ -67,7 +67,7 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 			c.name = e.Link.Name
 		}
 		n.linked()
-		n.compareWindow(e)
+		n.folder.CompareWindow(e)
 		n.watch.linked(e)
 		n.logLink(e)
 	case overlay.Down:
@@ -213,7 +213,7 @@ func (n *Node) adopt(id wire.Conn, nc net.Conn) {
 	c := newConn(id, nc)
 	n.conns[id] = c
 	n.open++
-	n.shell.Go(func() { c.read(n.quickTurn, &n.brake, n.inbox, n.shell.Clock, n.shell.Done()) })
+	n.shell.Go(func() { c.read(n.quickTurn, n.folder.Brake(), n.inbox, n.shell.Clock, n.shell.Done()) })
 	n.shell.Go(func() { c.write(n.drained) })
 }
 

@@ -7,8 +7,6 @@ import (
 )
 
 const (
-	// tailBytes of a log with a folder stay in memory. It is more than a link lags before publishers are held back.
-	tailBytes = 6 << 20
 	// valueShare of a log's limit is the default of the values' limit.
 	valueShare    = 4
 	minValueBytes = MinRetainBytes / valueShare

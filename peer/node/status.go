@@ -150,7 +150,7 @@ func (n *Node) status(now time.Time) Status {
 	s.PortMoved = n.movedTo() != 0
 	s.Warnings = n.warnings(now)
 	n.changes.addTo(&s, now)
-	n.addDisk(&s)
+	addDisk(&s, n.folder.Status())
 	n.shortfalls.addTo(&s, now)
 	n.addRetention(&s, now)
 	for _, r := range n.subs.All() {

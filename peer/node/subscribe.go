@@ -285,7 +285,7 @@ func (s *Subscription) drain() (found bool) {
 	}
 	s.node.shell.AfterEnd(func() {
 		s.node.fill(s)
-		for s.reader.Queued() == 0 && s.node.fetchAfterClose() {
+		for s.reader.Queued() == 0 && s.node.folder.FetchAfterEnd() {
 			s.node.fill(s)
 		}
 		found = s.reader.Queued() > 0

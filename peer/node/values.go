@@ -41,7 +41,6 @@ type values struct {
 
 	copiesWarned time.Time
 	told         table.Stats // the counts of which the log has been told
-	savedUntil   time.Time   // when the values of the data folder were last written; zero if it had none
 }
 
 // Snapshot is the kept values at one moment.
@@ -160,10 +159,7 @@ func (n *Node) tendValues() {
 		n.warnOfValues(&v.told, &stats)
 		v.told = stats
 	}
-	if floor := n.shell.Mesh.Log().ValueTable().Floor(); !v.savedUntil.IsZero() && int64(floor) > v.savedUntil.UnixMilli() {
-		v.savedUntil = time.Time{}
-		n.shell.Warn(mayReviveText, "folder", n.cfg.Data, "deletions_forgotten_until", time.UnixMilli(int64(floor)).Format(time.DateTime))
-	}
+	n.folder.WarnOfOldValues()
 }
 
 // warnOfValues logs what has gone wrong between two counts of the table.

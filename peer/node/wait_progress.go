@@ -33,7 +33,7 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
 	alone := account.State == lack.Alone
 	knowsOfMore := p.Left > 0 || n.shell.Mesh.Log().Company().Misses()
-	switch diskErr := n.diskFailure(); {
+	switch diskErr := n.folder.Failure(); {
 	case alone && allowAlone && !knowsOfMore:
 		return WaitProgress{Done: true, Text: "the peer has no neighbor to catch up with"}
 	case alone && allowAlone:
@@ -121,12 +121,4 @@ func (n *Node) neighborNames(now time.Time) string {
 	}
 	slices.Sort(names)
 	return strings.Join(names, ", ")
-}
-
-// diskFailure is why nothing is being saved. It is nil if the disk works, or if there is none.
-func (n *Node) diskFailure() error {
-	if !n.Saves() {
-		return nil
-	}
-	return n.store.writer.Status().Err
 }

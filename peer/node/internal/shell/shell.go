@@ -1,7 +1,10 @@
 package shell
 
 import (
+	cryptorand "crypto/rand"
+	"encoding/binary"
 	"log/slog"
+	"math/rand/v2"
 	"time"
 
 	"hearsay/peer/internal/loop"
@@ -45,3 +48,13 @@ func (s *Shell) WarnedAt(text string) time.Time { return s.warned[text].began }
 
 // NoRoom is how many old messages have come and found the log full of newer ones. It runs on the loop.
 func (s *Shell) NoRoom() uint64 { return s.Mesh.Log().Limits()["no-room"] }
+
+// NewRand returns a source of randomness. A seed of zero is drawn.
+func NewRand(seed uint64) *rand.Rand {
+	if seed != 0 {
+		return rand.New(rand.NewPCG(seed, ^seed))
+	}
+	var buf [16]byte
+	_, _ = cryptorand.Read(buf[:]) // it never fails
+	return rand.New(rand.NewPCG(binary.LittleEndian.Uint64(buf[:8]), binary.LittleEndian.Uint64(buf[8:])))
+}

@@ -1,0 +1,114 @@
+package folder
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// Fetch ends a turn: it has the pages read that cursors have asked for.
+func (f *Folder) Fetch() {
+	if f == nil {
+		return
+	}
+	for _, fetch := range f.shell.Mesh.Log().Fetches() {
+		f.fetcher.Add(fetch)
+	}
+}
+
+// onFetched runs on a goroutine of the fetcher.
+func (f *Folder) onFetched(fetch *journal.Fetch) {
+	f.mu.Lock()
+	f.fetched = append(f.fetched, fetch)
+	f.mu.Unlock()
+	f.shell.Wake()
+}
+
+// TakeStored begins a turn: it gives the core what has come from the files. It reports whether the catalog has changed.
+func (f *Folder) TakeStored(now time.Time) (changed bool) {
+	if f == nil {
+		return false
+	}
+	f.takeFetched()
+	c := f.writer.Catalog()
+	if c == f.catalog {
+		return false
+	}
+	f.catalog = c
+	f.shell.Mesh.Stored(now, c)
+	if w := f.writer.Status(); w.DamagedBytes+int64(w.MissingSegments) > f.damaged {
+		f.damaged = w.DamagedBytes + int64(w.MissingSegments)
+		f.shell.Warn("the data folder is damaged: the intact messages stay, and neighbors are asked for the rest. Readers wait for that, up to ten minutes if the neighbors are away; "+
+			"check the disk (`peer data check` has details)", "folder", f.cfg.Path, "damaged_bytes", w.DamagedBytes, "missing_segments", w.MissingSegments)
+	}
+	return true
+}
+
+// takeFetched reports whether there were any pages.
+func (f *Folder) takeFetched() bool {
+	f.mu.Lock()
+	fetched := f.fetched
+	f.fetched = nil
+	f.mu.Unlock()
+	for _, fetch := range fetched {
+		if !fetch.Idle() {
+			f.pages++
+		}
+		if bad := f.shell.Mesh.Log().Fetched(fetch); bad != nil {
+			f.writer.Recheck(bad)
+		}
+	}
+	return len(fetched) > 0
+}
+
+// FetchAfterEnd reads the pages that are due when there is no loop any more, and reports whether there were any.
+func (f *Folder) FetchAfterEnd() bool {
+	if f == nil {
+		return false
+	}
+	f.fetcher.Close()
+	for _, fetch := range f.shell.Mesh.Log().Fetches() {
+		if !fetch.Idle() {
+			f.fetcher.Run(fetch)
+			f.onFetched(fetch)
+		}
+	}
+	return f.takeFetched()
+}
+
+// AddEarlier completes from the files what Log.Earlier has found in memory. It needs a folder.
+func (f *Folder) AddEarlier(ctx context.Context, list []journal.Message, m *journal.Message, filter wire.Filter, most int) ([]journal.Message, error) {
+	var fetch *journal.Fetch
+	for found := 0; found < most; f.fetcher.Run(fetch) {
+		var more []journal.Message
+		step := func(time.Time) {
+			if fetch != nil {
+				f.onFetched(fetch) // so that damage is looked into
+			}
+			more, fetch = f.shell.Mesh.Log().EarlierStored(m, filter, fetch)
+		}
+		if err := f.shell.Call(ctx, step); err != nil {
+			return nil, err
+		}
+		list = append(list, more...)
+		found += len(more)
+		if fetch == nil {
+			break
+		}
+	}
+	slices.SortFunc(list, func(a, b journal.Message) int { return cmp.Compare(a.Seq, b.Seq) })
+	list = slices.CompactFunc(list, func(a, b journal.Message) bool { return a.Seq == b.Seq })
+	return list[max(len(list)-most, 0):], nil
+}
+
+// Pages is how many pages have been read.
+func (f *Folder) Pages() uint64 {
+	if f == nil {
+		return 0
+	}
+	return f.pages
+}

@@ -1,0 +1,201 @@
+package folder
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/internal/segment"
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/journal"
+	"hearsay/peer/node/internal/shell"
+)
+
+const (
+	// TailBytes of a log with a folder stay in memory. It is more than a link lags before publishers are held back.
+	TailBytes = 6 << 20
+	// progressEvery is how often a long restore logs how far it is.
+	progressEvery = time.Second
+)
+
+// contents are those of a data folder between being read and entering the core.
+type contents struct {
+	saved       journal.Saved // the records, for the core
+	found       segment.Found // the state of the log's files
+	foundValues segment.Found // the state of the files of values
+	began       time.Time     // when reading began
+	written     time.Time     // the latest time of a record
+}
+
+// Open locks a folder and reads it, and adds its idempotency keys to keys. It returns nil without a path.
+func Open(sh *shell.Shell, cfg Config, keys *outbox.Keys) (*Folder, error) {
+	if cfg.Path == "" {
+		return nil, nil
+	}
+	f := &Folder{shell: sh, cfg: cfg}
+	var err error
+	if f.contents, err = f.read(keys); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *Folder) read(keys *outbox.Keys) (*contents, error) {
+	folder, err := disk.Open(f.cfg.Path)
+	if err != nil {
+		return nil, err
+	}
+	if !folder.Locked() {
+		f.shell.Log.Warn("the file system of the data folder has no locks; make sure that no other peer uses it", "folder", f.cfg.Path)
+	}
+	var files segment.Disk = folder
+	if f.cfg.WrapDisk != nil {
+		files = f.cfg.WrapDisk(files)
+	}
+	r := &contents{began: time.Now()}
+	var saver *segment.Saver
+	r.saved.InFiles(min(TailBytes, f.cfg.MemoryBytes/2), func() *segment.Catalog { return segment.CatalogOf(saver) })
+	allowance := disk.NewAllowance(f.cfg.Path)
+	progress := &restoreProgress{Disk: files, tell: f.cfg.Restoring, log: f.shell.Log, logged: r.began}
+	cfg := segment.LogConfig{
+		Retain: f.cfg.Retain, Bytes: cmp.Or(f.cfg.DiskBytes, allowance.Most()), Indexes: folder.Sub(segment.IndexFolder), Keys: outbox.KeyLimits(),
+	}
+	saver, err = segment.OpenLog(progress, cfg, f.shell.Now(), shell.NewRand(0), func(record *segment.Record) {
+		r.saved.Add(record)
+		r.note(record)
+		if !record.Note {
+			progress.messages++
+		}
+		if record.Key != "" {
+			keys.Restore(record)
+		}
+	})
+	if err != nil {
+		folder.Close()
+		return nil, fmt.Errorf("%s: %w", f.cfg.Path, err)
+	}
+	segment.SyncEvery(saver, f.cfg.SyncEvery)
+	values, err := f.readValues(folder, saver, r)
+	if err != nil {
+		folder.Close()
+		return nil, err
+	}
+	values.Recover(r.saved.Add)
+	progress.report(100)
+	progress.ended = true
+	r.found = saver.Found()
+	r.saved.Damaged = r.found.NewDamage
+	f.folder = folder
+	f.writer = disk.NewWriter(saver, f.cfg.MemoryBytes, f.shell.Now, f.shell.Wake, f.shell.Log)
+	f.writer.SaveValues(values)
+	f.most = cfg.Bytes
+	f.fetcher = disk.NewFetcher(files, cfg.Indexes, f.onFetched)
+	if f.cfg.DiskBytes == 0 {
+		f.writer.Allow(allowance)
+	}
+	return r, nil
+}
+
+// Abandon unlocks the folder of a node that does not start.
+func (f *Folder) Abandon() {
+	if f != nil {
+		f.folder.Close()
+	}
+}
+
+// restoreProgress is a disk that tells how far it has been read.
+type restoreProgress struct {
+	segment.Disk
+	tell     func(percent int) // Config.Restoring
+	log      *slog.Logger
+	starts   map[string]int64 // the offset of each file, if all lay side by side
+	total    int64            // the size of all files
+	messages int              // how many have been read
+	logged   time.Time        // when the progress was last logged
+	ended    bool             // the restore is over, and the saver goes on using this disk
+}
+
+func (p *restoreProgress) List() ([]segment.File, error) {
+	files, err := p.Disk.List()
+	p.starts = map[string]int64{}
+	for _, file := range files {
+		p.starts[file.Name] = p.total
+		p.total += file.Size
+	}
+	return files, err
+}
+
+func (p *restoreProgress) ReadAt(name string, b []byte, offset int64) (int, error) {
+	percent := 0
+	if p.messages > 0 { // before that the saver jumps about, to find the time
+		percent = int(100 * (p.starts[name] + offset) / p.total)
+	}
+	if !p.ended {
+		p.report(percent)
+	}
+	return p.Disk.ReadAt(name, b, offset)
+}
+
+func (p *restoreProgress) report(percent int) {
+	if p.tell != nil {
+		p.tell(percent)
+	}
+	if time.Since(p.logged) >= progressEvery {
+		p.logged = time.Now()
+		p.log.Info("restoring saved messages", "percent_read", percent, "messages", p.messages)
+	}
+}
+
+// Restore puts what was read into the new core, and says what was wrong with it.
+func (f *Folder) Restore(now time.Time) {
+	if f == nil {
+		return
+	}
+	r := f.contents
+	f.contents = nil
+	restored := f.shell.Mesh.Restore(now, &r.saved)
+	f.found.Restored = uint64(restored.Messages)
+	f.logDamage(&r.found)
+	f.logClock(&r.found)
+	f.logValues(now, r)
+	if bytes, limit := f.shell.Mesh.Log().Size(); bytes > limit+limit/2 {
+		f.shell.Log.Info("the oldest saved messages do not fit into --retain-bytes, and are deleted in a minute", "bytes", bytes, "limit", limit)
+	}
+	if restored.Forgotten > 0 {
+		f.shell.Log.Warn("the data folder has more publishers than a peer can know, so the messages of the oldest are left out; send through fewer, long-running peers", "messages", restored.Forgotten)
+	}
+	took := time.Since(r.began).Round(time.Millisecond)
+	f.shell.Log.Info("saving messages", "folder", f.cfg.Path, "restored", restored.Messages, "expired", restored.Expired, "took", took)
+}
+
+func (f *Folder) logDamage(found *segment.Found) {
+	status := &f.found
+	status.DamagedBytes, status.MissingSegments = found.Damage()
+	var torn int64
+	if count := len(found.Segments); count > 0 {
+		torn = found.Segments[count-1].Torn
+	}
+	if torn > 0 {
+		f.shell.Log.Info("the last run ended within a write, which was not acknowledged and is skipped", "bytes", torn)
+	}
+	if status.DamagedBytes == 0 && status.MissingSegments == 0 {
+		return
+	}
+	details := []any{"folder", f.cfg.Path, "damaged_bytes", status.DamagedBytes, "missing_segments", status.MissingSegments}
+	if found.NewDamage {
+		f.shell.Log.Warn("the data folder is damaged: the intact messages are restored, and neighbors are asked for the rest, whose ids (--id) are lost; check the disk (`peer data check` has details)", details...)
+	} else {
+		f.shell.Log.Info("the data folder has damage that an earlier run found; it goes when its messages expire", details...)
+	}
+}
+
+func (f *Folder) logClock(found *segment.Found) {
+	if found.ClockBehind > time.Minute {
+		f.shell.Log.Warn("this machine's clock is behind the time of the saved messages, so the time that it was off does not count toward their age; check the clock", "behind", shell.Days(found.ClockBehind))
+	}
+	if found.ClockAhead > 0 {
+		f.shell.Log.Warn("this machine's clock is far ahead of the saved messages, so they count as expired; their files stay for now. If the clock is wrong, set it and start again", "ahead", shell.Days(found.ClockAhead))
+	}
+}

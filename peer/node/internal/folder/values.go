@@ -1,0 +1,96 @@
+package folder
+
+import (
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"hearsay/internal/segment"
+	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/valuefile"
+	"hearsay/peer/journal"
+	"hearsay/peer/node/internal/shell"
+)
+
+// readValues reads the files of values of a data folder, whose log has the given saver.
+func (f *Folder) readValues(folder *disk.Folder, log *segment.Saver, r *contents) (*valuefile.Files, error) {
+	files, err := valuefile.Open(folder.Sub(valuefile.Folder), log, f.shell.Now(), shell.NewRand(0), func(record *segment.Record) {
+		r.saved.AddValue(record)
+		r.note(record)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", filepath.Join(f.cfg.Path, valuefile.Folder), err)
+	}
+	r.foundValues = files.Found()
+	return files, nil
+}
+
+// note notes the time of a record.
+func (r *contents) note(record *segment.Record) {
+	if record.Published.After(r.written) {
+		r.written = record.Published
+	}
+}
+
+// logValues says what the start has found wrong with the saved values.
+func (f *Folder) logValues(now time.Time, r *contents) {
+	bytes, missing := r.foundValues.Damage()
+	f.found.DamagedBytes += bytes
+	f.found.MissingSegments += missing
+	if bytes > 0 || missing > 0 {
+		f.shell.Log.Warn("the files of kept values are damaged: the intact values are restored, and neighbors are asked for the rest; until one answers, values may be missing or old. Check the disk",
+			"folder", filepath.Join(f.cfg.Path, valuefile.Folder), "damaged_bytes", bytes, "missing_segments", missing)
+	}
+	stats := f.shell.Mesh.ValueStats()
+	if stats.Count == 0 {
+		return
+	}
+	f.savedUntil = r.written
+	if age := now.Sub(r.written); age > journal.DeletionLife {
+		f.shell.Log.Warn(mayReviveText, "folder", f.cfg.Path, "last_written", shell.Days(age)+" ago")
+	}
+	if stats.Bytes > stats.Limit {
+		f.shell.Log.Warn("the saved values take more than --value-bytes: all are kept, and this peer refuses to set more; raise it, or delete values", "bytes", stats.Bytes, "limit", stats.Limit)
+	}
+}
+
+const mayReviveText = "this data folder is old, and other peers may have forgotten deletions since it was written, so it may bring deleted values back; " +
+	"if the mesh has run meanwhile, check the values, and start such a peer with an empty folder"
+
+// saveValues gives the writer the values that are due, or all that it lacks. It reports whether there were any.
+func (f *Folder) saveValues(all bool) bool {
+	f.valuesDue = time.Time{}
+	demand, takes := f.writer.ValueDemand()
+	if !takes {
+		return false
+	}
+	demand.All = all
+	demand.SyncEvery = f.cfg.SyncEvery
+	log := f.shell.Mesh.Log()
+	batch := log.ValueFeeder().Next(f.shell.Now(), demand, f.shell.Mesh.ValueState() == journal.ValuesComplete)
+	if batch == nil {
+		f.valuesDue = log.ValueFeeder().Deadline()
+		return false
+	}
+	f.writer.AddValues(batch)
+	return true
+}
+
+// Deadline is when Save is due for the values, or zero.
+func (f *Folder) Deadline() time.Time {
+	if f == nil {
+		return time.Time{}
+	}
+	return f.valuesDue
+}
+
+// WarnOfOldValues warns once if the mesh has forgotten deletions that are newer than the restored values.
+func (f *Folder) WarnOfOldValues() {
+	if f == nil {
+		return
+	}
+	if floor := f.shell.Mesh.Log().ValueTable().Floor(); !f.savedUntil.IsZero() && int64(floor) > f.savedUntil.UnixMilli() {
+		f.savedUntil = time.Time{}
+		f.shell.Warn(mayReviveText, "folder", f.cfg.Path, "deletions_forgotten_until", time.UnixMilli(int64(floor)).Format(time.DateTime))
+	}
+}
