@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/peer/node/internal/diagnosis"
 )
 
 // The log says once why a peer is alone, and when that ends.
@@ -26,7 +28,7 @@ func TestAloneInTheLog(t *testing.T) {
 			}
 		}
 		const alone = "no other peer found on eth0: is this the only one, or is UDP port 49152 blocked?"
-		time.Sleep(sayAloneAfter - time.Second)
+		time.Sleep(diagnosis.SayAloneAfter - time.Second)
 		says(alone, 0)
 		time.Sleep(time.Minute)
 		says(alone, 1)

@@ -161,8 +161,7 @@ func (a *Answers) whyNone() string {
 	if why := a.failures.Why(); why != "" {
 		return why
 	}
-	n := a.sub.node
-	return n.askLoop(n.obstacleToResponders)
+	return a.sub.node.monitor.WhyNoResponder()
 }
 
 // All iterates over the answers until their time is up. It can be left and called again.

@@ -96,7 +96,7 @@ func (n *Node) explainCopies(ctx context.Context, want int, err error) error {
 		}
 		return sending.WithRemedy(err)
 	}
-	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: n.Saves(), cause: context.Cause(ctx), obstacle: n.obstacle()}
+	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: n.Saves(), cause: context.Cause(ctx), obstacle: n.monitor.Obstacle()}
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
 	}
@@ -135,5 +135,5 @@ func (s *shortfalls) addTo(status *Status, now time.Time) {
 // run for a second and is not about to stop. The error is the context's, or ErrClosed; the messages may arrive all the same.
 // Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
 func (n *Node) Flush(ctx context.Context) error {
-	return n.sender.Flush(ctx, n.whyNoLink)
+	return n.sender.Flush(ctx, n.monitor.WhyNoLink)
 }

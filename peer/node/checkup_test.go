@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node/internal/transport"
 	"hearsay/peer/wire"
 )
 
@@ -20,7 +21,7 @@ func TestDialBacksForDoctorsAreBounded(t *testing.T) {
 		asker := l.net.host(9)
 		peer := l.nodes[0].Addr()
 		var conns []io.ReadWriteCloser
-		for range maxCheckups + 3 {
+		for range transport.MaxCheckups + 3 {
 			conn, err := asker.Dial(t.Context(), peer)
 			if err != nil {
 				t.Fatal(err)

@@ -24,6 +24,7 @@ const (
 type collector struct {
 	evictedThen uint64 // how much had left the log at the last request; of the loop alone
 	requests    chan struct{}
+	warnings    []Warning // that a full log would not fit into memory
 }
 
 // noteEvicted asks for a collection if enough has left the log since the last.

@@ -10,10 +10,13 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/disk"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/folder"
+	"hearsay/peer/node/internal/transport"
 	"hearsay/peer/wire"
 )
 
@@ -200,7 +203,7 @@ func (c Config) withDefaults() (Config, error) {
 	if _, err := parseFilters(c.TransientTopics); err != nil {
 		return c, &ConfigError{"TransientTopics", err}
 	}
-	if _, err := parseAdvertise(c.Advertise); err != nil {
+	if _, err := transport.ParseAdvertise(c.Advertise); err != nil {
 		return c, &ConfigError{"Advertise", err}
 	}
 	if _, err := discovery.ParseJoin(c.Join); err != nil {
@@ -258,4 +261,25 @@ func (c *Config) folder() folder.Config {
 		share.Synced = c.Telemetry.Broadcast
 	}
 	return share
+}
+
+// Check returns the error that Start would return for a field, as far as that is known without opening a socket.
+func (c *Config) Check() error {
+	_, err := c.withDefaults()
+	return err
+}
+
+// transport is the transport's share.
+func (c *Config) transport(brake *disk.Brake, renew func(time.Time)) transport.Config {
+	return transport.Config{
+		Keys: c.Keys, Listen: c.Listen, Advertise: c.Advertise, Group: c.Group, Interfaces: c.Interfaces, Join: c.Join,
+		Visitor: c.SendOnly || c.ShortLived, Brake: brake, Renew: renew,
+	}
+}
+
+// diagnosis is the monitor's share.
+func (c *Config) diagnosis() diagnosis.Config {
+	return diagnosis.Config{
+		Keys: c.Keys, Advertise: c.Advertise, Retain: c.Retain, RetainBytes: c.RetainBytes, SendOnly: c.SendOnly, ShortLived: c.ShortLived,
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/wire"
 )
 
@@ -135,7 +136,7 @@ func TestGarbageDoesNotFillTheLog(t *testing.T) {
 func TestLinksDoNotFillTheLog(t *testing.T) {
 	var log lockedLog
 	a := start(t, Config{Name: "a", Log: log.logger()})
-	for range linkLines {
+	for range diagnosis.LinkLines {
 		c, err := net.Dial("tcp", a.Addr().String())
 		if err != nil {
 			t.Fatal(err)
@@ -147,10 +148,10 @@ func TestLinksDoNotFillTheLog(t *testing.T) {
 		}
 		c.Close()
 	}
-	eventually(t, "all of it is counted", func() bool { return statusOf(t, a).Faults.Ended[wire.ReasonGoodbye] == linkLines })
+	eventually(t, "all of it is counted", func() bool { return statusOf(t, a).Faults.Ended[wire.ReasonGoodbye] == diagnosis.LinkLines })
 	a.Close()
-	if n := strings.Count(log.buf.String(), "msg=\"link "); n != linkLines {
-		t.Errorf("%d lines of the log, want %d", n, linkLines)
+	if n := strings.Count(log.buf.String(), "msg=\"link "); n != diagnosis.LinkLines {
+		t.Errorf("%d lines of the log, want %d", n, diagnosis.LinkLines)
 	}
 }
 

@@ -47,7 +47,7 @@ func (n *Node) explainIncomplete(cause lack.Cause) Warning {
 		w.Remedy = "the peer's log says why; see --retain and --retain-bytes"
 	case lack.NoNeighbor:
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
-		w.Remedy = cmp.Or(n.obstacle(), findNeighbor)
+		w.Remedy = cmp.Or(n.monitor.Obstacle(), findNeighbor)
 	case lack.Unreached:
 		w.Text = "a peer that may have some of the messages is out of reach"
 		w.Remedy = "read again when it is back; `peer members` lists the peers in reach"

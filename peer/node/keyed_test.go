@@ -18,8 +18,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
-	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/node/nodetest"
 	"hearsay/peer/wire"
 )
@@ -215,8 +215,7 @@ func TestLeftBehind(t *testing.T) {
 	if a, b := statusOf(t, nodes[0]).Keys, statusOf(t, nodes[2]).Keys; len(a) != 2 || len(b) != 1 || a[0] != b[0] || a[0] == a[1] {
 		t.Errorf("the fingerprints of two keys are %v, that of the first one %v", a, b)
 	}
-	aWhileAgo := time.Now().Add(-2 * shell.ComplainEvery).UnixNano()
-	nodes[3].strangers.named.Store(aWhileAgo)
+	nodes[3].monitor.KeysChanged() // so that it may name a stranger again
 	writeKeys(t, theirs, next)
 	eventually(t, "they are parted", func() bool {
 		for _, n := range nodes {
@@ -312,11 +311,7 @@ func TestRotation(t *testing.T) {
 				return false
 			}
 			expired := false
-			n.call(t.Context(), func(time.Time) {
-				for _, c := range n.conns {
-					expired = expired || keys.Expired(c.net)
-				}
-			})
+			n.call(t.Context(), func(time.Time) { expired = len(n.links.Expired()) > 0 })
 			if expired {
 				return false
 			}
@@ -377,18 +372,24 @@ func TestKeyedPublishThenClose(t *testing.T) {
 // What seems to be a replay may come from a newcomer whose clock is behind. It must hear the mesh time soon, from an announcement.
 func TestReplayIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLAN(t, 1, 1, nil)
+		path := writeKeys(t, filepath.Join(t.TempDir(), "key"), keys.Generate())
+		recorded := newRing(t, path).Sign(time.Now(), []byte("an announcement"))
+		time.Sleep(time.Hour)
+		l := newLAN(t, 1, 1, func(_ int, c *Config) { c.Keys = newRing(t, path) })
 		n := l.nodes[0]
 		for range 20 {
 			time.Sleep(10 * time.Second)
 			before := statusOf(t, n.Node).Announce.Sent
 			for range 100 {
-				n.heardStranger(netip.AddrPort{}, nil, keys.ErrReplay)
+				n.host.group.queue <- discovery.Datagram{Data: recorded}
 			}
 			time.Sleep(200 * time.Millisecond)
 			if sent := statusOf(t, n.Node).Announce.Sent - before; sent < 1 || sent > 3 {
 				t.Fatalf("after 100 replays the peer has announced itself %d times", sent)
 			}
+		}
+		if got := statusOf(t, n.Node).Announce.Replayed; got != 2000 {
+			t.Errorf("it has counted %d of 2000 replays", got)
 		}
 	})
 }

@@ -45,11 +45,5 @@ func (n *Node) beginLeaving() {
 func (n *Node) lastTurn() {
 	n.shell.Mesh.Leave(n.shell.Now())
 	n.perform()
-	n.listener.Close()
-	for _, c := range n.conns {
-		c.net.Close()
-	}
-	if n.udp != nil {
-		n.udp.Close()
-	}
+	n.links.Close()
 }

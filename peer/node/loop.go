@@ -5,17 +5,12 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/loop"
-	"hearsay/peer/keys"
-	"hearsay/peer/wire"
+	"hearsay/peer/overlay"
 )
-
-// turnSize is how many bytes one turn takes before it performs what they ask for: enough that a busy loop writes
-// large pieces, few enough that a message is not held up by those behind it. A read counts as readLittle at least.
-const turnSize = readSize
 
 // run is the goroutine of the loop.
 func (n *Node) run() {
-	loop.Run(n.shell.Loop, n.inbox, n.takeTurn)
+	loop.Run(n.shell.Loop, n.links.Inbox(), n.links.Take)
 	// Done is closed by now. Otherwise a reader that wakes would take the end for its own Close, and leave its backlog.
 	for _, s := range n.subs.All() {
 		s.end(ErrClosed)
@@ -31,15 +26,6 @@ func (n *Node) beginTurn() {
 	n.shell.Mesh.Log().FollowClock(ahead)
 }
 
-// quickTurn takes a turn for a small read on the reader's own goroutine, if the loop is waiting. It reports whether it did. To
-// wake the loop costs more than such a turn, and a message would pay for it at every hop.
-func (n *Node) quickTurn(b *input) bool {
-	if b.n >= readLittle/2 || b.end != "" || b.conn.handedOver.Load() > 0 {
-		return false
-	}
-	return n.shell.Try(func(now time.Time) { n.take(now, b) })
-}
-
 // endTurn does what is due, and what the core asks for. It returns the time until the next deadline.
 func (n *Node) endTurn() time.Duration {
 	now := n.shell.Now()
@@ -47,7 +33,7 @@ func (n *Node) endTurn() time.Duration {
 		n.shell.Mesh.Advance(now)
 	}
 	if n.folder.TakeStored(now) {
-		n.evidence.retention.nextLook = 0
+		n.monitor.LogChanged()
 	}
 	n.sender.Publish()
 	n.sender.Tend(now)
@@ -57,7 +43,7 @@ func (n *Node) endTurn() time.Duration {
 	n.sender.EndFlushes()
 	n.folder.Fetch()
 	n.noteEvicted()
-	n.watchRetention(now)
+	n.monitor.Tend(now)
 	return n.untilDeadline()
 }
 
@@ -81,63 +67,47 @@ func (n *Node) untilDeadline() time.Duration {
 	return wait
 }
 
-// takeTurn takes b and what others have read.
-func (n *Node) takeTurn(b *input) {
-	for size := 0; ; {
-		size += max(b.n, readLittle)
-		b.conn.handedOver.Add(-1)
-		n.take(n.shell.Now(), b)
-		if size >= turnSize {
-			return
+// perform does what the core asks for. It never blocks. Telling the core that a link is full or closed may make it
+// ask for more, so it goes on until nothing is left; what is left to send is left for the next turn.
+func (n *Node) perform() {
+	for again := true; again; {
+		e := n.shell.Mesh.Effects()
+		n.monitor.NoteEvents(e.Events)
+		n.links.NoteCheckups(e.Events)
+		for i := range e.Overlay {
+			n.performOverlay(&e.Overlay[i])
 		}
-		select {
-		case b = <-n.inbox:
-		default:
-			return
+		for _, d := range e.Datagrams {
+			n.links.SendDatagram(d.Data, d.To)
 		}
+		for i := range e.Broadcast.Sends {
+			s := &e.Broadcast.Sends[i]
+			n.links.Send(s.Conn, s.Frames)
+		}
+		n.observe(e)
+		n.watch.happened(n.shell.Mesh, e)
+		again = len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced) > 0
+		n.shell.Mesh.Done()
+		again = n.links.Flush() || again
 	}
+	n.folder.Save()
+	n.fillAll()
 }
 
-// take hands what was read to the core.
-func (n *Node) take(now time.Time, b *input) {
-	defer b.release()
-	c := b.conn
-	if b.end != "" {
-		n.open--
+func (n *Node) performOverlay(e *overlay.Effect) {
+	n.links.Perform(e)
+	switch e.Action {
+	case overlay.Up:
+		if first := n.monitor.LinkUp(e); first {
+			n.presenceLinked(true)
+		}
+		n.folder.CompareWindow(e)
+		n.watch.linked(e)
+	case overlay.Down:
+		if last := n.monitor.LinkDown(e); last {
+			n.links.RejoinWhileAlone(n.monitor.AloneSince)
+			n.presenceLinked(false)
+		}
+		n.watch.linked(e)
 	}
-	if n.conns[c.id] != c {
-		return // hung up meanwhile; its reader is draining
-	}
-	frames := c.frames(b)
-	if !c.admits(frames) {
-		n.turnAway(now, c)
-		return
-	}
-	used, err := 0, n.checkKey(c, b, frames)
-	if err != nil {
-		n.shell.Mesh.Break(now, c.id, wire.ReasonKey)
-	} else if used, err = n.shell.Mesh.Receive(now, c.id, frames, b.at); n.shell.Mesh.Forged() {
-		n.renew(now, c)
-	}
-	if err != nil {
-		n.logBroken(c, err)
-		return
-	}
-	c.keep(frames[used:])
-	if b.end == "" {
-		return
-	}
-	delete(n.conns, c.id)
-	c.flush(true)
-	n.shell.Mesh.Closed(now, c.id, b.end)
-}
-
-// logBroken tells of a connection that was closed for what it sent.
-func (n *Node) logBroken(c *conn, err error) {
-	n.noteDetail(c.id, err)
-	if err == keys.ErrOtherKey {
-		n.nameStranger(remoteOf(c.net), false)
-		return
-	}
-	n.shell.Warn("closed a connection for what it sent (`peer status` counts all by reason)", "addr", c.net.RemoteAddr().String(), "err", err)
 }

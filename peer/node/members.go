@@ -144,7 +144,7 @@ func (n *Node) describe(now time.Time) whoAnswer {
 	s := StatusOf(&core, now)
 	addDisk(&s, n.folder.Status())
 	answer := whoAnswer{Member: Member{
-		ID: s.ID, Name: s.Name, Addr: n.ownAddr().String(), Release: cmp.Or(n.cfg.Release, "v"+release.Number),
+		ID: s.ID, Name: s.Name, Addr: n.links.OwnAddr().String(), Release: cmp.Or(n.cfg.Release, "v"+release.Number),
 		Keys: n.cfg.Keys.Fingerprints(), UptimeMS: s.UptimeMS, Behind: s.Messages.Missing + s.Messages.Awaited,
 		State: s.Messages.State,
 	}}

@@ -2,14 +2,14 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"strconv"
-	"time"
+	"os"
 
 	"hearsay/peer/discovery"
-	"hearsay/peer/wire"
+	"hearsay/peer/node/internal/transport"
 )
 
 // Network is what a node needs of the world. The real one is TCP and UDP; tests bring one in memory.
@@ -40,45 +40,7 @@ type Multicast interface {
 func SystemNetwork() Network { return realNetwork{} }
 
 // realNetwork is TCP and UDP of this machine.
-type realNetwork struct{}
-
-// silentAfter is TCP_USER_TIMEOUT: what is sent and not acknowledged for so long ends the connection.
-// It stands behind the protocol's own pings, for a peer whose loop is stuck while its kernel is well.
-const silentAfter = 20 * time.Second
-
-func (realNetwork) Listen(addr string) (net.Listener, error) {
-	host, portText, err := net.SplitHostPort(addr)
-	if err != nil {
-		return nil, fmt.Errorf("%q is not an address such as :49153 or 192.168.1.5:0: %w", addr, err)
-	}
-	port, err := strconv.Atoi(portText)
-	if err != nil || port < 0 || port > 65535 || port != 0 && port < wire.MinPort {
-		return nil, fmt.Errorf("%q: the port must be 0 (the first free one) or %d to 65535", addr, wire.MinPort)
-	}
-	lc := net.ListenConfig{KeepAlive: -1, Control: controlListen}
-	if port != 0 {
-		l, err := lc.Listen(context.Background(), "tcp", addr)
-		if err != nil {
-			return nil, fmt.Errorf("%s is taken or not an address of this machine; choose another, or port 0: %w", addr, err)
-		}
-		return l, nil
-	}
-	for port := wire.MinPort; port <= 65535; port++ {
-		l, err := lc.Listen(context.Background(), "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-		if err == nil {
-			return l, nil
-		}
-		if !PortTaken(err) {
-			return nil, fmt.Errorf("%s: %w", addr, err)
-		}
-	}
-	return nil, fmt.Errorf("%s: every port from %d to 65535 is taken", addr, wire.MinPort)
-}
-
-func (realNetwork) Dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: -1, Control: controlConn, LocalAddr: sourceFor(ctx, addr.Addr())}
-	return d.DialContext(ctx, "tcp", addr.String())
-}
+type realNetwork struct{ transport.System }
 
 func (realNetwork) Multicast(cfg Config) (Multicast, error) {
 	listener, _ := netip.ParseAddrPort(cfg.Listen) // without a host, there is no one source
@@ -89,11 +51,46 @@ func (realNetwork) Multicast(cfg Config) (Multicast, error) {
 	return m, nil
 }
 
-func (realNetwork) Resolve(ctx context.Context, join []string) ([]netip.AddrPort, error) {
-	targets, err := discovery.ParseJoin(join)
-	if err != nil {
-		return nil, err
+// PortTaken reports whether listening failed for its port alone, so that another port may do.
+func PortTaken(err error) bool { return transport.PortTaken(err) }
+
+// openSockets opens the listener and the multicast group. It names a node that has no name.
+func openSockets(cfg *Config) (transport.Sockets, error) {
+	network := cfg.Network
+	if network == nil {
+		network = realNetwork{}
 	}
-	r := discovery.Resolver{Timeout: resolveSlowlyFor}
-	return r.Resolve(ctx, targets)
+	listener, err := network.Listen(cfg.Listen)
+	if err != nil {
+		return transport.Sockets{}, &ConfigError{"Listen", err}
+	}
+	sockets := transport.Sockets{Network: network, Listener: listener}
+	if sockets.Addr, err = netip.ParseAddrPort(listener.Addr().String()); err != nil {
+		listener.Close()
+		return transport.Sockets{}, fmt.Errorf("listener's address: %w", err)
+	}
+	if cfg.Name == "" {
+		host, _ := os.Hostname()
+		cfg.Name = NameAt(host, sockets.Addr)
+	}
+	if cfg.NoMulticast {
+		return sockets, nil
+	}
+	opened := *cfg
+	if transport.BoundHost(cfg.Listen, sockets.Addr).IsValid() {
+		opened.Listen = sockets.Addr.String() // its host may have been a name
+	}
+	if sockets.Group, err = network.Multicast(opened); err != nil {
+		listener.Close()
+		return transport.Sockets{}, multicastError(err)
+	}
+	return sockets, nil
+}
+
+// multicastError tells a missing interface from a group that cannot be.
+func multicastError(err error) error {
+	if _, ok := errors.AsType[*discovery.InterfaceError](err); ok {
+		return &ConfigError{"Interfaces", err}
+	}
+	return &ConfigError{"Group", err}
 }

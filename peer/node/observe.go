@@ -4,9 +4,8 @@ import (
 	"context"
 	"time"
 
-	"go.opentelemetry.io/otel/trace"
-
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
 	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
@@ -40,11 +39,4 @@ func (n *Node) observe(e *mesh.Effects) {
 }
 
 // InTrace returns a context whose span is c: what is published or logged with it belongs to that trace.
-func InTrace(ctx context.Context, c wire.Context) context.Context {
-	if !c.Valid() {
-		return ctx
-	}
-	return trace.ContextWithRemoteSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
-		TraceID: trace.TraceID(c.Trace), SpanID: trace.SpanID(c.Span), TraceFlags: trace.TraceFlags(0).WithSampled(c.Sampled), Remote: true,
-	}))
-}
+func InTrace(ctx context.Context, c wire.Context) context.Context { return shell.InTrace(ctx, c) }

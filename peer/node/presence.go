@@ -170,7 +170,7 @@ func (n *Node) beginWatch(w *PresenceWatch) error {
 			if state.Complete(now) {
 				w.begun = true
 				w.Present = state.Tokens()
-				w.Alone = n.company.links == 0
+				w.Alone = n.monitor.Alone()
 			}
 		})
 		if err != nil || w.begun {

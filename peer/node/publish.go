@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"time"
 
 	"go.opentelemetry.io/otel/trace"
 
@@ -93,14 +92,4 @@ func parentOf(ctx context.Context) wire.Context {
 		return wire.Context{}
 	}
 	return wire.Context{Trace: wire.TraceID(c.TraceID()), Span: wire.SpanID(c.SpanID()), Sampled: c.IsSampled()}
-}
-
-// renew begins a new epoch, since somebody speaks in this peer's name, as c has shown.
-func (n *Node) renew(now time.Time, c *conn) {
-	remedy := "a key keeps strangers out (`peer keygen`)"
-	if n.cfg.Keys != nil {
-		remedy = "it has a key of this mesh: give a new one to all others"
-	}
-	n.shell.Warn("a peer speaks in this one's name, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
-	n.sender.Renew(now)
 }

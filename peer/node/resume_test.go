@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/wire"
 )
 
@@ -137,7 +138,7 @@ func TestForeignPositions(t *testing.T) {
 			if _, err := sub.Next(ctx); err != nil {
 				t.Errorf("it does not go on with the rest: %v", err)
 			}
-			time.Sleep(2 * sayAloneAfter)
+			time.Sleep(2 * diagnosis.SayAloneAfter)
 		}
 		resume(l.nodes[1].sub.Position())
 		if log.has("position") {

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/peer/node/internal/diagnosis"
 )
 
 func hasWarning(s Status, cause string) bool {
@@ -37,19 +39,19 @@ func TestAPeerWarnsBeforeSizeCutsTheRetentionShort(t *testing.T) {
 					must(t, err)
 					time.Sleep(c.every)
 					s := n.mustStatus()
-					if hasWarning(s, retentionShort) && s.Messages.Retained == s.Messages.Published && !warnedInTime {
+					if hasWarning(s, diagnosis.RetentionShort) && s.Messages.Retained == s.Messages.Published && !warnedInTime {
 						warnedInTime = true
-						m.wantLogged(1, retentionShort)
+						m.wantLogged(1, diagnosis.RetentionShort)
 					}
 				}
 				s := n.mustStatus()
-				if warnedInTime != c.short || hasWarning(s, retentionShort) != c.short {
+				if warnedInTime != c.short || hasWarning(s, diagnosis.RetentionShort) != c.short {
 					t.Errorf("warned before an eviction: %v; at the end: %+v", warnedInTime, s.Warnings)
 				}
 				want := time.Hour
 				if c.short {
 					want = 100 * c.every
-					m.wantLogged(1, retentionShort)
+					m.wantLogged(1, diagnosis.RetentionShort)
 				}
 				for _, ms := range []int64{s.Messages.OldestMS, s.Messages.ExpectedRetainMS} {
 					if got := time.Duration(ms) * time.Millisecond; (got - want).Abs() > want/5 {

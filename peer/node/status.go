@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net"
-	"net/netip"
 	"slices"
 	"time"
 
-	"hearsay/peer/discovery"
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
+	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
@@ -126,6 +125,19 @@ type AnnounceStatus struct {
 	Multicast string `json:"multicast"` // off, testing, works, or deaf if it does not receive its own announcements
 }
 
+// Warning is a trouble between a node and its mesh that lasts: why it has no link, that its links come and go, or that
+// its neighbors cannot dial it. Or it is one of its log: the disk fails or was damaged, or size cuts the retention short.
+type Warning struct {
+	Cause  string `json:"cause"`  // A stable word: one of the doctor's, or disk-failing, disk-damaged, memory-short, too-few-copies, mqtt-file or retention-short
+	Text   string `json:"text"`   // What the peer has seen
+	Remedy string `json:"remedy"` // What to do
+}
+
+// Flapping reports whether the node's links come and go.
+func (s *Status) Flapping() bool {
+	return slices.ContainsFunc(s.Warnings, func(w Warning) bool { return w.Cause == string(doctor.Flapping) })
+}
+
 // Status returns a copy of the node's state.
 func (n *Node) Status(ctx context.Context) (Status, error) {
 	return loop.Ask(ctx, n.shell.Loop, n.status)
@@ -138,21 +150,16 @@ func (n *Node) status(now time.Time) Status {
 	}
 	m := n.shell.Mesh.Status(now)
 	s := StatusOf(&m, now)
-	s.Addr = n.ownAddr().String()
-	if since := n.company.since; !since.IsZero() {
-		s.AloneMS = max(1, now.Sub(since).Milliseconds())
-	}
-	s.Announce = AnnounceStatus{Sent: n.selfTest.sent, Heard: n.selfTest.heard, Bad: n.selfTest.bad, Multicast: n.selfTest.word(n.udp != nil)}
-	s.Announce.OtherKey, s.Announce.Replayed = n.strangers.otherKey.Load(), n.strangers.replayed.Load()
+	s.Addr = n.links.OwnAddr().String()
 	s.Keys = n.cfg.Keys.Fingerprints()
-	n.addFaults(&s.Faults)
-	s.Faults.EvictedAgain = n.evidence.evictions.Repeated
-	s.PortMoved = n.movedTo() != 0
-	s.Warnings = n.warnings(now)
-	n.changes.addTo(&s, now)
+	s.PortMoved = n.links.MovedTo() != 0
+	s.Announce = AnnounceStatus(n.links.Announcements())
+	n.links.AddFaults(s.Faults.Closed, s.Faults.Limits)
+	n.addServiceLimits(s.Faults.Limits)
+	addDiagnosis(&s, n.monitor, now)
 	addDisk(&s, n.folder.Status())
 	n.shortfalls.addTo(&s, now)
-	n.addRetention(&s, now)
+	addRetention(&s, n.monitor, n.shell.Mesh.Log().Reach(now))
 	for _, r := range n.subs.All() {
 		s.Messages.Unread = max(s.Messages.Unread, r.waiting())
 	}
@@ -160,13 +167,41 @@ func (n *Node) status(now time.Time) Status {
 	s.Transient.Missed = n.transient.missed
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
 	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.shell.Mesh.Log().Size()
-	s.Warnings = append(s.Warnings, n.evidence.memory...)
+	s.Warnings = append(s.Warnings, n.collector.warnings...)
 	n.addReaders(&s, now)
 	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
 	for _, add := range n.extensions {
 		add(&s)
 	}
 	return s
+}
+
+// addDiagnosis adds to a status what has happened to the links.
+func addDiagnosis(s *Status, monitor *diagnosis.Monitor, now time.Time) {
+	if since := monitor.AloneSince(); !since.IsZero() {
+		s.AloneMS = max(1, now.Sub(since).Milliseconds())
+	}
+	report := monitor.Report(now)
+	s.Faults.EvictedAgain = report.EvictedAgain
+	for _, w := range report.Warnings {
+		s.Warnings = append(s.Warnings, Warning(w))
+	}
+	for _, link := range report.Ended {
+		ago := max(0, now.Sub(link.At).Milliseconds())
+		s.EndedLinks = append(s.EndedLinks, EndedLink{ID: string(link.ID), Name: link.Name, Reason: link.Reason, AgoMS: ago})
+	}
+	if !report.RootedAt.IsZero() {
+		s.RootSinceMS = max(1, now.Sub(report.RootedAt).Milliseconds())
+	}
+}
+
+// addRetention adds to a status how far back the log reaches.
+func addRetention(s *Status, monitor *diagnosis.Monitor, reach journal.Reach) {
+	s.Messages.OldestMS = reach.Oldest.Milliseconds()
+	s.Messages.ExpectedRetainMS = reach.Expected.Milliseconds()
+	if warning, short := monitor.RetentionWarning(reach.Expected); short {
+		s.Warnings = append(s.Warnings, Warning(warning))
+	}
 }
 
 // StatusOf is a peer's account of itself in the form of GET /status, as far as the core knows it. What only
@@ -196,33 +231,6 @@ func StatusOf(m *mesh.Status, now time.Time) Status {
 	return s
 }
 
-// ownAddr is where others reach this peer, as far as it can tell: the listener's address, or if that
-// is a wildcard the address its links use.
-func (n *Node) ownAddr() netip.AddrPort {
-	if !n.addr.Addr().IsUnspecified() {
-		return n.addr
-	}
-	for _, id := range sortedKeys(n.conns) {
-		if a, err := netip.ParseAddrPort(n.conns[id].net.LocalAddr().String()); err == nil {
-			return netip.AddrPortFrom(a.Addr().Unmap(), n.addr.Port())
-		}
-	}
-	return netip.AddrPortFrom(hostAddr(n.cfg.Interfaces), n.addr.Port())
-}
-
-func (s *selfTest) word(multicast bool) string {
-	switch {
-	case !multicast:
-		return "off"
-	case s.failed:
-		return "deaf"
-	case !s.until.IsZero():
-		return "testing"
-	default:
-		return "works"
-	}
-}
-
 func messageStatus(m *mesh.Status) MessageStatus {
 	t := &m.Tree
 	return MessageStatus{
@@ -230,23 +238,6 @@ func messageStatus(m *mesh.Status) MessageStatus {
 		Published: t.Published, Delivered: t.Delivered, Duplicates: t.Duplicates, History: t.History, Relayed: t.Relayed,
 		Missing: t.Missing, Awaited: t.Awaited, Retained: t.Retained, RetainedBytes: int64(t.RetainedBytes), Lost: t.Lost, Dropped: t.Dropped,
 		Grafts: t.Grafts, Prunes: t.Prunes, Delays: t.Delays,
-	}
-}
-
-// addFaults adds to what the core counted what the shell did.
-func (n *Node) addFaults(f *FaultStatus) {
-	for reason, count := range n.rejected {
-		f.Closed[reason] += count
-	}
-	n.addServiceLimits(f.Limits)
-	if n.checkups.declined > 0 {
-		f.Limits["checkups"] = n.checkups.declined
-	}
-	if n.joinFull > 0 {
-		f.Limits["join"] = n.joinFull
-	}
-	if m, ok := n.udp.(*discovery.Multicast); ok && m.Stats().Dropped > 0 {
-		f.Limits["datagrams"] = m.Stats().Dropped
 	}
 }
 
@@ -276,32 +267,10 @@ func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
 	return slices.Sorted(maps.Keys(m))
 }
 
-// hostAddr is an address of this machine that others may reach: of the named interfaces, or else of
-// any that is up; loopback only if there is nothing else.
-func hostAddr(names []string) netip.Addr {
-	best := netip.IPv6Unspecified()
-	interfaces, err := net.Interfaces()
-	if err != nil {
-		return best
-	}
-	for _, i := range interfaces {
-		if i.Flags&net.FlagUp == 0 || len(names) > 0 && !slices.Contains(names, i.Name) {
-			continue
-		}
-		addrs, err := i.Addrs()
-		if err != nil {
-			continue
-		}
-		for _, a := range addrs {
-			p, err := netip.ParsePrefix(a.String())
-			if err != nil || !p.Addr().Is4() {
-				continue
-			}
-			if !p.Addr().IsLoopback() {
-				return p.Addr()
-			}
-			best = p.Addr()
-		}
-	}
-	return best
+// EndedLink is a link that the peer no longer has.
+type EndedLink struct {
+	ID     string      `json:"id"`     // The neighbor's ID
+	Name   string      `json:"name"`   // Its name
+	Reason wire.Reason `json:"reason"` // Why the link ended
+	AgoMS  int64       `json:"ago_ms"` // How long ago
 }

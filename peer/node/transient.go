@@ -13,8 +13,6 @@ import (
 const (
 	// ownTopics is how the topics of the peers' own transient messages begin.
 	ownTopics = outbox.OwnTopics
-	// olderWarnEvery is how often the log repeats that a neighbor of an earlier release gets no transient messages.
-	olderWarnEvery = time.Hour
 )
 
 // TransientStatus counts transient messages since the start. They count nowhere in MessageStatus.
@@ -38,11 +36,9 @@ func transientStatus(t *plumtree.Stats) TransientStatus {
 
 // transient is the loop's part in the second lane.
 type transient struct {
-	reader   *journal.Reader // of the peers' own messages; nil until the lane opens
-	read     []Message       // reused
-	missed   uint64          // by subscriptions
-	end      journal.Place   // of the lane's log, when it was last looked at
-	warnedAt time.Time       // of a neighbor of an earlier release
+	reader *journal.Reader // of the peers' own messages; nil until the lane opens
+	read   []Message       // reused
+	missed uint64          // by subscriptions
 }
 
 // TimeLeft is how long a message that this node has delivered has until its time to live ends: 0 or less if that is over. It
@@ -72,18 +68,4 @@ func (n *Node) tendTransient() {
 		n.onTransient(&t.read[i])
 	}
 	clear(t.read)
-	if end := lane.End(); end != t.end {
-		t.end = end
-		n.warnOfOlder()
-	}
-}
-
-// warnOfOlder says that a neighbor has no part in the transient messages that flow.
-func (n *Node) warnOfOlder() {
-	t := &n.transient
-	conn, _ := n.shell.Mesh.Older()
-	if now := n.shell.Mesh.Log().Now(); n.conns[conn] != nil && (t.warnedAt.IsZero() || now.Sub(t.warnedAt) >= olderWarnEvery) {
-		t.warnedAt = now
-		n.shell.Log.Warn("a neighbor is of an earlier release, so it neither gets nor passes on transient messages, requests and presence: upgrade it", "peer", n.conns[conn].name)
-	}
 }

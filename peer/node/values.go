@@ -10,10 +10,7 @@ import (
 
 	"hearsay/peer/internal/gateway"
 	"hearsay/peer/internal/sending"
-	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/wire"
 )
 
@@ -29,8 +26,6 @@ var ErrIncomplete = errors.New("this peer does not have all kept values")
 const (
 	// loadPatience is how long a reader waits for values while none comes.
 	loadPatience = 10 * time.Second
-	// copiesWarnEvery is how often the log repeats what a neighbor of an earlier release costs.
-	copiesWarnEvery = time.Hour
 )
 
 // values is the loop's part in kept values.
@@ -38,9 +33,6 @@ type values struct {
 	overlay gateway.Overlay // nil if there is none
 
 	loaded chan struct{} // closed when the state is no longer ValuesLoading; nil while nobody waits for that
-
-	copiesWarned time.Time
-	told         table.Stats // the counts of which the log has been told
 }
 
 // Snapshot is the kept values at one moment.
@@ -155,36 +147,5 @@ func (n *Node) tendValues() {
 		close(v.loaded)
 		v.loaded = nil
 	}
-	if stats := n.shell.Mesh.Log().ValueTable().Stats(); stats != v.told {
-		n.warnOfValues(&v.told, &stats)
-		v.told = stats
-	}
 	n.folder.WarnOfOldValues()
-}
-
-// warnOfValues logs what has gone wrong between two counts of the table.
-func (n *Node) warnOfValues(before, now *table.Stats) {
-	if now.Dropped > before.Dropped {
-		n.shell.Warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
-	}
-	if now.Forgotten > before.Forgotten {
-		n.shell.Warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
-	}
-	if now.Overruled > before.Overruled {
-		lost := n.shell.Mesh.Log().ValueTable().LastOverruled()
-		n.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
-	}
-	if conn, window := n.shell.Mesh.Older(); now.Copied > before.Copied && n.conns[conn] != nil {
-		n.warnOfCopies(n.conns[conn].name, window)
-	}
-}
-
-// warnOfCopies says what a neighbor of an earlier release costs, once in copiesWarnEvery.
-func (n *Node) warnOfCopies(neighbor string, window mesh.Window) {
-	v := &n.values
-	if now := n.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= copiesWarnEvery {
-		v.copiesWarned = now
-		n.shell.Log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
-			"the sooner the less that neighbor keeps: upgrade it", "peer", neighbor, "retain", shell.Days(window.Retain), "retain_bytes", window.Bytes)
-	}
 }

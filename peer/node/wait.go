@@ -16,6 +16,10 @@ const (
 
 var errNoLog = errors.New("a node with SendOnly keeps no log of other peers' messages: use Flush, or start it without SendOnly")
 
+// WaitForPeer returns once this node has a link to another peer, so that what it publishes is heard. The error is the
+// context's, or ErrClosed. Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
+func (n *Node) WaitForPeer(ctx context.Context) error { return n.monitor.WaitForLink(ctx) }
+
 // WaitOptions are those of [Node.WaitCaughtUp] and [Node.WaitHandedOver].
 type WaitOptions struct {
 	// AllowAlone also ends WaitCaughtUp once the node has looked for other peers, and knows of none. It is for a site with one peer.

@@ -39,12 +39,12 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 	case alone && allowAlone:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor, but knows of a peer or of messages that it cannot reach"
-		p.Remedy = cmp.Or(n.obstacle(), "start that peer; if it is gone for good, allow ten minutes")
+		p.Remedy = cmp.Or(n.monitor.Obstacle(), "start that peer; if it is gone for good, allow ten minutes")
 	case alone:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor, so it cannot know what it lacks"
-		p.Remedy = cmp.Or(n.obstacle(), findNeighbor)
-	case n.company.links == 0:
+		p.Remedy = cmp.Or(n.monitor.Obstacle(), findNeighbor)
+	case n.monitor.Alone():
 		p.Text = "the peer is looking for neighbors"
 	case diskErr != nil:
 		p.Cause = "disk-failing"
@@ -73,9 +73,7 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
 	handover := n.shell.Mesh.HandOver(now, since)
 	p := WaitProgress{Done: handover.Done, Left: handover.Lacks}
-	if c := n.conns[handover.Holder]; c != nil {
-		p.Holder = c.name
-	}
+	p.Holder, _ = n.links.Name(handover.Holder)
 	holder := cmp.Or(p.Holder, "a neighbor")
 	if p.Done {
 		p.Text = "handed over to " + holder
@@ -85,7 +83,7 @@ func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
 	case lack.NobodyThere:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor that could take over"
-		p.Remedy = cmp.Or(n.obstacle(), "start the peer that replaces it; if that runs, run `peer doctor`")
+		p.Remedy = cmp.Or(n.monitor.Obstacle(), "start the peer that replaces it; if that runs, run `peer doctor`")
 	case lack.NoDisk:
 		p.Cause = "no-disk"
 		p.Text = "no neighbor has a data folder"

@@ -1,11 +1,14 @@
 package shell
 
 import (
+	"context"
 	cryptorand "crypto/rand"
 	"encoding/binary"
 	"log/slog"
 	"math/rand/v2"
 	"time"
+
+	"go.opentelemetry.io/otel/trace"
 
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/mesh"
@@ -57,4 +60,14 @@ func NewRand(seed uint64) *rand.Rand {
 	var buf [16]byte
 	_, _ = cryptorand.Read(buf[:]) // it never fails
 	return rand.New(rand.NewPCG(binary.LittleEndian.Uint64(buf[:8]), binary.LittleEndian.Uint64(buf[8:])))
+}
+
+// InTrace returns a context whose span is c: what is published or logged with it belongs to that trace.
+func InTrace(ctx context.Context, c wire.Context) context.Context {
+	if !c.Valid() {
+		return ctx
+	}
+	return trace.ContextWithRemoteSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
+		TraceID: trace.TraceID(c.Trace), SpanID: trace.SpanID(c.Span), TraceFlags: trace.TraceFlags(0).WithSampled(c.Sampled), Remote: true,
+	}))
 }

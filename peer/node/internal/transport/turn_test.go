@@ -1,4 +1,4 @@
-package node
+package transport
 
 import (
 	"slices"
@@ -9,7 +9,7 @@ import (
 func TestAReadDoesNotOvertakeOneThatTheLoopHolds(t *testing.T) {
 	c := &conn{}
 	c.handedOver.Add(1)
-	if new(Node).quickTurn(&input{conn: c, n: 10}) {
+	if new(Links).quickTurn(&Input{conn: c, n: 10}) {
 		t.Error("the later read was taken first")
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package transport
 
 import (
 	"net/netip"
@@ -19,7 +19,7 @@ func TestParseAdvertise(t *testing.T) {
 		"[fd00::5]":         netip.AddrPortFrom(host("fd00::5"), 0),
 		"[fd00::5]:50000":   netip.AddrPortFrom(host("fd00::5"), 50000),
 	} {
-		if got, err := parseAdvertise(text); got != want || err != nil {
+		if got, err := ParseAdvertise(text); got != want || err != nil {
 			t.Errorf("%q is %v, %v; want %v", text, got, err, want)
 		}
 	}
@@ -32,7 +32,7 @@ func TestParseAdvertise(t *testing.T) {
 		"0.0.0.0:50000":     "cannot dial 0.0.0.0",
 		"239.1.1.1":         "cannot dial",
 	} {
-		if _, err := parseAdvertise(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseAdvertise(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: the error is %v; want %q in it", text, err, want)
 		}
 	}
@@ -45,7 +45,7 @@ func TestAPortInTheJoinListIsExact(t *testing.T) {
 		"a":                         discovery.JoinPorts,
 		"a:50000,fd00::5":           discovery.JoinPorts,
 	} {
-		if got := joinPorts([]string{list}); got != want {
+		if got := JoinPorts([]string{list}); got != want {
 			t.Errorf("%q: %d ports, want %d", list, got, want)
 		}
 	}

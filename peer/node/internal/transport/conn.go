@@ -1,9 +1,10 @@
-package node
+package transport
 
 import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,20 +32,20 @@ const (
 	lingerBytes = 256 << 10
 )
 
-// input is what one read brought.
-type input struct {
-	conn *conn
-	at   time.Time // when the read returned
-	buf  []byte
+// Input is what one read brought.
+type Input struct {
+	conn *conn       // where it came from
+	at   time.Time   // when the read returned
+	buf  []byte      // headroom, and then the bytes
 	n    int         // bytes in buf, from headroom on
-	end  wire.Reason // if the connection ended behind them
-	err  *wire.Error // if it ended because the far side is not a member of a keyed mesh
+	end  wire.Reason // why the connection ended behind them; empty if it goes on
+	err  *wire.Error // set if the connection ended because the far side is not a member of a keyed mesh
 }
 
-var little, much = sync.Pool{New: func() any { return &input{buf: make([]byte, headroom+readLittle)} }},
-	sync.Pool{New: func() any { return &input{buf: make([]byte, headroom+readSize)} }}
+var little, much = sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+readLittle)} }},
+	sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+readSize)} }}
 
-func (c *input) release() {
+func (c *Input) release() {
 	c.conn, c.end, c.err = nil, "", nil
 	if len(c.buf) == headroom+readLittle {
 		little.Put(c)
@@ -55,32 +56,32 @@ func (c *input) release() {
 
 // conn is one TCP connection: a reader, a writer, and the queue between the loop and the writer.
 type conn struct {
-	id  wire.Conn
+	id  wire.Conn // the core's name for it
 	net net.Conn
 
-	// Of the loop alone.
-	partial []byte // the beginning of a frame
-	outbox  queue  // filled in a turn, handed over at its end
-	dirty   bool   // outbox is in the loop's list of those to hand over
-	full    bool   // as the core was told
-	hungup  bool
-	known   bool     // its first frame has been checked: see checkKey
-	abrupt  bool     // it does not linger; set before it is told to hang up
-	name    string   // the neighbor's
-	checkup *checkup // nil unless `peer doctor` asks
-	gate    gate     // nil unless a lab waits for the first frame
-	quick   quickio.Writer
-	joined  []byte // the outbox in one piece, for quick
+	// The loop owns these.
+	partial []byte         // the beginning of a frame whose end has not been read yet
+	outbox  queue          // frames of this turn, which its end hands to the writer
+	dirty   bool           // it is in the list of those that Flush hands over
+	full    bool           // the core was told that its queue is full
+	hungup  bool           // the core is done with it, so Flush has it closed
+	known   bool           // checkKey has checked its first frame
+	abrupt  bool           // it closes without lingering; set before the writer is told to close
+	name    string         // the neighbor's name; empty until it is a link
+	checkup *checkup       // nil unless `peer doctor` asks
+	gate    gate           // nil unless a lab waits for the first frame
+	quick   quickio.Writer // writes from the loop, without waiting
+	joined  []byte         // this turn's frames in one piece, for that write
 
 	// handedOver counts reads on their way to the loop. A later one must not overtake them by quickTurn.
 	handedOver atomic.Int32
 
-	mu      sync.Mutex
-	pending queue // handed over, not yet taken by the writer
-	writing int   // bytes the writer took and has not written
-	hangup  bool  // close once pending is written
-	wake    chan struct{}
+	mu      sync.Mutex // guards the next three
+	pending queue      // frames that were handed over, and that the writer has not taken yet
+	writing int        // bytes that the writer has taken and not written yet
+	hangup  bool       // the writer closes the connection once pending is written
 
+	wake chan struct{} // holds a token if the writer has work
 	done chan struct{} // closed when the reader has ended
 }
 
@@ -91,7 +92,7 @@ func newConn(id wire.Conn, c net.Conn) *conn {
 }
 
 // frames returns what was read, behind the beginning of a frame that the read before has left.
-func (c *conn) frames(b *input) []byte {
+func (c *conn) frames(b *Input) []byte {
 	switch n := len(c.partial); {
 	case n == 0:
 		return b.buf[headroom : headroom+b.n]
@@ -213,7 +214,7 @@ func (c *conn) part() {
 // read is the reader: it hands over what comes, one chunk for each read, and ends with one that says why.
 // Handing over blocks while the loop is behind, which holds the far side back by TCP's own means. It stops
 // early when the node does.
-func (c *conn) read(quickTurn func(*input) bool, brake *disk.Brake, inbox chan<- *input, clock *loop.Clock, stop <-chan struct{}) {
+func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<- *Input, clock *loop.Clock, stop <-chan struct{}) {
 	defer close(c.done)
 	defer c.net.Close()
 	pool, late := &little, 0
@@ -222,7 +223,7 @@ func (c *conn) read(quickTurn func(*input) bool, brake *disk.Brake, inbox chan<-
 		if pool == &much {
 			brake.Wait()
 		}
-		b := pool.Get().(*input)
+		b := pool.Get().(*Input)
 		n, err := from.Read(b.buf[headroom:])
 		b.conn, b.at, b.n = c, clock.Now(), n
 		if pool = &little; n >= readLittle/2 {
@@ -268,4 +269,33 @@ func endOf(err error) wire.Reason {
 	default:
 		return wire.ReasonReset
 	}
+}
+
+// gate is an accepted connection that needs to know who dialled it. With a key, only the node can read that.
+type gate interface {
+	// Admit reports whether the node may answer.
+	Admit(*wire.Hello) bool
+}
+
+// admits shows the first frame of a connection to its gate, if it has one.
+func (c *conn) admits(frames []byte) bool {
+	if c.gate == nil {
+		return true
+	}
+	var f wire.Frame
+	if used, err := wire.Decode(frames, &f); used == 0 || err != nil {
+		return true // there is more to come, or the core finds the same error
+	}
+	g := c.gate
+	c.gate = nil
+	hello, ok := f.Control.(*wire.Hello)
+	return !ok || g.Admit(hello)
+}
+
+func remoteOf(c net.Conn) netip.AddrPort {
+	a, err := netip.ParseAddrPort(c.RemoteAddr().String())
+	if err != nil {
+		return netip.AddrPort{}
+	}
+	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
 }

@@ -1,0 +1,65 @@
+package diagnosis
+
+import (
+	"net/netip"
+	"time"
+
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node/internal/shell"
+	"hearsay/peer/overlay"
+	"hearsay/peer/wire"
+)
+
+const otherVersionText = "a peer here speaks another version of the protocol; messages do not pass between it and this one"
+
+// heardStranger is an announcement with another key.
+type heardStranger struct {
+	doctor.Stranger
+	at time.Time // when it was heard
+}
+
+// HeardOtherKey notes the announcement of a peer that has none of our keys. Any goroutine may call it.
+func (m *Monitor) HeardOtherKey(from netip.AddrPort, a *wire.Announcement) {
+	if a.Slots != (wire.Slots{}) { // a sender or a doctor could give no link
+		stranger := doctor.Stranger{Name: a.Name, Addr: netip.AddrPortFrom(from.Addr(), a.Port), Reason: wire.ReasonKey}
+		m.otherKey.Store(&heardStranger{stranger, time.Now()})
+	}
+	m.nameStranger(from, false)
+}
+
+// HeardOtherVersion notes and logs an announcement of another protocol version.
+func (m *Monitor) HeardOtherVersion(from netip.AddrPort, err *wire.Error) {
+	m.solitude.Heard(time.Now(), doctor.Stranger{Addr: from, Reason: err.Reason, Detail: err.Detail})
+	m.shell.Warn(otherVersionText, "cause", string(doctor.OtherVersion), "addr", from.Addr().String(), "err", err)
+}
+
+// nameStranger logs that a peer has none of our keys. It names the first one, and then only one that was a neighbor until the
+// keys changed, since other meshes may be here for good.
+func (m *Monitor) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
+	now, last := time.Now().UnixNano(), m.named.Load()
+	if last != 0 && (!wasNeighbor || now-last < int64(shell.ComplainEvery)) || !m.named.CompareAndSwap(last, now) {
+		return
+	}
+	if m.cfg.Keys == nil {
+		m.shell.Log.Warn("there seems to be a peer with a key, and this one has none; to be in its mesh, start this one with its --key-file",
+			"cause", string(doctor.OtherKey), "addr", addr.String())
+		return
+	}
+	m.shell.Log.Warn("there is a peer that has none of this one's keys; if both belong to one mesh, give them the same key file",
+		"cause", string(doctor.OtherKey), "addr", addr.String(), "file", m.cfg.Keys.Path(), "keys", m.cfg.Keys.Fingerprints())
+}
+
+// noteKeyed logs that a peer which this open one dialled has a key.
+func (m *Monitor) noteKeyed(events []overlay.Event) {
+	for i := range events {
+		if e := &events[i]; m.cfg.Keys == nil && e.Kind == overlay.Dialled && e.Reason == wire.ReasonKey {
+			m.nameStranger(e.Addr, false)
+		}
+	}
+}
+
+// MetOtherKey logs a connection of a peer that has none of our keys.
+func (m *Monitor) MetOtherKey(addr netip.AddrPort) { m.nameStranger(addr, false) }
+
+// KeysChanged has the log name the next stranger. Any goroutine may call it.
+func (m *Monitor) KeysChanged() { m.named.Store(0) }

@@ -1,0 +1,66 @@
+package transport
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"time"
+
+	"hearsay/peer/discovery"
+	"hearsay/peer/wire"
+)
+
+// System is TCP and DNS of this machine.
+type System struct{}
+
+// silentAfter is TCP_USER_TIMEOUT: what is sent and not acknowledged for so long ends the connection.
+// It stands behind the protocol's own pings, for a peer whose loop is stuck while its kernel is well.
+const silentAfter = 20 * time.Second
+
+// Listen opens a listener for links. Port 0 takes the first free one from wire.MinPort up.
+func (System) Listen(addr string) (net.Listener, error) {
+	host, portText, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, fmt.Errorf("%q is not an address such as :49153 or 192.168.1.5:0: %w", addr, err)
+	}
+	port, err := strconv.Atoi(portText)
+	if err != nil || port < 0 || port > 65535 || port != 0 && port < wire.MinPort {
+		return nil, fmt.Errorf("%q: the port must be 0 (the first free one) or %d to 65535", addr, wire.MinPort)
+	}
+	lc := net.ListenConfig{KeepAlive: -1, Control: controlListen}
+	if port != 0 {
+		l, err := lc.Listen(context.Background(), "tcp", addr)
+		if err != nil {
+			return nil, fmt.Errorf("%s is taken or not an address of this machine; choose another, or port 0: %w", addr, err)
+		}
+		return l, nil
+	}
+	for port := wire.MinPort; port <= 65535; port++ {
+		l, err := lc.Listen(context.Background(), "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+		if err == nil {
+			return l, nil
+		}
+		if !PortTaken(err) {
+			return nil, fmt.Errorf("%s: %w", addr, err)
+		}
+	}
+	return nil, fmt.Errorf("%s: every port from %d to 65535 is taken", addr, wire.MinPort)
+}
+
+// Dial opens a connection within the context's time.
+func (System) Dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
+	d := net.Dialer{KeepAlive: -1, Control: controlConn, LocalAddr: sourceFor(ctx, addr.Addr())}
+	return d.DialContext(ctx, "tcp", addr.String())
+}
+
+// Resolve returns the addresses that a join list stands for, as far as they can be had.
+func (System) Resolve(ctx context.Context, join []string) ([]netip.AddrPort, error) {
+	targets, err := discovery.ParseJoin(join)
+	if err != nil {
+		return nil, err
+	}
+	r := discovery.Resolver{Timeout: resolveSlowlyFor}
+	return r.Resolve(ctx, targets)
+}
