@@ -195,6 +195,9 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
+	if sent.ID == "" { // a request to a node, which has no trace
+		return c.print(s, sent, strings.TrimSpace(sent.Text+"\n"+sent.Warning), sent.OK)
+	}
 	return c.print(s, sent, sent.Text+"\n"+sent.Warning+"trace "+sent.TraceID, sent.OK)
 }
 

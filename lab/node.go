@@ -20,7 +20,7 @@ import (
 
 // nodeFlags put a user's own program in the place of the peers.
 type nodeFlags struct {
-	Node     *string `help:"Run this shell command in place of each peer: a broadcast node for Maelstrom, such as 'python3 node.py'. See docs/your-node.md." placeholder:"COMMAND"`
+	Node     *string `help:"Run this shell command in place of each peer: a node for Maelstrom, such as 'python3 node.py'. See docs/your-node.md." placeholder:"COMMAND"`
 	Topology string  `help:"With --node: the neighbors that nodes are offered: grid, line, total, tree, tree2, tree3 or tree4. Default: the scenario's, or grid." placeholder:"NAME"`
 }
 
@@ -57,14 +57,14 @@ func (n *nodeFlags) nodeArgs() (args []string) {
 	return args
 }
 
-// loadExercise returns the exercise of that name. The error names those that exist.
+// loadExercise returns the exercise or the challenge of that name. The error names those that exist.
 func loadExercise(name string) (*scenario.Scenario, error) {
 	if source, err := scenarios.Exercises.ReadFile("exercises/" + name + ".yaml"); err == nil {
 		return scenario.Parse(name, source)
 	}
 	files, _ := fs.Glob(scenarios.Exercises, "exercises/*.yaml") // the pattern is valid
 	names := quantity.Join(files, ", ", func(file string) string { return strings.TrimSuffix(path.Base(file), ".yaml") })
-	return nil, errors.New("the exercises for --node are " + names)
+	return nil, errors.New("the exercises and challenges for --node are " + names)
 }
 
 // printStderr prints the standard error of the node whose problem has ended the start. Such a lab has no page for that.

@@ -135,7 +135,8 @@ func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 		{"StopsReading", "protocol", "stopped reading"},
 		{"EndlessLine", "protocol", "over 2MiB without a line break"},
 		{"Storm", "protocol", "sends a storm"},
-		{"OtherWorkload", "protocol", "only Maelstrom's broadcast workload"},
+		{"OtherWorkload", "protocol", "the lab has echo, unique-ids, broadcast and g-counter"},
+		{"KeepsFields", "protocol", `leave out the field "message"`},
 		{"Invents", "invented", "lists 42 in a read"},
 		{"Encoded", "traced", "7000001: the lab saw the value in no message"},
 		{"NoSuchClass", "steps", "before it answered init"},
@@ -143,8 +144,8 @@ func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 		{"NoInitOk", "steps", "sent no init_ok"},
 	} {
 		t.Run(c.class, func(t *testing.T) {
-			if c.class == "Unflushed" || c.class == "NoInitOk" {
-				nightly.Only(t) // each waits for the limit of a start; package maelstrom tests them without a clock
+			if c.class == "Unflushed" || c.class == "NoInitOk" || c.class == "StopsReading" {
+				nightly.Only(t) // each waits for the limit of a start or of the final reads; package maelstrom tests them without a clock
 			}
 			t.Parallel()
 			wantFailure(t, shortScenario(t), pythonNode(t, c.class), c.name, c.reason)
@@ -163,6 +164,10 @@ func TestNodeFlagsAreChecked(t *testing.T) {
 	wantBad(t, 2, "name an installed interpreter", "--node", "./no-such-node", "--peers", "1")
 	wantBad(t, 2, "leave out --engine sim", "--node", "true", "--engine", "sim")
 	wantBad(t, 2, "--topology is for --node", "--topology", "line")
+	wantBad(t, 2, "--workload is for --node", "--workload", "echo")
+	wantBad(t, 2, "one of echo, unique-ids, broadcast and g-counter", "--node", "true", "--workload", "kafka")
+	wantBad(t, 2, "echo has none", "run", "challenge-1", "--node", "true", "--topology", "line")
+	wantBad(t, 2, "name their command", "run", "challenge-4", "--engine", "sim")
 	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
 	wantBad(t, 2, "hearsay's own peers", "--node", "true", "--data")
 	wantBad(t, 2, "name their command", "run", "1-one", "--engine", "sim")
@@ -173,9 +178,14 @@ func TestNodeFlagsAreChecked(t *testing.T) {
 // startNodes starts a lab of three nodes as a process, and returns the flag by which commands find it.
 func startNodes(t *testing.T, node string, env ...string) (lab *exec.Cmd, flag string) {
 	t.Helper()
+	return startNodesWith(t, "--topology=line", node, env...)
+}
+
+func startNodesWith(t *testing.T, option, node string, env ...string) (lab *exec.Cmd, flag string) {
+	t.Helper()
 	path, asRole, err := role.Program(asLab)
 	noError(t, err)
-	lab = exec.Command(path, "--json", "--peers", "3", "--topology", "line", "--node", node)
+	lab = exec.Command(path, "--json", "--peers", "3", option, "--node", node)
 	lab.Env = append(append(os.Environ(), asRole), env...)
 	lab.Stderr = os.Stderr
 	out, err := lab.StdoutPipe()

@@ -30,6 +30,7 @@ type upCmd struct {
 	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
 	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	nodeFlags
+	Workload string `help:"With --node: what the nodes are asked: echo, unique-ids, broadcast or g-counter. Default: broadcast." placeholder:"NAME"`
 	openFlag
 	dataFlag
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
@@ -138,6 +139,8 @@ func (c *upCmd) check() error {
 	}
 	jaeger, err := url.Parse(c.Jaeger)
 	switch {
+	case c.Workload != "" && c.Node == nil:
+		return errors.New("--workload is for --node: name the command that starts one node, such as 'python3 node.py'")
 	case c.Peers < 1:
 		return fmt.Errorf("--peers %d: a lab has one at least", c.Peers)
 	case c.Port < 0 || c.Port > math.MaxUint16:
@@ -177,7 +180,7 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		}
 		return c.dockerFlags.attach(ctx, l)
 	}
-	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true}))
+	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true, Workload: c.Workload}))
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
@@ -74,6 +75,9 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 	if err != nil {
 		return nil, err
 	}
+	if nodes, ok := s.cfg.Fleet.(asker); ok && nodes.Workload() != maelstrom.Broadcast {
+		return s.askNode(ctx, nodes, from, q.Text)
+	}
 	p, err := fleet.Send(ctx, s.cfg.Fleet, from, post)
 	if err != nil {
 		return nil, fmt.Errorf("not published: %w", s.pointToProblems(err))
@@ -87,6 +91,9 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 
 // Fared waits until all peers have a message that was sent, and fills in how it fared.
 func (s *Server) Fared(ctx context.Context, text string, sent *Sent) {
+	if sent.ID == "" && sent.Text != "" {
+		return // askNode has told all
+	}
 	sent.Account = s.heard(ctx, sent.ID, heardWithin)
 	sent.OK = sent.Account != nil && len(sent.Account.Missing) == 0
 	sent.Text = fared(text, sent.Account)

@@ -35,9 +35,10 @@ type Config struct {
 	Seed   uint64 // of sim
 	Live   bool   // of sim: time passes with the clock
 
-	// Node is the shell command of a broadcast node for Maelstrom. With it, Name does not count.
+	// Node is the shell command of a node for Maelstrom. With it, Name does not count.
 	Node     string
 	Topology string // of such nodes; a grid by default
+	Workload string // of such nodes: echo, unique-ids, g-counter or, by default, broadcast
 }
 
 type Engine struct {

@@ -14,7 +14,15 @@ func (e *Engine) nodes(c Config) (err error) {
 	if len(c.Flags) > 0 || c.Data {
 		return errors.New("--node: options, --set and data folders are for hearsay's own peers: leave them out, and put the node's flags into its command")
 	}
-	cfg := nodefleet.Config{Command: c.Node, Topology: maelstrom.Grid, Seed: c.Seed}
+	cfg := nodefleet.Config{Command: c.Node, Workload: maelstrom.Broadcast, Topology: maelstrom.Grid, Seed: c.Seed}
+	if c.Workload != "" {
+		if err := cfg.Workload.UnmarshalText([]byte(c.Workload)); err != nil {
+			return fmt.Errorf("--workload: %w", err)
+		}
+	}
+	if c.Topology != "" && cfg.Workload != maelstrom.Broadcast {
+		return fmt.Errorf("--topology is for the workload broadcast, and %s has none: leave it out", cfg.Workload)
+	}
 	if c.Topology != "" {
 		if err := cfg.Topology.UnmarshalText([]byte(c.Topology)); err != nil {
 			return fmt.Errorf("--topology: %w", err)

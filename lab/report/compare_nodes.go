@@ -25,7 +25,7 @@ const (
 )
 
 // rareFigures are shown only if a run has any.
-var rareFigures = []string{"refused", "invented", "pending", "never_read", "dropped", "unrecognized"}
+var rareFigures = []string{"refused", "invented", "pending", "never_read", "unanswered", "dropped", "unrecognized"}
 
 // implied are the expectations that a verdict lists only if they fail.
 var implied = []string{"protocol", "steps"}

@@ -17,7 +17,7 @@ type headline struct {
 
 func (d *Data) headlines() []headline {
 	if d.Verdict.Nodes != nil {
-		return []headline{d.delivery(), d.latency(), d.nodeMessages(), d.distance()}
+		return d.nodeHeadlines()
 	}
 	if d.foreign {
 		return []headline{d.delivery(), d.latency()}
@@ -164,7 +164,9 @@ func (c Comparison) summary() string {
 	} else if a.LatencyP50 >= 0 && b.LatencyP50 >= 0 {
 		parts = append(parts, fmt.Sprintf("median latency %s against %s", quantity.Millis(b.LatencyP50), quantity.Millis(a.LatencyP50)))
 	}
-	if x, y := c.A.Verdict.Nodes, c.B.Verdict.Nodes; x != nil && y != nil && min(x.Broadcasts, y.Broadcasts) > 0 {
+	if x, y := c.A.Verdict.Nodes, c.B.Verdict.Nodes; x != nil && y != nil && hadClients(x) && hadClients(y) {
+		parts = append(parts, fmt.Sprintf("msgs-per-op %s against %s", decimals(y.PerOperation, 1), decimals(x.PerOperation, 1)))
+	} else if x != nil && y != nil && min(x.Broadcasts, y.Broadcasts) > 0 {
 		parts = append(parts, fmt.Sprintf("messages for each broadcast %s against %s", decimals(y.PerBroadcast, 1), decimals(x.PerBroadcast, 1)))
 	}
 	costA, costB := c.A.cost(), c.B.cost()

@@ -62,14 +62,61 @@ var unknownOfNodes = []string{
 	"published", "expired", "duplicated", "out_of_order", "unexpected",
 }
 
+// ofAllWorkloads are the figures that do not need broadcasts.
+var ofAllWorkloads = []string{"peers", "operations", "succeeded", "unanswered", "wrong", "msgs_per_op", "messages", "message_bytes", "dropped"}
+
+func broadcasts(nodes *fleet.NodeReport) bool {
+	return nodes.Workload == "" || nodes.Workload == string(maelstrom.Broadcast)
+}
+
+// hadClients reports whether a run has Maelstrom's figures.
+func hadClients(nodes *fleet.NodeReport) bool {
+	return nodes.Operations > nodes.Broadcasts
+}
+
 func (d *Data) nodeFigures(all []quantity.Figure) []quantity.Figure {
-	known := slices.DeleteFunc(all, func(f quantity.Figure) bool { return slices.Contains(unknownOfNodes, f.Name) })
-	return append(known, quantity.Figures(d.Verdict.Nodes)...)
+	nodes := d.Verdict.Nodes
+	all = slices.DeleteFunc(all, func(f quantity.Figure) bool { return slices.Contains(unknownOfNodes, f.Name) })
+	all = append(all, quantity.Figures(nodes)...)
+	if nodes.Stable != nil {
+		for _, f := range quantity.Figures(nodes.Stable) {
+			f.Name = "stable_" + f.Name
+			all = append(all, f)
+		}
+	}
+	return slices.DeleteFunc(all, func(f quantity.Figure) bool { return !broadcasts(nodes) && !slices.Contains(ofAllWorkloads, f.Name) })
+}
+
+func (d *Data) nodeHeadlines() []headline {
+	nodes := d.Verdict.Nodes
+	if broadcasts(nodes) {
+		return []headline{d.delivery(), d.latency(), d.nodeMessages(), d.distance()}
+	}
+	return []headline{
+		{Name: "Operations", Value: quantity.Number(nodes.Operations), Text: outcomes(nodes) + "."},
+		{Name: "Wrong answers", Value: quantity.Number(nodes.Wrong), Text: "By the judge of " + nodes.Workload + ".", Bad: nodes.Wrong > 0},
+		d.nodeMessages(),
+	}
+}
+
+// outcomes says how the operations of clients came out.
+func outcomes(nodes *fleet.NodeReport) string {
+	text := quantity.Number(nodes.Succeeded) + " answered"
+	if nodes.Unanswered > 0 {
+		text += ", " + quantity.Number(nodes.Unanswered) + " without an answer"
+	}
+	if failed := nodes.Operations - nodes.Succeeded - nodes.Unanswered; failed > 0 {
+		text += ", " + quantity.Number(failed) + " failed"
+	}
+	return text
 }
 
 func (d *Data) nodeMessages() headline {
 	const name = "Messages"
 	nodes := d.Verdict.Nodes
+	if hadClients(nodes) {
+		return headline{Name: name, Value: decimals(nodes.PerOperation, 1), Text: "Between nodes, for each operation" + byType(nodes) + "."}
+	}
 	if nodes.Broadcasts == 0 {
 		return unmeasured(name, "Nothing was broadcast.")
 	}
@@ -91,8 +138,11 @@ func byType(nodes *fleet.NodeReport) string {
 // nodeSummary has the figures that each verdict on nodes tells, whatever its file expects, and its notes.
 func nodeSummary(v *scenario.Verdict) []string {
 	nodes := v.Nodes
-	if nodes == nil || nodes.Broadcasts == 0 {
-		return nil
+	switch {
+	case nodes != nil && hadClients(nodes):
+		return append(clientSummary(nodes), nodeNotes(v)...)
+	case nodes == nil || nodes.Broadcasts == 0:
+		return nodeNotes(v)
 	}
 	list := []string{fmt.Sprintf("%s, with %s messages between nodes for each%s.",
 		quantity.Count(nodes.Broadcasts, "broadcast"), decimals(nodes.PerBroadcast, 1), byType(nodes))}
@@ -103,13 +153,34 @@ func nodeSummary(v *scenario.Verdict) []string {
 	return append(list, nodeNotes(v)...)
 }
 
+// clientSummary has the figures that Maelstrom prints, under its names.
+func clientSummary(nodes *fleet.NodeReport) []string {
+	list := []string{
+		quantity.Count(nodes.Operations, "operation") + ": " + outcomes(nodes) + ".",
+		"msgs-per-op: " + decimals(nodes.PerOperation, 2) + byType(nodes) + ".",
+	}
+	if l := nodes.Stable; l != nil {
+		list = append(list, fmt.Sprintf("Stable latencies: median %g ms, 95 %% %g ms, 99 %% %g ms, maximum %g ms.", l.P50MS, l.P95MS, l.P99MS, l.MaxMS))
+	}
+	for _, s := range nodes.Services {
+		list = append(list, fmt.Sprintf("%s: %s, %s answered from a stale state.", s.Name, quantity.Count(s.Requests, "request"), quantity.Number(s.StaleReads)))
+	}
+	return list
+}
+
 // nodeNotes are the problems that no line of the verdict has.
 func nodeNotes(v *scenario.Verdict) (list []string) {
 	if v.Nodes == nil {
 		return nil
 	}
+	told := []string{maelstrom.KindInvented, maelstrom.KindWrong}
+	for _, p := range v.Nodes.Problems {
+		if slices.ContainsFunc(v.Expectations, func(o scenario.Outcome) bool { return strings.Contains(o.Got, p.Text) }) {
+			told = append(told, p.Kind)
+		}
+	}
 	for _, p := range maelstrom.Grouped(v.Nodes.Problems) {
-		if !p.Fails && p.Kind != maelstrom.KindInvented {
+		if !p.Fails && !slices.Contains(told, p.Kind) {
 			list = append(list, "Note: "+p.Text+".")
 		}
 	}

@@ -15,6 +15,7 @@ type checker struct {
 	peers            int      // how many places there can be here
 	sent             bool     // something was sent before
 	sending          bool     // and goes on
+	clients          bool     // the step clients came before
 	read             bool     // the reader has begun
 	reading          bool     // and has a peer
 	readAll, readOne bool     // a step has read at all peers; at one
@@ -49,6 +50,7 @@ func (s *Scenario) check(r *reader) {
 		c.line = e.Line
 		e.check(c)
 	}
+	s.checkWorkload(r)
 }
 
 // after checks that a step is there which an expectation counts from.
@@ -60,7 +62,7 @@ func (c *checker) after(kind string) {
 
 // spoken checks that something is sent at all: a promise about nothing is always kept.
 func (c *checker) spoken() {
-	if !c.sent {
+	if !c.sent && !c.clients {
 		c.fail("nothing is sent in this scenario, so that this is always so", "add a send, or leave the expectation away")
 	}
 }

@@ -60,6 +60,7 @@ func (c *countClaim) count(res *Result) int {
 	if nodes := res.Verdict.Nodes; nodes != nil {
 		counts[inventedKind] = nodes.Invented
 		counts[refusedKind] = nodes.Refused
+		counts[wrongKind] = nodes.Wrong
 	}
 	return counts[c.kind]
 }

@@ -16,6 +16,7 @@ var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	"copies": readCopies, "silent": readReaderClaim, "gaps": readReaderClaim, unreadKind: readUnread, valuesKind: readValues,
 	transientMissedKind: readTransientMissed,
 	inventedKind:        readCount, refusedKind: readCount, messagesKind: readMessages,
+	wrongKind: readCount, availabilityKind: readAvailability, perOperationKind: readPerOperation, stableKind: readStable,
 }
 
 // needs complains of an expectation that lacks what it must say.

@@ -40,14 +40,14 @@ type latencyClaim struct{ p50, p95, most time.Duration }
 
 func readLatency(r *reader, n *yaml.Node, kind string) claim {
 	c := &latencyClaim{}
-	const example = "write latency: {p95: 50ms, at-most: 1s}; the limits are p50, p95 and at-most"
+	example := "write " + kind + ": {p95: 50ms, at-most: 1s}; the limits are p50, p95 and at-most"
 	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
-		r.fail(n.Line, "latency has no limit", example)
+		r.fail(n.Line, kind+" has no limit", "%s", example)
 		return c
 	}
 	had := r.mapping(n, kind, fields{"p50": &c.p50, "p95": &c.p95, "at-most": &c.most, "max": &c.most})
 	if had["at-most"] && had["max"] {
-		r.fail(n.Line, "latency has both at-most and max, which mean the same", "leave one of them away")
+		r.fail(n.Line, kind+" has both at-most and max, which mean the same", "leave one of them away")
 	}
 	return c
 }
@@ -72,10 +72,14 @@ func (c *latencyClaim) check(k *checker)        { k.spoken() }
 func (c *latencyClaim) patience() time.Duration { return max(c.p50, c.p95, c.most) }
 
 func (c *latencyClaim) judge(res *Result) (string, bool) {
+	return c.judgeFigures(res, &res.Verdict.Figures.Quality)
+}
+
+func (c *latencyClaim) judgeFigures(res *Result, q *quantity.Quality) (string, bool) {
 	f := &res.Verdict.Figures
 	var figures []string
 	ok := true
-	for _, l := range c.limits(&f.Quality) {
+	for _, l := range c.limits(q) {
 		if l.ms < 0 {
 			return "never measured: no message reached all peers", false
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -27,20 +28,25 @@ const (
 
 var (
 	// nodeClaims are the expectations that only nodes have, and sharedClaims those that peers have too.
-	nodeClaims   = []string{inventedKind, refusedKind, messagesKind}
+	nodeClaims   = []string{inventedKind, refusedKind, messagesKind, wrongKind, availabilityKind, perOperationKind, stableKind}
 	sharedClaims = []string{"lost", "unexpected", "reliability", "delivered", "latency", "traced"}
 )
 
 type nodeFleet interface {
 	Report() fleet.NodeReport
 	Broken() bool
+	Workload() maelstrom.Workload
+	StopPolling()
+	StartClients(gap, lasts time.Duration)
+	AwaitClients(context.Context) error
 	ReadAll(context.Context) error
+	Conclude()
 }
 
-// isForNodes reports whether a file names a topology.
+// isForNodes reports whether a file names a topology or a workload.
 func isForNodes(root *yaml.Node) bool {
 	for i := 0; i < len(root.Content); i += 2 {
-		if root.Content[i].Value == topologyKey {
+		if key := root.Content[i].Value; key == topologyKey || key == workloadKey {
 			return true
 		}
 	}
@@ -58,8 +64,8 @@ func (r *reader) leastPeers() int {
 // forPeers says why only nodes can run the scenario, as FILE:LINE: what; remedy.
 func (s *Scenario) forPeers() error {
 	const remedy = "is for nodes of your own; name their command, as in --node 'python3 node.py'"
-	if s.Topology != "" {
-		return fmt.Errorf("%s:1: a scenario with a topology %s", s.File, remedy)
+	if s.Topology != "" || s.Workload != "" {
+		return fmt.Errorf("%s:1: a scenario with a topology or a workload %s", s.File, remedy)
 	}
 	for _, e := range s.Expect {
 		if slices.Contains(nodeClaims, e.Kind) {
@@ -70,7 +76,10 @@ func (s *Scenario) forPeers() error {
 }
 
 // forNodes says why nodes cannot run the scenario.
-func (s *Scenario) forNodes() error {
+func (s *Scenario) forNodes(workload maelstrom.Workload) error {
+	if workload != s.workload() {
+		return fleet.Cannot("%s:1: the scenario is for the workload %s, and the nodes were started for %s", s.File, s.workload(), workload)
+	}
 	for _, e := range s.Expect {
 		if !slices.Contains(nodeClaims, e.Kind) && !slices.Contains(sharedClaims, e.Kind) {
 			return fleet.Cannot("%s:%d: %s means nothing for nodes, which keep a set of values; expect lost, invented, refused, messages, latency, delivered, reliability or traced",
@@ -92,6 +101,14 @@ func (r *run) readNodes(ctx context.Context) {
 		return r.queued == 0
 	})
 	_ = r.nodes.ReadAll(ctx)
+}
+
+// concludeNodes makes the final reads, and judges what only a whole run shows.
+func (r *run) concludeNodes(ctx context.Context) {
+	r.readNodes(ctx)
+	if r.nodes != nil && !r.nodesBroken() && ctx.Err() == nil {
+		r.nodes.Conclude()
+	}
 }
 
 // nodesBroken reports whether a node has broken the protocol. The run has then failed, and waits for nothing more.
@@ -154,20 +171,68 @@ func sameCause(text string, p fleet.NodeProblem, report fleet.NodeReport) bool {
 	})
 }
 
+// earliest returns the first in time of some problems, or nil.
+func earliest(problems []fleet.NodeProblem, among func(fleet.NodeProblem) bool) (first *fleet.NodeProblem) {
+	for i, p := range problems {
+		if among(p) && (first == nil || p.At.Before(first.At)) {
+			first = &problems[i]
+		}
+	}
+	return first
+}
+
+func isWrong(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindWrong }
+
+// firstFailure is the earliest moment that belongs to a violation or to a failed expectation, or nil.
+func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
+	nodes := res.Verdict.Nodes
+	has := func(kinds ...string) bool {
+		return slices.ContainsFunc(failed, func(e Expectation) bool { return slices.Contains(kinds, e.Kind) })
+	}
+	var all []fleet.NodeFailure
+	for _, p := range nodes.Problems {
+		invented := p.Kind == maelstrom.KindInvented && has(inventedKind, "unexpected")
+		if p.Fails || invented || isWrong(p) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
+			all = append(all, fleet.NodeFailure{At: p.At, Node: p.Node, Name: p.Name, Text: p.Text})
+		}
+	}
+	lost := slices.IndexFunc(res.Messages, func(f watch.Fate) bool { return len(f.Lacking) > 0 })
+	if lost >= 0 && len(failed) > 0 {
+		f := &res.Messages[lost]
+		all = append(all, fleet.NodeFailure{At: f.Said, Node: maelstrom.Number(f.Lacking[0]), Name: f.Lacking[0], Text: res.first["lost"]})
+	}
+	if has(stableKind) && nodes.Stable != nil && nodes.Stable.Slowest != nil {
+		all = append(all, *nodes.Stable.Slowest)
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return new(slices.MinFunc(all, func(a, b fleet.NodeFailure) int { return a.At.Compare(b.At) }))
+}
+
 // firstOf is the first sentence about a count, or empty.
 func (res *Result) firstOf(kind string) string {
-	if kind == inventedKind {
+	switch kind {
+	case inventedKind:
 		return res.first["unexpected"]
+	case wrongKind:
+		if first := earliest(res.Verdict.Nodes.Problems, isWrong); first != nil {
+			return first.Text
+		}
 	}
 	return res.first[kind]
 }
 
-// withInvented adds that no value is invented, unless the file has a limit for that.
-func withInvented(expect []Expectation) []Expectation {
-	if slices.ContainsFunc(expect, func(e Expectation) bool { return e.Kind == inventedKind || e.Kind == "unexpected" }) {
-		return expect
+// withImplied adds that no value is invented, or in another workload that no answer is wrong, unless the file has a limit for that.
+func (s *Scenario) withImplied() []Expectation {
+	kind := wrongKind
+	if s.workload() == maelstrom.Broadcast {
+		kind = inventedKind
 	}
-	return append(slices.Clip(expect), Expectation{Kind: inventedKind, claim: &countClaim{kind: inventedKind}})
+	if slices.ContainsFunc(s.Expect, func(e Expectation) bool { return e.Kind == kind || e.Kind == "unexpected" }) {
+		return s.Expect
+	}
+	return append(slices.Clip(s.Expect), Expectation{Kind: kind, claim: &countClaim{kind: kind}})
 }
 
 // messagesClaim is about how many messages the nodes send each other for each broadcast.

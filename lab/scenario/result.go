@@ -236,11 +236,12 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	res.Verdict = v
 	expect := r.sc.Expect
 	if r.nodes != nil {
-		expect = withInvented(expect)
+		expect = r.sc.withImplied()
 	} else if r.foreign && !slices.ContainsFunc(expect, func(e Expectation) bool { return e.Kind == "unexpected" }) {
 		// Its program may be wrong, and what it prints in vain is the first sign.
 		expect = append(slices.Clip(expect), Expectation{Kind: "unexpected", claim: &countClaim{kind: "unexpected"}})
 	}
+	var failed []Expectation
 	for _, e := range expect {
 		if res.Interrupted && !res.refuted(e) || broken {
 			v.Unjudged = append(v.Unjudged, e.Kind)
@@ -248,9 +249,13 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 		}
 		got, ok := e.judge(res)
 		add(e.Kind, e.want(), got, ok)
+		if !ok {
+			failed = append(failed, e)
+		}
 	}
 	if v.Nodes != nil {
-		v.Nodes.SlowMachine = v.slowMachine(expect)
+		v.Nodes.SlowMachine = res.slowMachine(failed)
+		v.Nodes.FirstFailure = res.firstFailure(failed)
 	}
 	res.Verdict = v
 }

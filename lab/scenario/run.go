@@ -90,7 +90,7 @@ type Failure struct {
 // Engine is what the scenario is to be run on, by the name of an engine.
 func (s *Scenario) Engine(name string, seed uint64) engine.Config {
 	return engine.Config{
-		Name: name, Seed: seed, Flags: s.Options, Data: s.Data, Traced: s.Traced(), Topology: s.Topology,
+		Name: name, Seed: seed, Flags: s.Options, Data: s.Data, Traced: s.Traced(), Topology: s.Topology, Workload: s.Workload,
 		Watch: watch.Options{NoPage: true, NoPort: name == simfleet.Engine, Model: watch.Config{Own: true, Messages: maxMessages}},
 	}
 }
@@ -107,6 +107,9 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 		rng: rand.New(rand.NewPCG(cfg.Seed, 0x7363656e6172696f)), workers: map[int]chan turn{},
 	}
 	r.nodes, _ = f.(nodeFleet)
+	if sc.hasClients() {
+		r.nodes.StopPolling()
+	}
 	if r.began.IsZero() {
 		r.began = f.Now()
 	}
@@ -125,7 +128,7 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	}
 	r.settle(ctx)
 	r.silence()
-	r.readNodes(ctx)
+	r.concludeNodes(ctx)
 	stop()
 	return r.result(ctx, wall), nil
 }
@@ -152,8 +155,8 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 	if err := s.canPost(f); err != nil {
 		return err
 	}
-	if _, nodes := f.(nodeFleet); nodes {
-		return s.forNodes()
+	if nodes, ok := f.(nodeFleet); ok {
+		return s.forNodes(nodes.Workload())
 	}
 	if err := s.forPeers(); err != nil {
 		return err
@@ -203,6 +206,10 @@ func (r *run) failed(ctx context.Context, line int, step string, err error) erro
 
 // settle waits for messages that are still to be said or delivered, and until the mesh is whole.
 func (r *run) settle(ctx context.Context) {
+	if r.sc.hasClients() {
+		r.settleClients(ctx)
+		return
+	}
 	if why, _ := r.unsaid(); why != "" && len(r.fails) == 0 {
 		r.say("%s", why)
 		if _, err := r.until(ctx, maxFor, func() bool { why, _ := r.unsaid(); return why == "" }); err != nil && ctx.Err() == nil {

@@ -39,6 +39,8 @@ type Scenario struct {
 	Expect  []Expectation
 	// Topology is empty unless the file is for a user's own nodes, and names theirs.
 	Topology string
+	// Workload is empty unless the file is for such nodes, and names theirs. Without one they broadcast.
+	Workload string
 
 	links, serve int // of the Options; 0: as peers have them
 }

@@ -215,8 +215,12 @@ func (r *run) hand(by int, next turn) {
 
 // stale reports whether a message is of a send that was stopped, and far behind its time. A slow peer's backlog would outlast
 // the wait at the end of the run, and what it published last would count as lost.
+// A node that answers nothing would take publishFor for each message, so there it is enough to have waited for longer than one.
 func (r *run) stale(t turn) bool {
 	now := r.fleet.Now()
+	if r.nodes != nil && now.Sub(t.due) > publishFor+2*behind {
+		return true
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return t.of.stopped && now.Sub(t.due) > behind

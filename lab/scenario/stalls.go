@@ -2,8 +2,11 @@ package scenario
 
 import (
 	"slices"
+	"time"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/quantity"
 )
 
 // A machine is slow if it has held the lab up for so long, and for such a share of the run.
@@ -12,22 +15,50 @@ const (
 	slowShare  = 0.1
 )
 
-// slowMachine reports whether nodes have failed in a way that the machine can explain. They do not pass for that: a wasteful
-// node overloads the machine too.
-func (v *Verdict) slowMachine(expect []Expectation) bool {
-	nodes := v.Nodes
+// slowMachine reports whether the machine can explain all that nodes have failed in. They do not pass for that: a wasteful node
+// overloads the machine too.
+func (res *Result) slowMachine(failed []Expectation) bool {
+	nodes := res.Verdict.Nodes
 	if nodes.StalledMS < max(slowFromMS, slowShare*nodes.ElapsedMS) {
 		return false
 	}
-	// At best all messages come from timers, which ran on during the stalls.
-	withoutStalls := nodes.PerBroadcast * (1 - nodes.StalledMS/nodes.ElapsedMS)
-	for _, e := range expect {
-		if c, ok := e.claim.(*messagesClaim); ok && withoutStalls > c.most {
+	violations := slices.DeleteFunc(slices.Clone(nodes.Problems), func(p fleet.NodeProblem) bool { return !p.Fails })
+	if len(violations) > 0 {
+		return !slices.ContainsFunc(violations, func(p fleet.NodeProblem) bool { return !maelstrom.Timed(p) })
+	}
+	for _, e := range failed {
+		if _, ok := lenient(e.claim, nodes).judge(res); !ok {
 			return false
 		}
 	}
-	timed := func(e Outcome) bool {
-		return !e.OK && (e.Name == messagesKind || e.Name == "latency" || e.Name == "delivered")
+	return len(failed) > 0
+}
+
+// lenient is a claim that allows for the stalls. At best they all fell into the time that is measured, and all messages come
+// from timers, which ran on. No stall excuses a value that never arrives.
+func lenient(c claim, nodes *fleet.NodeReport) claim {
+	stalled := quantity.Duration(nodes.StalledMS)
+	awake := 1 - nodes.StalledMS/nodes.ElapsedMS
+	switch c := c.(type) {
+	case *messagesClaim:
+		return &messagesClaim{most: c.most / awake}
+	case *perOperationClaim:
+		return &perOperationClaim{most: c.most / awake}
+	case *withinClaim:
+		return &withinClaim{kind: c.kind, within: c.within + stalled, after: c.after}
+	case *latencyClaim:
+		return new(c.longer(stalled))
+	case *stableClaim:
+		return &stableClaim{c.longer(stalled)}
 	}
-	return slices.ContainsFunc(v.Expectations, timed) || slices.ContainsFunc(nodes.Problems, maelstrom.Timed)
+	return c
+}
+
+func (c latencyClaim) longer(by time.Duration) latencyClaim {
+	for _, limit := range []*time.Duration{&c.p50, &c.p95, &c.most} {
+		if *limit > 0 {
+			*limit += by
+		}
+	}
+	return c
 }

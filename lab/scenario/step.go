@@ -20,7 +20,7 @@ var stepReaders = map[string]func(r *reader, n *yaml.Node, kind string) action{
 	"kill": ofPeers(""), "start": ofPeers("dead"), "pause": ofPeers(""), "resume": ofPeers("all"),
 	"restart": readRestart, "scale": readScale, "churn": readChurn,
 	"partition": readPartition, "isolate": ofPeers(""), "delay": readDelay, "loss": readLoss, "heal": readHeal,
-	broadcastKind: readBroadcast, readKind: readRead, fleet.Blackout: readBlackout,
+	broadcastKind: readBroadcast, readKind: readRead, fleet.Blackout: readBlackout, clientsKind: readClients,
 }
 
 type sleepStep struct{ d time.Duration }

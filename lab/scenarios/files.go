@@ -8,7 +8,7 @@ import "embed"
 //go:embed *.yaml sim/*.yaml
 var Files embed.FS
 
-// Exercises are the scenarios for a user's own node. They are no lessons.
+// Exercises are the scenarios for a user's own node, with the challenges. They are no lessons.
 //
 //go:embed exercises/*.yaml
 var Exercises embed.FS

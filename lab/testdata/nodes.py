@@ -174,6 +174,111 @@ class OtherWorkload(Node):
         self.send(src, type="error", in_reply_to=body["msg_id"], code=10, text="only echo")
 
 
+class Skips(Flood):
+    """Leaves one read unanswered."""
+
+    skipped = False
+
+    def on_read(self, src, body):
+        if self.values and not self.skipped:
+            self.skipped = True
+        else:
+            super().on_read(src, body)
+
+
+class KeepsFields(Flood):
+    def on_broadcast(self, src, body):
+        self.learn(src, [body["message"]])
+        self.reply(src, body, message=body["message"])
+
+
+class Falsy(Flood):
+    def learn(self, src, values):
+        super().learn(src, [value for value in values if value])
+
+
+class Star(Batch):
+    """Solves challenges 3a to 3e: all values go through n0."""
+
+    def on_topology(self, src, body):
+        self.neighbors = [name for name in body["topology"] if (name == "n0") != (self.name == "n0")]
+        self.reply(src, body)
+
+    def pass_on(self, neighbor, values):
+        super().pass_on(neighbor, values)
+        if self.name != "n0":
+            self.send(neighbor, type="gossip", values=list(values))
+
+
+class Echo(Node):
+    def on_echo(self, src, body):
+        self.reply(src, body, echo=body["echo"])
+
+
+class Shouts(Node):
+    def on_echo(self, src, body):
+        self.reply(src, body, echo=body["echo"].upper())
+
+
+class IDs(Node):
+    def on_generate(self, src, body):
+        self.reply(src, body, id=[self.name, body["msg_id"]])
+
+
+class IDsWithoutName(Node):
+    def on_generate(self, src, body):
+        self.reply(src, body, id=body["msg_id"])
+
+
+class CountsAlone(Node):
+    totals = collections.Counter()
+
+    def on_add(self, src, body):
+        self.totals[self.name] += body["delta"]
+        self.reply(src, body)
+
+    def on_read(self, src, body):
+        self.reply(src, body, value=sum(self.totals.values()))
+
+
+class CountsInStore(Node):
+    """Solves challenge 4 with one key of seq-kv. A task is a generator that yields its requests to the store."""
+
+    tasks = {}
+    last_id = 0
+
+    def resume(self, task, answer):
+        try:
+            request = task.send(answer)
+        except StopIteration:
+            return
+        self.last_id += 1
+        self.tasks[self.last_id] = task
+        self.send("seq-kv", msg_id=self.last_id, **request)
+
+    def on_error(self, src, body):
+        self.resume(self.tasks.pop(body["in_reply_to"]), body)
+
+    on_read_ok = on_write_ok = on_cas_ok = on_error
+
+    def on_add(self, src, body):
+        self.resume(self.add(src, body), None)
+
+    def on_read(self, src, body):
+        self.resume(self.read(src, body), None)
+
+    def add(self, src, body):
+        while True:
+            old = (yield {"type": "read", "key": "sum"}).get("value", 0)
+            answer = yield {"type": "cas", "key": "sum", "from": old, "to": old + body["delta"], "create_if_not_exists": True}
+            if answer["type"] == "cas_ok":
+                return self.reply(src, body)
+
+    def read(self, src, body):
+        yield {"type": "write", "key": self.name, "value": body["msg_id"]}
+        self.reply(src, body, value=(yield {"type": "read", "key": "sum"}).get("value", 0))
+
+
 class Forks(Flood):
     """Starts a child, and a grandchild in a session of its own. They all hold the file of the second argument open."""
 

@@ -37,7 +37,7 @@ class Node:
         """Runs five times a second. Exercise 3 needs it."""
 
     def send(self, dest, **body):
-        """For example: self.send("n2", type="gossip", values=[7000001])."""
+        """For example: self.send("n1", type="gossip", values=[7000001])."""
         print(json.dumps({"src": self.name, "dest": dest, "body": body}), flush=True)
 
     def reply(self, dest, request, **fields):

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// answerWithin is how long a node may take for a broadcast or a read. It counts the network's time, since the node may
+	// answerWithin is how long a node may take for a request, as in Maelstrom. It counts the network's time, since the node may
 	// need other nodes for its answer.
 	answerWithin = 5 * time.Second
 	// readEvery is how often a node that gets messages is read. A read lists all values, so it takes readPerValue for each.
@@ -18,9 +18,12 @@ const (
 	readPerValue = 200 * time.Microsecond
 	// maxIdle is how often the time between reads doubles at a node that gets nothing. Many nodes log each request.
 	maxIdle = 6
-	// swampedLines is how many lines a node writes while a request is overdue, for the cause to be a storm. On a slow machine a
-	// storm never reaches stormRate.
+	// swampedLines is how many lines a node writes while a request is overdue, for a storm to be a likely cause. On a slow machine
+	// a storm never reaches stormRate.
 	swampedLines = 200
+	// readTries is how many reads may fail after ReadAll, one in each retryEvery. Then the node cannot be judged.
+	readTries  = 3
+	retryEvery = time.Second
 )
 
 // ErrStarting says that a node has not answered init and topology yet.
@@ -34,41 +37,74 @@ type client struct {
 	failure error     // why it has ended by itself
 	resumed time.Time // a pause does not count against it
 
-	readAt    time.Time // when it was last asked to read, by the wall clock
-	idle      int       // reads since it last got a message or a value
-	wantRead  int       // a read with a higher ID than this is wanted at once; 0 if none is
-	readSince time.Time // since when the lab has waited for a valid read_ok; or zero
+	readAt      time.Time // when it was last asked to read, by the wall clock
+	idle        int       // reads since it last got a message or a value
+	wantRead    int       // a read with a higher ID than this is wanted at once; 0 if none is
+	failedReads int       // since a read is wanted
+	shownAt     time.Time // when its last echo or ID became an event
 }
 
 type request struct {
-	id    int
-	kind  string
-	at    time.Time
-	since time.Time   // the same, by Cluster.awake
-	lines int         // that the node had written by then
-	value *value      // of a broadcast
-	done  func(error) // likewise
+	labBody
+	id        int  // it grows with each request of any client
+	operation bool // it is not init, topology or one of the lab's own reads
+	at        time.Time
+	since     time.Time                      // the same, by Cluster.awake
+	lines     int                            // that the node had written by then
+	value     *value                         // of a broadcast
+	done      func(answer string, err error) // nil if no caller waits
 }
+
+func (r *request) end(answer string, err error) {
+	if r.done != nil {
+		r.done(answer, err)
+	}
+}
+
+// running reports whether a node can take requests.
+func (n *node) running() bool { return n.Alive && !n.Paused && n.ready }
 
 // awaited is the type of the oldest request that the node has not answered, or empty.
 func (cl *client) awaited() string {
 	if len(cl.pending) == 0 {
 		return ""
 	}
-	return cl.pending[0].kind
+	return cl.pending[0].Type
 }
 
 func (cl *client) awaits(kind string) bool {
-	return slices.ContainsFunc(cl.pending, func(r *request) bool { return r.kind == kind })
+	return slices.ContainsFunc(cl.pending, func(r *request) bool { return r.Type == kind })
 }
 
 func (c *Cluster) ask(n *node, body labBody) *request {
+	client := c.clientOf(n)
 	c.lastID++
-	body.MsgID = c.lastID
-	r := &request{id: c.lastID, kind: body.Type, at: c.Now(), since: c.awake(), lines: n.lines}
+	c.lastMsgID[client]++
+	body.MsgID = c.lastMsgID[client]
+	r := &request{labBody: body, id: c.lastID, at: c.Now(), since: c.awake(), lines: n.lines}
+	r.operation = n.ready && (body.Type != typeRead || !c.polling)
+	if r.operation {
+		c.countOperation()
+	}
 	n.pending = append(n.pending, r)
-	c.write(n, encode(clientName, n.Name, body))
+	text := body.encode()
+	number := c.tap.Message(Client, n.Number, body.Type, shown(text), c.Now(), c.Now())
+	if c.write(n, c.envelop(client, n.Name, text)) {
+		c.tap.Arrived(number, n.Number, c.Now())
+	} else {
+		c.tap.Lost(number, n.Name+" does not read its input")
+	}
 	return r
+}
+
+func (c *Cluster) countOperation() {
+	if c.report.Operations == 0 {
+		c.atFirstOperation = c.clock
+	}
+	c.report.Operations++
+	for _, each := range c.nodes {
+		each.debt -= float64(stormCredit * len(c.nodes))
+	}
 }
 
 func (c *Cluster) sendInit(n *node) {
@@ -91,7 +127,7 @@ func (c *Cluster) sendTopology(n *node) {
 	c.ask(n, labBody{Type: typeTopology, Topology: topology})
 }
 
-// Started returns nil once a node has answered init and topology. Otherwise it returns ErrStarting, or why it never will.
+// Started returns nil once a node has answered init and, for broadcast, topology. Otherwise it returns ErrStarting, or why it never will.
 func (c *Cluster) Started(number int) error {
 	switch n := c.nodes[number-1]; {
 	case n.ready:
@@ -107,8 +143,9 @@ func (c *Cluster) Started(number int) error {
 // whether it had an answer in its buffer.
 func (c *Cluster) GiveUp(number int) { c.nodes[number-1].givenUp = true }
 
-// Broadcast gives a new value to a node. Label is for people, and may be empty. Done is called once, with the answer.
-func (c *Cluster) Broadcast(number int, label string, done func(error)) (fleet.Published, error) {
+// Request sends a node the workload's request that is no read. Text is a broadcast's label, an echo, or an add's delta. Done is
+// called once. Its answer is a sentence; a broadcast has none, and only a broadcast is Published.
+func (c *Cluster) Request(number int, text string, done func(answer string, err error)) (fleet.Published, error) {
 	if number < 1 || number > len(c.nodes) {
 		return fleet.Published{}, fmt.Errorf("there is no peer %d", number)
 	}
@@ -119,153 +156,178 @@ func (c *Cluster) Broadcast(number int, label string, done func(error)) (fleet.P
 	if !n.ready {
 		return fleet.Published{}, ErrStarting
 	}
-	if len(c.values) == maxValues {
-		c.complain(n, tooManyValues())
-		return fleet.Published{}, tooManyValues().of(n)
+	r, err := c.invoke(n, text)
+	if err != nil {
+		return fleet.Published{}, err
 	}
-	v := c.newValue(n, label)
-	r := c.ask(n, labBody{Type: typeBroadcast, Message: v.number()})
-	r.value = v
 	r.done = done
-	for _, each := range c.nodes {
-		each.debt -= float64(stormCredit * len(c.nodes))
+	if v := r.value; v != nil {
+		return fleet.Published{ID: v.message.ID, TraceID: v.message.TraceID, Seq: v.message.Seq}, nil
 	}
-	return fleet.Published{ID: v.message.ID, TraceID: v.message.TraceID, Seq: v.message.Seq}, nil
+	return fleet.Published{}, nil
 }
 
-// answered takes a line for the client, and reports whether a request was waiting for it.
-func (c *Cluster) answered(n *node, l *Line) bool {
+// take removes the request that a line answers, and returns it with the node that was asked. Another node may answer for that.
+func (c *Cluster) take(l *Line) (*node, *request) {
 	id, _ := integer(l.body["in_reply_to"]) // no request has the ID 0
-	i := slices.IndexFunc(n.pending, func(r *request) bool { return r.id == id })
-	if i < 0 {
+	for _, n := range c.nodes {
+		i := slices.IndexFunc(n.pending, func(r *request) bool { return r.MsgID == id })
+		if i >= 0 && c.clientOf(n) == l.dest {
+			r := n.pending[i]
+			n.pending = slices.Delete(n.pending, i, i+1)
+			return n, r
+		}
+	}
+	return nil, nil
+}
+
+// answered takes a line for a client, and reports whether a request was waiting for it.
+func (c *Cluster) answered(from *node, l *Line) bool {
+	n, r := c.take(l)
+	if r == nil {
 		return false
 	}
-	r := n.pending[i]
-	n.pending = slices.Delete(n.pending, i, i+1)
+	c.tap.Arrived(c.tapLine(from, Client, l), Client, c.Now())
+	flaw := l.malformed(r.Type, c.workload.field(r.Type))
 	switch {
 	case n.givenUp:
-		c.abandon(n, notFlushed(r.kind))
+		c.abandon(n, notFlushed(r.Type))
 	case l.kind == "error":
 		code, _ := integer(l.body["code"]) // 0 promises nothing
 		if r.value != nil {
 			r.value.void = definite(code)
 			c.report.Refused++
 		}
-		c.fail(n, r, rejected(r.kind, code, l.body.text("text")))
-	case l.kind != r.kind+"_ok":
-		c.fail(n, r, wrongType(r.kind, l.kind))
-	case r.kind == typeInit:
+		c.fail(n, r, rejected(r.Type, code, l.body.text("text")))
+	case flaw != nil:
+		c.fail(n, r, *flaw)
+	case r.Type == typeInit && c.workload == Broadcast:
 		c.sendTopology(n)
-	case r.kind == typeTopology:
+	case !n.ready:
 		n.ready = true
 		n.open = true
 		c.release(n)
-	case r.kind == typeBroadcast:
-		n.holding(r.value.index).expectedAfter = c.lastID
-		n.idle = 0
-		r.done(nil)
-	case !l.listed:
-		c.fail(n, r, noList(l.rawBody))
 	default:
-		n.readSince = time.Time{}
-		if r.id > n.wantRead {
-			n.wantRead = 0
-		}
-		c.compare(n, r, l)
+		c.succeed(n, r, l)
 	}
 	return true
 }
 
-// strayReply takes a line for the client that no request waits for. A late or a second answer does no harm.
+func (c *Cluster) succeed(n *node, r *request, l *Line) {
+	c.tally(r.Type).succeeded = true
+	if r.operation {
+		c.report.Succeeded++
+	}
+	if r.Type == typeRead && r.id > n.wantRead {
+		n.wantRead = 0
+	}
+	r.end(c.judge(n, r, l))
+}
+
+// strayReply takes a line for a client that no request waits for. A late or a second answer does no harm.
 func (c *Cluster) strayReply(n *node, l *Line) {
+	c.tap.Lost(c.tapLine(n, Client, l), "no request waits for it")
 	id, _ := integer(l.body["in_reply_to"])
-	if id < 1 || id > c.lastID {
+	if id < 1 || id > c.lastMsgID[l.dest] {
 		c.complain(n, noRequest(l.rawBody))
 	}
 }
 
+// fail takes a request without a valid answer. As in Maelstrom, its result is unknown, and the run goes on.
 func (c *Cluster) fail(n *node, r *request, p problem) {
 	if !n.ready {
+		p.note = false
 		c.abandon(n, p)
 		return
 	}
+	p.at = r.at
 	// A storm holds up the answers of all nodes.
 	if !c.storming() || p.kind != kindSilent {
 		c.complain(n, p)
 	}
+	if t := c.tally(r.Type); t.node == nil && p.note {
+		t.node = n
+		t.failure = p
+	}
+	if r.Type == typeRead && n.wantRead > 0 {
+		c.retryRead(n, p)
+	}
 	c.refuse(n, r, p.of(n))
+}
+
+func (c *Cluster) retryRead(n *node, p problem) {
+	n.failedReads++
+	if n.failedReads == readTries {
+		n.wantRead = 0
+		c.complain(n, unreadable(p))
+	}
 }
 
 // refuse ends a request without an acknowledgement.
 func (c *Cluster) refuse(n *node, r *request, why error) {
-	if r.value != nil {
+	switch r.Type {
+	case typeBroadcast:
 		c.emit(n, fleet.Event{Kind: Refused, Message: &r.value.message})
-		r.done(why)
+	case typeAdd:
+		c.counter.mayAdd(*r.Delta)
 	}
+	r.end("", why)
 }
 
 // Poll sends the reads that are due, and gives up requests that are overdue. Call it several times in readEvery.
 func (c *Cluster) Poll() {
-	every := max(readEvery, readPerValue*time.Duration(len(c.values)))
 	for _, n := range c.nodes {
-		if !n.Alive || n.Paused || !n.ready {
+		if !n.running() {
 			continue
 		}
 		c.expire(n)
-		wait := max(every, readEvery<<n.idle)
-		if n.wantRead > 0 {
-			wait = readEvery
-		}
-		if !n.awaits(typeRead) && c.clock.wall.Sub(n.readAt) >= wait {
+		if c.readIsDue(n) {
 			c.read(n)
 		}
 	}
+}
+
+func (c *Cluster) readIsDue(n *node) bool {
+	waited := c.clock.wall.Sub(n.readAt)
+	switch {
+	case !c.workload.Reads() || n.awaits(typeRead):
+		return false
+	case n.wantRead > 0 && n.failedReads > 0:
+		return waited >= retryEvery
+	case n.wantRead > 0:
+		return waited >= readEvery
+	}
+	return c.polling && waited >= max(readPerValue*time.Duration(len(c.values)), readEvery<<n.idle)
 }
 
 func (c *Cluster) read(n *node) {
 	c.ask(n, labBody{Type: typeRead})
 	n.readAt = c.clock.wall
 	n.idle = min(n.idle+1, maxIdle)
-	if n.readSince.IsZero() {
-		n.readSince = c.awake()
-	}
 }
 
 func (c *Cluster) expire(n *node) {
-	overdue := func(since time.Time) bool { return c.awake().Sub(later(since, n.resumed)) > answerWithin }
-	if !n.readSince.IsZero() && overdue(n.readSince) && !n.awaits(typeRead) {
-		c.complain(n, unreadable())
-		n.readSince = time.Time{}
-	}
-	for len(n.pending) > 0 && overdue(n.pending[0].since) {
+	for len(n.pending) > 0 && c.awake().Sub(later(n.pending[0].since, n.resumed)) > answerWithin {
 		r := n.pending[0]
 		n.pending = n.pending[1:]
-		n.readSince = time.Time{} // one sentence is enough
-		c.fail(n, r, c.stormOr(n, r, silent(r.kind)))
+		c.report.Unanswered++
+		c.fail(n, r, silent(r.Type, n.lines-r.lines))
 	}
-}
-
-// stormOr returns a storm as the cause if the node has written much since a request, and otherwise p.
-func (c *Cluster) stormOr(n *node, r *request, p problem) problem {
-	lines := n.lines - r.lines
-	if lines < swampedLines {
-		return p
-	}
-	c.network.stormedAt = c.clock.wall
-	return swamped(r.kind, lines)
 }
 
 // ReadAll asks for a new read of each node. Busy says when that is over.
 func (c *Cluster) ReadAll() {
+	if !c.workload.Reads() {
+		return
+	}
+	c.finalAfter = c.lastID
 	for _, n := range c.nodes {
 		n.wantRead = c.lastID
+		n.failedReads = 0
 	}
 }
 
-// Busy reports whether a running node has yet to answer a broadcast, or the read of ReadAll. If it never
-// does, the cluster is soon Broken.
+// Busy reports whether the clients are at work, or a running node has yet to answer an operation or the read of ReadAll.
 func (c *Cluster) Busy() bool {
-	return slices.ContainsFunc(c.nodes, func(n *node) bool {
-		return n.Alive && !n.Paused && n.ready && (n.wantRead > 0 || n.awaits(typeBroadcast))
-	})
+	return c.loading() || slices.ContainsFunc(c.nodes, func(n *node) bool { return n.running() && (n.wantRead > 0 || n.operating()) })
 }

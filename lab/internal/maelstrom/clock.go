@@ -14,7 +14,7 @@ type clock struct {
 	stalled time.Duration // of the network's time, in which the lab itself could not run
 }
 
-// Advance takes the time of the wall clock, and delivers the messages that are due.
+// Advance takes the time of the wall clock, delivers the messages that are due, and makes the operations that are.
 func (c *Cluster) Advance(wall time.Time) {
 	passed := wall.Sub(c.clock.wall)
 	c.clock.wall = wall
@@ -25,14 +25,22 @@ func (c *Cluster) Advance(wall time.Time) {
 	for len(c.network.flying) > 0 && !c.network.flying[0].due.After(c.Now()) {
 		c.Step()
 	}
+	c.operate()
 }
 
-// Deadline is when, by the wall clock, Advance has a message to deliver. The zero time means never.
+// Deadline is when, by the wall clock, Advance has something to do. The zero time means never.
 func (c *Cluster) Deadline() time.Time {
-	if c.clock.pace.Paused || len(c.network.flying) == 0 {
+	var due time.Time
+	if len(c.network.flying) > 0 {
+		due = c.network.flying[0].due
+	}
+	if (due.IsZero() || c.load.next.Before(due)) && c.freeNode() != nil {
+		due = c.load.next
+	}
+	if c.clock.pace.Paused || due.IsZero() {
 		return time.Time{}
 	}
-	left := min(c.network.flying[0].due.Sub(c.Now()), time.Hour) // more could overflow at a low speed
+	left := min(due.Sub(c.Now()), time.Hour) // more could overflow at a low speed
 	return c.clock.wall.Add(time.Duration(float64(left) / c.clock.pace.Speed))
 }
 

@@ -1,12 +1,14 @@
-// Package maelstrom is the network and the client of nodes that speak the broadcast workload of Jepsen's Maelstrom: one JSON
+// Package maelstrom is the network, the clients and the services of nodes that speak the protocol of Jepsen's Maelstrom: one JSON
 // object to a line. It is a state machine without processes, clocks or locks. Package nodefleet is its shell.
 //
-//	protocol.go, topology.go   what the lines are, and which neighbors a node is offered
-//	cluster.go                 the nodes, and the faults that hit them
-//	network.go, clock.go       messages between nodes, and the time by which they travel
-//	client.go                  the lab's own requests
-//	values.go, spans.go        which node has which value, and by which message
-//	problems.go, crash.go      the sentences for nodes that misbehave
+//	protocol.go, names.go, topology.go   what the lines are, what nodes are called, and which neighbors they are offered
+//	cluster.go                           the nodes, and the faults that hit them
+//	network.go, clock.go                 messages between nodes, and the time by which they travel
+//	service.go, store.go                 seq-kv, lin-kv and lww-kv
+//	client.go, load.go, workload.go      the lab's requests, when clients make them, and what they ask
+//	values.go, recognize.go, spans.go    broadcast: which node has which value, and by which message
+//	stable.go, answers.go, counter.go    broadcast's stable latencies, and the judges of the other workloads
+//	problems.go, crash.go                the sentences for nodes that misbehave
 package maelstrom
 
 import (
@@ -47,7 +49,7 @@ type Shell interface {
 	Queue(events ...fleet.Event)
 }
 
-// Tap sees each message between nodes.
+// Tap sees each message. Its ends are the numbers that Name takes.
 type Tap interface {
 	Message(from, to int, kind, body string, now, due time.Time) (number uint64)
 	Arrived(number uint64, to int, now time.Time)
@@ -58,19 +60,34 @@ type Tap interface {
 type Cluster struct {
 	shell    Shell
 	tap      Tap
+	workload Workload
 	topology Topology
 	rng      *rand.Rand
 
-	clock        clock
-	nodes        []*node // the newest run of each
-	atFirstValue clock
-	network      network
-	values       []*value
-	invented     map[string]bool
-	lastID       int // of the client's requests
-	lastSpan     uint64
-	spans        []*tracepb.ResourceSpans
-	report       fleet.NodeReport
+	clock     clock
+	nodes     []*node // the newest run of each
+	network   network
+	services  []*service
+	envelopes int // that the lab has written
+	report    fleet.NodeReport
+
+	// Of the clients.
+	polling          bool // the lab sends reads of its own
+	load             load
+	atFirstOperation clock
+	lastID           int            // of their requests
+	lastMsgID        map[string]int // by client
+	finalAfter       int            // reads with a higher ID began after ReadAll
+	tallies          []*tally
+
+	// Of the workloads.
+	values   []*value
+	invented map[string]bool
+	carriers map[carrier]bool
+	lastSpan uint64
+	spans    []*tracepb.ResourceSpans
+	ids      map[idHash]idOrigin
+	counter  counter
 }
 
 // node is one run of a node.
@@ -81,15 +98,26 @@ type node struct {
 	holdings []holding           // by value; it may be shorter than Cluster.values
 	links    map[int]string      // the IDs of the neighbors that it can reach, by their numbers
 	spans    *tracepb.ScopeSpans // its part of Cluster.spans, or nil
+	reading  reading
+	glimpses map[string]glimpse // by key and service
 }
 
-// New returns a cluster without nodes.
-func New(now time.Time, topology Topology, seed uint64, shell Shell, tap Tap) *Cluster {
+// New returns a cluster without nodes. Only broadcast has a topology.
+func New(now time.Time, workload Workload, topology Topology, seed uint64, shell Shell, tap Tap) *Cluster {
+	if workload != Broadcast {
+		topology = "total"
+	}
 	return &Cluster{
-		shell: shell, tap: tap, topology: topology, rng: rand.New(rand.NewPCG(seed, 0)),
-		clock:    clock{wall: now, now: now, pace: fleet.Pace{Speed: 1}},
-		invented: map[string]bool{},
-		report:   fleet.NodeReport{Topology: string(topology), Types: map[string]int{}},
+		shell: shell, tap: tap, workload: workload, topology: topology, rng: rand.New(rand.NewPCG(seed, 0)),
+		clock:     clock{wall: now, now: now, pace: fleet.Pace{Speed: 1}},
+		services:  newServices(seed),
+		report:    fleet.NodeReport{Workload: string(workload), Topology: string(topology), Types: map[string]int{}},
+		polling:   true,
+		load:      load{rng: rand.New(rand.NewPCG(seed, 1))},
+		lastMsgID: map[string]int{},
+		invented:  map[string]bool{},
+		carriers:  map[carrier]bool{},
+		ids:       map[idHash]idOrigin{},
 	}
 }
 
@@ -115,8 +143,19 @@ func (c *Cluster) Report() fleet.NodeReport {
 	r.PerBroadcast = -1
 	if r.Broadcasts > 0 {
 		r.PerBroadcast = quantity.Round3(float64(r.Messages) / float64(r.Broadcasts))
-		r.StalledMS = quantity.MS(c.clock.stalled - c.atFirstValue.stalled)
-		r.ElapsedMS = quantity.MS(c.Now().Sub(c.atFirstValue.now))
+	}
+	if r.Operations > 0 {
+		r.StalledMS = quantity.MS(c.clock.stalled - c.atFirstOperation.stalled)
+		r.ElapsedMS = quantity.MS(c.Now().Sub(c.atFirstOperation.now))
+	}
+	if r.Operations > 0 && !c.polling {
+		r.PerOperation = quantity.Round3(float64(r.Messages) / float64(r.Operations))
+		r.Stable = c.stableLatencies()
+	}
+	for _, s := range c.services {
+		if s.Requests > 0 {
+			r.Services = append(r.Services, s.NodeService)
+		}
 	}
 	return r
 }
@@ -170,7 +209,7 @@ func (c *Cluster) start(number int) {
 		run = before.Run + 1
 	}
 	id := fmt.Sprintf("%04x%0*x", number, wire.IDLen-4, run)
-	n := &node{links: map[int]string{}}
+	n := &node{links: map[int]string{}, glimpses: map[string]glimpse{}}
 	n.Peer = fleet.Peer{Number: number, Name: Name(number), ID: id, Run: run, Alive: true, Started: c.Now(), Rootless: true}
 	c.nodes[number-1] = n
 	c.emit(n, fleet.Event{Kind: fleet.Started, Far: id})
@@ -187,7 +226,20 @@ func (c *Cluster) Ended(number int, status string, stderr []string) {
 		c.abandon(n, silentAtStart(n.awaited(), stderr))
 		return
 	}
-	c.abandon(n, crashed(n.awaited(), status, stderr))
+	request := n.awaited()
+	p := crashed(request, status, stderr)
+	if c.mayBeForeign(request) {
+		p.text += "; " + otherWorkloads
+	}
+	c.abandon(n, p)
+}
+
+// mayBeForeign reports whether a request is the first that a node for another workload would not know.
+func (c *Cluster) mayBeForeign(request string) bool {
+	if c.workload == Broadcast {
+		return request == typeTopology
+	}
+	return request != "" && request != typeInit && !c.tally(request).succeeded
 }
 
 // abandon ends a node for a problem. The shell kills the process of each node that is not alive.

@@ -31,16 +31,20 @@ func (r *rig) Write(node int, line []byte) bool {
 	return !r.full
 }
 
-// starting returns three nodes that have not answered init.
-func starting(t *testing.T) *rig {
+// starting returns three broadcast nodes that have not answered init.
+func starting(t *testing.T) *rig { return startingFor(t, Broadcast) }
+
+func startingFor(t *testing.T, w Workload) *rig {
 	r := &rig{t: t, input: map[int][]string{}}
-	r.Cluster = New(time.Unix(1e9, 0), "line", 1, r, &framelog.Log{})
+	r.Cluster = New(time.Unix(1e9, 0), w, "line", 1, r, &framelog.Log{})
 	r.Do(fleet.New(nil, 3))
 	return r
 }
 
-func running(t *testing.T) *rig {
-	r := starting(t)
+func running(t *testing.T) *rig { return runningFor(t, Broadcast) }
+
+func runningFor(t *testing.T, w Workload) *rig {
+	r := startingFor(t, w)
 	for node := 1; node <= 3; node++ {
 		r.greet(node)
 	}
@@ -49,7 +53,9 @@ func running(t *testing.T) *rig {
 
 func (r *rig) greet(node int) {
 	r.answer(node, typeInit, `"type":"init_ok"`)
-	r.answer(node, typeTopology, `"type":"topology_ok"`)
+	if r.workload == Broadcast {
+		r.answer(node, typeTopology, `"type":"topology_ok"`)
+	}
 }
 
 func (r *rig) pass(d time.Duration) { r.Advance(r.clock.wall.Add(d)) }
@@ -62,9 +68,12 @@ func (r *rig) say(node int, dest, fields string) bool {
 func (r *rig) answer(node int, request, fields string) {
 	r.t.Helper()
 	for _, line := range slices.Backward(r.input[node]) {
-		var m struct{ Body labBody }
+		var m struct {
+			Src  string
+			Body labBody
+		}
 		if json.Unmarshal([]byte(line), &m) == nil && m.Body.Type == request {
-			r.say(node, clientName, fmt.Sprintf(`"in_reply_to":%d,%s`, m.Body.MsgID, fields))
+			r.say(node, m.Src, fmt.Sprintf(`"in_reply_to":%d,%s`, m.Body.MsgID, fields))
 			return
 		}
 	}
@@ -73,10 +82,33 @@ func (r *rig) answer(node int, request, fields string) {
 
 func (r *rig) broadcast(node int, answer string) {
 	r.t.Helper()
-	if _, err := r.Broadcast(node, "", func(error) {}); err != nil {
+	r.request(node, "")
+	r.answer(node, typeBroadcast, answer)
+}
+
+func (r *rig) request(node int, text string) {
+	r.t.Helper()
+	if _, err := r.Request(node, text, nil); err != nil {
 		r.t.Fatal(err)
 	}
-	r.answer(node, typeBroadcast, answer)
+}
+
+// timeOut lets the time for an answer pass.
+func (r *rig) timeOut() {
+	r.pass(answerWithin + 1)
+	r.Poll()
+}
+
+// wantText checks the first problem of a kind.
+func (r *rig) wantText(kind string, parts ...string) {
+	r.t.Helper()
+	problems := r.Report().Problems
+	i := slices.IndexFunc(problems, func(p fleet.NodeProblem) bool { return p.Kind == kind })
+	for _, part := range parts {
+		if i < 0 || !strings.Contains(problems[i].Text, part) {
+			r.t.Errorf("no problem %s with %q among %+v", kind, part, problems)
+		}
+	}
 }
 
 func (r *rig) lists(node int, values string) {
@@ -140,7 +172,7 @@ func TestValuesAreFoundInAnyBody(t *testing.T) {
 		`[7000001.0,7.000002e+06,7.000003E6]`:             {0, 1, 2},
 		`[17000001,70000011,0.7000001,7000001.5,7000000]`: nil,
 	} {
-		if got := recognize([]byte(body)); !slices.Equal(got, want) {
+		if got := recognize([]byte(body)).indexes; !slices.Equal(got, want) {
 			t.Errorf("%s has %v, want %v", body, got, want)
 		}
 	}
@@ -270,11 +302,11 @@ func TestAHeldNetworkDeliversOneMessageForEachStep(t *testing.T) {
 
 func TestAnUnknownDestGetsErrorOne(t *testing.T) {
 	r := running(t)
-	r.say(1, "lin-kv", `"msg_id":5`)
+	r.say(1, "lin-tso", `"msg_id":5`)
 	if got := r.input[1][2]; !strings.Contains(got, `"type":"error","in_reply_to":5,"code":1`) {
 		t.Error(got)
 	}
-	r.wantProblems("unknown-dest")
+	r.wantText("unknown-dest", "n0 to n2", "seq-kv, lin-kv, lww-kv")
 }
 
 func TestEachMistakeHasItsSentence(t *testing.T) {
@@ -313,11 +345,16 @@ func TestEachMistakeHasItsSentence(t *testing.T) {
 			r.Poll()
 		},
 		"read-error unreadable": func(r *rig) {
-			r.read(r.nodes[0])
-			r.answer(1, typeRead, `"type":"error","code":11`)
-			r.pass(answerWithin + 1)
-			r.Poll()
+			r.ReadAll()
+			for range readTries {
+				r.pass(retryEvery)
+				r.Poll()
+				r.answer(1, typeRead, `"type":"error","code":11`)
+			}
 		},
+		"malformed":          func(r *rig) { r.broadcast(1, acknowledged+`,"msg_id":null`) },
+		"malformed-envelope": writes(`{"src":"n0","dest":"n1","body":{},"note":1}` + "\n"),
+		"service-request":    func(r *rig) { r.say(1, seqKV, `"type":"read_ok_ok"`) },
 		"not-reading": func(r *rig) {
 			r.full = true
 			r.say(1, "n1", gossip)
@@ -351,15 +388,14 @@ func TestEachMistakeHasItsSentence(t *testing.T) {
 	}
 }
 
-func TestAStormOnASlowMachineIsNotTakenForSilence(t *testing.T) {
+func TestManyLinesAreNamedAsACauseOfSilence(t *testing.T) {
 	r := running(t)
 	r.Poll()
 	for range swampedLines {
 		r.say(1, "n1", gossip)
 	}
-	r.pass(answerWithin + 1)
-	r.Poll()
-	r.wantProblems("storm")
+	r.timeOut()
+	r.wantText(kindSilent, "200 other lines", "storm")
 }
 
 func TestNoNodeIsBlamedForAStallOfTheLab(t *testing.T) {

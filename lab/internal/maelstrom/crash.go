@@ -29,9 +29,6 @@ func crashed(request, status string, stderr []string) problem {
 	default:
 		text += ": fix the error"
 	}
-	if request == typeTopology {
-		text += "; " + onlyWorkload
-	}
 	return problem{kind: "crash", text: text, stderr: stderr}
 }
 

@@ -27,7 +27,7 @@ const (
 	slowHop = time.Millisecond
 )
 
-// A node may write stormRate lines a second, and stormBurst more at once. Each broadcast adds stormCredit for each node, which
+// A node may write stormRate lines a second, and stormBurst more at once. Each operation adds stormCredit for each node, which
 // is twice what acknowledged flooding to all nodes needs. Further lines are dropped.
 const (
 	stormRate   = 1000
@@ -62,19 +62,23 @@ type port struct {
 	debt        float64   // lines beyond its rate
 	debtAt      time.Time // by the wall clock
 	lines       int       // that it has written, without its answers to the client
+	cutOff      bool      // a cut has dropped a message to it
 }
 
-// flight is a message between nodes.
+// flight is a message between nodes, or between a node and a service.
 type flight struct {
 	number    uint64 // the Tap's
-	from      *node
-	to        int
+	from      *node  // the sender, or the node that a service answers
+	src, to   int
+	request   object // the body, if it is for a service
 	kind      string
 	line      []byte
 	carries   []cargo
 	sent, due time.Time
 	lost      bool
 }
+
+func (m *flight) ofService() bool { return max(m.src, m.to) >= firstService }
 
 func (m *flight) size() int { return len(m.line) + messageCost + valueCost*len(m.carries) }
 
@@ -85,19 +89,19 @@ func (c *Cluster) Receive(number int, l *Line) bool {
 	case !n.Alive:
 	case l.flaw != nil && (l.flaw.kind == kindEndless || n.givenUp):
 		c.abandon(n, *l.flaw)
-	case l.flaw == nil && l.dest == clientName && c.answered(n, l):
+	case l.flaw == nil && IsClient(l.dest) && c.answered(n, l):
 	case !c.admit(n, l):
 		return false
 	case l.flaw != nil:
 		c.complain(n, *l.flaw)
-	case l.dest == clientName:
+	case IsClient(l.dest):
 		c.strayReply(n, l)
-	case c.named(l.src) == nil && l.src != clientName:
+	case c.named(l.src) == nil && !IsClient(l.src):
 		c.complain(n, unknownSource(l.src))
-	case c.named(l.dest) == nil:
+	case c.numberOf(l.dest) == 0:
 		c.bounce(n, l)
 	default:
-		c.send(n, c.named(l.dest), l)
+		c.send(n, c.numberOf(l.dest), l)
 	}
 	return true
 }
@@ -112,9 +116,10 @@ func (c *Cluster) admit(n *node, l *Line) bool {
 		n.debt += float64(1 + len(l.raw)/stormBytes)
 		return true
 	}
-	if c.named(l.dest) != nil {
-		c.count(l)
+	if to := c.numberOf(l.dest); to != 0 && l.flaw == nil {
+		c.count(l.kind, len(l.raw))
 		c.report.Dropped++
+		c.tap.Lost(c.tapLine(n, to, l), "it is a part of a storm")
 	}
 	if c.Pace().Slowed() {
 		c.complain(n, timersRunOn())
@@ -129,43 +134,70 @@ func (c *Cluster) storming() bool { return c.clock.wall.Sub(c.network.stormedAt)
 
 func (c *Cluster) bounce(n *node, l *Line) {
 	c.complain(n, unknownDest(l.dest, len(c.nodes)))
+	c.tap.Lost(c.tapLine(n, Client, l), "there is no "+quote(l.dest))
 	if id := l.body["msg_id"]; id != nil {
-		c.write(n, encode(l.dest, n.Name, labBody{Type: "error", InReplyTo: id, Code: codeNodeNotFound, Text: "the lab has no such node"}))
+		body := errorBody(codeNodeNotFound, "the lab has no such node")
+		body.InReplyTo = id
+		c.write(n, c.envelop(l.dest, n.Name, body.encode()))
 	}
 }
 
+// tapLine shows the Tap a line that does not fly.
+func (c *Cluster) tapLine(from *node, to int, l *Line) uint64 {
+	return c.tap.Message(from.Number, to, typeName(l.kind), shown(l.rawBody), c.Now(), c.Now())
+}
+
+// typeName is a body's type, fit to be shown.
+func typeName(kind string) string {
+	kind = cmp.Or(strings.Clone(quantity.Cut(kind, maxTypeLength)), "(no type)")
+	return strings.ReplaceAll(kind, ",", ";") // filters are lists with commas
+}
+
 // count counts a message, and returns the type under which it did.
-func (c *Cluster) count(l *Line) string {
-	kind := cmp.Or(strings.Clone(quantity.Cut(l.kind, maxTypeLength)), "(no type)")
-	kind = strings.ReplaceAll(kind, ",", ";") // filters are lists with commas
+func (c *Cluster) count(kind string, bytes int) string {
+	kind = typeName(kind)
 	if c.report.Types[kind] == 0 && len(c.report.Types) >= maxTypes {
 		kind = otherTypes
 	}
 	c.report.Types[kind]++
 	c.report.Messages++
-	c.report.Bytes += len(l.raw)
+	c.report.Bytes += bytes
 	return kind
 }
 
-func (c *Cluster) send(from, to *node, l *Line) {
-	m := &flight{from: from, to: to.Number, kind: c.count(l), line: l.raw, carries: from.load(l.values), sent: c.Now()}
-	if from.flyingBytes+m.size() > MaxBacklog {
-		c.report.Dropped++
-		c.complain(from, tooMuchUnderWay())
-		return
+func (c *Cluster) send(from *node, to int, l *Line) {
+	m := &flight{from: from, src: from.Number, to: to, kind: c.count(l.kind, len(l.raw)), line: c.envelop(l.src, l.dest, l.rawBody)}
+	switch {
+	case m.ofService():
+		m.request = l.body
+		c.announce(to)
+	case c.workload == Broadcast:
+		m.carries = from.load(c.valuesIn(m.kind, l.found))
+		c.countFruitless(from, l)
 	}
-	c.countFruitless(from, l)
-	m.due = c.due(from)
-	m.lost = from != to && c.rng.Float64() < float64(c.network.faults.Loss[from.Number])
-	m.number = c.tap.Message(from.Number, m.to, m.kind, shown(l.rawBody), m.sent, m.due)
-	from.flyingBytes += m.size()
-	heap.Push(&c.network.flying, m)
+	c.launch(m, l.rawBody)
 	// It may wait for the reply before it answers init or topology.
 	if !from.open {
 		from.open = true
 		c.release(from)
 	}
 	c.Advance(c.clock.wall)
+}
+
+// launch puts a message under way.
+func (c *Cluster) launch(m *flight, body []byte) {
+	from := m.from
+	m.sent = c.Now()
+	m.due = c.due(from)
+	m.number = c.tap.Message(m.src, m.to, m.kind, shown(body), m.sent, m.due)
+	if from.flyingBytes+m.size() > MaxBacklog {
+		c.complain(from, tooMuchUnderWay())
+		c.drop(m, from.Name+" has too much under way")
+		return
+	}
+	m.lost = m.src != m.to && !m.ofService() && c.rng.Float64() < float64(c.network.faults.Loss[from.Number])
+	from.flyingBytes += m.size()
+	heap.Push(&c.network.flying, m)
 }
 
 func (c *Cluster) countFruitless(from *node, l *Line) {
@@ -213,7 +245,11 @@ func (c *Cluster) Step() bool {
 	switch {
 	case m.lost:
 		c.drop(m, "the fault loss hit it")
-	case c.network.faults.Apart(m.from.Number, m.to):
+	case m.request != nil:
+		c.tap.Arrived(m.number, m.to, c.Now())
+		c.serve(m)
+	case !m.ofService() && c.network.faults.Apart(m.src, m.to):
+		c.nodes[m.to-1].cutOff = true
 		c.drop(m, "the network is cut")
 	default:
 		c.deliver(m)
@@ -238,7 +274,9 @@ func (c *Cluster) deliver(m *flight) {
 	default:
 		c.tap.Arrived(m.number, m.to, c.Now())
 		c.unload(to, m)
-		to.idle = 0
+		if c.workload == Broadcast && !m.ofService() { // other messages may come from the reads themselves
+			to.idle = 0
+		}
 	}
 }
 
@@ -261,8 +299,9 @@ func (c *Cluster) write(n *node, line []byte) bool {
 	ok := c.shell.Write(n.Number, line)
 	if !ok && !c.storming() {
 		p := notReading()
-		if len(n.pending) > 0 {
-			p = c.stormOr(n, n.pending[0], p)
+		if len(n.pending) > 0 && n.lines-n.pending[0].lines >= swampedLines {
+			c.network.stormedAt = c.clock.wall
+			p = swamped(n.awaited(), n.lines-n.pending[0].lines)
 		}
 		c.complain(n, p)
 	}

@@ -2,9 +2,12 @@ package maelstrom
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
@@ -14,24 +17,29 @@ import (
 type problem struct {
 	kind string
 	text string
-	note bool // the protocol allows it
+	note bool      // the run goes on, and may pass
+	at   time.Time // when it began; the zero time is now
 
 	stderr []string // the last lines of a node that has ended
 }
 
 // Kinds of problems that other code asks for.
 const (
-	KindInvented = "invented"
-	kindEndless  = "endless-line"
-	kindSilent   = "no-answer"
-	kindStorm    = "storm"
+	KindInvented  = "invented"
+	KindWrong     = "wrong"
+	kindMalformed = "malformed"
+	kindWrongType = "wrong-type"
+	kindNoList    = "no-list"
+	kindEndless   = "endless-line"
+	kindSilent    = "no-answer"
+	kindStorm     = "storm"
 )
 
 const (
 	// maxExcerpt is how many bytes of a node's own text a sentence has.
-	maxExcerpt    = 120
-	againstStorms = "pass on only new values, do not answer replies, and wait between retries"
-	onlyWorkload  = "the lab has only Maelstrom's broadcast workload, so handle init, topology, broadcast and read"
+	maxExcerpt     = 120
+	againstStorms  = "pass on only new values, do not answer replies, and wait between retries"
+	otherWorkloads = "if the node is for another workload, choose that with --workload or run its challenge: the lab has " + workloadNames
 )
 
 func (p problem) of(n *node) error { return errors.New(n.Name + " " + p.text) }
@@ -47,7 +55,7 @@ func (c *Cluster) complain(n *node, p problem) {
 	known.Count++
 	if known.Run != n.Run {
 		known.Run = n.Run
-		known.At = c.Now()
+		known.At = cmp.Or(p.at, c.Now())
 		known.Stderr = p.stderr
 		known.Text = p.of(n).Error()
 		c.emit(n, fleet.Event{Kind: Problem, Reason: known.Text})
@@ -59,8 +67,13 @@ func (c *Cluster) Broken() bool {
 	return slices.ContainsFunc(c.report.Problems, func(p fleet.NodeProblem) bool { return p.Fails })
 }
 
-// Timed reports whether a problem is a missed deadline or a rate, which depend on the machine too.
-func Timed(p fleet.NodeProblem) bool { return p.Kind == kindSilent || p.Kind == kindStorm }
+// Timed reports whether a problem depends on the machine too. Retries pile up on a slow one.
+func Timed(p fleet.NodeProblem) bool { return p.Kind == kindStorm }
+
+// Missed reports whether a problem is a request without a valid answer.
+func Missed(p fleet.NodeProblem) bool {
+	return slices.Contains([]string{kindSilent, kindMalformed, kindWrongType, kindNoList}, p.Kind) || strings.HasSuffix(p.Kind, "-error")
+}
 
 // Grouped returns the first problem of each kind, whose text then counts the other nodes. All nodes run one program.
 func Grouped(problems []fleet.NodeProblem) []fleet.NodeProblem {
@@ -98,7 +111,11 @@ func notJSON(line []byte) problem {
 
 func notMessage(line []byte) problem {
 	return problem{kind: "not-a-message", text: "wrote JSON that is no message, `" + excerpt(line) +
-		"`: give it the strings src and dest, and the object body"}
+		"`: give it the strings src and dest, and the object body; an id is a whole number"}
+}
+
+func extraInEnvelope(key string) problem {
+	return problem{kind: "malformed-envelope", text: "wrote a malformed message: leave out the field " + quote(key) + ", or put it into the body; Maelstrom allows only id, src, dest and body"}
 }
 
 func noLineBreak() problem {
@@ -118,18 +135,34 @@ func notFlushed(request string) problem {
 func silentAtStart(request string, stderr []string) problem {
 	text := fmt.Sprintf("sent no %s_ok in time: answer %[1]s with that type and its msg_id as in_reply_to, and flush standard output", request)
 	if request == typeTopology {
-		text += "; " + onlyWorkload
+		text += "; " + otherWorkloads
 	}
 	return problem{kind: "no-" + request + "-ok", text: text, stderr: stderr}
 }
 
-func silent(request string) problem {
-	return problem{kind: kindSilent, text: fmt.Sprintf("has not answered a %s for %v: it has stopped reading its input, or sends no %[1]s_ok, or does not flush it; "+
-		"answer at once, and never block the loop that reads", request, answerWithin)}
+// silent takes how many other lines the node has written since the request.
+func silent(request string, lines int) problem {
+	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, answerWithin)
+	if lines >= swampedLines {
+		text += fmt.Sprintf("it wrote %s other lines in that time, so it may retry until a cut heals, or be caught in a storm; answer the client first",
+			quantity.Number(lines))
+	} else {
+		text += fmt.Sprintf("it may wait for a node that is cut off, have stopped reading its input, send no %s_ok, not flush it, "+
+			"or overlook a line that a buffered read took in with another, as with select or a new reader for each line", request)
+	}
+	return problem{kind: kindSilent, note: true, text: text}
 }
 
-func unreadable() problem {
-	return problem{kind: "unreadable", text: fmt.Sprintf("has given no valid read_ok for %v, so its values are unknown: answer with those that it has", answerWithin)}
+func unreadable(last problem) problem {
+	return problem{kind: "unreadable", at: last.at, text: fmt.Sprintf("cannot be judged, since %d final reads have failed; it %s", readTries, last.text)}
+}
+
+func noSuccess(request string, first problem) problem {
+	text := first.text + "; no " + request + " has succeeded at any node"
+	if first.kind == kindSilent {
+		text += "; " + otherWorkloads
+	}
+	return problem{kind: "no-" + request + "-ok", at: first.at, text: text}
 }
 
 func notReading() problem {
@@ -138,8 +171,8 @@ func notReading() problem {
 }
 
 func unknownDest(dest string, nodes int) problem {
-	return problem{kind: "unknown-dest", text: fmt.Sprintf("sent a message to %s, which does not exist: dest is one of n0 to %s, or the client %s; the lab has no services such as lin-kv",
-		quote(dest), Name(nodes), clientName)}
+	return problem{kind: "unknown-dest", text: fmt.Sprintf("sent a message to %s, which does not exist: dest is one of n0 to %s, the src of a request, or a service: %s",
+		quote(dest), Name(nodes), strings.Join(serviceNames, ", "))}
 }
 
 func unknownSource(src string) problem {
@@ -147,23 +180,35 @@ func unknownSource(src string) problem {
 }
 
 func noRequest(body []byte) problem {
-	return problem{kind: "no-request", text: "sent the client `" + excerpt(body) + "`, which answers no request: set in_reply_to to the msg_id of the request, as a number"}
+	return problem{kind: "no-request", note: true, text: "sent the client `" + excerpt(body) + "`, which answers no request: set in_reply_to to the msg_id of the request, as a number"}
 }
 
 func wrongType(request, got string) problem {
-	return problem{kind: "wrong-type", text: fmt.Sprintf("answered %s with the type %s: answer with %[1]s_ok", request, quote(got))}
+	return problem{kind: kindWrongType, note: true, text: fmt.Sprintf("answered %s with the type %s: answer with %[1]s_ok", request, quote(got))}
 }
 
 func noList(body []byte) problem {
-	return problem{kind: "no-list", text: "answered read with `" + excerpt(body) + "`: put its values in a list named messages"}
+	return problem{kind: kindNoList, note: true, text: "answered read with `" + excerpt(body) + "`: put its values in a list named messages, even if it has none"}
+}
+
+func malformedAnswer(request string, body []byte, remedy string) problem {
+	return problem{kind: kindMalformed, note: true, text: "answered " + request + " with the malformed `" + excerpt(body) + "`: " + remedy}
+}
+
+func unknownRequest(service, kind string) problem {
+	return problem{kind: "service-request", note: true, text: fmt.Sprintf("sent %s a message of the type %s: a service takes read, write and cas, and wants no reply", service, quote(kind))}
+}
+
+func storeFull(service string) problem {
+	return problem{kind: "service-full", text: fmt.Sprintf("writes to %s, which is full at %v: use fewer keys, or smaller values", service, quantity.Bytes(maxStoreBytes))}
 }
 
 func rejected(request string, code int, text string) problem {
-	what := fmt.Sprintf("rejected %s with error %d, %s: %s", request, code, quote(text), onlyWorkload)
+	what := fmt.Sprintf("rejected %s with error %d, %s: ", request, code, quote(text))
 	if code == codeNotSupported || request == typeInit || request == typeTopology {
-		return problem{kind: "rejected", text: what}
+		return problem{kind: "rejected", text: what + "handle that type, or, " + otherWorkloads}
 	}
-	return problem{kind: request + "-error", text: what + "; if it does, look for the cause in its standard error", note: true}
+	return problem{kind: request + "-error", text: what + "look for the cause in its standard error", note: true}
 }
 
 func storm(line []byte) problem {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -18,12 +19,18 @@ const (
 	typeTopology  = "topology"
 	typeBroadcast = "broadcast"
 	typeRead      = "read"
+	typeEcho      = "echo"
+	typeGenerate  = "generate"
+	typeAdd       = "add"
 )
 
-// Error codes that the lab treats specially.
+// Error codes that the lab sends, or treats specially.
 const (
-	codeNodeNotFound = 1
-	codeNotSupported = 10
+	codeNodeNotFound       = 1
+	codeNotSupported       = 10
+	codeAbort              = 14
+	codeNoSuchKey          = 20
+	codePreconditionFailed = 22
 )
 
 // definite reports whether an error code promises that the request had no effect.
@@ -38,22 +45,41 @@ type labBody struct {
 	NodeID    string              `json:"node_id,omitempty"`
 	NodeIDs   []string            `json:"node_ids,omitempty"`
 	Topology  map[string][]string `json:"topology,omitempty"`
-	Message   int                 `json:"message,omitempty"`
+	Message   *int                `json:"message,omitempty"`
+	Echo      *string             `json:"echo,omitempty"`
+	Delta     *int                `json:"delta,omitempty"`
+	Value     json.RawMessage     `json:"value,omitempty"`
 	InReplyTo json.RawMessage     `json:"in_reply_to,omitempty"`
 	Code      int                 `json:"code,omitempty"`
 	Text      string              `json:"text,omitempty"`
 }
 
-func encode(src, dest string, body labBody) []byte {
-	line, err := json.Marshal(struct {
-		Src  string  `json:"src"`
-		Dest string  `json:"dest"`
-		Body labBody `json:"body"`
-	}{src, dest, body})
+func errorBody(code int, text string) labBody { return labBody{Type: "error", Code: code, Text: text} }
+
+func (b labBody) encode() []byte { return mustMarshal(b) }
+
+func mustMarshal[T any](value T) []byte {
+	text, err := json.Marshal(value)
 	if err != nil {
-		panic(fmt.Sprintf("a %s cannot be written as JSON: %v", body.Type, err))
+		panic(fmt.Sprintf("a %T cannot be written as JSON: %v", value, err))
 	}
-	return append(line, '\n')
+	return text
+}
+
+// envelop makes the line of a message, with the next id.
+func (c *Cluster) envelop(src, dest string, body []byte) []byte {
+	line := fmt.Appendf(nil, `{"id":%d,"src":%s,"dest":%s,"body":%s}`+"\n", c.envelopes, mustMarshal(src), mustMarshal(dest), body)
+	c.envelopes++
+	return line
+}
+
+// canonical is the same text for equal JSON values. One that is missing is null.
+func canonical(text json.RawMessage) string {
+	var value any
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	_ = d.Decode(&value) // it was parsed before, or is missing
+	return string(mustMarshal(value))
 }
 
 // object is a JSON object. A struct would also accept "Dest" for "dest", which other nodes do not.
@@ -63,6 +89,23 @@ type object map[string]json.RawMessage
 func (o object) text(key string) (text string) {
 	_ = json.Unmarshal(o[key], &text)
 	return text
+}
+
+// extra returns the first key that is not allowed.
+func (o object) extra(allowed ...string) (key string, found bool) {
+	for _, key := range slices.Sorted(maps.Keys(o)) {
+		if !slices.Contains(allowed, key) {
+			return key, true
+		}
+	}
+	return "", false
+}
+
+// wholeOrMissing reports whether a field is as an optional number must be.
+func (o object) wholeOrMissing(key string) bool {
+	text, there := o[key]
+	number, err := strconv.ParseFloat(string(text), 64)
+	return !there || err == nil && number == math.Trunc(number)
 }
 
 // Line is one line of a node's standard output.
@@ -75,10 +118,12 @@ type Line struct {
 	rawBody []byte
 	body    object
 
-	// values are the indexes of what may be the lab's values: anywhere in a body for a node, or in the list of a read_ok.
-	values  []int
-	listed  bool     // the body has a list of messages
-	strange []string // what else is in that list
+	found found // in a body for a node
+
+	// Of a body for a client.
+	listed  bool     // it has a list of messages
+	values  []int    // the indexes of what may be the lab's values in that list
+	strange []string // what else is in it
 }
 
 // Parse reads a line, with its line break if it has one, and keeps raw. It needs no Cluster, so lines can be parsed in parallel.
@@ -102,13 +147,17 @@ func (l *Line) open(envelope object) {
 	l.src = envelope.text("src")
 	l.dest = envelope.text("dest")
 	l.rawBody = envelope["body"]
-	if json.Unmarshal(l.rawBody, &l.body) != nil || l.body == nil || l.src == "" || l.dest == "" {
+	if json.Unmarshal(l.rawBody, &l.body) != nil || l.body == nil || l.src == "" || l.dest == "" || !envelope.wholeOrMissing("id") {
 		l.flaw = new(notMessage(l.raw))
 		return
 	}
+	if key, found := envelope.extra("id", "src", "dest", "body"); found {
+		l.flaw = new(extraInEnvelope(key))
+		return
+	}
 	l.kind = l.body.text("type")
-	if l.dest != clientName {
-		l.values = recognize(l.rawBody)
+	if !IsClient(l.dest) {
+		l.found = recognize(l.rawBody)
 		return
 	}
 	var list []json.RawMessage
@@ -122,6 +171,34 @@ func (l *Line) open(envelope object) {
 	}
 }
 
+// malformed says why an answer does not fit Maelstrom's schema, or is nil. Field is the one that it must have, or empty. Of
+// init_ok, Maelstrom checks only the type.
+func (l *Line) malformed(request, field string) *problem {
+	allowed := []string{"type", "in_reply_to", "msg_id"}
+	if field != "" {
+		allowed = append(allowed, field)
+	}
+	extra, hasExtra := l.body.extra(allowed...)
+	_, whole := integer(l.body[field])
+	switch {
+	case l.kind != request+"_ok":
+		return new(wrongType(request, l.kind))
+	case request == typeInit:
+		return nil
+	case field == "messages" && !l.listed:
+		return new(noList(l.rawBody))
+	case field == "value" && !whole:
+		return new(malformedAnswer(request, l.rawBody, "put the counter, even if it is 0, as a whole number into the field value"))
+	case field != "" && l.body[field] == nil:
+		return new(malformedAnswer(request, l.rawBody, "it lacks the field "+field))
+	case hasExtra:
+		return new(malformedAnswer(request, l.rawBody, "leave out the field "+quote(extra)+", which Maelstrom does not allow there"))
+	case !l.body.wholeOrMissing("msg_id"):
+		return new(malformedAnswer(request, l.rawBody, "make msg_id a whole number, or leave it out"))
+	}
+	return nil
+}
+
 // integer reads a whole number in any form. Some languages write 7000001.0 or 7.000001e+06.
 func integer(text []byte) (int, bool) {
 	number, err := strconv.ParseFloat(string(text), 64)
@@ -129,50 +206,4 @@ func integer(text []byte) (int, bool) {
 		return 0, false
 	}
 	return int(number), true
-}
-
-// indexOf is the index that a number has, or will have, among the lab's values.
-func indexOf(text []byte) (int, bool) {
-	number, ok := integer(text)
-	index := number - firstValue
-	return index, ok && index >= 0 && index < maxValues
-}
-
-// recognize finds values in a body, each once: as numbers, in keys and in strings.
-func recognize(body []byte) (indexes []int) {
-	for len(body) > 0 {
-		length := numberLength(body)
-		if length == 0 {
-			body = body[1:]
-			continue
-		}
-		if index, ok := indexOf(body[:length]); ok {
-			indexes = append(indexes, index)
-		}
-		body = body[length:]
-	}
-	slices.Sort(indexes)
-	return slices.Compact(indexes)
-}
-
-// numberLength is the length of the unsigned number with which text begins, or 0.
-func numberLength(text []byte) int {
-	length := countDigits(text)
-	if length == 0 {
-		return 0
-	}
-	for _, mark := range []string{".", "e+", "E+", "e", "E"} {
-		rest, found := bytes.CutPrefix(text[length:], []byte(mark))
-		if found && countDigits(rest) > 0 {
-			length += len(mark) + countDigits(rest)
-		}
-	}
-	return length
-}
-
-func countDigits(text []byte) (n int) {
-	for n < len(text) && text[n] >= '0' && text[n] <= '9' {
-		n++
-	}
-	return n
 }

@@ -17,6 +17,9 @@ const (
 	// firstValue is above a node's counters and below its timestamps, and any number type holds it exactly. The values
 	// count up from it, so that a node can compress them.
 	firstValue = 7_000_001
+	// zeroIndex is that of the one value that is 0, which Maelstrom has too, and many languages take for none. It is not the
+	// first: by then the lab has seen in which fields the nodes send values.
+	zeroIndex = 9
 	// maxValues bounds the broadcasts of one lab, since each read lists them all. Further ones are refused.
 	maxValues = 50_000
 	// maxInvented is how many invented values are told apart. The count stops there.
@@ -36,12 +39,19 @@ type value struct {
 	trace   [16]byte
 	root    uint64 // the span of the broadcast
 	void    bool   // its broadcast got a definite error, so no node may have it
+
+	sightings sightings
 }
 
-func (v *value) number() int { return firstValue + v.index }
+func (v *value) number() int { return Value(v.index + 1) }
 
 // Value is that of the nth broadcast, from 1.
-func Value(nth int) int { return firstValue + nth - 1 }
+func Value(nth int) int {
+	if nth-1 == zeroIndex {
+		return 0
+	}
+	return firstValue + nth - 1
+}
 
 // holding is how one run of a node stands to one value.
 type holding struct {
@@ -70,9 +80,6 @@ type cargo struct {
 
 func (c *Cluster) newValue(n *node, label string) *value {
 	v := &value{index: len(c.values)}
-	if v.index == 0 {
-		c.atFirstValue = c.clock
-	}
 	c.values = append(c.values, v)
 	// Runs with one seed may share a Jaeger, so the time is a part of the ID.
 	binary.BigEndian.PutUint64(v.trace[:8], c.rng.Uint64()^uint64(c.clock.wall.UnixNano()))
@@ -81,7 +88,7 @@ func (c *Cluster) newValue(n *node, label string) *value {
 	if label != "" {
 		text = quantity.Cut(label, maxLabel) + LabelMark + text
 	}
-	seq := uint64(v.number())
+	seq := uint64(firstValue + v.index)
 	v.message = fleet.Message{
 		ID: wire.MessageID(wire.NewOrigin(wire.ID(n.ID), 0), seq), Origin: n.ID, Name: n.Name, Seq: seq,
 		TraceID: hex.EncodeToString(v.trace[:]), Time: c.Now().Format(time.RFC3339Nano), Text: text,
@@ -127,20 +134,23 @@ func (c *Cluster) compare(n *node, r *request, l *Line) {
 	listed := make([]bool, len(c.values))
 	for _, index := range l.values {
 		switch {
+		case index == zeroIndex && index >= len(c.values): // a list that is padded with zeroes passes in Maelstrom
 		case index >= len(c.values):
-			c.invent(n, strconv.Itoa(firstValue+index), "which was not broadcast yet: keep only values that a message has brought")
+			c.invent(n, strconv.Itoa(Value(index+1)), "which was not broadcast yet: keep only values that a message has brought")
 		case c.values[index].void:
-			c.invent(n, strconv.Itoa(firstValue+index), "whose broadcast got a definite error: use code 13 if a request may take effect")
+			c.invent(n, strconv.Itoa(Value(index+1)), "whose broadcast got a definite error: use code 13 if a request may take effect")
 		default:
 			listed[index] = true
 		}
 	}
 	for _, v := range c.values {
-		h := n.holding(v.index)
-		switch {
-		case !listed[v.index]:
+		if !listed[v.index] {
+			v.sightings.absent(n, r)
 			c.lacks(n, v, r)
-		case !h.listed:
+			continue
+		}
+		v.sightings.present(r, c.Now())
+		if !n.holding(v.index).listed {
 			c.gained(n, v, r)
 		}
 	}
@@ -152,7 +162,9 @@ func (c *Cluster) gained(n *node, v *value, r *request) {
 		h.span = c.readSpan(n, v)
 		h.since = c.Now()
 		c.report.Unrecognized++
-		c.complain(n, unrecognized(v.number()))
+		if v.index != zeroIndex { // that the lab has missed a 0 is no news about the node
+			c.complain(n, unrecognized(v.number()))
+		}
 	}
 	h.listed = true
 	c.network.fruitless = 0

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -32,6 +31,7 @@ var errClosed = errors.New("the lab has ended")
 // Config describes the nodes.
 type Config struct {
 	Command  string             // for sh -c
+	Workload maelstrom.Workload // broadcast by default
 	Topology maelstrom.Topology // a grid by default
 	Seed     uint64
 	Spans    func(...*tracepb.ResourceSpans)
@@ -63,7 +63,7 @@ func New(c Config) (*Fleet, error) {
 	}
 	f := &Fleet{cfg: c, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0)}
 	f.life, f.end = context.WithCancel(context.Background())
-	f.cluster = maelstrom.New(time.Now(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
+	f.cluster = maelstrom.New(time.Now(), f.Workload(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
 	f.work.Go(f.deliver)
 	f.work.Go(f.poll)
 	return f, nil
@@ -180,40 +180,6 @@ func (f *Fleet) Broken() bool {
 	f.lock()
 	defer f.unlock()
 	return f.cluster.Broken()
-}
-
-// Publish broadcasts the next value, for which text is only a label. It waits for the node's answer, unless the network is
-// held or slowed down: the node may need the network to answer.
-func (f *Fleet) Publish(ctx context.Context, peer int, text []byte) (published fleet.Published, err error) {
-	answer := make(chan error, 1)
-	interrupted := f.until(ctx, func() bool {
-		published, err = f.cluster.Broadcast(peer, string(text), func(err error) { answer <- err })
-		return !errors.Is(err, maelstrom.ErrStarting)
-	})
-	defer f.Tell()
-	if err != nil || f.Pace().Slowed() {
-		return published, cmp.Or(interrupted, err)
-	}
-	select {
-	case err = <-answer:
-	case <-ctx.Done():
-		err = fmt.Errorf("%s has not answered the broadcast", maelstrom.Name(peer))
-	case <-f.life.Done():
-		err = errClosed
-	}
-	return published, err
-}
-
-// ReadAll waits for the answers to all broadcasts, and then reads each running node. Watchers know the result when it returns.
-// It does not wait for a fleet that is Broken.
-func (f *Fleet) ReadAll(ctx context.Context) error {
-	defer f.flush()
-	idle := func() bool { return !f.cluster.Busy() || f.cluster.Broken() }
-	if err := f.until(ctx, idle); err != nil {
-		return err
-	}
-	f.locked(f.cluster.ReadAll)
-	return f.until(ctx, idle)
 }
 
 // Close returns when all processes have ended, with all that they have started.

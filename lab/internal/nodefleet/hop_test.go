@@ -71,13 +71,13 @@ func floodWithStamps() int {
 		case "topology":
 			neighbors = m.Body.Topology[m.Dest]
 		case "read":
-			list = strings.Join(values, ",")
+			list = `,"messages":[` + strings.Join(values, ",") + "]"
 			if _, err := times.Write(hops); err != nil {
 				return 1
 			}
 			hops = nil
 		}
-		fmt.Printf(`{"src":%q,"dest":"c1","body":{"type":"%s_ok","in_reply_to":%d,"messages":[%s]}}`+"\n", m.Dest, m.Body.Type, m.Body.MsgID, list)
+		fmt.Printf(`{"src":%q,"dest":"c1","body":{"type":"%s_ok","in_reply_to":%d%s}}`+"\n", m.Dest, m.Body.Type, m.Body.MsgID, list)
 	}
 	return 0
 }
@@ -137,7 +137,7 @@ func BenchmarkHop(b *testing.B) {
 				b.Error(err)
 			}
 		})
-		_, err := fmt.Fprint(pipe, stamped("n1", "n2", "1"))
+		_, err := fmt.Fprint(pipe, stamped("n0", "n1", "1"))
 		must(b, err)
 	}
 	sending.Wait()

@@ -1,0 +1,54 @@
+package maelstrom
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"hearsay/lab/quantity"
+)
+
+// The judges of echo and unique-ids, which need nothing but the answers.
+
+func (c *Cluster) judgeEcho(n *node, r *request, l *Line) (string, error) {
+	got := excerpt(l.body["echo"])
+	c.show(n, r, got)
+	var text *string
+	if json.Unmarshal(l.body["echo"], &text) != nil || text == nil || *text != *r.Echo {
+		return "", c.wrong(n, c.Now(), fmt.Sprintf("answered the echo of %s with %s: send the field echo back unchanged", quote(*r.Echo), got))
+	}
+	return n.Name + " echoed " + got, nil
+}
+
+// idHash stands for an ID, which may be any JSON value of any length.
+type idHash [16]byte
+
+// idOrigin is the answer that first had an ID.
+type idOrigin struct {
+	at        time.Duration // since the first operation
+	node, run int32
+}
+
+func (c *Cluster) judgeID(n *node, r *request, l *Line) (string, error) {
+	id := excerpt(l.body["id"])
+	c.show(n, r, id)
+	sum := sha256.Sum256([]byte(canonical(l.body["id"])))
+	hash := idHash(sum[:len(idHash{})])
+	now := c.Now().Sub(c.atFirstOperation.now)
+	first, known := c.ids[hash]
+	if !known {
+		c.ids[hash] = idOrigin{at: now, node: int32(n.Number), run: int32(n.Run)}
+		return n.Name + " generated " + id, nil
+	}
+	who := "it"
+	cause := "a clock or a random number can repeat, and handlers can run at once, so count up under a lock"
+	switch {
+	case int(first.node) != n.Number:
+		who = Name(int(first.node))
+		cause = "counters, clocks and msg_id repeat from node to node, so make the node's name a part of the ID"
+	case int(first.run) != n.Run:
+		cause = "it has started again with no memory, so make the time of its start a part of the ID"
+	}
+	return "", c.wrong(n, c.Now(), fmt.Sprintf("generated the ID %s, as %s had %s before: %s", id, who, quantity.Time(now-first.at), cause))
+}

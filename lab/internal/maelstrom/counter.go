@@ -1,0 +1,115 @@
+package maelstrom
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+	"time"
+
+	"hearsay/lab/fleet"
+)
+
+// The judge of g-counter. As in Maelstrom, only the final reads are judged. Each must be the sum of all acknowledged adds, and
+// of any choice among the others. Even an add with a definite error may count.
+
+// maxDelta bounds what a person adds at once, since counter.unsure has a bit for each sum.
+const maxDelta = 1000
+
+type counter struct {
+	sum    int     // of the acknowledged adds
+	unsure big.Int // has the bit k if some of the other adds sum to k, for k above 0
+	// overwrite tells of the first write to a service that replaced a value which its node had not seen. It may be empty.
+	overwrite string
+}
+
+// reading is the counter at one run of a node.
+type reading struct {
+	value  int
+	readID int // of the read that gave it; 0 if none has
+	readAt time.Time
+	own    int // the sum of the adds that it has acknowledged
+}
+
+// deltaOf reads a person's text. One that is no number adds 1.
+func deltaOf(text string) (int, error) {
+	number, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return 1, nil
+	}
+	if delta, ok := integer([]byte(text)); ok && delta >= 0 && delta <= maxDelta {
+		return delta, nil
+	}
+	return 0, fmt.Errorf("%v cannot be added: the counter grows by a whole number from 0 to %d", number, maxDelta)
+}
+
+func (c *Cluster) added(n *node, delta int) string {
+	c.counter.sum += delta
+	n.reading.own += delta
+	for _, each := range c.nodes {
+		each.idle = 0
+	}
+	c.emit(n, fleet.Event{Kind: Added, Count: uint64(c.counter.sum)})
+	return fmt.Sprintf("%s added %d, so each node should come to read %d", n.Name, delta, c.counter.sum)
+}
+
+// mayAdd takes an add that was not acknowledged.
+func (k *counter) mayAdd(delta int) {
+	k.unsure.SetBit(&k.unsure, 0, 1)
+	k.unsure.Or(&k.unsure, new(big.Int).Lsh(&k.unsure, uint(delta)))
+}
+
+func (k *counter) most() int { return k.sum + max(0, k.unsure.BitLen()-1) }
+
+func (k *counter) allows(value int) bool {
+	return value == k.sum || value > k.sum && k.unsure.Bit(value-k.sum) == 1
+}
+
+func (c *Cluster) counted(n *node, r *request, l *Line) {
+	value, _ := integer(l.body["value"]) // the answer is valid
+	if n.reading.readID == 0 || value != n.reading.value {
+		c.emit(n, fleet.Event{Kind: Answered, Reason: strconv.Itoa(value)})
+	}
+	n.reading.value = value
+	n.reading.readID = r.id
+	n.reading.readAt = c.Now()
+	if !c.counter.allows(value) {
+		n.idle = 0 // the page should show when it catches up
+	}
+}
+
+func (c *Cluster) judgeCounter() {
+	want := fmt.Sprintf("the adds sum to %d", c.counter.sum)
+	if most := c.counter.most(); most > c.counter.sum {
+		want += fmt.Sprintf(", or up to %d with those that were not acknowledged", most)
+	}
+	for _, n := range c.nodes {
+		if n.Alive && n.reading.readID > c.finalAfter && !c.counter.allows(n.reading.value) {
+			_ = c.wrong(n, n.reading.readAt, fmt.Sprintf("reads %d in the end, but %s: %s", n.reading.value, want, c.whyMiscounted(n))) // no person waits
+		}
+	}
+}
+
+// whyMiscounted is the likely cause of a wrong final read, and its remedy.
+func (c *Cluster) whyMiscounted(n *node) string {
+	value := n.reading.value
+	differs := func(other *node) bool { return other.Alive && other.reading.value > value }
+	stale := n.staleKey()
+	switch {
+	case value > c.counter.sum:
+		return "an add was counted twice; a message or a cas that is repeated must not add again, so share totals and keep the highest"
+	case c.counter.overwrite != "":
+		return c.counter.overwrite + "; use cas, and try again if that fails"
+	case stale != "":
+		return "its last answer for " + stale + " was stale; a node is sure of the newest values only after it has changed one, so write a new value first"
+	case value == n.reading.own && value > 0:
+		return "that is only what was added at " + n.Name + "; share the adds, by messages or through seq-kv"
+	case n.Run > 1:
+		return "it has started again with no memory, and has not regained all adds"
+	case n.cutOff:
+		return "a cut has dropped messages to it, and they do not come later; send them again"
+	case slices.ContainsFunc(c.nodes, differs):
+		return "other nodes read more, so not all adds have reached it"
+	}
+	return "no node reads more, so acknowledged adds were lost; keep each add before you answer, and try a failed cas again"
+}

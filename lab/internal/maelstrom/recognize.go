@@ -1,0 +1,114 @@
+package maelstrom
+
+import (
+	"bytes"
+	"slices"
+	"unicode"
+)
+
+// The lab does not know the nodes' own messages. It knows its values by their size, and the value 0 by its place.
+
+// maxCarriers is how many fields are known to carry values. The value 0 is not recognized in further ones.
+const maxCarriers = 256
+
+// found is what may be the lab's values in a body.
+type found struct {
+	indexes  []int    // of the large values, each once
+	carriers []string // the fields that have those
+	zeroes   []string // the fields that have a 0
+}
+
+// recognize finds values in a body: as numbers, in keys and in strings. A number's field is the last key before it that has no
+// digit, since a key with a digit is probably a value or a node's name.
+func recognize(body []byte) (f found) {
+	var field []byte
+	add := func(fields []string) []string {
+		if len(fields) == maxCarriers || len(fields) > 0 && fields[len(fields)-1] == string(field) {
+			return fields
+		}
+		return append(fields, string(field))
+	}
+	for i := 0; i < len(body); {
+		length := numberLength(body[i:])
+		if length == 0 {
+			if key := keyBefore(body, i); key != nil {
+				field = key
+			}
+			i++
+			continue
+		}
+		index, ok := indexOf(body[i : i+length])
+		switch {
+		case !ok:
+		case index != zeroIndex:
+			f.indexes = append(f.indexes, index)
+			f.carriers = add(f.carriers)
+		case i == 0 || !unicode.IsLetter(rune(body[i-1])):
+			f.zeroes = add(f.zeroes)
+		}
+		i += length
+	}
+	slices.Sort(f.indexes)
+	f.indexes = slices.Compact(f.indexes)
+	return f
+}
+
+// keyBefore returns the key without a digit whose colon is at i, or nil.
+func keyBefore(body []byte, i int) []byte {
+	if body[i] != ':' || i == 0 || body[i-1] != '"' {
+		return nil
+	}
+	key := body[bytes.LastIndexByte(body[:i-1], '"')+1 : i-1]
+	if len(key) > maxTypeLength || bytes.ContainsAny(key, "0123456789") {
+		return nil
+	}
+	return key
+}
+
+// carrier is a field of one type of message.
+type carrier struct{ kind, field string }
+
+// valuesIn returns the indexes of the values in a message. A 0 is the value only in a field that has carried a large one.
+func (c *Cluster) valuesIn(kind string, f found) []int {
+	for _, field := range f.carriers {
+		if len(c.carriers) < maxCarriers {
+			c.carriers[carrier{kind, field}] = true
+		}
+	}
+	if slices.ContainsFunc(f.zeroes, func(field string) bool { return c.carriers[carrier{kind, field}] }) {
+		return append(f.indexes, zeroIndex)
+	}
+	return f.indexes
+}
+
+// indexOf is the index that a number has, or will have, among the lab's values.
+func indexOf(text []byte) (int, bool) {
+	number, ok := integer(text)
+	if number == 0 {
+		return zeroIndex, ok
+	}
+	index := number - firstValue
+	return index, index >= 0 && index < maxValues && index != zeroIndex
+}
+
+// numberLength is the length of the unsigned number with which text begins, or 0.
+func numberLength(text []byte) int {
+	length := countDigits(text)
+	if length == 0 {
+		return 0
+	}
+	for _, mark := range []string{".", "e+", "E+", "e", "E"} {
+		rest, found := bytes.CutPrefix(text[length:], []byte(mark))
+		if found && countDigits(rest) > 0 {
+			length += len(mark) + countDigits(rest)
+		}
+	}
+	return length
+}
+
+func countDigits(text []byte) (n int) {
+	for n < len(text) && text[n] >= '0' && text[n] <= '9' {
+		n++
+	}
+	return n
+}

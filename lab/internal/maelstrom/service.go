@@ -1,0 +1,119 @@
+package maelstrom
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"hearsay/lab/fleet"
+)
+
+// The services are stores in the network. A node's delay holds for both ways. No cut and no loss touches them, as in Maelstrom.
+
+// maxGlimpses is for how many keys the lab remembers what a node has seen. Further keys are never named as a cause.
+const maxGlimpses = 2 * MaxNodes
+
+type service struct {
+	fleet.NodeService
+	store *store
+}
+
+// glimpse is what a node has last seen of a key.
+type glimpse struct {
+	value string // an excerpt
+	stale bool
+}
+
+func newServices(seed uint64) (list []*service) {
+	for i, name := range serviceNames {
+		number := firstService + i
+		rng := rand.New(rand.NewPCG(seed, uint64(number)))
+		list = append(list, &service{NodeService: fleet.NodeService{Number: number, Name: name}, store: newStore(name, rng)})
+	}
+	return list
+}
+
+// numberOf is that of the node or the service with a name, or 0.
+func (c *Cluster) numberOf(name string) int {
+	if n := c.named(name); n != nil {
+		return n.Number
+	}
+	if i := slices.Index(serviceNames, name); i >= 0 {
+		return firstService + i
+	}
+	return 0
+}
+
+// announce tells watchers of a service before its first message.
+func (c *Cluster) announce(number int) {
+	s := c.services[number-firstService]
+	if s.Requests == 0 {
+		c.shell.Queue(fleet.Event{At: c.Now(), Kind: Service, Peer: number, Reason: s.Name})
+	}
+	s.Requests++
+}
+
+// serve answers a message that has arrived at a service.
+func (c *Cluster) serve(m *flight) {
+	s := c.services[m.to-firstService]
+	if kind := m.request.text("type"); !slices.Contains([]string{typeRead, typeWrite, typeCAS}, kind) {
+		c.complain(m.from, unknownRequest(s.Name, kind)) // Maelstrom does not answer it either
+		return
+	}
+	answer := c.answerOf(s, m.from, m.request)
+	answer.InReplyTo = m.request["msg_id"]
+	body := answer.encode()
+	line := c.envelop(s.Name, m.from.Name, body)
+	// A node that waits for each answer makes no storm, however fast it is.
+	m.from.debt--
+	c.launch(&flight{from: m.from, src: s.Number, to: m.from.Number, kind: c.count(answer.Type, len(line)), line: line}, body)
+}
+
+func (c *Cluster) answerOf(s *service, n *node, body object) labBody {
+	q := storeRequest{kind: body.text("type"), key: canonical(body["key"])}
+	switch q.kind {
+	case typeWrite:
+		q.to = canonical(body["value"])
+	case typeCAS:
+		q.from = canonical(body["from"])
+		q.to = canonical(body["to"])
+		q.create = !slices.Contains([]string{"null", "false"}, canonical(body["create_if_not_exists"]))
+	}
+	if !s.store.hasRoom(q) {
+		c.complain(n, storeFull(s.Name))
+		return errorBody(codeAbort, "the store is full")
+	}
+	newest := s.store.newest[q.key]
+	r := s.store.serve(n.Number, q)
+	stale := r.met != newest && r.left == r.met
+	if stale {
+		s.StaleReads++
+	}
+	c.glimpse(n, excerpt([]byte(q.key))+" in "+s.Name, q.kind, r, stale)
+	return r.answer
+}
+
+// glimpse keeps what can explain a wrong counter.
+func (c *Cluster) glimpse(n *node, key, kind string, r result, stale bool) {
+	before, known := n.glimpses[key]
+	met := excerpt([]byte(r.met))
+	if kind == typeWrite && known && before.value != met && c.counter.overwrite == "" {
+		c.counter.overwrite = fmt.Sprintf("%s wrote %s to %s when it had last seen %s, but another node had written %s since",
+			n.Name, excerpt([]byte(r.left)), key, cmp.Or(before.value, "no value"), met)
+	}
+	if known || kind != typeWrite && len(n.glimpses) < maxGlimpses {
+		n.glimpses[key] = glimpse{value: excerpt([]byte(r.left)), stale: stale}
+	}
+}
+
+// staleKey names a key whose last answer to the node was stale, or is empty.
+func (n *node) staleKey() string {
+	for _, key := range slices.Sorted(maps.Keys(n.glimpses)) {
+		if n.glimpses[key].stale {
+			return key
+		}
+	}
+	return ""
+}

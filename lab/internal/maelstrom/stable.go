@@ -1,0 +1,78 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// Stable latency is the measure of Jepsen's checker set-full. It runs from when a client first knows of a value, by its
+// acknowledgement or by a read, to the beginning of the last read that lacks it. Reads only sample the nodes, so it is shorter
+// than the time until the value is everywhere.
+
+// sightings are what the reads of all nodes have said of one value.
+type sightings struct {
+	known     time.Time
+	presentID int // of the newest read that has listed it
+	absentID  int // of the newest read that has lacked it
+	absentAt  time.Time
+	absentIn  int // that read's node
+}
+
+func (s *sightings) know(now time.Time) {
+	if s.known.IsZero() {
+		s.known = now
+	}
+}
+
+func (s *sightings) present(r *request, now time.Time) {
+	s.know(now)
+	s.presentID = max(s.presentID, r.id)
+}
+
+func (s *sightings) absent(n *node, r *request) {
+	if r.id > s.absentID {
+		s.absentID = r.id
+		s.absentAt = r.at
+		s.absentIn = n.Number
+	}
+}
+
+// latency is in whole milliseconds. A value that the newest read lacks is not stable, and has none.
+func (s *sightings) latency() (_ time.Duration, stable bool) {
+	return max(0, s.absentAt.Sub(s.known)).Truncate(time.Millisecond), s.presentID > s.absentID
+}
+
+// stableLatencies is nil if no value is stable.
+func (c *Cluster) stableLatencies() *fleet.StableLatencies {
+	var all []time.Duration
+	var slowest *value
+	var longest time.Duration
+	for _, v := range c.values {
+		latency, stable := v.sightings.latency()
+		if !stable {
+			continue
+		}
+		all = append(all, latency)
+		if latency > longest {
+			longest = latency
+			slowest = v
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	slices.Sort(all)
+	quantile := func(share float64) float64 { return quantity.MS(all[int(share*float64(len(all)))]) }
+	l := &fleet.StableLatencies{P50MS: quantile(0.5), P95MS: quantile(0.95), P99MS: quantile(0.99), MaxMS: quantity.MS(longest)}
+	if slowest != nil {
+		s := &slowest.sightings
+		name := Name(s.absentIn)
+		text := fmt.Sprintf("%s still lacked %d, given to %s, after %s", name, slowest.number(), slowest.message.Name, quantity.Time(longest))
+		l.Slowest = &fleet.NodeFailure{At: s.absentAt, Node: s.absentIn, Name: name, Text: text}
+	}
+	return l
+}

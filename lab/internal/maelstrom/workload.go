@@ -1,0 +1,157 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+)
+
+// Workload says what the clients ask of the nodes.
+type Workload string
+
+// The workloads, by Maelstrom's names.
+const (
+	Echo      Workload = "echo"
+	UniqueIDs Workload = "unique-ids"
+	Broadcast Workload = "broadcast"
+	GCounter  Workload = "g-counter"
+)
+
+const workloadNames = "echo, unique-ids, broadcast and g-counter"
+
+// answerEvery is how often an echo or an ID of one node becomes an event, unless a person has asked for it.
+const answerEvery = 100 * time.Millisecond
+
+// UnmarshalText accepts the workloads that the lab has.
+func (w *Workload) UnmarshalText(text []byte) error {
+	if !slices.Contains([]Workload{Echo, UniqueIDs, Broadcast, GCounter}, Workload(text)) {
+		return fmt.Errorf("the lab has no workload %.40q: write it as one of %s", text, workloadNames)
+	}
+	*w = Workload(text)
+	return nil
+}
+
+// Reads reports whether the nodes keep something, which a final read shows.
+func (w Workload) Reads() bool { return w == Broadcast || w == GCounter }
+
+// field is the one field that the answer to a request has beside the usual ones, or empty.
+func (w Workload) field(request string) string {
+	switch {
+	case request == typeEcho:
+		return "echo"
+	case request == typeGenerate:
+		return "id"
+	case request == typeRead && w == Broadcast:
+		return "messages"
+	case request == typeRead:
+		return "value"
+	}
+	return ""
+}
+
+// clientOf is the client that asks a node. In Maelstrom each node has its own, so a msg_id alone is not unique. Broadcast nodes
+// were promised c1 by release 0.5.0.
+func (c *Cluster) clientOf(n *node) string {
+	if c.workload == Broadcast {
+		return clientName
+	}
+	return "c" + strconv.Itoa(n.Number)
+}
+
+// invoke sends the workload's request that is no read. Text is a broadcast's label, an echo, or an add's delta.
+func (c *Cluster) invoke(n *node, text string) (*request, error) {
+	switch c.workload {
+	case Echo:
+		return c.ask(n, labBody{Type: typeEcho, Echo: &text}), nil
+	case UniqueIDs:
+		if len(c.ids) >= MaxOperations {
+			return nil, fmt.Errorf("the lab remembers at most %d IDs: start it again", MaxOperations)
+		}
+		return c.ask(n, labBody{Type: typeGenerate}), nil
+	case GCounter:
+		delta, err := deltaOf(strings.TrimSpace(text))
+		if err != nil {
+			return nil, err
+		}
+		return c.ask(n, labBody{Type: typeAdd, Delta: &delta}), nil
+	}
+	if len(c.values) == maxValues {
+		c.complain(n, tooManyValues())
+		return nil, tooManyValues().of(n)
+	}
+	v := c.newValue(n, text)
+	r := c.ask(n, labBody{Type: typeBroadcast, Message: new(v.number())})
+	r.value = v
+	return r, nil
+}
+
+// judge takes a valid answer. It returns what the node has done, as a sentence for a person who waits, or why that is wrong.
+func (c *Cluster) judge(n *node, r *request, l *Line) (string, error) {
+	switch {
+	case r.Type == typeEcho:
+		return c.judgeEcho(n, r, l)
+	case r.Type == typeGenerate:
+		return c.judgeID(n, r, l)
+	case r.Type == typeAdd:
+		return c.added(n, *r.Delta), nil
+	case r.Type == typeBroadcast:
+		n.holding(r.value.index).expectedAfter = c.lastID
+		n.idle = 0
+		r.value.sightings.know(c.Now())
+	case c.workload == GCounter:
+		c.counted(n, r, l)
+	default:
+		c.compare(n, r, l)
+	}
+	return "", nil
+}
+
+// wrong counts an answer that is well-formed and false.
+func (c *Cluster) wrong(n *node, at time.Time, text string) error {
+	c.report.Wrong++
+	p := problem{kind: KindWrong, note: true, at: at, text: text} // a note, since a scenario has an expectation for it
+	c.complain(n, p)
+	return p.of(n)
+}
+
+// show lets watchers know of an echo or an ID.
+func (c *Cluster) show(n *node, r *request, answer string) {
+	if r.done != nil || c.Now().Sub(n.shownAt) >= answerEvery {
+		n.shownAt = c.Now()
+		c.emit(n, fleet.Event{Kind: Answered, Reason: answer})
+	}
+}
+
+// Conclude judges what shows only at the end of a run. Call it once, after the reads of ReadAll.
+func (c *Cluster) Conclude() {
+	for _, t := range c.tallies {
+		// Maelstrom forgives any failed request, but not that all of one type fail.
+		if !t.succeeded && t.node != nil {
+			c.complain(t.node, noSuccess(t.request, t.failure))
+		}
+	}
+	if c.workload == GCounter {
+		c.judgeCounter()
+	}
+}
+
+// tally is how the requests of one type have come out.
+type tally struct {
+	request   string
+	succeeded bool    // one has
+	node      *node   // at which the first has failed, or nil
+	failure   problem // and why
+}
+
+func (c *Cluster) tally(request string) *tally {
+	i := slices.IndexFunc(c.tallies, func(t *tally) bool { return t.request == request })
+	if i < 0 {
+		i = len(c.tallies)
+		c.tallies = append(c.tallies, &tally{request: request})
+	}
+	return c.tallies[i]
+}

@@ -1,0 +1,81 @@
+package nodefleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
+)
+
+// Workload is what the nodes are asked.
+func (f *Fleet) Workload() maelstrom.Workload { return cmp.Or(f.cfg.Workload, maelstrom.Broadcast) }
+
+// Publish broadcasts the next value, for which text is only a label. In another workload it is Ask without the sentence.
+func (f *Fleet) Publish(ctx context.Context, peer int, text []byte) (fleet.Published, error) {
+	published, _, err := f.request(ctx, peer, string(text))
+	return published, err
+}
+
+// Ask makes an echo of the text, a generate, or an add. It returns a sentence about the answer.
+func (f *Fleet) Ask(ctx context.Context, peer int, text string) (string, error) {
+	_, sentence, err := f.request(ctx, peer, text)
+	return sentence, err
+}
+
+// request waits for the node's answer, unless the network is held or slowed down: the node may need the network to answer.
+func (f *Fleet) request(ctx context.Context, peer int, text string) (published fleet.Published, sentence string, err error) {
+	type answer struct {
+		sentence string
+		err      error
+	}
+	answered := make(chan answer, 1)
+	interrupted := f.until(ctx, func() bool {
+		published, err = f.cluster.Request(peer, text, func(sentence string, err error) { answered <- answer{sentence, err} })
+		return !errors.Is(err, maelstrom.ErrStarting)
+	})
+	defer f.Tell()
+	if err != nil || f.Pace().Slowed() {
+		return published, maelstrom.Name(peer) + " has the request, and the network is held or slowed down", cmp.Or(interrupted, err)
+	}
+	select {
+	case a := <-answered:
+		return published, a.sentence, a.err
+	case <-ctx.Done():
+		return published, "", fmt.Errorf("%s has not answered", maelstrom.Name(peer))
+	case <-f.life.Done():
+		return published, "", errClosed
+	}
+}
+
+// StopPolling ends the lab's own reads, but for those of ReadAll.
+func (f *Fleet) StopPolling() { f.locked(f.cluster.StopPolling) }
+
+// StartClients makes operations for so long, with a mean time between them.
+func (f *Fleet) StartClients(gap, lasts time.Duration) {
+	f.locked(func() { f.cluster.StartClients(gap, lasts) })
+}
+
+// AwaitClients waits until all operations are made, and answered or given up. It does not wait for a fleet that is Broken.
+func (f *Fleet) AwaitClients(ctx context.Context) error {
+	return f.until(ctx, func() bool { return !f.cluster.Busy() || f.cluster.Broken() })
+}
+
+// ReadAll is AwaitClients, and then reads each running node. Watchers know the result when it returns.
+func (f *Fleet) ReadAll(ctx context.Context) error {
+	defer f.flush()
+	if err := f.AwaitClients(ctx); err != nil {
+		return err
+	}
+	f.locked(f.cluster.ReadAll)
+	return f.AwaitClients(ctx)
+}
+
+// Conclude judges what shows only at the end of a run. Call it once, after ReadAll.
+func (f *Fleet) Conclude() {
+	defer f.flush()
+	f.locked(f.cluster.Conclude)
+}

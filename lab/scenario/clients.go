@@ -1,0 +1,180 @@
+package scenario
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/quantity"
+)
+
+// This file has what a scenario for nodes takes from a test of Maelstrom: a workload, its clients, and their figures.
+
+const (
+	workloadKey      = "workload"
+	clientsKind      = "clients"
+	wrongKind        = "wrong"
+	availabilityKind = "availability"
+	perOperationKind = "msgs-per-op"
+	stableKind       = "stable-latency"
+)
+
+// recoverFor is how long Maelstrom leaves the nodes alone before its final reads.
+const recoverFor = 10 * time.Second
+
+// clientClaims are the expectations that need the step clients. They are all that other workloads than broadcast have.
+var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind}
+
+func (s *Scenario) workload() maelstrom.Workload {
+	if s.Workload == "" {
+		return maelstrom.Broadcast
+	}
+	return maelstrom.Workload(s.Workload)
+}
+
+func (s *Scenario) hasClients() bool {
+	return slices.ContainsFunc(s.Steps, func(st Step) bool { return st.Kind == clientsKind })
+}
+
+// checkWorkload complains of the steps and expectations that do not fit the workload, or the lack of clients.
+func (s *Scenario) checkWorkload(r *reader) {
+	broadcast := s.workload() == maelstrom.Broadcast
+	if !broadcast && s.Topology != "" {
+		r.fail(1, "the workload "+s.Workload+" has no topology", "leave that out")
+	}
+	for _, st := range s.Steps {
+		if st.Kind == "send" && (!broadcast || s.hasClients()) {
+			r.fail(st.Line, "send is for broadcast without clients", "write clients: {rate: 10/s, for: 20s} in its place")
+		}
+	}
+	for _, e := range s.Expect {
+		ofClients := slices.Contains(clientClaims, e.Kind)
+		switch {
+		case broadcast && e.Kind == wrongKind:
+			r.fail(e.Line, "wrong is not for the workload broadcast", "expect lost and invented")
+		case !broadcast && (!ofClients || e.Kind == stableKind):
+			r.fail(e.Line, e.Kind+" is not for the workload "+s.Workload, "expect wrong, availability or msgs-per-op")
+		case ofClients && !s.hasClients():
+			r.fail(e.Line, e.Kind+" is about the operations of clients", "add the step clients: {rate: 10/s, for: 20s}")
+		}
+	}
+}
+
+// clientsStep starts the clients. They go on beside the steps that follow.
+type clientsStep struct {
+	rate  quantity.Rate // of all of them together
+	lasts time.Duration
+}
+
+func readClients(r *reader, n *yaml.Node, kind string) action {
+	s := &clientsStep{}
+	had := r.mapping(n, kind, fields{"rate": &s.rate, "for": &s.lasts})
+	switch {
+	case n.Kind != yaml.MappingNode:
+	case !had["rate"] || !had["for"]:
+		r.fail(n.Line, "clients does not say how often or for how long", "write clients: {rate: 10/s, for: 20s}")
+	case float64(s.rate)*s.lasts.Seconds() > maelstrom.MaxOperations/2: // chance decides how many there are
+		r.fail(n.Line, fmt.Sprintf("%v for %v are too many operations", s.rate, s.lasts), "a run has up to %d", maelstrom.MaxOperations/2)
+	}
+	return s
+}
+
+func (s *clientsStep) String() string { return fmt.Sprintf("clients at %v for %v", s.rate, s.lasts) }
+
+func (s *clientsStep) check(c *checker) {
+	switch {
+	case !c.r.nodes:
+		c.fail("clients are for nodes of your own", "name their workload, as in workload: broadcast")
+	case c.clients:
+		c.fail("the clients were started before", "a scenario has this step once")
+	}
+	c.clients = true
+}
+
+func (s *clientsStep) do(_ context.Context, r *run) error {
+	r.say("%s", s)
+	r.nodes.StartClients(s.rate.Gap(), s.lasts)
+	return nil
+}
+
+// settleClients waits for the last operation, and then lets the nodes recover. It does not end early, since Maelstrom counts
+// the messages of that time too. Errors come only from an interruption, which the verdict says.
+func (r *run) settleClients(ctx context.Context) {
+	if r.nodes.AwaitClients(ctx) != nil || r.nodesBroken() || len(r.fails) > 0 || !r.sc.workload().Reads() {
+		return
+	}
+	r.say("the clients are done; the final reads follow in %v", recoverFor)
+	_, _ = r.until(ctx, recoverFor, func() bool { return false })
+}
+
+// availabilityClaim is about the share of operations that get a valid answer.
+type availabilityClaim struct{ least quantity.Share }
+
+func readAvailability(r *reader, n *yaml.Node, kind string) claim {
+	c := &availabilityClaim{}
+	r.needs(n, kind, "at-least", "{at-least: 100%}", fields{"at-least": &c.least})
+	return c
+}
+
+func (c *availabilityClaim) want() string   { return "at least " + c.least.String() }
+func (c *availabilityClaim) check(*checker) {}
+
+func (c *availabilityClaim) judge(res *Result) (string, bool) {
+	nodes := res.Verdict.Nodes
+	if nodes.Operations == 0 {
+		return noOperation, false
+	}
+	got := fmt.Sprintf("%d of %d", nodes.Succeeded, nodes.Operations)
+	ok := float64(nodes.Succeeded)/float64(nodes.Operations) >= float64(c.least)
+	if first := earliest(nodes.Problems, maelstrom.Missed); !ok && first != nil {
+		got += ": " + first.Text
+	}
+	return got, ok
+}
+
+const noOperation = "never measured: there was no operation"
+
+// perOperationClaim is about Maelstrom's msgs-per-op of the servers.
+type perOperationClaim struct{ most float64 }
+
+func readPerOperation(r *reader, n *yaml.Node, kind string) claim {
+	c := &perOperationClaim{}
+	r.needs(n, kind, "at-most", "{at-most: 30}", fields{"at-most": &c.most})
+	return c
+}
+
+func (c *perOperationClaim) want() string   { return fmt.Sprintf("at most %g", c.most) }
+func (c *perOperationClaim) check(*checker) {}
+
+func (c *perOperationClaim) judge(res *Result) (string, bool) {
+	nodes := res.Verdict.Nodes
+	if nodes.Operations == 0 {
+		return noOperation, false
+	}
+	each := math.Ceil(100*float64(nodes.Messages)/float64(nodes.Operations)) / 100 // rounded down, a failure could read as the limit
+	return fmt.Sprintf("%g (%d for %s)", each, nodes.Messages, quantity.Count(nodes.Operations, "operation")), each <= c.most
+}
+
+// stableClaim is a latencyClaim about Maelstrom's stable latencies.
+type stableClaim struct{ latencyClaim }
+
+func readStable(r *reader, n *yaml.Node, kind string) claim {
+	return &stableClaim{*readLatency(r, n, kind).(*latencyClaim)}
+}
+
+func (c *stableClaim) judge(res *Result) (string, bool) {
+	stable := res.Verdict.Nodes.Stable
+	if stable == nil {
+		return "never measured: the last read listed no value", false
+	}
+	got, ok := c.judgeFigures(res, &quantity.Quality{LatencyP50: stable.P50MS, LatencyP95: stable.P95MS, LatencyMax: stable.MaxMS})
+	if !ok && stable.Slowest != nil {
+		got += ": " + stable.Slowest.Text
+	}
+	return got, ok
+}
