@@ -21,7 +21,7 @@ bash_completions = $(root)/share/bash-completion/completions
 zsh_completions = $(root)/share/zsh/site-functions
 fish_completions = $(root)/share/fish/vendor_completions.d
 
-.PHONY: all build install uninstall deb dist images test race speed search nemesis lint cross compat install-check check nightly clean help need-go
+.PHONY: all build install uninstall deb dist images test race speed search mutants nemesis lint cross compat install-check check nightly clean help need-go
 
 all: build
 
@@ -64,6 +64,9 @@ speed: ## Compare the speed of the working tree with the last release; ROUNDS is
 
 search: ## Run the property tests with fresh seeds; CHECKS is the number of cases for each
 	@.ci/search $(CHECKS)
+
+mutants: ## List the small changes to the pure packages that no test catches; SEED, COUNT and ONLY choose the sample
+	@.ci/mutants
 
 nemesis: ## Run the test from outside for an hour, or as long as FOR says; SEED repeats a run's faults
 	CGO_ENABLED=0 go test -trimpath -count=1 -timeout 0 -v -run RandomFaults ./integration/nemesis -nemesis.for $(or $(FOR),1h) -nemesis.seed $(or $(SEED),0)

@@ -1,0 +1,67 @@
+// Mutate measures the tests. It draws a seeded sample of small changes to the pure packages (mutants), and runs the short tests of
+// the changed package and a short fault search on each. A mutant that passes both survives. .ci/mutants is its command.
+//
+// Gremlins (github.com/go-gremlins/gremlins) draws no sample, runs no second check, has no cap on memory, and compiles each mutant.
+// Here the whole sample is compiled once, with each change behind a switch (mutant schemata).
+package main
+
+import (
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"strings"
+)
+
+// measured are the folders of the packages that are changed.
+var measured = []string{
+	"internal/outbox", "internal/readers", "internal/replica", "internal/segment", "peer/internal/lag",
+	"peer/internal/loss", "peer/internal/sessions", "peer/journal", "peer/mqtt/internal/wills",
+}
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("mutants: ")
+	seed := flag.Uint64("seed", 1, "the seed of the sample")
+	count := flag.Int("count", 200, "the size of the sample")
+	only := flag.String("only", "", "draw only from these folders, files or mutants, separated by spaces")
+	floor := flag.Int("floor", 0, "fail if less than this percentage is caught")
+	flag.Parse()
+	if err := measure(*seed, *count, strings.Fields(*only), *floor); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func measure(seed uint64, count int, only []string, floor int) error {
+	if count < 1 {
+		return fmt.Errorf("a sample of %d measures nothing: set COUNT to 1 or more", count)
+	}
+	all, err := findMutants(measured)
+	if err != nil {
+		return err
+	}
+	sample, err := draw(all, seed, count, only)
+	if err != nil {
+		return err
+	}
+	log.Printf("SEED=%d draws %d of %d mutants", seed, len(sample), len(all))
+
+	work, err := os.MkdirTemp("", "hearsay-mutants-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(work) }()
+	trial, err := newTrial(work, sample)
+	if err != nil {
+		return err
+	}
+	verdicts, err := trial.run()
+	if err != nil {
+		return err
+	}
+	total := report(os.Stdout, sample, verdicts)
+	if total.percent() < floor {
+		return fmt.Errorf("%d %% are caught, which is below the floor of %d %%: add tests that catch the survivors", total.percent(), floor)
+	}
+	return nil
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+const program = `package main
+
+type planter struct{}
+
+func (planter) On() bool { return false }
+
+var planted planter
+
+func between(x int) bool { return x >= 2 && x < 5-1 }
+
+func main() {
+	var n uint64
+	for i := 0; i != 5 && i != -1; i++ {
+		if between(i) {
+			n += 1<<i - 1
+		}
+		if planted.On() {
+			n = 0
+		}
+	}
+	print(n)
+}
+`
+
+// Each guard does what its mutant's description says, also beside all the others, and does nothing while it is off.
+func TestEachMutantMakesItsChange(t *testing.T) {
+	want := map[string]string{
+		"9:37:boundary": "7", "9:37:negate": "1", "9:47:boundary": "25", "9:47:negate": "15", "9:42:logic": "26", "9:35:flip": "16",
+		"13:16:negate": "0", "13:26:negate": "0", "13:21:logic": "endless", "13:34:step": "0", "13:33:drop": "endless",
+		"14:6:true": "26", "14:6:false": "0", "15:14:sign": "14", "15:6:sign": "18446744073709551606", "15:4:drop": "0",
+		"5:35:flip": "0", "21:2:drop": "",
+	}
+	work := t.TempDir()
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{"go.mod": "module hearsay\ngo 1.26\n", "p/p.go": program} {
+		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all, err := findMutants([]string{"p"})
+	if err != nil || len(all) != len(want) {
+		t.Fatalf("%d mutants, want %d: %v", len(all), len(want), err)
+	}
+	overlay, err := writeOverlay(work, all)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &probe{command: []string{filepath.Join(work, "p")}}
+	if _, err := goCommand("build", "-overlay", overlay, "-o", p.command[0], "./p"); err != nil {
+		t.Fatal(err)
+	}
+	if err := p.baseline(); err != nil || len(p.reached) != len(all) {
+		t.Fatalf("the baseline reaches %v: %v", p.reached, err)
+	}
+	if got, _ := exec.Command(p.command[0]).CombinedOutput(); !strings.HasSuffix(string(got), "\n10") {
+		t.Errorf("without a mutant it prints %s", got)
+	}
+	for id, m := range all {
+		result, got, _, err := p.run(strconv.Itoa(id), time.Second)
+		if result == capped {
+			got = "endless"
+		}
+		if want, ok := want[strings.TrimPrefix(m.name, "p/p.go:")]; err != nil || !ok || got != want {
+			t.Errorf("%s, %s: %q, want %q: %v", m.name, m.change, got, want, err)
+		}
+	}
+}
+
+func TestASampleFollowsFromItsSeed(t *testing.T) {
+	var all []*mutant
+	for line := range 100 {
+		all = append(all, &mutant{name: "p/p.go:" + strconv.Itoa(line) + ":1:drop"})
+	}
+	first, _ := draw(all, 1, 10, nil)
+	again, _ := draw(all, 1, 10, []string{"p"})
+	other, _ := draw(all, 2, 10, nil)
+	if len(first) != 10 || !slices.Equal(first, again) || slices.Equal(first, other) {
+		t.Errorf("seed 1 draws %v and %v, and seed 2 %v", first, again, other)
+	}
+	if one, _ := draw(all, 1, 10, []string{"p/p.go:7"}); len(one) != 1 || one[0] != all[7] {
+		t.Errorf("line 7 has %v", one)
+	}
+	if _, err := draw(all, 1, 10, []string{"q"}); err == nil {
+		t.Error("an unknown folder is no error")
+	}
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// A mutant that exceeds a cap counts as caught. The caps are on processor time, so that a busy machine catches nothing.
+const (
+	capFactor   = 4               // times what the probe takes without a mutant
+	capSlack    = 2 * time.Second // is added to that
+	baselineCap = 5 * time.Minute // without a mutant
+	memoryCap   = 2 << 20         // KiB
+	// stuckAfter ends the whole measurement, if a process neither ends nor uses its processor time.
+	stuckAfter = 30 * time.Minute
+)
+
+// probe is one test or one schedule, in a process of its own.
+type probe struct {
+	name    string
+	folder  string
+	command []string
+
+	// Of the baseline, which is the run without a mutant:
+	cost    time.Duration
+	reached map[int]bool // the mutants that can make a difference to it
+}
+
+type outcome int
+
+const (
+	passed outcome = iota
+	failed
+	capped
+)
+
+// baseline runs the probe without a mutant.
+func (p *probe) baseline() error {
+	result, output, cost, err := p.run("", baselineCap)
+	if err != nil {
+		return err
+	}
+	if result != passed {
+		return fmt.Errorf("%s fails without a mutant, so mend that first:\n%s", p.name, output)
+	}
+	p.cost = cost
+	p.reached = map[int]bool{}
+	for line := range strings.Lines(output) {
+		var id int
+		if _, err := fmt.Sscanf(line, reachedPrefix+"%d", &id); err == nil {
+			p.reached[id] = true
+		}
+	}
+	return nil
+}
+
+// try runs the probe with a mutant.
+func (p *probe) try(id int) (outcome, error) {
+	result, _, _, err := p.run(strconv.Itoa(id), capFactor*p.cost+capSlack)
+	return result, err
+}
+
+func (p *probe) run(mutant string, limit time.Duration) (result outcome, output string, cost time.Duration, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), stuckAfter)
+	defer cancel()
+	script := fmt.Sprintf(`ulimit -c 0 && ulimit -t %.0f && ulimit -d %d && exec "$@"`, limit.Seconds(), memoryCap)
+	command := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh"}, p.command...)...)
+	command.Dir = p.folder
+	command.Env = append(os.Environ(), "MUTANT="+mutant, "GOMAXPROCS=1", "GOGC=400", "GOMEMLIMIT=1GiB", "HEARSAY_NIGHTLY=",
+		"RAPID_SEED=1", "RAPID_SHRINKTIME=0s", "RAPID_NOFAILFILE=true")
+	var printed head
+	command.Stdout = &printed
+	command.Stderr = &printed
+	err = command.Run()
+
+	var exit *exec.ExitError
+	switch {
+	case ctx.Err() != nil:
+		return 0, "", 0, fmt.Errorf("%s has not ended within %v: give it a timeout of its own", p.name, stuckAfter)
+	case err == nil:
+		result = passed
+	case !errors.As(err, &exit):
+		return 0, "", 0, fmt.Errorf("run %s: %w", p.name, err)
+	case killed(exit) || outOfMemory(string(printed)):
+		result = capped
+	default:
+		result = failed
+	}
+	return result, string(printed), command.ProcessState.UserTime() + command.ProcessState.SystemTime(), nil
+}
+
+func killed(exit *exec.ExitError) bool {
+	status, ok := exit.Sys().(syscall.WaitStatus)
+	return ok && status.Signaled()
+}
+
+func outOfMemory(output string) bool {
+	return strings.Contains(output, "out of memory") || strings.Contains(output, "cannot allocate memory")
+}
+
+// head keeps the first maxOutput bytes that are written to it.
+type head []byte
+
+const maxOutput = 1 << 20
+
+func (h *head) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), maxOutput-len(*h))]...)
+	return len(p), nil
+}

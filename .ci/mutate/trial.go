@@ -1,0 +1,165 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// The search is short. Its schedules are those of the first searchSeeds seeds and the regression schedules, in a fixed random
+// order. A mutant gets the first maxSchedules to which it can make a difference, which take about three seconds.
+const (
+	searchSeeds  = 300
+	maxSchedules = 100
+	regressions  = "lab/sim/check/testdata/found/*.txt"
+	runner       = "./.ci/mutate/schedule"
+)
+
+// trial runs a sample.
+type trial struct {
+	work     string // a folder for what is compiled
+	overlay  string
+	sample   []*mutant
+	verdicts []verdict // by a mutant's number
+}
+
+func newTrial(work string, sample []*mutant) (*trial, error) {
+	overlay, err := writeOverlay(work, sample)
+	return &trial{work: work, overlay: overlay, sample: sample, verdicts: make([]verdict, len(sample))}, err
+}
+
+func (t *trial) run() ([]verdict, error) {
+	for _, folder := range measured {
+		ids := t.survivors(func(f string) bool { return f == folder })
+		if len(ids) == 0 {
+			continue
+		}
+		log.Printf("%d against the tests of %s", len(ids), folder)
+		tests, err := t.tests(folder)
+		if err != nil {
+			return nil, err
+		}
+		if err := t.judge(ids, tests, len(tests), caughtByTest); err != nil {
+			return nil, err
+		}
+	}
+
+	imports, err := goCommand("list", "-deps", runner)
+	if err != nil {
+		return nil, err
+	}
+	ids := t.survivors(func(folder string) bool { return slices.Contains(strings.Fields(string(imports)), module+folder) })
+	if len(ids) == 0 {
+		return t.verdicts, nil
+	}
+	log.Printf("%d against the fault search", len(ids))
+	schedules, err := t.schedules()
+	if err != nil {
+		return nil, err
+	}
+	return t.verdicts, t.judge(ids, schedules, maxSchedules, caughtBySearch)
+}
+
+// survivors returns the numbers of the mutants in some folders that are not caught yet.
+func (t *trial) survivors(wanted func(folder string) bool) (ids []int) {
+	for id, m := range t.sample {
+		if wanted(m.source.folder()) && !t.verdicts[id].caught() {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// judge runs each mutant against the first probes that reach it, up to limit, until one fails.
+func (t *trial) judge(ids []int, probes []*probe, limit int, onFailure verdict) error {
+	return each(ids, func(id int) error {
+		reaching := slices.DeleteFunc(slices.Clone(probes), func(p *probe) bool { return !p.reached[id] })
+		for _, p := range reaching[:min(limit, len(reaching))] {
+			result, err := p.try(id)
+			if err != nil {
+				return fmt.Errorf("%s: %w", t.sample[id].name, err)
+			}
+			t.verdicts[id] = map[outcome]verdict{passed: survived, failed: onFailure, capped: caughtByCap}[result]
+			if result != passed {
+				break
+			}
+		}
+		return nil
+	})
+}
+
+// tests returns a package's tests with their baselines, the quickest first.
+func (t *trial) tests(folder string) ([]*probe, error) {
+	if files, _ := filepath.Glob(folder + "/*_test.go"); len(files) == 0 {
+		return nil, nil
+	}
+	binary := filepath.Join(t.work, path.Base(folder)+".test")
+	if _, err := goCommand("test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", t.overlay, "-o", binary, "./"+folder); err != nil {
+		return nil, err
+	}
+	names, err := exec.Command(binary, "-test.list", "^(Test|Fuzz|Example)").Output()
+	if err != nil {
+		return nil, fmt.Errorf("list the tests of %s: %w", folder, err)
+	}
+	var tests []*probe
+	for _, name := range strings.Fields(string(names)) {
+		command := []string{binary, "-test.short", "-test.failfast", "-test.run", "^" + name + "$"}
+		tests = append(tests, &probe{name: name + " in " + folder, folder: folder, command: command})
+	}
+	if err := each(tests, (*probe).baseline); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(tests, func(a, b *probe) int { return cmp.Compare(a.cost, b.cost) })
+	return tests, nil
+}
+
+// schedules returns those of the search, with their baselines.
+func (t *trial) schedules() ([]*probe, error) {
+	binary := filepath.Join(t.work, "schedule")
+	if _, err := goCommand("build", "-ldflags=-s -w", "-overlay", t.overlay, "-o", binary, runner); err != nil {
+		return nil, err
+	}
+	names, _ := filepath.Glob(regressions)
+	if len(names) == 0 {
+		return nil, fmt.Errorf("no file matches %s: say in .ci/mutate where the regression schedules are", regressions)
+	}
+	for seed := 1; seed <= searchSeeds; seed++ {
+		names = append(names, strconv.Itoa(seed))
+	}
+	var schedules []*probe
+	for _, i := range rand.New(rand.NewPCG(1, 1)).Perm(len(names)) {
+		schedules = append(schedules, &probe{name: "schedule " + names[i], command: []string{binary, names[i]}})
+	}
+	return schedules, each(schedules, (*probe).baseline)
+}
+
+// each calls do for the items, on all processors. After an error it starts no further call.
+func each[T any](items []T, do func(T) error) error {
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
+	failures := make(chan error, len(items))
+	for _, item := range items {
+		slots <- struct{}{}
+		if len(failures) > 0 {
+			break
+		}
+		wg.Go(func() {
+			if err := do(item); err != nil {
+				failures <- err
+			}
+			<-slots
+		})
+	}
+	wg.Wait()
+	close(failures)
+	return <-failures
+}
