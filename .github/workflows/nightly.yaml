@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, install, tests]   # all those of .ci/run
+        group: [checks, simulations, race, browser, install, mutants, tests]   # all those of .ci/run
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
