@@ -26,13 +26,11 @@ func (r *Reader) Unexpired(now time.Time) []journal.Message {
 		r.untold.takeFrom(&rest[0])
 		r.given++
 	}
-	if len(rest) > 0 {
-		r.untold.giveTo(&rest[0])
-	}
 	for i := range rest {
 		if expired(&rest[i]) {
 			return rest[:i]
 		}
+		r.untold.giveTo(&rest[i])
 	}
 	return rest
 }
