@@ -4,8 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"hash/maphash"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 
 	"hearsay/internal/segment"
 	"hearsay/peer/wire"
@@ -90,4 +96,44 @@ func TestTheNewestKeysAreRestoredInAnyOrder(t *testing.T) {
 	if retry, _ := k.Retry("reused", 0, nil); retry.ID.Seq != last {
 		t.Errorf("a key that was used twice names message %d, want %d", retry.ID.Seq, last)
 	}
+}
+
+func TestImportsHaveALimitOfTheirOwn(t *testing.T) {
+	k := NewKeys(maphash.MakeSeed())
+	k.Remember("sender", 0, ID{}, wire.Context{})
+	for i := range MaxBulkKeys + 2 {
+		k.Remember(bulkPrefix+strconv.Itoa(i), 0, ID{}, wire.Context{})
+	}
+	for key, want := range map[string]bool{"sender": true, "1": false, "2": true} {
+		if _, known := k.Retry(key, 0, nil); known != want {
+			t.Errorf("that key %s is known is %v", key, known)
+		}
+	}
+	if k.forgotten != 2 {
+		t.Errorf("%d keys count as forgotten", k.forgotten)
+	}
+}
+
+func TestEachRestoredKeyHasItsNewestMessageAndItsPlaceByAge(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		keys := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b", "c", "d", bulkPrefix + "a", bulkPrefix + "e"}), 1, 12).Draw(t, "keys")
+		k := NewKeys(maphash.MakeSeed())
+		newest := map[string]int{}
+		for _, i := range rapid.SliceOf(rapid.IntRange(0, len(keys)-1)).Draw(t, "records") {
+			k.Restore(&segment.Record{Origin: testOrigin, Seq: uint64(i + 1), Key: keys[i], Published: time.Unix(int64(i), 0)})
+			key := strings.TrimPrefix(keys[i], bulkPrefix)
+			newest[key] = max(newest[key], i)
+		}
+		want := map[bool][]string{}
+		for _, i := range slices.Sorted(maps.Values(newest)) {
+			key, bulk := strings.CutPrefix(keys[i], bulkPrefix)
+			want[bulk] = append(want[bulk], key)
+			if retry, _ := k.Retry(key, 0, nil); retry.ID.Seq != uint64(i+1) {
+				t.Fatalf("key %s has message %d, want %d", key, retry.ID.Seq, i+1)
+			}
+		}
+		if !slices.Equal(k.order, want[false]) || !slices.Equal(k.bulk, want[true]) {
+			t.Fatalf("the keys would be forgotten in the orders %v and %v, want %v", k.order, k.bulk, want)
+		}
+	})
 }
