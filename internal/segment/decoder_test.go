@@ -1,0 +1,61 @@
+package segment
+
+import (
+	"io/fs"
+	"slices"
+	"testing"
+
+	"hearsay/peer/wire"
+)
+
+func TestARecordThatNoPeerWouldWriteIsDamage(t *testing.T) {
+	changed := func(change func(*Record)) []byte {
+		r := savedMessage(1, savedDay)
+		r.Key = "key"
+		r.Context = wire.MessageContext(savedOrigin, 1, wire.Context{})
+		change(r)
+		return AppendRecord(nil, r)
+	}
+	good := [][]byte{
+		changed(func(r *Record) { r.Seq = wire.MaxSeq }),
+		changed(func(r *Record) { r.Body = make([]byte, wire.MaxBody) }),
+	}
+	bad := [][]byte{
+		changed(func(r *Record) { r.Seq = 0 }),
+		changed(func(r *Record) { r.Seq = wire.MaxSeq + 1 }),
+		changed(func(r *Record) { r.Name = "" }),
+		changed(func(r *Record) { r.Body = make([]byte, wire.MaxBody+1) }),
+	}
+	withFields := func(fields []byte) []byte {
+		return endRecord(append(beginRecord(nil, kindMessage, savedDay), fields...), 0, nil)
+	}
+	fields := encoded(changed(func(*Record) {})).fields()
+	for size := range fields {
+		bad = append(bad, withFields(fields[:size]))
+	}
+	good = append(good, withFields(slices.Concat(fields, []byte("of a later release"))))
+
+	for i, record := range slices.Concat(good, bad) {
+		disk := newFakeDisk()
+		r := startSaver(t, disk, savedDay)
+		r.Add(record)
+		r.commit(2, 2)
+		found := startSaver(t, disk, savedDay).Found().Segments[0]
+		if isGood := i < len(good); isGood && found.Messages != 2 || !isGood && (found.Messages != 1 || found.Damaged != int64(len(record))) {
+			t.Errorf("record %d: it finds %d messages and %d bytes of damage", i, found.Messages, found.Damaged)
+		}
+	}
+}
+
+func TestAFolderThatThisUserMayNotReadIsRefusedAndOtherErrorsAreDamage(t *testing.T) {
+	disk, file := savedSegment(t, 100)
+	disk.files["00000002-0123456789abcdef.v0.seg"] = file
+	disk.files[disk.names()[0]+".bak"] = file
+	for failure, refused := range map[error]bool{fs.ErrPermission: true, errDisk: false, fs.ErrNotExist: false} {
+		contents, err := ReadFolder(unreadableDisk{disk, failure}, nil)
+		damaged, _ := contents.Damage()
+		if refused && err != failure || !refused && (err != nil || damaged != int64(len(file.data)) || contents.Segments[0].Err != failure) {
+			t.Errorf("%v: it finds %d bytes of damage, and says %v", failure, damaged, err)
+		}
+	}
+}
