@@ -17,6 +17,7 @@ var testStart = time.Unix(1e9, 0)
 type peer struct {
 	Evidence
 	publishers []Publisher
+	evicted    []uint64 // the publishers whose last message has left the log
 }
 
 func newPeer(id uint64) *peer {
@@ -34,7 +35,7 @@ func (p *peer) Publisher(id uint64) (Publisher, bool) {
 
 func (p *peer) Publishers(yield func(Publisher) bool) { slices.Values(p.publishers)(yield) }
 
-func (p *peer) HoldsLast(Publisher) bool { return true }
+func (p *peer) HoldsLast(of Publisher) bool { return !slices.Contains(p.evicted, of.ID) }
 
 func (p *peer) wall() time.Time { return testStart.Add(p.now) }
 
