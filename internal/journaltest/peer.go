@@ -3,6 +3,8 @@
 package journaltest
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"math/rand/v2"
 	"time"
@@ -30,6 +32,8 @@ type Config struct {
 	Block  int // bytes of a block of the files; if it is not 0, saved messages leave memory
 	Tail   int // bytes of them that stay there
 	Memory int // the limit of bytes in memory; 0 is ample
+	Bytes  int // that of the files, with a Block; 0 is ample
+	Room   int // for how many publishers a restart has room; 0 is ample
 }
 
 // Peer is a log with a data folder.
@@ -67,7 +71,7 @@ func (p *Peer) Restart(now time.Time) journal.Restored {
 	if err := p.openSaver(&saved); err != nil {
 		panic(err)
 	}
-	restored := p.Restore(&saved, journal.Table{Room: wire.MaxNumber, Meet: p.meet, Clock: frameTime})
+	restored := p.Restore(&saved, journal.Table{Room: cmp.Or(p.cfg.Room, wire.MaxNumber), Meet: p.meet, Clock: frameTime})
 	p.unsaved = p.Unsaved()
 	return restored
 }
@@ -78,8 +82,8 @@ func (p *Peer) openSaver(saved *journal.Saved) (err error) {
 		p.saver, err = segment.OpenSaver(p.files, segment.SaverConfig{Retain: Retain, RetainBytes: ample}, p.started, rng, saved.Add)
 		return err
 	}
-	saved.InFiles(p.cfg.Tail, func() *segment.Catalog { return segment.CatalogOf(p.saver) })
-	cfg := segment.LogConfig{Retain: Retain, Bytes: ample, Indexes: p.indexes, BlockBytes: p.cfg.Block}
+	saved.InFiles(p.cfg.Tail, p.Catalog)
+	cfg := segment.LogConfig{Retain: Retain, Bytes: int64(cmp.Or(p.cfg.Bytes, ample)), Indexes: p.indexes, BlockBytes: p.cfg.Block}
 	p.saver, err = segment.OpenLog(p.files, cfg, p.started, rng, saved.Add)
 	return err
 }
@@ -168,8 +172,20 @@ func (p *Peer) Write() bool {
 // Save is Write, after which the log learns what the files have.
 func (p *Peer) Save() bool {
 	saved := p.Write()
-	p.Stored(segment.CatalogOf(p.saver))
+	p.Stored(p.Catalog())
 	return saved
+}
+
+// Catalog is what the saver says that the files have.
+func (p *Peer) Catalog() *segment.Catalog { return segment.CatalogOf(p.saver) }
+
+// Damage flips a bit in the record of a text.
+func (p *Peer) Damage(text string) {
+	for _, data := range p.files.files {
+		if at := bytes.Index(data, []byte(text)); at >= 0 {
+			data[at] ^= 1
+		}
+	}
 }
 
 // Run reads the files for a fetch, and hands it back to the log.

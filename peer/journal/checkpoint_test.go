@@ -1,0 +1,174 @@
+package journal
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/peer/internal/position"
+	"hearsay/peer/wire"
+)
+
+// times are those of a position, as ages at its peer.
+func (c *cursor) times() string {
+	p := &c.position
+	ago := func(t time.Time) time.Duration { return c.at.wall().Sub(t) }
+	text := fmt.Sprint("made ", ago(p.Made), ", since ", ago(p.since), ", start ", ago(p.start), ", complete ", ago(p.complete))
+	for _, m := range p.marks {
+		if !m.Published.Equal(position.Forever) {
+			text += fmt.Sprint(", mark ", ago(m.Published))
+		}
+	}
+	return text
+}
+
+func (c *cursor) wantTimes(why, want string) {
+	c.at.t.Helper()
+	if c.save(); c.times() != want {
+		c.at.t.Errorf("%s: the position has %s, want %s", why, c.times(), want)
+	}
+}
+
+func TestThePositionsTimesFollowItsReaderFromClockToClock(t *testing.T) {
+	p := firstPeer(t)
+	p.Learn(wire.Note{Kind: wire.NoteDisk}, p.wall())
+	c := p.tail()
+	p.send(anna, wire.Head{}, "first")
+	p.wait(time.Second)
+	p.send(anna, wire.Head{}, "second")
+	p.wait(time.Second)
+	c.read(1)
+	c.wantTimes("more is to come", "made 0s, since 1m2s, start 2s, complete 2s, mark 2s")
+	c.want("second")
+	c.wantTimes("it has read all", "made 0s, since 1m2s, start 2s, complete 0s, mark 1s")
+	p.wait(time.Second)
+	c.position.Stamp(p.wall())
+	text := c.position.String()
+
+	wrong := p.another(time.Hour)
+	c = wrong.resume(text)
+	c.wantTimes("it is not placed yet", "made 1h0m0s, since 1h1m3s, start 1h0m3s, complete 1h0m1s, mark 1h0m0s")
+	wrong.learnFrom(p)
+	c.read(0)
+	c.wantTimes("it is placed by its clock", "made 0s, since 1m3s, start 3s, complete 1s, mark 0s")
+
+	clock := p.evidence.OldestClock()
+	wrong.Learn(wire.Note{Kind: wire.NoteClock, Subject: clock.ID, Age: p.Log.now() + 10*time.Second}, wrong.wall())
+	wrong.send(ben, wire.Head{}, "after the jump")
+	c.want("after the jump")
+	if got := c.times(); got != "made 0s, since 1m13s, start 13s, complete 0s, mark 0s, mark 0s" || wrong.wall().Sub(c.position.zero) != 73*time.Second {
+		t.Errorf("after a jump it has %s, and its clock began at %v", got, c.position.zero)
+	}
+
+	c.position.crowded = true
+	stranger := p.another(-time.Minute)
+	stranger.Join(run("e", 1))
+	stranger.wait(evidenceFor)
+	c = stranger.resume(c.save())
+	stranger.wait(newsFor)
+	c.read(0)
+	c.wantTimes("it cannot be placed", "made 0s, since 10m0.2s, start 10m0.2s, complete 200ms, mark 200ms, mark 200ms")
+	if c.position.crowded || c.position.clock != Publisher(run("e", 1)) {
+		t.Errorf("it is still crowded, or has the clock %x", c.position.clock)
+	}
+}
+
+// A program may ask for a position long after its reader began, while messages and their losses wait in its queue.
+func TestALatePositionLiesBeforeWhatItsOwnerHasYetToSee(t *testing.T) {
+	for seen, want := range []string{"GAP, MISSED 2, b, c, e", "MISSED 1, c, e", "MISSED 1, e", "MISSED 1, e"} {
+		p := firstPeer(t)
+		p.send(anna, wire.Head{}, "before")
+		p.send(self, wire.Head{}, "own")
+		r := p.Tail(false)
+		r.FlagGap()
+		p.send(anna, wire.Head{}, "evicted")
+		p.Expire(p.Log.now() + 1)
+		p.send(anna, wire.Head{}, "b")
+		p.send(ben, wire.Head{}, "c")
+		list := p.Read(&r, nil, math.MaxInt)
+		p.Learn(wire.Note{Kind: wire.NoteGone, Subject: Publisher(ben), Count: 2}, p.wall())
+		p.Read(&r, nil, 0)
+		position := p.Position(&r, list[min(seen, 2):]...)
+		if seen == 3 {
+			position.Apply(r.Checkpoint())
+		}
+		position.Stamp(p.wall())
+		p.send(self, wire.Head{}, "own")
+		p.send(anna, wire.Head{}, "e")
+		got := p.resume(position.String()).read(math.MaxInt)
+		if got != want {
+			t.Errorf("after %d messages it leads to %q, want %q", seen, got, want)
+		}
+	}
+}
+
+func TestAPositionPassesWhatItsFiltersHaveSkipped(t *testing.T) {
+	for _, trackedFirst := range []bool{true, false} {
+		p := firstPeer(t)
+		c := &cursor{at: p, reader: p.Tail(true)}
+		c.narrow(false, "mine")
+		if trackedFirst {
+			c.position = p.Position(&c.reader)
+		}
+		p.send(anna, wire.Head{Topic: "mine"}, "mine")
+		p.send(anna, wire.Head{Topic: "other"}, "other")
+		p.wait(time.Second)
+		p.send(ben, wire.Head{}, "plain")
+		list := p.Read(&c.reader, nil, math.MaxInt)
+		if !trackedFirst {
+			if c.reader.Checkpoint() != nil {
+				t.Error("a reader without a position makes checkpoints")
+			}
+			c.position = p.Position(&c.reader, list...)
+		}
+		c.position.Advance(&list[0])
+		p.resume(c.save()).want("")
+		if !c.position.newest.Equal(p.wall()) || c.reader.Checkpoint() != c.reader.Checkpoint() {
+			t.Errorf("its newest message is of %v, or an idle reader makes new checkpoints", c.position.newest)
+		}
+	}
+}
+
+func TestAReaderThatOnlySkipsRemembersTheLastMessageOfEachPublisherInBoundedMemory(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail().narrow(false, "mine")
+	p.send(ben, wire.Head{}, "quiet")
+	for range 5 * position.MaxMarks {
+		p.send(anna, wire.Head{}, "busy")
+		c.want("")
+		if c.reader.Checkpoint(); len(c.reader.passed) > 2*position.MaxMarks {
+			t.Fatalf("it holds %d marks", len(c.reader.passed))
+		}
+	}
+	p.resume(c.save()).want("")
+
+	for i := range 5 * uint64(position.MaxMarks) {
+		c.reader.pass(i, 1, 0)
+	}
+	last := c.reader.passed[len(c.reader.passed)-position.MaxMarks:]
+	if len(c.reader.passed) > 2*position.MaxMarks || !slices.ContainsFunc(last, func(m position.Mark) bool { return m.Publisher == 4*position.MaxMarks }) {
+		t.Errorf("of many publishers it holds %d marks", len(c.reader.passed))
+	}
+}
+
+func TestAFullPositionDropsTheQuietestPublisherAndSaysSo(t *testing.T) {
+	p := firstPeer(t)
+	p.ShrinkLimits(2)
+	c := p.tail()
+	for _, id := range []wire.Origin{anna, ben, anna, self} {
+		if c.position.crowded {
+			t.Error("it is crowded too early")
+		}
+		p.wait(10 * time.Second)
+		p.send(id, wire.Head{}, "text")
+		c.want("text")
+	}
+	late := &cursor{at: p, reader: c.reader, position: p.Position(&c.reader)}
+	for _, c := range []*cursor{c, late} {
+		if got := &c.position; !got.crowded || got.Has(ben) || !got.Has(anna) || !got.Has(self) || p.wall().Sub(got.since) != 18*time.Second {
+			t.Errorf("the position has %s", c.times())
+		}
+	}
+}

@@ -1,0 +1,511 @@
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/wire"
+)
+
+var anna, ben, self, flash = run("a", 1), run("b", 1), run("c", 1), run("d", 1)
+
+func sealed(id wire.Origin, seq uint64, head wire.Head, text string) []byte {
+	if head.Topic == "" {
+		return []byte(text)
+	}
+	body := append(wire.AppendHead(nil, &head), text...)
+	wire.NewSealer(id).Seal(body, seq)
+	return body
+}
+
+// send appends the next message of a publisher, and returns its ID. Those of self are the peer's own, and those of flash transient.
+func (p *peer) send(id wire.Origin, head wire.Head, text string) string {
+	g := &p.Log
+	if id == flash {
+		if p.lane == nil {
+			p.Attach(new(New(p.started, 1<<20, testRetain)))
+		}
+		g = p.lane
+	}
+	p.Advance(p.wall())
+	o := g.OriginOf(Publisher(id))
+	if o == nil {
+		o = &Origin{ID: id, Name: string(id[:1]), Own: id == self, Published: loss.LongAgo, RumorAt: loss.LongAgo}
+		g.Meet(o)
+	}
+	e := Entry{Published: p.Log.now(), Before: o.Published, Hops: 2}
+	if o.Own {
+		e.Flags = Own
+	}
+	m := wire.Msg{Hops: 3, Seq: o.Upto + 1, Body: sealed(id, o.Upto+1, head, text), Context: wire.MessageContext(id, o.Upto+1, wire.Context{})}
+	g.Append(o, e, &m, p.Log.now())
+	return wire.MessageID(id, m.Seq)
+}
+
+func (p *peer) set(id wire.Origin, topic string, version uint64, text string) string {
+	return p.send(id, wire.Head{Topic: topic, Version: version}, text)
+}
+
+// copyValue has a publisher repeat the present value of a topic.
+func (p *peer) copyValue(id wire.Origin, topic string) {
+	body := p.table.Get(topic).AppendCopy(nil, p.Log.now())
+	wire.NewSealer(id).Seal(body, 1)
+	size := wire.NewSealer(id).HeadLen(body, 1)
+	head, _ := wire.ParseHead(body[:size])
+	p.send(id, head, string(body[size:]))
+}
+
+func filtersOf(texts ...string) (list []wire.Filter) {
+	for _, text := range texts {
+		f, _ := wire.ParseFilter(text)
+		list = append(list, f)
+	}
+	return list
+}
+
+func textsOf(list []Message) string {
+	var texts []string
+	for i := range list {
+		texts = append(texts, string(list[i].Text))
+	}
+	return strings.Join(texts, ", ")
+}
+
+// valueReader is a reader, and the last value that it got of each topic.
+type valueReader struct {
+	*cursor
+	filter             string
+	current, deletions bool
+	began              map[string]string // the IDs of the values that the table had then
+	last               map[string]Message
+}
+
+// valueModel has the winner of each topic.
+type valueModel struct {
+	*peer
+	winners map[string]Message
+	readers []*valueReader
+	sent    int
+}
+
+func (m *valueModel) set(t *rapid.T) {
+	m.sent++
+	want := Message{
+		Origin:  rapid.SampledFrom([]wire.Origin{anna, ben, self, flash}).Draw(t, "publisher"),
+		Topic:   rapid.SampledFrom([]string{"a/x", "a/y", "b"}).Draw(t, "topic"),
+		version: rapid.Uint64Range(1, uint64(m.sent)).Draw(t, "version"),
+	}
+	if rapid.IntRange(0, 3).Draw(t, "deletes") < 3 {
+		want.Text = fmt.Append(nil, m.sent)
+	}
+	_, want.Seq, _ = wire.ParseMessageID(m.peer.set(want.Origin, want.Topic, want.version, string(want.Text)))
+	winner := m.winners[want.Topic]
+	replacedBy := ""
+	if want.Version() > winner.Version() {
+		m.winners[want.Topic] = want
+	} else {
+		replacedBy = winner.ID()
+	}
+	if got := m.ReplacedBy(&wire.Head{Topic: want.Topic, Version: want.version}, want.Origin, want.Seq); got != replacedBy {
+		t.Fatalf("%s is replaced by %q, want %q", want.ID(), got, replacedBy)
+	}
+}
+
+func (m *valueModel) copy(t *rapid.T) {
+	// The first copy of a transient value is news to the log, and so to its readers.
+	topic := rapid.SampledFrom([]string{"a/x", "a/y", "b"}).Draw(t, "topic")
+	if v := m.table.Get(topic); v != nil && !v.Transient {
+		m.copyValue(ben, topic)
+	}
+}
+
+func (m *valueModel) subscribe(t *rapid.T) {
+	r := &valueReader{cursor: &cursor{at: m.peer, reader: m.Tail(true)}, began: map[string]string{}, last: map[string]Message{}}
+	r.filter = rapid.SampledFrom([]string{"#", "a/+", "b"}).Draw(t, "filter")
+	r.current = rapid.Bool().Draw(t, "current")
+	r.deletions = r.current && rapid.Bool().Draw(t, "deletions")
+	m.Select(&r.reader, filtersOf(r.filter), r.current)
+	if r.deletions {
+		r.reader.SelectDeletions()
+	}
+	if r.deletions && rapid.Bool().Draw(t, "catches up") {
+		r.reader.CatchUp()
+	}
+	r.reader.Transient()
+	m.Read(&r.reader, nil, 0)
+	if r.reader.Opening() != (r.current && len(m.winners) > 0) {
+		t.Fatalf("with %d values it is opening: %t", len(m.winners), r.reader.Opening())
+	}
+	for topic, winner := range m.winners {
+		r.began[topic] = winner.ID()
+	}
+	m.readers = append(m.readers, r)
+}
+
+func (r *valueReader) readSome(t *rapid.T, most int) {
+	list := r.at.Read(&r.reader, nil, most)
+	for _, got := range list {
+		last := r.last[got.Topic]
+		if !got.Kept || got.Copy || got.Version() <= last.Version() || !filtersOf(r.filter)[0].Match(got.Topic) || got.Name != string(got.Origin[:1]) {
+			t.Fatalf("a reader of %s gets %+v after %+v", r.filter, got, last)
+		}
+		if wasThere := r.began[got.Topic] == got.ID(); wasThere && (!r.current || len(got.Text) == 0 && !r.deletions) {
+			t.Fatalf("%+v gets %+v, which was set before it began", r, got)
+		}
+		r.last[got.Topic] = got
+	}
+	if len(list)-most > most || r.reader.AtEnd() && r.reader.Opening() {
+		t.Fatalf("it gets %d of %d messages; at its end: %t, opening: %t", len(list), most, r.reader.AtEnd(), r.reader.Opening())
+	}
+}
+
+func (m *valueModel) read(t *rapid.T) {
+	for _, r := range m.readers {
+		r.readSome(t, rapid.IntRange(0, 3).Draw(t, "most"))
+	}
+}
+
+// checkEnds demands that each reader ends on the winners.
+func (m *valueModel) checkEnds(t *rapid.T) {
+	for _, r := range m.readers {
+		r.readSome(t, math.MaxInt)
+		for topic, winner := range m.winners {
+			last, seen := r.last[topic]
+			deleted := len(winner.Text) == 0
+			due := r.began[topic] != winner.ID() || r.current && (!deleted || r.deletions)
+			if !filtersOf(r.filter)[0].Match(topic) || !due && !seen {
+				continue
+			}
+			if last.ID() != winner.ID() || string(last.Text) != string(winner.Text) || !r.reader.AtEnd() {
+				t.Fatalf("%+v ends on %+v, want %+v", r, last, winner)
+			}
+		}
+	}
+}
+
+func (m *valueModel) checkTable(t *rapid.T) {
+	for _, texts := range [][]string{{"b"}, {"a/x", "b", "a/x"}, {"a/+"}, {"#", "b"}, nil} {
+		filters := filtersOf(texts...)
+		var want []string
+		for topic, winner := range m.winners {
+			if len(winner.Text) > 0 && matches(filters, topic, false) {
+				want = append(want, winner.ID()+string(winner.Text))
+			}
+		}
+		for many, list := range map[bool][]Message{false: m.Values(filters), true: m.ValuesOfMany(filters)} {
+			var got []string
+			for _, v := range list {
+				if v.Current && v.Kept && v.Hops == 2 && v.Context.Valid() {
+					got = append(got, v.ID()+string(v.Text))
+				}
+			}
+			slices.Sort(got)
+			slices.Sort(want)
+			if none := many && texts == nil; !none && !slices.Equal(got, want) || none && len(list) > 0 {
+				t.Fatalf("%v have the values %v, want %v", texts, got, want)
+			}
+		}
+	}
+}
+
+func TestAReaderGetsOnlyRisingValuesAndEndsOnTheWinners(t *testing.T) {
+	test := t
+	rapid.Check(t, func(t *rapid.T) {
+		m := &valueModel{peer: firstPeer(test), winners: map[string]Message{}}
+		t.Repeat(map[string]func(*rapid.T){
+			"set": m.set, "set more": m.set, "copy": m.copy, "subscribe": m.subscribe, "read": m.read, "ends": m.checkEnds,
+			"evict": func(*rapid.T) { m.Expire(m.Log.now() + 1) },
+		})
+		m.checkEnds(t)
+		m.checkTable(t)
+	})
+}
+
+// narrow makes a new reader select topics.
+func (c *cursor) narrow(current bool, filters ...string) *cursor {
+	c.at.Select(&c.reader, filtersOf(filters...), current)
+	return c
+}
+
+func TestAValueWhoseMessageHasLeftTheLogComesFromItsCopyOrTheTableOnce(t *testing.T) {
+	for _, copied := range []bool{false, true} {
+		p := firstPeer(t)
+		c := p.tail()
+		p.set(anna, "read", 1, "read")
+		c.want("read")
+		position := c.save()
+		p.set(anna, "door", 1, "open")
+		p.set(self, "mine", 1, "mine")
+		p.wait(testRetain + time.Minute)
+		history := &cursor{at: p, reader: p.History(false)}
+		raw := p.tail()
+		raw.reader.Raw()
+		if copied {
+			p.copyValue(ben, "read")
+			p.copyValue(ben, "door")
+			p.copyValue(ben, "door")
+		}
+		p.send(anna, wire.Head{}, "next")
+
+		c = p.resume(position)
+		c.want("MISSED 2, next, open, mine")
+		p.resume(c.save()).want("")
+		history.want("next, read, open")
+		list := p.Read(&raw.reader, nil, math.MaxInt)
+		if copied && (textsOf(list) != "read, open, open, next" || !list[0].Copy || list[3].Copy) {
+			t.Errorf("a raw reader gets %+v", list)
+		}
+	}
+}
+
+func TestACopyShowsAValueThatThisPeerNeverHadToThoseWhoExpectIt(t *testing.T) {
+	for age, expected := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
+		p := firstPeer(t)
+		live, history := p.tail(), &cursor{at: p, reader: p.History(true)}
+		head := wire.Head{Topic: "door", Version: 1, Of: wire.Source{Origin: anna, Seq: 7, Name: "anna", Age: age}}
+		p.send(ben, head, "open")
+		p.send(ben, head, "open")
+		p.send(ben, wire.Head{}, "next")
+		live.want(map[bool]string{true: "open, next", false: "next"}[expected])
+		list := p.Read(&history.reader, nil, 1)
+		if len(list) != 1 || list[0].ID() != wire.MessageID(anna, 7) || list[0].Context.Valid() || !list[0].Published.Equal(p.wall().Add(-age)) {
+			t.Fatalf("a reader of history gets %+v", list)
+		}
+		history.position.Advance(&list[0])
+		if history.want("next"); history.position.Has(anna) || !history.position.Has(ben) || p.Traffic() != uint64(len("next")+EntryBytes) {
+			t.Errorf("its position is %+v, and the traffic %d", history.position, p.Traffic())
+		}
+	}
+}
+
+func TestAMessageIsShownUntilItsTimeToLiveEndsAndAValueThenAsADeletion(t *testing.T) {
+	p := firstPeer(t)
+	p.send(anna, wire.Head{}, "first")
+	early, late := p.tail(), p.tail()
+	away := late.save()
+	p.send(anna, wire.Head{Topic: "event", TTL: time.Second}, "event")
+	p.send(anna, wire.Head{Topic: "value", TTL: time.Second, Version: 1}, "value")
+	p.FollowClock(time.Hour)
+	p.wait(time.Second - 1)
+	list := p.Read(&early.reader, nil, math.MaxInt)
+	list = append(list, p.Values(nil)...)
+	for _, m := range list {
+		if m.TimeLeft(p.wall()) != 1 || m.Expired() || m.Published.Sub(p.wall()) != time.Hour-time.Second+1 {
+			t.Errorf("%+v has %v left", m, m.TimeLeft(p.wall()))
+		}
+	}
+	p.wait(1)
+	p.table.Expire(p.Log.now())
+	for name, c := range map[string]*cursor{"one that has the value": early, "one that resumes": p.resume(away)} {
+		got := p.Read(&c.reader, nil, math.MaxInt)
+		if len(list) != 3 || len(got) != 1 || !got[0].Expired() || got[0].TTL != 0 || len(got[0].Text) > 0 || got[0].Version() <= list[1].Version() {
+			t.Errorf("%s gets %+v", name, got)
+		}
+	}
+	if late.want(""); list[0].Version() != "" {
+		t.Errorf("an event has the version %s", list[0].Version())
+	}
+}
+
+func TestAReaderOfOthersGetsItsOwnValueOnlyAsACurrentOne(t *testing.T) {
+	p := firstPeer(t)
+	live, current := &cursor{at: p, reader: p.Tail(false)}, &cursor{at: p, reader: p.Tail(false)}
+	current.narrow(true)
+	p.set(self, "door", 1, "mine")
+	p.send(anna, wire.Head{Topic: "hidden", Version: 1, Hidden: true}, "hidden")
+	p.set(flash, "light", 1, "transient")
+	live.want("")
+	current.want("mine, transient")
+	(&cursor{at: p, reader: p.History(true)}).want("mine")
+	p.tail().narrow(true, "hidden").want("hidden")
+	if got := textsOf(p.Values(nil)); got != "mine, transient" {
+		t.Errorf("the values are %s", got)
+	}
+}
+
+func TestAGatewayGetsTheValuesThatItsReaderAndItsClientLack(t *testing.T) {
+	p := firstPeer(t)
+	p.set(anna, "a/had", 1, "had")
+	p.set(anna, "a/new", 1, "replaced")
+	p.set(anna, "a/new", 2, "new")
+	p.set(anna, "b", 1, "other")
+	c := p.tail().narrow(false, "a/#")
+	p.set(anna, "a/read", 1, "read")
+	p.FollowValues(&c.reader) // too early
+	c.want("read")
+	has := func(s values.Stamp) bool { return s.Seq == 1 }
+	list := p.AppendValues(&c.reader, nil, has)
+	if textsOf(list) != "new" || !list[0].Current || p.AppendValues(&c.reader, nil, has) != nil || !c.reader.Selects("a/b") || c.reader.Selects("b") {
+		t.Errorf("it gets %+v", list)
+	}
+	round := func(topic, text string) { // brings a value from long before the reader
+		p.offerUnkept(&values.Arrival{Origin: ben, Seq: 1, Published: -time.Hour}, sealed(ben, 1, wire.Head{Topic: topic, Version: 1}, text))
+	}
+	round("a/old", "unasked")
+	c.want("")
+	p.FollowValues(&c.reader)
+	round("a/older", "followed")
+	round("a/deleted", "")
+	c.want("followed, ")
+
+	m := Message{Text: []byte("old"), Missed: 2, Gap: true, early: true, checkpoint: new(Checkpoint)}
+	before := m
+	if m.Substitute(Message{Text: []byte("new")}); string(m.Text) != "new" || m.Missed != 2 || !m.Gap || !m.early || m.checkpoint != before.checkpoint {
+		t.Errorf("%+v becomes %+v", before, m)
+	}
+}
+
+func TestAVersionFollowsTheClockAndTheTableSaysWhatItHas(t *testing.T) {
+	p := firstPeer(t)
+	p.FollowClock(time.Hour)
+	if version, err := p.NextVersion(p.wall(), &wire.Head{Topic: "door"}, 1); err != nil || version != uint64(p.wall().Add(time.Hour).UnixMilli()) {
+		t.Errorf("the version is %d: %v", version, err)
+	}
+	if _, err := p.NextVersion(p.wall(), &wire.Head{Topic: "door"}, math.MaxInt32); !errors.Is(err, ErrTooManyValues) || p.Forgotten() != "" {
+		t.Errorf("a value beyond the limit gets %v", err)
+	}
+	p.set(anna, "door", 5, "open")
+	digest, revision := p.Digest()
+	if digest == 0 || revision != 1 || p.DeletionsDigest() != 0 {
+		t.Errorf("a value has the digests %x and %x, at revision %d", digest, p.DeletionsDigest(), revision)
+	}
+	p.set(anna, "door", 6, "")
+	if digest, _ = p.Digest(); digest != 0 || p.DeletionsDigest() == 0 {
+		t.Errorf("a deletion has the digests %x and %x", digest, p.DeletionsDigest())
+	}
+	p.table.RaiseFloor(6)
+	at := func(version uint64) string { return (&Message{Origin: anna, Seq: 9, version: version}).Version() }
+	if got := p.Forgotten(); got <= at(6) || got > at(7) {
+		t.Errorf("what is forgotten ends at %s", got)
+	}
+}
+
+// dueTopics are those of the copies that are due.
+func (p *peer) dueTopics(h Horizon) string {
+	var topics []string
+	due := p.DueValues(h)
+	for body, ok := p.AppendCopy(nil, &due); ok; body, ok = p.AppendCopy(nil, &due) {
+		topics = append(topics, strings.Fields(string(body))[0])
+	}
+	return strings.Join(topics, " ")
+}
+
+func TestAValueIsDueForACopyBeforeTheLogLosesIt(t *testing.T) {
+	p := firstPeer(t)
+	if _, some := p.OldestCarried(); some {
+		t.Error("it carries values before it has any")
+	}
+	p.set(anna, "old", 1, "x")
+	began := p.wall()
+	p.wait(time.Minute)
+	p.set(ben, "new", 1, "x")
+	const ample = math.MaxInt32
+	want := func(why string, h Horizon, topics string) {
+		t.Helper()
+		if got := p.dueTopics(h); got != topics {
+			t.Errorf("%s: %q are due, want %q", why, got, topics)
+		}
+	}
+	want("both are young", Horizon{time.Minute + 1, ample}, "")
+	if oldest, some := p.OldestCarried(); !some || !oldest.Equal(began) {
+		t.Errorf("the oldest was carried at %v", oldest)
+	}
+	want("by age", Horizon{time.Minute, ample}, "@old")
+	p.wait(time.Minute)
+	p.copyValue(anna, "old")
+	want("it was copied", Horizon{time.Minute + 1, ample}, "")
+	p.wait(time.Minute)
+	for range 100 {
+		p.send(anna, wire.Head{Topic: "event"}, strings.Repeat(".", 1000))
+		p.send(flash, wire.Head{Topic: "event"}, strings.Repeat(".", 9000))
+	}
+	if traffic := p.Traffic(); traffic < 100*1064 || traffic > 100*1100 {
+		t.Errorf("the traffic is %d", traffic)
+	}
+	want("little has followed", Horizon{time.Hour, p.Bytes}, "")
+	want("by bytes", Horizon{time.Hour, p.Bytes - p.chunks[0].weight() - p.chunks[1].weight()}, "@new")
+	p.Forget(p.OriginOf(Publisher(anna)))
+	want("its carrier is forgotten", Horizon{time.Hour, ample}, "@old")
+	p.send(self, wire.Head{}, "it takes the slot")
+	want("another has its slot", Horizon{time.Hour, ample}, "@old")
+}
+
+func TestTransientMessagesComeInTurnAndMoveNoPosition(t *testing.T) {
+	p := firstPeer(t)
+	lanes := func(c *cursor) *cursor {
+		c.reader.Transient()
+		c.want("")
+		return c
+	}
+	early, without := lanes(p.tail()), p.tail()
+	p.FollowClock(time.Hour)
+	p.send(flash, wire.Head{Topic: "a"}, "first")
+	late, filtered, raw, bounded := lanes(p.tail()), lanes(p.tail().narrow(false, "b")), p.tail(), p.tail()
+	raw.reader.Raw()
+	p.Until(&bounded.reader, p.wall().Add(time.Hour+time.Second))
+	lanes(raw)
+	lanes(bounded)
+	feed := p.tail()
+	feed.reader.Refilter(filtersOf("a"), nil)
+	lanes(feed).reader.Refilter(filtersOf("hidden"), filtersOf("a"))
+
+	p.send(flash, wire.Head{Topic: "a"}, "second")
+	p.send(flash, wire.Head{Topic: "hidden", Hidden: true}, "hidden")
+	p.wait(2 * time.Second)
+	p.send(flash, wire.Head{Topic: "b"}, "third")
+	p.send(anna, wire.Head{}, "event")
+	p.send(anna, wire.Head{}, "more")
+	if got := early.read(1); got != "event, first" || early.reader.AtEnd() {
+		t.Errorf("with room for one it gets %q", got)
+	}
+	early.want("more, second, third")
+	without.want("event, more")
+	late.want("event, more, second, third")
+	filtered.want("third")
+	raw.want("event, more, second, hidden, third")
+	bounded.want("second")
+	feed.want("hidden")
+	if ends := p.Ends(); early.position.Has(flash) || !maps.Equal(ends, map[wire.Origin]uint64{anna: 2, flash: 4}) {
+		t.Errorf("the position has %v, and the ends are %v", early.position.marks, ends)
+	}
+
+	p.send(flash, wire.Head{}, "lost")
+	p.lane.Expire(p.Log.now() + 1)
+	p.FollowClock(time.Minute)
+	p.send(flash, wire.Head{}, "next")
+	list := p.Read(&early.reader, nil, math.MaxInt)
+	if len(list) != 1 || !list[0].Transient || list[0].TransientMissed != 1 || list[0].Missed != 0 || list[0].Published.Sub(p.wall()) != time.Minute {
+		t.Errorf("after a loss it gets %+v", list)
+	}
+	if early.reader.TransientMissed() != 1 || early.reader.Missed != 0 || without.reader.TransientMissed() != 0 {
+		t.Errorf("it has missed %d transient messages, and %d others", early.reader.TransientMissed(), early.reader.Missed)
+	}
+}
+
+func TestEarlierMessagesAreTheLastOfTheirPublisherThatMatch(t *testing.T) {
+	for _, id := range []wire.Origin{anna, flash} {
+		p := firstPeer(t)
+		p.set(ben, "a/value", 1, "of another")
+		for _, topic := range []string{"a/1", "a/2", "b", "", "a/3"} {
+			p.send(id, wire.Head{Topic: topic}, topic)
+		}
+		p.copyValue(id, "a/value")
+		p.send(id, wire.Head{Topic: "a/4"}, "a/4")
+		for most, want := range map[int]string{0: "", 2: "a/2, a/3", 9: "a/1, a/2, a/3"} {
+			list := p.Earlier(&Message{Origin: id, Seq: 7}, filtersOf("a/#")[0], most)
+			if textsOf(list) != want || most > 0 && (list[0].Transient != (id == flash) || !list[0].Published.Equal(p.wall())) {
+				t.Errorf("at most %d are %+v, want %q", most, list, want)
+			}
+		}
+	}
+}
