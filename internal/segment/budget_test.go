@@ -75,7 +75,7 @@ func TestANewPeerKeepsItsNewestMessages(t *testing.T) {
 }
 
 func TestTheNewestMessagesStayInWhateverOrderTheyCome(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range seeds(10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
 			r := newBudgetRun(t)

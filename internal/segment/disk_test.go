@@ -117,6 +117,14 @@ var (
 	savedDay    = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 )
 
+// seeds is how many of its random runs a slow test makes.
+func seeds(all uint64) uint64 {
+	if testing.Short() {
+		return 2
+	}
+	return all
+}
+
 const savedWeek = 7 * 24 * time.Hour
 
 // saverRun is one run of a peer on a fakeDisk.

@@ -183,7 +183,7 @@ func timeOfMessage(i int) int64 {
 
 func TestPagesHaveEachMessageOnceAndTheRunsOfAMachineInOrder(t *testing.T) {
 	const all = pagedOrigins * pagedEach
-	for seed := range uint64(10) {
+	for seed := range seeds(10) {
 		l := newPagedLog(t, seed)
 		l.release()
 		l.wantInOrder(l.read(Query{}, math.MinInt64), all)
@@ -255,7 +255,7 @@ func TestTheStartRestoresIDsAndTheValuesThatAreNotReleased(t *testing.T) {
 }
 
 func TestNoIndexCostsAMessage(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range seeds(12) {
 		l := newPagedLog(t, seed)
 		l.release()
 		var other []byte
