@@ -21,6 +21,8 @@ type readerState struct {
 	clock uint64
 	zero  time.Time // when that clock began
 
+	outlasted bool // see Position
+
 	move loss.Move // a position from which the reader went on takes it once, and then only its jumps
 
 	toldUntil time.Time // a gap has told the reader of all absent messages from before; zero if none has
@@ -37,6 +39,7 @@ func (r *Reader) Checkpoint() *Checkpoint {
 	}
 	r.passSkipped()
 	state := readerState{clock: r.clock.ID, zero: r.started.Add(r.clock.Zero), move: r.loss.Move(), caughtUp: r.caughtUp}
+	state.outlasted = r.outlasted
 	state.missed, state.gap = r.loss.Pending()
 	if told := r.loss.ToldUntil(); told > loss.LongAgo {
 		state.toldUntil = r.started.Add(told)
@@ -90,6 +93,7 @@ func (g *Log) Position(r *Reader, unread ...Message) Position {
 	g.prepare(r)
 	r.export()
 	p := NewPosition(g.started.Add(max(r.Since, r.loss.ReportFrom-g.retain)), g.retain)
+	p.outlasted = r.outlasted
 	p.clock = r.clock.ID
 	p.zero = g.started.Add(r.clock.Zero)
 	missed, gap := r.loss.Pending()
@@ -233,6 +237,7 @@ func (p *Position) take(c *Checkpoint) {
 	if c.toldUntil.After(p.start) {
 		p.start = c.toldUntil
 	}
+	p.outlasted = c.outlasted
 	p.clock = c.clock
 	p.zero = c.zero
 	if c.newest.After(p.newest) {

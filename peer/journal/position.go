@@ -17,6 +17,8 @@ import (
 type Position struct {
 	Made time.Time // when it was last written, or read from its text
 
+	outlasted bool // a data folder may keep messages for longer than kept says
+
 	kept   time.Duration // how long messages are
 	newest time.Time     // when the newest message was published that was read
 	since  time.Time     // of a publisher without a mark, the reader is owed what was published since then
@@ -164,9 +166,10 @@ func (p *Position) moveSince(since time.Time) bool {
 const markSpareShare = 8
 
 // expire forgets publishers of which nothing was kept any more when the newest message was published, as long as the position is
-// large. Otherwise each short run of a program would make it longer, until it is full.
+// large. Otherwise each short run of a program would make it longer, until it is full. A folder that still has their messages would give
+// them again if it lost the position's clock.
 func (p *Position) expire() {
-	for len(p.marks) > p.maxMarks()/markSpareShare {
+	for !p.outlasted && len(p.marks) > p.maxMarks()/markSpareShare {
 		i := p.oldest()
 		if p.newest.Sub(p.marks[i].Published) <= 2*p.kept {
 			return

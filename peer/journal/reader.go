@@ -48,6 +48,7 @@ type Reader struct {
 	tracked    bool            // a position follows it
 	clock      loss.Clock      // to which that refers,
 	clocked    bool            // once it is set
+	outlasted  bool            // see Position
 	passed     []position.Mark // see Checkpoint
 	changed    bool            // the next message carries a checkpoint
 	behind     bool            // history is still to come that it is owed
@@ -71,10 +72,11 @@ type readUpTo struct {
 
 // Tail returns a Reader of what is delivered from now on.
 func (g *Log) Tail(own bool) Reader {
-	r := g.newReader(own, g.Since, g.now())
+	reportFrom := g.now()
 	if g.Since < 0 { // the history that is still to come counts as delivered
-		r.loss.ReportFrom = g.oldestExpected()
+		reportFrom = g.oldestExpected()
 	}
+	r := g.newReader(own, g.Since, reportFrom)
 	r.at = g.End()
 	r.selection.revision = g.table.Revision()
 	for o := range g.all {

@@ -36,6 +36,8 @@ func (g *Log) prepare(r *Reader) bool {
 	}
 	if r.tracked {
 		g.followClock(r)
+		r.changed = r.changed || r.outlasted != g.evidence.Outlasted()
+		r.outlasted = g.evidence.Outlasted()
 	}
 	return true
 }

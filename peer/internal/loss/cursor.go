@@ -51,13 +51,17 @@ type Cursor struct {
 
 // Tail returns the cursor of a reader that is told of losses from now on.
 func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
-	return Cursor{
+	c := Cursor{
 		Window:     Window{Since: since, ReportFrom: reportFrom, unmarkedFrom: LongAgo},
 		seen:       e.absences.losses.total(),
 		lastGoneAt: LongAgo,
 		cleared:    LongAgo,
 		toldUntil:  LongAgo,
 	}
+	if gone := e.absences.gone; len(gone) > 0 { // an outage comes first
+		c.passOutage(e, gone[0])
+	}
+	return c
 }
 
 // Rewind makes a new cursor that of a reader of history, and tells it of what has gone before it came.

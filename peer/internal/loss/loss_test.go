@@ -243,3 +243,28 @@ func TestEvidenceAtRestIsSavedOnce(t *testing.T) {
 		p.wait(time.Hour)
 	}
 }
+
+// The note reaches the second peer a second late, so there the outage seems to be from after the reader's start.
+func TestAReaderThatBeganAfterAnOutageIsToldOfItAtNoPeer(t *testing.T) {
+	for _, knownAtStart := range []bool{true, false} {
+		first := newPeer(1)
+		first.wait(time.Minute)
+		if knownAtStart {
+			first.hear(gone(outage, 1, outageMargin))
+		}
+		from := first.position()
+		r := first.tail()
+		r.EachReport(r.Mark)
+		first.hear(gone(outage, 1, outageMargin))
+		r.want(t, 0, 0)
+		from.Marks = r.marks
+
+		second := newPeer(1)
+		second.wait(time.Minute + time.Second)
+		second.hear(gone(outage, 1, outageMargin))
+		r = second.resume(from)
+		r.want(t, 0, 0)
+		second.hear(gone(outage, 2, 0))
+		r.want(t, 0, 1)
+	}
+}

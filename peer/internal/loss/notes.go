@@ -161,6 +161,9 @@ func (e *Evidence) learn(log Log, f fact) {
 		e.arrivedLate(lateArrival{published: f.at, arrived: f.second})
 	case wire.NoteDisk:
 		e.learnDisks()
+		if !e.disks.saves || f.count > uint64(e.retain.Milliseconds()) {
+			e.disks.outlasted = true
+		}
 	case wire.NoteDiskless:
 		e.learnDiskless(f.at)
 	}

@@ -9,12 +9,15 @@ import (
 
 // A clock that comes from a disk shows that the disks lead back to a position, but not that they hold everything. Messages may
 // have ended with peers that have no disk, or with damaged records. Then the peer declares an outage: it notes a message of a
-// publisher that does not exist as gone, and so every reader from before is told of a gap, once.
+// publisher that does not exist as gone, and so every reader from before is told of a gap, once. A reader that began after
+// it keeps its number, and is told at no peer.
 
 // disks is what a peer knows of its own data folder and those of the mesh.
 type disks struct {
 	saves  bool // this peer has a data folder
 	inMesh bool // some peer of the mesh has one
+
+	outlasted bool // a folder may keep messages for longer than this peer does
 
 	linked     bool          // this peer has had a neighbor in this run
 	wasLinked  bool          // it had one in its last run
@@ -47,6 +50,9 @@ func (e *Evidence) Saves() bool { return e.disks.saves }
 
 // AmongDisks reports whether some peer of the mesh has a data folder.
 func (e *Evidence) AmongDisks() bool { return e.disks.inMesh }
+
+// Outlasted reports whether a data folder may keep messages for longer than this peer does.
+func (e *Evidence) Outlasted() bool { return e.disks.outlasted }
 
 // WasLinked reports whether this peer had a neighbor before it last stopped.
 func (e *Evidence) WasLinked() bool { return e.disks.wasLinked }

@@ -82,6 +82,9 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 // report tells the reader of the messages after low and up to an absent one, if it expects that one. With a low of 0 it is
 // unknown how many of them it expects.
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
+	if c.passOutage(e, a.absence) {
+		r.Mark(reportKey(outage), a.seq, e.now)
+	}
 	exact := low > 0
 	before := c.reportedOf(a.publisher)
 	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
@@ -96,13 +99,28 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if before.counted {
 		now.low = before.low
 	}
-	_, known := c.reported[a.publisher]
+	c.remember(e, a.publisher, now)
+	r.Mark(reportKey(a.publisher), a.seq, now.at)
+}
+
+func (c *Cursor) remember(e *Evidence, publisher uint64, told reported) {
+	_, known := c.reported[publisher]
 	if c.reported == nil || !known && len(c.reported) == e.limits.reported {
 		c.forgotReports = len(c.reported) > 0
 		c.reported = map[uint64]reported{}
 	}
-	c.reported[a.publisher] = now
-	r.Mark(reportKey(a.publisher), a.seq, now.at)
+	c.reported[publisher] = told
+}
+
+// passOutage takes an outage from shortly before the reader's start for told, and reports whether it does so now. Each hop makes
+// the time of a note later, so the reader's next peer might date the outage after that start. Its number is the same everywhere.
+func (c *Cursor) passOutage(e *Evidence, a absence) bool {
+	justBefore := c.ReportFrom-maxWait < a.published && a.published < c.ReportFrom
+	if a.publisher != outage || !justBefore || a.seq <= c.reportedOf(outage).high {
+		return false
+	}
+	c.remember(e, outage, reported{high: a.seq, at: e.now})
+	return true
 }
 
 // expects reports whether the reader is told of an absent message.
