@@ -2,7 +2,6 @@ package replica_test
 
 import (
 	"maps"
-	"math"
 	"net/netip"
 	"slices"
 	"testing"
@@ -73,17 +72,6 @@ func (h *holder) holds(r replica.Range) bool {
 	return true
 }
 
-// isOpen reports whether either answer is allowed. The files count a late message as kept until it has left memory.
-func (h *holder) isOpen(r replica.Range) bool {
-	o := h.Origin(h.from)
-	for _, e := range h.Back(o) {
-		if e.Flags&journal.Late != 0 && r.First <= e.Seq && e.Seq <= r.Last {
-			return h.InFiles(o, r.First-1, math.MinInt64)
-		}
-	}
-	return false
-}
-
 func (h *holder) anyRange(t *rapid.T) replica.Range {
 	first := rapid.Uint64Range(1, h.from.Last()+1).Draw(t, "first")
 	return replica.Range{Publisher: journal.Publisher(h.from.ID), First: first, Last: first + rapid.Uint64Range(0, 8).Draw(t, "more")}
@@ -93,7 +81,7 @@ func (h *holder) checkKeeps(t *rapid.T) {
 	for first := uint64(1); first <= h.from.Last()+1; first++ {
 		for _, more := range []uint64{0, 1, 5} {
 			r := replica.Range{Publisher: journal.Publisher(h.from.ID), First: first, Last: first + more}
-			if got := replica.Keeps(h.Log, r); got != h.holds(r) && !h.isOpen(r) {
+			if got := replica.Keeps(h.Log, r); got != h.holds(r) {
 				t.Fatalf("the log keeps %d to %d: %t, want %t", r.First, r.Last, got, !got)
 			}
 		}
@@ -132,7 +120,7 @@ func (h *holder) ask(t *rapid.T) {
 		answer.Send()
 	}
 	carry(&asked, &asker)
-	if got := poll.Copies(false); (got == 1) != h.holds(r) && !h.isOpen(r) {
+	if got := poll.Copies(false); (got == 1) != h.holds(r) {
 		t.Fatalf("%d to %d have %d copies, and the neighbor holds them: %t", r.First, r.Last, got, h.holds(r))
 	}
 	if toCome := r.Last > h.Origin(h.from).Upto; asked.Wanted() != toCome {

@@ -92,14 +92,18 @@ func TestUnreadCountsTheFiles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMesh(t, 0)
 		m.scatter(t)
-		m.restart(t) // the count leaves out history that is not saved yet
+		if rapid.Bool().Draw(t, "restart") {
+			m.restart(t)
+		}
 		p := m.anyPublisher(t)
 		for range rapid.IntRange(0, 12).Draw(t, "new messages") {
 			seq := m.publish(t, p, m.now())
 			m.memory.Receive(p, seq)
 			m.files.Receive(p, seq)
 		}
-		m.files.Save()
+		if rapid.Bool().Draw(t, "save") {
+			m.files.Save()
+		}
 		s := subscribe(m.files, query{Start: "history", Raw: true})
 		for range m.memory.Count() {
 			s.read(rapid.IntRange(1, 9).Draw(t, "most"))

@@ -13,6 +13,9 @@ import (
 //   - one at the end of the log, until the cursors have passed it;
 //   - one of history, if a reader waited for its publisher, and the history came into a log that was in use. Readers get history
 //     only when all of it is there, so it takes up to three quarters of the log. What is older than that has no room.
+//
+// A catch-up brings old messages between the new ones. In one chunk they would count as new, and outlast all in between. So the
+// two kinds take turns in chunks of their own.
 
 const (
 	// backfillPause is how long no history must come before the next begins a new backfill.
@@ -21,6 +24,8 @@ const (
 	longestTurn = time.Second
 	// spareShare of the log is never given to the history that readers wait for. A log with less than that is not in use yet.
 	spareShare = 4
+	// delayedAfter is the age from which a message that comes belongs to a catch-up.
+	delayedAfter = time.Second
 	// limitNoRoom is the name under which Limits counts history that was evicted as it came.
 	limitNoRoom = "no-room"
 )
@@ -110,6 +115,18 @@ func (g *Log) awaitSlack() int {
 		return 1
 	}
 	return 0
+}
+
+// endsAtChange ends c if the next message is of the other kind, and reports whether it did. A chunk with less than its share of
+// a full one goes on, so that their number stays bounded.
+func (g *Log) endsAtChange(c *Chunk, delayed bool) bool {
+	full := min(chunkMax, g.Limit/chunkShare)
+	if c.timely != delayed || len(c.buf) < full/chunkShare {
+		return false
+	}
+	c.buf = slices.Clone(c.buf) // the rest of its memory would stay unused, and count toward no limit
+	c.entries = slices.Clone(c.entries)
+	return true
 }
 
 // age is the time by which a chunk is evicted.

@@ -99,3 +99,26 @@ func TestAReaderThatCatchesUpAtADiskGetsRunsInOrder(t *testing.T) {
 	p.resume(saved).want("1, 2, 3, 4")
 	(&cursor{at: p, reader: p.History(true)}).want("1, 2, 3, 4")
 }
+
+// A catch-up comes in slices, with new messages between them.
+func TestACatchUpAmongNewMessagesPushesOutFewNewerOnes(t *testing.T) {
+	p, c := fullPeer(t)
+	live := p.origin(run("a", 1))
+	before := live.Upto
+	first, _ := p.KeptFrom(live, 1)
+	kept := before - first
+	old := p.now.Add(-time.Minute)
+	for range 40 {
+		*p.now = p.now.Add(time.Millisecond)
+		for range 100 {
+			p.receive(run("b", 1), strings.Repeat(".", 400), old)
+			c.read(math.MaxInt)
+		}
+		p.receive(run("a", 1), strings.Repeat("x", 400), *p.now)
+		c.read(math.MaxInt)
+	}
+	first, _ = p.KeptFrom(live, 1)
+	if left := before - min(first, before); left < kept*2/3 || c.reader.Missed > 0 {
+		t.Errorf("%d of %d newer messages are left, and the reader has missed %d", left, kept, c.reader.Missed)
+	}
+}

@@ -70,7 +70,7 @@ type Log struct {
 // Chunk is a part of the log, with frames side by side.
 type Chunk struct {
 	number   uint32  // below middle, it is filled backward with history
-	buf      []byte  // its capacity never changes
+	buf      []byte  // it never outgrows its capacity
 	entries  []Entry // in the order in which they came
 	opened   time.Duration
 	newest   time.Duration // when the newest of its messages was published
@@ -78,6 +78,7 @@ type Chunk struct {
 	appended int           // Log.appended when the chunk was begun, or Log.prependedBytes
 	before   tally         // the messages that were added at its end of the log before it was begun
 	own      int           // how many of its messages were published here
+	timely   bool          // one of its messages was not delayed (evict.go)
 }
 
 // Entry is one message in the log.
@@ -177,12 +178,14 @@ func New(started time.Time, limit int, retain time.Duration) Log {
 // Append keeps the next message of an origin at the end of the log. Of e it takes the times, hops and flags.
 func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	c := g.chunk(g.back)
-	if !g.takes(c, m, now) {
+	delayed := now-e.Published > delayedAfter
+	if !g.takes(c, m, now) || g.endsAtChange(c, delayed) {
 		g.back++
 		c = g.open(g.back, c, m, now)
 		c.before = g.appends
 		g.chunks = append(g.chunks, c)
 	}
+	c.timely = c.timely || !delayed
 	g.appends.all++
 	if e.Flags&Own != 0 {
 		g.appends.own++

@@ -61,6 +61,9 @@ func (o *Origin) add(e *Entry, p Place) {
 		o.holes, o.Changes, o.lostBefore = []Hole{{High: e.Seq - 1, At: e.Before, Awaited: true, next: p}}, 1, o.Lost
 	}
 	o.Upto = max(o.Upto, e.Seq)
+	if e.Flags&Late != 0 {
+		o.lateUpto = max(o.lateUpto, e.Seq)
+	}
 	if e.Published < 0 {
 		o.Early = max(o.Early, e.Seq)
 	} else if e.Before < 0 {

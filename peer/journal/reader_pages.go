@@ -187,6 +187,24 @@ func (g *Log) unreadInFiles(r *Reader) (count uint64) {
 			count += o.Upto - min(max(after, o.left), o.Upto)
 		}
 	}
+	return count + g.unreadHistory(r)
+}
+
+// unreadHistory counts the history in memory that r has yet to read, and that neither the files nor the numbers above them cover.
+func (g *Log) unreadHistory(r *Reader) (count uint64) {
+	for _, c := range g.chunks[:g.find(middle)] {
+		for i := range c.entries {
+			e := &c.entries[i]
+			o := g.Of(e)
+			if o == nil || e.Seq > o.left {
+				continue
+			}
+			after, since := r.need(o)
+			if e.Seq > after && e.Published >= since && !o.stock.Has(e.Seq) {
+				count++
+			}
+		}
+	}
 	return count
 }
 

@@ -209,9 +209,6 @@ func (g *Log) noteLeaving(c *Chunk) (lost bool) {
 			o.leftAt = e.Published
 		}
 		o.left = max(o.left, e.Seq)
-		if e.Flags&Late != 0 {
-			o.lateUpto = max(o.lateUpto, e.Seq)
-		}
 		if !o.stock.Has(e.Seq) {
 			lost = lost || e.Seq == o.Upto
 			g.leaveUnsaved(o, e)
@@ -284,8 +281,8 @@ func (g *Log) Runs(o *Origin) (runs [][2]uint64) {
 		}
 	}
 	for _, r := range o.stock.From(o.lateUpto + 1) {
-		if r.First <= o.left {
-			runs = append(runs, [2]uint64{max(r.First, o.lateUpto+1), min(r.Last, o.left)})
+		if first := max(r.First, o.lateUpto+1); first <= o.left {
+			runs = append(runs, [2]uint64{first, min(r.Last, o.left)})
 		}
 	}
 	slices.SortFunc(runs, func(a, b [2]uint64) int { return cmp.Compare(a[0], b[0]) })
