@@ -15,7 +15,7 @@ import (
 //   - We ask one neighbor at a time, whose link must be 20 ms old. HISTORY names the top of our highest hole of each origin, or
 //     the mark of the SKIP if we have nothing of it. An empty HISTORY then asks for a slice, and another follows each MORE 1.
 //   - The next neighbor is asked when that one says MORE 0, is silent for 1 s, or has had 5 s. One that sent nothing rests
-//     for 200 ms.
+//     for 200 ms. Among disks it does not rest between the holes of a search, unless it has been searched twice without news.
 //   - A neighbor is not asked for what it says that it lacks. None is once our log has evicted the message above the hole.
 //   - The message at the top of a hole may have died with its holders. So a neighbor that lacks it announces the next lower one
 //     that it has. We ask for that one once the origin has been silent for 200 ms, since a living publisher would fill the hole
@@ -73,6 +73,7 @@ type backfillView struct {
 	asked uint64    // the value of below for which it was last asked; 0 if it was asked for something else
 	again uint64    // where the next search begins, when that from below has ended; 0 if none does
 	older uint64    // it may have any message up to this one, whatever its GAP says: we have not searched so far down
+	steps int       // for how many holes it was asked since its last news, or ours
 	wants uint64    // the next message that it has asked us for
 }
 
@@ -155,6 +156,9 @@ func (b *backfill) endTurn() {
 func (b *backfill) onIHave(l *link, o *origin, seq uint64) {
 	v := l.view(o)
 	b.searchFrom(&v.backfill, o, seq)
+	if l != b.from { // it is no answer
+		v.backfill.steps = 0
+	}
 	if v.has == 0 || seq < v.has { // its first mark, or the message below one of its holes
 		v.backfill.older = seq
 	}
@@ -205,6 +209,7 @@ func (b *backfill) onJump(o *origin) {
 		for _, l := range b.links {
 			v := l.view(o)
 			b.searchFrom(&v.backfill, o, v.has)
+			v.backfill.steps = 0
 		}
 	}
 	b.onHole(o)
@@ -253,6 +258,7 @@ func (b *backfill) ask(l *link) bool {
 		return false
 	}
 	var marks []wire.Mark
+	rest := historyRest
 	for _, o := range b.incomplete.list {
 		seq := b.wantedFrom(l, o)
 		if seq == 0 {
@@ -261,6 +267,9 @@ func (b *backfill) ask(l *link) bool {
 		marks = append(marks, b.mark(l, &o.Origin, seq))
 		if v := &l.view(o).backfill; seq <= v.older {
 			v.older = 0 // unless the answer announces another
+		}
+		if b.stepsDown(l, o) {
+			rest = 0
 		}
 	}
 	if len(marks) == 0 || planted.On(planted.NoHistory) {
@@ -275,8 +284,23 @@ func (b *backfill) ask(l *link) bool {
 	b.last = l
 	b.turnEnds = b.now + historyTurn
 	b.due = b.now + historyPatience
-	l.backfill.restsUntil = b.now + historyRest // unless it brings something
+	l.backfill.restsUntil = b.now + rest // unless it brings something
 	return true
+}
+
+// stepsDown counts a step in the search of l, and reports whether the next may follow at once. Damaged disks lack many of the same
+// messages, and each such hole takes a step that brings nothing. After news the present search ends, and then one more is due.
+func (b *backfill) stepsDown(l *link, o *origin) bool {
+	v := &l.view(o).backfill
+	if !b.policy().holesMayFill || v.asked == 0 {
+		return false
+	}
+	holes := 0
+	for range o.Holes {
+		holes++
+	}
+	v.steps++
+	return v.steps <= 2*holes
 }
 
 // wantedFrom returns the newest message of o to ask l for, or 0.
@@ -333,6 +357,7 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	if taken {
 		b.cameAt = b.now
 		o.backfill.progressAt = b.now
+		l.view(o).backfill.steps = 0
 		l.backfill.restsUntil = 0
 		l.backfill.brought = true
 		l.backfill.spent = false

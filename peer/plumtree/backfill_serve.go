@@ -91,6 +91,9 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 	if e.Seq == *wants {
 		b.tellClock(l)
 		b.mark(l, o, e.Seq)
+		if e.Seq > 1 {
+			slice = b.appendEarlier(slice, l, e.Before)
+		}
 		slice = wire.AppendOld(slice, b.clock(e.Before))
 		slice = append(slice, chunk.Frame(e)...)
 		b.stats.Relayed++

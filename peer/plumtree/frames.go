@@ -11,10 +11,14 @@ import (
 // This file writes the frames that more than one machine sends.
 //
 //   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame with a TIME.
+//   - A TIME cannot lie before the beginning of our clock. The note "earlier" comes before a frame that needs such a time.
 //   - If the far side needs messages that we lack, we say FLOOR while backfill may still bring them, and GAP otherwise.
 
 // clockEvery is how often a busy link is told our clock. Between two frames clocks hardly drift.
 const clockEvery = 100 * time.Millisecond
+
+// noteEarlier says that the time of the next GAP, FLOOR, SKIP or OLD is Age before its TIME.
+const noteEarlier wire.NoteKind = "earlier"
 
 // outbound is what we need to write frames to a far side.
 type outbound struct {
@@ -25,6 +29,16 @@ type outbound struct {
 // clock is what our own clock shows at x. It began a retention window before we did, so that it has a time for all that is
 // kept.
 func (s *shared) clock(x instant) time.Duration { return x + s.cfg.Retain + time.Millisecond - 1 }
+
+// appendEarlier prepares a frame for a time at which our clock had not begun. A quiet publisher's last message may be of any age,
+// and a reader that began after it must not be told that it missed it.
+func (s *shared) appendEarlier(b []byte, l *link, x instant) []byte {
+	shown := s.clock(x)
+	if shown >= 0 || !l.far.Answers {
+		return b
+	}
+	return wire.AppendNote(b, wire.Note{Kind: noteEarlier, Age: -shown})
+}
 
 // tellClock tells the far side our clock, if it was not told lately.
 func (s *shared) tellClock(l *link) {
@@ -83,7 +97,8 @@ func (s *shared) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) 
 	s.tellClock(l)
 	v := &l.views[o.Slot]
 	v.told = max(v.told, seq)
-	s.send(l, write(nil, s.clock(published), s.mark(l, o, seq)))
+	mark := s.mark(l, o, seq)
+	s.send(l, write(s.appendEarlier(nil, l, published), s.clock(published), mark))
 }
 
 // tellLack tells the far side that we lack the messages up to seq. When our holes change, repair tells it again.

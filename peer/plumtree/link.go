@@ -59,6 +59,7 @@ type inbound struct {
 	names     []named // what its numbers for origins stand for
 	clocked   bool    // it has told its clock
 	offset    instant // from its clock to ours
+	earlier   instant // by how much the TIME of its next GAP, FLOOR, SKIP or OLD is too late
 	old       bool    // its next message is history
 	oldBefore instant // when the message before that one was published
 }
@@ -128,6 +129,13 @@ func (in *inbound) expects(f *wire.Frame) bool {
 		return !slices.ContainsFunc(f.Marks, unnamed)
 	}
 	return true
+}
+
+// takeTime converts the TIME of a GAP, FLOOR, SKIP or OLD to our clock.
+func (in *inbound) takeTime(shown time.Duration) instant {
+	at := shown + in.offset - in.earlier
+	in.earlier = 0
+	return at
 }
 
 // name takes an ORIGIN frame.

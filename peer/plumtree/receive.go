@@ -51,7 +51,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		t.push.onPrune(l)
 		t.repair.announce.afterTreeChange()
 	case wire.VerbGap, wire.VerbSkip, wire.VerbFloor:
-		t.onUpTo(l, f.Verb, f.Marks[0], min(f.Time+l.in.offset, t.now))
+		t.onUpTo(l, f.Verb, f.Marks[0], min(l.in.takeTime(f.Time), t.now))
 	case wire.VerbHistory:
 		t.backfill.onHistory(l, len(f.Marks) > 0)
 		for _, m := range f.Marks {
@@ -59,7 +59,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 		}
 	case wire.VerbOld:
 		l.in.old = true
-		l.in.oldBefore = f.Time + l.in.offset
+		l.in.oldBefore = l.in.takeTime(f.Time)
 	case wire.VerbMore:
 		t.backfill.onMore(l, f.Flag)
 	case wire.VerbDone:
@@ -234,6 +234,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	}
 	if a.jumps(o) && !opensHole {
 		t.lose(o, o.Lacks(a.Seq-1, e.Before), a.Seq-1)
+		t.repair.onGivenUp(a.link, o)
 	}
 	e.Flags |= t.count(o, a)
 	t.dateAsCounted(o, a, &e)

@@ -29,7 +29,8 @@ import (
 // graft that neighbor for them until one of these holds:
 //   - It said FLOOR a second ago. We take the later messages, and backfill awaits the missing ones as a hole. A damaged disk has
 //     many, so among disks we do so at once while we await another hole between two messages.
-//   - It said GAP a second ago, or a second neighbor says GAP too. The missing ones are lost.
+//   - It said GAP a second ago, or a second neighbor says GAP too. The missing ones are lost. Among disks that second is
+//     also the wait for its further holes.
 //   - The missing ones have expired, or we have waited ten minutes. They are lost.
 //
 // The second becomes 20 seconds while another neighbor claims to have them. It does so for a GAP if another says FLOOR, too.
@@ -58,6 +59,7 @@ type repairLink struct {
 type repairView struct {
 	lack      shortfall // what it cannot push
 	lackSince instant   // when it began to lack the message after our mark
+	believed  uint64    // its mark, when we last went on after its GAP
 	rumor     uint64    // the highest rumor that it knows
 }
 
@@ -256,6 +258,12 @@ func (r *repair) onMarkMoved(o *origin, a *arrival) {
 	r.settle(o)
 }
 
+// onGivenUp is called when we go on without messages that l lacks.
+func (r *repair) onGivenUp(l *link, o *origin) {
+	v := l.view(o)
+	v.repair.believed = v.has
+}
+
 // onDuplicate is called for a second copy.
 func (r *repair) onDuplicate(o *origin, a *arrival) {
 	r.duplicateAt = r.now
@@ -426,7 +434,8 @@ func (r *repair) givesUp(l *link, o *origin) bool {
 		return waited >= claimPatience
 	}
 	agrees := func(other *view) bool { return other != v && other.repair.lack.gone && other.repair.lack.upto > o.Upto }
-	return waited >= gapPatience || r.anyView(o, agrees)
+	waitedBefore := r.policy().holesMayFill && said.upto <= v.repair.believed
+	return waited >= gapPatience || waitedBefore || r.anyView(o, agrees)
 }
 
 // goesAhead reports whether we take the messages after those that l lacks and still awaits. Otherwise the later ones would die

@@ -58,6 +58,8 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 	switch {
 	case l == nil:
 		return false
+	case note.Kind == noteEarlier:
+		l.in.earlier = note.Age
 	case note.Kind == noteTell:
 		t.word.announce.tellAll(l)
 		t.send(l, wire.AppendNote(nil, t.word.answer()))
