@@ -7,12 +7,12 @@ import (
 
 // When a peer may give up on a message that it should keep, and that another peer still has.
 
-// mayGiveUp reports whether the peer may tell its readers now that a message is gone, because of other peers' limits or of its own
-// disk. Beside neighbors that keep less it must wait for one that has the message. While its disk takes nothing, it must wait for that.
+// mayGiveUp reports whether the peer may tell its readers now that a message is gone, because of other peers' limits or of
+// a disk. Beside neighbors that keep less it must wait for one that has the message. While its disk takes nothing, it must wait for that.
 func (h *Host) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	w := h.w
 	m := w.message(x)
-	if h.drops(m) || h.outwaitedDisk() {
+	if h.drops(m) || h.outwaitedDisk() || h.returnedTooLate(x) {
 		return true
 	}
 	if !w.beyondSome(m) && !w.mayLeaveUnsaved() {

@@ -110,6 +110,7 @@ func (h *Host) restore(keys *outbox.Keys) {
 	}
 	h.reader.Raw()
 	own := h.onDisk()
+	h.noteReturn(own)
 	maps.DeleteFunc(own, func(m sentMessage, _ bool) bool { return h.w.Ledger.Speakers[m.speaker].Host != h })
 	h.judgeRestore(own)
 }

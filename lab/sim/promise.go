@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,6 +38,8 @@ type power struct {
 	apart      time.Duration // for how long in all a peer with a disk was off while another peer ran,
 	apartSince time.Duration // before this time
 	isApart    bool
+
+	returned map[sentMessage]*Life // what a disk has brought back when peers may have been about to give it up
 }
 
 // noteLink is called when a link has come up.
@@ -63,6 +66,34 @@ func (w *World) apart() time.Duration {
 		return w.power.apart + w.Now() - w.power.apartSince
 	}
 	return w.power.apart
+}
+
+// noteReturn notes the messages that a peer has restored, and no other running peer has.
+func (h *Host) noteReturn(restored holdings) {
+	w := h.w
+	if h.run == 1 || w.apart() <= patienceLeast {
+		return
+	}
+	only := maps.Clone(restored)
+	for _, other := range w.hosts {
+		if other != h && other.longRunning() && !other.firewalled {
+			has := other.holds()
+			maps.DeleteFunc(only, func(x sentMessage, _ bool) bool { return has[x] })
+		}
+	}
+	if w.power.returned == nil {
+		w.power.returned = map[sentMessage]*Life{}
+	}
+	for x := range only {
+		w.power.returned[x] = w.Ledger.runs[h.origin]
+	}
+}
+
+// returnedTooLate reports whether the only disk with a message has come back after the wait for it, and is not in the reach of h
+// yet, or only just. Every wait ends at some instant, and a disk may return in that.
+func (h *Host) returnedTooLate(x sentMessage) bool {
+	holder := h.w.power.returned[x]
+	return holder != nil && holder.End < 0 && h.reader.Missed > 0 && !slices.Contains(h.component(settled), holder.Host)
 }
 
 // forgone lists which of the messages that h passes over now are not owed to it when their disk returns: no running peer has
