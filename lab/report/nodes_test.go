@@ -1,11 +1,21 @@
 package report
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/scenario"
 )
+
+func TestNodesAndValuesKeepTheNamesOfTheirRun(t *testing.T) {
+	old := nodeWords{&fleet.NodeReport{}}
+	now := nodeWords{&fleet.NodeReport{Names: []string{"n0"}}}
+	if got := fmt.Sprintf("%s %d, %s %d", old.Name(1), old.Value(10), now.Name(1), now.Value(10)); got != "n1 7000010, n0 0" {
+		t.Errorf("release 0.5.0 had n1 and 7000010, and now there are n0 and 0: got %s", got)
+	}
+}
 
 func TestNodeVerdictNamesASlowMachine(t *testing.T) {
 	for _, slow := range []bool{true, false} {

@@ -173,6 +173,9 @@ func (r *run) steps(ctx context.Context) error {
 	if r.sc.Peers == 1 {
 		text = "1 peer starts"
 	}
+	if r.nodes != nil {
+		text = strings.Replace(text, "peer", "node", 1)
+	}
 	err := r.shake(ctx, begin, text, func(ctx context.Context) error {
 		return r.fleet.Do(ctx, fleet.New(nil, r.sc.Peers))
 	})

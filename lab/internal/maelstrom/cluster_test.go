@@ -388,6 +388,18 @@ func TestEachMistakeHasItsSentence(t *testing.T) {
 	}
 }
 
+func TestRetriesIntoACutAreNoStorm(t *testing.T) {
+	r := running(t)
+	r.Do(fleet.Of(fleet.Isolate, 2))
+	for range stormBurst + 10 {
+		r.say(1, "n1", gossip)
+	}
+	r.Do(fleet.Of(fleet.Heal))
+	r.say(1, "n1", gossip)
+	r.wantGossip(2, 1)
+	r.wantProblems("")
+}
+
 func TestManyLinesAreNamedAsACauseOfSilence(t *testing.T) {
 	r := running(t)
 	r.Poll()

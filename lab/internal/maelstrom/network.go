@@ -109,6 +109,10 @@ func (c *Cluster) Receive(number int, l *Line) bool {
 // admit reports whether a line is within the node's rate limit.
 func (c *Cluster) admit(n *node, l *Line) bool {
 	n.lines++
+	// Retries into a cut, however fast, reach no node and so feed no storm.
+	if to := c.named(l.dest); to != nil && l.flaw == nil && c.network.faults.Apart(n.Number, to.Number) {
+		return true
+	}
 	n.debt = max(0, n.debt-stormRate*c.clock.wall.Sub(n.debtAt).Seconds())
 	n.debtAt = c.clock.wall
 	// A node may send all values again, one by one, when a neighbor is back.

@@ -1,0 +1,61 @@
+package scenario
+
+import (
+	"fmt"
+	"io/fs"
+	"strings"
+	"testing"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/scenarios"
+)
+
+func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
+	const clients = "clients: {rate: 5/s, for: 1s}"
+	for _, c := range []struct{ head, steps, expect, want string }{
+		{"workload: kafka", clients, "wrong: 0", "one of echo, unique-ids, broadcast and g-counter"},
+		{"workload: echo, topology: line", clients, "wrong: 0", "echo has no topology"},
+		{"workload: echo", "send", "wrong: 0", "send is for broadcast"},
+		{"workload: echo", clients, "lost: 0", "lost is not for the workload echo"},
+		{"workload: echo", clients + ", " + clients, "wrong: 0", "started before"},
+		{"workload: echo", "clients: {rate: 5/s}", "wrong: 0", "for how long"},
+		{"workload: echo", "clients: {rate: 1000/s, for: 1h}", "wrong: 0", "too many operations"},
+		{"workload: echo", clients + ", kill: n2", "wrong: 0", "there is no peer 3"},
+		{"topology: grid", clients, "wrong: 0", "wrong is not for the workload broadcast"},
+		{"topology: grid", "send", "msgs-per-op: {at-most: 1}", "add the step clients"},
+		{"data: false", clients, "lost: 0", "name their workload"},
+		{"data: false", "send, kill: n1", "lost: 0", `"n1" is no peer`},
+	} {
+		source := fmt.Sprintf("{name: A, peers: 2, %s, steps: [%s], expect: [%s]}", c.head, c.steps, c.expect)
+		if _, err := Parse("a", []byte(source)); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", source, err, c.want)
+		}
+	}
+}
+
+func TestChallengesHaveTheLimitsOfFlyIO(t *testing.T) {
+	for name, c := range map[string]struct {
+		perOperation, p50, most float64
+	}{"challenge-3d": {30, 400, 600}, "challenge-3e": {20, 1000, 2000}} {
+		source, err := fs.ReadFile(scenarios.Exercises, "exercises/"+name+".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		sc, err := Parse(name, source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, beyond := range [][3]float64{{0, 0, 0}, {1, 0, 0}, {0, 1, 0}, {0, 0, 1}} {
+			nodes := &fleet.NodeReport{Operations: 1000, Broadcasts: 500, Messages: int(1000*c.perOperation + beyond[0])}
+			nodes.Stable = &fleet.StableLatencies{P50MS: c.p50 + beyond[1], MaxMS: c.most + beyond[2]}
+			passes := true
+			for _, e := range sc.Expect {
+				_, ok := e.judge(&Result{Verdict: Verdict{Nodes: nodes}})
+				passes = passes && ok
+			}
+			if passes != (beyond == [3]float64{}) {
+				t.Errorf("%s: %v beyond the limits, passes is %v", name, beyond, passes)
+			}
+		}
+	}
+}
