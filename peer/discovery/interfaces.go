@@ -4,6 +4,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"hearsay/peer/internal/iface"
 )
 
 // Interface is one on which the group is joined.
@@ -56,7 +58,7 @@ func eligible(ifi net.Interface, names []string) bool {
 		return false
 	}
 	if len(names) > 0 {
-		return slices.Contains(names, ifi.Name)
+		return iface.Named(ifi, names...)
 	}
 	return ifi.Flags&net.FlagMulticast != 0 && ifi.Flags&net.FlagLoopback == 0
 }
@@ -116,7 +118,7 @@ func checkNames(names []string) error {
 		have[i] = ifi.Name
 	}
 	for _, name := range names {
-		if !slices.Contains(have, name) {
+		if !slices.ContainsFunc(all, func(ifi net.Interface) bool { return iface.Named(ifi, name) }) {
 			return &InterfaceError{Name: name, Have: have}
 		}
 	}

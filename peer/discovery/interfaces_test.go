@@ -27,6 +27,9 @@ func TestEligible(t *testing.T) {
 		{"lo", up | lo, nil, false},
 		{"lo0", up | lo | multi, nil, false}, // macOS
 		{"lo", up | lo, []string{"lo"}, true},
+		{"lo0", up | lo | multi, []string{"lo"}, true},
+		{"lo0", up | lo | multi, []string{"lo0"}, true},
+		{"Loopback Pseudo-Interface 1", up | lo | multi, []string{"lo"}, true}, // Windows
 	} {
 		if got := eligible(net.Interface{Name: test.name, Flags: test.flags}, test.names); got != test.want {
 			t.Errorf("%s (%v), named %v: %v", test.name, test.flags, test.names, got)

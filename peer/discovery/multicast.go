@@ -60,7 +60,7 @@ var (
 type Config struct {
 	// Group is a multicast address and a UDP port. The zero value means DefaultGroup.
 	Group netip.AddrPort
-	// Interfaces are the names of those to use, such as eth0, or lo to stay on this machine. They must
+	// Interfaces are the names of those to use, such as eth0, or lo, on any system, to stay on this machine. They must
 	// exist when Open is called; one that goes is waited for. None means every interface that is up,
 	// has an address of the group's family and can multicast, now or at any time later. Loopback is
 	// used only while none of those has a carrier, or if Source is there.

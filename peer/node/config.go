@@ -11,6 +11,7 @@ import (
 	"hearsay/internal/outbox"
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/iface"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
@@ -227,6 +228,9 @@ func (c *Config) ListenAddr() string {
 // onLoopback reports whether all of these interfaces are loopback's.
 func onLoopback(names []string) bool {
 	for _, name := range names {
+		if name == iface.Loopback {
+			continue
+		}
 		if i, err := net.InterfaceByName(name); err != nil || i.Flags&net.FlagLoopback == 0 {
 			return false
 		}

@@ -11,6 +11,7 @@ import (
 
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/internal/iface"
 	"hearsay/peer/wire"
 )
 
@@ -128,7 +129,7 @@ func hostAddr(names []string) netip.Addr {
 		return best
 	}
 	for _, i := range interfaces {
-		if i.Flags&net.FlagUp == 0 || len(names) > 0 && !slices.Contains(names, i.Name) {
+		if i.Flags&net.FlagUp == 0 || len(names) > 0 && !iface.Named(i, names...) {
 			continue
 		}
 		addrs, err := i.Addrs()
