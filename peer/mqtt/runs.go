@@ -43,5 +43,5 @@ func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
 	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return earlier, err
 	}
-	return earlier, errors.Join(os.Rename(file.Name(), path), disk.SyncFolder(folder))
+	return earlier, errors.Join(disk.Rename(file.Name(), path), disk.SyncFolder(folder))
 }

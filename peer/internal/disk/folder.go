@@ -259,7 +259,7 @@ func (f *Folder) Sync(name string) error {
 func (f *Folder) Mark(former, name string) error {
 	path := filepath.Join(f.path, name)
 	if former != "" {
-		if err := os.Rename(filepath.Join(f.path, former), path); !errors.Is(err, fs.ErrNotExist) {
+		if err := Rename(filepath.Join(f.path, former), path); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -136,7 +136,7 @@ func (f *File) recover() error {
 	}
 	switch length := f.length(); {
 	case length == after:
-		return os.Rename(f.next(), f.path)
+		return disk.Rename(f.next(), f.path)
 	case before < length && length < after:
 		return f.regular.Truncate(before)
 	}
@@ -174,7 +174,7 @@ func (f *File) Print(lines []byte, behind Cursor) error {
 	if err := writeLines(f.out, lines); err != nil {
 		return errors.Join(err, f.recover()) // it leaves no half line
 	}
-	if err := os.Rename(f.next(), f.path); err != nil {
+	if err := disk.Rename(f.next(), f.path); err != nil {
 		return SaveError(err)
 	}
 	f.stored = position

@@ -316,7 +316,7 @@ func replaceFile(path string, data []byte) error {
 	}
 	_, err = temporary.Write(data)
 	if err = errors.Join(err, temporary.Chmod(0o644), temporary.Sync(), temporary.Close()); err == nil {
-		err = os.Rename(temporary.Name(), path)
+		err = disk.Rename(temporary.Name(), path)
 	}
 	if err != nil {
 		_ = os.Remove(temporary.Name()) // the first error is the cause

@@ -1,0 +1,42 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"syscall"
+	"time"
+)
+
+const (
+	// inUseFor is how long a rename waits for another program to close a file. Then it fails. A virus scanner or a backup reads
+	// a small file in far less.
+	inUseFor = 5 * time.Second
+	// inUseRetry is the time between two attempts.
+	inUseRetry = 10 * time.Millisecond
+)
+
+// What Windows answers if the file to be replaced is open, and if the file to be renamed is.
+const (
+	windowsAccessDenied     = syscall.Errno(5)
+	windowsSharingViolation = syscall.Errno(32)
+)
+
+// Rename is os.Rename. Windows refuses that while another program has either file open, so there it is retried for a while.
+func Rename(from, to string) error {
+	return retryInUse(runtime.GOOS, func() error { return os.Rename(from, to) })
+}
+
+func retryInUse(system string, rename func() error) error {
+	for began := time.Now(); ; time.Sleep(inUseRetry) {
+		err := rename()
+		inUse := system == "windows" && (errors.Is(err, windowsAccessDenied) || errors.Is(err, windowsSharingViolation))
+		if !inUse {
+			return err
+		}
+		if time.Since(began) >= inUseFor {
+			return fmt.Errorf("another program has kept the file open for %v, or it is read-only; close that program, or make the file writable: %w", inUseFor, err)
+		}
+	}
+}
