@@ -32,7 +32,7 @@ func Judge(o *Observations) (all []Finding) {
 	} {
 		for _, f := range check.judge() {
 			f.Check = check.name
-			all = append(all, f)
+			all = append(all, v.withPermission(f))
 		}
 	}
 	return all

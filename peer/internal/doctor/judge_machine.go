@@ -79,18 +79,18 @@ func (v *view) ports() (found []Finding) {
 	case p.Holder != "":
 		found = append(found, good("TCP port %d is that of %s, a peer on this machine", p.Held, p.Holder))
 		if !p.Fixed && p.Wanted < p.Held && p.Held < p.Got {
-			found = append(found, Moved(p.Held))
+			found = append(found, v.withHolder(Moved(p.Held)))
 		}
 	case p.Got == p.Wanted:
 		found = append(found, good("TCP port %d is free", p.Got))
 	case p.Unsure != "":
-		found = append(found, warning(PortTaken, "TCP port %d is taken, and the doctor cannot tell which port this peer has or would get: %s", p.Wanted, p.Unsure).withRemedy(
-			"if that is the peer in question, run the doctor with its flags and key while it answers"))
+		found = append(found, v.withHolder(warning(PortTaken, "TCP port %d is taken, and the doctor cannot tell which port this peer has or would get: %s", p.Wanted, p.Unsure).withRemedy(
+			"if that is the peer in question, run the doctor with its flags and key while it answers")))
 	case p.Fixed:
-		found = append(found, problem(PortTaken, "TCP port %d is taken, and no peer was found there", p.Wanted).withRemedy(
-			"stop the program that has it, or choose another port with --listen"))
+		found = append(found, v.withHolder(problem(PortTaken, "TCP port %d is taken, and no peer was found there", p.Wanted).withRemedy(
+			"stop the program that has it, or choose another port with --listen")))
 	default:
-		found = append(found, Moved(p.Got))
+		found = append(found, v.withHolder(Moved(p.Got)))
 	}
 	// A peer of another mesh on this machine is certain to be found only if it is heard.
 	certain := v.Multicast.Echo && !v.Partial && p.Unsure == ""

@@ -56,6 +56,12 @@ func TestJudge(t *testing.T) {
 
 		{"the port moves", func(o *o, _ *Peer) { o.Ports.Got++ }, Warning, []Cause{PortMoved}, "HOST:49153"},
 		{"a fixed port is taken", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Fixed = true }, Problem, []Cause{PortTaken}, "--listen"},
+		{"the port moves on macOS", func(o *o, _ *Peer) { o.System = "darwin"; o.Ports.Got++ }, Warning, []Cause{PortMoved}, "rapportd"},
+		{"the port is taken on Windows", func(o *o, _ *Peer) { o.System = "windows"; o.Ports.Got++; o.Ports.Fixed = true }, Problem, []Cause{PortTaken}, "Hyper-V"},
+		{"macOS refuses to send", func(o *o, _ *Peer) {
+			o.System = "darwin"
+			o.Multicast.SendErr = "no route to host"
+		}, Problem, []Cause{MulticastOut}, "Privacy & Security > Local Network"},
 		{"beside a peer", func(o *o, _ *Peer) {
 			o.Ports = Ports{Wanted: 49152, Got: 49153, Fixed: true, Holder: "a", Held: 49152, Services: []Service{{"http", true, "in use"}}}
 		}, OK, nil, "that of a"},
@@ -136,6 +142,29 @@ func TestJudge(t *testing.T) {
 				t.Errorf("OK is %v, and the worst level should be %s:\n%s", r.OK, test.level, &r)
 			}
 		})
+	}
+}
+
+func TestMacOSIsNamedOnlyWhereItCanBeTheCause(t *testing.T) {
+	for name, change := range map[string]func(*Observations){
+		"on Linux": func(o *Observations) {
+			o.System = "linux"
+			o.Ports.Got++
+			o.Multicast.SendErr = "no route to host"
+		},
+		"on loopback": func(o *Observations) {
+			o.Network.LocalOnly = true
+			o.Peers = nil
+		},
+		"with another port": func(o *Observations) { o.Ports = Ports{Wanted: 50000, Got: 49152, Fixed: true} },
+	} {
+		seen := healthy()
+		seen.System = "darwin"
+		change(seen)
+		r := NewReport(seen)
+		if text := r.String(); strings.Contains(text, "macOS") || r.Count(OK) == len(r.Findings) {
+			t.Errorf("%s, want a trouble without macOS:\n%s", name, text)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 // Observations are what one run of the doctor has seen. Errors are their texts, and empty if there was none.
 type Observations struct {
+	System    string   // as runtime.GOOS
 	Keys      []string // fingerprints; none in an open mesh
 	KeyErr    string   // the key file cannot be used, so the mesh was not contacted
 	KeyClosed bool     // that is the service's key file, and only this user may not read it

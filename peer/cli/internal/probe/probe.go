@@ -7,6 +7,7 @@ package probe
 import (
 	"context"
 	"net/netip"
+	"runtime"
 	"sync"
 	"time"
 
@@ -47,6 +48,7 @@ func Run(ctx context.Context, cfg Config) *doctor.Observations {
 		cfg.Group = discovery.DefaultGroup
 	}
 	r := &run{cfg: cfg, id: node.NewID(), own: ownAddresses()}
+	r.seen.System = runtime.GOOS
 	if cfg.Keys != nil {
 		r.id = cfg.Keys.ID()
 		r.seen.Keys = cfg.Keys.Fingerprints()
