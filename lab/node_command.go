@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -13,9 +14,22 @@ import (
 // Hints for the usual mistakes in the command of --node.
 
 // interpreters run source files, by their extensions.
-var interpreters = map[string]string{".py": "python3", ".js": "node", ".mjs": "node", ".rb": "ruby", ".go": "go run"}
+var interpreters = map[string]string{".py": pythonCommand(), ".js": "node", ".mjs": "node", ".rb": "ruby", ".go": "go run"}
 
-func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+func pythonCommand() string {
+	if runtime.GOOS == "windows" {
+		return "python" // its installer there makes no python3
+	}
+	return "python3"
+}
+
+// shellQuote makes one argument of a text. On Windows only double quotes work in both cmd.exe and PowerShell.
+func shellQuote(text string) string {
+	if runtime.GOOS == "windows" {
+		return `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
 
 // checkProgram refuses a command that begins with a source file which the shell cannot run. The command is not blank.
 func checkProgram(command string) error {
@@ -24,7 +38,16 @@ func checkProgram(command string) error {
 	if info, err := os.Stat(program); interpreter != "" && err == nil && info.Mode().IsRegular() && !isScript(program) {
 		return fmt.Errorf("--node: %s needs its interpreter: write --node %s", program, shellQuote(interpreter+" "+command))
 	}
+	if info, err := os.Stat(program); runtime.GOOS == "windows" && err == nil && info.Mode().IsRegular() && lacksExtension(program) {
+		return fmt.Errorf("--node: Windows runs %s only if its name ends in .exe: rename it, or build it with -o %[1]s.exe", program)
+	}
 	return nil
+}
+
+// lacksExtension reports whether a program has no extension, and none is found with one.
+func lacksExtension(program string) bool {
+	path, _ := exec.LookPath(program) // empty if there is none
+	return path == "" && filepath.Ext(program) == ""
 }
 
 // isScript reports whether the shell finds a program, and that names its own interpreter.
@@ -54,5 +77,9 @@ func unquotedNode(err error, args []string) error {
 	if len(words) < 2 || !slices.ContainsFunc(words[1:], blamed) {
 		return nil
 	}
-	return fmt.Errorf("--node takes one argument, so put the command in quotes: --node %s", shellQuote(strings.Join(words, " ")))
+	command := strings.Join(words, " ")
+	if strings.HasPrefix(command, "'") && strings.HasSuffix(command, "'") {
+		command = strings.Trim(command, "'") // cmd.exe passes single quotes on
+	}
+	return fmt.Errorf("--node takes one argument, so put the command in quotes: --node %s", shellQuote(command))
 }

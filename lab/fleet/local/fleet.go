@@ -97,12 +97,7 @@ func loopback() (string, error) {
 
 func (f *Fleet) Engine() string { return "local" }
 
-func (f *Fleet) Can(k fleet.FaultKind) error {
-	if k == fleet.Pause || k == fleet.Resume {
-		return canPause()
-	}
-	return nil
-}
+func (f *Fleet) Can(fleet.FaultKind) error { return nil }
 
 // Begin is base.Engine's: it starts the processes, tells all others what a cut needs to know of them, and lets them go.
 func (f *Fleet) Begin(ctx context.Context, all []*place) error {

@@ -10,7 +10,6 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
-	"syscall"
 )
 
 const variable = "HEARSAY_LAB_ROLE"
@@ -54,15 +53,11 @@ func Program(role string) (path, env string, err error) {
 
 // Gone reports whether the process of this number, which was a lab's, is known to have ended.
 func Gone(pid string) bool {
-	if runtime.GOOS == "windows" {
-		return false // nobody here can tell
-	}
 	n, err := strconv.Atoi(pid)
 	if err != nil {
 		return true
 	}
-	p, err := os.FindProcess(n)
-	return err != nil || errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
+	return gone(n)
 }
 
 // Detach keeps from a process what a terminal sends: it is to be ended by us.

@@ -11,6 +11,9 @@ import (
 	"hearsay/lab/quantity"
 )
 
+// cannotRun is how a shell ends that cannot run its command. The last is of Windows, whose placeholder for python3 ends so too.
+var cannotRun = []string{"exit status 126", "exit status 127", "exit status 9009"}
+
 func crashed(request, status string, stderr []string) problem {
 	text := "ended by itself (" + status + ")"
 	if request == typeInit || request == typeTopology {
@@ -20,7 +23,7 @@ func crashed(request, status string, stderr []string) problem {
 		text += ", after writing `" + excerpt([]byte(line)) + "`"
 	}
 	switch {
-	case request == typeInit && (status == "exit status 126" || status == "exit status 127"):
+	case request == typeInit && slices.Contains(cannotRun, status):
 		text += ": the shell cannot run the command; name an installed interpreter, as in --node 'python3 node.py', or a path, as in --node ./mynode"
 	case status == "exit status 0":
 		text += ": keep reading standard input until it ends"

@@ -40,12 +40,12 @@ func (f *Fleet) Do(ctx context.Context, fault fleet.Fault) error {
 	case fleet.Kill:
 		finish(hit, 0)
 	case fleet.Stop:
-		signalAll(hit, fault.Kind)
+		err = signalAll(hit, fault.Kind)
 		finish(hit, exitWithin)
 	case fleet.Pause, fleet.Resume:
-		signalAll(hit, fault.Kind)
+		err = signalAll(hit, fault.Kind)
 	}
-	return nil
+	return err
 }
 
 // apply has the cluster make a fault, and returns the processes that it hits.
@@ -108,10 +108,11 @@ func (f *Fleet) awaitStart(ctx context.Context, all []*process) error {
 	return cmp.Or(f.cluster.Started(failed[0].number), errClosed)
 }
 
-func signalAll(all []*process, fault fleet.FaultKind) {
+func signalAll(all []*process, fault fleet.FaultKind) (err error) {
 	for _, p := range all {
-		p.kept.signal(fault)
+		err = errors.Join(err, p.kept.signal(fault))
 	}
+	return err
 }
 
 // finish gives processes some time to exit, kills them, and waits until they have gone.

@@ -30,7 +30,7 @@ var errClosed = errors.New("the lab has ended")
 
 // Config describes the nodes.
 type Config struct {
-	Command  string             // for sh -c
+	Command  string             // for the system's shell
 	Workload maelstrom.Workload // broadcast by default
 	Topology maelstrom.Topology // a grid by default
 	Seed     uint64

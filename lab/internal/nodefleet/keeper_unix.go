@@ -151,7 +151,8 @@ func (k *kept) release() { closeAll(k.lifeline) }
 
 var signals = map[fleet.FaultKind]syscall.Signal{fleet.Stop: syscall.SIGTERM, fleet.Pause: syscall.SIGSTOP, fleet.Resume: syscall.SIGCONT}
 
-func (k *kept) signal(fault fleet.FaultKind) {
+func (k *kept) signal(fault fleet.FaultKind) error {
 	<-k.started
 	signalGroup(int(k.group.Load()), signals[fault])
+	return nil
 }

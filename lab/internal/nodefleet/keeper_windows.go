@@ -1,18 +1,145 @@
 package nodefleet
 
-import "hearsay/lab/fleet"
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
 
-// Main does nothing here: nodes need process groups and their signals.
+	"golang.org/x/sys/windows"
+
+	"hearsay/internal/job"
+	"hearsay/lab/fleet"
+)
+
+// On Windows a job object does the keeper's work: it holds the node and all that the node starts, and ends with the lab.
+
+const (
+	// workingShare is the share of one core from which a node counts as working. An idle one with timers uses less.
+	workingShare = 0.02
+	// killWithin is how long killed processes are waited for. Only one that hangs in a driver takes more than an instant.
+	killWithin = 5 * time.Second
+)
+
+// Main does nothing here, since the keeper is no process.
 func Main() {}
 
-func supported() error {
-	return fleet.Cannot("--node needs Linux or macOS: on Windows, run the lab in WSL")
+func supported() error { return nil }
+
+// kept is a node and its job.
+type kept struct {
+	pipes
+	shell *os.Process
+
+	mu       sync.Mutex // of all that follows
+	job      *job.Job   // nil once the node has ended
+	paused   job.Suspension
+	lookedAt time.Time     // the last call of working
+	used     time.Duration // processor time until then
 }
 
-type kept struct{ pipes }
+func spawn(command string) (k *kept, err error) {
+	system, err := windows.GetSystemDirectory()
+	if err != nil {
+		return nil, err
+	}
+	var ours, theirs pipes
+	var errIn, errOut, errLog error
+	theirs.stdin, ours.stdin, errIn = os.Pipe()
+	ours.stdout, theirs.stdout, errOut = os.Pipe()
+	ours.stderr, theirs.stderr, errLog = os.Pipe()
+	defer func() {
+		theirs.close()
+		if err != nil {
+			ours.close()
+		}
+	}()
+	if err := errors.Join(errIn, errOut, errLog); err != nil {
+		return nil, err
+	}
+	k = &kept{pipes: ours, lookedAt: time.Now()}
+	if k.job, err = job.New(); err != nil {
+		return nil, err
+	}
+	// With /s, cmd.exe removes the outer quotes and takes the rest as it is.
+	line := `cmd.exe /d /s /c "` + withBackslashes(command) + `"`
+	if k.shell, err = k.job.Start(filepath.Join(system, "cmd.exe"), line, theirs.stdin, theirs.stdout, theirs.stderr); err != nil {
+		k.job.Close()
+		return nil, err
+	}
+	return k, nil
+}
 
-func spawn(string) (*kept, error)    { return nil, supported() }
-func (*kept) wait() string           { return "" }
-func (*kept) working() bool          { return false }
-func (*kept) release()               {}
-func (*kept) signal(fleet.FaultKind) {}
+// withBackslashes rewrites a command that begins with a program such as ./mynode, in which cmd.exe would see the option /mynode.
+func withBackslashes(command string) string {
+	program, _, _ := strings.Cut(command, " ")
+	if _, err := exec.LookPath(program); err != nil {
+		return command
+	}
+	return filepath.FromSlash(program) + command[len(program):]
+}
+
+// wait returns the node's exit status, once it has ended with all that it has started.
+func (k *kept) wait() string {
+	state, err := k.shell.Wait()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.job.Kill()
+	for began := time.Now(); time.Since(began) < killWithin; time.Sleep(time.Millisecond) {
+		if usage, err := k.job.Usage(); err != nil || usage.Running == 0 {
+			break
+		}
+	}
+	k.paused.Resume() // for its handles
+	k.job.Close()
+	k.job = nil
+	if err != nil {
+		return err.Error()
+	}
+	return state.String()
+}
+
+// working reports whether the node has computed since the last call.
+func (k *kept) working() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.job == nil {
+		return false
+	}
+	usage, err := k.job.Usage()
+	if err != nil {
+		return true // startWithin still bounds the wait
+	}
+	share := (usage.CPU - k.used).Seconds() / time.Since(k.lookedAt).Seconds()
+	k.used = usage.CPU
+	k.lookedAt = time.Now()
+	return share >= workingShare
+}
+
+// release kills the node.
+func (k *kept) release() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.job != nil {
+		k.job.Kill()
+	}
+}
+
+func (k *kept) signal(fault fleet.FaultKind) (err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	switch {
+	case k.job == nil:
+	case fault == fleet.Stop:
+		// There is no SIGTERM, and Ctrl+Break makes a JVM print its threads among its messages.
+		closeAll(k.stdin)
+	case fault == fleet.Resume:
+		k.paused.Resume()
+	case fault == fleet.Pause && len(k.paused) == 0:
+		k.paused, err = k.job.Suspend()
+	}
+	return err
+}

@@ -3,15 +3,14 @@ package consumer
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
-	"runtime"
 	"syscall"
-	"unsafe"
 
 	"golang.org/x/sys/windows"
+
+	"hearsay/internal/job"
 )
 
 // shellCommand hands the line to cmd.exe as it is, since that has its own rules for quotes.
@@ -30,7 +29,7 @@ func (*shell) close()      {}
 // process is one attempt.
 type process struct {
 	cmd  *exec.Cmd
-	job  windows.Handle
+	job  *job.Job
 	err  error  // why it has not begun
 	done func() // for after the end
 }
@@ -39,25 +38,11 @@ func (*shell) start(cmd *exec.Cmd, done func()) (*process, error) {
 	if cmd.Err != nil {
 		return nil, cmd.Err
 	}
-	job, err := windows.CreateJobObject(nil, nil)
+	j, err := job.New()
 	if err != nil {
-		return nil, fmt.Errorf("create a job for the command: %w", err)
+		return nil, err
 	}
-	if err := limitJob(job, windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE); err != nil {
-		return nil, errors.Join(err, windows.CloseHandle(job))
-	}
-	return &process{cmd: cmd, job: job, done: done}, nil
-}
-
-func limitJob(job windows.Handle, flags uint32) error {
-	limits := new(windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION)
-	limits.BasicLimitInformation.LimitFlags = flags
-	// The call takes the address as a number, so the limits must not be on a stack, which may move.
-	var pin runtime.Pinner
-	pin.Pin(limits)
-	defer pin.Unpin()
-	_, err := windows.SetInformationJobObject(job, windows.JobObjectExtendedLimitInformation, uintptr(unsafe.Pointer(limits)), uint32(unsafe.Sizeof(*limits)))
-	return err
+	return &process{cmd: cmd, job: j, done: done}, nil
 }
 
 // group is of no use to a later run, since the job ends with the reader.
@@ -69,12 +54,7 @@ func (p *process) release() {
 	if p.err != nil {
 		return
 	}
-	// Either fails only if the command has ended already.
-	handle, err := windows.OpenProcess(windows.PROCESS_SET_QUOTA|windows.PROCESS_TERMINATE, false, uint32(p.cmd.Process.Pid))
-	if err == nil {
-		_ = windows.AssignProcessToJobObject(p.job, handle)
-		_ = windows.CloseHandle(handle)
-	}
+	_ = p.job.Add(p.cmd.Process) // it fails only if the command has ended already
 }
 
 // abandon has nothing to do: the process begins with its release.
@@ -89,13 +69,12 @@ func (p *process) wait() error {
 
 // close is for after the end. What the command has left running is its own affair from then on.
 func (p *process) close() {
-	_ = limitJob(p.job, 0)
-	_ = windows.CloseHandle(p.job)
+	p.job.Abandon()
 	p.done()
 }
 
 func (p *process) stop(exited <-chan struct{}) {
-	_ = windows.TerminateJobObject(p.job, 1) // it may have ended just now
+	p.job.Kill()
 	if p.err == nil {
 		_ = p.cmd.Process.Kill()
 	}

@@ -1,0 +1,55 @@
+package job
+
+import (
+	"errors"
+	"os"
+	"runtime"
+	"unsafe"
+
+	"golang.org/x/sys/windows"
+)
+
+// attributeJobList is PROC_THREAD_ATTRIBUTE_JOB_LIST, which package windows lacks.
+const attributeJobList = 0x0002000d
+
+// Start starts a program that is in the job from its first instant, which package exec cannot do. So nothing escapes, even if this
+// process is killed meanwhile. The program gets no Ctrl+C. Its three streams must be inheritable, as those of os.Pipe are.
+func (j *Job) Start(program, commandLine string, stdin, stdout, stderr *os.File) (*os.Process, error) {
+	name, errName := windows.UTF16PtrFromString(program)
+	line, errLine := windows.UTF16PtrFromString(commandLine)
+	if err := errors.Join(errName, errLine); err != nil {
+		return nil, err
+	}
+	attributes, err := windows.NewProcThreadAttributeList(2)
+	if err != nil {
+		return nil, err
+	}
+	defer attributes.Delete()
+	streams := [...]windows.Handle{windows.Handle(stdin.Fd()), windows.Handle(stdout.Fd()), windows.Handle(stderr.Fd())}
+	defer runtime.KeepAlive([]*os.File{stdin, stdout, stderr})
+	err = errors.Join(
+		attributes.Update(windows.PROC_THREAD_ATTRIBUTE_HANDLE_LIST, unsafe.Pointer(&streams), unsafe.Sizeof(streams)),
+		attributes.Update(attributeJobList, unsafe.Pointer(&j.handle), unsafe.Sizeof(j.handle)),
+	)
+	if err != nil {
+		return nil, err
+	}
+	startup := &windows.StartupInfoEx{
+		StartupInfo:             windows.StartupInfo{Flags: windows.STARTF_USESTDHANDLES, StdInput: streams[0], StdOutput: streams[1], StdErr: streams[2]},
+		ProcThreadAttributeList: attributes.List(),
+	}
+	startup.Cb = uint32(unsafe.Sizeof(*startup))
+	const flags = windows.EXTENDED_STARTUPINFO_PRESENT | windows.CREATE_NEW_PROCESS_GROUP
+	var created windows.ProcessInformation
+	if err := windows.CreateProcess(name, line, nil, nil, true, flags, nil, nil, &startup.StartupInfo, &created); err != nil {
+		return nil, &os.PathError{Op: "start", Path: program, Err: err}
+	}
+	defer closeHandles(created.Thread, created.Process) // until then no other process can get its number
+	return os.FindProcess(int(created.ProcessId))
+}
+
+func closeHandles(handles ...windows.Handle) {
+	for _, handle := range handles {
+		_ = windows.CloseHandle(handle) // it is valid
+	}
+}

@@ -1,0 +1,27 @@
+//go:build unix
+
+package nodefleet
+
+import (
+	"os/exec"
+	"testing"
+	"time"
+
+	"hearsay/lab/fleet/role"
+)
+
+func TestRunnableTellsANodeThatComputesFromOneThatWaits(t *testing.T) {
+	for script, want := range map[string]bool{"while :; do :; done": true, "exec sleep 60": false} {
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", script)
+		role.Detach(cmd)
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Wait() }) // the context kills it
+		for began := time.Now(); runnable(cmd.Process.Pid) != want; time.Sleep(10 * time.Millisecond) {
+			if time.Since(began) > 10*time.Second {
+				t.Fatalf("%q: runnable is never %v", script, want)
+			}
+		}
+	}
+}
