@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, install, mutants, tests]   # all those of .ci/run
+        group: [checks, simulations, race, browser, install, mutants, wine, tests]   # all those of .ci/run
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -32,7 +32,7 @@ jobs:
       matrix:
         os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
+    timeout-minutes: 30
     env:
       RAPID_SEED: "1"   # as in .ci/test
     steps:
@@ -42,5 +42,9 @@ jobs:
           go-version: "1.26"
       - run: go build ./...
       - run: go vet ./...
-      # The pure packages behave alike everywhere; sockets and signals are Linux's business above.
+      # The pure packages behave alike everywhere.
       - run: go test ./peer/wire/... ./peer/trickle/... ./peer/overlay/... ./peer/journal/... ./peer/plumtree/... ./peer/mesh/...
+      # The built programs, as .ci/wine runs them.
+      - run: go test -v -timeout 15m ./integration/laptop
+        env:
+          HEARSAY_NIGHTLY: "1"
