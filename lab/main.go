@@ -50,6 +50,7 @@ type cli struct {
 
 	Run     runCmd     `cmd:"" help:"Run scenarios, check what they expect, and keep the evidence."`
 	Report  reportCmd  `cmd:"" help:"Build the report page of a run again."`
+	Replay  replayCmd  `cmd:"" help:"Open a failed run of your own nodes on the page, at its first failure."`
 	Compare compareCmd `cmd:"" help:"Compare two runs."`
 
 	Sim simCmd `cmd:"" help:"Run peers by the thousand in virtual time."`

@@ -198,7 +198,9 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 		fmt.Fprintf(s.out, "%s: engine %s, seed %d\n", j.scenario.Name, f.Engine(), j.seed)
 		how.Progress = func(at time.Duration, text string) { fmt.Fprintf(s.out, "%7.2f s  %s\n", at.Seconds(), text) }
 	}
+	messages := record(f, folder.Dir)
 	res, err := scenario.Run(ctx, j.scenario, e, how)
+	unkept := messages.end(res)
 	if err != nil {
 		folder.Discard()
 		return nil, misused(err)
@@ -207,7 +209,7 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 		folder.Discard()
 		return &res.Verdict, c.tell(s, &res.Verdict, j, "")
 	}
-	if err := folder.Save(res, c.command(j), started); err != nil {
+	if err := errors.Join(unkept, folder.Save(res, c.command(j), started)); err != nil {
 		return nil, fmt.Errorf("the evidence: %w", err)
 	}
 	return &res.Verdict, c.tell(s, &res.Verdict, j, folder.Dir)
@@ -252,6 +254,9 @@ func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
 	}
 	if !j.quiet || !v.OK {
 		report.Summarize(s.out, v)
+	}
+	if v.Nodes != nil && v.Failed() {
+		fmt.Fprintf(s.out, "Step through it: %s\n", replayCommand(dir))
 	}
 	if dir != "" {
 		fmt.Fprintf(s.out, "Evidence: %s\n", filepath.Join(dir, "report.html"))

@@ -52,6 +52,8 @@ type Config struct {
 	Port int
 	// Private keeps other users of this machine out. Without it they can watch, and not do anything.
 	Private bool
+	// Unlisted leaves no note, so that commands in other shells do not find this lab.
+	Unlisted bool
 	// Jaeger is the address of the page of a Jaeger that gets the faults' traces. It may be empty.
 	Jaeger string
 	// Said is told, in a sentence, of each thing that was done and how the mesh took it. It may be nil.
@@ -148,7 +150,9 @@ func (s *Server) Serve() {
 		BaseContext: func(net.Listener) context.Context { return s.ctx },
 		ErrorLog:    log.New(io.Discard, "", 0),
 	}
-	s.note = leaveNote(Note{Name: s.cfg.Name, Addr: s.addr(), Token: s.token, Engine: s.cfg.Fleet.Engine(), PID: os.Getpid()})
+	if !s.cfg.Unlisted {
+		s.note = leaveNote(Note{Name: s.cfg.Name, Addr: s.addr(), Token: s.token, Engine: s.cfg.Fleet.Engine(), PID: os.Getpid()})
+	}
 	api.Bound(&s.http, maxClients)
 	s.work.Go(func() { s.http.Serve(s.l) })
 }

@@ -104,6 +104,18 @@ class Markup(Flood):
         self.send(neighbor, type="gossip", values=list(values), note=self.text)
 
 
+class Logs(Flood):
+    """Logs each message that it sends, and each request of the client, as Maelstrom's libraries do."""
+
+    def send(self, dest, **body):
+        print("Sent", json.dumps({"dest": dest, "body": body}), file=sys.stderr)
+        super().send(dest, **body)
+
+    def reply(self, dest, request, **fields):
+        print("Received", json.dumps({"src": dest, "body": request}), file=sys.stderr)
+        super().reply(dest, request, **fields)
+
+
 class Invents(Flood):
     def on_read(self, src, body):
         self.reply(src, body, messages=[42, *self.values])

@@ -53,6 +53,7 @@ func (m *Model) Flush(now time.Time) *Batch {
 		Discoveries: m.found.changed(), Heals: m.heals.changed(), Faults: m.described(m.faults.changed()),
 	}}
 	c.events = nil
+	m.answers.tell(b)
 	for _, p := range m.places {
 		if v := m.viewPeer(p); p.seen && !reflect.DeepEqual(v, c.peers[p.Number]) {
 			c.peers[p.Number] = v
@@ -84,7 +85,8 @@ func (m *Model) Flush(now time.Time) *Batch {
 		m.changedState(b)
 	}
 	reshaped := len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Faults) > 0 || c.gone != gone
-	if due || c.exact && reshaped {
+	// The figures of nodes show each value that one lacks.
+	if due || c.exact && (reshaped || m.nodes && len(b.Messages) > 0) {
 		c.figuresAt = now
 		if f := m.Figures(); !reflect.DeepEqual(f, c.figures) {
 			if f.Expired != c.figures.Expired {
@@ -113,7 +115,7 @@ func (m *Model) Flush(now time.Time) *Batch {
 
 func (b *Batch) empty() bool {
 	return len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Messages)+len(b.Events)+len(b.Discoveries)+len(b.Heals)+len(b.Faults) == 0 &&
-		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil
+		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil && b.Workload == nil
 }
 
 // changedMessages are those that look another way than when they were last told of, the newest if there are too many.

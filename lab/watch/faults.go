@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 )
 
 // crash is the fault of a peer that ended by itself.
@@ -107,6 +108,9 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 		return // the first peers disturb no other
 	}
 	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), Leave: did.Leave, at: at, did: did, wasCut: wasCut}
+	if m.nodes {
+		f.What = maelstrom.FaultText(did)
+	}
 	if did.Kind == fleet.Partition {
 		f.Peers = slices.Sorted(slices.Values(slices.Concat(did.Groups[1:]...)))
 	}

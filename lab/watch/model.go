@@ -99,6 +99,7 @@ type Model struct {
 	heals     ring[Heal]
 	faults    faultLog
 	moves     ring[move]
+	answers   answers
 	measures  measures
 	counters  Counters
 	calm      calm
@@ -136,6 +137,7 @@ func NewModel(cfg Config) *Model {
 	m.found.limit, m.found.byTrace = MaxDiscoveries, map[string]int{}
 	m.faults.ring.limit = MaxFaults
 	m.moves.limit = maxMoves
+	m.answers = newAnswers()
 	m.changes.peers, m.changes.links = map[int]PeerView{}, map[pair]Link{}
 	m.measures.formed, m.measures.healed, m.measures.flowed = -1, -1, -1
 	m.measures.slowest = -1

@@ -37,7 +37,12 @@ func (m *Model) nodeEvent(e *fleet.Event) bool {
 	case fleet.Log: // many nodes log each message, which would push all else out of the list
 	case maelstrom.Problem:
 		m.note(Event{At: e.At, Kind: string(e.Kind), Peer: e.Peer, Text: e.Reason})
+	case maelstrom.Service, maelstrom.Answered, maelstrom.Added:
+		m.answers.take(e)
 	case fleet.Delivered, maelstrom.Lacks, maelstrom.Refused:
+		if e.Message == nil {
+			break
+		}
 		if msg := m.messages.byID[e.Message.ID]; msg != nil {
 			m.nodeAnswered(msg, e)
 			m.reopen(msg)

@@ -74,6 +74,10 @@ type State struct {
 	Grid        *Grid         `json:"grid,omitempty"`
 	Tables      *Tables       `json:"tables,omitempty"`
 	Pace        *fleet.Pace   `json:"pace,omitempty"` // nil unless the fleet can be paused
+
+	// Only of a user's own nodes.
+	Answers  []answer      `json:"answers,omitempty"`
+	Workload *workloadView `json:"workload,omitempty"`
 }
 
 // How much of each list a State holds.
@@ -90,6 +94,7 @@ func (m *Model) State() *State {
 	s := m.Topology()
 	s.Messages, s.Events = m.newest(stateTrees), []Event{}
 	s.Discoveries, s.Heals, s.Faults = m.found.last(stateDiscoveries), m.heals.last(stateHeals), m.described(m.faults.last(stateFaults))
+	s.Answers = m.answers.last(maxAnswers)
 	s.Events = append(s.Events, m.events.last(stateEvents)...)
 	s.Events = append(s.Events, m.logs.last(stateEvents/4)...)
 	slices.SortStableFunc(s.Events, func(a, b Event) int { return a.At.Compare(b.At) })
@@ -116,6 +121,7 @@ func (m *Model) Topology() *State {
 	s.Grid = m.changes.grid
 	s.Tables = m.changes.tables
 	s.Pace = m.pace
+	s.Workload = m.answers.current()
 	for _, p := range m.places {
 		if p.seen {
 			s.Peers = append(s.Peers, m.viewPeer(p))

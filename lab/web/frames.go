@@ -182,6 +182,9 @@ func readFilter(q url.Values) (f framelog.Filter, err error) {
 		}
 		f.Peers = append(f.Peers, number)
 	}
+	f.Client = q.Get("client") == "true"
+	f.Text = q.Get("text")
+	f.Reads = q.Get("reads") == "true"
 	return f, checkFilter(f)
 }
 

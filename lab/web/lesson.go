@@ -8,15 +8,42 @@ import (
 
 	"hearsay/lab/control"
 	"hearsay/lab/internal/lesson"
+	"hearsay/lab/internal/replay"
 	"hearsay/lab/watch"
 )
 
-// inLesson reports whether a request is about a lesson, and not about the running peers.
-func inLesson(r *http.Request) bool { return r.URL.Query().Has("scenario") }
+// inLesson reports whether a request is about a lesson or a recorded run, and not about the running peers.
+func inLesson(r *http.Request) bool {
+	return r.URL.Query().Has("scenario") || r.URL.Query().Has("run")
+}
+
+// index serves the page. That of a recorded run has an address of its own.
+func (p *page) index(w http.ResponseWriter, r *http.Request) {
+	if _, recorded := p.cfg.Fleet.(*replay.Run); recorded && !inLesson(r) {
+		http.Redirect(w, r, "/?run", http.StatusFound)
+		return
+	}
+	file(w, r)
+}
+
+func (p *page) recording(*http.Request) (*replay.Recording, error) {
+	run, ok := p.cfg.Fleet.(*replay.Run)
+	if !ok {
+		return nil, &control.Error{Text: "this lab shows no recorded run: open one with lab replay FOLDER", Exit: control.ExitUsage, Status: http.StatusNotFound}
+	}
+	return &run.Recording, nil
+}
 
 // lesson is the one that a request names.
 func (p *page) lesson(r *http.Request) (*lesson.Lesson, error) {
 	q := r.URL.Query()
+	if q.Has("run") {
+		run, err := p.recording(r)
+		if err != nil {
+			return nil, err
+		}
+		return &run.Lesson, nil
+	}
 	seed, err := strconv.ParseUint(cmp.Or(q.Get("seed"), "1"), 10, 64)
 	if err != nil {
 		return nil, control.Misused(errors.New("seed: write a whole number, such as 1"))

@@ -10,10 +10,14 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/internal/replay"
 )
 
-func (p *page) nodeFleet(r *http.Request) (*nodefleet.Fleet, error) {
-	f, ok := p.cfg.Fleet.(*nodefleet.Fleet)
+// reporter is a fleet of a user's own nodes, live or recorded.
+type reporter interface{ Report() fleet.NodeReport }
+
+func (p *page) nodeFleet(r *http.Request) (reporter, error) {
+	f, ok := p.cfg.Fleet.(reporter)
 	if !ok {
 		return nil, fleet.Cannot("this lab runs no nodes of your own: start it with --node COMMAND")
 	}
@@ -30,8 +34,11 @@ func (p *page) nodes(r *http.Request) (*fleet.NodeReport, error) {
 		return nil, err
 	}
 	report := f.Report()
-	peers := f.Peers()
-	outdated := func(problem fleet.NodeProblem) bool { return problem.Run < peers[problem.Node-1].Run }
+	peers := p.cfg.Fleet.Peers()
+	outdated := func(problem fleet.NodeProblem) bool {
+		node, _ := fleet.Find(peers, problem.Node)
+		return problem.Run < node.Run
+	}
 	report.Problems = maelstrom.Grouped(slices.DeleteFunc(report.Problems, outdated))
 	return &report, nil
 }
@@ -45,9 +52,22 @@ func (p *page) stderr(r *http.Request) (*nodefleet.Stderr, error) {
 	if err != nil {
 		return nil, control.Misused(errors.New("peer: write the node's number, as in ?peer=3"))
 	}
-	stderr, err := f.Stderr(number)
+	stderr, err := stderrOf(f, number, r)
 	if err != nil {
 		return nil, control.Misused(err)
 	}
 	return &stderr, nil
+}
+
+// stderrOf is that of a live node now, or that of a recorded one at the request's moment.
+func stderrOf(f reporter, number int, r *http.Request) (nodefleet.Stderr, error) {
+	run, recorded := f.(*replay.Run)
+	if !recorded {
+		return f.(*nodefleet.Fleet).Stderr(number)
+	}
+	at, err := readMoment(r.URL.Query().Get("at"))
+	if err != nil {
+		return nodefleet.Stderr{}, err
+	}
+	return run.StderrAt(number, at)
 }

@@ -10,9 +10,10 @@
 //	POST /api/broadcast    BroadcastChoice: simulated peers flood, or use the tree
 //	POST /api/pace         pauses simulated peers, or slows them down
 //	POST /api/step         lets their time pass until a frame arrives
-//	GET /api/frames        the frames around a moment: ?at=MS&rows=N&in_flight=N&skip=VERBS&peers=NUMBERS
+//	GET /api/frames        the frames around a moment: ?at=MS&rows=N&in_flight=N&skip=VERBS&peers=NUMBERS&text=PART&client=true&reads=true
 //	GET /api/nodes         fleet.NodeReport of a user's own nodes
 //	GET /api/stderr        the end of one's standard error: ?peer=NUMBER
+//	GET /api/run           the failed run that lab replay shows; with ?run, the other routes are about it
 //	GET /api/lessons       the scenarios that can be opened as lessons
 //	GET /api/lesson        one of them, recorded: ?scenario=NAME&seed=N, with which replay, traces and frames are about it too
 //	GET /api/lesson/explain  watch.Account of one of its messages
@@ -68,6 +69,9 @@ type Info struct {
 	Data bool `json:"data,omitempty"`
 	// Broadcast is how the peers spread messages; empty where they have no choice.
 	Broadcast fleet.Broadcast `json:"broadcast,omitempty"`
+	// Workload and Topology are those of a user's own nodes.
+	Workload string `json:"workload,omitempty"`
+	Topology string `json:"topology,omitempty"`
 }
 
 type page struct {
@@ -81,7 +85,7 @@ type page struct {
 func Routes(mux *http.ServeMux, c Config) {
 	p := &page{cfg: c, boot: rand.Text(), lessons: lesson.NewLibrary(c.Lessons)}
 	p.readers.stays = cmp.Or(c.stays, staysFor)
-	mux.HandleFunc("GET /{$}", file)
+	mux.HandleFunc("GET /{$}", p.index)
 	mux.HandleFunc("GET /static/", file)
 	mux.HandleFunc("GET /api/stream", p.stream)
 	control.Handle(mux, "GET /api/page", p.info)
@@ -93,6 +97,7 @@ func Routes(mux *http.ServeMux, c Config) {
 	handle(mux, "GET /api/frames", p.frames)
 	handle(mux, "GET /api/nodes", p.nodes)
 	handle(mux, "GET /api/stderr", p.stderr)
+	handle(mux, "GET /api/run", p.recording)
 	handle(mux, "GET /api/lessons", func(*http.Request) ([]lesson.Entry, error) { return p.lessons.List() })
 	handle(mux, "GET /api/lesson", p.lesson)
 	handle(mux, "GET /api/lesson/explain", p.explainInLesson)
@@ -107,6 +112,11 @@ func (p *page) info(r *http.Request) (any, error) {
 	i := Info{Boot: p.boot, Name: p.cfg.Name, Engine: p.cfg.Fleet.Engine(), Token: p.cfg.Token, Cannot: map[fleet.FaultKind]string{}}
 	i.Broadcast = p.broadcast()
 	i.Data = fleet.Saves(p.cfg.Fleet)
+	if nodes, ok := p.cfg.Fleet.(reporter); ok {
+		report := nodes.Report()
+		i.Workload = report.Workload
+		i.Topology = report.Topology
+	}
 	if err := fleet.Watches(p.cfg.Fleet); err != nil {
 		i.Why = err.Error()
 	}

@@ -3,6 +3,7 @@ package framelog
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // Filter selects packets. The zero value selects all between peers.
@@ -12,10 +13,15 @@ type Filter struct {
 
 	Client bool `json:"client"` // also the client's requests and their answers, but for reads
 	Reads  bool `json:"reads"`  // also its reads, of which there are many
+	// Text leaves out each packet in whose frames it does not stand.
+	Text string `json:"text"`
 }
 
 func (f *Filter) selects(p *Packet) bool {
 	if len(f.Peers) > 0 && p.To != 0 && !slices.Contains(f.Peers, p.From) && !slices.Contains(f.Peers, p.To) {
+		return false
+	}
+	if f.Text != "" && !slices.ContainsFunc(p.Frames, func(x Frames) bool { return strings.Contains(x.Text, f.Text) }) {
 		return false
 	}
 	if p.From == Client || p.To == Client {

@@ -24,13 +24,7 @@ const (
 	lastLines = 30
 )
 
-// Stderr is the end of a node's standard error, over all its runs.
-type Stderr struct {
-	Lines   []string `json:"lines"`
-	Omitted int      `json:"omitted"` // lines before these
-}
-
-// Stderr returns that of a node.
+// Stderr returns the end of a node's standard error.
 func (f *Fleet) Stderr(number int) (Stderr, error) {
 	f.lock()
 	t := f.stderr[number]
@@ -40,7 +34,7 @@ func (f *Fleet) Stderr(number int) (Stderr, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return Stderr{Lines: append([]string{}, t.lines...), Omitted: t.count - len(t.lines)}, nil
+	return t.pane.Stderr(), nil
 }
 
 func (f *Fleet) readStderr(p *process, from io.Reader) {
@@ -75,17 +69,17 @@ func shorten(text string, most int) string {
 
 // tail is the newest lines of a node.
 type tail struct {
-	mu      sync.Mutex
-	lines   []string
-	count   int // of all lines
-	earlier int // of those before the present run
+	mu   sync.Mutex
+	pane Pane
+	last []string // of the present run
 }
 
 func (t *tail) add(line string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.count++
-	t.lines = append(t.lines[max(0, len(t.lines)+1-maxTail):], strings.ReplaceAll(line, "\t", "    "))
+	line = strings.ReplaceAll(line, "\t", "    ")
+	t.pane.Add(line)
+	t.last = append(t.last[max(0, len(t.last)+1-lastLines):], line)
 }
 
 func (t *tail) begin(run int) {
@@ -94,12 +88,12 @@ func (t *tail) begin(run int) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.earlier = t.count
+	t.last = nil
 }
 
 // lastWords are the last lines of the present run.
 func (t *tail) lastWords() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clone(t.lines[len(t.lines)-min(lastLines, t.count-t.earlier):])
+	return slices.Clone(t.last)
 }

@@ -89,6 +89,21 @@ func String(key, value string) *commonpb.KeyValue {
 	return &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_StringValue{StringValue: value}}}
 }
 
+// ReadJSON reads what WriteJSON has written.
+func ReadJSON(from io.Reader) ([]*tracepb.ResourceSpans, error) {
+	text, err := io.ReadAll(from)
+	if err != nil {
+		return nil, err
+	}
+	encoded, err := jsonToProtobuf(text)
+	if err != nil {
+		return nil, err
+	}
+	var traces tracepb.TracesData
+	err = proto.Unmarshal(encoded, &traces)
+	return traces.ResourceSpans, err
+}
+
 // Around the peers' spans, in OTLP's JSON.
 const (
 	jsonHead = `{"resourceSpans":[`

@@ -89,7 +89,7 @@ func (l *lab) open(s screen) *page {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	p.do(chromedp.Navigate(l.server.URL()))
+	p.do(chromedp.Navigate(l.url))
 	return p
 }
 

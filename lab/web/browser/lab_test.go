@@ -19,6 +19,7 @@ type lab struct {
 	fleet  fleet.Fleet
 	watch  *watch.Watch
 	server *control.Server
+	url    string // of its page
 	once   sync.Once
 }
 
@@ -62,7 +63,7 @@ func serve(t *testing.T, peers int, of control.Config, jaeger string) *lab {
 		t.Fatal(err)
 	}
 	s.Serve()
-	l := &lab{t: t, fleet: f, watch: w, server: s}
+	l := &lab{t: t, fleet: f, watch: w, server: s, url: s.URL()}
 	t.Cleanup(l.stop)
 	return l
 }

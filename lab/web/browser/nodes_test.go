@@ -3,21 +3,35 @@
 package browser
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"hearsay/lab/engine"
 )
 
-// startNodes starts a lab of six nodes, of a class in the lab's testdata/nodes.py.
-func startNodes(t *testing.T, class string) *lab {
+var lookAt = flag.String("look", "", "a folder for pictures of the tests of nodes")
+
+// nodeCommand runs a class in the lab's testdata/nodes.py.
+func nodeCommand(t *testing.T, class string) string {
 	t.Helper()
 	if _, err := exec.LookPath("python3"); err != nil && os.Getenv("CI") == "" {
 		t.Skip("python3 is not installed")
 	}
-	e, err := engine.New(t.Context(), engine.Config{Node: "python3 ../../testdata/nodes.py " + class})
+	return "python3 ../../testdata/nodes.py " + class
+}
+
+// startNodes starts a lab of six such nodes.
+func startNodes(t *testing.T, class string) *lab {
+	t.Helper()
+	e, err := engine.New(t.Context(), engine.Config{Node: nodeCommand(t, class)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,6 +41,42 @@ func startNodes(t *testing.T, class string) *lab {
 func (p *page) showsText(id, text string) {
 	p.t.Helper()
 	p.until(text, fmt.Sprintf(`document.getElementById(%q)?.innerText.includes(%q)`, id, text))
+}
+
+func (p *page) count(selector string, want int) {
+	p.t.Helper()
+	p.until(fmt.Sprintf("%d of %s", want, selector), fmt.Sprintf(`document.querySelectorAll(%q).length === %d`, selector, want))
+}
+
+// look takes a picture for a person who works on the page, if -look names a folder.
+func (p *page) look(name string) {
+	p.t.Helper()
+	if *lookAt != "" {
+		time.Sleep(time.Second) // the dots settle
+		p.picture(filepath.Join(*lookAt, name+".png"))
+	}
+}
+
+// hasNoWordsForPeers reads each tab and the help, with their tooltips and the choices of their lists.
+func (p *page) hasNoWordsForPeers() {
+	p.t.Helper()
+	text := eval[string](p, `(async () => {
+		const own = (e) => [e.title, e.placeholder, e.ariaLabel, e.matches("select") && e.textContent];
+		const read = () => [document.body.innerText, ...[...document.body.querySelectorAll("*")].filter((e) => e.checkVisibility()).flatMap(own)];
+		const texts = [];
+		for (const button of document.querySelectorAll("#tabs button:not([hidden]), #help-open")) {
+			button.click();
+			await new Promise((go) => setTimeout(go, 300));
+			texts.push(...read());
+		}
+		document.getElementById("help").close();
+		return texts.filter(Boolean).join("\n");
+	})()`)
+	found := regexp.MustCompile(`(?i).*(peer|probe|topic|disk|publish|\broot|mesh).*`).FindAllString(text, -1)
+	slices.Sort(found)
+	if len(found) > 0 {
+		p.t.Errorf("a page for nodes says:\n%s", strings.Join(slices.Compact(found), "\n"))
+	}
 }
 
 // stepThrough holds the network, broadcasts at n0, delivers its two messages, and opens the first.
@@ -77,6 +127,34 @@ func TestNodesAreSteppedAndTheirTextStaysText(t *testing.T) {
 	if eval[int](p, `document.images.length`) != 0 {
 		t.Error("a node's text has become markup")
 	}
+	p.quiet()
+}
+
+func TestAGridOfNodesCountsWhatItLacksAtOnce(t *testing.T) {
+	p := startNodes(t, "Logs").open(desk)
+	p.drawn(6)
+	p.showsText("dots", "n0\nn1\nn2\nn3\nn4\nn5")
+	const inRows = `[1, 2, 3, 4, 5, 6].map((n) => hearsay.layout.places.get(n)).every((p, i, all) =>
+		p.x === all[i % 3].x && p.y === all[i - (i % 3)].y && (i % 3 === 0 || p.x > all[i - 1].x) && (i < 3 || p.y > all[0].y))`
+	p.until("a grid", inRows)
+	p.click("#cut-do")
+	p.until("in two colours", `new Set(hearsay.layout.cells.map((c) => c.part)).size === 2`)
+	p.until("still a grid", inRows)
+	p.click("#say button")
+	p.showsText("cell-lost", "lacking\n3")
+	p.click(dot(1))
+	p.showsText("stderr-reads", "about the client's reads")
+	p.showsText("stderr", `"type": "broadcast"`)
+	if text := eval[string](p, `document.getElementById("stderr").innerText`); strings.Contains(text, "read") {
+		t.Errorf("the standard error has reads:\n%s", text)
+	}
+	p.look("grid")
+	p.hasNoWordsForPeers()
+	p.press("\x1b")
+	p.click("#tab-messages")
+	p.click("#list button")
+	p.showsText("detail", "Not received by")
+	p.hasNoWordsForPeers()
 	p.quiet()
 }
 

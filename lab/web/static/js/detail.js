@@ -7,7 +7,7 @@ import { fates, lacking } from "./holding.js";
 import { clientTable } from "./mqtt.js";
 import { treeUntil } from "./newest.js";
 import { stderrOf } from "./nodes.js";
-import { clock, count, dayAndClock, ending, list, plain, short, span } from "./text.js";
+import { clock, count, dayAndClock, ending, list, plain, short, span, worded } from "./text.js";
 import { isLeaving, nameOfFault, saidOfFault } from "./strip.js";
 import { effectOf, kindOf, textOf } from "./topics.js";
 import { read, waterfall } from "./waterfall.js";
@@ -24,6 +24,7 @@ export class Detail {
   constructor(lab, store, dots, route) {
     Object.assign(this, { lab, store, dots, route, shown: store, box: $("detail") });
     route.addEventListener("change", () => this.#dim());
+    lab.addEventListener("info", () => this.hint(), { once: true });
     this.hint();
   }
 
@@ -48,8 +49,13 @@ export class Detail {
   hint() {
     this.#what = null;
     this.#asked++;
-    this.#fill(el("p.none", {}, "The newest message is shown here. Click a peer or a message for its details."));
+    this.#fill(el("p.none", {}, this.lab.ofNodes ? "Click a node for its standard error." : "The newest message is shown here. Click a peer or a message for its details."));
     this.#newest();
+  }
+
+  /** follows reports whether the box may show each frame at which a step stops. */
+  get follows() {
+    return !this.#what || this.#what.newest || this.#what.kind === "packet";
   }
 
   /** at shows things as they were at a moment of the past, or with no end as they are. */
@@ -65,6 +71,7 @@ export class Detail {
   /** pick shows what was chosen in a list. */
   pick(tab, v) {
     if (tab === "messages") return this.message(v);
+    if (tab === "answers") return this.dots.select([v.peer]);
     if (tab === "events") return v.trace && v.kind !== "fault" ? this.trace(v.trace, v.text) : this.event(v);
     if (tab === "heals") return v.trace ? this.trace(v.trace, `${this.store.name(v.peer)} heals`, v.fault) : this.heal(v);
     return this.trace(v.trace, `${this.store.name(v.peer)} finds ${v.found}`);
@@ -137,14 +144,14 @@ export class Detail {
   }
 
   #head(a) {
-    const words = [`from ${short(a.name, 30)}${a.probe ? ", as a probe of the lab," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? "died with its publisher" : a.owed ? `received by ${a.heard} of ${a.owed}` : "expected at no other peer"}`];
+    const words = [`from ${short(a.name, 30)}${a.probe ? ", as a probe of the lab," : ""} at ${clock(Date.parse(a.said), 3)}: ${a.died ? (this.lab.ofNodes ? "died with that node" : "died with its publisher") : a.owed ? `received by ${a.heard} of ${a.owed}` : worded("expected at no other peer")}`];
     if (a.took_ms >= 0) words.push(`in ${span(a.took_ms)}`);
     if (a.further) words.push(`; ${count(a.further, "duplicate copy")}`);
     else if (a.traced && a.heard) words.push("; no duplicates");
     const byRound = a.missing.filter((x) => x.by_round).length;
     if (byRound) words.push(`; its value came to ${count(byRound, "more peer")} when tables were compared`);
     if (a.saved) words.push("; acknowledged after the sync");
-    return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null, a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
+    return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null, a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, this.lab.ofNodes ? "Gone: every node that had it has ended." : fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
   }
 
   #topic(a) {
@@ -239,7 +246,7 @@ export class Detail {
   }
 
   peer(n) {
-    const p = this.shown.peers.get(n);
+    const p = this.shown.peers.get(n) ?? this.shown.services.get(n);
     if (!p) return this.hint();
     const same = this.#what?.kind === "peer" && this.#what.id === n;
     if (same && this.box.matches(":active")) return; // a button that is being pressed must be there when it is let go
@@ -248,6 +255,7 @@ export class Detail {
     const links = [...this.shown.links.values()].filter((l) => l.from === n || l.to === n);
     const state = !p.alive ? ending(p) : p.paused ? "paused" : "runs";
     const words = [state, p.root && "is the root", p.unreachable && "cannot be dialled", ...(p.alive ? p.faults ?? [] : [])].filter(Boolean);
+    if (p.service) return this.#fill(el("h2", {}, p.name), el("p", {}, "A key-value store that the lab runs. The tab frames has its messages."));
     if (this.lab.ofNodes) return this.#fill(el("h2", {}, p.name), el("p", {}, words.join(", ") + (p.run > 1 ? `; run ${p.run}` : "")), stderrOf(n));
     if (!p.root && p.follows && p.alive) words.push("follows " + short(this.store.name(p.follows), 30));
     this.#fill(

@@ -2,7 +2,8 @@
 // has a row of its own, since a hop takes microseconds and a timeout seconds: no linear axis shows both.
 
 import { $, el, fill, set, svg } from "./dom.js";
-import { clock, count, plain, ranges, short, span } from "./text.js";
+import { client } from "./store.js";
+import { clock, count, label, plain, ranges, short, span } from "./text.js";
 
 const askEvery = 200; // ms between two drawings while time passes
 const rowsAtRest = 150; // that can be scrolled back while it does not
@@ -53,7 +54,7 @@ export class Diagram extends EventTarget {
     const peers = [...new Set([...store.peers.keys(), ...involved])].filter((n) => !chosen.size || chosen.has(n) || involved.has(n)).sort((a, b) => a - b);
     set($("frames-note"), note(view, chosen));
     const faults = [...this.store.faults.values()].filter((f) => f.at <= view.at && f.at >= (told.length < view.packets.length ? begins : (packets[0]?.end ?? 0)));
-    const down = peers.filter((n) => !store.peers.get(n)?.alive);
+    const down = peers.filter((n) => n !== client && !this.store.services.has(n) && !store.peers.get(n)?.alive);
     const look = JSON.stringify([packets.map((p) => [p.n, p.names, p.arrivals.length, p.lost, p.end > view.at]), faults.length, peers, down, box.clientWidth, box.clientHeight, unit]);
     if (look !== this.#drawn) {
       this.#drawn = look;
@@ -65,6 +66,8 @@ export class Diagram extends EventTarget {
     set(box.querySelector(".now text"), clock(view.at, 6));
   }
 }
+
+const nameOf = (n) => (n === client ? "c" : label(n));
 
 const widthOf = (text) => pen.measureText(text).width;
 
@@ -92,7 +95,7 @@ class Sheet {
     this.pitch = unit * 1.5;
     this.left = widthOf(clock(rows.at(-1).at, 6)) + 6; // for times
     // The rest is for labels, and has room for the shortest form of each.
-    const least = Math.max(widthOf(`${peers.at(-1)}→${peers.at(-1)} WELCOME`), ...rows.map((r) => (r.packet ? widthOf(listsOf(r.packet).at(-1)) : 0)));
+    const least = Math.max(widthOf(`${nameOf(peers.at(-1))}→${nameOf(peers.at(-1))} WELCOME`), ...rows.map((r) => (r.packet ? widthOf(listsOf(r.packet).at(-1)) : 0)));
     this.right = width - Math.max(least + 8, width * 0.3);
     this.column = (this.right - this.left) / Math.max(1, peers.length);
     this.columns = new Map(peers.map((n, i) => [n, this.left + (i + 0.5) * this.column]));
@@ -114,10 +117,11 @@ class Sheet {
   }
 
   heading(down) {
-    const every = [1, 2, 5, 10, 20, 50].find((k) => k * this.column >= widthOf(String(this.peers.at(-1))) + 6) ?? 100;
-    const number = (n) => svg("text", { x: this.columns.get(n), y: this.unit * 1.1, class: down.includes(n) ? "peer down" : "peer" }, n);
+    const counted = this.peers.filter((n) => /\d/.test(nameOf(n))); // the client and the services always have their names
+    const every = [1, 2, 5, 10, 20, 50].find((k) => k * this.column >= widthOf(nameOf(counted.at(-1))) + 6) ?? 100;
+    const number = (n) => svg("text", { x: this.columns.get(n), y: this.unit * 1.1, class: down.includes(n) ? "peer down" : "peer" }, nameOf(n));
     const title = (x, text) => svg("text", { x, y: this.unit * 1.1, class: "time" }, text);
-    const numbers = this.peers.filter((_, i) => (i + 1) % every === 0).map(number);
+    const numbers = this.peers.filter((n) => (counted.indexOf(n) + 1) % every === 0).map(number);
     return svg("svg", { width: this.width, height: this.pitch }, title(4, "arrived"), numbers, title(this.right + 4, "frames"));
   }
 
@@ -159,7 +163,7 @@ class Sheet {
     const waited = i > 0 && state !== "flying" && p.end - this.rows[i - 1].at >= gapFrom;
     // Where the label is too long, it counts the last names. Then it leaves out the peers, which the arrow shows too.
     const lists = listsOf(p);
-    const labels = [...lists.map((list) => `${p.from}→${p.to || "all"} ${list}`), lists.at(-1)];
+    const labels = [...lists.map((list) => `${nameOf(p.from)}→${p.to ? nameOf(p.to) : "all"} ${list}`), lists.at(-1)];
     return svg(
       "g",
       { class: `packet kind-${p.kind} ${state}`, onclick: () => pick({ ...p, state }) },
@@ -190,7 +194,7 @@ const listsOf = ({ names }) => names.map((_, left) => names.slice(0, names.lengt
 
 /** aboutPacket is what the details say of a packet. */
 export function aboutPacket(p, name) {
-  const arrived = p.to ? `arrived after ${span(p.end - p.sent)}` : `received by ${count(p.arrivals.length, "peer")}`;
+  const arrived = p.to && p.end === p.sent ? "arrived at once" : p.to ? `arrived after ${span(p.end - p.sent)}` : `received by ${count(p.arrivals.length, "peer")}`;
   const how = { arrived, flying: "under way", stuck: "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
   return [
     el("h2", {}, `${short(name(p.from), 30)} to ${p.to ? short(name(p.to), 30) : "all, by multicast"}`),

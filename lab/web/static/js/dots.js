@@ -5,7 +5,7 @@ import { holdings } from "./holding.js";
 import { ringUpTo } from "./layout.js";
 import { clientCount } from "./mqtt.js";
 import { placeTags } from "./tags.js";
-import { count, ending, short } from "./text.js";
+import { count, ending, label, short, worded } from "./text.js";
 
 // How a peer can stand to the selected message, in words.
 const standings = {
@@ -53,12 +53,12 @@ export class Dots extends EventTarget {
       }
     }
     for (const [n, p] of places) {
-      const peer = store.peers.get(n);
+      const peer = store.peers.get(n) ?? store.services.get(n);
       if (!peer) continue;
       let b = this.#buttons.get(n);
       if (!b) this.#buttons.set(n, (b = this.#make(n)));
       this.#move(b, p);
-      this.#look(b, peer, store, standing.get(n) ?? aside);
+      this.#look(b, peer, store, peer.service ? null : (standing.get(n) ?? aside));
     }
     this.showValues(this.#values);
     $("empty").hidden = places.size > 0;
@@ -90,7 +90,7 @@ export class Dots extends EventTarget {
   }
 
   #make(n) {
-    const number = el("span.number", {}, n);
+    const number = el("span.number", {}, label(n));
     const name = el("span.name");
     const badge = el("span.badge");
     const value = el("span.value");
@@ -118,6 +118,7 @@ export class Dots extends EventTarget {
     if (look === b.look) return;
     b.look = look;
     const c = b.button.classList;
+    c.toggle("service", Boolean(peer.service));
     c.toggle("dead", !peer.alive);
     c.toggle("paused", peer.paused);
     c.toggle("root", peer.root);
@@ -131,7 +132,7 @@ export class Dots extends EventTarget {
     set(b.clients, String(peer.mqtt?.connections || ""));
     b.button.setAttribute("aria-pressed", String(chosen));
     // A name that says no more than the number does is not shown: the picture is full enough.
-    set(b.name, peer.name === "peer-" + peer.number ? "" : short(peer.name, 14));
+    set(b.name, ["peer-" + peer.number, label(peer.number)].includes(peer.name) ? "" : short(peer.name, 14));
     b.button.setAttribute("aria-label", this.#describe(peer, store, standing));
   }
 
@@ -144,7 +145,7 @@ export class Dots extends EventTarget {
     if (peer.alive) words.push(...(peer.faults ?? []));
     if (clientCount(peer)) words.push(clientCount(peer));
     if (peer.part && store.figures?.parts > 1) words.push("part " + peer.part);
-    if (standing) words.push(standings[standing.state]);
+    if (standing) words.push(worded(standings[standing.state]));
     if (standing?.copies > 1) words.push(count(standing.copies, "copy"));
     return words.join(", ");
   }

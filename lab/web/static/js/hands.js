@@ -1,7 +1,7 @@
 // What a person does to the mesh: say something, break something, mend it.
 
 import { $, el, fill, set } from "./dom.js";
-import { plain, short } from "./text.js";
+import { label, plain, short, worded } from "./text.js";
 import { nameOfFault, saidOfFault } from "./strip.js";
 
 // The buttons of the selected peers: name, key, the fault, what else it says, whether it ends a peer, and which peers it is for.
@@ -65,7 +65,7 @@ export class Hands extends EventTarget {
     set($("only"), plain(only));
     this.#speakers();
     const chosen = [...this.dots.selected].map((n) => this.store.peers.get(n)).filter(Boolean);
-    set($("selected"), chosen.length === 1 ? short(chosen[0].name, 16) : `${chosen.length} peers`);
+    set($("selected"), chosen.length === 1 ? short(chosen[0].name, 16) : worded(`${chosen.length} peers`));
     document.body.classList.toggle("choosing", chosen.length > 0);
     document.body.classList.toggle("past", this.#past);
     // A button is there when a selected peer can take it. If the lab cannot make its fault, it says why.
@@ -83,7 +83,7 @@ export class Hands extends EventTarget {
       ["more", "scale", "start one more (+)"],
       ["blackout", "kill", "cut the power of the selected peers, or of all, for two seconds (x)"],
     ]) able($(id), this.#why || this.lab.why(fault), title);
-    able($("say").querySelector("button"), this.#why || this.lab.why("send"), "publish it (enter)");
+    able($("say").querySelector("button"), this.#why || this.lab.why("send"), "send it (enter)");
   }
 
   #speakers() {
@@ -109,7 +109,7 @@ export class Hands extends EventTarget {
     try {
       const sent = await this.lab.send($("say-from").value, text, topic, keep);
       this.dispatchEvent(new CustomEvent("sent", { detail: sent.id }));
-      this.tell("");
+      this.tell(sent.id ? "" : sent.text); // only a message has a list that tells how it fares
     } catch (e) {
       box.value ||= text;
       this.tell(e.message, true);
@@ -120,7 +120,7 @@ export class Hands extends EventTarget {
   async befall(what) {
     const b = buttons.find((b) => b.what === what);
     const peers = [...this.dots.selected].filter((n) => b.can(this.store.peers.get(n) ?? {}));
-    const why = this.#why || this.lab.why(b.needs ?? what) || (peers.length ? "" : `select a peer first: none of the selected ones can ${what}`);
+    const why = this.#why || this.lab.why(b.needs ?? what) || (peers.length ? "" : worded(`select a peer first: none of the selected ones can ${what}`));
     if (why) return this.tell(why, true);
     const alive = [...this.store.peers.values()].filter((p) => p.alive && !p.visitor).length;
     if (b.ends && peers.length === alive && !(await this.#sureOfAll(what))) return;
@@ -129,7 +129,7 @@ export class Hands extends EventTarget {
 
   #sureOfAll(what, answer = `${what} every peer`) {
     const loss = this.lab.info?.data ? "They keep their data folders." : "The messages that they keep are lost.";
-    return sure("This ends every peer. " + loss, answer);
+    return sure(worded("This ends every peer. " + loss), worded(answer));
   }
 
   /** blackout cuts the power of the selected peers, or of all. They start again by themselves. */
@@ -162,9 +162,10 @@ export class Hands extends EventTarget {
   suggestion() {
     const folk = [...this.store.peers.values()].filter((p) => p.alive && (!p.visitor || this.dots.selected.has(p.number))).map((p) => p.number).sort((a, b) => a - b);
     const chosen = folk.filter((n) => this.dots.selected.has(n));
-    if (chosen.length && chosen.length < folk.length) return folk.filter((n) => !chosen.includes(n)).join(" ") + " | " + chosen.join(" ");
+    const between = (...sides) => sides.map((side) => side.map(label).join(" ")).join(" | ");
+    if (chosen.length && chosen.length < folk.length) return between(folk.filter((n) => !chosen.includes(n)), chosen);
     const half = Math.ceil(folk.length / 2);
-    return folk.slice(0, half).join(" ") + " | " + folk.slice(half).join(" ");
+    return between(folk.slice(0, half), folk.slice(half));
   }
 
   heal() {
@@ -235,6 +236,6 @@ function sure(warning, yes) {
 /** able switches a button off with a reason, which stays readable and reachable. */
 function able(e, why, title) {
   e.setAttribute("aria-disabled", String(Boolean(why)));
-  e.title = why || title;
+  e.title = why || worded(title);
 }
 

@@ -1,7 +1,8 @@
 // The kinds of frames. Each has a colour and a switch, for the picture, the diagram and the stepper alike.
 
 import { $, el, fill, set } from "./dom.js";
-import { plain } from "./text.js";
+import { client } from "./store.js";
+import { plain, short } from "./text.js";
 
 // The verbs of each kind. A verb that is in none is "other", and always shown.
 const kinds = {
@@ -25,6 +26,9 @@ const kindOf = (verb) => Object.keys(kinds).find((k) => kinds[k].includes(verb))
 /** kindOfType gives a node's message its colour. */
 const kindOfType = (type) => (type === "error" ? "repair" : type.endsWith("_ok") ? "other" : "messages");
 
+/** isClientRead reports whether a packet is a read of the lab's client, or the answer to one. */
+export const isClientRead = (p) => [p.from, p.to].includes(client) && /^read(_ok)?$/.test(p.frames[0].verb);
+
 /** skipped are the verbs that are left out when only some kinds are shown. Without kinds, those that are shown at first. */
 export const skipped = (shown = atFirst) => Object.keys(kinds).flatMap((kind) => (shown.includes(kind) ? [] : kinds[kind]));
 
@@ -32,6 +36,7 @@ export class Kinds {
   #shown = [];
   #types = null; // of the messages of a user's own nodes, which take the place of the kinds
   #hidden = new Set(); // of these
+  #more = { client: false, reads: false, text: "" }; // the rest of the filter for nodes
 
   constructor(dots) {
     this.dots = dots;
@@ -44,19 +49,32 @@ export class Kinds {
     this.choose();
   }
 
-  /** useTypes gives each of these types a switch. With null, the kinds have theirs again. */
+  /** useTypes gives each of these types a switch, in the place of the kinds. */
   useTypes(types) {
     if (JSON.stringify(types) === JSON.stringify(this.#types)) return;
+    if (!this.#types) {
+      for (const name of ["client", "reads"]) $("frames-" + name).addEventListener("change", (e) => this.show({ [name]: e.target.checked }));
+      $("frames-text").addEventListener("input", (e) => this.show({ text: e.target.value }));
+    }
     this.#types = types;
-    if (!types) return this.#offerKinds();
-    const summarize = () => set($("frames-shown"), "shown: all types" + (this.#hidden.size ? " but " + plain([...this.#hidden].join(", ")) : ""));
     const toggle = (type) => {
       if (!this.#hidden.delete(type)) this.#hidden.add(type);
-      summarize();
+      this.show();
     };
     const box = (type) => el("input", { type: "checkbox", checked: !this.#hidden.has(type), onchange: () => toggle(type) });
     fill($("frames-kinds"), types.map((type) => el("label.kind-" + kindOfType(type), {}, box(type), plain(type))));
-    summarize();
+    this.show();
+  }
+
+  /** show changes which messages of nodes are shown: {client, reads, text}. */
+  show(change = {}) {
+    const { client: requests, reads, text } = Object.assign(this.#more, change);
+    $("frames-client").checked = requests;
+    $("frames-reads").checked = reads;
+    $("frames-text").value = text;
+    const types = "all types" + (this.#hidden.size ? " but " + plain([...this.#hidden].join(", ")) : "");
+    const parts = [types, requests && "the client's requests", reads && "its reads"].filter(Boolean).join(", ");
+    set($("frames-shown"), `shown: ${parts}${text && `; only with “${short(text, 20)}”`}`);
   }
 
   /** choose shows these kinds, and no others. */
@@ -68,12 +86,13 @@ export class Kinds {
 
   /** filter selects the frames that are drawn, and at which a step stops. */
   get filter() {
-    return { skip: this.#types ? [...this.#hidden] : skipped(this.#shown), peers: [...this.dots.selected] };
+    const peers = [...this.dots.selected];
+    return this.#types ? { skip: [...this.#hidden], peers, ...this.#more } : { skip: skipped(this.#shown), peers };
   }
 
   /** describe returns a packet's kind, and the names of its frames that are shown, the weightiest first. */
   describe(packet) {
-    if (this.#types) return { kind: kindOfType(packet.frames[0].verb), names: [plain(packet.frames[0].verb)] };
+    if (this.#types) return { kind: [packet.from, packet.to].includes(client) ? "announce" : kindOfType(packet.frames[0].verb), names: [plain(packet.frames[0].verb)] };
     const counts = new Map();
     for (const f of packet.frames) counts.set(f.verb, (counts.get(f.verb) ?? 0) + f.count);
     const weight = (verb) => byWeight.indexOf(kindOf(verb));

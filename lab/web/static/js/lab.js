@@ -23,22 +23,34 @@ export class Lab extends EventTarget {
     return this.info?.engine === "node";
   }
 
+  /** workload is that of such nodes, and empty for peers. */
+  get workload() {
+    return this.ofNodes ? this.info.workload || "broadcast" : "";
+  }
+
+  /** inLesson reports whether the page shows a recording, and inRun whether that is a failed run of nodes. */
   get inLesson() {
-    return "scenario" in this.#about;
+    return "scenario" in this.#about || this.inRun;
+  }
+
+  get inRun() {
+    return "run" in this.#about;
   }
 
   /** #openLesson has the store be the end of a lesson. There is no stream: nothing happens any more. */
   async #openLesson() {
-    this.trouble = "recording the lesson…";
+    this.trouble = this.inRun ? "reading the run…" : "recording the lesson…";
     this.#tell("connection");
     try {
-      this.lesson = await this.#get("/api/lesson");
+      this.lesson = await this.#get(this.inRun ? "/api/run" : "/api/lesson");
+      if (this.inRun) this.info = await ask("/api/page");
     } catch (e) {
       this.failed = true;
       this.trouble = e.message;
       return this.#tell("connection");
     }
-    this.info = { why: "a lesson is a recording: go back to the lab to change something", cannot: {}, data: this.lesson.data };
+    if (this.inRun) this.#tell("info");
+    this.info ??= { why: "a lesson is a recording: go back to the lab to change something", cannot: {}, data: this.lesson.data };
     this.connected = true;
     this.store.state(this.lesson.state);
     this.#tell("lesson");
@@ -54,6 +66,8 @@ export class Lab extends EventTarget {
       const info = await ask("/api/page");
       const given = location.hash.match(/^#token=(\w+)$/);
       if (!info.token && given) Object.assign(info, { token: given[1], why: "" });
+      // The page has words and tabs for one kind of lab.
+      if (this.info && (this.info.workload !== info.workload || this.info.topology !== info.topology)) return location.reload();
       if (this.info && this.info.boot !== info.boot) {
         this.store.clear();
         this.#tell("another");
@@ -184,8 +198,9 @@ export class Lab extends EventTarget {
     return ask("/api/nodes");
   }
 
-  stderr(peer) {
-    return this.#get("/api/stderr", { peer });
+  /** stderr is a node's. Only a recorded run has it as it was at a moment. */
+  stderr(peer, at) {
+    return this.#get("/api/stderr", { peer, at });
   }
 
   lessons() {
@@ -200,6 +215,7 @@ export class Lab extends EventTarget {
 
 function lessonQuery() {
   const query = new URLSearchParams(location.search);
+  if (query.has("run")) return { run: "" };
   return query.has("scenario") ? { scenario: query.get("scenario"), seed: query.get("seed") ?? "1" } : {};
 }
 

@@ -6,6 +6,7 @@ import { forest, forestOfMessage, treePlaces } from "./forest.js";
 
 export const ringUpTo = 12; // peers; with more, the lines across a ring can no longer be followed
 const leastRadius = 4;
+const serviceRoom = 110; // pixels at the right, for the services that nodes use
 const settle = 450; // ms that a division must last before dots move: parts come and go while peers start
 const drift = 750; // ms that a dot takes to its place
 
@@ -31,9 +32,14 @@ export class Layout {
   #since = 0;
   #group = new Map(); // by number: which cell it was in, for those who are in no part now
 
-  /** kind is ring or tree. */
+  /** kind is ring, tree or grid. */
   get kind() {
     return this.#chosen || (this.#peers > ringUpTo ? "tree" : "ring");
+  }
+
+  /** useTopology chooses the kind that shows a topology of nodes best. */
+  useTopology(topology) {
+    this.choose(topology === "grid" ? "grid" : topology.startsWith("tree") ? "tree" : "ring");
   }
 
   choose(kind) {
@@ -72,10 +78,11 @@ export class Layout {
     if (this.#seen?.peers === store.peers && this.#seen.seq === store.seq) return this.#seen;
     const numbers = [...store.peers.keys()].sort((a, b) => a - b);
     this.#peers = numbers.length;
+    const services = [...store.services.keys()].sort((a, b) => a - b);
     const parts = this.#parts(store);
     const forests = this.kind === "tree" ? this.#forests(store, numbers, parts) : null;
-    const shape = JSON.stringify([numbers, parts, forests?.map((f) => [...f.parents].sort())]);
-    this.#seen = { peers: store.peers, seq: store.seq, numbers, parts, forests, shape };
+    const shape = JSON.stringify([this.kind, numbers, services, parts, forests?.map((f) => [...f.parents].sort())]);
+    this.#seen = { peers: store.peers, seq: store.seq, numbers, services, parts, forests, shape };
     return this.#seen;
   }
 
@@ -88,7 +95,7 @@ export class Layout {
   /** arrange has every dot stand where it should, now or after a drift. It says whether something has changed. */
   arrange(store, now) {
     if (this.width < 10 || this.height < 10) return false;
-    const { numbers, parts, forests, shape } = this.#look(store);
+    const { numbers, services, parts, forests, shape } = this.#look(store);
     const hurry = this.#hurry;
     this.#hurry = false;
     if (shape === this.#shape) {
@@ -100,10 +107,10 @@ export class Layout {
       this.#waiting = shape;
       this.#since = now;
     }
-    const sameFolk = numbers.length === this.places.size && numbers.every((n) => this.places.has(n));
+    const sameFolk = numbers.length + services.length === this.places.size && numbers.every((n) => this.places.has(n));
     if (!first && sameFolk && !hurry && now - this.#since < settle) return false;
     this.#shape = shape;
-    this.#place(numbers, parts, forests, first ? -Infinity : now);
+    this.#place(numbers, services, parts, forests, first ? -Infinity : now);
     return true;
   }
 
@@ -136,14 +143,35 @@ export class Layout {
     return groups.map((g) => g.sort((a, b) => a - b));
   }
 
-  #place(numbers, parts, forests, now) {
-    const whole = { x: 0, y: this.top, w: this.width, h: this.height };
+  #place(numbers, services, parts, forests, now) {
+    const whole = { x: 0, y: this.top, w: this.width - (services.length ? serviceRoom * this.scale : 0), h: this.height };
     this.radius = size(numbers.length, this.width, this.height) * (numbers.length > ringUpTo ? 1 : this.scale);
     this.cells = [];
     this.parents = new Map(forests?.flatMap((f) => [...f.parents]));
-    const at = forests ? this.#trees(parts, forests, whole) : this.#rings(numbers, parts, whole);
+    const at = forests ? this.#trees(parts, forests, whole) : this.kind === "grid" ? this.#grid(numbers, parts, whole) : this.#rings(numbers, parts, whole);
+    services.forEach((n, i) => at.set(n, { x: (whole.w + this.width) / 2, y: whole.y + (whole.h * (i + 0.5)) / services.length }));
     for (const [n, spot] of at) this.#send(n, spot, now);
     for (const n of this.places.keys()) if (!at.has(n)) this.places.delete(n);
+  }
+
+  /** #grid fills the smallest square row by row, as the topology does. In a cut the dots stay, on tiles in the colour of their side. */
+  #grid(numbers, parts, whole) {
+    const columns = Math.ceil(Math.sqrt(numbers.length));
+    const rows = Math.ceil(numbers.length / columns);
+    const h = Math.min(whole.h / rows, (whole.w / columns) * 1.2);
+    const w = Math.min(whole.w / columns, h * 1.5);
+    const left = whole.x + (whole.w - w * (columns - 1)) / 2;
+    const top = whole.y + (whole.h - h * (rows - 1)) / 2;
+    const at = new Map(numbers.map((n, i) => [n, { x: left + w * (i % columns), y: top + h * Math.floor(i / columns) }]));
+    this.cells = parts.flatMap((peers, part) => peers.map((n) => ({ ...at.get(n), rx: w / 2 - 2, ry: h / 2 - 2, peers: [n], part, square: true })));
+    return at;
+  }
+
+  /** bend is how far aside the way between two dots runs: see curve. In a grid or a tree, a straight one could run through other dots. */
+  bend(a, b) {
+    if (this.kind === "grid") return [1, Math.ceil(Math.sqrt(this.#peers))].includes(Math.abs(a - b)) ? 0 : 60;
+    if (this.parents.size) return this.isBranch(a, b) ? 0 : 60;
+    return undefined;
   }
 
   #rings(numbers, parts, whole) {

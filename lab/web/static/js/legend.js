@@ -10,7 +10,7 @@ export function showLegend({ store, scene, route, replay, flights }) {
   for (const arrow of route.arrows()) keys.add(["eager", "message"].includes(arrow.how) ? "pushed" : arrow.how);
   if (!route.account) {
     for (const l of store.links.values()) {
-      keys.add(l.state === "dying" ? "lost" : replay.lab.ofNodes ? "neighbors" : l.eager ? "eager" : "lazy");
+      keys.add(l.state === "dying" ? "lost" : replay.lab.workload === "broadcast" ? "neighbors" : replay.lab.ofNodes ? "reach" : l.eager ? "eager" : "lazy");
       if (performance.now() - l.born < newFor) keys.add("new");
     }
     for (const p of store.peers.values()) {
@@ -18,7 +18,8 @@ export function showLegend({ store, scene, route, replay, flights }) {
       if (p.unreachable) keys.add("unreachable");
       if (p.alive && p.faults?.length) keys.add("hurt");
     }
-    if (replay.realTime) keys.add("pulse");
+    if (store.services.size) keys.add("service");
+    if (replay.realTime && ["", "broadcast"].includes(replay.lab.workload)) keys.add("pulse");
     if (replay.realTime && !replay.lab.ofNodes) keys.add("new").add("lost");
   }
   for (const state of flights.states) keys.add(state);

@@ -63,11 +63,12 @@ export class Lesson {
     const rows = [...(lesson.captions ?? []).map((c) => row(c, ".caption")), ...lesson.steps.map((s) => row(s, ""))];
     fill($("lesson-steps"), rows.sort((a, b) => a.at - b.at).map((r) => r.item));
     if (asked.has("tab")) this.lists.open(asked.get("tab"));
+    if (!asked.has("at") && lesson.failure) return; // run.js goes there
     if (!asked.has("at") && lesson.captions) return this.replay.stopAt(lesson.captions[0].at);
     const seconds = Number((asked.get("at") || "0").replace(/s$/, ""));
     const lasts = (lesson.ended - lesson.began) / 1000;
     if (!(seconds >= 0 && seconds <= lasts + 1e-6)) {
-      set($("outcome"), `The address names no moment of this lesson: at is seconds, from 0 to ${lasts.toFixed(1)}.`);
+      set($("outcome"), `The address names no moment of this ${this.lab.inRun ? "run" : "lesson"}: at is seconds, from 0 to ${lasts.toFixed(1)}.`);
       $("outcome").classList.add("bad");
     }
     this.replay.stopAt(lesson.began + 1000 * (seconds || 0));
@@ -107,7 +108,7 @@ export class Lesson {
   get address() {
     const { scenario, seed, began } = this.lab.lesson;
     const at = Number(((this.replay.at - began) / 1000).toFixed(6));
-    return `${location.origin}/?${new URLSearchParams({ scenario, seed, at, tab: this.lists.tab })}`;
+    return `${location.origin}/?${new URLSearchParams({ ...(this.lab.inRun ? { run: 1 } : { scenario, seed }), at, tab: this.lists.tab })}`;
   }
 
   async #copy() {

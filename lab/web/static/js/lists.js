@@ -3,7 +3,7 @@
 import { $, el, fill, set } from "./dom.js";
 import { fates } from "./holding.js";
 import { nameOfFault } from "./strip.js";
-import { clock, list, plain, short, span } from "./text.js";
+import { clock, list, plain, short, span, worded } from "./text.js";
 import { matches, textOf, wrongFilter } from "./topics.js";
 
 const shown = 150; // rows at most; older ones are found by the filter
@@ -18,6 +18,7 @@ const kinds = {
     transient: (m) => m.transient,
     "the lab's probes": (m) => m.probe,
   },
+  answers: { all: () => true },
   events: {
     "all but links": (e) => !["link-up", "link-down", "eager", "lazy", "log"].includes(e.kind),
     everything: () => true,
@@ -31,9 +32,13 @@ const kinds = {
   heals: { all: () => true, "slower than 100 ms": (h) => h.took_ms > 100 },
 };
 
+// Those that mean nothing for a user's own nodes.
+const ofPeers = { messages: ["expired", "kept values", "transient", "the lab's probes"], events: ["roots", "logs"] };
+
 // The titles of the columns, by the names of the cells.
 const titles = {
   messages: { at: "time", who: "from", text: "topic and text", cover: "got it", took: "took", extra: "copies" },
+  answers: { at: "time", who: "node", text: "answer" },
   events: { at: "time", kind: "kind", who: "peer", text: "what happened" },
   discoveries: { at: "time", who: "peer", text: "found", cover: "outcome", took: "took" },
   heals: { at: "time", who: "peer", text: "loss", cover: "outcome", took: "took" },
@@ -83,7 +88,18 @@ export class Lists extends EventTarget {
         e.preventDefault();
       }
     });
+    $("tab-answers").hidden = true;
     this.open("messages");
+  }
+
+  /** useNodes leaves these tabs, in the words for a user's own nodes, and opens the first. */
+  useNodes(shown) {
+    for (const t of tabs) $("tab-" + t).hidden = !shown.includes(t);
+    for (const [tab, names] of Object.entries(ofPeers)) for (const name of names) delete kinds[tab][name];
+    const { "all but probes": all, ...others } = kinds.messages;
+    kinds.messages = { all, ...others };
+    Object.assign(titles.messages, { who: "given to", text: "value" });
+    this.open(shown[0]);
   }
 
   open(tab) {
@@ -99,11 +115,11 @@ export class Lists extends EventTarget {
     this.dispatchEvent(new Event("tab"));
     if (panels.includes(tab)) return;
     $("columns").className = "columns " + tab;
-    fill($("columns"), Object.entries(titles[tab]).map(([name, title]) => el("span." + name, {}, title)));
+    fill($("columns"), Object.entries(titles[tab]).map(([name, title]) => el("span." + name, {}, worded(title))));
     $("list").setAttribute("aria-labelledby", "tab-" + tab);
     $("topics").hidden = tab !== "messages";
     const names = Object.keys(kinds[tab]);
-    fill($("kind"), names.map((k) => el("option", { value: k, selected: (this.#chosen.kind[tab] ?? names[0]) === k }, k)));
+    fill($("kind"), names.map((k) => el("option", { value: k, selected: (this.#chosen.kind[tab] ?? names[0]) === k }, worded(k))));
     this.#rows.clear();
     fill($("list"));
     this.redraw();
@@ -150,7 +166,7 @@ export class Lists extends EventTarget {
     const ids = wrong ? [] : store.order[this.tab];
     for (let i = ids.length - 1; i >= 0 && rows.length < shown; i--) {
       const v = store[this.tab].get(ids[i]);
-      if (!v || v.at > this.#until) continue;
+      if (!v || v.at > this.#until || (this.tab === "answers" && !v.peer)) continue;
       if (v.probe && !$("kind").value.startsWith("the lab")) continue;
       if (!keep(v) || (topics && !matches(topics, v.topic))) continue;
       const cells = this[this.tab](v);
@@ -164,7 +180,7 @@ export class Lists extends EventTarget {
     rows.forEach((r, i) => {
       if (box.children[i] !== r) box.insertBefore(r, box.children[i] ?? null);
     });
-    if (!rows.length) fill(box, el("p.none", {}, wrong || (what || topics ? "nothing matches" : nothing[this.tab])));
+    if (!rows.length) fill(box, el("p.none", {}, wrong || (what || topics ? "nothing matches" : worded(nothing[this.tab]))));
     for (const [k, r] of this.#rows) if (!there.has(r.row)) this.#rows.delete(k);
   }
 
@@ -213,6 +229,14 @@ export class Lists extends EventTarget {
     ];
   }
 
+  answers(a) {
+    return [
+      { name: "at", text: clock(a.at, 1) },
+      { name: "who", text: short(this.#store.name(a.peer), 20) },
+      { name: "text", text: plain(a.text) },
+    ];
+  }
+
   events(e) {
     const who = e.peer ? short(this.#store.name(e.peer), 20) : e.peers?.length ? list(e.peers) : "";
     return [
@@ -247,6 +271,7 @@ export class Lists extends EventTarget {
 
 const nothing = {
   messages: "No message yet. Type one below the picture, and press send.",
+  answers: "No answer yet. Press send, below the picture.",
   events: "Nothing has happened yet.",
   discoveries: "No peer has found another yet, or its trace has not come.",
   heals: "Nothing had to heal yet. Click a peer, and press kill.",

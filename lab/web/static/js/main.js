@@ -15,15 +15,17 @@ import { showLegend } from "./legend.js";
 import { Lesson } from "./lesson.js";
 import { Lists } from "./lists.js";
 import { Newest } from "./newest.js";
-import { Nodes } from "./nodes.js";
+import { Nodes, answersAt } from "./nodes.js";
 import { Pace, saidOfPace } from "./pace.js";
+import { showReads } from "./reads.js";
 import { Replay } from "./replay.js";
 import { Route } from "./route.js";
+import { Run } from "./run.js";
 import { Scene } from "./scene.js";
 import { StateGrid, saidOfTopic, valuesAt } from "./state.js";
 import { Store } from "./store.js";
 import { Strip } from "./strip.js";
-import { plain, short, span } from "./text.js";
+import { plain, short, span, worded } from "./text.js";
 import { Toolbar } from "./toolbar.js";
 import { Traffic } from "./traffic.js";
 import { TypeSize } from "./type.js";
@@ -51,7 +53,8 @@ const diagram = new Diagram(lab, replay, dots, now, kinds);
 lab.addEventListener("lesson", () => pace.show()); // before the lesson opens the tab of its address
 const lesson = new Lesson({ lab, replay, lists, kinds });
 const pace = new Pace({ lab, store: now, replay, kinds, hands, route, detail, lesson });
-new Nodes({ lab, store: now, kinds, dots });
+new Nodes({ lab, store: now, replay, kinds, dots, lists, layout, strip });
+new Run({ lab, store: now, replay, lists, kinds, detail, pace });
 keys({ dots, hands, lists, replay, toolbar, traffic, broadcast, pace, lesson, type });
 scene.show(now);
 
@@ -82,6 +85,7 @@ function write() {
   pace.show();
   grid.show(shown());
   values();
+  if (lab.workload === "g-counter") showReads(now, shown(), replay.live ? Infinity : replay.at, replay.newest);
   showLegend({ store: shown(), scene, route, replay, flights });
   set($("wrong"), wrong(shown()));
   connection();
@@ -101,15 +105,15 @@ pace.addEventListener("step", () => {
 flights.addEventListener("trouble", (e) => hands.tell("The frames cannot be shown: " + e.detail, true));
 hands.addEventListener("trace", (e) => detail.trace(e.detail.trace, e.detail.what));
 
-/** values shows one topic in the picture. */
+/** values shows one topic in the picture, or what nodes have answered. */
 function values() {
   const topic = grid.featured(shown());
-  if (dots.showValues(valuesAt(topic))) scene.redraw();
+  if (dots.showValues(lab.ofNodes ? answersAt(shown(), lab.workload) : valuesAt(topic))) scene.redraw();
   set($("featured"), saidOfTopic(topic));
   $("featured").className = topic?.state ?? "";
 }
 
-const when = () => (lab.lesson ? "◷ a lesson" : replay.live ? saidOfPace(now.pace) : "◷ the past");
+const when = () => (lab.inRun ? "◷ a recorded run" : lab.lesson ? "◷ a lesson" : replay.live ? saidOfPace(now.pace) : "◷ the past");
 
 lists.addEventListener("tab", refresh);
 grid.addEventListener("topic", refresh);
@@ -177,8 +181,8 @@ function connection() {
   live.classList.toggle("off", lab.failed);
   live.classList.toggle("waiting", !lab.connected && !lab.failed);
   live.classList.toggle("past", !replay.live || !replay.moving);
-  set(live, lab.connected ? when() : lab.inLesson ? "○ a lesson" : `○ ${lab.absence}${lab.failed ? "; trying again" : ""}`);
-  set($("empty"), lab.connected ? "No peers yet." : plain(lab.absence));
+  set(live, lab.connected ? when() : lab.inRun ? "○ a recorded run" : lab.inLesson ? "○ a lesson" : `○ ${lab.absence}${lab.failed ? "; trying again" : ""}`);
+  set($("empty"), lab.connected ? worded("No peers yet.") : plain(lab.absence));
   document.body.classList.toggle("off", lab.failed);
   hands.show();
 }
@@ -231,7 +235,7 @@ $("stage").addEventListener("pointermove", (e) => {
   const arrow = l.state !== "up" || !l.eager ? "–" : l.push[0] && l.push[1] ? "↔" : l.push[0] ? "→" : "←";
   const mode = l.state !== "up" ? l.state : l.eager ? "carries messages" : "only announces messages";
   set(tip, `${from} ${arrow} ${to}: ${mode}; dialled by ${from} ${span(s.at - l.since)} ago` + (l.rtt_us ? `; round trip ${span(l.rtt_us / 1000)}` : ""));
-  if (lab.ofNodes) set(tip, `${from} and ${to} are neighbors in the topology`);
+  if (lab.ofNodes) set(tip, `${from} and ${to} ${lab.workload === "broadcast" ? "are neighbors in the topology" : "can reach each other"}`);
   tip.style.transform = `translate(${Math.min(x + 12, box.width - tip.offsetWidth - 6)}px, ${Math.max(4, y - 32)}px)`;
 });
 $("stage").addEventListener("pointerleave", () => ($("tip").hidden = true));

@@ -143,6 +143,12 @@ export class Scene {
       const shape = this.#shape(l.from, l.to);
       if (shape) list.push([look(l), l, shape]);
     }
+    for (const to of this.store.services.keys()) {
+      for (const { number: from, alive } of this.store.peers.values()) {
+        const shape = alive && this.#shape(from, to);
+        if (shape) list.push(["lazy", { from, to }, shape]);
+      }
+    }
     list.sort((a, b) => order[a[0]] - order[b[0]]);
     for (const [how, l, shape] of list) this.#line(g, how, shape, this.#strength(l), l.push);
     g.globalAlpha = 1;
@@ -205,9 +211,7 @@ export class Scene {
     const a = this.layout.places.get(Math.min(from, to));
     const b = this.layout.places.get(Math.max(from, to));
     if (!a || !b || from === to) return null;
-    // A branch is straight. Any other link of a tree bends far, or it would run through the dots of a row.
-    const aside = !this.layout.parents.size ? undefined : this.layout.isBranch(from, to) ? 0 : 60;
-    const s = curve(a, b, this.layout.radius, aside);
+    const s = curve(a, b, this.layout.radius, this.layout.bend(from, to));
     return from < to ? s : reverse(s);
   }
 

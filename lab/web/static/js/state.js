@@ -2,7 +2,7 @@
 
 import { $, el, fill, set } from "./dom.js";
 import { fates, holdings, versionOf } from "./holding.js";
-import { count, plain, ranges, short } from "./text.js";
+import { count, label, plain, ranges, short, worded } from "./text.js";
 import { textOf } from "./topics.js";
 
 const textUpTo = 8; // peers up to which a cell has room for a value
@@ -18,7 +18,7 @@ export class StateGrid extends EventTarget {
   constructor() {
     super();
     const keys = Object.values(holdings).filter((h) => h.sign);
-    fill($("state-legend"), keys.map((h) => el("li", { title: h.more }, el("span.cell." + h.state, {}, h.sign), h.words)));
+    fill($("state-legend"), keys.map((h) => el(["has", "gone", "lacks"].includes(h.state) ? "li" : "li.of-peers", { title: h.more }, el("span.cell." + h.state, {}, h.sign), h.words)));
   }
 
   /** featured is the topic whose values stand in the picture: the chosen one, one that has diverged, or the one set last. */
@@ -85,7 +85,7 @@ export class StateGrid extends EventTarget {
   #message(m, held, fate, peers) {
     const text = short(textOf(m), 60) + (m.topic ? " " + plain(m.topic) : "");
     const pick = () => this.dispatchEvent(new CustomEvent("pick", { detail: m }));
-    const name = el("button.quiet", { type: "button", title: text + (fate ? ". " + fates[fate].sentence : ""), onclick: pick }, short(textOf(m), 60), m.topic ? [" ", el("span.dim", {}, plain(m.topic))] : null);
+    const name = el("button.quiet", { type: "button", title: text + (fate && !document.body.classList.contains("nodes") ? ". " + fates[fate].sentence : ""), onclick: pick }, short(textOf(m), 60), m.topic ? [" ", el("span.dim", {}, plain(m.topic))] : null);
     return line(name, peers, (p) => {
       const h = holdings[held[p.number - 1] ?? "-"];
       return { classes: h.state, sign: h.sign, words: h.words + (h.more ? ": " + h.more : "") };
@@ -95,8 +95,9 @@ export class StateGrid extends EventTarget {
 
 function heading(peers) {
   const every = peers.length <= numbersUpTo ? 1 : peers.length <= 50 ? 5 : 10;
-  const number = (p, i) => el("span.number" + (p.alive ? "" : ".down"), { role: "columnheader", title: plain(p.name) }, i === 0 || p.number % every === 0 ? p.number : "");
-  return el("div.line", { role: "row" }, el("span.dim", { role: "columnheader" }, "peer"), el("div.cells", {}, peers.map(number)));
+  const isRound = (p) => Number(label(p.number).replace(/^n/, "")) % every === 0;
+  const number = (p, i) => el("span.number" + (p.alive ? "" : ".down"), { role: "columnheader", title: plain(p.name) }, i === 0 || isRound(p) ? label(p.number) : "");
+  return el("div.line", { role: "row" }, el("span.dim", { role: "columnheader" }, worded("peer")), el("div.cells", {}, peers.map(number)));
 }
 
 function line(name, peers, cellOf) {

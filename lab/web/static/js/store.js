@@ -1,6 +1,9 @@
 // What is known of the mesh: a State, and the Batches that change it. Live and replay have one each.
 
-const most = { messages: 300, events: 800, discoveries: 300, heals: 300, faults: 100 };
+const most = { messages: 300, events: 800, discoveries: 300, heals: 300, faults: 100, answers: 4096 };
+
+/** client stands for the lab's client in a frame, where a node has its number. */
+export const client = -1;
 
 /** key is a pair of peers. */
 export const key = (a, b) => (a < b ? a + "-" + b : b + "-" + a);
@@ -25,6 +28,8 @@ export class Store extends EventTarget {
     this.fates = new Map(); // by number: what has become of a message that no living peer has
     this.tables = null; // the peers' values
     this.pace = null; // of a simulator
+    this.services = new Map(); // by number: the key-value stores that nodes use, as peers
+    this.latest = {}; // by node: its last answer
     for (const k of Object.keys(most)) this[k] = new Map();
     this.order = {}; // of each list, its keys, the oldest first
     for (const k of Object.keys(most)) this.order[k] = [];
@@ -84,12 +89,18 @@ export class Store extends EventTarget {
     }
   }
 
-  #held({ grid, tables, pace }) {
+  #held({ grid, tables, pace, workload }) {
+    if (workload) this.#workload(workload);
     this.tables = tables ?? this.tables;
     this.pace = pace ?? this.pace;
     if (!grid) return;
     this.grid = grid;
     this.fates = new Map(Object.entries(grid.now ?? {}).flatMap(([fate, numbers]) => numbers.map((n) => [n, fate])));
+  }
+
+  #workload({ services, latest }) {
+    this.latest = latest;
+    for (const [key, name] of Object.entries(services)) this.services.set(Number(key), { number: Number(key), name, alive: true, service: true });
   }
 
   lists(b) {
@@ -121,7 +132,8 @@ export class Store extends EventTarget {
   }
 
   name(n) {
-    return this.#names.get(n) ?? (n ? "peer-" + n : "a stranger");
+    if (n === client) return "the client";
+    return this.#names.get(n) ?? this.services.get(n)?.name ?? (n ? "peer-" + n : "a stranger");
   }
 
   /** parts are the members of each part, in the order of the parts' numbers. */

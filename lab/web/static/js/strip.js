@@ -2,16 +2,19 @@
 
 import { el, set } from "./dom.js";
 import { fates } from "./holding.js";
-import { ranges, span } from "./text.js";
+import { readsOf, sumOf } from "./reads.js";
+import { ranges, span, worded } from "./text.js";
 
 export class Strip {
+  workload = ""; // of a user's own nodes
+
   constructor(box) {
     this.box = box;
     this.cells = {};
     this.names = {};
     for (const [k, title] of [
       ["peers", "peers"], ["links", "links"], ["parts", "parts"], ["last", "last message"], ["copies", "copies"],
-      ["lost", "lost"], ["expired", "expired"], ["gone", "gone"], ["healed", "healed in"],
+      ["lost", "lost"], ["expired", "expired"], ["gone", "gone"], ["healed", "healed in"], ["sum", "added"], ["reads", "read"],
     ]) {
       const dd = el("dd", { id: "figure-" + k });
       this.cells[k] = dd;
@@ -22,7 +25,7 @@ export class Strip {
     this.cells.expired.parentElement.title = "deliveries that were never made, because a cut or a pause lasted longer than the peers keep messages";
     this.cells.gone.parentElement.title = "messages that no peer has any more, since all that had them have ended";
     this.cells.gone.parentElement.className = "bad";
-    this.cells.gone.parentElement.hidden = true;
+    for (const k of ["gone", "sum", "reads"]) this.cells[k].parentElement.hidden = true;
     this.cells.healed.parentElement.title = "from the last fault until the mesh was whole again";
     this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took; the lab's probes are skipped";
   }
@@ -33,7 +36,7 @@ export class Strip {
     if (!f) return;
     for (const k of ["peers", "links", "parts"]) {
       set(this.cells[k], String(f[k]));
-      set(this.names[k], f[k] === 1 ? k.slice(0, -1) : k);
+      set(this.names[k], worded(f[k] === 1 ? k.slice(0, -1) : k));
     }
     if (f.broken_links) set(this.names.links, `${f.links === 1 ? "link" : "links"}, ${f.broken_links} broken`);
     set(this.cells.gone, String(f.gone ?? 0));
@@ -64,6 +67,31 @@ export class Strip {
     this.cells.expired.parentElement.hidden = !f.expired;
     this.cells.last.parentElement.hidden = !m;
     this.cells.copies.parentElement.hidden = !m && !(copies > 1);
+    if (this.workload) this.#showNodes(store);
+  }
+
+  /** #showNodes says what nodes lack or read. No node promises a time, so a value counts from its broadcast on. */
+  #showNodes(store) {
+    const cell = (k, name, title, { text, bad, shown } = {}) => {
+      const box = this.cells[k].parentElement;
+      box.title = this.cells[k].title = title;
+      set(this.names[k], name);
+      if (text === undefined) return;
+      set(this.cells[k], text);
+      box.classList.toggle("bad", bad);
+      box.hidden = !shown;
+    };
+    const { missing, parts } = store.figures;
+    const reads = readsOf(store).map(([, text]) => Number(text));
+    const [least, most] = [Math.min(...reads), Math.max(...reads)];
+    const counts = this.workload === "g-counter";
+    cell("parts", "sides", "of the cut network", { text: String(parts), bad: true, shown: parts > 1 });
+    cell("last", "last value", "how many of the other nodes list the newest value, and how long that took");
+    cell("copies", "copies", "how often a node got each of the newest values: 1 is the least");
+    cell("gone", "gone", "values that no node has any more, since all that had them have ended");
+    cell("lost", "lacking", "values that living nodes do not list now, once for each node", { text: String(missing), bad: missing > 0, shown: this.workload === "broadcast" });
+    cell("sum", "added", "the sum of the adds that nodes have acknowledged", { text: sumOf(store), bad: false, shown: counts });
+    cell("reads", "read", "the lowest and the highest of the nodes' last reads", { text: least === most ? String(most) : `${least} to ${most}`, bad: least !== most, shown: counts && reads.length > 0 });
   }
 }
 

@@ -54,6 +54,21 @@ export function dayAndClock(ms) {
   return day.replace(",", "") + " " + clock(ms);
 }
 
+let nameOf = null; // of a user's own nodes, which are never called by their numbers
+
+const ofNodes = { peer: "node", Peer: "Node", mesh: "network", root: "first node", published: "was given" };
+
+/** useNames has the page speak of nodes, by the names that a function gives. */
+export function useNames(names) {
+  nameOf = names;
+}
+
+/** label is the shortest name of a peer. */
+export const label = (n) => (nameOf ? nameOf(n) : String(n));
+
+/** worded is a text of the page's own, with the word for those that the lab runs. */
+export const worded = (text) => (nameOf ? text.replace(/\b(?:[Pp]eer|mesh|root|published)/g, (word) => ofNodes[word]) : text);
+
 /** ranges is numbers in few words: 1–15, 18. */
 export function ranges(numbers) {
   const runs = [];
@@ -61,11 +76,12 @@ export function ranges(numbers) {
     if (runs.at(-1)?.last === n - 1) runs.at(-1).last = n;
     else runs.push({ first: n, last: n });
   }
-  return runs.map(({ first, last }) => (first === last ? first : `${first}–${last}`)).join(", ");
+  return runs.map(({ first, last }) => (first === last ? label(first) : `${label(first)}–${label(last)}`)).join(", ");
 }
 
 /** count is a number of things: 1 peer, 2 peers. */
-export function count(n, thing) {
+export function count(n, word) {
+  const thing = worded(word);
   if (n === 1) return "1 " + thing;
   return n + " " + (thing.endsWith("y") ? thing.slice(0, -1) + "ies" : thing + "s");
 }
@@ -74,4 +90,4 @@ export function count(n, thing) {
 export const ending = (peer) => (peer.out_of_reach ? "out of reach" : ({ kill: "killed", stop: "stopped" }[peer.ended] ?? "ended"));
 
 /** list is numbers as people type them. */
-export const list = (numbers) => numbers.join(", ");
+export const list = (numbers) => numbers.map(label).join(", ");

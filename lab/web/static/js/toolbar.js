@@ -4,23 +4,25 @@ import { $, set } from "./dom.js";
 import { count, short } from "./text.js";
 import { textOf } from "./topics.js";
 
+const layouts = ["grid", "ring", "tree"];
+
 export class Toolbar {
   constructor({ scene, layout, route, dots }) {
     Object.assign(this, { scene, layout, route });
-    for (const kind of ["ring", "tree"]) $("layout-" + kind).addEventListener("click", () => this.arrange(kind));
+    for (const kind of layouts) $("layout-" + kind).addEventListener("click", () => this.arrange(kind));
     $("step-close").addEventListener("click", () => dots.select([]));
     route.addEventListener("change", () => this.show());
   }
 
   /** arrange chooses a layout; without a kind, the other one. */
-  arrange(kind = this.layout.kind === "tree" ? "ring" : "tree") {
+  arrange(kind = this.layout.kind !== "tree" ? "tree" : $("layout-grid").hidden ? "ring" : "grid") {
     this.layout.choose(kind);
     this.scene.redraw();
     this.show();
   }
 
   show() {
-    for (const kind of ["ring", "tree"]) $("layout-" + kind).setAttribute("aria-pressed", String(this.layout.kind === kind));
+    for (const kind of layouts) $("layout-" + kind).setAttribute("aria-pressed", String(this.layout.kind === kind));
     const a = this.route.account;
     $("stage").classList.toggle("routed", Boolean(a));
     $("picked").hidden = !a;

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"regexp"
+
+	"hearsay/lab/control"
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/internal/replay"
+	"hearsay/lab/quantity"
+	"hearsay/lab/report"
+	"hearsay/lab/scenario"
+	"hearsay/lab/web"
+)
+
+type replayCmd struct {
+	Folder string `arg:"" help:"The folder of a run with --node that has failed."`
+	Port   int    `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT"`
+}
+
+// Run serves the page until it is interrupted.
+func (c *replayCmd) Run(ctx context.Context, s streams) error {
+	if c.Port < 0 || c.Port > math.MaxUint16 {
+		return misused(fmt.Errorf("--port %d: ports are 1 to %d", c.Port, math.MaxUint16))
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go orphan(ctx, cancel)
+	d, err := report.Load(c.Folder)
+	if err != nil {
+		return misused(err)
+	}
+	run, err := replay.Open(ctx, c.Folder, &d.Result)
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil {
+		return misused(err)
+	}
+	defer func() { _ = run.Close() }() // it cannot fail
+	rec := &run.Recording
+	server, err := control.New(control.Config{Fleet: run, Watch: rec.Watch, Port: c.Port, Unlisted: true})
+	if err != nil {
+		return misused(err)
+	}
+	defer server.Close()
+	web.Routes(server.Mux(), web.Config{Fleet: run, Watch: rec.Watch, Name: rec.Title})
+	server.Serve()
+	_, err = fmt.Fprintf(s.out, "%s\nPage: %s   Ctrl+C ends it.\n", quantity.Plain(rec.Steps[0].Text), server.URL())
+	if err == nil {
+		<-ctx.Done()
+	}
+	return err
+}
+
+// recording is the messages of a run. That of a run of peers is empty.
+type recording struct{ recorder *replay.Recorder }
+
+func record(f fleet.Fleet, dir string) recording {
+	nodes, ok := f.(*nodefleet.Fleet)
+	if !ok {
+		return recording{}
+	}
+	return recording{replay.Record(nodes.Frames(), dir)}
+}
+
+// end keeps the messages if the run has failed. Res is nil if it could not be carried out.
+func (r recording) end(res *scenario.Result) error {
+	if r.recorder == nil {
+		return nil
+	}
+	defer r.recorder.Close()
+	if res == nil || !res.Verdict.Failed() {
+		return nil
+	}
+	at, _ := replay.FirstFailure(res)
+	return r.recorder.Keep(at)
+}
+
+// plainPath matches the paths that no shell changes.
+var plainPath = regexp.MustCompile(`^[\w./:][\w./:+-]*$`)
+
+// replayCommand is the command that opens a run folder on the page.
+func replayCommand(dir string) string {
+	if !plainPath.MatchString(dir) {
+		dir = shellQuote(dir)
+	}
+	return programName + " replay " + dir
+}

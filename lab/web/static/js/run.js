@@ -1,0 +1,50 @@
+// A failed run of a user's own nodes (lab replay). It is shown as a lesson is, from its first failure on.
+
+import { $, set } from "./dom.js";
+import { isClientRead } from "./kinds.js";
+import { clock, count } from "./text.js";
+
+const sameInstant = 0.002; // ms; times are rounded to the microsecond
+
+export class Run {
+  constructor({ lab, store, replay, lists, kinds, detail, pace }) {
+    Object.assign(this, { lab, replay, lists, kinds, detail });
+    if (!lab.inRun) return;
+    document.body.classList.add("run");
+    const opensElsewhere = new URLSearchParams(location.search).has("at");
+    lab.addEventListener("lesson", () => {
+      const { failure, omitted, kept_from, kept_until } = lab.lesson;
+      // It is marked where faults are: on the slider, and in the diagram.
+      store.lists({ faults: [{ n: 0, at: failure.at, kind: "failure", what: "failure", peers: [], heals: [] }] });
+      if (omitted) set($("run-omitted"), `Only the messages from ${clock(kept_from)} to ${clock(kept_until)} are kept, and ${count(omitted, "other")} are not.`);
+      kinds.show({ client: true });
+      if (!opensElsewhere) this.#toFailure();
+    });
+    $("run-failure").addEventListener("click", () => this.#toFailure());
+    pace.addEventListener("step", () => detail.follows && this.#showPacket(kinds.filter));
+  }
+
+  /** #toFailure shows what has failed: a value with its messages, or else the last message before the failure. */
+  async #toFailure() {
+    const { at } = this.lab.lesson.failure;
+    this.lists.open("frames");
+    await this.replay.stopAt(at);
+    const value = [...this.replay.store.messages.values()].find((m) => Math.abs(m.at - at) < sameInstant);
+    if (value) {
+      this.kinds.show({ text: value.text.split(" ").at(-1) });
+      return this.detail.message(value);
+    }
+    const packet = await this.#showPacket({ client: true, reads: true });
+    this.kinds.show({ text: "", reads: Boolean(packet) && isClientRead(packet) });
+  }
+
+  /** #showPacket has the details show the last message that has arrived or was dropped, and returns it. */
+  async #showPacket(filter) {
+    const view = await this.lab.frames(this.replay.at, 1, filter).catch(() => null); // the diagram asks too, and shows the error
+    const packet = view?.packets.find((p) => p.arrivals?.length || p.due <= view.at);
+    if (!packet) return null;
+    const end = packet.arrivals?.[0]?.at;
+    this.detail.packet({ ...packet, end, state: end ? "arrived" : "stuck" });
+    return packet;
+  }
+}
