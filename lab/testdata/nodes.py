@@ -253,6 +253,23 @@ class CountsAlone(Node):
         self.reply(src, body, value=sum(self.totals.values()))
 
 
+class CountsByGossip(CountsAlone):
+    """Solves challenge 4 without a service."""
+
+    others = []
+
+    def on_init(self, src, body):
+        super().on_init(src, body)
+        self.others = [name for name in body["node_ids"] if name != self.name]
+
+    def tick(self):
+        for other in self.others:
+            self.send(other, type="total", value=self.totals[self.name])
+
+    def on_total(self, src, body):
+        self.totals[src] = max(self.totals[src], body["value"])
+
+
 class CountsInStore(Node):
     """Solves challenge 4 with one key of seq-kv. A task is a generator that yields its requests to the store."""
 
