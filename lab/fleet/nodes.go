@@ -11,12 +11,12 @@ type NodeReport struct {
 	// Names are those of the nodes, in the order of their numbers: n0 is 1. Release 0.5.0 wrote none, and called that node n1.
 	Names []string `json:"names,omitempty"`
 
-	Operations int `json:"operations,omitempty" says:"requests of the clients, without the lab's own reads"`
-	Succeeded  int `json:"succeeded,omitempty" says:"operations that got a valid answer"`
-	Unanswered int `json:"unanswered,omitempty" says:"requests that got no answer in time"`
-	Wrong      int `json:"wrong,omitempty" says:"echoes, IDs or final sums that are wrong"`
-	// PerOperation and Stable are Maelstrom's figures. Only a scenario with clients has them.
-	PerOperation float64          `json:"msgs_per_op,omitempty" says:"messages between nodes for each operation"`
+	Operations int `json:"operations" says:"requests of the clients, without the lab's own reads"`
+	Succeeded  int `json:"succeeded" says:"operations that got a valid answer"`
+	Unanswered int `json:"unanswered" says:"requests that got no answer in time"`
+	Wrong      int `json:"wrong" says:"echoes, IDs or final sums that are wrong"`
+	// PerOperation and Stable are Maelstrom's figures. Without the clients of a scenario they are negative and nil.
+	PerOperation float64          `json:"msgs_per_op" says:"messages between nodes for each operation"`
 	Stable       *StableLatencies `json:"stable_latencies,omitempty"`
 
 	Broadcasts   int     `json:"broadcasts" says:"values that the lab gave to a node"`

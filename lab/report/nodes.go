@@ -62,8 +62,11 @@ var unknownOfNodes = []string{
 	"published", "expired", "duplicated", "out_of_order", "unexpected",
 }
 
-// ofAllWorkloads are the figures that do not need broadcasts.
-var ofAllWorkloads = []string{"peers", "operations", "succeeded", "unanswered", "wrong", "msgs_per_op", "messages", "message_bytes", "dropped"}
+// Figures that do not need broadcasts.
+var (
+	ofClients      = []string{"operations", "succeeded", "unanswered", "msgs_per_op"}
+	ofAllWorkloads = []string{"peers", "messages", "message_bytes", "dropped"}
+)
 
 func broadcasts(nodes *fleet.NodeReport) bool {
 	return nodes.Workload == "" || nodes.Workload == string(maelstrom.Broadcast)
@@ -71,7 +74,7 @@ func broadcasts(nodes *fleet.NodeReport) bool {
 
 // hadClients reports whether a run has Maelstrom's figures.
 func hadClients(nodes *fleet.NodeReport) bool {
-	return nodes.Operations > nodes.Broadcasts
+	return nodes.Operations > 0 && nodes.PerOperation >= 0
 }
 
 func (d *Data) nodeFigures(all []quantity.Figure) []quantity.Figure {
@@ -84,7 +87,15 @@ func (d *Data) nodeFigures(all []quantity.Figure) []quantity.Figure {
 			all = append(all, f)
 		}
 	}
-	return slices.DeleteFunc(all, func(f quantity.Figure) bool { return !broadcasts(nodes) && !slices.Contains(ofAllWorkloads, f.Name) })
+	return slices.DeleteFunc(all, func(f quantity.Figure) bool {
+		switch {
+		case f.Name == "wrong":
+			return broadcasts(nodes)
+		case slices.Contains(ofClients, f.Name):
+			return !hadClients(nodes)
+		}
+		return !broadcasts(nodes) && !slices.Contains(ofAllWorkloads, f.Name)
+	})
 }
 
 func (d *Data) nodeHeadlines() []headline {

@@ -141,6 +141,7 @@ func (c *Cluster) Report() fleet.NodeReport {
 	r.Broadcasts = len(c.values)
 	r.Invented = len(c.invented)
 	r.PerBroadcast = -1
+	r.PerOperation = -1
 	if r.Broadcasts > 0 {
 		r.PerBroadcast = quantity.Round3(float64(r.Messages) / float64(r.Broadcasts))
 	}
