@@ -84,7 +84,11 @@ func (p *Post) asRequest(replyTo string, ttl time.Duration) Post {
 // it is DefaultAskFor from now. No reader gets the request after its deadline. Answers come until the context ends, or if that
 // has no deadline, until the request's. Silence does not prove that nothing was done.
 func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
-	if n.cfg.SendOnly {
+	return n.services.ask(ctx, p)
+}
+
+func (v *services) ask(ctx context.Context, p Post) (*Answers, error) {
+	if v.sendOnly {
 		return nil, errReceivesNothing
 	}
 	if err := p.CheckRequest(); err != nil {
@@ -95,18 +99,18 @@ func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
 	if !bounded {
 		end = now.Add(cmp.Or(p.TTL, DefaultAskFor))
 	}
-	deadline := n.shell.Now().Add(min(end.Sub(now), cmp.Or(p.TTL, MaxAskFor)))
-	if n.asks.open.Add(1) > MaxAsks {
-		n.asks.open.Add(-1)
-		n.asks.refused.Add(1)
+	deadline := v.shell.Now().Add(min(end.Sub(now), cmp.Or(p.TTL, MaxAskFor)))
+	if v.asks.open.Add(1) > MaxAsks {
+		v.asks.open.Add(-1)
+		v.asks.refused.Add(1)
 		return nil, fmt.Errorf("%w: the limit is %d; close those that have their answer", ErrTooManyAsks, MaxAsks)
 	}
 	a := &Answers{}
 	a.ctx, a.cancel = context.WithDeadline(ctx, end)
-	err := n.publishRequest(a, &p, deadline)
+	err := v.publishRequest(a, &p, deadline)
 	context.AfterFunc(a.ctx, func() {
 		a.sub.Close()
-		n.asks.open.Add(-1)
+		v.asks.open.Add(-1)
 	})
 	if err != nil {
 		a.Close()
@@ -116,7 +120,7 @@ func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
 }
 
 // publishRequest subscribes to the answers and publishes the request, usually in one turn. Each try gives it the time that is left.
-func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
+func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 	topic := replyPrefix + cryptorand.Text()
 	filter, _ := wire.ParseFilter(topic) // it has letters and digits alone
 	a.notices = unanswered.NoticeTopic(topic)
@@ -125,16 +129,16 @@ func (n *Node) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 	try := func(now time.Time) {
 		left := deadline.Sub(now)
 		late = left < time.Millisecond || a.ctx.Err() != nil
-		if !late && !n.shell.Leaving() {
+		if !late && !v.shell.Leaving() {
 			request := p.asRequest(topic, left.Truncate(time.Millisecond))
-			accepted, _ := n.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // a busy lane is tried again
+			accepted, _ := v.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // a busy lane is tried again
 			a.Request = receiptOf(accepted)
 		}
 	}
-	a.sub = n.begin(readers.Options{Own: true, Filters: []wire.Filter{filter, notices}}, func(_ *Subscription, now time.Time) { try(now) })
+	a.sub = v.reading.begin(readers.Options{Own: true, Filters: []wire.Filter{filter, notices}}, func(_ *Subscription, now time.Time) { try(now) })
 	for a.Request.Seq == 0 && !late {
 		time.Sleep(outbox.RetryEvery)
-		if err := n.shell.Call(context.Background(), try); err != nil {
+		if err := v.shell.Call(context.Background(), try); err != nil {
 			return err
 		}
 	}
@@ -161,7 +165,7 @@ func (a *Answers) whyNone() string {
 	if why := a.failures.Why(); why != "" {
 		return why
 	}
-	return a.sub.node.monitor.WhyNoResponder()
+	return a.sub.reading.monitor.WhyNoResponder()
 }
 
 // All iterates over the answers until their time is up. It can be left and called again.

@@ -87,7 +87,7 @@ func TestEveryResponderAnswersItsOwnAsker(t *testing.T) {
 			t.Errorf("a reader of everything should get the requests and no answer, and got %v", batch)
 		}
 		synctest.Wait()
-		if open := l.nodes[0].asks.open.Load(); open != 0 {
+		if open := l.nodes[0].services.asks.open.Load(); open != 0 {
 			t.Errorf("%d requests are still open", open)
 		}
 	})
@@ -164,11 +164,11 @@ func TestBadRequestsAreRefused(t *testing.T) {
 		if _, err := n.Reply(t.Context(), &Message{Topic: "a"}, Post{}); !errors.Is(err, ErrNoRequest) {
 			t.Errorf("an answer to no request: %v", err)
 		}
-		n.asks.open.Store(MaxAsks)
+		n.services.asks.open.Store(MaxAsks)
 		if _, err := n.Ask(t.Context(), Post{Topic: "a"}); !errors.Is(err, ErrTooManyAsks) || n.mustStatus().Faults.Limits["asks"] != 1 {
 			t.Errorf("one request too many: %v", err)
 		}
-		n.asks.open.Store(0)
+		n.services.asks.open.Store(0)
 		_ = n.Close()
 		if _, err := n.Ask(t.Context(), Post{Topic: "a"}); !errors.Is(err, ErrClosed) {
 			t.Errorf("a node that is closed: %v", err)

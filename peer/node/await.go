@@ -9,6 +9,8 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/sending"
+	"hearsay/peer/node/internal/diagnosis"
+	"hearsay/peer/node/internal/shell"
 )
 
 // Unsynced is the value of Post.Copies and Config.Copies for a message that is acknowledged as soon as the node has it, and
@@ -81,38 +83,43 @@ func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 		}
 	}
 	want := request.Copies
-	return n.sender.Await(ctx, request, func(err error) error { return n.explainCopies(ctx, want, err) })
+	return n.sender.Await(ctx, request, func(err error) error { return n.shortfalls.explain(ctx, want, err) })
 }
 
-// explainCopies turns the outbox's answer to a call of Await into that call's error, and counts it. It runs on the loop.
-func (n *Node) explainCopies(ctx context.Context, want int, err error) error {
+// shortfalls is the part of a node that explains and counts why senders have got too few copies. The loop owns its state.
+type shortfalls struct {
+	shell   *shell.Shell
+	monitor *diagnosis.Monitor
+	saves   bool // the node has a data folder, so only disks count
+	visitor bool // the node is SendOnly or ShortLived
+
+	count uint64      // how many senders have got too few copies
+	slow  uint64      // how many of them have waited until the limit
+	last  CopiesError // what the last of them was told
+	at    time.Time   // when that was; zero if a later sender has got as many copies as that one wanted
+}
+
+// explain turns the outbox's answer to a call of Await into that call's error, and counts it. It runs on the loop.
+func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	short, isShort := errors.AsType[*outbox.Shortfall](err)
 	if !isShort {
-		if err == nil && want >= n.shortfalls.last.Want {
-			n.shortfalls.at = time.Time{}
+		if err == nil && want >= s.last.Want {
+			s.at = time.Time{}
 		}
 		if err != nil && ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
 		return sending.WithRemedy(err)
 	}
-	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: n.Saves(), cause: context.Cause(ctx), obstacle: n.monitor.Obstacle()}
+	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: s.saves, cause: context.Cause(ctx), obstacle: s.monitor.Obstacle()}
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
 	}
-	if !errors.Is(ctx.Err(), context.Canceled) && !n.cfg.SendOnly && !n.cfg.ShortLived { // a visitor has only its caller to tell
-		n.shortfalls.add(e, n.shell.Now())
-		n.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
+	if !errors.Is(ctx.Err(), context.Canceled) && !s.visitor { // a visitor has only its caller to tell
+		s.add(e, s.shell.Now())
+		s.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
 	}
 	return &e
-}
-
-// shortfalls is the loop's account of senders that have got too few copies.
-type shortfalls struct {
-	count uint64
-	slow  uint64 // how many of them have waited until the limit
-	last  CopiesError
-	at    time.Time // of the last; zero if a later sender has got as many
 }
 
 func (s *shortfalls) add(e CopiesError, now time.Time) {
@@ -125,6 +132,7 @@ func (s *shortfalls) add(e CopiesError, now time.Time) {
 }
 
 func (s *shortfalls) addTo(status *Status, now time.Time) {
+	addCounts(status.Faults.Limits, map[string]uint64{"copies": s.count, "slow-copies": s.slow})
 	if !s.at.IsZero() && now.Sub(s.at) < shortfallShownFor {
 		text := fmt.Sprintf("a sender's message has got %d of %d copies, and is not acknowledged", s.last.Have, s.last.Want)
 		status.Warnings = append(status.Warnings, Warning{Cause: "too-few-copies", Text: text, Remedy: s.last.remedy()})

@@ -3,6 +3,11 @@ package node
 import (
 	"runtime"
 	"runtime/metrics"
+
+	"hearsay/peer/internal/memory"
+	"hearsay/peer/internal/pages"
+	"hearsay/peer/node/internal/folder"
+	"hearsay/peer/node/internal/shell"
 )
 
 // Messages that leave the log are garbage, since readers and writers may still hold them. Go collects garbage when there is as
@@ -20,18 +25,35 @@ const (
 	scanShare = 8
 )
 
-// collector asks for garbage collections.
+// collector is the part of a node that keeps the log's memory small and fast. The loop owns its state.
 type collector struct {
-	evictedThen uint64 // how much had left the log at the last request; of the loop alone
-	requests    chan struct{}
-	warnings    []Warning // that a full log would not fit into memory
+	shell       *shell.Shell
+	folder      *folder.Folder // leaves garbage with each page that it reads
+	retainBytes int            // the most of the log that memory may hold
+
+	evictedThen uint64        // how much had left the log at the last request
+	requests    chan struct{} // holds a token if a collection is due
+	grower      pages.Grower  // asks for huge pages
+	warnings    []Warning     // that a full log would not fit into memory
+}
+
+// newCollector warns if the log would not fit into memory. It comes before the log is restored.
+func newCollector(sh *shell.Shell, f *folder.Folder, cfg *Config) *collector {
+	c := &collector{shell: sh, folder: f, retainBytes: cfg.RetainBytes, requests: make(chan struct{}, 1)}
+	c.warnings = cfg.memoryWarning(memory.Limit)
+	for _, w := range c.warnings {
+		sh.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
+	}
+	if cfg.HugePages {
+		c.useHugePages()
+	}
+	return c
 }
 
 // noteEvicted asks for a collection if enough has left the log since the last.
-func (n *Node) noteEvicted() {
-	c := &n.collector
-	evicted := n.shell.Mesh.Log().Evicted() + n.folder.Pages()*pageGarbage
-	if evicted-c.evictedThen < uint64(max(n.cfg.RetainBytes/garbageShare, garbageMin)) {
+func (c *collector) noteEvicted() {
+	evicted := c.shell.Mesh.Log().Evicted() + c.folder.Pages()*pageGarbage
+	if evicted-c.evictedThen < uint64(max(c.retainBytes/garbageShare, garbageMin)) {
 		return
 	}
 	c.evictedThen = evicted
@@ -42,16 +64,16 @@ func (n *Node) noteEvicted() {
 }
 
 // collect collects garbage when the loop asks for it.
-func (n *Node) collect() {
+func (c *collector) collect() {
 	samples := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}, {Name: "/gc/gogc:percent"}}
 	for {
 		select {
-		case <-n.collector.requests:
-		case <-n.shell.Done():
+		case <-c.requests:
+		case <-c.shell.Done():
 			return
 		}
 		metrics.Read(samples)
-		cheap := samples[0].Value.Uint64() <= uint64(max(n.cfg.RetainBytes/scanShare, garbageMin))
+		cheap := samples[0].Value.Uint64() <= uint64(max(c.retainBytes/scanShare, garbageMin))
 		tuned := samples[1].Value.Uint64() != 100 // whoever sets GOGC decides
 		if cheap && !tuned {
 			runtime.GC()
@@ -60,6 +82,6 @@ func (n *Node) collect() {
 }
 
 // useHugePages spares a burst the page faults of a log that grows.
-func (n *Node) useHugePages() {
-	n.shell.Mesh.Log().OnBurst(func(buf []byte) { n.grower.Prepare(n.shell.Now(), buf) })
+func (c *collector) useHugePages() {
+	c.shell.Mesh.Log().OnBurst(func(buf []byte) { c.grower.Prepare(c.shell.Now(), buf) })
 }

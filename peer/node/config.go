@@ -246,11 +246,14 @@ func orDefault[T comparable](v, def T) T {
 	return v
 }
 
+// visitor reports whether the node ends soon, and lets no other peer link to it.
+func (c *Config) visitor() bool { return c.SendOnly || c.ShortLived }
+
 // outbox is the outbox's share of a config with its defaults.
 func (c *Config) outbox(keys outbox.Keys, disk outbox.Disk) outbox.Config {
 	transient, _ := parseFilters(c.TransientTopics) // withDefaults has checked them
 	return outbox.Config{
-		Name: c.Name, Keys: keys, Disk: disk, TransientTopics: transient, Copies: c.Copies, Visitor: c.SendOnly || c.ShortLived,
+		Name: c.Name, Keys: keys, Disk: disk, TransientTopics: transient, Copies: c.Copies, Visitor: c.visitor(),
 		LogBytes: [outbox.Lanes]int{c.RetainBytes, c.RetainBytes / mesh.TransientShare},
 	}
 }
@@ -277,7 +280,7 @@ func (c *Config) Check() error {
 func (c *Config) transport(brake *disk.Brake, renew func(time.Time)) transport.Config {
 	return transport.Config{
 		Keys: c.Keys, Listen: c.Listen, Advertise: c.Advertise, Group: c.Group, Interfaces: c.Interfaces, Join: c.Join,
-		Visitor: c.SendOnly || c.ShortLived, Brake: brake, Renew: renew,
+		Visitor: c.visitor(), Brake: brake, Renew: renew,
 	}
 }
 

@@ -35,13 +35,13 @@ func (n *Node) Feed(options FeedOptions) (*Feed, error) {
 	if err != nil {
 		return nil, err
 	}
-	reading := readers.Options{Feed: true, Filters: filters, Own: true, Resumable: options.Resumable, Gap: options.Gap}
+	wanted := readers.Options{Feed: true, Filters: filters, Own: true, Resumable: options.Resumable, Gap: options.Gap}
 	if options.Position != "" {
-		if reading.From, err = n.parsePosition(options.Position); err != nil {
+		if wanted.From, err = n.reading.parsePosition(options.Position); err != nil {
 			return nil, err
 		}
 	}
-	return &Feed{n.begin(reading, nil)}, nil
+	return &Feed{n.reading.begin(wanted, nil)}, nil
 }
 
 func parseManyFilters(texts []string) (filters []wire.Filter, err error) {
@@ -74,17 +74,17 @@ func (f *Feed) Confirm(m *Message) {
 // Position is behind the last confirmed message, and empty unless the feed is resumable. With atEnd, no message that the node has
 // lies beyond it.
 func (f *Feed) Position() (position string, atEnd bool) {
-	n := f.sub.node
-	_ = n.shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, it stays where it is
+	shell := f.sub.reading.shell
+	_ = shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, it stays where it is
 	f.sub.mu.Lock()
 	defer f.sub.mu.Unlock()
-	return f.sub.reader.Position(n.shell.Now()), atEnd
+	return f.sub.reader.Position(shell.Now()), atEnd
 }
 
 // catchUp reports whether the reader is done with all that the node has, and then moves the position over what did not match.
 func (f *Feed) catchUp() bool {
 	s := f.sub
-	s.node.fill(s)
+	s.reading.fill(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.reader.Settle() && s.reader.AtEnd()
@@ -100,14 +100,14 @@ func (f *Feed) Add(ctx context.Context, filters ...string) (values []Message, en
 	if err != nil {
 		return nil, nil, err
 	}
-	n := f.sub.node
-	err = n.withAllValues(ctx, func(time.Time) {
-		n.sender.Publish()
+	r := f.sub.reading
+	err = r.withAllValues(ctx, func(time.Time) {
+		r.sender.Publish()
 		if !f.catchUp() {
-			ends = n.shell.Mesh.Log().Ends()
+			ends = r.shell.Mesh.Log().Ends()
 		}
 		f.sub.reader.Refilter(parsed, nil)
-		values = n.shell.Mesh.Log().ValuesOfMany(parsed)
+		values = r.shell.Mesh.Log().ValuesOfMany(parsed)
 	})
 	return values, ends, err
 }
@@ -118,7 +118,7 @@ func (f *Feed) Remove(ctx context.Context, filters ...string) error {
 	if err != nil {
 		return err
 	}
-	return f.sub.node.shell.Call(ctx, func(time.Time) { f.sub.reader.Refilter(nil, parsed) })
+	return f.sub.reading.shell.Call(ctx, func(time.Time) { f.sub.reader.Refilter(nil, parsed) })
 }
 
 // Lost returns [Subscription.Missed] and [Subscription.Gaps].

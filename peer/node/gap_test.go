@@ -418,9 +418,9 @@ func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 	eventually(t, "all are in the log", func() bool { return statusOf(t, n).Messages.Published == count })
 
 	// The node ends its subscriptions in order, and waits at this one, which it must not fill before.
-	obstacle := &Subscription{node: n, wake: make(chan struct{}, 1)}
+	obstacle := &Subscription{reading: n.reading, wake: make(chan struct{}, 1)}
 	obstacle.mu.Lock()
-	network.closing = func() { n.subs.Add(new(readers.Reader), obstacle) } // the last turn has filled the readers by then
+	network.closing = func() { n.reading.subs.Add(new(readers.Reader), obstacle) } // the last turn has filled the readers by then
 	closed := make(chan error)
 	go func() { closed <- n.Close() }()
 	eventually(t, "the subscription has ended", func() bool {

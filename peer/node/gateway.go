@@ -15,32 +15,21 @@ func (n *Node) core() *gateway.Core {
 	return &gateway.Core{
 		Loop: n.shell.Loop, Sender: n.sender,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
-		Log: n.shell.Mesh.Log(), WithReader: n.withReader, FillAll: n.subs.StopSparing, SetOverlay: n.setOverlay,
+		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subs.StopSparing, SetOverlay: n.reading.setOverlay,
 	}
 }
 
-func (n *Node) withReader(f gateway.Feed, use func(*readers.Reader)) {
+func (r *reading) withReader(f gateway.Feed, use func(*readers.Reader)) {
 	s := f.(*Feed).sub
-	n.fill(s)
+	r.fill(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	use(s.reader)
 }
 
-func (n *Node) setOverlay(o gateway.Overlay) {
-	n.values.overlay = o
-	for _, s := range n.subs.All() {
-		n.amend(s, &readers.Options{})
+func (r *reading) setOverlay(o gateway.Overlay) {
+	r.overlay = o
+	for _, s := range r.subs.All() {
+		r.amend(s, &readers.Options{})
 	}
-}
-
-// amend puts a subscription under the overlay, if there is one.
-func (n *Node) amend(s *Subscription, options *readers.Options) {
-	var amender readers.Amender
-	if o := n.values.overlay; o != nil && !options.Feed {
-		amender = o.Reader(options)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.reader.Amend(amender)
 }

@@ -30,24 +30,24 @@ func (s *Subscription) Incomplete() *Warning {
 
 // noteIncomplete keeps what the reader knows, for Incomplete. The loop calls it.
 func (s *Subscription) noteIncomplete(cause lack.Cause) {
-	warning := s.node.explainIncomplete(cause)
+	warning := s.reading.explainIncomplete(cause)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.incomplete = warning
 }
 
-func (n *Node) explainIncomplete(cause lack.Cause) Warning {
+func (r *reading) explainIncomplete(cause lack.Cause) Warning {
 	w := Warning{Cause: string(cause)}
 	switch cause {
 	case lack.Expired:
-		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", shell.Days(n.cfg.Retain))
+		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", shell.Days(r.retain))
 		w.Remedy = "begin at a later time, or raise --retain on all peers"
 	case lack.Lost:
 		w.Text = "messages were gone before they could be read"
 		w.Remedy = "the peer's log says why; see --retain and --retain-bytes"
 	case lack.NoNeighbor:
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
-		w.Remedy = cmp.Or(n.monitor.Obstacle(), findNeighbor)
+		w.Remedy = cmp.Or(r.monitor.Obstacle(), findNeighbor)
 	case lack.Unreached:
 		w.Text = "a peer that may have some of the messages is out of reach"
 		w.Remedy = "read again when it is back; `peer members` lists the peers in reach"

@@ -33,17 +33,3 @@ func (n *Node) Close() error {
 	}
 	return n.folder.LastSyncError()
 }
-
-// beginLeaving is the first turn after Close.
-func (n *Node) beginLeaving() {
-	n.releaseTokens()
-	n.sender.Close()
-	n.shell.Mesh.Leaving(n.shell.Now())
-}
-
-// lastTurn says goodbye to the neighbors, and closes the sockets.
-func (n *Node) lastTurn() {
-	n.shell.Mesh.Leave(n.shell.Now())
-	n.perform()
-	n.links.Close()
-}

@@ -79,22 +79,22 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 	if (options.Current || options.Name != "") && n.cfg.SendOnly {
 		return nil, sending.ErrNoValues
 	}
-	reading := readers.Options{
+	wanted := readers.Options{
 		Filters: filters, Own: options.Own, History: options.History, Current: options.Current, Deletions: options.Deletions,
 		CatchUp: options.CatchUp, NoTransient: options.NoTransient, Gap: options.Gap,
 		Since: options.Since, Until: options.Until, ToEnd: options.ToEnd, Resumable: options.Name != "",
 	}
 	if options.Position != "" {
-		if reading.From, err = n.parsePosition(options.Position); err != nil {
+		if wanted.From, err = n.reading.parsePosition(options.Position); err != nil {
 			return nil, err
 		}
 	}
 	if options.Current {
-		if err := n.withAllValues(context.Background(), func(time.Time) {}); err != nil && !errors.Is(err, ErrClosed) {
+		if err := n.reading.withAllValues(context.Background(), func(time.Time) {}); err != nil && !errors.Is(err, ErrClosed) {
 			return nil, err
 		}
 	}
-	s := n.begin(reading, func(s *Subscription, _ time.Time) {
+	s := n.reading.begin(wanted, func(s *Subscription, _ time.Time) {
 		s.alone = n.shell.Mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.shell.Mesh.Log().Forgotten()
 		s.progress.confirms = options.Confirms
@@ -106,7 +106,7 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		}
 	})
 	if options.Name != "" {
-		if err := s.enlist(&options); err != nil {
+		if err := s.enlist(&options, n.services, n.Name()); err != nil {
 			s.Close()
 			return nil, err
 		}

@@ -158,12 +158,12 @@ func (n *Node) describe(now time.Time) whoAnswer {
 }
 
 // answerWho answers a call of Members. It runs on the loop.
-func (n *Node) answerWho(now time.Time, request *Message) {
+func (v *services) answerWho(now time.Time, request *Message) {
 	topic := ReplyTopic(request.Headers)
 	if topic == "" {
 		return
 	}
-	a := &n.asks
+	a := &v.asks
 	if now.Sub(a.whoSince) >= time.Second {
 		a.whoSince = now
 		a.whoCount = 0
@@ -173,9 +173,9 @@ func (n *Node) answerWho(now time.Time, request *Message) {
 		a.whoDeclined++
 		return
 	}
-	text, _ := json.Marshal(n.describe(now)) // strings and numbers cannot fail
+	text, _ := json.Marshal(v.describe(now)) // strings and numbers cannot fail
 	parent := answerParent(request)
-	if _, err := n.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
+	if _, err := v.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++
 	}
 }

@@ -20,10 +20,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/internal/presence"
-	"hearsay/internal/readers"
 	"hearsay/peer/internal/loop"
-	"hearsay/peer/internal/memory"
-	"hearsay/peer/internal/pages"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
@@ -39,33 +36,27 @@ var ErrClosed = outbox.ErrClosed
 
 // Node is one running peer.
 type Node struct {
-	cfg     Config
-	shell   *shell.Shell
-	sender  *sending.Sender
-	links   *transport.Links
-	monitor *diagnosis.Monitor
-	tel     Telemetry      // nil when there is none
-	folder  *folder.Folder // nil without Config.Data
+	// A Node only puts its parts together, and says in which order they run: in Start, and in turn.go. No part holds a *Node.
 
-	transient transient
+	cfg   Config       // with its defaults, and the node's name
+	shell *shell.Shell // the loop, the core and the operator's log, which all parts share
 
-	// Of the loop alone.
-	collector collector
-	grower    pages.Grower // of the loop alone
-	subs      readers.Set[*Subscription]
-	values    values
-	unread    uint64 // messages that readers missed
-	gaps      uint64 // that readers were told of
-	watch     watch
-	states    stateWatch
-	asks      asks
-	present   present
+	links   *transport.Links   // the sockets
+	folder  *folder.Folder     // the data folder; nil without Config.Data
+	monitor *diagnosis.Monitor // what is wrong between the node and its mesh
+	sender  *sending.Sender    // the one way in for messages
 
-	shortfalls shortfalls
-	lags       lags
+	// These parts are in this package, beside the exported types that they serve.
+	reading    *reading    // subscriptions, feeds and snapshots
+	services   *services   // requests, members and presence
+	shortfalls *shortfalls // senders that have got too few copies
+	lags       *lags       // how far the named readers are behind
+	waits      *waits      // WaitCaughtUp and WaitHandedOver
+	states     *stateWatch // WatchState
+	watch      *watch      // Config.Watch
+	collector  *collector  // garbage and huge pages
 
-	extensions []func(*Status) // see ExtendStatus
-
+	extensions []func(*Status) // the functions of ExtendStatus; the loop's
 }
 
 // Start restores what Config.Data holds, opens the sockets and runs the node until Close. An error is a *ConfigError
@@ -78,7 +69,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{tel: cfg.Telemetry}
+	n := &Node{cfg: cfg}
 	n.shell = shell.New(loop.New(loop.Steps{
 		BeginTurn: n.beginTurn, EndTurn: n.endTurn,
 		BeginLeaving: n.beginLeaving, MayEnd: func() bool { return n.sender.HandedOn() }, End: n.lastTurn,
@@ -88,62 +79,74 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, &ConfigError{"Data", err}
 	}
-	sockets, err := openSockets(&cfg)
+	sockets, err := openSockets(&n.cfg)
 	if err != nil {
 		n.folder.Abandon()
 		return nil, err
 	}
-	n.cfg = cfg
 	n.monitor = diagnosis.New(n.shell, cfg.diagnosis())
 	renew := func(now time.Time) { n.sender.Renew(now) }
 	n.links = transport.New(n.shell, cfg.transport(n.folder.Brake(), renew), sockets, n.monitor)
 	if cfg.Keys != nil {
 		n.links.LogKeys("this mesh has a key")
-	} else if !cfg.SendOnly && !cfg.ShortLived { // a sender would warn at each run, of what the peers have chosen
-		n.shell.Log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
+	} else if !cfg.visitor() { // a sender would warn at each run, of what the peers have chosen
+		cfg.Log.Warn("this mesh is open: whoever is on this network can read and speak (`peer keygen` makes a key)")
 	}
+
 	now := n.shell.Now()
-	rng := shell.NewRand(cfg.Seed)
-	if n.shell.ID = cfg.ID; n.shell.ID == "" {
-		n.shell.ID = wire.NewID(rng)
-	}
-	mc := mesh.Config{
-		ID: n.shell.ID, Epoch: sending.NewEpoch(), Name: cfg.Name, Port: sockets.Addr.Port(),
-		Advertise: n.links.Advertised(), JoinPorts: transport.JoinPorts(cfg.Join), ShortLived: cfg.ShortLived,
-		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
-		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly, Saves: n.Saves(),
-	}
-	if n.Saves() {
-		mc.DiskBytes = n.folder.Limit()
-		mc.DiskChosen = cfg.RetainBytes64 != 0
-	}
-	n.collector.warnings = cfg.memoryWarning(memory.Limit)
-	for _, w := range n.collector.warnings {
-		n.shell.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
-	}
-	if n.tel != nil {
-		mc.Sample = n.tel.Sample
-	}
-	if limiter, ok := n.tel.(TraceLimiter); ok {
-		mc.Admit = limiter.Admit
-	}
-	n.shell.Mesh = mesh.New(mc, now, rng)
-	n.shell.Mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
-	if cfg.HugePages {
-		n.useHugePages()
-	}
+	n.makeCore(now)
+	n.collector = newCollector(n.shell, n.folder, &n.cfg)
 	n.folder.Restore(now)
-	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
-	n.present.state = presence.New(n.shell.Mesh.TransientSelf(), cfg.Name, now)
-	n.watch = watch{tell: cfg.Watch, reader: rawReader(n.shell.Mesh.Log())}
+	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, n.cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
+	n.makeReaders(now)
+
 	n.monitor.Start(now, n.links)
 	n.links.RejoinWhileAlone(n.monitor.AloneSince)
-	n.collector.requests = make(chan struct{}, 1)
-	n.shell.Go(n.collect)
 	n.links.Start(now)
 	n.folder.Start(n.sender.Unsaved())
+	n.shell.Go(n.collector.collect)
 	go n.run()
 	return n, nil
+}
+
+// makeCore gives the shell its ID and an empty core.
+func (n *Node) makeCore(now time.Time) {
+	cfg := &n.cfg
+	rng := shell.NewRand(cfg.Seed)
+	n.shell.ID = cfg.ID
+	if cfg.ID == "" {
+		n.shell.ID = wire.NewID(rng)
+	}
+	core := mesh.Config{
+		ID: n.shell.ID, Epoch: sending.NewEpoch(), Name: cfg.Name, Port: n.links.Addr().Port(),
+		Advertise: n.links.Advertised(), JoinPorts: transport.JoinPorts(cfg.Join), ShortLived: cfg.ShortLived,
+		Links: cfg.Links, Serve: cfg.Serve, Join: len(cfg.Join) > 0, Proven: cfg.Keys != nil,
+		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, SendOnly: cfg.SendOnly,
+		Saves: n.Saves(), DiskBytes: n.folder.Limit(), DiskChosen: n.Saves() && cfg.RetainBytes64 != 0,
+	}
+	if cfg.Telemetry != nil {
+		core.Sample = cfg.Telemetry.Sample
+	}
+	if limiter, ok := cfg.Telemetry.(TraceLimiter); ok {
+		core.Admit = limiter.Admit
+	}
+	n.shell.Mesh = mesh.New(core, now, rng)
+	n.shell.Mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
+}
+
+// makeReaders makes the parts that read the core, once that has been restored.
+func (n *Node) makeReaders(now time.Time) {
+	sh, cfg := n.shell, &n.cfg
+	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
+	n.services = &services{
+		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe,
+		present: present{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
+	}
+	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}
+	n.lags = &lags{shell: sh, reading: n.reading, shortLived: cfg.ShortLived}
+	n.waits = &waits{shell: sh, sender: n.sender, links: n.links, folder: n.folder, monitor: n.monitor, sendOnly: cfg.SendOnly}
+	n.states = &stateWatch{shell: sh}
+	n.watch = &watch{tell: cfg.Watch, reader: rawReader(sh.Mesh.Log())}
 }
 
 // NameAt is the name of a peer that was given none: its machine's, and from the second peer of a machine on its port

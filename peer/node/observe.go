@@ -28,15 +28,5 @@ type TraceLimiter interface {
 	Admit(now time.Time) bool
 }
 
-func (n *Node) observe(e *mesh.Effects) {
-	if n.tel == nil {
-		return
-	}
-	n.tel.Announced(e.Announced...)
-	n.tel.Overlay(e.Events...)
-	n.tel.Broadcast(e.Broadcast.Events...)
-	n.folder.TraceSyncs(e.Broadcast.Events)
-}
-
 // InTrace returns a context whose span is c: what is published or logged with it belongs to that trace.
 func InTrace(ctx context.Context, c wire.Context) context.Context { return shell.InTrace(ctx, c) }

@@ -82,7 +82,11 @@ func CheckToken(name string, data []byte) error { return presence.Check(name, da
 // Announce holds a name until the context ends or the node is closed, and returns at once. A name is written like a topic.
 // Several programs may hold one, also at one node. Announce copies data.
 func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
-	if n.cfg.SendOnly {
+	return n.services.announce(ctx, name, data)
+}
+
+func (v *services) announce(ctx context.Context, name string, data []byte) error {
+	if v.sendOnly {
 		return errReceivesNothing
 	}
 	if ctx.Err() != nil {
@@ -90,10 +94,10 @@ func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
 	}
 	var serial uint64
 	refusal := ErrClosed
-	err := n.shell.Call(ctx, func(now time.Time) {
-		if !n.shell.Leaving() {
-			serial, refusal = n.present.state.Hold(name, data)
-			n.tendPresence(now)
+	err := v.shell.Call(ctx, func(now time.Time) {
+		if !v.shell.Leaving() {
+			serial, refusal = v.present.state.Hold(name, data)
+			v.tendPresence(now)
 		}
 	})
 	if err != nil {
@@ -103,9 +107,9 @@ func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
 		return refusal
 	}
 	context.AfterFunc(ctx, func() {
-		n.shell.Tell(func(now time.Time) {
-			n.present.state.Release(serial)
-			n.tendPresence(now)
+		v.shell.Tell(func(now time.Time) {
+			v.present.state.Release(serial)
+			v.tendPresence(now)
 		})
 	})
 	return nil
@@ -113,7 +117,11 @@ func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
 
 // Tokens returns the present tokens whose names match the filter, sorted by name. It is Presence without the changes.
 func (n *Node) Tokens(ctx context.Context, filter string) ([]Token, error) {
-	w, err := n.Presence(ctx, filter)
+	return n.services.tokens(ctx, filter)
+}
+
+func (v *services) tokens(ctx context.Context, filter string) ([]Token, error) {
+	w, err := v.watchTokens(ctx, filter)
 	if err != nil {
 		return nil, err
 	}
@@ -125,10 +133,14 @@ func (n *Node) Tokens(ctx context.Context, filter string) ([]Token, error) {
 // filter matches all. It first fetches the lists that the node lacks, which takes about a second at a node that has just started.
 // If one does not come within 15 seconds, the error is ErrPresenceIncomplete.
 func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, error) {
-	if n.cfg.SendOnly {
+	return n.services.watchTokens(ctx, filter)
+}
+
+func (v *services) watchTokens(ctx context.Context, filter string) (*PresenceWatch, error) {
+	if v.sendOnly {
 		return nil, errReceivesNothing
 	}
-	w := &PresenceWatch{node: n, wake: make(chan struct{}, 1)}
+	w := &PresenceWatch{stopped: v.shell.Done(), wake: make(chan struct{}, 1)}
 	if filter != "" {
 		parsed, err := wire.ParseFilter(filter)
 		if err != nil {
@@ -137,18 +149,18 @@ func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, err
 		w.filter = &parsed
 	}
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
-	err := n.shell.Call(ctx, func(now time.Time) {
-		n.present.watches = append(n.present.watches, w)
-		n.tendPresence(now)
+	err := v.shell.Call(ctx, func(now time.Time) {
+		v.present.watches = append(v.present.watches, w)
+		v.tendPresence(now)
 	})
 	context.AfterFunc(w.ctx, func() {
-		n.shell.Tell(func(now time.Time) {
-			n.present.watches = slices.DeleteFunc(n.present.watches, func(other *PresenceWatch) bool { return other == w })
-			n.tendPresence(now)
+		v.shell.Tell(func(now time.Time) {
+			v.present.watches = slices.DeleteFunc(v.present.watches, func(other *PresenceWatch) bool { return other == w })
+			v.tendPresence(now)
 		})
 	})
 	if err == nil {
-		err = n.beginWatch(w)
+		err = v.beginWatch(w)
 	}
 	if err != nil {
 		w.Close()
@@ -160,17 +172,17 @@ func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, err
 }
 
 // beginWatch waits until the view is complete. It takes the tokens in the turn in which changes begin to count.
-func (n *Node) beginWatch(w *PresenceWatch) error {
+func (v *services) beginWatch(w *PresenceWatch) error {
 	var lacking []string
 	for waited := time.Duration(0); waited < presencePatience; waited += presencePoll {
-		err := n.shell.Call(w.ctx, func(now time.Time) {
-			n.tendPresence(now)
-			state := n.present.state
+		err := v.shell.Call(w.ctx, func(now time.Time) {
+			v.tendPresence(now)
+			state := v.present.state
 			lacking = state.Lacking()
 			if state.Complete(now) {
 				w.begun = true
 				w.Present = state.Tokens()
-				w.Alone = n.monitor.Alone()
+				w.Alone = v.monitor.Alone()
 			}
 		})
 		if err != nil || w.begun {
@@ -187,11 +199,11 @@ func (n *Node) beginWatch(w *PresenceWatch) error {
 }
 
 // tendPresence runs on the loop after each change to the state, and at its deadline.
-func (n *Node) tendPresence(now time.Time) {
-	p := &n.present
+func (v *services) tendPresence(now time.Time) {
+	p := &v.present
 	p.state.Want(now, len(p.watches) > 0)
 	p.state.Advance(now, func(m presence.Message) bool {
-		_, err := n.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
+		_, err := v.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
 		return err == nil || errors.Is(err, ErrClosed)                                                                  // a node that leaves has said its last word
 	})
 	if changes := p.state.Changes(); len(changes) > 0 {
@@ -203,11 +215,11 @@ func (n *Node) tendPresence(now time.Time) {
 	}
 	if count := p.state.Limits()["presence-bytes"]; count > p.crowded {
 		p.crowded = count
-		n.shell.Warn("the announced names of the mesh have no room in this peer, so it does not list all: announce them with less data", "limit_bytes", presence.MaxViewBytes)
+		v.shell.Warn("the announced names of the mesh have no room in this peer, so it does not list all: announce them with less data", "limit_bytes", presence.MaxViewBytes)
 	}
 	switch due := p.state.Deadline(); {
 	case !due.IsZero() && p.timer == nil:
-		p.timer = n.shell.After(max(due.Sub(now), time.Nanosecond), n.tendPresence)
+		p.timer = v.shell.After(max(due.Sub(now), time.Nanosecond), v.tendPresence)
 	case !due.IsZero():
 		p.timer.Reset(max(due.Sub(now), time.Nanosecond))
 	case p.timer != nil:
@@ -217,15 +229,15 @@ func (n *Node) tendPresence(now time.Time) {
 
 // presenceLinked says that the node has got its first link, or lost its last. The core's effects are being performed, so what
 // follows from it waits for a later turn.
-func (n *Node) presenceLinked(linked bool) {
-	n.present.state.Linked(n.shell.Now(), linked)
-	if linked && len(n.present.watches) > 0 {
-		go n.shell.Tell(n.tendPresence)
+func (v *services) presenceLinked(linked bool) {
+	v.present.state.Linked(v.shell.Now(), linked)
+	if linked && len(v.present.watches) > 0 {
+		go v.shell.Tell(v.tendPresence)
 	}
 }
 
 // releaseTokens tells the mesh that the tokens of a node that stops are released.
-func (n *Node) releaseTokens() {
-	n.present.state.ReleaseAll()
-	n.tendPresence(n.shell.Now())
+func (v *services) releaseTokens() {
+	v.present.state.ReleaseAll()
+	v.tendPresence(v.shell.Now())
 }

@@ -24,11 +24,11 @@ type PresenceWatch struct {
 	// Alone says that the node had no neighbor then.
 	Alone bool
 
-	node   *Node
-	filter *wire.Filter // nil matches all
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	begun  bool // Present is set; the loop writes it
+	stopped <-chan struct{} // closed once the node has stopped
+	filter  *wire.Filter    // nil matches all
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	begun   bool // Present is set; the loop writes it
 
 	mu     sync.Mutex
 	unread []PresenceChange
@@ -82,7 +82,7 @@ func (w *PresenceWatch) Next(ctx context.Context) ([]PresenceChange, error) {
 			err = context.Cause(ctx)
 		case <-w.ctx.Done():
 			err = context.Cause(w.ctx)
-		case <-w.node.shell.Done():
+		case <-w.stopped:
 			err = ErrClosed
 		}
 	}

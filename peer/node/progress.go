@@ -9,9 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/peer/internal/lag"
+	"hearsay/peer/internal/sending"
 	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
+	"hearsay/peer/node/internal/shell"
 )
 
 const (
@@ -78,7 +81,8 @@ func (s *Subscription) Handled(messages uint64, position string) error {
 
 // listing keeps the record of a named reader up to date. Nil does nothing.
 type listing struct {
-	node    *Node
+	shell   *shell.Shell
+	sender  *sending.Sender
 	release context.CancelFunc // of the name, which says that the reader is connected
 	writing sync.Mutex         // keeps the writes in order
 	written string             // the position in the last one
@@ -90,12 +94,12 @@ type listing struct {
 }
 
 // enlist lists a new subscription under its name.
-func (s *Subscription) enlist(options *ListenOptions) error {
-	n := s.node
-	ctx, release := context.WithCancel(n.shell.Context())
-	l := &listing{node: n, release: release}
-	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: n.Name(), Position: s.Position()}
-	if err := n.Announce(ctx, lag.Topic(options.Name), nil); err != nil {
+func (s *Subscription) enlist(options *ListenOptions, names *services, peer string) error {
+	r := s.reading
+	ctx, release := context.WithCancel(r.shell.Context())
+	l := &listing{shell: r.shell, sender: r.sender, release: release}
+	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: peer, Position: s.Position()}
+	if err := names.announce(ctx, lag.Topic(options.Name), nil); err != nil {
 		release()
 		return fmt.Errorf("the reader %q cannot be listed: %w", options.Name, err)
 	}
@@ -133,8 +137,8 @@ func (l *listing) close() {
 
 func (l *listing) update() {
 	if err := l.write(); err != nil && !errors.Is(err, ErrClosed) {
-		l.node.shell.Tell(func(time.Time) {
-			l.node.shell.Warn("the progress of a named reader cannot be noted, so it is not listed, or seems further behind than it is", "reader", l.record.Name, "err", err)
+		l.shell.Tell(func(time.Time) {
+			l.shell.Warn("the progress of a named reader cannot be noted, so it is not listed, or seems further behind than it is", "reader", l.record.Name, "err", err)
 		})
 	}
 }
@@ -154,11 +158,11 @@ func (l *listing) write() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), listPatience)
 	defer cancel()
-	post := Post{Topic: lag.Topic(record.Name), Text: record.Text(), Keep: true, Transient: true}
+	post := outbox.Post{Topic: lag.Topic(record.Name), Text: record.Text(), Keep: true, Transient: true}
 	if l.written == "" || closed { // a power cut must not take a reader off the list
 		post.Headers = []Header{{Key: table.UrgentHeader, Value: "1"}}
 	}
-	_, err := l.node.Send(ctx, post)
+	_, err := l.sender.Post(ctx, &post, sending.Options{})
 	if err == nil {
 		l.written = record.Position
 	}

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/peer/internal/lag"
 	"hearsay/peer/internal/sessions"
+	"hearsay/peer/node/internal/shell"
 )
 
 // Reader is a named reader, or a persistent MQTT session, anywhere in the mesh.
@@ -54,38 +55,41 @@ const (
 	gaugeShare = 20
 )
 
-// lags is what a node knows of the mesh's readers.
+// lags is the part of a node that measures how far the mesh's named readers are behind. The loop owns its state.
 type lags struct {
-	// Of the loop alone.
-	gauges  []*lag.Gauge
-	dueAt   time.Time
-	running bool
+	shell      *shell.Shell
+	reading    *reading // has the readers' records, which are kept values
+	shortLived bool     // Config.ShortLived
+
+	gauges  []*lag.Gauge // one for each reader, as of the last measurement
+	dueAt   time.Time    // the earliest time of the next measurement for the status
+	running bool         // such a measurement is running
 }
 
 // Readers lists the named readers and the persistent MQTT sessions of the mesh, and how far each is behind in this node's log.
 // A reader's progress is a few seconds old.
 func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
-	connected, err := n.ownNames(ctx)
+	connected, err := n.services.ownNames(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.measureReaders(ctx); err != nil {
+	if err := n.lags.measureReaders(ctx); err != nil {
 		return nil, err
 	}
 	var list []Reader
-	err = n.shell.Call(ctx, func(now time.Time) { list = n.listReaders(now, connected) })
+	err = n.shell.Call(ctx, func(now time.Time) { list = n.lags.listReaders(now, connected) })
 	slices.SortStableFunc(list, func(a, b Reader) int { return strings.Compare(a.Name, b.Name) })
 	return list, err
 }
 
 // ownNames are those that peers announce for their clients.
-func (n *Node) ownNames(ctx context.Context) (map[string]bool, error) {
-	w, err := n.Presence(ctx, lag.Prefix+"#") // it keeps the lists here for the second look
+func (v *services) ownNames(ctx context.Context) (map[string]bool, error) {
+	w, err := v.watchTokens(ctx, lag.Prefix+"#") // it keeps the lists here for the second look
 	if err != nil {
 		return nil, err
 	}
 	defer w.Close()
-	clients, err := n.Tokens(ctx, sessions.Tokens+"#")
+	clients, err := v.tokens(ctx, sessions.Tokens+"#")
 	names := map[string]bool{}
 	for _, token := range slices.Concat(w.Present, clients) {
 		names[token.Name] = true
@@ -102,7 +106,7 @@ func (n *Node) RemoveReader(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	connected, err := n.ownNames(ctx)
+	connected, err := n.services.ownNames(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -116,33 +120,33 @@ func (n *Node) RemoveReader(ctx context.Context, name string) error {
 }
 
 // measureReaders brings the gauges up to date, one step in a turn.
-func (n *Node) measureReaders(ctx context.Context) error {
-	values, err := n.Values(ctx, lag.Filters()...)
+func (l *lags) measureReaders(ctx context.Context) error {
+	snapshot, err := l.reading.snapshot(ctx, lag.Filters())
 	if err != nil {
 		return err
 	}
-	records := lag.Records(values)
+	records := lag.Records(snapshot.Values)
 	var gauges []*lag.Gauge
-	err = n.shell.Call(ctx, func(now time.Time) {
-		gauges = lag.Renew(n.lags.gauges, records, now.Add(-n.shell.Mesh.Log().Reach(now).Oldest))
+	err = l.shell.Call(ctx, func(now time.Time) {
+		gauges = lag.Renew(l.gauges, records, now.Add(-l.shell.Mesh.Log().Reach(now).Oldest))
 	})
 	left := slices.Clone(gauges)
 	for end := time.Now().Add(gaugeFor); err == nil && len(left) > 0 && time.Now().Before(end); time.Sleep(gaugePause) {
 		left = slices.DeleteFunc(left, func(g *lag.Gauge) (done bool) {
-			err = cmp.Or(err, n.shell.Call(ctx, func(time.Time) { done = g.Step(n.shell.Mesh.Log()) }))
+			err = cmp.Or(err, l.shell.Call(ctx, func(time.Time) { done = g.Step(l.shell.Mesh.Log()) }))
 			return done
 		})
 	}
 	if err != nil {
 		return err
 	}
-	return n.shell.Call(ctx, func(time.Time) { n.lags.gauges = gauges })
+	return l.shell.Call(ctx, func(time.Time) { l.gauges = gauges })
 }
 
-func (n *Node) listReaders(now time.Time, connected map[string]bool) []Reader {
-	reach := n.shell.Mesh.Log().Reach(now).Expected
-	list := make([]Reader, len(n.lags.gauges))
-	for i, g := range n.lags.gauges {
+func (l *lags) listReaders(now time.Time, connected map[string]bool) []Reader {
+	reach := l.shell.Mesh.Log().Reach(now).Expected
+	list := make([]Reader, len(l.gauges))
+	for i, g := range l.gauges {
 		list[i] = Reader{Name: g.Name, MQTT: g.MQTT, Filters: g.Filters, Peer: g.Peer, Waiting: g.Count, More: !g.Exact}
 		list[i].Connected = len(connected) > 0 && connected[g.Token()]
 		if !list[i].Connected {
@@ -158,13 +162,12 @@ func (n *Node) listReaders(now time.Time, connected map[string]bool) []Reader {
 }
 
 // measureIfDue begins the next measurement for the status.
-func (n *Node) measureIfDue(now time.Time) {
-	l := &n.lags
-	if !l.running && !now.Before(l.dueAt) && !n.cfg.ShortLived && n.shell.Mesh.Log().ValueTable().Len() > 0 {
+func (l *lags) measureIfDue(now time.Time) {
+	if !l.running && !now.Before(l.dueAt) && !l.shortLived && l.shell.Mesh.Log().ValueTable().Len() > 0 {
 		l.running = true
-		n.shell.Go(func() {
-			_ = n.measureReaders(n.shell.Context()) // the state of the values says why it fails
-			n.shell.Tell(func(end time.Time) {
+		l.shell.Go(func() {
+			_ = l.measureReaders(l.shell.Context()) // the state of the values says why it fails
+			l.shell.Tell(func(end time.Time) {
 				l.running = false
 				l.dueAt = end.Add(max(gaugeEvery, gaugeShare*end.Sub(now)))
 			})
@@ -173,14 +176,13 @@ func (n *Node) measureIfDue(now time.Time) {
 }
 
 // addReaders adds the last measurement to a status.
-func (n *Node) addReaders(status *Status, now time.Time) {
-	n.measureIfDue(now)
-	l := &n.lags
+func (l *lags) addReaders(status *Status, now time.Time) {
+	l.measureIfDue(now)
 	if len(l.gauges) == 0 {
 		return
 	}
 	sum := &ReadersStatus{Count: len(l.gauges)}
-	for _, r := range n.listReaders(now, nil) {
+	for _, r := range l.listReaders(now, nil) {
 		if r.AtRisk {
 			sum.AtRisk++
 		}

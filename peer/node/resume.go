@@ -18,7 +18,7 @@ func (s *Subscription) Position() string {
 	s.mu.Lock()
 	s.reader.Settle()
 	s.mu.Unlock()
-	return s.reader.Position(s.node.shell.Now())
+	return s.reader.Position(s.reading.shell.Now())
 }
 
 // locate finds the position of a subscription that had none: where it is in the log, less what was not read yet.
@@ -26,37 +26,41 @@ func (s *Subscription) locate() {
 	find := func(time.Time) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.reader.Locate(s.node.shell.Mesh.Log())
+		s.reader.Locate(s.reading.shell.Mesh.Log())
 	}
-	if s.node.shell.Call(context.Background(), find) != nil { // there is no loop any more
-		s.node.shell.AfterEnd(func() { find(time.Now()) })
+	if s.reading.shell.Call(context.Background(), find) != nil { // there is no loop any more
+		s.reading.shell.AfterEnd(func() { find(time.Now()) })
 	}
 }
 
 // Resume begins a subscription to what other peers say, behind a position: that of an earlier subscription, at this node
 // or another one of the mesh. Each message since then comes once and in order, as far as any peer still keeps it.
 // Message.Missed and Message.Gap say where some are missing. The error says that the text is no position.
-func (n *Node) Resume(position string) (*Subscription, error) { return n.resume(position, false) }
+func (n *Node) Resume(position string) (*Subscription, error) {
+	return n.reading.resume(position, false)
+}
 
 // ResumeAll is Resume for what other peers and this one say.
-func (n *Node) ResumeAll(position string) (*Subscription, error) { return n.resume(position, true) }
+func (n *Node) ResumeAll(position string) (*Subscription, error) {
+	return n.reading.resume(position, true)
+}
 
-func (n *Node) resume(text string, own bool) (*Subscription, error) {
-	from, err := n.parsePosition(text)
+func (r *reading) resume(text string, own bool) (*Subscription, error) {
+	from, err := r.parsePosition(text)
 	if err != nil {
 		return nil, err
 	}
-	return n.begin(readers.Options{From: from, Own: own}, nil), nil
+	return r.begin(readers.Options{From: from, Own: own}, nil), nil
 }
 
 // parsePosition reads the position from which a subscription goes on.
-func (n *Node) parsePosition(text string) (*journal.Position, error) {
+func (r *reading) parsePosition(text string) (*journal.Position, error) {
 	p, err := journal.ParsePosition(text)
 	if err != nil {
 		return nil, err
 	}
-	if age := time.Since(p.Made); age > n.cfg.Retain {
-		n.shell.Log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", n.cfg.Retain)
+	if age := time.Since(p.Made); age > r.retain {
+		r.shell.Log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", r.retain)
 	}
 	return &p, nil
 }

@@ -5,7 +5,25 @@ import (
 	"time"
 
 	"hearsay/internal/presence"
+	"hearsay/peer/internal/sending"
+	"hearsay/peer/node/internal/diagnosis"
+	"hearsay/peer/node/internal/shell"
 )
+
+// services is the part of a node that is built on transient messages: requests, the list of members, and presence. The loop owns its
+// state, except for the counts of requests.
+type services struct {
+	shell    *shell.Shell
+	sender   *sending.Sender
+	reading  *reading // gets the answers to requests
+	monitor  *diagnosis.Monitor
+	sendOnly bool                          // Config.SendOnly
+	describe func(now time.Time) whoAnswer // returns this peer's answer to a call of Members
+
+	asks      asks
+	present   present
+	transient transient
+}
 
 // asks counts requests: those of this node's callers, and the calls of Members that it answers.
 type asks struct {
@@ -19,32 +37,22 @@ type asks struct {
 }
 
 // onTransient is called on the loop with each transient message under $hearsay/, this peer's own too.
-func (n *Node) onTransient(m *Message) {
-	if m.Origin.ID() == n.shell.ID {
+func (v *services) onTransient(m *Message) {
+	if m.Origin.ID() == v.shell.ID {
 		return
 	}
 	switch m.Topic {
 	case whoTopic:
-		n.answerWho(n.shell.Now(), m)
+		v.answerWho(v.shell.Now(), m)
 	case presence.Topic:
-		now := n.shell.Now()
-		n.present.state.Receive(now, m.Origin, m.Name, m.Text, n.TimeLeft(m))
-		n.tendPresence(now)
+		now := v.shell.Now()
+		v.present.state.Receive(now, m.Origin, m.Name, m.Text, timeLeft(m, v.shell.Clock))
+		v.tendPresence(now)
 	}
 }
 
-// addServiceLimits adds how often requests and presence have met their limits.
-func (n *Node) addServiceLimits(limits map[string]uint64) {
-	own := map[string]uint64{"asks": n.asks.refused.Load(), "members": n.asks.whoDeclined, "presence-watch": n.present.overruns}
-	own["copies"] = n.shortfalls.count
-	own["slow-copies"] = n.shortfalls.slow
-	own["import-keys"] = n.sender.ForgottenBulkKeys()
-	own["wants"] = n.shell.Mesh.Replicas().Dropped
-	for _, counts := range []map[string]uint64{own, n.present.state.Limits()} {
-		for name, count := range counts {
-			if count > 0 {
-				limits[name] = count
-			}
-		}
-	}
+// addLimits adds how often requests and presence have met their limits.
+func (v *services) addLimits(limits map[string]uint64) {
+	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "presence-watch": v.present.overruns})
+	addCounts(limits, v.present.state.Limits())
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/lack"
+	"hearsay/peer/node/internal/shell"
 )
 
 // LogState says whether a peer has the messages of the peers that it can reach.
@@ -26,7 +27,7 @@ const stateEvery = 250 * time.Millisecond
 // received is replaced by the next. The channel is closed when the context or the node ends.
 func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 	w := &stateWatcher{states: make(chan LogState, 1), told: LogComplete}
-	if err := n.shell.Call(ctx, func(time.Time) { n.addStateWatcher(w) }); err != nil {
+	if err := n.shell.Call(ctx, func(time.Time) { n.states.add(w) }); err != nil {
 		close(w.states)
 		return w.states
 	}
@@ -41,20 +42,21 @@ func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 	return w.states
 }
 
-// stateWatch is the loop's list of the calls of WatchState. The zero value has none.
+// stateWatch is the part of a node that serves the calls of WatchState. The loop owns its state.
 type stateWatch struct {
-	watchers []*stateWatcher
-	planned  bool // a look at the state
+	shell    *shell.Shell
+	watchers []*stateWatcher // one for each call
+	planned  bool            // a timer runs for the next look at the state
 }
 
 type stateWatcher struct {
-	states chan LogState
-	told   LogState
+	states chan LogState // holds the latest state that was not received yet
+	told   LogState      // the last state that was put there
 }
 
-func (n *Node) addStateWatcher(w *stateWatcher) {
-	n.states.watchers = append(n.states.watchers, w)
-	n.lookAtState()
+func (s *stateWatch) add(w *stateWatcher) {
+	s.watchers = append(s.watchers, w)
+	s.lookAtState()
 }
 
 func (s *stateWatch) remove(w *stateWatcher) {
@@ -62,12 +64,11 @@ func (s *stateWatch) remove(w *stateWatcher) {
 }
 
 // lookAtState tells the watchers of a change, and plans the next look.
-func (n *Node) lookAtState() {
-	s := &n.states
-	if len(s.watchers) == 0 || n.shell.Leaving() {
+func (s *stateWatch) lookAtState() {
+	if len(s.watchers) == 0 || s.shell.Leaving() {
 		return
 	}
-	account := n.shell.Mesh.Account()
+	account := s.shell.Mesh.Account()
 	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1 // that is no news after a start
 	if !searching {
 		for _, w := range s.watchers {
@@ -78,9 +79,9 @@ func (n *Node) lookAtState() {
 		return
 	}
 	s.planned = true
-	n.shell.After(stateEvery, func(time.Time) {
+	s.shell.After(stateEvery, func(time.Time) {
 		s.planned = false
-		n.lookAtState()
+		s.lookAtState()
 	})
 }
 

@@ -145,9 +145,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 
 func (n *Node) status(now time.Time) Status {
 	n.sender.Publish() // so that a caller finds what it has just published
-	if n.subs.StopSparing() {
-		n.fillAll()
-	}
+	n.reading.fillIdle()
 	m := n.shell.Mesh.Status(now)
 	s := StatusOf(&m, now)
 	s.Addr = n.links.OwnAddr().String()
@@ -155,21 +153,17 @@ func (n *Node) status(now time.Time) Status {
 	s.PortMoved = n.links.MovedTo() != 0
 	s.Announce = AnnounceStatus(n.links.Announcements())
 	n.links.AddFaults(s.Faults.Closed, s.Faults.Limits)
-	n.addServiceLimits(s.Faults.Limits)
+	n.services.addLimits(s.Faults.Limits)
+	addCounts(s.Faults.Limits, map[string]uint64{"import-keys": n.sender.ForgottenBulkKeys(), "wants": n.shell.Mesh.Replicas().Dropped})
 	addDiagnosis(&s, n.monitor, now)
 	addDisk(&s, n.folder.Status())
 	n.shortfalls.addTo(&s, now)
 	addRetention(&s, n.monitor, n.shell.Mesh.Log().Reach(now))
-	for _, r := range n.subs.All() {
-		s.Messages.Unread = max(s.Messages.Unread, r.waiting())
-	}
-	s.Messages.Gaps = n.gaps
-	s.Transient.Missed = n.transient.missed
+	n.reading.addTo(&s)
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
 	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.shell.Mesh.Log().Size()
 	s.Warnings = append(s.Warnings, n.collector.warnings...)
-	n.addReaders(&s, now)
-	s.Messages.Dropped[reasonSlowReader] = n.unread // also 0: an alert sees a counter rise only if it was there before
+	n.lags.addReaders(&s, now)
 	for _, add := range n.extensions {
 		add(&s)
 	}
@@ -248,19 +242,23 @@ func faultStatus(m *mesh.Status) FaultStatus {
 		Closed: m.Overlay.ClosedOurs, Ended: m.Overlay.ClosedTheirs,
 		Refused: m.Overlay.Refused, Turned: m.Overlay.Turned, Limits: map[string]uint64{},
 	}
-	for _, counts := range []map[string]uint64{m.Overlay.Limits, m.Tree.Limits} {
-		for name, count := range counts {
-			if count > 0 {
-				f.Limits[name] += count
-			}
-		}
-	}
+	addCounts(f.Limits, m.Overlay.Limits)
+	addCounts(f.Limits, m.Tree.Limits)
 	for name, count := range m.Transient.Limits {
 		if count > 0 {
 			f.Limits["transient-"+name] = count
 		}
 	}
 	return f
+}
+
+// addCounts adds to limits those counts that are not zero.
+func addCounts(limits, counts map[string]uint64) {
+	for name, count := range counts {
+		if count > 0 {
+			limits[name] += count
+		}
+	}
 }
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {

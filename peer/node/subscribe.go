@@ -63,7 +63,7 @@ var gapWarnings = map[journal.GapCause]string{
 // Subscription is the messages delivered since it began, in order. Next, All, Buffered and Position belong to its reader:
 // one goroutine at a time may call them. Any goroutine may call Missed, Gaps, Losses, Incomplete and Close.
 type Subscription struct {
-	node      *Node
+	reading   *reading
 	alone     bool   // see Alone
 	forgotten string // see Forgotten
 
@@ -105,34 +105,7 @@ func (n *Node) SubscribeAll() *Subscription {
 
 // SubscribeWith begins a subscription as the options say.
 func (n *Node) SubscribeWith(options SubscribeOptions) *Subscription {
-	return n.begin(readers.Options{Own: options.Own, History: options.History, Gap: options.Gap}, nil)
-}
-
-// begin begins a subscription. Then it calls also in the same turn, unless that is nil.
-func (n *Node) begin(options readers.Options, also func(s *Subscription, now time.Time)) *Subscription {
-	s := &Subscription{node: n, wake: make(chan struct{}, 1), losses: make(chan struct{}, 1)}
-	open := func(now time.Time) {
-		s.reader = readers.Open(n.shell.Mesh.Log(), now, n.shell.Mesh.Self(), options)
-		if also != nil {
-			also(s, now)
-		}
-	}
-	err := n.shell.Call(context.Background(), func(now time.Time) {
-		if options.ToEnd { // so that the caller finds what it has just published
-			n.sender.Publish()
-			now = n.shell.Now()
-		}
-		open(now)
-		s.noRoom = n.shell.NoRoom()
-		n.subs.Add(s.reader, s)
-		n.amend(s, &options)
-		n.fill(s)
-	})
-	if err != nil { // there is no loop any more
-		n.shell.AfterEnd(func() { open(time.Now()) })
-		s.err = err
-	}
-	return s
+	return n.reading.begin(readers.Options{Own: options.Own, History: options.History, Gap: options.Gap}, nil)
 }
 
 // Next returns the messages that are there, at least one, in order; it waits for one if need be. The slice is good
@@ -150,7 +123,7 @@ func (s *Subscription) peek(ctx context.Context) ([]Message, error) {
 	for {
 		batch, err := s.take(ctx)
 		if err == nil && s.reader.Perishes() {
-			batch = s.reader.Unexpired(s.node.shell.Now())
+			batch = s.reader.Unexpired(s.reading.shell.Now())
 		}
 		if len(batch) > 0 || err != nil {
 			return batch, err
@@ -173,7 +146,7 @@ func (s *Subscription) take(ctx context.Context) ([]Message, error) {
 		if got := s.reader.Rest(); len(got) > 0 {
 			s.progress.atHand.Store(int64(len(got)))
 			if more {
-				s.node.shell.Tell(func(time.Time) {})
+				s.reading.shell.Tell(func(time.Time) {})
 			}
 			return got, nil
 		}
@@ -200,7 +173,7 @@ func (s *Subscription) All(ctx context.Context) iter.Seq[Message] {
 				return
 			}
 			for _, m := range batch {
-				if m.TTL > 0 && s.node.TimeLeft(&m) <= 0 {
+				if m.TTL > 0 && m.TimeLeft(s.reading.shell.Now()) <= 0 {
 					break // Next passes over it
 				}
 				s.give(1)
@@ -247,12 +220,12 @@ func (s *Subscription) Losses() <-chan struct{} { return s.losses }
 func (s *Subscription) waiting() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.reader.Unread(s.node.shell.Mesh.Log()) + s.progress.waiting()
+	return s.reader.Unread(s.reading.shell.Mesh.Log()) + s.progress.waiting()
 }
 
 // Close ends the subscription.
 func (s *Subscription) Close() {
-	s.node.shell.Tell(func(time.Time) { s.node.subs.Remove(s.reader) })
+	s.reading.shell.Tell(func(time.Time) { s.reading.subs.Remove(s.reader) })
 	s.end(ErrClosed)
 	if s.ending != nil {
 		s.ending.Stop()
@@ -279,14 +252,14 @@ func (s *Subscription) signal() {
 // drain gets what is left in the log once the node has stopped, when there is no loop any more to fill the queue.
 func (s *Subscription) drain() (found bool) {
 	select {
-	case <-s.node.shell.Done():
+	case <-s.reading.shell.Done():
 	default:
 		return false // it was closed by its reader
 	}
-	s.node.shell.AfterEnd(func() {
-		s.node.fill(s)
-		for s.reader.Queued() == 0 && s.node.folder.FetchAfterEnd() {
-			s.node.fill(s)
+	s.reading.shell.AfterEnd(func() {
+		s.reading.fill(s)
+		for s.reader.Queued() == 0 && s.reading.folder.FetchAfterEnd() {
+			s.reading.fill(s)
 		}
 		found = s.reader.Queued() > 0
 	})

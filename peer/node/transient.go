@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/loop"
 	"hearsay/peer/journal"
 	"hearsay/peer/plumtree"
 	"hearsay/peer/wire"
 )
 
-const (
-	// ownTopics is how the topics of the peers' own transient messages begin.
-	ownTopics = outbox.OwnTopics
-)
+// ownTopics is how the topics of the peers' own transient messages begin.
+const ownTopics = outbox.OwnTopics
 
 // TransientStatus counts transient messages since the start. They count nowhere in MessageStatus.
 type TransientStatus struct {
@@ -34,26 +33,27 @@ func transientStatus(t *plumtree.Stats) TransientStatus {
 	}
 }
 
-// transient is the loop's part in the second lane.
+// transient reads the peers' own messages from the lane of transient ones.
 type transient struct {
-	reader *journal.Reader // of the peers' own messages; nil until the lane opens
-	read   []Message       // reused
-	missed uint64          // by subscriptions
+	reader *journal.Reader // nil until the lane opens
+	read   []Message       // the buffer for what it reads
 }
 
 // TimeLeft is how long a message that this node has delivered has until its time to live ends: 0 or less if that is over. It
 // counts by age, and no wall clock matters. For a message without a time to live it is the longest Duration.
-func (n *Node) TimeLeft(m *Message) time.Duration {
+func (n *Node) TimeLeft(m *Message) time.Duration { return timeLeft(m, n.shell.Clock) }
+
+func timeLeft(m *Message, clock *loop.Clock) time.Duration {
 	if m.TTL == 0 {
 		return math.MaxInt64
 	}
-	return m.TimeLeft(n.shell.Now())
+	return m.TimeLeft(clock.Now())
 }
 
 // tendTransient runs after each turn. It hands the peers' own messages to onTransient.
-func (n *Node) tendTransient() {
-	t := &n.transient
-	lane := n.shell.Mesh.Log().Lane()
+func (v *services) tendTransient() {
+	t := &v.transient
+	lane := v.shell.Mesh.Log().Lane()
 	if lane == nil {
 		return
 	}
@@ -65,7 +65,7 @@ func (n *Node) tendTransient() {
 	}
 	t.read = lane.Read(t.reader, t.read[:0], math.MaxInt)
 	for i := range t.read {
-		n.onTransient(&t.read[i])
+		v.onTransient(&t.read[i])
 	}
 	clear(t.read)
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/gateway"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -23,17 +22,8 @@ type ValueStatus = journal.ValueStats
 // ErrIncomplete is for a node that knows of values which it does not have. It comes with the cause.
 var ErrIncomplete = errors.New("this peer does not have all kept values")
 
-const (
-	// loadPatience is how long a reader waits for values while none comes.
-	loadPatience = 10 * time.Second
-)
-
-// values is the loop's part in kept values.
-type values struct {
-	overlay gateway.Overlay // nil if there is none
-
-	loaded chan struct{} // closed when the state is no longer ValuesLoading; nil while nobody waits for that
-}
+// loadPatience is how long a reader waits for values while none comes.
+const loadPatience = 10 * time.Second
 
 // Snapshot is the kept values at one moment.
 type Snapshot struct {
@@ -54,15 +44,19 @@ func (n *Node) Values(ctx context.Context, filters ...string) ([]Message, error)
 // until it has the values of its neighbors: a moment in a running mesh, and a second if it finds none. If none comes for ten
 // seconds, or the table has no room for them, the error is ErrIncomplete.
 func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error) {
+	return n.reading.snapshot(ctx, filters)
+}
+
+func (r *reading) snapshot(ctx context.Context, filters []string) (Snapshot, error) {
 	parsed, err := parseFilters(filters)
 	if err != nil {
 		return Snapshot{}, err
 	}
 	var s Snapshot
-	err = n.withAllValues(ctx, func(time.Time) {
-		n.sender.Publish() // so that the caller finds what it has just set
-		s = Snapshot{Values: n.shell.Mesh.Log().Values(parsed), Alone: n.shell.Mesh.ValueState() == journal.ValuesAlone}
-		if o := n.values.overlay; o != nil {
+	err = r.withAllValues(ctx, func(time.Time) {
+		r.sender.Publish() // so that the caller finds what it has just set
+		s = Snapshot{Values: r.shell.Mesh.Log().Values(parsed), Alone: r.shell.Mesh.ValueState() == journal.ValuesAlone}
+		if o := r.overlay; o != nil {
 			s.Values = o.Values(parsed, s.Values)
 		}
 	})
@@ -74,8 +68,8 @@ func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error
 }
 
 // withAllValues runs read on the loop, as soon as the table may be read.
-func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) error {
-	if n.cfg.SendOnly {
+func (r *reading) withAllValues(ctx context.Context, read func(now time.Time)) error {
+	if r.sendOnly {
 		return sending.ErrNoValues
 	}
 	var progress uint64
@@ -83,12 +77,12 @@ func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) erro
 		var state journal.ValueState
 		var loaded chan struct{}
 		before := progress
-		err := n.shell.Call(ctx, func(now time.Time) {
-			state = n.shell.Mesh.ValueState()
-			progress = n.shell.Mesh.ValueProgress()
+		err := r.shell.Call(ctx, func(now time.Time) {
+			state = r.shell.Mesh.ValueState()
+			progress = r.shell.Mesh.ValueProgress()
 			switch state {
 			case journal.ValuesLoading:
-				loaded = n.values.whenLoaded()
+				loaded = r.whenLoaded()
 			case journal.ValuesComplete, journal.ValuesAlone:
 				read(now)
 			}
@@ -106,7 +100,7 @@ func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) erro
 		select {
 		case <-loaded:
 		case <-time.After(time.Second):
-		case <-n.shell.Done():
+		case <-r.shell.Done():
 			return ErrClosed
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -115,11 +109,19 @@ func (n *Node) withAllValues(ctx context.Context, read func(now time.Time)) erro
 	return fmt.Errorf("%w: none has come from its neighbors for %v; check its links (`peer status`), and try again", ErrIncomplete, loadPatience)
 }
 
-func (v *values) whenLoaded() chan struct{} {
-	if v.loaded == nil {
-		v.loaded = make(chan struct{})
+func (r *reading) whenLoaded() chan struct{} {
+	if r.loaded == nil {
+		r.loaded = make(chan struct{})
 	}
-	return v.loaded
+	return r.loaded
+}
+
+// tendValues runs in each turn, and wakes the callers that wait for the table.
+func (r *reading) tendValues() {
+	if r.loaded != nil && r.shell.Mesh.ValueState() != journal.ValuesLoading {
+		close(r.loaded)
+		r.loaded = nil
+	}
 }
 
 func parseFilters(texts []string) ([]wire.Filter, error) {
@@ -135,17 +137,4 @@ func parseFilters(texts []string) ([]wire.Filter, error) {
 		filters = append(filters, f)
 	}
 	return filters, nil
-}
-
-// tendValues runs after each turn. It queues the copies that are due, and tells of the table's state.
-func (n *Node) tendValues() {
-	v := &n.values
-	if n.sender.TendValues() {
-		n.measureIfDue(n.shell.Now())
-	}
-	if v.loaded != nil && n.shell.Mesh.ValueState() != journal.ValuesLoading {
-		close(v.loaded)
-		v.loaded = nil
-	}
-	n.folder.WarnOfOldValues()
 }

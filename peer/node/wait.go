@@ -5,7 +5,12 @@ import (
 	"errors"
 	"time"
 
+	"hearsay/peer/internal/sending"
 	"hearsay/peer/internal/unanswered"
+	"hearsay/peer/node/internal/diagnosis"
+	"hearsay/peer/node/internal/folder"
+	"hearsay/peer/node/internal/shell"
+	"hearsay/peer/node/internal/transport"
 )
 
 // The pause between two looks of a wait doubles from the first to the longest. Most waits are over after one round trip.
@@ -47,34 +52,44 @@ type WaitProgress struct {
 // It cannot know of peers that are out of reach. The error is the context's, or ErrClosed. Use errors.Is: a deadline comes with the
 // cause and the remedy.
 func (n *Node) WaitCaughtUp(ctx context.Context, options WaitOptions) error {
-	return n.wait(ctx, options.Progress, func(now, since time.Time) WaitProgress {
-		return n.catchUpProgress(now, since, options.AllowAlone)
+	return n.waits.wait(ctx, options.Progress, func(now, since time.Time) WaitProgress {
+		return n.waits.catchUpProgress(now, since, options.AllowAlone)
 	})
 }
 
 // WaitHandedOver returns once one neighbor holds all messages and values that this node had at the call, on a disk if this node has
 // Config.Data. The node's machine can then be retired, if its senders had stopped before. The errors are those of [Node.WaitCaughtUp].
 func (n *Node) WaitHandedOver(ctx context.Context, options WaitOptions) error {
-	return n.wait(ctx, options.Progress, n.handoverProgress)
+	return n.waits.wait(ctx, options.Progress, n.waits.handoverProgress)
+}
+
+// waits is the part of a node that waits until it has caught up or handed over, and says why that takes time. It keeps no state.
+type waits struct {
+	shell    *shell.Shell
+	sender   *sending.Sender
+	links    *transport.Links
+	folder   *folder.Folder
+	monitor  *diagnosis.Monitor
+	sendOnly bool // Config.SendOnly
 }
 
 // wait calls look on the loop until that is done.
-func (n *Node) wait(ctx context.Context, report func(WaitProgress), look func(now, since time.Time) WaitProgress) error {
-	if n.cfg.SendOnly {
+func (w *waits) wait(ctx context.Context, report func(WaitProgress), look func(now, since time.Time) WaitProgress) error {
+	if w.sendOnly {
 		return errNoLog
 	}
 	var since time.Time
 	var last WaitProgress
 	poll := func(now time.Time) {
 		if since.IsZero() {
-			n.sender.Publish() // what the caller has just published counts
-			now = n.shell.Now()
+			w.sender.Publish() // what the caller has just published counts
+			now = w.shell.Now()
 			since = now
 		}
 		last = look(now, since)
 	}
 	for pause := waitPauseFirst; ; pause = min(2*pause, waitPauseLongest) {
-		if err := n.shell.Call(ctx, poll); err != nil {
+		if err := w.shell.Call(ctx, poll); err != nil {
 			return waitError(ctx, err, &last)
 		}
 		if report != nil {
@@ -85,7 +100,7 @@ func (n *Node) wait(ctx context.Context, report func(WaitProgress), look func(no
 		}
 		select {
 		case <-time.After(pause):
-		case <-n.shell.Done():
+		case <-w.shell.Done():
 			return ErrClosed
 		case <-ctx.Done():
 			return waitError(ctx, context.Cause(ctx), &last)

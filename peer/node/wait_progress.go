@@ -19,12 +19,12 @@ const (
 )
 
 // catchUpProgress is one look of WaitCaughtUp.
-func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
-	overflowed := n.shell.Mesh.ValueState() == journal.ValuesOverflowed
-	done := n.shell.Mesh.CaughtUp(now, since) && !overflowed
-	account := n.shell.Mesh.Account()
+func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
+	overflowed := w.shell.Mesh.ValueState() == journal.ValuesOverflowed
+	done := w.shell.Mesh.CaughtUp(now, since) && !overflowed
+	account := w.shell.Mesh.Account()
 	if done {
-		text := "caught up with " + n.neighborNames(now)
+		text := "caught up with " + w.neighborNames(now)
 		if account.Unoffered > 0 {
 			text += fmt.Sprintf("; %d older messages are at no neighbor: they have expired there, or are on a peer that is off", account.Unoffered)
 		}
@@ -32,19 +32,19 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 	}
 	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
 	alone := account.State == lack.Alone
-	knowsOfMore := p.Left > 0 || n.shell.Mesh.Log().Company().Misses()
-	switch diskErr := n.folder.Failure(); {
+	knowsOfMore := p.Left > 0 || w.shell.Mesh.Log().Company().Misses()
+	switch diskErr := w.folder.Failure(); {
 	case alone && allowAlone && !knowsOfMore:
 		return WaitProgress{Done: true, Text: "the peer has no neighbor to catch up with"}
 	case alone && allowAlone:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor, but knows of a peer or of messages that it cannot reach"
-		p.Remedy = cmp.Or(n.monitor.Obstacle(), "start that peer; if it is gone for good, allow ten minutes")
+		p.Remedy = cmp.Or(w.monitor.Obstacle(), "start that peer; if it is gone for good, allow ten minutes")
 	case alone:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor, so it cannot know what it lacks"
-		p.Remedy = cmp.Or(n.monitor.Obstacle(), findNeighbor)
-	case n.monitor.Alone():
+		p.Remedy = cmp.Or(w.monitor.Obstacle(), findNeighbor)
+	case w.monitor.Alone():
 		p.Text = "the peer is looking for neighbors"
 	case diskErr != nil:
 		p.Cause = "disk-failing"
@@ -59,9 +59,9 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or without --data up to ten minutes"
 	case p.Left > 1: // 1 also stands for a number that is not known yet
 		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
-	case n.shell.Mesh.ValueState() == journal.ValuesLoading:
+	case w.shell.Mesh.ValueState() == journal.ValuesLoading:
 		p.Text = "the peer is loading the kept values"
-	case n.Saves():
+	case w.folder != nil:
 		p.Text = "the peer waits for a neighbor's answer, or for its own disk"
 	default:
 		p.Text = "the peer waits for a neighbor's answer"
@@ -70,10 +70,10 @@ func (n *Node) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgre
 }
 
 // handoverProgress is one look of WaitHandedOver.
-func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
-	handover := n.shell.Mesh.HandOver(now, since)
+func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
+	handover := w.shell.Mesh.HandOver(now, since)
 	p := WaitProgress{Done: handover.Done, Left: handover.Lacks}
-	p.Holder, _ = n.links.Name(handover.Holder)
+	p.Holder, _ = w.links.Name(handover.Holder)
 	holder := cmp.Or(p.Holder, "a neighbor")
 	if p.Done {
 		p.Text = "handed over to " + holder
@@ -83,7 +83,7 @@ func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
 	case lack.NobodyThere:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor that could take over"
-		p.Remedy = cmp.Or(n.monitor.Obstacle(), "start the peer that replaces it; if that runs, run `peer doctor`")
+		p.Remedy = cmp.Or(w.monitor.Obstacle(), "start the peer that replaces it; if that runs, run `peer doctor`")
 	case lack.NoDisk:
 		p.Cause = "no-disk"
 		p.Text = "no neighbor has a data folder"
@@ -112,9 +112,9 @@ func (n *Node) handoverProgress(now, since time.Time) WaitProgress {
 }
 
 // neighborNames lists the neighbors for a sentence.
-func (n *Node) neighborNames(now time.Time) string {
+func (w *waits) neighborNames(now time.Time) string {
 	var names []string
-	for _, link := range n.shell.Mesh.Status(now).Links {
+	for _, link := range w.shell.Mesh.Status(now).Links {
 		names = append(names, link.Name)
 	}
 	slices.Sort(names)

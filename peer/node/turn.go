@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/loop"
+	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
 )
 
@@ -12,9 +13,7 @@ import (
 func (n *Node) run() {
 	loop.Run(n.shell.Loop, n.links.Inbox(), n.links.Take)
 	// Done is closed by now. Otherwise a reader that wakes would take the end for its own Close, and leave its backlog.
-	for _, s := range n.subs.All() {
-		s.end(ErrClosed)
-	}
+	n.reading.endAll()
 }
 
 // beginTurn has the core follow a wall clock that was set.
@@ -38,11 +37,15 @@ func (n *Node) endTurn() time.Duration {
 	n.sender.Publish()
 	n.sender.Tend(now)
 	n.perform()
-	n.tendValues()
-	n.tendTransient()
+	if begins := n.sender.TendValues(); begins {
+		n.lags.measureIfDue(n.shell.Now())
+	}
+	n.reading.tendValues()
+	n.folder.WarnOfOldValues()
+	n.services.tendTransient()
 	n.sender.EndFlushes()
 	n.folder.Fetch()
-	n.noteEvicted()
+	n.collector.noteEvicted()
 	n.monitor.Tend(now)
 	return n.untilDeadline()
 }
@@ -52,17 +55,11 @@ func (n *Node) untilDeadline() time.Duration {
 	if n.sender.Busy() {
 		wait = outbox.RetryEvery
 	}
-	if d := n.shell.Mesh.Deadline(); !d.IsZero() {
-		wait = min(wait, d.Sub(n.shell.Now()))
-	}
-	if at := n.folder.Deadline(); !at.IsZero() {
-		wait = min(wait, at.Sub(n.shell.Now()))
-	}
-	if at := n.sender.Deadline(); !at.IsZero() {
-		wait = min(wait, at.Sub(n.shell.Now()))
-	}
-	if at := n.subs.Deadline(); !at.IsZero() {
-		wait = min(wait, at.Sub(n.shell.Now()))
+	now := n.shell.Now()
+	for _, at := range [...]time.Time{n.shell.Mesh.Deadline(), n.folder.Deadline(), n.sender.Deadline(), n.reading.deadline()} {
+		if !at.IsZero() {
+			wait = min(wait, at.Sub(now))
+		}
 	}
 	return wait
 }
@@ -91,7 +88,7 @@ func (n *Node) perform() {
 		again = n.links.Flush() || again
 	}
 	n.folder.Save()
-	n.fillAll()
+	n.reading.fillAll()
 }
 
 func (n *Node) performOverlay(e *overlay.Effect) {
@@ -99,15 +96,41 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 	switch e.Action {
 	case overlay.Up:
 		if first := n.monitor.LinkUp(e); first {
-			n.presenceLinked(true)
+			n.services.presenceLinked(true)
 		}
 		n.folder.CompareWindow(e)
 		n.watch.linked(e)
 	case overlay.Down:
 		if last := n.monitor.LinkDown(e); last {
 			n.links.RejoinWhileAlone(n.monitor.AloneSince)
-			n.presenceLinked(false)
+			n.services.presenceLinked(false)
 		}
 		n.watch.linked(e)
 	}
+}
+
+// observe tells the telemetry what has happened.
+func (n *Node) observe(e *mesh.Effects) {
+	tel := n.cfg.Telemetry
+	if tel == nil {
+		return
+	}
+	tel.Announced(e.Announced...)
+	tel.Overlay(e.Events...)
+	tel.Broadcast(e.Broadcast.Events...)
+	n.folder.TraceSyncs(e.Broadcast.Events)
+}
+
+// beginLeaving is the first turn after Close.
+func (n *Node) beginLeaving() {
+	n.services.releaseTokens()
+	n.sender.Close()
+	n.shell.Mesh.Leaving(n.shell.Now())
+}
+
+// lastTurn says goodbye to the neighbors, and closes the sockets.
+func (n *Node) lastTurn() {
+	n.shell.Mesh.Leave(n.shell.Now())
+	n.perform()
+	n.links.Close()
 }
