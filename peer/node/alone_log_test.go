@@ -28,7 +28,7 @@ func TestAloneInTheLog(t *testing.T) {
 			}
 		}
 		const alone = "no other peer found on eth0: is this the only one, or is UDP port 49152 blocked?"
-		time.Sleep(diagnosis.SayAloneAfter - time.Second)
+		time.Sleep(diagnosis.ExplainAloneAfter - time.Second)
 		says(alone, 0)
 		time.Sleep(time.Minute)
 		says(alone, 1)

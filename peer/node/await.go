@@ -93,10 +93,10 @@ type shortfalls struct {
 	saves   bool // the node has a data folder, so only disks count
 	visitor bool // the node is SendOnly or ShortLived
 
-	count uint64      // how many senders have got too few copies
-	slow  uint64      // how many of them have waited until the limit
-	last  CopiesError // what the last of them was told
-	at    time.Time   // when that was; zero if a later sender has got as many copies as that one wanted
+	count  uint64      // how many senders have got too few copies
+	slow   uint64      // how many of them have waited until the limit
+	last   CopiesError // what the last of them was told
+	lastAt time.Time   // when the last of them was told; zero if a later sender has got as many copies as that one wanted
 }
 
 // explain turns the outbox's answer to a call of Await into that call's error, and counts it. It runs on the loop.
@@ -104,7 +104,7 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	short, isShort := errors.AsType[*outbox.Shortfall](err)
 	if !isShort {
 		if err == nil && want >= s.last.Want {
-			s.at = time.Time{}
+			s.lastAt = time.Time{}
 		}
 		if err != nil && ctx.Err() != nil {
 			err = context.Cause(ctx)
@@ -128,12 +128,12 @@ func (s *shortfalls) add(e CopiesError, now time.Time) {
 		s.slow++
 	}
 	s.last = e
-	s.at = now
+	s.lastAt = now
 }
 
 func (s *shortfalls) addTo(status *Status, now time.Time) {
 	addCounts(status.Faults.Limits, map[string]uint64{"copies": s.count, "slow-copies": s.slow})
-	if !s.at.IsZero() && now.Sub(s.at) < shortfallShownFor {
+	if !s.lastAt.IsZero() && now.Sub(s.lastAt) < shortfallShownFor {
 		text := fmt.Sprintf("a sender's message has got %d of %d copies, and is not acknowledged", s.last.Have, s.last.Want)
 		status.Warnings = append(status.Warnings, Warning{Cause: "too-few-copies", Text: text, Remedy: s.last.remedy()})
 	}

@@ -420,7 +420,7 @@ func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
 	// The node ends its subscriptions in order, and waits at this one, which it must not fill before.
 	obstacle := &Subscription{reading: n.reading, wake: make(chan struct{}, 1)}
 	obstacle.mu.Lock()
-	network.closing = func() { n.reading.subs.Add(new(readers.Reader), obstacle) } // the last turn has filled the readers by then
+	network.closing = func() { n.reading.subscriptions.Add(new(readers.Reader), obstacle) } // the last turn has filled the readers by then
 	closed := make(chan error)
 	go func() { closed <- n.Close() }()
 	eventually(t, "the subscription has ended", func() bool {

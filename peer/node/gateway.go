@@ -15,7 +15,7 @@ func (n *Node) core() *gateway.Core {
 	return &gateway.Core{
 		Loop: n.shell.Loop, Sender: n.sender,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
-		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subs.StopSparing, SetOverlay: n.reading.setOverlay,
+		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 	}
 }
 
@@ -29,7 +29,7 @@ func (r *reading) withReader(f gateway.Feed, use func(*readers.Reader)) {
 
 func (r *reading) setOverlay(o gateway.Overlay) {
 	r.overlay = o
-	for _, s := range r.subs.All() {
+	for _, s := range r.subscriptions.All() {
 		r.amend(s, &readers.Options{})
 	}
 }

@@ -22,7 +22,7 @@ func TestOnlyANodeWithHugePagesAsksForThem(t *testing.T) {
 				t.Fatal(err)
 			}
 			l.close()
-			if asked := publisher.collector.grower.Asked(); (asked > 0) != wanted {
+			if asked := publisher.heap.grower.Asked(); (asked > 0) != wanted {
 				t.Errorf("with HugePages %v a burst of 6 MB has asked for %d huge pages", wanted, asked)
 			}
 		})

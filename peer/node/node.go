@@ -54,7 +54,7 @@ type Node struct {
 	waits      *waits      // WaitCaughtUp and WaitHandedOver
 	states     *stateWatch // WatchState
 	watch      *watch      // Config.Watch
-	collector  *collector  // garbage and huge pages
+	heap       *heap       // garbage and huge pages
 
 	extensions []func(*Status) // the functions of ExtendStatus; the loop's
 }
@@ -95,7 +95,7 @@ func Start(cfg Config) (*Node, error) {
 
 	now := n.shell.Now()
 	n.makeCore(now)
-	n.collector = newCollector(n.shell, n.folder, &n.cfg)
+	n.heap = newHeap(n.shell, n.folder, &n.cfg)
 	n.folder.Restore(now)
 	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, n.cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
 	n.makeReaders(now)
@@ -104,7 +104,7 @@ func Start(cfg Config) (*Node, error) {
 	n.links.RejoinWhileAlone(n.monitor.AloneSince)
 	n.links.Start(now)
 	n.folder.Start(n.sender.Unsaved())
-	n.shell.Go(n.collector.collect)
+	n.shell.Go(n.heap.collect)
 	go n.run()
 	return n, nil
 }
@@ -140,7 +140,7 @@ func (n *Node) makeReaders(now time.Time) {
 	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{
 		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe,
-		present: present{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
+		presence: presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
 	}
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}
 	n.lags = &lags{shell: sh, reading: n.reading, shortLived: cfg.ShortLived}

@@ -67,13 +67,13 @@ var (
 	ErrPresenceIncomplete = errors.New("this peer does not know all announced names")
 )
 
-// present is the loop's part in presence. It costs nothing until it is used.
-type present struct {
-	state    *presence.State
-	timer    *time.Timer // for the state's deadline; nil until it has had one
-	watches  []*PresenceWatch
-	overruns uint64 // watches that were ended for being slow
-	crowded  uint64 // lists without room, of which the log has been told
+// presenceState is the loop's part in presence. It costs nothing until it is used.
+type presenceState struct {
+	state      *presence.State  // this peer's tokens, and its view of the others'
+	timer      *time.Timer      // fires at that state's deadline; nil until it has had one
+	watches    []*PresenceWatch // the watches that are open
+	overruns   uint64           // how many watches were ended for being slow
+	warnedFull uint64           // how many lists had found no room, at the last warning of that
 }
 
 // CheckToken says why Announce would refuse a name with this data, whatever the state of the node.
@@ -96,7 +96,7 @@ func (v *services) announce(ctx context.Context, name string, data []byte) error
 	refusal := ErrClosed
 	err := v.shell.Call(ctx, func(now time.Time) {
 		if !v.shell.Leaving() {
-			serial, refusal = v.present.state.Hold(name, data)
+			serial, refusal = v.presence.state.Hold(name, data)
 			v.tendPresence(now)
 		}
 	})
@@ -108,7 +108,7 @@ func (v *services) announce(ctx context.Context, name string, data []byte) error
 	}
 	context.AfterFunc(ctx, func() {
 		v.shell.Tell(func(now time.Time) {
-			v.present.state.Release(serial)
+			v.presence.state.Release(serial)
 			v.tendPresence(now)
 		})
 	})
@@ -150,12 +150,12 @@ func (v *services) watchTokens(ctx context.Context, filter string) (*PresenceWat
 	}
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
 	err := v.shell.Call(ctx, func(now time.Time) {
-		v.present.watches = append(v.present.watches, w)
+		v.presence.watches = append(v.presence.watches, w)
 		v.tendPresence(now)
 	})
 	context.AfterFunc(w.ctx, func() {
 		v.shell.Tell(func(now time.Time) {
-			v.present.watches = slices.DeleteFunc(v.present.watches, func(other *PresenceWatch) bool { return other == w })
+			v.presence.watches = slices.DeleteFunc(v.presence.watches, func(other *PresenceWatch) bool { return other == w })
 			v.tendPresence(now)
 		})
 	})
@@ -177,7 +177,7 @@ func (v *services) beginWatch(w *PresenceWatch) error {
 	for waited := time.Duration(0); waited < presencePatience; waited += presencePoll {
 		err := v.shell.Call(w.ctx, func(now time.Time) {
 			v.tendPresence(now)
-			state := v.present.state
+			state := v.presence.state
 			lacking = state.Lacking()
 			if state.Complete(now) {
 				w.begun = true
@@ -200,7 +200,7 @@ func (v *services) beginWatch(w *PresenceWatch) error {
 
 // tendPresence runs on the loop after each change to the state, and at its deadline.
 func (v *services) tendPresence(now time.Time) {
-	p := &v.present
+	p := &v.presence
 	p.state.Want(now, len(p.watches) > 0)
 	p.state.Advance(now, func(m presence.Message) bool {
 		_, err := v.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
@@ -213,8 +213,8 @@ func (v *services) tendPresence(now time.Time) {
 			}
 		}
 	}
-	if count := p.state.Limits()["presence-bytes"]; count > p.crowded {
-		p.crowded = count
+	if count := p.state.Limits()["presence-bytes"]; count > p.warnedFull {
+		p.warnedFull = count
 		v.shell.Warn("the announced names of the mesh have no room in this peer, so it does not list all: announce them with less data", "limit_bytes", presence.MaxViewBytes)
 	}
 	switch due := p.state.Deadline(); {
@@ -230,14 +230,14 @@ func (v *services) tendPresence(now time.Time) {
 // presenceLinked says that the node has got its first link, or lost its last. The core's effects are being performed, so what
 // follows from it waits for a later turn.
 func (v *services) presenceLinked(linked bool) {
-	v.present.state.Linked(v.shell.Now(), linked)
-	if linked && len(v.present.watches) > 0 {
+	v.presence.state.Linked(v.shell.Now(), linked)
+	if linked && len(v.presence.watches) > 0 {
 		go v.shell.Tell(v.tendPresence)
 	}
 }
 
 // releaseTokens tells the mesh that the tokens of a node that stops are released.
 func (v *services) releaseTokens() {
-	v.present.state.ReleaseAll()
+	v.presence.state.ReleaseAll()
 	v.tendPresence(v.shell.Now())
 }

@@ -83,14 +83,14 @@ func (s *Subscription) Handled(messages uint64, position string) error {
 type listing struct {
 	shell   *shell.Shell
 	sender  *sending.Sender
-	release context.CancelFunc // of the name, which says that the reader is connected
+	release context.CancelFunc // gives up the token which says that the reader is connected
 	writing sync.Mutex         // keeps the writes in order
-	written string             // the position in the last one
+	written string             // the position that was last written
 
-	mu     sync.Mutex
-	record lag.Record
+	mu     sync.Mutex  // guards record, timer and closed
+	record lag.Record  // what the next write has
 	timer  *time.Timer // nil unless a write is planned
-	closed bool
+	closed bool        // the subscription has ended, so writes are not delayed
 }
 
 // enlist lists a new subscription under its name.

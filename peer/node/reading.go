@@ -24,11 +24,11 @@ type reading struct {
 	retain   time.Duration // Config.Retain
 	sendOnly bool          // Config.SendOnly
 
-	subs    readers.Set[*Subscription] // all that are open
-	overlay gateway.Overlay            // amends what subscriptions read; nil without an MQTT server
-	loaded  chan struct{}              // closed when the values are no longer loading; nil while no caller waits for that
+	subscriptions readers.Set[*Subscription] // those that are open
+	overlay       gateway.Overlay            // amends what subscriptions read; nil without an MQTT server
+	loaded        chan struct{}              // closed when the values are no longer loading; nil while no caller waits for that
 
-	unread          uint64 // events that readers have missed
+	missedEvents    uint64 // events that readers have missed
 	missedTransient uint64 // transient messages that readers have missed
 	gaps            uint64 // gaps that readers were told of
 }
@@ -49,7 +49,7 @@ func (r *reading) begin(options readers.Options, also func(s *Subscription, now 
 		}
 		open(now)
 		s.noRoom = r.shell.NoRoom()
-		r.subs.Add(s.reader, s)
+		r.subscriptions.Add(s.reader, s)
 		r.amend(s, &options)
 		r.fill(s)
 	})
@@ -61,7 +61,7 @@ func (r *reading) begin(options readers.Options, also func(s *Subscription, now 
 }
 
 // fillAll runs at the end of each turn.
-func (r *reading) fillAll() { r.subs.Turn(r.shell.Mesh.Log(), r.shell.Now, r.fill) }
+func (r *reading) fillAll() { r.subscriptions.Turn(r.shell.Mesh.Log(), r.shell.Now, r.fill) }
 
 // fill gives a subscription what comes next in the log, wakes its reader, and reports its losses.
 func (r *reading) fill(s *Subscription) {
@@ -81,7 +81,7 @@ func (r *reading) fill(s *Subscription) {
 		s.signal()
 	}
 	r.missedTransient += lost.Transient
-	r.unread += lost.Missed
+	r.missedEvents += lost.Missed
 	r.gaps += lost.Gaps
 	if lost.Gaps > 0 || lost.Missed > 0 {
 		select {
@@ -120,27 +120,27 @@ func (r *reading) amend(s *Subscription, options *readers.Options) {
 
 // fillIdle fills the idle readers too, which most turns spare.
 func (r *reading) fillIdle() {
-	if r.subs.StopSparing() {
+	if r.subscriptions.StopSparing() {
 		r.fillAll()
 	}
 }
 
 // deadline is when a reader that was spared must be filled, or zero.
-func (r *reading) deadline() time.Time { return r.subs.Deadline() }
+func (r *reading) deadline() time.Time { return r.subscriptions.Deadline() }
 
 // endAll tells each reader that the node has stopped.
 func (r *reading) endAll() {
-	for _, s := range r.subs.All() {
+	for _, s := range r.subscriptions.All() {
 		s.end(ErrClosed)
 	}
 }
 
 // addTo adds to a status how far the readers are behind, and what they have missed.
 func (r *reading) addTo(status *Status) {
-	for _, s := range r.subs.All() {
+	for _, s := range r.subscriptions.All() {
 		status.Messages.Unread = max(status.Messages.Unread, s.waiting())
 	}
 	status.Messages.Gaps = r.gaps
-	status.Messages.Dropped[reasonSlowReader] = r.unread // also 0: an alert sees a counter rise only if it was there before
+	status.Messages.Dropped[reasonSlowReader] = r.missedEvents // also 0: an alert sees a counter rise only if it was there before
 	status.Transient.Missed = r.missedTransient
 }

@@ -138,7 +138,7 @@ func TestForeignPositions(t *testing.T) {
 			if _, err := sub.Next(ctx); err != nil {
 				t.Errorf("it does not go on with the rest: %v", err)
 			}
-			time.Sleep(2 * diagnosis.SayAloneAfter)
+			time.Sleep(2 * diagnosis.ExplainAloneAfter)
 		}
 		resume(l.nodes[1].sub.Position())
 		if log.has("position") {

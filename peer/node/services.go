@@ -20,20 +20,20 @@ type services struct {
 	sendOnly bool                          // Config.SendOnly
 	describe func(now time.Time) whoAnswer // returns this peer's answer to a call of Members
 
-	asks      asks
-	present   present
-	transient transient
+	asks     asks
+	presence presenceState
+	own      ownMessages
 }
 
 // asks counts requests: those of this node's callers, and the calls of Members that it answers.
 type asks struct {
 	open    atomic.Int64  // calls of Ask whose answers are awaited
-	refused atomic.Uint64 // those beyond MaxAsks
+	refused atomic.Uint64 // calls of Ask that were refused at MaxAsks
 
-	// Of the loop alone.
-	whoSince    time.Time // when the second began that whoCount is of
-	whoCount    int
-	whoDeclined uint64
+	// The loop owns these.
+	whoSince    time.Time // when the present second of calls of Members began
+	whoCount    int       // calls of Members in that second
+	whoDeclined uint64    // calls of Members that this peer has not answered
 }
 
 // onTransient is called on the loop with each transient message under $hearsay/, this peer's own too.
@@ -46,13 +46,13 @@ func (v *services) onTransient(m *Message) {
 		v.answerWho(v.shell.Now(), m)
 	case presence.Topic:
 		now := v.shell.Now()
-		v.present.state.Receive(now, m.Origin, m.Name, m.Text, timeLeft(m, v.shell.Clock))
+		v.presence.state.Receive(now, m.Origin, m.Name, m.Text, timeLeft(m, v.shell.Clock))
 		v.tendPresence(now)
 	}
 }
 
 // addLimits adds how often requests and presence have met their limits.
 func (v *services) addLimits(limits map[string]uint64) {
-	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "presence-watch": v.present.overruns})
-	addCounts(limits, v.present.state.Limits())
+	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "presence-watch": v.presence.overruns})
+	addCounts(limits, v.presence.state.Limits())
 }

@@ -162,7 +162,7 @@ func (n *Node) status(now time.Time) Status {
 	n.reading.addTo(&s)
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
 	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.shell.Mesh.Log().Size()
-	s.Warnings = append(s.Warnings, n.collector.warnings...)
+	s.Warnings = append(s.Warnings, n.heap.warnings...)
 	n.lags.addReaders(&s, now)
 	for _, add := range n.extensions {
 		add(&s)

@@ -225,7 +225,7 @@ func (s *Subscription) waiting() uint64 {
 
 // Close ends the subscription.
 func (s *Subscription) Close() {
-	s.reading.shell.Tell(func(time.Time) { s.reading.subs.Remove(s.reader) })
+	s.reading.shell.Tell(func(time.Time) { s.reading.subscriptions.Remove(s.reader) })
 	s.end(ErrClosed)
 	if s.ending != nil {
 		s.ending.Stop()

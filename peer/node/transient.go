@@ -33,8 +33,8 @@ func transientStatus(t *plumtree.Stats) TransientStatus {
 	}
 }
 
-// transient reads the peers' own messages from the lane of transient ones.
-type transient struct {
+// ownMessages reads the peers' own messages from the lane of transient ones.
+type ownMessages struct {
 	reader *journal.Reader // nil until the lane opens
 	read   []Message       // the buffer for what it reads
 }
@@ -52,7 +52,7 @@ func timeLeft(m *Message, clock *loop.Clock) time.Duration {
 
 // tendTransient runs after each turn. It hands the peers' own messages to onTransient.
 func (v *services) tendTransient() {
-	t := &v.transient
+	t := &v.own
 	lane := v.shell.Mesh.Log().Lane()
 	if lane == nil {
 		return

@@ -45,7 +45,7 @@ func (n *Node) endTurn() time.Duration {
 	n.services.tendTransient()
 	n.sender.EndFlushes()
 	n.folder.Fetch()
-	n.collector.noteEvicted()
+	n.heap.noteEvicted()
 	n.monitor.Tend(now)
 	return n.untilDeadline()
 }

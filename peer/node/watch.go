@@ -42,11 +42,11 @@ type Event struct {
 // watch tells Config.Watch what the core said. Everything here is the loop's, and of no cost to a node that
 // nobody watches.
 type watch struct {
-	tell   func(Event)
-	links  []watchedLink
-	reader journal.Reader
-	lane   *journal.Reader // of transient messages; nil until there are any
-	read   []Message       // reused
+	tell   func(Event)     // Config.Watch
+	links  []watchedLink   // the links that are up
+	reader journal.Reader  // reads the events
+	lane   *journal.Reader // reads the transient messages; nil until there are any
+	read   []Message       // the buffer for what they read
 }
 
 // watchedLink is a link, and how messages went over it when that was last told: 0 is not yet.

@@ -10,28 +10,28 @@ func (l *Loop) Tell(f func(now time.Time)) bool {
 	select {
 	case l.calls <- f:
 		return true
-	case <-l.stop:
+	case <-l.done:
 		return false
 	}
 }
 
 // Call runs f on the loop and waits until it has run.
 func (l *Loop) Call(ctx context.Context, f func(now time.Time)) error {
-	done := make(chan struct{})
+	ran := make(chan struct{})
 	select {
-	case l.calls <- func(now time.Time) { f(now); close(done) }:
-	case <-l.stop:
+	case l.calls <- func(now time.Time) { f(now); close(ran) }:
+	case <-l.done:
 		return ErrClosed
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 	select {
-	case <-done:
+	case <-ran:
 		return nil
-	case <-l.stop: // f has run by now, or never will
+	case <-l.done: // f has run by now, or never will
 	}
 	select {
-	case <-done:
+	case <-ran:
 		return nil
 	default:
 		return ErrClosed
@@ -48,7 +48,7 @@ func Ask[T any](ctx context.Context, l *Loop, f func(now time.Time) T) (T, error
 		case calls <- call:
 		case result := <-answer:
 			return result, nil
-		case <-l.stop:
+		case <-l.done:
 			return none, ErrClosed
 		case <-ctx.Done():
 			return none, context.Cause(ctx)
@@ -86,7 +86,7 @@ func (l *Loop) Wake() {
 
 // AfterEnd lends f the loop's state. Call it only once Done is closed.
 func (l *Loop) AfterEnd(f func()) {
-	l.after.Lock()
-	defer l.after.Unlock()
+	l.afterEnd.Lock()
+	defer l.afterEnd.Unlock()
 	f()
 }

@@ -8,16 +8,18 @@ import (
 // Clock tells the core what time it is. While the machine sleeps, messages grow old in other peers. So this clock goes on,
 // and that of the package time does not.
 type Clock struct {
-	began  time.Time
-	before time.Duration // how long the machine had slept then
-	slept  atomic.Int64  // and since then, in nanoseconds
-	drift  time.Duration // of the wall clock against the monotonic one, at the last look
-	asleep func() time.Duration
-	Wall   func() time.Time // lets a test set the wall clock; usually nil
+	// Wall lets a test set the wall clock. Usually it is nil.
+	Wall func() time.Time
+
+	began         time.Time            // when the clock was made
+	asleep        func() time.Duration // returns how long the machine has slept since it was booted
+	asleepAtStart time.Duration        // how long the machine had slept when the clock was made
+	slept         atomic.Int64         // how long the machine has slept since the clock was made, in nanoseconds
+	drift         time.Duration        // how far the wall clock was ahead of the monotonic one, at the last check
 }
 
 func newClock() *Clock {
-	return &Clock{began: time.Now(), before: asleep(), asleep: asleep}
+	return &Clock{began: time.Now(), asleepAtStart: asleep(), asleep: asleep}
 }
 
 // Now may be called on any goroutine.
@@ -39,7 +41,7 @@ func (c *Clock) check() {
 	}
 	c.drift = drift
 	// What asleep returns is a little less than the truth when the process is interrupted there.
-	if slept := int64(c.asleep() - c.before); slept > c.slept.Load()+int64(time.Second) {
+	if slept := int64(c.asleep() - c.asleepAtStart); slept > c.slept.Load()+int64(time.Second) {
 		c.slept.Store(slept)
 	}
 }

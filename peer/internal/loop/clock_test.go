@@ -9,7 +9,7 @@ import (
 func TestSleepingMachine(t *testing.T) {
 	c := newClock()
 	begun := c.Now()
-	c.asleep = func() time.Duration { return c.before + 8*time.Hour }
+	c.asleep = func() time.Duration { return c.asleepAtStart + 8*time.Hour }
 	c.drift = -8 * time.Hour // as if the wall clock had gone on
 	c.check()
 	if passed := c.Now().Sub(begun).Round(time.Hour); passed != 8*time.Hour {

@@ -46,13 +46,13 @@ type Loop struct {
 	leaving bool        // BeginLeaving has run
 
 	stopOnce sync.Once
-	leave    chan struct{} // closed by Stop
-	stop     chan struct{} // closed when the loop has ended
-	after    sync.Mutex    // guards the loop's state once the loop has ended
+	stopping chan struct{} // closed by Stop
+	done     chan struct{} // closed when the loop has ended
+	afterEnd sync.Mutex    // guards the loop's state once the loop has ended
 
-	life context.Context    // ends with the loop
-	die  context.CancelFunc // ends that context
-	wg   sync.WaitGroup     // counts the goroutines that Stop waits for
+	ctx        context.Context    // ends with the loop
+	cancel     context.CancelFunc // ends that context
+	goroutines sync.WaitGroup     // counts the goroutines that Stop waits for
 }
 
 // New returns a loop that grants no turn before Run. Until then its state belongs to the caller.
@@ -60,9 +60,9 @@ func New(steps Steps) *Loop {
 	l := &Loop{
 		Clock: newClock(), steps: steps, timer: time.NewTimer(time.Hour),
 		calls: make(chan func(time.Time), callsLen), wake: make(chan struct{}, 1),
-		leave: make(chan struct{}), stop: make(chan struct{}),
+		stopping: make(chan struct{}), done: make(chan struct{}),
 	}
-	l.life, l.die = context.WithCancel(context.Background())
+	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.turn.Lock()
 	return l
 }
@@ -70,7 +70,7 @@ func New(steps Steps) *Loop {
 // Run takes turns until the loop has ended. What comes from the inbox is the input of a turn, which take takes.
 func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 	defer l.end()
-	leave := l.leave
+	stopping := l.stopping
 	var patience <-chan time.Time
 	l.endTurn()
 	for {
@@ -78,8 +78,8 @@ func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 		var call func(time.Time)
 		l.turn.Unlock()
 		select {
-		case <-leave:
-			leave = nil
+		case <-stopping:
+			stopping = nil
 		case <-patience:
 			l.turn.Lock()
 			return
@@ -96,7 +96,7 @@ func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 		case call != nil:
 			call(l.Now())
 			l.callMore()
-		case leave == nil && !l.leaving:
+		case stopping == nil && !l.leaving:
 			l.leaving = true
 			patience = time.After(mesh.LeaveFor)
 			l.steps.BeginLeaving()
@@ -132,31 +132,31 @@ func (l *Loop) callMore() {
 func (l *Loop) end() {
 	l.steps.End()
 	l.timer.Stop()
-	l.die()
-	close(l.stop)
+	l.cancel()
+	close(l.done)
 }
 
 // Now is the time of the loop's Clock.
 func (l *Loop) Now() time.Time { return l.Clock.Now() }
 
 // Go starts a goroutine that Stop waits for.
-func (l *Loop) Go(f func()) { l.wg.Go(f) }
+func (l *Loop) Go(f func()) { l.goroutines.Go(f) }
 
 // Stop has the loop leave. It returns once the loop and the goroutines of Go have ended.
 func (l *Loop) Stop() {
-	l.stopOnce.Do(func() { close(l.leave) })
-	<-l.stop
-	l.wg.Wait()
+	l.stopOnce.Do(func() { close(l.stopping) })
+	<-l.done
+	l.goroutines.Wait()
 }
 
 // Stopping is closed once Stop has been called.
-func (l *Loop) Stopping() <-chan struct{} { return l.leave }
+func (l *Loop) Stopping() <-chan struct{} { return l.stopping }
 
 // Leaving reports whether the loop has begun to leave. It runs on the loop.
 func (l *Loop) Leaving() bool { return l.leaving }
 
 // Done is closed once the loop has ended.
-func (l *Loop) Done() <-chan struct{} { return l.stop }
+func (l *Loop) Done() <-chan struct{} { return l.done }
 
 // Context ends with the loop.
-func (l *Loop) Context() context.Context { return l.life }
+func (l *Loop) Context() context.Context { return l.ctx }

@@ -21,13 +21,13 @@ type Sender struct {
 	mu   sync.Mutex                  // guards the outbox's shared methods, and room
 	room [outbox.Lanes]chan struct{} // closed when the lane has room again; nil while no caller waits for that
 
-	known   chan struct{} // closed once the node may set values
-	isKnown bool          // that channel is closed; the loop's
+	valuesKnown chan struct{} // closed once the node may set values
+	knowsValues bool          // the loop has closed valuesKnown
 }
 
 // New returns the sender of a core that has been restored.
 func New(l *loop.Loop, m *mesh.Mesh, cfg outbox.Config, sendOnly bool, now time.Time) *Sender {
-	return &Sender{loop: l, mesh: m, outbox: outbox.New(cfg, m, now), sendOnly: sendOnly, known: make(chan struct{})}
+	return &Sender{loop: l, mesh: m, outbox: outbox.New(cfg, m, now), sendOnly: sendOnly, valuesKnown: make(chan struct{})}
 }
 
 // Unsaved is the outbox as the data folder needs it. Its methods run on the loop.
@@ -88,10 +88,10 @@ func (s *Sender) EndFlushes() { s.outbox.EndFlushes() }
 
 // TendValues queues the copies of values that are due. It reports true once, when the node may begin to set values. It runs on the loop.
 func (s *Sender) TendValues() (begins bool) {
-	begins = !s.isKnown && s.mesh.KnowsValues()
+	begins = !s.knowsValues && s.mesh.KnowsValues()
 	if begins {
-		s.isKnown = true
-		close(s.known)
+		s.knowsValues = true
+		close(s.valuesKnown)
 	}
 	if s.mesh.CopiesDue() {
 		s.acceptCopies()

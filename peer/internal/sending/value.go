@@ -79,7 +79,7 @@ func (s *Sender) awaitValues(ctx context.Context) error {
 		return ErrNoValues
 	}
 	select {
-	case <-s.known:
+	case <-s.valuesKnown:
 		return nil
 	case <-s.loop.Done():
 		return loop.ErrClosed

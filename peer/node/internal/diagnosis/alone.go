@@ -12,35 +12,35 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// SayAloneAfter is how long a peer is alone before it says so. Others on one LAN are found within a second.
-const SayAloneAfter = 5 * time.Second
+// ExplainAloneAfter is how long a peer is alone before it says so. Others on one LAN are found within a second.
+const ExplainAloneAfter = 5 * time.Second
 
-// company is whether this peer has links, for those that wait for one and those that watch over it.
-type company struct {
-	links int            // how many there are
-	since time.Time      // when it became alone; zero while it has links
-	found chan struct{}  // closed with the next link
-	said  []doctor.Cause // why it is alone, as far as the log says it
+// isolation is whether this peer has links, for those that wait for one and those that watch over it.
+type isolation struct {
+	links  int            // how many links it has
+	since  time.Time      // when it lost its last link, or started; zero while it has one
+	ended  chan struct{}  // closed with the next link
+	logged []doctor.Cause // the causes of this isolation that have been logged
 }
 
 // linked notes that a link came up, and reports whether it is the first.
 func (m *Monitor) linked() (first bool) {
-	c := &m.company
-	c.links++
-	if c.links > 1 {
+	i := &m.isolation
+	i.links++
+	if i.links > 1 {
 		return false
 	}
-	if len(c.said) > 0 {
-		m.shell.Log.Info("found another peer", "after", time.Since(c.since).Round(time.Millisecond))
+	if len(i.logged) > 0 {
+		m.shell.Log.Info("found another peer", "after", time.Since(i.since).Round(time.Millisecond))
 	}
-	close(c.found)
-	*c = company{links: 1, found: make(chan struct{})}
+	close(i.ended)
+	*i = isolation{links: 1, ended: make(chan struct{})}
 	return true
 }
 
 // unlinked notes that a link went down, and reports whether it was the last.
 func (m *Monitor) unlinked() (last bool) {
-	m.company.links--
+	m.isolation.links--
 	if m.Alone() {
 		m.alone(time.Now())
 	}
@@ -48,31 +48,31 @@ func (m *Monitor) unlinked() (last bool) {
 }
 
 // Alone reports whether the peer has no link.
-func (m *Monitor) Alone() bool { return m.company.links == 0 }
+func (m *Monitor) Alone() bool { return m.isolation.links == 0 }
 
 // AloneSince is when the peer lost its last link, or started. It is zero while the peer has one.
-func (m *Monitor) AloneSince() time.Time { return m.company.since }
+func (m *Monitor) AloneSince() time.Time { return m.isolation.since }
 
 // alone notes that this peer has no links, and has the log say why if that lasts.
 func (m *Monitor) alone(now time.Time) {
-	m.company.since = now
+	m.isolation.since = now
 	m.explainSoon(now)
 }
 
-// explainSoon looks at the evidence after SayAloneAfter, and again for as long as the peer has been alone since that time. The
+// explainSoon looks at the evidence after ExplainAloneAfter, and again for as long as the peer has been alone since that time. The
 // log gets each cause once.
 func (m *Monitor) explainSoon(since time.Time) {
-	m.shell.After(SayAloneAfter, func(time.Time) {
-		c := &m.company
-		if c.since != since {
+	m.shell.After(ExplainAloneAfter, func(time.Time) {
+		i := &m.isolation
+		if i.since != since {
 			return
 		}
 		for _, f := range m.whyAlone() {
-			if slices.Contains(c.said, f.Cause) {
+			if slices.Contains(i.logged, f.Cause) {
 				continue
 			}
-			c.said = append(c.said, f.Cause)
-			m.reach.saidMoved = m.reach.saidMoved || f.Cause == doctor.PortMoved
+			i.logged = append(i.logged, f.Cause)
+			m.reachability.loggedMoved = m.reachability.loggedMoved || f.Cause == doctor.PortMoved
 			if !m.justLogged(f.Cause) {
 				m.logFinding(f)
 			}
@@ -86,26 +86,26 @@ func (m *Monitor) justLogged(cause doctor.Cause) bool {
 	var at time.Time
 	switch cause {
 	case doctor.OtherKey:
-		at = time.Unix(0, m.named.Load())
+		at = time.Unix(0, m.strangerLoggedAt.Load())
 	case doctor.OtherVersion:
 		at = m.shell.WarnedAt(otherVersionText)
 	}
-	return time.Since(at) <= shell.ComplainEvery
+	return time.Since(at) <= shell.WarnEvery
 }
 
 // WaitForLink returns once there is a link. A deadline comes with the obstacle.
 func (m *Monitor) WaitForLink(ctx context.Context) error {
 	for {
 		var links int
-		var found chan struct{}
-		if err := m.shell.Call(ctx, func(time.Time) { links, found = m.company.links, m.company.found }); err != nil {
+		var linked chan struct{}
+		if err := m.shell.Call(ctx, func(time.Time) { links, linked = m.isolation.links, m.isolation.ended }); err != nil {
 			return err
 		}
 		if links > 0 {
 			return nil
 		}
 		select {
-		case <-found:
+		case <-linked:
 		case <-ctx.Done():
 			return unanswered.Explain(ctx, m.WhyNoLink)
 		case <-m.shell.Done():

@@ -20,21 +20,21 @@ type EndedLink struct {
 	At     time.Time   // when it ended
 }
 
-// meshChanges are the last changes of a peer's place in the mesh. With them, a client that polls the status learns when
+// lastChanges are the last changes of a peer's place in the mesh. With them, a client that polls the status learns when
 // and why something changed between two polls.
-type meshChanges struct {
+type lastChanges struct {
 	ended    []EndedLink // the last links that have ended, the oldest first
 	rootedAt time.Time   // when the peer began to follow another root; zero until it has
 }
 
-func (c *meshChanges) linkEnded(now time.Time, e *overlay.Effect) {
+func (c *lastChanges) linkEnded(now time.Time, e *overlay.Effect) {
 	if len(c.ended) == maxEndedLinks {
 		c.ended = slices.Delete(c.ended, 0, 1)
 	}
 	c.ended = append(c.ended, EndedLink{ID: e.Link.ID, Name: e.Link.Name, Reason: e.Reason, At: now})
 }
 
-func (c *meshChanges) observe(events []overlay.Event) {
+func (c *lastChanges) observe(events []overlay.Event) {
 	for i := range events {
 		if events[i].Kind == overlay.Rooted {
 			c.rootedAt = events[i].End

@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// LinkLines is how many links are logged in shell.ComplainEvery: a peer that starts among others, or loses many, changes some dozens.
+// LinkLines is how many links are logged in shell.WarnEvery: a peer that starts among others, or loses many, changes some dozens.
 const LinkLines = 128
 
 // LinkUp notes a new link, and reports whether it is the only one.

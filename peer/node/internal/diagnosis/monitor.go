@@ -40,29 +40,29 @@ type Monitor struct {
 	cfg   Config
 	links Links // nil before Start
 
-	company  company              // whether there are links, and since when not
-	solitude doctor.Solitude      // dials, look-ups and strangers, which explain why there are none
-	details  map[wire.Conn]string // why connections have failed in this turn
-	reach    reach                // whether others can dial this peer
-	changes  meshChanges          // the last links that ended, and the last change of the root
+	isolation    isolation            // whether the peer has links, and since when it has none
+	solitude     doctor.Solitude      // dials, look-ups and strangers, which explain why it has no link
+	failures     map[wire.Conn]string // why connections have failed in this turn
+	reachability reachability         // whether others can dial this peer
+	changes      lastChanges          // the last links that ended, and the last change of the root
 
 	flaps         doctor.Flaps     // links that broke
 	evictions     doctor.Evictions // links that made room for other peers
-	linkLines     shell.Ration     // limits the log's lines of links that come up and go down
-	flapLines     shell.Ration     // limits its warnings of flaps
-	evictionLines shell.Ration     // limits its warnings of evictions
+	linkLines     shell.RateLimit  // limits the log's lines of links that come up and go down
+	flapLines     shell.RateLimit  // limits the log's warnings of flaps
+	evictionLines shell.RateLimit  // limits the log's warnings of evictions
 
 	retention retentionWatch // paces the looks at how far back the log reaches
 	values    valueWatch     // what the log has said of the kept values, and of earlier releases
 
 	// Any goroutine may use these.
-	otherKey atomic.Pointer[heardStranger] // the last announcement with another key, until solitude has it
-	named    atomic.Int64                  // when the log last told of another key, in Unix nanoseconds; zero if not since the keys changed
+	otherKey         atomic.Pointer[heardStranger] // the last announcement with another key, until solitude has it
+	strangerLoggedAt atomic.Int64                  // when the log last told of another key, in Unix nanoseconds; zero if not since the keys changed
 }
 
 // New returns the monitor of a node that has yet to start.
 func New(sh *shell.Shell, cfg Config) *Monitor {
-	return &Monitor{shell: sh, cfg: cfg, company: company{found: make(chan struct{})}}
+	return &Monitor{shell: sh, cfg: cfg, isolation: isolation{ended: make(chan struct{})}}
 }
 
 // Start begins to watch a node that has no link yet. It is called before the loop's first turn.
@@ -107,7 +107,7 @@ func (m *Monitor) warnings(now time.Time) (all []Warning) {
 	if f, evicting := m.evictions.Explain(now); evicting {
 		found = append(found, f)
 	}
-	if since := m.company.since; !since.IsZero() && now.Sub(since) >= SayAloneAfter {
+	if since := m.isolation.since; !since.IsZero() && now.Sub(since) >= ExplainAloneAfter {
 		found = append(found, m.whyAlone()...)
 	}
 	if f, guest := m.whyGuest(now); guest {
@@ -129,12 +129,12 @@ func (m *Monitor) logFinding(f doctor.Finding) {
 func (m *Monitor) NoteEvents(events []overlay.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == overlay.Dialled && e.Outcome != "cancelled" && e.Purpose != wire.PurposeVerify {
-			detail := m.details[e.Conn]
+			detail := m.failures[e.Conn]
 			d := doctor.Dial{Name: e.Name, Addr: e.Addr, By: e.By, Reason: doctor.Refine(e.Reason, detail), Detail: detail}
 			m.solitude.Dialled(time.Now(), d)
 		}
 	}
-	clear(m.details)
+	clear(m.failures)
 	m.noteCalls(events)
 	m.noteKeyed(events)
 	m.changes.observe(events)
@@ -142,8 +142,8 @@ func (m *Monitor) NoteEvents(events []overlay.Event) {
 
 // ConnFailed keeps why a connection has failed, for the event that follows.
 func (m *Monitor) ConnFailed(id wire.Conn, err error) {
-	if m.details == nil {
-		m.details = map[wire.Conn]string{}
+	if m.failures == nil {
+		m.failures = map[wire.Conn]string{}
 	}
-	m.details[id] = err.Error()
+	m.failures[id] = err.Error()
 }

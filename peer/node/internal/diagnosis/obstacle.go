@@ -14,7 +14,7 @@ const explainWithin = 100 * time.Millisecond
 // Obstacle says what keeps this peer from having a link, with the remedy. It is empty if the peer has one, or has seen nothing
 // wrong.
 func (m *Monitor) Obstacle() string {
-	if m.company.links > 0 {
+	if m.isolation.links > 0 {
 		return ""
 	}
 	var first string
@@ -29,7 +29,7 @@ func (m *Monitor) Obstacle() string {
 
 // obstacleToResponders is Obstacle for a request. A peer with links still misses a responder whose own peer lacks the key.
 func (m *Monitor) obstacleToResponders() string {
-	if m.company.links == 0 {
+	if m.isolation.links == 0 {
 		return m.Obstacle()
 	}
 	for _, f := range m.sightings() {

@@ -36,8 +36,8 @@ func (m *Monitor) HeardOtherVersion(from netip.AddrPort, err *wire.Error) {
 // nameStranger logs that a peer has none of our keys. It names the first one, and then only one that was a neighbor until the
 // keys changed, since other meshes may be here for good.
 func (m *Monitor) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
-	now, last := time.Now().UnixNano(), m.named.Load()
-	if last != 0 && (!wasNeighbor || now-last < int64(shell.ComplainEvery)) || !m.named.CompareAndSwap(last, now) {
+	now, last := time.Now().UnixNano(), m.strangerLoggedAt.Load()
+	if last != 0 && (!wasNeighbor || now-last < int64(shell.WarnEvery)) || !m.strangerLoggedAt.CompareAndSwap(last, now) {
 		return
 	}
 	if m.cfg.Keys == nil {
@@ -62,4 +62,4 @@ func (m *Monitor) noteKeyed(events []overlay.Event) {
 func (m *Monitor) MetOtherKey(addr netip.AddrPort) { m.nameStranger(addr, false) }
 
 // KeysChanged has the log name the next stranger. Any goroutine may call it.
-func (m *Monitor) KeysChanged() { m.named.Store(0) }
+func (m *Monitor) KeysChanged() { m.strangerLoggedAt.Store(0) }

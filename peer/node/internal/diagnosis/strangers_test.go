@@ -25,7 +25,7 @@ func TestOnlyTheFirstStrangerAndFormerNeighborsAreNamed(t *testing.T) {
 		}
 		want(true, false, "the first stranger")
 		want(false, true, "a former neighbor at the same time")
-		time.Sleep(shell.ComplainEvery)
+		time.Sleep(shell.WarnEvery)
 		want(false, false, "a later stranger")
 		want(true, true, "a later former neighbor")
 		m.KeysChanged()

@@ -14,17 +14,17 @@ const olderWarnEvery = time.Hour
 
 // valueWatch is what the log has said of the kept values, and of neighbors of earlier releases.
 type valueWatch struct {
-	told         table.Stats   // the counts of the table, at the last look
-	copiesWarned time.Time     // when it last warned that all values are published again
+	lastStats    table.Stats   // the counts of the table, at the last look
+	copiesWarned time.Time     // when the log last warned that all values are published again
 	laneEnd      journal.Place // the end of the transient messages, at the last look
-	laneWarned   time.Time     // when it last warned that a neighbor gets none of those
+	laneWarned   time.Time     // when the log last warned that a neighbor gets no transient messages
 }
 
 func (m *Monitor) watchValues() {
 	v := &m.values
-	if stats := m.shell.Mesh.Log().ValueTable().Stats(); stats != v.told {
-		m.warnOfValues(&v.told, &stats)
-		v.told = stats
+	if stats := m.shell.Mesh.Log().ValueTable().Stats(); stats != v.lastStats {
+		m.warnOfValues(&v.lastStats, &stats)
+		v.lastStats = stats
 	}
 }
 

@@ -37,7 +37,7 @@ type Config struct {
 type Folder struct {
 	shell   *shell.Shell
 	cfg     Config
-	folder  *disk.Folder // holds the lock of the files
+	dir     *disk.Folder // holds the lock of the files
 	writer  *disk.Writer
 	fetcher *disk.Fetcher
 	brake   disk.Brake
@@ -45,27 +45,27 @@ type Folder struct {
 
 	contents *contents // what Open has read; nil after Restore
 	found    findings  // what Restore has found
-	most     int64     // bytes that the folder keeps while its disk has room
+	limit    int64     // bytes that the folder keeps while its disk has room
 
 	mu      sync.Mutex       // guards fetched
 	fetched []*journal.Fetch // reads that have run, and that the log has yet to get
 	catalog *segment.Catalog // the last one that the log was given
 	pages   uint64           // how many pages have been read
 
-	damaged int64  // damaged bytes plus missing segments, at the last warning of them
-	evicted uint64 // messages that left the log unsaved, at the last warning of them
-	noRoom  uint64 // Shell.NoRoom, at that same warning
+	warnedDamage  int64  // damaged bytes plus missing segments, at the last warning of them
+	warnedSkipped uint64 // messages that left the log unsaved, at the last warning of them
+	warnedNoRoom  uint64 // Shell.NoRoom, at the last warning of unsaved messages
 
-	wallAhead  time.Duration // how far the wall clock was set forward, as the writer was last told
-	valuesDue  time.Time     // when the files of values get the next changes; zero if that is not planned
-	savedUntil time.Time     // when the restored values were last written; zero if there were none, or after the warning of their age
+	wallAhead     time.Duration // how far the wall clock was set forward, as the writer was last told
+	valuesDue     time.Time     // when the files of values get the next changes; zero if that is not planned
+	valuesWritten time.Time     // when the restored values were last written; zero if there were none, or after the warning of their age
 }
 
 // findings are what the start of a node has found in its folder.
 type findings struct {
 	Restored        uint64 // messages that were put into the log
-	DamagedBytes    int64  // of the log and of the values
-	MissingSegments int    // of the log and of the values
+	DamagedBytes    int64  // damaged bytes in the files of the log and of the values
+	MissingSegments int    // segments that are missing of the log and of the values
 }
 
 // Limit is how many bytes the folder keeps while its disk has room.
@@ -73,7 +73,7 @@ func (f *Folder) Limit() int64 {
 	if f == nil {
 		return 0
 	}
-	return f.most
+	return f.limit
 }
 
 // Disk is the writer as the outbox needs it.

@@ -43,14 +43,14 @@ func Open(sh *shell.Shell, cfg Config, keys *outbox.Keys) (*Folder, error) {
 }
 
 func (f *Folder) read(keys *outbox.Keys) (*contents, error) {
-	folder, err := disk.Open(f.cfg.Path)
+	dir, err := disk.Open(f.cfg.Path)
 	if err != nil {
 		return nil, err
 	}
-	if !folder.Locked() {
+	if !dir.Locked() {
 		f.shell.Log.Warn("the file system of the data folder has no locks; make sure that no other peer uses it", "folder", f.cfg.Path)
 	}
-	var files segment.Disk = folder
+	var files segment.Disk = dir
 	if f.cfg.WrapDisk != nil {
 		files = f.cfg.WrapDisk(files)
 	}
@@ -60,7 +60,7 @@ func (f *Folder) read(keys *outbox.Keys) (*contents, error) {
 	allowance := disk.NewAllowance(f.cfg.Path)
 	progress := &restoreProgress{Disk: files, tell: f.cfg.Restoring, log: f.shell.Log, logged: r.began}
 	cfg := segment.LogConfig{
-		Retain: f.cfg.Retain, Bytes: cmp.Or(f.cfg.DiskBytes, allowance.Most()), Indexes: folder.Sub(segment.IndexFolder), Keys: outbox.KeyLimits(),
+		Retain: f.cfg.Retain, Bytes: cmp.Or(f.cfg.DiskBytes, allowance.Most()), Indexes: dir.Sub(segment.IndexFolder), Keys: outbox.KeyLimits(),
 	}
 	saver, err = segment.OpenLog(progress, cfg, f.shell.Now(), shell.NewRand(0), func(record *segment.Record) {
 		r.saved.Add(record)
@@ -73,13 +73,13 @@ func (f *Folder) read(keys *outbox.Keys) (*contents, error) {
 		}
 	})
 	if err != nil {
-		folder.Close()
+		dir.Close()
 		return nil, fmt.Errorf("%s: %w", f.cfg.Path, err)
 	}
 	segment.SyncEvery(saver, f.cfg.SyncEvery)
-	values, err := f.readValues(folder, saver, r)
+	values, err := f.readValues(dir, saver, r)
 	if err != nil {
-		folder.Close()
+		dir.Close()
 		return nil, err
 	}
 	values.Recover(r.saved.Add)
@@ -87,10 +87,10 @@ func (f *Folder) read(keys *outbox.Keys) (*contents, error) {
 	progress.ended = true
 	r.found = saver.Found()
 	r.saved.Damaged = r.found.NewDamage
-	f.folder = folder
+	f.dir = dir
 	f.writer = disk.NewWriter(saver, f.cfg.MemoryBytes, f.shell.Now, f.shell.Wake, f.shell.Log)
 	f.writer.SaveValues(values)
-	f.most = cfg.Bytes
+	f.limit = cfg.Bytes
 	f.fetcher = disk.NewFetcher(files, cfg.Indexes, f.onFetched)
 	if f.cfg.DiskBytes == 0 {
 		f.writer.Allow(allowance)
@@ -101,7 +101,7 @@ func (f *Folder) read(keys *outbox.Keys) (*contents, error) {
 // Abandon unlocks the folder of a node that does not start.
 func (f *Folder) Abandon() {
 	if f != nil {
-		f.folder.Close()
+		f.dir.Close()
 	}
 }
 

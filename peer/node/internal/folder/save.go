@@ -21,7 +21,7 @@ func (f *Folder) Start(unsaved sending.Unsaved) {
 
 // runWriter saves until the loop has ended, and then what is left.
 func (f *Folder) runWriter() {
-	defer f.folder.Close()
+	defer f.dir.Close()
 	defer f.fetcher.Close()
 	drain := func() (more bool) {
 		f.shell.AfterEnd(func() { more = f.unsaved.Save() })
@@ -50,9 +50,9 @@ func (f *Folder) Save() {
 	f.unsaved.Save()
 	f.setBrake()
 	f.saveValues(false)
-	if f.unsaved.Skipped() > f.evicted {
-		f.evicted = f.unsaved.Skipped()
-		f.shell.Warn(f.whyUnsaved(), "messages", f.evicted)
+	if f.unsaved.Skipped() > f.warnedSkipped {
+		f.warnedSkipped = f.unsaved.Skipped()
+		f.shell.Warn(f.whyUnsaved(), "messages", f.warnedSkipped)
 	}
 	if ahead := f.shell.Clock.WallAhead(); ahead != f.wallAhead {
 		f.wallAhead = ahead
@@ -65,9 +65,9 @@ func (f *Folder) Save() {
 
 // whyUnsaved is what the log says of messages that were evicted before they were saved.
 func (f *Folder) whyUnsaved() string {
-	before := f.noRoom
-	f.noRoom = f.shell.NoRoom()
-	if f.noRoom > before {
+	before := f.warnedNoRoom
+	f.warnedNoRoom = f.shell.NoRoom()
+	if f.warnedNoRoom > before {
 		return "old messages came late, and this peer has not saved them, since the log had no room for them beside newer ones: raise --retain-bytes"
 	}
 	return "messages left the log before the disk took them, so this peer has not saved them: the disk fails, or is too slow for this traffic"

@@ -13,8 +13,8 @@ import (
 )
 
 // readValues reads the files of values of a data folder, whose log has the given saver.
-func (f *Folder) readValues(folder *disk.Folder, log *segment.Saver, r *contents) (*valuefile.Files, error) {
-	files, err := valuefile.Open(folder.Sub(valuefile.Folder), log, f.shell.Now(), shell.NewRand(0), func(record *segment.Record) {
+func (f *Folder) readValues(dir *disk.Folder, log *segment.Saver, r *contents) (*valuefile.Files, error) {
+	files, err := valuefile.Open(dir.Sub(valuefile.Folder), log, f.shell.Now(), shell.NewRand(0), func(record *segment.Record) {
 		r.saved.AddValue(record)
 		r.note(record)
 	})
@@ -45,7 +45,7 @@ func (f *Folder) logValues(now time.Time, r *contents) {
 	if stats.Count == 0 {
 		return
 	}
-	f.savedUntil = r.written
+	f.valuesWritten = r.written
 	if age := now.Sub(r.written); age > journal.DeletionLife {
 		f.shell.Log.Warn(mayReviveText, "folder", f.cfg.Path, "last_written", shell.Days(age)+" ago")
 	}
@@ -89,8 +89,8 @@ func (f *Folder) WarnOfOldValues() {
 	if f == nil {
 		return
 	}
-	if floor := f.shell.Mesh.Log().ValueTable().Floor(); !f.savedUntil.IsZero() && int64(floor) > f.savedUntil.UnixMilli() {
-		f.savedUntil = time.Time{}
+	if floor := f.shell.Mesh.Log().ValueTable().Floor(); !f.valuesWritten.IsZero() && int64(floor) > f.valuesWritten.UnixMilli() {
+		f.valuesWritten = time.Time{}
 		f.shell.Warn(mayReviveText, "folder", f.cfg.Path, "deletions_forgotten_until", time.UnixMilli(int64(floor)).Format(time.DateTime))
 	}
 }

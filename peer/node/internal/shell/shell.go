@@ -24,30 +24,30 @@ type Shell struct {
 	// Log is the operator's log.
 	Log *slog.Logger
 
-	warned map[string]Ration // limits the rate of each warning, by its text
+	warnings map[string]RateLimit // limits the rate of each warning, by its text
 }
 
 // New returns a shell that has no core yet.
 func New(l *loop.Loop, log *slog.Logger) *Shell {
-	return &Shell{Loop: l, Log: log, warned: map[string]Ration{}}
+	return &Shell{Loop: l, Log: log, warnings: map[string]RateLimit{}}
 }
 
-// Warn logs a warning, and the same text again after ComplainEvery at the earliest. It runs on the loop.
+// Warn logs a warning, and the same text again after WarnEvery at the earliest. It runs on the loop.
 func (s *Shell) Warn(text string, args ...any) {
-	r := s.warned[text]
-	ok, left := r.Take(time.Now(), 1)
-	s.warned[text] = r
+	r := s.warnings[text]
+	ok, suppressed := r.Take(time.Now(), 1)
+	s.warnings[text] = r
 	if !ok {
 		return
 	}
-	if left > 0 {
-		args = append(args, "unlogged_before", left)
+	if suppressed > 0 {
+		args = append(args, "unlogged_before", suppressed)
 	}
 	s.Log.Warn(text, args...)
 }
 
 // WarnedAt is when Warn last logged a text, or zero. It runs on the loop.
-func (s *Shell) WarnedAt(text string) time.Time { return s.warned[text].began }
+func (s *Shell) WarnedAt(text string) time.Time { return s.warnings[text].periodBegan }
 
 // NoRoom is how many old messages have come and found the log full of newer ones. It runs on the loop.
 func (s *Shell) NoRoom() uint64 { return s.Mesh.Log().Limits()["no-room"] }

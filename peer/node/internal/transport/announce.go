@@ -22,11 +22,11 @@ type announcer struct {
 	shell    *shell.Shell
 	observer Observer
 	cfg      *Config
-	udp      Multicast // nil if there is none
+	group    Multicast // nil if there is none
 
-	selfTest selfTest
-	doctors  []wire.ID // the last MaxCheckups doctors whose announcements came
-	toldTime time.Time // when this peer last announced itself since it had heard a replay
+	selfTest      selfTest
+	doctors       []wire.ID // the last MaxCheckups doctors whose announcements came
+	reannouncedAt time.Time // when this peer last announced itself since it had heard a replay
 
 	otherKey atomic.Uint64 // announcements that proved none of this peer's keys
 	replayed atomic.Uint64 // announcements that were replays
@@ -49,16 +49,16 @@ func (s *selfTest) begin(now time.Time, multicast bool) {
 
 // send sends an announcement.
 func (a *announcer) send(data []byte, to netip.AddrPort) {
-	if a.udp == nil {
+	if a.group == nil {
 		return
 	}
 	a.selfTest.sent++
 	data = a.cfg.Keys.Sign(time.Now(), data)
 	var err error
 	if to.IsValid() {
-		err = a.udp.SendTo(data, to)
+		err = a.group.SendTo(data, to)
 	} else {
-		err = a.udp.Send(data)
+		err = a.group.Send(data)
 	}
 	if err != nil {
 		a.shell.Warn("announcement not sent; will go on trying", "err", err)
@@ -74,17 +74,17 @@ func (a *announcer) send(data []byte, to netip.AddrPort) {
 	}
 }
 
-// hear takes datagrams from the network to the core.
-func (a *announcer) hear() {
+// receive takes datagrams from the network to the core.
+func (a *announcer) receive() {
 	for {
 		var d discovery.Datagram
 		var open bool
 		select {
-		case d, open = <-a.udp.Receive():
+		case d, open = <-a.group.Receive():
 			if !open {
 				return
 			}
-		case <-a.udp.Changes():
+		case <-a.group.Changes():
 			if !a.shell.Tell(a.shell.Mesh.Reannounce) {
 				return
 			}
@@ -126,7 +126,7 @@ func (a *announcer) hear() {
 func (a *announcer) heardStranger(from netip.AddrPort, announcement []byte, err error) {
 	if err == keys.ErrReplay {
 		a.replayed.Add(1)
-		a.shell.Tell(a.tellTime)
+		a.shell.Tell(a.answerReplay)
 		return
 	}
 	a.otherKey.Add(1)
@@ -135,11 +135,11 @@ func (a *announcer) heardStranger(from netip.AddrPort, announcement []byte, err 
 	}
 }
 
-// tellTime has this peer announce itself, once a second at most. What seems to be a replay may come from a newcomer whose clock
+// answerReplay has this peer announce itself, once a second at most. What seems to be a replay may come from a newcomer whose clock
 // is behind: it learns the mesh time from any announcement.
-func (a *announcer) tellTime(now time.Time) {
-	if now.Sub(a.toldTime) >= time.Second {
-		a.toldTime = now
+func (a *announcer) answerReplay(now time.Time) {
+	if now.Sub(a.reannouncedAt) >= time.Second {
+		a.reannouncedAt = now
 		a.shell.Mesh.Reannounce(now)
 	}
 }

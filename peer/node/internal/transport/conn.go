@@ -19,8 +19,8 @@ import (
 const (
 	// readSize is how much one read takes at most: a few hundred short messages. A connection on which little
 	// comes has a smaller buffer.
-	readSize   = 64 << 10
-	readLittle = 4 << 10
+	readSize  = 64 << 10
+	smallRead = 4 << 10
 	// quickBytes is the most that a turn writes itself. Larger pieces are worth a second processor.
 	quickBytes = 4 << 10
 	// headroom is room before what is read, for the beginning of a frame that the read before has left.
@@ -42,15 +42,15 @@ type Input struct {
 	err  *wire.Error // set if the connection ended because the far side is not a member of a keyed mesh
 }
 
-var little, much = sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+readLittle)} }},
+var smallInputs, largeInputs = sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+smallRead)} }},
 	sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+readSize)} }}
 
 func (c *Input) release() {
 	c.conn, c.end, c.err = nil, "", nil
-	if len(c.buf) == headroom+readLittle {
-		little.Put(c)
+	if len(c.buf) == headroom+smallRead {
+		smallInputs.Put(c)
 	} else {
-		much.Put(c)
+		largeInputs.Put(c)
 	}
 }
 
@@ -60,26 +60,26 @@ type conn struct {
 	net net.Conn
 
 	// The loop owns these.
-	partial []byte         // the beginning of a frame whose end has not been read yet
-	outbox  queue          // frames of this turn, which its end hands to the writer
-	dirty   bool           // it is in the list of those that Flush hands over
-	full    bool           // the core was told that its queue is full
-	hungup  bool           // the core is done with it, so Flush has it closed
-	known   bool           // checkKey has checked its first frame
-	abrupt  bool           // it closes without lingering; set before the writer is told to close
-	name    string         // the neighbor's name; empty until it is a link
-	checkup *checkup       // nil unless `peer doctor` asks
-	gate    gate           // nil unless a lab waits for the first frame
-	quick   quickio.Writer // writes from the loop, without waiting
-	joined  []byte         // this turn's frames in one piece, for that write
+	partial    []byte         // the beginning of a frame whose end has not been read yet
+	unflushed  queue          // frames of this turn, which its end hands to the writer
+	dirty      bool           // it is in the list of those that Flush hands over
+	full       bool           // the core was told that its queue is full
+	hungUp     bool           // the core is done with it, so Flush has it closed
+	keyChecked bool           // checkKey has checked its first frame
+	abrupt     bool           // it closes without lingering; set before the writer is told to close
+	name       string         // the neighbor's name; empty until it is a link
+	checkup    *checkup       // nil unless `peer doctor` asks
+	gate       gate           // nil unless a lab waits for the first frame
+	quick      quickio.Writer // writes from the loop, without waiting
+	joined     []byte         // this turn's frames in one piece, for quick
 
 	// handedOver counts reads on their way to the loop. A later one must not overtake them by quickTurn.
 	handedOver atomic.Int32
 
-	mu      sync.Mutex // guards the next three
+	mu      sync.Mutex // guards pending, writing and closing
 	pending queue      // frames that were handed over, and that the writer has not taken yet
 	writing int        // bytes that the writer has taken and not written yet
-	hangup  bool       // the writer closes the connection once pending is written
+	closing bool       // the writer closes the connection once pending is written
 
 	wake chan struct{} // holds a token if the writer has work
 	done chan struct{} // closed when the reader has ended
@@ -111,7 +111,7 @@ func (c *conn) keep(rest []byte) {
 	c.partial = append(c.partial[:0], rest...)
 }
 
-// flush hands the outbox to the writer. It reports how much is queued now.
+// flush hands the frames of this turn to the writer. It reports how much is queued now.
 func (c *conn) flush(hangup bool) (queued int) {
 	if !hangup && c.writeQuickly() {
 		return 0
@@ -120,8 +120,8 @@ func (c *conn) flush(hangup bool) (queued int) {
 		c.net.SetWriteDeadline(time.Now().Add(lingerFor)) // the writer may be stuck
 	}
 	c.mu.Lock()
-	c.outbox.moveTo(&c.pending)
-	c.hangup = c.hangup || hangup
+	c.unflushed.moveTo(&c.pending)
+	c.closing = c.closing || hangup
 	queued = c.pending.bytes + c.writing
 	c.mu.Unlock()
 	select {
@@ -131,24 +131,24 @@ func (c *conn) flush(hangup bool) (queued int) {
 	return queued
 }
 
-// writeQuickly writes a small outbox at once, if the writer has nothing to do, and reports whether all of it went. To wake the
+// writeQuickly writes a few frames at once, if the writer has nothing to do, and reports whether all of them went. To wake the
 // writer costs more than the write.
 func (c *conn) writeQuickly() bool {
-	if c.outbox.bytes > quickBytes {
+	if c.unflushed.bytes > quickBytes {
 		return false
 	}
 	c.mu.Lock()
-	idle := c.pending.bytes == 0 && c.writing == 0 && !c.hangup
+	idle := c.pending.bytes == 0 && c.writing == 0 && !c.closing
 	c.mu.Unlock()
 	if !idle {
 		return false
 	}
 	c.joined = c.joined[:0]
-	for _, b := range c.outbox.slices {
+	for _, b := range c.unflushed.slices {
 		c.joined = append(c.joined, b...)
 	}
-	c.outbox.drop(c.quick.Write(c.joined))
-	return c.outbox.bytes == 0
+	c.unflushed.drop(c.quick.Write(c.joined))
+	return c.unflushed.bytes == 0
 }
 
 // write is the writer: it writes all that is queued at once, and again. It ends when it was told to
@@ -166,11 +166,11 @@ func (c *conn) write(drained func(*conn)) {
 			c.mu.Lock()
 			c.pending, taken = taken, c.pending
 			c.writing = taken.bytes
-			hangup := c.hangup
+			hangup := c.closing
 			c.mu.Unlock()
 			if taken.bytes == 0 {
 				if hangup {
-					c.part()
+					c.closeWrite()
 					return
 				}
 				break
@@ -195,15 +195,15 @@ func (c *conn) write(drained func(*conn)) {
 	}
 }
 
-// parting reports whether the connection was given up.
-func (c *conn) parting() bool {
+// isClosing reports whether the connection was given up.
+func (c *conn) isClosing() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.hangup
+	return c.closing
 }
 
-// part closes our half, and leaves the reader lingerFor to see the far side do the same.
-func (c *conn) part() {
+// closeWrite closes our half, and leaves the reader lingerFor to see the far side do the same.
+func (c *conn) closeWrite() {
 	c.net.SetReadDeadline(time.Now().Add(lingerFor))
 	if half, ok := c.net.(interface{ CloseWrite() error }); ok && !c.abrupt && half.CloseWrite() == nil {
 		return
@@ -217,19 +217,19 @@ func (c *conn) part() {
 func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<- *Input, clock *loop.Clock, stop <-chan struct{}) {
 	defer close(c.done)
 	defer c.net.Close()
-	pool, late := &little, 0
+	pool, late := &smallInputs, 0
 	from := quickio.ReaderOf(c.net)
 	for {
-		if pool == &much {
+		if pool == &largeInputs {
 			brake.Wait()
 		}
 		b := pool.Get().(*Input)
 		n, err := from.Read(b.buf[headroom:])
 		b.conn, b.at, b.n = c, clock.Now(), n
-		if pool = &little; n >= readLittle/2 {
-			pool = &much
+		if pool = &smallInputs; n >= smallRead/2 {
+			pool = &largeInputs
 		}
-		if c.parting() {
+		if c.isClosing() {
 			if late += n; late > lingerBytes {
 				err = errors.Join(err, errors.New("it goes on after it was closed"))
 			}

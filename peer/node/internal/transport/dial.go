@@ -65,7 +65,7 @@ func dialReason(err error) wire.Reason {
 func (l *Links) adopt(id wire.Conn, nc net.Conn) {
 	c := newConn(id, nc)
 	l.conns[id] = c
-	l.open++
+	l.openConns++
 	l.shell.Go(func() { c.read(l.quickTurn, l.cfg.Brake, l.inbox, l.shell.Clock, l.shell.Done()) })
 	l.shell.Go(func() { c.write(l.drained) })
 }
@@ -91,8 +91,8 @@ func (l *Links) accept() {
 		}
 		pause = time.Millisecond
 		told := l.shell.Call(context.Background(), func(now time.Time) {
-			if l.open >= maxConns {
-				l.rejected[wire.ReasonBusy]++
+			if l.openConns >= maxConns {
+				l.closed[wire.ReasonBusy]++
 				nc.Close()
 				return
 			}

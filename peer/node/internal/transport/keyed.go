@@ -64,11 +64,11 @@ func (l *Links) replaceExpired(now time.Time) {
 	expired := l.Expired()
 	switch {
 	case len(expired) == 0:
-		l.expiring = time.Time{}
-	case l.expiring.IsZero():
-		l.expiring = now
+		l.expiredSince = time.Time{}
+	case l.expiredSince.IsZero():
+		l.expiredSince = now
 		fallthrough
-	case now.Sub(l.expiring) < expireWithin:
+	case now.Sub(l.expiredSince) < expireWithin:
 		for _, id := range expired {
 			l.shell.Mesh.Relink(now, id)
 		}
@@ -84,10 +84,10 @@ func (l *Links) checkKey(c *conn, b *Input, frames []byte) error {
 	switch {
 	case b.err != nil:
 		return b.err
-	case c.known || len(frames) == 0:
+	case c.keyChecked || len(frames) == 0:
 		return nil
 	case l.cfg.Keys == nil:
-		c.known = true
+		c.keyChecked = true
 		if bytes.HasPrefix(frames, []byte("\x16\x03")) {
 			return keys.ErrOtherKey
 		}
@@ -97,7 +97,7 @@ func (l *Links) checkKey(c *conn, b *Input, frames []byte) error {
 	if used, err := wire.Decode(frames, &f); used == 0 || err != nil {
 		return nil // there is more to come, or the core finds the same error
 	}
-	c.known = true
+	c.keyChecked = true
 	if hello, ok := f.Control.(*wire.Hello); ok && !keys.Proves(c.net, hello.ID) {
 		return &wire.Error{Reason: wire.ReasonKey, Detail: "it claims an ID that its certificate does not prove"}
 	}

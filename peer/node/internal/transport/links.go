@@ -81,13 +81,13 @@ type Links struct {
 	bound    netip.Addr      // the one address of the listener; invalid if it listens at all of them
 	dials    context.Context // ends the dials with the loop, and has them come from that address
 
-	inbox    chan *Input                      // has no buffer: a link waits with one read, so a busy one does not hold up the others
-	conns    map[wire.Conn]*conn              // the connections that the core uses
-	dialling map[wire.Conn]context.CancelFunc // the dials that are running
-	open     int                              // connections whose reader has not ended, those included that were hung up
-	dirty    []*conn                          // connections for which this turn has frames, or a hang-up
-	rejected map[wire.Reason]uint64           // connections that were closed without the core's asking, by reason
-	expiring time.Time                        // since when there are links whose key was removed; zero if there are none
+	inbox        chan *Input                      // has no buffer: a link waits with one read, so a busy one does not hold up the others
+	conns        map[wire.Conn]*conn              // the connections that the core uses
+	dialling     map[wire.Conn]context.CancelFunc // the dials that are running
+	openConns    int                              // connections whose reader has not ended, those included that were hung up
+	dirty        []*conn                          // connections for which this turn has frames, or a hang-up
+	closed       map[wire.Reason]uint64           // connections that were closed without the core's asking, by reason
+	expiredSince time.Time                        // since when there are links whose key was removed; zero if there are none
 
 	announcer announcer
 	resolver  resolver
@@ -98,10 +98,10 @@ type Links struct {
 func New(sh *shell.Shell, cfg Config, sockets Sockets, observer Observer) *Links {
 	l := &Links{
 		shell: sh, observer: observer, cfg: cfg, sockets: sockets, bound: BoundHost(cfg.Listen, sockets.Addr), inbox: make(chan *Input),
-		conns: map[wire.Conn]*conn{}, dialling: map[wire.Conn]context.CancelFunc{}, rejected: map[wire.Reason]uint64{},
+		conns: map[wire.Conn]*conn{}, dialling: map[wire.Conn]context.CancelFunc{}, closed: map[wire.Reason]uint64{},
 	}
 	l.dials = withSource(sh.Context(), l.bound)
-	l.announcer = announcer{shell: sh, observer: observer, cfg: &l.cfg, udp: sockets.Group}
+	l.announcer = announcer{shell: sh, observer: observer, cfg: &l.cfg, group: sockets.Group}
 	l.resolver = resolver{shell: sh, observer: observer, network: sockets.Network, dials: l.dials, join: cfg.Join}
 	return l
 }
@@ -111,7 +111,7 @@ func (l *Links) Start(now time.Time) {
 	l.announcer.selfTest.begin(now, l.sockets.Group != nil)
 	l.shell.Go(l.accept)
 	if l.sockets.Group != nil {
-		l.shell.Go(l.announcer.hear)
+		l.shell.Go(l.announcer.receive)
 	}
 	if l.cfg.Keys != nil {
 		l.shell.Go(l.renewKeys)
@@ -160,20 +160,20 @@ func (l *Links) Announcements() Announcements {
 	a := &l.announcer
 	return Announcements{
 		Sent: a.selfTest.sent, Heard: a.selfTest.heard, Bad: a.selfTest.bad,
-		OtherKey: a.otherKey.Load(), Replayed: a.replayed.Load(), Multicast: a.selfTest.word(a.udp != nil),
+		OtherKey: a.otherKey.Load(), Replayed: a.replayed.Load(), Multicast: a.selfTest.word(a.group != nil),
 	}
 }
 
 // AddFaults adds the connections that the transport has closed on its own, and the limits that it has reached.
 func (l *Links) AddFaults(closed map[wire.Reason]uint64, limits map[string]uint64) {
-	for reason, count := range l.rejected {
+	for reason, count := range l.closed {
 		closed[reason] += count
 	}
 	if l.checkups.declined > 0 {
 		limits["checkups"] = l.checkups.declined
 	}
-	if l.resolver.joinFull > 0 {
-		limits["join"] = l.resolver.joinFull
+	if l.resolver.truncated > 0 {
+		limits["join"] = l.resolver.truncated
 	}
 	if m, ok := l.sockets.Group.(*discovery.Multicast); ok && m.Stats().Dropped > 0 {
 		limits["datagrams"] = m.Stats().Dropped

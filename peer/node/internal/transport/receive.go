@@ -11,13 +11,13 @@ import (
 func (l *Links) Inbox() <-chan *Input { return l.inbox }
 
 // turnSize is how many bytes one turn takes before it performs what they ask for: enough that a busy loop writes
-// large pieces, few enough that a message is not held up by those behind it. A read counts as readLittle at least.
+// large pieces, few enough that a message is not held up by those behind it. A read counts as smallRead at least.
 const turnSize = readSize
 
 // quickTurn takes a turn for a small read on the reader's own goroutine, if the loop is waiting. It reports whether it did. To
 // wake the loop costs more than such a turn, and a message would pay for it at every hop.
 func (l *Links) quickTurn(b *Input) bool {
-	if b.n >= readLittle/2 || b.end != "" || b.conn.handedOver.Load() > 0 {
+	if b.n >= smallRead/2 || b.end != "" || b.conn.handedOver.Load() > 0 {
 		return false
 	}
 	return l.shell.Try(func(now time.Time) { l.take(now, b) })
@@ -26,7 +26,7 @@ func (l *Links) quickTurn(b *Input) bool {
 // Take takes b and what others have read.
 func (l *Links) Take(b *Input) {
 	for size := 0; ; {
-		size += max(b.n, readLittle)
+		size += max(b.n, smallRead)
 		b.conn.handedOver.Add(-1)
 		l.take(l.shell.Now(), b)
 		if size >= turnSize {
@@ -45,7 +45,7 @@ func (l *Links) take(now time.Time, b *Input) {
 	defer b.release()
 	c := b.conn
 	if b.end != "" {
-		l.open--
+		l.openConns--
 	}
 	if l.conns[c.id] != c {
 		return // hung up meanwhile; its reader is draining

@@ -26,7 +26,7 @@ type resolver struct {
 
 	resolving bool   // a look-up is running
 	slowDNS   bool   // the last look-up took resolveFor or longer
-	joinFull  uint64 // how often the join list stood for more addresses than are taken
+	truncated uint64 // how often the join list stood for more addresses than are taken
 }
 
 // resolve looks the join list up, on a goroutine of its own, one at a time.
@@ -49,7 +49,7 @@ func (r *resolver) resolve() {
 			r.resolving = false
 			r.slowDNS = slow
 			if len(addrs) == discovery.MaxResolved {
-				r.joinFull++
+				r.truncated++
 			}
 			if err != nil {
 				r.shell.Warn("--join: not all names can be resolved; will go on trying", "err", err)

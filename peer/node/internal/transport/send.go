@@ -35,7 +35,7 @@ func (l *Links) Send(id wire.Conn, frame []byte) {
 	if c == nil {
 		return // it ended in this very turn
 	}
-	c.outbox.push(frame)
+	c.unflushed.push(frame)
 	if !c.dirty {
 		c.dirty = true
 		l.dirty = append(l.dirty, c)
@@ -53,8 +53,8 @@ func (l *Links) hangup(id wire.Conn) {
 		return
 	}
 	delete(l.conns, id)
-	c.hungup = true
-	c.abrupt = l.open > maxConns/2 // strangers must not use them all up by being slow to leave
+	c.hungUp = true
+	c.abrupt = l.openConns > maxConns/2 // strangers must not use them all up by being slow to leave
 	if !c.dirty {
 		c.dirty = true
 		l.dirty = append(l.dirty, c)
@@ -66,14 +66,14 @@ func (l *Links) Flush() (ended bool) {
 	for i, c := range l.dirty {
 		l.dirty[i] = nil
 		c.dirty = false
-		queued := c.flush(c.hungup)
-		if c.hungup {
+		queued := c.flush(c.hungUp)
+		if c.hungUp {
 			continue
 		}
 		if queued > hardMark {
 			delete(l.conns, c.id)
 			c.net.Close()
-			l.rejected[wire.ReasonSlow]++
+			l.closed[wire.ReasonSlow]++
 			l.shell.Mesh.Closed(l.shell.Now(), c.id, wire.ReasonSlow)
 			ended = true
 			continue

@@ -25,55 +25,55 @@ const (
 	scanShare = 8
 )
 
-// collector is the part of a node that keeps the log's memory small and fast. The loop owns its state.
-type collector struct {
+// heap is the part of a node that keeps the log's memory small and fast. The loop owns its state.
+type heap struct {
 	shell       *shell.Shell
 	folder      *folder.Folder // leaves garbage with each page that it reads
 	retainBytes int            // the most of the log that memory may hold
 
-	evictedThen uint64        // how much had left the log at the last request
-	requests    chan struct{} // holds a token if a collection is due
-	grower      pages.Grower  // asks for huge pages
-	warnings    []Warning     // that a full log would not fit into memory
+	evictedAtRequest uint64        // how much had left the log at the last request
+	requests         chan struct{} // holds a token if a collection is due
+	grower           pages.Grower  // asks for huge pages
+	warnings         []Warning     // that a full log would not fit into memory
 }
 
-// newCollector warns if the log would not fit into memory. It comes before the log is restored.
-func newCollector(sh *shell.Shell, f *folder.Folder, cfg *Config) *collector {
-	c := &collector{shell: sh, folder: f, retainBytes: cfg.RetainBytes, requests: make(chan struct{}, 1)}
-	c.warnings = cfg.memoryWarning(memory.Limit)
-	for _, w := range c.warnings {
+// newHeap warns if the log would not fit into memory. It comes before the log is restored.
+func newHeap(sh *shell.Shell, f *folder.Folder, cfg *Config) *heap {
+	h := &heap{shell: sh, folder: f, retainBytes: cfg.RetainBytes, requests: make(chan struct{}, 1)}
+	h.warnings = cfg.memoryWarning(memory.Limit)
+	for _, w := range h.warnings {
 		sh.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
 	}
 	if cfg.HugePages {
-		c.useHugePages()
+		h.useHugePages()
 	}
-	return c
+	return h
 }
 
 // noteEvicted asks for a collection if enough has left the log since the last.
-func (c *collector) noteEvicted() {
-	evicted := c.shell.Mesh.Log().Evicted() + c.folder.Pages()*pageGarbage
-	if evicted-c.evictedThen < uint64(max(c.retainBytes/garbageShare, garbageMin)) {
+func (h *heap) noteEvicted() {
+	evicted := h.shell.Mesh.Log().Evicted() + h.folder.Pages()*pageGarbage
+	if evicted-h.evictedAtRequest < uint64(max(h.retainBytes/garbageShare, garbageMin)) {
 		return
 	}
-	c.evictedThen = evicted
+	h.evictedAtRequest = evicted
 	select {
-	case c.requests <- struct{}{}:
+	case h.requests <- struct{}{}:
 	default:
 	}
 }
 
 // collect collects garbage when the loop asks for it.
-func (c *collector) collect() {
+func (h *heap) collect() {
 	samples := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}, {Name: "/gc/gogc:percent"}}
 	for {
 		select {
-		case <-c.requests:
-		case <-c.shell.Done():
+		case <-h.requests:
+		case <-h.shell.Done():
 			return
 		}
 		metrics.Read(samples)
-		cheap := samples[0].Value.Uint64() <= uint64(max(c.retainBytes/scanShare, garbageMin))
+		cheap := samples[0].Value.Uint64() <= uint64(max(h.retainBytes/scanShare, garbageMin))
 		tuned := samples[1].Value.Uint64() != 100 // whoever sets GOGC decides
 		if cheap && !tuned {
 			runtime.GC()
@@ -82,6 +82,6 @@ func (c *collector) collect() {
 }
 
 // useHugePages spares a burst the page faults of a log that grows.
-func (c *collector) useHugePages() {
-	c.shell.Mesh.Log().OnBurst(func(buf []byte) { c.grower.Prepare(c.shell.Now(), buf) })
+func (h *heap) useHugePages() {
+	h.shell.Mesh.Log().OnBurst(func(buf []byte) { h.grower.Prepare(h.shell.Now(), buf) })
 }
