@@ -1,11 +1,3 @@
-// Package mqtt makes a node an MQTT broker. The servers of one mesh are one broker together: topics, headers and kept values are the
-// bus's own, a persistent session follows its client to any peer, and a dead peer's wills are shown by the others.
-//
-//	server, err := mqtt.Start(n, mqtt.Config{Listen: []string{"127.0.0.1:1883"}})
-//	if err != nil { … }
-//	defer server.Close() // before the node
-//
-// It speaks MQTT 3.1, 3.1.1 and 5, over TCP, TLS and WebSocket. The manual's page docs/reference/mqtt.md has what it promises and refuses.
 package mqtt
 
 import (

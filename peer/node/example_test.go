@@ -22,20 +22,26 @@ func pair() (ann, bob *node.Node) {
 	return ann, bob
 }
 
-// Two nodes in one program, which is also how to test a program that uses them.
+// Send and Listen are all that most programs need. Two nodes in one program are also how to test a program that uses them.
 func Example() {
 	ann, bob := pair()
 	defer ann.Close()
 	defer bob.Close()
-	messages := bob.Subscribe()
-	if _, err := ann.Publish(context.Background(), []byte("hello")); err != nil {
+	ctx := context.Background()
+
+	orders, err := bob.Listen(node.ListenOptions{Topics: []string{"orders/#"}})
+	if err != nil {
 		log.Fatal(err)
 	}
-	for m := range messages.All(context.Background()) {
-		fmt.Printf("%s: %s\n", m.Name, m.Text)
+	defer orders.Close()
+	if _, err := ann.Send(ctx, node.Post{Topic: "orders/new", Text: []byte("2 milk")}); err != nil {
+		log.Fatal(err)
+	}
+	for m := range orders.All(ctx) {
+		fmt.Printf("%s on %s: %s\n", m.Name, m.Topic, m.Text)
 		break
 	}
-	// Output: ann: hello
+	// Output: ann on orders/new: 2 milk
 }
 
 // A short program waits for another peer, publishes and closes. Close returns an error if nobody heard it.

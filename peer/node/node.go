@@ -1,15 +1,3 @@
-// Package node runs one peer of a mesh: the sockets, the clock and the one event loop around the pure
-// protocol of package mesh. It is also the library that another program embeds:
-//
-//	n, err := node.Start(node.Config{Name: "billing"})
-//	if err != nil { … }
-//	defer n.Close()
-//	n.Publish(ctx, []byte("hello"))
-//	for m := range n.Subscribe().All(ctx) {
-//		fmt.Println(m.Name, string(m.Text))
-//	}
-//
-// All methods of Node may be called from several goroutines at once. A [Subscription] has one reader at a time.
 package node
 
 import (

@@ -1,0 +1,55 @@
+// Package node runs one peer of a mesh inside a Go program. Start a node, read with [Node.Listen], and publish with [Node.Send]:
+//
+//	n, err := node.Start(node.Config{Name: "billing"})
+//	if err != nil { … }
+//	defer n.Close()
+//
+//	orders, err := n.Listen(node.ListenOptions{Topics: []string{"orders/#"}})
+//	if err != nil { … }
+//	defer orders.Close()
+//	for m := range orders.All(ctx) {
+//		_, err := n.Send(ctx, node.Post{Topic: "invoices/new", Text: m.Text})
+//		if err != nil { … }
+//	}
+//
+// All methods of Node may be called from several goroutines at once. A [Subscription] has one reader at a time.
+//
+// # Publishing
+//
+// Use [Node.Send]. A [Post] has all options. Without Post.Copies, Send returns before any disk or other peer has the message.
+// The other ways are special cases:
+//
+//   - [Node.SendAll] sends several posts, and waits for their copies at once.
+//   - [Node.Publish] and [Node.PublishAll] send texts without a topic, a little faster.
+//   - [Node.PublishOnce] sends such a text with Post.Key.
+//
+// # Reading
+//
+// Use [Node.Listen]. [ListenOptions] say what a reader gets, and where it begins. Without ListenOptions.Own, it skips the messages
+// of its own node. The other ways are special cases:
+//
+//   - [Node.Subscribe], [Node.SubscribeAll] and [Node.SubscribeWith] read all topics.
+//   - [Node.Resume] and [Node.ResumeAll] do so from ListenOptions.Position.
+//   - [Node.Feed] is for a server that passes messages on to its own clients, and whose filters change.
+package node
+
+// Inside, a node is a thin shell around the pure protocol of package mesh. The fields of Node list its parts. Those that are packages
+// have their own doc.go: read peer/internal/loop first, whose terms all others use. turn.go has the order in which the parts run.
+//
+// The other parts stay in this package, because go doc shows no fields or methods through an alias:
+//
+//	reading      reading.go   gives each Subscription what comes next in the log, at the end of a turn
+//	services     services.go  requests (ask.go), members (members.go) and presence (presence.go), all made of transient messages
+//	shortfalls   await.go     says why a sender has got too few copies
+//	lags         readers.go   measures the named readers, whose records progress.go writes
+//	waits        wait.go      polls the core until the node has caught up, or has handed over
+//	stateWatch   state.go     tells when the node falls behind, and when it has caught up
+//	watch        watch.go     tells a lab what happens
+//	heap         heap.go      keeps the log's memory small
+//
+// Invariants:
+//
+//   - No part holds the Node. A part gets the shell, the parts that it calls, and its share of the Config.
+//   - In a turn, links get a message first, then the disk's writer, then the readers.
+//   - A reader is a cursor in the log, so a slow one holds nothing up. It is told of what it has missed.
+//   - After Close, a subscription still gives all that the log had for it.
