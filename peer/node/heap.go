@@ -12,7 +12,7 @@ import (
 
 // Messages that leave the log are garbage, since readers and writers may still hold them. Go collects garbage when there is as
 // much of it as of live memory, so a full log would take twice its size. But a log has few pointers, and to collect takes a few
-// milliseconds. So the node asks for that sooner, unless the program around it has much memory of its own.
+// milliseconds. So with Config.HugePages the node asks for that sooner, unless the program around it has much memory of its own.
 
 const (
 	// garbageShare of the log's limit may be evicted between two collections, and garbageMin at least. With half
@@ -32,26 +32,30 @@ type heap struct {
 	retainBytes int            // the most of the log that memory may hold
 
 	evictedAtRequest uint64        // how much had left the log at the last request
-	requests         chan struct{} // holds a token if a collection is due
+	requests         chan struct{} // holds a token if a collection is due; nil without Config.HugePages
 	grower           pages.Grower  // asks for huge pages
 	warnings         []Warning     // that a full log would not fit into memory
 }
 
 // newHeap warns if the log would not fit into memory. It comes before the log is restored.
 func newHeap(sh *shell.Shell, f *folder.Folder, cfg *Config) *heap {
-	h := &heap{shell: sh, folder: f, retainBytes: cfg.RetainBytes, requests: make(chan struct{}, 1)}
+	h := &heap{shell: sh, folder: f, retainBytes: cfg.RetainBytes}
 	h.warnings = cfg.memoryWarning(memory.Limit)
 	for _, w := range h.warnings {
 		sh.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
 	}
 	if cfg.HugePages {
 		h.useHugePages()
+		h.requests = make(chan struct{}, 1)
 	}
 	return h
 }
 
 // noteEvicted asks for a collection if enough has left the log since the last.
 func (h *heap) noteEvicted() {
+	if h.requests == nil {
+		return
+	}
 	evicted := h.shell.Mesh.Log().Evicted() + h.folder.Pages()*pageGarbage
 	if evicted-h.evictedAtRequest < uint64(max(h.retainBytes/garbageShare, garbageMin)) {
 		return
@@ -60,6 +64,13 @@ func (h *heap) noteEvicted() {
 	select {
 	case h.requests <- struct{}{}:
 	default:
+	}
+}
+
+// start runs the goroutine that collects garbage, if the node may.
+func (h *heap) start() {
+	if h.requests != nil {
+		h.shell.Go(h.collect)
 	}
 }
 

@@ -28,3 +28,25 @@ func TestOnlyANodeWithHugePagesAsksForThem(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyANodeWithHugePagesCollectsGarbage(t *testing.T) {
+	for _, wanted := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLAN(t, 1, 1, func(_ int, c *Config) {
+				c.HugePages = wanted
+				c.RetainBytes = MinRetainBytes
+			})
+			publisher := l.nodes[0]
+			text := make([]byte, 60_000)
+			for range (garbageMin + 4*MinRetainBytes) / len(text) {
+				if _, err := publisher.Publish(t.Context(), text); err != nil {
+					t.Fatal(err)
+				}
+			}
+			l.close()
+			if asked := publisher.heap.evictedAtRequest > 0; asked != wanted {
+				t.Errorf("with HugePages %v, it has asked for a collection: %v", wanted, asked)
+			}
+		})
+	}
+}

@@ -92,7 +92,7 @@ func Start(cfg Config) (*Node, error) {
 	n.links.RejoinWhileAlone(n.monitor.AloneSince)
 	n.links.Start(now)
 	n.folder.Start(n.sender.Unsaved())
-	n.shell.Go(n.heap.collect)
+	n.heap.start()
 	go n.run()
 	return n, nil
 }
