@@ -36,7 +36,7 @@ package node
 // Inside, a node is a thin shell around the pure protocol of package mesh. The fields of Node list its parts. Those that are packages
 // have their own doc.go: read peer/internal/loop first, whose terms all others use. turn.go has the order in which the parts run.
 //
-// The other parts stay in this package, because go doc shows no fields or methods through an alias:
+// The other parts stay in this package, because they work on exported types, and go doc shows no fields or methods through an alias:
 //
 //	reading      reading.go   gives each Subscription what comes next in the log, at the end of a turn
 //	services     services.go  requests (ask.go), members (members.go) and presence (presence.go), all made of transient messages

@@ -68,13 +68,14 @@ func New(sh *shell.Shell, cfg Config) *Monitor {
 // Start begins to watch a node that has no link yet. It is called before the loop's first turn.
 func (m *Monitor) Start(now time.Time, links Links) {
 	m.links = links
+	m.values = valueWatch{shell: m.shell, links: links}
 	m.alone(now)
 }
 
 // Tend runs at the end of each turn, and logs what has gone wrong with the values and the log.
 func (m *Monitor) Tend(now time.Time) {
-	m.watchValues()
-	m.watchLane()
+	m.values.watchValues()
+	m.values.watchLane()
 	m.watchRetention(now)
 }
 

@@ -14,60 +14,60 @@ const olderWarnEvery = time.Hour
 
 // valueWatch is what the log has said of the kept values, and of neighbors of earlier releases.
 type valueWatch struct {
+	shell *shell.Shell
+	links Links
+
 	lastStats    table.Stats   // the counts of the table, at the last look
 	copiesWarned time.Time     // when the log last warned that all values are published again
 	laneEnd      journal.Place // the end of the transient messages, at the last look
 	laneWarned   time.Time     // when the log last warned that a neighbor gets no transient messages
 }
 
-func (m *Monitor) watchValues() {
-	v := &m.values
-	if stats := m.shell.Mesh.Log().ValueTable().Stats(); stats != v.lastStats {
-		m.warnOfValues(&v.lastStats, &stats)
+func (v *valueWatch) watchValues() {
+	if stats := v.shell.Mesh.Log().ValueTable().Stats(); stats != v.lastStats {
+		v.warnOfValues(&v.lastStats, &stats)
 		v.lastStats = stats
 	}
 }
 
 // warnOfValues logs what has gone wrong between two counts of the table.
-func (m *Monitor) warnOfValues(before, now *table.Stats) {
+func (v *valueWatch) warnOfValues(before, now *table.Stats) {
 	if now.Dropped > before.Dropped {
-		m.shell.Warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
+		v.shell.Warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
 	}
 	if now.Forgotten > before.Forgotten {
-		m.shell.Warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
+		v.shell.Warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
 	}
 	if now.Overruled > before.Overruled {
-		lost := m.shell.Mesh.Log().ValueTable().LastOverruled()
-		m.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
+		lost := v.shell.Mesh.Log().ValueTable().LastOverruled()
+		v.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
 	}
-	conn, window := m.shell.Mesh.Older()
-	if name, open := m.links.Name(conn); open && now.Copied > before.Copied {
-		m.warnOfCopies(name, window)
+	conn, window := v.shell.Mesh.Older()
+	if name, open := v.links.Name(conn); open && now.Copied > before.Copied {
+		v.warnOfCopies(name, window)
 	}
 }
 
 // warnOfCopies says what a neighbor of an earlier release costs, once in olderWarnEvery.
-func (m *Monitor) warnOfCopies(neighbor string, window mesh.Window) {
-	v := &m.values
-	if now := m.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= olderWarnEvery {
+func (v *valueWatch) warnOfCopies(neighbor string, window mesh.Window) {
+	if now := v.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= olderWarnEvery {
 		v.copiesWarned = now
-		m.shell.Log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
+		v.shell.Log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
 			"the sooner the less that neighbor keeps: upgrade it", "peer", neighbor, "retain", shell.Days(window.Retain), "retain_bytes", window.Bytes)
 	}
 }
 
 // watchLane says that a neighbor has no part in the transient messages that flow.
-func (m *Monitor) watchLane() {
-	v := &m.values
-	log := m.shell.Mesh.Log()
+func (v *valueWatch) watchLane() {
+	log := v.shell.Mesh.Log()
 	if log.Lane() == nil || log.Lane().End() == v.laneEnd {
 		return
 	}
 	v.laneEnd = log.Lane().End()
-	conn, _ := m.shell.Mesh.Older()
-	name, open := m.links.Name(conn)
+	conn, _ := v.shell.Mesh.Older()
+	name, open := v.links.Name(conn)
 	if now := log.Now(); open && (v.laneWarned.IsZero() || now.Sub(v.laneWarned) >= olderWarnEvery) {
 		v.laneWarned = now
-		m.shell.Log.Warn("a neighbor is of an earlier release, so it neither gets nor passes on transient messages, requests and presence: upgrade it", "peer", name)
+		v.shell.Log.Warn("a neighbor is of an earlier release, so it neither gets nor passes on transient messages, requests and presence: upgrade it", "peer", name)
 	}
 }

@@ -117,7 +117,7 @@ func (c *conn) flush(hangup bool) (queued int) {
 		return 0
 	}
 	if hangup {
-		c.net.SetWriteDeadline(time.Now().Add(lingerFor)) // the writer may be stuck
+		_ = c.net.SetWriteDeadline(time.Now().Add(lingerFor)) // the writer may be stuck
 	}
 	c.mu.Lock()
 	c.unflushed.moveTo(&c.pending)
@@ -185,7 +185,7 @@ func (c *conn) write(drained func(*conn)) {
 			c.mu.Unlock()
 			taken.reset()
 			if err != nil {
-				c.net.Close()
+				_ = c.net.Close()
 				return
 			}
 			if wasOver && isLow {
@@ -204,11 +204,11 @@ func (c *conn) isClosing() bool {
 
 // closeWrite closes our half, and leaves the reader lingerFor to see the far side do the same.
 func (c *conn) closeWrite() {
-	c.net.SetReadDeadline(time.Now().Add(lingerFor))
+	_ = c.net.SetReadDeadline(time.Now().Add(lingerFor))
 	if half, ok := c.net.(interface{ CloseWrite() error }); ok && !c.abrupt && half.CloseWrite() == nil {
 		return
 	}
-	c.net.Close()
+	_ = c.net.Close()
 }
 
 // read is the reader: it hands over what comes, one chunk for each read, and ends with one that says why.
@@ -216,7 +216,7 @@ func (c *conn) closeWrite() {
 // early when the node does.
 func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<- *Input, clock *loop.Clock, stop <-chan struct{}) {
 	defer close(c.done)
-	defer c.net.Close()
+	defer func() { _ = c.net.Close() }()
 	pool, late := &smallInputs, 0
 	from := quickio.ReaderOf(c.net)
 	for {
@@ -246,7 +246,7 @@ func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<-
 		case inbox <- b:
 		case <-stop:
 			if err == nil { // closing while something is unread would destroy what we have just written
-				io.Copy(io.Discard, c.net)
+				_, _ = io.Copy(io.Discard, c.net)
 			}
 			return
 		}

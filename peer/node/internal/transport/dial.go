@@ -31,7 +31,7 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 		told := l.shell.Call(context.Background(), func(now time.Time) {
 			if l.dialling[id] == nil {
 				if err == nil {
-					c.Close()
+					_ = c.Close()
 				}
 				return // the core has given it up
 			}
@@ -48,7 +48,7 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 			l.shell.Mesh.Opened(now, id, remoteOf(c))
 		})
 		if told != nil && err == nil {
-			c.Close()
+			_ = c.Close()
 		}
 	})
 }
@@ -93,7 +93,7 @@ func (l *Links) accept() {
 		told := l.shell.Call(context.Background(), func(now time.Time) {
 			if l.openConns >= maxConns {
 				l.closed[wire.ReasonBusy]++
-				nc.Close()
+				_ = nc.Close()
 				return
 			}
 			remote := remoteOf(nc)
@@ -102,7 +102,7 @@ func (l *Links) accept() {
 			l.conns[id].gate, _ = nc.(gate)
 		})
 		if told != nil {
-			nc.Close()
+			_ = nc.Close()
 		}
 	}
 }

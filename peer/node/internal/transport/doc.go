@@ -29,6 +29,7 @@
 // # Invariants
 //
 //   - The loop never waits for a socket. A link whose queue grows is reported full to the core, and at last closed.
+//   - The error of closing a socket, or of setting its deadline, is ignored: the connection's reader reports its end.
 //   - The inputs of one connection reach the core in their order.
 //   - In a mesh with a key, no frame reaches the core from a peer that has not proved its ID.
 //   - Connections, queues, dial-backs and look-ups are bounded.

@@ -72,7 +72,7 @@ func (l *Links) Flush() (ended bool) {
 		}
 		if queued > hardMark {
 			delete(l.conns, c.id)
-			c.net.Close()
+			_ = c.net.Close()
 			l.closed[wire.ReasonSlow]++
 			l.shell.Mesh.Closed(l.shell.Now(), c.id, wire.ReasonSlow)
 			ended = true
