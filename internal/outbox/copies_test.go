@@ -325,3 +325,27 @@ func TestAVisitorReportsNoProgress(t *testing.T) {
 		}
 	}
 }
+
+func TestEachRunOfABatchNeedsItsCopies(t *testing.T) {
+	earlier := wire.NewOrigin(testOrigin.ID(), 9)
+	keys := NewKeys(maphash.MakeSeed())
+	keys.Restore(&segment.Record{Origin: earlier, Name: "anna", Seq: 40, Key: "k"})
+	keys.Restore(&segment.Record{Origin: earlier, Name: "anna", Seq: 41, Key: "l"})
+	for _, holdsEarlier := range []bool{false, true} {
+		d := newDriver(Config{Keys: keys}, true)
+		d.link(1, true)
+		for _, seq := range []uint64{40, 41} {
+			d.lanes[Events].Adopt(ID{earlier, seq})
+		}
+		c := d.await(d.mustPost(Post{Key: "k"}), d.mustPost(Post{Copies: 2}), d.mustPost(Post{Key: "l"}))
+		d.run()
+		for _, note := range d.sent("want")[1] {
+			if note.Kind = "holds"; holdsEarlier || note.Subject == journal.Publisher(testOrigin) {
+				d.mesh.replicas.TakeNote(d.now, 1, note)
+			}
+		}
+		if d.Tend(d.now.Add(CopiesWithin)); len(c.answers) != 1 || (c.answers[0] == nil) != holdsEarlier {
+			t.Errorf("a neighbor holds the earlier run: %t, and the answers are %v", holdsEarlier, c.answers)
+		}
+	}
+}

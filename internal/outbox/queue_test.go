@@ -70,3 +70,16 @@ func TestAMessageCostsNoAllocation(t *testing.T) {
 		t.Errorf("a turn allocates %v times", n)
 	}
 }
+
+func TestAQueueOfALargeLogIsFullAtItsCountAndRemembersOnlySoManyEpochs(t *testing.T) {
+	q := NewQueue(1 << 30)
+	var ids []ID
+	for epoch := uint64(1); !q.Full(); epoch++ {
+		q.Renumber(ID{wire.NewOrigin(testOrigin.ID(), epoch), 1})
+		ids = append(ids, q.Add(nil, nil, wire.Context{}, ""))
+	}
+	_, older := q.Count(ids[maxWaiting-maxEpochs-1])
+	if _, oldest := q.Count(ids[maxWaiting-maxEpochs]); len(ids) != maxWaiting || older || !oldest {
+		t.Errorf("%d messages wait; the oldest epoch is known: %t, and the one before: %t", len(ids), oldest, older)
+	}
+}

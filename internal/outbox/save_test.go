@@ -146,3 +146,15 @@ func TestTheSaverIsWokenOnlyIfThatHelps(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyWaitsUntilTheDiskHasAllBeforeIt(t *testing.T) {
+	d := newDriver(Config{}, true)
+	d.flood(100) // more than the buffer takes
+	d.mustPost(Post{Key: "k"})
+	if d.turn(); !d.Busy() {
+		t.Fatal("it is published before it is synced")
+	}
+	if d.run(); d.Busy() || len(d.synced()) != 101 || d.synced()[101].Key != "k" {
+		t.Errorf("%d messages are synced", len(d.synced()))
+	}
+}

@@ -188,3 +188,25 @@ func TestNotesDoNotPushOutMessages(t *testing.T) {
 		}
 	}
 }
+
+// The clock is an hour behind in the run that copies, and was set forward in the run before.
+func TestCopiesKeepTheirTimesWhateverTheClocksDid(t *testing.T) {
+	r := crowdedFolder(t)
+	first := r.disk.names()[0]
+	r.FollowClock(r.now, r.now.Add(time.Hour))
+	r.wait(time.Second)
+	r.saverRun = startSaver(t, r.disk, r.now)
+	skew := r.Found().ClockBehind
+	for i := 0; i < 100 && r.disk.files[first] != nil; i++ {
+		r.receive(1, 30, savedDay.Add(-time.Hour), -time.Millisecond)
+		r.wait(10 * time.Second)
+	}
+	var got time.Time
+	if _, err := ReadFolder(r.disk, func(_ string, record *Record) {
+		if record.Seq == 1 {
+			got = record.Published
+		}
+	}); err != nil || r.disk.files[first] != nil || skew != time.Hour || !got.Equal(r.saved[0].Published.Add(time.Hour)) {
+		t.Errorf("with a skew of %v the first message is of %v: %v", skew, got, err)
+	}
+}

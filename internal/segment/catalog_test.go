@@ -324,6 +324,9 @@ func TestASurveyHasEachMessageOnceInTheOrderOfTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if stock, ok := survey.Stocks()[""]; ok {
+			t.Fatalf("it takes notes for the messages %v", stock.Runs)
+		}
 		since := l.anyTime(t, "since")
 		until := since + int64(rapid.IntRange(0, 60).Draw(t, "seconds"))*1e9
 		var got []Record
@@ -380,6 +383,10 @@ func TestTheCatalogSaysHowFarItsLimitReachesBack(t *testing.T) {
 	if l.step(); CatalogOf(l.Saver) != c || c.Limit != 60*each {
 		t.Error("the catalog changes for nothing")
 	}
+	l.Add(AppendRecord(nil, &Record{Note: true, Published: l.now}))
+	if l.step(); CatalogOf(l.Saver) != c {
+		t.Error("a note changes the catalog")
+	}
 	l.Add(AppendRecord(nil, l.next(smallOrigin(1), 0, "a")))
 	l.step()
 	if next := CatalogOf(l.Saver); next == c || next.Horizon < c.Horizon || next.Halfway < c.Halfway {
@@ -412,6 +419,13 @@ func TestAStartLeavesOutExactlyWhatHasExpired(t *testing.T) {
 		l.cfg.Retain *= 2
 		if l.start(); l.stocks()[smallOrigin(0)].Count(1, 61) != 61 {
 			t.Errorf("with a longer retention it has %v", l.stocks())
+		}
+		for range 2 {
+			l.now = l.now.Add(2 * l.cfg.Retain)
+			l.step()
+		}
+		if left := CatalogOf(l.Saver).Extents; len(left) > 0 || len(l.indexes.files) > 1 {
+			t.Errorf("%d segments and %d other files outlast the retention", len(left), len(l.indexes.files))
 		}
 	}
 }
@@ -562,5 +576,130 @@ func wantSaneIndex(t *testing.T, indexes Disk, x *Extent) {
 	badBlock := func(b block) bool { return b.from < 0 || b.to <= b.from || b.to > x.Size }
 	if slices.ContainsFunc(runs, badRun) || slices.ContainsFunc(blocks, badBlock) {
 		t.Fatalf("it believes the runs %v and the blocks %v", runs, blocks)
+	}
+}
+
+// countingSink takes pages in any direction. It is full after so many messages.
+type countingSink struct {
+	room int
+	seqs []uint64 // given or passed over
+	got  int
+}
+
+func (s *countingSink) Expect(int, int)         {}
+func (s *countingSink) Stop(int, uint64, int64) {}
+func (s *countingSink) Full() bool              { return s.got >= s.room }
+func (s *countingSink) Pass(_ int, r Run)       { s.seqs = append(s.seqs, r.Last) }
+
+func (s *countingSink) Message(_ int, r *Record, _ bool) {
+	s.got++
+	s.seqs = append(s.seqs, r.Seq)
+}
+
+func TestAPageEndsWhenItsSinkIsFullOrItHasReadEnough(t *testing.T) {
+	l := newSmallLog(t)
+	l.fill(100, func(r *Record) { r.Body = append(topicBody(fmt.Sprint("t", r.Seq%10)), r.Body...) })
+	stock := l.stocks()[smallOrigin(0)]
+	rare, _ := wire.ParseFilter("t0")
+	for name, c := range map[string]struct {
+		query       Query
+		room        int
+		least, most int
+		reaches     uint64
+	}{
+		"a small sink":           {room: 3, least: 3, most: 3},
+		"a large one":            {room: 99, least: pageReads - 4, most: pageReads - 1},
+		"a rare topic":           {query: Query{Filters: []wire.Filter{rare}}, room: 99, least: 10, most: 12, reaches: 100},
+		"a rare one, backward":   {query: Query{Filters: []wire.Filter{rare}, Backward: true}, room: 99, least: 10, most: 12, reaches: 1},
+		"all beyond its horizon": {query: Query{Horizon: 1}, room: 99},
+	} {
+		q := c.query
+		q.Wants = []Want{{Stock: stock, From: 1, To: 100, Since: math.MinInt64, Ends: math.MaxInt64}}
+		if q.Backward {
+			q.Wants[0].From, q.Wants[0].To = 100, 1
+		}
+		q.Horizon = cmp.Or(q.Horizon, math.MaxInt64)
+		q.Until = math.MaxInt64
+		sink := &countingSink{room: c.room}
+		pager := NewPager(l.files, l.indexes)
+		outcome := pager.Page(&q, sink)
+		ends := outcome.Next == math.MaxInt64 && len(sink.seqs) == 100 && sink.seqs[99] == c.reaches
+		if sink.got < c.least || sink.got > c.most || ends != (c.reaches > 0) || len(pager.tables) > cachedTables || pager.sink != nil || len(pager.byOrigin) > 0 {
+			t.Errorf("%s: it gets %d of %v, and the page ends with %+v", name, sink.got, sink.seqs, outcome)
+		}
+	}
+}
+
+func TestABlockLeavesOutALongStretchWithoutMessagesAndIsReadInAnyOrder(t *testing.T) {
+	l := newSmallLog(t)
+	l.cfg.BlockBytes = 2048
+	l.start()
+	var records []*Record
+	for range 6 {
+		records = append(records, new(*l.next(smallOrigin(0), time.Second, "a")))
+	}
+	note := &Record{Note: true, Published: l.now, Body: make([]byte, 3000)}
+	for _, r := range []*Record{records[2], records[0], records[1], note, records[5], records[4], records[3]} {
+		l.Add(AppendRecord(nil, r))
+	}
+	l.step()
+	l.now = l.now.Add(time.Second)
+	l.start()
+	sink := &countingSink{room: 99}
+	wants := []Want{{Stock: l.stocks()[smallOrigin(0)], From: 1, To: 6, Since: math.MinInt64, Ends: math.MaxInt64}}
+	l.files.read = 0
+	NewPager(l.files, l.indexes).Page(&Query{Wants: wants, Horizon: math.MaxInt64, Until: math.MaxInt64}, sink)
+	if !slices.Equal(sink.seqs, []uint64{1, 2, 3, 4, 5, 6}) || l.files.read > 6*200 {
+		t.Errorf("it gets %v, for %d bytes", sink.seqs, l.files.read)
+	}
+	sink = &countingSink{room: 99}
+	wants[0].From, wants[0].To = 5, 2
+	l.files.read = 0
+	outcome := NewPager(l.files, l.indexes).Page(&Query{Wants: wants, Backward: true, Horizon: math.MaxInt64, Until: math.MaxInt64}, sink)
+	if !slices.Equal(sink.seqs, []uint64{5, 4, 3, 2}) || l.files.read > 6*200 || outcome.Bad != nil {
+		t.Errorf("backward it gets %v, for %d bytes", sink.seqs, l.files.read)
+	}
+}
+
+func TestAStartReadsTheNewestSegmentsAndThoseWhoseValuesAreNotReleased(t *testing.T) {
+	l := newSmallLog(t)
+	want := func(why, pattern string, held uint64) {
+		t.Helper()
+		l.now = l.now.Add(time.Second)
+		l.start()
+		got := ""
+		for _, x := range CatalogOf(l.Saver).Extents {
+			got += map[bool]string{false: "r", true: "-"}[x.Unread]
+		}
+		if got != pattern || Held(l.Saver) != held {
+			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, Held(l.Saver), held)
+		}
+	}
+	for _, body := range []string{"text", "@a $keep=1 ~", "text", "@b $keep=1 ~", "text", "@c $keep=1 ~"} {
+		l.fill(1, func(r *Record) { r.Body = append([]byte(body), make([]byte, 3000)...) }) // a whole segment
+	}
+	want("at first", "-r-rrr", 4)
+	Release(l.Saver, 3)
+	l.step()
+	want("after too early a release", "-r-rrr", 4)
+	Release(l.Saver, 4)
+	l.step()
+	want("after the release", "----rr", 0)
+	restored := 0
+	RestoreValues(l.Saver, func(*Record) { restored++ })
+	if restored != 2 || Held(l.Saver) != 4 {
+		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, Held(l.Saver))
+	}
+	want("after their loss", "-r-rrr", 4)
+}
+
+func TestASegmentThatReadersFailOnTwiceKeepsItsIndexInMemory(t *testing.T) {
+	l := newSmallLog(t)
+	l.fill(15, nil)
+	for _, filed := range []bool{true, false} {
+		Recheck(l.Saver, CatalogOf(l.Saver).Extents[0])
+		if l.step(); (len(l.indexes.files) == 1) != filed || (CatalogOf(l.Saver).Extents[0].table == nil) != filed {
+			t.Errorf("it has %d indexes", len(l.indexes.files))
+		}
 	}
 }

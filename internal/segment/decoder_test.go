@@ -59,3 +59,46 @@ func TestAFolderThatThisUserMayNotReadIsRefusedAndOtherErrorsAreDamage(t *testin
 		}
 	}
 }
+
+func TestPublishersThatTakeTurnsCostADecoderNoMemoryAndManyAreBounded(t *testing.T) {
+	of := func(origin int) encoded {
+		r := savedMessage(1, savedDay)
+		r.Origin = smallOrigin(origin)
+		return AppendRecord(nil, r)
+	}
+	var d decoder
+	var r Record
+	first, second := of(0), of(1)
+	if n := testing.AllocsPerRun(5, func() { d.message(first, savedDay, &r); d.message(second, savedDay, &r) }); n > 0 {
+		t.Errorf("two records take %v allocations", n)
+	}
+	for i := range maxInterned + 1 {
+		d.message(of(i), savedDay, &r)
+	}
+	if len(d.publishers) > maxInterned {
+		t.Errorf("it remembers %d publishers", len(d.publishers))
+	}
+}
+
+func TestOnlyZerosToTheEndOfAFileMakeABadRecordATornOne(t *testing.T) {
+	for name, c := range map[string]struct {
+		spoil func([]byte) []byte
+		torn  bool
+	}{
+		"zeros follow":           {func(b []byte) []byte { b[len(b)-1] = 0; return append(b, 0) }, true},
+		"it ends with a zero":    {func(b []byte) []byte { b[len(b)-1] = 0; return b }, false},
+		"zeros follow a bad end": {func(b []byte) []byte { b[len(b)-1] = 1; return append(b, 0) }, false},
+		"other bytes follow":     {func(b []byte) []byte { b[len(b)-1] = 0; return append(b, 1) }, false},
+	} {
+		disk := newFakeDisk()
+		r := startSaver(t, disk, savedDay)
+		r.commit(1, 1)
+		r.add(2, 2)
+		_ = r.Step(r.now, false) // it writes, and does not sync
+		file := disk.files[disk.names()[0]]
+		file.data = c.spoil(file.data)
+		if found := startSaver(t, disk, savedDay).Found().Segments[0]; (found.Torn > 0) != c.torn || (found.Damaged > 0) == c.torn {
+			t.Errorf("%s: %d bytes are torn, and %d damaged", name, found.Torn, found.Damaged)
+		}
+	}
+}

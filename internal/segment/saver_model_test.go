@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,6 +68,9 @@ func (m *saverModel) start(t *rapid.T) {
 func (m *saverModel) cutPower(t *rapid.T) {
 	m.safe = append(m.safe, m.records[:m.Saved()]...)
 	m.disk.cutPower()
+	if rapid.IntRange(0, 4).Draw(t, "without its marker") == 4 { // as a folder of an earlier release
+		maps.DeleteFunc(m.disk.files, func(name string, _ *fakeFile) bool { return strings.HasPrefix(name, "segments-") })
+	}
 	m.start(t)
 }
 
@@ -144,7 +148,10 @@ func (m *saverModel) fail(t *rapid.T) {
 func (m *saverModel) check(t *rapid.T) {
 	after := &fakeDisk{files: maps.Clone(m.disk.files)}
 	var size int64
-	for _, name := range m.disk.names() {
+	for i, name := range m.disk.names() {
+		if i > 0 && name[:8] == m.disk.names()[i-1][:8] {
+			t.Fatalf("two of %v have one number", m.disk.names())
+		}
 		size += int64(len(m.disk.files[name].data))
 		after.files[name] = new(*m.disk.files[name])
 	}
@@ -257,4 +264,113 @@ func TestAMarkerComesBackFromItsNameAndTheLaterOfTwoCounts(t *testing.T) {
 			t.Fatalf("%+v and %+v are %+v", a, b, a.merge(b))
 		}
 	})
+}
+
+func TestAMarkerThatCannotBeChangedOrSyncedIsCountedAndClaimsNothing(t *testing.T) {
+	for _, fault := range []string{"sync", "remove"} {
+		disk := newFakeDisk()
+		startSaver(t, disk, savedDay).commit(1, 1)
+		disk.files[marker{oldest: 1}.name()] = new(fakeFile) // of an earlier copy
+		r := startSaver(t, disk, savedDay)
+		*map[string]*error{"sync": &disk.failSync, "remove": &disk.failRemove}[fault] = errDisk
+		r.wait(savedWeek + time.Second)
+		if s := r.Status(); s.MarkErr != errDisk || s.Errors == 0 || s.Errors > 9 || (len(disk.files) == 0) != (fault == "sync") {
+			t.Errorf("%s: %d files are left, and the status is %+v", fault, len(disk.files), s)
+		}
+		wantNoDamage(t, disk)
+		before := len(disk.files)
+		if r.Stop(); len(disk.files) != before {
+			t.Errorf("%s: a run that has synced nothing leaves a marker", fault)
+		}
+	}
+}
+
+func TestRecordsMayBeEncodedSideBySideWithAnyOrigins(t *testing.T) {
+	disk := newFakeDisk()
+	r := startSaver(t, disk, savedDay)
+	var encoder Encoder
+	var records []byte
+	var want []string
+	for seq, origin := range []int{0, 0, 1, 0} {
+		record := savedMessage(uint64(seq+1), savedDay)
+		record.Origin = smallOrigin(origin)
+		records = encoder.Append(records, record)
+		want = append(want, fmt.Sprint(record.Origin, record.Seq, record.Body))
+	}
+	r.Add(records)
+	r.commit(1, 0)
+	var got []string
+	for _, record := range startSaver(t, disk, savedDay).restored {
+		got = append(got, fmt.Sprint(record.Origin, record.Seq, record.Body))
+	}
+	if !slices.Equal(got, want) || r.Added() != 4 || CatalogOf(r.Saver) != nil {
+		t.Errorf("it restores %v, want %v", got, want)
+	}
+	RestoreValues(r.Saver, nil) // without a catalog the start has read all
+}
+
+func TestANoteAndACorrectionOfTheClockAreNotPutOff(t *testing.T) {
+	disk := newFakeDisk()
+	r := startSaver(t, disk, savedDay)
+	SyncEvery(r.Saver, time.Hour)
+	r.FollowClock(r.now, r.now.Add(time.Hour))
+	if r.wait(time.Second); len(disk.files) > 0 {
+		t.Error("a correction of nothing makes a segment")
+	}
+	r.commit(1, 1)
+	r.Add(AppendRecord(nil, &Record{Note: true, Published: r.now}))
+	if r.wait(syncInterval); r.Saved() != 2 {
+		t.Error("a note waits")
+	}
+	r.add(2, 2)
+	if r.wait(time.Minute); r.Saved() != 2 {
+		t.Error("a message after a note does not wait")
+	}
+
+	r = startSaver(t, newFakeDisk(), savedDay)
+	r.commit(1, 1)
+	r.add(2, 2)
+	_ = r.Step(r.now, false) // it writes, and does not sync
+	r.FollowClock(r.now, r.now.Add(time.Hour))
+	if r.wait(2 * syncInterval); r.Status().Segments != 2 || r.last().header.step != time.Hour {
+		t.Errorf("a correction during a write leaves %+v", r.Status())
+	}
+}
+
+func TestWhatAWrongClockHasDatedAheadEndsWhenTheNextSegmentBegan(t *testing.T) {
+	for _, behind := range []time.Duration{0, 3 * time.Hour} {
+		disk := newFakeDisk()
+		startSaver(t, disk, savedDay).commit(1, 1)
+		startSaver(t, disk, savedDay.AddDate(10, 0, 0)).commit(2, 2)
+		r := startSaver(t, disk, savedDay.Add(time.Hour))
+		r.commit(3, 3)
+		r.wait(time.Hour)
+		r.commit(4, 4)
+		r = startSaver(t, disk, r.now.Add(-behind))
+		var ages []time.Duration
+		for _, record := range r.restored {
+			ages = append(ages, r.now.Sub(record.Published))
+		}
+		if want := []time.Duration{2 * time.Hour, time.Hour, time.Hour, 0}; !slices.Equal(ages, want) {
+			t.Errorf("%v behind, the messages have the ages %v, want %v", behind, ages, want)
+		}
+	}
+}
+
+// unlistedDisk cannot list its files.
+type unlistedDisk struct{ Disk }
+
+func (unlistedDisk) List() ([]File, error) { return nil, errDisk }
+
+func TestAFolderThatCannotBeListedIsRefusedAndIsNotLost(t *testing.T) {
+	disk := unlistedDisk{newFakeDisk()}
+	_, seriesErr := OpenSeries(disk, savedDay, nil, nil)
+	_, surveyErr := OpenSurvey(disk, nil)
+	_, readErr := ReadFolder(disk, nil)
+	r := startSaver(t, newFakeDisk(), savedDay)
+	r.commit(1, 1)
+	r.disk = disk
+	if seriesErr != errDisk || surveyErr != errDisk || readErr != errDisk || Lost(r.Saver, 0) {
+		t.Errorf("they say %v, %v and %v", seriesErr, surveyErr, readErr)
+	}
 }

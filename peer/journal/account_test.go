@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"hearsay/internal/lack"
+	"hearsay/internal/segment"
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/wire"
 )
@@ -47,7 +48,7 @@ func (m *holeModel) receive(t *rapid.T) {
 			m.givenUp[seq] = true
 		}
 	}
-	if (m.o.Changes != changes) != (msg.Seq > low+1) {
+	if (m.o.Changes > changes) != (msg.Seq > low+1) {
 		t.Fatalf("message %d after %d changes the holes: %t", msg.Seq, low, m.o.Changes != changes)
 	}
 }
@@ -56,7 +57,7 @@ func (m *holeModel) backfill(t *rapid.T) {
 	changes := m.o.Changes
 	if seq := m.Wants(&m.o, rapid.Uint64Range(0, m.o.Upto).Draw(t, "up to")); seq > 0 {
 		e, msg := m.entry(seq)
-		if m.Prepend(&m.o, e, msg, 0); m.o.Changes == changes {
+		if m.Prepend(&m.o, e, msg, 0); m.o.Changes <= changes {
 			t.Fatal("history changes no hole")
 		}
 	}
@@ -65,7 +66,7 @@ func (m *holeModel) backfill(t *rapid.T) {
 func (m *holeModel) giveUp(t *rapid.T) {
 	for h := range m.o.Awaited {
 		owed, changes := m.o.Owed(), m.o.Changes
-		if lost := m.o.GiveUp(h); lost != owed-m.o.Owed() || h.Awaited || m.o.Changes == changes {
+		if lost := m.o.GiveUp(h); lost != owed-m.o.Owed() || h.Awaited || m.o.Changes <= changes {
 			t.Fatalf("%d of %d are lost with %+v", lost, owed, h)
 		}
 		for seq := h.Low + 1; seq <= h.High; seq++ {
@@ -98,6 +99,11 @@ func (m *holeModel) check(t *rapid.T) {
 		}
 		if missing && !m.givenUp[seq] && h.High > m.early && seq > o.Early {
 			mayBeOwed++
+		}
+	}
+	for _, e := range m.Back(o) {
+		if e.Before != e.Published-1 {
+			t.Fatalf("message %d of %v follows one of %v", e.Seq, e.Published, e.Before)
 		}
 	}
 	if o.Top().High != top || o.Owed() != mayBeOwed || o.Owed() < owed || o.Early > m.early || m.has[m.early+1] && o.Early != m.early {
@@ -479,5 +485,56 @@ func TestAPeekAndAComparisonOfPositionsGoByTheirMarks(t *testing.T) {
 	(&cursor{at: p, reader: p.Peek(&c.position)}).want("next, own")
 	if !SamePlace(first, later) || first == later || SamePlace(first, c.save()) || SamePlace(first, "damaged") {
 		t.Error("positions are compared by more or less than their marks")
+	}
+}
+
+// Messages leave memory unsaved in any order, and then the files turn out to have some of them.
+func TestHolesOfUnsavedMessagesAreAsFewAsPossibleAndShrinkToWhatTheFilesLack(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		g := New(time.Time{}, 1<<20, time.Hour)
+		g.stored = &stored{catalog: &segment.Catalog{Horizon: 2}}
+		o := &Origin{ID: anna}
+		missing := map[uint64]bool{}
+		check := func(changes int, changed bool) {
+			for seq := uint64(1); seq <= 13; seq++ {
+				h := o.Hole(seq)
+				if (h.High > 0) != missing[seq] || missing[seq] && (missing[h.Low] || missing[h.High+1] || !h.awaitsDamage() || h.At < time.Duration(h.High)) {
+					t.Fatalf("the holes are %+v, want %v", o.holes, missing)
+				}
+			}
+			if (o.Changes > changes) != changed || o.Owed() > 0 {
+				t.Fatalf("the holes have changed: %t, and %d are owed", !changed, o.Owed())
+			}
+		}
+		for _, seq := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 12), 1, 12, rapid.ID).Draw(t, "unsaved") {
+			changes := o.Changes
+			g.leaveUnsaved(o, &Entry{Seq: seq, Published: time.Duration(seq)})
+			missing[seq] = seq >= 2 // the files have no room for older ones
+			check(changes, missing[seq])
+		}
+		if holed := g.Holed(); len(holed) != min(len(o.holes), 1) || g.Holed() != nil {
+			t.Fatalf("%d origins have new holes", len(holed))
+		}
+		changed := false
+		var parts []*segment.Part
+		for _, seq := range rapid.SliceOfN(rapid.Uint64Range(1, 12), 0, 4).Draw(t, "saved") {
+			parts = append(parts, &segment.Part{Runs: []segment.Run{{First: seq, Last: seq}}})
+			changed = changed || missing[seq]
+			missing[seq] = false
+		}
+		changes := o.Changes
+		o.stock = o.stock.Update(parts, nil, 0)
+		o.closeHoles()
+		check(changes, changed)
+	})
+}
+
+func TestAHeadThatCannotBeReadIsPartOfAPlainText(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	body := bytes.Replace(sealed(anna, 1, wire.Head{Topic: "door", Version: 1}, "open"), []byte("$keep=1"), []byte("$keep=x"), 1)
+	p.send(anna, wire.Head{}, string(body))
+	if c.want(string(body)); p.Values(nil) != nil || p.Traffic() != uint64(len(body)+EntryBytes) {
+		t.Errorf("it sets %v, and counts %d bytes", p.Values(nil), p.Traffic())
 	}
 }

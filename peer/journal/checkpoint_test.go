@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/internal/loss"
 	"hearsay/peer/internal/position"
 	"hearsay/peer/wire"
 )
@@ -169,6 +170,76 @@ func TestAFullPositionDropsTheQuietestPublisherAndSaysSo(t *testing.T) {
 	for _, c := range []*cursor{c, late} {
 		if got := &c.position; !got.crowded || got.Has(ben) || !got.Has(anna) || !got.Has(self) || p.wall().Sub(got.since) != 18*time.Second {
 			t.Errorf("the position has %s", c.times())
+		}
+	}
+}
+
+func TestAPositionForgetsNoPublisherByAgeOnceAFolderMayOutlastItsPeer(t *testing.T) {
+	for _, learned := range []string{"never", "before", "later"} {
+		p := firstPeer(t)
+		p.ShrinkLimits(8)
+		learn := func(when string) {
+			if learned == when {
+				p.Learn(wire.Note{Kind: wire.NoteDisk}, p.wall())
+			}
+		}
+		learn("before")
+		c := p.tail()
+		if c.position.outlasted != (learned == "before") {
+			t.Errorf("%s: a new position is outlasted: %t", learned, c.position.outlasted)
+		}
+		p.send(anna, wire.Head{}, "old")
+		c.want("old")
+		p.wait(2*testRetain + 1)
+		learn("later")
+		p.send(ben, wire.Head{}, "new")
+		c.want("new")
+		if _ = c.position.String(); c.position.Has(anna) == (learned == "never") || !c.position.Has(ben) || c.position.crowded {
+			t.Errorf("%s: the position has %s", learned, c.times())
+		}
+	}
+}
+
+func TestEachMessageTakesWhatItShowsOffThePositionAndAValueOfTheTableMovesNoMark(t *testing.T) {
+	p := firstPeer(t)
+	p.set(ben, "door", 1, "open")
+	p.send(anna, wire.Head{}, "before")
+	r := p.Tail(true)
+	r.FlagGap()
+	p.loseOne(nil)
+	list := p.Read(&r, nil, math.MaxInt)
+	position := p.Position(&r, list...)
+	if position.gaps != 1 || position.missed != 1 {
+		t.Errorf("before the message it has %d gaps, and %d missed", position.gaps, position.missed)
+	}
+	for range 2 {
+		if position.Advance(&list[0]); position.gaps != 0 || position.missed != 0 {
+			t.Errorf("behind the message it has %d gaps, and %d missed", position.gaps, position.missed)
+		}
+	}
+	empty := NewPosition(p.wall(), testRetain)
+	if empty.Advance(&p.Values(nil)[0]); !empty.IsNew() {
+		t.Errorf("a value of the table leaves the marks %v", empty.marks)
+	}
+}
+
+func TestMarksMoveWithTheirClockOrCountAsNewIfThatIsInDoubt(t *testing.T) {
+	for fresh, age := range map[bool]time.Duration{false: time.Minute, true: 0} {
+		p := firstPeer(t)
+		position := NewPosition(p.wall(), testRetain)
+		position.Read(anna, 1, p.wall().Add(-time.Hour-time.Minute))
+		position.Pass(self)
+		position.Stamp(p.wall().Add(-time.Hour))
+		position.jumped = time.Second // of an earlier reader
+		p.Resume(p.wall(), &position, true)
+		position.Pass(ben)
+		position.Apply(&Checkpoint{readerState: readerState{move: loss.Move{Shift: time.Hour, Fresh: fresh}}})
+		var ages []time.Duration
+		for _, m := range position.marks {
+			ages = append(ages, max(p.wall().Sub(m.Published), -1))
+		}
+		if !slices.Equal(ages, []time.Duration{age, 0, -1}) || !position.since.Equal(p.wall().Add(time.Hour)) {
+			t.Errorf("fresh: %t, and the marks have the ages %v; it reads since %v", fresh, ages, position.since)
 		}
 	}
 }

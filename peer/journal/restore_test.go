@@ -98,6 +98,7 @@ func TestARestoreKeepsWhatHasNeitherExpiredNorLostItsRoomAndEveryValue(t *testin
 			t.Fatalf("the values are %v, want %v", values, m.values)
 		}
 		m.checkOrigins(t, peer, since, kept)
+		checkRestoredOrder(t, peer)
 
 		peer.Settle()
 		away.resume(t)
@@ -121,7 +122,7 @@ func (m *folderModel) checkOrigins(t *rapid.T, peer *journaltest.Peer, since tim
 		if p.Message(last).Published.Before(since) { // this peer's clock may be ahead, and neighbors still have them
 			last = 0
 		}
-		if o.Upto != last || last > 0 && o.Published != peer.Instant(p.Message(last).Published) || o.Owed() > 0 {
+		if o.Name != p.Name || o.Changes > 0 && len(kept[i]) == int(last) || o.Upto != last || last > 0 && o.Published != peer.Instant(p.Message(last).Published) || o.Owed() > 0 {
 			t.Fatalf("%s goes on behind %d of %v, want %d; %d are owed", p.Name, o.Upto, o.Published, last, o.Owed())
 		}
 		for _, seq := range kept[i] {
@@ -318,5 +319,116 @@ func TestAFullFolderTakesOldHistoryOnlyForAReaderThatWaits(t *testing.T) {
 			t.Errorf("%d rounds after a reader has waited, it wants %d", settled, got)
 		}
 		peer.Settle()
+	}
+}
+
+// checkRestoredOrder demands that memory has the oldest message first, so that chunks expire as they would have.
+func checkRestoredOrder(t *rapid.T, peer *journaltest.Peer) {
+	var times []time.Duration
+	for at := (journal.Place{}); ; at.Index++ {
+		_, e := peer.Next(&at)
+		if e == nil {
+			break
+		}
+		times = append(times, e.Published)
+	}
+	if !slices.IsSorted(times) {
+		t.Fatalf("the messages lie in the order %v", times)
+	}
+}
+
+func TestAPositionOutlivesAStopIfTheNewestMessageHasNotExpired(t *testing.T) {
+	for _, block := range []int{0, 16} {
+		peer, p := journaltest.Start(journaltest.Config{Block: block, Tail: 256}, firstStart), journaltest.NewPublisher(0)
+		s := subscribe(peer, query{Start: "tail"})
+		peer.Save() // the last record of notes
+		peer.Wait(20 * time.Hour)
+		peer.Receive(p, p.Publish(journaltest.Message{Published: peer.Now()}))
+		peer.Save()
+		peer.Restart(peer.Now().Add(20 * time.Hour))
+		s.reader = peer.Resume(peer.Now(), &s.position, true)
+		s.readAll()
+		gone := slices.ContainsFunc(peer.AllNotes(), func(n wire.Note) bool { return n.Kind == wire.NoteGone })
+		if len(s.got) != 1 || s.reader.Gaps > 0 || gone {
+			t.Errorf("blocks of %d: it gets %d messages at once, and %d gaps; one is gone: %t", block, len(s.got), s.reader.Gaps, gone)
+		}
+	}
+}
+
+func TestMemoryKeepsItsTailAndAReaderFetchesOnlyWhatIsBeforeThat(t *testing.T) {
+	const tail = 8 << 10
+	peer, p := journaltest.Start(journaltest.Config{Block: 1024, Tail: tail}, firstStart), journaltest.NewPublisher(0)
+	live, slow := subscribe(peer, query{Start: "tail"}), subscribe(peer, query{Start: "tail"})
+	var pages journal.Pages
+	for range 500 {
+		peer.Receive(p, p.Publish(journaltest.Message{Published: peer.Now()}))
+		live.read(9)
+		evicted := peer.Evicted()
+		peer.Save()
+		if moved := pages.Moved(peer.Log); peer.Evicted() > evicted && !moved || pages.Moved(peer.Log) || peer.Fetch() {
+			t.Fatal("a move to the files is not told once, or a reader that keeps up fetches a page")
+		}
+	}
+	if peer.Bytes > tail || peer.Bytes < tail/4 || len(live.got) != 500 {
+		t.Errorf("memory has %d bytes, and a reader %d messages", peer.Bytes, len(live.got))
+	}
+	slow.read(999)
+	due := peer.Fetches()
+	if len(due) != 1 || due[0].Idle() || len(slow.got) > 0 {
+		t.Fatalf("a slow reader asks for %d pages, after %d messages", len(due), len(slow.got))
+	}
+	peer.Run(due[0])
+	if slow.read(999); len(slow.got) != 500 || peer.Fetch() {
+		t.Errorf("one page and memory give it %d messages", len(slow.got))
+	}
+}
+
+func TestTheFilesAreCheckedEachDayWhileNothingWaitsForThat(t *testing.T) {
+	peer, _ := longLog(journaltest.Config{}, 30)
+	for day := range 2 {
+		peer.Wait(24 * time.Hour)
+		peer.Expire(-time.Hour)
+		checked := 0
+		for due := peer.Fetches(); len(due) == 1 && due[0].Idle(); due = peer.Fetches() {
+			peer.Expire(-time.Hour)
+			peer.Run(due[0])
+			checked++
+		}
+		if checked != len(peer.Catalog().Extents) {
+			t.Errorf("on day %d it checks %d of %d segments", day, checked, len(peer.Catalog().Extents))
+		}
+	}
+}
+
+func TestALateMessageIsCountedAsMissedWhereverItLies(t *testing.T) {
+	for _, block := range []int{0, 16} {
+		peer, p := journaltest.Start(journaltest.Config{Block: block, Tail: 256}, firstStart), journaltest.NewPublisher(0)
+		s := subscribe(peer, query{Start: "tail"})
+		for i := range 20 {
+			peer.Receive(p, p.Publish(journaltest.Message{Published: peer.Now(), Late: i < 3}))
+			peer.Save()
+		}
+		if s.readAll(); len(s.got) != 17 || s.got[0].Missed != 3 || !slices.Equal(peer.Runs(peer.Origin(p)), [][2]uint64{{4, 20}}) {
+			t.Errorf("blocks of %d: it gets %d messages, and keeps %v", block, len(s.got), peer.Runs(peer.Origin(p)))
+		}
+	}
+}
+
+func TestAValueInTheFilesIsDueForACopyWhenTheyHaveTakenSoManyBytes(t *testing.T) {
+	peer, p := journaltest.Start(journaltest.Config{Block: 16, Tail: 256}, firstStart), journaltest.NewPublisher(0)
+	for i := range 100 {
+		peer.Wait(time.Minute)
+		next := journaltest.Message{Published: peer.Now()}
+		if i == 30 {
+			next.Head = wire.Head{Topic: "door", Version: 1}
+		}
+		peer.Receive(p, p.Publish(next))
+		peer.Save()
+	}
+	bytes, _ := peer.Size()
+	for share, want := range map[int64]int{90: 0, 40: 1} {
+		if due := peer.DueValues(journal.Horizon{Age: journaltest.Retain, Bytes: int(bytes * share / 100)}); due.Len() != want {
+			t.Errorf("with %d %% of the log, %d values are due", share, due.Len())
+		}
 	}
 }

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"testing"
 	"time"
@@ -81,5 +82,40 @@ func TestAFolderThatIsLargerThanTheLogIsRestoredInTheMemoryOfTheLog(t *testing.T
 	sure := len(wantTexts) * (chunkShare - 2) / chunkShare // chunks are evicted whole, and begin elsewhere
 	if len(texts) < sure || !reflect.DeepEqual(texts[:sure], wantTexts[:sure]) {
 		t.Errorf("the log has %d messages, which are not the newest %d", len(texts), len(wantTexts))
+	}
+}
+
+func TestSheddingChangesNothingInWhateverOrderRecordsCome(t *testing.T) {
+	const limit, count = 32 << 10, 600
+	origins := []wire.Origin{anna, ben, self, flash}
+	restore := func(saved *Saved, seed uint64) (kept []string) {
+		for _, i := range rand.New(rand.NewPCG(seed, 0)).Perm(count + 50) {
+			i %= count // some come twice
+			r := savedMessage(uint64(i/len(origins)+1), savedDay.Add(time.Duration(i)*time.Second))
+			r.Origin = origins[i%len(origins)]
+			saved.Add(r)
+		}
+		g := New(savedDay.Add(time.Hour), limit, savedWeek)
+		meet := func(id wire.Origin, name string) *Origin {
+			o := &Origin{ID: id, Name: name}
+			g.Meet(o)
+			return o
+		}
+		g.Restore(saved, Table{Room: len(origins), Meet: meet, Clock: func(at time.Duration) time.Duration { return at + savedWeek }})
+		for at, i := g.End(), count-1; len(kept) < 120; i-- {
+			c, e := g.Previous(&at)
+			if e == nil || g.Of(e).ID != origins[i%len(origins)] || e.Seq != uint64(i/len(origins)+1) || !g.Of(e).roomy {
+				t.Fatalf("seed %d: in the place of message %d is %+v", seed, i, e)
+			}
+			kept = append(kept, string(c.Text(e)))
+		}
+		return kept
+	}
+	for seed := range uint64(3) {
+		var fitted Saved
+		fitted.Fit(limit)
+		if got, want := restore(&fitted, seed), restore(new(Saved), seed); !reflect.DeepEqual(got, want) {
+			t.Errorf("seed %d: it keeps %v, want %v", seed, got, want)
+		}
 	}
 }

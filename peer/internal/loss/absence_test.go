@@ -308,3 +308,50 @@ func TestAMessageIsLateUnlessItsPeerIsCatchingUp(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullTableOfGoneMessagesPassesOnOnlyWhatChangesIt(t *testing.T) {
+	p := smallPeer(1)
+	p.idle(time.Hour)
+	for i, step := range []struct {
+		age  time.Duration
+		told bool
+	}{{0, true}, {0, true}, {0, true}, {0, true}, {time.Minute, true}, {time.Minute - timeError, false}, {time.Second, true}, {0, true}} {
+		p.hear(gone(uint64(10+i), 1, step.age))
+		if news := ofKind(wire.NoteGone, p.newsAtOnce()); (len(news) == 1) != step.told {
+			t.Errorf("step %d tells %v", i, news)
+		}
+	}
+	mark := p.watermark.at
+	p.idle(surpriseFor + 1)
+	for by, want := range []time.Duration{mark, mark + timeError + 1} {
+		p.hear(wire.Note{Kind: wire.NoteDropped, Age: p.now - mark - timeError - time.Duration(by)})
+		if p.watermark.at != want || len(p.news) > 0 {
+			t.Errorf("a neighbor's watermark moves it from %v to %v, and is passed on: %t", mark, p.watermark.at, len(p.news) > 0)
+		}
+	}
+}
+
+// newsAtOnce takes the news without waiting for their time.
+func (p *peer) newsAtOnce() []wire.Note {
+	p.reviewIn(0)
+	return p.News(p)
+}
+
+func TestAnAwaitedMessageWithoutRoomIsNoGapWhileItsClaimRemembersIt(t *testing.T) {
+	p := smallPeer(1)
+	r := p.tail()
+	p.idle(time.Minute)
+	p.receive(7, 1).Announce(3, 0)
+	for id := range uint64(4) {
+		p.hear(lacks(100+id, 1, 0))
+	}
+	p.newsAtOnce()
+	p.hear(lacks(7, 3, time.Second))
+	if r.want(t, 0, 0); len(p.news) > 0 || p.Overflows()[limitAbsences] > 0 {
+		t.Errorf("it tells %v, and counts %v", p.news, p.Overflows())
+	}
+	p.hear(lacks(7, 4, time.Second))
+	if r.want(t, 0, 1); p.watermark.at != p.now-time.Second || p.Overflows()[limitAbsences] != 1 {
+		t.Errorf("the watermark is at %v, and it counts %v", p.watermark.at, p.Overflows())
+	}
+}

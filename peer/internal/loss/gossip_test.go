@@ -301,3 +301,23 @@ func TestANeighborIsMissedFromItsCutUntilItReturnsSaysGoodbyeOrIsGivenUp(t *test
 	c.Present([]uint64{2}, false)
 	want("one is cut off again", -unnoticedFor)
 }
+
+func TestANeighborWithoutNotesVouchesForItsUptimeUpToTheRetention(t *testing.T) {
+	for uptime, covers := range map[time.Duration]time.Duration{time.Minute: time.Minute, time.Hour: testRetain} {
+		p := newPeer(1)
+		p.LearnUptime(testStart.Add(-uptime))
+		if got := ofKind(wire.NoteCovers, p.Notes(p)); got[0].Age != covers || got[0].Count != 1 {
+			t.Errorf("after %v it tells %v", uptime, got)
+		}
+	}
+}
+
+func TestAClaimIsSharedAfterASecondAlsoAtAQuietPeer(t *testing.T) {
+	p := newPeer(1)
+	p.receive(7, 1).Announce(3, 0)
+	p.receive(8, 1)
+	p.Review()
+	if early, due := p.idle(newsDelay+shareAfter-1), p.idle(1); len(early) > 0 || len(due) != 1 {
+		t.Errorf("it tells %v, and then %v", early, due)
+	}
+}

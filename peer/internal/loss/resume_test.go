@@ -368,3 +368,51 @@ func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 		p.resume(from).want(t, 0, 0)
 	}
 }
+
+func TestAPositionOfAnEarlierReleaseIsNotToldOfWhatHadExpiredWhenItWasMade(t *testing.T) {
+	for clock, gaps := range map[uint64]uint64{0: 0, 1: 1} {
+		p := newPeer(1)
+		p.idle(time.Hour)
+		p.hear(gone(7, 1, testRetain+time.Minute))
+		from := positionAt(0, clock)
+		from.Made = p.wall()
+		from.Since = from.Made.Add(-2 * testRetain)
+		p.resume(from).want(t, 0, gaps)
+	}
+}
+
+func TestAPositionThatHasDroppedMarksIsToldOfAGoneMessageOnlyIfItCameLate(t *testing.T) {
+	for _, c := range []struct {
+		published, learned time.Duration
+		gaps               uint64
+	}{{2 * time.Minute, 2 * time.Minute, 0}, {2 * time.Minute, 5 * time.Minute, 1}, {time.Minute - 1, 5 * time.Minute, 0}} {
+		p := newPeer(1)
+		p.idle(c.learned)
+		from := positionAt(time.Minute, 1)
+		from.Since = testStart.Add(3 * time.Minute)
+		r := p.resume(from)
+		r.unmarkedFrom = 3 * time.Minute
+		p.hear(gone(7, 1, c.learned-c.published))
+		if r.want(t, 0, c.gaps); !r.Predates(time.Minute-Slack-1) || r.Predates(time.Minute-Slack) || p.tail().Move() != (Move{}) {
+			t.Errorf("%+v: it has the window %+v", c, r.Window)
+		}
+	}
+}
+
+func TestAPeerKnowsWhetherAFolderKeepsMoreThanItDoes(t *testing.T) {
+	for _, c := range []struct {
+		saves     bool
+		theirs    time.Duration
+		outlasted bool
+	}{{false, 0, true}, {true, testRetain, false}, {true, testRetain + time.Millisecond, true}} {
+		p := newPeer(1)
+		if c.saves {
+			p = p.restart(false)
+		}
+		p.hear(wire.Note{Kind: wire.NoteDisk, Count: uint64(c.theirs.Milliseconds())})
+		told := ofKind(wire.NoteDisk, p.Notes(p))
+		if p.Outlasted() != c.outlasted || len(told) != 1 || (told[0].Count == uint64(testRetain.Milliseconds())) != c.saves {
+			t.Errorf("%+v: it is outlasted: %t, and tells %v", c, p.Outlasted(), told)
+		}
+	}
+}
