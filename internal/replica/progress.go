@@ -50,6 +50,13 @@ func (s *State) ReportProgress(now time.Time, log *journal.Log) {
 	}
 }
 
+// Draining says that bytes have come on a link with a backlog. That is progress too, since the answer waits in the same queue.
+func (s *State) Draining(now time.Time, conn wire.Conn) {
+	if l := s.link(conn); l != nil {
+		l.progressAt = now
+	}
+}
+
 // Coming is how many neighbors do not hold the range of a poll yet, and have reported progress since a time.
 func (s *State) Coming(p *Poll, since time.Time, onlyDisks bool) (count int) {
 	for _, l := range s.links {

@@ -35,7 +35,7 @@ type link struct {
 	quick   bool        // its answer has been needed since all were last asked
 	notes   []wire.Note // to be sent
 
-	progressAt time.Time // when it last said that it is working off a backlog
+	progressAt time.Time // when it last showed that it is working off a backlog
 
 	wants    []want
 	lookups  uint64    // messages that its wants have cost

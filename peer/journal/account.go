@@ -16,6 +16,9 @@ func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.judge = judge }
 // Expected yields the last messages of publishers that are known to exist, and may still come.
 func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.view()) }
 
+// IsGone reports whether readers have been told that the messages of o up to seq do not come.
+func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
+
 // Company is the neighbors that the peer remembers.
 func (g *Log) Company() *loss.Company { return (*loss.Company)(&g.evidence) }
 

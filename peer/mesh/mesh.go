@@ -194,7 +194,9 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 		linked = m.overlay.Alive(now, conn)
 		lane = m.lane.link(conn)
 	}
-	m.overlay.Took(conn, used)
+	if m.overlay.Took(conn, used) {
+		m.replicas.Draining(now, conn)
+	}
 	m.tree.Partial(now, conn, used < len(b))
 	if m.lane.tree != nil {
 		m.lane.tree.Partial(now, conn, used < len(b))

@@ -28,11 +28,14 @@ type backlog struct {
 	leastRTT   time.Duration
 }
 
-// Took says how many bytes of frames have come on a connection.
-func (o *Overlay) Took(id wire.Conn, bytes int) {
-	if c := o.conn(id); c != nil {
-		c.backlog.inflow += bytes
+// Took says how many bytes of frames have come on a connection. It reports whether that had a backlog when the last ping left.
+func (o *Overlay) Took(id wire.Conn, bytes int) (backlog bool) {
+	c := o.conn(id)
+	if c == nil {
+		return false
 	}
+	c.backlog.inflow += bytes
+	return c.backlog.found
 }
 
 func (b *backlog) onPingSent(nonce uint64) {

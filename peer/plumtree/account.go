@@ -73,7 +73,8 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	case !t.hasNeighbor():
 		return t.judgeAlone(q)
 	}
-	offered := func(o *origin) bool { return o.Published <= q.Until && t.repair.offered(o) } // what follows a message is no older
+	// What follows a message is no older. But each hop makes that message seem younger by its latency.
+	offered := func(o *origin) bool { return o.Published-clockError <= q.Until && t.repair.offered(o) }
 	switch lacksHistory := t.lacksHistory(q); {
 	case heard.Wait, planted.On(planted.AwaitForEver), slices.ContainsFunc(t.repair.behind, offered):
 		return wait

@@ -110,7 +110,7 @@ func TestAVerdictDoesNotWaitForMessagesAfterItsTime(t *testing.T) {
 	c := newTalk(t, 1)
 	c.msg(1, 'a', 1, 0)
 	first := c.tree.now
-	c.wait(time.Second)
+	c.wait(2 * clockError)
 	c.msg(1, 'a', 2, 0)
 	c.say(1, "IHAVE a.9")
 	c.tree.Partial(c.now, 1, false)

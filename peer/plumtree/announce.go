@@ -13,6 +13,7 @@ import (
 //   - A new link is told all our marks, and then an empty IHAVE. Before a FOLLOW or a GRAFT, and in answer to a FOLLOW, it is
 //     told all that it does not know yet. Otherwise the far side would push what we have got from others.
 //   - Otherwise a link is told only the marks of what its far side lacks and will not be pushed. So these go to lazy links.
+//     An eager link is also told what it has announced and we got elsewhere, since it may withhold later messages until then.
 //   - That happens 2 to 3 ms after a lone message came, and later where the processors are busy.
 //   - Messages of one origin that come within 50 ms of each other are a stream. Its marks are told only every 100 ms, since an
 //     IHAVE costs as much as a message. Instead the peer that misses a message speaks up: when the next one is late by half
@@ -183,7 +184,7 @@ func (a *announcer) tell(l *link, all bool) {
 // prepareMark reports whether the far side is to be told our mark of o. It sends the SKIP before it, or the GAP instead of it.
 func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	v := l.view(o)
-	if v.told >= o.Upto || !all && v.sent >= o.Upto {
+	if v.told >= o.Upto || !all && v.sent >= o.Upto && !a.mayWithhold(l) {
 		return false
 	}
 	_, last := a.log.At(o.Last)
@@ -201,6 +202,9 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	}
 	return all || !a.push.brings(l, o)
 }
+
+// mayWithhold reports whether the far side of l may hold later messages back until it knows that we have the earlier ones.
+func (a *announcer) mayWithhold(l *link) bool { return l.far.Answers && a.push.eager(l) }
 
 func (a *announcer) tellRumor(l *link, o *origin) {
 	v := l.view(o)

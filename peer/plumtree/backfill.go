@@ -220,6 +220,10 @@ func (b *backfill) advance() {
 	if b.now < b.due {
 		return
 	}
+	if b.isAnswering() {
+		b.due = b.now + holeCheckEvery
+		return
+	}
 	if b.from != nil {
 		b.endTurn()
 	}
@@ -365,7 +369,8 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	} else {
 		b.stats.Limits["history"]++
 	}
-	if v := &l.view(o).backfill; b.policy().holesMayFill && b.expired(a.published) { // it keeps more, and would send this again and again
+	if v := &l.view(o).backfill; b.expired(a.published) { // it keeps more, and would send this again and again
+		o.dateHole(a.Seq, a.published)
 		v.lack.upto = max(v.lack.upto, a.Seq)
 		v.below = 0
 		v.asked = 0

@@ -12,6 +12,16 @@ import (
 // again would give up none.
 func (o *origin) waitsSince(h *journal.Hole) instant { return max(h.Opened, o.backfill.progressAt) }
 
+// dateHole notes when a message was published that we did not take. If it is the last of a hole, readers need not wait for that until
+// the later messages expire too.
+func (o *origin) dateHole(seq uint64, published instant) {
+	for h := range o.Awaited {
+		if h.High == seq {
+			h.At = min(h.At, published)
+		}
+	}
+}
+
 // followDisk pauses backfill while the disk is behind. The time of a pause does not count against a hole.
 func (b *backfill) followDisk() {
 	wasPaused := b.pausedAt != never

@@ -8,8 +8,8 @@ import (
 // These rules are for a peer whose own line is full, as the overlay finds. All its links share that line, so a second copy of a
 // message only takes the place of others.
 //
-//   - We graft at most once a minute, unless we have dropped a message, which no queue will bring again.
-//   - A lazy link that grafts us gets one slice in that time. The tree brings its far side the same.
+//   - We graft at most once a minute, unless no queue will bring the message: we have dropped it, or its link has paused.
+//   - A lazy link that grafts us gets one window of each origin in that time (doubt.go). The tree brings its far side the same.
 //   - We take the messages after a GAP or FLOOR at once. The missing ones become a hole, so backfill asks for those alone. Where
 //     the origin has no room for a hole, we believe a GAP.
 //   - For that a second neighbor must have announced the message, if we have one. So a forged message cannot move a mark
@@ -33,18 +33,18 @@ func (t *Tree) Congested(now time.Time) (duplicates bool) {
 	return t.repair.duplicateAt > lately || slices.ContainsFunc(t.links, graftsUs)
 }
 
-// sliceAt is the earliest time for the next slice on l.
-func (p *push) sliceAt(l *link) instant {
-	at := l.push.pushAt
-	if p.now >= p.congestedUntil || p.eager(l) || p.toAll {
-		return at
+// mayOpenWindow reports whether a GRAFT on l opens the window of a view anew.
+func (p *push) mayOpenWindow(l *link, v *view) bool {
+	if p.now >= p.congestedUntil || p.eager(l) || v.push.doublings == 0 {
+		return true
 	}
-	return max(at, min(p.congestedUntil, at+congestedGraftEvery))
+	sameGraft := l.push.openedAt == p.now
+	return sameGraft || p.now-l.push.openedAt >= congestedGraftEvery
 }
 
 // heldUntil is until when our full line puts a graft for o off.
 func (r *repair) heldUntil(o *origin) instant {
-	if o.repair.dropped {
+	if o.repair.dropped || o.repair.paused {
 		return unknown
 	}
 	return min(r.push.congestedUntil, max(o.repair.since, r.graftedAt)+congestedGraftEvery)

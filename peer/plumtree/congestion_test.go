@@ -90,7 +90,7 @@ func TestOnAFullLineMessagesAfterAGapAreTakenIfTheyAreKnownToExist(t *testing.T)
 	}
 }
 
-func TestAFullLineServesALazyLinkOneSliceAMinute(t *testing.T) {
+func TestAFullLineServesALazyLinkOneWindowAMinute(t *testing.T) {
 	c := newSlowLeaf(t)
 	for range 2 {
 		if err := c.tree.Publish(c.now, make([]byte, sliceBytes), wire.Context{}); err != nil {
@@ -114,8 +114,10 @@ func TestAFullLineServesALazyLinkOneSliceAMinute(t *testing.T) {
 		t.Error("a graft does not count as duplicates")
 	}
 	c.congested(congestedGraftEvery / 2)
+	c.say(2, "GRAFT s.1")
 	wantRelayed("the tree brings it the same", 1)
 	c.wait(congestedFor)
+	c.say(2, "GRAFT s.1")
 	wantRelayed("the line is free", 2)
 }
 

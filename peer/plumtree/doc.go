@@ -37,7 +37,7 @@
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
 // publish.go), and gives each a turn in Effects. A peer that only publishes runs a part of this (sender.go).
 // One with a disk begins with what it has saved, and waits for holes by other rules (restore.go, policy.go).
-// One whose own line is full avoids second copies (congestion.go).
+// Messages that a neighbor may be getting twice have a window (doubt.go), and a peer whose own line is full avoids them (congestion.go).
 //
 // # The life of a message
 //
@@ -54,7 +54,7 @@
 //	CLOCK TIME what my clock shows now. It comes before a frame with a TIME, at most every 100 ms
 //	MSG        a message, and the TIME at which it was published
 //	IHAVE      I have these messages; a mark never goes down. Without any, on a new link: those were all my marks
-//	GRAFT      push what I lack, once. Take these marks as mine, even if you have sent me more
+//	GRAFT      push what I lack, once, or a window of it. Take these marks as mine, even if you have sent me more
 //	FOLLOW     you are my parent: push what I lack from now on, and I do the same
 //	PRUNE      this ends my FOLLOW and my GRAFT: send only marks, unless you follow me
 //	SKIP       I have, or have heard of, messages up to this mark, and do not push them. The last was published at TIME
@@ -72,7 +72,7 @@
 //   - A reader gets each message once, and those of an origin in order. A link is pushed them in order, too.
 //   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long as a
 //     neighbor keeps the true ones. If a forged message comes first, the true one is a duplicate. SECURITY.md has the rest.
-//   - Every message that an eager link has yet to push is at its cursor or after it, or the cursor is about to move back.
+//   - Every message that an eager link has yet to push is at its cursor or after it, or the cursor is about to move back, or it was announced instead.
 //   - While a neighbor has what we lack, a time is set for the next graft, or the next request for history.
 //   - Everything that grows has a limit. Stats.Limits counts how often one was reached, under the name that its comment quotes.
 package plumtree

@@ -12,6 +12,25 @@ import (
 // retention is how long the far side keeps messages, and whether it has told that: its clock began so long before it did.
 func (l *link) retention() (time.Duration, bool) { return l.started - l.in.offset, l.in.clocked }
 
+// expireRumor counts the messages of a rumor as lost when they can no longer come, and returns when to look again. If they are gone
+// at a neighbor, by its limits, no later message need show that. So the wait for another neighbor is as long as that for a hole.
+func (r *repair) expireRumor(o *origin) (again instant) {
+	lacks := o.Lacks(o.Rumor, o.RumorAt)
+	news := max(o.repair.rumorSince, o.movedAt)
+	goneThere := func(v *view) bool { return v.repair.lack.limited && v.repair.lack.upto >= o.Rumor }
+	switch {
+	case lacks == 0:
+		return never
+	case r.expired(o.RumorAt), r.outwaited(news):
+	case r.now-news < unclaimedPatience:
+		return news + unclaimedPatience
+	case r.offered(o) || !r.anyView(o, goneThere) && !r.log.IsGone(&o.Origin, o.Rumor):
+		return r.now + briefPatience
+	}
+	r.lose(o, lacks, o.Rumor)
+	return never
+}
+
 // goneOnlyAt reports whether we would keep a message of o that the limits of the far side of l may have cost it. Where o has no
 // room for another hole, we take the neighbor's word.
 func (s *shared) goneOnlyAt(l *link, o *origin, published instant) bool {

@@ -50,6 +50,7 @@ type view struct {
 	toldHoles int    // origin.Changes when it was last told what we lack; 0 if it was not
 	named     bool   // it knows our number for the origin
 
+	push     pushView
 	repair   repairView
 	backfill backfillView
 }

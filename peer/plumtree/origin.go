@@ -141,13 +141,16 @@ func (t *Tree) sweep() {
 	if !planted.On(planted.KeepTooLong) {
 		t.log.Expire(t.now - t.cfg.Retain)
 	}
+	t.sweepAt = t.now + max(min(t.cfg.Retain, maxWait)/8, sweepEvery)
 	for i := len(t.origins) - 1; i >= 0; i-- {
 		o := t.origins[i]
-		t.repair.expireRumor(o)
+		t.sweepBy(t.repair.expireRumor(o))
 		silentFor := t.now - max(o.movedAt, o.RumorAt)
 		if o != t.self && !t.repair.waitsFor(o) && silentFor > 3*t.cfg.Retain {
 			t.forget(o)
 		}
 	}
-	t.sweepAt = t.now + max(min(t.cfg.Retain, maxWait)/8, sweepEvery)
 }
+
+// sweepBy has the next sweep take place at a time, if that is sooner.
+func (t *Tree) sweepBy(at instant) { t.sweepAt = min(t.sweepAt, max(at, t.now+sweepEvery)) }

@@ -17,13 +17,13 @@ import (
 //   - Of an origin that the far side does not know, it gets only what was published since it started, and nothing that we got
 //     as history. SKIP comes before the first such message, unless that is number 1.
 //   - If we lack the next message that the far side needs, it gets FLOOR or GAP, and then the later ones.
-//   - A GRAFT has a lazy link pushed all that its far side lacks, of every origin, to the end of the log. A second GRAFT within half a second
+//   - A GRAFT has a lazy link pushed what its far side lacks, of every origin, to the end of the log. A second GRAFT within half a second
 //     means that the tree is broken, so the link also gets new messages for one second. PRUNE ends both, and a FOLLOW.
 //   - The first GRAFT on a new parent link, before its FOLLOW, does not have messages sent again. They are on their way.
 //   - A message is a detour if it came announced or on a lazy link, and is less than 500 ms old. We announce it before we push it.
 //     Otherwise the far side would think that the tree works.
-//   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits. So does that of a lazy link while
-//     our own line is full (congestion.go).
+//   - Messages that the far side may be getting on another link have a window. Beyond it they are only announced (doubt.go).
+//   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits.
 //   - When we are about to stop, every link is pushed everything.
 type push struct {
 	*shared
@@ -47,6 +47,9 @@ type pushLink struct {
 	rewindAt instant // the earliest time for that
 	passed   bool    // at has passed a message whose turn had not come, and is set anew when it reaches the end of the log
 	pushAt   instant // the earliest time for the next slice
+
+	withholds bool    // at may have passed messages that the far side lacks (doubt.go)
+	openedAt  instant // when a GRAFT last opened a window
 
 	pages journal.Pages // while rewind is set
 }
@@ -102,7 +105,7 @@ func (p *push) relays(o *origin, seq uint64) (n int) {
 
 // reached is the place before which the far side of l was sent all that it lacked. It is zero if that is not known.
 func (p *push) reached(l *link) journal.Place {
-	if l.push.rewind || l.push.passed {
+	if l.push.rewind || l.push.passed || l.push.withholds {
 		return journal.Place{}
 	}
 	return l.push.at
@@ -135,6 +138,9 @@ func (p *push) linkDown(l *link) {
 // setParent makes l the parent link, which may be nil, and returns the former one.
 func (p *push) setParent(l *link) (former *link) {
 	former = p.parent
+	if l != nil {
+		p.doubtBacklog(l)
+	}
 	p.parent = l
 	for _, l := range p.links {
 		c := &l.push
@@ -160,10 +166,12 @@ func (p *push) drain() {
 	for _, l := range p.links {
 		l.push.rewind = true
 		l.push.rewindAt = p.now
+		p.release(l)
 	}
 }
 
 func (p *push) onFollow(l *link) {
+	p.doubtBacklog(l)
 	l.push.child = true
 	l.push.rewind = true
 }
@@ -171,11 +179,15 @@ func (p *push) onFollow(l *link) {
 func (p *push) onPrune(l *link) {
 	l.push.child = false
 	l.push.grafted = false
+	p.shrinkWindows(l)
 }
 
 // onGraftMark takes one mark of a GRAFT. It says what the far side has, where we may have that wrong.
 func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
 	v := l.view(o)
+	if p.mayOpenWindow(l, v) {
+		p.openWindow(l, o, seq)
+	}
 	opening := l.push.graftedAt == unknown && p.now-l.transit.linkedAt < crossingFor
 	if opening && l == p.parent && !l.push.child {
 		v.sent = max(v.sent, seq)
@@ -211,7 +223,7 @@ func (p *push) deadline(l *link) instant {
 	if next == nil {
 		return never
 	}
-	return max(p.now, p.sliceAt(l))
+	return max(p.now, c.pushAt)
 }
 
 // advance gives l its turn.
@@ -226,7 +238,7 @@ func (p *push) advance(l *link) {
 	if c.rewind && p.now >= c.rewindAt && !p.sendPage(l) {
 		p.rewind(l)
 	}
-	if !c.rewind && p.now >= p.sliceAt(l) {
+	if !c.rewind && p.now >= c.pushAt {
 		p.sendSlice(l)
 		p.flush(l)
 	}
@@ -269,6 +281,10 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	if o == nil || e.Seq <= v.sent || l.skips(e) {
 		return skipCost
 	}
+	if !p.admit(l, chunk, e) {
+		p.withhold(l, o, e.Seq)
+		return skipCost
+	}
 	if v.fresh() && e.Seq > 1 {
 		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
 	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
@@ -296,7 +312,7 @@ func (p *push) rewind(l *link) {
 	steps := 0
 	for _, o := range p.origins {
 		for place, e := range p.log.Back(&o.Origin) {
-			if e.Seq <= l.view(o).sent || steps == rewindSteps || l.skips(e) {
+			if e.Seq <= l.view(o).passed() || steps == rewindSteps || l.skips(e) {
 				break
 			}
 			steps++

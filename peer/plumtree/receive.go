@@ -143,6 +143,9 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 		return
 	}
 	t.repair.onRumor(l, o, m.Seq, published, verb != wire.VerbSkip)
+	if m.Seq > o.Upto {
+		t.sweepBy(t.now + unclaimedPatience)
+	}
 	if verb == wire.VerbSkip {
 		v := l.view(o)
 		v.skip = m.Seq
@@ -201,6 +204,9 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	}
 	v := l.view(o)
 	a.unannounced = m.Seq > v.has && !a.old
+	if !a.old {
+		v.push.onPushed()
+	}
 	t.repair.onMessage(o, &a)
 	v.learn(m.Seq)
 	switch {

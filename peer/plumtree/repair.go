@@ -20,7 +20,8 @@ import (
 //     by a millisecond for each 64 bytes, and while an eager or the grafted link is in the middle of a frame. It is put off by
 //     250 ms at most, plus four times as long as we have been behind, and never by more than 2.5 s. A peer whose own line is full waits
 //     longer, and has its own rule to go on (congestion.go).
-//   - A new parent link is grafted at once, before the FOLLOW, if it has what we lack.
+//   - A link that was bringing an origin, and announces more of it, has used up its window (doubt.go). We graft after the graft delay.
+//   - A new parent link is grafted at once, before the FOLLOW, if it has what we lack and no slow link is bringing that.
 //
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
 // we prune the former one and all that we grafted.
@@ -66,6 +67,8 @@ type repairView struct {
 // repairOrigin is what repair knows of one origin.
 type repairOrigin struct {
 	by         wire.Conn // the link that brought the last message
+	mayPause   bool      // we have not grafted since. Otherwise its IHAVEs may have crossed the GRAFT
+	paused     bool      // it has announced more meanwhile, so its window may be used up
 	asked      uint64    // the first message that the last graft was for
 	rumorSince instant   // when the rumor last grew
 	stream     stream
@@ -141,7 +144,7 @@ func (r *repair) linkDown(l *link) {
 // follow tells the far side of the parent link that it is our parent, and asks it for what we lack.
 func (r *repair) follow(parent *link) {
 	r.announce.tellAll(parent)
-	i := slices.IndexFunc(r.behind, func(o *origin) bool { return r.offers(parent, o) })
+	i := slices.IndexFunc(r.behind, func(o *origin) bool { return r.offers(parent, o) && !r.flows(o) })
 	if i >= 0 {
 		r.graft(parent, r.behind[i])
 	}
@@ -165,6 +168,9 @@ func (r *repair) onNewParent(parent, former *link) {
 // onIHave takes one mark of an IHAVE.
 func (r *repair) onIHave(l *link, o *origin, seq uint64) {
 	m := &o.repair
+	if seq > o.Upto && l.conn == m.by && m.mayPause && l.far.Answers {
+		r.onPause(o)
+	}
 	if seq > o.Upto && m.from != nil && !r.offers(l, o) {
 		// News does not wait long for a link that brings nothing.
 		m.patience = min(m.patience, graftPatience)
@@ -193,13 +199,6 @@ func (r *repair) onRumor(l *link, o *origin, seq uint64, published instant, exac
 	r.announce.soon()
 }
 
-// expireRumor counts the messages of a rumor as lost when they can no longer come.
-func (r *repair) expireRumor(o *origin) {
-	if r.expired(o.RumorAt) || r.outwaited(max(o.repair.rumorSince, o.movedAt)) {
-		r.lose(o, o.Lacks(o.Rumor, o.RumorAt), o.Rumor)
-	}
-}
-
 // onLack takes a GAP or FLOOR.
 func (r *repair) onLack(l *link, o *origin, said shortfall) {
 	v := l.view(o)
@@ -225,13 +224,13 @@ func (r *repair) onLack(l *link, o *origin, said shortfall) {
 
 // onMessage looks at any message that comes.
 func (r *repair) onMessage(o *origin, a *arrival) {
-	if !r.push.eager(a.link) {
+	if !r.isUnasked(a.link) {
 		return
 	}
 	if o.repair.waiting { // one that is on time shows no backlog, and says nothing about other origins
 		r.creditTree(a)
 	}
-	if a.unannounced && a.Seq <= o.repair.asked {
+	if a.unannounced && a.Seq <= o.repair.asked && r.push.eager(a.link) {
 		r.delay.raise(0, r.now) // the tree works, so we grafted too soon
 	}
 }
@@ -249,6 +248,8 @@ func (r *repair) onMarkMoved(o *origin, a *arrival) {
 		o.repair.from = nil // the tree works again
 	}
 	o.repair.by = a.link.conn
+	o.repair.mayPause = true
+	o.repair.paused = false
 	o.repair.dropped = false
 	o.repair.since = r.now
 	a.link.repair.progressAt = r.now
@@ -345,7 +346,11 @@ func (r *repair) graftAt(o *origin) instant {
 		return max(m.since, late, busy) + r.delay.at(r.now)
 	}
 	progress := max(m.since, m.from.repair.progressAt, m.from.repair.partialUntil)
-	return min(progress, m.since+graftPatienceMax) + m.patience
+	patience := m.patience
+	if m.graftPaused() {
+		patience = min(patience, r.delay.at(r.now))
+	}
+	return min(progress, m.since+graftPatienceMax) + patience
 }
 
 // onDue grafts a link for o, unless what is missing has begun to come.
@@ -357,7 +362,7 @@ func (r *repair) onDue(o *origin) {
 		m.due = at
 		return
 	}
-	l := r.nextLink(m.from, func(l *link) bool { return r.offers(l, o) && r.believes(l, o) })
+	l := r.nextToGraft(o)
 	switch {
 	case !r.offered(o):
 		r.settle(o)
@@ -371,7 +376,22 @@ func (r *repair) onDue(o *origin) {
 	}
 }
 
-// graft has l push all that we lack and it has. That is for o, and for each origin that no other link was grafted for.
+// nextToGraft returns the link to graft for o, or nil. An eager link that offers it is tried first, since it withholds messages until then.
+func (r *repair) nextToGraft(o *origin) *link {
+	serves := func(l *link) bool { return r.offers(l, o) && r.believes(l, o) }
+	if o.repair.graftPaused() && serves(o.repair.from) {
+		return o.repair.from
+	}
+	if o.repair.from == nil {
+		withholds := func(l *link) bool { return r.announce.mayWithhold(l) && serves(l) }
+		if l := r.nextLink(r.link(o.repair.by), withholds); l != nil {
+			return l
+		}
+	}
+	return r.nextLink(o.repair.from, serves)
+}
+
+// graft has l push all that we lack and it has. That is for o, and for each origin that no other link was grafted for, or is bringing.
 func (r *repair) graft(l *link, o *origin) {
 	if o.repair.from == nil { // later grafts say nothing about the tree
 		r.delay.onGraft(r.now)
@@ -382,11 +402,13 @@ func (r *repair) graft(l *link, o *origin) {
 	for _, x := range r.behind {
 		m := &x.repair
 		graftedElsewhere := m.from != nil && m.from != l
-		if x != o && (graftedElsewhere || !r.offers(l, x)) {
+		if x != o && (graftedElsewhere || !r.offers(l, x) || r.flows(x)) {
 			continue
 		}
 		m.from = l
 		m.dropped = false
+		m.paused = false
+		m.mayPause = false
 		m.asked = l.after(x) + 1
 		m.patience = min(max(graftPatience, 2*r.delay.at(r.now), 2*m.patience), graftPatienceMax)
 		m.due = r.now + m.patience

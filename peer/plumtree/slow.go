@@ -40,11 +40,41 @@ func (r *repair) stallAllowance() instant {
 	return min(busyMin+4*(r.now-r.behindSince), busyMax)
 }
 
+// isUnasked reports whether l brings messages by itself. A former parent does, until its queue is empty.
+func (r *repair) isUnasked(l *link) bool { return r.push.eager(l) || !l.repair.grafted }
+
+// flows reports whether a slow link is bringing o, so that the rest is probably in its queue.
+func (r *repair) flows(o *origin) bool {
+	l := r.link(o.repair.by)
+	if l == nil || o.repair.paused || r.now-o.movedAt >= r.stallAllowance() {
+		return false
+	}
+	return r.now < max(r.busyUntil, l.repair.partialUntil)
+}
+
+// onPause is called when the link that was bringing o announces more of it. Unless those messages follow at once, it withholds them.
+func (r *repair) onPause(o *origin) {
+	o.repair.paused = true
+	r.busyUntil = 0
+	if o.repair.waiting {
+		r.arm(o, r.delay.at(r.now))
+	}
+}
+
+// graftPaused reports whether the grafted link has brought a window, and waits for the next GRAFT.
+func (m *repairOrigin) graftPaused() bool { return m.paused && m.from != nil && m.from.conn == m.by }
+
+// isAnswering reports whether the link that backfill asks is in the middle of a frame. On a narrow line that takes long, and the
+// next link would send the same slice. A second turn is the limit.
+func (b *backfill) isAnswering() bool {
+	return b.from != nil && b.from.repair.partialUntil != 0 && b.now < b.turnEnds+historyTurn
+}
+
 // treeBusyUntil is until when what the tree brings puts a graft off.
 func (r *repair) treeBusyUntil() instant {
 	until := r.busyUntil
 	for _, l := range r.links {
-		if r.push.eager(l) {
+		if r.isUnasked(l) {
 			until = max(until, l.repair.partialUntil)
 		}
 	}

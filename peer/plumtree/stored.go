@@ -39,7 +39,7 @@ func (t *Tree) mend(origins []*journal.Origin) {
 func (l *link) need(o *journal.Origin) (after uint64, since instant) {
 	v := &l.views[o.Slot]
 	if !v.fresh() {
-		return v.sent, unknown
+		return v.passed(), unknown
 	}
 	return v.early, l.since()
 }

@@ -34,3 +34,6 @@ func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 		}
 	}
 }
+
+// IsGone reports whether a message that was never here, or a later one of its publisher, is known to be gone.
+func (e *Evidence) IsGone(publisher, seq uint64) bool { return e.absences.gone.seq(publisher) >= seq }
