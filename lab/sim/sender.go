@@ -27,8 +27,6 @@ type sending struct {
 }
 
 const (
-	// defaultLinks is package node's. A peer serves twice as many.
-	defaultLinks = 3
 	// longRunning is package plumtree's: after so long an ordinary node counts as a peer that stays.
 	longRunning = time.Second
 	// lanLatency is the longest latency at which a sender must get through in the two seconds that closing takes.
@@ -127,10 +125,6 @@ func (w *World) inReach(x *Host) bool {
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
 		return false
 	}
-	fewSlots := w.cfg.Links < defaultLinks || w.cfg.Serve < 2*defaultLinks
-	if fewSlots && !x.sendOnly() {
-		return false // ordinary senders may spend them all on each other, and then get an error
-	}
 	found := false
 	for _, h := range w.hosts {
 		if !h.longRunning() {
@@ -184,8 +178,10 @@ func (w *World) judgeCustody(h *Host) {
 		switch {
 		case s.Life != life && !holds(h):
 			return false
-		case h.sender == nil || h.sender.stayed || !life.closedWell:
-			return true // it counts as long-running, was killed, or its program knows
+		case h.sender == nil || !life.closedWell:
+			return true // it is long-running, was killed, or its program knows
+		case h.sender.stayed && !w.inReach(h):
+			return true // it counts as long-running, and is the last peer to stop
 		case slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.sendOnly() && holds(x) }):
 			return false
 		case s.End < 0:

@@ -40,7 +40,7 @@ type receivedNote struct {
 
 // notesUp begins the exchange on a new link. Its frames must go out before those of the broadcast: see wire.Note.
 func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
-	if m.cfg.SendOnly {
+	if e.Link.AsSender {
 		m.sendCan(e.Conn)
 		return
 	}

@@ -62,6 +62,13 @@ func (c *crowd) credit(now time.Time, from netip.AddrPort) {
 	c.next = time.Time{}
 }
 
+// credit notes that a peer has dialled us. Our answer has reached it, so the next program at that address is answered at once.
+// Otherwise that one would seek for a second, and its announcements would use up the share of all others.
+func (o *Overlay) credit(from netip.AddrPort) {
+	o.crowd.credit(o.now, from)
+	o.answered = slices.DeleteFunc(o.answered, func(last answered) bool { return last.from.Addr() == from.Addr() })
+}
+
 // place deals an address to one of n places.
 func place(a netip.AddrPort, n uint32) uint32 {
 	h := uint32(a.Port())

@@ -57,6 +57,7 @@ type conn struct {
 	priority bool      // another link was given up for it
 	checks   wire.Conn // a dial-back: the connection whose sender it checks
 	swap     bool      // when it comes up and no slot is free, we give up another link for it
+	asSender bool      // we dialled it without slots, so the far side serves it beside its links (sender.go)
 
 	link
 }

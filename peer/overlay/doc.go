@@ -36,7 +36,8 @@
 //
 //	link     an ordinary link
 //	urgent   the dialler has at most one link, and can serve one more. A full peer closes another link to make room, and
-//	         names the dialler to the neighbor that it dropped, which dials that first
+//	         names the dialler to the neighbor that it dropped, which dials that first. If that link led to the root, and
+//	         the next beacon is late, a bridge takes its place (room.go)
 //	bridge   a link to another part of the mesh: both sides give up another link if they are full
 //	probe    compare roots, then hang up with the reason "probed"
 //	verify   a dial-back: can this peer be dialled? It ends like a probe
@@ -52,7 +53,7 @@
 // that serves (guest.go).
 //
 // Senders. A peer that only publishes has no slots at all. It dials one peer, which serves up to 64 of them beside its
-// links. A sender is no neighbor and no candidate (sender.go).
+// links. A sender is no neighbor and no candidate. A peer that stops in its first second dials full peers as a sender (sender.go).
 //
 // Liveness. Each link is pinged every second, and ends after three seconds of silence. Any bytes are a sign of life. A
 // peer that was paused or busy does not count that time as its neighbors' silence (liveness.go).

@@ -67,6 +67,8 @@ type Link struct {
 	Since   time.Time
 	RTT     time.Duration // smoothed; zero until measured
 	Context wire.Context  // of our dial or accept span
+
+	AsSender bool // the neighbor serves us as a peer that only publishes
 }
 
 // EventKind names what an Event tells.

@@ -65,7 +65,7 @@ func (o *Overlay) receive(c *conn, f *wire.Frame) bool {
 
 // greet says HELLO on a dial that has connected.
 func (o *Overlay) greet(c *conn) {
-	if filling(c) {
+	if filling(c) && !c.asSender {
 		c.purpose = o.urgency()
 	}
 	c.state, c.since, c.deadline = greeting, o.now, o.now.Add(handshakeFor)
@@ -94,8 +94,12 @@ func (o *Overlay) urgency() wire.Purpose {
 func (o *Overlay) sayHello(c *conn) { o.sayHelloFor(c, c.purpose) }
 
 func (o *Overlay) sayHelloFor(c *conn, purpose wire.Purpose) {
+	slots := o.Slots()
+	if c.asSender {
+		slots = wire.Slots{}
+	}
 	o.send(c, wire.AppendHello(nil, wire.Hello{
-		Version: wire.Version, ID: o.cfg.ID, Name: o.cfg.Name, Port: o.helloPort(), Slots: o.Slots(),
+		Version: wire.Version, ID: o.cfg.ID, Name: o.cfg.Name, Port: o.helloPort(), Slots: slots,
 		Root: o.root.id, RootSeq: o.root.seq, Uptime: o.now.Sub(o.cfg.Started),
 		Purpose: purpose, Context: c.context,
 	}))
@@ -120,7 +124,7 @@ func (o *Overlay) onHello(c *conn, h *wire.Hello) {
 		o.close(c, wire.ReasonSelf)
 	default:
 		if isLink(c.purpose) {
-			o.crowd.credit(o.now, c.remote)
+			o.credit(c.remote)
 		}
 		o.judge(c)
 	}

@@ -16,7 +16,7 @@ const wordsPerSecond = 16
 // describe returns what others may know of a link.
 func (o *Overlay) describe(c *conn) *Link {
 	return &Link{
-		Conn: c.id, ID: c.peer, Name: c.name, Addr: c.addr, Out: c.out,
+		Conn: c.id, ID: c.peer, Name: c.name, Addr: c.addr, Out: c.out, AsSender: o.cfg.SendOnly || c.asSender,
 		Uptime: c.hello.Uptime, Since: c.since, RTT: c.rtt, Context: shown(c.context),
 	}
 }
@@ -79,7 +79,7 @@ func (o *Overlay) up(c *conn) {
 	o.befriend(c)
 	o.told(c, "linked", "")
 	o.effect(Effect{Action: Up, Conn: c.id, Link: o.describe(c)})
-	if o.cfg.SendOnly {
+	if o.cfg.SendOnly || c.asSender {
 		return
 	}
 	o.advertise(c)

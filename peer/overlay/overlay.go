@@ -41,6 +41,7 @@ type Overlay struct {
 	present  moment     // the same
 	started  time.Time  // what moments count from
 	stopping bool       // Leave comes soon
+	fleeting bool       // and this ordinary peer has run for less than fleetingFor
 	leaving  bool
 
 	conns    []*conn   // oldest first; see forget
@@ -170,7 +171,11 @@ func (o *Overlay) Receive(now time.Time, id wire.Conn, f *wire.Frame) (ok bool) 
 }
 
 // Leaving says that Leave comes soon. Neighbors learn it from our pings.
-func (o *Overlay) Leaving() { o.stopping = true }
+func (o *Overlay) Leaving() {
+	o.stopping = true
+	o.fleeting = o.now.Sub(o.started) < fleetingFor && !o.cfg.SendOnly
+	o.changed = true
+}
 
 // Ask pings a neighbor now.
 func (o *Overlay) Ask(now time.Time, id wire.Conn) {

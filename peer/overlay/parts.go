@@ -82,7 +82,14 @@ func (o *Overlay) bridge() {
 			}
 		}
 	}
-	if to == nil || o.out == o.cfg.Links && o.spare(true, wire.PurposeBridge) == nil {
+	if to != nil {
+		o.dialBridge(to)
+	}
+}
+
+// dialBridge dials a bridge, if there is a slot for it or a link to spare.
+func (o *Overlay) dialBridge(to *peer) {
+	if o.out == o.cfg.Links && o.spare(true, wire.PurposeBridge) == nil {
 		return
 	}
 	o.bridgeAfter = o.now.Add(bridgeEvery)

@@ -53,6 +53,7 @@ type peer struct {
 	foreign  bool  // another peer answered than we expected, which may belong to another mesh
 	vacant   bool  // its host answered our last dial, and no other peer of this mesh did
 	dead     bool  // the last dial did not even connect, or the link broke
+	visited  bool  // we have dialled it as a sender
 	tries    uint8 // dials in a row that did not become a link, up to maxTries
 
 	id   wire.ID // empty for an address of the join list that has not answered yet

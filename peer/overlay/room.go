@@ -12,6 +12,9 @@ import (
 // others may depend on it.
 const bridgeFor = time.Minute
 
+// beaconSlack is how late a beacon may be by another path, before we think that there is none. It outlasts a retransmission.
+const beaconSlack = 500 * time.Millisecond
+
 // roomFor reports whether there is an incoming slot for c, and gives up another link for it if c needs one more.
 func (o *Overlay) roomFor(c, old *conn) bool {
 	if o.taken(old) < o.cfg.Serve || planted.On(planted.IgnoreCapacity) {
@@ -58,8 +61,26 @@ func (o *Overlay) moveTo(p *peer) {
 	}
 }
 
-// spare picks the link in one direction that can be given up for another: the one whose far end has most links. New bridges
-// are kept, unless they hold so many slots already that whoever invents roots could get them all.
+// awaitBeacon is called when our parent link has made room for another. The move may fail, since others compete for the same slots.
+// So we give the root up as soon as its next beacon is late.
+func (r *root) awaitBeacon(o *Overlay, parent wire.ID) {
+	if r.id == "" || o.IsRoot() {
+		return
+	}
+	r.former = parent
+	o.hasten(rootTimer, max(beaconEvery-o.now.Sub(r.heard), 0)+beaconSlack)
+}
+
+// rejoin dials a bridge to our former parent, whose link was our only path to the root.
+func (o *Overlay) rejoin(former wire.ID) {
+	i := slices.IndexFunc(o.peers, func(p *peer) bool { return p.id == former && o.possible(p) })
+	if former != "" && i >= 0 && o.root.id == "" && !o.dialed(o.peers[i], wire.PurposeBridge) {
+		o.dialBridge(o.peers[i])
+	}
+}
+
+// spare picks the link in one direction that can be given up for another: one outside the tree, or else the one whose far end has
+// most links. New bridges are kept, unless they hold so many slots already that whoever invents roots could get them all.
 func (o *Overlay) spare(out bool, purpose wire.Purpose) *conn {
 	most := max(1, o.cfg.Serve/2)
 	if out {
@@ -74,7 +95,7 @@ func (o *Overlay) spare(out bool, purpose wire.Purpose) *conn {
 			if bridges++; oldest == nil && o.now.Sub(l.since) >= bridgeRest {
 				oldest = l
 			}
-		case best == nil || l.slots.Degree() > best.slots.Degree():
+		case best == nil || o.isSparer(l, best):
 			best = l
 		}
 	}
@@ -82,6 +103,14 @@ func (o *Overlay) spare(out bool, purpose wire.Purpose) *conn {
 		return oldest
 	}
 	return best
+}
+
+// isSparer reports whether the mesh can do without a link more surely than without another.
+func (o *Overlay) isSparer(l, other *conn) bool {
+	if outside := o.root.bypasses(l); outside != o.root.bypasses(other) {
+		return outside
+	}
+	return l.slots.Degree() > other.slots.Degree()
 }
 
 func (c *conn) isNewBridge(now time.Time) bool { return c.bridge && now.Sub(c.since) < bridgeFor }

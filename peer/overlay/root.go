@@ -49,6 +49,8 @@ type root struct {
 	seen  []sighting
 	hops  int       // links between it and us
 	way   wire.Conn // the link that leads to it, or to all others if we are the root; zero if there is no link
+	// former is our last parent, if that link has made room for another and no beacon has come since.
+	former wire.ID
 }
 
 // sighting is the newest beacon of one root, and the link that first brought it.
@@ -70,7 +72,9 @@ func (r *root) ring(o *Overlay) {
 		r.become(o)
 	default:
 		r.expire(o)
+		o.rejoin(r.former)
 	}
+	r.former = ""
 }
 
 // expire stops following a root that we no longer hear. If we have just seen another one, which we did not follow since
@@ -134,7 +138,7 @@ func (r *root) flood(o *Overlay, b wire.Root, but *conn) {
 	frame := wire.AppendRoot(nil, b)
 	for _, c := range o.conns {
 		switch {
-		case c.state != up || c == but:
+		case c.state != up || c == but || c.asSender:
 		case o.isLeaf():
 			o.send(c, wire.AppendRoot(nil, r.toldTo(o, c, b)))
 		default:
@@ -158,6 +162,9 @@ func (r *root) linked(o *Overlay, c *conn) {
 func (r *root) lost(o *Overlay, c *conn, reason wire.Reason) {
 	if c.id == r.way {
 		r.head(o)
+		if reason == wire.ReasonRoom {
+			r.awaitBeacon(o, c.peer)
+		}
 	}
 	if !loud(reason) && reason != wire.ReasonGoodbye && reason != wire.ReasonTimeout {
 		return
@@ -223,6 +230,7 @@ func (r *root) see(o *Overlay, id wire.ID, seq uint64, by wire.Conn) {
 func (r *root) follow(o *Overlay, id wire.ID, seq uint64) {
 	changed := r.id != id
 	r.id, r.seq, r.heard = id, seq, o.now
+	r.former = ""
 	o.set(rootTimer, rootFor+o.between(0, rootJitter))
 	if changed {
 		r.changed(o)
@@ -271,6 +279,12 @@ func (o *Overlay) onRoot(c *conn, f *wire.Root) {
 		}
 		r.flood(o, wire.Root{ID: f.ID, Seq: f.Seq, Hops: hops}, but)
 	}
+}
+
+// bypasses reports whether both ends of a link reach the root without it. Such a link lies on a cycle, so its end splits nothing.
+func (r *root) bypasses(c *conn) bool {
+	fresh := c.beacon.ID == r.id && c.beacon.Seq+staleBeacons >= r.seq
+	return fresh && c.id != r.way && c.beacon.Hops <= r.hops && r.hops < wire.MaxHops
 }
 
 // head chooses the link that leads to the root: to the neighbor that has the fewest links between the root and itself. As

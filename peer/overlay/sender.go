@@ -11,6 +11,8 @@ import (
 //
 // The peer that it dials serves it beside the links. A sender takes no slot there, is no neighbor, and never becomes a
 // candidate. So any number of senders leave the mesh as it is.
+//
+// An ordinary peer that stops in its first second is a program that has only published, too. It dials as a sender where it would get no slot.
 
 const (
 	// maxSenders is how many senders a peer serves at one time: "senders". One more is referred to other peers, or takes the
@@ -18,6 +20,8 @@ const (
 	maxSenders = 64
 	// senderTurn is long enough to publish and leave, many times over.
 	senderTurn = time.Second
+	// fleetingFor is how long a peer must have run before it entrusts its messages to any neighbor, as in package plumtree.
+	fleetingFor = time.Second
 )
 
 // onlySends reports whether these are the slots of a sender.
@@ -102,6 +106,11 @@ func (o *Overlay) seekOneThatStays() {
 	if p != nil && o.dialing.take(o.now) {
 		o.dialPeer(p, wire.PurposeLink).swap = true
 	}
+}
+
+// mayVisit reports whether we dial a candidate as a sender: we stop in our first second, and it is full or has turned us away.
+func (o *Overlay) mayVisit(p *peer) bool {
+	return o.fleeting && !p.dead && (p.free == 0 || p.resume > o.present)
 }
 
 // senderDown is the end of a sender's connection.

@@ -34,7 +34,7 @@ func (o *Overlay) shuffle() {
 	var to *conn
 	n := 0
 	for _, c := range o.conns {
-		if c.state == up {
+		if c.state == up && !c.asSender {
 			if n++; o.rng.IntN(n) == 0 {
 				to = c
 			}

@@ -8,7 +8,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0xb2020e4d51357422, 2: 0xb5a401cfd6ae139d, 3: 0x5cb4b6e7de70850a}
+var digests = map[uint64]uint64{1: 0xd4d0f3b301171cf4, 2: 0x5ecc3828998aacb2, 3: 0xecd6f246538904da}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

@@ -136,9 +136,6 @@ func (p *play) kept() bool {
 // heard demands that what was said since everything was healed is everywhere soon.
 func (p *play) heard() bool {
 	most := hearWithin + p.ring() + p.lossy()
-	if links, serve := p.s.Config.Slots(); serve == links { // making room for a newcomer may have split the mesh
-		most += wholeWithin
-	}
 	if p.w.Overflown() {
 		most += goneWithin
 	}
