@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/lack"
+	files "hearsay/internal/segment"
 	"hearsay/lab/quantity"
-	"hearsay/peer/journal"
 )
 
 // The judges of the two waits: until a peer has caught up, and until a neighbor has taken over all that it has.
@@ -111,13 +111,27 @@ func (h *Host) compare(has holdings, l linked, asOf time.Duration, claim string)
 	}
 }
 
-// unchecked reports whether the peer takes a message for kept that damage has hit. It checks its files in the background.
+// unchecked reports whether the peer takes a message for kept that damage has hit: in this run, or in a segment of which the
+// start has read only the index. It checks its files in the background.
 func (h *Host) unchecked(x sentMessage) bool {
-	if h.disk == nil || !h.disk.damaged {
+	if h.disk == nil || !h.disk.damaged || h.onDisk()[x] {
 		return false
 	}
-	o := h.mesh.Log().OriginOf(journal.Publisher(h.w.Ledger.Speakers[x.speaker].Origin))
-	return o != nil && inRuns(h.mesh.Log().Runs(o), x.seq) && !h.onDisk()[x]
+	return h.unnoticed(x.speaker, x.seq) || h.onlyIndexed(x)
+}
+
+// onlyIndexed reports whether a segment that the start has not read is said to have a message.
+func (h *Host) onlyIndexed(x sentMessage) bool {
+	origin := h.w.Ledger.Speakers[x.speaker].Origin
+	covers := func(r files.Run) bool { return r.First <= x.seq && x.seq <= r.Last }
+	for _, extent := range files.CatalogOf(h.saving.saver).Extents {
+		for _, part := range extent.Parts {
+			if extent.Unread && part.Origin == origin && slices.ContainsFunc(part.Runs, covers) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // secured lists what the peer keeps. If it has a disk, only what would survive a power cut counts.

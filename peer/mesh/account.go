@@ -58,8 +58,11 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 		c.hasAsOf = c.savedAsOf
 		return false, log.DiskBehind()
 	}
-	repaired := c.backfilled != log.Backfilled() // what has come as history since then must be saved too
-	if c.savedAsOf < asOf && (c.hasAsOf == c.savedAsOf || repaired) {
+	if c.backfilled != log.Backfilled() { // what has come as history since then must be saved too, as after damage
+		c.savedAsOf = loss.LongAgo
+		c.hasAsOf = loss.LongAgo
+	}
+	if c.savedAsOf < asOf && c.hasAsOf == c.savedAsOf {
 		c.hasAsOf = asOf
 		c.backfilled = log.Backfilled()
 		c.entered = log.Saving().Entered
