@@ -103,7 +103,7 @@ func (w *World) forgone(h *Host, speaker int, first, last uint64) (list []uint64
 		return nil
 	}
 	for seq := max(first, w.owedFirst(h, w.Ledger.Speakers[speaker])); seq <= last; seq++ {
-		if !w.somebodyHas(speaker, seq) {
+		if !w.somebodyHas(speaker, seq) || w.ruined(speaker, seq) {
 			list = append(list, seq)
 		}
 	}
