@@ -15,6 +15,8 @@ type NodeReport struct {
 	Succeeded  int `json:"succeeded" says:"operations that got a valid answer"`
 	Unanswered int `json:"unanswered" says:"requests that got no answer in time"`
 	Wrong      int `json:"wrong" says:"echoes, IDs or final sums that are wrong"`
+	// Planned is how many operations the clients of a scenario make on average, if the nodes and the machine keep up.
+	Planned int `json:"planned,omitempty"`
 	// PerOperation and Stable are Maelstrom's figures. Without the clients of a scenario they are negative and nil.
 	PerOperation float64          `json:"msgs_per_op" says:"messages between nodes for each operation"`
 	Stable       *StableLatencies `json:"stable_latencies,omitempty"`

@@ -168,7 +168,7 @@ func nodeSummary(v *scenario.Verdict) []string {
 func clientSummary(nodes *fleet.NodeReport) []string {
 	list := []string{
 		quantity.Count(nodes.Operations, "operation") + ": " + outcomes(nodes) + ".",
-		"msgs-per-op: " + decimals(nodes.PerOperation, 2) + byType(nodes) + ".",
+		"msgs-per-op: " + decimals(nodes.PerOperation, 3) + byType(nodes) + ".",
 	}
 	if l := nodes.Stable; l != nil {
 		list = append(list, fmt.Sprintf("Stable latencies: median %g ms, 95 %% %g ms, 99 %% %g ms, maximum %g ms.", l.P50MS, l.P95MS, l.P99MS, l.MaxMS))
@@ -194,6 +194,11 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 		if !p.Fails && !slices.Contains(told, p.Kind) {
 			list = append(list, "Note: "+p.Text+".")
 		}
+	}
+	if nodes := v.Nodes; 2*nodes.Operations < nodes.Planned && len(v.Unjudged) == 0 {
+		list = append(list, fmt.Sprintf("Note: the clients made only %s of about %s operations, so this run is not the one that was planned. "+
+			"Each waits for its node's answer, and the machine held the lab up for %s of %s.",
+			quantity.Number(nodes.Operations), quantity.Number(nodes.Planned), quantity.Millis(nodes.StalledMS), quantity.Millis(nodes.ElapsedMS)))
 	}
 	if v.Nodes.SlowMachine {
 		list = append(list, fmt.Sprintf("Note: the machine was too slow for this run: it held the lab up for %s of %s. "+

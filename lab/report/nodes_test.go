@@ -17,6 +17,17 @@ func TestNodesAndValuesKeepTheNamesOfTheirRun(t *testing.T) {
 	}
 }
 
+func TestNodeVerdictSaysThatMostOperationsWereNotMade(t *testing.T) {
+	for operations, noted := range map[int]bool{56: true, 1900: false} {
+		d := nodeRun("a", scenario.Outcome{Name: "wrong", OK: true})
+		d.Verdict.Nodes.Operations = operations
+		d.Verdict.Nodes.Planned = 2000
+		if text := d.Summary(); strings.Contains(text, "of about 2,000 operations") != noted {
+			t.Errorf("%d operations:\n%s", operations, text)
+		}
+	}
+}
+
 func TestNodeVerdictNamesASlowMachine(t *testing.T) {
 	for _, slow := range []bool{true, false} {
 		d := nodeRun("a", scenario.Outcome{Name: "latency"})

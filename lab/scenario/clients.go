@@ -3,7 +3,6 @@ package scenario
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -156,8 +155,8 @@ func (c *perOperationClaim) judge(res *Result) (string, bool) {
 	if nodes.Operations == 0 {
 		return noOperation, false
 	}
-	each := math.Ceil(100*float64(nodes.Messages)/float64(nodes.Operations)) / 100 // rounded down, a failure could read as the limit
-	return fmt.Sprintf("%g (%d for %s)", each, nodes.Messages, quantity.Count(nodes.Operations, "operation")), each <= c.most
+	each := quantity.Round3(float64(nodes.Messages) / float64(nodes.Operations))
+	return fmt.Sprintf("%g (%s for %s)", each, quantity.Number(nodes.Messages), quantity.Count(nodes.Operations, "operation")), each <= c.most
 }
 
 // stableClaim is a latencyClaim about Maelstrom's stable latencies.

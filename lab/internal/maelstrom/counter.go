@@ -102,11 +102,13 @@ func (c *Cluster) whyMiscounted(n *node) string {
 		return c.counter.overwrite + "; use cas, and try again if that fails"
 	case stale != "":
 		return "its last answer for " + stale + " was stale; a node is sure of the newest values only after it has changed one, so write a new value first"
+	case value < n.reading.own:
+		return "that is less than was added at " + n.Name + " itself; if a request of its own fails or times out, try again, or answer with an error"
 	case value == n.reading.own && value > 0:
 		return "that is only what was added at " + n.Name + "; share the adds, by messages or through seq-kv"
 	case n.Run > 1:
 		return "it has started again with no memory, and has not regained all adds"
-	case n.cutOff:
+	case n.cutOff && len(n.glimpses) == 0: // no cut keeps a node from what it reads at a service
 		return "a cut has dropped messages to it, and they do not come later; send them again"
 	case slices.ContainsFunc(c.nodes, differs):
 		return "other nodes read more, so not all adds have reached it"

@@ -32,6 +32,7 @@ func (c *Cluster) StopPolling() { c.polling = false }
 
 // StartClients makes operations for so long, with a mean time between them. Busy says when that is over.
 func (c *Cluster) StartClients(gap, lasts time.Duration) {
+	c.report.Planned = int(lasts / gap)
 	c.load.gap = gap
 	c.load.next = c.Now()
 	c.load.end = c.Now().Add(lasts)

@@ -169,6 +169,7 @@ func TestAWrongCounterHasItsCause(t *testing.T) {
 	}{
 		"n1 reads 8 in the end, but the adds sum to 5: an add was counted twice": {reads: []int{5, 8, 5}},
 		"only what was added at n0":   {reads: []int{2, 3, 0}},
+		"less than was added at n1":   {reads: []int{5, 0, 5}},
 		"not all adds have reached":   {reads: []int{5, 5, 2}},
 		"acknowledged adds were lost": {reads: []int{4, 4, 4}},
 		"a cut has dropped": {reads: []int{5, 5, 2}, before: func(r *rig) {
