@@ -703,3 +703,32 @@ func TestASegmentThatReadersFailOnTwiceKeepsItsIndexInMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestOriginsAreMergedByTimeInBothDirectionsAndWaitOnlyForOneThatContinues(t *testing.T) {
+	l := newSmallLog(t)
+	for i := range 6 { // the second origin's numbers begin at 4
+		if i == 1 {
+			l.saved[smallOrigin(1)] = make([]Record, 3)
+		}
+		l.Add(AppendRecord(nil, l.next(smallOrigin(i%2), time.Second, "a")))
+		l.step()
+	}
+	stocks := l.stocks()
+	for _, c := range []struct {
+		backward, continues bool
+		want                []uint64
+	}{{false, false, []uint64{1, 4, 2, 5, 6}}, {false, true, []uint64{1, 4, 2}}, {true, false, []uint64{6, 5, 2, 4, 1}}} {
+		wants := []Want{
+			{Stock: stocks[smallOrigin(0)], From: 1, To: 2, Since: math.MinInt64, Ends: savedDay.Add(3 * time.Second).UnixNano(), Continues: c.continues},
+			{Stock: stocks[smallOrigin(1)], From: 4, To: 6, Since: math.MinInt64, Ends: math.MaxInt64},
+		}
+		for i := 0; c.backward && i < len(wants); i++ {
+			wants[i].From, wants[i].To = wants[i].To, wants[i].From
+		}
+		sink := &countingSink{room: 99}
+		NewPager(l.files, l.indexes).Page(&Query{Wants: wants, Backward: c.backward, Horizon: math.MaxInt64, Until: math.MaxInt64}, sink)
+		if !slices.Equal(sink.seqs, c.want) {
+			t.Errorf("%+v: it gets %v", c, sink.seqs)
+		}
+	}
+}

@@ -97,7 +97,11 @@ func TestOnlyZerosToTheEndOfAFileMakeABadRecordATornOne(t *testing.T) {
 		_ = r.Step(r.now, false) // it writes, and does not sync
 		file := disk.files[disk.names()[0]]
 		file.data = c.spoil(file.data)
-		if found := startSaver(t, disk, savedDay).Found().Segments[0]; (found.Torn > 0) != c.torn || (found.Damaged > 0) == c.torn {
+		found := startSaver(t, disk, savedDay).Found().Segments[0]
+		if want := Overhead + 100 + Overhead + found.Torn + found.Damaged; found.weight != want { // the header, a message, and the rest
+			t.Errorf("%s: it weighs %d, want %d", name, found.weight, want)
+		}
+		if (found.Torn > 0) != c.torn || (found.Damaged > 0) == c.torn {
 			t.Errorf("%s: %d bytes are torn, and %d damaged", name, found.Torn, found.Damaged)
 		}
 	}

@@ -243,3 +243,23 @@ func TestMarksMoveWithTheirClockOrCountAsNewIfThatIsInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestAPositionCountsAgesFromItsNewestMessageAndIsNotCrowdedOnceThatDoubtHasExpired(t *testing.T) {
+	start := time.Unix(1e9, 0)
+	p := NewPosition(start, testRetain)
+	p.room = 2 * markSpareShare
+	p.crowded = true
+	p.Read(anna, 1, start)
+	p.Read(ben, 1, start.Add(time.Hour))
+	p.Read(flash, 1, start.Add(time.Second)) // it comes late
+	if _ = p.String(); p.Has(anna) || !p.Has(flash) || p.crowded || !p.since.Equal(start.Add(testRetain/2)) {
+		t.Errorf("it has %+v", p)
+	}
+
+	peer := firstPeer(t)
+	peer.send(anna, wire.Head{}, "other")
+	peer.send(self, wire.Head{}, "own")
+	if got := peer.reading(peer.Tail(false)).position.newest; !got.Equal(peer.wall()) {
+		t.Errorf("beside a mark for ever, its newest message is of %v", got)
+	}
+}

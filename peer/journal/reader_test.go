@@ -281,3 +281,45 @@ func TestALogWithoutFilesHasNoPages(t *testing.T) {
 		t.Error("it speaks of files")
 	}
 }
+
+func TestACrowdedPositionGetsAGapForAnyMessageThatItPassesByItsTime(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		come func(*peer)
+		gaps uint64
+	}{
+		"from before its doubt": {func(p *peer) { series{p, anna, 0}.comes(1) }, 0},
+		"a new message":         {func(p *peer) { series{p, anna, 30 * s}.comes(1) }, 1},
+		"a missing one":         {func(p *peer) { series{p, anna, 45 * s}.comes(4) }, 1},
+		"history":               {func(p *peer) { series{p, anna, 30 * s}.backfills(1) }, 1},
+	} {
+		p := firstPeer(t)
+		crowded := p.tail()
+		crowded.save()
+		crowded.position.crowded = true
+		crowded.position.complete = p.at(20 * s)
+		crowded.position.since = p.at(50 * s)
+		r := p.resume(crowded.position.String())
+		r.want("")
+		evidence := p.evidence
+		c.come(p)
+		p.evidence = evidence // it is no late arrival
+		p.Settle()
+		if r.read(9); r.reader.Gaps != c.gaps {
+			t.Errorf("%s: it has %d gaps", name, r.reader.Gaps)
+		}
+	}
+}
+
+func TestAReaderThatCatchesUpGetsTheMessagesBeforeTheValues(t *testing.T) {
+	p := firstPeer(t)
+	p.set(ben, "light", 1, "on")
+	p.wait(time.Minute)
+	position := p.tail().save()
+	p.set(anna, "door", 1, "open")
+	p.set(anna, "door", 2, "shut")
+	p.resume(position).narrow(true).want("on, shut")
+	c := p.resume(position).narrow(true)
+	c.reader.CatchUp()
+	c.want("open, shut, on")
+}

@@ -119,6 +119,10 @@ func (m *folderModel) checkOrigins(t *rapid.T, peer *journaltest.Peer, since tim
 			continue
 		}
 		last := slices.Max(m.saved[i])
+		isGone := func(n wire.Note) bool { return n.Kind == wire.NoteGone && n.Subject == journal.Publisher(p.ID) }
+		if slices.ContainsFunc(peer.AllNotes(), isGone) != (len(kept[i]) == 0) {
+			t.Fatalf("%s has the messages %v, and the notes are %v", p.Name, kept[i], peer.AllNotes())
+		}
 		if p.Message(last).Published.Before(since) { // this peer's clock may be ahead, and neighbors still have them
 			last = 0
 		}
