@@ -9,6 +9,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/quantity"
 )
 
 // Nodes of Maelstrom's protocol promise something else than peers do: in the end, each living node lists in a read each value
@@ -204,6 +205,14 @@ func (m *Model) nodeParts() (parts [][]int) {
 		parts[k] = append(parts[k], i)
 	}
 	return parts
+}
+
+// observedText is Fault.What of a fault that the lab has not made.
+func (m *Model) observedText(how fleet.FaultKind, peers []int) string {
+	if m.nodes {
+		return string(how) + " " + quantity.Join(peers, ",", m.name)
+	}
+	return string(how) + " " + quantity.List(peers)
 }
 
 // labelled reports whether a word is the label or the value of a broadcast.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 	"hearsay/peer/wire"
 )
 
@@ -83,10 +82,10 @@ func (m *Model) observe(p *place, how fleet.FaultKind, at time.Time) *Fault {
 		}
 	})
 	if f == nil {
-		return m.openFault(Fault{Kind: how, What: string(how) + " " + itoa(p.Number), Peers: []int{p.Number}, Observed: true, at: at})
+		return m.openFault(Fault{Kind: how, What: m.observedText(how, []int{p.Number}), Peers: []int{p.Number}, Observed: true, at: at})
 	}
 	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
-	f.What = string(how) + " " + quantity.List(f.Peers)
+	f.What = m.observedText(how, f.Peers)
 	f.at = earlier(f.at, at)
 	f.At = millis(f.at)
 	f.Noticed = -1

@@ -37,6 +37,7 @@ type Recording struct {
 // Failure is the first of a run.
 type Failure struct {
 	At   float64 `json:"at"`
+	Node int     `json:"node"` // 0 if it is no single one's
 	Text string  `json:"text"`
 }
 
@@ -76,6 +77,9 @@ func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	}
 	rec := &r.Recording
 	rec.Failure = Failure{At: framelog.Millis(failedAt), Text: text}
+	if first := r.report.FirstFailure; first != nil {
+		rec.Failure.Node = first.Node
+	}
 	rec.Title = res.Verdict.Scenario
 	rec.Seed = res.Verdict.Seed
 	rec.Began = framelog.Millis(res.Began)

@@ -105,6 +105,7 @@ func TestACrashOpensAtTheLastMessageWithTheTraceback(t *testing.T) {
 	p.showsText("captions", "n0 ended by itself")
 	p.showsText("detail", "the client to n0")
 	p.showsText("detail", `"message":7000001`)
+	p.showsText("frames-box", "crash n0")
 	p.click(dot(1))
 	p.showsText("stderr", "KeyError: 'mesage'")
 	p.look("replay-crash")

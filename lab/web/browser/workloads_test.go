@@ -49,6 +49,7 @@ func TestCountersDriftApartInACutAndMeetAgain(t *testing.T) {
 func TestAServiceIsDrawnAsANode(t *testing.T) {
 	p := openWorkload(t, "g-counter", "CountsInStore")
 	p.showsText("dots", "seq-kv")
+	p.count(".dot.service:not(.paused, .root, .unreachable)", 1)
 	p.showsText("figure-peers", "3")
 	p.click("#pause")
 	p.showsText("nodes-held", "held")

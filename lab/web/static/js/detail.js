@@ -168,7 +168,7 @@ export class Detail {
     }
     if (a.others.length) {
       const stands = (o) => (o.on_return ? `${short(o.name, 30)} gets it when it returns` : `not expected at ${short(o.name, 30)}`);
-      out.push(el("ul.others", { "aria-label": "Not expected now" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${plain(o.why)}`))));
+      out.push(el("ul.others", { "aria-label": "Not expected now" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${worded(plain(o.why))}`))));
       if (a.others.length > 12) out.push(el("p.others", {}, `and ${a.others.length - 12} others`));
     }
     return out;

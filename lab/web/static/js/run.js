@@ -24,9 +24,9 @@ export class Run {
     pace.addEventListener("step", () => detail.follows && this.#showPacket(kinds.filter));
   }
 
-  /** #toFailure shows what has failed: a value with its messages, or else the last message before the failure. */
+  /** #toFailure shows what has failed: a value with its messages, or else the node's last message. A read counts only if it is the failure. */
   async #toFailure() {
-    const { at } = this.lab.lesson.failure;
+    const { at, node } = this.lab.lesson.failure;
     this.lists.open("frames");
     await this.replay.stopAt(at);
     const value = [...this.replay.store.messages.values()].find((m) => Math.abs(m.at - at) < sameInstant);
@@ -34,17 +34,23 @@ export class Run {
       this.kinds.show({ text: value.text.split(" ").at(-1) });
       return this.detail.message(value);
     }
-    const packet = await this.#showPacket({ client: true, reads: true });
-    this.kinds.show({ text: "", reads: Boolean(packet) && isClientRead(packet) });
+    const filter = { client: true, peers: node ? [node] : [] };
+    const last = await this.#lastPacket({ ...filter, reads: true });
+    const reads = Boolean(last) && isClientRead(last) && at - last.sent < sameInstant;
+    this.kinds.show({ text: "", reads });
+    await this.#showPacket({ ...filter, reads });
   }
 
-  /** #showPacket has the details show the last message that has arrived or was dropped, and returns it. */
-  async #showPacket(filter) {
+  /** #lastPacket is the last message that has arrived or was dropped, if there is one. */
+  async #lastPacket(filter) {
     const view = await this.lab.frames(this.replay.at, 1, filter).catch(() => null); // the diagram asks too, and shows the error
-    const packet = view?.packets.find((p) => p.arrivals?.length || p.due <= view.at);
-    if (!packet) return null;
+    return view?.packets.find((p) => p.arrivals?.length || p.due <= view.at);
+  }
+
+  async #showPacket(filter) {
+    const packet = await this.#lastPacket(filter);
+    if (!packet) return;
     const end = packet.arrivals?.[0]?.at;
     this.detail.packet({ ...packet, end, state: end ? "arrived" : "stuck" });
-    return packet;
   }
 }

@@ -100,7 +100,7 @@ export class Store extends EventTarget {
 
   #workload({ services, latest }) {
     this.latest = latest;
-    for (const [key, name] of Object.entries(services)) this.services.set(Number(key), { number: Number(key), name, alive: true, service: true });
+    for (const [key, name] of Object.entries(services)) this.services.set(Number(key), { number: Number(key), name, alive: true, paused: false, root: false, unreachable: false, service: true });
   }
 
   lists(b) {

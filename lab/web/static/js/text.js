@@ -56,7 +56,7 @@ export function dayAndClock(ms) {
 
 let nameOf = null; // of a user's own nodes, which are never called by their numbers
 
-const ofNodes = { peer: "node", Peer: "Node", mesh: "network", root: "first node", published: "was given" };
+const ofNodes = { peer: "node", Peer: "Node", mesh: "network", root: "first node", published: "sent" };
 
 /** useNames has the page speak of nodes, by the names that a function gives. */
 export function useNames(names) {
