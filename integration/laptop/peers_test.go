@@ -40,6 +40,14 @@ func TestTwoPeersFindEachOtherAndAFolderOutlivesAKill(t *testing.T) {
 	l.wantText(l.run("peer", "get", "--via", "office", "prices/#"), "prices/milk: 1.09")
 }
 
+func TestAReaderRunsACommand(t *testing.T) {
+	l := newLaptop(t)
+	l.startPeer("office", "none")
+	l.run("peer", "send", "sale-1")
+	l.run("peer", "listen", "--history", "--count", "1", "--resume", "position", "--exec", "echo handled> receipt")
+	l.wantText(l.read("receipt"), "handled")
+}
+
 func (l *laptop) startReader() *process {
 	l.Helper()
 	return l.start("reader", "peer", "listen", "--history", "--resume", "position")
