@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -173,7 +174,7 @@ func (o *Overlay) Receive(now time.Time, id wire.Conn, f *wire.Frame) (ok bool) 
 // Leaving says that Leave comes soon. Neighbors learn it from our pings.
 func (o *Overlay) Leaving() {
 	o.stopping = true
-	o.fleeting = o.now.Sub(o.started) < fleetingFor && !o.cfg.SendOnly
+	o.fleeting = o.now.Sub(o.started) < fleetingFor && !o.cfg.SendOnly && !planted.On(planted.TrustShortLived)
 	o.changed = true
 }
 

@@ -46,7 +46,9 @@ func (p *push) doubtBacklog(l *link) {
 		return
 	}
 	for _, o := range p.origins {
-		l.view(o).push.doubtful = o.Upto
+		v := &l.view(o).push
+		v.doubtful = o.Upto
+		v.withheld = 0 // a neighbor of an earlier release is due them now
 	}
 }
 
