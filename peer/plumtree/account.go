@@ -137,7 +137,8 @@ func (t *Tree) isSearching() bool {
 func (t *Tree) isOverdue(o *origin) bool {
 	late := t.now-max(o.Published, t.repair.behindSince) > underWayFor
 	return slices.ContainsFunc(t.links, func(l *link) bool {
-		return t.repair.offers(l, o) && (late || l.view(o).opening > l.after(o))
+		hadAtFirst := !l.ready || l.view(o).opening > l.after(o) // the end of its first marks may be held up
+		return t.repair.offers(l, o) && (late || hadAtFirst)
 	})
 }
 

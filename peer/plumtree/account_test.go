@@ -24,6 +24,7 @@ func TestAPeerLoadsUntilItHasWhatANewNeighborHad(t *testing.T) {
 	c.wantState("it has all", lack.Complete)
 	c.up(2, time.Hour)
 	c.say(2, "IHAVE a.3")
+	c.wantState("its marks have not ended yet", lack.Loading)
 	c.say(2, "IHAVE")
 	c.msg(2, 'a', 2, 0)
 	c.wantState("one message is still to come", lack.Loading)
