@@ -23,7 +23,7 @@ var pure = []string{
 	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
 	"mqtt/internal/wills", "mqtt/internal/dating", "internal/sessions",
-	"../internal/presence", "../internal/readers", "../internal/replica", "../internal/lack",
+	"../internal/presence", "../internal/readers", "../internal/replica", "../internal/lack", "../internal/turn",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }
 

@@ -104,6 +104,10 @@ func (h *Host) tendOutbox() (published bool) {
 	if h.mesh.CopiesDue() {
 		h.out.box.AcceptCopies()
 	}
+	return h.publishIfQueued()
+}
+
+func (h *Host) publishIfQueued() (published bool) {
 	return len(h.out.queued[outbox.Events])+len(h.out.queued[outbox.Transient]) > 0 && h.publishQueued()
 }
 

@@ -142,7 +142,6 @@ func (h *Host) save() {
 	if s == nil || !h.running() {
 		return
 	}
-	h.fetch()
 	h.saveValues()
 	fed := h.feed()
 	h.setBrake()

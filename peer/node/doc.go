@@ -34,7 +34,7 @@
 package node
 
 // Inside, a node is a thin shell around the pure protocol of package mesh. The fields of Node list its parts. Those that are packages
-// have their own doc.go: read peer/internal/loop first, whose terms all others use. turn.go has the order in which the parts run.
+// have their own doc.go: read peer/internal/loop first, whose terms all others use. turn.go gives them the steps of internal/turn.
 //
 // The other parts stay in this package, because they work on exported types, and go doc shows no fields or methods through an alias:
 //

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/internal/turn"
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
@@ -34,20 +35,35 @@ func (n *Node) endTurn() time.Duration {
 	if n.folder.TakeStored(now) {
 		n.monitor.LogChanged()
 	}
-	n.sender.Publish()
-	n.sender.Tend(now)
-	n.perform()
-	if begins := n.sender.TendValues(); begins {
-		n.lags.measureIfDue(n.shell.Now())
-	}
-	n.reading.tendValues()
-	n.folder.WarnOfOldValues()
-	n.services.tendTransient()
-	n.sender.EndFlushes()
-	n.folder.Fetch()
+	turn.End((*steps)(n))
 	n.heap.noteEvicted()
 	n.monitor.Tend(now)
 	return n.untilDeadline()
+}
+
+// steps gives each step of a turn to the parts. It is Node under another name, since the steps are none of its exported methods.
+type steps Node
+
+func (s *steps) Publish() {
+	s.sender.Publish()
+	s.sender.Tend(s.shell.Now())
+}
+
+func (s *steps) Perform()    { (*Node)(s).perform() }
+func (s *steps) Save()       { s.folder.Save() }
+func (s *steps) Deliver()    { s.reading.fillAll() }
+func (s *steps) EndFlushes() { s.sender.EndFlushes() }
+func (s *steps) Fetch()      { s.folder.Fetch() }
+
+// Tend only queues its messages, for the next turn.
+func (s *steps) Tend() (published bool) {
+	if begins := s.sender.TendValues(); begins {
+		s.lags.measureIfDue(s.shell.Now())
+	}
+	s.reading.tendValues()
+	s.folder.WarnOfOldValues()
+	s.services.tendTransient()
+	return false
 }
 
 func (n *Node) untilDeadline() time.Duration {
@@ -87,8 +103,6 @@ func (n *Node) perform() {
 		n.shell.Mesh.Done()
 		again = n.links.Flush() || again
 	}
-	n.folder.Save()
-	n.reading.fillAll()
 }
 
 func (n *Node) performOverlay(e *overlay.Effect) {
@@ -131,6 +145,6 @@ func (n *Node) beginLeaving() {
 // lastTurn says goodbye to the neighbors, and closes the sockets.
 func (n *Node) lastTurn() {
 	n.shell.Mesh.Leave(n.shell.Now())
-	n.perform()
+	turn.Output((*steps)(n))
 	n.links.Close()
 }

@@ -1,0 +1,101 @@
+package sim
+
+import (
+	"hearsay/internal/turn"
+	"hearsay/peer/wire"
+)
+
+// perform ends a turn of the peer, judges it, and has it woken at its deadline.
+func (h *Host) perform() {
+	if !h.running() {
+		return
+	}
+	w := h.w
+	turn.End(steps{h})
+	if w.failure != nil {
+		return
+	}
+	if w.spread != nil {
+		w.spread.lookAt(h)
+	}
+	w.checkHost(h)
+	defer h.callBack()
+	h.goOn()
+	if h.stopping && h.out.box.HandedOn() {
+		h.leave()
+		return
+	}
+	h.arm()
+}
+
+// steps are those of a turn. It is Host under another name, since the steps are none of its exported methods.
+type steps struct{ *Host }
+
+func (s steps) Publish() {
+	s.publishIfQueued()
+	s.out.box.Tend(s.local())
+}
+
+func (s steps) Perform()    { s.performEffects() }
+func (s steps) Save()       { s.save() }
+func (s steps) EndFlushes() { s.out.box.EndFlushes() }
+
+func (s steps) Deliver() {
+	s.fillSubscriptions()
+	s.readValues()
+	s.readTransient()
+}
+
+func (s steps) Tend() (published bool) {
+	return s.w.failure == nil && (s.tendOutbox() || s.tendPresence())
+}
+
+func (s steps) Fetch() {
+	if s.saving != nil {
+		s.fetch()
+	}
+}
+
+// performEffects does what the core asks for, until nothing is left or a rule is broken. The judges see each message here, before
+// any reader does.
+func (h *Host) performEffects() {
+	w := h.w
+	for again := true; again; again = w.failure == nil {
+		e := h.mesh.Effects()
+		b := e.Broadcast
+		h.readMessages()
+		h.showTransient()
+		if len(e.Overlay)+len(e.Datagrams)+len(e.Events)+len(e.Announced)+len(b.Sends)+len(b.Events) == 0 {
+			return
+		}
+		for i := range e.Overlay {
+			h.performOverlay(&e.Overlay[i])
+		}
+		for i := range e.Events {
+			w.checkRefusal(h, &e.Events[i])
+		}
+		for i := range e.Datagrams {
+			w.send(h, &e.Datagrams[i])
+		}
+		for i := range b.Sends {
+			h.write(b.Sends[i].Conn, b.Sends[i].Frames)
+		}
+		if len(w.watch) > 0 {
+			for i := range e.Events {
+				w.observe(h, &Observation{Overlay: &e.Events[i]})
+			}
+			for i := range e.Announced {
+				w.observe(h, &Observation{Announced: &e.Announced[i]})
+			}
+			for i := range b.Events {
+				w.observe(h, &Observation{Broadcast: &b.Events[i]})
+			}
+		}
+		h.mesh.Done()
+		for _, conn := range h.slow {
+			h.end(conn, wire.ReasonReset)
+			h.mesh.Closed(h.local(), conn, wire.ReasonSlow)
+		}
+		h.slow = h.slow[:0]
+	}
+}
