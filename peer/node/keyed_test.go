@@ -186,6 +186,7 @@ func TestStrangersAreNamed(t *testing.T) {
 		}
 	}
 	for _, n := range nodes[:2] {
+		eventually(t, "the two with one key are linked", func() bool { return len(statusOf(t, n).Links) > 0 })
 		if s := statusOf(t, n); len(s.Links) != 1 || len(s.Known) != 1 {
 			t.Errorf("%s has links %v, knows %v", n.Name(), s.Links, s.Known)
 		}
