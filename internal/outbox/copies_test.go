@@ -22,8 +22,8 @@ type copiesCase struct {
 
 type testNeighbor struct{ hasDisk, answers bool }
 
-// want is the answer to the sender, and whether that takes CopiesWithin.
-func (c copiesCase) want() (answer error, late bool) {
+// want says whether the answer to the sender takes CopiesWithin, and what it is.
+func (c copiesCase) want() (late bool, answer error) {
 	have := 0
 	diskInReach := false
 	for _, n := range c.neighbors {
@@ -39,13 +39,13 @@ func (c copiesCase) want() (answer error, late bool) {
 	late = c.disk == "hangs"
 	switch {
 	case diskErr != nil && c.keyed:
-		return &DiskError{diskErr}, late
+		return late, &DiskError{diskErr}
 	case have >= c.copies:
-		return nil, late
+		return late, nil
 	case diskErr != nil && c.copies == 1:
-		return &DiskError{diskErr}, late || diskInReach
+		return late || diskInReach, &DiskError{diskErr}
 	}
-	return &Shortfall{Have: have, Want: c.copies, Disk: diskErr}, true
+	return true, &Shortfall{Have: have, Want: c.copies, Disk: diskErr}
 }
 
 // answer has some neighbors say that they hold what they are asked for.
@@ -60,7 +60,7 @@ func (d *driver) answer(conns ...wire.Conn) {
 }
 
 // run lets time pass from deadline to deadline, until the sender has its answer.
-func (c copiesCase) run(t *testing.T) (answer error, took time.Duration) {
+func (c copiesCase) run(t *testing.T) (took time.Duration, answer error) {
 	d := newDriver(Config{Visitor: c.visitor}, c.disk != "none")
 	var answering []wire.Conn
 	for i, n := range c.neighbors {
@@ -97,7 +97,7 @@ func (c copiesCase) run(t *testing.T) (answer error, took time.Duration) {
 	if asked := d.sent("want"); len(caller.answers) != 1 || len(asked) > 0 || d.acks.Waiters() > 0 || !d.Deadline().IsZero() {
 		t.Errorf("%+v: after the answers %v it asks %v, has %d waiters and the deadline %v", c, caller.answers, asked, d.acks.Waiters(), d.Deadline())
 	}
-	return caller.answers[0], took
+	return took, caller.answers[0]
 }
 
 func sameAnswer(got, want error) bool {
@@ -126,8 +126,8 @@ func TestASenderIsAcknowledgedExactlyIfItHasItsCopies(t *testing.T) {
 		for _, c.neighbors = range meshes {
 			for _, c.keyed = range []bool{false, true} {
 				for c.copies = 1; c.copies <= MaxCopies; c.copies++ {
-					got, took := c.run(t)
-					want, late := c.want()
+					took, got := c.run(t)
+					late, want := c.want()
 					if !sameAnswer(got, want) || took != map[bool]time.Duration{true: CopiesWithin}[late] {
 						t.Errorf("%+v: %#v after %v, want %#v, late: %t", c, got, took, want, late)
 					}

@@ -295,13 +295,13 @@ func TestRecordsMayBeEncodedSideBySideWithAnyOrigins(t *testing.T) {
 		record := savedMessage(uint64(seq+1), savedDay)
 		record.Origin = smallOrigin(origin)
 		records = encoder.Append(records, record)
-		want = append(want, fmt.Sprint(record.Origin, record.Seq, record.Body))
+		want = append(want, fmt.Sprint(record.Origin, record.Seq, string(record.Body)))
 	}
 	r.Add(records)
 	r.commit(1, 0)
 	var got []string
 	for _, record := range startSaver(t, disk, savedDay).restored {
-		got = append(got, fmt.Sprint(record.Origin, record.Seq, record.Body))
+		got = append(got, fmt.Sprint(record.Origin, record.Seq, string(record.Body)))
 	}
 	if !slices.Equal(got, want) || r.Added() != 4 || CatalogOf(r.Saver) != nil {
 		t.Errorf("it restores %v, want %v", got, want)

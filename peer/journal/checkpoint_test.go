@@ -126,7 +126,7 @@ func TestAPositionPassesWhatItsFiltersHaveSkipped(t *testing.T) {
 		}
 		c.position.Advance(&list[0])
 		p.resume(c.save()).want("")
-		if !c.position.newest.Equal(p.wall()) || c.reader.Checkpoint() != c.reader.Checkpoint() {
+		if last := c.reader.Checkpoint(); !c.position.newest.Equal(p.wall()) || c.reader.Checkpoint() != last {
 			t.Errorf("its newest message is of %v, or an idle reader makes new checkpoints", c.position.newest)
 		}
 	}

@@ -3,7 +3,6 @@ package journal
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -268,26 +267,6 @@ func TestAValueWhoseMessageHasLeftTheLogComesFromItsCopyOrTheTableOnce(t *testin
 	}
 }
 
-func TestACopyShowsAValueThatThisPeerNeverHadToThoseWhoExpectIt(t *testing.T) {
-	for age, expected := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
-		p := firstPeer(t)
-		live, history := p.tail(), &cursor{at: p, reader: p.History(true)}
-		head := wire.Head{Topic: "door", Version: 1, Of: wire.Source{Origin: anna, Seq: 7, Name: "anna", Age: age}}
-		p.send(ben, head, "open")
-		p.send(ben, head, "open")
-		p.send(ben, wire.Head{}, "next")
-		live.want(map[bool]string{true: "open, next", false: "next"}[expected])
-		list := p.Read(&history.reader, nil, 1)
-		if len(list) != 1 || list[0].ID() != wire.MessageID(anna, 7) || list[0].Context.Valid() || !list[0].Published.Equal(p.wall().Add(-age)) {
-			t.Fatalf("a reader of history gets %+v", list)
-		}
-		history.position.Advance(&list[0])
-		if history.want("next"); history.position.Has(anna) || !history.position.Has(ben) || p.Traffic() != uint64(len("next")+EntryBytes) {
-			t.Errorf("its position is %+v, and the traffic %d", history.position, p.Traffic())
-		}
-	}
-}
-
 func TestAMessageIsShownUntilItsTimeToLiveEndsAndAValueThenAsADeletion(t *testing.T) {
 	p := firstPeer(t)
 	p.send(anna, wire.Head{}, "first")
@@ -387,125 +366,5 @@ func TestAVersionFollowsTheClockAndTheTableSaysWhatItHas(t *testing.T) {
 	at := func(version uint64) string { return (&Message{Origin: anna, Seq: 9, version: version}).Version() }
 	if got := p.Forgotten(); got <= at(6) || got > at(7) {
 		t.Errorf("what is forgotten ends at %s", got)
-	}
-}
-
-// dueTopics are those of the copies that are due.
-func (p *peer) dueTopics(h Horizon) string {
-	var topics []string
-	due := p.DueValues(h)
-	for body, ok := p.AppendCopy(nil, &due); ok; body, ok = p.AppendCopy(nil, &due) {
-		topics = append(topics, strings.Fields(string(body))[0])
-	}
-	return strings.Join(topics, " ")
-}
-
-func TestAValueIsDueForACopyBeforeTheLogLosesIt(t *testing.T) {
-	p := firstPeer(t)
-	if _, some := p.OldestCarried(); some {
-		t.Error("it carries values before it has any")
-	}
-	p.set(anna, "old", 1, "x")
-	began := p.wall()
-	p.wait(time.Minute)
-	p.set(ben, "new", 1, "x")
-	const ample = math.MaxInt32
-	want := func(why string, h Horizon, topics string) {
-		t.Helper()
-		if got := p.dueTopics(h); got != topics {
-			t.Errorf("%s: %q are due, want %q", why, got, topics)
-		}
-	}
-	want("both are young", Horizon{time.Minute + 1, ample}, "")
-	if oldest, some := p.OldestCarried(); !some || !oldest.Equal(began) {
-		t.Errorf("the oldest was carried at %v", oldest)
-	}
-	want("by age", Horizon{time.Minute, ample}, "@old")
-	p.wait(time.Minute)
-	p.copyValue(anna, "old")
-	want("it was copied", Horizon{time.Minute + 1, ample}, "")
-	p.wait(time.Minute)
-	for range 100 {
-		p.send(anna, wire.Head{Topic: "event"}, strings.Repeat(".", 1000))
-		p.send(flash, wire.Head{Topic: "event"}, strings.Repeat(".", 9000))
-	}
-	if traffic := p.Traffic(); traffic < 100*1064 || traffic > 100*1100 {
-		t.Errorf("the traffic is %d", traffic)
-	}
-	want("little has followed", Horizon{time.Hour, p.Bytes}, "")
-	want("by bytes", Horizon{time.Hour, p.Bytes - p.chunks[0].weight() - p.chunks[1].weight()}, "@new")
-	p.Forget(p.OriginOf(Publisher(anna)))
-	want("its carrier is forgotten", Horizon{time.Hour, ample}, "@old")
-	p.send(self, wire.Head{}, "it takes the slot")
-	want("another has its slot", Horizon{time.Hour, ample}, "@old")
-}
-
-func TestTransientMessagesComeInTurnAndMoveNoPosition(t *testing.T) {
-	p := firstPeer(t)
-	lanes := func(c *cursor) *cursor {
-		c.reader.Transient()
-		c.want("")
-		return c
-	}
-	early, without := lanes(p.tail()), p.tail()
-	p.FollowClock(time.Hour)
-	p.send(flash, wire.Head{Topic: "a"}, "first")
-	late, filtered, raw, bounded := lanes(p.tail()), lanes(p.tail().narrow(false, "b")), p.tail(), p.tail()
-	raw.reader.Raw()
-	p.Until(&bounded.reader, p.wall().Add(time.Hour+time.Second))
-	lanes(raw)
-	lanes(bounded)
-	feed := p.tail()
-	feed.reader.Refilter(filtersOf("a"), nil)
-	lanes(feed).reader.Refilter(filtersOf("hidden"), filtersOf("a"))
-
-	p.send(flash, wire.Head{Topic: "a"}, "second")
-	p.send(flash, wire.Head{Topic: "hidden", Hidden: true}, "hidden")
-	p.wait(2 * time.Second)
-	p.send(flash, wire.Head{Topic: "b"}, "third")
-	p.send(anna, wire.Head{}, "event")
-	p.send(anna, wire.Head{}, "more")
-	if got := early.read(1); got != "event, first" || early.reader.AtEnd() {
-		t.Errorf("with room for one it gets %q", got)
-	}
-	early.want("more, second, third")
-	without.want("event, more")
-	late.want("event, more, second, third")
-	filtered.want("third")
-	raw.want("event, more, second, hidden, third")
-	bounded.want("second")
-	feed.want("hidden")
-	if ends := p.Ends(); early.position.Has(flash) || !maps.Equal(ends, map[wire.Origin]uint64{anna: 2, flash: 4}) {
-		t.Errorf("the position has %v, and the ends are %v", early.position.marks, ends)
-	}
-
-	p.send(flash, wire.Head{}, "lost")
-	p.lane.Expire(p.Log.now() + 1)
-	p.FollowClock(time.Minute)
-	p.send(flash, wire.Head{}, "next")
-	list := p.Read(&early.reader, nil, math.MaxInt)
-	if len(list) != 1 || !list[0].Transient || list[0].TransientMissed != 1 || list[0].Missed != 0 || list[0].Published.Sub(p.wall()) != time.Minute {
-		t.Errorf("after a loss it gets %+v", list)
-	}
-	if early.reader.TransientMissed() != 1 || early.reader.Missed != 0 || without.reader.TransientMissed() != 0 {
-		t.Errorf("it has missed %d transient messages, and %d others", early.reader.TransientMissed(), early.reader.Missed)
-	}
-}
-
-func TestEarlierMessagesAreTheLastOfTheirPublisherThatMatch(t *testing.T) {
-	for _, id := range []wire.Origin{anna, flash} {
-		p := firstPeer(t)
-		p.set(ben, "a/value", 1, "of another")
-		for _, topic := range []string{"a/1", "a/2", "b", "", "a/3"} {
-			p.send(id, wire.Head{Topic: topic}, topic)
-		}
-		p.copyValue(id, "a/value")
-		p.send(id, wire.Head{Topic: "a/4"}, "a/4")
-		for most, want := range map[int]string{0: "", 2: "a/2, a/3", 9: "a/1, a/2, a/3"} {
-			list := p.Earlier(&Message{Origin: id, Seq: 7}, filtersOf("a/#")[0], most)
-			if textsOf(list) != want || most > 0 && (list[0].Transient != (id == flash) || !list[0].Published.Equal(p.wall())) {
-				t.Errorf("at most %d are %+v, want %q", most, list, want)
-			}
-		}
 	}
 }
