@@ -38,9 +38,13 @@ func crashed(request, status string, stderr []string) problem {
 // namesError matches the line of a traceback that has the error. Python puts it last; Go, Node.js, Ruby and Java do not.
 var namesError = regexp.MustCompile(`^(panic|fatal error): |^(\S.*)?(Error|Exception)\b`)
 
+// groupMargin is what Python puts before the traceback of a task in an asyncio.TaskGroup.
+const groupMargin = "    | "
+
 // errorLine is the last line that names an error, or else the last that is not empty.
 func errorLine(stderr []string) (last string) {
 	for _, line := range slices.Backward(stderr) {
+		line = strings.TrimPrefix(line, groupMargin)
 		if namesError.MatchString(line) {
 			return line
 		}

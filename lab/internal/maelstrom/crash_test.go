@@ -8,6 +8,7 @@ import (
 func TestACrashQuotesTheLineWithTheError(t *testing.T) {
 	for want, stderr := range map[string]string{
 		"KeyError: 'id'":            "Traceback (most recent call last):\n  File \"n.py\", line 1\nKeyError: 'id'",
+		"ValueError: in a task":     "  | ExceptionGroup: unhandled\n  +-+---- 1 ----\n    |     raise ValueError(text)\n    | ValueError: in a task\n    +--------",
 		"panic: nil map":            "panic: nil map\n\ngoroutine 1 [running]:\nmain.main()\n    n.go:4",
 		"Error: no":                 "throw new Error('no')\n\nError: no\n    at makeError (n.js:1:7)\n\nNode.js v20",
 		"n.rb:1: no (RuntimeError)": "n.rb:1: no (RuntimeError)\n    from n.rb:2",
