@@ -400,6 +400,22 @@ func TestRetriesIntoACutAreNoStorm(t *testing.T) {
 	r.wantProblems("")
 }
 
+func TestWithClientsAStormLosesNothingAndOnlyGetsANote(t *testing.T) {
+	r := running(t)
+	r.StopPolling()
+	for range stormBurst + 10 {
+		r.say(1, "n1", gossip)
+	}
+	if r.say(1, "n1", gossip) {
+		t.Error("the shell is not told to read the node slowly")
+	}
+	r.wantGossip(2, stormBurst+11)
+	r.wantProblems("rate")
+	if r.Broken() {
+		t.Error("the storm fails the run")
+	}
+}
+
 func TestManyLinesAreNamedAsACauseOfSilence(t *testing.T) {
 	r := running(t)
 	r.Poll()

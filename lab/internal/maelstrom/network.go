@@ -28,7 +28,7 @@ const (
 )
 
 // A node may write stormRate lines a second, and stormBurst more at once. Each operation adds stormCredit for each node, which
-// is twice what acknowledged flooding to all nodes needs. Further lines are dropped.
+// is twice what acknowledged flooding to all nodes needs. Further lines are a storm.
 const (
 	stormRate   = 1000
 	stormBurst  = 5000
@@ -91,7 +91,17 @@ func (c *Cluster) Receive(number int, l *Line) bool {
 		c.abandon(n, *l.flaw)
 	case l.flaw == nil && IsClient(l.dest) && c.answered(n, l):
 	case !c.admit(n, l):
+		c.excess(n, l)
 		return false
+	default:
+		c.route(n, l)
+	}
+	return true
+}
+
+// route takes a line that is no answer to a waiting request.
+func (c *Cluster) route(n *node, l *Line) {
+	switch {
 	case l.flaw != nil:
 		c.complain(n, *l.flaw)
 	case IsClient(l.dest):
@@ -103,7 +113,6 @@ func (c *Cluster) Receive(number int, l *Line) bool {
 	default:
 		c.send(n, c.numberOf(l.dest), l)
 	}
-	return true
 }
 
 // admit reports whether a line is within the node's rate limit.
@@ -120,6 +129,17 @@ func (c *Cluster) admit(n *node, l *Line) bool {
 		n.debt += float64(1 + len(l.raw)/stormBytes)
 		return true
 	}
+	return false
+}
+
+// excess takes a line beyond the node's rate limit.
+func (c *Cluster) excess(n *node, l *Line) {
+	// Maelstrom has no such limit, so with its clients only the answers decide. Otherwise a node would fail only on a fast machine.
+	if !c.polling {
+		c.complain(n, readSlowly(l.raw))
+		c.route(n, l)
+		return
+	}
 	if to := c.numberOf(l.dest); to != 0 && l.flaw == nil {
 		c.count(l.kind, len(l.raw))
 		c.report.Dropped++
@@ -127,11 +147,10 @@ func (c *Cluster) admit(n *node, l *Line) bool {
 	}
 	if c.Pace().Slowed() {
 		c.complain(n, timersRunOn())
-		return false
+		return
 	}
 	c.network.stormedAt = c.clock.wall
 	c.complain(n, storm(l.raw))
-	return false
 }
 
 func (c *Cluster) storming() bool { return c.clock.wall.Sub(c.network.stormedAt) < 2*answerWithin }

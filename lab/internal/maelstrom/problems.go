@@ -216,6 +216,11 @@ func storm(line []byte) problem {
 		againstStorms, quantity.Number(stormRate), excerpt(line))}
 }
 
+func readSlowly(line []byte) problem {
+	return problem{kind: "rate", note: true, text: fmt.Sprintf("sends a storm of over %s lines a second, such as `%s`, so the lab reads it slowly: "+
+		againstStorms, quantity.Number(stormRate), excerpt(line))}
+}
+
 func swamped(request string, lines int) problem {
 	return problem{kind: kindStorm, text: fmt.Sprintf("sends a storm, %s lines while a %s waits for its answer: answer the client at once, "+
 		againstStorms, quantity.Number(lines), request)}
