@@ -368,3 +368,11 @@ func TestAVersionFollowsTheClockAndTheTableSaysWhatItHas(t *testing.T) {
 		t.Errorf("what is forgotten ends at %s", got)
 	}
 }
+
+func TestAValueFromTheTableShowsALossIfNoMessageHas(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	p.set(anna, "door", 1, "open")
+	p.Expire(p.Log.now() + 1)
+	c.want("MISSED 1, open")
+}

@@ -320,4 +320,7 @@ func TestAClaimIsSharedAfterASecondAlsoAtAQuietPeer(t *testing.T) {
 	if early, due := p.idle(newsDelay+shareAfter-1), p.idle(1); len(early) > 0 || len(due) != 1 {
 		t.Errorf("it tells %v, and then %v", early, due)
 	}
+	if p.idle(newsDelay); p.Deadline().Sub(p.wall()) <= shareAfter {
+		t.Errorf("once it is shared, the peer wakes again in %v", p.Deadline().Sub(p.wall()))
+	}
 }

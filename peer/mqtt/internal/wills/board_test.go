@@ -192,3 +192,11 @@ func TestAPublishedWillIsRepeatedAfterAnEarlierBirthAndAnsweredByALaterConnectio
 		t.Error("a mark is found where none is")
 	}
 }
+
+func TestADeviceIsKnownByItsClientIDOrItsWill(t *testing.T) {
+	for next, follows := range map[Source]bool{{1, 9, 6}: true, {9, 2, 6}: true, {9, 9, 6}: false, {1, 2, 5}: false} {
+		if next.follows(Source{1, 2, 5}) != follows {
+			t.Errorf("%+v follows: %t", next, !follows)
+		}
+	}
+}
