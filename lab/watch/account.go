@@ -1,9 +1,6 @@
 package watch
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -98,158 +95,32 @@ type Other struct {
 	OnReturn bool `json:"on_return,omitempty"`
 }
 
-// Account tells of a message: by its ID or the beginning of one, its trace's ID, its text, or last.
-func (m *Model) Account(what string) (*Account, error) {
-	msg, err := m.find(what)
-	if err != nil {
-		return nil, err
+// Title names a message in a sentence: its text, cut to so many characters, its topic and its kind.
+func (a *Account) Title(most int) string { return a.title(most) + a.kind() }
+
+func (a *Account) title(most int) string {
+	switch {
+	case a.Topic == "":
+		return quantity.Quote(a.Text, most)
+	case a.Kept && a.Text == "":
+		return "the deletion of " + quantity.Quote(a.Topic, wire.MaxTopic)
+	case a.Kept:
+		return quantity.Quote(a.Text, most) + " kept on " + quantity.Quote(a.Topic, wire.MaxTopic)
 	}
-	a := &Account{
-		ID: msg.id, Number: msg.number, Text: msg.text, Size: msg.size, From: msg.origin.number, Name: m.sayer(msg), Probe: msg.probe, Said: msg.said, Sure: msg.sure,
-		Topic: msg.topic, Headers: msg.headers.List(), Kept: msg.kept, Saved: msg.saved, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
-		TookMS: -1, Trace: msg.trace.String(), Traced: true,
-		Tree: []Telling{}, Missing: []Missing{}, Others: []Other{},
-	}
-	m.stand(msg, func(p *place, r *run, what standing) {
-		switch {
-		case what == hasIt:
-			a.Heard++
-			h := msg.hopTo(runRef{p.Number, r.number})
-			a.TookMS, a.Hops = max(a.TookMS, msg.since(h.at)), max(a.Hops, h.links)
-		case what.missing():
-			x := m.missing(msg, p, what)
-			x.Expired = what == isExpired
-			if x.Expired && x.Gone {
-				x.Why = "expired: a cut or a pause lasted longer than peers keep messages"
-			}
-			if x.Expired && m.inTable(msg, p) == holdsIt {
-				x.ByRound = true
-				x.Why = "has the value, which came by a round: the message had expired"
-			}
-			a.Missing = append(a.Missing, x)
-		case what == outlived || what == passedBy:
-			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.called(), Why: whyLapsed(msg, what)})
-		case (what == notOwed || what == wasDue || what == diedWith || what == lostToValue || what.unserved()) && p.seen:
-			a.Others = append(a.Others, Other{p.Number, p.called(), m.notOwed(msg, p, r, what), m.owedOnReturn(msg, p)})
-		}
-	})
-	a.Owed = a.Heard + len(a.Missing)
-	a.Died = m.diedUnread(msg)
-	a.Held, a.Now = m.held(msg, m.linkedRuns())
-	a.MissingSpans = msg.missingSpans()
-	a.Note = a.MissingSpans.String()
-	if a.MissingSpans.Publish && m.fromVisitor(msg) {
-		a.Note += "; a visitor's messages have a path only if it sends its spans to the lab's --otlp address"
-	}
-	m.tree(a, msg)
-	return a, nil
+	return quantity.Quote(a.Text, most) + " on " + quantity.Quote(a.Topic, wire.MaxTopic)
 }
 
-func (m *Model) sayer(msg *message) string {
-	if msg.origin.number > 0 {
-		return m.name(msg.origin.number)
+// kind follows a message's title, unless that is an event which lives for ever.
+func (a *Account) kind() string {
+	var words []string
+	if a.Transient {
+		words = append(words, "transient")
 	}
-	return msg.name
-}
-
-func (m *Model) find(what string) (*message, error) {
-	l := &m.messages
-	if what == "last" || what == "" || len(l.order) == 0 {
-		for _, msg := range slices.Backward(l.order) {
-			if msg.shown() && !msg.probe {
-				return msg, nil
-			}
-		}
-		return nil, fmt.Errorf("no message was sent yet (lab send hello)")
+	if a.TTLMS > 0 {
+		words = append(words, quantity.Millis(float64(a.TTLMS))+" to live")
 	}
-	if msg := l.byID[what]; msg != nil {
-		return msg, nil
+	if words == nil {
+		return ""
 	}
-	var found, probe *message
-	for _, msg := range slices.Backward(l.order) {
-		if msg.trace.String() == what || msg.text == what && !msg.probe || m.nodes && msg.labelled(what) {
-			return msg, nil
-		}
-		if msg.text == what && probe == nil {
-			probe = msg
-		}
-		if len(what) >= 4 && strings.HasPrefix(msg.id, what) {
-			if found != nil {
-				return nil, fmt.Errorf("%s begins the ids of several messages: give more of it", quantity.Quote(what, 60))
-			}
-			found = msg
-		}
-	}
-	found = cmp.Or(found, probe)
-	if found == nil {
-		return nil, fmt.Errorf("no message %s is known: name one by its id, its trace id or its text, or say last (the newest %d are remembered)", quantity.Quote(what, 60), MaxMessages)
-	}
-	return found, nil
-}
-
-// tree fills in how the message travelled, depth first, the earlier first.
-func (m *Model) tree(a *Account, msg *message) {
-	const publisher, unknown = -1, -2
-	told := map[int][]int{} // deliveries by the delivery of their sender
-	for i := range msg.hops {
-		h := &msg.hops[i]
-		a.Further += len(h.copies)
-		if !h.delivery() {
-			continue
-		}
-		a.Traced = a.Traced && (h.from != (runRef{}) || h.recovered)
-		by := m.teller(msg, h)
-		switch {
-		case h.from == (runRef{}):
-			by = unknown
-		case h.from.number == msg.origin.number && (!m.nodes || h.from == msg.origin):
-			by = publisher
-		case by < 0 || by == i:
-			by = unknown
-		}
-		told[by] = append(told[by], i)
-	}
-	a.Tree = append(a.Tree, Telling{Peer: msg.origin.number, Name: m.sayer(msg), How: "published"})
-	done := make([]bool, len(msg.hops))
-	var walk func(list []int, depth int)
-	walk = func(list []int, depth int) {
-		slices.SortFunc(list, func(x, y int) int {
-			return cmp.Or(msg.hops[x].at.Compare(msg.hops[y].at), cmp.Compare(msg.hops[x].to.number, msg.hops[y].to.number))
-		})
-		for _, i := range list {
-			if !done[i] {
-				done[i] = true
-				a.Tree = append(a.Tree, m.telling(msg, &msg.hops[i], depth))
-				walk(told[i], depth+1)
-			}
-		}
-	}
-	walk(told[publisher], 1)
-	walk(told[unknown], 1)
-	// Peers that told each other in a circle, which no honest spans say: they must not vanish.
-	for i := range msg.hops {
-		if msg.hops[i].delivery() {
-			walk([]int{i}, 1)
-		}
-	}
-}
-
-// teller is the hop of the peer that told, or -1.
-func (m *Model) teller(msg *message, h *hop) int {
-	return slices.IndexFunc(msg.hops, func(t hop) bool { return t.to == h.from && t.delivery() })
-}
-
-func (m *Model) telling(msg *message, h *hop, depth int) Telling {
-	t := Telling{
-		Depth: depth, Peer: h.to.number, Name: m.name(h.to.number), From: h.from.number, AtMS: msg.since(h.at),
-		How: h.how.String(), Hops: h.links, Why: m.whyThisWay(msg, h), Type: h.kind,
-	}
-	if p := m.known(h.to.number); p != nil {
-		_, what := m.owed(msg, p)
-		t.Extra = what == hasExtra
-	}
-	for _, c := range h.copies {
-		t.More = append(t.More, Further{c.from.number, m.name(c.from.number), msg.since(c.at), c.kind})
-	}
-	return t
+	return " (" + strings.Join(words, ", ") + ")"
 }

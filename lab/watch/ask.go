@@ -43,9 +43,7 @@ func (w *Watch) Figures() Figures {
 // Probe says that a message is the lab's own question, and not the last that a person said.
 func (w *Watch) Probe(id string) {
 	defer w.lock()()
-	msg := w.model.message(id, w.model.now)
-	msg.probe = true
-	w.model.messages.touch(msg, w.model.now)
+	w.model.ledger.markProbe(id)
 }
 
 // Churns says which churn goes on, in a sentence; an empty one is none.
@@ -156,7 +154,7 @@ func (w *Watch) ask(ctx context.Context, f fleet.Fleet, number int) {
 	ctx, cancel := context.WithTimeout(ctx, statusFor)
 	defer cancel()
 	unlock := w.lock()
-	question := w.model.Ask(w.model.now, number)
+	question := w.model.Ask(w.model.env.now, number)
 	unlock()
 	s, err := f.Status(ctx, number)
 	if err != nil || s == nil {

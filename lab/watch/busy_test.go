@@ -13,7 +13,7 @@ import (
 // ownTale has three linked peers that the lab has started.
 func ownTale(t *testing.T) *tale {
 	x := newTale(t, 3)
-	x.m.cfg.Own = true
+	x.m.env.cfg.Own = true
 	x.link(1, 1, 2)
 	x.link(1, 2, 3)
 	x.link(1, 3, 1)
@@ -82,10 +82,10 @@ func TestALinkThatIsBeingMadeDoesNotEndTheSteadyState(t *testing.T) {
 	x.start(0, 4)
 	x.link(1, 4, 1)
 	x.link(1, 4, 2)
-	x.m.lookCalm(at(100))
+	x.m.steady.lookCalm(at(100))
 	x.event(1000, fleet.LinkUp, 4, x.id(3), "out")
-	x.m.lookCalm(at(1001))
-	if since := x.m.calm.since; !since.Equal(at(100)) {
+	x.m.steady.lookCalm(at(1001))
+	if since := x.m.steady.calm.since; !since.Equal(at(100)) {
 		t.Errorf("it is steady since %v, want %v", since, at(100))
 	}
 }
@@ -102,18 +102,18 @@ func TestAStallOfTheMachineIsNoSteadyState(t *testing.T) {
 		x := ownTale(t)
 		for i, took := range test.took {
 			begin := float64(10_000*i + 100)
-			x.m.lookCalm(at(begin))
+			x.m.steady.lookCalm(at(begin))
 			x.say(begin, 1, "forms the tree")
-			for _, p := range x.m.places {
+			for _, p := range x.m.roster.places {
 				p.said.at = at(begin + 3000)
 			}
-			x.m.lookCalm(at(begin + 3000))
+			x.m.steady.lookCalm(at(begin + 3000))
 			x.deliver(begin+4000+took, 2, x.say(begin+4000, 1, "hello"))
-			x.m.counters = x.m.counters.plus(Counters{Delivered: 100, Duplicates: uint64(40 * i)})
-			x.m.lookCalm(at(begin + 5000))
+			x.m.steady.counters = x.m.steady.counters.plus(Counters{Delivered: 100, Duplicates: uint64(40 * i)})
+			x.m.steady.lookCalm(at(begin + 5000))
 			x.m.Disturb(false)
 		}
-		if rmr, _ := x.m.calm.rates(); rmr != test.want {
+		if rmr, _ := x.m.steady.calm.rates(); rmr != test.want {
 			t.Errorf("%s: the RMR is %v, want %v", name, rmr, test.want)
 		}
 	}

@@ -41,7 +41,7 @@ func (msg *message) since(t time.Time) float64 {
 
 // dateByPublisher takes the publisher's report. A busy machine delays the report, and so does a network fault where the lab
 // reads it from a stream. So the time in the message counts.
-func (m *Model) dateByPublisher(msg *message, e *fleet.Event) {
+func (msg *message) dateByPublisher(e *fleet.Event) {
 	at, ok := publishedAt(e)
 	if !ok {
 		at = e.At

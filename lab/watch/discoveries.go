@@ -3,7 +3,6 @@ package watch
 import (
 	"encoding/hex"
 	"maps"
-	"net"
 	"time"
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
@@ -24,43 +23,36 @@ type Discovery struct {
 	began time.Time
 }
 
-// discoveries are the newest, and which trace tells of which.
+// discoveries is the part that keeps how peers found each other. The spans of one trace make one Discovery.
 type discoveries struct {
-	ring[Discovery]
-	byTrace map[string]int
+	roster *roster
+
+	found   ring[Discovery] // the newest discoveries
+	byTrace map[string]int  // the numbers of those that are remembered, by the IDs of their traces
 }
 
-// spanMet takes the spans by which two peers meet: one trace over both of them.
-func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
-	if s.Name == spanDial && a.text(attrPurpose) == "verify" {
-		m.verified(m.numberOf(a.text(attrPeer)), a.text(attrOutcome))
-		return
-	}
-	if p := a.text(attrPurpose); s.Name != spanDiscover && (p == "probe" || p == "verify") {
-		return
-	}
-	if s.Name == spanDial {
-		m.moves.add(move{
-			kind: stepDial, peer: by.number, far: a.text(attrPeer), farName: m.foundName(a), start: start, end: end,
-			outcome: a.text(attrOutcome), reason: a.text(attrReason), source: refOf(s),
-		})
-	}
+func newDiscoveries(ros *roster) *discoveries {
+	return &discoveries{roster: ros, found: ring[Discovery]{limit: MaxDiscoveries}, byTrace: map[string]int{}}
+}
+
+// takeSpan adds a span to the discovery of its trace.
+func (ds *discoveries) takeSpan(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	trace := hex.EncodeToString(s.TraceId)
-	d := m.found.at(m.found.byTrace[trace])
+	d := ds.found.at(ds.byTrace[trace])
 	switch {
 	case s.Name == spanAccept && d == nil:
 		return // its dial will tell; the far side's word alone says nothing new
 	case d == nil:
-		d = m.discovery(Discovery{Peer: by.number, Trace: trace, Outcome: "heard", By: "announcement", began: start})
+		d = ds.record(Discovery{Peer: by.number, Trace: trace, Outcome: "heard", By: "announcement", began: start})
 	}
 	switch s.Name {
 	case spanDiscover:
-		d.Peer, d.Found = by.number, m.foundName(a)
+		d.Peer, d.Found = by.number, ds.roster.foundName(a)
 		d.Why = a.text(attrReason)
 		d.began = start
 	case spanDial:
 		if d.Found == "" {
-			d.Found = m.foundName(a)
+			d.Found = ds.roster.foundName(a)
 		}
 		if by := a.text(attrBy); by != "" {
 			d.By = by
@@ -78,46 +70,23 @@ func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Tim
 		d.began = start
 	}
 	d.At, d.Took = millis(d.began), max(d.Took, sinceMS(d.began, end))
-	m.found.touch(d.Number)
+	ds.found.touch(d.Number)
 }
 
-// discovery adds one. Of those that are forgotten no trace is remembered either.
-func (m *Model) discovery(d Discovery) *Discovery {
-	f := &m.found
+// record adds one. Of those that are forgotten no trace is remembered either.
+func (ds *discoveries) record(d Discovery) *Discovery {
+	f := &ds.found
 	gone := f.gone
 	d.Number = f.add(d)
 	f.at(d.Number).Number = d.Number
-	f.byTrace[d.Trace] = d.Number
+	ds.byTrace[d.Trace] = d.Number
 	if f.gone != gone {
-		maps.DeleteFunc(f.byTrace, func(_ string, n int) bool { return n <= f.gone })
+		maps.DeleteFunc(ds.byTrace, func(_ string, n int) bool { return n <= f.gone })
 	}
 	return f.at(d.Number)
 }
 
-// foundName is the far peer, by name or by address where its name is not known yet.
-func (m *Model) foundName(a attrs) string {
-	if n := m.numberOf(a.text(attrPeer)); n > 0 {
-		return m.name(n)
-	}
-	if name := a.text(attrPeerName); name != "" {
-		return name
-	}
-	if addr := a.text(attrAddr); addr != "" {
-		return net.JoinHostPort(addr, itoa(int(a.number(attrPort))))
-	}
-	return ""
-}
+func (ds *discoveries) last(n int) []Discovery { return ds.found.last(n) }
 
-// verified takes what came of dialling a peer back, by which others tell siphoners.
-func (m *Model) verified(number int, outcome string) {
-	p := m.known(number)
-	if p == nil {
-		return
-	}
-	switch outcome {
-	case "failed", "timeout", "refused":
-		p.unreached = true
-	case "verified", "linked":
-		p.unreached = false
-	}
-}
+// changed returns the discoveries that have changed since the last call.
+func (ds *discoveries) changed() []Discovery { return ds.found.changed() }

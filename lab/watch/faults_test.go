@@ -18,7 +18,7 @@ func circle(t *testing.T, peers int) *tale {
 	return x
 }
 
-func (m *Model) Faults() []Fault { return m.faults.list }
+func (m *Model) Faults() []Fault { return m.faults.faults.list }
 
 func (x *tale) lastFault() Fault { list := x.m.Faults(); return list[len(list)-1] }
 

@@ -15,7 +15,7 @@ func stateStage(t *testing.T, disks bool) *stage {
 	s := newStage(t, 1, 0)
 	if disks {
 		s.GiveDisks()
-		s.m.cfg.Data = true
+		s.m.env.cfg.Data = true
 	}
 	s.do(fleet.New(s.Peers(), 4))
 	s.sleep(5 * time.Second)
@@ -39,10 +39,10 @@ func (s *stage) readTables() *Tables {
 	for _, p := range s.Peers() {
 		question := s.m.askTable(p.Number)
 		if values, err := s.Values(s.t.Context(), p.Number); err == nil {
-			s.m.takeTable(question, values)
+			s.m.tables.takeTable(question, values)
 		}
 	}
-	s.m.changes.exact = true
+	s.m.feed.makeExact()
 	s.m.Flush(s.Now())
 	return s.m.State().Tables
 }

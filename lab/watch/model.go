@@ -1,21 +1,8 @@
-// Package watch is what the lab knows: which peers there are and how they are linked, how each message travelled and
-// when, what was broken and how it mended, for now and for the last ten minutes.
-//
-// Model is a state machine without sockets, clock, goroutines or locks. It is fed with what a fleet tells
-// (fleet.Event), what peers say of themselves (node.Status) and the spans that they send, each of which may come late,
-// twice or not at all: what is not known is left open, never guessed. It answers with views for people: a State and
-// the Batches that change it, an Account of one message, Figures.
-//
-// Watch is the shell around it: it listens to a fleet, asks peers for their status now and then, and tells subscribers
-// of changes. It never touches the fleet otherwise.
 package watch
 
 import (
-	"maps"
-	"slices"
 	"time"
 
-	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch/otlp"
 	"hearsay/peer/node"
@@ -83,39 +70,26 @@ type SpanRef struct {
 
 // Model is everything that is known. One goroutine at a time may use it.
 type Model struct {
-	cfg Config
-	now time.Time
+	// The parts. Each holds only parts that stand above it here.
+	env         *environment
+	events      *eventLog
+	roster      *roster
+	topology    *topology
+	discoveries *discoveries
+	steady      *steadyState
+	faults      *faultLog
+	tracer      *faultTracer
+	messages    *messageLog
+	tables      *valueTables
+	expected    *expectations
+	ledger      *ledger
+	inventory   *inventory
+	explainer   *explainer
+	feed        *feed
+	answers     answers
 
-	places    []*place // by number, from 1
-	runs      map[string]runRef
-	links     map[pair]*Link // as their ends add up
-	network   timeline[fleet.Network]
-	parts     partTable
-	partsPast timeline[map[int]int] // as partTable has it
-	messages  ledger
-	events    ring[Event]
-	logs      ring[Event]
-	found     discoveries
-	heals     ring[Heal]
-	faults    faultLog
-	moves     ring[move]
-	answers   answers
-	measures  measures
-	counters  Counters
-	calm      calm
-	changes   changes
-	forgotten uint64
-	churn     string      // that goes on
-	topics    []*topic    // whose values are compared, the one that was set last first
-	noTables  string      // why the peers' tables cannot be read
-	pace      *fleet.Pace // nil unless the fleet can be paused
-
-	virtual      bool   // time is simulated, so all events are dated exactly
-	saves        bool   // the peers have data folders, or acknowledge as if they had
-	foreign      bool   // the peers are of another system
-	nodes        bool   // they speak Maelstrom's protocol: see nodes.go
-	valueCopies  int    // that all peers have published
-	missedEvents uint64 // that a peer had no room to tell of
+	churn        string // the churn that goes on, in a sentence; empty if none does
+	missedEvents uint64 // how many events the peers had no room to report
 }
 
 func NewModel(cfg Config) *Model {
@@ -131,69 +105,21 @@ func NewModel(cfg Config) *Model {
 	if cfg.RetainBytes == 0 {
 		cfg.RetainBytes = 64 << 20
 	}
-	m := &Model{cfg: cfg, saves: cfg.Data, runs: map[string]runRef{}, links: map[pair]*Link{}}
-	m.messages.byID, m.messages.dirty = map[string]*message{}, map[*message]bool{}
-	m.events.limit, m.logs.limit, m.heals.limit = MaxEvents, MaxLogs, MaxHeals
-	m.found.limit, m.found.byTrace = MaxDiscoveries, map[string]int{}
-	m.faults.ring.limit = MaxFaults
-	m.moves.limit = maxMoves
-	m.answers = newAnswers()
-	m.changes.peers, m.changes.links = map[int]PeerView{}, map[pair]Link{}
-	m.measures.formed, m.measures.healed, m.measures.flowed = -1, -1, -1
-	m.measures.slowest = -1
+	m := &Model{env: &environment{cfg: cfg}, events: newEventLog(), messages: newMessageLog(), answers: newAnswers()}
+	m.roster = newRoster(m.env)
+	m.topology = newTopology(m.env, m.roster)
+	m.discoveries = newDiscoveries(m.roster)
+	m.steady = newSteadyState(m.roster, m.topology)
+	m.faults = newFaultLog(m.env, m.events, m.roster, m.topology)
+	m.tracer = newFaultTracer(m.env, m.roster, m.topology, m.faults)
+	m.tables = newValueTables(m.env, m.roster)
+	m.expected = &expectations{m.env, m.roster, m.topology, m.messages, m.tables}
+	m.ledger = newLedger(m.env, m.events, m.roster, m.steady, m.messages, m.tables, m.expected)
+	m.inventory = &inventory{m.env, m.roster, m.topology, m.messages, m.tables, m.expected}
+	m.explainer = &explainer{m.env, m.roster, m.topology, m.steady, m.messages, m.expected, m.inventory}
+	m.feed = newFeed(m.env, m.topology, m.tables, m.messages, m.inventory, m.explainer)
 	return m
 }
 
 // begin moves the model's time forward. It never goes back, even if an event comes late.
-func (m *Model) begin(at time.Time) {
-	if at.After(m.now) {
-		m.now = at
-	}
-}
-
-// ring keeps the newest of something, each with a number of its own from 1.
-type ring[T any] struct {
-	limit int
-	list  []T
-	gone  int // numbers that are no longer kept
-
-	touched map[int]bool // numbers of what was changed since changed was called
-}
-
-// add returns the number of what it added.
-func (r *ring[T]) add(v T) int {
-	r.list = append(r.list, v)
-	if len(r.list) > r.limit+r.limit/4 { // in strides, so that nothing is moved for each
-		n := len(r.list) - r.limit
-		r.list = append(r.list[:0:0], r.list[n:]...)
-		r.gone += n
-		maps.DeleteFunc(r.touched, func(number int, _ bool) bool { return number <= r.gone })
-	}
-	return r.gone + len(r.list)
-}
-
-func (r *ring[T]) at(number int) *T {
-	if i := number - r.gone - 1; i >= 0 && i < len(r.list) {
-		return &r.list[i]
-	}
-	return nil
-}
-
-// touch notes that something was changed, and changed returns all that was since it was called last.
-func (r *ring[T]) touch(number int) {
-	if r.touched == nil {
-		r.touched = map[int]bool{}
-	}
-	r.touched[number] = true
-}
-
-func (r *ring[T]) changed() (list []T) {
-	for _, n := range slices.Sorted(maps.Keys(r.touched)) {
-		list = append(list, *r.at(n))
-	}
-	clear(r.touched)
-	return list
-}
-
-// last is a copy of the newest n.
-func (r *ring[T]) last(n int) []T { return append([]T{}, r.list[max(0, len(r.list)-n):]...) }
+func (m *Model) begin(at time.Time) { m.env.advance(at) }

@@ -86,15 +86,15 @@ func (s *stage) agree(said []string) {
 		for _, x := range a.Missing {
 			s.t.Errorf("%s, of %s, is missing at %s: %s", a.Text, a.Name, x.Name, x.Why)
 		}
-		if a.Owed == 0 && msg.origin.run < s.m.places[a.From-1].Run {
+		if a.Owed == 0 && msg.origin.run < s.m.roster.places[a.From-1].Run {
 			died++ // with its publisher, who alone had it
 		}
 		for _, h := range msg.hops {
-			if p := s.m.places[h.to.number-1]; h.delivery() && h.to.run == p.Run {
+			if p := s.m.roster.places[h.to.number-1]; h.delivery() && h.to.run == p.Run {
 				heard[p.Number]++
 			}
 		}
-		if msg.origin.run == s.m.places[msg.origin.number-1].Run {
+		if msg.origin.run == s.m.roster.places[msg.origin.number-1].Run {
 			published[msg.origin.number]++
 		}
 	}
@@ -194,13 +194,13 @@ func TestFaultsAndHeals(t *testing.T) {
 	if f.Kind != "kill" || f.What != "kill 4" || f.Neighbors < 2 || f.Noticed < 0 || f.Healed < 0 || f.Flowed < 0 || f.Trace == "" {
 		t.Errorf("%+v", f)
 	}
-	for _, h := range s.m.heals.list {
+	for _, h := range s.m.faults.heals.list {
 		if h.Fault == f.Number && h.Trace != "" && slices.Contains(h.Lost, "peer-4") {
 			linked++
 		}
 	}
 	if linked == 0 || linked != len(f.Heals) {
-		t.Errorf("of the heals %d name the fault, which names %v: %+v", linked, f.Heals, s.m.heals.list)
+		t.Errorf("of the heals %d name the fault, which names %v: %+v", linked, f.Heals, s.m.faults.heals.list)
 	}
 	s.must(s.Do(t.Context(), fleet.Split([]int{1, 2, 3}, []int{5, 6})))
 	s.sleep(100 * time.Millisecond)
@@ -234,7 +234,7 @@ func TestHealLinksToItsFault(t *testing.T) {
 	if len(span.Links) != 1 || string(span.Links[0].TraceId) != string([]byte{0: 0xfa, 1: 1, 15: 0}) {
 		t.Fatalf("its links are %v", span.Links)
 	}
-	if n := len(x.m.heals.list); n != 1 {
+	if n := len(x.m.faults.heals.list); n != 1 {
 		t.Errorf("the fleet and the span tell of one mending, and the lab knows %d", n)
 	}
 	if f := x.m.Faults()[0]; len(f.Heals) != 1 || f.Slots != 3 {
@@ -356,7 +356,7 @@ func sameLink(a, b Link) bool {
 
 func TestSiphoner(t *testing.T) {
 	x := six(t)
-	is := func(n int) bool { return x.m.places[n-1].unreachable() }
+	is := func(n int) bool { return x.m.roster.places[n-1].unreachable() }
 	verify := func(outcome string) {
 		x.m.Span(x.id(1), &tracepb.Span{TraceId: []byte{15: 1}, SpanId: []byte{7: 1}, Name: spanDial,
 			Attributes: attrs{textAttr(attrPeer, x.id(4)), textAttr(attrPurpose, "verify"), textAttr(attrOutcome, outcome)}})
@@ -389,7 +389,7 @@ func TestBounds(t *testing.T) {
 			x.deliver(float64(10+i), 2, w)
 		}
 	}
-	l := &x.m.messages
+	l := x.m.messages
 	if n := len(l.order); n > MaxMessages+MaxMessages/16 || n < MaxMessages || len(l.byID) != n || len(l.open) > n || len(l.dirty) > n {
 		t.Errorf("%d messages, %d names, %d open, %d dirty", n, len(l.byID), len(l.open), len(l.dirty))
 	}
@@ -404,7 +404,7 @@ func TestBounds(t *testing.T) {
 		x.event(float64(20_000+i), fleet.Rooted, 1, x.id(1), "")
 		x.event(float64(20_000+i), fleet.Log, 1, "", "a line")
 	}
-	if n, logs := len(x.m.events.list), len(x.m.logs.list); n > MaxEvents+MaxEvents/4 || logs > MaxLogs+MaxLogs/4 {
+	if n, logs := len(x.m.events.events.list), len(x.m.events.logs.list); n > MaxEvents+MaxEvents/4 || logs > MaxLogs+MaxLogs/4 {
 		t.Errorf("%d events and %d lines of log", n, logs)
 	}
 	if b = x.m.Flush(at(40_000)); len(b.Events) != batchEvents {
@@ -414,11 +414,11 @@ func TestBounds(t *testing.T) {
 	for range 2 * MaxRuns {
 		x.start(60_000, 2)
 	}
-	if n := len(x.m.places[1].runs); n != MaxRuns || len(x.m.runs) != MaxRuns+1 {
-		t.Errorf("%d runs, %d ids", n, len(x.m.runs))
+	if n := len(x.m.roster.places[1].runs); n != MaxRuns || len(x.m.roster.runs) != MaxRuns+1 {
+		t.Errorf("%d runs, %d ids", n, len(x.m.roster.runs))
 	}
-	if len(x.m.places) != 2 {
-		t.Errorf("%d places", len(x.m.places))
+	if len(x.m.roster.places) != 2 {
+		t.Errorf("%d places", len(x.m.roster.places))
 	}
 	long := x.say(70_000, 1, string(make([]byte, 3*MaxText)))
 	if n := len(x.m.messages.byID[long.ID].text); n > MaxText+3 {

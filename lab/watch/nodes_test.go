@@ -33,7 +33,7 @@ func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
 		"died with its one node": {[]fleet.Event{killed, back}, 0, "x-"},
 	} {
 		m := NewModel(Config{Own: true})
-		m.followNodes()
+		m.env.followNodes()
 		now := time.Unix(1e9, 0)
 		begin := []fleet.Event{event(fleet.Started, 1, 1), event(fleet.Started, 2, 1), event(fleet.Said, 1, 1)}
 		for _, e := range append(begin, c.events...) {

@@ -54,7 +54,7 @@ func TestAnIsolatedPeerIsNotItsOwnNeighbor(t *testing.T) {
 	s := newStage(t, 1, 6)
 	s.meshed()
 	s.sleep(2 * time.Second)
-	neighbors := len(s.m.known(3).ends)
+	neighbors := len(s.m.roster.known(3).ends)
 	s.must(s.Do(t.Context(), fleet.Of(fleet.Isolate, 3)))
 	s.sleep(20 * time.Second)
 	faults := s.m.State().Faults

@@ -11,7 +11,7 @@ import (
 
 func TestWhatAProgramPrintsBeforeItsStartIsToldCountsForItsNewRun(t *testing.T) {
 	m := NewModel(Config{Own: true, Data: true})
-	m.foreign = true
+	m.env.foreign = true
 	now := time.Unix(0, 0)
 	tell := func(kind fleet.Kind, peer, run int, seq uint64) {
 		now = now.Add(time.Second)

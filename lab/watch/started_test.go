@@ -13,11 +13,11 @@ func TestARunThatTheListToldFirst(t *testing.T) {
 	now := time.Unix(1000, 0)
 	m.Peers(now, []fleet.Peer{{Number: 1, Name: "peer-1", ID: "a", Run: 1, Alive: true, Started: now}})
 	m.Event(fleet.Event{At: now, Kind: fleet.Started, Peer: 1, Run: 1, Far: "a"})
-	if p := m.places[0]; p.Run != 1 || !p.Alive {
+	if p := m.roster.places[0]; p.Run != 1 || !p.Alive {
 		t.Errorf("it is in run %d, alive %v; want run 1, alive", p.Run, p.Alive)
 	}
 	m.Event(fleet.Event{At: now, Kind: fleet.Started, Peer: 1})
-	if p := m.places[0]; p.Run != 2 {
+	if p := m.roster.places[0]; p.Run != 2 {
 		t.Errorf("started again by an engine that does not count: run %d, want 2", p.Run)
 	}
 }

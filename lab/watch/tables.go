@@ -21,12 +21,36 @@ const (
 	maxValue = 80
 )
 
+// valueTables is the part that keeps what the lab has read of the peers' tables, and compares them. It counts the writes at each
+// peer, to know when a table must be read again.
+//
+// Invariant: a table is replaced only by one of the present run that was asked for no earlier.
+type valueTables struct {
+	env    *environment
+	roster *roster
+
+	topics     []*topic            // the topics whose values are compared, the one that was set last first
+	byPeer     map[int]*peerValues // what is known of each peer's values, over all its runs
+	unreadable string              // why the lab cannot read tables; empty if it can
+}
+
+func newValueTables(env *environment, ros *roster) *valueTables {
+	return &valueTables{env: env, roster: ros, byPeer: map[int]*peerValues{}}
+}
+
+// peerValues is what is known of one peer's values.
+type peerValues struct {
+	table  *table               // the table as it was read last, perhaps in an earlier run; nil if it never was
+	writes uint64               // how many kept messages the peer has published or received
+	newest map[string]time.Time // when the newest value that the peer has had was set, by topic
+}
+
 // table is what the lab read of a peer's values.
 type table struct {
-	asked   tableQuestion
-	entries map[string]entry // of the topics that were watched then; the zero entry is no value
-	count   int              // of all its values
-	sum     uint32           // likewise
+	asked   tableQuestion    // how far the peer was when the lab asked
+	entries map[string]entry // the values of the topics that were compared then; the zero entry is no value
+	count   int              // how many values the whole table has
+	sum     uint32           // a checksum of the whole table
 }
 
 // entry is a value, named by the message that set it.
@@ -42,80 +66,143 @@ type tableQuestion struct {
 	writes      uint64 // likewise
 }
 
+// covers reports whether a table was asked for after its peer had a message with that ordinal.
+func (q *tableQuestion) covers(msg *message, ordinal uint64) bool {
+	if msg.transient {
+		return ordinal <= q.writes
+	}
+	return ordinal <= q.holds
+}
+
 // topic is one whose values are compared.
 type topic struct {
 	name   string
 	writes []*message // the newest last
 }
 
-func (m *Model) topicIndex(name string) int {
-	return slices.IndexFunc(m.topics, func(t *topic) bool { return t.name == name })
+func (vt *valueTables) of(p *place) *peerValues {
+	got := vt.byPeer[p.Number]
+	if got == nil {
+		got = &peerValues{}
+		vt.byPeer[p.Number] = got
+	}
+	return got
+}
+
+// lastRead returns a peer's table as it was read last, or nil.
+func (vt *valueTables) lastRead(p *place) *table { return vt.of(p).table }
+
+// writesAt counts the kept messages that a peer has published or received.
+func (vt *valueTables) writesAt(p *place) uint64 { return vt.of(p).writes }
+
+// newestValue is when the newest value of a topic was set that a peer has had, or zero.
+func (vt *valueTables) newestValue(p *place, topic string) time.Time { return vt.of(p).newest[topic] }
+
+// setUnreadable says why the lab cannot read tables, or with an empty text that it can.
+func (vt *valueTables) setUnreadable(why string) { vt.unreadable = why }
+
+func (vt *valueTables) topicIndex(name string) int {
+	return slices.IndexFunc(vt.topics, func(t *topic) bool { return t.name == name })
 }
 
 // watchWrite notes that a peer has a kept message. Its topic takes the place of the one that was set longest ago.
-func (m *Model) watchWrite(p *place, msg *message) {
-	p.writes++
+func (vt *valueTables) watchWrite(p *place, msg *message) {
+	got := vt.of(p)
+	got.writes++
+	if got.newest == nil || len(got.newest) > vt.env.cfg.Messages {
+		got.newest = map[string]time.Time{}
+	}
+	got.newest[msg.topic] = later(got.newest[msg.topic], msg.said)
 	if msg.watched {
 		return
 	}
 	msg.watched = true
 	t := &topic{name: msg.topic}
-	if i := m.topicIndex(msg.topic); i >= 0 {
-		t = m.topics[i]
-		m.topics = slices.Delete(m.topics, i, i+1)
+	if i := vt.topicIndex(msg.topic); i >= 0 {
+		t = vt.topics[i]
+		vt.topics = slices.Delete(vt.topics, i, i+1)
 	}
 	t.writes = append(t.writes[max(0, len(t.writes)-maxWrites+1):], msg)
-	m.topics = slices.Insert(m.topics[:min(len(m.topics), maxTopics-1)], 0, t)
+	vt.topics = slices.Insert(vt.topics[:min(len(vt.topics), maxTopics-1)], 0, t)
 }
 
-// askTable is called before a peer is asked for its table.
-func (m *Model) askTable(number int) tableQuestion {
-	p := m.known(number)
+// askTable is called before a peer is asked for its table. Holds is how many messages its run has logged.
+func (vt *valueTables) askTable(number int, holds uint64) tableQuestion {
+	p := vt.roster.known(number)
 	if p == nil {
 		return tableQuestion{}
 	}
-	return tableQuestion{number: number, run: p.Run, holds: p.holds, writes: p.writes}
+	return tableQuestion{number: number, run: p.Run, holds: holds, writes: vt.writesAt(p)}
 }
 
 // takeTable takes a peer's values.
-func (m *Model) takeTable(q tableQuestion, values []fleet.Message) {
-	p := m.known(q.number)
-	if p == nil || p.Run != q.run || p.table != nil && p.table.asked.run == q.run && p.table.asked.holds > q.holds {
+func (vt *valueTables) takeTable(q tableQuestion, values []fleet.Message) {
+	p := vt.roster.known(q.number)
+	if p == nil || p.Run != q.run {
+		return
+	}
+	if last := vt.lastRead(p); last != nil && last.asked.run == q.run && last.asked.holds > q.holds {
 		return
 	}
 	t := &table{asked: q, entries: map[string]entry{}, count: len(values)}
-	for _, watched := range m.topics {
+	for _, watched := range vt.topics {
 		t.entries[watched.name] = entry{}
 	}
 	for i := range values {
 		v := &values[i]
 		t.sum += crc32.ChecksumIEEE([]byte(v.Topic + " " + v.ID))
 		if _, watched := t.entries[v.Topic]; !watched {
-			if len(m.topics) == maxTopics {
+			if len(vt.topics) == maxTopics {
 				continue
 			}
-			m.topics = append(m.topics, &topic{name: v.Topic})
+			vt.topics = append(vt.topics, &topic{name: v.Topic})
 		}
 		set, _ := time.Parse(time.RFC3339Nano, v.Time) // without it, the value counts as the oldest
 		t.entries[v.Topic] = entry{id: v.ID, text: quantity.Cut(v.Text, maxValue), by: v.Name, set: set}
 	}
-	p.table = t
+	vt.of(p).table = t
 }
 
 // hasValues reports whether there is a reason to read tables.
-func (m *Model) hasValues() bool {
-	return len(m.topics) > 0 || slices.ContainsFunc(m.places, func(p *place) bool { return p.said.values > 0 })
+func (vt *valueTables) hasValues() bool {
+	return len(vt.topics) > 0 || slices.ContainsFunc(vt.roster.all(), func(p *place) bool { return p.said.values > 0 })
+}
+
+// readable returns the peers whose tables can be read now, if there is a reason to read any.
+func (vt *valueTables) readable() (list []*place) {
+	if !vt.hasValues() {
+		return nil
+	}
+	for _, p := range vt.roster.all() {
+		if p.running() && !p.Visitor {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// tablePause is how long to wait between two readings of the peer's table.
+func (vt *valueTables) tablePause(p *place) time.Duration {
+	pause := tableEvery
+	if vt.tableStale(p) {
+		pause = pollEvery / 2
+	}
+	if last := vt.lastRead(p); last != nil {
+		pause *= time.Duration(1 + last.count/valuesPerPause)
+	}
+	return pause
 }
 
 // tableStale reports whether a peer's table is known to have changed since it was read.
-func (p *place) tableStale() bool {
-	return p.table == nil || p.table.asked.run != p.Run || p.table.asked.writes != p.writes
+func (vt *valueTables) tableStale(p *place) bool {
+	last := vt.lastRead(p)
+	return last == nil || last.asked.run != p.Run || last.asked.writes != vt.writesAt(p)
 }
 
 // value is what a peer's table had for a topic. False says that the lab has not read that.
-func (p *place) value(topic string) (e entry, known bool) {
-	if p.table != nil {
-		e, known = p.table.entries[topic]
+func (vt *valueTables) value(p *place, topic string) (e entry, known bool) {
+	if last := vt.lastRead(p); last != nil {
+		e, known = last.entries[topic]
 	}
 	return e, known
 }

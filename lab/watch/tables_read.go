@@ -32,11 +32,8 @@ func (r *tableReader) poll(ctx context.Context, w *Watch) {
 	defer r.mu.Unlock()
 	var due []int
 	w.Read(func(m *Model) {
-		if !m.hasValues() {
-			return
-		}
-		for _, p := range m.places {
-			if p.running() && !p.Visitor && !r.reading[p.Number] && time.Since(r.readAt[p.Number]) >= p.tablePause() {
+		for _, p := range m.tables.readable() {
+			if !r.reading[p.Number] && time.Since(r.readAt[p.Number]) >= m.tables.tablePause(p) {
 				due = append(due, p.Number)
 			}
 		}
@@ -61,18 +58,6 @@ func (r *tableReader) poll(ctx context.Context, w *Watch) {
 	}
 }
 
-// tablePause is how long to wait between two readings of the peer's table.
-func (p *place) tablePause() time.Duration {
-	pause := tableEvery
-	if p.tableStale() {
-		pause = pollEvery / 2
-	}
-	if p.table != nil {
-		pause *= time.Duration(1 + p.table.count/valuesPerPause)
-	}
-	return pause
-}
-
 func (w *Watch) readTable(ctx context.Context, number int) {
 	ctx, cancel := context.WithTimeout(ctx, tableFor)
 	defer cancel()
@@ -86,10 +71,10 @@ func (w *Watch) readTable(ctx context.Context, number int) {
 	w.Read(func(m *Model) {
 		switch { // after another error the peer is ending or loading, and its value is shown as unknown
 		case err == nil:
-			m.noTables = ""
-			m.takeTable(question, values)
+			m.tables.setUnreadable("")
+			m.tables.takeTable(question, values)
 		case errors.Is(err, fleet.ErrCannot):
-			m.noTables = err.Error()
+			m.tables.setUnreadable(err.Error())
 		}
 	})
 	w.nudge()
@@ -100,18 +85,13 @@ func (w *Watch) readTable(ctx context.Context, number int) {
 func (w *Watch) Refresh(ctx context.Context) {
 	var running []int
 	w.Read(func(m *Model) {
-		if !m.hasValues() {
-			return
-		}
-		for _, p := range m.places {
-			if p.running() && !p.Visitor {
-				running = append(running, p.Number)
-			}
+		for _, p := range m.tables.readable() {
+			running = append(running, p.Number)
 		}
 	})
 	for _, number := range running {
 		w.readTable(ctx, number)
 	}
-	w.Read(func(m *Model) { m.changes.exact = true })
+	w.Read(func(m *Model) { m.feed.makeExact() })
 	w.flush()
 }

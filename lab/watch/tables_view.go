@@ -34,25 +34,26 @@ type Version struct {
 	Gone   []int  `json:"gone,omitempty"`    // likewise, and have none
 }
 
-func (m *Model) tables() *Tables {
-	v := &Tables{Topics: []TopicView{}, Why: m.noTables}
+func (vt *valueTables) view() *Tables {
+	v := &Tables{Topics: []TopicView{}, Why: vt.unreadable}
 	if v.Why != "" {
 		return v
 	}
-	for _, t := range m.topics {
-		v.Topics = append(v.Topics, m.viewTopic(t))
+	for _, t := range vt.topics {
+		v.Topics = append(v.Topics, vt.viewTopic(t))
 	}
 	slices.SortFunc(v.Topics, func(a, b TopicView) int { return cmp.Compare(a.Topic, b.Topic) })
 	var first *table
-	for _, p := range m.places {
-		if !p.Alive || p.table == nil || p.table.asked.run != p.Run {
+	for _, p := range vt.roster.all() {
+		last := vt.lastRead(p)
+		if !p.Alive || last == nil || last.asked.run != p.Run {
 			continue
 		}
-		first = cmp.Or(first, p.table)
-		v.Differ = v.Differ || p.table.sum != first.sum
-		rest := p.table.count
-		for _, t := range m.topics {
-			if p.table.entries[t.name].id != "" {
+		first = cmp.Or(first, last)
+		v.Differ = v.Differ || last.sum != first.sum
+		rest := last.count
+		for _, t := range vt.topics {
+			if last.entries[t.name].id != "" {
 				rest--
 			}
 		}
@@ -61,15 +62,15 @@ func (m *Model) tables() *Tables {
 	return v
 }
 
-func (m *Model) viewTopic(t *topic) TopicView {
+func (vt *valueTables) viewTopic(t *topic) TopicView {
 	v := TopicView{Topic: t.name, Versions: []Version{}}
 	order := map[string]entry{}
-	for _, p := range m.places {
-		e, known := p.value(t.name)
+	for _, p := range vt.roster.all() {
+		e, known := vt.value(p, t.name)
 		if !known || p.OutOfReach {
 			continue
 		}
-		ended := !p.Alive || p.table.asked.run != p.Run
+		ended := !p.Alive || vt.lastRead(p).asked.run != p.Run
 		if e.id == "" {
 			if !ended {
 				v.Without = append(v.Without, p.Number)
@@ -85,7 +86,7 @@ func (m *Model) viewTopic(t *topic) TopicView {
 		switch x := &v.Versions[i]; {
 		case !ended:
 			x.Peers = append(x.Peers, p.Number)
-		case m.hasDisk(p):
+		case vt.roster.hasDisk(p):
 			x.OnDisk = append(x.OnDisk, p.Number)
 		default:
 			x.Gone = append(x.Gone, p.Number)
@@ -99,20 +100,20 @@ func (m *Model) viewTopic(t *topic) TopicView {
 			v.Replaced = append(v.Replaced, quantity.Cut(msg.text, maxValue))
 		}
 	}
-	v.State = m.topicState(t, &v)
+	v.State = vt.topicState(t, &v)
 	return v
 }
 
-func (m *Model) topicState(t *topic, v *TopicView) string {
+func (vt *valueTables) topicState(t *topic, v *TopicView) string {
 	live := 0
 	for _, x := range v.Versions {
 		if len(x.Peers) > 0 {
 			live++
 		}
 	}
-	unread := slices.ContainsFunc(m.places, func(p *place) bool {
-		_, known := p.value(t.name)
-		return p.OutOfReach || p.Alive && !p.Visitor && (!known || p.tableStale())
+	unread := slices.ContainsFunc(vt.roster.all(), func(p *place) bool {
+		_, known := vt.value(p, t.name)
+		return p.OutOfReach || p.Alive && !p.Visitor && (!known || vt.tableStale(p))
 	})
 	switch {
 	case live > 1, live == 1 && len(v.Without) > 0:

@@ -140,7 +140,7 @@ func (x *tale) want(what, want string) {
 func (x *tale) status(ms float64, n int, change func(*node.Status)) {
 	s := &node.Status{ID: x.id(n), UptimeMS: int64(ms), Links: []node.LinkStatus{}}
 	question := x.m.Ask(at(ms), n)
-	for far, e := range x.m.places[n-1].ends {
+	for far, e := range x.m.roster.places[n-1].ends {
 		dir := "in"
 		if e.out {
 			dir = "out"

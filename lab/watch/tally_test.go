@@ -10,7 +10,7 @@ import (
 func TestFiguresOutliveTheMessages(t *testing.T) {
 	const messages = 100
 	s := newStage(t, 1, 4)
-	s.m.cfg.Messages = 16
+	s.m.env.cfg.Messages = 16
 	s.meshed()
 	s.sleep(time.Second)
 	s.must(s.Do(t.Context(), fleet.Of(fleet.Isolate, 4)))

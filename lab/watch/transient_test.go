@@ -55,7 +55,7 @@ func TestSpansOfThePeersOwnMessagesMakeNoMessage(t *testing.T) {
 	transient := &commonpb.KeyValue{Key: attrTransient, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_BoolValue{BoolValue: true}}}
 	now := uint64(s.Now().UnixNano())
 	for _, topic := range []string{"$hearsay/presence", "sensors/hall"} {
-		s.m.Span(s.m.known(1).current().id, &tracepb.Span{
+		s.m.Span(s.m.roster.known(1).current().id, &tracepb.Span{
 			Name: spanPublish, TraceId: make([]byte, 16), StartTimeUnixNano: now, EndTimeUnixNano: now,
 			Attributes: []*commonpb.KeyValue{text(attrMessage, topic+".1"), text(attrTopic, topic), transient},
 		})

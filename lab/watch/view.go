@@ -1,9 +1,8 @@
 package watch
 
 import (
-	"slices"
-
 	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
 
@@ -90,131 +89,39 @@ const (
 	stateFaults      = 50
 )
 
-func (m *Model) State() *State {
-	s := m.Topology()
-	s.Messages, s.Events = m.newest(stateTrees), []Event{}
-	s.Discoveries, s.Heals, s.Faults = m.found.last(stateDiscoveries), m.heals.last(stateHeals), m.described(m.faults.last(stateFaults))
-	s.Answers = m.answers.last(maxAnswers)
-	s.Events = append(s.Events, m.events.last(stateEvents)...)
-	s.Events = append(s.Events, m.logs.last(stateEvents/4)...)
-	slices.SortStableFunc(s.Events, func(a, b Event) int { return a.At.Compare(b.At) })
-	return s
+// Figures are the lab's numbers, under the names that they have everywhere. Negative is unknown.
+type Figures struct {
+	Peers       int    `json:"peers"`                  // that live
+	Links       int    `json:"links"`                  // without BrokenLinks
+	BrokenLinks int    `json:"broken_links,omitempty"` // that a cut or a peer's end has broken, and that a peer still counts on
+	Parts       int    `json:"parts"`
+	Sides       int    `json:"sides"` // of the network that have running peers: more than one while it is cut
+	Meshed      bool   `json:"meshed"`
+	Why         string `json:"why,omitempty"`   // it is not meshed
+	Churn       string `json:"churn,omitempty"` // that goes on, in a sentence
+	Roots       []int  `json:"roots"`
+	Published   int    `json:"published"`
+	Delivered   int    `json:"delivered"`
+	Missing     int    `json:"missing"`             // deliveries that are due
+	Lost        int    `json:"lost"`                // those of them that are overdue, though nothing is in their way
+	Gone        int    `json:"gone,omitempty"`      // messages that ended with the last peer that had them; counted only for a page
+	Transient   int    `json:"transient,omitempty"` // transient messages that were published; the counts above leave them out
+	quantity.Quality
+	Rate      float64 `json:"messages_per_s"`
+	Forgotten uint64  `json:"forgotten"` // messages, for those after them
+	Untold    uint64  `json:"untold"`    // events that peers had no room to tell of: then some of the above may be wrong
 }
 
-// newest are the newest messages, the last trees of them with hops.
-func (m *Model) newest(trees int) []MessageView {
-	list := []MessageView{}
-	newest := slices.DeleteFunc(slices.Clone(m.messages.order[max(0, len(m.messages.order)-stateMessages):]), func(msg *message) bool { return !msg.shown() })
-	for i, msg := range newest {
-		v := m.viewMessage(msg)
-		if len(newest)-i > trees {
-			v.Hops = nil
-		}
-		list = append(list, v)
+// Shape says how many peers, links and parts there are. Just after a cut, the peers of one side may not be linked with each
+// other yet: that is no further cut.
+func (f *Figures) Shape() string {
+	parts := quantity.Count(f.Parts, "part")
+	if f.Sides > 1 && f.Parts > f.Sides {
+		parts = quantity.Count(f.Sides, "side") + " of a cut, not yet linked within"
 	}
-	return list
-}
-
-// Topology is a State without the lists that only grow.
-func (m *Model) Topology() *State {
-	s := &State{Seq: m.changes.seq, At: millis(m.now), Peers: []PeerView{}, Links: []Link{}, Cut: m.Cut(), Figures: m.Figures()}
-	s.Grid = m.changes.grid
-	s.Tables = m.changes.tables
-	s.Pace = m.pace
-	s.Workload = m.answers.current()
-	for _, p := range m.places {
-		if p.seen {
-			s.Peers = append(s.Peers, m.viewPeer(p))
-		}
+	links := quantity.Count(f.Links, "link")
+	if f.BrokenLinks > 0 {
+		links += " and " + quantity.Number(f.BrokenLinks) + " broken"
 	}
-	for _, k := range sortedPairs(m.links) {
-		s.Links = append(s.Links, *m.links[k])
-	}
-	return s
-}
-
-func (m *Model) viewPeer(p *place) PeerView {
-	v := PeerView{
-		Peer: p.Peer, Root: p.Alive && m.isRoot(p), Follows: m.follows(p), Unreachable: p.unreachable(),
-		Faults: m.network.last().On(p.Number), Part: m.parts.of[p.Number], Slots: p.said.slots,
-	}
-	v.Name = p.called()
-	v.Left = p.left
-	if p.Alive {
-		v.MQTT = p.said.mqtt
-	}
-	v.Unlinked = m.unlinked(p)
-	if c := p.current(); c != nil && !p.Alive && !p.OutOfReach {
-		v.Ended = c.how
-	}
-	return v
-}
-
-// follows is the peer that a peer takes for the root; 0 if that does not run now.
-func (m *Model) follows(p *place) int {
-	r := m.runs[p.root]
-	if q := m.known(r.number); q == nil || q.Run != r.run {
-		return 0
-	}
-	return r.number
-}
-
-// isRoot reports whether a peer is a root: it says so itself, or has the lowest ID. A paused one is as long as others follow it.
-func (m *Model) isRoot(p *place) bool {
-	if m.nodes {
-		return false
-	}
-	if p.Visitor {
-		return m.visitorIsRoot(p)
-	}
-	if p.Paused && p.root == p.ID && !slices.ContainsFunc(m.places, func(q *place) bool { return q.running() && q.root == p.ID }) {
-		return false
-	}
-	if p.root != "" || p.ID == "" {
-		return p.root == p.ID && p.ID != ""
-	}
-	for _, q := range m.places {
-		if q.Alive && q.ID != "" && q.ID < p.ID {
-			return false
-		}
-	}
-	return p.Alive
-}
-
-func (m *Model) viewMessage(msg *message) MessageView {
-	v := MessageView{
-		Number: msg.number, ID: msg.id, At: millis(msg.said), From: msg.origin.number, Name: m.sayer(msg), Text: msg.text,
-		Topic: msg.topic, Kept: msg.kept, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
-		Took: -1, Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
-	}
-	letters := make([]byte, 0, len(msg.hops))
-	t := m.tally(msg)
-	v.Heard = t[hasIt]
-	v.Owed = v.Heard + t.missing()
-	v.Expired = t[isExpired]
-	v.Died = m.diedUnread(msg)
-	for i := range msg.hops {
-		h := &msg.hops[i]
-		v.Further += len(h.copies)
-		if !h.delivery() {
-			continue
-		}
-		at := msg.since(h.at)
-		v.Took = max(v.Took, at)
-		v.Traced = v.Traced && (h.traced || h.recovered) && h.how != howRead
-		v.Hops.To, v.Hops.From, v.Hops.At = append(v.Hops.To, h.to.number), append(v.Hops.From, h.from.number), append(v.Hops.At, at)
-		letters = append(letters, "-egce-"[h.how])
-	}
-	v.Hops.How = string(letters)
-	return v
-}
-
-// Fault is the newest fault that people write like that, or nil. To follow one fault, use Made and FaultNumber.
-func (m *Model) Fault(what string) *Fault {
-	for i := len(m.faults.list) - 1; i >= 0; i-- {
-		if f := &m.faults.list[i]; f.What == what {
-			return f
-		}
-	}
-	return nil
+	return quantity.Count(f.Peers, "peer") + ", " + links + ", " + parts
 }

@@ -96,10 +96,9 @@ func (w *Watch) Follow(f fleet.Fleet) {
 	w.follow.Do(func() {
 		w.mu.Lock()
 		w.fleet = f
-		w.model.virtual = fleet.Virtual(f)
-		w.model.foreign = fleet.Foreign(f)
+		w.model.env.follow(fleet.Virtual(f), fleet.Foreign(f))
 		if f.Engine() == maelstrom.Engine {
-			w.model.followNodes()
+			w.model.env.followNodes()
 		}
 		w.mu.Unlock()
 		w.cancel = f.Watch(w.event)
@@ -147,6 +146,9 @@ func (w *Watch) Look(now time.Time, peers []fleet.Peer) {
 // Take takes spans that came by another way than the receiver's port.
 func (w *Watch) Take(rs *tracepb.ResourceSpans) { w.receiver.Take(rs) }
 
+// TakeAll is Take for the spans of several peers, which a collector then gets in one request.
+func (w *Watch) TakeAll(all ...*tracepb.ResourceSpans) { w.receiver.TakeAll(all) }
+
 func (w *Watch) Close() {
 	w.follow.Do(func() {}) // from now on it is too late for a fleet
 	w.cancel()
@@ -154,7 +156,7 @@ func (w *Watch) Close() {
 	w.work.Wait()
 	w.receiver.Close()
 	w.mu.Lock() // not lock, which asks the fleet for the time: it may be closed
-	w.emit(w.model.finishTraces(true))
+	w.emit(w.model.tracer.finishTraces(true))
 	w.mu.Unlock()
 	w.forward.Close()
 	w.faultsTo.Close()
@@ -202,7 +204,7 @@ type pendingSpan struct {
 // identified hands the model the spans of peers that are known by now.
 func (w *Watch) identified() {
 	w.pending = slices.DeleteFunc(w.pending, func(p pendingSpan) bool {
-		known := w.model.runs[p.id] != (runRef{})
+		known := w.model.roster.runOf(p.id) != (runRef{})
 		if known {
 			w.model.Span(p.id, p.span)
 		}
@@ -213,7 +215,7 @@ func (w *Watch) identified() {
 // FinishTraces writes the traces of all faults that still wait for their recovery, with what is known by now.
 func (w *Watch) FinishTraces() {
 	defer w.lock()()
-	w.emit(w.model.finishTraces(true))
+	w.emit(w.model.tracer.finishTraces(true))
 }
 
 // emit keeps and passes on spans of the lab's own. It is called with mu held, and does not block.
@@ -250,7 +252,7 @@ func (w *Watch) run(ctx context.Context, f fleet.Fleet) {
 				tables.poll(ctx, w)
 			}
 			if pace, _ := fleet.PaceOf(f); pace.Slowed() {
-				w.Read(func(m *Model) { m.changes.figuresAt = time.Time{} }) // by the fleet's clock they may never be due
+				w.Read(func(m *Model) { m.feed.makeFiguresDue() }) // by the fleet's clock they may never be due
 			}
 			w.nudge() // time alone changes messages that have settled, and rates
 		}
@@ -259,10 +261,10 @@ func (w *Watch) run(ctx context.Context, f fleet.Fleet) {
 
 func (w *Watch) flush() {
 	defer w.lock()()
-	now := w.model.now
-	w.emit(w.model.finishTraces(false))
+	now := w.model.env.now
+	w.emit(w.model.tracer.finishTraces(false))
 	if pace, paced := fleet.PaceOf(w.fleet); paced {
-		w.model.pace = &pace
+		w.model.feed.setPace(pace)
 	}
 	if w.noPage {
 		w.model.settle(now)
@@ -270,7 +272,7 @@ func (w *Watch) flush() {
 		if w.history.keyDue(now) {
 			// Before the batch, which then is told of twice: that does no harm.
 			s := w.model.Topology()
-			s.Messages = w.model.newest(0)
+			s.Messages = w.model.explainer.newest(0)
 			w.history.add(Change{b.Seq - 1, now, true, encode(s)})
 		}
 		w.history.add(Change{b.Seq, now, false, encode(b)})

@@ -1,0 +1,90 @@
+package watch
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/peer/mesh"
+)
+
+// keeping is which peers still have a message for those that missed it, and until when.
+type keeping struct {
+	by    []int
+	until time.Time // zero: none, or no longer
+}
+
+// kept says which peers keep a message: until the retention window closes, or their memory is full.
+func (ex *expectations) kept(msg *message) (k keeping) {
+	until := msg.said.Add(ex.retention(msg))
+	if !until.After(ex.env.now) {
+		return k
+	}
+	heirs := ex.heirs(msg)
+	for _, p := range ex.roster.all() {
+		c := p.current()
+		if c == nil || !p.Alive {
+			continue
+		}
+		self := runRef{p.Number, c.number}
+		ordinal := msg.ordinal
+		if slices.Contains(heirs, self) || msg.saved && p.Number == msg.origin.number && self != msg.origin {
+			ordinal = 1 // history is evicted first
+		} else if self != msg.origin {
+			h := msg.hopTo(self)
+			if h == nil || !h.delivery() {
+				continue
+			}
+			ordinal = h.ordinal
+		}
+		if msg.transient || ordinal == 0 || ordinal > p.said.evicted {
+			k.by = append(k.by, p.Number)
+		}
+	}
+	if len(k.by) > 0 {
+		k.until = until
+	}
+	return k
+}
+
+// heirs are the runs that began after a message was said, and took it as history. No peer tells of that, so it is an
+// estimate: logs had room for the message, and a run that had it could be reached for a second.
+func (ex *expectations) heirs(msg *message) (list []runRef) {
+	if msg.transient {
+		return nil
+	}
+	type life struct {
+		ref runRef
+		*run
+	}
+	var had, later []life
+	for _, p := range ex.roster.all() {
+		for i := range p.runs {
+			r := life{runRef{p.Number, p.runs[i].number}, &p.runs[i]}
+			if h := msg.hopTo(r.ref); r.ref == msg.origin || h != nil && h.delivery() {
+				had = append(had, r)
+			} else if r.began.After(msg.said) {
+				later = append(later, r)
+			}
+		}
+	}
+	slices.SortFunc(later, func(a, b life) int { return a.began.Compare(b.began) })
+	for _, r := range later {
+		until := r.began.Add(handedOn)
+		if ex.messages.saidBetween(msg, until) < float64(ex.env.cfg.RetainBytes)/2 && slices.ContainsFunc(had, func(h life) bool {
+			apart := func(n fleet.Network) bool { return n.Apart(h.ref.number, r.ref.number) }
+			return (h.ended.IsZero() || h.ended.After(until)) && !ex.topology.networkHistory().during(r.began, until, apart)
+		}) {
+			had, list = append(had, r), append(list, r.ref)
+		}
+	}
+	return list
+}
+
+// retention is how long peers keep a message for each other.
+func (ex *expectations) retention(msg *message) time.Duration {
+	if msg.transient {
+		return mesh.TransientRetain
+	}
+	return ex.env.cfg.Retain
+}

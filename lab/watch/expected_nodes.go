@@ -1,0 +1,50 @@
+package watch
+
+// Nodes of Maelstrom's protocol promise something else than peers do: in the end, each living node lists in a read each value
+// that a living node has acknowledged or listed. Order and age do not matter. This file has that rule, in place of expected.go.
+
+// nodeHas reports whether a node's newest run has a value, or had it when it ended.
+func (msg *message) nodeHas(p *place) bool {
+	at := runRef{p.Number, p.Run}
+	if at == msg.origin {
+		return !msg.originLacks
+	}
+	h := msg.hopTo(at)
+	return h != nil && h.delivery()
+}
+
+// nodeOwed is owed for a node.
+func (msg *message) nodeOwed(p *place) (*run, standing) {
+	r := p.current()
+	has := msg.nodeHas(p)
+	switch {
+	case r == nil:
+		return nil, notOwed
+	case has && msg.origin == runRef{p.Number, p.Run}:
+		return r, isSelf
+	case has:
+		return r, hasIt
+	case msg.refused && !msg.heard(), !p.Alive && !r.ended.After(msg.said):
+		return nil, notOwed
+	case !p.Alive:
+		return r, wasDue
+	}
+	return r, isDue
+}
+
+// nodeHolders also counts the nodes that have dropped the value: that is no excuse.
+func (ex *expectations) nodeHolders(msg *message) *holders {
+	all := &holders{sides: map[int]bool{}}
+	for _, p := range ex.roster.all() {
+		at := runRef{p.Number, p.Run}
+		h := msg.hopTo(at)
+		had := at == msg.origin && !msg.refused || h != nil && h.event
+		if had && p.Alive {
+			all.any = true
+		}
+		if had && p.running() {
+			all.sides[side(ex.topology.network(), p.Number)] = true
+		}
+	}
+	return all
+}

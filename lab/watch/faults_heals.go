@@ -1,0 +1,174 @@
+package watch
+
+import (
+	"encoding/hex"
+	"slices"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// Heal is one peer's mending: from the loss of a link until its slots were full again.
+type Heal struct {
+	Number  int      `json:"n"`
+	At      float64  `json:"at"` // of its end
+	Peer    int      `json:"peer"`
+	Lost    []string `json:"lost"` // whose links, by name
+	Why     string   `json:"why"`
+	Took    float64  `json:"took_ms"`
+	Outcome string   `json:"outcome"`
+	Trace   string   `json:"trace"`
+	Fault   int      `json:"fault"` // that caused it; 0 is none that we know
+
+	start, end time.Time
+	span       SpanRef // zero until the peer's span has come
+}
+
+// healMatch is by how much the fleet's word for a mending and the peer's span of it may differ.
+const healMatch = 50 * time.Millisecond
+
+// healReported takes the fleet's event of a heal, unless the peer's span of it came first.
+func (fl *faultLog) healReported(e *fleet.Event) {
+	if fl.findHeal(e.Peer, e.At, e.Took) == nil {
+		fl.addHeal(Heal{Peer: e.Peer, Lost: []string{}, Took: quantity.MS(e.Took), Outcome: e.Reason, end: e.At}, e.At.Add(-e.Took))
+	}
+}
+
+// findHeal is the mending that ended about then and took as long, or nil.
+func (fl *faultLog) findHeal(peer int, end time.Time, took time.Duration) *Heal {
+	for i := len(fl.heals.list) - 1; i >= 0; i-- {
+		h := &fl.heals.list[i]
+		if h.Peer == peer && h.end.Sub(end).Abs() < 20*healMatch && (quantity.Duration(h.Took)-took).Abs() < healMatch {
+			return h
+		}
+	}
+	return nil
+}
+
+func (fl *faultLog) addHeal(h Heal, start time.Time) *Heal {
+	h.At = millis(h.end)
+	h.start = start
+	h.Number = fl.heals.add(h)
+	had := fl.heals.at(h.Number)
+	had.Number = h.Number
+	fl.blame(had, start, fl.roster.lostSince(h.Peer, start))
+	fl.heals.touch(h.Number)
+	return had
+}
+
+// blame finds the fault that made a mending necessary.
+func (fl *faultLog) blame(h *Heal, start time.Time, lost []int) *Fault {
+	f := fl.cause(start, h.end, h.Peer, lost)
+	if f == nil {
+		return nil
+	}
+	if was := fl.faults.at(h.Fault); was != nil && was != f {
+		was.Heals = slices.DeleteFunc(slices.Clone(was.Heals), func(n int) bool { return n == h.Number })
+	}
+	if h.Fault = f.Number; !slices.Contains(f.Heals, h.Number) && len(f.Heals) < MaxPlaces {
+		f.Heals = append(f.Heals, h.Number)
+	}
+	f.Slots = max(f.Slots, sinceMS(f.at, h.end))
+	fl.faults.touch(f.Number)
+	return f
+}
+
+// cause is the newest fault that made a healing necessary, or nil. One rule for live labs, scenarios and traces.
+func (fl *faultLog) cause(start, end time.Time, healer int, lost []int) *Fault {
+	list := fl.faults.last(maxOpenFaults)
+	for i := len(list) - 1; i >= 0; i-- {
+		f := &list[i]
+		if f.at.After(end) || start.Before(f.at.Add(-causeSlack)) || start.Sub(f.at) > causeBefore || !f.shakes() {
+			continue
+		}
+		if !f.cuts() && slices.Contains(f.Peers, healer) || slices.ContainsFunc(lost, func(n int) bool {
+			return f.cuts() && f.network.Apart(healer, n) || !f.cuts() && slices.Contains(f.Peers, n)
+		}) {
+			return fl.faults.at(f.Number)
+		}
+	}
+	return nil
+}
+
+// healOf returns a peer's repair after a fault, or nil.
+func (fl *faultLog) healOf(f *Fault, peer int) (found *Heal) {
+	for _, number := range f.Heals {
+		if h := fl.heals.at(number); h != nil && h.Peer == peer && (found == nil || found.Trace == "") {
+			found = h
+		}
+	}
+	return found
+}
+
+// spanHealed takes the span of a mending, and has it link to the fault that made it necessary.
+func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
+	if a.text(attrOutcome) == "relinked" {
+		fl.spanRelinked(s)
+		return
+	}
+	// The span begins with the neighbor's last sign of life, and the repair when the loss was noticed.
+	start = start.Add(a.ms(attrSilent))
+	lost, names := fl.losses(a, s)
+	h := fl.findHeal(by.number, end, end.Sub(start))
+	if h == nil || h.Trace != "" && h.Trace != hex.EncodeToString(s.TraceId) {
+		h = fl.addHeal(Heal{Peer: by.number, Took: quantity.MS(end.Sub(start)), end: end}, start)
+	}
+	h.Lost, h.Outcome, h.Trace = names, a.text(attrOutcome), hex.EncodeToString(s.TraceId)
+	h.span = refOf(s)
+	if h.Why == "" {
+		h.Why = a.text(attrReason)
+		for _, e := range s.Events {
+			if why := attrs(e.Attributes).text(attrReason); e.Name == eventLost && why != "" {
+				h.Why = why
+				break
+			}
+		}
+	}
+	fl.heals.touch(h.Number)
+	linkToFault(s, fl.blame(h, start, lost))
+}
+
+// spanRelinked takes the second span of a heal that is counted already. It has the same cause as the first.
+func (fl *faultLog) spanRelinked(s *tracepb.Span) {
+	trace := hex.EncodeToString(s.TraceId)
+	for _, h := range slices.Backward(fl.heals.list) {
+		if h.Trace == trace {
+			linkToFault(s, fl.faults.at(h.Fault))
+			return
+		}
+	}
+}
+
+func linkToFault(s *tracepb.Span, f *Fault) {
+	if f == nil || f.span == (SpanRef{}) {
+		return
+	}
+	s.Links = append(s.Links, &tracepb.Span_Link{TraceId: f.span.Trace[:], SpanId: f.span.Span[:], Attributes: attrs{
+		textAttr("hearsay.cause", "fault"), textAttr("hearsay.fault", string(f.Kind)),
+	}})
+}
+
+// losses are the peers whose links the span says were lost.
+func (fl *faultLog) losses(a attrs, s *tracepb.Span) (numbers []int, names []string) {
+	names = []string{}
+	add := func(a attrs) {
+		n, name := fl.roster.numberOf(a.text(attrPeer)), a.text(attrPeerName)
+		if n > 0 {
+			numbers = append(numbers, n)
+			name = fl.roster.name(n)
+		}
+		if name != "" && !slices.Contains(names, name) && len(names) < 16 {
+			names = append(names, name)
+		}
+	}
+	add(a)
+	for _, e := range s.Events {
+		if e.Name == eventLost {
+			add(attrs(e.Attributes))
+		}
+	}
+	return numbers, names
+}

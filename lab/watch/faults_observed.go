@@ -1,0 +1,113 @@
+package watch
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/peer/wire"
+)
+
+// The lab observes some faults that it did not make, such as a docker kill. It learns of them late, often after the neighbors
+// of the peer have reported the loss. So the neighbors date such a fault.
+
+// announcement returns the fault of the lab's that explains what has happened to a peer, or nil.
+func (fl *faultLog) announcement(p *place, at time.Time, explains func(fleet.FaultKind) bool) (found *Fault) {
+	fl.openFaults(func(f *Fault) {
+		if f.Observed || !explains(f.Kind) || !slices.Contains(f.Peers, p.Number) {
+			return
+		}
+		if at.Sub(f.at).Abs() < announcedFor || !f.done(fl.roster) {
+			found = f
+		}
+	})
+	return found
+}
+
+// observedFault describes a fault that the lab did not make.
+func (fl *faultLog) observedFault(p *place, how fleet.FaultKind, at time.Time) Fault {
+	return Fault{Kind: how, What: fl.observedText(how, []int{p.Number}), Peers: []int{p.Number}, Observed: true, at: at}
+}
+
+// extendObserved adds a peer to an observed fault of the same kind and moment, and returns that, or nil if there is none. So
+// half of the peers killed is one fault.
+func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) (f *Fault) {
+	fl.openFaults(func(open *Fault) {
+		if open.Observed && !open.Traced && open.Kind == how && at.Sub(open.at).Abs() < causeSlack {
+			f = open
+		}
+	})
+	if f == nil {
+		return nil
+	}
+	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
+	f.What = fl.observedText(how, f.Peers)
+	f.at = earlier(f.at, at)
+	f.At = millis(f.at)
+	f.Noticed = -1
+	f.Healed = -1
+	fl.markLost(f)
+	fl.faults.touch(f.Number)
+	return f
+}
+
+// observedText is Fault.What of a fault that the lab has not made.
+func (fl *faultLog) observedText(how fleet.FaultKind, peers []int) string {
+	if fl.env.nodes {
+		return string(how) + " " + quantity.Join(peers, ",", fl.roster.name)
+	}
+	return string(how) + " " + quantity.List(peers)
+}
+
+// noticedEarly gives a fault what its neighbors did before the lab knew of it.
+func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
+	for _, n := range notices {
+		f.near[n.peer] = true
+		f.take(n)
+	}
+	f.Neighbors = len(f.near)
+	f.Links = len(f.notices) + len(f.lost)
+	fl.allNoticed(f)
+	fl.blameEarlyHeals(f)
+}
+
+// blameEarlyHeals finds the repairs that were over before the lab knew of their cause.
+func (fl *faultLog) blameEarlyHeals(f *Fault) {
+	for i := range slices.Backward(fl.heals.list) {
+		h := &fl.heals.list[i]
+		if h.end.Before(f.at) {
+			continue
+		}
+		if h.Fault == 0 && fl.blame(h, h.start, fl.roster.lostSince(h.Peer, h.start.Add(-healMatch))) != nil {
+			fl.heals.touch(h.Number)
+		}
+	}
+}
+
+// brokeOff reports whether links broke, and no neighbor got a goodbye.
+func brokeOff(notices []notice) (broke bool) {
+	for _, n := range notices {
+		switch wire.Reason(n.reason) {
+		case wire.ReasonGoodbye:
+			return false
+		case wire.ReasonEOF, wire.ReasonReset:
+			broke = true
+		}
+	}
+	return broke
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

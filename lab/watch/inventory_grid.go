@@ -1,0 +1,62 @@
+package watch
+
+import "slices"
+
+const (
+	// gridRows is how many of the newest messages the Grid has.
+	gridRows = 16
+	// gridReach is of how many of the newest messages it says what has become: as many as the page lists.
+	gridReach = 300
+)
+
+// Grid says which peer has which message now. It leaves out the lab's probes.
+type Grid struct {
+	Rows []GridRow `json:"rows"` // the newest first
+	// Now has the numbers of the messages that no living peer has, by what has become of them: see Account.Now.
+	Now map[string][]int `json:"now,omitempty"`
+}
+
+// GridRow is one message at all peers.
+type GridRow struct {
+	Number int    `json:"n"`
+	Held   string `json:"held"` // see Account.Held
+}
+
+// grid also counts the messages that are gone, among all that are remembered.
+func (inv *inventory) grid() (g *Grid, gone int) {
+	g = &Grid{Rows: []GridRow{}, Now: map[string][]int{}}
+	linked := inv.roster.linkedRuns()
+	for i, msg := range slices.Backward(inv.messages.all()) {
+		if !msg.shown() || msg.probe {
+			continue
+		}
+		listed := len(inv.messages.all())-i <= gridReach
+		now := ""
+		switch {
+		case len(g.Rows) < gridRows:
+			row := GridRow{Number: msg.number}
+			row.Held, now = inv.held(msg, linked)
+			g.Rows = append(g.Rows, row)
+		case listed && msg.kept, inv.mayBeGone(msg, linked):
+			now = nowOf(inv.holdings(msg, linked))
+		}
+		if now == nowReplaced {
+			msg.overwritten = true
+		}
+		if now == nowGone {
+			gone++
+		}
+		if listed && now != "" && now != nowAged {
+			g.Now[now] = append(g.Now[now], msg.number)
+		}
+	}
+	return g, gone
+}
+
+// mayBeGone is false for most messages, and cheaper than their holdings.
+func (inv *inventory) mayBeGone(msg *message, linked []*run) bool {
+	if !msg.kept && inv.env.now.Sub(msg.said) > inv.env.cfg.Retain {
+		return false
+	}
+	return !inv.heldByLiving(msg) && !inv.inherited(msg, linked)
+}

@@ -1,0 +1,181 @@
+package watch
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/lab/quantity"
+)
+
+const (
+	// maxSamples is over how many of the newest messages latencies and hops are counted at least.
+	maxSamples = 1000
+	// rateFor is over how long the rate of messages is counted.
+	rateFor = 5 * time.Second
+)
+
+// counts are the messages of one kind, and their deliveries.
+type counts struct{ published, delivered int }
+
+type measures struct {
+	counts    // of events
+	transient counts
+
+	duplicated, outOfOrder, unexpected int
+	neverRead                          int // of closed messages
+
+	samples []sample // of closed messages, the newest
+	slowest float64  // delivery of any message that is closed or forgotten; negative until known
+}
+
+// sample is what one message came to that is everywhere.
+type sample struct {
+	took   float64
+	hops   int
+	steady bool
+}
+
+func (x *measures) add(s sample, most int) {
+	if s.took < 0 {
+		return
+	}
+	x.slowest = max(x.slowest, s.took)
+	x.samples = append(x.samples, s)
+	x.samples = x.samples[max(0, len(x.samples)-most):]
+}
+
+// settle closes the messages that are at all peers that should have them, once their spans have come or had their time. It
+// calls flowed for each message that is at all peers that can have it now.
+func (led *ledger) settle(now time.Time, flowed func(msg *message, tookMS float64)) {
+	led.messages.closeIf(func(msg *message) bool {
+		settled := led.settled(msg, now, flowed)
+		if settled && !msg.measured {
+			led.measure(msg, now)
+		}
+		return settled
+	})
+}
+
+// measure adds a message to the figures, when it is closed for the first time.
+func (led *ledger) measure(msg *message, now time.Time) {
+	msg.measured = true
+	led.measures.add(led.sample(msg), max(maxSamples, led.env.cfg.Messages/4))
+	if led.expected.neverRead(msg) && !msg.transient {
+		led.measures.neverRead++
+	}
+	if led.expected.unsaid(msg) {
+		led.measures.unexpected++
+		led.events.note(Event{At: now, Kind: kindUnexpected, Peer: msg.origin.number, Text: "did not publish " + quantity.Quote(msg.text, 40) + ", which others delivered"})
+	}
+}
+
+// spansFor is how long the spans of a message may come after all peers have it.
+const spansFor = 3 * time.Second
+
+// settled reports whether nothing more is to be expected of a message.
+func (led *ledger) settled(msg *message, now time.Time, flowed func(msg *message, tookMS float64)) bool {
+	t := led.expected.tally(msg)
+	if t[hasIt] > 0 && t[isDue] == 0 && msg.sure {
+		flowed(msg, led.sample(msg).took)
+	}
+	if t.missing()+t.unserved() > 0 || !msg.sure {
+		led.messages.keepChecking(msg, msg.sure && msg.mayLapse())
+		return false
+	}
+	if led.expected.unsaid(msg) && now.Sub(msg.changed) < lateAfter {
+		return false // its publisher may not have told yet
+	}
+	if now.Sub(msg.changed) >= spansFor {
+		return true
+	}
+	if led.expected.neverRead(msg) {
+		return false // a peer may have it that has not told yet
+	}
+	for i := range msg.hops {
+		if msg.hops[i].event && !msg.hops[i].traced {
+			return false
+		}
+	}
+	return msg.spanned
+}
+
+func (led *ledger) sample(msg *message) sample {
+	s := sample{took: -1, steady: led.steady.covers(msg)}
+	for i := range msg.hops {
+		if h := &msg.hops[i]; h.delivery() {
+			s.took, s.hops = max(s.took, msg.since(h.at)), max(s.hops, h.links)
+		}
+	}
+	return s
+}
+
+// addFigures fills in the figures of messages and their deliveries.
+func (led *ledger) addFigures(f *Figures) {
+	x := &led.measures
+	f.Published = x.published
+	f.Delivered = x.delivered
+	f.Transient = x.transient.published
+	f.Forgotten = uint64(led.messages.forgottenCount())
+	f.Duplicated = x.duplicated
+	f.OutOfOrder = x.outOfOrder
+	f.Unexpected = x.unexpected
+	f.NeverRead = x.neverRead
+	f.LatencyMax = x.slowest
+	samples := slices.Clone(x.samples)
+	d := led.arrears()
+	d.Made = f.Delivered
+	f.Missing = d.Undelivered()
+	for _, msg := range led.messages.unsettled() {
+		t := led.expected.tally(msg)
+		s := led.sample(msg)
+		f.LatencyMax = max(f.LatencyMax, s.took)
+		if t[hasIt] > 0 && t.missing() == 0 && s.took >= 0 {
+			samples = append(samples, s)
+		}
+		if msg.transient {
+			continue
+		}
+		f.Missing += t.missing()
+		if led.expected.neverRead(msg) {
+			f.NeverRead++
+		}
+		if t[isDue] > 0 && led.expected.overdue(msg) {
+			d.Lost += t[isDue]
+		}
+		d.Expired += t.expired()
+		d.Pending += t.pending()
+	}
+	f.Lost = d.Lost
+	f.Expired = d.Expired
+	f.Pending = d.Pending
+	f.Reliable = d.Reliability()
+	all := led.messages.all()
+	for i := len(all) - 1; i >= 0 && led.env.now.Sub(all[i].heardOf) < rateFor; i-- {
+		f.Rate += 1 / rateFor.Seconds()
+	}
+	f.Rate = quantity.Round3(f.Rate)
+	f.spread(samples)
+}
+
+// spread fills in the latencies of all messages, and the hops of those that were sent while nothing was broken.
+func (f *Figures) spread(samples []sample) {
+	f.LDHMean, f.LatencyP50, f.LatencyP95 = -1, -1, -1
+	f.LDHMax = -1
+	if len(samples) == 0 {
+		return
+	}
+	var took []float64
+	hops, of := 0, 0
+	for _, s := range samples {
+		took = append(took, s.took)
+		if s.steady {
+			hops, of = hops+s.hops, of+1
+			f.LDHMax = max(f.LDHMax, s.hops)
+		}
+	}
+	slices.Sort(took)
+	if of > 0 {
+		f.LDHMean = quantity.Round3(float64(hops) / float64(of))
+	}
+	f.LatencyP50, f.LatencyP95 = quantity.Rank(took, 0.5), quantity.Rank(took, 0.95)
+}

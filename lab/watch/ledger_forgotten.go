@@ -1,0 +1,72 @@
+package watch
+
+import (
+	"time"
+
+	"hearsay/lab/quantity"
+)
+
+// The model remembers Config.Messages messages. This file keeps the figures true beyond that: a long cut can hold up more.
+
+// arrears counts the forgotten messages that one run of a peer lacks.
+type arrears struct {
+	lost, expired, pending int
+	newest                 time.Time // when the newest pending one was published
+}
+
+// forget keeps what the figures need of a message that is about to be forgotten.
+func (led *ledger) forget(msg *message) {
+	if !msg.sure {
+		return
+	}
+	led.messages.markForgotten(msg.id)
+	if msg.closed || msg.transient {
+		return
+	}
+	led.measures.slowest = max(led.measures.slowest, led.sample(msg).took)
+	led.expected.stand(msg, func(p *place, _ *run, what standing) {
+		a := &led.receiptsOf(p).forgotten
+		switch {
+		case what == isExpired, what == wasUnserved:
+			a.expired++
+		case what == isDue && led.expected.overdue(msg):
+			a.lost++
+		case what.missing(), what.unserved():
+			a.pending++
+			a.newest = later(a.newest, msg.said)
+		}
+	})
+}
+
+// deliveredForgotten counts a peer's delivery of a message that is forgotten.
+func (led *ledger) deliveredForgotten(p *place) {
+	led.measures.delivered++
+	got := led.receiptsOf(p)
+	got.holds++
+	switch a := &got.forgotten; {
+	case a.pending > 0:
+		a.pending--
+	case a.expired > 0:
+		a.expired--
+	case a.lost > 0:
+		a.lost--
+	}
+}
+
+// arrears returns what living peers lack of the messages that are forgotten.
+func (led *ledger) arrears() (d quantity.Deliveries) {
+	for _, p := range led.roster.all() {
+		if !p.Alive {
+			continue
+		}
+		a := &led.receiptsOf(p).forgotten
+		d.Lost += a.lost
+		d.Expired += a.expired
+		if led.env.now.Sub(a.newest) > led.env.cfg.Retain {
+			d.Expired += a.pending
+		} else {
+			d.Pending += a.pending
+		}
+	}
+	return d
+}

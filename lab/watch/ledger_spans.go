@@ -1,0 +1,84 @@
+package watch
+
+import (
+	"slices"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+
+	"hearsay/lab/watch/otlp"
+)
+
+func (led *ledger) spanPublished(by runRef, a attrs, s *tracepb.Span, start time.Time) {
+	id := a.text(attrMessage)
+	if id == "" || len(s.TraceId) != 16 {
+		return
+	}
+	msg := led.message(id, start)
+	msg.transient = a.flag(attrTransient)
+	led.publish(msg)
+	msg.date(start, bySpan)
+	msg.spanned, msg.origin = true, by
+	msg.trace = otlp.TraceID(s.TraceId)
+	if msg.size == 0 && msg.topic == "" { // the span counts the topic too
+		msg.size = int(a.number(attrSize))
+	}
+	led.messages.touch(msg, led.env.now)
+}
+
+func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
+	id := a.text(attrMessage)
+	if id == "" || len(s.TraceId) != 16 {
+		return
+	}
+	msg := led.message(id, start)
+	msg.transient = a.flag(attrTransient)
+	msg.trace = messageTrace(s)
+	if a.value(attrDelay) != nil {
+		msg.date(start.Add(-a.ms(attrDelay)), byReceivers)
+	}
+	from := led.roster.runOf(a.text(attrPeer))
+	led.messages.touch(msg, led.env.now)
+	h := led.messages.hop(msg, by)
+	switch a.text(attrOutcome) {
+	case "delivered":
+		if led.env.nodes {
+			h.takeNodeSpan(from, a.text(attrType))
+			return
+		}
+		if !h.delivery() {
+			led.counted(msg.transient).delivered++
+		}
+		h.at, h.from, h.traced, h.drop = end, from, true, ""
+		h.links, h.held, h.asked = int(a.number(attrHop)), a.ms(attrHeld), a.ms(attrGraft)
+		switch a.text(attrReason) {
+		case "graft":
+			h.how = howGraft
+		case "catch-up":
+			h.how = howCatchUp
+		default:
+			h.how = howEager
+		}
+	case "duplicate":
+		if led.env.nodes {
+			h.copies = append(h.copies, further{from, end, a.text(attrType)}) // their fleet makes only a few
+			return
+		}
+		// An exporter sends again what it had no answer to.
+		if c := (further{from: from, at: start}); len(h.copies) < MaxCopies && !slices.Contains(h.copies, c) {
+			h.copies = append(h.copies, c)
+		}
+	case "dropped":
+		if !h.delivery() {
+			h.drop = a.text(attrReason)
+		}
+	}
+}
+
+// messageTrace is the trace of the message that a process span is about. A late duplicate is in another, and only links to it.
+func messageTrace(s *tracepb.Span) otlp.TraceID {
+	if len(s.Links) > 0 && len(s.Links[0].TraceId) == len(otlp.TraceID{}) {
+		return otlp.TraceID(s.Links[0].TraceId)
+	}
+	return otlp.TraceID(s.TraceId)
+}

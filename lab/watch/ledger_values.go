@@ -1,0 +1,72 @@
+package watch
+
+import "hearsay/lab/fleet"
+
+// Kept values differ from other messages in two ways. Peers publish copies of them, which readers never see: those are in no
+// figure, but the peers' own counters have them. And a reader may not get a value that has lost against another.
+
+// valueCopies counts the copies of values at one run of a peer.
+type valueCopies struct {
+	published, received int
+	spans               map[runRef]seqSpan // of the received ones, by publisher
+}
+
+// copied takes a copy of a value that a peer has published or received.
+func (led *ledger) copied(e *fleet.Event) {
+	p := led.roster.known(e.Peer)
+	if e.Kind == fleet.Copied {
+		led.valueCopies++
+	}
+	if p == nil || e.Run != 0 && e.Run != p.Run {
+		return
+	}
+	got := led.receiptsOf(p)
+	got.holds++
+	c := &got.valueCopies
+	if e.Kind == fleet.Copied {
+		c.published++
+		return
+	}
+	c.received++
+	if c.spans == nil || len(c.spans) > maxOrigins {
+		c.spans = map[runRef]seqSpan{}
+	}
+	from := led.roster.runOf(e.Message.Origin)
+	c.spans[from] = c.spans[from].with(e.Message.Seq)
+}
+
+// addCopies adds a peer's copies of values to its balance, and their numbers to those of the messages that it has delivered.
+func (led *ledger) addCopies(b *Balance, p *place, spans map[stream]seqSpan) {
+	c := &led.receiptsOf(p).valueCopies
+	b.Published += c.published
+	b.Delivered += c.received
+	b.Excused += max(0, led.valueCopies-c.published-c.received)
+	for from, more := range c.spans {
+		s := stream{from, p.Number}
+		if span := spans[s]; span.count > 0 {
+			more = seqSpan{min(span.first, more.first), max(span.last, more.last), span.count + more.count}
+		}
+		spans[s] = more
+	}
+}
+
+// noteValue notes that a peer has a message, if that is a value.
+func (led *ledger) noteValue(p *place, msg *message) {
+	if !msg.kept {
+		return
+	}
+	led.tables.watchWrite(p, msg)
+	if led.env.cfg.Own && p.Run == 1 {
+		return // it is owed the losers too
+	}
+	for _, other := range led.messages.unsettled() {
+		if other.kept && other.topic == msg.topic {
+			led.messages.touch(other, other.changed)
+		}
+	}
+}
+
+// outOfTurn reports whether a reader may get a message out of its publisher's order: a value may come from the table.
+func (led *ledger) outOfTurn(told *fleet.Message) bool {
+	return told.Current || told.Kept && !led.env.cfg.Own
+}

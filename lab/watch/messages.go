@@ -1,0 +1,232 @@
+package watch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/peer/wire"
+)
+
+// messageLog is the part that remembers the newest messages, and which of them are open. The ledger fills them in.
+//
+// Invariant: byID and order have the same messages. Open has those of them that are not closed.
+type messageLog struct {
+	byID  map[string]*message // the messages that are remembered
+	order []*message          // the same, in the order of their numbers
+	open  []*message          // the messages that some peer still lacks, or whose spans may still come
+	dirty map[*message]bool   // the messages that may look different since the last batch
+	hops  int                 // how many hops the remembered messages have together
+	gone  int                 // how many messages were forgotten
+
+	forgottenUpTo map[wire.Origin]uint64 // the newest forgotten message of each publisher
+}
+
+func newMessageLog() *messageLog {
+	return &messageLog{byID: map[string]*message{}, dirty: map[*message]bool{}}
+}
+
+// get returns the message with that ID, or nil.
+func (ml *messageLog) get(id string) *message { return ml.byID[id] }
+
+// all returns the messages that are remembered, the oldest first.
+func (ml *messageLog) all() []*message { return ml.order }
+
+// unsettled returns the messages that are open.
+func (ml *messageLog) unsettled() []*message { return ml.open }
+
+func (ml *messageLog) forgottenCount() int { return ml.gone }
+
+// add remembers a new message, of which the lab has heard at that time.
+func (ml *messageLog) add(id string, at time.Time) *message {
+	msg := &message{id: id, number: ml.gone + len(ml.order) + 1, said: at, heardOf: at}
+	ml.byID[id] = msg
+	ml.order = append(ml.order, msg)
+	ml.open = append(ml.open, msg)
+	ml.touch(msg, at)
+	return msg
+}
+
+func (ml *messageLog) hop(msg *message, to runRef) *hop {
+	if h := msg.hopTo(to); h != nil {
+		return h
+	}
+	msg.hops = append(msg.hops, hop{to: to})
+	ml.hops++
+	if to.number >= len(msg.index) {
+		msg.index = append(msg.index, make([]int32, to.number+1-len(msg.index))...)
+	}
+	if i := msg.index[to.number]; i == 0 || msg.hops[i-1].to.run < to.run {
+		msg.index[to.number] = int32(len(msg.hops))
+	}
+	return &msg.hops[len(msg.hops)-1]
+}
+
+// trim forgets the oldest messages if there are more than most, or too many hops. It shows each to forget first.
+func (ml *messageLog) trim(most int, forget func(*message)) {
+	mostHops := most * hopsEach
+	n := 0
+	for hops := ml.hops; len(ml.order)-n > 1 && (len(ml.order)-n > most || hops > mostHops); n++ {
+		hops -= len(ml.order[n].hops)
+	}
+	// In strides, so that nothing is moved for each.
+	if n == 0 || n < most/16 && len(ml.order) < most+most/16 && ml.hops < mostHops+mostHops/16 {
+		return
+	}
+	for _, msg := range ml.order[:n] {
+		forget(msg)
+		ml.hops -= len(msg.hops)
+		delete(ml.byID, msg.id)
+		delete(ml.dirty, msg)
+		msg.closed = true
+	}
+	ml.order = slices.Clone(ml.order[n:])
+	ml.open = slices.DeleteFunc(ml.open, func(msg *message) bool { return msg.closed })
+	ml.gone += n
+}
+
+// markForgotten notes that a message is forgotten, and with it the earlier ones of its publisher. Beyond maxOrigins
+// publishers all marks are dropped: a late delivery then looks like a new message.
+func (ml *messageLog) markForgotten(id string) {
+	origin, seq, err := wire.ParseMessageID(id)
+	if err != nil {
+		return
+	}
+	if ml.forgottenUpTo == nil || len(ml.forgottenUpTo) > maxOrigins {
+		ml.forgottenUpTo = map[wire.Origin]uint64{}
+	}
+	ml.forgottenUpTo[origin] = max(ml.forgottenUpTo[origin], seq)
+}
+
+// forgot reports whether the ID is that of a message that was forgotten.
+func (ml *messageLog) forgot(id string) bool {
+	if len(ml.forgottenUpTo) == 0 || ml.byID[id] != nil {
+		return false
+	}
+	origin, seq, err := wire.ParseMessageID(id)
+	return err == nil && seq <= ml.forgottenUpTo[origin]
+}
+
+func (ml *messageLog) touch(msg *message, at time.Time) {
+	msg.changed, msg.recheck = at, true
+	ml.dirty[msg] = true
+}
+
+// unsettle has every open message looked at again: other peers are owed it now.
+func (ml *messageLog) unsettle() {
+	for _, msg := range ml.open {
+		msg.recheck = true
+		ml.dirty[msg] = true
+	}
+}
+
+// reopen has a message looked at again, even if it was closed.
+func (ml *messageLog) reopen(msg *message, at time.Time) {
+	ml.touch(msg, at)
+	if msg.closed {
+		msg.closed = false
+		ml.open = append(ml.open, msg)
+	}
+}
+
+// sortOpen puts reopened messages back in the order of their numbers.
+func (ml *messageLog) sortOpen() {
+	slices.SortFunc(ml.open, func(a, b *message) int { return a.number - b.number })
+}
+
+// keepChecking says whether an open message is to be looked at again even if nothing touches it.
+func (ml *messageLog) keepChecking(msg *message, again bool) { msg.recheck = again }
+
+// closeIf closes each open message that is to be looked at, and of which settled is true.
+func (ml *messageLog) closeIf(settled func(*message) bool) {
+	ml.open = slices.DeleteFunc(ml.open, func(msg *message) bool {
+		if !msg.recheck || !settled(msg) {
+			return false
+		}
+		msg.closed = true
+		if msg.mayLapse() {
+			ml.dirty[msg] = true // time alone may have changed at which peers it is expected
+		}
+		return true
+	})
+}
+
+// markOpenDirty has all open messages compared for the next batch.
+func (ml *messageLog) markOpenDirty() {
+	for _, msg := range ml.open {
+		ml.dirty[msg] = true
+	}
+}
+
+// takeDirty returns the messages that may look different since the last call, the oldest first.
+func (ml *messageLog) takeDirty() []*message {
+	list := slices.SortedFunc(maps.Keys(ml.dirty), func(a, b *message) int { return cmp.Compare(a.number, b.number) })
+	clear(ml.dirty)
+	return list
+}
+
+// find returns the message that a person names. ByLabel also takes the label or the value of a node's broadcast.
+func (ml *messageLog) find(what string, byLabel bool) (*message, error) {
+	if what == "last" || what == "" || len(ml.order) == 0 {
+		for _, msg := range slices.Backward(ml.order) {
+			if msg.shown() && !msg.probe {
+				return msg, nil
+			}
+		}
+		return nil, fmt.Errorf("no message was sent yet (lab send hello)")
+	}
+	if msg := ml.byID[what]; msg != nil {
+		return msg, nil
+	}
+	var found, probe *message
+	for _, msg := range slices.Backward(ml.order) {
+		if msg.trace.String() == what || msg.text == what && !msg.probe || byLabel && msg.labelled(what) {
+			return msg, nil
+		}
+		if msg.text == what && probe == nil {
+			probe = msg
+		}
+		if len(what) >= 4 && strings.HasPrefix(msg.id, what) {
+			if found != nil {
+				return nil, fmt.Errorf("%s begins the ids of several messages: give more of it", quantity.Quote(what, 60))
+			}
+			found = msg
+		}
+	}
+	found = cmp.Or(found, probe)
+	if found == nil {
+		return nil, fmt.Errorf("no message %s is known: name one by its id, its trace id or its text, or say last (the newest %d are remembered)", quantity.Quote(what, 60), MaxMessages)
+	}
+	return found, nil
+}
+
+// saidBetween is how many bytes were said after a message until some time.
+func (ml *messageLog) saidBetween(msg *message, until time.Time) (bytes float64) {
+	for _, later := range slices.Backward(ml.order) {
+		if later == msg {
+			break
+		}
+		if !later.said.After(until) && !later.transient {
+			bytes += float64(later.size)
+		}
+	}
+	return bytes
+}
+
+// replaced reports whether a message is a value of a topic for which a later one was said.
+func (ml *messageLog) replaced(msg *message) bool {
+	return msg.kept && slices.ContainsFunc(ml.order, func(other *message) bool {
+		return other.kept && other.topic == msg.topic && other.said.After(msg.said)
+	})
+}
+
+// endsValue reports whether a reader is told that a value's time to live has ended. That deletion has the value's ID.
+func (ml *messageLog) endsValue(told *fleet.Message) bool {
+	msg := ml.byID[told.ID]
+	return msg != nil && msg.ttl > 0 && told.Kept && told.Text == ""
+}

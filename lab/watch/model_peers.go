@@ -1,0 +1,237 @@
+package watch
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/peer/node"
+)
+
+// This file says in which order the parts learn that a peer or a link has come or gone. The roster is first, then the topology.
+// After each change the faults are asked whether it has mended them.
+
+// Peers takes what the fleet says of its places. Of a run that is known already only what does not change is taken,
+// since the list may be older than the events that came meanwhile.
+func (m *Model) Peers(now time.Time, list []fleet.Peer) {
+	m.begin(now)
+	for _, listed := range list {
+		p := m.roster.takeName(listed)
+		if p == nil {
+			continue
+		}
+		if c := p.current(); listed.Run > 0 && (c == nil || listed.Run > c.number) {
+			m.started(p, listed.Run, listed.Started)
+			m.roster.takeLiveness(p, listed, now)
+			if listed.Paused {
+				m.paused(p, now)
+			}
+		}
+		if c := p.current(); c != nil && c.number == listed.Run {
+			m.roster.setAddr(p, listed.Addr)
+			m.identify(p, listed.ID)
+		}
+	}
+}
+
+// Visitors takes what the fleet knows of its visitors.
+func (m *Model) Visitors(now time.Time, list []fleet.Peer) {
+	for _, listed := range list {
+		p := m.roster.visitor(listed)
+		if p == nil {
+			continue
+		}
+		if listed.Run > p.Run {
+			m.arrived(now, p, listed)
+		}
+		if p.Alive && !listed.Alive {
+			m.finish(p, now, "left")
+			m.topology.relinkTo(p)
+			m.events.note(Event{At: now, Kind: string(fleet.Ended), Peer: p.Number, Text: "has left: no peer has a link with it"})
+		}
+		m.roster.updateVisitor(p, listed, now)
+		if m.topology.moveBeside(p, now) {
+			m.shaken(now)
+		}
+	}
+}
+
+// arrived begins a visitor's run.
+func (m *Model) arrived(now time.Time, p *place, listed fleet.Peer) {
+	m.started(p, listed.Run, listed.Started)
+	if r := m.roster.runOf(listed.ID); r == (runRef{}) || r.number >= fleet.FirstVisitor {
+		m.identify(p, listed.ID)
+	}
+	m.topology.relinkTo(p)
+	m.events.note(Event{At: now, Kind: string(fleet.Started), Peer: p.Number, Text: "joined: the lab did not start it"})
+}
+
+// started begins a run, unless that is known already. It ends the run before.
+func (m *Model) started(p *place, number int, at time.Time) {
+	if c := p.current(); c != nil {
+		if number <= c.number {
+			return
+		}
+		m.finish(p, at, "")
+	}
+	m.roster.beginRun(p, number, at)
+	m.steady.started(p)
+	m.ledger.started(p, at)
+	m.shaken(at)
+}
+
+// identify learns the ID of a place's present run.
+func (m *Model) identify(p *place, id string) {
+	if m.roster.identify(p, id) {
+		m.topology.identified(p)
+		m.recheck()
+	}
+}
+
+// finish ends a place's present run, and with it the run's links.
+func (m *Model) finish(p *place, at time.Time, how string) {
+	if !m.roster.endRun(p, at, how) {
+		return
+	}
+	m.resumed(p, at)
+	m.faults.spared(p)
+	for _, far := range m.roster.dropEnds(p) {
+		m.topology.relink(p.Number, m.roster.numberOf(far))
+	}
+	m.messages.unsettle()
+	m.shaken(at)
+}
+
+func (m *Model) paused(p *place, at time.Time) {
+	if p.Paused || !p.Alive {
+		return
+	}
+	m.roster.setPaused(p, true, at)
+	m.faults.spared(p)
+	m.topology.relinkAll(p)
+	m.shaken(at)
+}
+
+func (m *Model) resumed(p *place, at time.Time) {
+	if !p.Paused {
+		return
+	}
+	m.roster.setPaused(p, false, at)
+	m.topology.relinkAll(p)
+	m.shaken(at)
+}
+
+func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
+	dialled := out && p.ends[far] == nil
+	if !m.roster.addEnd(p, far, out, at) {
+		return
+	}
+	if dialled {
+		m.tracer.addMove(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
+	}
+	m.topology.relink(p.Number, m.roster.numberOf(far))
+	m.shaken(at)
+}
+
+func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
+	lost, had := m.roster.loseEnd(p, far, reason, at)
+	if !had {
+		return
+	}
+	m.faults.noticed(p, lost)
+	m.topology.relink(p.Number, m.roster.numberOf(far))
+	m.shaken(at)
+}
+
+// shaken notes that the topology has changed, and sees whether the mesh is whole again.
+func (m *Model) shaken(at time.Time) {
+	m.topology.changed(at)
+	m.recheck()
+}
+
+// recheck sees whether the mesh is whole, if that is news. It is whole since the latest change of the topology, because
+// events of different peers come in any order.
+func (m *Model) recheck() {
+	isNews := !m.topology.hasFormed() || m.faults.mending()
+	if isNews && m.topology.meshed() == "" {
+		m.topology.noteWhole()
+		m.faults.mended(m.topology.lastChange())
+	}
+}
+
+// Asked is a question for a peer's status.
+type Asked struct {
+	number int
+	at     time.Time
+	holds  uint64
+}
+
+// Ask is called before a peer is asked for its status: what is told meanwhile is newer than the answer.
+func (m *Model) Ask(now time.Time, number int) Asked {
+	return Asked{number: number, at: now, holds: m.ledger.logged(number)}
+}
+
+// Status takes what a peer says of itself. It knows links from before we listened, and their round trips.
+func (m *Model) Status(question Asked, s *node.Status) {
+	m.begin(question.at)
+	p := m.roster.known(question.number)
+	if p == nil || !p.Alive {
+		return
+	}
+	if p.ID != s.ID {
+		c := p.current()
+		if c == nil || m.roster.numberOf(s.ID) != 0 || c.id != "" {
+			return // of a run that is over, or that we have not heard of yet
+		}
+		m.identify(p, s.ID)
+	}
+	m.roster.takeStatus(p, question, s)
+	m.env.learnRetention(&s.Messages)
+	m.steady.count(p, Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent})
+	m.reconcile(p, question.at, s.Links, s.EndedLinks)
+	m.recheck() // its slots say how many links it needs
+	m.steady.lookCalm(question.at)
+}
+
+// reconcile has the ends of p be those of its status.
+func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, ended []node.EndedLink) {
+	there := make(map[string]bool, len(links))
+	for i := range links {
+		l := &links[i]
+		there[l.ID] = true
+		e := p.ends[l.ID]
+		if e == nil {
+			// An event may have told of its end meanwhile.
+			if slices.ContainsFunc(p.lost.list, func(lost lostLink) bool { return lost.far == l.ID && !lost.at.Before(asked) }) {
+				continue
+			}
+			m.linkUp(p, l.ID, l.Dir == "out", asked.Add(-time.Duration(l.SinceMS)*time.Millisecond))
+			if e = p.ends[l.ID]; e == nil {
+				continue
+			}
+		}
+		m.roster.updateEnd(e, l, asked)
+		m.topology.relink(p.Number, m.roster.numberOf(l.ID))
+	}
+	for far, e := range p.ends {
+		if !there[far] && e.since.Before(asked) {
+			reason, ago := lastEnd(ended, far)
+			m.linkDown(p, far, reason, asked.Add(-ago))
+		}
+	}
+}
+
+// lastEnd returns why the link to a peer ended and how long ago, if a status says so.
+func lastEnd(ended []node.EndedLink, far string) (reason string, ago time.Duration) {
+	for _, l := range slices.Backward(ended) {
+		if l.ID == far {
+			return string(l.Reason), time.Duration(l.AgoMS) * time.Millisecond
+		}
+	}
+	return "", 0
+}
+
+// askTable is called before a peer is asked for its table.
+func (m *Model) askTable(number int) tableQuestion {
+	return m.tables.askTable(number, m.ledger.logged(number))
+}

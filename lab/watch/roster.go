@@ -1,0 +1,180 @@
+package watch
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"hearsay/peer/wire"
+)
+
+// roster is the part that knows the peers: their places, their runs, and what each reports of itself and of its ends of links.
+// It compares no two reports, which is the topology's job. This file has its questions, and roster_input.go its changes.
+//
+// Invariant: places[i].Number is i+1. A place is never removed, so other parts may keep its number or a pointer to it.
+type roster struct {
+	env *environment
+
+	places    []*place          // all places, in the order of their numbers
+	runs      map[string]runRef // the runs that are remembered, by their peer IDs
+	startedAt time.Time         // when the newest run began
+}
+
+func newRoster(env *environment) *roster { return &roster{env: env, runs: map[string]runRef{}} }
+
+// all returns the places in the order of their numbers.
+func (ros *roster) all() []*place { return ros.places }
+
+// runOf returns the run that has a peer ID, or zero.
+func (ros *roster) runOf(id string) runRef { return ros.runs[id] }
+
+func (ros *roster) lastStart() time.Time { return ros.startedAt }
+
+func (ros *roster) known(number int) *place {
+	if number < 1 || number > len(ros.places) {
+		return nil
+	}
+	return ros.places[number-1]
+}
+
+func (ros *roster) numberOf(id string) int { return ros.runs[id].number }
+
+// name is a peer for people. One that is not of the fleet is a stranger: others may run peers on this network.
+func (ros *roster) name(number int) string {
+	if p := ros.known(number); p != nil {
+		return p.called()
+	}
+	return "a stranger"
+}
+
+func (ros *roster) farName(id string) string {
+	if n := ros.numberOf(id); n > 0 {
+		return ros.name(n)
+	}
+	return "a stranger (" + id[:min(len(id), 8)] + ")"
+}
+
+// foundName is the far peer, by name or by address where its name is not known yet.
+func (ros *roster) foundName(a attrs) string {
+	if n := ros.numberOf(a.text(attrPeer)); n > 0 {
+		return ros.name(n)
+	}
+	if name := a.text(attrPeerName); name != "" {
+		return name
+	}
+	if addr := a.text(attrAddr); addr != "" {
+		return net.JoinHostPort(addr, itoa(int(a.number(attrPort))))
+	}
+	return ""
+}
+
+func (ros *roster) sayer(msg *message) string {
+	if msg.origin.number > 0 {
+		return ros.name(msg.origin.number)
+	}
+	return msg.name
+}
+
+// publisher is the run that said a message, or nil if it is not known, or no longer.
+func (ros *roster) publisher(msg *message) *run {
+	if p := ros.known(msg.origin.number); p != nil {
+		if i := slices.IndexFunc(p.runs, func(r run) bool { return r.number == msg.origin.run }); i >= 0 {
+			return &p.runs[i]
+		}
+	}
+	return nil
+}
+
+// fromVisitor reports whether a visitor published the message. Then only its deliveries tell of it.
+func (ros *roster) fromVisitor(msg *message) bool {
+	p := ros.known(msg.origin.number)
+	return p != nil && p.Visitor
+}
+
+func (ros *roster) running() (n int) {
+	for _, p := range ros.places {
+		if p.running() {
+			n++
+		}
+	}
+	return n
+}
+
+// follows is the peer that a peer takes for the root; 0 if that does not run now.
+func (ros *roster) follows(p *place) int {
+	r := ros.runs[p.root]
+	if q := ros.known(r.number); q == nil || q.Run != r.run {
+		return 0
+	}
+	return r.number
+}
+
+func (ros *roster) hasDisk(p *place) bool { return ros.env.cfg.Data || p.disk }
+
+// linkedRuns are the runs that have had a link, in the order in which they got it.
+func (ros *roster) linkedRuns() (list []*run) {
+	for _, p := range ros.places {
+		for i := range p.runs {
+			if !p.runs[i].linked.IsZero() {
+				list = append(list, &p.runs[i])
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b *run) int { return a.linked.Compare(b.linked) })
+	return list
+}
+
+func (ros *roster) lostSince(number int, t time.Time) (numbers []int) {
+	if p := ros.known(number); p != nil {
+		for _, l := range p.lost.list {
+			if n := ros.numberOf(l.far); n > 0 && !l.at.Before(t) {
+				numbers = append(numbers, n)
+			}
+		}
+	}
+	return numbers
+}
+
+// earlyNotices returns the losses of links by which neighbors noticed the end of a peer before the lab did.
+func (ros *roster) earlyNotices(p *place, at time.Time) (list []notice) {
+	if p.Paused {
+		return nil // the pause has cost it its links
+	}
+	for _, q := range ros.places {
+		if q == p || !q.running() || q.ends[p.ID] != nil {
+			continue
+		}
+		for _, l := range slices.Backward(q.lost.list) {
+			if l.far != p.ID {
+				continue
+			}
+			// A link that the peer outlived has ended for another reason.
+			endedWithIt := p.ends[q.ID] != nil || l.reason == string(wire.ReasonGoodbye)
+			if endedWithIt && at.Sub(l.at) < announcedFor {
+				list = append(list, notice{q.Number, l})
+			}
+			break
+		}
+	}
+	return list
+}
+
+type Life struct {
+	Peer, Run      int
+	ID, How        string
+	Started, Ended time.Time // Ended is zero while it lives
+	Unreachable    bool
+}
+
+func (ros *roster) lives() (list []Life) {
+	for _, p := range ros.places {
+		for _, r := range p.runs {
+			list = append(list, Life{p.Number, r.number, r.id, r.how, r.began, r.ended, p.unreachable()})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b Life) int { return a.Started.Compare(b.Started) })
+	return list
+}
+
+func itoa(n int) string { return strconv.Itoa(n) }

@@ -1,0 +1,223 @@
+package watch
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/peer/node"
+)
+
+// place returns the place of that number, or nil if there can be none.
+func (ros *roster) place(number int) *place {
+	if number < 1 || number > MaxPlaces {
+		return nil
+	}
+	for len(ros.places) < number {
+		p := &place{Peer: fleet.Peer{Number: len(ros.places) + 1}, ends: map[string]*end{}}
+		p.lost.limit = maxLost
+		ros.places = append(ros.places, p)
+	}
+	return ros.places[number-1]
+}
+
+// takeName notes that the fleet lists a peer, and returns its place, or nil if there can be none.
+func (ros *roster) takeName(listed fleet.Peer) *place {
+	p := ros.place(listed.Number)
+	if p != nil {
+		p.seen = true
+		p.Name = listed.Name
+	}
+	return p
+}
+
+// takeLiveness takes from the fleet's list whether a run lives of which no event has told.
+func (ros *roster) takeLiveness(p *place, listed fleet.Peer, now time.Time) {
+	p.Alive = listed.Alive
+	p.OutOfReach = listed.OutOfReach
+	if !listed.Alive {
+		p.current().ended = now
+	}
+}
+
+// visitor returns the place of a visitor that the fleet lists. It is nil if there can be none, or the list is out of date.
+func (ros *roster) visitor(listed fleet.Peer) *place {
+	p := ros.place(listed.Number)
+	if p == nil || listed.Run < p.Run {
+		return nil
+	}
+	p.Visitor = true
+	p.Name = listed.Name
+	return p
+}
+
+func (ros *roster) updateVisitor(p *place, listed fleet.Peer, now time.Time) {
+	p.Addr = listed.Addr
+	p.Beside = listed.Beside
+	p.said.at = now // no answer of its own is awaited
+}
+
+func (ros *roster) setAddr(p *place, addr string) { p.Addr = addr }
+
+func (ros *roster) setRoot(p *place, id string) { p.root = id }
+
+func (ros *roster) setPaused(p *place, paused bool, at time.Time) {
+	p.Paused = paused
+	p.pauses.add(at, paused)
+}
+
+// beginRun gives a place a new run. The one before must have ended.
+func (ros *roster) beginRun(p *place, number int, at time.Time) {
+	if len(p.runs) == MaxRuns {
+		delete(ros.runs, p.runs[0].id)
+		p.runs = slices.Delete(p.runs, 0, 1)
+	}
+	p.runs = append(p.runs, run{number: number, began: at})
+	p.seen = true
+	p.Run = number
+	p.Started = at
+	p.Alive = true
+	p.Paused = false
+	p.OutOfReach = false
+	p.ID = ""
+	p.Addr = ""
+	p.root = ""
+	p.said = status{}
+	p.unreached = false
+	p.left = false
+	ros.startedAt = later(ros.startedAt, at)
+}
+
+// identify learns the ID of a place's present run, and reports whether that is news.
+func (ros *roster) identify(p *place, id string) bool {
+	c := p.current()
+	if id == "" || c == nil || c.id == id {
+		return false
+	}
+	c.id = id
+	p.ID = id
+	ros.runs[id] = runRef{p.Number, c.number}
+	return true
+}
+
+// describeEnd notes whether a run that is about to end may still live, and whether it has left for good.
+func (ros *roster) describeEnd(p *place, how fleet.FaultKind, left bool) {
+	p.OutOfReach = how == silence
+	p.left = left
+}
+
+// endRun ends a place's present run, and reports whether there was one that lived.
+func (ros *roster) endRun(p *place, at time.Time, how string) bool {
+	c := p.current()
+	if c == nil || !c.ended.IsZero() {
+		return false
+	}
+	c.ended = at
+	c.how = how
+	p.Alive = false
+	return true
+}
+
+// takeFault notes what a fault of the fleet's says of its peers, before events tell of its effect.
+func (ros *roster) takeFault(at time.Time, did fleet.Fault) {
+	for _, n := range did.Peers {
+		p := ros.place(n)
+		switch {
+		case p == nil:
+		case did.Kind == fleet.Start && !p.seen:
+			p.shielded = did.Unreachable
+		case did.Kind == fleet.Kill && p.current() != nil:
+			p.current().killedAt = at
+		}
+	}
+}
+
+// takeStatus keeps what the present run reports of itself, apart from its links.
+func (ros *roster) takeStatus(p *place, question Asked, s *node.Status) {
+	if c := p.current(); c != nil {
+		uptime := time.Duration(s.UptimeMS) * time.Millisecond
+		// Its word for when it began counts: nothing from before is expected at it, and a process takes a while to start.
+		c.began = later(c.began, question.at.Add(-uptime))
+		// It read its uptime at some time between the question and now.
+		if upBy := ros.env.now.Add(-uptime); c.upBy.IsZero() || upBy.Before(c.upBy) {
+			c.upBy = upBy
+		}
+	}
+	p.said = status{at: question.at, slots: s.Slots, values: s.Values.Count, mqtt: viewMQTT(s.MQTT)}
+	if kept := s.Messages.Retained; question.holds > kept {
+		p.said.evicted = question.holds - kept
+	}
+	p.disk = s.Disk != nil
+	p.Addr = s.Addr
+	p.root = s.Root
+}
+
+// verified takes what came of dialling a peer back, by which others tell siphoners.
+func (ros *roster) verified(number int, outcome string) {
+	p := ros.known(number)
+	if p == nil {
+		return
+	}
+	switch outcome {
+	case "failed", "timeout", "refused":
+		p.unreached = true
+	case "verified", "linked":
+		p.unreached = false
+	}
+}
+
+// addEnd gives a peer its end of a link, and reports whether there was room for it.
+func (ros *roster) addEnd(p *place, far string, out bool, at time.Time) bool {
+	if p.ends[far] == nil && len(p.ends) > 2*node.MaxServe {
+		return false // no peer has so many: an engine tells nonsense
+	}
+	p.ends[far] = &end{out: out, since: at}
+	if r := p.current(); r != nil && r.linked.IsZero() {
+		r.linked = at
+	}
+	return true
+}
+
+// setEager takes an event that says whether a peer pushes payload over a link, and reports whether the peer has that link.
+func (ros *roster) setEager(p *place, far string, eager bool, at time.Time) bool {
+	e := p.ends[far]
+	if e == nil {
+		return false
+	}
+	e.eager = eager
+	e.told = at
+	return true
+}
+
+// rttStep is by how much a round trip must change for the page to be told: a quarter. It varies all the time.
+const rttStep = 4
+
+// updateEnd takes what a status says of a link. An event that came after the question is newer.
+func (ros *roster) updateEnd(e *end, l *node.LinkStatus, asked time.Time) {
+	if rtt := time.Duration(l.RTTUS) * time.Microsecond; (rtt - e.rtt).Abs() > e.rtt/rttStep {
+		e.rtt = rtt
+	}
+	if e.told.Before(asked) {
+		e.eager = l.Eager
+	}
+}
+
+// loseEnd takes a link from a peer, if it has that, and remembers the loss.
+func (ros *roster) loseEnd(p *place, far, reason string, at time.Time) (lost lostLink, had bool) {
+	e := p.ends[far]
+	if e == nil {
+		return lost, false
+	}
+	delete(p.ends, far)
+	lost = lostLink{far: far, at: at, eager: e.eager, out: e.out, reason: reason}
+	p.lost.add(lost)
+	return lost, true
+}
+
+// dropEnds takes all links from a peer that has ended, and returns the IDs of their far peers.
+func (ros *roster) dropEnds(p *place) []string {
+	far := slices.Collect(maps.Keys(p.ends))
+	clear(p.ends)
+	return far
+}

@@ -1,0 +1,177 @@
+package watch
+
+import (
+	"maps"
+	"slices"
+
+	meshrule "hearsay/lab/topology"
+)
+
+// partTable is the parts of the mesh: running peers that reach one another over links. They are numbered from 1 in the order
+// of their lowest members, so that a part keeps its number while others come and go behind it.
+type partTable struct {
+	dirty bool
+	of    map[int]int // by place
+	list  [][]int
+}
+
+func (topo *topology) components() [][]int {
+	if !topo.parts.dirty && topo.parts.of != nil {
+		return topo.parts.list
+	}
+	mesh := meshrule.Mesh{Peers: make([]meshrule.Peer, len(topo.roster.all())), Links: topo.linksByPlace()}
+	for i, p := range topo.roster.all() {
+		mesh.Peers[i].Running = p.running()
+		mesh.Peers[i].Unreachable = p.Visitor // without links it is no part
+	}
+	of, list := make(map[int]int, len(topo.roster.all())), mesh.Parts()
+	if topo.env.nodes {
+		list = topo.nodeParts()
+	}
+	for i, part := range list {
+		for k := range part {
+			part[k]++ // numbers of peers begin at 1
+			of[part[k]] = i + 1
+		}
+		slices.Sort(part)
+	}
+	topo.parts = partTable{of: of, list: list}
+	if len(topo.partsPast) == 0 || !maps.Equal(topo.partsPast.last(), of) {
+		topo.partsPast.add(topo.changedAt, of)
+	}
+	return list
+}
+
+// nodeParts are the sides of the network. A node may send to any other, whatever the topology says.
+func (topo *topology) nodeParts() (parts [][]int) {
+	for i, p := range topo.roster.all() {
+		if !p.running() {
+			continue
+		}
+		k := slices.IndexFunc(parts, func(part []int) bool { return !topo.apart(part[0]+1, p.Number) })
+		if k < 0 {
+			k = len(parts)
+			parts = append(parts, nil)
+		}
+		parts[k] = append(parts[k], i)
+	}
+	return parts
+}
+
+func (topo *topology) partOf(n int) []int {
+	if parts := topo.components(); topo.parts.of[n] > 0 {
+		return parts[topo.parts.of[n]-1]
+	}
+	return []int{n}
+}
+
+// componentNumbers returns the number of each running peer's component, by the peer's number.
+func (topo *topology) componentNumbers() map[int]int {
+	topo.components()
+	return topo.parts.of
+}
+
+// componentHistory is componentNumbers, now and in the past.
+func (topo *topology) componentHistory() timeline[map[int]int] {
+	topo.components()
+	return topo.partsPast
+}
+
+// linksByPlace is what package topology must know of links.
+func (topo *topology) linksByPlace() func(place int) []meshrule.Link {
+	list := make([][]meshrule.Link, len(topo.roster.all()))
+	for _, l := range topo.links {
+		from, to := l.From-1, l.To-1
+		agreed := l.State == LinkWhole && topo.roster.all()[from].running() && topo.roster.all()[to].running()
+		if l.Has[0] {
+			list[from] = append(list[from], meshrule.Link{To: to, Agreed: agreed})
+		}
+		if l.Has[1] {
+			list[to] = append(list[to], meshrule.Link{To: from, Agreed: agreed})
+		}
+	}
+	return func(place int) []meshrule.Link { return list[place] }
+}
+
+// meshed says what keeps the running peers from being one good mesh, or nothing if they are one. Each side of a cut network
+// is a mesh of its own.
+func (topo *topology) meshed() string {
+	if topo.roster.running() == 0 {
+		return "no peer is running"
+	}
+	if topo.env.nodes {
+		return ""
+	}
+	links, peers := topo.linksByPlace(), make([]meshrule.Peer, len(topo.roster.all()))
+	for i, p := range topo.roster.all() {
+		peers[i] = meshrule.Peer{Name: p.called(), Unreachable: p.unreachable() || p.Visitor, Opens: p.said.slots.Links, Has: len(links(i))}
+	}
+	sides, net := map[int]meshrule.Mesh{}, topo.network()
+	for i, p := range topo.roster.all() {
+		if p.running() {
+			side := net.Side(p.Number)
+			if sides[side].Peers == nil {
+				sides[side] = meshrule.Mesh{Peers: slices.Clone(peers), Links: links}
+			}
+			sides[side].Peers[i].Running = true
+		}
+	}
+	for _, side := range sides {
+		if why, _ := side.Flaw(); why != "" {
+			return why
+		}
+	}
+	for _, p := range topo.roster.all() {
+		if why := topo.unlinked(p); why != "" && p.Alive {
+			return why
+		}
+	}
+	return ""
+}
+
+// hasFormed reports whether the mesh was ever whole.
+func (topo *topology) hasFormed() bool { return topo.formedMS >= 0 }
+
+// noteWhole notes that the mesh is whole since the latest change.
+func (topo *topology) noteWhole() {
+	if !topo.hasFormed() && topo.roster.running() > 1 {
+		topo.formedMS = sinceMS(topo.roster.lastStart(), topo.changedAt)
+	}
+}
+
+// isRoot reports whether a peer is a root: it says so itself, or has the lowest ID. A paused one is as long as others follow it.
+func (topo *topology) isRoot(p *place) bool {
+	if topo.env.nodes {
+		return false
+	}
+	if p.Visitor {
+		return topo.visitorIsRoot(p)
+	}
+	if p.Paused && p.root == p.ID && !slices.ContainsFunc(topo.roster.all(), func(q *place) bool { return q.running() && q.root == p.ID }) {
+		return false
+	}
+	if p.root != "" || p.ID == "" {
+		return p.root == p.ID && p.ID != ""
+	}
+	for _, q := range topo.roster.all() {
+		if q.Alive && q.ID != "" && q.ID < p.ID {
+			return false
+		}
+	}
+	return p.Alive
+}
+
+// rootsAgreed reports whether each peer follows a root that runs on its side of the network.
+func (topo *topology) rootsAgreed() bool {
+	for _, p := range topo.roster.all() {
+		if !p.running() || p.root == "" {
+			continue
+		}
+		root := topo.roster.known(topo.roster.follows(p))
+		stranger := topo.roster.numberOf(p.root) == 0
+		if !stranger && (root == nil || !root.running() || topo.apart(p.Number, root.Number)) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,93 @@
+package watch
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// network returns the faults that the network has now.
+func (topo *topology) network() fleet.Network { return topo.networks.last() }
+
+func (topo *topology) networkHistory() timeline[fleet.Network] { return topo.networks }
+
+// takeFault takes a fault of the network.
+func (topo *topology) takeFault(at time.Time, did fleet.Fault) {
+	topo.networks.add(at, topo.network().With(did))
+	for k := range topo.links {
+		topo.relink(k.low, k.high)
+	}
+}
+
+// apart reports whether the network between two peers is cut.
+func (topo *topology) apart(a, b int) bool { return topo.network().Apart(a, b) }
+
+// cut is the sides of the network as people write them: groups of numbers. A whole network has none.
+func (topo *topology) cut() [][]int {
+	n := topo.network()
+	if !n.Cut() {
+		return [][]int{}
+	}
+	groups := map[int][]int{}
+	for _, p := range topo.roster.all() {
+		if p.seen && !p.left && (!p.Visitor || p.Alive || n.Names(p.Number)) {
+			side := n.Side(p.Number)
+			if side < 0 {
+				side = MaxPlaces - side // isolated peers come last
+			}
+			groups[side] = append(groups[side], p.Number)
+		}
+	}
+	list := [][]int{}
+	for _, side := range slices.Sorted(maps.Keys(groups)) {
+		list = append(list, groups[side])
+	}
+	return list
+}
+
+// sides counts the sides of the network on which peers run.
+func (topo *topology) sides() int {
+	net := topo.network()
+	sides := map[int]bool{}
+	for _, p := range topo.roster.all() {
+		if p.running() {
+			sides[net.Side(p.Number)] = true
+		}
+	}
+	return len(sides)
+}
+
+// side is the side of the network that a peer is on. One that loses all that it sends is cut off like an isolated one.
+func side(n fleet.Network, peer int) int {
+	if n.Loss[peer] >= 1 {
+		return -peer
+	}
+	return n.Side(peer)
+}
+
+// losing is the share that is lost of what a peer sends at some time, and for how long that was so; nil if nothing was.
+func (topo *topology) losing(peer int, t time.Time) (quantity.Share, *spell) {
+	i := topo.networks.index(t)
+	if i < 0 {
+		return 0, nil
+	}
+	share := topo.networks[i].is.Loss[peer]
+	return share, topo.networks.spell(t, func(n fleet.Network) bool { return share > 0 && n.Loss[peer] == share })
+}
+
+// lossBetween finds the loss that keeps a message from a peer: all that have it lose what they send, or the peer does.
+func (topo *topology) lossBetween(have []int, peer int) (loser int, share quantity.Share, s *spell) {
+	for _, loser = range have {
+		if share, s = topo.losing(loser, topo.env.now); s == nil {
+			break
+		}
+	}
+	if s == nil {
+		loser = peer
+		share, s = topo.losing(peer, topo.env.now)
+	}
+	return loser, share, s
+}

@@ -1,0 +1,67 @@
+package watch
+
+// viewPeers returns the peers that the fleet has told of.
+func (topo *topology) viewPeers() []PeerView {
+	topo.components() // each view names its component
+	list := []PeerView{}
+	for _, p := range topo.roster.all() {
+		if p.seen {
+			list = append(list, topo.viewPeer(p))
+		}
+	}
+	return list
+}
+
+func (topo *topology) viewPeer(p *place) PeerView {
+	v := PeerView{
+		Peer: p.Peer, Root: p.Alive && topo.isRoot(p), Follows: topo.roster.follows(p), Unreachable: p.unreachable(),
+		Faults: topo.network().On(p.Number), Part: topo.parts.of[p.Number], Slots: p.said.slots,
+	}
+	v.Name = p.called()
+	v.Left = p.left
+	if p.Alive {
+		v.MQTT = p.said.mqtt
+	}
+	v.Unlinked = topo.unlinked(p)
+	if c := p.current(); c != nil && !p.Alive && !p.OutOfReach {
+		v.Ended = c.how
+	}
+	return v
+}
+
+func (topo *topology) viewLinks() []Link {
+	list := []Link{}
+	for _, k := range sortedPairs(topo.links) {
+		list = append(list, *topo.links[k])
+	}
+	return list
+}
+
+// addFigures fills in the figures of peers and links.
+func (topo *topology) addFigures(f *Figures) {
+	f.Parts = len(topo.components())
+	f.Sides = topo.sides()
+	f.Why = topo.meshed()
+	f.Meshed = f.Why == ""
+	f.FormedMS = topo.formedMS
+	if topo.env.nodes {
+		f.FormedMS = -1 // nodes have no links to form
+	}
+	for _, l := range topo.links {
+		if l.State == LinkDying {
+			f.BrokenLinks++
+		} else {
+			f.Links++
+		}
+	}
+	f.Roots = []int{}
+	for _, p := range topo.roster.all() {
+		if !p.Alive {
+			continue
+		}
+		f.Peers++
+		if topo.isRoot(p) {
+			f.Roots = append(f.Roots, p.Number)
+		}
+	}
+}

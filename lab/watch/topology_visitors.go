@@ -1,0 +1,76 @@
+package watch
+
+import (
+	"slices"
+	"time"
+)
+
+// A visitor is a node that the lab did not start. It has a place, so that it is drawn and has a side. It reports nothing
+// itself: its links are those that its neighbors report, and no delivery is expected of it.
+
+// moveBeside follows the fleet, which places a visitor that comes during a cut. It reports whether the network has changed.
+func (topo *topology) moveBeside(visitor *place, now time.Time) bool {
+	n := topo.network()
+	if !n.Cut() || n.Beside[visitor.Number] == visitor.Beside {
+		return false
+	}
+	topo.networks.add(now, n.WithBeside(visitor.Number, visitor.Beside))
+	topo.relinkTo(visitor)
+	return true
+}
+
+// relinkTo works out the links of a visitor again. It has no ends of its own.
+func (topo *topology) relinkTo(visitor *place) {
+	for _, q := range topo.roster.all() {
+		if q.seen {
+			topo.relink(visitor.Number, q.Number)
+		}
+	}
+}
+
+// mirror is a visitor's end of the link that a peer reports, and whether the link is with the visitor's present run.
+func (topo *topology) mirror(visitor, peer *place) (*end, bool) {
+	e := peer.ends[visitor.ID]
+	if e == nil || !visitor.Alive {
+		return nil, false
+	}
+	return &end{out: !e.out, eager: e.eager, since: e.since}, true
+}
+
+// linkedOnItsSide reports whether a peer on a visitor's side has a link with it.
+func (topo *topology) linkedOnItsSide(visitor *place) bool {
+	return slices.ContainsFunc(topo.roster.all(), func(q *place) bool {
+		return q.ends[visitor.ID] != nil && !topo.apart(visitor.Number, q.Number)
+	})
+}
+
+// unlinked says that a visitor has no link although a peer on its side could take one, and why. Otherwise it is empty.
+// It also speaks of one that has left during this cut, because no peer would see that one start again.
+func (topo *topology) unlinked(p *place) string {
+	if !p.Visitor || topo.linkedOnItsSide(p) || !p.Alive && !topo.leftDuringCut(p) {
+		return ""
+	}
+	i := slices.IndexFunc(topo.roster.all(), func(q *place) bool {
+		return q.running() && !q.Visitor && !q.unreachable() && !topo.apart(p.Number, q.Number)
+	})
+	switch {
+	case i < 0:
+		return ""
+	case !topo.network().Cut():
+		return p.called() + " has no link: it has ended, or has not dialled again yet"
+	}
+	return p.called() + " has no link: it has ended, or knows no peer on its side of the cut (its --join needs one, such as " +
+		topo.roster.all()[i].called() + ")"
+}
+
+func (topo *topology) leftDuringCut(visitor *place) bool {
+	n, last := topo.network(), visitor.current()
+	return n.Cut() && last != nil && (n.Names(visitor.Number) || last.ended.After(topo.networks[len(topo.networks)-1].from))
+}
+
+// visitorIsRoot reports whether peers follow a visitor, which does not say itself what it takes for the root.
+func (topo *topology) visitorIsRoot(visitor *place) bool {
+	return topo.linkedOnItsSide(visitor) && slices.ContainsFunc(topo.roster.all(), func(q *place) bool {
+		return q.running() && q.root != "" && q.root == visitor.ID
+	})
+}

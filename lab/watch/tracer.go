@@ -1,0 +1,170 @@
+package watch
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+
+	"hearsay/lab/quantity"
+)
+
+// A fault's trace is written once, when the mesh has recovered: a span cannot be changed after it is sent.
+const (
+	// traceAfter is how long the mesh must be quiet first. Peers' spans take half of that through a collector.
+	traceAfter = time.Second
+	// healsWithin is how long a trace waits for a peer's repair, whose dials to a dead machine have to time out.
+	healsWithin = 5 * time.Second
+	// traceWithin is when a trace is written although the mesh is not whole.
+	traceWithin = 20 * time.Second
+	// maxSteps bounds the spans of one trace, to what a person can scroll through. hearsay.omitted counts the others.
+	maxSteps = 500
+)
+
+// faultTracer is the part that writes a trace for each fault: the fault's span, and beneath it the steps of the recovery.
+type faultTracer struct {
+	env      *environment
+	roster   *roster
+	topology *topology
+	faults   *faultLog
+
+	untraced []int      // the numbers of the faults whose traces are not written yet
+	moves    ring[move] // the newest dials and changes of root, of which steps are made
+}
+
+func newFaultTracer(env *environment, ros *roster, topo *topology, faults *faultLog) *faultTracer {
+	return &faultTracer{env: env, roster: ros, topology: topo, faults: faults, moves: ring[move]{limit: maxMoves}}
+}
+
+// await notes that a new fault needs a trace, if faults get spans at all.
+func (tr *faultTracer) await(f *Fault) {
+	if tr.env.cfg.Fault != nil {
+		tr.untraced = append(tr.untraced, f.Number)
+		tr.untraced = tr.untraced[max(0, len(tr.untraced)-MaxFaults):]
+	}
+}
+
+func (tr *faultTracer) addMove(x move) { tr.moves.add(x) }
+
+// finishTraces returns the spans of the faults whose traces are due, or with force those of all that have none yet.
+func (tr *faultTracer) finishTraces(force bool) (spans []*tracepb.Span) {
+	tr.untraced = slices.DeleteFunc(tr.untraced, func(number int) bool {
+		f := tr.faults.at(number)
+		if f == nil {
+			return true
+		}
+		crowded := tr.faults.at(number+maxOpenFaults) != nil // it is not followed any longer
+		if !force && !crowded && !tr.traceDue(f) {
+			return false
+		}
+		spans = append(spans, tr.traceOf(f)...)
+		tr.faults.markTraced(f)
+		return true
+	})
+	return spans
+}
+
+func (tr *faultTracer) traceDue(f *Fault) bool {
+	switch {
+	case !f.shakes() || tr.env.foreign || tr.env.now.Sub(f.at) >= traceWithin:
+		return true
+	case tr.env.now.Sub(f.at) < traceAfter || len(f.lost) > 0:
+		return false
+	case f.Healed < 0:
+		return tr.roster.running() == 0 && f.done(tr.roster)
+	}
+	last := f.at.Add(quantity.Duration(max(f.Healed, f.Slots)))
+	for _, x := range tr.movesAfter(f) {
+		// Dials across a cut fail for as long as it lasts.
+		if x.kind == stepRoot || x.outcome == dialLinked {
+			last = later(last, x.end)
+		}
+	}
+	wait := traceAfter
+	if slices.ContainsFunc(f.notices, func(n notice) bool { return n.out && tr.faults.healOf(f, n.peer) == nil }) {
+		wait = healsWithin
+	}
+	return tr.env.now.Sub(last) >= wait && tr.topology.rootsAgreed()
+}
+
+// traceOf returns the fault's span, and beneath it one for each step of the recovery.
+func (tr *faultTracer) traceOf(f *Fault) []*tracepb.Span {
+	root := labSpan(f.span, "fault "+string(f.Kind), f.at, f.at)
+	root.Attributes = textAttrs("hearsay.fault", string(f.Kind), "hearsay.what", f.What, "hearsay.peers", quantity.List(f.Peers))
+	if f.Observed {
+		root.Attributes = append(root.Attributes, textAttr("hearsay.observed", "true"))
+	}
+	if !tr.env.foreign {
+		root.Attributes = append(root.Attributes, textAttrs("hearsay.explanation", tr.faults.aftermath(f).String())...)
+	}
+	if why := tr.topology.meshed(); f.Healed < 0 && tr.env.now.Sub(f.at) >= traceWithin && why != "" {
+		root.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: "the mesh is not whole: " + why}
+	}
+	spans := []*tracepb.Span{root}
+	omitted := 0
+	for _, s := range tr.steps(f) {
+		span := s.span(f, len(spans))
+		// Jaeger takes a span that ends after its parent for clock skew.
+		root.EndTimeUnixNano = max(root.EndTimeUnixNano, span.EndTimeUnixNano)
+		if len(spans) > maxSteps && (s.kind == stepNoticed || s.kind == stepDial) {
+			omitted++
+			continue
+		}
+		spans = append(spans, span)
+	}
+	if omitted > 0 {
+		root.Attributes = append(root.Attributes, textAttr("hearsay.omitted", itoa(omitted)))
+	}
+	return spans
+}
+
+// span returns the step as the nth span of its fault's trace.
+func (s *step) span(f *Fault, n int) *tracepb.Span {
+	ref := f.span
+	binary.BigEndian.PutUint64(ref.Span[:], binary.BigEndian.Uint64(ref.Span[:])+uint64(n))
+	span := labSpan(ref, s.name, later(f.at, s.start), later(f.at, s.end))
+	span.ParentSpanId = slices.Clone(f.span.Span[:])
+	span.Attributes = textAttrs("hearsay.step", s.kind, "hearsay.peers", quantity.List(s.peers), attrOutcome, s.outcome, attrReason, s.reason)
+	if source := s.source; source != (SpanRef{}) {
+		span.Links = []*tracepb.Span_Link{{TraceId: source.Trace[:], SpanId: source.Span[:]}}
+	}
+	return span
+}
+
+func labSpan(ref SpanRef, name string, start, end time.Time) *tracepb.Span {
+	return &tracepb.Span{
+		TraceId: ref.Trace[:], SpanId: ref.Span[:], Name: name, Kind: tracepb.Span_SPAN_KIND_INTERNAL,
+		StartTimeUnixNano: uint64(start.UnixNano()),
+		EndTimeUnixNano:   uint64(max(end.UnixNano(), start.UnixNano()+1)), // Jaeger warns of a span that lasts nothing
+	}
+}
+
+// textAttrs makes attributes of keys and values, and leaves out the empty ones.
+func textAttrs(pairs ...string) (list attrs) {
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[1] != "" {
+			list = append(list, textAttr(pair[0], pair[1]))
+		}
+	}
+	return list
+}
+
+// faultRef names a fault's span. The same fault at the same time has the same IDs.
+func faultRef(f *Fault) (ref SpanRef) {
+	at := uint64(f.at.UnixNano())
+	copy(ref.Trace[:], "fault")
+	binary.BigEndian.PutUint64(ref.Trace[8:], at)
+	ref.Trace[7] = byte(f.Number)
+	binary.BigEndian.PutUint64(ref.Span[:], at+uint64(f.Number))
+	return ref
+}
+
+// refOf names a peer's span. One with malformed IDs has no name.
+func refOf(s *tracepb.Span) (ref SpanRef) {
+	if len(s.TraceId) == len(ref.Trace) && len(s.SpanId) == len(ref.Span) {
+		copy(ref.Trace[:], s.TraceId)
+		copy(ref.Span[:], s.SpanId)
+	}
+	return ref
+}
