@@ -15,10 +15,10 @@ type Account struct {
 	Size    int       `json:"size"`
 	From    int       `json:"from"`
 	Name    string    `json:"name"`            // the publisher's
-	Probe   bool      `json:"probe,omitempty"` // the lab had it said, to see whether messages flow
+	Probe   bool      `json:"probe,omitempty"` // the lab had it published, to see whether messages flow
 	Said    time.Time `json:"said"`
 	Sure    bool      `json:"-"`     // its publisher has told of it: before that, Owed is only those that have it
-	Heard   int       `json:"heard"` // of the peers that are owed it
+	Heard   int       `json:"heard"` // of the peers at which it is expected
 	Owed    int       `json:"owed"`
 	TookMS  float64   `json:"took_ms"` // until the last of them had it; negative if none has
 	Hops    int       `json:"hops"`    // links that the longest way had
@@ -58,7 +58,7 @@ type Telling struct {
 	How   string    `json:"how"`   // published, eager, grafted, catch-up; empty if not known
 	Why   string    `json:"why,omitempty"`
 	Hops  int       `json:"hops"`
-	Extra bool      `json:"extra,omitempty"` // it was not owed the message
+	Extra bool      `json:"extra,omitempty"` // the message was not expected at it
 	More  []Further `json:"copies,omitempty"`
 	Type  string    `json:"type,omitempty"` // of the message, between a user's own nodes
 }
@@ -70,7 +70,7 @@ type Further struct {
 	Type string  `json:"type,omitempty"` // of the message, between a user's own nodes
 }
 
-// Missing is a peer that is owed the message and does not have it.
+// Missing is a peer that should have the message and does not have it.
 type Missing struct {
 	Peer  int        `json:"peer"`
 	Name  string     `json:"name"`
@@ -91,7 +91,7 @@ type Other struct {
 	Peer int    `json:"peer"`
 	Name string `json:"name"`
 	Why  string `json:"why"`
-	// OnReturn says that the peer is down, and is owed the message once it has started again.
+	// OnReturn says that the peer is down, and should get the message once it has started again.
 	OnReturn bool `json:"on_return,omitempty"`
 }
 

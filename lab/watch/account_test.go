@@ -281,7 +281,7 @@ func TestFlowCountsFromTheFault(t *testing.T) {
 	x := six(t)
 	ask := func(ms float64, peers ...int) words {
 		w := x.say(ms, 2, "are you there?")
-		x.m.ledger.message(w.ID, at(ms)).probe = true
+		x.m.ledger.messageOrNew(w.ID, at(ms)).probe = true
 		for _, n := range peers {
 			x.hear(ms+2, n, 2, "eager", w)
 		}
@@ -309,7 +309,7 @@ func TestATextNamesTheUsersMessageBeforeAProbe(t *testing.T) {
 	x := six(t)
 	own := x.say(200, 1, text)
 	probe := x.say(300, 2, text)
-	x.m.ledger.message(probe.ID, at(300)).probe = true
+	x.m.ledger.messageOrNew(probe.ID, at(300)).probe = true
 	if a, err := x.m.Account(text); err != nil || a.ID != own.ID {
 		t.Errorf("%+v, %v", a, err)
 	}

@@ -40,7 +40,7 @@ func (w *Watch) Figures() Figures {
 	return w.model.Figures()
 }
 
-// Probe says that a message is the lab's own question, and not the last that a person said.
+// Probe says that a message is the lab's own question, and not the last that a person published.
 func (w *Watch) Probe(id string) {
 	defer w.lock()()
 	w.model.ledger.markProbe(id)

@@ -82,17 +82,17 @@ func TestALinkThatIsBeingMadeDoesNotEndTheSteadyState(t *testing.T) {
 	x.start(0, 4)
 	x.link(1, 4, 1)
 	x.link(1, 4, 2)
-	x.m.steady.lookCalm(at(100))
+	x.m.steady.update(at(100))
 	x.event(1000, fleet.LinkUp, 4, x.id(3), "out")
-	x.m.steady.lookCalm(at(1001))
-	if since := x.m.steady.calm.since; !since.Equal(at(100)) {
+	x.m.steady.update(at(1001))
+	if since := x.m.steady.share.since; !since.Equal(at(100)) {
 		t.Errorf("it is steady since %v, want %v", since, at(100))
 	}
 }
 
 func TestAStallOfTheMachineIsNoSteadyState(t *testing.T) {
 	for name, test := range map[string]struct {
-		took [2]float64 // milliseconds, in a spell without duplicates and in one with 40 %
+		took [2]float64 // milliseconds, in a period without duplicates and in one with 40 %
 		want float64
 	}{
 		"no stall":    {[2]float64{1, 1}, 0.2},
@@ -102,18 +102,18 @@ func TestAStallOfTheMachineIsNoSteadyState(t *testing.T) {
 		x := ownTale(t)
 		for i, took := range test.took {
 			begin := float64(10_000*i + 100)
-			x.m.steady.lookCalm(at(begin))
+			x.m.steady.update(at(begin))
 			x.say(begin, 1, "forms the tree")
 			for _, p := range x.m.roster.places {
-				p.said.at = at(begin + 3000)
+				p.status.at = at(begin + 3000)
 			}
-			x.m.steady.lookCalm(at(begin + 3000))
+			x.m.steady.update(at(begin + 3000))
 			x.deliver(begin+4000+took, 2, x.say(begin+4000, 1, "hello"))
 			x.m.steady.counters = x.m.steady.counters.plus(Counters{Delivered: 100, Duplicates: uint64(40 * i)})
-			x.m.steady.lookCalm(at(begin + 5000))
+			x.m.steady.update(at(begin + 5000))
 			x.m.Disturb(false)
 		}
-		if rmr, _ := x.m.steady.calm.rates(); rmr != test.want {
+		if rmr, _ := x.m.steady.share.rates(); rmr != test.want {
 			t.Errorf("%s: the RMR is %v, want %v", name, rmr, test.want)
 		}
 	}

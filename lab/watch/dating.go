@@ -24,9 +24,9 @@ const unknownTime = -1
 // date sets the time of publication, unless a better source has set it. The age of a message leaves out time on the
 // wire, so the earliest of the receivers' times is the nearest.
 func (msg *message) date(at time.Time, by dating) {
-	earlier := by == byReceivers && msg.dated == byReceivers && at.Before(msg.said)
+	earlier := by == byReceivers && msg.dated == byReceivers && at.Before(msg.publishedAt)
 	if by > msg.dated || earlier {
-		msg.said = at
+		msg.publishedAt = at
 		msg.dated = by
 	}
 }
@@ -36,13 +36,13 @@ func (msg *message) since(t time.Time) float64 {
 	if msg.dated == undated {
 		return unknownTime
 	}
-	return sinceMS(msg.said, t)
+	return sinceMS(msg.publishedAt, t)
 }
 
 // dateByPublisher takes the publisher's report. A busy machine delays the report, and so does a network fault where the lab
 // reads it from a stream. So the time in the message counts.
 func (msg *message) dateByPublisher(e *fleet.Event) {
-	at, ok := publishedAt(e)
+	at, ok := timeInMessage(e)
 	if !ok {
 		at = e.At
 	}
@@ -54,13 +54,13 @@ func (msg *message) dateByReceiver(e *fleet.Event) {
 	if msg.dated > byReceivers {
 		return
 	}
-	if at, ok := publishedAt(e); ok {
+	if at, ok := timeInMessage(e); ok {
 		msg.date(at, byReceivers)
 	}
 }
 
-// publishedAt is the time in the event's message. A time after the event comes from another clock, and is not used.
-func publishedAt(e *fleet.Event) (time.Time, bool) {
+// timeInMessage is the time in the event's message. A time after the event comes from another clock, and is not used.
+func timeInMessage(e *fleet.Event) (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, e.Message.Time)
 	return at, err == nil && !at.After(e.At)
 }
@@ -75,7 +75,7 @@ type MissingSpans struct {
 }
 
 func (msg *message) missingSpans() MissingSpans {
-	s := MissingSpans{Publish: !msg.spanned, Estimated: msg.dated == byReceivers, Undated: msg.dated == undated}
+	s := MissingSpans{Publish: !msg.hasPublishSpan, Estimated: msg.dated == byReceivers, Undated: msg.dated == undated}
 	for i := range msg.hops {
 		if h := &msg.hops[i]; h.delivery() && !h.traced && !h.recovered {
 			s.Deliveries++

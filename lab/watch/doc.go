@@ -73,7 +73,8 @@
 //
 //   - The model's time never goes back, even if an input comes late.
 //   - Whether a message is expected at a peer is worked out when it is asked, so that a late report corrects the answer.
-//   - Each living peer that lacks an expected event is in one figure: lost, expired or pending. That holds for forgotten ones too.
+//   - A living peer that lacks an overdue or held-up message is in one figure: lost, expired or pending. That goes on when the
+//     message is forgotten. Transient messages are in none of the three.
 //   - All batches, one after the other, add up to the peers, the links and the cut of the State.
-//   - Each list that grows has a named limit, at which the oldest goes.
+//   - What is remembered has named limits, such as [MaxMessages]. Where one is reached, the oldest goes.
 package watch

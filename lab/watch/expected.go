@@ -7,17 +7,17 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// This file has the one rule for what is owed to which peer. Live labs, scenarios and container tests ask it.
+// This file has the one rule for which message is expected at which peer. Live labs, scenarios and container tests ask it.
 //
-// A message is owed to every peer that was running when it was said, other than its publisher. It is owed no more to a peer
-// that has ended, and to none if it died with its publisher, which had no time to hand it on. A peer that is paused or cut
-// off cannot have it yet, and if that lasts longer than messages are kept, it never will. A peer that cannot be dialled is
-// owed nothing.
+// A message is expected at every peer that was running when it was published, other than its publisher. It is no longer
+// expected at a peer that has ended, and at none if it died with its publisher, which had no time to hand it on. A peer that is
+// paused or cut off cannot have it yet, and if that lasts longer than messages are kept, it never will. Nothing is expected at
+// a peer that cannot be dialled.
 //
 // Data folders and kept values add to this rule: see expected_saved.go. Transient messages and a time to live take from it:
 // see expected_transient.go.
 //
-// What is not owed is still counted. Each living peer that lacks a message is in one figure: lost, expired or pending.
+// What is not expected is still counted. Each living peer that lacks a message is in one figure: lost, expired or pending.
 
 // expectations is the part that applies this rule. It has no state, and changes none.
 type expectations struct {
@@ -31,8 +31,9 @@ type expectations struct {
 const (
 	// startGrace is for a peer that starts just when a message is sent: only the peers know exactly which was first.
 	startGrace = 25 * time.Millisecond
-	// handedOn is how long a publisher must have lived after it said something, linked and in a whole network, for its message
-	// to be owed to all though no living peer has it: a second gets it over a link that stalls for a retransmission or two.
+	// handedOn is how long a publisher must have lived after it published something, linked and in a whole network, for its
+	// message to be expected at all peers though no living one has it: a second gets it over a link that stalls for a
+	// retransmission or two.
 	handedOn = time.Second
 	// lateAfter is how long a message may take where nothing is in its way. After that it is lost.
 	lateAfter = 10 * time.Second
@@ -40,35 +41,36 @@ const (
 	keptFor = 0.9
 )
 
+// standing says whether a message is expected at a peer, and whether it has come.
 type standing uint8
 
 const (
-	notOwed     standing = iota // it is not owed the message, and does not have it
-	isSelf                      // it said the message
-	hasIt                       // it was owed the message, and has or had it
-	hasExtra                    // it has the message though it was not owed it: it asked for history
-	isDue                       // it should have the message, and does not yet
-	isBlocked                   // likewise, but it is paused or cut off from all peers that have it
-	isExpired                   // it was paused or cut off for longer than the message was kept
-	wasDue                      // it ended before it had the message
-	diedWith                    // the message died with its publisher
-	isUnserved                  // it cannot be dialled and lacks the message, which is still kept
-	wasUnserved                 // likewise, and the message is no longer kept
-	lostToValue                 // it is a value, and the peer has one that may have won against it
-	outlived                    // its time to live ended before the peer had it
-	passedBy                    // it is transient, and will not reach the peer any more
-	standings                   // how many there are
+	notExpected       standing = iota // the peer need not have the message, and does not
+	isSelf                            // the peer published the message
+	hasIt                             // the peer should have the message, and has or had it
+	hasExtra                          // the peer has the message though it need not: it asked for history
+	isDue                             // the peer should have the message, and does not yet
+	isBlocked                         // likewise, but it is paused or cut off from all peers that have it
+	isExpired                         // the peer was paused or cut off for longer than the message was kept
+	endedFirst                        // the peer ended before it had the message
+	diedWithPublisher                 // the message died with its publisher
+	isUnserved                        // the peer cannot be dialled and lacks the message, which is still kept
+	wasUnserved                       // likewise, and the message is no longer kept
+	lostToValue                       // the message is a value, and the peer has one that may have won against it
+	ttlEnded                          // the message's time to live ended before the peer had it
+	missedTransient                   // the message is transient, and will not reach the peer any more
+	standings                         // how many there are
 )
 
 func (s standing) unserved() bool { return s == isUnserved || s == wasUnserved }
 
 func (s standing) missing() bool { return s == isDue || s == isBlocked || s == isExpired }
 
-// stand calls do with how each peer stands to a message, and by which of its runs.
-func (ex *expectations) stand(msg *message, do func(p *place, r *run, what standing)) {
+// eachStanding calls do with how each peer stands to a message, and by which of its runs.
+func (ex *expectations) eachStanding(msg *message, do func(p *place, r *run, what standing)) {
 	var holders *holders
 	for _, p := range ex.roster.all() {
-		r, what := ex.owed(msg, p)
+		r, what := ex.standingOf(msg, p)
 		if what == isDue || what == isUnserved {
 			if holders == nil {
 				holders = ex.holders(msg)
@@ -82,20 +84,20 @@ func (ex *expectations) stand(msg *message, do func(p *place, r *run, what stand
 	}
 }
 
-// owed says how a peer stands to a message as far as that depends on the two alone.
-func (ex *expectations) owed(msg *message, p *place) (r *run, what standing) {
+// standingOf says how a peer stands to a message as far as that depends on the two alone.
+func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standing) {
 	if ex.env.nodes {
-		return msg.nodeOwed(p)
+		return msg.nodeStanding(p)
 	}
-	if r, what = ex.owedAfterRestart(msg, p); r != nil {
+	if r, what = ex.standingAfterRestart(msg, p); r != nil {
 		return r, what
 	}
-	r = p.runAt(msg.said)
+	r = p.runAt(msg.publishedAt)
 	if r != nil && (runRef{p.Number, r.number}) == msg.origin {
 		return r, isSelf
 	}
 	if r != nil {
-		if h := msg.hopTo(runRef{p.Number, r.number}); h != nil && h.delivery() && (h.event || h.recovered || !ex.env.cfg.Own) {
+		if h := msg.hopTo(runRef{p.Number, r.number}); h != nil && h.delivery() && (h.reported || h.recovered || !ex.env.cfg.Own) {
 			return r, hasIt
 		}
 	}
@@ -105,12 +107,12 @@ func (ex *expectations) owed(msg *message, p *place) (r *run, what standing) {
 		}
 	}
 	switch {
-	case r == nil || !msg.sure || p.Visitor:
-		return nil, notOwed
+	case r == nil || !msg.confirmed || p.Visitor:
+		return nil, notExpected
 	case !r.ended.IsZero():
-		return r, wasDue
-	case msg.said.Sub(later(r.began, r.upBy)) < startGrace && ex.old(msg, p, r):
-		return r, notOwed
+		return r, endedFirst
+	case msg.publishedAt.Sub(later(r.began, r.upBy)) < startGrace && ex.mayBeOld(msg, p, r):
+		return r, notExpected
 	case ex.superseded(msg, p, r):
 		return r, lostToValue
 	case p.unreachable():
@@ -119,20 +121,20 @@ func (ex *expectations) owed(msg *message, p *place) (r *run, what standing) {
 	return r, isDue
 }
 
-// old reports whether a peer that has just started may rightly take a message for older than itself.
-func (ex *expectations) old(msg *message, p *place, r *run) bool {
-	if ex.env.virtual && !r.linked.IsZero() && r.linked.Before(msg.said) {
+// mayBeOld reports whether a peer that has just started may rightly take a message for older than itself.
+func (ex *expectations) mayBeOld(msg *message, p *place, r *run) bool {
+	if ex.env.virtual && !r.linkedAt.IsZero() && r.linkedAt.Before(msg.publishedAt) {
 		return false // it had a link by then, so it was up
 	}
 	h := msg.hopTo(runRef{p.Number, r.number})
-	return h == nil || h.drop == "" || h.drop == "old"
+	return h == nil || h.dropReason == "" || h.dropReason == "old"
 }
 
 // holders are the peers from which a message can still be had.
 type holders struct {
-	any   bool         // a living peer has it
-	sides map[int]bool // of the network on which a running one does
-	firm  bool         // its publisher had the time to hand it on to all
+	any   bool         // a living peer has the message
+	sides map[int]bool // the sides of the network on which a running peer has the message
+	firm  bool         // the publisher had the time to hand the message on to all
 }
 
 func (ex *expectations) holders(msg *message) *holders {
@@ -159,25 +161,27 @@ func (ex *expectations) holders(msg *message) *holders {
 			add(msg.hops[i].to)
 		}
 	}
-	by, until := ex.roster.publisher(msg), msg.said.Add(handedOn)
+	by, until := ex.roster.publisher(msg), msg.publishedAt.Add(handedOn)
 	if by == nil {
 		return h
 	}
-	until = later(until, by.linked.Add(handedOn)) // a peer publishes before it has a link
+	until = later(until, by.linkedAt.Add(handedOn)) // a peer publishes before it has a link
 	ended := by.ended
 	if !by.killedAt.IsZero() {
 		ended = by.killedAt
 	}
-	neverLinked := by.linked.IsZero() && ex.env.cfg.Own && !ex.env.foreign
+	neverLinked := by.linkedAt.IsZero() && ex.env.cfg.Own && !ex.env.foreign
 	if !ended.IsZero() && (ended.Before(until) || neverLinked) {
-		if by.how != string(fleet.Stop) { // a peer that stops hands on first what it has accepted
+		if by.endedBy != string(fleet.Stop) { // a peer that stops hands on first what it has accepted
 			return h
 		}
 		until = ended
 	}
 	// Whether the network was whole, and no peer paused.
-	h.firm = !ex.topology.networkHistory().during(msg.said, until, func(n fleet.Network) bool { return !n.Whole() }) &&
-		!slices.ContainsFunc(ex.roster.all(), func(p *place) bool { return p.pauses.during(msg.said, until, func(paused bool) bool { return paused }) })
+	h.firm = !ex.topology.networkHistory().during(msg.publishedAt, until, func(n fleet.Network) bool { return !n.Whole() }) &&
+		!slices.ContainsFunc(ex.roster.all(), func(p *place) bool {
+			return p.pauses.during(msg.publishedAt, until, func(paused bool) bool { return paused })
+		})
 	return h
 }
 
@@ -186,14 +190,14 @@ func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 	reach := h.sides[side(ex.topology.network(), p.Number)]
 	switch {
 	case !h.any && !h.firm && !msg.saved:
-		return diedWith
-	case p.unreachable() && ex.env.now.Sub(msg.said) > ex.env.cfg.Retain:
+		return diedWithPublisher
+	case p.unreachable() && ex.env.now.Sub(msg.publishedAt) > ex.env.cfg.Retain:
 		return wasUnserved
 	case p.unreachable():
 		return isUnserved
 	case !msg.transient && !ex.env.nodes && ex.expired(msg, p):
 		return isExpired
-	case p.Paused || !reach && (!h.firm || msg.saved && p.Started.After(msg.said)):
+	case p.Paused || !reach && (!h.firm || msg.saved && p.Started.After(msg.publishedAt)):
 		return isBlocked
 	}
 	return isDue
@@ -204,15 +208,15 @@ func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 func (ex *expectations) expired(msg *message, p *place) bool {
 	paused := func(paused bool) bool { return paused }
 	apart := func(n fleet.Network) bool { return side(n, p.Number) != side(n, msg.origin.number) }
-	// A message that was said just before may meet what is in its way.
-	until := later(msg.said, ex.lastReturn(msg, p)).Add(handedOn)
+	// A message that was published just before may meet what is in its way.
+	until := later(msg.publishedAt, ex.lastReturn(msg, p)).Add(handedOn)
 	for again := true; again; {
 		again = false
-		spells := []*spell{p.pauses.spell(until, paused), ex.topology.networkHistory().spell(until, apart), ex.relinking(msg, p, until)}
+		periods := []*period{p.pauses.period(until, paused), ex.topology.networkHistory().period(until, apart), ex.relinking(msg, p, until)}
 		if by := ex.roster.known(msg.origin.number); by != nil {
-			spells = append(spells, by.pauses.spell(until, paused))
+			periods = append(periods, by.pauses.period(until, paused))
 		}
-		for _, s := range spells {
+		for _, s := range periods {
 			if s != nil && s.until.IsZero() {
 				until = ex.env.now
 			} else if s != nil && s.until.After(until) {
@@ -220,15 +224,16 @@ func (ex *expectations) expired(msg *message, p *place) bool {
 			}
 		}
 	}
-	if until.Equal(msg.said.Add(handedOn)) {
+	if until.Equal(msg.publishedAt.Add(handedOn)) {
 		return false
 	}
-	return until.Sub(msg.said) > time.Duration(float64(ex.env.cfg.Retain)*keptFor) || ex.messages.saidBetween(msg, until) > float64(ex.env.cfg.RetainBytes)*keptFor
+	tooOld := until.Sub(msg.publishedAt) > time.Duration(float64(ex.env.cfg.Retain)*keptFor)
+	return tooOld || ex.messages.bytesPublishedAfter(msg, until) > float64(ex.env.cfg.RetainBytes)*keptFor
 }
 
 // neverRead reports whether a message died with its publisher, which alone had it.
 func (ex *expectations) neverRead(msg *message) bool {
-	if !msg.sure || msg.heard() || msg.saved || msg.refused {
+	if !msg.confirmed || msg.delivered() || msg.saved || msg.refused {
 		return false
 	}
 	h := ex.holders(msg)
@@ -238,36 +243,36 @@ func (ex *expectations) neverRead(msg *message) bool {
 // diedUnread is neverRead for a publisher that is known to have ended: one that is out of reach may come back.
 func (ex *expectations) diedUnread(msg *message) bool {
 	by := ex.roster.publisher(msg)
-	return by != nil && by.how != string(silence) && ex.neverRead(msg)
+	return by != nil && by.endedBy != string(silence) && ex.neverRead(msg)
 }
 
-// unsaid reports whether others have delivered a message that its publisher, which lives, has not told of.
-func (ex *expectations) unsaid(msg *message) bool {
+// unreported reports whether others have delivered a message that its publisher, which lives, has not told of.
+func (ex *expectations) unreported(msg *message) bool {
 	by := ex.roster.publisher(msg)
-	return ex.env.cfg.Own && !msg.told && by != nil && by.ended.IsZero()
+	return ex.env.cfg.Own && !msg.reported && by != nil && by.ended.IsZero()
 }
 
 // tally counts how many peers stand to a message in each way.
 type tally [standings]int
 
 func (ex *expectations) tally(msg *message) (t tally) {
-	ex.stand(msg, func(_ *place, _ *run, what standing) { t[what]++ })
+	ex.eachStanding(msg, func(_ *place, _ *run, what standing) { t[what]++ })
 	return t
 }
 
-// missing counts the peers that are owed the message and lack it.
+// missing counts the peers that should have the message and lack it.
 func (t *tally) missing() int { return t[isDue] + t[isBlocked] + t[isExpired] }
 
 func (t *tally) expired() int { return t[isExpired] + t[wasUnserved] }
 func (t *tally) pending() int { return t[isBlocked] + t[isUnserved] }
 
-// unserved counts the peers that lack the message and are owed nothing, since they cannot be dialled.
+// unserved counts the peers that lack the message and at which nothing is expected, since they cannot be dialled.
 func (t *tally) unserved() int { return t[isUnserved] + t[wasUnserved] }
 
 // overdue reports whether a message is lost to the peers that should have it by now. After a cut or a pause, it has its
 // time anew.
 func (ex *expectations) overdue(msg *message) bool {
-	since := msg.said
+	since := msg.publishedAt
 	if n := len(ex.topology.networkHistory()); n > 0 && ex.topology.network().Whole() {
 		since = later(since, ex.topology.networkHistory()[n-1].from)
 	}
@@ -279,5 +284,5 @@ func (ex *expectations) overdue(msg *message) bool {
 			since = later(since, p.Started)
 		}
 	}
-	return ex.env.now.Sub(since) > lateAfter || !ex.env.nodes && ex.kept(msg).until.IsZero()
+	return ex.env.now.Sub(since) > lateAfter || !ex.env.nodes && ex.keepers(msg).until.IsZero()
 }

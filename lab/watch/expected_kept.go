@@ -10,13 +10,13 @@ import (
 
 // keeping is which peers still have a message for those that missed it, and until when.
 type keeping struct {
-	by    []int
-	until time.Time // zero: none, or no longer
+	by    []int     // the peers that keep the message
+	until time.Time // when they drop it; zero if no peer keeps it
 }
 
-// kept says which peers keep a message: until the retention window closes, or their memory is full.
-func (ex *expectations) kept(msg *message) (k keeping) {
-	until := msg.said.Add(ex.retention(msg))
+// keepers says which peers keep a message: until the retention window closes, or their memory is full.
+func (ex *expectations) keepers(msg *message) (k keeping) {
+	until := msg.publishedAt.Add(ex.retention(msg))
 	if !until.After(ex.env.now) {
 		return k
 	}
@@ -37,7 +37,7 @@ func (ex *expectations) kept(msg *message) (k keeping) {
 			}
 			ordinal = h.ordinal
 		}
-		if msg.transient || ordinal == 0 || ordinal > p.said.evicted {
+		if msg.transient || ordinal == 0 || ordinal > p.status.evicted {
 			k.by = append(k.by, p.Number)
 		}
 	}
@@ -47,7 +47,7 @@ func (ex *expectations) kept(msg *message) (k keeping) {
 	return k
 }
 
-// heirs are the runs that began after a message was said, and took it as history. No peer tells of that, so it is an
+// heirs are the runs that began after a message was published, and took it as history. No peer tells of that, so it is an
 // estimate: logs had room for the message, and a run that had it could be reached for a second.
 func (ex *expectations) heirs(msg *message) (list []runRef) {
 	if msg.transient {
@@ -63,7 +63,7 @@ func (ex *expectations) heirs(msg *message) (list []runRef) {
 			r := life{runRef{p.Number, p.runs[i].number}, &p.runs[i]}
 			if h := msg.hopTo(r.ref); r.ref == msg.origin || h != nil && h.delivery() {
 				had = append(had, r)
-			} else if r.began.After(msg.said) {
+			} else if r.began.After(msg.publishedAt) {
 				later = append(later, r)
 			}
 		}
@@ -71,7 +71,7 @@ func (ex *expectations) heirs(msg *message) (list []runRef) {
 	slices.SortFunc(later, func(a, b life) int { return a.began.Compare(b.began) })
 	for _, r := range later {
 		until := r.began.Add(handedOn)
-		if ex.messages.saidBetween(msg, until) < float64(ex.env.cfg.RetainBytes)/2 && slices.ContainsFunc(had, func(h life) bool {
+		if ex.messages.bytesPublishedAfter(msg, until) < float64(ex.env.cfg.RetainBytes)/2 && slices.ContainsFunc(had, func(h life) bool {
 			apart := func(n fleet.Network) bool { return n.Apart(h.ref.number, r.ref.number) }
 			return (h.ended.IsZero() || h.ended.After(until)) && !ex.topology.networkHistory().during(r.began, until, apart)
 		}) {

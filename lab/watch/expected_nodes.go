@@ -13,21 +13,21 @@ func (msg *message) nodeHas(p *place) bool {
 	return h != nil && h.delivery()
 }
 
-// nodeOwed is owed for a node.
-func (msg *message) nodeOwed(p *place) (*run, standing) {
+// nodeStanding is standingOf for a node.
+func (msg *message) nodeStanding(p *place) (*run, standing) {
 	r := p.current()
 	has := msg.nodeHas(p)
 	switch {
 	case r == nil:
-		return nil, notOwed
+		return nil, notExpected
 	case has && msg.origin == runRef{p.Number, p.Run}:
 		return r, isSelf
 	case has:
 		return r, hasIt
-	case msg.refused && !msg.heard(), !p.Alive && !r.ended.After(msg.said):
-		return nil, notOwed
+	case msg.refused && !msg.delivered(), !p.Alive && !r.ended.After(msg.publishedAt):
+		return nil, notExpected
 	case !p.Alive:
-		return r, wasDue
+		return r, endedFirst
 	}
 	return r, isDue
 }
@@ -38,7 +38,7 @@ func (ex *expectations) nodeHolders(msg *message) *holders {
 	for _, p := range ex.roster.all() {
 		at := runRef{p.Number, p.Run}
 		h := msg.hopTo(at)
-		had := at == msg.origin && !msg.refused || h != nil && h.event
+		had := at == msg.origin && !msg.refused || h != nil && h.reported
 		if had && p.Alive {
 			all.any = true
 		}

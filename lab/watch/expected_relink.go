@@ -13,8 +13,8 @@ const relinkWithin = 8 * time.Second
 
 // relinking returns the time around t in which a peer had not yet linked again with those that had a message, after a cut
 // or a pause. It is nil if they were linked, if no such fault had parted them, or if they took longer than relinkWithin.
-func (ex *expectations) relinking(msg *message, p *place, t time.Time) *spell {
-	s := ex.topology.componentHistory().spell(t, func(part map[int]int) bool {
+func (ex *expectations) relinking(msg *message, p *place, t time.Time) *period {
+	s := ex.topology.componentHistory().period(t, func(part map[int]int) bool {
 		together := func(peer int) bool { return part[peer] > 0 && part[peer] == part[p.Number] }
 		return !together(msg.origin.number) &&
 			!slices.ContainsFunc(msg.hops, func(h hop) bool { return h.delivery() && !h.at.After(t) && together(h.to.number) })
@@ -40,7 +40,7 @@ func (ex *expectations) relinking(msg *message, p *place, t time.Time) *spell {
 		return q != nil && q.pauses.during(since, t, func(paused bool) bool { return paused })
 	}
 	if ex.topology.networkHistory().during(since, t, apart) || wasPaused(p) || wasPaused(ex.roster.known(msg.origin.number)) {
-		return &spell{s.from, end}
+		return &period{s.from, end}
 	}
 	return nil
 }

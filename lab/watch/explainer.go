@@ -24,19 +24,20 @@ func (xp *explainer) account(what string) (*Account, error) {
 		return nil, err
 	}
 	a := &Account{
-		ID: msg.id, Number: msg.number, Text: msg.text, Size: msg.size, From: msg.origin.number, Name: xp.roster.sayer(msg), Probe: msg.probe, Said: msg.said, Sure: msg.sure,
+		ID: msg.id, Number: msg.number, Text: msg.text, Size: msg.size, Probe: msg.probe,
+		From: msg.origin.number, Name: xp.roster.publisherName(msg), Said: msg.publishedAt, Sure: msg.confirmed,
 		Topic: msg.topic, Headers: msg.headers.List(), Kept: msg.kept, Saved: msg.saved, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
 		TookMS: -1, Trace: msg.trace.String(), Traced: true,
 		Tree: []Telling{}, Missing: []Missing{}, Others: []Other{},
 	}
-	xp.expected.stand(msg, func(p *place, r *run, what standing) {
+	xp.expected.eachStanding(msg, func(p *place, r *run, what standing) {
 		switch {
 		case what == hasIt:
 			a.Heard++
 			h := msg.hopTo(runRef{p.Number, r.number})
 			a.TookMS, a.Hops = max(a.TookMS, msg.since(h.at)), max(a.Hops, h.links)
 		case what.missing():
-			x := xp.missing(msg, p, what)
+			x := xp.whyMissing(msg, p, what)
 			x.Expired = what == isExpired
 			if x.Expired && x.Gone {
 				x.Why = "expired: a cut or a pause lasted longer than peers keep messages"
@@ -46,10 +47,10 @@ func (xp *explainer) account(what string) (*Account, error) {
 				x.Why = "has the value, which came by a round: the message had expired"
 			}
 			a.Missing = append(a.Missing, x)
-		case what == outlived || what == passedBy:
-			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.called(), Why: whyLapsed(msg, what)})
-		case (what == notOwed || what == wasDue || what == diedWith || what == lostToValue || what.unserved()) && p.seen:
-			a.Others = append(a.Others, Other{p.Number, p.called(), xp.notOwed(msg, p, r, what), xp.expected.owedOnReturn(msg, p)})
+		case what == ttlEnded || what == missedTransient:
+			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.displayName(), Why: whyLapsed(msg, what)})
+		case (what == notExpected || what == endedFirst || what == diedWithPublisher || what == lostToValue || what.unserved()) && p.seen:
+			a.Others = append(a.Others, Other{p.Number, p.displayName(), xp.whyNotExpected(msg, p, r, what), xp.expected.expectedOnReturn(msg, p)})
 		}
 	})
 	a.Owed = a.Heard + len(a.Missing)
@@ -70,12 +71,12 @@ func (xp *explainer) tree(a *Account, msg *message) {
 	told := map[int][]int{} // deliveries by the delivery of their sender
 	for i := range msg.hops {
 		h := &msg.hops[i]
-		a.Further += len(h.copies)
+		a.Further += len(h.duplicates)
 		if !h.delivery() {
 			continue
 		}
 		a.Traced = a.Traced && (h.from != (runRef{}) || h.recovered)
-		by := msg.teller(h)
+		by := msg.senderHop(h)
 		switch {
 		case h.from == (runRef{}):
 			by = unknown
@@ -86,7 +87,7 @@ func (xp *explainer) tree(a *Account, msg *message) {
 		}
 		told[by] = append(told[by], i)
 	}
-	a.Tree = append(a.Tree, Telling{Peer: msg.origin.number, Name: xp.roster.sayer(msg), How: "published"})
+	a.Tree = append(a.Tree, Telling{Peer: msg.origin.number, Name: xp.roster.publisherName(msg), How: "published"})
 	done := make([]bool, len(msg.hops))
 	var walk func(list []int, depth int)
 	walk = func(list []int, depth int) {
@@ -117,10 +118,10 @@ func (xp *explainer) telling(msg *message, h *hop, depth int) Telling {
 		How: h.how.String(), Hops: h.links, Why: xp.whyThisWay(msg, h), Type: h.kind,
 	}
 	if p := xp.roster.known(h.to.number); p != nil {
-		_, what := xp.expected.owed(msg, p)
+		_, what := xp.expected.standingOf(msg, p)
 		t.Extra = what == hasExtra
 	}
-	for _, c := range h.copies {
+	for _, c := range h.duplicates {
 		t.More = append(t.More, Further{c.from.number, xp.roster.name(c.from.number), msg.since(c.at), c.kind})
 	}
 	return t
@@ -142,7 +143,7 @@ func (xp *explainer) newest(trees int) []MessageView {
 
 func (xp *explainer) viewMessage(msg *message) MessageView {
 	v := MessageView{
-		Number: msg.number, ID: msg.id, At: millis(msg.said), From: msg.origin.number, Name: xp.roster.sayer(msg), Text: msg.text,
+		Number: msg.number, ID: msg.id, At: millis(msg.publishedAt), From: msg.origin.number, Name: xp.roster.publisherName(msg), Text: msg.text,
 		Topic: msg.topic, Kept: msg.kept, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
 		Took: -1, Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
 	}
@@ -154,7 +155,7 @@ func (xp *explainer) viewMessage(msg *message) MessageView {
 	v.Died = xp.expected.diedUnread(msg)
 	for i := range msg.hops {
 		h := &msg.hops[i]
-		v.Further += len(h.copies)
+		v.Further += len(h.duplicates)
 		if !h.delivery() {
 			continue
 		}

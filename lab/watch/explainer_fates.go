@@ -11,12 +11,12 @@ type Fate struct {
 	Topic     string // empty for a plain message
 	Kept      bool   // it sets or deletes a value
 	Saved     bool   // its publisher has acknowledged it after a sync
-	Steady    bool   // it was said while nothing was broken
+	Steady    bool   // it was published while nothing was broken
 	Owed      int    // deliveries, without those that a fault makes impossible for now
 	Heard     []Delivery
-	Last      time.Time // when the last peer had it that it was owed to; zero if none has
+	Last      time.Time // when the last peer had it at which it was expected; zero if none has
 	Hops      int
-	Missing   int      // of those owed
+	Missing   int      // of Owed
 	Lacking   []string // the first of the peers that should have it, and do not
 	Overdue   bool     // those that are missing have had their time
 	Untraced  string   // why its trace is not one tree over all peers that have it; empty if it is
@@ -37,7 +37,7 @@ func (f *Fate) Everywhere() bool {
 	return f.Owed > 0 && f.Missing+f.Missed+f.Outlived == 0 && f.Expired+f.Pending == f.Unserved
 }
 
-// Delivery is one delivery. One that was not owed is Extra.
+// Delivery is one delivery. One that was not expected is Extra.
 type Delivery struct {
 	Peer, Run int
 	At        time.Time
@@ -49,15 +49,15 @@ const maxLacking = 10
 
 func (xp *explainer) fates() (list []Fate) {
 	for _, msg := range xp.messages.all() {
-		if !msg.sure {
+		if !msg.confirmed {
 			continue
 		}
 		f := Fate{
 			Number: msg.number, ID: msg.id, Trace: msg.trace.String(), Peer: msg.origin.number, Run: msg.origin.run,
-			Said: msg.said, Size: msg.size, Steady: xp.steady.covers(msg), Untraced: xp.untraced(msg),
+			Said: msg.publishedAt, Size: msg.size, Steady: xp.steady.covers(msg), Untraced: xp.untraced(msg),
 			Topic: msg.topic, Kept: msg.kept, Saved: msg.saved, Transient: msg.transient, TTL: msg.ttl,
 		}
-		xp.expected.stand(msg, func(p *place, r *run, what standing) {
+		xp.expected.eachStanding(msg, func(p *place, r *run, what standing) {
 			switch what {
 			case hasIt, hasExtra:
 				h, extra := msg.hopTo(runRef{p.Number, r.number}), what == hasExtra || p.unreachable()
@@ -72,15 +72,15 @@ func (xp *explainer) fates() (list []Fate) {
 			case isDue:
 				f.Owed, f.Missing = f.Owed+1, f.Missing+1
 				if len(f.Lacking) < maxLacking {
-					f.Lacking = append(f.Lacking, p.called())
+					f.Lacking = append(f.Lacking, p.displayName())
 				}
 			case isExpired, wasUnserved:
 				f.Expired++
 			case isBlocked, isUnserved:
 				f.Pending++
-			case outlived:
+			case ttlEnded:
 				f.Outlived++
-			case passedBy:
+			case missedTransient:
 				f.Missed++
 			}
 			if what.unserved() {
@@ -98,7 +98,7 @@ func (xp *explainer) fates() (list []Fate) {
 
 // untraced says why the spans of a message are not one tree over all living peers that have it, or nothing.
 func (xp *explainer) untraced(msg *message) string {
-	if !msg.spanned {
+	if !msg.hasPublishSpan {
 		return "the trace lacks its publication"
 	}
 	for i := range msg.hops {
@@ -108,10 +108,10 @@ func (xp *explainer) untraced(msg *message) string {
 			continue
 		}
 		if h.how == howRead {
-			return "the lab saw the value in no message to " + p.called()
+			return "the lab saw the value in no message to " + p.displayName()
 		}
 		if !h.traced {
-			return "the trace lacks the delivery at " + p.called()
+			return "the trace lacks the delivery at " + p.displayName()
 		}
 		// No trace is deeper than it has deliveries.
 		at := h
@@ -119,12 +119,12 @@ func (xp *explainer) untraced(msg *message) string {
 			if at.from == msg.origin {
 				break
 			}
-			if i := msg.teller(at); i >= 0 {
+			if i := msg.senderHop(at); i >= 0 {
 				at = &msg.hops[i]
 			}
 		}
 		if at.from != msg.origin {
-			return "the way back from " + p.called() + " does not lead to its publication"
+			return "the way back from " + p.displayName() + " does not lead to its publication"
 		}
 	}
 	return ""
@@ -133,16 +133,16 @@ func (xp *explainer) untraced(msg *message) string {
 // late says which deliveries are missing that nothing keeps from being made, or nothing.
 func (xp *explainer) late() string {
 	count, first := 0, ""
-	for _, msg := range xp.messages.unsettled() {
-		if xp.expected.unsaid(msg) {
-			return xp.roster.sayer(msg) + " has not reported that it published message " + itoa(msg.number)
+	for _, msg := range xp.messages.openMessages() {
+		if xp.expected.unreported(msg) {
+			return xp.roster.publisherName(msg) + " has not reported that it published message " + itoa(msg.number)
 		}
-		xp.expected.stand(msg, func(p *place, _ *run, what standing) {
+		xp.expected.eachStanding(msg, func(p *place, _ *run, what standing) {
 			if what == isDue {
 				if count++; count == 1 {
-					first = p.called() + " lacks message " + itoa(msg.number) + " of " + xp.roster.sayer(msg)
+					first = p.displayName() + " lacks message " + itoa(msg.number) + " of " + xp.roster.publisherName(msg)
 					if xp.env.nodes {
-						first = p.called() + " lacks " + msg.text + ", given to " + xp.roster.sayer(msg)
+						first = p.displayName() + " lacks " + msg.text + ", given to " + xp.roster.publisherName(msg)
 					}
 				}
 			}

@@ -20,51 +20,51 @@ func (xp *explainer) whyThisWay(msg *message, h *hop) string {
 	if h.how == howRead {
 		return "the lab saw the value in no message, so this is the time of the read"
 	}
-	if h.recovered || xp.env.nodes && p.Run == h.to.run && p.Started.After(msg.said) {
+	if h.recovered || xp.env.nodes && p.Run == h.to.run && p.Started.After(msg.publishedAt) {
 		return "it got it after its start"
 	}
-	if s := p.pausedAt(msg.said); s != nil {
+	if s := p.pausedAt(msg.publishedAt); s != nil {
 		return "it was paused" + lasted(*s)
 	}
 	apart := func(n fleet.Network) bool { return n.Apart(p.Number, msg.origin.number) }
-	if s := xp.topology.networkHistory().spell(msg.said, apart); s != nil && msg.origin.number > 0 {
-		return "the network between it and " + xp.roster.sayer(msg) + " was cut" + lasted(*s)
+	if s := xp.topology.networkHistory().period(msg.publishedAt, apart); s != nil && msg.origin.number > 0 {
+		return "the network between it and " + xp.roster.publisherName(msg) + " was cut" + lasted(*s)
 	}
 	for _, n := range []int{msg.origin.number, p.Number} {
-		if share, s := xp.topology.losing(n, msg.said); s != nil && h.how != howEager && !xp.env.nodes {
+		if share, s := xp.topology.losing(n, msg.publishedAt); s != nil && h.how != howEager && !xp.env.nodes {
 			return share.String() + " of what " + xp.roster.name(n) + " sends was lost" + lasted(*s)
 		}
 	}
 	switch h.how {
 	case howGraft:
 		if l := p.lostBefore(h.at, graftReason); l != nil {
-			return fmt.Sprintf("its eager link to %s was lost %s", xp.roster.farName(l.far), fromSaid(l.at, msg.said))
+			return fmt.Sprintf("its eager link to %s was lost %s", xp.roster.farName(l.far), fromPublication(l.at, msg.publishedAt))
 		}
-		if h.asked > 0 {
-			return "asked for " + quantity.Time(h.asked) + " before it came"
+		if h.graftWait > 0 {
+			return "asked for " + quantity.Time(h.graftWait) + " before it came"
 		}
 	case howCatchUp:
 		if l := xp.topology.allLinks()[pairOf(p.Number, h.from.number)]; l != nil {
-			if up := unixMillis(l.Since); up.After(msg.said) && !up.After(h.at) {
-				return fmt.Sprintf("its link with %s came up %s", xp.roster.name(h.from.number), fromSaid(up, msg.said))
+			if up := unixMillis(l.Since); up.After(msg.publishedAt) && !up.After(h.at) {
+				return fmt.Sprintf("its link with %s came up %s", xp.roster.name(h.from.number), fromPublication(up, msg.publishedAt))
 			}
 		}
 	}
-	if h.held > 0 {
-		return "held for " + quantity.Time(h.held) + ", until earlier ones had come"
+	if h.heldFor > 0 {
+		return "held for " + quantity.Time(h.heldFor) + ", until earlier ones had come"
 	}
 	return ""
 }
 
-// fromSaid is how long something was before or after a message was said.
-func fromSaid(t, said time.Time) string {
-	if t.After(said) {
-		return quantity.Time(t.Sub(said)) + " after this was published"
+// fromPublication is how long something was before or after a message was published.
+func fromPublication(t, publishedAt time.Time) string {
+	if t.After(publishedAt) {
+		return quantity.Time(t.Sub(publishedAt)) + " after this was published"
 	}
-	return quantity.Time(said.Sub(t)) + " before"
+	return quantity.Time(publishedAt.Sub(t)) + " before"
 }
 
-func lasted(s spell) string {
+func lasted(s period) string {
 	if s.until.IsZero() {
 		return ""
 	}
@@ -74,14 +74,14 @@ func lasted(s spell) string {
 // onItsWay is how long a message may take before its absence needs a reason.
 const onItsWay = time.Second
 
-// missing says why a peer does not have a message that it is owed, and whether it can still have it.
-func (xp *explainer) missing(msg *message, p *place, what standing) Missing {
+// whyMissing says why a peer does not have a message that is expected at it, and whether it can still have it.
+func (xp *explainer) whyMissing(msg *message, p *place, what standing) Missing {
 	if xp.env.nodes {
-		return Missing{Peer: p.Number, Name: p.called(), Why: xp.whyNodeLacks(msg, p, what), Kept: []int{}, Later: what == isBlocked}
+		return Missing{Peer: p.Number, Name: p.displayName(), Why: xp.whyNodeLacks(msg, p, what), Kept: []int{}, Later: what == isBlocked}
 	}
-	x := Missing{Peer: p.Number, Name: p.called(), Part: xp.topology.partOf(p.Number), Kept: []int{}, Later: what == isBlocked}
+	x := Missing{Peer: p.Number, Name: p.displayName(), Part: xp.topology.componentOf(p.Number), Kept: []int{}, Later: what == isBlocked}
 	since := func(t time.Time) { x.Since = &t }
-	k := xp.expected.kept(msg)
+	k := xp.expected.keepers(msg)
 	if x.Kept = append(x.Kept, k.by...); !k.until.IsZero() {
 		x.Until = &k.until
 	}
@@ -94,11 +94,11 @@ func (xp *explainer) missing(msg *message, p *place, what standing) Missing {
 		since(p.pausedAt(xp.env.now).from)
 	case xp.onDisk(msg) != "":
 		x.Why = xp.onDisk(msg)
-	case h != nil && h.drop != "":
-		x.Why = "it dropped it: " + h.drop
+	case h != nil && h.dropReason != "":
+		x.Why = "it dropped it: " + h.dropReason
 	case away(func(n int) bool { return !xp.topology.apart(n, p.Number) }):
 		x.Why = "the network between it and the peers that have it is cut"
-		since(xp.topology.networkHistory().spell(xp.env.now, func(n fleet.Network) bool {
+		since(xp.topology.networkHistory().period(xp.env.now, func(n fleet.Network) bool {
 			return !slices.ContainsFunc(k.by, func(other int) bool { return !n.Apart(other, p.Number) })
 		}).from)
 	case lossy != nil && len(k.by) > 0:
@@ -109,21 +109,21 @@ func (xp *explainer) missing(msg *message, p *place, what standing) Missing {
 		if len(x.Part) == 1 {
 			x.Why = "it has no link"
 		}
-		if s := xp.topology.componentHistory().spell(xp.env.now, func(part map[int]int) bool {
+		if s := xp.topology.componentHistory().period(xp.env.now, func(part map[int]int) bool {
 			return !slices.ContainsFunc(k.by, func(o int) bool { return part[o] > 0 && part[o] == part[p.Number] })
 		}); s != nil {
 			since(s.from)
 		}
 	case len(k.by) == 0:
 		x.Why, x.Gone = "the peers that had it have ended, or no longer keep it", true
-		if by := xp.roster.publisher(msg); by != nil && !by.ended.IsZero() && !msg.heard() {
+		if by := xp.roster.publisher(msg); by != nil && !by.ended.IsZero() && !msg.delivered() {
 			x.Why = xp.roster.name(msg.origin.number) + ", the only peer that had it, is dead"
-			if by.how == string(silence) {
+			if by.endedBy == string(silence) {
 				x.Why = xp.roster.name(msg.origin.number) + ", the only peer that had it, is out of reach"
 			}
 			since(by.ended)
 		}
-	case xp.env.now.Sub(msg.said) < onItsWay:
+	case xp.env.now.Sub(msg.publishedAt) < onItsWay:
 		x.Why = "on its way"
 	default:
 		with := slices.IndexFunc(k.by, func(n int) bool { return slices.Contains(x.Part, n) })
@@ -132,21 +132,21 @@ func (xp *explainer) missing(msg *message, p *place, what standing) Missing {
 	return x
 }
 
-func (xp *explainer) notOwed(msg *message, p *place, r *run, what standing) string {
+func (xp *explainer) whyNotExpected(msg *message, p *place, r *run, what standing) string {
 	switch {
 	case p.Visitor:
 		return "the lab did not start it, and does not see what it receives"
-	case msg.refused && !msg.heard():
-		return xp.roster.sayer(msg) + " did not acknowledge the broadcast"
-	case what == diedWith:
-		return xp.diedWith(msg)
+	case msg.refused && !msg.delivered():
+		return xp.roster.publisherName(msg) + " did not acknowledge the broadcast"
+	case what == diedWithPublisher:
+		return xp.whyDied(msg)
 	case what == lostToValue:
 		return "it has a newer value of this topic"
-	case what == wasDue && r.began.After(msg.said):
-		return ended(r.how) + " again before it had it"
-	case what == wasDue:
-		return ended(r.how) + " " + quantity.Time(r.ended.Sub(msg.said)) + " after this was published, before it had it"
-	case !msg.sure:
+	case what == endedFirst && r.began.After(msg.publishedAt):
+		return endedText(r.endedBy) + " again before it had it"
+	case what == endedFirst:
+		return endedText(r.endedBy) + " " + quantity.Time(r.ended.Sub(msg.publishedAt)) + " after this was published, before it had it"
+	case !msg.confirmed:
 		return "sent from outside this lab, so not tracked"
 	case r != nil && p.unreachable():
 		return "it cannot be dialled"
@@ -154,32 +154,32 @@ func (xp *explainer) notOwed(msg *message, p *place, r *run, what standing) stri
 		return "started at the same moment"
 	}
 	for i := range p.runs {
-		if p.runs[i].began.After(msg.said) {
-			return "started " + quantity.Time(p.runs[i].began.Sub(msg.said)) + " after this was published"
+		if p.runs[i].began.After(msg.publishedAt) {
+			return "started " + quantity.Time(p.runs[i].began.Sub(msg.publishedAt)) + " after this was published"
 		}
 	}
 	if c := p.current(); c != nil && !c.ended.IsZero() {
-		return ended(c.how) + " " + quantity.Time(msg.said.Sub(c.ended)) + " before this was published"
+		return endedText(c.endedBy) + " " + quantity.Time(msg.publishedAt.Sub(c.ended)) + " before this was published"
 	}
 	return "had not started"
 }
 
-func (xp *explainer) diedWith(msg *message) string {
+func (xp *explainer) whyDied(msg *message) string {
 	name, by := xp.roster.name(msg.origin.number), xp.roster.publisher(msg)
-	if msg.heard() || by == nil || by.ended.IsZero() {
+	if msg.delivered() || by == nil || by.ended.IsZero() {
 		return "it died with " + name + ", and with all other peers that had it"
 	}
-	if by.how == string(silence) {
+	if by.endedBy == string(silence) {
 		return "only " + name + " has it, which is out of reach"
 	}
-	how := ended(by.how)
-	if by.how == string(fleet.Kill) {
+	how := endedText(by.endedBy)
+	if by.endedBy == string(fleet.Kill) {
 		how = "was killed"
 	}
-	return "it died with " + name + ", which " + how + " " + quantity.Time(by.ended.Sub(msg.said)) + " after this was published"
+	return "it died with " + name + ", which " + how + " " + quantity.Time(by.ended.Sub(msg.publishedAt)) + " after this was published"
 }
 
-func ended(how string) string {
+func endedText(how string) string {
 	switch fleet.FaultKind(how) {
 	case fleet.Kill:
 		return "killed"
@@ -191,9 +191,9 @@ func ended(how string) string {
 	return "ended"
 }
 
-// whyLapsed says why a message is not owed to a peer that stands to it as outlived or passedBy.
+// whyLapsed says why a message is not expected at a peer that stands to it as ttlEnded or missedTransient.
 func whyLapsed(msg *message, what standing) string {
-	if what == outlived {
+	if what == ttlEnded {
 		return "its time to live of " + quantity.Time(msg.ttl) + " ended before it came"
 	}
 	return "it is transient, and did not come while peers kept it"
@@ -204,7 +204,7 @@ func (xp *explainer) onDisk(msg *message) string {
 	if !msg.saved || xp.expected.holders(msg).any {
 		return ""
 	}
-	return "it is on the disk of " + xp.roster.sayer(msg) + ", which is down"
+	return "it is on the disk of " + xp.roster.publisherName(msg) + ", which is down"
 }
 
 // whyNodeLacks says why a living node lacks a value.
@@ -218,13 +218,13 @@ func (xp *explainer) whyNodeLacks(msg *message, p *place, what standing) string 
 		return "it did not acknowledge the broadcast, and yet passed the value on"
 	case at == msg.origin:
 		return "it acknowledged the broadcast, but its read does not list the value"
-	case h != nil && h.drop != "":
-		return h.drop
+	case h != nil && h.dropReason != "":
+		return h.dropReason
 	case what == isBlocked:
 		return "the nodes that have it are cut off or paused"
-	case p.Started.After(msg.said):
+	case p.Started.After(msg.publishedAt):
 		return "it started again with no memory, and no message has brought it since"
-	case xp.topology.networkHistory().during(msg.said, xp.env.now, fleet.Network.Cut):
+	case xp.topology.networkHistory().during(msg.publishedAt, xp.env.now, fleet.Network.Cut):
 		return "no message has brought it: a cut drops messages, and they do not come later"
 	}
 	return "no message has brought it"

@@ -30,17 +30,18 @@ type Fault struct {
 	Observed bool `json:"observed,omitempty"` // the lab did not make it, and only saw its effect
 	Leave    bool `json:"leave,omitempty"`    // the lab has stopped the peers to make the mesh smaller
 
-	did     fleet.Fault // as the fleet made it; zero if it did not
-	wasCut  bool        // the network was cut before it
-	paused  bool        // a peer stayed paused through it
-	severed int         // links that it ended by ending peers, also those of which no end is left to notice
-	at      time.Time
-	lost    map[lostEnd]bool // ends of links that it breaks, at peers that have not noticed
-	near    map[int]bool     // the Neighbors
-	last    time.Time        // when one of them noticed; zero if none has
-	span    SpanRef
-	notices []notice      // the ends of links that were lost to it
-	network fleet.Network // as it made it
+	did     fleet.Fault   // the fault as the fleet made it; zero if it did not
+	at      time.Time     // when the fault began
+	span    SpanRef       // the fault's own span; zero if faults get none
+	network fleet.Network // the network just after the fault
+	wasCut  bool          // the network was cut before the fault
+	paused  bool          // a peer stayed paused through the fault
+	severed int           // how many links ended with its peers, also those of which no end is left to notice
+
+	neighbors    map[int]bool     // the peers that Neighbors counts
+	unnoticed    map[lostEnd]bool // the ends of links that the fault breaks, at peers that have not noticed yet
+	notices      []notice         // the ends whose loss their peers have noticed
+	lastNoticeAt time.Time        // the time of the latest notice; zero if there is none
 }
 
 // Recovery is how the mesh took a fault. Times are milliseconds since the fault; negative is unknown.
@@ -50,15 +51,16 @@ type Recovery struct {
 	Noticed   float64 `json:"noticed_ms"` // until the last of these neighbors knew
 	Slots     float64 `json:"slots_ms"`   // until the last healing that it caused had ended, with new links or without
 	Healed    float64 `json:"healed_ms"`  // until the mesh was whole again, or each side of it that is cut off on purpose
-	Flowed    float64 `json:"flowed_ms"`  // until the first message that was said after it was at every peer that can have it
+	Flowed    float64 `json:"flowed_ms"`  // until the first message that was published after it was at every peer that can have it
 }
 
 // Unknown is how the mesh takes a fault that was just made.
 var Unknown = Recovery{Noticed: -1, Slots: -1, Healed: -1, Flowed: -1}
 
+// lostEnd names an end of a link that a fault breaks.
 type lostEnd struct {
-	at  int
-	far string
+	at  int    // the number of the peer that has the end
+	far string // the far peer's ID
 }
 
 // notice is a neighbor's loss of a link to a fault.
@@ -69,7 +71,7 @@ type notice struct {
 
 // take notes that a neighbor has noticed the fault.
 func (f *Fault) take(n notice) {
-	f.last = later(f.last, n.at)
+	f.lastNoticeAt = later(f.lastNoticeAt, n.at)
 	f.notices = append(f.notices, n)
 }
 
@@ -101,8 +103,8 @@ func (f *Fault) done(ros *roster) bool {
 // dated reports whether the lab knows when the fault began. It gives up a silent peer long after that.
 func (f *Fault) dated() bool { return f.Kind != silence }
 
-// shakes reports whether the fault changes which peers are linked.
-func (f *Fault) shakes() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }
+// changesLinks reports whether the fault changes which peers are linked.
+func (f *Fault) changesLinks() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }
 
 // deadly reports whether the fault ends peers, and cuts whether it cuts the network.
 func (f *Fault) deadly() bool { return deadly(f.Kind) }

@@ -35,7 +35,7 @@ func newFaultLog(env *environment, events *eventLog, ros *roster, topo *topology
 }
 
 const (
-	// maxOpenFaults bounds those that wait to be mended. Beyond it the oldest stays as it is.
+	// maxOpenFaults bounds those that wait for their recovery. Beyond it the oldest stays as it is.
 	maxOpenFaults = 16
 	// announcedFor is how long after a fault the death of its peers is taken for its effect.
 	announcedFor = 5 * time.Second
@@ -43,7 +43,7 @@ const (
 	causeBefore = 15 * time.Second
 	// causeSlack is by how much a healing may seem to begin before its fault, which is told once it has taken effect.
 	causeSlack = 500 * time.Millisecond
-	// promptly is how soon after a fault a message must be said to tell when messages flow again. What the lab has a peer ask
+	// promptly is how soon after a fault a message must be published to tell when messages flow again. What the lab has a peer ask
 	// is about the newest fault, however long that took to make.
 	promptly = time.Second
 )
@@ -75,7 +75,7 @@ func (fl *faultLog) add(f Fault) *Fault {
 	f.Number = fl.faults.add(f)
 	had := fl.faults.at(f.Number)
 	had.Number = f.Number
-	if had.shakes() {
+	if had.changesLinks() {
 		fl.newest = had.Number
 		fl.healedMS = -1
 	}
@@ -98,8 +98,8 @@ func (fl *faultLog) add(f Fault) *Fault {
 
 // markLost marks the ends of links that a fault breaks. The peers there are to notice.
 func (fl *faultLog) markLost(f *Fault) {
-	if f.lost == nil {
-		f.lost, f.near = map[lostEnd]bool{}, map[int]bool{}
+	if f.unnoticed == nil {
+		f.unnoticed, f.neighbors = map[lostEnd]bool{}, map[int]bool{}
 	}
 	links := map[pair]bool{}
 	for _, p := range fl.roster.all() {
@@ -108,16 +108,16 @@ func (fl *faultLog) markLost(f *Fault) {
 		}
 		for far := range p.ends {
 			if n := fl.roster.numberOf(far); n > 0 && f.breaks(p.Number, n) {
-				f.lost[lostEnd{p.Number, far}] = true
+				f.unnoticed[lostEnd{p.Number, far}] = true
 				// An isolated peer loses its links too, but it is not its own neighbor.
 				if f.Kind != fleet.Isolate || !slices.Contains(f.Peers, p.Number) {
-					f.near[p.Number] = true
+					f.neighbors[p.Number] = true
 				}
 				links[pairOf(p.Number, n)] = true
 			}
 		}
 	}
-	f.Neighbors, f.Links = len(f.near), max(f.Links, len(links))
+	f.Neighbors, f.Links = len(f.neighbors), max(f.Links, len(links))
 }
 
 // linksEndedBy counts the links between living peers of which a fault ends one, or both.
@@ -142,14 +142,14 @@ func (fl *faultLog) openFaults(do func(*Fault)) {
 	}
 }
 
-// spared says that a peer notices nothing any more, having ended or been paused: no fault waits for it.
-func (fl *faultLog) spared(p *place) {
+// excuse says that a peer notices nothing any more, having ended or been paused: no fault waits for it.
+func (fl *faultLog) excuse(p *place) {
 	fl.openFaults(func(f *Fault) {
-		before := len(f.lost)
-		maps.DeleteFunc(f.lost, func(e lostEnd, _ bool) bool { return e.at == p.Number })
-		if len(f.lost) < before {
-			delete(f.near, p.Number)
-			f.Neighbors = len(f.near)
+		before := len(f.unnoticed)
+		maps.DeleteFunc(f.unnoticed, func(e lostEnd, _ bool) bool { return e.at == p.Number })
+		if len(f.unnoticed) < before {
+			delete(f.neighbors, p.Number)
+			f.Neighbors = len(f.neighbors)
 			fl.allNoticed(f)
 		}
 	})
@@ -158,8 +158,8 @@ func (fl *faultLog) spared(p *place) {
 // noticed says that a peer's end of a link is gone.
 func (fl *faultLog) noticed(p *place, link lostLink) {
 	fl.openFaults(func(f *Fault) {
-		if e := (lostEnd{p.Number, link.far}); f.lost[e] {
-			delete(f.lost, e)
+		if e := (lostEnd{p.Number, link.far}); f.unnoticed[e] {
+			delete(f.unnoticed, e)
 			f.take(notice{p.Number, link})
 			fl.allNoticed(f)
 		}
@@ -168,20 +168,20 @@ func (fl *faultLog) noticed(p *place, link lostLink) {
 
 // allNoticed says when the last neighbor has noticed, once all have.
 func (fl *faultLog) allNoticed(f *Fault) {
-	if len(f.lost) == 0 && !f.last.IsZero() {
-		f.Noticed = sinceMS(f.at, f.last)
+	if len(f.unnoticed) == 0 && !f.lastNoticeAt.IsZero() {
+		f.Noticed = sinceMS(f.at, f.lastNoticeAt)
 	}
 	fl.faults.touch(f.Number)
 }
 
-func (fl *faultLog) mending() bool {
+func (fl *faultLog) recovering() bool {
 	return slices.ContainsFunc(fl.open, func(i int) bool { f := fl.faults.at(i); return f != nil && f.Healed < 0 })
 }
 
-// mended says that the mesh is whole.
-func (fl *faultLog) mended(at time.Time) {
+// noteWhole says that the mesh is whole.
+func (fl *faultLog) noteWhole(at time.Time) {
 	fl.openFaults(func(f *Fault) {
-		if f.Healed < 0 && f.shakes() && f.done(fl.roster) {
+		if f.Healed < 0 && f.changesLinks() && f.done(fl.roster) {
 			f.Healed = sinceMS(f.at, at)
 			// Zero says that nothing had to heal, or that the lab learned of the fault when it was over.
 			if f.Number == fl.newest && f.Healed > 0 && f.dated() {
@@ -193,13 +193,13 @@ func (fl *faultLog) mended(at time.Time) {
 	fl.close()
 }
 
-// flowed says that a message has reached all peers that are owed it and can have it now.
+// flowed says that a message has reached all peers that should get it and can have it now.
 func (fl *faultLog) flowed(msg *message, tookMS float64) {
 	newest := fl.faults.gone + len(fl.faults.list)
 	fl.openFaults(func(f *Fault) {
-		after := msg.said.Sub(f.at)
+		after := msg.publishedAt.Sub(f.at)
 		if f.Flowed < 0 && after >= 0 && (after < promptly || msg.probe && f.Number == newest) {
-			f.Flowed = sinceMS(f.at, msg.said) + tookMS
+			f.Flowed = sinceMS(f.at, msg.publishedAt) + tookMS
 			fl.flowedMS = f.Flowed
 			fl.faults.touch(f.Number)
 		}
@@ -207,11 +207,11 @@ func (fl *faultLog) flowed(msg *message, tookMS float64) {
 	fl.close()
 }
 
-// close forgets of faults that are mended that they were open.
+// close closes the faults whose recovery is timed in full.
 func (fl *faultLog) close() {
 	fl.open = slices.DeleteFunc(fl.open, func(i int) bool {
 		f := fl.faults.at(i)
-		return f == nil || len(f.lost) == 0 && f.Flowed >= 0 && (f.Healed >= 0 || !f.shakes())
+		return f == nil || len(f.unnoticed) == 0 && f.Flowed >= 0 && (f.Healed >= 0 || !f.changesLinks())
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Heal is one peer's mending: from the loss of a link until its slots were full again.
+// Heal is one peer's repair: from the loss of a link until its slots were full again.
 type Heal struct {
 	Number  int      `json:"n"`
 	At      float64  `json:"at"` // of its end
@@ -27,7 +27,7 @@ type Heal struct {
 	span       SpanRef // zero until the peer's span has come
 }
 
-// healMatch is by how much the fleet's word for a mending and the peer's span of it may differ.
+// healMatch is by how much the fleet's word for a heal and the peer's span of it may differ.
 const healMatch = 50 * time.Millisecond
 
 // healReported takes the fleet's event of a heal, unless the peer's span of it came first.
@@ -37,7 +37,7 @@ func (fl *faultLog) healReported(e *fleet.Event) {
 	}
 }
 
-// findHeal is the mending that ended about then and took as long, or nil.
+// findHeal is the heal that ended about then and took as long, or nil.
 func (fl *faultLog) findHeal(peer int, end time.Time, took time.Duration) *Heal {
 	for i := len(fl.heals.list) - 1; i >= 0; i-- {
 		h := &fl.heals.list[i]
@@ -54,13 +54,13 @@ func (fl *faultLog) addHeal(h Heal, start time.Time) *Heal {
 	h.Number = fl.heals.add(h)
 	had := fl.heals.at(h.Number)
 	had.Number = h.Number
-	fl.blame(had, start, fl.roster.lostSince(h.Peer, start))
+	fl.findCause(had, start, fl.roster.lostSince(h.Peer, start))
 	fl.heals.touch(h.Number)
 	return had
 }
 
-// blame finds the fault that made a mending necessary.
-func (fl *faultLog) blame(h *Heal, start time.Time, lost []int) *Fault {
+// findCause finds the fault that made a heal necessary.
+func (fl *faultLog) findCause(h *Heal, start time.Time, lost []int) *Fault {
 	f := fl.cause(start, h.end, h.Peer, lost)
 	if f == nil {
 		return nil
@@ -81,7 +81,7 @@ func (fl *faultLog) cause(start, end time.Time, healer int, lost []int) *Fault {
 	list := fl.faults.last(maxOpenFaults)
 	for i := len(list) - 1; i >= 0; i-- {
 		f := &list[i]
-		if f.at.After(end) || start.Before(f.at.Add(-causeSlack)) || start.Sub(f.at) > causeBefore || !f.shakes() {
+		if f.at.After(end) || start.Before(f.at.Add(-causeSlack)) || start.Sub(f.at) > causeBefore || !f.changesLinks() {
 			continue
 		}
 		if !f.cuts() && slices.Contains(f.Peers, healer) || slices.ContainsFunc(lost, func(n int) bool {
@@ -103,7 +103,7 @@ func (fl *faultLog) healOf(f *Fault, peer int) (found *Heal) {
 	return found
 }
 
-// spanHealed takes the span of a mending, and has it link to the fault that made it necessary.
+// spanHealed takes the span of a heal, and has it link to the fault that made it necessary.
 func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	if a.text(attrOutcome) == "relinked" {
 		fl.spanRelinked(s)
@@ -128,7 +128,7 @@ func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end t
 		}
 	}
 	fl.heals.touch(h.Number)
-	linkToFault(s, fl.blame(h, start, lost))
+	linkToFault(s, fl.findCause(h, start, lost))
 }
 
 // spanRelinked takes the second span of a heal that is counted already. It has the same cause as the first.

@@ -63,23 +63,23 @@ func (fl *faultLog) observedText(how fleet.FaultKind, peers []int) string {
 // noticedEarly gives a fault what its neighbors did before the lab knew of it.
 func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	for _, n := range notices {
-		f.near[n.peer] = true
+		f.neighbors[n.peer] = true
 		f.take(n)
 	}
-	f.Neighbors = len(f.near)
-	f.Links = len(f.notices) + len(f.lost)
+	f.Neighbors = len(f.neighbors)
+	f.Links = len(f.notices) + len(f.unnoticed)
 	fl.allNoticed(f)
-	fl.blameEarlyHeals(f)
+	fl.findEarlyHeals(f)
 }
 
-// blameEarlyHeals finds the repairs that were over before the lab knew of their cause.
-func (fl *faultLog) blameEarlyHeals(f *Fault) {
+// findEarlyHeals finds the repairs that were over before the lab knew of their cause.
+func (fl *faultLog) findEarlyHeals(f *Fault) {
 	for i := range slices.Backward(fl.heals.list) {
 		h := &fl.heals.list[i]
 		if h.end.Before(f.at) {
 			continue
 		}
-		if h.Fault == 0 && fl.blame(h, h.start, fl.roster.lostSince(h.Peer, h.start.Add(-healMatch))) != nil {
+		if h.Fault == 0 && fl.findCause(h, h.start, fl.roster.lostSince(h.Peer, h.start.Add(-healMatch))) != nil {
 			fl.heals.touch(h.Number)
 		}
 	}

@@ -199,19 +199,20 @@ func (fd *feed) changedMessages() (out []MessageView) {
 
 // look is what makes a message worth telling of again.
 type look struct {
-	heard, owed, expired, further, hops, tellers int
-	took                                         float64
-	topic, text                                  string // spans may tell of a message before its peers do
-	probe, sure, died                            bool
+	delivered, expected, expired, duplicates, hops, senders int
+	took                                                    float64
+	topic, text                                             string // spans may tell of a message before its peers do
+	probe, confirmed, died                                  bool
 }
 
 func (v *MessageView) look() look {
-	l := look{heard: v.Heard, owed: v.Owed, expired: v.Expired, further: v.Further, hops: len(v.Hops.To), took: v.Took, probe: v.Probe, sure: true, died: v.Died}
-	l.topic = v.Topic
-	l.text = v.Text
+	l := look{
+		delivered: v.Heard, expected: v.Owed, expired: v.Expired, duplicates: v.Further, hops: len(v.Hops.To),
+		took: v.Took, topic: v.Topic, text: v.Text, probe: v.Probe, confirmed: true, died: v.Died,
+	}
 	for _, from := range v.Hops.From {
 		if from > 0 {
-			l.tellers++
+			l.senders++
 		}
 	}
 	return l

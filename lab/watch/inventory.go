@@ -22,14 +22,14 @@ type inventory struct {
 type holding byte
 
 const (
-	holdsNothing  holding = '-' // it never had the message, and is not owed it
+	holdsNothing  holding = '-' // it never had the message, and it is not expected there
 	holdsIt       holding = 'h' // in its log, or as its topic's value
 	holdsProbably holding = 'p' // it started later, and could take the message from a neighbor or its disk; or it is out of reach
 	holdsOnDisk   holding = 'd' // it is down, had the message, and has a data folder
 	holdsReplaced holding = 'r' // its table has another value, or none, in the place of this one
 	holdsGone     holding = 'x' // it had the message in a run that has ended
 	holdsAged     holding = 'o' // the message is older than its log reaches, or than its time to live
-	holdsNotYet   holding = '!' // it is owed the message
+	holdsNotYet   holding = '!' // the message is expected at it
 	holdsNever    holding = 'n' // likewise, and no peer can give it
 )
 
@@ -71,10 +71,10 @@ func (inv *inventory) inherited(msg *message, linked []*run) bool {
 		}
 	}
 	for _, r := range linked {
-		if !r.linked.Add(backfillWithin).Before(until) {
+		if !r.linkedAt.Add(backfillWithin).Before(until) {
 			break
 		}
-		if !r.began.After(msg.said) {
+		if !r.began.After(msg.publishedAt) {
 			continue
 		}
 		if r.ended.IsZero() {
@@ -91,7 +91,7 @@ func (inv *inventory) holdings(msg *message, linked []*run) []holding {
 		return inv.nodeHoldings(msg)
 	}
 	component := inv.topology.componentNumbers()
-	sources := map[int]bool{} // parts in which a peer has it
+	sources := map[int]bool{} // components in which a peer has it
 	for _, p := range inv.roster.all() {
 		if _, has := msg.holdingRun(runRef{p.Number, p.Run}); has && p.Alive {
 			sources[component[p.Number]] = true
@@ -131,7 +131,7 @@ func (inv *inventory) inTable(msg *message, p *place) holding {
 			return holdsIt
 		}
 		return inv.ofEndedRun(p)
-	case delivered, e.set.After(msg.said) && (msg.heldBy(p) || p.Started.After(msg.said)):
+	case delivered, e.set.After(msg.publishedAt) && (msg.heldBy(p) || p.Started.After(msg.publishedAt)):
 		return holdsReplaced
 	case !deletion && msg.heldBy(p) && asked.run == p.Run && !inv.tables.tableStale(p):
 		return holdsGone
@@ -153,11 +153,11 @@ func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	}
 	ordinal, has := msg.holdingRun(runRef{p.Number, p.Run})
 	had := msg.heldBy(p)
-	aged := inv.env.now.Sub(msg.said) > inv.env.cfg.Retain
+	aged := inv.env.now.Sub(msg.publishedAt) > inv.env.cfg.Retain
 	switch {
 	case p.Visitor && p.Alive && !aged:
 		return holdsProbably // it tells nothing, but is a peer of the mesh
-	case had && aged, has && ordinal > 0 && ordinal <= p.said.evicted:
+	case had && aged, has && ordinal > 0 && ordinal <= p.status.evicted:
 		return holdsAged
 	case had && p.OutOfReach:
 		return holdsProbably
@@ -169,7 +169,7 @@ func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 		return holdsIt
 	case had && inv.roster.hasDisk(p) && (!inv.env.cfg.Data || inv.env.now.Sub(p.Started) < restoreWithin):
 		return holdsProbably // only peers to which the lab gave their folders tell what they restore
-	case offered && p.Started.After(msg.said) && !p.unreachable():
+	case offered && p.Started.After(msg.publishedAt) && !p.unreachable():
 		return holdsProbably
 	case had:
 		return holdsGone
@@ -196,11 +196,11 @@ func nowOf(row []holding) string {
 	return ""
 }
 
-// held is a message's holdings as letters, with the peers that are owed it, and what has become of it.
+// held is a message's holdings as letters, with the peers at which it is expected, and what has become of it.
 func (inv *inventory) held(msg *message, linked []*run) (letters, now string) {
 	row := inv.holdings(msg, linked)
 	now = nowOf(row)
-	inv.expected.stand(msg, func(p *place, _ *run, what standing) {
+	inv.expected.eachStanding(msg, func(p *place, _ *run, what standing) {
 		cell := &row[p.Number-1]
 		switch {
 		case *cell != holdsNothing && *cell != holdsProbably:
@@ -225,7 +225,7 @@ func (inv *inventory) inLane(msg *message, p *place) holding {
 	switch {
 	case !msg.heldBy(p):
 		return holdsNothing
-	case inv.env.now.Sub(msg.said) > mesh.TransientRetain:
+	case inv.env.now.Sub(msg.publishedAt) > mesh.TransientRetain:
 		return holdsAged
 	case p.OutOfReach:
 		return holdsProbably

@@ -55,7 +55,7 @@ func (inv *inventory) grid() (g *Grid, gone int) {
 
 // mayBeGone is false for most messages, and cheaper than their holdings.
 func (inv *inventory) mayBeGone(msg *message, linked []*run) bool {
-	if !msg.kept && inv.env.now.Sub(msg.said) > inv.env.cfg.Retain {
+	if !msg.kept && inv.env.now.Sub(msg.publishedAt) > inv.env.cfg.Retain {
 		return false
 	}
 	return !inv.heldByLiving(msg) && !inv.inherited(msg, linked)

@@ -39,15 +39,15 @@ func newLedger(env *environment, events *eventLog, ros *roster, steady *steadySt
 
 // receipts are what the ledger has booked for one run of a peer.
 type receipts struct {
-	holds       uint64              // how many messages the run has published or delivered, which is how many its log has taken
-	seqs        map[string]heardSeq // the message that the run delivered last, by origin
-	forgotten   arrears             // the forgotten messages that the run lacks
-	unexpected  int                 // how many of the run's deliveries should not have been made
-	valueCopies valueCopies         // the copies of values that the run has published and received
+	logged      uint64                  // how many messages the run has published or delivered, which is how many its log has taken
+	seqs        map[string]lastDelivery // the message that the run delivered last, by origin
+	forgotten   backlog                 // the forgotten messages that the run lacks
+	unexpected  int                     // how many of the run's deliveries should not have been made
+	valueCopies valueCopies             // the copies of values that the run has published and received
 }
 
-// heardSeq is the newest message of one origin that a peer has delivered.
-type heardSeq struct {
+// lastDelivery is the newest message of one origin that a peer has delivered.
+type lastDelivery struct {
 	seq uint64
 	at  time.Time
 }
@@ -56,7 +56,7 @@ type heardSeq struct {
 func (led *ledger) receiptsOf(p *place) *receipts {
 	got := led.byPeer[p.Number]
 	if got == nil {
-		got = &receipts{seqs: map[string]heardSeq{}}
+		got = &receipts{seqs: map[string]lastDelivery{}}
 		led.byPeer[p.Number] = got
 	}
 	return got
@@ -65,7 +65,7 @@ func (led *ledger) receiptsOf(p *place) *receipts {
 // logged is how many messages the present run of a peer has published or delivered.
 func (led *ledger) logged(number int) uint64 {
 	if got := led.byPeer[number]; got != nil {
-		return got.holds
+		return got.logged
 	}
 	return 0
 }
@@ -76,8 +76,8 @@ func (led *ledger) started(p *place, at time.Time) {
 	led.reopenFor(p, at)
 }
 
-// message returns the message with that ID. If it is new, the lab has heard of it at that time.
-func (led *ledger) message(id string, at time.Time) *message {
+// messageOrNew returns the message with that ID. If it is new, the lab has heard of it at that time.
+func (led *ledger) messageOrNew(id string, at time.Time) *message {
 	msg := led.messages.get(id)
 	if msg == nil {
 		msg = led.messages.add(id, at)
@@ -88,7 +88,7 @@ func (led *ledger) message(id string, at time.Time) *message {
 
 // markProbe notes that a message is the lab's own.
 func (led *ledger) markProbe(id string) {
-	msg := led.message(id, led.env.now)
+	msg := led.messageOrNew(id, led.env.now)
 	msg.probe = true
 	led.messages.touch(msg, led.env.now)
 }
@@ -96,9 +96,9 @@ func (led *ledger) markProbe(id string) {
 // countUnexpected counts a wrong delivery that the fleet has found itself.
 func (led *ledger) countUnexpected() { led.measures.unexpected++ }
 
-// saidBy takes the publisher's report of a message.
-func (led *ledger) saidBy(msg *message, e *fleet.Event) {
-	msg.told = true
+// takePublication takes the publisher's report of a message.
+func (led *ledger) takePublication(msg *message, e *fleet.Event) {
+	msg.reported = true
 	led.describe(msg, e.Message)
 	msg.origin = runRef{e.Peer, e.Run}
 	msg.ttl = time.Duration(e.Message.TTLMS) * time.Millisecond
@@ -111,21 +111,21 @@ func (led *ledger) saidBy(msg *message, e *fleet.Event) {
 		msg.ordinal = led.nextOrdinal(p, msg)
 	}
 	led.publish(msg)
-	led.steady.firstSaid(e.At)
+	led.steady.notePublication(e.At)
 	led.messages.touch(msg, e.At)
 }
 
-// publish notes that a message was said, by the first to tell: the fleet, or the publisher's span.
+// publish notes that a message was published, by the first to tell: the fleet, or the publisher's span.
 func (led *ledger) publish(msg *message) {
-	if !msg.sure {
-		msg.sure = true
+	if !msg.confirmed {
+		msg.confirmed = true
 		led.counted(msg.transient).published++
 	}
 }
 
 // describe takes what any peer's word tells of a message.
 func (led *ledger) describe(msg *message, e *fleet.Message) {
-	msg.name, msg.text, msg.size = e.Name, quantity.Cut(e.Text, MaxText), len(e.Text)
+	msg.originName, msg.text, msg.size = e.Name, quantity.Cut(e.Text, MaxText), len(e.Text)
 	msg.topic = e.Topic
 	msg.headers = api.NewHeaders(e.AllHeaders())
 	msg.kept = e.Kept
@@ -139,8 +139,8 @@ func (led *ledger) describe(msg *message, e *fleet.Message) {
 	msg.sum = crc32.ChecksumIEEE([]byte(e.Text))
 }
 
-func (led *ledger) deliveredAt(e *fleet.Event) {
-	p := led.roster.place(e.Peer)
+func (led *ledger) takeDelivery(e *fleet.Event) {
+	p := led.roster.placeOrNew(e.Peer)
 	if p == nil || led.messages.endsValue(e.Message) {
 		return
 	}
@@ -154,7 +154,7 @@ func (led *ledger) deliveredAt(e *fleet.Event) {
 		}
 		return
 	}
-	msg := led.message(e.Message.ID, e.At)
+	msg := led.messageOrNew(e.Message.ID, e.At)
 	if msg.text == "" && msg.topic == "" {
 		led.describe(msg, e.Message)
 	}
@@ -177,8 +177,8 @@ func (led *ledger) deliveredAt(e *fleet.Event) {
 	if at.run == p.Run && !led.outOfTurn(e.Message) {
 		led.checkOrder(p, msg, e)
 	}
-	h := led.messages.hop(msg, at)
-	if h.event && h.drop == "" {
+	h := led.messages.hopOrNew(msg, at)
+	if h.reported && h.dropReason == "" {
 		led.measures.duplicated++
 		led.events.note(Event{At: e.At, Kind: kindTwice, Peer: e.Peer, Text: "delivered " + quantity.Quote(msg.text, 40) + " a second time"})
 		return
@@ -189,7 +189,7 @@ func (led *ledger) deliveredAt(e *fleet.Event) {
 	if !h.delivery() {
 		led.counted(msg.transient).delivered++
 	}
-	h.event, h.drop, h.links = true, "", e.Message.Hops
+	h.reported, h.dropReason, h.links = true, "", e.Message.Hops
 	if h.recovered && !h.traced {
 		h.how = howUnknown
 	}
@@ -197,7 +197,7 @@ func (led *ledger) deliveredAt(e *fleet.Event) {
 	if !h.traced {
 		h.at = e.At
 	}
-	led.steady.noteDelivery(msg.said, h.at)
+	led.steady.noteDelivery(msg.publishedAt, h.at)
 	led.messages.touch(msg, e.At)
 }
 
@@ -219,8 +219,8 @@ func (led *ledger) unexpected(p *place, at runRef, msg *message, e *fleet.Event)
 		return ""
 	case msg.origin.number == 0:
 		return "which no peer published"
-	case r != nil && r.number == at.run && r.began.Sub(msg.said) > newborn && msg.told:
-		return "which was published " + quantity.Time(r.began.Sub(msg.said)) + " before it started"
+	case r != nil && r.number == at.run && r.began.Sub(msg.publishedAt) > newborn && msg.reported:
+		return "which was published " + quantity.Time(r.began.Sub(msg.publishedAt)) + " before it started"
 	}
 	return ""
 }
@@ -230,7 +230,7 @@ func (led *ledger) checkOrder(p *place, msg *message, e *fleet.Event) {
 	key := msg.id[:max(0, strings.LastIndexByte(msg.id, '.'))]
 	seqs := led.receiptsOf(p).seqs
 	was, known := seqs[key]
-	if h := msg.hopTo(runRef{p.Number, p.Run}); known && e.Message.Seq <= was.seq && (h == nil || !h.event) {
+	if h := msg.hopTo(runRef{p.Number, p.Run}); known && e.Message.Seq <= was.seq && (h == nil || !h.reported) {
 		led.measures.outOfOrder++
 		led.events.note(Event{At: e.At, Kind: kindOrder, Peer: e.Peer, Text: "delivered " + quantity.Quote(msg.text, 40) + " after a later one of its origin"})
 		return
@@ -244,7 +244,7 @@ func (led *ledger) checkOrder(p *place, msg *message, e *fleet.Event) {
 		}
 		delete(seqs, oldest)
 	}
-	seqs[key] = heardSeq{max(was.seq, e.Message.Seq), e.At}
+	seqs[key] = lastDelivery{max(was.seq, e.Message.Seq), e.At}
 }
 
 // nextOrdinal is the place that a message takes at a peer: in its log, or if it is transient, among the writes to its table.
@@ -253,8 +253,8 @@ func (led *ledger) nextOrdinal(p *place, msg *message) uint64 {
 		return led.tables.writesAt(p)
 	}
 	got := led.receiptsOf(p)
-	got.holds++
-	return got.holds
+	got.logged++
+	return got.logged
 }
 
 // counted returns the counters of a message's kind.

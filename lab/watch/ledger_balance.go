@@ -23,11 +23,11 @@ func (led *ledger) balances() []Balance {
 	all := make([]Balance, len(led.roster.all()))
 	spans := map[stream]seqSpan{}
 	for _, msg := range led.messages.all() {
-		if !msg.sure || msg.transient {
+		if !msg.confirmed || msg.transient {
 			continue
 		}
 		_, seq, err := wire.ParseMessageID(msg.id)
-		led.expected.stand(msg, func(p *place, _ *run, what standing) {
+		led.expected.eachStanding(msg, func(p *place, _ *run, what standing) {
 			b := &all[p.Number-1]
 			present := runRef{p.Number, p.Run}
 			// A message from the instant of a restart can be at both runs, of which stand tells of one.
@@ -35,13 +35,13 @@ func (led *ledger) balances() []Balance {
 			switch {
 			case msg.origin == present:
 				b.Published++
-			case h != nil && h.delivery() && !h.recovered && (h.event || !led.env.cfg.Own):
+			case h != nil && h.delivery() && !h.recovered && (h.reported || !led.env.cfg.Own):
 				b.Delivered++
 				if err == nil { // peers of another system do not number their messages
 					s := stream{msg.origin, p.Number}
 					spans[s] = spans[s].with(seq)
 				}
-			case what == outlived && !led.env.cfg.Own:
+			case what == ttlEnded && !led.env.cfg.Own:
 				b.Excused++
 				b.Unseen++
 				if err == nil {

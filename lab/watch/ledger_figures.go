@@ -17,22 +17,25 @@ const (
 // counts are the messages of one kind, and their deliveries.
 type counts struct{ published, delivered int }
 
+// measures are the ledger's totals.
 type measures struct {
-	counts    // of events
-	transient counts
+	counts           // the events that were published and delivered
+	transient counts // the transient messages that were published and delivered
 
-	duplicated, outOfOrder, unexpected int
-	neverRead                          int // of closed messages
+	duplicated int // how many deliveries came a second time
+	outOfOrder int // how many deliveries came after a later one of their origin
+	unexpected int // how many other deliveries should not have been made
+	neverRead  int // how many closed messages died with their publishers
 
-	samples []sample // of closed messages, the newest
-	slowest float64  // delivery of any message that is closed or forgotten; negative until known
+	samples []sample // one for each of the newest closed messages
+	slowest float64  // the milliseconds of the slowest delivery of a closed or forgotten message; negative until there is one
 }
 
 // sample is what one message came to that is everywhere.
 type sample struct {
-	took   float64
-	hops   int
-	steady bool
+	took   float64 // the milliseconds until the last delivery; negative if that is unknown
+	hops   int     // how many links the longest path had
+	steady bool    // the message was published in a steady period
 }
 
 func (x *measures) add(s sample, most int) {
@@ -63,9 +66,10 @@ func (led *ledger) measure(msg *message, now time.Time) {
 	if led.expected.neverRead(msg) && !msg.transient {
 		led.measures.neverRead++
 	}
-	if led.expected.unsaid(msg) {
+	if led.expected.unreported(msg) {
 		led.measures.unexpected++
-		led.events.note(Event{At: now, Kind: kindUnexpected, Peer: msg.origin.number, Text: "did not publish " + quantity.Quote(msg.text, 40) + ", which others delivered"})
+		text := "did not publish " + quantity.Quote(msg.text, 40) + ", which others delivered"
+		led.events.note(Event{At: now, Kind: kindUnexpected, Peer: msg.origin.number, Text: text})
 	}
 }
 
@@ -75,28 +79,28 @@ const spansFor = 3 * time.Second
 // settled reports whether nothing more is to be expected of a message.
 func (led *ledger) settled(msg *message, now time.Time, flowed func(msg *message, tookMS float64)) bool {
 	t := led.expected.tally(msg)
-	if t[hasIt] > 0 && t[isDue] == 0 && msg.sure {
+	if t[hasIt] > 0 && t[isDue] == 0 && msg.confirmed {
 		flowed(msg, led.sample(msg).took)
 	}
-	if t.missing()+t.unserved() > 0 || !msg.sure {
-		led.messages.keepChecking(msg, msg.sure && msg.mayLapse())
+	if t.missing()+t.unserved() > 0 || !msg.confirmed {
+		led.messages.keepChecking(msg, msg.confirmed && msg.mayLapse())
 		return false
 	}
-	if led.expected.unsaid(msg) && now.Sub(msg.changed) < lateAfter {
+	if led.expected.unreported(msg) && now.Sub(msg.changedAt) < lateAfter {
 		return false // its publisher may not have told yet
 	}
-	if now.Sub(msg.changed) >= spansFor {
+	if now.Sub(msg.changedAt) >= spansFor {
 		return true
 	}
 	if led.expected.neverRead(msg) {
 		return false // a peer may have it that has not told yet
 	}
 	for i := range msg.hops {
-		if msg.hops[i].event && !msg.hops[i].traced {
+		if msg.hops[i].reported && !msg.hops[i].traced {
 			return false
 		}
 	}
-	return msg.spanned
+	return msg.hasPublishSpan
 }
 
 func (led *ledger) sample(msg *message) sample {
@@ -122,10 +126,10 @@ func (led *ledger) addFigures(f *Figures) {
 	f.NeverRead = x.neverRead
 	f.LatencyMax = x.slowest
 	samples := slices.Clone(x.samples)
-	d := led.arrears()
+	d := led.backlog()
 	d.Made = f.Delivered
 	f.Missing = d.Undelivered()
-	for _, msg := range led.messages.unsettled() {
+	for _, msg := range led.messages.openMessages() {
 		t := led.expected.tally(msg)
 		s := led.sample(msg)
 		f.LatencyMax = max(f.LatencyMax, s.took)
@@ -150,7 +154,7 @@ func (led *ledger) addFigures(f *Figures) {
 	f.Pending = d.Pending
 	f.Reliable = d.Reliability()
 	all := led.messages.all()
-	for i := len(all) - 1; i >= 0 && led.env.now.Sub(all[i].heardOf) < rateFor; i-- {
+	for i := len(all) - 1; i >= 0 && led.env.now.Sub(all[i].firstSeenAt) < rateFor; i-- {
 		f.Rate += 1 / rateFor.Seconds()
 	}
 	f.Rate = quantity.Round3(f.Rate)

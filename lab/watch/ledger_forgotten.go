@@ -8,15 +8,15 @@ import (
 
 // The model remembers Config.Messages messages. This file keeps the figures true beyond that: a long cut can hold up more.
 
-// arrears counts the forgotten messages that one run of a peer lacks.
-type arrears struct {
+// backlog counts the forgotten messages that one run of a peer lacks.
+type backlog struct {
 	lost, expired, pending int
 	newest                 time.Time // when the newest pending one was published
 }
 
 // forget keeps what the figures need of a message that is about to be forgotten.
 func (led *ledger) forget(msg *message) {
-	if !msg.sure {
+	if !msg.confirmed {
 		return
 	}
 	led.messages.markForgotten(msg.id)
@@ -24,7 +24,7 @@ func (led *ledger) forget(msg *message) {
 		return
 	}
 	led.measures.slowest = max(led.measures.slowest, led.sample(msg).took)
-	led.expected.stand(msg, func(p *place, _ *run, what standing) {
+	led.expected.eachStanding(msg, func(p *place, _ *run, what standing) {
 		a := &led.receiptsOf(p).forgotten
 		switch {
 		case what == isExpired, what == wasUnserved:
@@ -33,7 +33,7 @@ func (led *ledger) forget(msg *message) {
 			a.lost++
 		case what.missing(), what.unserved():
 			a.pending++
-			a.newest = later(a.newest, msg.said)
+			a.newest = later(a.newest, msg.publishedAt)
 		}
 	})
 }
@@ -42,7 +42,7 @@ func (led *ledger) forget(msg *message) {
 func (led *ledger) deliveredForgotten(p *place) {
 	led.measures.delivered++
 	got := led.receiptsOf(p)
-	got.holds++
+	got.logged++
 	switch a := &got.forgotten; {
 	case a.pending > 0:
 		a.pending--
@@ -53,8 +53,8 @@ func (led *ledger) deliveredForgotten(p *place) {
 	}
 }
 
-// arrears returns what living peers lack of the messages that are forgotten.
-func (led *ledger) arrears() (d quantity.Deliveries) {
+// backlog returns what living peers lack of the messages that are forgotten.
+func (led *ledger) backlog() (d quantity.Deliveries) {
 	for _, p := range led.roster.all() {
 		if !p.Alive {
 			continue

@@ -19,7 +19,7 @@ func (led *ledger) nodeReported(e *fleet.Event) {
 		led.nodeAnswered(msg, e)
 		led.messages.reopen(msg, led.env.now)
 	} else if e.Kind == fleet.Delivered {
-		led.deliveredForgotten(led.roster.place(e.Peer))
+		led.deliveredForgotten(led.roster.placeOrNew(e.Peer))
 	}
 }
 
@@ -31,14 +31,14 @@ func (led *ledger) nodeAnswered(msg *message, e *fleet.Event) {
 		msg.originLacks = !msg.listed
 		return
 	}
-	h := led.messages.hop(msg, at)
+	h := led.messages.hopOrNew(msg, at)
 	if e.Kind == maelstrom.Lacks {
-		h.drop = unlisted
+		h.dropReason = unlisted
 		led.measures.delivered--
 		return
 	}
-	h.event = true
-	h.drop = ""
+	h.reported = true
+	h.dropReason = ""
 	h.at = e.At
 	h.links = e.Message.Hops
 	led.measures.delivered++
@@ -53,7 +53,7 @@ func (h *hop) takeNodeSpan(from runRef, kind string) {
 	if from == (runRef{}) {
 		h.how = howRead
 	}
-	if !h.event {
-		h.drop = notListed
+	if !h.reported {
+		h.dropReason = notListed
 	}
 }

@@ -16,7 +16,7 @@ func (led *ledger) saved(e *fleet.Event) {
 	if led.messages.forgot(e.Message.ID) {
 		return
 	}
-	msg := led.message(e.Message.ID, e.At)
+	msg := led.messageOrNew(e.Message.ID, e.At)
 	msg.saved = true
 	led.messages.touch(msg, e.At)
 }
@@ -33,13 +33,13 @@ func (led *ledger) recovered(e *fleet.Event) {
 		msg.restoredBy = map[int]int{}
 	}
 	msg.restoredBy[p.Number] = cmp.Or(e.Run, p.Run)
-	newcomer := len(p.runs) == 0 || p.runs[0].began.After(msg.said)
+	newcomer := len(p.runs) == 0 || p.runs[0].began.After(msg.publishedAt)
 	if newcomer || msg.origin.number == p.Number || msg.runWithIt(p) != nil {
 		return
 	}
-	h := led.messages.hop(msg, runRef{p.Number, e.Run})
+	h := led.messages.hopOrNew(msg, runRef{p.Number, e.Run})
 	h.recovered = true
-	h.drop = ""
+	h.dropReason = ""
 	h.how = howCatchUp
 	h.at = e.At
 	h.links = e.Message.Hops
@@ -52,11 +52,11 @@ func (led *ledger) recovered(e *fleet.Event) {
 // another system prints such messages when it resumes.
 func (led *ledger) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
-	if !led.saves || r == nil || !msg.told || msg.transient {
+	if !led.saves || r == nil || !msg.reported || msg.transient {
 		return false
 	}
 	early := e.Run > r.number // a container may print before the fleet has told of its start
-	older := r.number > 1 && r.began.Sub(msg.said) > led.startDoubt()
+	older := r.number > 1 && r.began.Sub(msg.publishedAt) > led.startDoubt()
 	if !early && !older {
 		return false
 	}
@@ -89,10 +89,10 @@ func (led *ledger) reopenFor(p *place, at time.Time) {
 		return
 	}
 	for _, msg := range led.messages.all() {
-		if _, what := led.expected.owedAfterRestart(msg, p); what == isDue {
+		if _, what := led.expected.standingAfterRestart(msg, p); what == isDue {
 			led.messages.reopen(msg, at)
 		}
 	}
 	led.messages.sortOpen()
-	led.messages.unsettle() // its own messages can be had again
+	led.messages.recheckOpen() // its own messages can be had again
 }

@@ -14,11 +14,11 @@ func (led *ledger) spanPublished(by runRef, a attrs, s *tracepb.Span, start time
 	if id == "" || len(s.TraceId) != 16 {
 		return
 	}
-	msg := led.message(id, start)
+	msg := led.messageOrNew(id, start)
 	msg.transient = a.flag(attrTransient)
 	led.publish(msg)
 	msg.date(start, bySpan)
-	msg.spanned, msg.origin = true, by
+	msg.hasPublishSpan, msg.origin = true, by
 	msg.trace = otlp.TraceID(s.TraceId)
 	if msg.size == 0 && msg.topic == "" { // the span counts the topic too
 		msg.size = int(a.number(attrSize))
@@ -31,7 +31,7 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 	if id == "" || len(s.TraceId) != 16 {
 		return
 	}
-	msg := led.message(id, start)
+	msg := led.messageOrNew(id, start)
 	msg.transient = a.flag(attrTransient)
 	msg.trace = messageTrace(s)
 	if a.value(attrDelay) != nil {
@@ -39,7 +39,7 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 	}
 	from := led.roster.runOf(a.text(attrPeer))
 	led.messages.touch(msg, led.env.now)
-	h := led.messages.hop(msg, by)
+	h := led.messages.hopOrNew(msg, by)
 	switch a.text(attrOutcome) {
 	case "delivered":
 		if led.env.nodes {
@@ -49,8 +49,8 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 		if !h.delivery() {
 			led.counted(msg.transient).delivered++
 		}
-		h.at, h.from, h.traced, h.drop = end, from, true, ""
-		h.links, h.held, h.asked = int(a.number(attrHop)), a.ms(attrHeld), a.ms(attrGraft)
+		h.at, h.from, h.traced, h.dropReason = end, from, true, ""
+		h.links, h.heldFor, h.graftWait = int(a.number(attrHop)), a.ms(attrHeld), a.ms(attrGraft)
 		switch a.text(attrReason) {
 		case "graft":
 			h.how = howGraft
@@ -61,16 +61,16 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 		}
 	case "duplicate":
 		if led.env.nodes {
-			h.copies = append(h.copies, further{from, end, a.text(attrType)}) // their fleet makes only a few
+			h.duplicates = append(h.duplicates, duplicate{from, end, a.text(attrType)}) // their fleet makes only a few
 			return
 		}
 		// An exporter sends again what it had no answer to.
-		if c := (further{from: from, at: start}); len(h.copies) < MaxCopies && !slices.Contains(h.copies, c) {
-			h.copies = append(h.copies, c)
+		if c := (duplicate{from: from, at: start}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
+			h.duplicates = append(h.duplicates, c)
 		}
 	case "dropped":
 		if !h.delivery() {
-			h.drop = a.text(attrReason)
+			h.dropReason = a.text(attrReason)
 		}
 	}
 }

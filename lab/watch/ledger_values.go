@@ -7,8 +7,9 @@ import "hearsay/lab/fleet"
 
 // valueCopies counts the copies of values at one run of a peer.
 type valueCopies struct {
-	published, received int
-	spans               map[runRef]seqSpan // of the received ones, by publisher
+	published int                // how many copies the run has published
+	received  int                // how many copies the run has received
+	spans     map[runRef]seqSpan // the sequence numbers of the received copies, by publisher
 }
 
 // copied takes a copy of a value that a peer has published or received.
@@ -21,7 +22,7 @@ func (led *ledger) copied(e *fleet.Event) {
 		return
 	}
 	got := led.receiptsOf(p)
-	got.holds++
+	got.logged++
 	c := &got.valueCopies
 	if e.Kind == fleet.Copied {
 		c.published++
@@ -57,11 +58,11 @@ func (led *ledger) noteValue(p *place, msg *message) {
 	}
 	led.tables.watchWrite(p, msg)
 	if led.env.cfg.Own && p.Run == 1 {
-		return // it is owed the losers too
+		return // the losers are expected at it too
 	}
-	for _, other := range led.messages.unsettled() {
+	for _, other := range led.messages.openMessages() {
 		if other.kept && other.topic == msg.topic {
-			led.messages.touch(other, other.changed)
+			led.messages.touch(other, other.changedAt)
 		}
 	}
 }

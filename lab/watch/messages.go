@@ -37,14 +37,14 @@ func (ml *messageLog) get(id string) *message { return ml.byID[id] }
 // all returns the messages that are remembered, the oldest first.
 func (ml *messageLog) all() []*message { return ml.order }
 
-// unsettled returns the messages that are open.
-func (ml *messageLog) unsettled() []*message { return ml.open }
+// openMessages returns the messages that are open.
+func (ml *messageLog) openMessages() []*message { return ml.open }
 
 func (ml *messageLog) forgottenCount() int { return ml.gone }
 
 // add remembers a new message, of which the lab has heard at that time.
 func (ml *messageLog) add(id string, at time.Time) *message {
-	msg := &message{id: id, number: ml.gone + len(ml.order) + 1, said: at, heardOf: at}
+	msg := &message{id: id, number: ml.gone + len(ml.order) + 1, publishedAt: at, firstSeenAt: at}
 	ml.byID[id] = msg
 	ml.order = append(ml.order, msg)
 	ml.open = append(ml.open, msg)
@@ -52,7 +52,7 @@ func (ml *messageLog) add(id string, at time.Time) *message {
 	return msg
 }
 
-func (ml *messageLog) hop(msg *message, to runRef) *hop {
+func (ml *messageLog) hopOrNew(msg *message, to runRef) *hop {
 	if h := msg.hopTo(to); h != nil {
 		return h
 	}
@@ -113,12 +113,12 @@ func (ml *messageLog) forgot(id string) bool {
 }
 
 func (ml *messageLog) touch(msg *message, at time.Time) {
-	msg.changed, msg.recheck = at, true
+	msg.changedAt, msg.recheck = at, true
 	ml.dirty[msg] = true
 }
 
-// unsettle has every open message looked at again: other peers are owed it now.
-func (ml *messageLog) unsettle() {
+// recheckOpen has every open message looked at again: it is expected at other peers now.
+func (ml *messageLog) recheckOpen() {
 	for _, msg := range ml.open {
 		msg.recheck = true
 		ml.dirty[msg] = true
@@ -205,23 +205,23 @@ func (ml *messageLog) find(what string, byLabel bool) (*message, error) {
 	return found, nil
 }
 
-// saidBetween is how many bytes were said after a message until some time.
-func (ml *messageLog) saidBetween(msg *message, until time.Time) (bytes float64) {
+// bytesPublishedAfter is how many bytes were published after a message until some time.
+func (ml *messageLog) bytesPublishedAfter(msg *message, until time.Time) (bytes float64) {
 	for _, later := range slices.Backward(ml.order) {
 		if later == msg {
 			break
 		}
-		if !later.said.After(until) && !later.transient {
+		if !later.publishedAt.After(until) && !later.transient {
 			bytes += float64(later.size)
 		}
 	}
 	return bytes
 }
 
-// replaced reports whether a message is a value of a topic for which a later one was said.
+// replaced reports whether a message is a value of a topic for which a later one was published.
 func (ml *messageLog) replaced(msg *message) bool {
 	return msg.kept && slices.ContainsFunc(ml.order, func(other *message) bool {
-		return other.kept && other.topic == msg.topic && other.said.After(msg.said)
+		return other.kept && other.topic == msg.topic && other.publishedAt.After(msg.publishedAt)
 	})
 }
 

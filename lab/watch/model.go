@@ -26,14 +26,14 @@ const (
 	MaxDiscoveries = 1024
 	MaxHeals       = 1024
 	MaxFaults      = 256
-	// MaxRuns is how many runs of one place are remembered. Who was there when an older one spoke is then unknown.
+	// MaxRuns is how many runs of one place are remembered. Who was there when an older one published is then unknown.
 	MaxRuns = 32
 	// MaxPlaces bounds numbers of peers: beyond them nothing is told of a peer.
 	MaxPlaces = 1 << 14
 	// maxOrigins bounds the sequence numbers by which a peer's deliveries are checked. The origin heard longest ago goes first.
 	maxOrigins = 1024
-	// maxSpells bounds how many changes of the network, of a peer's pauses and of the parts are remembered.
-	maxSpells = 64
+	// maxPeriods bounds how many changes of the network, of a peer's pauses and of the components are remembered.
+	maxPeriods = 64
 	// maxLost is how many lost links of one peer are remembered, to say why something was grafted.
 	maxLost = 32
 )
@@ -43,7 +43,7 @@ type Config struct {
 	// Retain and RetainBytes are how long and how much peers keep for those that missed it: their flags, and their defaults.
 	Retain      time.Duration
 	RetainBytes int64
-	// Own says that the lab has started all peers itself while it watched: then it knows all that they ever said.
+	// Own says that the lab has started all peers itself while it watched: then it knows all that they ever published.
 	Own bool
 	// Data says that each peer has a data folder.
 	Data bool

@@ -34,14 +34,14 @@ func (m *Model) Event(e fleet.Event) {
 		return
 	case fleet.Delivered:
 		if e.Message != nil {
-			m.ledger.deliveredAt(&e)
+			m.ledger.takeDelivery(&e)
 		}
 		return
 	case fleet.Copied, fleet.GotCopy, fleet.Saved, fleet.Recovered:
 		m.ledger.aboutMessage(&e)
 		return
 	}
-	p := m.roster.place(e.Peer)
+	p := m.roster.placeOrNew(e.Peer)
 	if p == nil {
 		return
 	}
@@ -52,7 +52,7 @@ func (m *Model) Event(e fleet.Event) {
 	note := Event{At: e.At, Kind: string(e.Kind), Peer: e.Peer}
 	switch e.Kind {
 	case fleet.Started:
-		m.steady.end()
+		m.steady.interrupt()
 		run := e.Run
 		if run == 0 { // an engine that does not count
 			run = p.Run + 1
@@ -84,7 +84,7 @@ func (m *Model) Event(e fleet.Event) {
 		note.Far = m.roster.numberOf(e.Far)
 		by := "it was"
 		if e.Reason == "out" {
-			by = p.called()
+			by = p.displayName()
 		}
 		note.Text = "linked with " + m.roster.farName(e.Far) + "; " + by + " dialled"
 		if m.env.nodes {
@@ -182,17 +182,17 @@ func (m *Model) nodeEvent(e *fleet.Event) bool {
 
 // published takes a publisher's report of a message, which also names the publisher's run.
 func (m *Model) published(e *fleet.Event) {
-	msg := m.ledger.message(e.Message.ID, e.At)
-	if msg.told {
+	msg := m.ledger.messageOrNew(e.Message.ID, e.At)
+	if msg.reported {
 		return
 	}
-	if p := m.roster.place(e.Peer); p != nil {
+	if p := m.roster.placeOrNew(e.Peer); p != nil {
 		m.identify(p, e.Message.Origin)
 	}
-	m.ledger.saidBy(msg, e)
+	m.ledger.takePublication(msg, e)
 }
 
-// Span takes a span of the peer with that ID. It may add links to it: to the fault that a heal mended.
+// Span takes a span of the peer with that ID. It may add links to it: to the fault that caused a heal.
 func (m *Model) Span(peerID string, s *tracepb.Span) {
 	by := m.roster.runOf(peerID)
 	if by == (runRef{}) {

@@ -18,7 +18,7 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 	wasCut := m.topology.network().Cut()
 	if did.OfNetwork() {
 		m.topology.takeFault(at, did)
-		m.shaken(at)
+		m.topologyChanged(at)
 	}
 	if did.Kind == fleet.Start && !slices.ContainsFunc(m.roster.all(), func(p *place) bool { return p.current() != nil }) {
 		return // the first peers disturb no other
@@ -27,10 +27,10 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 }
 
 func (m *Model) openFault(f Fault) *Fault {
-	m.steady.end()
+	m.steady.interrupt()
 	opened := m.faults.add(f)
 	m.tracer.await(opened)
-	m.recheck() // it may be mended already, where its effect was reported before it
+	m.checkWhole() // the mesh may be whole already, where its effect was reported before it
 	return opened
 }
 
@@ -45,7 +45,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 			}
 		}
 		m.roster.describeEnd(p, how, f.did.Leave)
-		m.finish(p, at, string(how))
+		m.endRun(p, at, string(how))
 		return how
 	}
 	for _, n := range notices {
@@ -56,7 +56,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 		how = fleet.Kill
 	}
 	m.roster.describeEnd(p, how, how == fleet.Stop)
-	m.finish(p, at, string(how))
+	m.endRun(p, at, string(how))
 	m.faults.noticedEarly(m.observe(p, how, at), notices)
 	return how
 }
@@ -81,6 +81,6 @@ func (m *Model) observe(p *place, how fleet.FaultKind, at time.Time) *Fault {
 	if f == nil {
 		return m.openFault(m.faults.observedFault(p, how, at))
 	}
-	m.recheck()
+	m.checkWhole()
 	return f
 }

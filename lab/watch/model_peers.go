@@ -9,7 +9,7 @@ import (
 )
 
 // This file says in which order the parts learn that a peer or a link has come or gone. The roster is first, then the topology.
-// After each change the faults are asked whether it has mended them.
+// After each change the faults are asked whether it has ended their recovery.
 
 // Peers takes what the fleet says of its places. Of a run that is known already only what does not change is taken,
 // since the list may be older than the events that came meanwhile.
@@ -45,13 +45,13 @@ func (m *Model) Visitors(now time.Time, list []fleet.Peer) {
 			m.arrived(now, p, listed)
 		}
 		if p.Alive && !listed.Alive {
-			m.finish(p, now, "left")
+			m.endRun(p, now, "left")
 			m.topology.relinkTo(p)
 			m.events.note(Event{At: now, Kind: string(fleet.Ended), Peer: p.Number, Text: "has left: no peer has a link with it"})
 		}
 		m.roster.updateVisitor(p, listed, now)
 		if m.topology.moveBeside(p, now) {
-			m.shaken(now)
+			m.topologyChanged(now)
 		}
 	}
 }
@@ -72,34 +72,34 @@ func (m *Model) started(p *place, number int, at time.Time) {
 		if number <= c.number {
 			return
 		}
-		m.finish(p, at, "")
+		m.endRun(p, at, "")
 	}
 	m.roster.beginRun(p, number, at)
 	m.steady.started(p)
 	m.ledger.started(p, at)
-	m.shaken(at)
+	m.topologyChanged(at)
 }
 
 // identify learns the ID of a place's present run.
 func (m *Model) identify(p *place, id string) {
 	if m.roster.identify(p, id) {
 		m.topology.identified(p)
-		m.recheck()
+		m.checkWhole()
 	}
 }
 
-// finish ends a place's present run, and with it the run's links.
-func (m *Model) finish(p *place, at time.Time, how string) {
+// endRun ends a place's present run, and with it the run's links.
+func (m *Model) endRun(p *place, at time.Time, how string) {
 	if !m.roster.endRun(p, at, how) {
 		return
 	}
 	m.resumed(p, at)
-	m.faults.spared(p)
+	m.faults.excuse(p)
 	for _, far := range m.roster.dropEnds(p) {
 		m.topology.relink(p.Number, m.roster.numberOf(far))
 	}
-	m.messages.unsettle()
-	m.shaken(at)
+	m.messages.recheckOpen()
+	m.topologyChanged(at)
 }
 
 func (m *Model) paused(p *place, at time.Time) {
@@ -107,9 +107,9 @@ func (m *Model) paused(p *place, at time.Time) {
 		return
 	}
 	m.roster.setPaused(p, true, at)
-	m.faults.spared(p)
+	m.faults.excuse(p)
 	m.topology.relinkAll(p)
-	m.shaken(at)
+	m.topologyChanged(at)
 }
 
 func (m *Model) resumed(p *place, at time.Time) {
@@ -118,7 +118,7 @@ func (m *Model) resumed(p *place, at time.Time) {
 	}
 	m.roster.setPaused(p, false, at)
 	m.topology.relinkAll(p)
-	m.shaken(at)
+	m.topologyChanged(at)
 }
 
 func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
@@ -130,7 +130,7 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 		m.tracer.addMove(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
 	}
 	m.topology.relink(p.Number, m.roster.numberOf(far))
-	m.shaken(at)
+	m.topologyChanged(at)
 }
 
 func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
@@ -140,22 +140,22 @@ func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
 	}
 	m.faults.noticed(p, lost)
 	m.topology.relink(p.Number, m.roster.numberOf(far))
-	m.shaken(at)
+	m.topologyChanged(at)
 }
 
-// shaken notes that the topology has changed, and sees whether the mesh is whole again.
-func (m *Model) shaken(at time.Time) {
+// topologyChanged notes that the topology has changed, and sees whether the mesh is whole again.
+func (m *Model) topologyChanged(at time.Time) {
 	m.topology.changed(at)
-	m.recheck()
+	m.checkWhole()
 }
 
-// recheck sees whether the mesh is whole, if that is news. It is whole since the latest change of the topology, because
+// checkWhole sees whether the mesh is whole, if that is news. It is whole since the latest change of the topology, because
 // events of different peers come in any order.
-func (m *Model) recheck() {
-	isNews := !m.topology.hasFormed() || m.faults.mending()
-	if isNews && m.topology.meshed() == "" {
+func (m *Model) checkWhole() {
+	isNews := !m.topology.hasFormed() || m.faults.recovering()
+	if isNews && m.topology.flaw() == "" {
 		m.topology.noteWhole()
-		m.faults.mended(m.topology.lastChange())
+		m.faults.noteWhole(m.topology.lastChange())
 	}
 }
 
@@ -163,12 +163,12 @@ func (m *Model) recheck() {
 type Asked struct {
 	number int
 	at     time.Time
-	holds  uint64
+	logged uint64
 }
 
 // Ask is called before a peer is asked for its status: what is told meanwhile is newer than the answer.
 func (m *Model) Ask(now time.Time, number int) Asked {
-	return Asked{number: number, at: now, holds: m.ledger.logged(number)}
+	return Asked{number: number, at: now, logged: m.ledger.logged(number)}
 }
 
 // Status takes what a peer says of itself. It knows links from before we listened, and their round trips.
@@ -189,8 +189,8 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	m.env.learnRetention(&s.Messages)
 	m.steady.count(p, Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent})
 	m.reconcile(p, question.at, s.Links, s.EndedLinks)
-	m.recheck() // its slots say how many links it needs
-	m.steady.lookCalm(question.at)
+	m.checkWhole() // its slots say how many links it needs
+	m.steady.update(question.at)
 }
 
 // reconcile has the ends of p be those of its status.

@@ -19,7 +19,7 @@ func (m *Model) Parts() [][]int { return m.topology.components() }
 
 // Meshed says why the running peers are not one good mesh, or nothing if they are, and when that changed last.
 func (m *Model) Meshed() (why string, since time.Time) {
-	return m.topology.meshed(), m.topology.lastChange()
+	return m.topology.flaw(), m.topology.lastChange()
 }
 
 // Running counts the peers that live and are not paused.
@@ -56,7 +56,7 @@ func (m *Model) Late() string { return m.explainer.late() }
 // Balances returns one for each peer that is running, from the messages that are remembered.
 func (m *Model) Balances() []Balance { return m.ledger.balances() }
 
-// Wrong are the deliveries that should not have been: twice, out of order, or of what no peer said.
+// Wrong are the deliveries that should not have been: twice, out of order, or of what no peer published.
 func (m *Model) Wrong() (list []Event) {
 	list = m.events.ofKinds(kindTwice, kindOrder, kindUnexpected)
 	for i, e := range list {

@@ -8,62 +8,66 @@ import (
 	"hearsay/peer/node"
 )
 
+// place is a peer's number in the fleet, with all its runs. Only the roster changes it.
 type place struct {
 	fleet.Peer
-	seen   bool // the fleet told of it, in Peers or by an event
-	runs   []run
-	pauses timeline[bool]
-	ends   map[string]*end // its links, by the far peer's ID
-	lost   ring[lostLink]
-	root   string // that it follows
-	said   status
-	disk   bool // it says that it has a data folder
+	seen   bool            // the fleet has told of the peer, in its list or by an event
+	runs   []run           // the newest MaxRuns runs, the present one last
+	pauses timeline[bool]  // whether the peer was paused, now and in the past
+	ends   map[string]*end // the peer's ends of its links, by the far peer's ID
+	lost   ring[lostLink]  // the links that the peer lost last
+	root   string          // the ID of the root that the peer follows; empty if it is unknown
+	status status          // what the present run reported last
+	disk   bool            // the peer reports that it has a data folder
 
-	left      bool // its last run said goodbye, and no other is expected
-	shielded  bool // it was started so that it cannot be dialled
-	unreached bool // a peer dialled it back, and it did not answer
+	left               bool // the last run said goodbye, and no other is expected
+	startedUnreachable bool // the peer was started so that it cannot be dialled
+	dialBackFailed     bool // another peer dialled it back, and got no answer
 }
 
+// run is one life of the peer in a place.
 type run struct {
-	number       int
-	id           string
-	began, ended time.Time // ended is zero while it lives
-	how          string    // it ended: kill, stop, crash, silence
-	killedAt     time.Time // when it was about to be killed, which may take a while; or zero
-	linked       time.Time // when its first link came up; or zero
-	upBy         time.Time // when it began at the latest, by its own word; or zero
+	number   int       // counts the runs of a place, from 1
+	id       string    // the run's peer ID; empty while it is unknown
+	began    time.Time // when the run began at the earliest
+	upBy     time.Time // when the run began at the latest, by its own status; zero without one
+	linkedAt time.Time // when the run's first link came up; zero if none has
+	killedAt time.Time // when the lab began to kill the run, which may take a while; zero if it has not
+	ended    time.Time // when the run ended; zero while it lives
+	endedBy  string    // how the run ended: kill, stop, crash, silence or left; empty if that is unknown
 }
 
+// runRef names a run by the numbers of its place and of itself. The zero value names none.
 type runRef struct{ number, run int }
 
 // status is what we keep of what a peer says of itself.
 type status struct {
-	at      time.Time // when it was asked; zero while it never answered
-	slots   node.SlotStatus
-	evicted uint64 // of the messages that it said or delivered, the oldest: it keeps them no longer
-	values  int    // in its table
-	mqtt    *MQTTView
+	at      time.Time       // when the peer was asked; zero if it has never answered
+	slots   node.SlotStatus // how many links the peer opens and serves
+	evicted uint64          // how many of the oldest messages the run's log has dropped
+	values  int             // how many values the peer's table has
+	mqtt    *MQTTView       // the peer's MQTT server; nil if it has none
 }
 
 // end is one end of a link: what the peer there says of it.
 type end struct {
-	out   bool // it dialled
-	eager bool
-	since time.Time
-	told  time.Time // when an event last told of eager
-	rtt   time.Duration
+	out     bool          // this peer dialled the link
+	eager   bool          // this peer pushes payload over the link
+	since   time.Time     // when the link came up
+	eagerAt time.Time     // when an event last set eager
+	rtt     time.Duration // the round trip; zero if it is unknown
 }
 
+// lostLink is an end that a peer has lost.
 type lostLink struct {
-	far   string
-	at    time.Time
-	eager bool
-
-	out    bool   // the peer had dialled it, and so replaces it
-	reason string // empty if it is not known
+	far    string    // the far peer's ID
+	at     time.Time // when the link ended
+	eager  bool      // the peer pushed payload over the link
+	out    bool      // the peer had dialled the link, and so replaces it
+	reason string    // why the link ended; empty if that is unknown
 }
 
-func (p *place) called() string {
+func (p *place) displayName() string {
 	if p.Name != "" {
 		return p.Name
 	}
@@ -93,8 +97,8 @@ func (p *place) runAt(t time.Time) *run {
 }
 
 // pausedAt is the pause that went on at t, or nil.
-func (p *place) pausedAt(t time.Time) *spell {
-	return p.pauses.spell(t, func(paused bool) bool { return paused })
+func (p *place) pausedAt(t time.Time) *period {
+	return p.pauses.period(t, func(paused bool) bool { return paused })
 }
 
 // lostBefore is the newest eager link that was lost within that time before t, or nil.
@@ -110,10 +114,10 @@ func (p *place) lostBefore(t time.Time, within time.Duration) *lostLink {
 // unreachable reports whether the peer takes links and serves none: it was started so, it says so itself, or no peer could
 // dial it back. An incoming link proves the contrary.
 func (p *place) unreachable() bool {
-	if p.shielded || p.said.slots.Serve < p.said.slots.Links {
+	if p.startedUnreachable || p.status.slots.Serve < p.status.slots.Links {
 		return true
 	}
-	if !p.unreached || !p.running() {
+	if !p.dialBackFailed || !p.running() {
 		return false
 	}
 	for _, e := range p.ends {

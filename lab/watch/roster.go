@@ -43,7 +43,7 @@ func (ros *roster) numberOf(id string) int { return ros.runs[id].number }
 // name is a peer for people. One that is not of the fleet is a stranger: others may run peers on this network.
 func (ros *roster) name(number int) string {
 	if p := ros.known(number); p != nil {
-		return p.called()
+		return p.displayName()
 	}
 	return "a stranger"
 }
@@ -69,14 +69,14 @@ func (ros *roster) foundName(a attrs) string {
 	return ""
 }
 
-func (ros *roster) sayer(msg *message) string {
+func (ros *roster) publisherName(msg *message) string {
 	if msg.origin.number > 0 {
 		return ros.name(msg.origin.number)
 	}
-	return msg.name
+	return msg.originName
 }
 
-// publisher is the run that said a message, or nil if it is not known, or no longer.
+// publisher is the run that published a message, or nil if it is not known, or no longer.
 func (ros *roster) publisher(msg *message) *run {
 	if p := ros.known(msg.origin.number); p != nil {
 		if i := slices.IndexFunc(p.runs, func(r run) bool { return r.number == msg.origin.run }); i >= 0 {
@@ -116,12 +116,12 @@ func (ros *roster) hasDisk(p *place) bool { return ros.env.cfg.Data || p.disk }
 func (ros *roster) linkedRuns() (list []*run) {
 	for _, p := range ros.places {
 		for i := range p.runs {
-			if !p.runs[i].linked.IsZero() {
+			if !p.runs[i].linkedAt.IsZero() {
 				list = append(list, &p.runs[i])
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b *run) int { return a.linked.Compare(b.linked) })
+	slices.SortFunc(list, func(a, b *run) int { return a.linkedAt.Compare(b.linkedAt) })
 	return list
 }
 
@@ -170,7 +170,7 @@ type Life struct {
 func (ros *roster) lives() (list []Life) {
 	for _, p := range ros.places {
 		for _, r := range p.runs {
-			list = append(list, Life{p.Number, r.number, r.id, r.how, r.began, r.ended, p.unreachable()})
+			list = append(list, Life{p.Number, r.number, r.id, r.endedBy, r.began, r.ended, p.unreachable()})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Life) int { return a.Started.Compare(b.Started) })

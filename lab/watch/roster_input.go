@@ -9,8 +9,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// place returns the place of that number, or nil if there can be none.
-func (ros *roster) place(number int) *place {
+// placeOrNew returns the place of that number, or nil if there can be none.
+func (ros *roster) placeOrNew(number int) *place {
 	if number < 1 || number > MaxPlaces {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (ros *roster) place(number int) *place {
 
 // takeName notes that the fleet lists a peer, and returns its place, or nil if there can be none.
 func (ros *roster) takeName(listed fleet.Peer) *place {
-	p := ros.place(listed.Number)
+	p := ros.placeOrNew(listed.Number)
 	if p != nil {
 		p.seen = true
 		p.Name = listed.Name
@@ -43,7 +43,7 @@ func (ros *roster) takeLiveness(p *place, listed fleet.Peer, now time.Time) {
 
 // visitor returns the place of a visitor that the fleet lists. It is nil if there can be none, or the list is out of date.
 func (ros *roster) visitor(listed fleet.Peer) *place {
-	p := ros.place(listed.Number)
+	p := ros.placeOrNew(listed.Number)
 	if p == nil || listed.Run < p.Run {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (ros *roster) visitor(listed fleet.Peer) *place {
 func (ros *roster) updateVisitor(p *place, listed fleet.Peer, now time.Time) {
 	p.Addr = listed.Addr
 	p.Beside = listed.Beside
-	p.said.at = now // no answer of its own is awaited
+	p.status.at = now // no answer of its own is awaited
 }
 
 func (ros *roster) setAddr(p *place, addr string) { p.Addr = addr }
@@ -83,8 +83,8 @@ func (ros *roster) beginRun(p *place, number int, at time.Time) {
 	p.ID = ""
 	p.Addr = ""
 	p.root = ""
-	p.said = status{}
-	p.unreached = false
+	p.status = status{}
+	p.dialBackFailed = false
 	p.left = false
 	ros.startedAt = later(ros.startedAt, at)
 }
@@ -114,7 +114,7 @@ func (ros *roster) endRun(p *place, at time.Time, how string) bool {
 		return false
 	}
 	c.ended = at
-	c.how = how
+	c.endedBy = how
 	p.Alive = false
 	return true
 }
@@ -122,11 +122,11 @@ func (ros *roster) endRun(p *place, at time.Time, how string) bool {
 // takeFault notes what a fault of the fleet's says of its peers, before events tell of its effect.
 func (ros *roster) takeFault(at time.Time, did fleet.Fault) {
 	for _, n := range did.Peers {
-		p := ros.place(n)
+		p := ros.placeOrNew(n)
 		switch {
 		case p == nil:
 		case did.Kind == fleet.Start && !p.seen:
-			p.shielded = did.Unreachable
+			p.startedUnreachable = did.Unreachable
 		case did.Kind == fleet.Kill && p.current() != nil:
 			p.current().killedAt = at
 		}
@@ -144,9 +144,9 @@ func (ros *roster) takeStatus(p *place, question Asked, s *node.Status) {
 			c.upBy = upBy
 		}
 	}
-	p.said = status{at: question.at, slots: s.Slots, values: s.Values.Count, mqtt: viewMQTT(s.MQTT)}
-	if kept := s.Messages.Retained; question.holds > kept {
-		p.said.evicted = question.holds - kept
+	p.status = status{at: question.at, slots: s.Slots, values: s.Values.Count, mqtt: viewMQTT(s.MQTT)}
+	if kept := s.Messages.Retained; question.logged > kept {
+		p.status.evicted = question.logged - kept
 	}
 	p.disk = s.Disk != nil
 	p.Addr = s.Addr
@@ -161,9 +161,9 @@ func (ros *roster) verified(number int, outcome string) {
 	}
 	switch outcome {
 	case "failed", "timeout", "refused":
-		p.unreached = true
+		p.dialBackFailed = true
 	case "verified", "linked":
-		p.unreached = false
+		p.dialBackFailed = false
 	}
 }
 
@@ -173,8 +173,8 @@ func (ros *roster) addEnd(p *place, far string, out bool, at time.Time) bool {
 		return false // no peer has so many: an engine tells nonsense
 	}
 	p.ends[far] = &end{out: out, since: at}
-	if r := p.current(); r != nil && r.linked.IsZero() {
-		r.linked = at
+	if r := p.current(); r != nil && r.linkedAt.IsZero() {
+		r.linkedAt = at
 	}
 	return true
 }
@@ -186,7 +186,7 @@ func (ros *roster) setEager(p *place, far string, eager bool, at time.Time) bool
 		return false
 	}
 	e.eager = eager
-	e.told = at
+	e.eagerAt = at
 	return true
 }
 
@@ -198,7 +198,7 @@ func (ros *roster) updateEnd(e *end, l *node.LinkStatus, asked time.Time) {
 	if rtt := time.Duration(l.RTTUS) * time.Microsecond; (rtt - e.rtt).Abs() > e.rtt/rttStep {
 		e.rtt = rtt
 	}
-	if e.told.Before(asked) {
+	if e.eagerAt.Before(asked) {
 		e.eager = l.Eager
 	}
 }

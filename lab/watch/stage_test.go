@@ -106,7 +106,7 @@ func (s *stage) until(what string, most time.Duration, ok func() bool) {
 
 func (s *stage) meshed() {
 	s.t.Helper()
-	s.until("it is not meshed", 20*time.Second, func() bool { return s.m.topology.meshed() == "" })
+	s.until("it is not meshed", 20*time.Second, func() bool { return s.m.topology.flaw() == "" })
 }
 
 func (s *stage) say(from int, text string) string {

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// calmAfter is how long nothing is broken, and how long after the first message since then, until the tree that messages
+	// steadyAfter is how long nothing is broken, and how long after the first message since then, until the tree that messages
 	// take has formed. What is counted from then on is steady.
-	calmAfter = 2 * time.Second
-	// flight is how long a message may be on its way: one that was said so shortly before a fault may meet it.
-	flight = 100 * time.Millisecond
+	steadyAfter = 2 * time.Second
+	// flightTime is how long a message may be on its way: one that was published so shortly before a fault may meet it.
+	flightTime = 100 * time.Millisecond
 )
 
 // Counters are what peers count themselves, as far as figures are made of it.
@@ -34,7 +34,7 @@ type steadyState struct {
 
 	counters Counters         // the sum of what all runs reported last, also those that have ended
 	byPeer   map[int]Counters // what the present run of each peer reported last
-	calm     calm             // the steady periods, and their share of the counters
+	share    steadyShare      // the steady periods, and their share of the counters
 }
 
 func newSteadyState(ros *roster, topo *topology) *steadyState {
@@ -52,99 +52,101 @@ func (st *steadyState) count(p *place, reported Counters) {
 
 func (st *steadyState) totals() Counters { return st.counters }
 
-// end ends the steady state, because something is broken.
-func (st *steadyState) end() { st.calm.end() }
+// interrupt ends the steady state, because something is broken.
+func (st *steadyState) interrupt() { st.share.interrupt() }
 
 // disturb ends the steady state. While begins is true, no new one begins.
 func (st *steadyState) disturb(begins bool) {
-	st.calm.end()
-	st.calm.held = begins
+	st.share.interrupt()
+	st.share.disturbed = begins
 }
 
 // noteDelivery notices a peer that the machine has not let run. To its neighbors that is a pause, and they graft around it.
-func (st *steadyState) noteDelivery(said, at time.Time) {
-	if c := &st.calm; !c.since.IsZero() && said.After(c.since) && at.Sub(said) > flight {
+func (st *steadyState) noteDelivery(publishedAt, at time.Time) {
+	if c := &st.share; !c.since.IsZero() && publishedAt.After(c.since) && at.Sub(publishedAt) > flightTime {
 		c.stalled = true
 	}
 }
 
-// lookCalm sees whether it is calm, after peers were asked.
-func (st *steadyState) lookCalm(now time.Time) {
-	c := &st.calm
+// update sees whether the mesh is steady, after peers were asked.
+func (st *steadyState) update(now time.Time) {
+	c := &st.share
 	// Once the mesh is whole, a link that only one end knows yet breaks nothing. A slow machine shows such links more often.
-	broken := len(st.topology.components()) > 1 || c.since.IsZero() && st.topology.meshed() != ""
-	if c.held || broken || !st.topology.network().Whole() || slices.ContainsFunc(st.roster.all(), func(p *place) bool { return p.Paused }) {
-		c.end()
+	broken := len(st.topology.components()) > 1 || c.since.IsZero() && st.topology.flaw() != ""
+	if c.disturbed || broken || !st.topology.network().Whole() || slices.ContainsFunc(st.roster.all(), func(p *place) bool { return p.Paused }) {
+		c.interrupt()
 		return
 	}
 	switch {
 	case c.since.IsZero():
 		c.since = now
-	case !c.open && !slices.ContainsFunc(st.roster.all(), func(p *place) bool { return p.running() && p.said.at.Sub(c.since) < calmAfter }):
+	case !c.active && !slices.ContainsFunc(st.roster.all(), func(p *place) bool { return p.running() && p.status.at.Sub(c.since) < steadyAfter }):
 		// All have been asked by now, so that nothing from before counts.
-		if len(c.spells) == maxSpells {
-			c.spells = slices.Delete(c.spells, 0, 1)
+		if len(c.periods) == maxPeriods {
+			c.periods = slices.Delete(c.periods, 0, 1)
 		}
-		c.open, c.base, c.spells = true, st.counters, append(c.spells, spell{now, now})
+		c.active, c.atStart, c.periods = true, st.counters, append(c.periods, period{now, now})
 		fallthrough
-	case c.open:
-		c.spells[len(c.spells)-1].until, c.last = now, st.counters
+	case c.active:
+		c.periods[len(c.periods)-1].until, c.atEnd = now, st.counters
 	}
 }
 
-// firstSaid notes that a message was said: the first forms the tree.
-func (st *steadyState) firstSaid(at time.Time) {
-	if c := &st.calm; !c.spoken && !c.since.IsZero() {
-		c.end()
-		c.since, c.spoken = at, true
+// notePublication notes that a message was published: the first forms the tree.
+func (st *steadyState) notePublication(at time.Time) {
+	if c := &st.share; !c.treeBegun && !c.since.IsZero() {
+		c.interrupt()
+		c.since, c.treeBegun = at, true
 	}
 }
 
+// covers reports whether a message was published, and had the time to arrive, in a steady period.
 func (st *steadyState) covers(msg *message) bool {
-	return slices.ContainsFunc(st.calm.spells, func(s spell) bool { return !msg.said.Before(s.from) && msg.said.Before(s.until.Add(-flight)) })
+	return slices.ContainsFunc(st.share.periods, func(s period) bool {
+		return !msg.publishedAt.Before(s.from) && msg.publishedAt.Before(s.until.Add(-flightTime))
+	})
 }
 
 // addFigures fills in the rates of duplicates and of announcements.
 func (st *steadyState) addFigures(f *Figures) {
-	rmr, announced := st.calm.rates()
+	rmr, announced := st.share.rates()
 	f.RMR = quantity.Round3(rmr)
 	f.Announce = quantity.Round3(announced)
 }
 
-// calm adds up what peers count while nothing is broken.
-type calm struct {
-	since  time.Time // nothing is broken since then, nor has a first message formed the tree; zero if something is
-	spoken bool      // since then
-	open   bool      // it is calm
-	held   bool      // something is being done to the peers, of which events tell only once it has taken effect
-	spells []spell   // in which it was; the last may be open
-	base   Counters  // when the last one began,
-	last   Counters  // and when peers were asked last
+// steadyShare adds up what peers count while nothing is broken.
+type steadyShare struct {
+	since     time.Time // since when nothing is broken, or the first message after that; zero while something is broken
+	treeBegun bool      // since is the time of that first message, which forms the tree
+	active    bool      // the mesh is steady now
+	disturbed bool      // something is being done to the peers, of which events tell only once it has taken effect
+	periods   []period  // the newest steady periods; the last grows while active is true
+	atStart   Counters  // the counters when the last period began
+	atEnd     Counters  // the counters when peers were last asked in that period
+	stalled   bool      // a message of the last period took longer than flightTime
 
-	total  Counters // of all spells that have ended
-	lasted time.Duration
-
-	stalled bool     // a message of the last spell took longer than flight
-	prompt  Counters // of the spells that have ended without that
+	total     Counters      // what was counted in all periods that have ended
+	unstalled Counters      // what was counted in those that ended without a stall
+	lasted    time.Duration // the length of all periods that have ended
 }
 
-func (c *calm) end() {
-	if c.open {
-		s := c.spells[len(c.spells)-1]
-		c.total, c.lasted = c.total.plus(c.last.minus(c.base)), c.lasted+s.until.Sub(s.from)
+func (c *steadyShare) interrupt() {
+	if c.active {
+		s := c.periods[len(c.periods)-1]
+		c.total, c.lasted = c.total.plus(c.atEnd.minus(c.atStart)), c.lasted+s.until.Sub(s.from)
 		if !c.stalled {
-			c.prompt = c.prompt.plus(c.last.minus(c.base))
+			c.unstalled = c.unstalled.plus(c.atEnd.minus(c.atStart))
 		}
 	}
-	c.since, c.open, c.spoken, c.stalled = time.Time{}, false, false, false
+	c.since, c.active, c.treeBegun, c.stalled = time.Time{}, false, false, false
 }
 
-// rates are the duplicates for each delivery, and the announcements in a second, while it was calm; negative if unknown.
-// The duplicates of spells with a stall count only if there are no other spells, so that slow peers are judged too.
-func (c *calm) rates() (rmr, announced float64) {
+// rates are the duplicates for each delivery, and the announcements in a second, while the mesh was steady; negative if unknown.
+// The duplicates of periods with a stall count only if there are no other periods, so that slow peers are judged too.
+func (c *steadyShare) rates() (rmr, announced float64) {
 	all := *c
-	all.end()
-	counted := all.prompt
+	all.interrupt()
+	counted := all.unstalled
 	if counted.Delivered == 0 {
 		counted = all.total
 	}

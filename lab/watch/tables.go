@@ -61,9 +61,10 @@ type entry struct {
 
 // tableQuestion is how far a peer was when it was asked for its table. The answer is at least as new.
 type tableQuestion struct {
-	number, run int
-	holds       uint64 // as the place counts
-	writes      uint64 // likewise
+	number int    // the peer that was asked
+	run    int    // the peer's run at that time
+	logged uint64 // how many messages that run had published or delivered
+	writes uint64 // how many kept messages the peer had published or received
 }
 
 // covers reports whether a table was asked for after its peer had a message with that ordinal.
@@ -71,13 +72,13 @@ func (q *tableQuestion) covers(msg *message, ordinal uint64) bool {
 	if msg.transient {
 		return ordinal <= q.writes
 	}
-	return ordinal <= q.holds
+	return ordinal <= q.logged
 }
 
 // topic is one whose values are compared.
 type topic struct {
 	name   string
-	writes []*message // the newest last
+	writes []*message // the last maxWrites messages that set or deleted the value, the newest last
 }
 
 func (vt *valueTables) of(p *place) *peerValues {
@@ -112,11 +113,11 @@ func (vt *valueTables) watchWrite(p *place, msg *message) {
 	if got.newest == nil || len(got.newest) > vt.env.cfg.Messages {
 		got.newest = map[string]time.Time{}
 	}
-	got.newest[msg.topic] = later(got.newest[msg.topic], msg.said)
-	if msg.watched {
+	got.newest[msg.topic] = later(got.newest[msg.topic], msg.publishedAt)
+	if msg.compared {
 		return
 	}
-	msg.watched = true
+	msg.compared = true
 	t := &topic{name: msg.topic}
 	if i := vt.topicIndex(msg.topic); i >= 0 {
 		t = vt.topics[i]
@@ -126,13 +127,13 @@ func (vt *valueTables) watchWrite(p *place, msg *message) {
 	vt.topics = slices.Insert(vt.topics[:min(len(vt.topics), maxTopics-1)], 0, t)
 }
 
-// askTable is called before a peer is asked for its table. Holds is how many messages its run has logged.
-func (vt *valueTables) askTable(number int, holds uint64) tableQuestion {
+// askTable is called before a peer is asked for its table. Logged is how many messages its run has published or delivered.
+func (vt *valueTables) askTable(number int, logged uint64) tableQuestion {
 	p := vt.roster.known(number)
 	if p == nil {
 		return tableQuestion{}
 	}
-	return tableQuestion{number: number, run: p.Run, holds: holds, writes: vt.writesAt(p)}
+	return tableQuestion{number: number, run: p.Run, logged: logged, writes: vt.writesAt(p)}
 }
 
 // takeTable takes a peer's values.
@@ -141,7 +142,7 @@ func (vt *valueTables) takeTable(q tableQuestion, values []fleet.Message) {
 	if p == nil || p.Run != q.run {
 		return
 	}
-	if last := vt.lastRead(p); last != nil && last.asked.run == q.run && last.asked.holds > q.holds {
+	if last := vt.lastRead(p); last != nil && last.asked.run == q.run && last.asked.logged > q.logged {
 		return
 	}
 	t := &table{asked: q, entries: map[string]entry{}, count: len(values)}
@@ -165,7 +166,7 @@ func (vt *valueTables) takeTable(q tableQuestion, values []fleet.Message) {
 
 // hasValues reports whether there is a reason to read tables.
 func (vt *valueTables) hasValues() bool {
-	return len(vt.topics) > 0 || slices.ContainsFunc(vt.roster.all(), func(p *place) bool { return p.said.values > 0 })
+	return len(vt.topics) > 0 || slices.ContainsFunc(vt.roster.all(), func(p *place) bool { return p.status.values > 0 })
 }
 
 // readable returns the peers whose tables can be read now, if there is a reason to read any.

@@ -17,16 +17,16 @@ type moment[T any] struct {
 	is   T
 }
 
-// spell is a time in which something was so; until is zero while it is.
-type spell struct{ from, until time.Time }
+// period is a time in which something was so; until is zero while it is.
+type period struct{ from, until time.Time }
 
-// add says what it is from a time on. Beyond maxSpells the oldest is forgotten.
+// add says what it is from a time on. Beyond maxPeriods the oldest is forgotten.
 func (l *timeline[T]) add(at time.Time, is T) {
 	if n := len(*l); n > 0 && !at.After((*l)[n-1].from) {
 		(*l)[n-1].is = is
 		return
 	}
-	if len(*l) == maxSpells {
+	if len(*l) == maxPeriods {
 		*l = slices.Delete(*l, 0, 1)
 	}
 	*l = append(*l, moment[T]{at, is})
@@ -48,13 +48,13 @@ func (l timeline[T]) index(t time.Time) int {
 	return i
 }
 
-// spell is the time around t in which ok held all along, or nil if it did not at t.
-func (l timeline[T]) spell(t time.Time, ok func(T) bool) *spell {
+// period is the time around t in which ok held all along, or nil if it did not at t.
+func (l timeline[T]) period(t time.Time, ok func(T) bool) *period {
 	i := l.index(t)
 	if i < 0 || !ok(l[i].is) {
 		return nil
 	}
-	s := &spell{}
+	s := &period{}
 	for _, m := range l[i+1:] {
 		if !ok(m.is) {
 			s.until = m.from

@@ -17,12 +17,12 @@ type topology struct {
 	env    *environment
 	roster *roster
 
-	links     map[pair]*Link          // each link, as its two ends add up
-	networks  timeline[fleet.Network] // the cuts, delays and losses of the network, now and in the past
-	parts     partTable               // the components, as they were last worked out
-	partsPast timeline[map[int]int]   // the component of each running peer, now and in the past
-	changedAt time.Time               // the latest change of a peer, a link or the network
-	formedMS  float64                 // from the newest start until the mesh was whole for the first time; negative before that
+	links          map[pair]*Link          // each link, as its two ends add up
+	networks       timeline[fleet.Network] // the cuts, delays and losses of the network, now and in the past
+	current        componentTable          // the components, as they were last worked out
+	componentsPast timeline[map[int]int]   // the component of each running peer, now and in the past
+	changedAt      time.Time               // the latest change of a peer, a link or the network
+	formedMS       float64                 // from the newest start until the mesh was whole for the first time; negative before that
 }
 
 func newTopology(env *environment, ros *roster) *topology {
@@ -66,7 +66,7 @@ func (topo *topology) lastChange() time.Time { return topo.changedAt }
 
 // changed notes that a peer, a link or the network has changed.
 func (topo *topology) changed(at time.Time) {
-	topo.parts.dirty = true
+	topo.current.dirty = true
 	topo.changedAt = later(topo.changedAt, at)
 }
 
@@ -96,7 +96,7 @@ func (topo *topology) relink(a, b int) {
 	default:
 		topo.links[k] = now
 	}
-	topo.parts.dirty = true
+	topo.current.dirty = true
 }
 
 func (topo *topology) relinkAll(p *place) {

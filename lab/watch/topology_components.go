@@ -7,26 +7,26 @@ import (
 	meshrule "hearsay/lab/topology"
 )
 
-// partTable is the parts of the mesh: running peers that reach one another over links. They are numbered from 1 in the order
-// of their lowest members, so that a part keeps its number while others come and go behind it.
-type partTable struct {
-	dirty bool
-	of    map[int]int // by place
-	list  [][]int
+// componentTable is the components of the mesh: running peers that reach one another over links. They are numbered from 1 in the order
+// of their lowest members, so that a component keeps its number while others come and go behind it.
+type componentTable struct {
+	dirty bool        // something has changed since the table was worked out
+	of    map[int]int // the number of each running peer's component, by the peer's number
+	list  [][]int     // the peers of each component
 }
 
 func (topo *topology) components() [][]int {
-	if !topo.parts.dirty && topo.parts.of != nil {
-		return topo.parts.list
+	if !topo.current.dirty && topo.current.of != nil {
+		return topo.current.list
 	}
 	mesh := meshrule.Mesh{Peers: make([]meshrule.Peer, len(topo.roster.all())), Links: topo.linksByPlace()}
 	for i, p := range topo.roster.all() {
 		mesh.Peers[i].Running = p.running()
-		mesh.Peers[i].Unreachable = p.Visitor // without links it is no part
+		mesh.Peers[i].Unreachable = p.Visitor // without links it is no component
 	}
 	of, list := make(map[int]int, len(topo.roster.all())), mesh.Parts()
 	if topo.env.nodes {
-		list = topo.nodeParts()
+		list = topo.nodeComponents()
 	}
 	for i, part := range list {
 		for k := range part {
@@ -35,15 +35,15 @@ func (topo *topology) components() [][]int {
 		}
 		slices.Sort(part)
 	}
-	topo.parts = partTable{of: of, list: list}
-	if len(topo.partsPast) == 0 || !maps.Equal(topo.partsPast.last(), of) {
-		topo.partsPast.add(topo.changedAt, of)
+	topo.current = componentTable{of: of, list: list}
+	if len(topo.componentsPast) == 0 || !maps.Equal(topo.componentsPast.last(), of) {
+		topo.componentsPast.add(topo.changedAt, of)
 	}
 	return list
 }
 
-// nodeParts are the sides of the network. A node may send to any other, whatever the topology says.
-func (topo *topology) nodeParts() (parts [][]int) {
+// nodeComponents are the sides of the network. A node may send to any other, whatever the topology says.
+func (topo *topology) nodeComponents() (parts [][]int) {
 	for i, p := range topo.roster.all() {
 		if !p.running() {
 			continue
@@ -58,9 +58,9 @@ func (topo *topology) nodeParts() (parts [][]int) {
 	return parts
 }
 
-func (topo *topology) partOf(n int) []int {
-	if parts := topo.components(); topo.parts.of[n] > 0 {
-		return parts[topo.parts.of[n]-1]
+func (topo *topology) componentOf(n int) []int {
+	if parts := topo.components(); topo.current.of[n] > 0 {
+		return parts[topo.current.of[n]-1]
 	}
 	return []int{n}
 }
@@ -68,13 +68,13 @@ func (topo *topology) partOf(n int) []int {
 // componentNumbers returns the number of each running peer's component, by the peer's number.
 func (topo *topology) componentNumbers() map[int]int {
 	topo.components()
-	return topo.parts.of
+	return topo.current.of
 }
 
 // componentHistory is componentNumbers, now and in the past.
 func (topo *topology) componentHistory() timeline[map[int]int] {
 	topo.components()
-	return topo.partsPast
+	return topo.componentsPast
 }
 
 // linksByPlace is what package topology must know of links.
@@ -93,9 +93,9 @@ func (topo *topology) linksByPlace() func(place int) []meshrule.Link {
 	return func(place int) []meshrule.Link { return list[place] }
 }
 
-// meshed says what keeps the running peers from being one good mesh, or nothing if they are one. Each side of a cut network
+// flaw says what keeps the running peers from being one good mesh, or nothing if they are one. Each side of a cut network
 // is a mesh of its own.
-func (topo *topology) meshed() string {
+func (topo *topology) flaw() string {
 	if topo.roster.running() == 0 {
 		return "no peer is running"
 	}
@@ -104,7 +104,7 @@ func (topo *topology) meshed() string {
 	}
 	links, peers := topo.linksByPlace(), make([]meshrule.Peer, len(topo.roster.all()))
 	for i, p := range topo.roster.all() {
-		peers[i] = meshrule.Peer{Name: p.called(), Unreachable: p.unreachable() || p.Visitor, Opens: p.said.slots.Links, Has: len(links(i))}
+		peers[i] = meshrule.Peer{Name: p.displayName(), Unreachable: p.unreachable() || p.Visitor, Opens: p.status.slots.Links, Has: len(links(i))}
 	}
 	sides, net := map[int]meshrule.Mesh{}, topo.network()
 	for i, p := range topo.roster.all() {

@@ -69,17 +69,17 @@ func side(n fleet.Network, peer int) int {
 }
 
 // losing is the share that is lost of what a peer sends at some time, and for how long that was so; nil if nothing was.
-func (topo *topology) losing(peer int, t time.Time) (quantity.Share, *spell) {
+func (topo *topology) losing(peer int, t time.Time) (quantity.Share, *period) {
 	i := topo.networks.index(t)
 	if i < 0 {
 		return 0, nil
 	}
 	share := topo.networks[i].is.Loss[peer]
-	return share, topo.networks.spell(t, func(n fleet.Network) bool { return share > 0 && n.Loss[peer] == share })
+	return share, topo.networks.period(t, func(n fleet.Network) bool { return share > 0 && n.Loss[peer] == share })
 }
 
 // lossBetween finds the loss that keeps a message from a peer: all that have it lose what they send, or the peer does.
-func (topo *topology) lossBetween(have []int, peer int) (loser int, share quantity.Share, s *spell) {
+func (topo *topology) lossBetween(have []int, peer int) (loser int, share quantity.Share, s *period) {
 	for _, loser = range have {
 		if share, s = topo.losing(loser, topo.env.now); s == nil {
 			break

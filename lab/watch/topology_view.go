@@ -15,16 +15,16 @@ func (topo *topology) viewPeers() []PeerView {
 func (topo *topology) viewPeer(p *place) PeerView {
 	v := PeerView{
 		Peer: p.Peer, Root: p.Alive && topo.isRoot(p), Follows: topo.roster.follows(p), Unreachable: p.unreachable(),
-		Faults: topo.network().On(p.Number), Part: topo.parts.of[p.Number], Slots: p.said.slots,
+		Faults: topo.network().On(p.Number), Part: topo.current.of[p.Number], Slots: p.status.slots,
 	}
-	v.Name = p.called()
+	v.Name = p.displayName()
 	v.Left = p.left
 	if p.Alive {
-		v.MQTT = p.said.mqtt
+		v.MQTT = p.status.mqtt
 	}
 	v.Unlinked = topo.unlinked(p)
 	if c := p.current(); c != nil && !p.Alive && !p.OutOfReach {
-		v.Ended = c.how
+		v.Ended = c.endedBy
 	}
 	return v
 }
@@ -41,7 +41,7 @@ func (topo *topology) viewLinks() []Link {
 func (topo *topology) addFigures(f *Figures) {
 	f.Parts = len(topo.components())
 	f.Sides = topo.sides()
-	f.Why = topo.meshed()
+	f.Why = topo.flaw()
 	f.Meshed = f.Why == ""
 	f.FormedMS = topo.formedMS
 	if topo.env.nodes {

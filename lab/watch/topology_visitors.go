@@ -57,10 +57,10 @@ func (topo *topology) unlinked(p *place) string {
 	case i < 0:
 		return ""
 	case !topo.network().Cut():
-		return p.called() + " has no link: it has ended, or has not dialled again yet"
+		return p.displayName() + " has no link: it has ended, or has not dialled again yet"
 	}
-	return p.called() + " has no link: it has ended, or knows no peer on its side of the cut (its --join needs one, such as " +
-		topo.roster.all()[i].called() + ")"
+	return p.displayName() + " has no link: it has ended, or knows no peer on its side of the cut (its --join needs one, such as " +
+		topo.roster.all()[i].displayName() + ")"
 }
 
 func (topo *topology) leftDuringCut(visitor *place) bool {

@@ -67,9 +67,9 @@ func (tr *faultTracer) finishTraces(force bool) (spans []*tracepb.Span) {
 
 func (tr *faultTracer) traceDue(f *Fault) bool {
 	switch {
-	case !f.shakes() || tr.env.foreign || tr.env.now.Sub(f.at) >= traceWithin:
+	case !f.changesLinks() || tr.env.foreign || tr.env.now.Sub(f.at) >= traceWithin:
 		return true
-	case tr.env.now.Sub(f.at) < traceAfter || len(f.lost) > 0:
+	case tr.env.now.Sub(f.at) < traceAfter || len(f.unnoticed) > 0:
 		return false
 	case f.Healed < 0:
 		return tr.roster.running() == 0 && f.done(tr.roster)
@@ -98,7 +98,7 @@ func (tr *faultTracer) traceOf(f *Fault) []*tracepb.Span {
 	if !tr.env.foreign {
 		root.Attributes = append(root.Attributes, textAttrs("hearsay.explanation", tr.faults.aftermath(f).String())...)
 	}
-	if why := tr.topology.meshed(); f.Healed < 0 && tr.env.now.Sub(f.at) >= traceWithin && why != "" {
+	if why := tr.topology.flaw(); f.Healed < 0 && tr.env.now.Sub(f.at) >= traceWithin && why != "" {
 		root.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: "the mesh is not whole: " + why}
 	}
 	spans := []*tracepb.Span{root}

@@ -48,7 +48,7 @@ type move struct {
 
 // steps returns what the mesh has done since a fault, in the order of their ends.
 func (tr *faultTracer) steps(f *Fault) []step {
-	if !f.shakes() || tr.env.foreign {
+	if !f.changesLinks() || tr.env.foreign {
 		return nil
 	}
 	moves := tr.movesAfter(f)
@@ -68,7 +68,7 @@ func (tr *faultTracer) steps(f *Fault) []step {
 // movesAfter returns the moves from a fault until the next.
 func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	next := tr.faults.at(f.Number + 1)
-	for next != nil && (!next.shakes() || !next.at.After(f.at)) {
+	for next != nil && (!next.changesLinks() || !next.at.After(f.at)) {
 		next = tr.faults.at(next.Number + 1)
 	}
 	for _, x := range tr.moves.list {

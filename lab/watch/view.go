@@ -40,7 +40,7 @@ type MessageView struct {
 	Further int     `json:"copies"` // beyond the first
 	Traced  bool    `json:"traced"` // the sender of every delivery is known
 	Trace   string  `json:"trace"`
-	Probe   bool    `json:"probe,omitempty"` // the lab had it said, and no person
+	Probe   bool    `json:"probe,omitempty"` // the lab had it published, and no person
 	Hops    *Hops   `json:"hops,omitempty"`  // nil where there are too many messages to tell of all hops
 
 	Transient bool  `json:"transient,omitempty"`

@@ -92,22 +92,22 @@ func TestTimeline(t *testing.T) {
 	for ms, v := range []int{1, 1, 2, 1} {
 		l.add(at(float64(100*(ms+1))), v)
 	}
-	if s := l.spell(at(250), is(1)); s == nil || !s.from.Equal(at(100)) || !s.until.Equal(at(300)) {
+	if s := l.period(at(250), is(1)); s == nil || !s.from.Equal(at(100)) || !s.until.Equal(at(300)) {
 		t.Errorf("it was 1 in %+v", s)
 	}
-	if s := l.spell(at(900), is(1)); s == nil || !s.from.Equal(at(400)) || !s.until.IsZero() {
+	if s := l.period(at(900), is(1)); s == nil || !s.from.Equal(at(400)) || !s.until.IsZero() {
 		t.Errorf("it is 1 in %+v", s)
 	}
-	if s := l.spell(at(50), is(1)); s != nil || l.spell(at(350), is(1)) != nil {
+	if s := l.period(at(50), is(1)); s != nil || l.period(at(350), is(1)) != nil {
 		t.Errorf("before all it was 1 in %+v", s)
 	}
 	if l.during(at(0), at(250), is(2)) || !l.during(at(250), at(300), is(2)) || l.during(at(400), at(900), is(2)) {
 		t.Error("it was 2 from 300 ms to 400")
 	}
-	for i := range 10 * maxSpells {
+	for i := range 10 * maxPeriods {
 		l.add(at(float64(1000+i)), i)
 	}
-	if len(l) > maxSpells || l.last() != 10*maxSpells-1 {
+	if len(l) > maxPeriods || l.last() != 10*maxPeriods-1 {
 		t.Errorf("%d are remembered, and the last is %d", len(l), l.last())
 	}
 }
