@@ -118,10 +118,10 @@ func allPages(t *testing.T) []string {
 	return append(files(t, ".md", "docs"), "README.md", "SECURITY.md")
 }
 
-// contributorPages stand beside the code.
+// contributorPages stand beside the code, but for their guide.
 func contributorPages(t *testing.T) []string {
 	t.Helper()
-	return files(t, ".md", "peer", "lab", "internal", "integration", ".ci")
+	return append(files(t, ".md", "peer", "lab", "internal", "integration"), "CONTRIBUTING.md")
 }
 
 func TestLinksAndAnchorsResolve(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-// The pages whose commands TestManual runs. .ci/README.md describes the comments that steer it.
+// The pages whose commands TestManual runs. CONTRIBUTING.md describes the comments that steer it.
 var runPages = []string{"README.md", "docs/tutorial.md"}
 
 // What a comment in such a page can say: <!-- KIND: TEXT -->.
