@@ -12,6 +12,8 @@ import (
 // nothing itself: the rules are the same code that the node runs.
 //
 // The shell calls Feed after each turn. It calls Step soon after Feed has reported records, while Awaited, and at the saver's deadline.
+//
+// Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
 type Outbox struct {
 	mesh   *Mesh
 	saver  *segment.Saver
@@ -39,6 +41,8 @@ func (c *caller) Answer(err error) {
 
 // NewOutbox returns the outbox of a peer that has just been restored from the saver's folder. It calls acknowledged with the number
 // of each own message, as soon as a caller would be told that it is saved. The peer must stay in one epoch.
+//
+// Deprecated: See [Outbox].
 func (m *Mesh) NewOutbox(now time.Time, saver *journal.Saver, acknowledged func(seq uint64)) *Outbox {
 	log := outbox.NewCursor(m.Log())
 	return &Outbox{mesh: m, saver: saver, feeder: outbox.NewFeeder(log, now), acks: outbox.NewAcks(m.Log().Limit), acknowledged: acknowledged}

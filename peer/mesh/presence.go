@@ -13,6 +13,8 @@ import (
 // are the same code that the node runs.
 //
 // The shell calls Turn after each turn of the mesh, after each other call, and at the Deadline.
+//
+// Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
 type Presence struct {
 	mesh   *Mesh
 	state  *presence.State
@@ -27,6 +29,8 @@ type (
 )
 
 // NewPresence returns the presence of a peer that has just started.
+//
+// Deprecated: See [Presence].
 func (m *Mesh) NewPresence(now time.Time) *Presence {
 	return &Presence{mesh: m, state: presence.New(m.TransientSelf(), m.cfg.Name, now)}
 }
