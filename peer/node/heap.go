@@ -4,7 +4,6 @@ import (
 	"runtime"
 	"runtime/metrics"
 
-	"hearsay/peer/internal/memory"
 	"hearsay/peer/internal/pages"
 	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/node/internal/shell"
@@ -40,7 +39,7 @@ type heap struct {
 // newHeap warns if the log would not fit into memory. It comes before the log is restored.
 func newHeap(sh *shell.Shell, f *folder.Folder, cfg *Config) *heap {
 	h := &heap{shell: sh, folder: f, retainBytes: cfg.RetainBytes}
-	h.warnings = cfg.memoryWarning(memory.Limit)
+	h.warnings = cfg.memoryWarning(memoryLimit)
 	for _, w := range h.warnings {
 		sh.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
 	}

@@ -1,5 +1,4 @@
-// Package memory finds out how much memory this process may take.
-package memory
+package node
 
 import (
 	"fmt"
@@ -11,11 +10,11 @@ import (
 	"strings"
 )
 
-// Limit is the least of the machine's memory, the limits of the process's control groups, and GOMEMLIMIT. It knows the first two
+// memoryLimit is the least of the machine's memory, the limits of the process's control groups, and GOMEMLIMIT. It knows the first two
 // on Linux only.
-func Limit() int64 { return min(limitIn(os.DirFS("/")), debug.SetMemoryLimit(-1)) }
+func memoryLimit() int64 { return min(memoryLimitIn(os.DirFS("/")), debug.SetMemoryLimit(-1)) }
 
-func limitIn(root fs.FS) int64 {
+func memoryLimitIn(root fs.FS) int64 {
 	least := int64(math.MaxInt64)
 	read := func(name, format string, unit int64) {
 		text, _ := fs.ReadFile(root, name) // most are absent
