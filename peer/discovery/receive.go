@@ -40,7 +40,7 @@ func (m *Multicast) Receive() <-chan Datagram { return m.received }
 func (m *Multicast) read(c packetConn, unicast bool) {
 	// One byte more than an announcement can have, to tell one that has more.
 	buf := make([]byte, wire.MaxAnnouncement+1)
-	var copies copies
+	var duplicates duplicates
 	for {
 		n, cm, src, err := c.ReadFrom(buf)
 		switch {
@@ -72,7 +72,7 @@ func (m *Multicast) read(c packetConn, unicast bool) {
 		}
 		d.Own = !unicast && m.isOwn(members, d)
 		d.Data = slices.Clone(buf[:n])
-		if copies.repeats(members, d, time.Now()) {
+		if duplicates.repeats(members, d, time.Now()) {
 			continue
 		}
 		select {

@@ -26,7 +26,7 @@
 // keeps less: it gives other disks half a minute.
 //
 // Neighbors keep their tables of values equal in rounds (values.go). Beside a neighbor of an earlier release, a peer copies the
-// values forward before the log loses them (copies.go). The driver asks for the copies with AppendCopy.
+// values forward before the log loses them (keeper.go). The driver asks for the copies with AppendCopy.
 //
 // # Frames
 //

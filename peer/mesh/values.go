@@ -9,7 +9,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file drives package rounds, which keeps the table of values equal to those of the neighbors. copies.go does that for
+// This file drives package rounds, which keeps the table of values equal to those of the neighbors. keeper.go does that for
 // neighbors of earlier releases.
 
 // knowWithin is how long a new peer waits for the values of the mesh before it sets one all the same.

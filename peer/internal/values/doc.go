@@ -16,7 +16,7 @@
 //	expiry.go     values with a time to live
 //	records.go    the reserve, and values that are saved soon
 //	displaced.go  writes that have lost to an earlier one of their writer
-//	copies.go     which values must be published again for a neighbor of an earlier release
+//	republish.go  which values must be published again for a neighbor of an earlier release
 //
 // # Invariants
 //

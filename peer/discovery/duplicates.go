@@ -7,34 +7,34 @@ import (
 )
 
 const (
-	// copiesWithin is how long after the first copy of an announcement the others may be read.
-	copiesWithin = time.Second
-	// recentSenders is of how many peers of this machine the copies may be mixed. Of more, some copies are handed on.
+	// duplicatesWithin is how long after an announcement its duplicates may be read.
+	duplicatesWithin = time.Second
+	// recentSenders is of how many peers of this machine the duplicates may be mixed. Of more, some duplicates are handed on.
 	recentSenders = 8
 )
 
-// copies recognises the copies of an announcement from another peer of this machine, which we hear once on each interface. The
+// duplicates recognises an announcement from another peer of this machine, which we hear once on each interface. The
 // first has the sender's most promising address. The others would fill the table of candidates with the addresses of
 // bridges, and other machines would be told to dial those.
-type copies struct {
-	recent [recentSenders]firstCopy
+type duplicates struct {
+	recent [recentSenders]firstDatagram
 	next   int
 }
 
-type firstCopy struct {
+type firstDatagram struct {
 	Datagram
 	at time.Time
 }
 
-// repeats reports whether d is a further copy of a recent announcement.
-func (c *copies) repeats(members []*member, d Datagram, now time.Time) bool {
+// repeats reports whether d is a duplicate of a recent announcement.
+func (c *duplicates) repeats(members []*member, d Datagram, now time.Time) bool {
 	local := slices.ContainsFunc(members, func(p *member) bool { return slices.Contains(p.addrs, d.From.Addr()) })
 	if !local || d.Own || d.Unicast {
 		return false
 	}
 	for i := range c.recent {
 		first := &c.recent[i]
-		if first.From.Port() != d.From.Port() || !bytes.Equal(first.Data, d.Data) || now.Sub(first.at) >= copiesWithin {
+		if first.From.Port() != d.From.Port() || !bytes.Equal(first.Data, d.Data) || now.Sub(first.at) >= duplicatesWithin {
 			continue
 		}
 		if first.From != d.From {
@@ -44,7 +44,7 @@ func (c *copies) repeats(members []*member, d Datagram, now time.Time) bool {
 		return false
 	}
 	d.Data = slices.Clone(d.Data) // the receiver owns the original
-	c.recent[c.next] = firstCopy{d, now}
+	c.recent[c.next] = firstDatagram{d, now}
 	c.next = (c.next + 1) % recentSenders
 	return false
 }
