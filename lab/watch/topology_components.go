@@ -90,6 +90,9 @@ func (topo *topology) linksByPlace() func(place int) []meshrule.Link {
 			list[to] = append(list[to], meshrule.Link{To: from, Agreed: agreed})
 		}
 	}
+	for _, links := range list { // the order decides which flaw is named
+		slices.SortFunc(links, func(a, b meshrule.Link) int { return a.To - b.To })
+	}
 	return func(place int) []meshrule.Link { return list[place] }
 }
 
@@ -116,8 +119,8 @@ func (topo *topology) flaw() string {
 			sides[side].Peers[i].Running = true
 		}
 	}
-	for _, side := range sides {
-		if why, _ := side.Flaw(); why != "" {
+	for _, side := range slices.Sorted(maps.Keys(sides)) {
+		if why, _ := sides[side].Flaw(); why != "" {
 			return why
 		}
 	}
