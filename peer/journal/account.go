@@ -11,27 +11,27 @@ import (
 // The broadcast keeps the account of what a peer lacks (package lack). This file has what it needs of the log besides the holes.
 
 // Consult has the log ask a function whether the peer has the messages of a time. Without one, the log has them all.
-func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.judge = judge }
+func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.judge = judge }
 
 // Expected yields the last messages of publishers that are known to exist, and may still come.
-func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.view()) }
+func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.store.view()) }
 
 // IsGone reports whether readers have been told that the messages of o up to seq do not come.
 func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
 
 // Company is the neighbors that the peer remembers.
-func (g *Log) Company() *loss.Company { return (*loss.Company)(&g.evidence) }
+func (g *Log) Company() *loss.Company { return (*loss.Company)(g.evidence) }
 
 // Horizon is the time up to which messages have found no room in the log. It is long ago unless the log has been full.
 func (g *Log) Horizon() time.Duration {
-	if s := g.stored; s != nil {
+	if s := g.store.files; s != nil {
 		return s.instant(s.catalog.Horizon)
 	}
-	return g.crowdedOut
+	return g.store.memory.crowdedOut
 }
 
 // Saving is how far the log is on the disk.
 func (g *Log) Saving() *lack.Saving {
-	g.saving.Entered = g.appends.all - g.restored + uint64(g.prepended)
+	g.saving.Entered = g.store.memory.appends.all - g.store.memory.restored + uint64(g.store.memory.prepended)
 	return &g.saving
 }

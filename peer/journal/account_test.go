@@ -45,7 +45,7 @@ func TestTheLogCountsItsBytesAndHandsOutItsFramesAsTheyLie(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := New(time.Time{}, 16<<10, time.Hour)
 		anyLog(t, &g, func(*Origin, uint64) {})
-		taken := g.appended + g.prependedBytes
+		taken := g.store.memory.appended + g.store.memory.prependedBytes
 		if bytes, limit := g.Size(); g.Check(0, time.Hour, 0) != nil || bytes+int64(g.Evicted()) != int64(taken) || limit != 16<<10 {
 			t.Fatalf("%d bytes are kept and %d evicted, of %d: %v", bytes, g.Evicted(), taken, g.Check(0, time.Hour, 0))
 		}
@@ -68,8 +68,8 @@ func TestTheLogCountsItsBytesAndHandsOutItsFramesAsTheyLie(t *testing.T) {
 			}
 		}
 		pieces = append(pieces, frames.Take())
-		if !bytes.Equal(slices.Concat(pieces...), slices.Concat(single...)) || len(pieces) > len(g.chunks)+g.Backfilled() || frames.Take() != nil || g.Behind(g.End()) != 0 {
-			t.Fatalf("%d frames in %d chunks are %d pieces", len(single), len(g.chunks), len(pieces))
+		if !bytes.Equal(slices.Concat(pieces...), slices.Concat(single...)) || len(pieces) > len(g.store.memory.chunks)+g.Backfilled() || frames.Take() != nil || g.Behind(g.End()) != 0 {
+			t.Fatalf("%d frames in %d chunks are %d pieces", len(single), len(g.store.memory.chunks), len(pieces))
 		}
 	})
 }
@@ -80,7 +80,7 @@ func TestCheckFindsWhatMustNotBe(t *testing.T) {
 		"of 2":           func(g *Log) { g.Bytes = 2 },
 		"and 0 of":       func(g *Log) { g.Messages = 0 },
 		"are retained":   func(g *Log) { g.Limit-- },
-		"and may be for": func(g *Log) { g.chunks[0].newest-- },
+		"and may be for": func(g *Log) { g.store.memory.chunks[0].newest-- },
 	} {
 		g := New(time.Time{}, 1<<20, time.Hour)
 		put(&g, 1, 0, 0)
@@ -139,7 +139,7 @@ func TestTheDiskGetsEachMessageOnceOrItsCount(t *testing.T) {
 		if u.Evicted != all-saved || u.Own != own || u.OwnEvicted != own-savedOwn || g.UnsavedBytes(&u)+g.UnsavedHistory(&u) != 0 {
 			t.Fatalf("%d of %d are saved, and %d of %d own ones; the cursor has %+v", saved, all, savedOwn, own, u)
 		}
-		for o := range g.all {
+		for o := range g.store.origins.all {
 			for _, e := range g.Back(o) {
 				if waiting[wire.MessageID(o.ID, e.Seq)] {
 					t.Fatalf("message %d of %s is kept, and was never yielded", e.Seq, o.ID)
@@ -152,7 +152,7 @@ func TestTheDiskGetsEachMessageOnceOrItsCount(t *testing.T) {
 // wantBacklog compares the bytes that wait for the disk. Those of history are right to the chunk.
 func wantBacklog(t *rapid.T, g *Log, u *Unsaved, waiting map[string]bool) {
 	bytes := map[bool]int{}
-	for o := range g.all {
+	for o := range g.store.origins.all {
 		for _, e := range g.Back(o) {
 			if waiting[wire.MessageID(o.ID, e.Seq)] {
 				bytes[e.Flags&Old != 0] += int(e.size) + EntryBytes

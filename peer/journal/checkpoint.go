@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -50,16 +49,6 @@ func (r *Reader) Checkpoint() *Checkpoint {
 	return r.checkpoint
 }
 
-// followClock has the position of r refer to the oldest clock.
-func (g *Log) followClock(r *Reader) {
-	oldest := g.evidence.OldestClock()
-	if !r.clocked || r.clock.ID != oldest.ID || r.clock.Zero != oldest.Zero {
-		r.clock = g.evidence.UseClock()
-		r.clocked = true
-		r.changed = true
-	}
-}
-
 // pass has the position of r move behind messages that r was told of, so that it is not told again.
 func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 	if !r.tracked {
@@ -83,99 +72,6 @@ func (r *Reader) show(m *Message) {
 		r.checkpoint = nil
 		r.changed = false
 	}
-}
-
-// Position is how far r has read, which was not resumed from another position, less the messages that its owner has yet to
-// look at. That of a reader of others' messages only also passes over what is published here, when another peer has it.
-// The caller keeps it up to date with Advance and Apply.
-func (g *Log) Position(r *Reader, unread ...Message) Position {
-	r.tracked = true
-	g.prepare(r)
-	r.export()
-	p := NewPosition(g.started.Add(max(r.Since, r.loss.ReportFrom-g.retain)), g.retain)
-	p.outlasted = r.outlasted
-	p.clock = r.clock.ID
-	p.zero = g.started.Add(r.clock.Zero)
-	missed, gap := r.loss.Pending()
-	p.missed = missed
-	if gap {
-		p.gaps++
-	}
-	complete := g.completeTo(r)
-	before := map[uint64]uint64{}
-	for _, m := range slices.Backward(unread) {
-		if logged := m.logged(); logged.seq > 0 {
-			before[Publisher(logged.origin)] = logged.seq - 1
-			complete = min(complete, g.instant(logged.published))
-		}
-		p.missed += m.Missed
-		if m.Gap {
-			p.gaps++
-		}
-	}
-	p.complete = g.started.Add(complete)
-	p.start = g.started.Add(max(r.loss.ReportFrom, r.loss.ToldUntil(), min(r.loss.Cleared(), complete)))
-	marks := g.readMarks(r, before)
-	for _, m := range marks {
-		if m.Seq != All && m.Published.After(p.newest) {
-			p.newest = m.Published
-		}
-	}
-	p.marks = marks
-	p.room = g.positionRoom
-	p.trim(p.maxMarks())
-	g.skipAll(r)
-	return p
-}
-
-// completeTo is the time up to which r has read all that is here.
-func (g *Log) completeTo(r *Reader) time.Duration {
-	complete := g.now()
-	if r.loss.FromPast && g.expectsHistory(r) {
-		return r.Since
-	}
-	for o := range g.all {
-		if m := r.upTo(o); r.Own || !o.Own {
-			after, since := r.need(o)
-			if run, ok := g.nextStored(o, after, since); ok {
-				complete = min(complete, max(since, g.stored.instant(o.stock.Around(run.First).Oldest)))
-			}
-			for _, e := range g.Back(o) {
-				if e.Seq <= m.seq || !r.owed(m, e.Published) {
-					break
-				}
-				complete = min(complete, e.Published)
-			}
-		}
-	}
-	return complete
-}
-
-// readMarks lists the marks of r, the oldest first. Those in before take the place of what r has read.
-func (g *Log) readMarks(r *Reader, before map[uint64]uint64) []position.Mark {
-	var marks []position.Mark
-	for o := range g.all {
-		seq, ok := before[o.publisher]
-		if !ok {
-			seq = r.upTo(o).seq
-		}
-		if o.Own && !r.Own {
-			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: All, Published: position.Forever})
-		} else if seq > 0 && (r.upTo(o).marked || !g.isPast(o)) {
-			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: seq, Published: g.started.Add(o.Published)})
-		}
-	}
-	r.loss.EachReport(func(key, seq uint64, published time.Duration) {
-		marks = append(marks, position.Mark{Publisher: key, Seq: seq, Published: g.started.Add(published)})
-	})
-	sortMarks(marks)
-	return marks
-}
-
-func sortMarks(marks []position.Mark) {
-	slices.SortFunc(marks, func(a, b position.Mark) int {
-		return cmp.Or(a.Published.Compare(b.Published), cmp.Compare(a.Publisher, b.Publisher))
-	})
 }
 
 // Advance moves the position behind a message that its Reader has returned.

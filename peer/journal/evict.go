@@ -41,6 +41,9 @@ type demand struct {
 	backfillLast  time.Duration // when its last message came
 	backfillRoom  int           // how many more bytes of it may be held for readers
 	noRoom        uint64        // messages of history that were evicted as they came
+
+	settled int // how often history has stopped coming, by which readers know when to look again
+	slack   int // for how many of those a reader's wait holds: 1 with files, where history is also asked for before the next read
 }
 
 // awaited is what readers wait for of one origin's history. The zero value is nothing.
@@ -72,13 +75,21 @@ func (d *demand) grow(now time.Duration) {
 	d.looked = false
 }
 
-// await notes that r waits for history of an origin.
-func (g *Log) await(r *Reader, o *Origin) {
-	m := r.upTo(o)
-	wants := awaited{above: m.seq, since: r.loss.SinceFor(o.jumps), round: g.settled + 1}
-	if m.marked {
-		wants.since = math.MinInt64
+// noteBackfill notes that a message of history is about to be added to a log with a limit.
+func (d *demand) noteBackfill(mem *memory, limit int, now time.Duration) {
+	if mem.prepended == 0 || now-d.backfillLast > backfillPause {
+		d.backfillBegan = now
+		d.backfillRoom = 0
+		if spare := limit / spareShare; mem.bytes > spare {
+			d.backfillRoom = limit - spare
+		}
 	}
+	d.backfillLast = now
+}
+
+// await notes that a reader waits for the history of an origin above a number, as far as it was published since a time.
+func (d *demand) await(o *Origin, above uint64, since time.Duration) {
+	wants := awaited{above: above, since: since, round: d.settled + 1}
 	if o.awaited.round == wants.round {
 		wants.above = min(wants.above, o.awaited.above)
 		wants.since = min(wants.since, o.awaited.since)
@@ -87,80 +98,54 @@ func (g *Log) await(r *Reader, o *Origin) {
 }
 
 // hold has a chunk of history count as new, if readers wait for the message that is about to be added to it.
-func (g *Log) hold(c *Chunk, o *Origin, e *Entry, size int, now time.Duration) {
-	d := &g.demand
-	if g.prepended == 0 || now-d.backfillLast > backfillPause {
-		d.backfillBegan = now
-		d.backfillRoom = 0
-		if spare := g.Limit / spareShare; g.Bytes > spare {
-			d.backfillRoom = g.Limit - spare
-		}
-	}
-	d.backfillLast = now
-	if g.isAwaited(o, e.Seq, e.Published) && d.backfillRoom >= size {
+func (d *demand) hold(c *Chunk, o *Origin, e *Entry, size int) {
+	if d.isAwaited(o, e.Seq, e.Published) && d.backfillRoom >= size {
 		d.backfillRoom -= size
 		c.heldAt = d.backfillBegan // the same for all its chunks, so that the oldest leaves first
 	}
 }
 
 // isAwaited reports whether a reader waits for a message of history. Readers say so again after each Settle.
-func (g *Log) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
+func (d *demand) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
 	a := o.awaited
-	return a.round > 0 && a.round >= g.settled-g.awaitSlack() && seq > a.above && published >= a.since
+	return a.round > 0 && a.round >= d.settled-d.slack && seq > a.above && published >= a.since
 }
 
-// awaitSlack is how many calls of Settle that may take. With files, history is also asked for between a call and the next read.
-func (g *Log) awaitSlack() int {
-	if g.stored != nil {
-		return 1
+// age is the time by which a chunk is evicted.
+func (d *demand) age(c *Chunk) time.Duration {
+	if _, end := c.bounds(); c.number >= middle && d.unreadFrom.Before(end) {
+		return max(c.newest, c.opened)
 	}
-	return 0
+	return max(c.newest, c.heldAt)
+}
+
+// oldest is the index of the chunk to evict. It is never the last: its messages are on their way.
+func (d *demand) oldest(chunks []*Chunk) (pick int) {
+	oldest := d.age(chunks[0])
+	for i, c := range chunks[:len(chunks)-1] {
+		if age := d.age(c); age < oldest {
+			pick = i
+			oldest = age
+		}
+	}
+	return pick
+}
+
+// countNoRoom counts the messages of a chunk that is about to be evicted, if they are history that is still coming.
+func (d *demand) countNoRoom(mem *memory, c *Chunk, now time.Duration) {
+	if c.number < middle && now-d.backfillLast <= backfillPause && (c.number == mem.front || c.opened >= d.backfillBegan) {
+		d.noRoom += uint64(len(c.entries))
+	}
 }
 
 // endsAtChange ends c if the next message is of the other kind, and reports whether it did. A chunk with less than its share of
 // a full one goes on, so that their number stays bounded.
-func (g *Log) endsAtChange(c *Chunk, delayed bool) bool {
-	full := min(chunkMax, g.Limit/chunkShare)
+func (c *Chunk) endsAtChange(delayed bool, limit int) bool {
+	full := min(chunkMax, limit/chunkShare)
 	if c.timely != delayed || len(c.buf) < full/chunkShare {
 		return false
 	}
 	c.buf = slices.Clone(c.buf) // the rest of its memory would stay unused, and count toward no limit
 	c.entries = slices.Clone(c.entries)
 	return true
-}
-
-// age is the time by which a chunk is evicted.
-func (g *Log) age(c *Chunk) time.Duration {
-	if _, end := c.bounds(); c.number >= middle && g.demand.unreadFrom.Before(end) {
-		return max(c.newest, c.opened)
-	}
-	return max(c.newest, c.heldAt)
-}
-
-// evictOldest evicts the oldest chunk, but never the last: its messages are on their way.
-func (g *Log) evictOldest(now time.Duration) {
-	pick := 0
-	oldest := g.age(g.chunks[0])
-	for i, c := range g.chunks[:len(g.chunks)-1] {
-		if age := g.age(c); age < oldest {
-			pick = i
-			oldest = age
-		}
-	}
-	if c, d := g.chunks[pick], &g.demand; c.number < middle && now-d.backfillLast <= backfillPause && (c.number == g.front || c.opened >= d.backfillBegan) {
-		d.noRoom += uint64(len(c.entries))
-	}
-	g.crowdedOut = max(g.crowdedOut, g.chunks[pick].newest)
-	g.relink(pick)
-	g.evict(pick)
-}
-
-func (g *Log) evict(i int) {
-	if g.stored == nil || g.noteLeaving(g.chunks[i]) {
-		g.evidence.Evicted()
-	}
-	g.evicted += uint64(g.chunks[i].weight())
-	g.Bytes -= g.chunks[i].weight()
-	g.Messages -= len(g.chunks[i].entries)
-	g.chunks = slices.Delete(g.chunks, i, i+1)
 }

@@ -26,9 +26,6 @@ func (g *Log) Advance(now time.Time) {
 	}
 }
 
-// instant converts a time of the wall clock to one of the log.
-func (g *Log) instant(t time.Time) time.Duration { return loss.Bounded(t.Sub(g.started)) }
-
 // Deadline is when News must be called next, and the readers must read. The zero time means never.
 func (g *Log) Deadline() time.Time { return g.evidence.Deadline() }
 
@@ -36,13 +33,13 @@ func (g *Log) Deadline() time.Time { return g.evidence.Deadline() }
 func (g *Log) Review() { g.evidence.Review() }
 
 // News does what is due, and returns the notes for all neighbors.
-func (g *Log) News() []wire.Note { return g.evidence.News(g.view()) }
+func (g *Log) News() []wire.Note { return g.evidence.News(g.store.view()) }
 
 // AllNotes returns all that a new neighbor is told.
-func (g *Log) AllNotes() []wire.Note { return g.evidence.Notes(g.view()) }
+func (g *Log) AllNotes() []wire.Note { return g.evidence.Notes(g.store.view()) }
 
 // Notes is AllNotes in at most MaxNotes. It names fewer absent messages, so readers at the neighbor are told of more gaps.
-func (g *Log) Notes() []wire.Note { return g.evidence.ShortNotes(g.view()) }
+func (g *Log) Notes() []wire.Note { return g.evidence.ShortNotes(g.store.view()) }
 
 // Limits returns how often each limit of the log and its evidence has dropped something, by its name.
 func (g *Log) Limits() map[string]uint64 {
@@ -62,22 +59,22 @@ func (g *Log) Limits() map[string]uint64 {
 func (g *Log) ShrinkLimits(entries int) {
 	entries = min(max(entries, 2), 16)
 	g.evidence.Shrink(entries)
-	g.positionRoom = entries
+	g.reading.tracker.positionRoom = entries
 }
 
 // Learn takes a neighbor's note, which arrived at the given time.
 func (g *Log) Learn(note wire.Note, arrived time.Time) {
 	before := g.AmongDisks()
-	g.evidence.Learn(g.view(), note, arrived)
+	g.evidence.Learn(g.store.view(), note, arrived)
 	if g.AmongDisks() != before {
-		g.allowSavedSplits()
+		g.store.origins.allowSavedSplits()
 	}
 }
 
 // LearnGoneThere is Learn for a note that a message is gone, from a neighbor that keeps less than this peer. Another one may have
 // the message, so readers are told only if it does not come soon.
 func (g *Log) LearnGoneThere(note wire.Note, arrived time.Time) {
-	g.evidence.LearnGoneThere(g.view(), note, arrived)
+	g.evidence.LearnGoneThere(g.store.view(), note, arrived)
 }
 
 // LearnUptime takes all that a neighbor without notes tells: when it started. It says nothing of what has expired.
@@ -101,31 +98,6 @@ func (o *Origin) Announced(seq uint64, published time.Duration) {
 	if !o.Own && seq > o.Upto {
 		o.claim.Announce(seq, published)
 	}
-}
-
-// logView is a Log as package loss sees it.
-type logView Log
-
-func (g *Log) view() *logView { return (*logView)(g) }
-
-func (v *logView) Publisher(id uint64) (loss.Publisher, bool) {
-	if o := v.byPublisher[id]; o != nil {
-		return o.progress(), true
-	}
-	return loss.Publisher{}, false
-}
-
-func (v *logView) Publishers(yield func(loss.Publisher) bool) {
-	for _, o := range v.origins {
-		if o != nil && !yield(o.progress()) {
-			return
-		}
-	}
-}
-
-func (v *logView) HoldsLast(p loss.Publisher) bool {
-	o := v.origins[p.Slot]
-	return (*Log)(v).keepsLast(o) || o.Hole(o.Upto).Awaited
 }
 
 // originView is a forgotten Origin as package loss sees it.

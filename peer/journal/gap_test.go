@@ -52,7 +52,7 @@ func (p *peer) wall() time.Time { return p.now.Add(p.skew) }
 func (p *peer) wait(d time.Duration) {
 	*p.now = p.now.Add(d)
 	p.Advance(p.wall())
-	p.Expire(p.Log.now() - testRetain)
+	p.Expire(p.Log.clock.now() - testRetain)
 	p.News()
 }
 
@@ -82,8 +82,8 @@ func (p *peer) origin(id wire.Origin) *Origin {
 func (p *peer) receive(id wire.Origin, text string, published time.Time) {
 	p.Advance(p.wall())
 	o := p.origin(id)
-	e := Entry{Published: p.instant(published.Add(p.skew)), Before: o.Published}
-	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.Log.now())
+	e := Entry{Published: p.clock.instant(published.Add(p.skew)), Before: o.Published}
+	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.Log.clock.now())
 }
 
 // cursor is a reader with its position, kept as a shell keeps it.
@@ -356,7 +356,7 @@ func TestAnnouncedMessagesThatNeverCome(t *testing.T) {
 	p.receive(run("a", 1), "one", *p.now)
 	c.want("one")
 	position := c.save()
-	p.origin(run("a", 1)).Announced(4, p.Log.now())
+	p.origin(run("a", 1)).Announced(4, p.Log.clock.now())
 	p.wait(time.Second)
 	heir := p.another(0)
 	heir.learnFrom(p)

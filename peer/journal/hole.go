@@ -4,8 +4,6 @@ import (
 	"slices"
 	"sort"
 	"time"
-
-	"hearsay/peer/wire"
 )
 
 // Hole is a range of messages that history has yet to bring: those after Low, up to High.
@@ -29,38 +27,6 @@ const (
 
 // MaySplit reports whether the origin may get one more hole.
 func (o *Origin) MaySplit() bool { return o.splits < maxSplits || o.roomy && o.splits < maxSavedSplits }
-
-// allowSavedSplits raises the limit of all origins, since some peer has a disk.
-func (g *Log) allowSavedSplits() {
-	for o := range g.all {
-		o.roomy = true
-	}
-}
-
-// AppendBeyond is Append for a message that does not follow the last one of its origin. Those in between become a hole, which
-// is awaited. The origin must have a message, and MaySplit.
-func (g *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
-	low := o.Upto
-	g.Append(o, e, m, now)
-	o.holes = slices.Insert(o.holes, 0, Hole{Low: low, High: m.Seq - 1, At: e.Before, Awaited: true, next: o.Last})
-	o.lostBefore = max(o.lostBefore, o.Lost)
-	o.Changes++
-	g.countSplit(o)
-}
-
-// AppendBeyondLost is AppendBeyond where the messages in between are not awaited. They are still taken if they come.
-func (g *Log) AppendBeyondLost(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
-	g.AppendBeyond(o, e, m, now)
-	o.holes[0].Awaited = false
-	o.holes[0].GivenUp = true
-}
-
-func (g *Log) countSplit(o *Origin) {
-	o.splits++
-	if !o.MaySplit() {
-		g.Splintered++
-	}
-}
 
 // Top is the highest hole. It is zero if there is none.
 func (o *Origin) Top() Hole {
@@ -142,54 +108,38 @@ func (o *Origin) owed(h *Hole) uint64 {
 	return h.High - min(h.High, max(h.Low, o.Early, o.lostBefore))
 }
 
-// Wants returns the last message up to seq that Prepend can take, or 0. In memory, the message after its hole must still be
-// kept. Files have room by age, wherever that message is.
-func (g *Log) Wants(o *Origin, seq uint64) uint64 {
+// wants returns the last message up to seq that may fill a hole, or 0.
+func (s *store) wants(o *Origin, seq uint64) uint64 {
 	i := o.below(seq)
 	if i < 0 {
 		return 0
 	}
 	h := o.holes[i]
-	if !g.mayFill(o, &h) || seq < h.High && !o.MaySplit() {
+	if !s.mayFill(o, &h) || seq < h.High && !o.MaySplit() {
 		return 0
 	}
 	return min(seq, h.High)
 }
 
-func (g *Log) mayFill(o *Origin, h *Hole) bool {
-	_, next := g.At(h.next)
-	if g.stored == nil {
+func (s *store) mayFill(o *Origin, h *Hole) bool {
+	_, next := s.memory.at(h.next)
+	if s.files == nil {
 		return next != nil
 	}
-	keepsNext := next != nil || o.stock.Has(h.High+1)
-	return (keepsNext || !g.evidence.HasExpired(h.At)) && g.hasRoom(o, h)
-}
-
-// linkIn puts a message at p among those of its origin in memory, where the one after its hole is in the files.
-func (g *Log) linkIn(o *Origin, e *Entry, p Place) {
-	link := &o.newest
-	for _, later := range g.Back(o) {
-		if later.Seq < e.Seq {
-			break
-		}
-		link = &later.Prev
-	}
-	e.Prev, *link = *link, p
-	if e.Seq == o.Upto {
-		o.Last = p
-	}
+	return s.files.mayFill(o, h, next != nil)
 }
 
 // fill links a message at p to those before and after its hole, and leaves what remains of the hole on either side.
-func (g *Log) fill(o *Origin, e *Entry, p Place) {
+// It reports whether that has split the hole.
+func (s *store) fill(o *Origin, e *Entry, p Place) (split bool) {
 	i := o.below(e.Seq)
 	h := &o.holes[i]
-	if _, next := g.At(h.next); next != nil {
+	if _, next := s.memory.at(h.next); next != nil {
 		if e.Prev, next.Prev = next.Prev, p; e.Seq == h.High {
 			next.Before = e.Published
 		}
-	} else if g.stored != nil {
-		g.linkIn(o, e, p)
+	} else if s.files != nil {
+		s.memory.linkIn(o, e, p)
 	}
 	rest := Hole{Low: h.Low, High: e.Seq - 1, At: e.Before, Awaited: true, Damage: h.Damage, GivenUp: h.GivenUp, Opened: h.Opened, next: p}
 	if o.Changes++; e.Seq == h.High {
@@ -197,7 +147,8 @@ func (g *Log) fill(o *Origin, e *Entry, p Place) {
 	} else {
 		h.Low = e.Seq
 		o.holes = slices.Insert(o.holes, i+1, rest)
-		g.countSplit(o)
+		split = true
 	}
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool { return h.Low == h.High })
+	return split
 }

@@ -11,17 +11,16 @@ import (
 // Attach makes another log, which is still empty, the lane of g.
 func (g *Log) Attach(lane *Log) {
 	g.lane = lane
-	lane.transient = true
-	lane.table = g.table
-	lane.wallAhead = g.wallAhead
-	lane.onBurst = g.onBurst
+	g.reading.lane = &lane.reading
+	lane.reading.presenter.transient = true
+	lane.values.transient = true
+	lane.values.table = g.values.table
+	lane.clock.wallAhead = g.clock.wallAhead
+	lane.store.memory.onBurst = g.store.memory.onBurst
 }
 
 // Lane is the log of transient messages. It is nil until the mesh has had one.
 func (g *Log) Lane() *Log { return g.lane }
-
-// Delivered returns a Reader of all that has been delivered since the peer started, and is still kept.
-func (g *Log) Delivered(own bool) Reader { return g.newReader(own, 0, 0) }
 
 // Transient has r get transient messages too, from its next Read on.
 func (r *Reader) Transient() { r.selection.lanes = true }
@@ -41,15 +40,19 @@ func (m *Message) TimeLeft(now time.Time) time.Duration {
 
 // joinLane gives r its cursor in the lane, once there is one. If r was there first, it gets all of it.
 func (g *Log) joinLane(r *Reader) {
+	switch {
+	case g.lane == nil:
+		r.selection.beforeLane = true
+	case r.selection.beforeLane:
+		r.setLane(g.lane.Delivered(r.Own))
+	default:
+		r.setLane(g.lane.Tail(r.Own))
+	}
+}
+
+// setLane makes a new reader of the lane the cursor of r there, with the same filters and end.
+func (r *Reader) setLane(cursor Reader) {
 	s := &r.selection
-	if g.lane == nil {
-		s.beforeLane = true
-		return
-	}
-	cursor := g.lane.Delivered(r.Own)
-	if !s.beforeLane {
-		cursor = g.lane.Tail(r.Own)
-	}
 	cursor.selection.filters = s.filters
 	cursor.selection.changing = s.changing
 	cursor.selection.raw = s.raw
@@ -61,14 +64,14 @@ func (g *Log) joinLane(r *Reader) {
 }
 
 // readLane appends up to so many transient messages, and reports whether r has read all.
-func (g *Log) readLane(r *Reader, list []Message, room int) (_ []Message, atEnd bool) {
+func (d *reading) readLane(r *Reader, list []Message, room int) (_ []Message, atEnd bool) {
 	if r.selection.revision < r.selection.opening {
 		return list, false
 	}
 	first := len(list)
 	r.lane.selection.seen = r.selection.seen
 	r.lane.selection.revision = r.selection.revision
-	list, atEnd = g.lane.readLog(r.lane, list, first+min(max(room, 0), math.MaxInt-first))
+	list, atEnd = d.lane.readLog(r.lane, list, first+min(max(room, 0), math.MaxInt-first))
 	r.selection.seen = r.lane.selection.seen
 	r.lane.selection.atEnd = atEnd
 	return list, atEnd

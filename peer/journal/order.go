@@ -9,13 +9,13 @@ import (
 
 // readableByTime lists what r may read next of some origins, in the order of publication. The order of the log says little about
 // that at a peer with a disk: a machine's earlier run may have come after its later one.
-func (g *Log) readableByTime(r *Reader, origins []*Origin) []Place {
+func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	var queues byNextTime
 	total := 0
 	for i, o := range origins {
-		q := queue{places: g.readable(r, o), next: loss.LongAgo, rank: i}
+		q := queue{places: w.readable(r, o), next: loss.LongAgo, rank: i}
 		total += len(q.places)
-		if g.date(&q) {
+		if w.date(&q) {
 			queues = append(queues, q)
 		}
 	}
@@ -25,7 +25,7 @@ func (g *Log) readableByTime(r *Reader, origins []*Origin) []Place {
 		q := &queues[0]
 		places = append(places, q.places[0])
 		q.places = q.places[1:]
-		if g.date(q) {
+		if w.date(q) {
 			heap.Fix(&queues, 0)
 		} else {
 			heap.Pop(&queues)
@@ -43,11 +43,11 @@ type queue struct {
 
 // date sets the time of a queue, and reports false if it is empty. Times may go back a little, and an origin's messages must
 // stay in order.
-func (g *Log) date(q *queue) bool {
+func (w *walker) date(q *queue) bool {
 	if len(q.places) == 0 {
 		return false
 	}
-	_, e := g.At(q.places[0])
+	_, e := w.store.memory.at(q.places[0])
 	q.next = max(q.next, e.Published)
 	return true
 }

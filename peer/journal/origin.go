@@ -1,8 +1,6 @@
 package journal
 
 import (
-	"bytes"
-	"iter"
 	"time"
 
 	"hearsay/peer/internal/loss"
@@ -55,6 +53,21 @@ type Origin struct {
 	storedOrigin
 }
 
+// begin prepares an origin that is met, with what the evidence remembers of it.
+func (o *Origin) begin(evidence *loss.Evidence) {
+	o.roomy = evidence.AmongDisks()
+	o.publisher = Publisher(o.ID)
+	o.sealer = wire.NewSealer(o.ID)
+	before := evidence.Meet(o.publisher, &o.claim)
+	o.Lost = before.Lost
+	o.uncertain = before.Uncertain
+	if before.Last > 0 {
+		o.Upto = before.Last
+		o.Published = before.Published
+		o.known = before.Last
+	}
+}
+
 // add notes a message that has been put into the log.
 func (o *Origin) add(e *Entry, p Place) {
 	if o.Upto == 0 && e.Seq > 1 {
@@ -89,88 +102,6 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 	return seq - min(seq, max(o.Upto, o.Lost))
 }
 
-// Meet gives a slot to an origin. If it was here before, it goes on behind its last message.
-func (g *Log) Meet(o *Origin) {
-	g.met++
-	o.serial = g.met
-	o.roomy = g.AmongDisks()
-	o.publisher = Publisher(o.ID)
-	o.sealer = wire.NewSealer(o.ID)
-	g.byPublisher[o.publisher] = o
-	before := g.evidence.Meet(o.publisher, &o.claim)
-	o.Lost = before.Lost
-	o.uncertain = before.Uncertain
-	if before.Last > 0 {
-		o.Upto = before.Last
-		o.Published = before.Published
-		o.known = before.Last
-	}
-	if n := len(g.free); n > 0 {
-		o.Slot, g.free = g.free[n-1], g.free[:n-1]
-		g.origins[o.Slot] = o
-		return
-	}
-	o.Slot = len(g.origins)
-	g.origins = append(g.origins, o)
-}
-
-// Forget takes an origin's slot away. Its messages are no longer read.
-func (g *Log) Forget(o *Origin) {
-	g.evidence.Forget(g.view(), (*originView)(o))
-	if o.carries {
-		g.table.Orphaned()
-	}
-	delete(g.byPublisher, o.publisher)
-	g.origins[o.Slot] = nil
-	g.free = append(g.free, o.Slot)
-}
-
-// Slots is how many slots there are.
-func (g *Log) Slots() int { return len(g.origins) }
-
-// Of is the origin of a message, or nil if it was forgotten.
-func (g *Log) Of(e *Entry) *Origin {
-	if o := g.origins[e.Slot]; o != nil && o.serial == e.serial {
-		return o
-	}
-	return nil
-}
-
-// OriginOf is the origin that has a slot and that [Publisher], or nil.
-func (g *Log) OriginOf(publisher uint64) *Origin { return g.byPublisher[publisher] }
-
-// Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.
-func (g *Log) Settle() { g.settled++ }
-
-// Back yields the messages of an origin, the last first.
-func (g *Log) Back(o *Origin) iter.Seq2[Place, *Entry] {
-	return func(yield func(Place, *Entry) bool) {
-		for p := o.newest; ; {
-			_, e := g.At(p)
-			if e == nil || !yield(p, e) {
-				return
-			}
-			p = e.Prev
-		}
-	}
-}
-
-// Differs reports whether message seq of an origin is kept, and has another text.
-func (g *Log) Differs(o *Origin, seq uint64, text []byte) bool {
-	for p, e := range g.Back(o) {
-		if e.Seq == seq {
-			c, _ := g.At(p)
-			return !bytes.Equal(c.Text(e), text)
-		}
-	}
-	return false
-}
-
-// all yields every origin that has a slot.
-func (g *Log) all(yield func(*Origin) bool) {
-	for _, o := range g.origins {
-		if o != nil && !yield(o) {
-			return
-		}
-	}
-}
+// isPast reports whether an origin was restored, and has not published since Log.Since. What it published while this
+// peer was off is history, and not the next message for a new reader.
+func (o *Origin) isPast(since time.Duration) bool { return o.restored && o.Published < since }

@@ -205,7 +205,7 @@ func TestAForgottenOriginLeavesItsSlotAndGoesOnWhereItWas(t *testing.T) {
 func TestHolesOfUnsavedMessagesAreAsFewAsPossibleAndShrinkToWhatTheFilesLack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := New(time.Time{}, 1<<20, time.Hour)
-		g.stored = &stored{catalog: &segment.Catalog{Horizon: 2}}
+		g.store.files = &stored{evidence: g.evidence, catalog: &segment.Catalog{Horizon: 2}}
 		o := &Origin{ID: anna}
 		missing := map[uint64]bool{}
 		check := func(changes int, changed bool) {
@@ -221,7 +221,7 @@ func TestHolesOfUnsavedMessagesAreAsFewAsPossibleAndShrinkToWhatTheFilesLack(t *
 		}
 		for _, seq := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 12), 1, 12, rapid.ID).Draw(t, "unsaved") {
 			changes := o.Changes
-			g.leaveUnsaved(o, &Entry{Seq: seq, Published: time.Duration(seq)})
+			g.store.files.leaveUnsaved(o, &Entry{Seq: seq, Published: time.Duration(seq)})
 			missing[seq] = seq >= 2 // the files have no room for older ones
 			check(changes, missing[seq])
 		}

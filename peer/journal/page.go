@@ -53,19 +53,11 @@ const (
 	spanStop             // none: the origin's next message is later than the cursor's end
 )
 
-// Fetches returns the reads that have become due.
-func (g *Log) Fetches() (due []*Fetch) {
-	if s := g.stored; s != nil {
-		due, s.fetches = s.fetches, nil
-	}
-	return due
-}
-
-// Fetched takes a fetch that has run. If it returns an extent, the shell passes that to segment.Recheck.
-func (g *Log) Fetched(f *Fetch) *segment.Extent {
+// fetched takes a fetch that has run, and returns the extent in which it met damage, or nil.
+func (s *stored) fetched(f *Fetch) *segment.Extent {
 	f.done = true
-	if f == g.stored.checking {
-		g.verifyNext()
+	if f == s.checking {
+		s.verifyNext()
 	}
 	return f.outcome.Bad
 }
@@ -74,8 +66,7 @@ func (g *Log) Fetched(f *Fetch) *segment.Extent {
 const verifyEvery = 24 * time.Hour
 
 // verifyNext has the next segment read. The first round is for those that the start has not read.
-func (g *Log) verifyNext() {
-	s := g.stored
+func (s *stored) verifyNext() {
 	s.checking = nil
 	for _, x := range s.catalog.Extents {
 		if (x.Unread || s.round > 0) && x.Name > s.checked {
@@ -110,8 +101,8 @@ func (f *Fetch) Run(p *segment.Pager) {
 // fewFilters are quicker to try one by one than to put into a tree.
 const fewFilters = 8
 
-func (g *Log) newFetch() *Fetch {
-	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: g.stored.zero, clock: g.stored.clock}
+func (s *stored) newFetch() *Fetch {
+	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: s.zero, clock: s.clock}
 }
 
 // want adds consecutive messages of an origin, for which no other waits.

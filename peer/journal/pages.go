@@ -3,8 +3,6 @@ package journal
 import (
 	"slices"
 	"time"
-
-	"hearsay/internal/segment"
 )
 
 // Pages is the part of a cursor that reads the files. The zero value has no page, and waits for none.
@@ -22,27 +20,29 @@ func (p *Pages) Open() bool { return p.fetch != nil }
 
 // Waits reports whether the cursor can do nothing for now: its page has not come, or has ended at damage that the saver has yet
 // to look at.
-func (p *Pages) Waits(g *Log) bool {
+func (p *Pages) Waits(g *Log) bool { return p.waits(g.store.files) }
+
+func (p *Pages) waits(s *stored) bool {
 	f := p.fetch
 	if f == nil || !f.done {
 		return f != nil
 	}
-	return p.next == len(f.spans) && f.outcome.Bad != nil && slices.Contains(g.stored.catalog.Extents, f.outcome.Bad)
+	return p.next == len(f.spans) && f.outcome.Bad != nil && slices.Contains(s.catalog.Extents, f.outcome.Bad)
 }
 
 // Next returns the next message of the page, or without a chunk the last of some that were passed over. At its end it returns nil,
 // and the page is closed unless the cursor waits.
 func (p *Pages) Next(g *Log) (*Chunk, *Entry) {
-	c, e, s := p.take(g)
+	c, e, s := p.take(g.store.files)
 	if s.kind >= spanPassed {
 		return nil, e
 	}
 	return c, e
 }
 
-func (p *Pages) take(g *Log) (*Chunk, *Entry, span) {
+func (p *Pages) take(s *stored) (*Chunk, *Entry, span) {
 	f := p.fetch
-	if f == nil || p.Waits(g) {
+	if f == nil || p.waits(s) {
 		return nil, nil, span{}
 	}
 	if p.next == len(f.spans) {
@@ -54,71 +54,56 @@ func (p *Pages) take(g *Log) (*Chunk, *Entry, span) {
 }
 
 // ask has a page read, and reports whether the fetch wants anything.
-func (p *Pages) ask(g *Log, f *Fetch) bool {
+func (p *Pages) ask(s *stored, f *Fetch) bool {
 	if f == nil || len(f.origins) == 0 {
 		return false
 	}
 	p.fetch = f
 	p.next = 0
-	g.stored.fetches = append(g.stored.fetches, f)
+	s.fetches = append(s.fetches, f)
 	return true
 }
 
 // Moved reports whether messages have moved to the files since the last call.
-func (p *Pages) Moved(g *Log) bool {
-	if g.stored == nil || p.moves == g.stored.moves {
+func (p *Pages) Moved(g *Log) bool { return p.moved(g.store.files) }
+
+func (p *Pages) moved(s *stored) bool {
+	if s == nil || p.moves == s.moves {
 		return false
 	}
-	p.moves = g.stored.moves
+	p.moves = s.moves
 	return true
-}
-
-// InFiles reports whether a cursor has to read some of an origin in the files.
-func (g *Log) InFiles(o *Origin, after uint64, since time.Duration) bool {
-	_, ok := g.nextStored(o, after, since)
-	return ok
-}
-
-// nextInFiles returns the run of the files that comes next for a cursor, unless a message in memory comes before it.
-func (g *Log) nextInFiles(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
-	run, ok := g.nextStored(o, after, since)
-	if ok && run.First > after+1 {
-		before := g.inMemory(o, run.First)
-		ok = before == nil || before.Seq <= after || before.Published < since
-	}
-	run.Last = min(run.Last, o.Upto) // a message with an id is saved before it is published
-	return run, ok
 }
 
 // AskForward asks for what comes next of the origins that the cursor has to read in the files. It reports whether there are any.
 func (p *Pages) AskForward(g *Log, need Need) bool {
-	if g.stored == nil {
+	if g.store.files == nil {
 		return false
 	}
-	f := g.newFetch()
-	for o := range g.all {
+	f := g.store.files.newFetch()
+	for o := range g.store.origins.all {
 		after, since := need(o)
-		if run, ok := g.nextInFiles(o, after, since); ok {
+		if run, ok := g.store.nextInFiles(o, after, since); ok {
 			w := f.want(o, run.First, run.Last)
-			w.Since = g.stored.date(since)
+			w.Since = g.store.files.date(since)
 			w.Ends = run.Newest
 		}
 	}
-	return p.ask(g, f)
+	return p.ask(g.store.files, f)
 }
 
 // AskBackward asks for the messages up to a number of each origin, the newest first. It reports whether the files have any of
 // those numbers.
 func (p *Pages) AskBackward(g *Log, upto func(*Origin) uint64) bool {
-	if g.stored == nil {
+	if g.store.files == nil {
 		return false
 	}
-	f := g.newFetch()
+	f := g.store.files.newFetch()
 	f.query.Backward = true
-	for o := range g.all {
+	for o := range g.store.origins.all {
 		if seq := upto(o); o.stock.Has(seq) {
 			f.want(o, seq, o.stock.From(seq)[0].First)
 		}
 	}
-	return p.ask(g, f)
+	return p.ask(g.store.files, f)
 }

@@ -26,7 +26,7 @@ func (s series) entry(seq uint64) (*Origin, Entry, *wire.Msg, time.Duration) {
 	if seq == 1 {
 		e.Before = loss.LongAgo
 	}
-	return s.origin(s.id), e, &wire.Msg{Hops: 1, Seq: seq, Body: fmt.Append(nil, s.id[:1], seq)}, s.Log.now()
+	return s.origin(s.id), e, &wire.Msg{Hops: 1, Seq: seq, Body: fmt.Append(nil, s.id[:1], seq)}, s.Log.clock.now()
 }
 
 // comes has messages come as new ones. What they skip is awaited.
@@ -59,7 +59,7 @@ func (p *peer) reading(r Reader) *cursor {
 	return c
 }
 
-func (p *peer) at(d time.Duration) time.Time { return p.started.Add(d) }
+func (p *peer) at(d time.Duration) time.Time { return p.clock.started.Add(d) }
 
 func TestAReaderOfHistoryIsToldOfWhatIsGoneOnlyIfItLiesInItsTime(t *testing.T) {
 	const s = time.Second
@@ -72,7 +72,7 @@ func TestAReaderOfHistoryIsToldOfWhatIsGoneOnlyIfItLiesInItsTime(t *testing.T) {
 	}
 	for age, want := range map[time.Duration]string{testRetain - testRetain/8: "GAP, a2", testRetain - testRetain/8 + 1: "a2"} {
 		p := firstPeer(t)
-		a := series{p, anna, p.Log.now() - age - s}
+		a := series{p, anna, p.Log.clock.now() - age - s}
 		a.comes(2)
 		a.givesUp()
 		p.reading(p.History(true)).want(want)
@@ -146,7 +146,7 @@ func TestAPositionIsCompleteOnlyUpToWhatItsReaderStillLacks(t *testing.T) {
 	p.origin(self).Own = true
 	series{p, self, -9 * s}.comes(1)
 	complete := func(r *Reader, unread ...Message) time.Duration {
-		return p.Position(r, unread...).complete.Sub(p.started)
+		return p.Position(r, unread...).complete.Sub(p.clock.started)
 	}
 	r := p.HistorySince(false, p.at(2*s))
 	first := complete(&r)
@@ -159,7 +159,7 @@ func TestAPositionIsCompleteOnlyUpToWhatItsReaderStillLacks(t *testing.T) {
 	p.Settle()
 	c := p.reading(p.History(false))
 	c.want("a1, a2, a3, b1")
-	got = append(got, complete(&c.reader), c.position.complete.Sub(p.started))
+	got = append(got, complete(&c.reader), c.position.complete.Sub(p.clock.started))
 	if want := []time.Duration{2 * s, 3 * s, 11 * s, time.Minute, time.Minute - testRetain, time.Minute - testRetain}; !slices.Equal(got, want) || c.reader.AtEnd() {
 		t.Errorf("positions are complete until %v, want %v", got, want)
 	}
@@ -234,7 +234,7 @@ func TestAValueFromARoundWaitsForTheHistoryThatLedToIt(t *testing.T) {
 	c := p.reading(p.History(true))
 	c.want("")
 	p.origin(anna).Announced(1, -time.Second)
-	p.offerUnkept(&values.Arrival{Origin: ben, Seq: 1, Published: -time.Second}, sealed(ben, 1, wire.Head{Topic: "door", Version: 1}, "open"))
+	p.values.offerUnkept(&values.Arrival{Origin: ben, Seq: 1, Published: -time.Second}, sealed(ben, 1, wire.Head{Topic: "door", Version: 1}, "open"))
 	c.want("")
 	series{p, anna, -2 * time.Second}.backfills(1)
 	p.Settle()
@@ -245,7 +245,7 @@ func TestTheLogHandsItsEventsToTheEvidence(t *testing.T) {
 	for kind, event := range map[wire.NoteKind]func(*peer){
 		wire.NoteLacks:    func(p *peer) { p.LearnGoneThere(wire.Note{Kind: wire.NoteGone, Subject: 7, Count: 1}, p.wall()) },
 		wire.NoteGone:     func(p *peer) { p.origin(anna).Lost = 1; p.Review() },
-		wire.NoteLate:     func(p *peer) { p.HeldUp(0, p.Log.now()) },
+		wire.NoteLate:     func(p *peer) { p.HeldUp(0, p.Log.clock.now()) },
 		wire.NoteCovers:   func(p *peer) { p.LearnUptime(p.at(-time.Second)) },
 		wire.NoteDiskless: func(p *peer) { p.Restore(new(Saved), Table{}); p.Met(false) },
 	} {
@@ -258,7 +258,7 @@ func TestTheLogHandsItsEventsToTheEvidence(t *testing.T) {
 	}
 	for _, history := range []bool{false, true} {
 		p := firstPeer(t)
-		p.LearnUptime(p.started)
+		p.LearnUptime(p.clock.started)
 		p.wait(time.Minute)
 		if history {
 			series{p, anna, -time.Minute}.backfills(1)
@@ -301,9 +301,9 @@ func TestACrowdedPositionGetsAGapForAnyMessageThatItPassesByItsTime(t *testing.T
 		crowded.position.since = p.at(50 * s)
 		r := p.resume(crowded.position.String())
 		r.want("")
-		evidence := p.evidence
+		evidence := *p.evidence
 		c.come(p)
-		p.evidence = evidence // it is no late arrival
+		*p.evidence = evidence // it is no late arrival
 		p.Settle()
 		if r.read(9); r.reader.Gaps != c.gaps {
 			t.Errorf("%s: it has %d gaps", name, r.reader.Gaps)

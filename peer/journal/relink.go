@@ -4,12 +4,12 @@ package journal
 // and links find an origin's messages by their pointers, which must then lead around that chunk.
 
 // relink is called before the chunk with an index is evicted.
-func (g *Log) relink(index int) {
-	c := g.chunks[index]
+func (mem *memory) relink(index int, origins *originTable) {
+	c := mem.chunks[index]
 	if index == 0 && c.number >= middle {
 		return // the usual case: its messages point only to chunks that are gone
 	}
-	open := g.pointersOut(c)
+	open := mem.pointersOut(c)
 	if open == 0 {
 		return
 	}
@@ -20,16 +20,16 @@ func (g *Log) relink(index int) {
 		for p.chunk == c.number {
 			*p = c.entry(*p).Prev
 		}
-		if g.chunk(p.chunk) != nil {
+		if mem.chunk(p.chunk) != nil {
 			open--
 		}
 	}
-	for o := range g.all {
+	for o := range origins.all {
 		bypass(&o.newest)
 	}
 	// The next message of an origin is mostly in the next chunk. One that has filled a hole is at the start of the log.
-	for step := 1; open > 0 && step < len(g.chunks); step++ {
-		entries := g.chunks[(index+step)%len(g.chunks)].entries
+	for step := 1; open > 0 && step < len(mem.chunks); step++ {
+		entries := mem.chunks[(index+step)%len(mem.chunks)].entries
 		for i := range entries {
 			bypass(&entries[i].Prev)
 		}
@@ -37,11 +37,26 @@ func (g *Log) relink(index int) {
 }
 
 // pointersOut counts the messages of c that point to a message in another chunk.
-func (g *Log) pointersOut(c *Chunk) (n int) {
+func (mem *memory) pointersOut(c *Chunk) (n int) {
 	for i := range c.entries {
-		if to := c.entries[i].Prev.chunk; to != c.number && g.chunk(to) != nil {
+		if to := c.entries[i].Prev.chunk; to != c.number && mem.chunk(to) != nil {
 			n++
 		}
 	}
 	return n
+}
+
+// linkIn puts a message at p among those of its origin in memory, where the one after its hole is in the files.
+func (mem *memory) linkIn(o *Origin, e *Entry, p Place) {
+	link := &o.newest
+	for _, later := range mem.messagesOf(o) {
+		if later.Seq < e.Seq {
+			break
+		}
+		link = &later.Prev
+	}
+	e.Prev, *link = *link, p
+	if e.Seq == o.Upto {
+		o.Last = p
+	}
 }

@@ -41,7 +41,7 @@ func (g *Log) Restore(s *Saved, table Table) (did Restored) {
 	if s.catalog != nil {
 		restore = g.restoreStored
 	}
-	g.table.Restore(func() { did = restore(s, table) })
+	g.values.table.Restore(func() { did = restore(s, table) })
 	return did
 }
 
@@ -49,14 +49,14 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	var did Restored
 	newest := loss.LongAgo
 	for _, run := range s.runs {
-		run.order(g.started)
+		run.order(g.clock.started)
 		newest = max(newest, run.last().published)
 	}
-	g.evidence.Restore(g.view(), loss.Saved{
+	g.evidence.Restore(g.store.view(), loss.Saved{
 		Record: s.note.Body, HasRecord: s.note.Note, Written: s.note.Published, Newest: newest, Damaged: s.Damaged,
 	})
-	g.allowSavedSplits()
-	g.restoreValues(&s.values)
+	g.store.origins.allowSavedSplits()
+	g.values.restore(&s.values)
 	runs := g.dropExpired(s, &did)
 	runs = g.dropCrowd(s, runs, table.Room, &did)
 	total := 0
@@ -70,18 +70,18 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 		run, m := h.take()
 		g.restore(s, run.origin, m, table.Clock(m.published))
 		if free := s.release(m); cap(free) == chunkMax && g.Limit/chunkShare >= chunkMax {
-			g.spare = append(g.spare, free)
+			g.store.memory.spare = append(g.store.memory.spare, free)
 		}
 	}
-	g.spare = nil
+	g.store.memory.spare = nil
 	for _, run := range runs {
 		did.Holes += g.arrangeHoles(run.origin)
 	}
 	did.Messages = g.Messages
 	did.Publishers = len(runs)
 	did.Evicted = s.dropped + total - g.Messages
-	g.restoredEnd = g.End()
-	g.restored = g.appends.all
+	g.store.memory.restoredEnd = g.store.memory.end()
+	g.store.memory.restored = g.store.memory.appends.all
 	*s = Saved{}
 	return did
 }
@@ -89,12 +89,12 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 // leaveOut takes the saved messages of an origin that do not enter the log.
 func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 	for _, m := range messages {
-		g.offerUnkept(&values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}, s.body(&m))
+		g.values.offerUnkept(&values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}, s.body(&m))
 	}
 	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
 	// neighbors still have them.
 	if len(messages) == len(run.messages) {
-		g.evidence.Gone(g.view(), Publisher(run.id), run.last().seq, run.last().published)
+		g.evidence.Gone(g.store.view(), Publisher(run.id), run.last().seq, run.last().published)
 	}
 }
 
@@ -142,7 +142,7 @@ func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 // had never stopped. It returns how many holes are left between messages. These do not count as splits: records bound them.
 func (g *Log) arrangeHoles(o *Origin) int {
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool {
-		_, next := g.At(h.next)
+		_, next := g.store.memory.at(h.next)
 		return next == nil || g.evidence.HasExpired(h.At)
 	})
 	slices.Reverse(o.holes)

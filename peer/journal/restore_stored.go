@@ -21,10 +21,14 @@ func (s *Saved) InFiles(tail int, catalog func() *segment.Catalog) {
 
 // restoreStored is restoreAll for a log whose messages stay in the files.
 func (g *Log) restoreStored(saved *Saved, table Table) Restored {
-	s := &stored{catalog: saved.catalog(), tail: saved.tail, zero: g.started.UnixNano(), clock: table.Clock(0), moves: 1}
-	s.since = s.date(g.now() - g.retain)
-	g.stored = s
-	found := s.origins()
+	s := &stored{
+		memory: &g.store.memory, origins: &g.store.origins, evidence: g.evidence, demand: g.demand,
+		catalog: saved.catalog(), tail: saved.tail, zero: g.clock.started.UnixNano(), clock: table.Clock(0), moves: 1,
+	}
+	s.since = s.date(g.clock.now() - g.clock.retain)
+	g.store.files = s
+	g.demand.slack = 1
+	found := s.savedOrigins()
 	newest := loss.LongAgo
 	for _, o := range found {
 		newest = max(newest, o.Published)
@@ -32,13 +36,13 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 	for _, run := range s.catalog.Gone {
 		newest = max(newest, s.instant(run.Newest))
 	}
-	g.evidence.Restore(g.view(), loss.Saved{
+	g.evidence.Restore(g.store.view(), loss.Saved{
 		Record: saved.note.Body, HasRecord: saved.note.Note, Written: saved.note.Published, Newest: newest, Damaged: saved.Damaged,
 	})
-	g.allowSavedSplits()
-	g.restoreValues(&saved.values)
-	g.offerSaved(&saved.logged, false)
-	g.noteExpired(found)
+	g.store.origins.allowSavedSplits()
+	g.values.restore(&saved.values)
+	g.values.offerSaved(&saved.logged, false)
+	s.noteExpired(g.store.view(), found)
 
 	did := Restored{Expired: s.catalog.Expired}
 	for i, f := range found {
@@ -48,17 +52,17 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 			g.forgetSaved(f.ID, f.Upto, f.Published)
 			continue
 		}
-		did.Holes += g.restoreOrigin(table.Meet(f.ID, f.Name), f)
+		did.Holes += s.restoreOrigin(table.Meet(f.ID, f.Name), f)
 		did.Messages += count
 		did.Publishers++
 	}
-	g.verifyNext()
+	s.verifyNext()
 	*saved = Saved{}
 	return did
 }
 
-// origins lists those of the catalog, by the time of their last message.
-func (s *stored) origins() (found []*Origin) {
+// savedOrigins lists those of the catalog, by the time of their last message.
+func (s *stored) savedOrigins() (found []*Origin) {
 	parts := map[wire.Origin][]*segment.Part{}
 	for _, x := range s.catalog.Extents {
 		x.AddTo(parts)
@@ -79,21 +83,9 @@ func (s *stored) origins() (found []*Origin) {
 	return found
 }
 
-// noteExpired tells the evidence of the origins that have no message left. They get no mark: if this peer's clock is ahead,
-// neighbors still have them.
-func (g *Log) noteExpired(found []*Origin) {
-	gone := maps.Clone(g.stored.catalog.Gone)
-	for _, o := range found {
-		delete(gone, o.ID)
-	}
-	for _, id := range slices.Sorted(maps.Keys(gone)) {
-		g.evidence.Gone(g.view(), Publisher(id), gone[id].Last, g.stored.instant(gone[id].Newest))
-	}
-}
-
 // forgetSaved makes an origin for which the table has no room a forgotten one.
 func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) {
-	g.evidence.Gone(g.view(), Publisher(id), last, published)
+	g.evidence.Gone(g.store.view(), Publisher(id), last, published)
 	o := &Origin{ID: id}
 	g.Meet(o)
 	o.Upto = last
@@ -101,28 +93,40 @@ func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) 
 	g.Forget(o)
 }
 
+// noteExpired tells the evidence of the origins that have no message left. They get no mark: if this peer's clock is ahead,
+// neighbors still have them.
+func (s *stored) noteExpired(view *storeView, found []*Origin) {
+	gone := maps.Clone(s.catalog.Gone)
+	for _, o := range found {
+		delete(gone, o.ID)
+	}
+	for _, id := range slices.Sorted(maps.Keys(gone)) {
+		s.evidence.Gone(view, Publisher(id), gone[id].Last, s.instant(gone[id].Newest))
+	}
+}
+
 // restoreOrigin gives an origin what was found of it, and returns how many holes it has between messages.
-func (g *Log) restoreOrigin(o, found *Origin) (between int) {
+func (s *stored) restoreOrigin(o, found *Origin) (between int) {
 	low := o.Upto
 	o.restored = true
 	o.Upto = max(o.Upto, found.Upto)
 	o.Early = o.Upto
 	o.Published = found.Published
 	o.Last = Place{chunk: middle} // no chunk has that number
-	o.jumps = g.evidence.Jumps()
+	o.jumps = s.evidence.Jumps()
 	o.lostBefore = o.Lost
 	o.storedOrigin = storedOrigin{stock: found.stock, left: o.Upto, leftAt: o.Published, hadNoRoom: true}
 	previous := loss.LongAgo
 	for _, run := range o.stock.Runs {
 		if run.First > low+1 {
 			o.Changes++
-			if at := max(g.stored.instant(run.Before), previous); !g.evidence.HasExpired(at) {
+			if at := max(s.instant(run.Before), previous); !s.evidence.HasExpired(at) {
 				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
 				between += int(min(low, 1))
 			}
 		}
 		low = max(low, run.Last)
-		previous = g.stored.instant(run.Newest)
+		previous = s.instant(run.Newest)
 	}
 	slices.Reverse(o.holes)
 	return between

@@ -108,7 +108,7 @@ func (t *Router) Route(g *Log) {
 	for _, r := range t.readers {
 		r.selection.routed = r.selection.routed[:0]
 	}
-	t.route(g)
+	t.route(&g.reading)
 }
 
 // Extend is Route, but the batch goes on.
@@ -116,14 +116,14 @@ func (t *Router) Extend(g *Log) {
 	if t.lane != nil {
 		t.lane.Extend(g.lane)
 	}
-	t.route(g)
+	t.route(&g.reading)
 }
 
 // Spares reports whether the batch may go on. Then only the readers that are not Idle need to read.
 func (t *Router) Spares(g *Log) bool {
 	at := t.from
-	g.Next(&at)
-	return t.usable && g.Behind(at) <= g.tailBytes()/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
+	g.store.memory.next(&at)
+	return t.usable && g.store.memory.behind(at) <= g.tailBytes()/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
 }
 
 // Idle reports whether r has read all that there was, and the batch has nothing for it. Its position, its losses and values that
@@ -147,40 +147,40 @@ func (t *Router) Busy(g *Log) []*Reader {
 }
 
 // route adds the new messages to the batch, and finds their readers.
-func (t *Router) route(g *Log) {
-	if g.lane != nil && !t.sawLane { // readers have yet to join it
+func (t *Router) route(d *reading) {
+	if d.lane != nil && !t.sawLane { // readers have yet to join it
 		t.sawLane = true
 		for _, r := range t.readers {
 			t.wake(r)
 		}
 	}
 	at := t.to
-	t.to = g.End()
+	t.to = d.store.memory.end()
 	t.done = false
-	t.usable = t.usable && t.isWhole(g)
+	t.usable = t.usable && t.isWhole(d.store)
 	for i := 0; t.usable; i++ {
-		c, e := g.Next(&at)
+		c, e := d.store.memory.next(&at)
 		if e == nil {
 			return
 		}
-		t.usable = i < maxBatch && t.extend(g.Of(e), e)
+		t.usable = i < maxBatch && t.extend(d.store.origins.of(e), e)
 		if t.usable && e.head > 0 {
-			t.filters.Match(g.headOf(c, e).Topic, func(r *Reader) { t.give(r, at) })
+			t.filters.Match(d.presenter.headOf(c, e).Topic, func(r *Reader) { t.give(r, at) })
 		}
 		at.Index++
 	}
 }
 
 // isWhole reports whether the log still has all of the batch, and knows its origins.
-func (t *Router) isWhole(g *Log) bool {
+func (t *Router) isWhole(s *store) bool {
 	if t.from == t.to {
 		return true
 	}
-	first := g.find(t.from.chunk)
-	if len(g.chunks)-first != int(g.back-t.from.chunk)+1 || t.from.chunk < middle {
+	first := s.memory.find(t.from.chunk)
+	if len(s.memory.chunks)-first != int(s.memory.back-t.from.chunk)+1 || t.from.chunk < middle {
 		return false
 	}
-	return !slices.ContainsFunc(t.runs, func(run originRun) bool { return g.origins[run.origin.Slot] != run.origin })
+	return !slices.ContainsFunc(t.runs, func(run originRun) bool { return s.origins.slots[run.origin.Slot] != run.origin })
 }
 
 // extend adds a message to its origin's run, and reports whether readers may jump over it.
@@ -228,14 +228,14 @@ func (t *Router) inStep(r *Reader) bool {
 }
 
 // readBatch appends what r is shown of the batch, and moves r behind it.
-func (g *Log) readBatch(r *Reader, list []Message) []Message {
+func (d *reading) readBatch(r *Reader, list []Message) []Message {
 	t := r.selection.router
 	list = slices.Grow(list, len(r.selection.routed)) // append would leave many smaller lists behind
 	for _, p := range r.selection.routed {
-		c, e := g.At(p)
-		if o := g.Of(e); (r.Own || !o.Own) && e.Seq > r.upTo(o).seq {
+		c, e := d.store.memory.at(p)
+		if o := d.store.origins.of(e); (r.Own || !o.Own) && e.Seq > r.upTo(o).seq {
 			r.upTo(o).seq = e.Seq
-			list = g.present(r, list, o, c, e)
+			list = d.presenter.present(r, list, o, c, e)
 		}
 	}
 	for i := range t.runs {

@@ -59,7 +59,7 @@ func TestAFolderThatIsLargerThanTheLogIsRestoredInTheMemoryOfTheLog(t *testing.T
 		for _, v := range g.Values(nil) {
 			got.values[v.Topic] = string(v.Text)
 		}
-		for o := range g.all {
+		for o := range g.store.origins.all {
 			got.marks[o.ID] = o.Upto
 			for at, e := range g.Back(o) {
 				c, _ := g.At(at)

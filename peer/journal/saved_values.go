@@ -61,25 +61,22 @@ func headSize(h *wire.Head) int {
 	return size
 }
 
-// restoreValues offers the table what the files of values have, and starts their cursor behind that.
-func (g *Log) restoreValues(saved *savedValues) {
-	g.table.RaiseFloor(saved.floor)
-	g.offerSaved(saved, true)
-	g.valueFeeder = valuefile.NewFeeder(g.table, g.started, g.table.Revision(), saved.floor)
+// restore offers the table what the files of values have, and starts their cursor behind that.
+func (k *keptValues) restore(saved *savedValues) {
+	k.table.RaiseFloor(saved.floor)
+	k.offerSaved(saved, true)
+	k.feeder = valuefile.NewFeeder(k.table, k.clock.started, k.table.Revision(), saved.floor)
 }
 
 // offerSaved offers the table values from their own files, or from the log's.
-func (g *Log) offerSaved(saved *savedValues, ownFiles bool) {
+func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 	for _, topic := range slices.Sorted(maps.Keys(saved.winners)) {
 		v := saved.winners[topic]
 		delete(saved.winners, topic)
-		published := min(loss.Bounded(v.Published.Sub(g.started)), -time.Millisecond)
-		g.offerUnkept(&values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: ownFiles}, v.Body)
+		published := min(loss.Bounded(v.Published.Sub(k.clock.started)), -time.Millisecond)
+		k.offerUnkept(&values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: ownFiles}, v.Body)
 	}
 }
-
-// ValueFeeder is the cursor that feeds the files of values. It is nil unless the log was restored.
-func (g *Log) ValueFeeder() *valuefile.Feeder { return g.valueFeeder }
 
 // keptHead returns the head of a kept message and its size, which is 0 for any other message.
 func keptHead(origin wire.Origin, seq uint64, body []byte) (wire.Head, int) {
@@ -95,7 +92,7 @@ func keptHead(origin wire.Origin, seq uint64, body []byte) (wire.Head, int) {
 }
 
 // offerUnkept offers the table a saved message that the log does not keep.
-func (g *Log) offerUnkept(a *values.Arrival, body []byte) {
+func (k *keptValues) offerUnkept(a *values.Arrival, body []byte) {
 	head, size := keptHead(a.Origin, a.Seq, body)
 	if size == 0 {
 		return
@@ -104,5 +101,5 @@ func (g *Log) offerUnkept(a *values.Arrival, body []byte) {
 	a.Text = body[size:]
 	a.Hops = restoredHops
 	a.Unlogged = true
-	g.table.Offer(g.now(), a)
+	k.table.Offer(k.clock.now(), a)
 }

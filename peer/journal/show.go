@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/loss"
 	"hearsay/peer/internal/position"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/planted"
@@ -41,6 +42,18 @@ type selection struct {
 	owner      *Reader // of a cursor in the lane
 }
 
+// presenter turns the entries that a reader takes into messages, if the reader selects them, and adds the values of the table that
+// the log has not shown it. It moves no cursor.
+type presenter struct {
+	store    *store         // the messages
+	evidence *loss.Evidence // says up to when a reader has read
+	clock    *logClock      // dates the messages
+	values   *keptValues    // the table
+
+	transient bool          // it belongs to a lane
+	topics    *[1024]string // recent topics by their hash; nil until there is one
+}
+
 type skipped struct {
 	origin    *Origin
 	seq       uint64
@@ -68,15 +81,14 @@ func (m *Message) logged() carrier {
 // Raw has r get copies of values and values that have lost, too: every message that the peer has taken, and no other.
 func (r *Reader) Raw() { r.selection.raw = true }
 
-// Select has r get only messages whose topic matches a filter, or all if there is none. With current, it gets the values of
-// those topics first.
-func (g *Log) Select(r *Reader, filters []wire.Filter, current bool) {
+// selectTopics sets the filters of r, and whether it gets the current values first.
+func (pr *presenter) selectTopics(r *Reader, filters []wire.Filter, current bool) {
 	s := &r.selection
 	s.filters = filters
 	s.current = current
 	if current {
 		s.revision = 0
-		s.opening = g.table.Revision()
+		s.opening = pr.values.table.Revision()
 	}
 }
 
@@ -95,17 +107,17 @@ func matches(filters []wire.Filter, topic string, hidden bool) bool {
 }
 
 // headOf returns the head of a message. It is zero for a plain one.
-func (g *Log) headOf(c *Chunk, e *Entry) wire.Head {
+func (pr *presenter) headOf(c *Chunk, e *Entry) wire.Head {
 	head := c.Text(e)[:e.head]
 	if e.Flags&parsed == 0 {
-		return wire.Head{Topic: g.simpleTopic(head)}
+		return wire.Head{Topic: pr.simpleTopic(head)}
 	}
 	h, _ := wire.ParseHead(head) // it was parsed when it came
 	return h
 }
 
 // simpleTopic returns the topic of a head that has nothing else. Topics repeat, so it keeps some, which spares an allocation.
-func (g *Log) simpleTopic(head []byte) string {
+func (pr *presenter) simpleTopic(head []byte) string {
 	if len(head) == 0 {
 		return ""
 	}
@@ -114,10 +126,10 @@ func (g *Log) simpleTopic(head []byte) string {
 	for _, c := range topic {
 		hash = hash*31 + uint(c)
 	}
-	if g.topics == nil {
-		g.topics = new([1024]string)
+	if pr.topics == nil {
+		pr.topics = new([1024]string)
 	}
-	known := &g.topics[hash%uint(len(g.topics))]
+	known := &pr.topics[hash%uint(len(pr.topics))]
 	if *known != string(topic) {
 		*known = string(topic)
 	}
@@ -125,23 +137,23 @@ func (g *Log) simpleTopic(head []byte) string {
 }
 
 // present appends a message that r reads to list, if r is shown it.
-func (g *Log) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) []Message {
+func (pr *presenter) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) []Message {
 	if e.head == 0 && r.selection.filters != nil {
 		r.skip(o, e)
 		return list
 	}
 	list = append(list, Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Text: c.Text(e)})
 	m := &list[len(list)-1]
-	g.dateMessage(m, e.Published)
+	pr.clock.dateMessage(m, e.Published)
 	if e.Flags&Traced != 0 {
 		m.Context = wire.MsgContext(c.Frame(e))
 	}
-	if e.head > 0 && !g.selects(r, m, c, e) {
+	if e.head > 0 && !pr.selects(r, m, c, e) {
 		*m = Message{}
 		r.skip(o, e)
 		return list[:len(list)-1]
 	}
-	if g.transient {
+	if pr.transient {
 		r.showTransient(m)
 	} else {
 		r.show(m)
@@ -150,8 +162,8 @@ func (g *Log) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) 
 }
 
 // selects completes a message that has a head, and reports whether r is shown it.
-func (g *Log) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
-	h := g.headOf(c, e)
+func (pr *presenter) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
+	h := pr.headOf(c, e)
 	m.Text = m.Text[e.head:]
 	m.Topic = h.Topic
 	m.Headers = h.Headers
@@ -162,37 +174,37 @@ func (g *Log) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 		m.Copy = h.Of.Seq > 0
 		return true
 	}
-	if h.TTL > 0 && g.now()-e.Published+h.Of.Age >= h.TTL {
+	if h.TTL > 0 && pr.clock.now()-e.Published+h.Of.Age >= h.TTL {
 		return false
 	}
-	return r.selection.selects(h.Topic, h.Hidden) && (!m.Kept || g.selectsValue(r, m, &h, e))
+	return r.selection.selects(h.Topic, h.Hidden) && (!m.Kept || pr.selectsValue(r, m, &h, e))
 }
 
 // selectsValue reports whether a kept message is news to r. A copy then appears as the message that it copies.
-func (g *Log) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry) bool {
+func (pr *presenter) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry) bool {
 	s := values.StampOf(h, m.Origin, m.Seq)
 	last, seen := r.selection.seen.Last(h.Topic)
 	if seen && !s.Beats(last) && !planted.On(planted.ShowLosers) {
 		return false
 	}
-	v := g.table.Get(h.Topic)
+	v := pr.values.table.Get(h.Topic)
 	wins := v != nil && v.Stamp == s
 	if h.Of.Seq > 0 {
-		if !wins || !seen && (r.hasRead(v) || r.beganAfter(v) || !g.isAt(e, shownAt(v))) {
+		if !wins || !seen && (r.hasRead(v) || r.beganAfter(v) || !pr.isAt(e, shownAt(v))) {
 			return false
 		}
 		copied := m.logged()
-		*m = g.messageOf(v)
+		*m = pr.values.messageOf(v)
 		m.carrier = &copied
 	} else if lost := v != nil && !wins; lost && !seen && (v.Revision <= r.selection.revision || r.hasRead(v)) {
 		return false // the winner lies behind r
 	}
-	r.selection.seen.Note(g.table, h.Topic, s)
+	r.selection.seen.Note(pr.values.table, h.Topic, s)
 	return true
 }
 
-func (g *Log) isAt(e *Entry, p Place) bool {
-	_, there := g.At(p)
+func (pr *presenter) isAt(e *Entry, p Place) bool {
+	_, there := pr.store.memory.at(p)
 	return there == e
 }
 
@@ -206,19 +218,19 @@ func (r *Reader) beganAfter(v *values.Value) bool { return !r.loss.FromPast && v
 
 // restate appends the values up to a revision that r needs and that the log has not shown it: they came before r began, or as
 // history, or r was too slow.
-func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Message {
+func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint64) []Message {
 	s := &r.selection
 	if s.revision >= revision || s.raw {
 		return list
 	}
-	if !s.current && s.seen.Empty() && !g.mayHaveMissed(r) {
+	if !s.current && s.seen.Empty() && !pr.mayHaveMissed(r) {
 		s.revision = revision
 		return list
 	}
-	if revision > s.opening && r.loss.FromPast && g.table.Unlogged() > s.revision && g.expectsHistory(r) {
+	if revision > s.opening && r.loss.FromPast && pr.values.table.Unlogged() > s.revision && r.expectsHistory(&pr.store.origins) {
 		return list // a round is quicker than history, which has the changes that led to these values
 	}
-	for _, v := range g.table.Since(s.revision) {
+	for _, v := range pr.values.table.Since(s.revision) {
 		if v.Revision > revision {
 			break
 		}
@@ -226,8 +238,8 @@ func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Me
 			return list
 		}
 		s.revision = v.Revision
-		if !v.Replaced && !r.endsBefore(v.Published) && g.needs(r, v) {
-			list = append(list, g.messageOf(v))
+		if !v.Replaced && !r.endsBefore(v.Published) && pr.needs(r, v) {
+			list = append(list, pr.values.messageOf(v))
 			m := &list[len(list)-1]
 			m.Current = true
 			r.show(m)
@@ -238,23 +250,23 @@ func (g *Log) restate(r *Reader, list []Message, most int, revision uint64) []Me
 }
 
 // mayHaveMissed reports whether the table may have a value whose message r expects, and that the log has not shown it.
-func (g *Log) mayHaveMissed(r *Reader) bool {
-	return g.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.hasPaged
+func (pr *presenter) mayHaveMissed(r *Reader) bool {
+	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.hasPaged
 }
 
 // needs reports whether r is shown a value of the table, and notes that it has it.
-func (g *Log) needs(r *Reader, v *values.Value) bool {
+func (pr *presenter) needs(r *Reader, v *values.Value) bool {
 	s := &r.selection
 	last, seen := s.seen.Last(v.Topic)
-	if seen && !v.Beats(last) || !seen && !g.wants(r, v) {
+	if seen && !v.Beats(last) || !seen && !pr.wants(r, v) {
 		return false
 	}
-	r.selection.seen.Note(g.table, v.Topic, v.Stamp)
+	r.selection.seen.Note(pr.values.table, v.Topic, v.Stamp)
 	return s.current || r.Own || !v.Own
 }
 
 // wants reports whether r is shown a value of a topic of which it has had none.
-func (g *Log) wants(r *Reader, v *values.Value) bool {
+func (pr *presenter) wants(r *Reader, v *values.Value) bool {
 	s := &r.selection
 	switch {
 	case !s.selects(v.Topic, v.Hidden):
@@ -266,12 +278,12 @@ func (g *Log) wants(r *Reader, v *values.Value) bool {
 	case v.Revision <= s.opening:
 		return false // the log may yet show it
 	}
-	return g.expects(r, v)
+	return pr.expects(r, v)
 }
 
 // expects reports whether r should have read the message that set a value, or the end of its time to live.
-func (g *Log) expects(r *Reader, v *values.Value) bool {
-	since := max(r.Since, r.loss.ReadUntil(&g.evidence)) // no position has a number for a transient message
+func (pr *presenter) expects(r *Reader, v *values.Value) bool {
+	since := max(r.Since, r.loss.ReadUntil(pr.evidence)) // no position has a number for a transient message
 	if v.Expired {
 		return r.loss.HasMarks() && v.Published+v.TTL >= since
 	}
@@ -300,15 +312,6 @@ func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
 	}
 	s.skipped[m.skippedAt] = skipped{o, seq, published}
 	r.changed = true
-}
-
-// skipAll has a position that was just made move to where r is, once its owner has looked at all that r has returned.
-func (g *Log) skipAll(r *Reader) {
-	for o := range g.all {
-		if m := r.upTo(o); r.selection.skips && m.seq > 0 && (m.marked || !g.isPast(o)) && (r.Own || !o.Own) {
-			r.skipTo(o, m.seq, o.Published)
-		}
-	}
 }
 
 // passSkipped hands what r has passed over to its next checkpoint.

@@ -1,47 +1,23 @@
 package journal
 
-// Unread is how many messages wait for r. It counts them by chunks, so a long backlog costs little.
-func (g *Log) Unread(r *Reader) uint64 {
+// unread is how many messages wait for r.
+func (w *walker) unread(r *Reader) uint64 {
 	if r.loss.Waits() {
 		return 0
 	}
-	r.loss.ReportLosses(&g.evidence, g.view(), r.view())
+	r.loss.ReportLosses(w.evidence, w.store.view(), r.view())
 	r.export()
-	if g.followMoves(r); r.paging {
-		return g.unreadInFiles(r)
+	if w.followMoves(r); r.paging {
+		return w.unreadInFiles(r)
 	}
 	n := uint64(len(r.backlog))
-	for o := range g.all {
+	for o := range w.store.origins.all {
 		if reach := r.reach(o); reach < o.Upto {
-			n += g.countHeldBack(o, reach, r.at)
+			n += w.store.memory.countHeldBack(o, reach, r.at)
 		}
 	}
-	for _, c := range g.chunks[g.find(r.at.chunk):] {
+	for _, c := range w.store.memory.chunks[w.store.memory.find(r.at.chunk):] {
 		n += uint64(c.countFrom(r.at, r.Own))
-	}
-	return n
-}
-
-// countFrom is how many of the chunk's messages lie at p or after it. Those that were published here count only with own.
-func (c *Chunk) countFrom(p Place, own bool) int {
-	first, end := c.bounds()
-	if !p.Before(end) {
-		return 0
-	}
-	if p.Before(first) {
-		p = first
-	}
-	n := int(end.Index - p.Index)
-	switch {
-	case own || c.own == 0:
-		return n
-	case p == first:
-		return n - c.own
-	}
-	for ; p != end; p.Index++ {
-		if c.entry(p).Flags&Own != 0 {
-			n--
-		}
 	}
 	return n
 }
@@ -61,13 +37,13 @@ type heldBackQuestion struct {
 }
 
 // countHeldBack is how many messages of o lie before a cursor, and have a number above reach.
-func (g *Log) countHeldBack(o *Origin, reach uint64, cursor Place) uint64 {
-	question := heldBackQuestion{reach, cursor, g.appends.all + uint64(g.prepended), g.evicted}
+func (mem *memory) countHeldBack(o *Origin, reach uint64, cursor Place) uint64 {
+	question := heldBackQuestion{reach, cursor, mem.appends.all + uint64(mem.prepended), mem.evicted}
 	if o.heldBack != nil && o.heldBack.question == question {
 		return o.heldBack.count
 	}
 	var count uint64
-	for p, e := range g.Back(o) {
+	for p, e := range mem.messagesOf(o) {
 		if e.Seq <= reach {
 			break
 		}
@@ -76,5 +52,36 @@ func (g *Log) countHeldBack(o *Origin, reach uint64, cursor Place) uint64 {
 		}
 	}
 	o.heldBack = &heldBack{question, count}
+	return count
+}
+
+// unreadInFiles is Unread for a reader of pages.
+func (w *walker) unreadInFiles(r *Reader) (count uint64) {
+	for o := range w.store.origins.all {
+		after, since := r.need(o)
+		if run, ok := w.store.nextStored(o, after, since); ok {
+			count += o.stock.Count(run.First, o.left) + o.Upto - o.left
+		} else if o.Published >= since {
+			count += o.Upto - min(max(after, o.left), o.Upto)
+		}
+	}
+	return count + w.unreadHistory(r)
+}
+
+// unreadHistory counts the history in memory that r has yet to read, and that neither the files nor the numbers above them cover.
+func (w *walker) unreadHistory(r *Reader) (count uint64) {
+	for _, c := range w.store.memory.chunks[:w.store.memory.find(middle)] {
+		for i := range c.entries {
+			e := &c.entries[i]
+			o := w.store.origins.of(e)
+			if o == nil || e.Seq > o.left {
+				continue
+			}
+			after, since := r.need(o)
+			if e.Seq > after && e.Published >= since && !o.stock.Has(e.Seq) {
+				count++
+			}
+		}
+	}
 	return count
 }

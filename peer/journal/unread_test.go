@@ -15,7 +15,7 @@ func walkUnread(g *Log, r *Reader) (passed, ahead uint64) {
 	if r.loss.Waits() {
 		return 0, 0
 	}
-	for o := range g.all {
+	for o := range g.store.origins.all {
 		reach := r.reach(o)
 		for p, e := range g.Back(o) {
 			if p.Before(r.at) && e.Seq > reach {

@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"time"
+
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/wire"
 )
@@ -21,33 +23,17 @@ type Unsaved struct {
 	notes loss.Recorder
 }
 
-// tally counts the messages that were added at one end of the log.
-type tally struct{ all, own uint64 }
-
-// Unsaved returns a cursor behind what was restored.
-func (g *Log) Unsaved() Unsaved {
-	return Unsaved{at: g.restoredEnd, appended: g.restored, front: Place{middle - 1, 0}}
-}
-
-// NextUnsaved fills r with the next record to save, and reports whether there is one. The body lies in the log: read only.
-func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
-	g.demand.look(u.at)
-	if g.stored != nil {
-		g.stored.unsaved = u
-	}
-	if body := u.notes.Next(&g.evidence, g.view()); body != nil {
-		*r = Record{Note: true, Published: g.Now(), Body: body}
-		return true
-	}
+// nextMessage fills r with the next message to save, and reports whether there is one. The log's times count from started.
+func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 	for {
-		c, e := g.nextAppended(u)
+		c, e := u.nextAppended(&s.memory)
 		if e == nil {
-			c, e = g.nextPrepended(u)
+			c, e = u.nextPrepended(&s.memory)
 		}
 		if e == nil {
 			return false
 		}
-		o := g.Of(e)
+		o := s.origins.of(e)
 		if o == nil {
 			u.Evicted++
 			if e.Flags&Own != 0 {
@@ -56,7 +42,7 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 			continue
 		}
 		*r = Record{
-			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: g.started.Add(e.Published), Before: g.started.Add(loss.Bounded(e.Before)),
+			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: started.Add(e.Published), Before: started.Add(loss.Bounded(e.Before)),
 			Body: c.Text(e),
 		}
 		if e.Flags&Traced != 0 {
@@ -67,30 +53,14 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	}
 }
 
-// UnsavedBytes is how many bytes of new messages the cursor has yet to pass.
-func (g *Log) UnsavedBytes(u *Unsaved) int {
-	at := u.at
-	g.Next(&at)
-	return g.Behind(at)
-}
-
-// UnsavedHistory is UnsavedBytes for history, to the chunk.
-func (g *Log) UnsavedHistory(u *Unsaved) int {
-	i := g.find(u.front.chunk+1) - 1
-	if i < 0 || u.prepended == uint64(g.prepended) {
-		return 0
-	}
-	return g.prependedBytes - g.chunks[i].appended
-}
-
 // nextAppended moves u behind the next new message, and returns that; nil if there is none.
-func (g *Log) nextAppended(u *Unsaved) (*Chunk, *Entry) {
-	if u.appended == g.appends.all {
+func (u *Unsaved) nextAppended(mem *memory) (*Chunk, *Entry) {
+	if u.appended == mem.appends.all {
 		return nil, nil
 	}
-	c, e := g.Next(&u.at)
+	c, e := mem.next(&u.at)
 	if e == nil {
-		u.skipTo(g.appends)
+		u.skipTo(mem.appends)
 		return nil, nil
 	}
 	if u.at.Index == 0 {
@@ -113,12 +83,12 @@ func (u *Unsaved) skipTo(t tally) {
 }
 
 // nextPrepended is nextAppended for history.
-func (g *Log) nextPrepended(u *Unsaved) (*Chunk, *Entry) {
-	if u.prepended == uint64(g.prepended) {
+func (u *Unsaved) nextPrepended(mem *memory) (*Chunk, *Entry) {
+	if u.prepended == uint64(mem.prepended) {
 		return nil, nil
 	}
-	for i := g.find(u.front.chunk+1) - 1; i >= 0; i-- {
-		c := g.chunks[i]
+	for i := mem.find(u.front.chunk+1) - 1; i >= 0; i-- {
+		c := mem.chunks[i]
 		if c.number != u.front.chunk {
 			u.front = Place{c.number, 0}
 			u.Evicted += c.before.all - u.prepended
@@ -130,7 +100,23 @@ func (g *Log) nextPrepended(u *Unsaved) (*Chunk, *Entry) {
 			return c, &c.entries[u.front.Index-1]
 		}
 	}
-	u.Evicted += uint64(g.prepended) - u.prepended
-	u.prepended = uint64(g.prepended)
+	u.Evicted += uint64(mem.prepended) - u.prepended
+	u.prepended = uint64(mem.prepended)
 	return nil, nil
+}
+
+// newBytes is how many bytes of new messages u has yet to pass.
+func (u *Unsaved) newBytes(mem *memory) int {
+	at := u.at
+	mem.next(&at)
+	return mem.behind(at)
+}
+
+// historyBytes is how many bytes of history u has yet to pass, to the chunk.
+func (u *Unsaved) historyBytes(mem *memory) int {
+	i := mem.find(u.front.chunk+1) - 1
+	if i < 0 || u.prepended == uint64(mem.prepended) {
+		return 0
+	}
+	return mem.prependedBytes - mem.chunks[i].appended
 }

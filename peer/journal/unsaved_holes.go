@@ -9,28 +9,9 @@ import (
 // When a disk fails or hangs, memory fills with messages that no file has, and the oldest leave it. A restart would find those
 // missing, and fetch them. So they become holes at once, as damaged records do.
 
-// DiskBehind reports whether so much waits for the disk that more history might push some of it out of memory.
-func (g *Log) DiskBehind() bool {
-	if g.stored == nil || g.stored.unsaved == nil {
-		return false
-	}
-	u := g.stored.unsaved
-	return g.UnsavedBytes(u)+g.UnsavedHistory(u) > g.Limit/2
-}
-
-// Holed returns the origins that have got a hole for unsaved messages since the last call.
-func (g *Log) Holed() (holed []*Origin) {
-	if s := g.stored; s != nil {
-		holed = s.holed
-		s.holed = nil
-	}
-	return holed
-}
-
 // leaveUnsaved is called for a message that leaves memory, and that the files lack. It is awaited again if they would keep it.
-func (g *Log) leaveUnsaved(o *Origin, e *Entry) {
-	s := g.stored
-	if e.Flags&Late != 0 || g.evidence.HasExpired(e.Published) || s.date(e.Published) < s.catalog.Horizon {
+func (s *stored) leaveUnsaved(o *Origin, e *Entry) {
+	if e.Flags&Late != 0 || s.evidence.HasExpired(e.Published) || s.date(e.Published) < s.catalog.Horizon {
 		return
 	}
 	if o.widenHole(e) {

@@ -72,7 +72,7 @@ func TestAValueIsDueForACopyBeforeTheLogLosesIt(t *testing.T) {
 		t.Errorf("the traffic is %d", traffic)
 	}
 	want("little has followed", Horizon{time.Hour, p.Bytes}, "")
-	want("by bytes", Horizon{time.Hour, p.Bytes - p.chunks[0].weight() - p.chunks[1].weight()}, "@new")
+	want("by bytes", Horizon{time.Hour, p.Bytes - p.store.memory.chunks[0].weight() - p.store.memory.chunks[1].weight()}, "@new")
 	p.Forget(p.OriginOf(Publisher(anna)))
 	want("its carrier is forgotten", Horizon{time.Hour, ample}, "@old")
 	p.send(self, wire.Head{}, "it takes the slot")

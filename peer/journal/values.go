@@ -1,9 +1,10 @@
 package journal
 
 import (
-	"time"
+	"slices"
 
 	"hearsay/peer/internal/rounds"
+	"hearsay/peer/internal/valuefile"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/wire"
 )
@@ -56,26 +57,13 @@ type ValueStats struct {
 	Sent     uint64     `json:"sent"`            // Values that it sent when asked
 }
 
-// messageOf is the message that set a value.
-func (g *Log) messageOf(v *values.Value) Message {
-	m := Message{
-		Origin: v.Origin, Seq: v.Seq, Name: v.Name, Hops: v.Hops, Context: v.Context,
-		Text: v.Text, Topic: v.Topic, Headers: v.Headers, Kept: true, version: v.Version, expired: v.Expired,
-	}
-	if !v.Expired {
-		m.TTL = v.TTL
-	}
-	g.dateMessage(&m, v.Published)
-	return m
-}
-
-// dateMessage says when a message was published, by the machine's clock.
-func (g *Log) dateMessage(m *Message, published time.Duration) {
-	m.Published = g.started.Add(published)
-	if g.wallAhead != 0 {
-		m.Published = m.Published.Round(0).Add(g.wallAhead) // the monotonic clock was not set
-		m.ahead = g.wallAhead
-	}
+// keptValues feeds the table of values from the messages that enter the log and from the disk, and turns values into messages
+// again. It knows no chunk and no reader.
+type keptValues struct {
+	table     *values.Table     // a lane shares that of its log
+	clock     *logClock         // dates the values
+	feeder    *valuefile.Feeder // feeds the files of values; nil unless the log was restored
+	transient bool              // it belongs to a lane, so no value that it offers is carried or saved
 }
 
 // Version orders the values and deletions of one topic: of two, the one whose text is greater wins, at every peer. It is opaque
@@ -87,25 +75,33 @@ func (m *Message) Version() string {
 	return values.Stamp{Version: m.version, Origin: m.Origin, Seq: m.Seq, Expired: m.expired}.String()
 }
 
-// Forgotten is greater than the [Message.Version] of each deletion that the table has forgotten. It is empty if there is none.
-func (g *Log) Forgotten() string {
-	if g.table.Floor() == 0 {
-		return ""
+// shownAt is the place of the first message that shows v to readers.
+func shownAt(v *values.Value) Place { return Place{uint32(v.ShownAt >> 32), uint32(v.ShownAt)} }
+
+// messageOf is the message that set a value.
+func (k *keptValues) messageOf(v *values.Value) Message {
+	m := Message{
+		Origin: v.Origin, Seq: v.Seq, Name: v.Name, Hops: v.Hops, Context: v.Context,
+		Text: v.Text, Topic: v.Topic, Headers: v.Headers, Kept: true, version: v.Version, expired: v.Expired,
 	}
-	return values.Stamp{Version: g.table.Floor() + 1}.String()
+	if !v.Expired {
+		m.TTL = v.TTL
+	}
+	k.clock.dateMessage(&m, v.Published)
+	return m
 }
 
 // unseal finds the head of a message that enters the log, and offers a kept value to the table.
-func (g *Log) unseal(o *Origin, e *Entry, p Place, m *wire.Msg) {
+func (k *keptValues) unseal(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	size := o.sealer.HeadLen(m.Body, m.Seq)
 	if size == 0 || wire.SimpleTopic(m.Body[:size]) != nil {
 		e.head = uint16(size)
-		g.addTraffic(m)
+		k.addTraffic(m)
 		return
 	}
 	h, ok := wire.ParseHead(m.Body[:size])
 	if h.Of.Seq == 0 {
-		g.addTraffic(m)
+		k.addTraffic(m)
 	}
 	if !ok {
 		return
@@ -119,12 +115,12 @@ func (g *Log) unseal(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	if h.Of.Seq == 0 {
 		a.Context = m.Context
 	}
-	a.Transient = g.transient
-	v := g.table.Offer(g.now(), &a)
-	if v == nil || g.transient {
+	a.Transient = k.transient
+	v := k.table.Offer(k.clock.now(), &a)
+	if v == nil || k.transient {
 		return
 	}
-	if g.table.Carried(v, values.Carrier{Slot: uint32(o.Slot), Serial: o.serial}, e.Published) {
+	if k.table.Carried(v, values.Carrier{Slot: uint32(o.Slot), Serial: o.serial}, e.Published) {
 		o.carries = true
 	}
 	if v.ShownAt == 0 && e.Flags&Late == 0 {
@@ -133,47 +129,26 @@ func (g *Log) unseal(o *Origin, e *Entry, p Place, m *wire.Msg) {
 }
 
 // addTraffic counts a message that pushes those with values toward the end of the log.
-func (g *Log) addTraffic(m *wire.Msg) {
-	if !g.transient {
-		g.table.AddTraffic(len(m.Body) + EntryBytes)
+func (k *keptValues) addTraffic(m *wire.Msg) {
+	if !k.transient {
+		k.table.AddTraffic(len(m.Body) + EntryBytes)
 	}
 }
 
-// shownAt is the place of the first message that shows v to readers.
-func shownAt(v *values.Value) Place { return Place{uint32(v.ShownAt >> 32), uint32(v.ShownAt)} }
-
-// ValueTable is the table of kept values, for the packages that exchange and save it.
-func (g *Log) ValueTable() *values.Table { return g.table }
-
-// FollowClock says how far the machine's clock is ahead of the log's, since it was set after the start. Versions and the times of
-// messages follow it. Ages do not.
-func (g *Log) FollowClock(ahead time.Duration) {
-	g.wallAhead = ahead
-	if g.lane != nil {
-		g.lane.wallAhead = ahead
-	}
-}
-
-// NextVersion returns the version with which a text of the given size beats the topic's known value, whatever the clocks say.
-// The error says that the table has no room. A value that does not grow, or a deletion, always has.
-func (g *Log) NextVersion(now time.Time, h *wire.Head, text int) (uint64, error) {
-	return g.table.NextVersion(g.instant(now), now.Add(g.wallAhead), h, text)
-}
-
-// Values returns the values of the topics that match a filter, in no stated order. Without filters it returns all.
-func (g *Log) Values(filters []wire.Filter) []Message {
+// matching returns the values of the topics that match a filter, or all without filters.
+func (k *keptValues) matching(filters []wire.Filter) []Message {
 	var list []Message
 	add := func(v *values.Value) {
 		if v != nil && !v.Deleted() {
-			list = append(list, g.messageOf(v))
+			list = append(list, k.messageOf(v))
 			list[len(list)-1].Current = true
 		}
 	}
 	if len(filters) == 1 && wire.CheckTopic(filters[0].String()) == nil { // it has no wildcard
-		add(g.table.Get(filters[0].String()))
+		add(k.table.Get(filters[0].String()))
 		return list
 	}
-	for _, v := range g.table.Since(0) {
+	for _, v := range k.table.Since(0) {
 		if !v.Replaced && matches(filters, v.Topic, v.Hidden) {
 			add(v)
 		}
@@ -181,24 +156,56 @@ func (g *Log) Values(filters []wire.Filter) []Message {
 	return list
 }
 
-// ValueStats counts the table.
-func (g *Log) ValueStats() ValueStats {
-	s := g.table.Stats()
+// matchingMany returns the values of the topics that match one of any number of filters.
+func (k *keptValues) matchingMany(filters []wire.Filter) (list []Message) {
+	add := func(v *values.Value) {
+		if v != nil && !v.Deleted() {
+			list = append(list, k.messageOf(v))
+			list[len(list)-1].Current = true
+		}
+	}
+	hasWildcard := func(f wire.Filter) bool { return wire.CheckTopic(f.String()) != nil }
+	scan := slices.ContainsFunc(filters, hasWildcard)
+	set := newFilterSet()
+	for _, f := range filters {
+		if set.Add(f) && !scan {
+			add(k.table.Get(f.String()))
+		}
+	}
+	if !scan {
+		return list
+	}
+	for _, v := range k.table.Since(0) {
+		if !v.Replaced && set.match(v.Topic) {
+			add(v)
+		}
+	}
+	return list
+}
+
+// stats counts the table.
+func (k *keptValues) stats() ValueStats {
+	s := k.table.Stats()
 	return ValueStats{
-		Count: s.Count, Deletions: s.Deletions, Bytes: s.Bytes, Limit: g.table.Limit(),
+		Count: s.Count, Deletions: s.Deletions, Bytes: s.Bytes, Limit: k.table.Limit(),
 		Copied: s.Copied, Superseded: s.Superseded, Refused: s.Refused, Dropped: s.Dropped,
 		Forgotten: s.Forgotten, Overruled: s.Overruled, Expired: s.Expired,
 	}
 }
 
-// Digest is the same at peers that have the same values. The revision grows with each change of the table.
-func (g *Log) Digest() (digest, revision uint64) {
-	digest, _ = g.table.Digests()
-	return digest, g.table.Revision()
+// forgotten is a version above that of each deletion that the table has forgotten, or empty.
+func (k *keptValues) forgotten() string {
+	if k.table.Floor() == 0 {
+		return ""
+	}
+	return values.Stamp{Version: k.table.Floor() + 1}.String()
 }
 
-// DeletionsDigest is the same at peers that remember the same deletions. It fits the count of a note.
-func (g *Log) DeletionsDigest() uint64 {
-	_, digest := g.table.Digests()
-	return digest & wire.MaxSeq
+// replacedBy is the ID of the value or deletion that wins against a kept message, or empty.
+func (k *keptValues) replacedBy(h *wire.Head, origin wire.Origin, seq uint64) string {
+	v := k.table.Get(h.Topic)
+	if v == nil || !v.Beats(values.StampOf(h, origin, seq)) {
+		return ""
+	}
+	return wire.MessageID(v.Origin, v.Seq)
 }

@@ -1,0 +1,149 @@
+package journal
+
+import (
+	"time"
+
+	"hearsay/internal/lack"
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/planted"
+)
+
+// reading serves the readers of a log. It makes them, and has the order of a Read: the tracker brings the reader up to date, the
+// presenter shows the values with which it begins, and then the walker finds each message and the presenter shows it.
+//
+// It has no state of any reader, and changes no message.
+type reading struct {
+	store    *store         // the messages
+	evidence *loss.Evidence // what is known of absent messages
+	clock    *logClock      // the log's times
+	values   *keptValues    // the table, whose revision says what a reader has seen
+
+	walker    walker    // finds a reader's next message
+	presenter presenter // decides what a reader is shown of that message
+	tracker   tracker   // keeps a reader's position
+
+	lane  *reading                      // serves the cursors among the transient messages; nil until there are some
+	judge func(lack.Query) lack.Verdict // says whether the peer has the messages of a time; nil if it has them all
+}
+
+func newReading(s *store, evidence *loss.Evidence, clock *logClock, demand *demand, kept *keptValues) reading {
+	return reading{
+		store: s, evidence: evidence, clock: clock, values: kept,
+		walker:    walker{store: s, evidence: evidence, demand: demand},
+		presenter: presenter{store: s, evidence: evidence, clock: clock, values: kept},
+		tracker:   tracker{store: s, evidence: evidence, clock: clock, demand: demand},
+	}
+}
+
+// tail returns a Reader of what is delivered from now on. logSince is [Log.Since].
+func (d *reading) tail(own bool, logSince time.Duration) Reader {
+	reportFrom := d.clock.now()
+	if logSince < 0 { // the history that is still to come counts as delivered
+		reportFrom = d.clock.oldestExpected()
+	}
+	r := d.newReader(own, logSince, reportFrom)
+	r.at = d.store.memory.end()
+	r.selection.revision = d.values.table.Revision()
+	for o := range d.store.origins.all {
+		if m := r.upTo(o); o.Upto > 0 {
+			m.seq, m.marked = o.Upto, !o.isPast(logSince)
+		}
+	}
+	return r
+}
+
+func (d *reading) history(own bool, since time.Duration) Reader {
+	reportFrom := since
+	if d.evidence.HasExpired(since) {
+		reportFrom = d.clock.oldestExpected()
+	}
+	r := d.newReader(own, max(since, d.clock.now()-d.clock.retain), reportFrom)
+	r.loss.Rewind(d.evidence, d.store.view(), r.view())
+	for o := range d.store.origins.all {
+		if o.Upto == 0 || o.Pending() > 0 || o.Own && !own {
+			continue
+		}
+		first, before := d.store.keptFrom(o, 1)
+		if since > loss.LongAgo && (first == 1 || before < since) {
+			continue // the time says where it begins
+		}
+		m := r.upTo(o)
+		m.seq = first - 1
+		m.marked = true
+		if m.seq > 0 && before >= r.loss.ReportFrom {
+			r.loss.FlagGone(d.evidence)
+		}
+	}
+	r.export()
+	return r
+}
+
+func (d *reading) newReader(own bool, since, reportFrom time.Duration) Reader {
+	return Reader{Own: own, Since: since, loss: d.evidence.Tail(since, reportFrom), started: d.clock.started}
+}
+
+// read reads the log and the lane in turn, and then the values that neither has shown.
+func (d *reading) read(r *Reader, list []Message, most int) []Message {
+	room := most - len(list)
+	list, atEnd := d.readLog(r, list, most)
+	// A feed's transient value would hide the earlier ones of its topic that are still in the files.
+	if r.lane != nil && (!r.paging || r.selection.changing == nil) {
+		var laneAtEnd bool
+		list, laneAtEnd = d.readLane(r, list, room)
+		atEnd = atEnd && laneAtEnd
+	}
+	if atEnd && !d.presenter.transient { // or a log would yet show what the table has
+		list = d.presenter.restate(r, list, most, d.values.table.Revision())
+	}
+	r.selection.atEnd = atEnd && len(list) < most
+	r.selection.router.wake(r)
+	return list
+}
+
+// readLog is read for one log. It reports whether that has nothing more to show, and waits for nothing.
+func (d *reading) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd bool) {
+	defer d.walker.leave(r)
+	r.caughtUp = false
+	r.window.idle = false
+	if !d.tracker.prepare(r) {
+		return list, false
+	}
+	d.walker.followMoves(r)
+	if r.expired != d.store.memory.expired { // long before their origins are forgotten
+		r.expired = d.store.memory.expired
+		d.walker.missed(r)
+	}
+	list = d.presenter.restate(r, list, most, r.selection.opening)
+	first := len(list)
+	if len(list) < most && r.selection.router.inStep(r) {
+		list = d.readBatch(r, list)
+	}
+	for len(list) < most {
+		c, e := d.walker.next(r)
+		if e == nil {
+			r.selection.routed = r.selection.routed[:0]
+			r.window.idle = !r.paging && r.prepended == d.store.memory.prepended
+			if r.behind && r.window.idle && !r.waited { // a push may have brought what it waited for
+				r.behind = r.expectsHistory(&d.store.origins)
+			}
+			r.caughtUp = !r.paging && !r.stopped && !r.behind && !r.waited && !d.evidence.Lacking()
+			atEnd = r.window.idle && !r.behind && !r.waited
+			break
+		}
+		o := d.store.origins.of(e)
+		if o == nil || !d.walker.reads(r, o, e) {
+			continue
+		}
+		list = d.presenter.present(r, list, o, c, e)
+		if planted.On(planted.DeliverTwice) && e.Seq%16 == 0 {
+			list = d.presenter.present(r, list, o, c, e)
+		}
+	}
+	for i := first + 1; planted.On(planted.SwapDeliveries) && i < len(list); i++ {
+		if list[first].Origin == list[i].Origin {
+			list[first], list[i] = list[i], list[first]
+			break
+		}
+	}
+	return list, atEnd
+}

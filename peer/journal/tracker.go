@@ -1,0 +1,180 @@
+package journal
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/position"
+)
+
+// tracker connects readers with positions. It makes a reader from a position and a position from a reader, and before each Read it
+// tells the reader what the mesh has learned of losses and clocks. From then on checkpoints carry that to the position.
+type tracker struct {
+	store    *store         // the messages
+	evidence *loss.Evidence // places a position, and has the clocks of the mesh
+	clock    *logClock      // the log's times
+	demand   *demand        // says when history has stopped coming
+
+	positionRoom int // for how many marks a position has room; 0 is position.MaxPublishers
+}
+
+// resume returns a Reader that goes on from a position.
+func (t *tracker) resume(now time.Time, p *Position, own bool) Reader {
+	p.kept = t.clock.retain
+	p.room = t.positionRoom
+	p.resumed = true
+	p.resumedAt = now
+	p.jumped = 0
+	for i, m := range p.marks {
+		if m.Seq == All && !m.Published.Before(p.Made) { // an earlier run of the reader, which may have spoken until now
+			p.marks[i].Published = now
+		}
+	}
+	r := Reader{Own: own, loss: t.evidence.Resume(p.fields()), started: t.clock.started, tracked: true}
+	t.prepare(&r)
+	r.export()
+	return r
+}
+
+// prepare brings r up to date with what the mesh knows. It reports whether r may read.
+func (t *tracker) prepare(r *Reader) bool {
+	r.loss.Since = r.Since // its owner may have set it
+	jumped := r.loss.Move().Jumped
+	if !r.loss.Update(t.evidence, t.store.view(), r.view()) {
+		return false
+	}
+	r.Since = r.loss.Since
+	r.changed = r.changed || r.loss.Move().Jumped != jumped
+	if r.loss.FromPast && r.lookedAt != t.demand.settled {
+		r.lookedAt = t.demand.settled
+		r.behind = r.behind || r.expectsHistory(&t.store.origins)
+	}
+	if r.tracked {
+		t.followClock(r)
+		r.changed = r.changed || r.outlasted != t.evidence.Outlasted()
+		r.outlasted = t.evidence.Outlasted()
+	}
+	return true
+}
+
+// followClock has the position of r refer to the oldest clock.
+func (t *tracker) followClock(r *Reader) {
+	oldest := t.evidence.OldestClock()
+	if !r.clocked || r.clock.ID != oldest.ID || r.clock.Zero != oldest.Zero {
+		r.clock = t.evidence.UseClock()
+		r.clocked = true
+		r.changed = true
+	}
+}
+
+// position is how far r has read, less some messages. From now on r makes checkpoints. logSince is [Log.Since].
+func (t *tracker) position(r *Reader, logSince time.Duration, unread []Message) Position {
+	r.tracked = true
+	t.prepare(r)
+	r.export()
+	p := NewPosition(t.clock.started.Add(max(r.Since, r.loss.ReportFrom-t.clock.retain)), t.clock.retain)
+	p.outlasted = r.outlasted
+	p.clock = r.clock.ID
+	p.zero = t.clock.started.Add(r.clock.Zero)
+	missed, gap := r.loss.Pending()
+	p.missed = missed
+	if gap {
+		p.gaps++
+	}
+	complete := t.completeTo(r)
+	before := map[uint64]uint64{}
+	for _, m := range slices.Backward(unread) {
+		if logged := m.logged(); logged.seq > 0 {
+			before[Publisher(logged.origin)] = logged.seq - 1
+			complete = min(complete, t.clock.instant(logged.published))
+		}
+		p.missed += m.Missed
+		if m.Gap {
+			p.gaps++
+		}
+	}
+	p.complete = t.clock.started.Add(complete)
+	p.start = t.clock.started.Add(max(r.loss.ReportFrom, r.loss.ToldUntil(), min(r.loss.Cleared(), complete)))
+	marks := t.readMarks(r, logSince, before)
+	for _, m := range marks {
+		if m.Seq != All && m.Published.After(p.newest) {
+			p.newest = m.Published
+		}
+	}
+	p.marks = marks
+	p.room = t.positionRoom
+	p.trim(p.maxMarks())
+	t.skipAll(r, logSince)
+	return p
+}
+
+// completeTo is the time up to which r has read all that is here.
+func (t *tracker) completeTo(r *Reader) time.Duration {
+	complete := t.clock.now()
+	if r.loss.FromPast && r.expectsHistory(&t.store.origins) {
+		return r.Since
+	}
+	for o := range t.store.origins.all {
+		if m := r.upTo(o); r.Own || !o.Own {
+			after, since := r.need(o)
+			if run, ok := t.store.nextStored(o, after, since); ok {
+				complete = min(complete, max(since, t.store.files.instant(o.stock.Around(run.First).Oldest)))
+			}
+			for _, e := range t.store.memory.messagesOf(o) {
+				if e.Seq <= m.seq || !r.owed(m, e.Published) {
+					break
+				}
+				complete = min(complete, e.Published)
+			}
+		}
+	}
+	return complete
+}
+
+// readMarks lists the marks of r, the oldest first. Those in before take the place of what r has read.
+func (t *tracker) readMarks(r *Reader, logSince time.Duration, before map[uint64]uint64) []position.Mark {
+	var marks []position.Mark
+	for o := range t.store.origins.all {
+		seq, ok := before[o.publisher]
+		if !ok {
+			seq = r.upTo(o).seq
+		}
+		if o.Own && !r.Own {
+			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: All, Published: position.Forever})
+		} else if seq > 0 && (r.upTo(o).marked || !o.isPast(logSince)) {
+			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: seq, Published: t.clock.started.Add(o.Published)})
+		}
+	}
+	r.loss.EachReport(func(key, seq uint64, published time.Duration) {
+		marks = append(marks, position.Mark{Publisher: key, Seq: seq, Published: t.clock.started.Add(published)})
+	})
+	sortMarks(marks)
+	return marks
+}
+
+func sortMarks(marks []position.Mark) {
+	slices.SortFunc(marks, func(a, b position.Mark) int {
+		return cmp.Or(a.Published.Compare(b.Published), cmp.Compare(a.Publisher, b.Publisher))
+	})
+}
+
+// skipAll has a position that was just made move to where r is, once its owner has looked at all that r has returned.
+func (t *tracker) skipAll(r *Reader, logSince time.Duration) {
+	for o := range t.store.origins.all {
+		if m := r.upTo(o); r.selection.skips && m.seq > 0 && (m.marked || !o.isPast(logSince)) && (r.Own || !o.Own) {
+			r.skipTo(o, m.seq, o.Published)
+		}
+	}
+}
+
+// knows reports whether an origin of the position is known here, or it has none.
+func (t *tracker) knows(p *Position) bool {
+	for o := range t.store.origins.all {
+		if p.Has(o.ID) {
+			return true
+		}
+	}
+	return p.IsNew()
+}

@@ -1,0 +1,197 @@
+package journal
+
+import (
+	"math"
+	"slices"
+
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/planted"
+)
+
+// walker moves readers through a store: it finds the next message that a reader has to look at, decides whether the reader takes
+// it now, and counts what the reader misses. It knows no topics, values or positions. walker_files.go has its way through the files.
+//
+// Invariant: it takes a reader past a message only when no earlier one of that origin is kept or awaited that the reader expects.
+type walker struct {
+	store    *store         // the messages
+	evidence *loss.Evidence // says whether the peer has a disk
+	demand   *demand        // is told what readers have yet to get
+}
+
+// leave ends a Read.
+func (w *walker) leave(r *Reader) {
+	r.export()
+	if len(r.backlog) > 0 {
+		w.demand.look(Place{})
+	} else {
+		w.demand.look(r.at)
+	}
+}
+
+// next moves r behind the next message that it has to look at, and returns that; nil if there is none for now.
+func (w *walker) next(r *Reader) (*Chunk, *Entry) {
+	if r.at == (Place{}) && w.evidence.Saves() { // it catches up by time, and not in the order of the log
+		r.paging = true
+	}
+	for {
+		for len(r.backlog) > 0 {
+			c, e := w.store.memory.at(r.backlog[0])
+			if r.backlog = r.backlog[1:]; e != nil {
+				return c, e
+			}
+		}
+		if r.paging {
+			if c, e := w.nextPaged(r); e != nil || r.pages.Open() {
+				return c, e
+			}
+			r.at = w.store.memory.end()
+			r.settled = w.demand.settled - 1
+			w.lookBack(r)
+			continue
+		}
+		if c, e := w.store.memory.next(&r.at); e != nil {
+			if r.at.Index == 0 {
+				w.missed(r)
+			}
+			r.at.Index++
+			return c, e
+		}
+		if r.at == (Place{}) { // history comes newest first, so it is left to lookBack
+			r.at = w.store.memory.end()
+		}
+		if w.lookBack(r); len(r.backlog) == 0 && !r.paging {
+			if r.countDue {
+				w.missed(r)
+			}
+			return nil, nil
+		}
+	}
+}
+
+// reads reports whether r reads a message of o now.
+func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
+	m := r.upTo(o)
+	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {
+		return false
+	}
+	if !m.marked {
+		r.loss.PassOver(e.Published)
+		if e.Seq > m.seq+1 {
+			r.loss.PassOver(e.Before)
+		}
+	}
+	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
+		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.holdsUp(o.Hole(e.Seq-1)) {
+			r.waited = true
+			return false
+		}
+	}
+	if r.endsBefore(e.Published) {
+		r.miss(m, e.Seq-1, e.Before)
+		r.stop(m)
+		return false
+	}
+	if r.owed(m, e.Published) {
+		r.miss(m, e.Seq-1, e.Before)
+		m.marked = true
+	}
+	if m.marked && e.Flags&Late != 0 && !planted.On(planted.DropMessage) {
+		r.miss(m, e.Seq, e.Published)
+	}
+	m.seq = e.Seq
+	return m.marked && e.Flags&Late == 0
+}
+
+// missed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
+func (w *walker) missed(r *Reader) {
+	r.countDue = false
+	for o := range w.store.origins.all {
+		if w.store.keepsLast(o) || o.Upto == 0 || o.Own && !r.Own || r.upTo(o).stopped {
+			continue
+		}
+		m := r.upTo(o)
+		after, since := r.need(o)
+		filesHave := w.store.inFiles(o, after, since) || r.pages.Open() || o.holdsUp(o.Hole(o.Upto))
+		if _, e := w.store.memory.at(o.newest); filesHave || e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
+			r.countDue = true
+			continue
+		}
+		r.miss(m, o.Upto, o.Published)
+	}
+}
+
+// lookBack fills the backlog of r, which is at the end of the log, if history has brought messages that r is owed. While more
+// is coming, it does so only when r has all that it waited for. So r reads history in the order of the log.
+func (w *walker) lookBack(r *Reader) {
+	settled := r.settled != w.demand.settled
+	if r.backlog = nil; !settled && (!r.waited || r.prepended == w.store.memory.prepended) {
+		return
+	}
+	r.prepended, r.settled, r.waited = w.store.memory.prepended, w.demand.settled, false
+	var ready []*Origin
+	for o := range w.store.origins.all {
+		if m := r.upTo(o); !m.marked && m.seq < o.Upto && (!o.Own || r.Own) {
+			r.loss.PassOver(o.Published)
+		}
+		if r.expectsHistoryOf(o) {
+			w.await(r, o)
+		}
+		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && !m.stopped && r.owed(m, o.Published) {
+			if r.waited = r.waited || r.reach(o) < o.Upto; r.reach(o) > m.seq {
+				ready = append(ready, o)
+			}
+		}
+	}
+	if r.waited && !settled {
+		return
+	}
+	r.behind = r.loss.FromPast && r.expectsHistory(&w.store.origins)
+	if w.evidence.Saves() {
+		r.backlog = w.plan(r, ready)
+	} else {
+		r.backlog = w.readableByPlace(r, ready)
+	}
+	w.missed(r)
+}
+
+// await notes that r waits for history of an origin.
+func (w *walker) await(r *Reader, o *Origin) {
+	m := r.upTo(o)
+	since := r.loss.SinceFor(o.jumps)
+	if m.marked {
+		since = math.MinInt64
+	}
+	w.demand.await(o, m.seq, since)
+}
+
+// readableByPlace lists what r may read next of some origins, in the order of the log where it can.
+func (w *walker) readableByPlace(r *Reader, origins []*Origin) (places []Place) {
+	var mixed []Place // of origins whose messages do not lie in order, since some have filled a hole
+	for _, o := range origins {
+		if list := w.readable(r, o); slices.IsSortedFunc(list, Place.compare) {
+			places = append(places, list...)
+		} else {
+			mixed = append(mixed, list...)
+		}
+	}
+	slices.SortFunc(places, Place.compare)
+	return append(places, mixed...)
+}
+
+// readable lists the messages of o that r may read next, in their order.
+func (w *walker) readable(r *Reader, o *Origin) (list []Place) {
+	m, reach := r.upTo(o), r.reach(o)
+	for p, e := range w.store.memory.messagesOf(o) {
+		if e.Seq > reach {
+			continue
+		}
+		if e.Seq <= m.seq && w.store.files != nil {
+			break
+		}
+		if list = append(list, p); e.Seq <= m.seq+1 || !r.owed(m, e.Before) {
+			break
+		}
+	}
+	slices.Reverse(list)
+	return list
+}

@@ -1,0 +1,152 @@
+package journal
+
+import (
+	"slices"
+
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/wire"
+)
+
+// A reader whose next message of some origin has left memory reads pages, until no origin is left there. Then it reads what
+// memory has, by time. An origin that ended before a message was published comes before that, wherever the two lie.
+
+// hasInFiles reports whether the files have a message of o that r may read, now or after some in memory.
+func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
+	after, since := r.need(o)
+	run, ok := w.store.nextStored(o, after, since)
+	return ok && run.First <= r.reach(o)
+}
+
+// followMoves has r turn to the files if its messages have moved there.
+func (w *walker) followMoves(r *Reader) {
+	if !r.pages.moved(w.store.files) || r.pages.Open() {
+		return
+	}
+	for o := range w.store.origins.all {
+		if o.left > 0 && w.hasInFiles(r, o) {
+			r.backlog = nil
+			r.paging = true
+			return
+		}
+	}
+}
+
+// plan decides what r reads next of some origins: it asks for a page, or returns messages in memory.
+func (w *walker) plan(r *Reader, ready []*Origin) []Place {
+	heldAt, held := r.heldAt, r.held
+	r.held = false
+	r.paging = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
+	if !r.paging {
+		return w.readableByTime(r, ready)
+	}
+	r.hasPaged = true
+	f, inMemory := w.fetchFor(r, ready)
+	if len(f.origins) > 0 {
+		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !held || w.store.files.date(o.Published) > heldAt })
+	}
+	if places := w.readableByTime(r, inMemory); len(places) > 0 {
+		r.early = true // the files may have older ones
+		return w.beforeFiles(r, inMemory, places)
+	}
+	r.paging = r.pages.ask(w.store.files, f)
+	r.memoryFrom = min(w.store.memory.oldestInMemory(), w.store.memory.oldestHistory())
+	return nil
+}
+
+// beforeFiles cuts a list of places in memory, which is ordered by time, where one of its origins ends that goes on in the files.
+// It leaves one place at least, since times may go back a little.
+func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Place {
+	horizon := loss.Century
+	for _, o := range origins {
+		if w.hasInFiles(r, o) {
+			horizon = min(horizon, o.Published)
+		}
+	}
+	for i := 1; i < len(places); i++ {
+		if _, e := w.store.memory.at(places[i]); e.Published > horizon {
+			return places[:i]
+		}
+	}
+	return places
+}
+
+// fetchFor returns the fetch for the origins whose next message is in the files, and those whose next one is in memory.
+func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Origin) {
+	s := w.store.files
+	f = w.store.files.newFetch()
+	if r.bounded {
+		f.query.Until = s.date(r.until)
+	}
+	if r.selection.filters != nil && !r.selection.raw {
+		f.query.Filters = slices.AppendSeq([]wire.Filter{}, r.selection.eachFilter)
+	}
+	for _, o := range ready {
+		after, since := r.need(o)
+		reach := r.reach(o)
+		if run, ok := w.store.nextInFiles(o, after, since); ok && run.First <= reach {
+			want := f.want(o, run.First, min(run.Last, reach))
+			want.Since = s.date(since)
+			want.Ends = s.date(o.Published)
+			want.Continues = run.Last < reach
+		} else if e := w.store.memory.inMemory(o, reach+1); e != nil && e.Seq > after && e.Published >= since {
+			inMemory = append(inMemory, o)
+			f.query.Horizon = min(f.query.Horizon, s.date(o.Published))
+		}
+	}
+	return f, inMemory
+}
+
+// nextPaged returns the next message of the reader's page; nil at its end.
+func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
+	for f := r.pages.fetch; ; {
+		c, e, s := r.pages.take(w.store.files)
+		if e == nil {
+			if f != nil && f.done {
+				r.held = f.outcome.Next > f.query.Horizon
+				r.heldAt = f.outcome.Next
+			}
+			r.early = false
+			return nil, nil
+		}
+		o := w.store.origins.of(e)
+		if o == nil {
+			continue
+		}
+		w.skipOlderInMemory(r, o, s.first)
+		switch s.kind {
+		case spanStop:
+			w.reads(r, o, e)
+		case spanPassed:
+			w.passOver(r, o, *e, s.first)
+		default:
+			r.early = s.kind == spanEarly || e.Published > r.memoryFrom
+			return c, e
+		}
+	}
+}
+
+// skipOlderInMemory moves r behind the messages below a number that memory has, if those lie before its time. Otherwise they would
+// count as missed together with a hole that follows them.
+func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
+	m := r.upTo(o)
+	if m.marked || below <= m.seq+1 {
+		return
+	}
+	if e := w.store.memory.inMemory(o, below); e != nil && !r.owed(m, e.Published) {
+		w.reads(r, o, e)
+	}
+}
+
+// passOver moves r over the messages from a number up to e, as if they were one.
+func (w *walker) passOver(r *Reader, o *Origin, e Entry, first uint64) {
+	last := e.Seq
+	e.Seq = first
+	owed := w.reads(r, o, &e)
+	if m := r.upTo(o); m.seq == first {
+		m.seq = last
+		e.Seq = last
+		if owed {
+			r.skip(o, &e)
+		}
+	}
+}
