@@ -31,46 +31,80 @@ type readerState struct {
 	caughtUp bool   // the reader has read all that its peer knows of
 }
 
+// tracking is what the position of a reader has yet to learn from it. The zero value belongs to a reader without a position.
+type tracking struct {
+	tracked   bool       // a position follows the reader
+	clock     loss.Clock // the clock of the mesh to which the position refers
+	clocked   bool       // a clock has been chosen
+	outlasted bool       // a data folder may keep messages for longer than this peer does
+	caughtUp  bool       // the reader has read all that its peer knows of
+
+	passed     []position.Mark // what the reader has missed or passed over since the last message
+	changed    bool            // the next message carries a checkpoint
+	checkpoint *Checkpoint     // the last one that was made; nil if it is out of date
+}
+
+// follow has the position refer to the oldest clock of the mesh, and know whether a folder outlasts this peer's retention.
+func (t *tracking) follow(evidence *loss.Evidence) {
+	oldest := evidence.OldestClock()
+	if !t.clocked || t.clock.ID != oldest.ID || t.clock.Zero != oldest.Zero {
+		t.clock = evidence.UseClock()
+		t.clocked = true
+		t.changed = true
+	}
+	t.changed = t.changed || t.outlasted != evidence.Outlasted()
+	t.outlasted = evidence.Outlasted()
+}
+
+// pass has the next checkpoint move the position behind a mark.
+func (t *tracking) pass(mark position.Mark) {
+	if len(t.passed) >= 2*position.MaxMarks { // no position has room for more
+		t.passed = slices.Clone(t.passed[len(t.passed)-position.MaxMarks:])
+	}
+	t.passed = append(t.passed, mark)
+	t.checkpoint = nil
+	t.changed = true
+}
+
+// handedOver notes that a message carries the checkpoint.
+func (t *tracking) handedOver() {
+	t.passed = nil
+	t.checkpoint = nil
+	t.changed = false
+}
+
 // Checkpoint is for a position that is behind all that Read has returned. It is nil if there is nothing to apply.
 func (r *Reader) Checkpoint() *Checkpoint {
-	if !r.tracked || r.loss.Waits() {
+	if !r.tracking.tracked || r.loss.Waits() {
 		return nil
 	}
 	r.passSkipped()
-	state := readerState{clock: r.clock.ID, zero: r.started.Add(r.clock.Zero), move: r.loss.Move(), caughtUp: r.caughtUp}
-	state.outlasted = r.outlasted
+	state := readerState{clock: r.tracking.clock.ID, zero: r.started.Add(r.tracking.clock.Zero), move: r.loss.Move(), caughtUp: r.tracking.caughtUp}
+	state.outlasted = r.tracking.outlasted
 	state.missed, state.gap = r.loss.Pending()
 	if told := r.loss.ToldUntil(); told > loss.LongAgo {
 		state.toldUntil = r.started.Add(told)
 	}
-	if r.checkpoint == nil || r.checkpoint.readerState != state {
-		r.checkpoint = &Checkpoint{state, slices.Clip(r.passed), r.selection.newest}
+	if r.tracking.checkpoint == nil || r.tracking.checkpoint.readerState != state {
+		r.tracking.checkpoint = &Checkpoint{state, slices.Clip(r.tracking.passed), r.selection.newest}
 	}
-	return r.checkpoint
+	return r.tracking.checkpoint
 }
 
 // pass has the position of r move behind messages that r was told of, so that it is not told again.
 func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
-	if !r.tracked {
-		return
+	if r.tracking.tracked {
+		r.tracking.pass(position.Mark{Publisher: publisher, Seq: seq, Published: r.started.Add(published)})
 	}
-	if len(r.passed) >= 2*position.MaxMarks { // no position has room for more
-		r.passed = slices.Clone(r.passed[len(r.passed)-position.MaxMarks:])
-	}
-	r.passed = append(r.passed, position.Mark{Publisher: publisher, Seq: seq, Published: r.started.Add(published)})
-	r.checkpoint = nil
-	r.changed = true
 }
 
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
 	m.Missed, m.Gap = r.loss.Show()
-	m.early = r.behind || r.early
-	if r.changed || m.Gap && r.tracked {
+	m.early = r.memory.behind || r.files.early
+	if r.tracking.changed || m.Gap && r.tracking.tracked {
 		m.checkpoint = r.Checkpoint()
-		r.passed = nil
-		r.checkpoint = nil
-		r.changed = false
+		r.tracking.handedOver()
 	}
 }
 

@@ -139,8 +139,8 @@ func TestAReaderThatOnlySkipsRemembersTheLastMessageOfEachPublisherInBoundedMemo
 	for range 5 * position.MaxMarks {
 		p.send(anna, wire.Head{}, "busy")
 		c.want("")
-		if c.reader.Checkpoint(); len(c.reader.passed) > 2*position.MaxMarks {
-			t.Fatalf("it holds %d marks", len(c.reader.passed))
+		if c.reader.Checkpoint(); len(c.reader.tracking.passed) > 2*position.MaxMarks {
+			t.Fatalf("it holds %d marks", len(c.reader.tracking.passed))
 		}
 	}
 	p.resume(c.save()).want("")
@@ -148,9 +148,9 @@ func TestAReaderThatOnlySkipsRemembersTheLastMessageOfEachPublisherInBoundedMemo
 	for i := range 5 * uint64(position.MaxMarks) {
 		c.reader.pass(i, 1, 0)
 	}
-	last := c.reader.passed[len(c.reader.passed)-position.MaxMarks:]
-	if len(c.reader.passed) > 2*position.MaxMarks || !slices.ContainsFunc(last, func(m position.Mark) bool { return m.Publisher == 4*position.MaxMarks }) {
-		t.Errorf("of many publishers it holds %d marks", len(c.reader.passed))
+	last := c.reader.tracking.passed[len(c.reader.tracking.passed)-position.MaxMarks:]
+	if len(c.reader.tracking.passed) > 2*position.MaxMarks || !slices.ContainsFunc(last, func(m position.Mark) bool { return m.Publisher == 4*position.MaxMarks }) {
+		t.Errorf("of many publishers it holds %d marks", len(c.reader.tracking.passed))
 	}
 }
 

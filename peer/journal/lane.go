@@ -56,11 +56,10 @@ func (r *Reader) setLane(cursor Reader) {
 	cursor.selection.filters = s.filters
 	cursor.selection.changing = s.changing
 	cursor.selection.raw = s.raw
-	cursor.selection.owner = r
-	cursor.bounded = r.bounded
-	cursor.until = r.until
+	cursor.routing.owner = r
+	cursor.bounds = timeBounds{bounded: r.bounds.bounded, until: r.bounds.until}
 	r.lane = &cursor
-	s.router.addToLane(r.lane)
+	r.routing.router.addToLane(r.lane)
 }
 
 // readLane appends up to so many transient messages, and reports whether r has read all.

@@ -3,8 +3,8 @@ package journal
 import (
 	"time"
 
+	"hearsay/internal/lack"
 	"hearsay/peer/internal/loss"
-	"hearsay/peer/internal/position"
 )
 
 // Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
@@ -16,46 +16,19 @@ type Reader struct {
 	Cause  GapCause      // of the last gap
 	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
 
-	at   Place       // of the next message to look at
-	read []readUpTo  // by Origin.Slot
-	loss loss.Cursor // what it expects, and what it was told of losses
+	started time.Time   // what the log's times count from
+	read    []readUpTo  // how far it has read each origin, by Origin.Slot
+	loss    loss.Cursor // what it expects, and what it was told of losses
 
-	waited  bool    // it passed over messages, since history had yet to bring those before them
-	backlog []Place // messages behind the cursor that it reads first: history that it is owed, and what waited for that
+	// These are held by value, so that a Reader can be returned and stored by value.
+	memory    memoryCursor // where it is among the chunks
+	files     fileCursor   // where it is in the files
+	bounds    timeBounds   // where it ends
+	tracking  tracking     // what its position has yet to learn
+	selection selection    // what it is shown
+	routing   routing      // what a router has found for it
 
-	countDue bool // an origin's last message is gone, and is counted when the reader has the earlier ones
-
-	prepended, settled, expired int // the log's, when it last looked
-
-	// See reader_pages.go.
-	pages      Pages
-	paging     bool // it reads by a plan, and not at its place
-	hasPaged   bool
-	early      bool          // the message at hand is ahead of older ones
-	held       bool          // its last page has ended, since origins in memory come before what the files have from
-	heldAt     int64         // this time on
-	memoryFrom time.Duration // what it has yet to read in memory may be so old
-
-	// See window.go.
-	bounded bool
-	until   time.Duration
-	stopped bool // some origin has later messages
-	window  window
-
-	started    time.Time       // the log's
-	tracked    bool            // a position follows it
-	clock      loss.Clock      // to which that refers,
-	clocked    bool            // once it is set
-	outlasted  bool            // see Position
-	passed     []position.Mark // see Checkpoint
-	changed    bool            // the next message carries a checkpoint
-	behind     bool            // history is still to come that it is owed
-	lookedAt   int             // the log's settled, when it last looked for that
-	caughtUp   bool            // see readerState
-	checkpoint *Checkpoint     // the last one that was made
-
-	selection selection
-	lane      *Reader // its cursor among the transient messages; nil if it has none yet, or wants none
+	lane *Reader // its cursor among the transient messages; nil if it has none yet, or wants none
 }
 
 // readUpTo is how far a reader has read one origin.
@@ -110,7 +83,7 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 	if !m.marked {
 		r.skipOlderRuns(m, seq)
 	}
-	if seq > m.seq && r.endsBefore(published) { // some of them may lie before its end
+	if seq > m.seq && r.bounds.endsBefore(published) { // some of them may lie before its end
 		if !m.stopped {
 			r.loss.Flag(loss.Gone)
 		}
@@ -164,3 +137,12 @@ func (r *Reader) skipOlderRuns(m *readUpTo, below uint64) {
 		}
 	}
 }
+
+// stop ends an origin for r. Its position stays before the rest.
+func (r *Reader) stop(m *readUpTo) {
+	m.stopped = true
+	r.bounds.stopped = true
+}
+
+// Incomplete says why r may not have had all messages of its time. Until it has Ended, only lack.Expired is known.
+func (r *Reader) Incomplete() lack.Cause { return r.bounds.incomplete }

@@ -42,7 +42,7 @@ func (d *reading) tail(own bool, logSince time.Duration) Reader {
 		reportFrom = d.clock.oldestExpected()
 	}
 	r := d.newReader(own, logSince, reportFrom)
-	r.at = d.store.memory.end()
+	r.memory.at = d.store.memory.end()
 	r.selection.revision = d.values.table.Revision()
 	for o := range d.store.origins.all {
 		if m := r.upTo(o); o.Upto > 0 {
@@ -78,6 +78,26 @@ func (d *reading) history(own bool, since time.Duration) Reader {
 	return r
 }
 
+// historySince returns a Reader of what was published since a time, by the machine's clock.
+func (d *reading) historySince(own bool, t time.Time) Reader {
+	r := d.history(own, d.clock.byWall(t))
+	if d.evidence.HasExpired(d.clock.byWall(t)) {
+		r.bounds.incomplete = lack.Expired
+	}
+	return r
+}
+
+// peek returns a Reader of what lies behind a position, by the wall clock.
+func (d *reading) peek(p *Position) Reader {
+	r := d.newReader(true, d.clock.instant(p.since), d.clock.now())
+	for _, mark := range p.marks {
+		if o := d.store.origins.byPublisher[mark.Publisher]; o != nil {
+			*r.upTo(o) = readUpTo{origin: o, seq: mark.Seq, marked: true}
+		}
+	}
+	return r
+}
+
 func (d *reading) newReader(own bool, since, reportFrom time.Duration) Reader {
 	return Reader{Own: own, Since: since, loss: d.evidence.Tail(since, reportFrom), started: d.clock.started}
 }
@@ -87,7 +107,7 @@ func (d *reading) read(r *Reader, list []Message, most int) []Message {
 	room := most - len(list)
 	list, atEnd := d.readLog(r, list, most)
 	// A feed's transient value would hide the earlier ones of its topic that are still in the files.
-	if r.lane != nil && (!r.paging || r.selection.changing == nil) {
+	if r.lane != nil && (!r.files.paging || r.selection.changing == nil) {
 		var laneAtEnd bool
 		list, laneAtEnd = d.readLane(r, list, room)
 		atEnd = atEnd && laneAtEnd
@@ -96,38 +116,31 @@ func (d *reading) read(r *Reader, list []Message, most int) []Message {
 		list = d.presenter.restate(r, list, most, d.values.table.Revision())
 	}
 	r.selection.atEnd = atEnd && len(list) < most
-	r.selection.router.wake(r)
+	r.routing.router.wake(r)
 	return list
 }
 
 // readLog is read for one log. It reports whether that has nothing more to show, and waits for nothing.
 func (d *reading) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd bool) {
 	defer d.walker.leave(r)
-	r.caughtUp = false
-	r.window.idle = false
+	r.tracking.caughtUp = false
+	r.bounds.idle = false
 	if !d.tracker.prepare(r) {
 		return list, false
 	}
 	d.walker.followMoves(r)
-	if r.expired != d.store.memory.expired { // long before their origins are forgotten
-		r.expired = d.store.memory.expired
+	if r.memory.noteSweeps(d.store.memory.expired) { // long before their origins are forgotten
 		d.walker.missed(r)
 	}
 	list = d.presenter.restate(r, list, most, r.selection.opening)
 	first := len(list)
-	if len(list) < most && r.selection.router.inStep(r) {
+	if len(list) < most && r.routing.router.inStep(r) {
 		list = d.readBatch(r, list)
 	}
 	for len(list) < most {
 		c, e := d.walker.next(r)
 		if e == nil {
-			r.selection.routed = r.selection.routed[:0]
-			r.window.idle = !r.paging && r.prepended == d.store.memory.prepended
-			if r.behind && r.window.idle && !r.waited { // a push may have brought what it waited for
-				r.behind = r.expectsHistory(&d.store.origins)
-			}
-			r.caughtUp = !r.paging && !r.stopped && !r.behind && !r.waited && !d.evidence.Lacking()
-			atEnd = r.window.idle && !r.behind && !r.waited
+			atEnd = d.drained(r)
 			break
 		}
 		o := d.store.origins.of(e)
@@ -146,4 +159,46 @@ func (d *reading) readLog(r *Reader, list []Message, most int) (_ []Message, atE
 		}
 	}
 	return list, atEnd
+}
+
+// drained notes that the walker has no message for r now. It reports whether r waits for none either.
+func (d *reading) drained(r *Reader) (atEnd bool) {
+	r.routing.routed = r.routing.routed[:0]
+	r.bounds.idle = !r.files.paging && r.memory.prepended == d.store.memory.prepended
+	if r.memory.behind && r.bounds.idle && !r.memory.waited { // a push may have brought what it waited for
+		r.memory.behind = r.expectsHistory(&d.store.origins)
+	}
+	waits := r.memory.waitsForHistory()
+	r.tracking.caughtUp = !r.files.paging && !r.bounds.stopped && !waits && !d.evidence.Lacking()
+	return r.bounds.idle && !waits
+}
+
+// until gives r an end, and returns how long it is until then.
+func (d *reading) until(r *Reader, t time.Time) time.Duration {
+	now := d.clock.now()
+	end := now
+	if !t.IsZero() {
+		end = d.clock.byWall(t)
+	}
+	r.bounds.setEnd(end, now)
+	return end - now
+}
+
+// ended reports whether r has read all up to its end that will come, and notes why that may not be all.
+func (d *reading) ended(r *Reader) bool {
+	if !r.bounds.needsVerdict(d.clock.now()) {
+		return false
+	}
+	return r.bounds.takeVerdict(d.verdictFor(r), r.AtEnd(), r.Missed > 0 || r.Gaps > 0)
+}
+
+func (d *reading) verdictFor(r *Reader) lack.Verdict {
+	if d.judge == nil || planted.On(planted.EndWithoutVerdict) {
+		return lack.Verdict{}
+	}
+	q := lack.Query{Since: r.Since, Until: r.bounds.until, AsOf: r.bounds.asOf}
+	if r.loss.HasMarks() { // it expects all that follows those, however old
+		q.Since = loss.LongAgo
+	}
+	return d.judge(q)
 }

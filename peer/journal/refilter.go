@@ -59,8 +59,8 @@ func (r *Reader) Refilter(add, remove []wire.Filter) {
 // inRouters calls do for each cursor of r that a router serves.
 func (r *Reader) inRouters(do func(*Router, *Reader)) {
 	for _, cursor := range [2]*Reader{r, r.lane} {
-		if cursor != nil && cursor.selection.router != nil {
-			do(cursor.selection.router, cursor)
+		if cursor != nil && cursor.routing.router != nil {
+			do(cursor.routing.router, cursor)
 		}
 	}
 }

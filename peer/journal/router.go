@@ -43,16 +43,25 @@ type originRun struct {
 	last   Entry
 }
 
+// routing is what a Router keeps in each of its readers.
+type routing struct {
+	router     *Router // the router that serves the reader; nil if there is none
+	routed     []Place // the messages of the router's batch that match the reader's filters
+	routedFrom Place   // where the router began to look for such messages
+	awake      bool    // the reader is in the router's list of those that may not be idle
+	owner      *Reader // the reader whose cursor in the lane this is; nil for any other
+}
+
 // Add has the router serve a reader. One without filters walks the log, and is never Idle. The reader must not move in memory.
 func (t *Router) Add(r *Reader) {
 	t.wake(r)
 	if r.selection.filters == nil {
 		return
 	}
-	r.selection.router = t
+	r.routing.router = t
 	t.readers = append(t.readers, r)
-	r.selection.routedFrom = t.to
-	r.selection.routed = nil
+	r.routing.routedFrom = t.to
+	r.routing.routed = nil
 	for f := range r.selection.eachFilter {
 		t.filters.Add(f.String(), r)
 	}
@@ -61,11 +70,11 @@ func (t *Router) Add(r *Reader) {
 // Remove undoes Add.
 func (t *Router) Remove(r *Reader) {
 	t.awake = slices.DeleteFunc(t.awake, func(other *Reader) bool { return other == r })
-	r.selection.awake = false
-	if r.selection.router != t {
+	r.routing.awake = false
+	if r.routing.router != t {
 		return
 	}
-	r.selection.router = nil
+	r.routing.router = nil
 	if r.lane != nil && t.lane != nil {
 		t.lane.Remove(r.lane)
 	}
@@ -77,7 +86,7 @@ func (t *Router) Remove(r *Reader) {
 
 // give adds the message at p to those of the batch that match. The tree may name a reader twice, or wrongly: it checks itself.
 func (t *Router) give(r *Reader, p Place) {
-	s := &r.selection
+	s := &r.routing
 	if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
 		s.routed = append(s.routed, p)
 	}
@@ -86,12 +95,12 @@ func (t *Router) give(r *Reader, p Place) {
 
 // wake notes that r may no longer be Idle. A cursor in the lane wakes its reader. The router may be nil.
 func (t *Router) wake(r *Reader) {
-	if owner := r.selection.owner; owner != nil {
-		t = owner.selection.router
+	if owner := r.routing.owner; owner != nil {
+		t = owner.routing.router
 		r = owner
 	}
-	if t != nil && !r.selection.awake {
-		r.selection.awake = true
+	if t != nil && !r.routing.awake {
+		r.routing.awake = true
 		t.awake = append(t.awake, r)
 	}
 }
@@ -106,7 +115,7 @@ func (t *Router) Route(g *Log) {
 	clear(t.runs)
 	t.runs = t.runs[:0]
 	for _, r := range t.readers {
-		r.selection.routed = r.selection.routed[:0]
+		r.routing.routed = r.routing.routed[:0]
 	}
 	t.route(&g.reading)
 }
@@ -130,7 +139,7 @@ func (t *Router) Spares(g *Log) bool {
 // come by no message wait until it reads again.
 func (t *Router) Idle(g *Log, r *Reader) bool {
 	s := &r.selection
-	if s.router != t || !s.atEnd || len(s.routed) > 0 {
+	if r.routing.router != t || !s.atEnd || len(r.routing.routed) > 0 {
 		return false
 	}
 	return !s.lanes || g.lane == nil || r.lane != nil && t.lane.Idle(g.lane, r.lane)
@@ -140,8 +149,8 @@ func (t *Router) Idle(g *Log, r *Reader) bool {
 // and good until a reader is removed or Busy is called again.
 func (t *Router) Busy(g *Log) []*Reader {
 	t.awake = slices.DeleteFunc(t.awake, func(r *Reader) bool {
-		r.selection.awake = !t.Idle(g, r)
-		return !r.selection.awake
+		r.routing.awake = !t.Idle(g, r)
+		return !r.routing.awake
 	})
 	return t.awake
 }
@@ -204,10 +213,10 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 
 // inStep reports whether r is within the batch, and is owed all the rest of it.
 func (t *Router) inStep(r *Reader) bool {
-	if t == nil || !t.usable || t.done || len(r.backlog) > 0 || r.paging || r.bounded {
+	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.paging || r.bounds.bounded {
 		return false
 	}
-	if r.at.Before(t.from) || r.at.Before(r.selection.routedFrom) || !r.at.Before(t.to) {
+	if r.memory.at.Before(t.from) || r.memory.at.Before(r.routing.routedFrom) || !r.memory.at.Before(t.to) {
 		return false
 	}
 	for i := range t.runs {
@@ -229,9 +238,9 @@ func (t *Router) inStep(r *Reader) bool {
 
 // readBatch appends what r is shown of the batch, and moves r behind it.
 func (d *reading) readBatch(r *Reader, list []Message) []Message {
-	t := r.selection.router
-	list = slices.Grow(list, len(r.selection.routed)) // append would leave many smaller lists behind
-	for _, p := range r.selection.routed {
+	t := r.routing.router
+	list = slices.Grow(list, len(r.routing.routed)) // append would leave many smaller lists behind
+	for _, p := range r.routing.routed {
 		c, e := d.store.memory.at(p)
 		if o := d.store.origins.of(e); (r.Own || !o.Own) && e.Seq > r.upTo(o).seq {
 			r.upTo(o).seq = e.Seq
@@ -245,7 +254,7 @@ func (d *reading) readBatch(r *Reader, list []Message) []Message {
 			r.skip(run.origin, &run.last)
 		}
 	}
-	r.at = t.to
+	r.memory.at = t.to
 	return list
 }
 

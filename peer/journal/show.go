@@ -34,12 +34,7 @@ type selection struct {
 	skipped []skipped // origins in which its position has yet to pass over messages
 	newest  time.Time // when the newest of those was published
 
-	routed     []Place // of the messages in Router's last batch that match
-	routedFrom Place   // where the router began to look for it
-	atEnd      bool    // its last Read has left nothing
-	router     *Router // nil unless it is in one
-	awake      bool    // it is in the router's list of readers that may not be idle
-	owner      *Reader // of a cursor in the lane
+	atEnd bool // its last Read has left nothing
 }
 
 // presenter turns the entries that a reader takes into messages, if the reader selects them, and adds the values of the table that
@@ -238,7 +233,7 @@ func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint6
 			return list
 		}
 		s.revision = v.Revision
-		if !v.Replaced && !r.endsBefore(v.Published) && pr.needs(r, v) {
+		if !v.Replaced && !r.bounds.endsBefore(v.Published) && pr.needs(r, v) {
 			list = append(list, pr.values.messageOf(v))
 			m := &list[len(list)-1]
 			m.Current = true
@@ -251,7 +246,7 @@ func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint6
 
 // mayHaveMissed reports whether the table may have a value whose message r expects, and that the log has not shown it.
 func (pr *presenter) mayHaveMissed(r *Reader) bool {
-	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.hasPaged
+	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.files.hasPaged
 }
 
 // needs reports whether r is shown a value of the table, and notes that it has it.
@@ -298,7 +293,7 @@ func (pr *presenter) expects(r *Reader, v *values.Value) bool {
 // skip notes that r has passed over a message. The next checkpoint moves its position.
 func (r *Reader) skip(o *Origin, e *Entry) {
 	r.selection.skips = true
-	if r.tracked {
+	if r.tracking.tracked {
 		r.skipTo(o, e.Seq, e.Published)
 	}
 }
@@ -311,15 +306,15 @@ func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
 		s.skipped = append(s.skipped, skipped{})
 	}
 	s.skipped[m.skippedAt] = skipped{o, seq, published}
-	r.changed = true
+	r.tracking.changed = true
 }
 
 // passSkipped hands what r has passed over to its next checkpoint.
 func (r *Reader) passSkipped() {
 	s := &r.selection
 	for _, k := range s.skipped {
-		if len(r.passed) >= 2*position.MaxMarks {
-			r.passed = lastOfEach(r.passed)
+		if len(r.tracking.passed) >= 2*position.MaxMarks {
+			r.tracking.passed = lastOfEach(r.tracking.passed)
 		}
 		r.pass(k.origin.publisher, k.seq, k.published)
 		if published := r.started.Add(k.published); published.After(s.newest) {

@@ -32,7 +32,7 @@ func (t *tracker) resume(now time.Time, p *Position, own bool) Reader {
 			p.marks[i].Published = now
 		}
 	}
-	r := Reader{Own: own, loss: t.evidence.Resume(p.fields()), started: t.clock.started, tracked: true}
+	r := Reader{Own: own, loss: t.evidence.Resume(p.fields()), started: t.clock.started, tracking: tracking{tracked: true}}
 	t.prepare(&r)
 	r.export()
 	return r
@@ -46,38 +46,25 @@ func (t *tracker) prepare(r *Reader) bool {
 		return false
 	}
 	r.Since = r.loss.Since
-	r.changed = r.changed || r.loss.Move().Jumped != jumped
-	if r.loss.FromPast && r.lookedAt != t.demand.settled {
-		r.lookedAt = t.demand.settled
-		r.behind = r.behind || r.expectsHistory(&t.store.origins)
+	r.tracking.changed = r.tracking.changed || r.loss.Move().Jumped != jumped
+	if r.loss.FromPast && r.memory.noteSettles(t.demand.settled) {
+		r.memory.behind = r.memory.behind || r.expectsHistory(&t.store.origins)
 	}
-	if r.tracked {
-		t.followClock(r)
-		r.changed = r.changed || r.outlasted != t.evidence.Outlasted()
-		r.outlasted = t.evidence.Outlasted()
+	if r.tracking.tracked {
+		r.tracking.follow(t.evidence)
 	}
 	return true
 }
 
-// followClock has the position of r refer to the oldest clock.
-func (t *tracker) followClock(r *Reader) {
-	oldest := t.evidence.OldestClock()
-	if !r.clocked || r.clock.ID != oldest.ID || r.clock.Zero != oldest.Zero {
-		r.clock = t.evidence.UseClock()
-		r.clocked = true
-		r.changed = true
-	}
-}
-
 // position is how far r has read, less some messages. From now on r makes checkpoints. logSince is [Log.Since].
 func (t *tracker) position(r *Reader, logSince time.Duration, unread []Message) Position {
-	r.tracked = true
+	r.tracking.tracked = true
 	t.prepare(r)
 	r.export()
 	p := NewPosition(t.clock.started.Add(max(r.Since, r.loss.ReportFrom-t.clock.retain)), t.clock.retain)
-	p.outlasted = r.outlasted
-	p.clock = r.clock.ID
-	p.zero = t.clock.started.Add(r.clock.Zero)
+	p.outlasted = r.tracking.outlasted
+	p.clock = r.tracking.clock.ID
+	p.zero = t.clock.started.Add(r.tracking.clock.Zero)
 	missed, gap := r.loss.Pending()
 	p.missed = missed
 	if gap {

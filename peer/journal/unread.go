@@ -7,17 +7,18 @@ func (w *walker) unread(r *Reader) uint64 {
 	}
 	r.loss.ReportLosses(w.evidence, w.store.view(), r.view())
 	r.export()
-	if w.followMoves(r); r.paging {
+	w.followMoves(r)
+	if r.files.paging {
 		return w.unreadInFiles(r)
 	}
-	n := uint64(len(r.backlog))
+	n := uint64(len(r.memory.backlog))
 	for o := range w.store.origins.all {
 		if reach := r.reach(o); reach < o.Upto {
-			n += w.store.memory.countHeldBack(o, reach, r.at)
+			n += w.store.memory.countHeldBack(o, reach, r.memory.at)
 		}
 	}
-	for _, c := range w.store.memory.chunks[w.store.memory.find(r.at.chunk):] {
-		n += uint64(c.countFrom(r.at, r.Own))
+	for _, c := range w.store.memory.chunks[w.store.memory.find(r.memory.at.chunk):] {
+		n += uint64(c.countFrom(r.memory.at, r.Own))
 	}
 	return n
 }

@@ -18,13 +18,13 @@ func walkUnread(g *Log, r *Reader) (passed, ahead uint64) {
 	for o := range g.store.origins.all {
 		reach := r.reach(o)
 		for p, e := range g.Back(o) {
-			if p.Before(r.at) && e.Seq > reach {
+			if p.Before(r.memory.at) && e.Seq > reach {
 				passed++
 			}
 		}
 	}
-	ahead = uint64(len(r.backlog))
-	for at := r.at; ; at.Index++ {
+	ahead = uint64(len(r.memory.backlog))
+	for at := r.memory.at; ; at.Index++ {
 		_, e := g.Next(&at)
 		if e == nil {
 			return passed, ahead

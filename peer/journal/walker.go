@@ -21,46 +21,41 @@ type walker struct {
 // leave ends a Read.
 func (w *walker) leave(r *Reader) {
 	r.export()
-	if len(r.backlog) > 0 {
-		w.demand.look(Place{})
-	} else {
-		w.demand.look(r.at)
-	}
+	w.demand.look(r.memory.slowest())
 }
 
 // next moves r behind the next message that it has to look at, and returns that; nil if there is none for now.
 func (w *walker) next(r *Reader) (*Chunk, *Entry) {
-	if r.at == (Place{}) && w.evidence.Saves() { // it catches up by time, and not in the order of the log
-		r.paging = true
+	if r.memory.at == (Place{}) && w.evidence.Saves() { // it catches up by time, and not in the order of the log
+		r.files.paging = true
 	}
 	for {
-		for len(r.backlog) > 0 {
-			c, e := w.store.memory.at(r.backlog[0])
-			if r.backlog = r.backlog[1:]; e != nil {
+		for len(r.memory.backlog) > 0 {
+			if c, e := w.store.memory.at(r.memory.popBacklog()); e != nil {
 				return c, e
 			}
 		}
-		if r.paging {
-			if c, e := w.nextPaged(r); e != nil || r.pages.Open() {
+		if r.files.paging {
+			if c, e := w.nextPaged(r); e != nil || r.files.pages.Open() {
 				return c, e
 			}
-			r.at = w.store.memory.end()
-			r.settled = w.demand.settled - 1
+			r.memory.jumpTo(w.store.memory.end(), w.demand.settled)
 			w.lookBack(r)
 			continue
 		}
-		if c, e := w.store.memory.next(&r.at); e != nil {
-			if r.at.Index == 0 {
+		if c, e := w.store.memory.next(&r.memory.at); e != nil {
+			if r.memory.at.Index == 0 {
 				w.missed(r)
 			}
-			r.at.Index++
+			r.memory.at.Index++
 			return c, e
 		}
-		if r.at == (Place{}) { // history comes newest first, so it is left to lookBack
-			r.at = w.store.memory.end()
+		if r.memory.at == (Place{}) { // history comes newest first, so it is left to lookBack
+			r.memory.at = w.store.memory.end()
 		}
-		if w.lookBack(r); len(r.backlog) == 0 && !r.paging {
-			if r.countDue {
+		w.lookBack(r)
+		if len(r.memory.backlog) == 0 && !r.files.paging {
+			if r.memory.countDue {
 				w.missed(r)
 			}
 			return nil, nil
@@ -82,11 +77,11 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
 		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.holdsUp(o.Hole(e.Seq-1)) {
-			r.waited = true
+			r.memory.waited = true
 			return false
 		}
 	}
-	if r.endsBefore(e.Published) {
+	if r.bounds.endsBefore(e.Published) {
 		r.miss(m, e.Seq-1, e.Before)
 		r.stop(m)
 		return false
@@ -104,16 +99,16 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 
 // missed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
 func (w *walker) missed(r *Reader) {
-	r.countDue = false
+	r.memory.countDue = false
 	for o := range w.store.origins.all {
 		if w.store.keepsLast(o) || o.Upto == 0 || o.Own && !r.Own || r.upTo(o).stopped {
 			continue
 		}
 		m := r.upTo(o)
 		after, since := r.need(o)
-		filesHave := w.store.inFiles(o, after, since) || r.pages.Open() || o.holdsUp(o.Hole(o.Upto))
+		filesHave := w.store.inFiles(o, after, since) || r.files.pages.Open() || o.holdsUp(o.Hole(o.Upto))
 		if _, e := w.store.memory.at(o.newest); filesHave || e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
-			r.countDue = true
+			r.memory.countDue = true
 			continue
 		}
 		r.miss(m, o.Upto, o.Published)
@@ -123,11 +118,10 @@ func (w *walker) missed(r *Reader) {
 // lookBack fills the backlog of r, which is at the end of the log, if history has brought messages that r is owed. While more
 // is coming, it does so only when r has all that it waited for. So r reads history in the order of the log.
 func (w *walker) lookBack(r *Reader) {
-	settled := r.settled != w.demand.settled
-	if r.backlog = nil; !settled && (!r.waited || r.prepended == w.store.memory.prepended) {
+	due, settled := r.memory.beginLookBack(w.demand.settled, w.store.memory.prepended)
+	if !due {
 		return
 	}
-	r.prepended, r.settled, r.waited = w.store.memory.prepended, w.demand.settled, false
 	var ready []*Origin
 	for o := range w.store.origins.all {
 		if m := r.upTo(o); !m.marked && m.seq < o.Upto && (!o.Own || r.Own) {
@@ -137,19 +131,21 @@ func (w *walker) lookBack(r *Reader) {
 			w.await(r, o)
 		}
 		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && !m.stopped && r.owed(m, o.Published) {
-			if r.waited = r.waited || r.reach(o) < o.Upto; r.reach(o) > m.seq {
+			reach := r.reach(o)
+			r.memory.waited = r.memory.waited || reach < o.Upto
+			if reach > m.seq {
 				ready = append(ready, o)
 			}
 		}
 	}
-	if r.waited && !settled {
+	if r.memory.waited && !settled {
 		return
 	}
-	r.behind = r.loss.FromPast && r.expectsHistory(&w.store.origins)
+	r.memory.behind = r.loss.FromPast && r.expectsHistory(&w.store.origins)
 	if w.evidence.Saves() {
-		r.backlog = w.plan(r, ready)
+		r.memory.backlog = w.plan(r, ready)
 	} else {
-		r.backlog = w.readableByPlace(r, ready)
+		r.memory.backlog = w.readableByPlace(r, ready)
 	}
 	w.missed(r)
 }

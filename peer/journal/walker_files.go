@@ -19,13 +19,13 @@ func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
 
 // followMoves has r turn to the files if its messages have moved there.
 func (w *walker) followMoves(r *Reader) {
-	if !r.pages.moved(w.store.files) || r.pages.Open() {
+	if !r.files.pages.moved(w.store.files) || r.files.pages.Open() {
 		return
 	}
 	for o := range w.store.origins.all {
 		if o.left > 0 && w.hasInFiles(r, o) {
-			r.backlog = nil
-			r.paging = true
+			r.memory.backlog = nil
+			r.files.paging = true
 			return
 		}
 	}
@@ -33,23 +33,21 @@ func (w *walker) followMoves(r *Reader) {
 
 // plan decides what r reads next of some origins: it asks for a page, or returns messages in memory.
 func (w *walker) plan(r *Reader, ready []*Origin) []Place {
-	heldAt, held := r.heldAt, r.held
-	r.held = false
-	r.paging = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
-	if !r.paging {
+	cutAt, cut := r.files.takeCut()
+	r.files.paging = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
+	if !r.files.paging {
 		return w.readableByTime(r, ready)
 	}
-	r.hasPaged = true
+	r.files.hasPaged = true
 	f, inMemory := w.fetchFor(r, ready)
 	if len(f.origins) > 0 {
-		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !held || w.store.files.date(o.Published) > heldAt })
+		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.Published) > cutAt })
 	}
 	if places := w.readableByTime(r, inMemory); len(places) > 0 {
-		r.early = true // the files may have older ones
+		r.files.early = true // the files may have older ones
 		return w.beforeFiles(r, inMemory, places)
 	}
-	r.paging = r.pages.ask(w.store.files, f)
-	r.memoryFrom = min(w.store.memory.oldestInMemory(), w.store.memory.oldestHistory())
+	r.files.request(w.store.files, f, min(w.store.memory.oldestInMemory(), w.store.memory.oldestHistory()))
 	return nil
 }
 
@@ -73,9 +71,9 @@ func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Pla
 // fetchFor returns the fetch for the origins whose next message is in the files, and those whose next one is in memory.
 func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Origin) {
 	s := w.store.files
-	f = w.store.files.newFetch()
-	if r.bounded {
-		f.query.Until = s.date(r.until)
+	f = s.newFetch()
+	if r.bounds.bounded {
+		f.query.Until = s.date(r.bounds.until)
 	}
 	if r.selection.filters != nil && !r.selection.raw {
 		f.query.Filters = slices.AppendSeq([]wire.Filter{}, r.selection.eachFilter)
@@ -98,14 +96,10 @@ func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Ori
 
 // nextPaged returns the next message of the reader's page; nil at its end.
 func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
-	for f := r.pages.fetch; ; {
-		c, e, s := r.pages.take(w.store.files)
+	for f := r.files.pages.fetch; ; {
+		c, e, s := r.files.pages.take(w.store.files)
 		if e == nil {
-			if f != nil && f.done {
-				r.held = f.outcome.Next > f.query.Horizon
-				r.heldAt = f.outcome.Next
-			}
-			r.early = false
+			r.files.endPage(f)
 			return nil, nil
 		}
 		o := w.store.origins.of(e)
@@ -119,7 +113,7 @@ func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
 		case spanPassed:
 			w.passOver(r, o, *e, s.first)
 		default:
-			r.early = s.kind == spanEarly || e.Published > r.memoryFrom
+			r.files.noteMessage(e, s)
 			return c, e
 		}
 	}
