@@ -32,6 +32,6 @@ func (g *Log) Horizon() time.Duration {
 
 // Saving is how far the log is on the disk.
 func (g *Log) Saving() *lack.Saving {
-	g.saving.Entered = g.store.memory.appends.all - g.store.memory.restored + uint64(g.store.memory.prepended)
+	g.saving.Entered = g.store.memory.appended.all - g.store.memory.restored + uint64(g.store.memory.prepended)
 	return &g.saving
 }

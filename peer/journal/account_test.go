@@ -45,7 +45,7 @@ func TestTheLogCountsItsBytesAndHandsOutItsFramesAsTheyLie(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := New(time.Time{}, 16<<10, time.Hour)
 		anyLog(t, &g, func(*Origin, uint64) {})
-		taken := g.store.memory.appended + g.store.memory.prependedBytes
+		taken := g.store.memory.appendedBytes + g.store.memory.prependedBytes
 		if bytes, limit := g.Size(); g.Check(0, time.Hour, 0) != nil || bytes+int64(g.Evicted()) != int64(taken) || limit != 16<<10 {
 			t.Fatalf("%d bytes are kept and %d evicted, of %d: %v", bytes, g.Evicted(), taken, g.Check(0, time.Hour, 0))
 		}

@@ -17,42 +17,42 @@ type Checkpoint struct {
 }
 
 type readerState struct {
-	clock uint64
-	zero  time.Time // when that clock began
+	clock uint64    // the clock of the mesh to which the position refers
+	zero  time.Time // when the clock of the position began
 
-	outlasted bool // see Position
+	outlasted bool // a data folder may keep messages for longer than this peer does
 
 	move loss.Move // a position from which the reader went on takes it once, and then only its jumps
 
 	toldUntil time.Time // a gap has told the reader of all absent messages from before; zero if none has
 
-	missed   uint64 // that no message has shown yet
-	gap      bool   // likewise
+	missed   uint64 // how many missed messages no message has shown yet
+	gap      bool   // there is a gap that no message has shown yet
 	caughtUp bool   // the reader has read all that its peer knows of
 }
 
 // tracking is what the position of a reader has yet to learn from it. The zero value belongs to a reader without a position.
 type tracking struct {
-	tracked   bool       // a position follows the reader
+	active    bool       // a position follows the reader
 	clock     loss.Clock // the clock of the mesh to which the position refers
-	clocked   bool       // a clock has been chosen
+	hasClock  bool       // a clock has been chosen
 	outlasted bool       // a data folder may keep messages for longer than this peer does
 	caughtUp  bool       // the reader has read all that its peer knows of
 
-	passed     []position.Mark // what the reader has missed or passed over since the last message
-	changed    bool            // the next message carries a checkpoint
-	checkpoint *Checkpoint     // the last one that was made; nil if it is out of date
+	passed         []position.Mark // what the reader has missed or passed over since the last message
+	checkpointDue  bool            // the next message carries a checkpoint
+	lastCheckpoint *Checkpoint     // the last one that was made; nil if it is out of date
 }
 
 // follow has the position refer to the oldest clock of the mesh, and know whether a folder outlasts this peer's retention.
 func (t *tracking) follow(evidence *loss.Evidence) {
 	oldest := evidence.OldestClock()
-	if !t.clocked || t.clock.ID != oldest.ID || t.clock.Zero != oldest.Zero {
+	if !t.hasClock || t.clock.ID != oldest.ID || t.clock.Zero != oldest.Zero {
 		t.clock = evidence.UseClock()
-		t.clocked = true
-		t.changed = true
+		t.hasClock = true
+		t.checkpointDue = true
 	}
-	t.changed = t.changed || t.outlasted != evidence.Outlasted()
+	t.checkpointDue = t.checkpointDue || t.outlasted != evidence.Outlasted()
 	t.outlasted = evidence.Outlasted()
 }
 
@@ -62,38 +62,39 @@ func (t *tracking) pass(mark position.Mark) {
 		t.passed = slices.Clone(t.passed[len(t.passed)-position.MaxMarks:])
 	}
 	t.passed = append(t.passed, mark)
-	t.checkpoint = nil
-	t.changed = true
+	t.lastCheckpoint = nil
+	t.checkpointDue = true
 }
 
 // handedOver notes that a message carries the checkpoint.
 func (t *tracking) handedOver() {
 	t.passed = nil
-	t.checkpoint = nil
-	t.changed = false
+	t.lastCheckpoint = nil
+	t.checkpointDue = false
 }
 
 // Checkpoint is for a position that is behind all that Read has returned. It is nil if there is nothing to apply.
 func (r *Reader) Checkpoint() *Checkpoint {
-	if !r.tracking.tracked || r.loss.Waits() {
+	if !r.tracking.active || r.loss.Waits() {
 		return nil
 	}
 	r.passSkipped()
-	state := readerState{clock: r.tracking.clock.ID, zero: r.started.Add(r.tracking.clock.Zero), move: r.loss.Move(), caughtUp: r.tracking.caughtUp}
-	state.outlasted = r.tracking.outlasted
+	t := &r.tracking
+	state := readerState{clock: t.clock.ID, zero: r.started.Add(t.clock.Zero), move: r.loss.Move(), caughtUp: t.caughtUp}
+	state.outlasted = t.outlasted
 	state.missed, state.gap = r.loss.Pending()
 	if told := r.loss.ToldUntil(); told > loss.LongAgo {
 		state.toldUntil = r.started.Add(told)
 	}
-	if r.tracking.checkpoint == nil || r.tracking.checkpoint.readerState != state {
-		r.tracking.checkpoint = &Checkpoint{state, slices.Clip(r.tracking.passed), r.selection.newest}
+	if t.lastCheckpoint == nil || t.lastCheckpoint.readerState != state {
+		t.lastCheckpoint = &Checkpoint{state, slices.Clip(t.passed), r.selection.newest}
 	}
-	return r.tracking.checkpoint
+	return t.lastCheckpoint
 }
 
 // pass has the position of r move behind messages that r was told of, so that it is not told again.
 func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
-	if r.tracking.tracked {
+	if r.tracking.active {
 		r.tracking.pass(position.Mark{Publisher: publisher, Seq: seq, Published: r.started.Add(published)})
 	}
 }
@@ -101,8 +102,8 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
 	m.Missed, m.Gap = r.loss.Show()
-	m.early = r.memory.behind || r.files.early
-	if r.tracking.changed || m.Gap && r.tracking.tracked {
+	m.early = r.memory.awaitsHistory || r.files.early
+	if r.tracking.checkpointDue || m.Gap && r.tracking.active {
 		m.checkpoint = r.Checkpoint()
 		r.tracking.handedOver()
 	}

@@ -7,16 +7,16 @@ import (
 
 // Chunk is a part of the log, with frames side by side.
 type Chunk struct {
-	number   uint32  // below middle, it is filled backward with history
-	buf      []byte  // it never outgrows its capacity
-	entries  []Entry // in the order in which they came
-	opened   time.Duration
-	newest   time.Duration // when the newest of its messages was published
-	heldAt   time.Duration // if readers wait for its history, it counts as published then
-	appended int           // Log.appended when the chunk was begun, or Log.prependedBytes
-	before   tally         // the messages that were added at its end of the log before it was begun
-	own      int           // how many of its messages were published here
-	timely   bool          // one of its messages was not delayed (evict.go)
+	number      uint32        // its rank among the chunks; below middle, it is filled backward with history
+	buf         []byte        // the frames; it never outgrows its capacity
+	entries     []Entry       // the messages, in the order in which they came
+	opened      time.Duration // when it was begun
+	newest      time.Duration // when the newest of its messages was published
+	protectedAt time.Duration // if readers wait for its history, it counts as published at this time
+	before      tally         // the messages that were added at its end of the log before it was begun
+	bytesBefore int           // the bytes that were added at its end of the log before it was begun
+	own         int           // how many of its messages were published here
+	timely      bool          // one of its messages was not delayed (evict.go)
 }
 
 // Entry is one message in the log.

@@ -15,6 +15,7 @@ type logClock struct {
 	evidence  *loss.Evidence // has the present
 }
 
+// now is the time that the log was last told.
 func (c *logClock) now() time.Duration { return c.evidence.Now() }
 
 // instant converts a time of the wall clock to one of the log.

@@ -26,7 +26,7 @@
 // [Log.Learn], [Log.News]). Package position has the form of a position's text.
 //
 // The log feeds a table of kept values (values.go), and says which of them are due for a copy (value_copy.go). A reader may
-// select topics, and gets from the table the values whose messages it has not got (show.go), and a [Router] finds the readers of each new message.
+// select topics, and gets from the table the values whose messages it has not got (presenter.go), and a [Router] finds the readers of each new message.
 //
 // Transient messages have a second Log, which a reader reads in turn with the first (lane.go).
 //
@@ -53,7 +53,7 @@
 // # The disk
 //
 // An [Unsaved] cursor yields a [Record] for each message that enters the log, and one of notes whenever those change. A
-// [Saver] writes them to segments. Once they are there, they leave memory (stored.go), and cursors read them in [Pages].
+// [Saver] writes them to segments. Once they are there, they leave memory (file_store.go), and cursors read them in [Pages].
 // Those that must leave it before become holes (unsaved_holes.go).
 // At the next start [Log.Restore] learns from the saver's catalog which there are. For a shell without one, [Saved] gathers them all.
 // They are history: a new reader gets neither them nor what their publishers said while this peer was off. Missing

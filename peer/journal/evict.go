@@ -30,27 +30,28 @@ const (
 	limitNoRoom = "no-room"
 )
 
-// demand is what the log knows of the messages that its readers have yet to get.
+// demand is what the log knows of the messages that its readers have yet to get, and chooses by that which chunk leaves. Cursors
+// report to it. It holds none of them, so a reader that is dropped needs no call.
 type demand struct {
-	slowest    Place         // of the cursors that have looked since the log last grew
-	looked     bool          // there is such a cursor
-	unreadFrom Place         // the slowest cursor before that; behind all messages if there was none
-	unreadAt   time.Duration // when that was set
+	slowest    Place         // the place of the slowest cursor that has looked since the log last grew
+	looked     bool          // some cursor has looked since the log last grew
+	unreadFrom Place         // the place of the slowest cursor before the log last grew; behind all messages if there was none
+	unreadAt   time.Duration // when a cursor last set unreadFrom
 
 	backfillBegan time.Duration // when the first message of the latest backfill came
-	backfillLast  time.Duration // when its last message came
-	backfillRoom  int           // how many more bytes of it may be held for readers
-	noRoom        uint64        // messages of history that were evicted as they came
+	backfillLast  time.Duration // when the last message of the latest backfill came
+	backfillRoom  int           // how many more bytes of the latest backfill may be protected for readers
+	noRoom        uint64        // how many messages of history were evicted as they came
 
-	settled int // how often history has stopped coming, by which readers know when to look again
-	slack   int // for how many of those a reader's wait holds: 1 with files, where history is also asked for before the next read
+	settles int // how often history has settled (Log.Settle), by which readers know when to look again
+	slack   int // how many more settles a reader's wait outlasts: 1 with files, where history is asked for before the next read
 }
 
 // awaited is what readers wait for of one origin's history. The zero value is nothing.
 type awaited struct {
-	above uint64        // they expect the messages after this one,
-	since time.Duration // if those were published since then
-	round int           // one more than Log.settled, when a reader last said so
+	above uint64        // readers expect no message up to this one
+	since time.Duration // readers expect no message that was published before this
+	round int           // one more than demand.settles, when a reader last waited
 }
 
 var endOfAll = Place{math.MaxUint32, 0}
@@ -89,7 +90,7 @@ func (d *demand) noteBackfill(mem *memory, limit int, now time.Duration) {
 
 // await notes that a reader waits for the history of an origin above a number, as far as it was published since a time.
 func (d *demand) await(o *Origin, above uint64, since time.Duration) {
-	wants := awaited{above: above, since: since, round: d.settled + 1}
+	wants := awaited{above: above, since: since, round: d.settles + 1}
 	if o.awaited.round == wants.round {
 		wants.above = min(wants.above, o.awaited.above)
 		wants.since = min(wants.since, o.awaited.since)
@@ -97,18 +98,18 @@ func (d *demand) await(o *Origin, above uint64, since time.Duration) {
 	o.awaited = wants
 }
 
-// hold has a chunk of history count as new, if readers wait for the message that is about to be added to it.
-func (d *demand) hold(c *Chunk, o *Origin, e *Entry, size int) {
+// protect has a chunk of history count as new, if readers wait for the message that is about to be added to it.
+func (d *demand) protect(c *Chunk, o *Origin, e *Entry, size int) {
 	if d.isAwaited(o, e.Seq, e.Published) && d.backfillRoom >= size {
 		d.backfillRoom -= size
-		c.heldAt = d.backfillBegan // the same for all its chunks, so that the oldest leaves first
+		c.protectedAt = d.backfillBegan // the same for all its chunks, so that the oldest leaves first
 	}
 }
 
 // isAwaited reports whether a reader waits for a message of history. Readers say so again after each Settle.
 func (d *demand) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
 	a := o.awaited
-	return a.round > 0 && a.round >= d.settled-d.slack && seq > a.above && published >= a.since
+	return a.round > 0 && a.round >= d.settles-d.slack && seq > a.above && published >= a.since
 }
 
 // age is the time by which a chunk is evicted.
@@ -116,7 +117,7 @@ func (d *demand) age(c *Chunk) time.Duration {
 	if _, end := c.bounds(); c.number >= middle && d.unreadFrom.Before(end) {
 		return max(c.newest, c.opened)
 	}
-	return max(c.newest, c.heldAt)
+	return max(c.newest, c.protectedAt)
 }
 
 // oldest is the index of the chunk to evict. It is never the last: its messages are on their way.

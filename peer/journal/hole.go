@@ -152,3 +152,12 @@ func (s *store) fill(o *Origin, e *Entry, p Place) (split bool) {
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool { return h.Low == h.High })
 	return split
 }
+
+// openHole adds a hole for messages that the log once had.
+func (o *Origin) openHole(low, high uint64, at time.Duration) {
+	i := sort.Search(len(o.holes), func(i int) bool { return o.holes[i].Low < high })
+	if low < high && (i == len(o.holes) || o.holes[i].High <= low) {
+		o.holes = slices.Insert(o.holes, i, Hole{Low: low, High: high, At: at, Awaited: true, Damage: true})
+		o.Changes++
+	}
+}

@@ -57,7 +57,7 @@ func (r *Reader) setLane(cursor Reader) {
 	cursor.selection.changing = s.changing
 	cursor.selection.raw = s.raw
 	cursor.routing.owner = r
-	cursor.bounds = timeBounds{bounded: r.bounds.bounded, until: r.bounds.until}
+	cursor.bounds = timeBounds{hasEnd: r.bounds.hasEnd, end: r.bounds.end}
 	r.lane = &cursor
 	r.routing.router.addToLane(r.lane)
 }

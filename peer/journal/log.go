@@ -18,10 +18,12 @@ import (
 //
 // Whole chunks are evicted: the one whose newest message is the oldest. So history does not take the place of newer messages,
 // unless a reader waits for it (evict.go).
+//
+// A Log comes from [New], and is not copied once it is in use.
 type Log struct {
-	Limit    int // in bytes
-	Bytes    int // of messages
-	Messages int
+	Limit    int           // how many bytes memory may hold
+	Bytes    int           // how many bytes the messages in memory count
+	Messages int           // how many messages memory holds
 	Since    time.Duration // readers are owed what was published since then
 
 	Splintered uint64 // origins whose holes have been split as often as they may be
@@ -62,13 +64,15 @@ func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	mem := &g.store.memory
 	c := mem.chunkAtStart(m, now, g.tailBytes())
-	e.Flags, e.Seq = e.Flags|Old, m.Seq
+	e.Flags |= Old
+	e.Seq = m.Seq
 	g.demand.noteBackfill(mem, g.Limit, now)
-	g.demand.hold(c, o, &e, len(m.Body)+headMax+EntryBytes)
+	g.demand.protect(c, o, &e, len(m.Body)+headMax+EntryBytes)
 	p := mem.addAtStart(c, &e)
 	if o.Last == (Place{}) {
 		g.evidence.Backfilled(e.Published, now)
-		o.Last, o.Published = p, e.Published
+		o.Last = p
+		o.Published = e.Published
 		o.newest = p
 	} else if split := g.store.fill(o, c.entry(p), p); split {
 		g.countSplit(o)
@@ -109,7 +113,7 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg, now time.Duration
 	g.store.memory.write(o, c, e, m)
 	g.export()
 	o.add(e, p)
-	g.values.unseal(o, e, p, m)
+	g.values.admit(o, e, p, m)
 	o.jumps = g.evidence.Jumps()
 	if g.Bytes > g.Limit && g.store.files != nil {
 		g.shed(g.Limit)
@@ -151,7 +155,7 @@ func (g *Log) evictOldest(now time.Duration) {
 	i := g.demand.oldest(mem.chunks)
 	g.demand.countNoRoom(mem, mem.chunks[i], now)
 	mem.crowdedOut = max(mem.crowdedOut, mem.chunks[i].newest)
-	g.store.memory.relink(i, &g.store.origins)
+	mem.relink(i, &g.store.origins)
 	g.evict(i)
 }
 
@@ -169,7 +173,7 @@ func (g *Log) OnBurst(prepare func(buf []byte)) { g.store.memory.onBurst = prepa
 
 // Expire evicts chunks that hold nothing published since then.
 func (g *Log) Expire(then time.Duration) {
-	g.store.memory.expired++
+	g.store.memory.sweeps++
 	g.evidence.Swept()
 	if g.store.files != nil {
 		g.store.files.expire(then)
@@ -197,7 +201,7 @@ func (g *Log) Forget(o *Origin) {
 }
 
 // Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.
-func (g *Log) Settle() { g.demand.settled++ }
+func (g *Log) Settle() { g.demand.settles++ }
 
 // Check looks at what must hold between any two calls. What has expired may be kept for as long as the grace says.
 func (g *Log) Check(now, retain, grace time.Duration) error {

@@ -42,7 +42,7 @@ func (g *Log) Slots() int { return len(g.store.origins.slots) }
 func (g *Log) OriginOf(publisher uint64) *Origin { return g.store.origins.byPublisher[publisher] }
 
 // Evicted is how many bytes have left the log since it began.
-func (g *Log) Evicted() uint64 { return g.store.memory.evicted }
+func (g *Log) Evicted() uint64 { return g.store.memory.evictedBytes }
 
 // Backfilled is how many messages have come as history.
 func (g *Log) Backfilled() int { return g.store.memory.prepended }

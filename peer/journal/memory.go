@@ -26,12 +26,12 @@ type memory struct {
 	bytes    int // the weight of the chunks
 	messages int // how many entries the chunks have
 
-	appends        tally  // the messages that were ever added at the end
-	appended       int    // the bytes that were ever added at the end
+	appended       tally  // the messages that were ever added at the end
+	appendedBytes  int    // the bytes that were ever added at the end
 	prepended      int    // the messages that were ever added at the start
 	prependedBytes int    // the bytes that were ever added at the start
-	evicted        uint64 // the bytes that have ever left
-	expired        int    // how often the log has looked for expired chunks
+	evictedBytes   uint64 // the bytes that have ever left
+	sweeps         int    // how often the log has looked for expired chunks
 
 	crowdedOut  time.Duration // when the newest message was published that has left for lack of room
 	restored    uint64        // how many messages came from the disk
@@ -55,7 +55,7 @@ func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limi
 	if !mem.takes(c, m, now) || c.endsAtChange(delayed, limit) {
 		mem.back++
 		c = mem.open(mem.back, c, m, now, tail)
-		c.before = mem.appends
+		c.before = mem.appended
 		mem.chunks = append(mem.chunks, c)
 	}
 	c.timely = c.timely || !delayed
@@ -64,9 +64,9 @@ func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limi
 
 // addAtEnd adds the entry of an origin's last message to the last chunk, and returns its place.
 func (mem *memory) addAtEnd(c *Chunk, o *Origin, e *Entry) Place {
-	mem.appends.all++
+	mem.appended.all++
 	if e.Flags&Own != 0 {
-		mem.appends.own++
+		mem.appended.own++
 	}
 	e.Prev = o.newest
 	c.entries = append(c.entries, *e)
@@ -83,7 +83,7 @@ func (mem *memory) chunkAtStart(m *wire.Msg, now time.Duration, tail int) *Chunk
 		mem.front--
 		c = mem.open(mem.front, c, m, now, tail)
 		c.before.all = uint64(mem.prepended)
-		c.appended = mem.prependedBytes
+		c.bytesBefore = mem.prependedBytes
 		mem.chunks = slices.Insert(mem.chunks, 0, c)
 	}
 	return c
@@ -119,14 +119,14 @@ func (mem *memory) write(o *Origin, c *Chunk, e *Entry, m *wire.Msg) {
 	if c.number < middle {
 		mem.prependedBytes += weight
 	} else {
-		mem.appended += weight
+		mem.appendedBytes += weight
 	}
 }
 
 // remove drops the chunk with an index.
 func (mem *memory) remove(i int) {
 	c := mem.chunks[i]
-	mem.evicted += uint64(c.weight())
+	mem.evictedBytes += uint64(c.weight())
 	mem.bytes -= c.weight()
 	mem.messages -= len(c.entries)
 	mem.chunks = slices.Delete(mem.chunks, i, i+1)
@@ -151,7 +151,7 @@ func (mem *memory) open(number uint32, before *Chunk, m *wire.Msg, now time.Dura
 	}
 	return &Chunk{
 		number: number, buf: buf, entries: make([]Entry, 0, size/each+1),
-		opened: now, newest: math.MinInt64, heldAt: math.MinInt64, appended: mem.appended,
+		opened: now, newest: math.MinInt64, protectedAt: math.MinInt64, bytesBefore: mem.appendedBytes,
 	}
 }
 
@@ -239,7 +239,7 @@ func (mem *memory) behind(p Place) int {
 	case p.chunk < middle:
 		return mem.bytes
 	default:
-		return mem.appended - c.appended - int(e.off) - int(p.Index)*EntryBytes
+		return mem.appendedBytes - c.bytesBefore - int(e.off) - int(p.Index)*EntryBytes
 	}
 }
 
@@ -267,8 +267,8 @@ func (mem *memory) differs(o *Origin, seq uint64, text []byte) bool {
 	return false
 }
 
-// inMemory returns the highest message of an origin below a number that memory has, or nil.
-func (mem *memory) inMemory(o *Origin, below uint64) *Entry {
+// highestBelow returns the highest message of an origin below a number that memory has, or nil.
+func (mem *memory) highestBelow(o *Origin, below uint64) *Entry {
 	for _, e := range mem.messagesOf(o) {
 		if e.Seq < below {
 			return e
@@ -277,7 +277,7 @@ func (mem *memory) inMemory(o *Origin, below uint64) *Entry {
 	return nil
 }
 
-func (mem *memory) oldestInMemory() time.Duration {
+func (mem *memory) oldest() time.Duration {
 	oldest := loss.Century
 	for _, c := range mem.chunks {
 		oldest = min(oldest, c.entries[0].Published, c.entries[len(c.entries)-1].Published)

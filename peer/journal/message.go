@@ -48,3 +48,21 @@ func (m *Message) TraceID() string {
 	}
 	return m.Context.Trace.String()
 }
+
+// carrier is the message of the log that brought a value, where that is a copy.
+type carrier struct {
+	origin    wire.Origin
+	seq       uint64
+	published time.Time
+}
+
+// logged is the message by which a position moves behind m. Its seq is 0 if m is from the table.
+func (m *Message) logged() carrier {
+	switch {
+	case m.Current, m.Transient:
+		return carrier{}
+	case m.carrier != nil:
+		return *m.carrier
+	}
+	return carrier{m.Origin, m.Seq, m.Published.Add(-m.ahead)}
+}

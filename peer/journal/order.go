@@ -15,7 +15,7 @@ func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	for i, o := range origins {
 		q := queue{places: w.readable(r, o), next: loss.LongAgo, rank: i}
 		total += len(q.places)
-		if w.date(&q) {
+		if w.dateQueue(&q) {
 			queues = append(queues, q)
 		}
 	}
@@ -25,7 +25,7 @@ func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 		q := &queues[0]
 		places = append(places, q.places[0])
 		q.places = q.places[1:]
-		if w.date(q) {
+		if w.dateQueue(q) {
 			heap.Fix(&queues, 0)
 		} else {
 			heap.Pop(&queues)
@@ -41,9 +41,9 @@ type queue struct {
 	rank   int           // decides between queues with the same time
 }
 
-// date sets the time of a queue, and reports false if it is empty. Times may go back a little, and an origin's messages must
+// dateQueue sets the time of a queue, and reports false if it is empty. Times may go back a little, and an origin's messages must
 // stay in order.
-func (w *walker) date(q *queue) bool {
+func (w *walker) dateQueue(q *queue) bool {
 	if len(q.places) == 0 {
 		return false
 	}

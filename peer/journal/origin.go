@@ -50,7 +50,7 @@ type Origin struct {
 
 	heldBack *heldBack // the last such count; nil until there is one
 
-	storedOrigin
+	originInFiles
 }
 
 // begin prepares an origin that is met, with what the evidence remembers of it.

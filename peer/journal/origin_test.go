@@ -205,7 +205,7 @@ func TestAForgottenOriginLeavesItsSlotAndGoesOnWhereItWas(t *testing.T) {
 func TestHolesOfUnsavedMessagesAreAsFewAsPossibleAndShrinkToWhatTheFilesLack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := New(time.Time{}, 1<<20, time.Hour)
-		g.store.files = &stored{evidence: g.evidence, catalog: &segment.Catalog{Horizon: 2}}
+		g.store.files = &fileStore{evidence: g.evidence, catalog: &segment.Catalog{Horizon: 2}}
 		o := &Origin{ID: anna}
 		missing := map[uint64]bool{}
 		check := func(changes int, changed bool) {

@@ -54,10 +54,10 @@ const (
 )
 
 // fetched takes a fetch that has run, and returns the extent in which it met damage, or nil.
-func (s *stored) fetched(f *Fetch) *segment.Extent {
+func (fs *fileStore) fetched(f *Fetch) *segment.Extent {
 	f.done = true
-	if f == s.checking {
-		s.verifyNext()
+	if f == fs.verifying {
+		fs.verifyNext()
 	}
 	return f.outcome.Bad
 }
@@ -66,13 +66,13 @@ func (s *stored) fetched(f *Fetch) *segment.Extent {
 const verifyEvery = 24 * time.Hour
 
 // verifyNext has the next segment read. The first round is for those that the start has not read.
-func (s *stored) verifyNext() {
-	s.checking = nil
-	for _, x := range s.catalog.Extents {
-		if (x.Unread || s.round > 0) && x.Name > s.checked {
-			s.checked = x.Name
-			s.checking = &Fetch{verify: x}
-			s.fetches = append(s.fetches, s.checking)
+func (fs *fileStore) verifyNext() {
+	fs.verifying = nil
+	for _, x := range fs.catalog.Extents {
+		if (x.Unread || fs.verifyingSince > 0) && x.Name > fs.lastVerified {
+			fs.lastVerified = x.Name
+			fs.verifying = &Fetch{verify: x}
+			fs.fetches = append(fs.fetches, fs.verifying)
 			return
 		}
 	}
@@ -101,8 +101,8 @@ func (f *Fetch) Run(p *segment.Pager) {
 // fewFilters are quicker to try one by one than to put into a tree.
 const fewFilters = 8
 
-func (s *stored) newFetch() *Fetch {
-	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: s.zero, clock: s.clock}
+func (fs *fileStore) newFetch() *Fetch {
+	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: fs.zero, clock: fs.frameOffset}
 }
 
 // want adds consecutive messages of an origin, for which no other waits.

@@ -22,12 +22,13 @@ func (p *Pages) Open() bool { return p.fetch != nil }
 // to look at.
 func (p *Pages) Waits(g *Log) bool { return p.waits(g.store.files) }
 
-func (p *Pages) waits(s *stored) bool {
+// waits is [Pages.Waits].
+func (p *Pages) waits(fs *fileStore) bool {
 	f := p.fetch
 	if f == nil || !f.done {
 		return f != nil
 	}
-	return p.next == len(f.spans) && f.outcome.Bad != nil && slices.Contains(s.catalog.Extents, f.outcome.Bad)
+	return p.next == len(f.spans) && f.outcome.Bad != nil && slices.Contains(fs.catalog.Extents, f.outcome.Bad)
 }
 
 // Next returns the next message of the page, or without a chunk the last of some that were passed over. At its end it returns nil,
@@ -40,9 +41,9 @@ func (p *Pages) Next(g *Log) (*Chunk, *Entry) {
 	return c, e
 }
 
-func (p *Pages) take(s *stored) (*Chunk, *Entry, span) {
+func (p *Pages) take(fs *fileStore) (*Chunk, *Entry, span) {
 	f := p.fetch
-	if f == nil || p.waits(s) {
+	if f == nil || p.waits(fs) {
 		return nil, nil, span{}
 	}
 	if p.next == len(f.spans) {
@@ -54,56 +55,63 @@ func (p *Pages) take(s *stored) (*Chunk, *Entry, span) {
 }
 
 // ask has a page read, and reports whether the fetch wants anything.
-func (p *Pages) ask(s *stored, f *Fetch) bool {
+func (p *Pages) ask(fs *fileStore, f *Fetch) bool {
 	if f == nil || len(f.origins) == 0 {
 		return false
 	}
 	p.fetch = f
 	p.next = 0
-	s.fetches = append(s.fetches, f)
+	fs.fetches = append(fs.fetches, f)
 	return true
 }
 
 // Moved reports whether messages have moved to the files since the last call.
 func (p *Pages) Moved(g *Log) bool { return p.moved(g.store.files) }
 
-func (p *Pages) moved(s *stored) bool {
-	if s == nil || p.moves == s.moves {
+// moved is [Pages.Moved].
+func (p *Pages) moved(fs *fileStore) bool {
+	if fs == nil || p.moves == fs.moves {
 		return false
 	}
-	p.moves = s.moves
+	p.moves = fs.moves
 	return true
 }
 
 // AskForward asks for what comes next of the origins that the cursor has to read in the files. It reports whether there are any.
-func (p *Pages) AskForward(g *Log, need Need) bool {
-	if g.store.files == nil {
+func (p *Pages) AskForward(g *Log, need Need) bool { return p.askForward(g.store, need) }
+
+func (p *Pages) askForward(s *store, need Need) bool {
+	if s.files == nil {
 		return false
 	}
-	f := g.store.files.newFetch()
-	for o := range g.store.origins.all {
+	f := s.files.newFetch()
+	for o := range s.origins.all {
 		after, since := need(o)
-		if run, ok := g.store.nextInFiles(o, after, since); ok {
+		if run, ok := s.nextInFiles(o, after, since); ok {
 			w := f.want(o, run.First, run.Last)
-			w.Since = g.store.files.date(since)
+			w.Since = s.files.date(since)
 			w.Ends = run.Newest
 		}
 	}
-	return p.ask(g.store.files, f)
+	return p.ask(s.files, f)
 }
 
 // AskBackward asks for the messages up to a number of each origin, the newest first. It reports whether the files have any of
 // those numbers.
 func (p *Pages) AskBackward(g *Log, upto func(*Origin) uint64) bool {
-	if g.store.files == nil {
+	return p.askBackward(g.store, upto)
+}
+
+func (p *Pages) askBackward(s *store, upto func(*Origin) uint64) bool {
+	if s.files == nil {
 		return false
 	}
-	f := g.store.files.newFetch()
+	f := s.files.newFetch()
 	f.query.Backward = true
-	for o := range g.store.origins.all {
+	for o := range s.origins.all {
 		if seq := upto(o); o.stock.Has(seq) {
 			f.want(o, seq, o.stock.From(seq)[0].First)
 		}
 	}
-	return p.ask(g.store.files, f)
+	return p.ask(s.files, f)
 }

@@ -19,8 +19,3 @@ func highestRead(text string) map[uint64]uint64 {
 	}
 	return seqs
 }
-
-// Opening reports whether r has yet to read current values with which it began.
-func (r *Reader) Opening() bool {
-	return r.selection.revision < max(r.selection.opening, r.selection.closing)
-}

@@ -10,7 +10,7 @@ type Reach struct {
 
 // reach is [Log.Reach].
 func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
-	oldest := min(present, s.memory.oldestInMemory())
+	oldest := min(present, s.memory.oldest())
 	for o := range s.origins.all {
 		if runs := o.stock.Runs; len(runs) > 0 {
 			oldest = min(oldest, s.files.instant(runs[0].Oldest))

@@ -13,12 +13,12 @@ type Reader struct {
 	Own    bool          // read what is published here, too
 	Missed uint64        // messages that it is owed and did not get, since they are no longer kept
 	Gaps   uint64        // how often it has learned that messages may be gone, and not how many
-	Cause  GapCause      // of the last gap
+	Cause  GapCause      // the cause of the last gap
 	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
 
-	started time.Time   // what the log's times count from
-	read    []readUpTo  // how far it has read each origin, by Origin.Slot
-	loss    loss.Cursor // what it expects, and what it was told of losses
+	started  time.Time   // what the log's times count from
+	progress []readUpTo  // how far it has read each origin, by Origin.Slot
+	loss     loss.Cursor // what it expects, and what it was told of losses
 
 	// These are held by value, so that a Reader can be returned and stored by value.
 	memory    memoryCursor // where it is among the chunks
@@ -33,20 +33,20 @@ type Reader struct {
 
 // readUpTo is how far a reader has read one origin.
 type readUpTo struct {
-	origin  *Origin
-	seq     uint64
-	marked  bool // it is owed all that comes behind seq
-	stopped bool // the next message is later than the reader's end
+	origin  *Origin // tells the slot's present origin from a forgotten one
+	seq     uint64  // the last message that it has read, missed or passed over
+	marked  bool    // it is owed all that comes behind seq
+	stopped bool    // the next message is later than the reader's end
 
 	skippedAt int // the origin's index in selection.skipped, if it is there
 }
 
 // upTo is how far r has read an origin.
 func (r *Reader) upTo(o *Origin) *readUpTo {
-	for o.Slot >= len(r.read) {
-		r.read = append(r.read, readUpTo{})
+	for o.Slot >= len(r.progress) {
+		r.progress = append(r.progress, readUpTo{})
 	}
-	m := &r.read[o.Slot]
+	m := &r.progress[o.Slot]
 	if m.origin != o {
 		*m = readUpTo{origin: o, seq: o.known}
 		if read := r.loss.Mark(o.publisher); read > 0 {
@@ -61,8 +61,8 @@ func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
 	return m.marked || published >= r.loss.SinceFor(m.origin.jumps)
 }
 
-// reach is how far r may read o. Beyond that lies history that r is owed, and that may still come.
-func (r *Reader) reach(o *Origin) uint64 {
+// readableUpTo is how far r may read o. Beyond that lies history that r is owed, and that may still come.
+func (r *Reader) readableUpTo(o *Origin) uint64 {
 	for h := range o.Awaited {
 		if m := r.upTo(o); o.holdsUp(*h) && m.seq < h.High && r.owed(m, h.At) {
 			return h.Low
@@ -114,7 +114,7 @@ func (r *Reader) expectsHistory(origins *originTable) bool {
 func (r *Reader) expectsHistoryOf(o *Origin) bool {
 	seq, published, claimed := o.claim.Pending(o.Upto)
 	m := r.upTo(o)
-	return claimed && !o.Stalled && published < 0 && seq > m.seq && r.owed(m, published) || r.reach(o) < o.Upto
+	return claimed && !o.Stalled && published < 0 && seq > m.seq && r.owed(m, published) || r.readableUpTo(o) < o.Upto
 }
 
 // need is where r is in an origin.
@@ -141,7 +141,7 @@ func (r *Reader) skipOlderRuns(m *readUpTo, below uint64) {
 // stop ends an origin for r. Its position stays before the rest.
 func (r *Reader) stop(m *readUpTo) {
 	m.stopped = true
-	r.bounds.stopped = true
+	r.bounds.someStopped = true
 }
 
 // Incomplete says why r may not have had all messages of its time. Until it has Ended, only lack.Expired is known.

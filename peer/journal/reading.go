@@ -42,7 +42,7 @@ func (d *reading) tail(own bool, logSince time.Duration) Reader {
 		reportFrom = d.clock.oldestExpected()
 	}
 	r := d.newReader(own, logSince, reportFrom)
-	r.memory.at = d.store.memory.end()
+	r.memory.place = d.store.memory.end()
 	r.selection.revision = d.values.table.Revision()
 	for o := range d.store.origins.all {
 		if m := r.upTo(o); o.Upto > 0 {
@@ -52,6 +52,7 @@ func (d *reading) tail(own bool, logSince time.Duration) Reader {
 	return r
 }
 
+// history returns a Reader of all that was published since a time, here or at other peers.
 func (d *reading) history(own bool, since time.Duration) Reader {
 	reportFrom := since
 	if d.evidence.HasExpired(since) {
@@ -107,7 +108,7 @@ func (d *reading) read(r *Reader, list []Message, most int) []Message {
 	room := most - len(list)
 	list, atEnd := d.readLog(r, list, most)
 	// A feed's transient value would hide the earlier ones of its topic that are still in the files.
-	if r.lane != nil && (!r.files.paging || r.selection.changing == nil) {
+	if r.lane != nil && (!r.files.active || r.selection.changing == nil) {
 		var laneAtEnd bool
 		list, laneAtEnd = d.readLane(r, list, room)
 		atEnd = atEnd && laneAtEnd
@@ -124,13 +125,13 @@ func (d *reading) read(r *Reader, list []Message, most int) []Message {
 func (d *reading) readLog(r *Reader, list []Message, most int) (_ []Message, atEnd bool) {
 	defer d.walker.leave(r)
 	r.tracking.caughtUp = false
-	r.bounds.idle = false
-	if !d.tracker.prepare(r) {
+	r.bounds.drained = false
+	if !d.tracker.refresh(r) {
 		return list, false
 	}
 	d.walker.followMoves(r)
-	if r.memory.noteSweeps(d.store.memory.expired) { // long before their origins are forgotten
-		d.walker.missed(r)
+	if r.memory.noteSweeps(d.store.memory.sweeps) { // long before their origins are forgotten
+		d.walker.countMissed(r)
 	}
 	list = d.presenter.restate(r, list, most, r.selection.opening)
 	first := len(list)
@@ -140,7 +141,7 @@ func (d *reading) readLog(r *Reader, list []Message, most int) (_ []Message, atE
 	for len(list) < most {
 		c, e := d.walker.next(r)
 		if e == nil {
-			atEnd = d.drained(r)
+			atEnd = d.noteDrained(r)
 			break
 		}
 		o := d.store.origins.of(e)
@@ -161,16 +162,16 @@ func (d *reading) readLog(r *Reader, list []Message, most int) (_ []Message, atE
 	return list, atEnd
 }
 
-// drained notes that the walker has no message for r now. It reports whether r waits for none either.
-func (d *reading) drained(r *Reader) (atEnd bool) {
+// noteDrained notes that the walker has no message for r now. It reports whether r waits for none either.
+func (d *reading) noteDrained(r *Reader) (atEnd bool) {
 	r.routing.routed = r.routing.routed[:0]
-	r.bounds.idle = !r.files.paging && r.memory.prepended == d.store.memory.prepended
-	if r.memory.behind && r.bounds.idle && !r.memory.waited { // a push may have brought what it waited for
-		r.memory.behind = r.expectsHistory(&d.store.origins)
+	r.bounds.drained = !r.files.active && r.memory.prependedSeen == d.store.memory.prepended
+	if r.memory.awaitsHistory && r.bounds.drained && !r.memory.heldBack { // a push may have brought what it waited for
+		r.memory.awaitsHistory = r.expectsHistory(&d.store.origins)
 	}
 	waits := r.memory.waitsForHistory()
-	r.tracking.caughtUp = !r.files.paging && !r.bounds.stopped && !waits && !d.evidence.Lacking()
-	return r.bounds.idle && !waits
+	r.tracking.caughtUp = !r.files.active && !r.bounds.someStopped && !waits && !d.evidence.Lacking()
+	return r.bounds.drained && !waits
 }
 
 // until gives r an end, and returns how long it is until then.
@@ -196,7 +197,7 @@ func (d *reading) verdictFor(r *Reader) lack.Verdict {
 	if d.judge == nil || planted.On(planted.EndWithoutVerdict) {
 		return lack.Verdict{}
 	}
-	q := lack.Query{Since: r.Since, Until: r.bounds.until, AsOf: r.bounds.asOf}
+	q := lack.Query{Since: r.Since, Until: r.bounds.end, AsOf: r.bounds.asOf}
 	if r.loss.HasMarks() { // it expects all that follows those, however old
 		q.Since = loss.LongAgo
 	}

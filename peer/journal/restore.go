@@ -81,7 +81,7 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	did.Publishers = len(runs)
 	did.Evicted = s.dropped + total - g.Messages
 	g.store.memory.restoredEnd = g.store.memory.end()
-	g.store.memory.restored = g.store.memory.appends.all
+	g.store.memory.restored = g.store.memory.appended.all
 	*s = Saved{}
 	return did
 }
@@ -89,7 +89,8 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 // leaveOut takes the saved messages of an origin that do not enter the log.
 func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 	for _, m := range messages {
-		g.values.offerUnkept(&values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}, s.body(&m))
+		a := values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}
+		g.values.offerUnkept(&a, s.body(&m))
 	}
 	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
 	// neighbors still have them.

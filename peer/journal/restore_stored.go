@@ -21,11 +21,11 @@ func (s *Saved) InFiles(tail int, catalog func() *segment.Catalog) {
 
 // restoreStored is restoreAll for a log whose messages stay in the files.
 func (g *Log) restoreStored(saved *Saved, table Table) Restored {
-	s := &stored{
+	s := &fileStore{
 		memory: &g.store.memory, origins: &g.store.origins, evidence: g.evidence, demand: g.demand,
-		catalog: saved.catalog(), tail: saved.tail, zero: g.clock.started.UnixNano(), clock: table.Clock(0), moves: 1,
+		catalog: saved.catalog(), tail: saved.tail, zero: g.clock.started.UnixNano(), frameOffset: table.Clock(0), moves: 1,
 	}
-	s.since = s.date(g.clock.now() - g.clock.retain)
+	s.expiredBefore = s.date(g.clock.now() - g.clock.retain)
 	g.store.files = s
 	g.demand.slack = 1
 	found := s.savedOrigins()
@@ -62,9 +62,9 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 }
 
 // savedOrigins lists those of the catalog, by the time of their last message.
-func (s *stored) savedOrigins() (found []*Origin) {
+func (fs *fileStore) savedOrigins() (found []*Origin) {
 	parts := map[wire.Origin][]*segment.Part{}
-	for _, x := range s.catalog.Extents {
+	for _, x := range fs.catalog.Extents {
 		x.AddTo(parts)
 	}
 	for id, list := range parts {
@@ -72,12 +72,12 @@ func (s *stored) savedOrigins() (found []*Origin) {
 		o.stock = o.stock.Update(list, nil, math.MinInt64)
 		for _, run := range o.stock.Runs {
 			o.Upto = run.Last
-			o.Published = max(o.Published, s.instant(run.Newest))
+			o.Published = max(o.Published, fs.instant(run.Newest))
 		}
-		if o.Upto > s.catalog.Gone[id].Last || s.date(o.Published) >= s.since {
+		if o.Upto > fs.catalog.Gone[id].Last || fs.date(o.Published) >= fs.expiredBefore {
 			found = append(found, o)
 		}
-		o.stock = o.stock.Update(nil, nil, s.since)
+		o.stock = o.stock.Update(nil, nil, fs.expiredBefore)
 	}
 	slices.SortFunc(found, func(a, b *Origin) int { return cmp.Or(cmp.Compare(a.Published, b.Published), cmp.Compare(a.ID, b.ID)) })
 	return found
@@ -95,38 +95,38 @@ func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) 
 
 // noteExpired tells the evidence of the origins that have no message left. They get no mark: if this peer's clock is ahead,
 // neighbors still have them.
-func (s *stored) noteExpired(view *storeView, found []*Origin) {
-	gone := maps.Clone(s.catalog.Gone)
+func (fs *fileStore) noteExpired(view *storeView, found []*Origin) {
+	gone := maps.Clone(fs.catalog.Gone)
 	for _, o := range found {
 		delete(gone, o.ID)
 	}
 	for _, id := range slices.Sorted(maps.Keys(gone)) {
-		s.evidence.Gone(view, Publisher(id), gone[id].Last, s.instant(gone[id].Newest))
+		fs.evidence.Gone(view, Publisher(id), gone[id].Last, fs.instant(gone[id].Newest))
 	}
 }
 
 // restoreOrigin gives an origin what was found of it, and returns how many holes it has between messages.
-func (s *stored) restoreOrigin(o, found *Origin) (between int) {
+func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	low := o.Upto
 	o.restored = true
 	o.Upto = max(o.Upto, found.Upto)
 	o.Early = o.Upto
 	o.Published = found.Published
 	o.Last = Place{chunk: middle} // no chunk has that number
-	o.jumps = s.evidence.Jumps()
+	o.jumps = fs.evidence.Jumps()
 	o.lostBefore = o.Lost
-	o.storedOrigin = storedOrigin{stock: found.stock, left: o.Upto, leftAt: o.Published, hadNoRoom: true}
+	o.originInFiles = originInFiles{stock: found.stock, left: o.Upto, leftAt: o.Published, hadNoRoom: true}
 	previous := loss.LongAgo
 	for _, run := range o.stock.Runs {
 		if run.First > low+1 {
 			o.Changes++
-			if at := max(s.instant(run.Before), previous); !s.evidence.HasExpired(at) {
+			if at := max(fs.instant(run.Before), previous); !fs.evidence.HasExpired(at) {
 				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
 				between += int(min(low, 1))
 			}
 		}
 		low = max(low, run.Last)
-		previous = s.instant(run.Newest)
+		previous = fs.instant(run.Newest)
 	}
 	slices.Reverse(o.holes)
 	return between

@@ -213,10 +213,10 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 
 // inStep reports whether r is within the batch, and is owed all the rest of it.
 func (t *Router) inStep(r *Reader) bool {
-	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.paging || r.bounds.bounded {
+	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.active || r.bounds.hasEnd {
 		return false
 	}
-	if r.memory.at.Before(t.from) || r.memory.at.Before(r.routing.routedFrom) || !r.memory.at.Before(t.to) {
+	if r.memory.place.Before(t.from) || r.memory.place.Before(r.routing.routedFrom) || !r.memory.place.Before(t.to) {
 		return false
 	}
 	for i := range t.runs {
@@ -254,7 +254,7 @@ func (d *reading) readBatch(r *Reader, list []Message) []Message {
 			r.skip(run.origin, &run.last)
 		}
 	}
-	r.memory.at = t.to
+	r.memory.place = t.to
 	return list
 }
 

@@ -74,7 +74,8 @@ func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 		v := saved.winners[topic]
 		delete(saved.winners, topic)
 		published := min(loss.Bounded(v.Published.Sub(k.clock.started)), -time.Millisecond)
-		k.offerUnkept(&values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: ownFiles}, v.Body)
+		a := values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: ownFiles}
+		k.offerUnkept(&a, v.Body)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 type store struct {
 	memory  memory      // the chunks
 	origins originTable // the publishers of the messages
-	files   *stored     // the messages in the data folder; nil unless older ones are read from there
+	files   *fileStore  // the messages in the data folder; nil unless older ones are read from there
 }
 
 // nextStored returns the first run in the files that a cursor may have to read there: one that follows a number, and has a
@@ -36,7 +36,7 @@ func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segmen
 func (s *store) nextInFiles(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
 	run, ok := s.nextStored(o, after, since)
 	if ok && run.First > after+1 {
-		before := s.memory.inMemory(o, run.First)
+		before := s.memory.highestBelow(o, run.First)
 		ok = before == nil || before.Seq <= after || before.Published < since
 	}
 	run.Last = min(run.Last, o.Upto) // a message with an id is saved before it is published
@@ -55,7 +55,7 @@ func (s *store) keepsBefore(o *Origin, e *Entry, after uint64, since time.Durati
 		return true
 	}
 	if e.Flags&paged != 0 {
-		before := s.memory.inMemory(o, e.Seq)
+		before := s.memory.highestBelow(o, e.Seq)
 		return before != nil && before.Seq > after && before.Published >= since
 	}
 	_, before := s.memory.at(e.Prev)

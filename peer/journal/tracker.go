@@ -15,7 +15,7 @@ type tracker struct {
 	store    *store         // the messages
 	evidence *loss.Evidence // places a position, and has the clocks of the mesh
 	clock    *logClock      // the log's times
-	demand   *demand        // says when history has stopped coming
+	demand   *demand        // says when history has settled
 
 	positionRoom int // for how many marks a position has room; 0 is position.MaxPublishers
 }
@@ -32,25 +32,25 @@ func (t *tracker) resume(now time.Time, p *Position, own bool) Reader {
 			p.marks[i].Published = now
 		}
 	}
-	r := Reader{Own: own, loss: t.evidence.Resume(p.fields()), started: t.clock.started, tracking: tracking{tracked: true}}
-	t.prepare(&r)
+	r := Reader{Own: own, loss: t.evidence.Resume(p.fields()), started: t.clock.started, tracking: tracking{active: true}}
+	t.refresh(&r)
 	r.export()
 	return r
 }
 
-// prepare brings r up to date with what the mesh knows. It reports whether r may read.
-func (t *tracker) prepare(r *Reader) bool {
+// refresh brings r up to date with what the mesh knows. It reports whether r may read.
+func (t *tracker) refresh(r *Reader) bool {
 	r.loss.Since = r.Since // its owner may have set it
 	jumped := r.loss.Move().Jumped
 	if !r.loss.Update(t.evidence, t.store.view(), r.view()) {
 		return false
 	}
 	r.Since = r.loss.Since
-	r.tracking.changed = r.tracking.changed || r.loss.Move().Jumped != jumped
-	if r.loss.FromPast && r.memory.noteSettles(t.demand.settled) {
-		r.memory.behind = r.memory.behind || r.expectsHistory(&t.store.origins)
+	r.tracking.checkpointDue = r.tracking.checkpointDue || r.loss.Move().Jumped != jumped
+	if r.loss.FromPast && r.memory.noteSettles(t.demand.settles) {
+		r.memory.awaitsHistory = r.memory.awaitsHistory || r.expectsHistory(&t.store.origins)
 	}
-	if r.tracking.tracked {
+	if r.tracking.active {
 		r.tracking.follow(t.evidence)
 	}
 	return true
@@ -58,8 +58,8 @@ func (t *tracker) prepare(r *Reader) bool {
 
 // position is how far r has read, less some messages. From now on r makes checkpoints. logSince is [Log.Since].
 func (t *tracker) position(r *Reader, logSince time.Duration, unread []Message) Position {
-	r.tracking.tracked = true
-	t.prepare(r)
+	r.tracking.active = true
+	t.refresh(r)
 	r.export()
 	p := NewPosition(t.clock.started.Add(max(r.Since, r.loss.ReportFrom-t.clock.retain)), t.clock.retain)
 	p.outlasted = r.tracking.outlasted

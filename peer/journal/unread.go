@@ -8,17 +8,17 @@ func (w *walker) unread(r *Reader) uint64 {
 	r.loss.ReportLosses(w.evidence, w.store.view(), r.view())
 	r.export()
 	w.followMoves(r)
-	if r.files.paging {
+	if r.files.active {
 		return w.unreadInFiles(r)
 	}
 	n := uint64(len(r.memory.backlog))
 	for o := range w.store.origins.all {
-		if reach := r.reach(o); reach < o.Upto {
-			n += w.store.memory.countHeldBack(o, reach, r.memory.at)
+		if limit := r.readableUpTo(o); limit < o.Upto {
+			n += w.store.memory.countHeldBack(o, limit, r.memory.place)
 		}
 	}
-	for _, c := range w.store.memory.chunks[w.store.memory.find(r.memory.at.chunk):] {
-		n += uint64(c.countFrom(r.memory.at, r.Own))
+	for _, c := range w.store.memory.chunks[w.store.memory.find(r.memory.place.chunk):] {
+		n += uint64(c.countFrom(r.memory.place, r.Own))
 	}
 	return n
 }
@@ -32,20 +32,21 @@ type heldBack struct {
 
 // heldBackQuestion is all that such a count depends on.
 type heldBackQuestion struct {
-	reach          uint64
-	cursor         Place
-	added, evicted uint64 // of the log
+	limit   uint64 // the last message that the reader may read
+	cursor  Place  // the reader's place
+	added   uint64 // how many messages the log has taken
+	evicted uint64 // how many bytes have left the log
 }
 
-// countHeldBack is how many messages of o lie before a cursor, and have a number above reach.
-func (mem *memory) countHeldBack(o *Origin, reach uint64, cursor Place) uint64 {
-	question := heldBackQuestion{reach, cursor, mem.appends.all + uint64(mem.prepended), mem.evicted}
+// countHeldBack is how many messages of o lie before a cursor, and have a number above limit.
+func (mem *memory) countHeldBack(o *Origin, limit uint64, cursor Place) uint64 {
+	question := heldBackQuestion{limit, cursor, mem.appended.all + uint64(mem.prepended), mem.evictedBytes}
 	if o.heldBack != nil && o.heldBack.question == question {
 		return o.heldBack.count
 	}
 	var count uint64
 	for p, e := range mem.messagesOf(o) {
-		if e.Seq <= reach {
+		if e.Seq <= limit {
 			break
 		}
 		if p.Before(cursor) {
@@ -56,7 +57,7 @@ func (mem *memory) countHeldBack(o *Origin, reach uint64, cursor Place) uint64 {
 	return count
 }
 
-// unreadInFiles is Unread for a reader of pages.
+// unreadInFiles is unread for a reader of pages.
 func (w *walker) unreadInFiles(r *Reader) (count uint64) {
 	for o := range w.store.origins.all {
 		after, since := r.need(o)

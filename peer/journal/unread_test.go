@@ -16,15 +16,15 @@ func walkUnread(g *Log, r *Reader) (passed, ahead uint64) {
 		return 0, 0
 	}
 	for o := range g.store.origins.all {
-		reach := r.reach(o)
+		reach := r.readableUpTo(o)
 		for p, e := range g.Back(o) {
-			if p.Before(r.memory.at) && e.Seq > reach {
+			if p.Before(r.memory.place) && e.Seq > reach {
 				passed++
 			}
 		}
 	}
 	ahead = uint64(len(r.memory.backlog))
-	for at := r.memory.at; ; at.Index++ {
+	for at := r.memory.place; ; at.Index++ {
 		_, e := g.Next(&at)
 		if e == nil {
 			return passed, ahead

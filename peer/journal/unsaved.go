@@ -55,12 +55,12 @@ func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 
 // nextAppended moves u behind the next new message, and returns that; nil if there is none.
 func (u *Unsaved) nextAppended(mem *memory) (*Chunk, *Entry) {
-	if u.appended == mem.appends.all {
+	if u.appended == mem.appended.all {
 		return nil, nil
 	}
 	c, e := mem.next(&u.at)
 	if e == nil {
-		u.skipTo(mem.appends)
+		u.skipTo(mem.appended)
 		return nil, nil
 	}
 	if u.at.Index == 0 {
@@ -118,5 +118,5 @@ func (u *Unsaved) historyBytes(mem *memory) int {
 	if i < 0 || u.prepended == uint64(mem.prepended) {
 		return 0
 	}
-	return mem.prependedBytes - mem.chunks[i].appended
+	return mem.prependedBytes - mem.chunks[i].bytesBefore
 }

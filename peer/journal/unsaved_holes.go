@@ -10,16 +10,16 @@ import (
 // missing, and fetch them. So they become holes at once, as damaged records do.
 
 // leaveUnsaved is called for a message that leaves memory, and that the files lack. It is awaited again if they would keep it.
-func (s *stored) leaveUnsaved(o *Origin, e *Entry) {
-	if e.Flags&Late != 0 || s.evidence.HasExpired(e.Published) || s.date(e.Published) < s.catalog.Horizon {
+func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
+	if e.Flags&Late != 0 || fs.evidence.HasExpired(e.Published) || fs.date(e.Published) < fs.catalog.Horizon {
 		return
 	}
 	if o.widenHole(e) {
 		return
 	}
 	o.openHole(e.Seq-1, e.Seq, e.Published)
-	if !slices.Contains(s.holed, o) {
-		s.holed = append(s.holed, o)
+	if !slices.Contains(fs.holed, o) {
+		fs.holed = append(fs.holed, o)
 	}
 }
 

@@ -58,12 +58,12 @@ type ValueStats struct {
 }
 
 // keptValues feeds the table of values from the messages that enter the log and from the disk, and turns values into messages
-// again. It knows no chunk and no reader.
+// again. It knows no reader.
 type keptValues struct {
 	table     *values.Table     // a lane shares that of its log
 	clock     *logClock         // dates the values
 	feeder    *valuefile.Feeder // feeds the files of values; nil unless the log was restored
-	transient bool              // it belongs to a lane, so no value that it offers is carried or saved
+	transient bool              // it belongs to a lane, whose messages carry no value for other peers
 }
 
 // Version orders the values and deletions of one topic: of two, the one whose text is greater wins, at every peer. It is opaque
@@ -91,8 +91,8 @@ func (k *keptValues) messageOf(v *values.Value) Message {
 	return m
 }
 
-// unseal finds the head of a message that enters the log, and offers a kept value to the table.
-func (k *keptValues) unseal(o *Origin, e *Entry, p Place, m *wire.Msg) {
+// admit finds the head of a message that enters the log, and offers a kept value to the table.
+func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	size := o.sealer.HeadLen(m.Body, m.Seq)
 	if size == 0 || wire.SimpleTopic(m.Body[:size]) != nil {
 		e.head = uint16(size)

@@ -9,9 +9,9 @@ import (
 )
 
 // walker moves readers through a store: it finds the next message that a reader has to look at, decides whether the reader takes
-// it now, and counts what the reader misses. It knows no topics, values or positions. walker_files.go has its way through the files.
+// it now, and counts what the reader misses. It shows nothing. walker_files.go has its way through the files.
 //
-// Invariant: it takes a reader past a message only when no earlier one of that origin is kept or awaited that the reader expects.
+// Invariant: a reader takes no message while it is owed an earlier one of that origin that is kept, or awaited and not Stalled.
 type walker struct {
 	store    *store         // the messages
 	evidence *loss.Evidence // says whether the peer has a disk
@@ -26,8 +26,8 @@ func (w *walker) leave(r *Reader) {
 
 // next moves r behind the next message that it has to look at, and returns that; nil if there is none for now.
 func (w *walker) next(r *Reader) (*Chunk, *Entry) {
-	if r.memory.at == (Place{}) && w.evidence.Saves() { // it catches up by time, and not in the order of the log
-		r.files.paging = true
+	if r.memory.place == (Place{}) && w.evidence.Saves() { // it catches up by time, and not in the order of the log
+		r.files.active = true
 	}
 	for {
 		for len(r.memory.backlog) > 0 {
@@ -35,28 +35,28 @@ func (w *walker) next(r *Reader) (*Chunk, *Entry) {
 				return c, e
 			}
 		}
-		if r.files.paging {
+		if r.files.active {
 			if c, e := w.nextPaged(r); e != nil || r.files.pages.Open() {
 				return c, e
 			}
-			r.memory.jumpTo(w.store.memory.end(), w.demand.settled)
+			r.memory.jumpTo(w.store.memory.end(), w.demand.settles)
 			w.lookBack(r)
 			continue
 		}
-		if c, e := w.store.memory.next(&r.memory.at); e != nil {
-			if r.memory.at.Index == 0 {
-				w.missed(r)
+		if c, e := w.store.memory.next(&r.memory.place); e != nil {
+			if r.memory.place.Index == 0 {
+				w.countMissed(r)
 			}
-			r.memory.at.Index++
+			r.memory.place.Index++
 			return c, e
 		}
-		if r.memory.at == (Place{}) { // history comes newest first, so it is left to lookBack
-			r.memory.at = w.store.memory.end()
+		if r.memory.place == (Place{}) { // history comes newest first, so it is left to lookBack
+			r.memory.place = w.store.memory.end()
 		}
 		w.lookBack(r)
-		if len(r.memory.backlog) == 0 && !r.files.paging {
-			if r.memory.countDue {
-				w.missed(r)
+		if len(r.memory.backlog) == 0 && !r.files.active {
+			if r.memory.uncounted {
+				w.countMissed(r)
 			}
 			return nil, nil
 		}
@@ -77,7 +77,7 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
 		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.holdsUp(o.Hole(e.Seq-1)) {
-			r.memory.waited = true
+			r.memory.heldBack = true
 			return false
 		}
 	}
@@ -97,9 +97,9 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 	return m.marked && e.Flags&Late == 0
 }
 
-// missed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
-func (w *walker) missed(r *Reader) {
-	r.memory.countDue = false
+// countMissed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
+func (w *walker) countMissed(r *Reader) {
+	r.memory.uncounted = false
 	for o := range w.store.origins.all {
 		if w.store.keepsLast(o) || o.Upto == 0 || o.Own && !r.Own || r.upTo(o).stopped {
 			continue
@@ -108,7 +108,7 @@ func (w *walker) missed(r *Reader) {
 		after, since := r.need(o)
 		filesHave := w.store.inFiles(o, after, since) || r.files.pages.Open() || o.holdsUp(o.Hole(o.Upto))
 		if _, e := w.store.memory.at(o.newest); filesHave || e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
-			r.memory.countDue = true
+			r.memory.uncounted = true
 			continue
 		}
 		r.miss(m, o.Upto, o.Published)
@@ -118,7 +118,7 @@ func (w *walker) missed(r *Reader) {
 // lookBack fills the backlog of r, which is at the end of the log, if history has brought messages that r is owed. While more
 // is coming, it does so only when r has all that it waited for. So r reads history in the order of the log.
 func (w *walker) lookBack(r *Reader) {
-	due, settled := r.memory.beginLookBack(w.demand.settled, w.store.memory.prepended)
+	due, settled := r.memory.beginLookBack(w.demand.settles, w.store.memory.prepended)
 	if !due {
 		return
 	}
@@ -131,23 +131,23 @@ func (w *walker) lookBack(r *Reader) {
 			w.await(r, o)
 		}
 		if m := r.upTo(o); m.seq < o.Upto && (!o.Own || r.Own) && !m.stopped && r.owed(m, o.Published) {
-			reach := r.reach(o)
-			r.memory.waited = r.memory.waited || reach < o.Upto
-			if reach > m.seq {
+			limit := r.readableUpTo(o)
+			r.memory.heldBack = r.memory.heldBack || limit < o.Upto
+			if limit > m.seq {
 				ready = append(ready, o)
 			}
 		}
 	}
-	if r.memory.waited && !settled {
+	if r.memory.heldBack && !settled {
 		return
 	}
-	r.memory.behind = r.loss.FromPast && r.expectsHistory(&w.store.origins)
+	r.memory.awaitsHistory = r.loss.FromPast && r.expectsHistory(&w.store.origins)
 	if w.evidence.Saves() {
 		r.memory.backlog = w.plan(r, ready)
 	} else {
 		r.memory.backlog = w.readableByPlace(r, ready)
 	}
-	w.missed(r)
+	w.countMissed(r)
 }
 
 // await notes that r waits for history of an origin.
@@ -176,9 +176,9 @@ func (w *walker) readableByPlace(r *Reader, origins []*Origin) (places []Place) 
 
 // readable lists the messages of o that r may read next, in their order.
 func (w *walker) readable(r *Reader, o *Origin) (list []Place) {
-	m, reach := r.upTo(o), r.reach(o)
+	m, limit := r.upTo(o), r.readableUpTo(o)
 	for p, e := range w.store.memory.messagesOf(o) {
-		if e.Seq > reach {
+		if e.Seq > limit {
 			continue
 		}
 		if e.Seq <= m.seq && w.store.files != nil {

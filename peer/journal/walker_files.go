@@ -14,7 +14,7 @@ import (
 func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
 	after, since := r.need(o)
 	run, ok := w.store.nextStored(o, after, since)
-	return ok && run.First <= r.reach(o)
+	return ok && run.First <= r.readableUpTo(o)
 }
 
 // followMoves has r turn to the files if its messages have moved there.
@@ -25,7 +25,7 @@ func (w *walker) followMoves(r *Reader) {
 	for o := range w.store.origins.all {
 		if o.left > 0 && w.hasInFiles(r, o) {
 			r.memory.backlog = nil
-			r.files.paging = true
+			r.files.active = true
 			return
 		}
 	}
@@ -34,11 +34,11 @@ func (w *walker) followMoves(r *Reader) {
 // plan decides what r reads next of some origins: it asks for a page, or returns messages in memory.
 func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	cutAt, cut := r.files.takeCut()
-	r.files.paging = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
-	if !r.files.paging {
+	r.files.active = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
+	if !r.files.active {
 		return w.readableByTime(r, ready)
 	}
-	r.files.hasPaged = true
+	r.files.used = true
 	f, inMemory := w.fetchFor(r, ready)
 	if len(f.origins) > 0 {
 		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.Published) > cutAt })
@@ -47,7 +47,7 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 		r.files.early = true // the files may have older ones
 		return w.beforeFiles(r, inMemory, places)
 	}
-	r.files.request(w.store.files, f, min(w.store.memory.oldestInMemory(), w.store.memory.oldestHistory()))
+	r.files.request(w.store.files, f, min(w.store.memory.oldest(), w.store.memory.oldestHistory()))
 	return nil
 }
 
@@ -72,21 +72,21 @@ func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Pla
 func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Origin) {
 	s := w.store.files
 	f = s.newFetch()
-	if r.bounds.bounded {
-		f.query.Until = s.date(r.bounds.until)
+	if r.bounds.hasEnd {
+		f.query.Until = s.date(r.bounds.end)
 	}
 	if r.selection.filters != nil && !r.selection.raw {
 		f.query.Filters = slices.AppendSeq([]wire.Filter{}, r.selection.eachFilter)
 	}
 	for _, o := range ready {
 		after, since := r.need(o)
-		reach := r.reach(o)
-		if run, ok := w.store.nextInFiles(o, after, since); ok && run.First <= reach {
-			want := f.want(o, run.First, min(run.Last, reach))
+		limit := r.readableUpTo(o)
+		if run, ok := w.store.nextInFiles(o, after, since); ok && run.First <= limit {
+			want := f.want(o, run.First, min(run.Last, limit))
 			want.Since = s.date(since)
 			want.Ends = s.date(o.Published)
-			want.Continues = run.Last < reach
-		} else if e := w.store.memory.inMemory(o, reach+1); e != nil && e.Seq > after && e.Published >= since {
+			want.Continues = run.Last < limit
+		} else if e := w.store.memory.highestBelow(o, limit+1); e != nil && e.Seq > after && e.Published >= since {
 			inMemory = append(inMemory, o)
 			f.query.Horizon = min(f.query.Horizon, s.date(o.Published))
 		}
@@ -126,7 +126,7 @@ func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	if m.marked || below <= m.seq+1 {
 		return
 	}
-	if e := w.store.memory.inMemory(o, below); e != nil && !r.owed(m, e.Published) {
+	if e := w.store.memory.highestBelow(o, below); e != nil && !r.owed(m, e.Published) {
 		w.reads(r, o, e)
 	}
 }

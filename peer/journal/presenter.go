@@ -1,11 +1,7 @@
 package journal
 
 import (
-	"slices"
-	"time"
-
 	"hearsay/peer/internal/loss"
-	"hearsay/peer/internal/position"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
@@ -13,29 +9,6 @@ import (
 
 // This file decides what a reader is shown of the messages that it reads. Its cursor moves over the others, and so does its
 // position. Of a topic's values a reader gets only rising ones, and in the end the table's.
-
-// selection is what a reader wants, and what it has had of values.
-type selection struct {
-	filters    []wire.Filter // nil selects all
-	changing   *filterSet    // takes their place: see Refilter
-	raw        bool          // it gets every message of the log as it is, and nothing from the table
-	current    bool          // it gets the values that the table has, too
-	deletions  bool          // and with them its deletions
-	recalls    bool          // it began with all that is kept, which includes values that are older than the log
-	lanes      bool          // it gets transient messages too
-	beforeLane bool          // it has read while there was no lane
-
-	seen     values.Seen // the last value that it got of each topic
-	revision uint64      // of the table: it has looked at the changes up to this one
-	opening  uint64      // it looks at those up to this one before it reads the log
-	closing  uint64      // or, in place of that, when it has read the log to its end
-
-	skips   bool      // it has passed over a message
-	skipped []skipped // origins in which its position has yet to pass over messages
-	newest  time.Time // when the newest of those was published
-
-	atEnd bool // its last Read has left nothing
-}
 
 // presenter turns the entries that a reader takes into messages, if the reader selects them, and adds the values of the table that
 // the log has not shown it. It moves no cursor.
@@ -49,33 +22,6 @@ type presenter struct {
 	topics    *[1024]string // recent topics by their hash; nil until there is one
 }
 
-type skipped struct {
-	origin    *Origin
-	seq       uint64
-	published time.Duration
-}
-
-// carrier is the message of the log that brought a value, where that is a copy.
-type carrier struct {
-	origin    wire.Origin
-	seq       uint64
-	published time.Time
-}
-
-// logged is the message by which a position moves behind m. Its seq is 0 if m is from the table.
-func (m *Message) logged() carrier {
-	switch {
-	case m.Current, m.Transient:
-		return carrier{}
-	case m.carrier != nil:
-		return *m.carrier
-	}
-	return carrier{m.Origin, m.Seq, m.Published.Add(-m.ahead)}
-}
-
-// Raw has r get copies of values and values that have lost, too: every message that the peer has taken, and no other.
-func (r *Reader) Raw() { r.selection.raw = true }
-
 // selectTopics sets the filters of r, and whether it gets the current values first.
 func (pr *presenter) selectTopics(r *Reader, filters []wire.Filter, current bool) {
 	s := &r.selection
@@ -85,20 +31,6 @@ func (pr *presenter) selectTopics(r *Reader, filters []wire.Filter, current bool
 		s.revision = 0
 		s.opening = pr.values.table.Revision()
 	}
-}
-
-// CatchUp has r get the current values after the messages that wait for it, so that they replace none of those.
-func (r *Reader) CatchUp() {
-	r.selection.closing = r.selection.opening
-	r.selection.opening = 0
-}
-
-// SelectDeletions has r get the deletions that the table remembers among the current values.
-func (r *Reader) SelectDeletions() { r.selection.deletions = true }
-
-// matches reports whether filters select a topic. Without any they select all that are not hidden.
-func matches(filters []wire.Filter, topic string, hidden bool) bool {
-	return len(filters) == 0 && !hidden || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
 }
 
 // headOf returns the head of a message. It is zero for a plain one.
@@ -246,7 +178,7 @@ func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint6
 
 // mayHaveMissed reports whether the table may have a value whose message r expects, and that the log has not shown it.
 func (pr *presenter) mayHaveMissed(r *Reader) bool {
-	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.files.hasPaged
+	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.files.used
 }
 
 // needs reports whether r is shown a value of the table, and notes that it has it.
@@ -288,53 +220,4 @@ func (pr *presenter) expects(r *Reader, v *values.Value) bool {
 		}
 	}
 	return v.Published >= since
-}
-
-// skip notes that r has passed over a message. The next checkpoint moves its position.
-func (r *Reader) skip(o *Origin, e *Entry) {
-	r.selection.skips = true
-	if r.tracking.tracked {
-		r.skipTo(o, e.Seq, e.Published)
-	}
-}
-
-func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
-	s := &r.selection
-	m := r.upTo(o)
-	if m.skippedAt >= len(s.skipped) || s.skipped[m.skippedAt].origin != o {
-		m.skippedAt = len(s.skipped)
-		s.skipped = append(s.skipped, skipped{})
-	}
-	s.skipped[m.skippedAt] = skipped{o, seq, published}
-	r.tracking.changed = true
-}
-
-// passSkipped hands what r has passed over to its next checkpoint.
-func (r *Reader) passSkipped() {
-	s := &r.selection
-	for _, k := range s.skipped {
-		if len(r.tracking.passed) >= 2*position.MaxMarks {
-			r.tracking.passed = lastOfEach(r.tracking.passed)
-		}
-		r.pass(k.origin.publisher, k.seq, k.published)
-		if published := r.started.Add(k.published); published.After(s.newest) {
-			s.newest = published
-		}
-	}
-	clear(s.skipped)
-	s.skipped = s.skipped[:0]
-}
-
-// lastOfEach returns a new list with the last mark of each publisher.
-func lastOfEach(marks []position.Mark) []position.Mark {
-	var last []position.Mark
-	listed := map[uint64]bool{}
-	for _, m := range slices.Backward(marks) {
-		if !listed[m.Publisher] {
-			listed[m.Publisher] = true
-			last = append(last, m)
-		}
-	}
-	slices.Reverse(last)
-	return last
 }
