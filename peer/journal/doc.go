@@ -3,34 +3,61 @@
 // It is pure: it has no clock, files or locks. The times of a [Log] count from when its peer started, so those of history are
 // negative.
 //
-// # State
+// # Terms
 //
-// A Log holds what a peer has taken lately, bounded by bytes and age. New messages are appended. History arrives newest first,
-// and each of its messages is put before all others. The log consists of chunks of up to 256 KiB, and evicts whole ones: the
-// one whose newest message is the oldest. So old messages that come late push out new ones only while a reader waits for them
-// (evict.go). Each message points to the one before it of the same [Origin]. Of each origin the log knows the last message, so it
-// finds them all, wherever they lie.
+//	origin     one run of a publisher. Its messages are numbered from 1, and each points to the one before it
+//	chunk      up to 256 KiB of frames, side by side. Whole chunks are evicted
+//	place      where a message lies among the chunks
+//	history    older messages that neighbors send, the newest first. Each is put before all others, and new ones at the end
+//	hole       a range of an origin's messages that history has yet to bring
+//	settled    history has stopped coming for now, or is no longer awaited
+//	owed       a reader must get the message, or be told that it did not
+//	missed     a reader was owed the message, and it is no longer kept
+//	gap        messages may be missing, and their number is unknown
+//	position   how far a reader has read, as a text with which it goes on at any peer
+//	page       messages that were read from the files for one cursor
+//	lane       a second Log for transient messages, which a reader reads in turn with the first
+//	value      the kept message that wins in its topic
 //
-// What history has yet to bring of an origin is a list of holes ([Hole]). Usually there is one, before the first message, and
-// history takes its last message each time. If nobody has that one, history goes on with a lower one, which splits the hole.
-// The caller says when a hole is no longer awaited. It also says when a read by time may end ([Log.Consult]).
+// # Parts
 //
-// A [Reader] is a cursor: a place in the log, and for each origin the number of the last message that it has read. So any
-// number of readers, however slow, cost no copies. What it is owed, and leaves the log before it has read that, is counted
-// as missed.
+// A Log has these. Each holds the parts that it needs, and none holds the Log. The Log itself has only the order in which a
+// message is added, a chunk evicted (log.go) and a disk restored (restore.go). Its other methods forward to a part.
 //
-// A [Position] is how far a reader has read, as a text: those numbers, a time, and the clock by which that time is told. With
-// it, the reader goes on at any peer.
+//	store          what is kept, in memory or in the files       store.go, hole.go
+//	  memory       the chunks                                    memory.go, relink.go
+//	  originTable  the origins, by slot and by publisher         origin_table.go
+//	  fileStore    what the data folder has, if there is one     file_store.go, page.go, unsaved_holes.go
+//	demand         what readers need, and so which chunk leaves  evict.go
+//	keptValues     feeds the table of values                     values.go, value_copy.go, saved_values.go
+//	logClock       converts times                                clock.go
+//	loss.Evidence  what is known of messages that are not kept   evidence.go
+//	reading        makes readers, and has the order of a Read    reading.go
+//	  walker       finds a reader's next message                 walker.go, walker_files.go, order.go, unread.go
+//	  presenter    decides what the reader is shown of it        presenter.go, earlier.go
+//	  tracker      connects readers with positions               tracker.go
 //
-// What the peer knows of messages that the log does not hold is in package loss. Neighbors exchange that as notes ([Log.AllNotes],
-// [Log.Learn], [Log.News]). Package position has the form of a position's text.
+// The log has no list of its readers. A [Reader] has the number of the last message that it has read of each origin, and these.
+// So any number of readers, however slow, cost no copies.
 //
-// The log feeds a table of kept values (values.go), and says which of them are due for a copy (value_copy.go). A reader may
-// select topics, and gets from the table the values whose messages it has not got (presenter.go), and a [Router] finds the readers of each new message.
+//	memoryCursor  its place, and its backlog of history     memory_cursor.go
+//	fileCursor    its page                                  file_cursor.go
+//	timeBounds    its end, and whether it has had all       bounds.go
+//	tracking      what its position has yet to learn        checkpoint.go
+//	selection     its topics, and the values that it has    selection.go, refilter.go
+//	routing       the messages that a Router found for it   router.go
 //
-// Transient messages have a second Log, which a reader reads in turn with the first (lane.go).
+// Neighbors exchange the evidence as notes ([Log.AllNotes], [Log.Learn], [Log.News]). Package position has the form of a
+// position's text.
 //
 // # Rules
+//
+// A Log is bounded by bytes and age. It evicts the chunk whose newest message is the oldest. So old messages that come late push
+// out new ones only while a reader waits for them.
+//
+// An origin usually has one [Hole], before its first message, and history takes the hole's last message each time. If no peer has
+// that one, history goes on with a lower one, which splits the hole. The caller says when a hole is no longer awaited. It also says
+// when a read by time may end ([Log.Consult]).
 //
 // A new reader gets no message that is already here. Of an origin that has spoken here, it is owed all that follows the last
 // message; of any other, what was published since this peer started. A reader that goes on from a position is owed all that
@@ -45,6 +72,8 @@
 // Otherwise the next message shows a gap ([GapCause]). A position keeps what its reader was told, so nothing is told twice, and
 // what no message has shown yet, so nothing is forgotten. Package loss decides where a position lies at another peer, and what its
 // reader is told there.
+//
+// A reader may select topics, and gets from the table the values whose messages it has not got.
 //
 // A message is marked [Late] if it had expired when it came. No reader gets it, since it may have been read before: it counts
 // as missed. It is kept so that the run has no hole. An origin that was forgotten, and speaks again, goes on where it was: the log
