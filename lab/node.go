@@ -5,17 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"path"
 	"strings"
 
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/nodefleet"
-	"hearsay/lab/quantity"
-	"hearsay/lab/scenario"
-	"hearsay/lab/scenarios"
 )
 
 // nodeFlags put a user's own program in the place of the peers.
@@ -55,16 +50,6 @@ func (n *nodeFlags) nodeArgs() (args []string) {
 		args = append(args, "--topology", n.Topology)
 	}
 	return args
-}
-
-// loadExercise returns the exercise or the challenge of that name. The error names those that exist.
-func loadExercise(name string) (*scenario.Scenario, error) {
-	if source, err := scenarios.Exercises.ReadFile("exercises/" + name + ".yaml"); err == nil {
-		return scenario.Parse(name, source)
-	}
-	files, _ := fs.Glob(scenarios.Exercises, "exercises/*.yaml") // the pattern is valid
-	names := quantity.Join(files, ", ", func(file string) string { return strings.TrimSuffix(path.Base(file), ".yaml") })
-	return nil, errors.New("the exercises and challenges for --node are " + names)
 }
 
 // printStderr prints the standard error of the node whose problem has ended the start. Such a lab has no page for that.

@@ -13,7 +13,6 @@ import (
 
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/docker"
-	"hearsay/lab/internal/lesson"
 	"hearsay/lab/quantity"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -98,7 +97,7 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 // load reads the files. What is wrong with them is told in lines that begin with the file's name, as compilers do.
 func (c *runCmd) load(s streams) (all []*scenario.Scenario, err error) {
 	for _, file := range c.Files {
-		sc, err := loadScenario(file)
+		sc, err := loadScenario(file, c.Node != nil)
 		if err != nil {
 			fmt.Fprintln(s.err, err)
 			continue
@@ -117,28 +116,6 @@ func (c *runCmd) load(s streams) (all []*scenario.Scenario, err error) {
 		files[folderName(sc)] = sc.File
 	}
 	return all, nil
-}
-
-// loadScenario reads a file or, if there is none of that name, a scenario that ships with the lab.
-func loadScenario(name string) (*scenario.Scenario, error) {
-	sc, err := scenario.Load(name)
-	if err == nil {
-		return sc, nil
-	}
-	// A folder of that name is probably the --out of an earlier run.
-	if info, statErr := os.Stat(name); !errors.Is(statErr, os.ErrNotExist) && (statErr != nil || !info.IsDir()) {
-		return nil, err
-	}
-	sc, noExercise := loadExercise(name)
-	if noExercise == nil {
-		return sc, nil
-	}
-	sc, unknown := lesson.Shipped(name)
-	if unknown != nil {
-		return nil, fmt.Errorf("%w; %w; %w", err, unknown, noExercise)
-	}
-	sc.File = name // the command that repeats the run has it
-	return sc, nil
 }
 
 // folderName is the folder of a scenario's evidence, where there are several.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/internal/spelling"
 )
 
 const variablePrefix = "PEER_"
@@ -84,31 +86,9 @@ func closest(word string, known []string, prefix string) (meant string, found bo
 	for _, name := range known {
 		// One slip is allowed for four letters: PEER_IP is no slip for PEER_ID.
 		allowed := min(2, len(bare(name))/4)
-		if n := slips(bare(word), bare(name)); strings.HasPrefix(name, prefix) && n <= allowed && (!found || n < least) {
+		if n := spelling.Slips(bare(word), bare(name)); strings.HasPrefix(name, prefix) && n <= allowed && (!found || n < least) {
 			meant, found, least = name, true, n
 		}
 	}
 	return meant, found
-}
-
-// slips is how many letters must be added, dropped, changed or swapped to make one word of the other.
-func slips(a, b string) int {
-	d := make([][]int, len(a)+1)
-	for i := range d {
-		d[i] = make([]int, len(b)+1)
-		for j := range d[i] {
-			if i == 0 || j == 0 {
-				d[i][j] = i + j
-				continue
-			}
-			d[i][j] = 1 + min(d[i-1][j], d[i][j-1], d[i-1][j-1])
-			if a[i-1] == b[j-1] {
-				d[i][j] = min(d[i][j], d[i-1][j-1])
-			}
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				d[i][j] = min(d[i][j], 1+d[i-2][j-2])
-			}
-		}
-	}
-	return d[len(a)][len(b)]
 }

@@ -77,14 +77,20 @@ func (l *Library) loaders() (map[string]func() (*scenario.Scenario, error), erro
 	return all, nil
 }
 
-// Shipped returns the scenario of that name that ships with the lab. The error names those that do.
+// ShippedNames are those of the scenarios that ship with the lab, sorted.
+func ShippedNames() []string {
+	all, _ := NewLibrary("").loaders() // embedded files can be read
+	return slices.Sorted(maps.Keys(all))
+}
+
+// Shipped returns the scenario of that name that ships with the lab.
 func Shipped(name string) (*scenario.Scenario, error) {
 	all, err := NewLibrary("").loaders()
 	if err != nil {
 		return nil, err
 	}
 	if all[name] == nil {
-		return nil, fmt.Errorf("name a file, or a scenario that ships with the lab: %s", strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+		return nil, fmt.Errorf("no scenario %q ships with the lab", name)
 	}
 	return all[name]()
 }

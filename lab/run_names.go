@@ -1,0 +1,84 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"hearsay/internal/spelling"
+	"hearsay/lab/internal/lesson"
+	"hearsay/lab/scenario"
+	"hearsay/lab/scenarios"
+)
+
+// maxSlips is by how many letters a word may differ from the name that is suggested for it.
+const maxSlips = 2
+
+// loadScenario reads a file or, if there is none of that name, a scenario that ships with the lab.
+func loadScenario(name string, forNodes bool) (*scenario.Scenario, error) {
+	sc, err := scenario.Load(name)
+	if err == nil {
+		return sc, nil
+	}
+	// A folder of that name is probably the --out of an earlier run.
+	if info, statErr := os.Stat(name); !errors.Is(statErr, os.ErrNotExist) && (statErr != nil || !info.IsDir()) {
+		return nil, err
+	}
+	if source, err := scenarios.Exercises.ReadFile("exercises/" + name + ".yaml"); err == nil {
+		return scenario.Parse(name, source)
+	}
+	if !slices.Contains(lesson.ShippedNames(), name) {
+		return nil, fmt.Errorf("%w; %s", err, otherNames(name, forNodes))
+	}
+	sc, err = lesson.Shipped(name)
+	if err != nil {
+		return nil, err
+	}
+	sc.File = name // the command that repeats the run has it
+	return sc, nil
+}
+
+// otherNames suggests scenarios for a name that none has, or lists them.
+func otherNames(name string, forNodes bool) string {
+	known := exerciseNames()
+	list := "the exercises and challenges for --node are " + strings.Join(known, ", ")
+	if !forNodes {
+		known = append(known, lesson.ShippedNames()...)
+		list = "name a file, or a scenario that ships with the lab: " + strings.Join(lesson.ShippedNames(), ", ") + "; " + list
+	}
+	if meant := similarNames(strings.ToLower(name), known); len(meant) > 0 {
+		return "did you mean " + strings.Join(meant, " or ") + "?"
+	}
+	return list
+}
+
+func exerciseNames() (names []string) {
+	files, _ := fs.Glob(scenarios.Exercises, "exercises/*.yaml") // the pattern is valid
+	for _, file := range files {
+		names = append(names, strings.TrimSuffix(path.Base(file), ".yaml"))
+	}
+	return names
+}
+
+// similarNames are those with a part that begins with the word, or else those with the fewest slips.
+func similarNames(word string, known []string) (meant []string) {
+	least := maxSlips
+	for _, name := range known {
+		slips := spelling.Slips(word, name)
+		if word != "" && strings.Contains("-"+name, "-"+word) {
+			slips = 0
+		}
+		if slips < least {
+			least = slips
+			meant = nil
+		}
+		if slips == least {
+			meant = append(meant, name)
+		}
+	}
+	return meant
+}
