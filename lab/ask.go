@@ -96,7 +96,11 @@ func (c *statusCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("hearsay lab %s: %s, since %v, %s\n%s\n%s", st.Name, st.Engine, time.Since(st.Began).Round(time.Second), st.URL,
+	runs := st.Engine
+	if st.Workload != "" {
+		runs += ", workload " + st.Workload
+	}
+	text := fmt.Sprintf("hearsay lab %s: %s, since %v, %s\n%s\n%s", st.Name, runs, time.Since(st.Began).Round(time.Second), st.URL,
 		strings.Join(top.Rows(withoutLeavers(st)), "\n"), top.Summary(st))
 	for _, p := range st.Problems {
 		text += "\n" + withTraceback(p)

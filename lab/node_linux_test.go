@@ -82,7 +82,7 @@ func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
 	for _, c := range []struct{ exercise, before, solution, bar, reason string }{
 		{"1-one", "Node", "Keep", "lost", "its read does not list the value"},
 		{"2-many", "Keep", "Flood", "lost", "no message has brought it"},
-		{"3-partition", "Flood", "Retry", "lost", "a cut drops messages"},
+		{"3-partition", "Flood", "Retry", "lost", "do not come later; send each value again until it is acknowledged"},
 		{"4-few-messages", "Retry", "Batch", "messages", "for 500 broadcasts"},
 		{"5-crash", "Batch", "Recover", "lost", "it started again with no memory"},
 	} {
@@ -171,7 +171,7 @@ func TestNodeFlagsAreChecked(t *testing.T) {
 	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
 	wantBad(t, 2, "hearsay's own peers", "--node", "true", "--data")
 	wantBad(t, 2, "name their command", "run", "1-one", "--engine", "sim")
-	wantBad(t, 2, "1-one, 2-many", "run", "one", "--node", "true")
+	wantBad(t, 2, "1-one, 2-many", "run", "kafka", "--node", "true")
 	wantBad(t, 3, "means nothing for nodes", "run", "churn", "--node", "true")
 }
 

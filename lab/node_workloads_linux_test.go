@@ -86,7 +86,8 @@ func TestNodeInALiveLabTakesRequestsOfItsWorkload(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	_, flag := startNodesWith(t, "--workload=g-counter", pythonNode(t, "CountsInStore"))
 	want(t, "send 5"+flag, "n0 added 5")
-	want(t, "send --from n2 more"+flag, "n2 added 1", "read 6")
-	want(t, "status"+flag, "n2")
-	wantBad(t, 1, "a whole number from 0 to", "send", "2.5")
+	want(t, "send --from n2 1"+flag, "n2 added 1", "read 6")
+	want(t, "status"+flag, "n2", "workload g-counter")
+	wantBad(t, 1, "a whole number from 0 to", "send", "hello")
+	wantBad(t, 2, "the workload g-counter has none", "explain", "last")
 }

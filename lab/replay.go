@@ -29,6 +29,9 @@ func (c *replayCmd) Run(ctx context.Context, s streams) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go orphan(ctx, cancel)
+	if _, err := fmt.Fprintf(s.err, "Loading %s…\n", quantity.Plain(c.Folder)); err != nil {
+		return err
+	}
 	d, err := report.Load(c.Folder)
 	if err != nil {
 		return misused(err)

@@ -12,6 +12,14 @@ type asker interface {
 	Ask(ctx context.Context, node int, text string) (string, error)
 }
 
+// workload is empty unless the lab runs a user's own nodes.
+func (s *Server) workload() maelstrom.Workload {
+	if nodes, ok := s.cfg.Fleet.(asker); ok {
+		return nodes.Workload()
+	}
+	return ""
+}
+
 // askNode is Send for a workload that has no broadcasts: it makes one request, and the answer is all there is to tell.
 func (s *Server) askNode(ctx context.Context, nodes asker, from int, text string) (*Sent, error) {
 	sentence, err := nodes.Ask(ctx, from, text)

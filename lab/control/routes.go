@@ -32,7 +32,8 @@ type Status struct {
 	Last    *watch.MessageView `json:"last,omitempty"` // the newest message that a person sent
 	Churn   string             `json:"churn,omitempty"`
 
-	Problems []fleet.NodeProblem `json:"problems,omitempty"` // of a user's own nodes, since each last started
+	Workload string              `json:"workload,omitempty"` // of a user's own nodes
+	Problems []fleet.NodeProblem `json:"problems,omitempty"` // of those, since each last started
 }
 
 func (s *Server) routes() {
@@ -88,7 +89,7 @@ func (s *Server) status() *Status {
 	st := &Status{
 		Name: s.cfg.Name, Engine: state.Engine, URL: s.URL(), PID: os.Getpid(), Began: s.began,
 		Peers: state.Peers, Links: state.Links, Parts: s.cfg.Watch.Parts(), Cut: state.Cut, Figures: state.Figures, Churn: state.Figures.Churn,
-		Problems: s.problems(),
+		Workload: string(s.workload()), Problems: s.problems(),
 	}
 	for _, m := range state.Messages {
 		if !m.Probe {

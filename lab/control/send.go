@@ -146,6 +146,9 @@ func (s *Server) heard(ctx context.Context, id string, within time.Duration) (a 
 
 // account tells of a message. A peer reports a delivery at once, and its sender in a span that comes a little later.
 func (s *Server) account(ctx context.Context, message string) (*watch.Account, error) {
+	if w := s.workload(); w != "" && w != maelstrom.Broadcast {
+		return nil, Misused(fmt.Errorf("explain follows a broadcast, and the workload %s has none: open the tabs answers and frames at %s", w, s.URL()))
+	}
 	a, err := s.cfg.Watch.Explain(message)
 	if err != nil {
 		return nil, Misused(err)

@@ -80,6 +80,8 @@ type StableLatencies struct {
 	P95MS float64 `json:"p95_ms" says:"until no read lacks a value: 95 % of the values"`
 	P99MS float64 `json:"p99_ms" says:"until no read lacks a value: 99 % of the values"`
 	MaxMS float64 `json:"max_ms" says:"until no read lacks a value: the slowest value"`
+	// Values is how many values these are of. One that the last read lacks has no stable latency.
+	Values int `json:"values,omitempty"`
 	// Slowest is the last read that lacked the slowest value. It is nil if no read lacked one.
 	Slowest *NodeFailure `json:"slowest,omitempty"`
 }

@@ -171,7 +171,8 @@ func clientSummary(nodes *fleet.NodeReport) []string {
 		"msgs-per-op: " + decimals(nodes.PerOperation, 3) + byType(nodes) + ".",
 	}
 	if l := nodes.Stable; l != nil {
-		list = append(list, fmt.Sprintf("Stable latencies: median %g ms, 95 %% %g ms, 99 %% %g ms, maximum %g ms.", l.P50MS, l.P95MS, l.P99MS, l.MaxMS))
+		list = append(list, fmt.Sprintf("Stable latencies%s: median %g ms, 95 %% %g ms, 99 %% %g ms, maximum %g ms.",
+			maelstrom.StableShare(nodes), l.P50MS, l.P95MS, l.P99MS, l.MaxMS))
 	}
 	for _, s := range nodes.Services {
 		list = append(list, fmt.Sprintf("%s: %s, %s answered from a stale state.", s.Name, quantity.Count(s.Requests, "request"), quantity.Number(s.StaleReads)))

@@ -172,6 +172,7 @@ func (c *stableClaim) judge(res *Result) (string, bool) {
 		return "never measured: the last read listed no value", false
 	}
 	got, ok := c.judgeFigures(res, &quantity.Quality{LatencyP50: stable.P50MS, LatencyP95: stable.P95MS, LatencyMax: stable.MaxMS})
+	got += maelstrom.StableShare(res.Verdict.Nodes)
 	if !ok && stable.Slowest != nil {
 		got += ": " + stable.Slowest.Text
 	}

@@ -256,14 +256,8 @@ class CountsAlone(Node):
 class CountsByGossip(CountsAlone):
     """Solves challenge 4 without a service."""
 
-    others = []
-
-    def on_init(self, src, body):
-        super().on_init(src, body)
-        self.others = [name for name in body["node_ids"] if name != self.name]
-
     def tick(self):
-        for other in self.others:
+        for other in set(self.node_ids) - {self.name}:
             self.send(other, type="total", value=self.totals[self.name])
 
     def on_total(self, src, body):
@@ -271,41 +265,26 @@ class CountsByGossip(CountsAlone):
 
 
 class CountsInStore(Node):
-    """Solves challenge 4 with one key of seq-kv. A task is a generator that yields its requests to the store."""
-
-    tasks = {}
-    last_id = 0
-
-    def resume(self, task, answer):
-        try:
-            request = task.send(answer)
-        except StopIteration:
-            return
-        self.last_id += 1
-        self.tasks[self.last_id] = task
-        self.send("seq-kv", msg_id=self.last_id, **request)
-
-    def on_error(self, src, body):
-        self.resume(self.tasks.pop(body["in_reply_to"]), body)
-
-    on_read_ok = on_write_ok = on_cas_ok = on_error
+    """Solves challenge 4 with one key of seq-kv."""
 
     def on_add(self, src, body):
-        self.resume(self.add(src, body), None)
+        def swap(answer):
+            old = answer.get("value", 0)
+            self.rpc("seq-kv", finish, type="cas", key="sum", to=old + body["delta"], create_if_not_exists=True, **{"from": old})
+
+        def finish(answer):
+            if answer["type"] == "cas_ok":
+                self.reply(src, body)
+            else:
+                self.on_add(src, body)
+
+        self.rpc("seq-kv", swap, type="read", key="sum")
 
     def on_read(self, src, body):
-        self.resume(self.read(src, body), None)
+        self.rpc("seq-kv", lambda _: self.read_sum(src, body), type="write", key=self.name, value=body["msg_id"])
 
-    def add(self, src, body):
-        while True:
-            old = (yield {"type": "read", "key": "sum"}).get("value", 0)
-            answer = yield {"type": "cas", "key": "sum", "from": old, "to": old + body["delta"], "create_if_not_exists": True}
-            if answer["type"] == "cas_ok":
-                return self.reply(src, body)
-
-    def read(self, src, body):
-        yield {"type": "write", "key": self.name, "value": body["msg_id"]}
-        self.reply(src, body, value=(yield {"type": "read", "key": "sum"}).get("value", 0))
+    def read_sum(self, src, body):
+        self.rpc("seq-kv", lambda answer: self.reply(src, body, value=answer.get("value", 0)), type="read", key="sum")
 
 
 class Forks(Flood):

@@ -16,28 +16,40 @@ type message struct {
 	Body body   `json:"body"`
 }
 
-// body has the fields of all types. Add those of your own messages.
+// body has the fields of broadcast and of errors. Add those of other messages.
 type body struct {
 	Type      string              `json:"type"`
 	MsgID     int                 `json:"msg_id,omitzero"`
 	InReplyTo int                 `json:"in_reply_to,omitzero"`
 	NodeID    string              `json:"node_id,omitzero"`
+	NodeIDs   []string            `json:"node_ids,omitzero"`
 	Topology  map[string][]string `json:"topology,omitzero"`
 	Message   *int                `json:"message,omitzero"`
 	Messages  []int               `json:"messages,omitzero"`
+	Code      int                 `json:"code,omitzero"`
+	Text      string              `json:"text,omitzero"`
 }
 
 // node needs no lock: one goroutine calls handle and tick.
 type node struct {
 	name      string
+	nodeIDs   []string
 	neighbors []string
 	values    map[int]bool
+	lastMsgID int
+	callbacks map[int]func(body) // by msg_id
 }
 
 func (n *node) handle(m message) {
+	if callback := n.callbacks[m.Body.InReplyTo]; callback != nil {
+		delete(n.callbacks, m.Body.InReplyTo)
+		callback(m.Body)
+		return
+	}
 	switch m.Body.Type {
 	case "init":
 		n.name = m.Body.NodeID
+		n.nodeIDs = m.Body.NodeIDs
 		n.reply(m, body{})
 	case "topology":
 		n.neighbors = m.Body.Topology[n.name]
@@ -48,6 +60,8 @@ func (n *node) handle(m message) {
 		n.reply(m, body{})
 	case "read":
 		n.reply(m, body{Messages: slices.AppendSeq([]int{}, maps.Keys(n.values))})
+	case "error":
+		log.Println("error from", m.Src, m.Body.Code, m.Body.Text)
 	default:
 		log.Fatalf("handle has no case for the type %q", m.Body.Type)
 	}
@@ -60,6 +74,14 @@ func (n *node) send(dest string, b body) {
 	if err := json.NewEncoder(os.Stdout).Encode(message{Src: n.name, Dest: dest, Body: b}); err != nil {
 		log.Fatal(err)
 	}
+}
+
+// RPC sends a request, and later calls callback with the answer, which may be an error. A cut can drop either.
+func (n *node) RPC(dest string, b body, callback func(answer body)) {
+	n.lastMsgID++
+	b.MsgID = n.lastMsgID
+	n.callbacks[b.MsgID] = callback
+	n.send(dest, b)
 }
 
 // reply answers a request of the type x with x_ok.
@@ -81,7 +103,7 @@ func receive(inbox chan<- message) {
 }
 
 func main() {
-	n := &node{values: map[int]bool{}}
+	n := &node{values: map[int]bool{}, callbacks: map[int]func(body){}}
 	inbox := make(chan message)
 	go receive(inbox)
 	ticks := time.Tick(200 * time.Millisecond)

@@ -9,16 +9,20 @@ import traceback
 
 
 class Node:
-    """A message of the type x goes to the method on_x. Handlers and tick never run at the same time."""
+    """A message of the type x goes to the method on_x, unless it answers an rpc. Handlers and tick never run at the same time."""
 
     def __init__(self):
         self.name = ""
+        self.node_ids = []
         self.neighbors = []
         self.values = set()
+        self.last_msg_id = 0
+        self.callbacks = {}  # by msg_id
         self.lock = threading.Lock()
 
     def on_init(self, src, body):
         self.name = body["node_id"]
+        self.node_ids = body["node_ids"]
         self.reply(src, body)
 
     def on_topology(self, src, body):
@@ -33,12 +37,21 @@ class Node:
     def on_read(self, src, body):
         self.reply(src, body, messages=list(self.values))
 
+    def on_error(self, src, body):
+        print("error from", src, body, file=sys.stderr)
+
     def tick(self):
         """Runs five times a second. Exercise 3 needs it."""
 
     def send(self, dest, **body):
         """For example: self.send("n1", type="gossip", values=[7000001])."""
         print(json.dumps({"src": self.name, "dest": dest, "body": body}), flush=True)
+
+    def rpc(self, dest, callback, **body):
+        """Sends a request, and later calls callback with the body of the answer, which may be an error. A cut can drop either."""
+        self.last_msg_id += 1
+        self.callbacks[self.last_msg_id] = callback
+        self.send(dest, msg_id=self.last_msg_id, **body)
 
     def reply(self, dest, request, **fields):
         """Answers a request of the type x with x_ok."""
@@ -48,9 +61,18 @@ class Node:
         threading.Thread(target=self.keep_ticking, daemon=True).start()
         for line in sys.stdin:
             message = json.loads(line)
-            handler = getattr(self, "on_" + message["body"]["type"])
             with self.lock:
-                handler(message["src"], message["body"])
+                self.handle(message["src"], message["body"])
+
+    def handle(self, src, body):
+        callback = self.callbacks.pop(body.get("in_reply_to"), None)
+        method = "on_" + body["type"]
+        if callback:
+            callback(body)
+        elif hasattr(self, method):
+            getattr(self, method)(src, body)
+        else:
+            raise NotImplementedError("there is no method " + method)
 
     def keep_ticking(self):
         while True:

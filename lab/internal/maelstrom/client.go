@@ -1,6 +1,7 @@
 package maelstrom
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -36,6 +37,7 @@ type client struct {
 	givenUp bool      // it has not in time, and its input is closed
 	failure error     // why it has ended by itself
 	resumed time.Time // a pause does not count against it
+	clue    string    // what a service has answered since the node's last line, if that can explain a crash or a silence
 
 	readAt      time.Time // when it was last asked to read, by the wall clock
 	idle        int       // reads since it last got a message or a value
@@ -52,6 +54,8 @@ type request struct {
 	since     time.Time                      // the same, by Cluster.awake
 	lines     int                            // that the node had written by then
 	value     *value                         // of a broadcast
+	keys      []string                       // that the node has read in seq-kv for this read, as excerpts
+	stray     *problem                       // of a line that would be its answer, but for in_reply_to
 	done      func(answer string, err error) // nil if no caller waits
 }
 
@@ -198,8 +202,11 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 			r.value.void = definite(code)
 			c.report.Refused++
 		}
-		c.fail(n, r, rejected(r.Type, code, l.body.text("text")))
+		c.fail(n, r, rejected(r.Type, code, l.body.text("text"), c.chooseWorkload()))
 	case flaw != nil:
+		if c.workload == GCounter && l.listed {
+			flaw.text += "; with the field messages it looks like a node for broadcast, so make it a counter, or " + c.chooseWorkload()
+		}
 		c.fail(n, r, *flaw)
 	case r.Type == typeInit && c.workload == Broadcast:
 		c.sendTopology(n)
@@ -228,8 +235,13 @@ func (c *Cluster) succeed(n *node, r *request, l *Line) {
 func (c *Cluster) strayReply(n *node, l *Line) {
 	c.tap.Lost(c.tapLine(n, Client, l), "no request waits for it")
 	id, _ := integer(l.body["in_reply_to"])
-	if id < 1 || id > c.lastMsgID[l.dest] {
-		c.complain(n, noRequest(l.rawBody))
+	if id >= 1 && id <= c.lastMsgID[l.dest] {
+		return
+	}
+	p := noRequest(l.rawBody)
+	c.complain(n, p)
+	if i := slices.IndexFunc(n.pending, func(r *request) bool { return r.stray == nil && l.kind == r.Type+"_ok" }); i >= 0 {
+		n.pending[i].stray = &p
 	}
 }
 
@@ -248,6 +260,7 @@ func (c *Cluster) fail(n *node, r *request, p problem) {
 	if t := c.tally(r.Type); t.node == nil && p.note {
 		t.node = n
 		t.failure = p
+		t.unhandled = p.kind == kindSilent && n.lines == r.lines
 	}
 	if r.Type == typeRead && n.wantRead > 0 {
 		c.retryRead(n, p)
@@ -311,7 +324,8 @@ func (c *Cluster) expire(n *node) {
 		r := n.pending[0]
 		n.pending = n.pending[1:]
 		c.report.Unanswered++
-		c.fail(n, r, silent(r.Type, n.lines-r.lines))
+		p := silent(r.Type, n.lines-r.lines, n.clue)
+		c.fail(n, r, *cmp.Or(r.stray, &p))
 	}
 }
 

@@ -61,6 +61,7 @@ type Cluster struct {
 	shell    Shell
 	tap      Tap
 	workload Workload
+	live     bool // the workload is not a scenario's
 	topology Topology
 	rng      *rand.Rand
 
@@ -208,6 +209,7 @@ func (c *Cluster) start(number int) {
 	run := 1
 	if before := c.nodes[number-1]; before != nil {
 		run = before.Run + 1
+		c.counter.restarted = c.counter.sum > 0
 	}
 	id := fmt.Sprintf("%04x%0*x", number, wire.IDLen-4, run)
 	n := &node{links: map[int]string{}, glimpses: map[string]glimpse{}}
@@ -223,24 +225,27 @@ func (c *Cluster) Ended(number int, status string, stderr []string) {
 	if !n.Alive {
 		return
 	}
-	if n.givenUp {
-		c.abandon(n, silentAtStart(n.awaited(), stderr))
-		return
-	}
 	request := n.awaited()
 	p := crashed(request, status, stderr)
-	if c.mayBeForeign(request) {
-		p.text += "; " + otherWorkloads
+	if n.givenUp {
+		p = silentAtStart(request, stderr)
+	}
+	switch {
+	case n.clue != "":
+		p.text += "; " + n.clue
+	case c.mayBeUnhandled(n):
+		p.text += "; " + c.ifUnhandled(request)
 	}
 	c.abandon(n, p)
 }
 
-// mayBeForeign reports whether a request is the first that a node for another workload would not know.
-func (c *Cluster) mayBeForeign(request string) bool {
+// mayBeUnhandled reports whether a node's oldest request is the first that a node for another workload would not know.
+func (c *Cluster) mayBeUnhandled(n *node) bool {
+	request := n.awaited()
 	if c.workload == Broadcast {
 		return request == typeTopology
 	}
-	return request != "" && request != typeInit && !c.tally(request).succeeded
+	return request != "" && request != typeInit && !c.tally(request).succeeded && n.lines == n.pending[0].lines
 }
 
 // abandon ends a node for a problem. The shell kills the process of each node that is not alive.

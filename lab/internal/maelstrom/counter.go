@@ -21,6 +21,7 @@ type counter struct {
 	unsure big.Int // has the bit k if some of the other adds sum to k, for k above 0
 	// overwrite tells of the first write to a service that replaced a value which its node had not seen. It may be empty.
 	overwrite string
+	restarted bool // a node has started again since the first add
 }
 
 // reading is the counter at one run of a node.
@@ -31,16 +32,15 @@ type reading struct {
 	own    int // the sum of the adds that it has acknowledged
 }
 
-// deltaOf reads a person's text. One that is no number adds 1.
+// deltaOf reads a person's text. An empty one adds 1.
 func deltaOf(text string) (int, error) {
-	number, err := strconv.ParseFloat(text, 64)
-	if err != nil {
+	if text == "" {
 		return 1, nil
 	}
 	if delta, ok := integer([]byte(text)); ok && delta >= 0 && delta <= maxDelta {
 		return delta, nil
 	}
-	return 0, fmt.Errorf("%v cannot be added: the counter grows by a whole number from 0 to %d", number, maxDelta)
+	return 0, fmt.Errorf("%s cannot be added: the counter grows by a whole number from 0 to %d", quote(text), maxDelta)
 }
 
 func (c *Cluster) added(n *node, delta int) string {
@@ -50,7 +50,11 @@ func (c *Cluster) added(n *node, delta int) string {
 		each.idle = 0
 	}
 	c.emit(n, fleet.Event{Kind: Added, Count: uint64(c.counter.sum)})
-	return fmt.Sprintf("%s added %d, so each node should come to read %d", n.Name, delta, c.counter.sum)
+	text := fmt.Sprintf("%s added %d, so each node should come to read %d", n.Name, delta, c.counter.sum)
+	if c.counter.restarted {
+		text += ", unless a restart has lost adds that were only in memory"
+	}
+	return text
 }
 
 // mayAdd takes an add that was not acknowledged.
@@ -95,7 +99,14 @@ func (c *Cluster) whyMiscounted(n *node) string {
 	value := n.reading.value
 	differs := func(other *node) bool { return other.Alive && other.reading.value > value }
 	stale := n.staleKey()
+	const share = "share the adds, by messages or through seq-kv"
+	alone := c.report.Messages == 0 && len(c.nodes) > 1
+	onlyOwn := value == n.reading.own && value > 0
 	switch {
+	case alone && onlyOwn:
+		return "that is only what was added at " + n.Name + ", and no node has sent any message; " + share
+	case alone:
+		return "no node has sent any message, to another or to a service; " + share
 	case value > c.counter.sum:
 		return "an add was counted twice; a message or a cas that is repeated must not add again, so share totals and keep the highest"
 	case c.counter.overwrite != "":
@@ -104,8 +115,8 @@ func (c *Cluster) whyMiscounted(n *node) string {
 		return "its last answer for " + stale + " was stale; a node is sure of the newest values only after it has changed one, so write a new value first"
 	case value < n.reading.own:
 		return "that is less than was added at " + n.Name + " itself; if a request of its own fails or times out, try again, or answer with an error"
-	case value == n.reading.own && value > 0:
-		return "that is only what was added at " + n.Name + "; share the adds, by messages or through seq-kv"
+	case onlyOwn:
+		return "that is only what was added at " + n.Name + "; " + share
 	case n.Run > 1:
 		return "it has started again with no memory, and has not regained all adds"
 	case n.cutOff && len(n.glimpses) == 0: // no cut keeps a node from what it reads at a service

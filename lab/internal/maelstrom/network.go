@@ -85,6 +85,7 @@ func (m *flight) size() int { return len(m.line) + messageCost + valueCost*len(m
 // Receive takes a line that a node wrote. It reports false in a storm: the shell should then read that node slowly.
 func (c *Cluster) Receive(number int, l *Line) bool {
 	n := c.nodes[number-1]
+	n.clue = ""
 	switch {
 	case !n.Alive:
 	case l.flaw != nil && (l.flaw.kind == kindEndless || n.givenUp):

@@ -30,6 +30,7 @@ const (
 	kindMalformed = "malformed"
 	kindWrongType = "wrong-type"
 	kindNoList    = "no-list"
+	kindNoRequest = "no-request"
 	kindEndless   = "endless-line"
 	kindSilent    = "no-answer"
 	kindStorm     = "storm"
@@ -37,9 +38,8 @@ const (
 
 const (
 	// maxExcerpt is how many bytes of a node's own text a sentence has.
-	maxExcerpt     = 120
-	againstStorms  = "pass on only new values, do not answer replies, and wait between retries"
-	otherWorkloads = "if the node is for another workload, choose that with --workload or run its challenge: the lab has " + workloadNames
+	maxExcerpt    = 120
+	againstStorms = "pass on only new values, do not answer replies, and wait between retries"
 )
 
 func (p problem) of(n *node) error { return errors.New(n.Name + " " + p.text) }
@@ -72,7 +72,7 @@ func Timed(p fleet.NodeProblem) bool { return p.Kind == kindStorm }
 
 // Missed reports whether a problem is a request without a valid answer.
 func Missed(p fleet.NodeProblem) bool {
-	return slices.Contains([]string{kindSilent, kindMalformed, kindWrongType, kindNoList}, p.Kind) || strings.HasSuffix(p.Kind, "-error")
+	return slices.Contains([]string{kindSilent, kindMalformed, kindWrongType, kindNoList, kindNoRequest}, p.Kind) || strings.HasSuffix(p.Kind, "-error")
 }
 
 // Grouped returns the first problem of each kind, whose text then counts the other nodes. All nodes run one program.
@@ -134,19 +134,19 @@ func notFlushed(request string) problem {
 
 func silentAtStart(request string, stderr []string) problem {
 	text := fmt.Sprintf("sent no %s_ok in time: answer %[1]s with that type and its msg_id as in_reply_to, and flush standard output", request)
-	if request == typeTopology {
-		text += "; " + otherWorkloads
-	}
 	return problem{kind: "no-" + request + "-ok", text: text, stderr: stderr}
 }
 
-// silent takes how many other lines the node has written since the request.
-func silent(request string, lines int) problem {
+// silent takes how many other lines the node has written since the request, and its clue.
+func silent(request string, lines int, clue string) problem {
 	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, answerWithin)
-	if lines >= swampedLines {
+	switch {
+	case lines >= swampedLines:
 		text += fmt.Sprintf("it wrote %s other lines in that time, so it may retry until a cut heals, or be caught in a storm; answer the client first",
 			quantity.Number(lines))
-	} else {
+	case clue != "":
+		text += clue
+	default:
 		text += fmt.Sprintf("it may wait for a node that is cut off, have stopped reading its input, send no %s_ok, not flush it, "+
 			"or overlook a line that a buffered read took in with another, as with select or a new reader for each line", request)
 	}
@@ -159,9 +159,6 @@ func unreadable(last problem) problem {
 
 func noSuccess(request string, first problem) problem {
 	text := first.text + "; no " + request + " has succeeded at any node"
-	if first.kind == kindSilent {
-		text += "; " + otherWorkloads
-	}
 	return problem{kind: "no-" + request + "-ok", at: first.at, text: text}
 }
 
@@ -180,7 +177,7 @@ func unknownSource(src string) problem {
 }
 
 func noRequest(body []byte) problem {
-	return problem{kind: "no-request", note: true, text: "sent the client `" + excerpt(body) + "`, which answers no request: set in_reply_to to the msg_id of the request, as a number"}
+	return problem{kind: kindNoRequest, note: true, text: "sent the client `" + excerpt(body) + "`, which answers no request: set in_reply_to to the msg_id of the request, as a number"}
 }
 
 func wrongType(request, got string) problem {
@@ -199,14 +196,23 @@ func unknownRequest(service, kind string) problem {
 	return problem{kind: "service-request", note: true, text: fmt.Sprintf("sent %s a message of the type %s: a service takes read, write and cas, and wants no reply", service, quote(kind))}
 }
 
+// withoutMsgID and afterError are clues.
+func withoutMsgID(service, request string) string {
+	return fmt.Sprintf("its %s to %s had no msg_id, so the answer had no in_reply_to: give each request a new msg_id", request, service)
+}
+
+func afterError(service string, answer labBody) string {
+	return fmt.Sprintf("%s had just answered it with error %d, %s: such answers are normal, so handle the type error", service, answer.Code, quote(answer.Text))
+}
+
 func storeFull(service string) problem {
 	return problem{kind: "service-full", text: fmt.Sprintf("writes to %s, which is full at %v: use fewer keys, or smaller values", service, quantity.Bytes(maxStoreBytes))}
 }
 
-func rejected(request string, code int, text string) problem {
+func rejected(request string, code int, text, chooseWorkload string) problem {
 	what := fmt.Sprintf("rejected %s with error %d, %s: ", request, code, quote(text))
 	if code == codeNotSupported || request == typeInit || request == typeTopology {
-		return problem{kind: "rejected", text: what + "handle that type, or, " + otherWorkloads}
+		return problem{kind: "rejected", text: what + "handle that type, or " + chooseWorkload}
 	}
 	return problem{kind: request + "-error", text: what + "look for the cause in its standard error", note: true}
 }

@@ -8,12 +8,17 @@ import (
 	"slices"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
 )
 
 // The services are stores in the network. A node's delay holds for both ways. No cut and no loss touches them, as in Maelstrom.
 
-// maxGlimpses is for how many keys the lab remembers what a node has seen. Further keys are never named as a cause.
+// maxGlimpses is for how many keys the lab remembers what a node has seen. Further keys are never named as a cause,
+// and have no firstLook.
 const maxGlimpses = 2 * MaxNodes
+
+// staleMark precedes the type of a stale answer in the frames.
+const staleMark = "stale "
 
 type service struct {
 	fleet.NodeService
@@ -62,18 +67,30 @@ func (c *Cluster) serve(m *flight) {
 		c.complain(m.from, unknownRequest(s.Name, kind)) // Maelstrom does not answer it either
 		return
 	}
-	answer := c.answerOf(s, m.from, m.request)
+	answer, stale := c.answerOf(s, m.from, m.request)
 	answer.InReplyTo = m.request["msg_id"]
+	switch {
+	case answer.InReplyTo == nil:
+		m.from.clue = withoutMsgID(s.Name, m.request.text("type"))
+	case answer.Type == "error":
+		m.from.clue = afterError(s.Name, answer)
+	}
 	body := answer.encode()
 	line := c.envelop(s.Name, m.from.Name, body)
 	// A node that waits for each answer makes no storm, however fast it is.
 	m.from.debt--
-	c.launch(&flight{from: m.from, src: s.Number, to: m.from.Number, kind: c.count(answer.Type, len(line)), line: line}, body)
+	kind := c.count(answer.Type, len(line))
+	if stale {
+		kind = staleMark + kind
+	}
+	c.launch(&flight{from: m.from, src: s.Number, to: m.from.Number, kind: kind, line: line}, body)
 }
 
-func (c *Cluster) answerOf(s *service, n *node, body object) labBody {
+func (c *Cluster) answerOf(s *service, n *node, body object) (_ labBody, stale bool) {
 	q := storeRequest{kind: body.text("type"), key: canonical(body["key"])}
 	switch q.kind {
+	case typeRead:
+		q.oldest = s.Name == seqKV && n.firstLook(q.key)
 	case typeWrite:
 		q.to = canonical(body["value"])
 	case typeCAS:
@@ -83,25 +100,41 @@ func (c *Cluster) answerOf(s *service, n *node, body object) labBody {
 	}
 	if !s.store.hasRoom(q) {
 		c.complain(n, storeFull(s.Name))
-		return errorBody(codeAbort, "the store is full")
+		return errorBody(codeAbort, "the store is full"), false
 	}
 	newest := s.store.newest[q.key]
 	r := s.store.serve(n.Number, q)
-	stale := r.met != newest && r.left == r.met
+	stale = r.met != newest && r.left == r.met
 	if stale {
 		s.StaleReads++
 	}
 	c.glimpse(n, excerpt([]byte(q.key))+" in "+s.Name, q.kind, r, stale)
-	return r.answer
+	return r.answer, stale
+}
+
+// firstLook reports whether a client's read waits for the node, which has not read this key since. Maelstrom answers such a
+// read by chance, so a node that trusts it passes about every other run.
+func (cl *client) firstLook(key string) bool {
+	i := slices.IndexFunc(cl.pending, func(r *request) bool { return r.operation && r.Type == typeRead })
+	if i < 0 {
+		return false
+	}
+	r := cl.pending[i]
+	key = excerpt([]byte(key))
+	if slices.Contains(r.keys, key) || len(r.keys) == maxGlimpses {
+		return false
+	}
+	r.keys = append(r.keys, key)
+	return true
 }
 
 // glimpse keeps what can explain a wrong counter.
 func (c *Cluster) glimpse(n *node, key, kind string, r result, stale bool) {
 	before, known := n.glimpses[key]
 	met := excerpt([]byte(r.met))
-	if kind == typeWrite && known && before.value != met && c.counter.overwrite == "" {
-		c.counter.overwrite = fmt.Sprintf("%s wrote %s to %s when it had last seen %s, but another node had written %s since",
-			n.Name, excerpt([]byte(r.left)), key, cmp.Or(before.value, "no value"), met)
+	if kind == typeWrite && known && before.value != met && c.report.Operations > 0 && c.counter.overwrite == "" {
+		c.counter.overwrite = fmt.Sprintf("%s after the first request, %s wrote %s to %s when it had last seen %s, but another node had written %s since",
+			quantity.Time(c.Now().Sub(c.atFirstOperation.now)), n.Name, excerpt([]byte(r.left)), key, cmp.Or(before.value, "no value"), met)
 	}
 	if known || kind != typeWrite && len(n.glimpses) < maxGlimpses {
 		n.glimpses[key] = glimpse{value: excerpt([]byte(r.left)), stale: stale}

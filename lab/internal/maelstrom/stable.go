@@ -67,7 +67,7 @@ func (c *Cluster) stableLatencies() *fleet.StableLatencies {
 	}
 	slices.Sort(all)
 	quantile := func(share float64) float64 { return quantity.MS(all[int(share*float64(len(all)))]) }
-	l := &fleet.StableLatencies{P50MS: quantile(0.5), P95MS: quantile(0.95), P99MS: quantile(0.99), MaxMS: quantity.MS(longest)}
+	l := &fleet.StableLatencies{Values: len(all), P50MS: quantile(0.5), P95MS: quantile(0.95), P99MS: quantile(0.99), MaxMS: quantity.MS(longest)}
 	if slowest != nil {
 		s := &slowest.sightings
 		name := Name(s.absentIn)
@@ -75,4 +75,12 @@ func (c *Cluster) stableLatencies() *fleet.StableLatencies {
 		l.Slowest = &fleet.NodeFailure{At: s.absentAt, Node: s.absentIn, Name: name, Text: text}
 	}
 	return l
+}
+
+// StableShare says, in brackets, of how many values a report's stable latencies are. It is empty if they are of all.
+func StableShare(r *fleet.NodeReport) string {
+	if r.Stable == nil || r.Stable.Values == 0 || r.Stable.Values >= r.Broadcasts {
+		return ""
+	}
+	return fmt.Sprintf(" (of only %s of the %s)", quantity.Number(r.Stable.Values), quantity.Count(r.Broadcasts, "value"))
 }

@@ -26,6 +26,7 @@ type storeRequest struct {
 	from   string // of a cas
 	to     string // of a cas, or the value of a write
 	create bool   // a cas may create the key
+	oldest bool   // seq-kv answers this read from the oldest state that it may
 }
 
 // on returns what the request makes of the key's value, and the answer.
@@ -58,7 +59,8 @@ type store struct {
 	// Of seq-kv. Its states are numbered from 0.
 	state     int
 	undo      []entry     // for each of the last states, the entry as it was before
-	positions map[int]int // by node, the state from which it was last answered
+	positions map[int]int // by node, the state from which Maelstrom would have answered it last
+	answered  map[int]int // by node, the state from which it was last answered, which is no newer
 
 	// Of lww-kv.
 	replicas [2]map[string]string
@@ -67,7 +69,7 @@ type store struct {
 type entry struct{ key, value string }
 
 func newStore(name string, rng *rand.Rand) *store {
-	return &store{name: name, rng: rng, newest: map[string]string{}, positions: map[int]int{}, replicas: [2]map[string]string{{}, {}}}
+	return &store{name: name, rng: rng, newest: map[string]string{}, positions: map[int]int{}, answered: map[int]int{}, replicas: [2]map[string]string{{}, {}}}
 }
 
 // hasRoom reports whether the store could keep what a request may write.
@@ -105,11 +107,17 @@ func (s *store) apply(q storeRequest, value string) result {
 // sequential tries a request on any state from the node's last one on. If it would change that, it is carried out on the newest
 // instead. So a read may be stale however long ago the write was, and so may a cas that fails or changes nothing.
 func (s *store) sequential(node int, q storeRequest) result {
-	oldest := max(s.positions[node], s.state-len(s.undo))
+	first := s.state - len(s.undo)
+	oldest := max(s.positions[node], first)
 	chosen := oldest + s.rng.IntN(s.state-oldest+1)
+	// The position moves on even for the oldest answer, so that a repeated read is fresh as often as in Maelstrom.
+	s.positions[node] = chosen
+	if q.oldest {
+		chosen = max(s.answered[node], first)
+	}
 	value := s.valueIn(chosen, q.key)
 	if next, _ := q.on(value); next == value {
-		s.positions[node] = chosen
+		s.answered[node] = chosen
 		return s.apply(q, value)
 	}
 	s.undo = append(s.undo, entry{q.key, s.newest[q.key]})
@@ -118,6 +126,7 @@ func (s *store) sequential(node int, q storeRequest) result {
 	}
 	s.state++
 	s.positions[node] = s.state
+	s.answered[node] = s.state
 	return s.apply(q, s.newest[q.key])
 }
 

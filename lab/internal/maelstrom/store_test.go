@@ -126,3 +126,67 @@ func TestAFullStoreRefusesWrites(t *testing.T) {
 	r.say(1, seqKV, `"type":"write","key":1,"value":1`)
 	r.wantProblems("service-full")
 }
+
+func TestOnlyTheFirstLookForAClientsReadIsAlwaysStale(t *testing.T) {
+	for seed := range uint64(20) {
+		r := runningFor(t, GCounter)
+		r.services = newServices(seed)
+		r.StopPolling()
+		fresh := func() bool {
+			r.say(2, seqKV, `"type":"read","key":"k","msg_id":1`)
+			return strings.Contains(r.input[2][len(r.input[2])-1], `"value":7`)
+		}
+		nextRead := func() {
+			r.answer(2, typeRead, `"type":"read_ok","value":0`)
+			r.read(r.nodes[1])
+		}
+		r.say(1, seqKV, `"type":"write","key":"k","value":7`)
+		r.read(r.nodes[1])
+		for range 30 {
+			nextRead()
+			if fresh() {
+				t.Fatalf("seed %d: a first look is fresh", seed)
+			}
+		}
+		// Maelstrom would have moved on in 30 reads.
+		if !fresh() {
+			t.Errorf("seed %d: a repeated read is stale", seed)
+		}
+		nextRead()
+		if !fresh() {
+			t.Errorf("seed %d: the reads go back", seed)
+		}
+		r.say(1, seqKV, `"type":"write","key":"k","value":70`)
+		nextRead()
+		r.say(2, seqKV, `"type":"write","key":"mark","value":1`)
+		if fresh(); r.services[0].StaleReads != 30 {
+			t.Errorf("seed %d: %d stale reads, want 30, and none after a write", seed, r.services[0].StaleReads)
+		}
+	}
+}
+
+// kindTap keeps the types of the frames.
+type kindTap struct {
+	Tap
+	kinds []string
+}
+
+func (k *kindTap) Message(from, to int, kind, body string, now, due time.Time) uint64 {
+	k.kinds = append(k.kinds, kind)
+	return k.Tap.Message(from, to, kind, body, now, due)
+}
+
+func TestAStaleAnswerIsMarkedInTheFrames(t *testing.T) {
+	r := runningFor(t, GCounter)
+	r.StopPolling()
+	r.say(2, seqKV, `"type":"write","key":"k","value":1`)
+	r.say(1, seqKV, `"type":"write","key":"k","value":2`)
+	r.read(r.nodes[1])
+	tap := &kindTap{Tap: r.tap}
+	r.tap = tap
+	r.say(1, seqKV, `"type":"read","key":"k"`)
+	r.say(2, seqKV, `"type":"read","key":"k"`)
+	if want := []string{"read", "read_ok", "read", "stale read_ok"}; !slices.Equal(tap.kinds, want) || r.Report().Types["read_ok"] != 2 {
+		t.Errorf("%v, counted as %v", tap.kinds, r.Report().Types)
+	}
+}

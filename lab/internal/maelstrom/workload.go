@@ -53,6 +53,22 @@ func (w Workload) field(request string) string {
 	return ""
 }
 
+// SetLive says that a person has chosen the workload, and not a scenario.
+func (c *Cluster) SetLive() { c.live = true }
+
+// chooseWorkload is the remedy for a node of another workload.
+func (c *Cluster) chooseWorkload() string {
+	if c.live {
+		return "name its workload with --workload: the lab has " + workloadNames
+	}
+	return "run a challenge for its workload: the lab has " + workloadNames
+}
+
+// ifUnhandled is the remedy for a type of request that a node may not know.
+func (c *Cluster) ifUnhandled(request string) string {
+	return "if the node has no handler for " + request + ", add one, or " + c.chooseWorkload()
+}
+
 // clientOf is the client that asks a node. In Maelstrom each node has its own, so a msg_id alone is not unique. Broadcast nodes
 // were promised c1 by release 0.5.0.
 func (c *Cluster) clientOf(n *node) string {
@@ -131,7 +147,11 @@ func (c *Cluster) Conclude() {
 	for _, t := range c.tallies {
 		// Maelstrom forgives any failed request, but not that all of one type fail.
 		if !t.succeeded && t.node != nil {
-			c.complain(t.node, noSuccess(t.request, t.failure))
+			p := noSuccess(t.request, t.failure)
+			if t.unhandled {
+				p.text += "; " + c.ifUnhandled(t.request)
+			}
+			c.complain(t.node, p)
 		}
 	}
 	if c.workload == GCounter {
@@ -145,6 +165,7 @@ type tally struct {
 	succeeded bool    // one has
 	node      *node   // at which the first has failed, or nil
 	failure   problem // and why
+	unhandled bool    // the node wrote nothing at all for it
 }
 
 func (c *Cluster) tally(request string) *tally {

@@ -176,7 +176,7 @@ func TestAWrongCounterHasItsCause(t *testing.T) {
 			r.Do(fleet.Of(fleet.Isolate, 3))
 			r.say(2, "n2", gossip)
 		}},
-		`n1 wrote 3 to "k" in lin-kv when it had last seen no value, but another node had written 2`: {reads: []int{3, 3, 3}, before: func(r *rig) {
+		`2.0 s after the first request, n1 wrote 3 to "k" in lin-kv when it had last seen no value, but another node had written 2`: {reads: []int{3, 3, 3}, before: func(r *rig) {
 			r.say(2, linKV, `"type":"read","key":"k"`)
 			r.say(1, linKV, `"type":"write","key":"k","value":2`)
 			r.say(2, linKV, `"type":"write","key":"k","value":3`)
@@ -191,6 +191,8 @@ func TestAWrongCounterHasItsCause(t *testing.T) {
 		r := runningFor(t, GCounter)
 		r.add(1, 2, addOK)
 		r.add(2, 3, addOK)
+		r.say(1, "n1", gossip)
+		r.pass(2 * time.Second)
 		if c.before != nil {
 			c.before(r)
 		}
@@ -263,7 +265,7 @@ func TestStableLatencyEndsWithTheLastReadThatLacksAValue(t *testing.T) {
 	r.pass(time.Second)
 	r.lists(1, "7000001,7000002,7000003")
 	got := r.Report()
-	if l := got.Stable; l.P50MS != 200 || l.MaxMS != 300 || l.Slowest.Text != "n2 still lacked 7000001, given to n0, after 300 ms" {
+	if l := got.Stable; StableShare(&got) != " (of only 3 of the 4 values)" || l.P50MS != 200 || l.MaxMS != 300 || l.Slowest.Text != "n2 still lacked 7000001, given to n0, after 300 ms" {
 		t.Errorf("%+v, %+v", l, l.Slowest)
 	}
 	if got.Operations != 7 || got.PerOperation != 0.429 {

@@ -34,6 +34,7 @@ type Config struct {
 	Workload maelstrom.Workload // broadcast by default
 	Topology maelstrom.Topology // a grid by default
 	Seed     uint64
+	Live     bool // a person runs the lab, and not a scenario
 	Spans    func(...*tracepb.ResourceSpans)
 }
 
@@ -64,6 +65,9 @@ func New(c Config) (*Fleet, error) {
 	f := &Fleet{cfg: c, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0)}
 	f.life, f.end = context.WithCancel(context.Background())
 	f.cluster = maelstrom.New(time.Now(), f.Workload(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
+	if c.Live {
+		f.cluster.SetLive()
+	}
 	f.work.Go(f.deliver)
 	f.work.Go(f.poll)
 	return f, nil
