@@ -19,7 +19,9 @@
 //	component  running peers that reach one another over links. Exported names and the page call it a part
 //	whole      on each side, the running peers are one good mesh, by the rule of package topology
 //	fault      something that was done to peers or to the network. It is observed if the lab did not make it
-//	heal       one peer's repair, from the loss of a link until its slots are full again
+//	heal       one peer's repair, from the loss of a link until its outgoing slots are full or nobody is left to dial.
+//	           Also called a healing. The fault fleet.Heal is something else: it makes the network whole
+//	healed     of a fault: the mesh is whole again. Recovery.Healed and the figure healed_ms time that, and not a heal
 //	steady     nothing has been broken for a while, and the tree of eager links has formed
 //	hop        what is known of one message at one run: its delivery, or why it was dropped, and its duplicates
 //	expected   a peer should get the message. Exported names call that owed
@@ -60,6 +62,9 @@
 //	explainer     explainer.go    how a message travelled, and why a peer lacks it
 //	feed          feed.go         what a page was sent last, and what has changed since
 //	answers       answers.go      what nodes answer in workloads that have no messages
+//
+// [State] and [Figures] are declared in view.go. [Model.Figures] has the topology, the faultLog, the steadyState and the ledger
+// fill in their shares, each in its method addFigures.
 //
 // # Rules
 //

@@ -20,11 +20,11 @@ type faultLog struct {
 	topology *topology
 
 	faults   ring[Fault] // the newest faults
-	heals    ring[Heal]  // the newest heals
+	heals    ring[Heal]  // the newest heals; older ones are dropped, so a total cannot be counted from here
 	open     []int       // the numbers of the faults whose recovery is still being timed
 	newest   int         // the number of the last fault that changes which peers are linked
-	healedMS float64     // the Healed of that fault; negative while it is unknown
-	flowedMS float64     // the Flowed that became known last; negative while none is
+	healedMS float64     // the Recovery.Healed of the fault that newest names; negative while it is unknown
+	flowedMS float64     // the Recovery.Flowed that became known last, of any fault; negative while none is
 }
 
 func newFaultLog(env *environment, events *eventLog, ros *roster, topo *topology) *faultLog {

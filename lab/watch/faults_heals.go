@@ -11,17 +11,17 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Heal is one peer's repair: from the loss of a link until its slots were full again.
+// Heal is one peer's repair: from the loss of a link until its outgoing slots were full again, or nobody was left to dial.
 type Heal struct {
 	Number  int      `json:"n"`
-	At      float64  `json:"at"` // of its end
+	At      float64  `json:"at"` // when it ended, in milliseconds since 1970
 	Peer    int      `json:"peer"`
-	Lost    []string `json:"lost"` // whose links, by name
+	Lost    []string `json:"lost"` // the names of the peers whose links were lost
 	Why     string   `json:"why"`
-	Took    float64  `json:"took_ms"`
-	Outcome string   `json:"outcome"`
+	Took    float64  `json:"took_ms"` // milliseconds from when the peer noticed the loss until the end
+	Outcome string   `json:"outcome"` // linked, saturated or alone, as package overlay says
 	Trace   string   `json:"trace"`
-	Fault   int      `json:"fault"` // that caused it; 0 is none that we know
+	Fault   int      `json:"fault"` // the number of the fault that caused it; 0 if none is known
 
 	start, end time.Time
 	span       SpanRef // zero until the peer's span has come
@@ -48,6 +48,8 @@ func (fl *faultLog) findHeal(peer int, end time.Time, took time.Duration) *Heal 
 	return nil
 }
 
+// addHeal records a heal that has ended. The fleet's event and the peer's span may both tell of one heal, and only the first of
+// them adds it.
 func (fl *faultLog) addHeal(h Heal, start time.Time) *Heal {
 	h.At = millis(h.end)
 	h.start = start

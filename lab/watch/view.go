@@ -89,26 +89,27 @@ const (
 	stateFaults      = 50
 )
 
-// Figures are the lab's numbers, under the names that they have everywhere. Negative is unknown.
+// Figures are the lab's numbers, under the names that they have everywhere. Negative is unknown. Those that the
+// simulator has too are in the embedded [quantity.Quality].
 type Figures struct {
-	Peers       int    `json:"peers"`                  // that live
+	Peers       int    `json:"peers"`                  // peers that are alive
 	Links       int    `json:"links"`                  // without BrokenLinks
-	BrokenLinks int    `json:"broken_links,omitempty"` // that a cut or a peer's end has broken, and that a peer still counts on
-	Parts       int    `json:"parts"`
-	Sides       int    `json:"sides"` // of the network that have running peers: more than one while it is cut
-	Meshed      bool   `json:"meshed"`
-	Why         string `json:"why,omitempty"`   // it is not meshed
-	Churn       string `json:"churn,omitempty"` // that goes on, in a sentence
+	BrokenLinks int    `json:"broken_links,omitempty"` // links that a cut or a peer's end has broken, and that a peer still counts on
+	Parts       int    `json:"parts"`                  // components: groups of running peers that reach one another over links
+	Sides       int    `json:"sides"`                  // sides of the network that have running peers: more than one while it is cut
+	Meshed      bool   `json:"meshed"`                 // the mesh is whole
+	Why         string `json:"why,omitempty"`          // why the mesh is not whole; empty if it is
+	Churn       string `json:"churn,omitempty"`        // the churn that goes on, in a sentence
 	Roots       []int  `json:"roots"`
 	Published   int    `json:"published"`
 	Delivered   int    `json:"delivered"`
-	Missing     int    `json:"missing"`             // deliveries that are due
-	Lost        int    `json:"lost"`                // those of them that are overdue, though nothing is in their way
+	Missing     int    `json:"missing"`             // deliveries that are expected and not made: on their way, lost, held up or expired
+	Lost        int    `json:"lost"`                // deliveries that are overdue, though nothing is in their way; part of Missing
 	Gone        int    `json:"gone,omitempty"`      // messages that ended with the last peer that had them; counted only for a page
 	Transient   int    `json:"transient,omitempty"` // transient messages that were published; the counts above leave them out
 	quantity.Quality
 	Rate      float64 `json:"messages_per_s"`
-	Forgotten uint64  `json:"forgotten"` // messages, for those after them
+	Forgotten uint64  `json:"forgotten"` // messages that newer ones have pushed out of the model
 	Untold    uint64  `json:"untold"`    // events that peers had no room to tell of: then some of the above may be wrong
 }
 

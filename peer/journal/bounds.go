@@ -9,11 +9,11 @@ import (
 // timeBounds is where a reader ends, and whether it has had all of its time. The zero value has no end.
 type timeBounds struct {
 	hasEnd      bool          // the reader has an end
-	end         time.Duration // the end: it reads each origin up to its first message that was published later
+	end         time.Duration // the end, in the log's time: it stops each origin before its first message that was published later
 	asOf        time.Duration // it gets what the neighbors have at this time: the later of its end and when that was set
-	someStopped bool          // some origin has messages beyond the end
+	someStopped bool          // it has stopped some origin at the end: see readUpTo.stopped
 
-	hasVerdict bool       // it has asked the log's judge whether more may come
+	hasVerdict bool       // it has asked reading.judge whether more messages of its time may come
 	drained    bool       // the last Read has left nothing that the reader could read, but it may wait for more
 	incomplete lack.Cause // why the reader may not have had all; empty if it has
 }

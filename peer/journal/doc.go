@@ -14,6 +14,8 @@
 //	owed       a reader must get the message, or be told that it did not
 //	missed     a reader was owed the message, and it is no longer kept
 //	gap        messages may be missing, and their number is unknown
+//	end        the time that [Log.Until] gives a reader. "At the end", as in atEnd, is about the end of the log instead
+//	stopped    a reader has met a message of the origin that was published after its end, and reads no more of that origin
 //	position   how far a reader has read, as a text with which it goes on at any peer
 //	page       messages that were read from the files for one cursor
 //	lane       a second Log for transient messages, which a reader reads in turn with the first
@@ -22,7 +24,8 @@
 // # Parts
 //
 // A Log has these. Each holds the parts that it needs, and none holds the Log. The Log itself has only the order in which a
-// message is added, a chunk evicted (log.go) and a disk restored (restore.go). Its other methods forward to a part.
+// message is added, a chunk evicted (log.go) and a disk restored (restore.go). Its other methods forward to a part. Those for readers
+// are in log_read.go.
 //
 //	store          what is kept, in memory or in the files       store.go, hole.go
 //	  memory       the chunks                                    memory.go, relink.go
@@ -37,8 +40,8 @@
 //	  presenter    decides what the reader is shown of it        presenter.go, earlier.go
 //	  tracker      connects readers with positions               tracker.go
 //
-// The log has no list of its readers. A [Reader] has the number of the last message that it has read of each origin, and these.
-// So any number of readers, however slow, cost no copies.
+// The log has no list of its readers. So any number of readers, however slow, cost no copies. A [Reader] (reader.go) has the
+// number of the last message that it has read of each origin, and these:
 //
 //	memoryCursor  its place, and its backlog of history     memory_cursor.go
 //	fileCursor    its page                                  file_cursor.go
@@ -72,6 +75,9 @@
 // Otherwise the next message shows a gap ([GapCause]). A position keeps what its reader was told, so nothing is told twice, and
 // what no message has shown yet, so nothing is forgotten. Package loss decides where a position lies at another peer, and what its
 // reader is told there.
+//
+// A reader with an end stops each origin at its first message that was published later (walker.reads, and Reader.miss if that
+// message is gone). It need not meet the later ones: it does not go back for them, and fetches none from the files.
 //
 // A reader may select topics, and gets from the table the values whose messages it has not got.
 //

@@ -34,7 +34,7 @@ type Reader struct {
 // readUpTo is how far a reader has read one origin.
 type readUpTo struct {
 	origin  *Origin // tells the slot's present origin from a forgotten one
-	seq     uint64  // the last message that it has read, missed or passed over
+	seq     uint64  // the last message that it has read, missed or did not want; it stays before those that must wait
 	marked  bool    // it is owed all that comes behind seq
 	stopped bool    // the next message is later than the reader's end
 

@@ -63,7 +63,9 @@ func (w *walker) next(r *Reader) (*Chunk, *Entry) {
 	}
 }
 
-// reads reports whether r reads a message of o now.
+// reads reports whether r reads a message of o now, and moves r accordingly: it counts what r has missed before the message, and
+// then moves r behind it. r stays before a message that must wait for earlier ones, and may be offered it again. A message that
+// was published after the reader's end stops the origin.
 func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 	m := r.upTo(o)
 	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {

@@ -131,7 +131,7 @@ func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	}
 }
 
-// passOver moves r over the messages from a number up to e, as if they were one.
+// passOver moves r over messages in the files that it does not want, from a number up to e, as if they were one.
 func (w *walker) passOver(r *Reader, o *Origin, e Entry, first uint64) {
 	last := e.Seq
 	e.Seq = first

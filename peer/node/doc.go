@@ -33,8 +33,17 @@
 //   - [Node.Feed] is for a server that passes messages on to its own clients, and whose filters change.
 package node
 
-// Inside, a node is a thin shell around the pure protocol of package mesh. The fields of Node list its parts. Those that are packages
-// have their own doc.go: read peer/internal/loop first, whose terms all others use. turn.go gives them the steps of internal/turn.
+// Inside, a node is a thin shell around the pure protocol of package mesh. The fields of Node list its parts, and turn.go gives them
+// the steps of hearsay/internal/turn. Some parts are packages. Read peer/internal/loop first, whose terms all others use.
+//
+//	shell     internal/shell            the loop, the core and the operator's log
+//	links     internal/transport        the TCP listener, connections and announcements. network.go opens the sockets
+//	folder    internal/folder           the data folder
+//	monitor   internal/diagnosis        what is wrong between the node and its mesh
+//	sender    ../internal/sending       the one way in for messages
+//
+// listen.go is about reading messages, not about sockets. There are two logs: Mesh.Log has the messages (package journal), and
+// Config.Log is the operator's log.
 //
 // The other parts stay in this package, because they work on exported types, and go doc shows no fields or methods through an alias:
 //

@@ -21,7 +21,7 @@ type Shell struct {
 	// ID and Mesh are set once the data folder has been read and the sockets are open.
 	ID   wire.ID
 	Mesh *mesh.Mesh
-	// Log is the operator's log.
+	// Log is the operator's log. It limits no rate: a warning that can repeat goes through Warn. The log of messages is Mesh.Log.
 	Log *slog.Logger
 
 	warnings map[string]RateLimit // limits the rate of each warning, by its text

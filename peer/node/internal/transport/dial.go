@@ -70,7 +70,8 @@ func (l *Links) adopt(id wire.Conn, nc net.Conn) {
 	l.shell.Go(func() { c.write(l.drained) })
 }
 
-// accept takes what dials us.
+// accept takes the connections that come to the listener, until that is closed. It runs off the loop, on a goroutine of its own,
+// and hands each connection to the core in a turn.
 func (l *Links) accept() {
 	pause := time.Millisecond
 	for {

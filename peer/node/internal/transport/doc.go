@@ -14,17 +14,20 @@
 //
 // [Links] has these, over the [Sockets] that the node has opened.
 //
-//	conn        one connection: a goroutine that reads, one that writes, and the queue for that one
-//	announcer   sends and receives announcements, and tests that multicast works
-//	resolver    looks up the join list
-//	checkups    the doctor's questions
+//	conn        conn.go       one connection: a goroutine that reads, one that writes, and the queue for that one
+//	announcer   announce.go   sends and receives announcements, and tests that multicast works
+//	resolver    resolve.go    looks up the join list
+//	checkups    checkup.go    the doctor's questions
+//
+// Links itself is in links.go. It dials and accepts connections in dial.go, takes their input in receive.go, and sends in send.go.
 //
 // Bytes take these ways.
 //
 //	in    conn.read ──> a quick turn, or Inbox and Take ──> checkKey ──> the core
 //	out   the core ──> Perform or Send ──> Flush ──> the socket at once, or conn.write
 //
-// What goes wrong is told to an [Observer], which explains it. Methods of Links run on the loop, unless they say otherwise.
+// What may keep the peer from its mesh is told to an [Observer], which explains it. Other trouble is logged here, mostly by
+// [shell.Shell.Warn], which limits the rate. Methods of Links run on the loop, unless they say otherwise.
 //
 // # Invariants
 //
