@@ -147,18 +147,10 @@ func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
 	}
 	for _, x := range account.Missing {
 		if slices.Contains(f.Lacking, x.Name) {
-			res.wrong("lost", fmt.Sprintf("%s lacks %s, given to %s: %s", x.Name, account.Text, account.Name, withRemedy(x.Why)))
+			res.wrong("lost", fmt.Sprintf("%s lacks %s, given to %s: %s", x.Name, account.Text, account.Name, x.Why))
 			unlisted--
 		}
 	}
-}
-
-// withRemedy adds to the reason why a node lacks a value what its program can do about a cut.
-func withRemedy(why string) string {
-	if strings.Contains(why, "a cut drops messages") {
-		return why + "; send each value again until it is acknowledged"
-	}
-	return why
 }
 
 // judgeNodes adds what the nodes did against the protocol. That fails a run, whatever its file expects.

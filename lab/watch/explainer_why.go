@@ -225,7 +225,7 @@ func (xp *explainer) whyNodeLacks(msg *message, p *place, what standing) string 
 	case p.Started.After(msg.publishedAt):
 		return "it started again with no memory, and no message has brought it since"
 	case xp.topology.networkHistory().during(msg.publishedAt, xp.env.now, fleet.Network.Cut):
-		return "no message has brought it: a cut drops messages, and they do not come later"
+		return "no message has brought it: a cut drops messages, and they do not come later; send each value again until it is acknowledged"
 	}
 	return "no message has brought it"
 }
