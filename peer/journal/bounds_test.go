@@ -55,12 +55,12 @@ func TestAReadByTimeEndsWhenNoMoreCanComeAndSaysWhatItLacks(t *testing.T) {
 }
 
 func (p *peer) loseOne(*Reader) {
-	now := p.Log.clock.now()
+	now := p.clock.now()
 	p.AppendBeyondLost(p.OriginOf(Publisher(anna)), Entry{Published: now, Before: now}, &wire.Msg{Hops: 1, Seq: 3}, now)
 }
 
 func (p *peer) openHole(*Reader) {
-	now := p.Log.clock.now()
+	now := p.clock.now()
 	p.AppendBeyond(p.OriginOf(Publisher(anna)), Entry{Published: now, Before: now}, &wire.Msg{Hops: 1, Seq: 3}, now)
 }
 

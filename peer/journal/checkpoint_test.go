@@ -56,7 +56,7 @@ func TestThePositionsTimesFollowItsReaderFromClockToClock(t *testing.T) {
 	c.wantTimes("it is placed by its clock", "made 0s, since 1m3s, start 3s, complete 1s, mark 0s")
 
 	clock := p.evidence.OldestClock()
-	wrong.Learn(wire.Note{Kind: wire.NoteClock, Subject: clock.ID, Age: p.Log.clock.now() + 10*time.Second}, wrong.wall())
+	wrong.Learn(wire.Note{Kind: wire.NoteClock, Subject: clock.ID, Age: p.clock.now() + 10*time.Second}, wrong.wall())
 	wrong.send(ben, wire.Head{}, "after the jump")
 	c.want("after the jump")
 	if got := c.times(); got != "made 0s, since 1m13s, start 13s, complete 0s, mark 0s, mark 0s" || wrong.wall().Sub(c.position.zero) != 73*time.Second {
@@ -85,7 +85,7 @@ func TestALatePositionLiesBeforeWhatItsOwnerHasYetToSee(t *testing.T) {
 		r := p.Tail(false)
 		r.FlagGap()
 		p.send(anna, wire.Head{}, "evicted")
-		p.Expire(p.Log.clock.now() + 1)
+		p.Expire(p.clock.now() + 1)
 		p.send(anna, wire.Head{}, "b")
 		p.send(ben, wire.Head{}, "c")
 		list := p.Read(&r, nil, math.MaxInt)

@@ -35,7 +35,7 @@ func (p *peer) backfill(c *cursor, id wire.Origin, count uint64) (read int) {
 	c.read(math.MaxInt)
 	for seq := count; seq > 0; seq = p.Wants(o, seq-1) {
 		m := &wire.Msg{Hops: 1, Seq: seq, Body: []byte("sale" + strings.Repeat(".", 400))}
-		p.Prepend(o, Entry{Published: published, Before: published}, m, p.Log.clock.now())
+		p.Prepend(o, Entry{Published: published, Before: published}, m, p.clock.now())
 	}
 	for h := range o.Awaited {
 		o.GiveUp(h)

@@ -52,7 +52,7 @@ func (p *peer) wall() time.Time { return p.now.Add(p.skew) }
 func (p *peer) wait(d time.Duration) {
 	*p.now = p.now.Add(d)
 	p.Advance(p.wall())
-	p.Expire(p.Log.clock.now() - testRetain)
+	p.Expire(p.clock.now() - testRetain)
 	p.News()
 }
 
@@ -83,7 +83,7 @@ func (p *peer) receive(id wire.Origin, text string, published time.Time) {
 	p.Advance(p.wall())
 	o := p.origin(id)
 	e := Entry{Published: p.clock.instant(published.Add(p.skew)), Before: o.Published}
-	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.Log.clock.now())
+	p.Append(o, e, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.clock.now())
 }
 
 // cursor is a reader with its position, kept as a shell keeps it.
@@ -356,7 +356,7 @@ func TestAnnouncedMessagesThatNeverCome(t *testing.T) {
 	p.receive(run("a", 1), "one", *p.now)
 	c.want("one")
 	position := c.save()
-	p.origin(run("a", 1)).Announced(4, p.Log.clock.now())
+	p.origin(run("a", 1)).Announced(4, p.clock.now())
 	p.wait(time.Second)
 	heir := p.another(0)
 	heir.learnFrom(p)

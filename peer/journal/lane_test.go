@@ -49,7 +49,7 @@ func TestTransientMessagesComeInTurnAndMoveNoPosition(t *testing.T) {
 	}
 
 	p.send(flash, wire.Head{}, "lost")
-	p.lane.Expire(p.Log.clock.now() + 1)
+	p.lane.Expire(p.clock.now() + 1)
 	p.FollowClock(time.Minute)
 	p.send(flash, wire.Head{}, "next")
 	list := p.Read(&early.reader, nil, math.MaxInt)

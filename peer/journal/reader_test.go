@@ -26,7 +26,7 @@ func (s series) entry(seq uint64) (*Origin, Entry, *wire.Msg, time.Duration) {
 	if seq == 1 {
 		e.Before = loss.LongAgo
 	}
-	return s.origin(s.id), e, &wire.Msg{Hops: 1, Seq: seq, Body: fmt.Append(nil, s.id[:1], seq)}, s.Log.clock.now()
+	return s.origin(s.id), e, &wire.Msg{Hops: 1, Seq: seq, Body: fmt.Append(nil, s.id[:1], seq)}, s.clock.now()
 }
 
 // comes has messages come as new ones. What they skip is awaited.
@@ -72,7 +72,7 @@ func TestAReaderOfHistoryIsToldOfWhatIsGoneOnlyIfItLiesInItsTime(t *testing.T) {
 	}
 	for age, want := range map[time.Duration]string{testRetain - testRetain/8: "GAP, a2", testRetain - testRetain/8 + 1: "a2"} {
 		p := firstPeer(t)
-		a := series{p, anna, p.Log.clock.now() - age - s}
+		a := series{p, anna, p.clock.now() - age - s}
 		a.comes(2)
 		a.givesUp()
 		p.reading(p.History(true)).want(want)
@@ -245,7 +245,7 @@ func TestTheLogHandsItsEventsToTheEvidence(t *testing.T) {
 	for kind, event := range map[wire.NoteKind]func(*peer){
 		wire.NoteLacks:    func(p *peer) { p.LearnGoneThere(wire.Note{Kind: wire.NoteGone, Subject: 7, Count: 1}, p.wall()) },
 		wire.NoteGone:     func(p *peer) { p.origin(anna).Lost = 1; p.Review() },
-		wire.NoteLate:     func(p *peer) { p.HeldUp(0, p.Log.clock.now()) },
+		wire.NoteLate:     func(p *peer) { p.HeldUp(0, p.clock.now()) },
 		wire.NoteCovers:   func(p *peer) { p.LearnUptime(p.at(-time.Second)) },
 		wire.NoteDiskless: func(p *peer) { p.Restore(new(Saved), Table{}); p.Met(false) },
 	} {

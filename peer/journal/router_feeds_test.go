@@ -124,7 +124,7 @@ func TestABatchGoesOnOnlyWhileIdleReadersCanJumpOverIt(t *testing.T) {
 		"an eighth of the log":         {many(anna, 140, 60_000), false},
 		"an eighth of the lane":        {many(flash, 3, 60_000), false},
 		"a hole":                       {func(p *peer) { p.loseOne(nil) }, false},
-		"an eviction":                  {func(p *peer) { p.Expire(p.Log.clock.now() + 1) }, false},
+		"an eviction":                  {func(p *peer) { p.Expire(p.clock.now() + 1) }, false},
 		"its publisher is forgotten":   {func(p *peer) { p.Forget(p.OriginOf(Publisher(anna))) }, false},
 		"a new publisher is forgotten": {func(p *peer) { many(ben, 1, 0)(p); p.Forget(p.OriginOf(Publisher(ben))) }, false},
 	} {

@@ -42,12 +42,12 @@ func (p *peer) send(id wire.Origin, head wire.Head, text string) string {
 		o = &Origin{ID: id, Name: string(id[:1]), Own: id == self, Published: loss.LongAgo, RumorAt: loss.LongAgo}
 		g.Meet(o)
 	}
-	e := Entry{Published: p.Log.clock.now(), Before: o.Published, Hops: 2}
+	e := Entry{Published: p.clock.now(), Before: o.Published, Hops: 2}
 	if o.Own {
 		e.Flags = Own
 	}
 	m := wire.Msg{Hops: 3, Seq: o.Upto + 1, Body: sealed(id, o.Upto+1, head, text), Context: wire.MessageContext(id, o.Upto+1, wire.Context{})}
-	g.Append(o, e, &m, p.Log.clock.now())
+	g.Append(o, e, &m, p.clock.now())
 	return wire.MessageID(id, m.Seq)
 }
 
@@ -57,7 +57,7 @@ func (p *peer) set(id wire.Origin, topic string, version uint64, text string) st
 
 // copyValue has a publisher repeat the present value of a topic.
 func (p *peer) copyValue(id wire.Origin, topic string) {
-	body := p.values.table.Get(topic).AppendCopy(nil, p.Log.clock.now())
+	body := p.values.table.Get(topic).AppendCopy(nil, p.clock.now())
 	wire.NewSealer(id).Seal(body, 1)
 	size := wire.NewSealer(id).HeadLen(body, 1)
 	head, _ := wire.ParseHead(body[:size])
@@ -223,7 +223,7 @@ func TestAReaderGetsOnlyRisingValuesAndEndsOnTheWinners(t *testing.T) {
 		m := &valueModel{peer: firstPeer(test), winners: map[string]Message{}}
 		t.Repeat(map[string]func(*rapid.T){
 			"set": m.set, "set more": m.set, "copy": m.copy, "subscribe": m.subscribe, "read": m.read, "ends": m.checkEnds,
-			"evict": func(*rapid.T) { m.Expire(m.Log.clock.now() + 1) },
+			"evict": func(*rapid.T) { m.Expire(m.clock.now() + 1) },
 		})
 		m.checkEnds(t)
 		m.checkTable(t)
@@ -284,7 +284,7 @@ func TestAMessageIsShownUntilItsTimeToLiveEndsAndAValueThenAsADeletion(t *testin
 		}
 	}
 	p.wait(1)
-	p.values.table.Expire(p.Log.clock.now())
+	p.values.table.Expire(p.clock.now())
 	for name, c := range map[string]*cursor{"one that has the value": early, "one that resumes": p.resume(away)} {
 		got := p.Read(&c.reader, nil, math.MaxInt)
 		if len(list) != 3 || len(got) != 1 || !got[0].Expired() || got[0].TTL != 0 || len(got[0].Text) > 0 || got[0].Version() <= list[1].Version() {
@@ -373,6 +373,6 @@ func TestAValueFromTheTableShowsALossIfNoMessageHas(t *testing.T) {
 	p := firstPeer(t)
 	c := p.tail()
 	p.set(anna, "door", 1, "open")
-	p.Expire(p.Log.clock.now() + 1)
+	p.Expire(p.clock.now() + 1)
 	c.want("MISSED 1, open")
 }
