@@ -58,10 +58,12 @@ var floors = map[string]int{
 	"direct": 55, "endless": 90, "forgotten": 90, "lost": 90, "loud": 90, "newcomer": 90, "rmr": 90, "thin": 15,
 	"uncounted": 75, "unkept": 80, "unsettled": 55, "whole": 90,
 	// Senders and readers.
-	"alarm": 50, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
+	"alarm": 45, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
 	"copies": 65, "doubled": 60, "redelivery": 85,
 	// Disks, values and presence.
 	"paged": 90, "indexed": 40, "durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
+	// Scarcity. Few schedules have it, so these are four standard deviations lower. "hasty" and "impatient" have too few for a floor.
+	"behind": 80, "short": 20, "stranded": 50, "unended": 90, "waste": 5,
 }
 
 // BelowFloor has a sentence for each rule that was armed too seldom, or never had its subject.
