@@ -14,6 +14,7 @@ type Clock struct {
 	ID       uint64        // the hash of the first origin of the peer that began it; 0 is no clock
 	Zero     time.Duration // when it began
 	lastUsed time.Duration // when a position last referred to it, as far as is known
+	repeatAt time.Duration // when the neighbors are told of it a second time; 0 if that is not due
 }
 
 // clocks are those that a peer knows.
@@ -29,6 +30,8 @@ const (
 	clockTolerance = 20 * time.Millisecond
 	// minJump is the least correction of a clock that counts as a jump. Readers allow for smaller errors anyway.
 	minJump = timeError
+	// repeatAfter is how long after its first note a used clock is told again. A link that stalls for so long has ended.
+	repeatAfter = 4 * time.Second
 )
 
 func (c Clock) fact(kind wire.NoteKind) fact {
@@ -98,7 +101,8 @@ func (e *Evidence) learnClock(c Clock) {
 		}
 	case c.Zero < cs.oldest.Zero:
 		if i := indexOfClock(cs.used, cs.oldest.ID); i >= 0 {
-			cs.used[i] = Clock{cs.oldest.ID, cs.oldest.Zero, e.now}
+			cs.used[i].Zero = cs.oldest.Zero
+			cs.used[i].lastUsed = e.now
 		}
 		cs.oldest = c
 		e.share(c.fact(wire.NoteClock))
@@ -123,8 +127,13 @@ func (e *Evidence) UseClock() Clock {
 func (e *Evidence) keepClock(c Clock) {
 	cs := &e.clocks
 	if i := indexOfClock(cs.used, c.ID); i >= 0 {
-		cs.used[i].Zero = min(cs.used[i].Zero, c.Zero)
-		cs.used[i].lastUsed = max(cs.used[i].lastUsed, c.lastUsed)
+		known := &cs.used[i]
+		wasLate := known.Zero-c.Zero >= minJump
+		known.Zero = min(known.Zero, c.Zero)
+		known.lastUsed = max(known.lastUsed, c.lastUsed)
+		if wasLate && !e.disks.inMesh {
+			e.share(known.fact(wire.NoteUsed))
+		}
 		return
 	}
 	if len(cs.used) == e.limits.clocks {
@@ -135,8 +144,26 @@ func (e *Evidence) keepClock(c Clock) {
 		}
 		cs.used = slices.Delete(cs.used, stalest, stalest+1)
 	}
+	c.repeatAt = e.now + repeatAfter
 	cs.used = append(cs.used, c)
 	e.share(c.fact(wire.NoteUsed))
+}
+
+// repeatClocks tells each used clock a second time, and returns when the next is due. A stalled link may have held up the first
+// note, and by so late a reading every position would lie in the future. Among disks a correction would count as a jump.
+func (e *Evidence) repeatClocks() (next time.Duration) {
+	next = never
+	for i := range e.clocks.used {
+		switch c := &e.clocks.used[i]; {
+		case c.repeatAt == 0 || e.disks.inMesh:
+		case e.now < c.repeatAt:
+			next = min(next, c.repeatAt)
+		default:
+			c.repeatAt = 0
+			e.share(c.fact(wire.NoteUsed))
+		}
+	}
+	return next
 }
 
 // Jumps is how often a clock has jumped. The log keeps the count with each publisher's last message: see Cursor.SinceFor.

@@ -324,3 +324,32 @@ func TestAClaimIsSharedAfterASecondAlsoAtAQuietPeer(t *testing.T) {
 		t.Errorf("once it is shared, the peer wakes again in %v", p.Deadline().Sub(p.wall()))
 	}
 }
+
+// The first note lies in a stalled link for three seconds. Its repetition corrects the neighbor, and the peer behind that at once.
+func TestAClockThatWasReadLateIsCorrected(t *testing.T) {
+	const stall = 3 * time.Second
+	first, second, third := newPeer(1), newPeer(2), newPeer(3)
+	pass := func(d time.Duration) {
+		fromFirst, fromSecond := first.wait(d), second.wait(d)
+		third.wait(d)
+		second.hear(fromFirst...)
+		third.hear(fromSecond...)
+	}
+	from := first.position()
+	heldUp := first.wait(newsDelay)
+	pass(stall)
+	second.hear(heldUp...)
+	pass(newsDelay)
+	if c, ok := third.clocks.find(from.Clock); !ok || c.Zero < Slack {
+		t.Fatalf("the third peer reads the clock as %+v, want it late", c)
+	}
+	pass(repeatAfter - stall)
+	pass(newsDelay)
+	if c, _ := third.clocks.find(from.Clock); c.Zero.Abs() > newsDelay {
+		t.Errorf("the third peer reads the clock %v late", c.Zero)
+	}
+	pass(repeatAfter)
+	if news := slices.Concat(first.idle(time.Minute), second.idle(time.Minute), third.idle(time.Minute)); len(news) > 0 {
+		t.Errorf("the peers go on to tell %v", news)
+	}
+}

@@ -60,9 +60,10 @@ func (e *Evidence) News(log Log) []wire.Note {
 		e.syncAt = e.now + syncEvery
 		e.share(e.clocks.oldest.fact(wire.NoteClock))
 	}
+	repeatAt := e.repeatClocks()
 	notes := e.asNotes(e.news)
 	e.news = nil
-	e.reviewAt = never
+	e.reviewAt = repeatAt
 	if e.retell && e.now >= e.retellAt {
 		e.retell = false
 		e.retellAt = e.now + retellEvery
