@@ -3,6 +3,8 @@ package journal
 import (
 	"slices"
 	"time"
+
+	"hearsay/peer/internal/loss"
 )
 
 // Pages is the part of a cursor that reads the files. The zero value has no page, and waits for none.
@@ -78,6 +80,7 @@ func (p *Pages) moved(fs *fileStore) bool {
 }
 
 // AskForward asks for what comes next of the origins that the cursor has to read in the files. It reports whether there are any.
+// A cursor that begins at a time does not wait for a message in memory that came as history, since it passes that over.
 func (p *Pages) AskForward(g *Log, need Need) bool { return p.askForward(g.store, need) }
 
 func (p *Pages) askForward(s *store, need Need) bool {
@@ -87,7 +90,11 @@ func (p *Pages) askForward(s *store, need Need) bool {
 	f := s.files.newFetch()
 	for o := range s.origins.all {
 		after, since := need(o)
-		if run, ok := s.nextInFiles(o, after, since); ok {
+		var skips Flags
+		if since > loss.LongAgo {
+			skips = Old
+		}
+		if run, ok := s.nextInFiles(o, after, since, skips); ok {
 			w := f.want(o, run.First, run.Last)
 			w.Since = s.files.date(since)
 			w.Ends = run.Newest

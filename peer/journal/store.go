@@ -32,12 +32,13 @@ func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segmen
 	return segment.Run{}, false
 }
 
-// nextInFiles returns the run of the files that comes next for a cursor, unless a message in memory comes before it.
-func (s *store) nextInFiles(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
+// nextInFiles returns the run of the files that comes next for a cursor, unless a message in memory comes before it. The cursor
+// passes over those that have one of the flags in skips.
+func (s *store) nextInFiles(o *Origin, after uint64, since time.Duration, skips Flags) (segment.Run, bool) {
 	run, ok := s.nextStored(o, after, since)
 	if ok && run.First > after+1 {
 		before := s.memory.highestBelow(o, run.First)
-		ok = before == nil || before.Seq <= after || before.Published < since
+		ok = before == nil || before.Seq <= after || before.Published < since || before.Flags&skips != 0
 	}
 	run.Last = min(run.Last, o.Upto) // a message with an id is saved before it is published
 	return run, ok

@@ -81,7 +81,7 @@ func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Ori
 	for _, o := range ready {
 		after, since := r.need(o)
 		limit := r.readableUpTo(o)
-		if run, ok := w.store.nextInFiles(o, after, since); ok && run.First <= limit {
+		if run, ok := w.store.nextInFiles(o, after, since, 0); ok && run.First <= limit {
 			want := f.want(o, run.First, min(run.Last, limit))
 			want.Since = s.date(since)
 			want.Ends = s.date(o.Published)
