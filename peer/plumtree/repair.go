@@ -59,6 +59,7 @@ type repairLink struct {
 // repairView is what repair knows of one origin at one neighbor.
 type repairView struct {
 	lack      shortfall // what it cannot push
+	ahead     shortfall // the last lack that was above our mark
 	lackSince instant   // when it began to lack the message after our mark
 	believed  uint64    // its mark, when we last went on after its GAP
 	rumor     uint64    // the highest rumor that it knows
@@ -199,13 +200,26 @@ func (r *repair) onRumor(l *link, o *origin, seq uint64, published instant, exac
 	r.announce.soon()
 }
 
+// update takes a GAP or FLOOR, and reports whether it is news. An answer about history that came between two about the message
+// after our mark does not begin the wait for that anew.
+func (v *repairView) update(said shortfall, mark uint64, now instant) (news bool) {
+	if said.upto > mark && v.ahead.upto > mark {
+		v.lack = v.ahead
+	}
+	if v.ahead.upto <= mark {
+		v.lackSince = now
+	}
+	news = v.lack.update(said, mark)
+	if said.upto > mark {
+		v.ahead = v.lack
+	}
+	return news
+}
+
 // onLack takes a GAP or FLOOR.
 func (r *repair) onLack(l *link, o *origin, said shortfall) {
 	v := l.view(o)
-	if v.repair.lack.upto <= o.Upto {
-		v.repair.lackSince = r.now
-	}
-	news := v.repair.lack.update(said, o.Upto)
+	news := v.repair.update(said, o.Upto, r.now)
 	v.learn(said.upto)
 	if v.has <= l.after(o) {
 		return
