@@ -60,7 +60,8 @@ func (t *Table) sizeWith(topic string, weight int) (count, size int) {
 // that does not grow, or a deletion, always has.
 //
 // The version is the wall clock in milliseconds, and at least the known value's version plus its age. So it beats that value
-// whatever the clocks say, and of two peers that replace the same value the later one wins.
+// whatever the clocks say, and of two peers that replace the same value the later one wins. In doubt the age is too low, or
+// versions would run ahead of clocks that are right.
 func (t *Table) NextVersion(now time.Duration, wall time.Time, h *wire.Head, text int) (uint64, error) {
 	if err := t.checkRoom(h, text); err != nil {
 		t.stats.Refused++
@@ -68,7 +69,7 @@ func (t *Table) NextVersion(now time.Duration, wall time.Time, h *wire.Head, tex
 	}
 	version := max(uint64(max(wall.UnixMilli(), 0)), t.floor+1)
 	if old := t.byTopic[h.Topic]; old != nil && !planted.On(planted.VersionByClock) {
-		age := max((now - old.Published).Milliseconds(), 1)
+		age := max((now - old.setBy).Milliseconds(), 1)
 		version = max(version, old.Version+uint64(age))
 	}
 	return min(version, wire.MaxVersion), nil

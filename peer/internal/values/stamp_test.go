@@ -66,6 +66,18 @@ func TestANewVersionBeatsTheKnownValueWhateverTheClockSays(t *testing.T) {
 	}
 }
 
+func TestAValueThatSeemsTooOldDoesNotPutVersionsAheadOfTheClock(t *testing.T) {
+	for seems, want := range map[time.Duration]uint64{200 * time.Millisecond: 1050, time.Minute: 60_050} {
+		known := write("a", 1000, "x")
+		known.Head.TTL = time.Hour
+		known.Published = -seems
+		got, err := tableOf(known).NextVersion(50*time.Millisecond, time.UnixMilli(1050), &wire.Head{Topic: "a"}, 1)
+		if got != want || err != nil {
+			t.Errorf("after a value that seemed %v old on arrival, the version is %d (%v), want %d", seems, got, err, want)
+		}
+	}
+}
+
 func TestOnlyAnEarlierWriteOverrulesAnOwnOne(t *testing.T) {
 	for setAt, want := range map[time.Duration]uint64{0: 1, time.Minute: 0, time.Hour: 0} {
 		own := write("a", 1, "own")

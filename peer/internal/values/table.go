@@ -85,11 +85,11 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 			t.stats.Superseded++
 		}
 		if writtenAfter(a.Head.Headers, old.Headers) {
-			t.setAside(newValue(a, s))
+			t.setAside(newValue(now, a, s))
 		}
 		return nil
 	}
-	v := newValue(a, s)
+	v := newValue(now, a, s)
 	if !t.admits(v) {
 		return nil
 	}

@@ -37,6 +37,8 @@ type Value struct {
 	Revision uint64 // of the table, when the value won
 	ShownAt  uint64 // where the log has the first message that shows it to readers; 0 if there was none
 
+	setBy time.Duration // when it was set, at the latest
+
 	follows bool // it was set here with the version next to its predecessor's, so as to lose to any other write
 	weight  int  // how many bytes it counts
 	carried carriage
@@ -70,12 +72,21 @@ func (a *Arrival) stamp(now time.Duration) Stamp {
 	return s
 }
 
-func newValue(a *Arrival, s Stamp) *Value {
+// setBy is when the value was set at the latest, if it arrives now. One with a time to live seems older with each hop, so that it
+// never lives too long. Any other seems younger.
+func (a *Arrival) setBy(now time.Duration) time.Duration {
+	if a.Head.TTL == 0 || a.Own && !a.isCopy() {
+		return a.set()
+	}
+	return min(a.set()+ageError, now)
+}
+
+func newValue(now time.Duration, a *Arrival, s Stamp) *Value {
 	h := a.Head
 	v := &Value{
 		Stamp: s, Topic: h.Topic, Headers: slices.Clip(h.Headers), Text: slices.Clip(bytes.Clone(a.Text)),
 		Name: a.Name, Published: a.set(), TTL: h.TTL, Context: a.Context, Hops: a.Hops, Hidden: h.Hidden, Transient: a.Transient,
-		weight: weigh(h, len(a.Text)), carried: carriage{at: longAgo},
+		weight: weigh(h, len(a.Text)), carried: carriage{at: longAgo}, setBy: a.setBy(now),
 	}
 	if a.isCopy() {
 		v.Name = h.Of.Name
