@@ -70,6 +70,7 @@ type Neighbor struct {
 	Answers  bool // it tells all its marks when it is asked
 	Visitor  bool // it ends soon, so its word does not count
 	LessRoom bool // it keeps clearly fewer bytes than this peer
+	MoreRoom bool // it keeps clearly more
 }
 
 // Handover is how far a neighbor has come in taking over all that a peer has.

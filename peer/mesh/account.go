@@ -87,14 +87,19 @@ func (m *Mesh) hasSaved(messages, revision uint64) bool {
 
 // describe tells the broadcast what a neighbor has said of itself so far.
 func (m *Mesh) describe(l *noteLink) {
-	m.tree.Describe(l.conn, lack.Neighbor{Answers: m.shares(l, canTell), Visitor: l.visits(), LessRoom: m.hasLessRoom(l)})
+	far := lack.Neighbor{Answers: m.shares(l, canTell), Visitor: l.visits(), LessRoom: m.hasLessRoom(l)}
+	far.MoreRoom = isClearlyLess(m.logBytes(), l.logBytes())
+	m.tree.Describe(l.conn, far)
 }
 
-// hasLessRoom reports whether a neighbor keeps clearly fewer bytes than this peer. Logs of one size differ by a chunk or a segment.
-func (m *Mesh) hasLessRoom(l *noteLink) bool {
-	own := max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes)
-	return l.logBytes() < own-own/8
-}
+// hasLessRoom reports whether a neighbor keeps clearly fewer bytes than this peer.
+func (m *Mesh) hasLessRoom(l *noteLink) bool { return isClearlyLess(l.logBytes(), m.logBytes()) }
+
+// logBytes is how many bytes this peer keeps.
+func (m *Mesh) logBytes() int64 { return max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes) }
+
+// isClearlyLess compares the limits of two logs. Logs of one size differ by a chunk or a segment.
+func isClearlyLess(bytes, other int64) bool { return bytes < other-other/8 }
 
 // logBytes is how many bytes of messages a neighbor keeps.
 func (l *noteLink) logBytes() int64 { return int64(cmp.Or(l.toldBytes, assumedBytes)) }

@@ -33,8 +33,8 @@ import (
 // Our FLOOR for it becomes a GAP. We still take its messages if they come, and then await the rest again.
 //
 // Serve. A second cursor goes backward through the log. Each request gets 64 KiB, every message after an OLD, and then MORE.
-// Where we lack the next message, we say FLOOR or GAP and send no more of that origin. Among disks we also announce the next
-// lower one that we have.
+// Where we lack the next message, we say FLOOR or GAP and send no more of that origin. Among disks, and to a neighbor with
+// more room, we also announce the next lower one that we have.
 type backfill struct {
 	*shared
 	repair     *repair
@@ -175,9 +175,15 @@ func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 	}
 }
 
-// onLack takes a GAP or FLOOR.
+// onLack takes a GAP or FLOOR. The GAP with which a search of a smaller log ends does not take back a higher one, or we would ask
+// for both by turns.
 func (b *backfill) onLack(l *link, o *origin, said shortfall) {
-	l.view(o).backfill.lack.update(said, o.Upto)
+	v := &l.view(o).backfill
+	endsSearch := l == b.from && v.asked > 0 && (said.gone || said.limited)
+	if l.far.LessRoom && endsSearch && said.upto < v.lack.upto {
+		return
+	}
+	v.lack.update(said, o.Upto)
 }
 
 // onFirst is called for the first message of an origin that we take.

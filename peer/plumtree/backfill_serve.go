@@ -101,10 +101,26 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 		*wants = e.Seq - 1
 	}
 	if *wants > 0 && b.tellHole(l, o, e, *wants) {
-		if b.policy().holesMayFill {
+		if lower := b.keptBelow(l, e); lower > 0 {
+			b.sendIHave(l, o, lower)
+		} else if b.policy().holesMayFill {
 			b.tellBelow(l, o, *wants)
 		}
 		*wants = 0
 	}
 	return slice
+}
+
+// keptBelow returns the next lower message than e that we keep, if the far side has room for more than we have. Otherwise it is 0.
+// A full log evicts in the order of arrival, so it may lack a run in the middle of an origin. That is no hole, and no GAP shows its start.
+// A neighbor of an earlier release would ask for both sides of the run by turns (onLack).
+func (b *backfill) keptBelow(l *link, e *journal.Entry) uint64 {
+	if !l.far.MoreRoom || !l.far.Answers || b.log.Saves() {
+		return 0
+	}
+	_, lower := b.log.At(e.Prev)
+	if lower == nil || b.expired(lower.Published) {
+		return 0
+	}
+	return lower.Seq
 }
