@@ -131,7 +131,9 @@ scaleType();
 /** wrong says what goes on being wrong, and what the coloured areas are. */
 function wrong({ figures, cut }) {
   const apart = layout.cells.length > 1 ? "no message passes between the areas" : "";
-  const words = [figures?.churn, cut.length > 1 ? "The network is cut" + (apart && ": " + apart) : apart && "The mesh is in parts: " + apart];
+  // Only a cut parts nodes. Their areas stay for a moment after its end.
+  const parts = apart && !lab.ofNodes && "The mesh is in parts: " + apart;
+  const words = [figures?.churn, cut.length > 1 ? "The network is cut" + (apart && ": " + apart) : parts];
   return words.filter(Boolean).map((w) => w + ".").join(" ");
 }
 
