@@ -8,14 +8,19 @@ import (
 	"time"
 )
 
+// nextState is empty if none comes.
+func nextState(states <-chan LogState) LogState {
+	select {
+	case state := <-states:
+		return state
+	case <-time.After(time.Minute):
+		return ""
+	}
+}
+
 func wantState(t *testing.T, states <-chan LogState, want LogState) {
 	t.Helper()
-	var got LogState
-	select {
-	case got = <-states:
-	case <-time.After(time.Minute):
-	}
-	if got != want {
+	if got := nextState(states); got != want {
 		t.Fatalf("the next state is %q, want %q", got, want)
 	}
 }
@@ -33,7 +38,13 @@ func TestWatchStateTellsOfACutAndOfTheCatchUp(t *testing.T) {
 		wantState(t, states, LogAlone)
 		till.sendSome(t, 3000)
 		l.net.partition(nil)
-		wantState(t, states, LogComplete)
+		got := nextState(states)
+		if got == LogLoading { // only if a look at the state falls into the catch-up
+			got = nextState(states)
+		}
+		if got != LogComplete {
+			t.Fatalf("after the heal the state is %q, want %q", got, LogComplete)
+		}
 		if got := screen.mustStatus().Messages.Retained; got != 3000 {
 			t.Errorf("it has caught up with %d of 3000 messages", got)
 		}
