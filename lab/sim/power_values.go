@@ -33,7 +33,7 @@ func (h *Host) saveValues() {
 		return
 	}
 	at := h.w.now + 1
-	s.valuesFed = s.values.Feed(h.mesh, h.local(), false)
+	s.valuesFed = s.valuesStalled || s.values.Feed(h.mesh, h.local(), false)
 	switch deadline := s.values.Deadline(h.mesh); {
 	case s.valuesFed:
 		at += h.disk.values.rng.Int64N(int64(syncLatency))
@@ -54,6 +54,7 @@ func (h *Host) saveValues() {
 		if !h.paused && !h.disk.stalled {
 			h.stepValues()
 		}
+		s.valuesStalled = s.valuesFed && h.disk.stalled
 		s.valuesFed = false
 		h.save()
 	})
