@@ -43,7 +43,7 @@ func (s *sent) appendTo(list []node.Receipt) []node.Receipt {
 }
 
 // send publishes a message of any size. The retention is nil unless it is retained.
-func (s *Server) send(ctx context.Context, w write, r *retention) (sent, error) {
+func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 	if receipt, err := s.post(ctx, w); !errors.Is(err, node.ErrTooLong) {
 		return sent{head: receipt}, err
 	}
@@ -63,7 +63,7 @@ func (s *Server) send(ctx context.Context, w write, r *retention) (sent, error) 
 	return s.sendParts(whole, w, count)
 }
 
-func (s *Server) sendParts(ctx context.Context, w write, count int) (sent, error) {
+func (s *gate) sendParts(ctx context.Context, w write, count int) (sent, error) {
 	f := parts.Manifest{Count: count, Checksum: crc32.ChecksumIEEE(w.Text), Last: strings.Repeat("0", 100)}
 	head := w
 	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients and `get --raw` get whole", len(w.Text))
@@ -104,7 +104,7 @@ func partOf(w *write, topic string, text []byte) write {
 
 // payload returns that of a message, or false if parts of it are missing. It waits only for parts that may be on their way:
 // not for those of a head that the complete table had when a subscription began, or that was imported.
-func (s *Server) payload(ctx context.Context, m *node.Message, atStart bool) ([]byte, bool) {
+func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]byte, bool) {
 	f := parts.ManifestIn(m.Headers)
 	if f.Count == 0 {
 		return m.Text, true

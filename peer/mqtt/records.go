@@ -44,7 +44,6 @@ func (s *Server) openRecords() {
 	if err != nil {
 		s.log.Warn("MQTT: this run is not noted in the data folder, so after a crash its clients' wills are only shown for the first day: check the disk", "err", err)
 	}
-	s.table = s.core.Log.ValueTable()
 	s.records = records{sessions: map[string][]string{}, published: map[string]bool{}, board: wills.NewBoard(s.node.ID(), earlier, s.table)}
 	s.onLoop(func(time.Time) { s.core.SetOverlay(nativeViews{s}) })
 }

@@ -24,7 +24,7 @@ const (
 
 // retention is one retained write, of one message or of many parts. Its Daters run on the loop.
 type retention struct {
-	server  *Server
+	gate    *gate
 	topic   string
 	size    int // of the payload
 	writer  dating.Writer
@@ -43,7 +43,7 @@ func (r *retention) date(now time.Time, head *wire.Head) (uint64, error) {
 			return 0, err
 		}
 	}
-	sign(head, r.writer.Header(r.server.core.Log.Instant(now), r.version))
+	sign(head, r.writer.Header(r.gate.core.Log.Instant(now), r.version))
 	return r.version, nil
 }
 
@@ -56,7 +56,7 @@ func sign(head *wire.Head, writer string) {
 }
 
 func (r *retention) begin(now time.Time, head *wire.Head) error {
-	s := r.server
+	s := r.gate
 	old := s.table.Get(r.topic)
 	abandoned := r.will != nil && r.will.Peer != s.node.ID() // the board decided on it in an earlier turn
 	if r.writer.Stale(old) || abandoned && !r.will.Covers(old) {
@@ -80,7 +80,7 @@ func (r *retention) begin(now time.Time, head *wire.Head) error {
 
 // checkRoom asks for the whole payload at once, so that one without room leaves its predecessor whole.
 func (r *retention) checkRoom(now time.Time, first *wire.Head, partTopics []string) error {
-	s := r.server
+	s := r.gate
 	growth := r.size + r.parts*partOverhead
 	for _, topic := range partTopics {
 		if part := s.table.Get(topic); part != nil && !part.Deleted() {
@@ -105,7 +105,7 @@ func addHeader(post *node.Post, key, value string) {
 }
 
 // publish sends a message of any size. If the table has no room, it goes out unretained, and comes with a refusal for that.
-func (s *Server) publish(ctx context.Context, w write, r retention) (sent, error) {
+func (s *gate) publish(ctx context.Context, w write, r retention) (sent, error) {
 	if !w.Keep {
 		return s.send(ctx, w, nil)
 	}
@@ -121,8 +121,8 @@ func (s *Server) publish(ctx context.Context, w write, r retention) (sent, error
 	return receipt, full
 }
 
-func (s *Server) retain(ctx context.Context, w write, r retention) (sent, error) {
-	r.server = s
+func (s *gate) retain(ctx context.Context, w write, r retention) (sent, error) {
+	r.gate = s
 	r.topic = w.Topic
 	r.size = len(w.Text)
 	w.date = r.date

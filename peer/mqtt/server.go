@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"hearsay/peer/internal/attempt"
-	"hearsay/peer/internal/gateway"
-	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/roster"
 	"hearsay/peer/node"
@@ -38,16 +36,11 @@ const (
 
 // Server is the MQTT server of one node.
 type Server struct {
-	node       *node.Node
-	core       *gateway.Core
-	table      *values.Table // of the node's loop
-	records    records
-	cfg        Config
-	log        *slog.Logger
-	tracer     tracer     // nil if there is none
-	publishers publishers // likewise
-	files      *files
-	maxPacket  int
+	*gate
+	records records
+	cfg     Config
+	log     *slog.Logger
+	files   *files
 
 	listeners []net.Listener
 	urls      []string
@@ -60,7 +53,6 @@ type Server struct {
 	wg      sync.WaitGroup
 	ready   chan struct{} // closed once the clients of other peers are known
 	hashing chan struct{} // holds a value for each password that is being checked
-	parting chan struct{} // holds a value while a payload is sent in parts
 
 	counts      counts
 	refusals    refusals
@@ -105,17 +97,13 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	if _, err := n.Status(context.Background()); err != nil { // the node is closed
 		return nil, err
 	}
-	core := gateway.Open(n)
 	s := &Server{
-		node: n, cfg: cfg, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), files: files,
-		maxPacket: int(min(core.SetBytes/payloadShare, maxPayload)) + packetRoom,
-		ready:     make(chan struct{}), parting: make(chan struct{}, 1),
+		gate: openGate(n, cfg.Telemetry), cfg: cfg, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), files: files,
+		ready:   make(chan struct{}),
 		hashing: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), // wrong passwords leave the node half of the machine
 		clients: map[string]*client{}, clientsByHash: map[string]*client{}, willSlots: map[string]*client{},
-		core: core, roster: roster.Roster{}, older: map[wire.ID]bool{}, wall: time.Now,
+		roster: roster.Roster{}, older: map[wire.ID]bool{}, wall: time.Now,
 	}
-	s.tracer, _ = cfg.Telemetry.(tracer)
-	s.publishers, _ = cfg.Telemetry.(publishers)
 	s.openRecords()
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
 	var held context.Context

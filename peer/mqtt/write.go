@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/gateway"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/dating"
@@ -16,6 +17,28 @@ import (
 
 // errChanged is for a write that was meant for a value which the topic no longer has.
 var errChanged = errors.New("the value has changed")
+
+// gate is the way into a node and out of it. A server has one, and so has a bridge.
+type gate struct {
+	node       *node.Node
+	core       *gateway.Core
+	table      *values.Table // of the node's loop
+	tracer     tracer        // nil if there is none
+	publishers publishers    // likewise
+	maxPacket  int           // the largest packet that it takes
+	parting    chan struct{} // holds a value while a payload is sent in parts
+}
+
+func openGate(n *node.Node, telemetry node.Telemetry) *gate {
+	core := gateway.Open(n)
+	s := &gate{
+		node: n, core: core, table: core.Log.ValueTable(), parting: make(chan struct{}, 1),
+		maxPacket: int(min(core.SetBytes/payloadShare, maxPayload)) + packetRoom,
+	}
+	s.tracer, _ = telemetry.(tracer)
+	s.publishers, _ = telemetry.(publishers)
+	return s
+}
 
 // write is a message on its way into the node.
 type write struct {
@@ -27,7 +50,7 @@ type write struct {
 }
 
 // post publishes a message, and does not wait for copies.
-func (s *Server) post(ctx context.Context, w write) (node.Receipt, error) {
+func (s *gate) post(ctx context.Context, w write) (node.Receipt, error) {
 	options := sending.Options{Parent: w.parent, TryTurn: w.alone, Date: w.date}
 	if client := w.client; client != "" && s.publishers != nil {
 		options.Accepted = func(r outbox.Receipt) {
@@ -39,18 +62,18 @@ func (s *Server) post(ctx context.Context, w write) (node.Receipt, error) {
 }
 
 // onLoop runs a function in a turn of the node's loop, with all that was accepted in the log. After the node's end it does nothing.
-func (s *Server) onLoop(do func(now time.Time)) {
+func (s *gate) onLoop(do func(now time.Time)) {
 	_ = s.core.Call(context.Background(), s.turn(do))
 }
 
 // atOnce is onLoop on the caller's goroutine if the loop is idle, so that a later PUBLISH does not overtake it.
-func (s *Server) atOnce(do func(now time.Time)) {
+func (s *gate) atOnce(do func(now time.Time)) {
 	if !s.core.Try(s.turn(do)) {
 		s.onLoop(do)
 	}
 }
 
-func (s *Server) turn(do func(now time.Time)) func(time.Time) {
+func (s *gate) turn(do func(now time.Time)) func(time.Time) {
 	return func(now time.Time) {
 		s.core.Sender.Publish()
 		do(now)
@@ -58,13 +81,13 @@ func (s *Server) turn(do func(now time.Time)) func(time.Time) {
 }
 
 // nextVersion beats the topic's value. It runs on the loop.
-func (s *Server) nextVersion(now time.Time, topic string) uint64 {
+func (s *gate) nextVersion(now time.Time, topic string) uint64 {
 	version, _ := s.core.Log.NextVersion(now, &wire.Head{Topic: topic}, 0) // an empty text always has room
 	return version
 }
 
 // following is a Dater for a write that replaces one value, and loses to any later one.
-func (s *Server) following(old values.Stamp) outbox.Dater {
+func (s *gate) following(old values.Stamp) outbox.Dater {
 	return func(_ time.Time, head *wire.Head) (uint64, error) {
 		v := s.table.Get(head.Topic)
 		if v == nil || v.Stamp != old {
@@ -79,7 +102,7 @@ func (s *Server) following(old values.Stamp) outbox.Dater {
 var urgently = []node.Header{{Key: values.UrgentHeader, Value: "1"}}
 
 // recordOf is the write of one of the server's own records. They are transient values, so they never enter the log.
-func (s *Server) recordOf(topic string, text []byte) write {
+func (s *gate) recordOf(topic string, text []byte) write {
 	post := node.Post{Topic: topic, Text: text, Headers: urgently, Keep: true, Transient: true}
 	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
 		// One more, to beat another peer's deletion of the previous version.
@@ -88,7 +111,7 @@ func (s *Server) recordOf(topic string, text []byte) write {
 }
 
 // deleteValue deletes a record or a part, unless it has changed. After an error it stays for the next try.
-func (s *Server) deleteValue(ctx context.Context, topic string, seen values.Stamp) {
+func (s *gate) deleteValue(ctx context.Context, topic string, seen values.Stamp) {
 	w := s.recordOf(topic, nil)
 	w.date = s.following(seen)
 	_, _ = s.post(ctx, w)
