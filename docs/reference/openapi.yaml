@@ -649,6 +649,7 @@ components:
         time: {type: string, format: date-time}
         topic: {type: string, description: Absent for a plain message}
         headers: {type: object, additionalProperties: {type: string}, description: "Of a key that repeats, the last value"}
+        key: {type: string, description: "The sender's Idempotency-Key, of a message with a topic"}
         header_list:
           type: array
           description: "All headers in their order, only if a key repeats"

@@ -120,6 +120,7 @@ func withValueFiles(t *testing.T, old, current build) {
 
 func withTopicsAndDisk(t *testing.T, old, current build) {
 	beside(t, "upgrade and rollback with data folders and values", func(t *testing.T) { upgradeAndRollBack(t, old, current) })
+	beside(t, "keys cross an old peer", func(t *testing.T) { keysCrossAnOldPeer(t, old) })
 	beside(t, "an old data folder opens whole", func(t *testing.T) { folderOpensWhole(t, old, current) })
 	beside(t, "an old peer opens today's data folder", func(t *testing.T) { folderOpensWhole(t, current, old) })
 	beside(t, "upgrade and rollback of values that no log has", func(t *testing.T) { valuesOutliveTheLogs(t, old, current) })

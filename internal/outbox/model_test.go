@@ -88,7 +88,7 @@ func (m *model) publicationOf(p *Post, parent wire.Context) publication {
 	want := publication{body: string(p.Text), parent: parent}
 	if p.Topic != "" {
 		want.kind = Headed
-		want.body = string(wire.AppendHead(nil, &wire.Head{Topic: p.Topic, TTL: p.TTL})) + want.body
+		want.body = string(wire.AppendHead(nil, &wire.Head{Topic: p.Topic, TTL: p.TTL, Key: p.Key})) + want.body
 	}
 	if p.TTL > 0 {
 		want.accepted = m.now

@@ -15,7 +15,7 @@ const (
 	// OwnTopics is how the topics of the peers' own transient messages begin.
 	OwnTopics = "$hearsay/"
 	// MaxKey is the longest idempotency key, in bytes.
-	MaxKey = 128
+	MaxKey = wire.MaxKey
 )
 
 // ErrBadPost is for options that cannot be, or contradict each other.
@@ -106,6 +106,26 @@ func (p *Post) checkKind() error {
 	return nil
 }
 
+// CheckKey says why readers would not see the key of a post with a topic. The post is sent all the same.
+func (p *Post) CheckKey() error {
+	if p.Key == "" || p.Topic == "" || p.keyFits() {
+		return nil
+	}
+	return fmt.Errorf("readers do not see the id %q, since the message has no room for it: shorten the payload or the headers", p.Key)
+}
+
+func (p *Post) keyFits() bool {
+	head := wire.Head{Topic: p.Topic, Headers: p.Headers, TTL: p.TTL, Hidden: p.Hidden, Key: p.Key}
+	if p.Keep {
+		head.Version = 1
+	}
+	return head.KeyFits(len(p.Text))
+}
+
 func (p *Post) head() *wire.Head {
-	return &wire.Head{Topic: p.Topic, Headers: p.Headers, TTL: p.TTL.Truncate(time.Millisecond), Hidden: p.Hidden}
+	head := &wire.Head{Topic: p.Topic, Headers: p.Headers, TTL: p.TTL.Truncate(time.Millisecond), Hidden: p.Hidden}
+	if p.Key != "" && p.keyFits() {
+		head.Key = p.Key
+	}
+	return head
 }

@@ -84,6 +84,8 @@ type Message struct {
 	// HeaderList has all headers, if a key repeats.
 	HeaderList HeaderList `json:"header_list,omitzero"`
 	Text       string     `json:"text"`
+	// Key is the idempotency key that the sender gave a message with a topic. One that is not printable UTF-8 is hex: and its bytes.
+	Key string `json:"key,omitempty"`
 	// Kept says that the message sets its topic's value, or deletes that if the text is empty.
 	Kept bool `json:"kept,omitempty"`
 	// Version orders the values and deletions of one topic: the greater text wins. A peer before release 0.4.0 sends none.
@@ -117,7 +119,7 @@ func ToMessage(m *node.Message) Message {
 		ID: m.ID(), Origin: string(m.Origin.ID()), Name: m.Name, Seq: m.Seq, Hops: m.Hops,
 		TraceID: m.TraceID(), Time: m.Published.UTC().Format(time.RFC3339Nano), Text: string(m.Text), Missed: m.Missed, Gap: m.Gap,
 		Traceparent: m.Traceparent(), Topic: m.Topic, Kept: m.Kept, Version: m.Version(), Current: m.Current,
-		Transient: m.Transient, TransientMissed: m.TransientMissed,
+		Transient: m.Transient, TransientMissed: m.TransientMissed, Key: wire.KeyText(m.Key()),
 	}
 	if len(m.Headers) > 0 {
 		out.setHeaders(m.Headers)

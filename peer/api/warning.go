@@ -38,15 +38,17 @@ func (s *Server) warnOfFilters(w http.ResponseWriter, filters []string) string {
 
 // publishWarning says how a message that was published may differ from what was meant. Source names where its text came from.
 func publishWarning(r *http.Request, post *node.Post, source string) string {
-	plus := plusWarning(r)
-	if !post.Keep || len(post.Text) > 0 {
-		return plus
+	var warnings []string
+	if post.Keep && len(post.Text) == 0 {
+		warnings = append(warnings, fmt.Sprintf("the %s was empty, which deletes the value of %q", source, post.Topic))
 	}
-	deleted := fmt.Sprintf("the %s was empty, which deletes the value of %q", source, post.Topic)
-	if plus == "" {
-		return deleted
+	if plus := plusWarning(r); plus != "" {
+		warnings = append(warnings, plus)
 	}
-	return deleted + "; " + plus
+	if err := post.CheckKey(); err != nil {
+		warnings = append(warnings, err.Error())
+	}
+	return strings.Join(warnings, "; ")
 }
 
 // plusWarning says that a + in a topic or header has become a space. It is no error, since many libraries write a space so.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 
 	"hearsay/internal/segment"
@@ -38,9 +39,9 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	out := bufio.NewWriter(s.out)
 	enc := api.NewEncoder(out)
 	for r := range content.messages(times.nanos()) {
-		m, copyOf := unpackRecord(r)
+		m, key, copyOf := unpackRecord(r)
 		if c.JSON {
-			err = enc.Encode(dumpedMessage{api.ToMessage(&m), r.Key, copyOf})
+			err = enc.Encode(dumpedMessage{api.ToMessage(&m), cmp.Or(key, r.Key), copyOf})
 		} else {
 			_, err = out.Write(appendDumped(out.AvailableBuffer(), &m))
 		}
@@ -58,13 +59,13 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	return content.damage()
 }
 
-// unpackRecord returns a record as readers get it, and for a copy of a value the ID of the original.
-func unpackRecord(r *segment.Record) (m node.Message, copyOf string) {
+// unpackRecord returns a record as readers get it, its key, and for a copy of a value the ID of the original.
+func unpackRecord(r *segment.Record) (m node.Message, key, copyOf string) {
 	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Context: r.Context, Text: r.Body}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
 	if !ok {
-		return m, ""
+		return m, "", ""
 	}
 	m.Text = r.Body[size:]
 	m.Topic = head.Topic
@@ -75,7 +76,7 @@ func unpackRecord(r *segment.Record) (m node.Message, copyOf string) {
 	if m.Copy {
 		copyOf = wire.MessageID(head.Of.Origin, head.Of.Seq)
 	}
-	return m, copyOf
+	return m, wire.KeyText(head.Key), copyOf
 }
 
 // appendDumped appends the time, the ID, the kind, and the line that a peer prints.

@@ -195,6 +195,9 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 	if err != nil {
 		return err
 	}
+	if err := post.CheckKey(); err != nil {
+		s.sayf("warning: %v", err)
+	}
 	if c.Keep && c.readsInput() && len(post.Text) == 0 {
 		s.sayf("standard input was empty, which deletes the value of %q", post.Topic)
 	}

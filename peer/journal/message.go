@@ -32,6 +32,7 @@ type Message struct {
 
 	TTL time.Duration // the age at which it expires; 0 if it does not
 
+	key        string        // see Key
 	version    uint64        // of a kept message
 	ahead      time.Duration // by how much Published is ahead of the log's clock
 	checkpoint *Checkpoint   // for Position.Advance; usually nil
@@ -40,6 +41,10 @@ type Message struct {
 
 // ID names the message: no other has the same.
 func (m *Message) ID() string { return wire.MessageID(m.Origin, m.Seq) }
+
+// Key is the idempotency key that the sender gave a message with a topic, or empty. A message that was retried at another peer
+// comes twice, with two IDs and one key.
+func (m *Message) Key() string { return m.key }
 
 // TraceID is the message's trace in hex, whether or not it is recorded.
 func (m *Message) TraceID() string {

@@ -94,6 +94,7 @@ func (pr *presenter) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 	m.Text = m.Text[e.head:]
 	m.Topic = h.Topic
 	m.Headers = h.Headers
+	m.key = h.Key
 	m.Kept = h.Version > 0
 	m.version = h.Version
 	m.TTL = h.TTL

@@ -82,7 +82,7 @@ func shownAt(v *values.Value) Place { return Place{uint32(v.ShownAt >> 32), uint
 func (k *keptValues) messageOf(v *values.Value) Message {
 	m := Message{
 		Origin: v.Origin, Seq: v.Seq, Name: v.Name, Hops: v.Hops, Context: v.Context,
-		Text: v.Text, Topic: v.Topic, Headers: v.Headers, Kept: true, version: v.Version, expired: v.Expired,
+		Text: v.Text, Topic: v.Topic, Headers: v.Headers, Kept: true, key: v.Key, version: v.Version, expired: v.Expired,
 	}
 	if !v.Expired {
 		m.TTL = v.TTL

@@ -12,10 +12,14 @@ import (
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
+	"hearsay/peer/wire"
 )
 
 // missedProperty tells a client of MQTT 5 how many messages it has missed, or "unknown".
 const missedProperty = "hearsay-missed"
+
+// keyProperty has the idempotency key that the sender gave a message.
+const keyProperty = "hearsay-key"
 
 // sender is the goroutine that delivers to a client.
 type sender struct {
@@ -213,6 +217,9 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	}
 	for _, id := range ids {
 		list = append(list, packet.Property{ID: packet.SubscriptionID, Number: id})
+	}
+	if key := m.Key(); key != "" {
+		list = append(list, packet.Property{ID: packet.UserProperty, Key: keyProperty, Text: wire.KeyText(key)})
 	}
 	if s.gap || s.missed > 0 {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: missedProperty, Text: missedText(s.missed, s.gap)})

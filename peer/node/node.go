@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"hearsay/internal/outbox"
@@ -43,6 +44,8 @@ type Node struct {
 	states     *stateWatch // WatchState
 	watch      *watch      // Config.Watch
 	heap       *heap       // garbage and huge pages
+
+	unseenKeys atomic.Uint64 // messages that had no room for their key
 
 	extensions []func(*Status) // the functions of ExtendStatus; the loop's
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"math/bits"
 	"time"
 
 	"hearsay/internal/outbox"
@@ -36,7 +37,8 @@ type Post struct {
 	Headers []Header
 	// Keep makes Text the topic's current value, on all peers. An empty Text deletes that.
 	Keep bool
-	// Key, if it is not empty, makes a repetition harmless, as that of PublishOnce does.
+	// Key, if it is not empty, makes a repetition harmless, as that of PublishOnce does. With a Topic readers get it as
+	// Message.Key, so they can tell a repetition at another node too.
 	Key string
 	// Text is the payload.
 	Text []byte
@@ -69,6 +71,10 @@ type Post struct {
 // Check says why Send would refuse p, whatever the state of the node.
 func (p *Post) Check() error { return (*outbox.Post)(p).Check() }
 
+// CheckKey says why readers would not see the Key of a post with a Topic: its payload or its headers leave no room for that. Send
+// publishes it all the same, and logs a warning.
+func (p *Post) CheckKey() error { return (*outbox.Post)(p).CheckKey() }
+
 // Send is Publish for a message with a topic and headers. A publisher's messages keep their order across topics. There is
 // no order between its transient messages and its others.
 //
@@ -90,5 +96,19 @@ func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
 		return Receipt{}, errOneLink
 	}
 	accepted, err := n.sender.Post(ctx, (*outbox.Post)(p), sending.Options{Parent: parentOf(ctx)})
+	if err == nil && p.Key != "" {
+		n.warnOfUnseenKey(p)
+	}
 	return receiptOf(accepted), err
+}
+
+// warnOfUnseenKey logs the first such message, the second, the fourth and so on, so that a sender cannot fill the log.
+func (n *Node) warnOfUnseenKey(p *Post) {
+	why := p.CheckKey()
+	if why == nil {
+		return
+	}
+	if count := n.unseenKeys.Add(1); bits.OnesCount64(count) == 1 {
+		n.cfg.Log.Warn(why.Error(), "topic", p.Topic, "such_messages", count)
+	}
 }

@@ -37,6 +37,7 @@ import (
 // Its methods:
 //
 //	ID() string          // no other message has the same
+//	Key() string         // the sender's Post.Key, if the message has a topic
 //	Version() string     // of two values of a topic, the greater one wins
 //	Expired() bool       // it deletes a value whose time to live has ended
 //	TraceID() string     // its trace, in hex

@@ -23,6 +23,7 @@ type Head struct {
 
 	TTL    time.Duration // $ttl: the message expires at this age, in whole milliseconds; 0 if it does not
 	Hidden bool          // $hide: only a reader with a filter that matches the topic gets the message
+	Key    string        // $key: the sender's idempotency key; see [Head.KeyFits]
 }
 
 // Header is one header of a message. Headers keep their order, and a key may repeat.
@@ -110,6 +111,9 @@ func AppendHead(b []byte, h *Head) []byte {
 	if h.Hidden {
 		b = append(b, " $hide=1"...)
 	}
+	if h.Key != "" {
+		b = appendEscaped(append(b, keyWord...), h.Key)
+	}
 	if h.Of.Seq > 0 {
 		b = append(append(b, " $of="...), MessageID(h.Of.Origin, h.Of.Seq)...)
 		b = appendEscaped(append(b, " $by="...), h.Of.Name)
@@ -181,6 +185,10 @@ func (h *Head) take(word string) bool {
 		return err == nil
 	case "$hide":
 		h.Hidden = value == "1"
+	case "$key":
+		if len(value) <= MaxKey { // a longer one is ignored, as earlier releases ignore any
+			h.Key = value
+		}
 	case "$by":
 		h.Of.Name = value
 	case "$age":

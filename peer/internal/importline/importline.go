@@ -69,7 +69,7 @@ type fields struct {
 	key        string
 	hasID      bool
 	id         []byte // a message ID, if a peer has printed the line
-	unknown    []byte // the name of a field that no peer of this release prints
+	unknown    []byte // the name of a field that only a line with a message ID may have
 }
 
 // read reads the value of one field. A null is as good as no field, but a key must not vanish so.
@@ -102,7 +102,7 @@ func (f *fields) read(s *scanner, name []byte) {
 		f.key = readKey(s)
 	case "origin", "name", "seq", "hops", "trace_id", "traceparent", "time", "current", "alone", "version", "position", "missed", "gap", "transient_missed", "stream_ms":
 		s.skipValue()
-	default:
+	default: // also the key that a peer prints: as an idempotency_key it would keep a message from being sent again
 		f.unknown = name
 		s.skipValue()
 	}

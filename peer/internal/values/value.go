@@ -22,6 +22,7 @@ type Value struct {
 	Stamp
 	Topic     string
 	Headers   []wire.Header
+	Key       string // the sender's, if it has come with the value
 	Text      []byte // empty for a deletion
 	Name      string // of the peer that set it
 	Published time.Duration
@@ -88,6 +89,9 @@ func newValue(now time.Duration, a *Arrival, s Stamp) *Value {
 		Name: a.Name, Published: a.set(), TTL: h.TTL, Context: a.Context, Hops: a.Hops, Hidden: h.Hidden, Transient: a.Transient,
 		weight: weigh(h, len(a.Text)), carried: carriage{at: longAgo}, setBy: a.setBy(now),
 	}
+	if h.Key != "" && h.KeyFits(len(a.Text)) { // otherwise no peer would take a copy
+		v.Key = h.Key
+	}
 	if a.isCopy() {
 		v.Name = h.Of.Name
 	} else {
@@ -110,7 +114,7 @@ func (v *Value) Deleted() bool { return len(v.Text) == 0 }
 
 // Head is that of the message that set v.
 func (v *Value) Head() wire.Head {
-	return wire.Head{Topic: v.Topic, Headers: v.Headers, Version: v.Version, TTL: v.TTL, Hidden: v.Hidden}
+	return wire.Head{Topic: v.Topic, Headers: v.Headers, Version: v.Version, TTL: v.TTL, Hidden: v.Hidden, Key: v.Key}
 }
 
 // AppendCopy appends v as the unsealed body of a copy that is made now. It names the message that set v, and its age.

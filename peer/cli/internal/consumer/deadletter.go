@@ -21,6 +21,7 @@ import (
 const (
 	deadTopic    = "dead-topic" // absent for a plain message
 	deadID       = "dead-id"
+	deadKey      = "dead-key" // absent if the message had none
 	deadError    = "dead-error"
 	deadAttempts = "dead-attempts"
 	deadKept     = "dead-kept" // 1 if the message set or deleted a value
@@ -109,6 +110,9 @@ func deadLetter(topic string, m *api.Message, cause error, attempts int) (letter
 	own := []node.Header{{Key: deadID, Value: m.ID}, {Key: deadError, Value: why}, {Key: deadAttempts, Value: strconv.Itoa(attempts)}}
 	if m.Topic != "" {
 		own = slices.Insert(own, 0, node.Header{Key: deadTopic, Value: m.Topic})
+	}
+	if m.Key != "" {
+		own = append(own, node.Header{Key: deadKey, Value: m.Key})
 	}
 	if m.Kept {
 		own = append(own, node.Header{Key: deadKept, Value: "1"})

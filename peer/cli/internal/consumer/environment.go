@@ -30,6 +30,7 @@ func environment(inherited []string, m *api.Message, attempt int) []string {
 	}
 	set(idVariable, m.ID)
 	set("HEARSAY_TOPIC", m.Topic)
+	set("HEARSAY_KEY", m.Key)
 	set("HEARSAY_VERSION", m.Version)
 	set("HEARSAY_NAME", m.Name)
 	set("HEARSAY_ORIGIN", m.Origin)

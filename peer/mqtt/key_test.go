@@ -1,0 +1,23 @@
+package mqtt
+
+import (
+	"testing"
+
+	"hearsay/peer/node"
+)
+
+func TestAClientGetsTheSendersID(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		p := l.peers[0]
+		p.send(node.Post{Topic: "t", Keep: true, Key: "\xff", Text: []byte("value")})
+		d := p.connect("d")
+		d.subscribe(1, "t")
+		if got := d.want("value")[0].Properties; len(got) != 1 || got[0].Key != keyProperty || got[0].Text != "hex:ff" {
+			l.t.Errorf("the value has %+v", got)
+		}
+		p.send(node.Post{Topic: "t", Key: "order-17", Headers: []node.Header{{Key: "key", Value: "own"}}, Text: []byte("event")})
+		if got := d.want("event")[0].Properties; len(got) != 2 || got[0].Text != "own" || got[1].Key != keyProperty || got[1].Text != "order-17" {
+			l.t.Errorf("the event has %+v", got)
+		}
+	})
+}
