@@ -16,7 +16,10 @@ const (
 )
 
 // Space is that of a file system, in bytes. It is zero if the system does not tell.
-type Space struct{ Total, Free int64 }
+type Space struct {
+	Total, Free int64
+	Miscounted  int64 // what release 0.5.0 took for the total; greater on some file systems
+}
 
 // Allowance is the default limit of a folder. It stops growing in time to leave the last fifth of the disk free. When others fill
 // the disk, the folder keeps its size: a large download must not cost readers their messages.
@@ -42,10 +45,14 @@ func (a *Allowance) Limit(size, weight int64) int64 {
 	if size > weight { // names and ids take bytes that do not count
 		room *= float64(weight) / float64(size)
 	}
+	allowed := min(int64(room)>>20<<20, mostOn(s))
 	held := min(a.limit, weight)
 	if a.limit == 0 {
 		held = min(weight-overshoot, mostOn(s))
 	}
-	a.limit = max(min(int64(room)>>20<<20, mostOn(s)), held, LeastByDefault)
+	if a.limit == 0 && s.Miscounted > s.Total && weight-overshoot > max(allowed, LeastByDefault) { // an upgrade must not cut the log
+		held = min(weight, mostOn(Space{Total: s.Miscounted}))
+	}
+	a.limit = max(allowed, held, LeastByDefault)
 	return a.limit
 }

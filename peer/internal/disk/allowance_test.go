@@ -13,7 +13,7 @@ func TestTheDefaultFollowsTheFileSystem(t *testing.T) {
 		{32_000, 30_000, 64},
 	} {
 		var size int64
-		a := Allowance{space: func() Space { return Space{c.total * mib, (c.total-c.others)*mib - size} }}
+		a := Allowance{space: func() Space { return Space{Total: c.total * mib, Free: (c.total-c.others)*mib - size} }}
 		for size < a.Limit(size, size) {
 			size += mib
 		}

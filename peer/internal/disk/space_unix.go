@@ -9,7 +9,12 @@ func spaceOf(path string) Space {
 	if unix.Statfs(path, &fs) != nil {
 		return Space{}
 	}
-	return Space{Total: bytesOf(fs.Blocks, fs.Bsize), Free: bytesOf(fs.Bavail, fs.Bsize)}
+	return spaceIn(&fs)
+}
+
+func spaceIn(fs *unix.Statfs_t) Space {
+	size := blockSize(fs)
+	return Space{Total: bytesOf(fs.Blocks, size), Free: bytesOf(fs.Bavail, size), Miscounted: bytesOf(fs.Blocks, fs.Bsize)}
 }
 
 // bytesOf multiplies two fields whose types depend on the system.
