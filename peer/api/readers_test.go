@@ -20,7 +20,7 @@ func TestAStreamEndsAtUntil(t *testing.T) {
 	if strings.Contains(body, `"text"`) || !strings.Contains(body, "event: end") {
 		t.Errorf("the events are %s", body)
 	}
-	for _, query := range []string{"since=soon", "until=", "until=now", "since=2199-01-01", "since=1h&until=2h", "name=a%23"} {
+	for _, query := range []string{"since=soon", "until=", "until=now", "since=2h&until=+1h", "since=2199-01-01", "since=1h&until=2h", "name=a%23"} {
 		if code, body := do(t, http.MethodGet, s.URL()+"/subscribe?"+query, ""); code != http.StatusBadRequest {
 			t.Errorf("%s: %d, %s", query, code, body)
 		}

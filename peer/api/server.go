@@ -345,6 +345,7 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 			health["warning"] = fmt.Sprintf("%s. Also, %s; %s", health["warning"], other.Text, other.Remedy)
 		}
 	}
+	w.Header().Set(timeHeader, time.Now().UTC().Format(time.RFC3339Nano))
 	answer(w, http.StatusOK, health)
 }
 

@@ -7,30 +7,32 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"hearsay/internal/lack"
 	"hearsay/peer/internal/moment"
 	"hearsay/peer/node"
+	"hearsay/peer/units"
 )
 
 // clockSlack is how far the clock of a client may be ahead.
 const clockSlack = time.Minute
 
 // parseWindow reads since and until. A client with notices may ask for nothing but its first position.
-func (want *streamRequest) parseWindow(query url.Values) (err error) {
-	now := time.Now()
-	if query.Has("since") {
-		if want.Since, err = moment.Parse(query.Get("since"), now); err != nil {
-			return fmt.Errorf("since: %w", err)
-		}
+func (want *streamRequest) parseWindow(query url.Values) error {
+	if !query.Has("since") && !query.Has("until") {
+		return nil
 	}
-	want.ToEnd = moment.IsNow(query.Get("until"))
-	if query.Has("until") && !want.ToEnd {
-		if want.Until, err = moment.Parse(query.Get("until"), now); err != nil {
-			return fmt.Errorf("until: %w", err)
-		}
+	clock := moment.Now()
+	now := clock.Now
+	span, err := clock.ParseSpan(timeIn(query, "since"), timeIn(query, "until"))
+	if err != nil {
+		return err
 	}
+	want.Since = span.Since.Time
+	want.Until = span.Until.Time
+	want.ToEnd = span.ToEnd
 	begins := query.Has("since") || want.History || want.Current || want.Position != ""
 	switch {
 	case want.Since.After(now.Add(clockSlack)):
@@ -39,6 +41,19 @@ func (want *streamRequest) parseWindow(query url.Values) (err error) {
 		return errors.New("until has passed, and the stream would begin now; add since, history or after")
 	}
 	return nil
+}
+
+// timeIn returns the text of a time, or nil. A URL turns the plus of +1h into a space.
+func timeIn(query url.Values, name string) *string {
+	if !query.Has(name) {
+		return nil
+	}
+	if rest, plus := strings.CutPrefix(query.Get(name), " "); plus {
+		if _, err := units.ParseDuration(rest); err == nil {
+			return new("+" + rest)
+		}
+	}
+	return new(query.Get(name))
 }
 
 // setWindow is the reverse of parseWindow.

@@ -32,6 +32,9 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
+	if text := times.String(); text != "" {
+		s.sayf("reading %s", text)
+	}
 	content, err := c.read(disk.Read(c.Dir).Sub(segment.IndexFolder))
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func (c *listenCmd) checkWindow() (err error) {
 		return usageError{errors.New("--require-complete is for a read by time: add --since or --until")}
 	}
 	begins := c.Since != nil || c.History || c.Current || c.Resume != ""
-	if c.Until != nil && !begins && c.window.until.Before(time.Now()) {
+	if c.Until != nil && !begins && c.window.Until.Before(time.Now()) {
 		return usageError{errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}
 	}
 	return nil

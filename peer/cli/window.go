@@ -5,33 +5,23 @@ import (
 	"fmt"
 	"math"
 	"time"
+	_ "time/tzdata" // the image has no zone files
 
 	"hearsay/peer/internal/moment"
 )
 
-// window is what --since and --until say. A zero time is no limit.
-type window struct {
-	since, until time.Time
-	toEnd        bool // --until is now, which the peer's clock tells
-}
+// window is what --since and --until say.
+type window struct{ moment.Span }
 
 func parseWindow(since, until *string) (w window, err error) {
-	now := time.Now()
-	if since != nil {
-		if w.since, err = moment.Parse(*since, now); err != nil {
-			return w, usageError{fmt.Errorf("--since: %w", err)}
-		}
-	}
-	w.toEnd = until != nil && moment.IsNow(*until)
-	if until != nil && !w.toEnd {
-		if w.until, err = moment.Parse(*until, now); err != nil {
-			return w, usageError{fmt.Errorf("--until: %w", err)}
-		}
-	}
+	clock := moment.Now()
+	w.Span, err = clock.ParseSpan(since, until)
 	switch {
-	case w.since.After(now):
-		return w, usageError{fmt.Errorf("--since is in the future (%s); add the date, or \"yesterday\"", w.since.Format(time.RFC3339))}
-	case !w.until.IsZero() && w.until.Before(w.since):
+	case err != nil:
+		return w, usageError{fmt.Errorf("--%w", err)}
+	case w.Since.After(clock.Now):
+		return w, usageError{fmt.Errorf("--since is in the future (%s); add the date, or \"yesterday\"", moment.Format(w.Since.Time))}
+	case !w.Until.IsZero() && w.Until.Before(w.Since.Time):
 		return w, usageError{errors.New("--until is before --since; a duration counts back from now, as in --since 2h --until 1h")}
 	}
 	return w, nil
@@ -40,11 +30,11 @@ func parseWindow(since, until *string) (w window, err error) {
 // nanos are the two times for the files.
 func (w window) nanos() (since, until int64) {
 	since, until = math.MinInt64, math.MaxInt64
-	if w.since.After(time.Unix(0, 0)) {
-		since = w.since.UnixNano()
+	if w.Since.After(time.Unix(0, 0)) {
+		since = w.Since.UnixNano()
 	}
-	if !w.until.IsZero() {
-		until = w.until.UnixNano()
+	if !w.Until.IsZero() {
+		until = w.Until.UnixNano()
 	}
 	return since, until
 }

@@ -31,3 +31,12 @@ func TestListenEndsAtUntil(t *testing.T) {
 	sh.refuses(exitBadUsage, "before --since", "listen", "--since", "1h", "--until", "2h")
 	sh.refuses(exitBadUsage, "--until: ", "listen", "--history", "--until", "teatime")
 }
+
+func TestListenSaysHowItHasReadTheTimes(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	const span = "reading since 2020-07-01 14:00:00 -04:00 EDT, until 2020-07-01 15:00:00 -04:00 EDT"
+	sh.with("TZ=America/New_York").start("listen", "--since", "1.7.2020 2pm", "--until", "15:00").waitFor(span)
+	sh.with("TZ=America/NewYork").refuses(exitBadUsage, "names no known zone", "listen", "--since", "yesterday")
+}

@@ -22,9 +22,9 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		caughtUp    = `{"state":"complete"}` + "\n"
 	)
 	a, b := message("a", "p1"), message("b", "p2")
-	bounded := Config{ToEnd: true}
-	strict := Config{ToEnd: true, RequireComplete: true}
-	strictWithoutEnd := Config{Since: time.Unix(1, 0), RequireComplete: true}
+	bounded := Config{Span: toEnd}
+	strict := Config{Span: toEnd, RequireComplete: true}
+	strictWithoutEnd := Config{Span: spanSince(time.Unix(1, 0)), RequireComplete: true}
 	for name, test := range map[string]struct {
 		cfg             Config
 		feeds           []string
@@ -36,10 +36,10 @@ func TestAReadByTimeSaysWhenItMayLackMessages(t *testing.T) {
 		"it warns of one cause once":        {bounded, []string{expired + a + endExpired}, "a ", "too old", ""},
 		"the switch fails it, at its end":   {strict, []string{expired + a + endExpired, status}, "a ", "", "too old"},
 		"alone names the way out":           {strict, []string{a + endAlone, status}, "a ", "", "--allow-alone"},
-		"alone may be allowed":              {Config{ToEnd: true, RequireComplete: true, AllowAlone: true}, []string{a + endAlone, status}, "a ", "", ""},
+		"alone may be allowed":              {Config{Span: toEnd, RequireComplete: true, AllowAlone: true}, []string{a + endAlone, status}, "a ", "", ""},
 		"an expiry outlasts a reconnection": {strict, []string{expired + a, status, b + end, status}, "a b ", "trying again", "too old"},
 		"so does a loss":                    {strict, []string{missed + a, status, b + end, status}, "a b ", "missed=3", "were gone"},
-		"a count does not hide it":          {Config{ToEnd: true, RequireComplete: true, Count: 1}, []string{expired + a + b, status}, "a ", "", "too old"},
+		"a count does not hide it":          {Config{Span: toEnd, RequireComplete: true, Count: 1}, []string{expired + a + b, status}, "a ", "", "too old"},
 		"without an end, an expiry warns":   {Config{Count: 1}, []string{expired + a}, "a ", "too old", ""},
 		"or fails at once":                  {strictWithoutEnd, []string{expired + a, status}, "", "", "too old"},
 		"as a loss does":                    {strictWithoutEnd, []string{a + missed + b, status}, "a ", "missed=3", "were gone"},

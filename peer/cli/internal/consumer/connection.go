@@ -44,6 +44,9 @@ type connection struct {
 	wait    bool // for a peer that has never answered, too
 	log     *slog.Logger
 
+	// prepare completes the options of the first feed. It is nil once it has succeeded.
+	prepare func(context.Context, *api.Client, *node.ListenOptions) error
+
 	peer   Endpoint // where the peer was last; zero until it is found
 	opened bool     // the peer has answered before
 	down   bool     // the peer is out of reach, and the log says so
@@ -81,7 +84,7 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 			}
 			c.peer = peer
 		}
-		feed, err := c.peer.Client.Subscribe(ctx, options)
+		feed, err := c.subscribe(ctx, &options)
 		if err == nil {
 			if c.down || !c.opened {
 				c.log.Info("listening", "peer", c.peer.Address)
@@ -98,6 +101,16 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 		}
 		c.lost(ctx, err)
 	}
+}
+
+func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions) (*api.Feed, error) {
+	if c.prepare != nil {
+		if err := c.prepare(ctx, c.peer.Client, options); err != nil {
+			return nil, err
+		}
+		c.prepare = nil
+	}
+	return c.peer.Client.Subscribe(ctx, *options)
 }
 
 // call repeats a request until the peer answers it. The peer must have answered before.

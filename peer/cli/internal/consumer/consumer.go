@@ -10,6 +10,7 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/internal/moment"
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/journal"
 	"hearsay/peer/node"
@@ -31,10 +32,8 @@ type Config struct {
 
 	NoTransient bool // leave transient messages out
 
-	Since time.Time // begin with the retained messages since then, unless the store has a position
-	Until time.Time // end behind the messages until then
-	ToEnd bool      // end behind those that the peer has now
-	Name  string    // under which the mesh lists the reader
+	Span moment.Span // its beginning counts unless the store has a position
+	Name string      // under which the mesh lists the reader
 
 	RequireComplete bool // a read that may lack messages is an error
 	AllowAlone      bool // a peer without a neighbor is no cause for that, nor for a warning
@@ -80,12 +79,11 @@ func New(cfg Config) (*Consumer, error) {
 		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History, NoTransient: cfg.NoTransient, Confirms: true},
 		left:    cmp.Or(cfg.Count, -1),
 	}
-	c.options.Since = cfg.Since
-	c.options.Until = cfg.Until
-	c.options.ToEnd = cfg.ToEnd
+	c.conn.prepare = c.settleSpan
+	c.options.ToEnd = cfg.Span.ToEnd
 	c.options.Name = cfg.Name
 	c.expiry = new(expiry)
-	c.whole = completeness{required: cfg.RequireComplete, allowAlone: cfg.AllowAlone, bounded: cfg.ToEnd || !cfg.Until.IsZero(), log: cfg.Log}
+	c.whole = completeness{required: cfg.RequireComplete, allowAlone: cfg.AllowAlone, bounded: cfg.Span.ToEnd || !cfg.Span.Until.IsZero(), log: cfg.Log}
 	position, err := cfg.Store.Start()
 	if err != nil {
 		cfg.Log.Error("the resume file is damaged: messages since the last run may be missing", "file", cfg.Store.Path(), "err", err)
@@ -101,7 +99,7 @@ func New(cfg Config) (*Consumer, error) {
 	}
 	c.values.synced = cfg.Command != nil // as its position is
 	c.audit = audit{values: c.values, filters: cfg.Topics, resume: cfg.Store.Path(), log: cfg.Log}
-	if c.cutoff, err = openCutoff(cfg.Since, cfg.Store.Path(), position != ""); err != nil {
+	if c.cutoff, err = openCutoff(cfg.Span.Since.Time, cfg.Store.Path(), position != ""); err != nil {
 		return nil, err
 	}
 	if cfg.Command != nil {

@@ -86,7 +86,7 @@ const live = `{"live":true}` + "\n"
 func consume(t *testing.T, peer *script, cfg Config) (printed string, err error) {
 	t.Helper()
 	var out bytes.Buffer
-	cfg.Locator = peer
+	cfg.Locator = cmp.Or[Locator](cfg.Locator, peer)
 	cfg.Store = bookmark.None(&out)
 	cfg.Format = func(lines *bytes.Buffer, m *api.Message) { lines.WriteString(m.Text + " ") }
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))

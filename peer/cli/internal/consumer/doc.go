@@ -13,6 +13,7 @@
 //	reap_linux.go  orphans, for a container's first process
 //	latest.go      --latest: whether a value is replaced
 //	expiry.go      the time to live of the message at hand
+//	span.go        --since and --until by the peer's clock
 //	since.go       --since, and its file FILE.since
 //	complete.go    whether a read by time is whole, and --require-complete
 //	report.go      tells the peer what was handled

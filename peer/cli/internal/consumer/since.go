@@ -18,7 +18,7 @@ const (
 	sinceHeading = "# peer listen reads messages since\n"
 )
 
-// SinceFile is FILE.since, which a consumer with [Config.Since] keeps beside the resume file FILE.
+// SinceFile is FILE.since, which a consumer with --since keeps beside the resume file FILE.
 var SinceFile = bookmark.Sidecar{Suffix: sinceSuffix, IsOurs: hasSinceHeading}
 
 func hasSinceHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(sinceHeading)) }

@@ -1,0 +1,44 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"hearsay/peer/api"
+	"hearsay/peer/internal/moment"
+	"hearsay/peer/node"
+)
+
+// settleSpan counts the ages of --since and --until by the clock of the peer, which dates the messages, and logs the span. It does so
+// once, before the first feed.
+func (c *Consumer) settleSpan(ctx context.Context, peer *api.Client, options *node.ListenOptions) error {
+	span := c.cfg.Span
+	resumed := c.options.Position != ""
+	if resumed {
+		span.Since = moment.Time{}
+	}
+	if span.Since.Relative || span.Until.Relative {
+		ahead, err := peer.ClockAhead(ctx)
+		if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Status < http.StatusInternalServerError {
+			c.cfg.Log.Warn("the peer's clock is unknown, so ages count by this machine's; let a proxy pass /healthz", "err", err)
+		} else if err != nil {
+			return err
+		}
+		span = span.Corrected(ahead)
+	}
+	if !span.Since.IsZero() && !span.Since.Equal(c.cutoff) {
+		var err error
+		if c.cutoff, err = openCutoff(span.Since.Time, c.cfg.Store.Path(), false); err != nil {
+			return err
+		}
+	}
+	c.options.Since = span.Since.Time
+	c.options.Until = span.Until.Time
+	options.Since = span.Since.Time
+	options.Until = span.Until.Time
+	if text := span.String(); text != "" {
+		c.cfg.Log.Info("reading " + text)
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package moment
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+var (
+	zoneName = regexp.MustCompile(`^[A-Za-z]+(/[A-Za-z][-+\w]*)+$`)
+	// universal is what people put into TZ for UTC, besides the names of the zone data.
+	universal = regexp.MustCompile(`(?i)^(|z|(utc|gmt)([-+]?0+(:00)*)?)$`)
+
+	// homes has a zone for each abbreviation that means one offset all over the world. CST, IST and PST do not.
+	homes = map[string]string{
+		"WET": "Europe/Lisbon", "WEST": "Europe/Lisbon", "BST": "Europe/London", "CET": "Europe/Berlin", "CEST": "Europe/Berlin",
+		"EET": "Europe/Athens", "EEST": "Europe/Athens", "MSK": "Europe/Moscow", "SAST": "Africa/Johannesburg",
+		"EST": "America/New_York", "EDT": "America/New_York", "MST": "America/Denver", "MDT": "America/Denver", "PDT": "America/Los_Angeles",
+		"HKT": "Asia/Hong_Kong", "JST": "Asia/Tokyo", "KST": "Asia/Seoul",
+		"AEST": "Australia/Sydney", "AEDT": "Australia/Sydney", "NZST": "Pacific/Auckland", "NZDT": "Pacific/Auckland",
+	}
+
+	errSkipped = errors.New("does not exist, since the clocks are put forward then; write an earlier or a later time")
+)
+
+// Clock is the present, by which times are read.
+type Clock struct {
+	Now time.Time // in the local zone
+
+	noZone error // why that is unknown. Only a time that needs it is refused
+}
+
+// Now returns the machine's clock. Package time takes a TZ that it cannot read for UTC, without an error.
+func Now() Clock {
+	if tz, set := os.LookupEnv("TZ"); set {
+		return clockIn(tz, time.Now())
+	}
+	return Clock{Now: time.Now()}
+}
+
+func clockIn(tz string, now time.Time) Clock {
+	zone, err := loadZone(strings.TrimPrefix(tz, ":"))
+	if err != nil {
+		return Clock{now.UTC(), fmt.Errorf("is a local time, and TZ=%.64q names no known zone; set it to one such as Europe/Berlin, or add an offset such as +01:00", tz)}
+	}
+	return Clock{Now: now.In(zone)}
+}
+
+func loadZone(tz string) (*time.Location, error) {
+	switch {
+	case universal.MatchString(tz):
+		return time.UTC, nil
+	case !strings.HasPrefix(tz, "/"):
+		return time.LoadLocation(tz)
+	}
+	data, err := os.ReadFile(tz)
+	if err != nil {
+		return nil, err
+	}
+	return time.LoadLocationFromTZData(tz, data)
+}
+
+// resolve returns the one instant that d stands for.
+func (c Clock) resolve(d dated) (time.Time, error) {
+	switch {
+	case d.offset != nil:
+		return c.resolveIn(time.FixedZone("", *d.offset), d, "")
+	case d.zone == "" && c.noZone != nil:
+		return time.Time{}, c.noZone
+	case d.zone == "":
+		return c.resolveIn(c.Now.Location(), d, "")
+	case abbreviation.MatchString(d.zone) && !universal.MatchString(d.zone):
+		return c.resolveAbbreviated(d)
+	}
+	zone, err := loadZone(d.zone)
+	if err != nil {
+		return time.Time{}, errors.New("names no known zone; write one such as Europe/Berlin, or an offset such as +01:00")
+	}
+	return c.resolveIn(zone, d, "")
+}
+
+// resolveAbbreviated takes an abbreviation only for a time at which it is in use: CET in July may well mean CEST.
+func (c Clock) resolveAbbreviated(d dated) (time.Time, error) {
+	name := strings.ToUpper(d.zone)
+	t, err := c.resolveIn(c.Now.Location(), d, name)
+	if home, known := homes[name]; known && errors.Is(err, errSkipped) {
+		if zone, unknown := time.LoadLocation(home); unknown == nil {
+			t, err = c.resolveIn(zone, d, name)
+		}
+	}
+	if errors.Is(err, errSkipped) {
+		return t, fmt.Errorf("has %q, which names no zone, or several, or one that is not in use then; write one such as Europe/Berlin, or an offset such as +01:00", d.zone)
+	}
+	return t, err
+}
+
+// resolveIn returns when the clocks of a zone show d. Unless it is empty, they must then have an abbreviation.
+func (c Clock) resolveIn(zone *time.Location, d dated, abbreviated string) (time.Time, error) {
+	midnight, err := d.midnight(c.Now.In(zone))
+	if err != nil {
+		return time.Time{}, err
+	}
+	wall := midnight.Add(d.clock)
+	before, after := instantAt(wall, zone, -24*time.Hour), instantAt(wall, zone, 24*time.Hour)
+	found := slices.DeleteFunc(slices.CompactFunc([]time.Time{before, after}, time.Time.Equal), func(t time.Time) bool {
+		name, offset := t.Zone()
+		return t.Unix()+int64(offset) != wall.Unix() || abbreviated != "" && !strings.EqualFold(name, abbreviated)
+	})
+	switch {
+	case len(found) == 0 && !d.hasClock && abbreviated == "": // the day begins when the clocks are put forward
+		return before, nil
+	case len(found) == 0:
+		return time.Time{}, errSkipped
+	case len(found) > 1 && d.hasClock:
+		return time.Time{}, fmt.Errorf("occurs twice, since the clocks are put back; write %q or %q", Format(found[0]), Format(found[1]))
+	}
+	return found[0], nil
+}
+
+// instantAt reads a time on the wall with the offset that the zone has at some distance from it.
+func instantAt(wall time.Time, zone *time.Location, distance time.Duration) time.Time {
+	_, offset := wall.Add(distance).In(zone).Zone()
+	return wall.Add(-time.Duration(offset) * time.Second).In(zone)
+}
