@@ -235,7 +235,7 @@ paths:
   /members:
     get:
       operationId: members
-      summary: List the peers in reach
+      summary: List the peers in reach, and the machines that are missing
       parameters:
         - {name: timeout, in: query, description: "How long answers are collected, from 1ms to 30s", schema: {type: string, default: 1s}}
       responses:
@@ -246,6 +246,17 @@ paths:
               schema: {$ref: "#/components/schemas/MemberList"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
+        "503": {$ref: "#/components/responses/unavailable"}
+    delete:
+      operationId: forgetMember
+      summary: Take a missing machine off the list
+      parameters:
+        - {name: name, in: query, required: true, schema: {type: string}}
+      responses:
+        "200": {description: It is forgotten}
+        "400": {$ref: "#/components/responses/badRequest"}
+        "403": {$ref: "#/components/responses/forbidden"}
+        "410": {description: No machine of that name is missing}
         "503": {$ref: "#/components/responses/unavailable"}
   /wait/caught-up:
     get:
@@ -687,6 +698,17 @@ components:
               id: {type: string}
               name: {type: string}
               addr: {type: string}
+        missing:
+          type: array
+          description: Machines that were there, have not said goodbye, and do not answer
+          items:
+            type: object
+            required: [name, addr, release, away_ms]
+            properties:
+              name: {type: string}
+              addr: {type: string}
+              release: {type: string}
+              away_ms: {type: integer, format: int64, description: The time since a peer first missed it. 0 for the first few seconds}
         warnings: {type: array, items: {$ref: "#/components/schemas/Warning"}}
     Member:
       type: object
@@ -707,6 +729,18 @@ components:
             failing: {type: boolean}
         behind: {type: integer, format: int64, description: How many messages it knows of and does not have yet}
         state: {type: string, enum: [loading, complete, alone], description: Whether it has caught up. Absent before release 0.6.0}
+        root: {type: string, description: The ID of the root that it follows. Absent before release 0.6.0}
+        warnings: {type: array, items: {$ref: "#/components/schemas/Warning"}}
+        neighbors:
+          type: array
+          items:
+            type: object
+            required: [id, name, addr]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              addr: {type: string}
+              lazy: {type: boolean, description: The link is a spare one}
     Wait:
       type: object
       required: [done, left, text]

@@ -71,6 +71,9 @@ func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace 
 	return Receipt{ID: id, Lane: Transient, Parent: parent}, nil
 }
 
+// UntraceOwn keeps the transient message that was just accepted out of the traces. It is shared.
+func (o *Outbox) UntraceOwn() { o.lanes[Transient].Untrace() }
+
 func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	if p.Keep {
 		return Receipt{}, ErrValue

@@ -131,7 +131,7 @@ func TestOpenAPIHasTheRoutesAndTheirParameters(t *testing.T) {
 				}
 			}
 			slices.Sort(names)
-			known, strict := parameters[route]
+			known, strict := parametersOf(strings.ToUpper(method), route)
 			if method+route == "post/presence" {
 				known = []string{"name"} // it refuses those of GET
 			}

@@ -31,8 +31,18 @@ var parameters = map[string][]string{
 	"/presence": {"name", "watch", "keepalive"},
 	"/values":   {"topic"},
 
+	"DELETE /members": {"name"},
+
 	"/wait/caught-up":   {"timeout", "progress", "alone"},
 	"/wait/handed-over": {"timeout", "progress"},
+}
+
+// parametersOf prefers an entry for the method. It reports false for a route that ignores unknown parameters.
+func parametersOf(method, path string) (names []string, strict bool) {
+	if names, strict = parameters[method+" "+path]; !strict {
+		names, strict = parameters[path]
+	}
+	return names, strict
 }
 
 // noParameter is in the refusal of an unknown parameter, in every release. A client knows an earlier release by it.
@@ -44,7 +54,7 @@ func strictQuery(r *http.Request) (url.Values, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the query cannot be read: %w; write its special characters as %%XX", err)
 	}
-	known := parameters[r.URL.Path]
+	known, _ := parametersOf(r.Method, r.URL.Path)
 	for name := range query {
 		if !slices.Contains(known, name) {
 			return nil, fmt.Errorf("%s %s %.64q; it has %s", r.URL.Path, noParameter, name, cmp.Or(strings.Join(known, ", "), "none"))

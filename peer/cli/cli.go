@@ -44,7 +44,7 @@ type commands struct {
 	Delete deleteCmd `cmd:"" help:"Delete kept values on all peers, and print how many."`
 
 	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none comes."`
-	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach."`
+	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach, and the machines that are missing."`
 	Readers  readersCmd  `cmd:"" help:"List the named readers and persistent MQTT sessions of the mesh, and how far each is behind."`
 	Announce announceCmd `cmd:"" help:"Hold a name for as long as this command runs."`
 	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch them come and go."`

@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"hearsay/internal/segment"
 	"hearsay/peer/internal/disk"
@@ -57,7 +58,7 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
-	if !ok || head.Version == 0 {
+	if !ok || head.Version == 0 || strings.HasPrefix(head.Topic, values.RosterTopics) { // an import must not bring machines back
 		return
 	}
 	v := filedValue{Record: *r, stamp: values.StampOf(&head, r.Origin, r.Seq), deleted: size == len(r.Body)}

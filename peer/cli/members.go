@@ -14,11 +14,12 @@ import (
 	"hearsay/peer/node"
 )
 
-// membersCmd lists the peers in reach.
+// membersCmd lists the peers in reach, and the machines that are missing.
 type membersCmd struct {
 	target
 	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
+	Forget  *string       `env:"-" help:"Take this machine, which is missing and will not return, off the list." placeholder:"NAME"`
 }
 
 func (c *membersCmd) Run(s *streams) error {
@@ -28,6 +29,9 @@ func (c *membersCmd) Run(s *streams) error {
 	client, err := c.client()
 	if err != nil {
 		return err
+	}
+	if c.Forget != nil {
+		return client.ForgetMember(context.Background(), *c.Forget)
 	}
 	list, err := client.Members(context.Background(), c.Timeout)
 	if err != nil {
@@ -39,11 +43,26 @@ func (c *membersCmd) Run(s *streams) error {
 		err = writeLines(s.out, membersTable(list.Members))
 		s.sayf("%d answered within %v; peers that are paused, cut off or of a release before 0.4.0 do not answer", len(list.Members), c.Timeout)
 	}
+	for _, m := range list.Missing {
+		s.sayf("missing: %s", appendEscaped(nil, []byte(missingText(m, time.Now()))))
+	}
+	if len(list.Missing) > 0 {
+		s.sayf("check the power, the service and the network of what is missing; `hearsay members --forget NAME` is for a machine that is gone for good")
+	}
 	for _, warning := range list.Warnings {
 		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), warning.Remedy)
 	}
 	warnIfAlone(client, s, "it lists only itself")
 	return err
+}
+
+func missingText(m node.MissingMember, now time.Time) string {
+	text := m.Name + ", last at " + m.Addr
+	if m.AwayMS == 0 {
+		return text + ", noticed just now"
+	}
+	away := time.Duration(m.AwayMS) * time.Millisecond
+	return fmt.Sprintf("%s, since %s (%s)", text, now.Add(-away).Format("2006-01-02 15:04:05 MST"), uptimeText(away))
 }
 
 func membersTable(members []node.Member) []byte {

@@ -248,6 +248,7 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes64: int64(orZero(c.RetainBytes)), History: c.History,
 		ValueBytes:      int(min(orZero(c.ValueBytes), math.MaxInt/4)),
 		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
+		Roster: !c.Lab, // a lab knows its peers
 	}
 	// The library takes zero for the default; here every value was meant.
 	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": isBelowOne(c.RetainBytes), "value-bytes": isBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"hearsay/peer/discovery"
 	"hearsay/peer/internal/disk"
 	"hearsay/peer/internal/iface"
+	"hearsay/peer/internal/release"
 	"hearsay/peer/journal"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
@@ -103,6 +105,9 @@ type Config struct {
 	// ShortLived is for a program that needs the mesh's values or messages, and ends soon. Its node dials other peers, and
 	// lets none link to it. So no sender takes it for a long-running peer. Without a link it waits ten seconds for values.
 	ShortLived bool
+	// Roster makes the node one of the mesh's machines, as the peer program is: if it ends without Close, or is cut off, Members lists
+	// it as missing. It needs a Name that stays. It has no effect with SendOnly or ShortLived.
+	Roster bool
 	// TransientTopics are filters. What this node sends to a topic that matches one is a transient message, unless it has a key.
 	// They are for senders that cannot say so themselves, and concern no other node.
 	TransientTopics []string
@@ -249,6 +254,8 @@ func orDefault[T comparable](v, def T) T {
 
 // visitor reports whether the node ends soon, and lets no other peer link to it.
 func (c *Config) visitor() bool { return c.SendOnly || c.ShortLived }
+
+func (c *Config) release() string { return cmp.Or(c.Release, "v"+release.Number) }
 
 // outbox is the outbox's share of a config with its defaults.
 func (c *Config) outbox(keys outbox.Keys, disk outbox.Disk) outbox.Config {

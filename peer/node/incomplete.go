@@ -49,8 +49,8 @@ func (r *reading) explainIncomplete(cause lack.Cause) Warning {
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
 		w.Remedy = cmp.Or(r.monitor.Obstacle(), findNeighbor)
 	case lack.Unreached:
-		w.Text = "a peer that may have some of the messages is out of reach"
-		w.Remedy = "read again when it is back; `peer members` lists the peers in reach"
+		w.Text = "a peer that may have some of the messages is out of reach" + r.roster.nameMissing()
+		w.Remedy = "read again when it is back; `peer members` lists the peers in reach, and those that are missing"
 	case lack.DiskStalled:
 		w.Text = "the neighbors have messages that the peer cannot copy, since its disk is full, broken or stalled"
 		w.Remedy = "read at another peer, or mend the disk (`peer health`)"

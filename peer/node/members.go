@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
-	"hearsay/peer/internal/release"
 )
 
 const (
@@ -22,6 +21,8 @@ const (
 	maxWhoAnswers = 20
 	// maxMembers bounds the list. It is far beyond the largest mesh that was tried.
 	maxMembers = 16384
+	// maxMemberWarnings keeps an answer within one message. The peer's own status has all.
+	maxMemberWarnings = 12
 )
 
 // Member is what a peer says of itself when it is asked.
@@ -38,6 +39,20 @@ type Member struct {
 	Behind uint64 `json:"behind"`
 	// State says whether it has caught up. It is empty for a peer of a release before 0.6.0.
 	State LogState `json:"state,omitempty"`
+	// Root is the ID of the root that it follows, and Warnings are those of its Status. A peer before release 0.6.0 gives neither.
+	Root     string    `json:"root,omitempty"`
+	Warnings []Warning `json:"warnings,omitempty"`
+	// Neighbors are the peers to which it has links.
+	Neighbors []MemberLink `json:"neighbors,omitempty"`
+}
+
+// MemberLink is a member's link to a neighbor.
+type MemberLink struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Addr string `json:"addr"`
+	// Lazy says that the link is a spare one, over which the member sends no messages. A peer before release 0.6.0 does not say.
+	Lazy bool `json:"lazy,omitempty"`
 }
 
 // MemberDisk tells of a member's data folder.
@@ -51,21 +66,22 @@ type MemberList struct {
 	// Members are sorted by name. This node is one of them.
 	Members []Member `json:"members"`
 	// Silent are neighbors of the members that did not answer: peers of a release before 0.4.0, or slow ones.
-	Silent   []KnownStatus `json:"silent,omitempty"`
-	Warnings []Warning     `json:"warnings,omitempty"`
-}
-
-// whoAnswer is the text of an answer to whoTopic.
-type whoAnswer struct {
-	Member
-	Neighbors []KnownStatus `json:"neighbors"`
+	Silent []KnownStatus `json:"silent,omitempty"`
+	// Missing are sorted by name. A machine is listed until it returns, is forgotten, or has been away for the retention.
+	Missing  []MissingMember `json:"missing,omitempty"`
+	Warnings []Warning       `json:"warnings,omitempty"`
 }
 
 // Members asks which peers are in reach. It collects answers until the context's deadline, or without one for DefaultMembersFor.
 // Peers of a release before 0.4.0 do not answer.
 func (n *Node) Members(ctx context.Context) (MemberList, error) {
-	var own whoAnswer
-	if err := n.shell.Call(ctx, func(now time.Time) { own = n.describe(now) }); err != nil {
+	var own Member
+	var asked time.Time
+	err := n.shell.Call(ctx, func(now time.Time) {
+		own = n.describe(now)
+		asked = now
+	})
+	if err != nil {
 		return MemberList{}, err
 	}
 	request := Post{Topic: whoTopic}
@@ -77,9 +93,9 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 		return MemberList{}, err
 	}
 	defer answers.Close()
-	heard := map[string]whoAnswer{own.ID: own}
+	heard := map[string]Member{own.ID: own}
 	for m := range answers.All() {
-		var answer whoAnswer
+		var answer Member
 		if json.Unmarshal(m.Text, &answer) == nil && answer.ID == string(m.Origin.ID()) && len(heard) < maxMembers {
 			heard[answer.ID] = answer
 		}
@@ -87,17 +103,19 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	if err := answers.ctx.Err(); err != context.DeadlineExceeded {
 		return MemberList{}, cmp.Or(context.Cause(ctx), ErrClosed)
 	}
-	return listMembers(heard), nil
+	list := listMembers(heard)
+	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) { n.roster.addMissing(&list, asked, now) })
+	return list, err
 }
 
-func listMembers(heard map[string]whoAnswer) MemberList {
+func listMembers(heard map[string]Member) MemberList {
 	var list MemberList
 	silent := map[string]KnownStatus{}
 	for _, id := range sortedKeys(heard) {
-		list.Members = append(list.Members, heard[id].Member)
+		list.Members = append(list.Members, heard[id])
 		for _, neighbor := range heard[id].Neighbors {
 			if _, answered := heard[neighbor.ID]; !answered {
-				silent[neighbor.ID] = neighbor
+				silent[neighbor.ID] = KnownStatus{neighbor.ID, neighbor.Name, neighbor.Addr}
 			}
 		}
 	}
@@ -139,20 +157,19 @@ func (l *MemberList) warn() {
 }
 
 // describe returns this peer's answer to whoTopic.
-func (n *Node) describe(now time.Time) whoAnswer {
-	core := n.shell.Mesh.Status(now)
-	s := StatusOf(&core, now)
-	addDisk(&s, n.folder.Status())
-	answer := whoAnswer{Member: Member{
-		ID: s.ID, Name: s.Name, Addr: n.links.OwnAddr().String(), Release: cmp.Or(n.cfg.Release, "v"+release.Number),
-		Keys: n.cfg.Keys.Fingerprints(), UptimeMS: s.UptimeMS, Behind: s.Messages.Missing + s.Messages.Awaited,
-		State: s.Messages.State,
-	}}
+func (n *Node) describe(now time.Time) Member {
+	s := n.ownStatus(now)
+	n.extend(&s)
+	answer := Member{
+		ID: s.ID, Name: s.Name, Addr: s.Addr, Release: n.cfg.release(), Keys: s.Keys, UptimeMS: s.UptimeMS,
+		Behind: s.Messages.Missing + s.Messages.Awaited, State: s.Messages.State,
+		Root: s.Root, Warnings: s.Warnings[:min(len(s.Warnings), maxMemberWarnings)],
+	}
 	if s.Disk != nil {
 		answer.Disk = &MemberDisk{Bytes: s.Disk.Bytes + s.Disk.ValueBytes, Failing: s.Disk.Failing}
 	}
 	for _, link := range s.Links {
-		answer.Neighbors = append(answer.Neighbors, KnownStatus{link.ID, link.Name, link.Addr})
+		answer.Neighbors = append(answer.Neighbors, MemberLink{ID: link.ID, Name: link.Name, Addr: link.Addr, Lazy: !link.Eager})
 	}
 	return answer
 }

@@ -38,6 +38,7 @@ type Node struct {
 	// These parts are in this package, beside the exported types that they serve.
 	reading    *reading    // subscriptions, feeds and snapshots
 	services   *services   // requests, members and presence
+	roster     *roster     // the machines of the mesh, and which are missing
 	shortfalls *shortfalls // senders that have got too few copies
 	lags       *lags       // how far the named readers are behind
 	waits      *waits      // WaitCaughtUp and WaitHandedOver
@@ -128,9 +129,10 @@ func (n *Node) makeCore(now time.Time) {
 // makeReaders makes the parts that read the core, once that has been restored.
 func (n *Node) makeReaders(now time.Time) {
 	sh, cfg := n.shell, &n.cfg
-	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
+	n.roster = newRoster(sh, n.sender, cfg)
+	n.reading = &reading{roster: n.roster, shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{
-		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe,
+		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe, roster: n.roster,
 		presence: presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
 	}
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/presence"
+	"hearsay/peer/internal/roll"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/shell"
@@ -17,8 +18,9 @@ type services struct {
 	sender   *sending.Sender
 	reading  *reading // gets the answers to requests
 	monitor  *diagnosis.Monitor
-	sendOnly bool                          // Config.SendOnly
-	describe func(now time.Time) whoAnswer // returns this peer's answer to a call of Members
+	roster   *roster                    // gets the messages of roll calls
+	sendOnly bool                       // Config.SendOnly
+	describe func(now time.Time) Member // returns this peer's answer to a call of Members
 
 	asks     asks
 	presence presenceState
@@ -44,6 +46,8 @@ func (v *services) onTransient(m *Message) {
 	switch m.Topic {
 	case whoTopic:
 		v.answerWho(v.shell.Now(), m)
+	case roll.CallTopic, roll.AnswerTopic:
+		v.roster.receive(m)
 	case presence.Topic:
 		now := v.shell.Now()
 		v.presence.state.Receive(now, m.Origin, m.Name, m.Text, timeLeft(m, v.shell.Clock))
@@ -53,6 +57,6 @@ func (v *services) onTransient(m *Message) {
 
 // addLimits adds how often requests and presence have met their limits.
 func (v *services) addLimits(limits map[string]uint64) {
-	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "presence-watch": v.presence.overruns})
+	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "roster": v.roster.refused, "presence-watch": v.presence.overruns})
 	addCounts(limits, v.presence.state.Limits())
 }

@@ -146,6 +146,14 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 func (n *Node) status(now time.Time) Status {
 	n.sender.Publish() // so that a caller finds what it has just published
 	n.reading.fillIdle()
+	s := n.ownStatus(now)
+	n.lags.addReaders(&s, now)
+	n.extend(&s)
+	return s
+}
+
+// ownStatus is the status as far as it concerns this peer alone. It changes nothing.
+func (n *Node) ownStatus(now time.Time) Status {
 	m := n.shell.Mesh.Status(now)
 	s := StatusOf(&m, now)
 	s.Addr = n.links.OwnAddr().String()
@@ -163,11 +171,14 @@ func (n *Node) status(now time.Time) Status {
 	s.Messages.RetainMS = n.cfg.Retain.Milliseconds()
 	s.Messages.RetainedBytes, s.Messages.RetainBytes = n.shell.Mesh.Log().Size()
 	s.Warnings = append(s.Warnings, n.heap.warnings...)
-	n.lags.addReaders(&s, now)
-	for _, add := range n.extensions {
-		add(&s)
-	}
 	return s
+}
+
+// extend adds what the functions of ExtendStatus know.
+func (n *Node) extend(s *Status) {
+	for _, add := range n.extensions {
+		add(s)
+	}
 }
 
 // addDiagnosis adds to a status what has happened to the links.

@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/internal/turn"
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
@@ -59,7 +60,9 @@ func (s *steps) Fetch()      { s.folder.Fetch() }
 func (s *steps) Tend() (published bool) {
 	if begins := s.sender.TendValues(); begins {
 		s.lags.measureIfDue(s.shell.Now())
+		s.roster.begin(s.shell.Now(), s.links.OwnAddr())
 	}
+	s.roster.tend()
 	s.reading.tendValues()
 	s.folder.WarnOfOldValues()
 	s.services.tendTransient()
@@ -119,6 +122,9 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 			n.links.RejoinWhileAlone(n.monitor.AloneSince)
 			n.services.presenceLinked(false)
 		}
+		if doctor.Broke(e.Reason) {
+			n.roster.doubt(n.shell.Now())
+		}
 		n.watch.linked(e)
 	}
 }
@@ -138,6 +144,7 @@ func (n *Node) observe(e *mesh.Effects) {
 // beginLeaving is the first turn after Close.
 func (n *Node) beginLeaving() {
 	n.services.releaseTokens()
+	n.roster.sayGoodbye()
 	n.sender.Close()
 	n.shell.Mesh.Leaving(n.shell.Now())
 }

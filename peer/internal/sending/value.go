@@ -57,6 +57,17 @@ func (s *Sender) PostValues(ctx context.Context, values iter.Seq[outbox.Post], o
 	return cmp.Or(err, refusal)
 }
 
+// SetOwn sets a transient value of the peer itself, without a trace. Date may be nil. It runs on the loop, and so fails with
+// outbox.ErrBusy instead of waiting.
+func (s *Sender) SetOwn(p outbox.Post, date outbox.Dater) error {
+	if err := s.outbox.Prepare(&p); err != nil {
+		return err
+	}
+	untrace := func(outbox.Receipt) { s.outbox.UntraceOwn() }
+	_, err := s.acceptValue(s.loop.Now(), &p, &Options{Date: date, Accepted: untrace})
+	return err
+}
+
 // acceptValue runs on the loop, whose turn then publishes the value. It may fail with outbox.ErrBusy.
 func (s *Sender) acceptValue(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
 	s.Publish() // so that the table has all that was accepted

@@ -15,6 +15,7 @@
 //	deletions.go  how many deletions are remembered
 //	expiry.go     values with a time to live
 //	records.go    the reserve, and values that are saved soon
+//	roster.go     the records of machines, which count apart
 //	displaced.go  writes that have lost to an earlier one of their writer
 //	republish.go  which values must be published again for a neighbor of an earlier release
 //

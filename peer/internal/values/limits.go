@@ -80,9 +80,11 @@ func (t *Table) checkRoom(h *wire.Head, text int) error {
 	switch {
 	case text == 0:
 		return nil
-	case count > t.stats.Count && count > MaxValues:
+	case isRoster(h.Topic, text):
+		return t.checkRosterRoom(h.Topic)
+	case count > t.stats.Count && count-t.roster.count > MaxValues:
 		return fmt.Errorf("%w: the limit is %d topics: delete values", ErrFull, MaxValues)
-	case size > t.stats.Bytes && size > t.limit:
+	case size > t.stats.Bytes && size-t.roster.bytes > t.limit:
 		return t.errNoBytes()
 	}
 	return nil

@@ -108,7 +108,7 @@ func (t *Table) Due(now time.Duration, h Horizon) Due {
 	c.orphans = false
 	c.oldest = never
 	for _, v := range t.changes {
-		if v.Replaced || v.Deleted() && now-v.Published > DeletionLife {
+		if v.Replaced || v.isRoster() || v.Deleted() && now-v.Published > DeletionLife {
 			continue
 		}
 		// Only other traffic counts. Otherwise the copies of a large table would push each other out, for ever.

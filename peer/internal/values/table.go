@@ -34,7 +34,8 @@ type Table struct {
 	deletedBytes int
 	expiries     expiries
 
-	hidden    int // of stats.Count
+	hidden    int   // of stats.Count
+	roster    tally // of stats
 	stats     Stats
 	overruled Overruled
 	copies    copies
@@ -101,7 +102,7 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	if old != nil && a.Transient {
 		v.carried = old.carried // or each reading of a sensor would be copied into the log
 	}
-	t.copies.transient = t.copies.transient || a.Transient
+	t.copies.transient = t.copies.transient || a.Transient && !v.isRoster()
 	t.noteWinner(v, old)
 	t.set(v)
 	if a.Head.Hidden && Header(a.Head.Headers, UrgentHeader) != "" {
@@ -160,7 +161,11 @@ func (t *Table) count(v *Value, sign int) {
 	hash := v.hash()
 	t.digest ^= hash
 	t.sums[v.Bucket] ^= hash
-	t.copies.count(v)
+	if v.isRoster() {
+		t.roster.add(v, sign)
+	} else {
+		t.copies.count(v)
+	}
 	if v.Deleted() {
 		t.deletedBytes += sign * v.weight
 		t.stats.Deletions += sign
@@ -206,8 +211,14 @@ func (t *Table) Sums() (sums wire.Sums) {
 	return sums
 }
 
-// Stats returns a copy of the counters.
-func (t *Table) Stats() Stats { return t.stats }
+// Stats returns a copy of the counters, without the roster.
+func (t *Table) Stats() Stats {
+	s := t.stats
+	s.Count -= t.roster.count
+	s.Deletions -= t.roster.deletions
+	s.Bytes -= t.roster.bytes
+	return s
+}
 
 // LastOverruled is the last of Stats.Overruled.
 func (t *Table) LastOverruled() Overruled { return t.overruled }

@@ -1,0 +1,42 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// forgetMember serves DELETE /members.
+func (s *Server) forgetMember(w http.ResponseWriter, r *http.Request) {
+	query, err := strictQuery(r)
+	if err == nil && query.Get("name") == "" {
+		err = errors.New("name the machine to forget: ?name=NAME")
+	}
+	if err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // its end would end the context
+	switch err := s.node.ForgetMember(r.Context(), query.Get("name")); {
+	case err == nil:
+		answer(w, http.StatusOK, struct{}{})
+	case errors.Is(err, node.ErrNotMissing):
+		fail(w, http.StatusGone, err.Error())
+	default:
+		fail(w, http.StatusServiceUnavailable, err.Error())
+	}
+}
+
+// ForgetMember is [node.Node.ForgetMember] at the peer.
+func (c *Client) ForgetMember(ctx context.Context, name string) error {
+	_, err := c.do(ctx, http.MethodDelete, "/members?"+encodeQuery(url.Values{"name": {name}}), nil, nil)
+	if refusal, ok := errors.AsType[*Refusal](err); ok && (refusal.Status == http.StatusNotFound || refusal.Status == http.StatusMethodNotAllowed) {
+		return fmt.Errorf("the peer at %s is of a release before 0.6.0, and lists no missing machines: upgrade it (%w)", c.where(), errors.ErrUnsupported)
+	}
+	return err
+}
