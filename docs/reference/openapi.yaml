@@ -181,6 +181,7 @@ paths:
                 stream: {type: string, description: "The stream's Hearsay-Stream header"}
                 messages: {type: integer, description: "How many of its messages were handled"}
                 position: {type: string, description: "That of the last of them, for a reader with a name"}
+                error: {type: string, description: "Why the next one has failed, for GET /readers"}
       responses:
         "200": {description: It is noted}
         "400": {$ref: "#/components/responses/badRequest"}
@@ -212,17 +213,22 @@ paths:
                         filters: {type: array, items: {type: string}}
                         peer: {type: string}
                         connected: {type: boolean}
+                        out_of_reach: {type: boolean, description: "It has not stopped: its peer has vanished"}
+                        shares_name: {type: boolean, description: "Another connected reader has its name"}
                         waiting: {type: integer}
                         more: {type: boolean, description: "Counting has ended early"}
                         lag_ms: {type: integer, description: "The age of the oldest waiting message"}
                         at_risk: {type: boolean}
                         missed: {type: integer}
+                        last_error: {type: string}
+                        last_error_ms: {type: integer, description: "Its age"}
+                        failing: {type: boolean, description: "No message was handled since"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}
     delete:
       operationId: removeReader
-      summary: Take a named reader that has stopped off the list
+      summary: Take a named reader that has stopped off the list, or else end an MQTT session
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
       responses:
@@ -774,7 +780,7 @@ components:
         state: {type: string, enum: [alone, loading, complete], description: "The peer has no neighbor, lacks messages, or has caught up again"}
         end: {type: boolean, description: until is reached}
         incomplete: {type: string, description: "Why the read may lack messages: expired, lost, alone, unreached or disk. With end, and for expired also at the start"}
-        warning: {type: string, description: With incomplete. The cause in words and the remedy}
+        warning: {type: string, description: "With incomplete, the cause in words and the remedy. Alone, that another reader has the name"}
     Warning:
       type: object
       required: [cause, text, remedy]

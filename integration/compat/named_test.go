@@ -4,6 +4,7 @@ package compat_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"reflect"
 	"testing"
 
@@ -38,6 +39,19 @@ func namedReadersCross(t *testing.T, writer, reader build) {
 	}
 	want.Waiting = 2
 	till.awaitReader(t, want)
+}
+
+// aNamedReaderOutlivesARollback has a reader run while its peer goes back to a release without names.
+func aNamedReaderOutlivesARollback(t *testing.T, old, current build) {
+	till := newSaver(t, "till")
+	till.start(t, current.peer)
+	handled := filepath.Join(t.TempDir(), "handled")
+	newReader(t, till, "sales/#", "--name", "billing").start(t, current, "--exec", "touch '"+handled+"'")
+	till.awaitReader(t, node.Reader{Name: "billing", Filters: []string{"sales/#"}, Peer: "till", Connected: true})
+	till.stop(t)
+	till.start(t, old.peer)
+	till.post(t, sale(1))
+	awaitFile(t, handled)
 }
 
 // awaitReader waits until the machine's peer lists this reader, and no other.

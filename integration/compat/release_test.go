@@ -94,6 +94,7 @@ func withMQTT(t *testing.T, old, current build) {
 	beside(t, "a rollback of a large folder", func(t *testing.T) { aRollbackKeepsTheNewest(t, old, current) })
 	beside(t, "values fit an old peer", func(t *testing.T) { valuesFitAnOldPeer(t, old, current) })
 	beside(t, "MQTT sessions and wills in one mesh", func(t *testing.T) { mqttCrossesReleases(t, old, current, "$hearsay/session/+") })
+	beside(t, "a named reader in a rollback", func(t *testing.T) { aNamedReaderOutlivesARollback(t, old, current) })
 	beside(t, "copies", func(t *testing.T) { oldPeersAreNoCopies(t, old, current) })
 }
 

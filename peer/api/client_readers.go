@@ -8,17 +8,30 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"time"
 
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/node"
 )
 
 // Handled is [node.Subscription.Handled], for a feed with Confirms. It may follow Close by a few seconds. At a peer of an earlier
 // release it does nothing.
 func (f *Feed) Handled(ctx context.Context, messages uint64, position string) error {
+	return f.confirm(ctx, confirmation{Messages: messages, Position: position})
+}
+
+// NoteError is Handled, and then [node.Subscription.NoteError] for the next message. A peer of release 0.5.0 refuses it.
+func (f *Feed) NoteError(ctx context.Context, messages uint64, position, text string) error {
+	text = lag.NewFailure(text, time.Time{}).Text // so that the request has room for it
+	return f.confirm(ctx, confirmation{Messages: messages, Position: position, Error: text})
+}
+
+func (f *Feed) confirm(ctx context.Context, c confirmation) error {
 	if f.stream == "" {
 		return nil
 	}
-	body, _ := json.Marshal(confirmation{f.stream, messages, position}) // strings and numbers cannot fail
+	c.Stream = f.stream
+	body, _ := json.Marshal(c) // strings and numbers cannot fail
 	_, err := f.client.do(ctx, http.MethodPost, "/handled", nil, bytes.NewReader(body))
 	return err
 }

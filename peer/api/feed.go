@@ -26,7 +26,7 @@ const (
 
 var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
 
-// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap, Live, State, Incomplete or End.
+// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap, Live, State, Incomplete, Warning or End.
 type Line struct {
 	Message
 	// Live says that the current values are complete, and that changes follow.

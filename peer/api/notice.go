@@ -22,10 +22,12 @@ type notifier struct {
 	missed uint64 // as much of the subscription's as notices have told
 	gaps   uint64 // likewise
 	state  stateTeller
+
+	sharesName bool // as the client knows it
 }
 
 // writeNotice writes a line, or an event of this name. A write that fails makes the next flush fail.
-func writeNotice[T notice | windowNotice | stateNotice](w io.Writer, events bool, name string, line T) {
+func writeNotice[T notice | windowNotice | stateNotice | sharedNameNotice](w io.Writer, events bool, name string, line T) {
 	if events {
 		_, _ = io.WriteString(w, "event: "+name+"\ndata: ")
 	}

@@ -1,10 +1,11 @@
 package api
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -30,6 +31,24 @@ func (want *streamRequest) parseReader(r *http.Request, query url.Values) error 
 		return lag.CheckName(want.Name)
 	}
 	return nil
+}
+
+// sharedNameNotice says that another connected reader has the stream's name.
+type sharedNameNotice struct {
+	Warning string `json:"warning"`
+}
+
+// tellSharedName writes a notice when that begins.
+func (n *notifier) tellSharedName(w io.Writer, name string) {
+	if n == nil {
+		return
+	}
+	shares := n.sub.SharesName()
+	if shares && !n.sharesName {
+		text := fmt.Sprintf("another connected reader has the name %s, and each gets every message; give each its own name, or make them a consumer group", name)
+		writeNotice(w, n.events, "warning", sharedNameNotice{text})
+	}
+	n.sharesName = shares
 }
 
 // lastWordFor is how long after the end of its stream a client may say what it has handled.
@@ -73,6 +92,7 @@ type confirmation struct {
 	Stream   string `json:"stream"`
 	Messages uint64 `json:"messages"`
 	Position string `json:"position,omitempty"`
+	Error    string `json:"error,omitempty"` // why the next message has failed
 }
 
 // maxConfirmation has room for the longest position.
@@ -95,6 +115,9 @@ func (s *Server) handled(w http.ResponseWriter, r *http.Request) {
 	if err := sub.Handled(c.Messages, c.Position); err != nil {
 		fail(w, http.StatusBadRequest, "position: "+err.Error())
 		return
+	}
+	if c.Error != "" {
+		sub.NoteError(c.Error)
 	}
 	answer(w, http.StatusOK, struct{}{})
 }
@@ -126,7 +149,7 @@ func (s *Server) readers(w http.ResponseWriter, r *http.Request) {
 // removeReader serves DELETE /readers.
 func (s *Server) removeReader(w http.ResponseWriter, r *http.Request) {
 	query, err := strictQuery(r)
-	if err := cmp.Or(err, lag.CheckName(query.Get("name"))); err != nil {
+	if err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
@@ -134,8 +157,10 @@ func (s *Server) removeReader(w http.ResponseWriter, r *http.Request) {
 	switch err := s.node.RemoveReader(r.Context(), query.Get("name")); {
 	case err == nil:
 		answer(w, http.StatusOK, struct{}{})
+	case errors.Is(err, node.ErrBadTopic):
+		fail(w, http.StatusBadRequest, err.Error())
 	case errors.Is(err, node.ErrNoReader):
-		fail(w, http.StatusGone, err.Error()+"; an MQTT session cannot be removed, and ends when its client connects with a clean start")
+		fail(w, http.StatusGone, err.Error()+"; `hearsay readers` lists the names")
 	case errors.Is(err, node.ErrReaderConnected):
 		fail(w, http.StatusConflict, err.Error())
 	default:

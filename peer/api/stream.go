@@ -160,6 +160,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	for due := time.Now().Add(keepAliveAfter); out.run(turn) && s.admits(r); {
 		rc.SetWriteDeadline(time.Now().Add(streamFor))
 		notices.tellState(w)
+		notices.tellSharedName(w, want.Name)
 		if !time.Now().Before(positionDue) {
 			out.progress.tellPosition(w)
 			positionDue = time.Now().Add(want.positions)

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ import (
 type readersCmd struct {
 	target
 	JSON   bool    `name:"json" help:"Print each reader as a line of JSON."`
-	Remove *string `env:"-" help:"Take this reader, which has stopped, off the list." placeholder:"NAME"`
+	Remove *string `env:"-" help:"Take this reader, which has stopped, off the list. Or end the MQTT session of this client ID." placeholder:"NAME"`
 }
 
 func (c *readersCmd) Run(s *streams) error {
@@ -36,6 +37,9 @@ func (c *readersCmd) Run(s *streams) error {
 		s.sayf("no reader has a name (listen --name), and there is no persistent MQTT session")
 		return nil
 	}
+	for _, name := range sharedNames(list) {
+		s.sayf("several connected readers have the name %q, and each gets every message: give each its own, or make them a consumer group", name)
+	}
 	if !c.JSON {
 		return writeLines(s.out, readersTable(list))
 	}
@@ -46,36 +50,75 @@ func (c *readersCmd) Run(s *streams) error {
 	return writeLines(s.out, lines.Bytes())
 }
 
-// shownFilters is how many filters of a reader the table has.
-const shownFilters = 3
-
-func readersTable(list []node.Reader) []byte {
-	rows := [][]string{{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS"}}
+// sharedNames takes a list that is sorted by name.
+func sharedNames(list []node.Reader) (names []string) {
 	for _, r := range list {
-		kind, filters := "reader", "(all)"
-		if r.MQTT {
-			kind, filters = "mqtt", "(none)"
+		if r.SharesName {
+			names = append(names, r.Name)
 		}
-		filters = cmp.Or(strings.Join(r.Filters[:min(len(r.Filters), shownFilters)], " "), filters)
-		if more := len(r.Filters) - shownFilters; more > 0 {
-			filters += fmt.Sprintf(" (and %d more)", more)
-		}
-		state := "stopped"
-		if r.Connected {
-			state = "connected"
-		}
+	}
+	return slices.Compact(names)
+}
+
+// readersTable has a column of errors only if there is one.
+func readersTable(list []node.Reader) []byte {
+	head := []string{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS"}
+	if slices.ContainsFunc(list, func(r node.Reader) bool { return r.LastError != "" }) {
+		head = append(head, "LAST ERROR")
+	}
+	rows := [][]string{head}
+	for _, r := range list {
 		waiting := strconv.FormatUint(r.Waiting, 10)
 		if r.More {
 			waiting += "+"
 		}
-		age := uptimeText(time.Duration(r.LagMS) * time.Millisecond)
-		if r.AtRisk {
-			age += " AT RISK"
-		}
-		if r.Missed > 0 {
-			age += fmt.Sprintf(" (%d missed)", r.Missed)
-		}
-		rows = append(rows, []string{r.Name, kind, cmp.Or(r.Peer, "-"), state, waiting, age, filters})
+		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), readerFilters(&r), readerError(&r)}
+		rows = append(rows, row[:len(head)])
 	}
 	return alignColumns(rows)
+}
+
+func readerState(r *node.Reader) string {
+	switch {
+	case r.Connected && r.Failing:
+		return "failing"
+	case r.Connected:
+		return "connected"
+	case r.OutOfReach:
+		return "out of reach"
+	}
+	return "stopped"
+}
+
+func readerLag(r *node.Reader) string {
+	age := uptimeText(time.Duration(r.LagMS) * time.Millisecond)
+	if r.AtRisk {
+		age += " AT RISK"
+	}
+	if r.Missed > 0 {
+		age += fmt.Sprintf(" (%d missed)", r.Missed)
+	}
+	return age
+}
+
+// shownFilters is how many filters of a reader the table has.
+const shownFilters = 3
+
+func readerFilters(r *node.Reader) string {
+	switch more := len(r.Filters) - shownFilters; {
+	case more > 0:
+		return fmt.Sprintf("%s (and %d more)", strings.Join(r.Filters[:shownFilters], " "), more)
+	case len(r.Filters) > 0:
+		return strings.Join(r.Filters, " ")
+	case r.MQTT:
+		return "(none)"
+	}
+	return "(all)"
+}
+
+func readerError(r *node.Reader) string {
+	if r.LastError == "" {
+		return "-"
+	}
+	return uptimeText(time.Duration(r.LastErrorMS)*time.Millisecond) + " ago: " + r.LastError
 }

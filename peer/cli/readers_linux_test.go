@@ -43,6 +43,17 @@ func TestReadersFollowsANamedReaderFromAnotherPeer(t *testing.T) {
 	office.refuses(exitFailed, "no such named reader", "readers", "--remove", "billing")
 }
 
+func TestReadersShowsAFailingReaderBesideItsNamesake(t *testing.T) {
+	t.Parallel()
+	office, till, _ := twoPeers(t, "till")
+	till.listen("--name", "billing", "orders/#", "--exec", "exit 3")
+	office.listen("--name", "billing", "orders/#").waitFor("another connected reader has the name billing")
+	office.send("--topic", "orders/1", "first")
+	table := regexp.MustCompile(`FILTERS +LAST ERROR\n.* connected +0 .* -\nbilling +reader +till +failing +1 .* ago: exit status 3, for orders/1 \S+\n$`)
+	until(t, patience, "both are listed", func() bool { return table.MatchString(office.want("", "readers")) })
+	office.start("readers").waitFor("several connected readers have the name")
+}
+
 func TestListenChecksItsName(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)

@@ -79,6 +79,20 @@ groups:
           description: >-
             The oldest message that waits for a named reader or an MQTT session has used three quarters of its time in the log.
             `peer readers` names the reader. Start it, speed it up, or remove it.
+      - alert: HearsayReaderBehind
+        expr: max by (job, hearsay_reader, hearsay_kind) (hearsay_reader_lag_seconds{hearsay_kind!="mqtt"}) > 600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.hearsay_reader }} is {{ $value | humanizeDuration }} behind"
+          description: "`peer readers` says whether it has stopped, is out of reach or fails, and has its last error."
+      - alert: HearsayReaderLoss
+        expr: max by (job) (hearsay_readers_with_loss) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} readers that are not connected have missed messages"
+          description: "`peer readers` names them. Start them, or remove them."
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

@@ -147,6 +147,7 @@ func (c *client) saveSession(ctx context.Context, headers []node.Header) (size i
 		}
 		return 0
 	}
+	c.session.position = r.Position
 	c.session.savedAt.Store(int64(time.Since(c.began)))
 	c.deleteAbsorbed(ctx)
 	if s.seesOlder() {

@@ -22,12 +22,13 @@ type session struct {
 	persistent bool          // CONNECT gave it an expiry
 	resumable  bool          // its feed has a position
 	expiry     atomic.Uint32 // seconds
-	savedAt    atomic.Int64  // how long after the start of the connection its record was written
+	savedAt    atomic.Int64  // how long after the start of the connection its record was written, or found up to date
 	unsaved    atomic.Bool   // more than the position has changed since
 	unmerged   atomic.Bool   // another peer has changed one of the client's records
 
 	lock     chan struct{} // is held for a change of the filters, to write the record, and for what follows
 	closed   bool
+	position string // in its record
 	floor    uint64
 	removed  []sessions.Removal
 	absorbed []storedSession // to be deleted once this connection's record is written

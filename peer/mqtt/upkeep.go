@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/values"
+	"hearsay/peer/journal"
 	"hearsay/peer/mqtt/internal/dating"
 )
 
@@ -17,6 +19,9 @@ const (
 	saveEvery = 10 * time.Second
 	// saveRate is how many bytes of such records a server writes in a tick. Beyond it the sessions take turns.
 	saveRate = 1 << 10
+	// passShare of the log's reach is how often a session without progress is written, if it has passed over other topics. A
+	// position that stood still would leave the log, and look like a loss once its peer has died.
+	passShare = 10
 )
 
 // saver keeps the records of connected clients up to date.
@@ -31,7 +36,8 @@ func (v *saver) save() {
 		client *client
 		age    time.Duration
 	}
-	var due []dueSession
+	var due, quiet []dueSession
+	passEvery := sync.OnceValue(v.passEvery)
 	if v.server.mirrorsDue.Swap(false) {
 		v.server.mirrorAll(v.server.ctx)
 	}
@@ -44,14 +50,25 @@ func (v *saver) save() {
 			c.tendSession(false)
 		}
 		age := time.Since(c.began) - time.Duration(c.session.savedAt.Load())
-		if c.session.persistent && age >= saveEvery && c.hasProgress() {
+		switch {
+		case !c.session.persistent || age < saveEvery:
+		case c.hasProgress():
 			due = append(due, dueSession{c, age})
+		case age >= passEvery():
+			quiet = append(quiet, dueSession{c, age})
 		}
 	}
-	slices.SortFunc(due, func(a, b dueSession) int { return cmp.Compare(b.age, a.age) })
-	for i := 0; i < len(due) && v.debt < saveRate; i++ {
-		v.debt += due[i].client.tendSession(true)
+	for _, list := range [][]dueSession{due, quiet} {
+		slices.SortFunc(list, func(a, b dueSession) int { return cmp.Compare(b.age, a.age) })
+		for i := 0; i < len(list) && v.debt < saveRate; i++ {
+			v.debt += list[i].client.tendSession(true)
+		}
 	}
+}
+
+func (v *saver) passEvery() (period time.Duration) {
+	v.server.onLoop(func(now time.Time) { period = v.server.core.Log.Reach(now).Expected / passShare })
+	return period
 }
 
 // hasProgress does not ask whether the position has moved: records move it too, so sessions would wake each other for ever.
@@ -59,6 +76,12 @@ func (c *client) hasProgress() bool {
 	c.outbound.mu.Lock()
 	defer c.outbound.mu.Unlock()
 	return c.outbound.progress
+}
+
+// hasPassed reports whether the position is beyond that of the record. The caller has the session's lock.
+func (c *client) hasPassed() bool {
+	position, _ := c.feed.Position()
+	return !journal.SamePlace(position, c.session.position)
 }
 
 // tendSession merges the session, and writes what has changed. It returns how many bytes that took.
@@ -76,8 +99,10 @@ func (c *client) tendSession(progress bool) int {
 	case c.ctx.Err() != nil:
 	case c.session.unsaved.Load():
 		return c.saveSession(c.ctx, urgently)
-	case progress:
+	case progress && (c.hasProgress() || c.hasPassed()):
 		return c.saveSession(c.ctx, nil)
+	case progress:
+		c.session.savedAt.Store(int64(time.Since(c.began)))
 	}
 	return 0
 }

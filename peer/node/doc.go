@@ -51,7 +51,7 @@ package node
 //	services     services.go  requests (ask.go), members (members.go) and presence (presence.go), all made of transient messages
 //	roster       roster.go    keeps this machine's record, and marks those of machines that are missing
 //	shortfalls   await.go     says why a sender has got too few copies
-//	lags         readers.go   measures the named readers, whose records progress.go writes
+//	lags         readers.go   measures the named readers, whose records listing.go writes
 //	waits        wait.go      polls the core until the node has caught up, or has handed over
 //	stateWatch   state.go     tells when the node falls behind, and when it has caught up
 //	watch        watch.go     tells a lab what happens

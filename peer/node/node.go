@@ -136,7 +136,7 @@ func (n *Node) makeReaders(now time.Time) {
 		presence: presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
 	}
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}
-	n.lags = &lags{shell: sh, reading: n.reading, shortLived: cfg.ShortLived}
+	n.lags = &lags{shell: sh, reading: n.reading, services: n.services, shortLived: cfg.ShortLived}
 	n.waits = &waits{shell: sh, sender: n.sender, links: n.links, folder: n.folder, monitor: n.monitor, sendOnly: cfg.SendOnly}
 	n.states = &stateWatch{shell: sh}
 	n.watch = &watch{tell: cfg.Watch, reader: rawReader(sh.Mesh.Log())}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/lag"
-	"hearsay/peer/internal/sessions"
+	"hearsay/peer/internal/loop"
 	"hearsay/peer/node/internal/shell"
 )
 
@@ -20,6 +20,10 @@ type Reader struct {
 	Filters   []string `json:"filters,omitempty"`
 	Peer      string   `json:"peer"` // at which it has last read
 	Connected bool     `json:"connected"`
+	// OutOfReach says that it has not stopped, as far as is known: its peer has crashed, hangs or is cut off.
+	OutOfReach bool `json:"out_of_reach,omitempty"`
+	// SharesName says that another connected reader has its name. Each of them is listed.
+	SharesName bool `json:"shares_name,omitempty"`
 
 	// Waiting is how many messages it has yet to handle. With More, counting has ended early, and there may be more.
 	Waiting uint64 `json:"waiting"`
@@ -29,14 +33,19 @@ type Reader struct {
 	AtRisk bool  `json:"at_risk,omitempty"`
 	// Missed is how many messages of any topic have left the log behind a reader that has stopped.
 	Missed uint64 `json:"missed,omitempty"`
+
+	// LastError is what it has last told [Subscription.NoteError], LastErrorMS ago. Failing says that it has handled no message since.
+	LastError   string `json:"last_error,omitempty"`
+	LastErrorMS int64  `json:"last_error_ms,omitempty"`
+	Failing     bool   `json:"failing,omitempty"`
 }
 
-// ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew for later calls.
-type ReadersStatus struct {
-	Count   int    `json:"count"`             // How many there are
-	AtRisk  int    `json:"at_risk"`           // How many are about to miss messages
-	LagMS   int64  `json:"lag_ms"`            // Age of the oldest message that waits for one
-	Slowest string `json:"slowest,omitempty"` // That reader's name
+// Kind is reader, or mqtt for a session.
+func (r *Reader) Kind() string {
+	if r.MQTT {
+		return "mqtt"
+	}
+	return "reader"
 }
 
 // The errors of RemoveReader.
@@ -50,16 +59,14 @@ const (
 	gaugeFor = 3 * time.Second
 	// gaugePause is how long a gauge waits for its page.
 	gaugePause = time.Millisecond
-	// Status has the readers measured at most every gaugeEvery, and for one part in gaugeShare of the time.
-	gaugeEvery = 5 * time.Second
-	gaugeShare = 20
 )
 
 // lags is the part of a node that measures how far the mesh's named readers are behind. The loop owns its state.
 type lags struct {
 	shell      *shell.Shell
-	reading    *reading // has the readers' records, which are kept values
-	shortLived bool     // Config.ShortLived
+	reading    *reading  // has the readers' records, which are kept values
+	services   *services // knows who is connected
+	shortLived bool      // Config.ShortLived
 
 	gauges  []*lag.Gauge // one for each reader, as of the last measurement
 	dueAt   time.Time    // the earliest time of the next measurement for the status
@@ -67,68 +74,77 @@ type lags struct {
 }
 
 // Readers lists the named readers and the persistent MQTT sessions of the mesh, and how far each is behind in this node's log.
-// A reader's progress is a few seconds old.
+// A reader's progress is a few seconds old. If one has vanished, Readers takes DefaultMembersFor longer, to look for its peer.
 func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
-	connected, err := n.services.ownNames(ctx)
+	records, err := n.lags.records(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.lags.measureReaders(ctx); err != nil {
+	if err := n.lags.measure(ctx, records); err != nil {
 		return nil, err
 	}
-	var list []Reader
-	err = n.shell.Call(ctx, func(now time.Time) { list = n.lags.listReaders(now, connected) })
+	list, err := loop.Ask(ctx, n.shell.Loop, n.lags.list)
+	if err != nil {
+		return nil, err
+	}
 	slices.SortStableFunc(list, func(a, b Reader) int { return strings.Compare(a.Name, b.Name) })
-	return list, err
+	return list, n.checkReach(ctx, list)
 }
 
-// ownNames are those that peers announce for their clients.
-func (v *services) ownNames(ctx context.Context) (map[string]bool, error) {
-	w, err := v.watchTokens(ctx, lag.Prefix+"#") // it keeps the lists here for the second look
-	if err != nil {
-		return nil, err
+// checkReach takes OutOfReach back from the readers whose peers answer: those were restarted, and their readers were not.
+func (n *Node) checkReach(ctx context.Context, list []Reader) error {
+	if !slices.ContainsFunc(list, func(r Reader) bool { return r.OutOfReach }) {
+		return nil
 	}
-	defer w.Close()
-	clients, err := v.tokens(ctx, sessions.Tokens+"#")
-	names := map[string]bool{}
-	for _, token := range slices.Concat(w.Present, clients) {
-		names[token.Name] = true
+	ctx, cancel := context.WithTimeout(ctx, DefaultMembersFor)
+	defer cancel()
+	inReach, err := n.Members(ctx)
+	for i := range list {
+		if slices.ContainsFunc(inReach.Members, func(m Member) bool { return m.Name == list[i].Peer }) {
+			list[i].OutOfReach = false
+		}
 	}
-	return names, err
-}
-
-// RemoveReader takes a named reader that has stopped off the list.
-func (n *Node) RemoveReader(ctx context.Context, name string) error {
-	if err := lag.CheckName(name); err != nil {
-		return err
-	}
-	records, err := n.Values(ctx, lag.Topic(name))
-	if err != nil {
-		return err
-	}
-	connected, err := n.services.ownNames(ctx)
-	switch {
-	case err != nil:
-		return err
-	case len(records) == 0:
-		return ErrNoReader
-	case connected[lag.Topic(name)]:
-		return ErrReaderConnected
-	}
-	_, err = n.Send(ctx, Post{Topic: lag.Topic(name), Keep: true})
 	return err
 }
 
-// measureReaders brings the gauges up to date, one step in a turn.
-func (l *lags) measureReaders(ctx context.Context) error {
-	snapshot, err := l.reading.snapshot(ctx, lag.Filters())
+// RemoveReader takes a named reader that is not connected off the list. If none has that name, it ends the persistent MQTT session
+// of that client ID, whose messages then no longer wait.
+func (n *Node) RemoveReader(ctx context.Context, name string) error {
+	records, err := n.lags.records(ctx)
 	if err != nil {
 		return err
 	}
-	records := lag.Records(snapshot.Values)
+	i := slices.IndexFunc(records, func(r lag.Record) bool { return r.Name == name })
+	if i < 0 {
+		return cmp.Or(lag.CheckName(name), ErrNoReader)
+	}
+	if records[i].Connected {
+		return ErrReaderConnected
+	}
+	for _, topic := range records[i].Topics {
+		if _, err := n.Send(ctx, Post{Topic: topic, Keep: true, Hidden: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// records returns what the mesh knows of its readers. Without any, it asks for no tokens.
+func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
+	snapshot, err := l.reading.snapshot(ctx, lag.Filters())
+	if err != nil || len(snapshot.Values) == 0 {
+		return nil, err
+	}
+	tokens, err := l.services.tokens(ctx, "")
+	return lag.Connect(lag.Records(snapshot.Values), tokens), err
+}
+
+// measure brings the gauges up to date, one step in a turn.
+func (l *lags) measure(ctx context.Context, records []lag.Record) error {
 	var gauges []*lag.Gauge
-	err = l.shell.Call(ctx, func(now time.Time) {
-		gauges = lag.Renew(l.gauges, records, now.Add(-l.shell.Mesh.Log().Reach(now).Oldest))
+	err := l.shell.Call(ctx, func(now time.Time) {
+		log := l.shell.Mesh.Log()
+		gauges = lag.Renew(l.gauges, records, now.Add(-log.Reach(now).Oldest), now)
 	})
 	left := slices.Clone(gauges)
 	for end := time.Now().Add(gaugeFor); err == nil && len(left) > 0 && time.Now().Before(end); time.Sleep(gaugePause) {
@@ -143,53 +159,27 @@ func (l *lags) measureReaders(ctx context.Context) error {
 	return l.shell.Call(ctx, func(time.Time) { l.gauges = gauges })
 }
 
-func (l *lags) listReaders(now time.Time, connected map[string]bool) []Reader {
+// list is the last measurement. It runs on the loop.
+func (l *lags) list(now time.Time) []Reader {
 	reach := l.shell.Mesh.Log().Reach(now).Expected
 	list := make([]Reader, len(l.gauges))
 	for i, g := range l.gauges {
-		list[i] = Reader{Name: g.Name, MQTT: g.MQTT, Filters: g.Filters, Peer: g.Peer, Waiting: g.Count, More: !g.Exact}
-		list[i].Connected = len(connected) > 0 && connected[g.Token()]
-		if !list[i].Connected {
-			list[i].Missed = g.Missed
+		r := Reader{
+			Name: g.Name, MQTT: g.MQTT, Filters: g.Filters, Peer: g.Peer, Connected: g.Connected, SharesName: g.Shared,
+			Waiting: g.Count, More: !g.Exact, LastError: g.Failure.Text, Failing: g.Failure.Lasts,
+		}
+		if !g.Connected {
+			r.OutOfReach = g.Open
+			r.Missed = g.Missed
 		}
 		if g.Count > 0 {
-			age := g.Lag
-			list[i].LagMS = age.Milliseconds()
-			list[i].AtRisk = lag.AtRisk(age, reach)
+			r.LagMS = g.Lag.Milliseconds()
+			r.AtRisk = lag.AtRisk(g.Lag, reach)
 		}
+		if r.LastError != "" {
+			r.LastErrorMS = max(time.Now().UnixMilli()-g.Failure.At, 0)
+		}
+		list[i] = r
 	}
 	return list
-}
-
-// measureIfDue begins the next measurement for the status.
-func (l *lags) measureIfDue(now time.Time) {
-	if !l.running && !now.Before(l.dueAt) && !l.shortLived && l.shell.Mesh.Log().ValueTable().Len() > 0 {
-		l.running = true
-		l.shell.Go(func() {
-			_ = l.measureReaders(l.shell.Context()) // the state of the values says why it fails
-			l.shell.Tell(func(end time.Time) {
-				l.running = false
-				l.dueAt = end.Add(max(gaugeEvery, gaugeShare*end.Sub(now)))
-			})
-		})
-	}
-}
-
-// addReaders adds the last measurement to a status.
-func (l *lags) addReaders(status *Status, now time.Time) {
-	l.measureIfDue(now)
-	if len(l.gauges) == 0 {
-		return
-	}
-	sum := &ReadersStatus{Count: len(l.gauges)}
-	for _, r := range l.listReaders(now, nil) {
-		if r.AtRisk {
-			sum.AtRisk++
-		}
-		if r.LagMS > sum.LagMS {
-			sum.LagMS = r.LagMS
-			sum.Slowest = r.Name
-		}
-	}
-	status.Readers = sum
 }

@@ -42,6 +42,8 @@ type Status struct {
 	MQTT      *MQTTStatus     `json:"mqtt,omitempty"`       // The MQTT server. Absent without one
 	Readers   *ReadersStatus  `json:"readers,omitempty"`    // Named readers and persistent MQTT sessions of the mesh, as measured after the previous call. Absent if there are none
 
+	ReaderLags []ReaderLag `json:"reader_lags,omitempty"` // The lag of up to 100 of those, by name. MQTT sessions are left out first, and then those that are least behind
+
 	RootSinceMS int64       `json:"root_since_ms,omitempty"` // Time since the root last changed
 	EndedLinks  []EndedLink `json:"ended_links,omitempty"`   // The last 16 links that ended, the oldest first. Absent until one has
 }

@@ -155,11 +155,16 @@ func (s *Subscription) take(ctx context.Context) ([]Message, error) {
 			if s.drain() {
 				continue
 			}
+			s.notePassed()
 			return nil, err
 		}
 		select {
 		case <-s.wake:
+		case <-s.progress.listing.passDue():
+			s.notePassed()
+			s.progress.listing.plan()
 		case <-ctx.Done():
+			s.notePassed()
 			return nil, context.Cause(ctx)
 		}
 	}

@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -35,7 +34,6 @@ type metrics struct {
 
 	links, known, root, alone, keys, flapping                       metric.Int64ObservableUpDownCounter
 	missing, unread, retained, retainedBytes                        metric.Int64ObservableUpDownCounter
-	readerLag, readersAtRisk                                        metric.Int64ObservableUpDownCounter
 	oldest, retention, expectedRetention                            metric.Int64ObservableUpDownCounter
 	published, delivered, duplicates, history, relayed, droppedMsgs metric.Int64ObservableCounter
 	lost, grafts, prunes, announced, heard, otherKey                metric.Int64ObservableCounter
@@ -48,6 +46,7 @@ type metrics struct {
 	values    valueMetrics
 	transient transientMetrics
 	mqtt      mqttMetrics
+	readers   readerMetrics
 
 	disk diskMetrics
 
@@ -92,8 +91,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.awaited = level("hearsay.messages.awaited", "{message}", "Older messages that this peer has yet to copy; at least 1 while it is loading.")
 	m.state = level("hearsay.messages.state", "{peer}", "1 for the state of this peer's log, and 0 for the others: complete if it has what its neighbors have, loading while it catches up, or alone.")
 	m.unread = level("hearsay.messages.unread", "{message}", "Messages that the slowest reader at this peer has yet to handle.")
-	m.readerLag = level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader or a persistent MQTT session of the mesh.")
-	m.readersAtRisk = level("hearsay.readers.at_risk", "{reader}", "Those whose oldest waiting message has used three quarters of its time in the log.")
+	m.readers = newReaderMetrics(level)
 	m.retained = level("hearsay.retained.messages", "{message}", "Messages kept for peers that missed them.")
 	m.retainedBytes = level("hearsay.retained.size", "By", "Bytes of the messages kept.")
 	m.oldest = level("hearsay.retained.age", "s", "Age of the oldest message kept: how far back the log reaches.")
@@ -180,9 +178,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.awaited, int64(s.Messages.Awaited))
 	m.observeState(o, s.Messages.State)
 	o.ObserveInt64(m.unread, int64(s.Messages.Unread))
-	readers := cmp.Or(s.Readers, &node.ReadersStatus{})
-	o.ObserveInt64(m.readerLag, readers.LagMS/1000)
-	o.ObserveInt64(m.readersAtRisk, int64(readers.AtRisk))
+	m.readers.observe(o, &s)
 	o.ObserveInt64(m.retained, int64(s.Messages.Retained))
 	o.ObserveInt64(m.retainedBytes, s.Messages.RetainedBytes)
 	o.ObserveInt64(m.oldest, s.Messages.OldestMS/1000)

@@ -41,9 +41,10 @@ func busy(context.Context) (node.Status, error) {
 			OldestMS: 40_000, RetainMS: 600_000, ExpectedRetainMS: 50_000,
 			Delays: journal.Delays{Counts: [12]uint64{1: 19, 11: 1}, Sum: 20 * time.Minute},
 		},
-		Disk:     &node.DiskStatus{Failing: true, Bytes: 4000, Syncs: 12, SyncUS: 500, Errors: 2, DamagedBytes: 77, MissingSegments: 1},
-		MQTT:     &node.MQTTStatus{Connections: 4, Delivered: 9, Refused: map[string]uint64{"password": 2}},
-		Announce: node.AnnounceStatus{Sent: 8, Heard: 9, OtherKey: 5},
+		Disk:       &node.DiskStatus{Failing: true, Bytes: 4000, Syncs: 12, SyncUS: 500, Errors: 2, DamagedBytes: 77, MissingSegments: 1},
+		MQTT:       &node.MQTTStatus{Connections: 4, Delivered: 9, Refused: map[string]uint64{"password": 2}},
+		ReaderLags: []node.ReaderLag{{Name: `"bill\ing"`, Kind: "reader", LagMS: 600_000}},
+		Announce:   node.AnnounceStatus{Sent: 8, Heard: 9, OtherKey: 5},
 		Faults: node.FaultStatus{
 			Refused: map[wire.Reason]uint64{wire.ReasonFull: 6}, Ended: map[wire.Reason]uint64{wire.ReasonEOF: 1},
 			Limits: map[string]uint64{"passive": 3},

@@ -50,6 +50,8 @@ const (
 	keyDirection = attribute.Key("hearsay.direction") // of metrics: out or in
 	keyWhose     = attribute.Key("hearsay.whose")     // of metrics: ours or theirs
 	keyState     = attribute.Key("hearsay.state")     // of metrics: loading, complete or alone
+	keyReader    = attribute.Key("hearsay.reader")    // of metrics: a reader's name
+	keyKind      = attribute.Key("hearsay.kind")      // of metrics: that reader's kind
 	keyLimit     = attribute.Key("hearsay.limit")     // of metrics: which limit was met
 	keySignal    = attribute.Key("hearsay.signal")    // of metrics: events, traces, metrics or logs
 )

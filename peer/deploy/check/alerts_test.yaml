@@ -99,6 +99,26 @@ tests:
       - expr: count by (alertname, service_instance_id) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples: [{labels: '{alertname="HearsayRetentionShort", service_instance_id="short"}', value: 1}]
+  - name: a reader that is ten minutes behind fires once, by its name, and a session does not
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_reader_lag_seconds{service_instance_id="a", hearsay_reader="billing", hearsay_kind="reader"}', values: '0+120x9'}
+      - {series: 'hearsay_reader_lag_seconds{service_instance_id="b", hearsay_reader="billing", hearsay_kind="reader"}', values: '0+120x9'}
+      - {series: 'hearsay_reader_lag_seconds{service_instance_id="a", hearsay_reader="audit", hearsay_kind="reader"}', values: '0+60x9'}
+      - {series: 'hearsay_reader_lag_seconds{service_instance_id="a", hearsay_reader="panel", hearsay_kind="mqtt"}', values: '0+120x9'}
+    promql_expr_test:
+      - expr: count by (alertname, hearsay_reader) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="HearsayReaderBehind", hearsay_reader="billing"}', value: 1}]
+  - name: the loss of a stopped reader fires once
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_readers_with_loss{service_instance_id="a"}', values: '0x4 1x4'}
+      - {series: 'hearsay_readers_with_loss{service_instance_id="b"}', values: '0x4 1x4'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="HearsayReaderLoss"}', value: 1}]
   - name: a reader at risk fires
     interval: 1m
     input_series:

@@ -26,21 +26,24 @@ type Gauge struct {
 	Exact  bool          // the count has come to the end of the log
 
 	oldest   time.Time         // by the clock of the log
+	expires  time.Time         // when the first counted message does, by that clock; zero if none will
 	position *journal.Position // nil if the record has none, or the count has ended
 	cursor   *journal.Reader
 }
 
 // Renew returns the gauges of some records. Those whose records have not changed go on, if the log, which reaches back to a
-// time, still has what they have counted.
-func Renew(gauges []*Gauge, records []Record, reach time.Time) []*Gauge {
+// time, still has what they have counted, and none of that has expired.
+func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 	known := make(map[[2]string]*Gauge, len(gauges))
 	for _, g := range gauges {
 		known[[2]string{g.Name, g.Position}] = g
 	}
 	renewed := make([]*Gauge, len(records))
 	for i, r := range records {
-		g := known[[2]string{r.Name, r.Position}]
-		if g == nil || g.MQTT != r.MQTT || !slices.Equal(g.counted(), r.counted()) || g.Count > 0 && g.oldest.Before(reach) {
+		key := [2]string{r.Name, r.Position}
+		g := known[key]
+		delete(known, key) // a namesake needs its own
+		if g == nil || g.MQTT != r.MQTT || !slices.Equal(g.counted(), r.counted()) || !g.holds(reach, now) {
 			g = &Gauge{}
 			if p, err := journal.ParsePosition(r.Position); err == nil {
 				g.position = &p
@@ -50,6 +53,12 @@ func Renew(gauges []*Gauge, records []Record, reach time.Time) []*Gauge {
 		renewed[i] = g
 	}
 	return renewed
+}
+
+// holds reports whether all that the gauge has counted still waits.
+func (g *Gauge) holds(reach, now time.Time) bool {
+	expired := !g.expires.IsZero() && !now.Before(g.expires)
+	return g.Count == 0 || !g.oldest.Before(reach) && !expired
 }
 
 // Step counts on, and reports whether there is no more to count for now. Otherwise it may wait for a page.
@@ -70,18 +79,27 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 			continue
 		}
 		g.Count++
-		age := m.TTL - m.TimeLeft(log.Now()) // Published follows the wall clock
-		if at := log.Now().Add(-age); g.oldest.IsZero() || at.Before(g.oldest) {
-			g.oldest = at
+		published := log.Now().Add(m.TimeLeft(log.Now()) - m.TTL) // m.Published follows the wall clock
+		g.oldest = earlier(g.oldest, published)
+		if m.TTL > 0 {
+			g.expires = earlier(g.expires, published.Add(m.TTL))
 		}
 	}
 	g.Exact = g.cursor.AtEnd()
 	g.Missed = g.cursor.Missed
 	if g.Count >= MaxCount {
-		*g = Gauge{Record: g.Record, Count: MaxCount, Missed: g.Missed, oldest: g.oldest}
+		*g = Gauge{Record: g.Record, Count: MaxCount, Missed: g.Missed, oldest: g.oldest, expires: g.expires}
 		return true
 	}
 	return g.Exact
+}
+
+// earlier takes the zero time for none.
+func earlier(known, t time.Time) time.Time {
+	if known.IsZero() || t.Before(known) {
+		return t
+	}
+	return known
 }
 
 func (g *Gauge) open(log *journal.Log) {

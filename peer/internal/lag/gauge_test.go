@@ -42,7 +42,7 @@ func positionAt(from *journaltest.Publisher, seq uint64) string {
 	return p.String()
 }
 
-func gaugeOf(r Record) *Gauge { return Renew(nil, []Record{r}, began)[0] }
+func gaugeOf(r Record) *Gauge { return Renew(nil, []Record{r}, began, began)[0] }
 
 // waitsFor reports whether messages of a topic wait for a reader.
 func waitsFor(r *Record, topic string) bool {
@@ -81,7 +81,7 @@ func TestAGaugeCountsWhatLiesBehindThePosition(t *testing.T) {
 		}
 		var gauges []*Gauge
 		for range 3 {
-			gauges = Renew(gauges, []Record{record}, began)
+			gauges = Renew(gauges, []Record{record}, began, began)
 			measure(t, gauges[0], peer)
 			var count uint64
 			var lag time.Duration
@@ -182,15 +182,42 @@ func TestAGaugeGoesOnOnlyWhileItsCountHolds(t *testing.T) {
 		measure(t, before, peer)
 		changed := record
 		test.change(&changed)
-		after := Renew([]*Gauge{before}, []Record{changed}, test.reach)[0]
+		after := Renew([]*Gauge{before}, []Record{changed}, test.reach, began)[0]
 		if (after == before) != test.goesOn || after.Peer != changed.Peer {
 			t.Errorf("%s: the gauge goes on: %t, with the record %+v", test.name, after == before, after.Record)
 		}
 	}
 	idle := gaugeOf(record)
-	if Renew([]*Gauge{idle}, []Record{record}, began)[0] != idle {
+	if Renew([]*Gauge{idle}, []Record{record}, began, began)[0] != idle {
 		t.Error("a gauge that has counted nothing begins again")
 	}
+}
+
+func TestAMessageWhoseTimeToLiveHasEndedDoesNotWait(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		peer := journaltest.Start(journaltest.Config{}, began)
+		from := journaltest.NewPublisher(0)
+		records := []Record{{Position: positionAt(from, 0)}}
+		var gauges []*Gauge
+		for range rapid.IntRange(1, 12).Draw(t, "messages") {
+			ttl := time.Duration(rapid.IntRange(0, 5).Draw(t, "ttl")) * time.Second
+			peer.Receive(from, from.Publish(journaltest.Message{Published: peer.Now(), Head: wire.Head{Topic: "cmd", TTL: ttl}}))
+			peer.Wait(time.Duration(rapid.IntRange(0, 3).Draw(t, "pause")) * time.Second)
+			gauges = Renew(gauges, records, began, peer.Now())
+			measure(t, gauges[0], peer)
+			var count uint64
+			var lag time.Duration
+			for _, m := range from.Messages {
+				if age := peer.Now().Sub(m.Published); m.Head.TTL == 0 || age < m.Head.TTL {
+					count++
+					lag = max(lag, age)
+				}
+			}
+			if g := gauges[0]; g.Count != count || g.Lag != lag {
+				t.Fatalf("the gauge says %+v, want %d messages and a lag of %v", g, count, lag)
+			}
+		}
+	})
 }
 
 func TestAReaderIsAtRiskInTheLastQuarter(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/journal"
@@ -19,16 +20,41 @@ const (
 	Prefix = "$hearsay/reader/"
 	// maxName leaves room for the prefix in a topic.
 	maxName = 200
+	// maxFailure is the most bytes of an error in a record, which every peer keeps and a table shows. The reader's log has the rest.
+	maxFailure = 512
 )
 
-// Record is what the mesh knows of a reader.
+// Record is what the mesh knows of a reader. It is stored, so fields may only be added.
 type Record struct {
-	Name     string   `json:"-"`
-	MQTT     bool     `json:"-"` // it is a session,
-	Queued   []string `json:"-"` // for which messages wait only under these filters
+	Name      string   `json:"-"`
+	MQTT      bool     `json:"-"` // it is a session,
+	Queued    []string `json:"-"` // for which messages wait only under these filters
+	Topics    []string `json:"-"` // of the values that it was made of
+	Connected bool     `json:"-"` // see Connect
+	Shared    bool     `json:"-"` // another connected reader has its name
+
 	Filters  []string `json:"filters,omitempty"`
 	Peer     string   `json:"peer"` // at which it has last read
 	Position string   `json:"position"`
+	Open     bool     `json:"open,omitempty"` // that peer has not seen it stop. Release 0.5.0 does not say
+	Failure  Failure  `json:"failure,omitzero"`
+	// Written is the time of its writer's clock, in Unix milliseconds. With it the failure is dated by any other.
+	Written int64 `json:"written,omitempty"`
+}
+
+// Failure is the last error of a reader.
+type Failure struct {
+	Text  string `json:"text"`
+	At    int64  `json:"at"`              // in Unix milliseconds
+	Lasts bool   `json:"lasts,omitempty"` // it has handled no message since
+}
+
+// NewFailure cuts the text to maxFailure.
+func NewFailure(text string, now time.Time) Failure {
+	if len(text) > maxFailure {
+		text = text[:maxFailure] + "…"
+	}
+	return Failure{Text: strings.ToValidUTF8(text, ""), At: now.UnixMilli(), Lasts: true}
 }
 
 // Topic is that of the record of a named reader.
@@ -56,8 +82,11 @@ func Records(values []journal.Message) (list []Record) {
 	writers := make(map[string]string, len(values))
 	for i := range values {
 		if name, named := strings.CutPrefix(values[i].Topic, Prefix); named {
-			r := Record{Name: name}
+			r := Record{Name: name, Topics: []string{values[i].Topic}}
 			_ = json.Unmarshal(values[i].Text, &r)
+			if r.Failure.Text != "" {
+				r.Failure.At += values[i].Published.UnixMilli() - r.Written
+			}
 			list = append(list, r)
 		}
 		writers[values[i].Topic] = values[i].Name
@@ -70,7 +99,10 @@ func Records(values []journal.Message) (list []Record) {
 		}
 	}
 	for _, s := range sessions.List(kept) {
-		list = append(list, Record{Name: s.ClientID, MQTT: true, Queued: s.Queued, Filters: s.Filters, Peer: writers[s.Topics[0]], Position: s.Position})
+		list = append(list, Record{
+			Name: s.ClientID, MQTT: true, Queued: s.Queued, Topics: s.Topics,
+			Filters: s.Filters, Peer: writers[s.Latest], Position: s.Position, Open: s.Open,
+		})
 	}
 	return list
 }

@@ -12,6 +12,8 @@ type Summary struct {
 	Filters  []string // sorted
 	Queued   []string // those of Filters at QoS 1. Nothing waits for the others
 	Position string   // behind what the latest connection has acknowledged
+	Latest   string   // the topic of that connection's record
+	Open     bool     // that record does not say that the connection has ended
 	Topics   []string // of its records. To delete them all ends the session of an offline client
 }
 
@@ -20,6 +22,7 @@ type Summary struct {
 func List(kept iter.Seq2[string, []byte]) (list []Summary) {
 	records := map[string][]*Record{}
 	topics := map[string][]string{}
+	topicOf := map[*Record]string{}
 	for topic, text := range kept {
 		if HashIn(topic) == "" {
 			continue
@@ -27,6 +30,7 @@ func List(kept iter.Seq2[string, []byte]) (list []Summary) {
 		if r, err := Decode(text); err == nil {
 			records[r.ClientID] = append(records[r.ClientID], r)
 			topics[r.ClientID] = append(topics[r.ClientID], topic)
+			topicOf[r] = topic
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(records)) {
@@ -34,7 +38,7 @@ func List(kept iter.Seq2[string, []byte]) (list []Summary) {
 		if r == nil {
 			continue
 		}
-		s := Summary{ClientID: id, Position: r.Position, Topics: topics[id]}
+		s := Summary{ClientID: id, Position: r.Position, Latest: topicOf[r], Open: !r.Closed, Topics: topics[id]}
 		for _, f := range r.Filters {
 			s.Filters = append(s.Filters, f.Text)
 			if f.Queues() {

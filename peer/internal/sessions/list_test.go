@@ -20,7 +20,7 @@ func TestListJoinsTheRecordsOfBothForms(t *testing.T) {
 	for _, s := range got {
 		slices.Sort(s.Topics)
 	}
-	want := []Summary{{"till", []string{"a", "b"}, []string{"a"}, "later", []string{Topics + "1/p", OldTopics + "1"}}}
+	want := []Summary{{"till", []string{"a", "b"}, []string{"a"}, "later", Topics + "1/p", true, []string{Topics + "1/p", OldTopics + "1"}}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}

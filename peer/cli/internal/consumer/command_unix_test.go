@@ -25,7 +25,7 @@ func newHandler(t *testing.T, resume string, command Command) (*handler, *bytes.
 	if command.Interrupted == nil {
 		command.Interrupted = t.Context()
 	}
-	h := &handler{command: &command, log: slog.New(slog.DiscardHandler)}
+	h := &handler{command: &command, log: slog.New(slog.DiscardHandler), failed: func(string) {}}
 	var err error
 	h.attempts, err = openAttempts(resume, h.log)
 	must(t, err)

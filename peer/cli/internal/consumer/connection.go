@@ -103,6 +103,7 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 	}
 }
 
+// subscribe does without the name at a peer before release 0.5.0, as after a rollback. The name is only for the list of readers.
 func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions) (*api.Feed, error) {
 	if c.prepare != nil {
 		if err := c.prepare(ctx, c.peer.Client, options); err != nil {
@@ -110,7 +111,16 @@ func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions)
 		}
 		c.prepare = nil
 	}
-	return c.peer.Client.Subscribe(ctx, *options)
+	feed, err := c.peer.Client.Subscribe(ctx, *options)
+	if !errors.Is(err, errors.ErrUnsupported) || options.Name == "" {
+		return feed, err
+	}
+	nameless := *options
+	nameless.Name = ""
+	if feed, err = c.peer.Client.Subscribe(ctx, nameless); err == nil {
+		c.log.Warn("the peer is of a release before 0.5.0; the reader goes on, but `hearsay readers` does not show its progress until the peer is upgraded", "name", options.Name)
+	}
+	return feed, err
 }
 
 // call repeats a request until the peer answers it. The peer must have answered before.

@@ -103,7 +103,7 @@ func New(cfg Config) (*Consumer, error) {
 		return nil, err
 	}
 	if cfg.Command != nil {
-		c.handler = &handler{command: cfg.Command, conn: c.conn, latest: cfg.Latest, log: cfg.Log}
+		c.handler = &handler{command: cfg.Command, conn: c.conn, latest: cfg.Latest, log: cfg.Log, failed: func(text string) { c.reporter.fail(text) }}
 		c.expiry = &c.handler.expiry
 		c.handler.attempts, err = openAttempts(cfg.Store.Path(), cfg.Log)
 	}
@@ -213,6 +213,8 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			if line.End || c.whole.hopeless() {
 				return errCounted
 			}
+		case line.Warning != "":
+			c.cfg.Log.Warn(line.Warning)
 		case line.State != "":
 			c.whole.logState(line.State)
 		case line.ID != "":

@@ -111,6 +111,12 @@ func TestConversations(t *testing.T) {
 			printed: "a b c ",
 			queries: []string{"", "after=p2", "after=p2"},
 		},
+		"it does without its name while the peer is rolled back": {
+			cfg:     Config{Count: 3, Name: "billing"},
+			peer:    script{feeds: []string{message("a", "p1"), "older", message("b", "p2"), message("c", "p3")}},
+			printed: "a b c ",
+			queries: []string{"name=billing", "after=p1&name=billing", "after=p1", "after=p2&name=billing"},
+		},
 		"a notice moves the position": {
 			cfg:     Config{Count: 1},
 			peer:    script{feeds: []string{`{"position":"p7"}` + "\n", message("a", "p8")}},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"hearsay/peer/api"
@@ -38,6 +39,7 @@ type handler struct {
 	conn     *connection
 	latest   bool // a value that is replaced is skipped
 	log      *slog.Logger
+	failed   func(string) // is told why an attempt has failed
 	attempts *attempts
 	shell    shell
 	expiry   expiry // of the message at hand
@@ -82,6 +84,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		return skipped, err
 	}
 	if last := h.attempts.of(m.ID); last.running {
+		h.failed(failureOf(m, errReaderDied))
 		if h.isLast(last.count) {
 			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
 		}
@@ -96,6 +99,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		if failure == nil || err != nil {
 			return handled, err
 		}
+		h.failed(failureOf(m, failure))
 		count := h.attempts.of(m.ID).count
 		_, notStarted := errors.AsType[*startError](failure)
 		switch {
@@ -113,6 +117,11 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 			return skipped, err
 		}
 	}
+}
+
+// failureOf names the message in an error, for the list of readers.
+func failureOf(m *api.Message, failure error) string {
+	return fmt.Sprintf("%v, for %s", failure, strings.TrimSpace(m.Topic+" "+m.ID))
 }
 
 func (h *handler) isLast(attempt int) bool {

@@ -21,6 +21,7 @@ type reporter struct {
 	feed   *api.Feed
 	taken  uint64 // messages that were handled or skipped; of the consumer alone
 	latest atomic.Pointer[report]
+	failed atomic.Pointer[report] // the last failure, until it is told
 	due    chan struct{}
 	stop   chan struct{}
 	done   chan struct{}
@@ -29,6 +30,7 @@ type reporter struct {
 type report struct {
 	messages uint64
 	position string
+	failure  string // of the next message
 }
 
 func startReporter(feed *api.Feed) *reporter {
@@ -40,10 +42,21 @@ func startReporter(feed *api.Feed) *reporter {
 
 // committed says that all that was taken is printed, and lies before a position.
 func (r *reporter) committed(position string) {
-	if r.latest.Load().messages != r.taken {
-		r.latest.Store(&report{r.taken, position})
+	before := r.latest.Load()
+	if before.messages != r.taken || before.position != position {
+		r.latest.Store(&report{messages: r.taken, position: position})
+	}
+	if before.messages != r.taken { // a position alone waits for the last report
 		r.wake()
 	}
+}
+
+// fail says why the message behind all that was committed has failed.
+func (r *reporter) fail(failure string) {
+	failed := *r.latest.Load()
+	failed.failure = failure
+	r.failed.Store(&failed)
+	r.wake()
 }
 
 func (r *reporter) wake() {
@@ -55,7 +68,7 @@ func (r *reporter) wake() {
 
 func (r *reporter) run() {
 	defer close(r.done)
-	var told uint64
+	var told report
 	for stopped := false; !stopped; {
 		select {
 		case <-r.due:
@@ -66,10 +79,14 @@ func (r *reporter) run() {
 		case <-r.stop:
 			stopped = true
 		}
-		switch latest := r.latest.Load(); {
-		case latest.messages == told:
+		latest := r.latest.Load()
+		if failed := r.failed.Swap(nil); failed != nil && r.tell(failed) == nil { // an older peer takes none
+			told = report{messages: failed.messages, position: failed.position}
+		}
+		switch {
+		case *latest == told || latest.messages < told.messages:
 		case r.tell(latest) == nil:
-			told = latest.messages
+			told = *latest
 		default: // the feed says if the peer is gone
 			r.wake()
 		}
@@ -79,6 +96,9 @@ func (r *reporter) run() {
 func (r *reporter) tell(latest *report) error {
 	ctx, cancel := context.WithTimeout(context.Background(), reportFor)
 	defer cancel()
+	if latest.failure != "" {
+		return r.feed.NoteError(ctx, latest.messages, latest.position, latest.failure)
+	}
 	return r.feed.Handled(ctx, latest.messages, latest.position)
 }
 

@@ -1,0 +1,36 @@
+package telemetry
+
+import (
+	"cmp"
+
+	"go.opentelemetry.io/otel/metric"
+
+	"hearsay/peer/node"
+)
+
+// readerMetrics are those of the mesh's named readers, as this peer sees them.
+type readerMetrics struct {
+	lag, atRisk, withLoss metric.Int64ObservableUpDownCounter
+	lagByName, unnamed    metric.Int64ObservableUpDownCounter
+}
+
+func newReaderMetrics(level func(name, unit, description string) metric.Int64ObservableUpDownCounter) readerMetrics {
+	return readerMetrics{
+		lag:       level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader or a persistent MQTT session of the mesh."),
+		atRisk:    level("hearsay.readers.at_risk", "{reader}", "Those whose oldest waiting message has used three quarters of its time in the log."),
+		withLoss:  level("hearsay.readers.with_loss", "{reader}", "Those that are not connected, and have missed messages."),
+		lagByName: level("hearsay.reader.lag", "s", "The lag of a reader, for up to 100 names."),
+		unnamed:   level("hearsay.readers.unnamed", "{reader}", "Those that have no room in hearsay_reader_lag_seconds."),
+	}
+}
+
+func (m *readerMetrics) observe(o metric.Observer, s *node.Status) {
+	sum := cmp.Or(s.Readers, &node.ReadersStatus{})
+	o.ObserveInt64(m.lag, sum.LagMS/1000)
+	o.ObserveInt64(m.atRisk, int64(sum.AtRisk))
+	o.ObserveInt64(m.withLoss, int64(sum.WithLoss))
+	o.ObserveInt64(m.unnamed, int64(sum.Unnamed))
+	for _, r := range s.ReaderLags {
+		o.ObserveInt64(m.lagByName, r.LagMS/1000, metric.WithAttributes(keyReader.String(r.Name), keyKind.String(r.Kind)))
+	}
+}
