@@ -1,28 +1,57 @@
 package mqtt
 
 import (
-	"bytes"
+	"context"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync"
 	"time"
 
+	"hearsay/peer/internal/parts"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/crossing"
+	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
 
-// bridgeOpening is for how long after CONNECT a bridge's retained messages count as those that its broker has stored.
-const bridgeOpening = 2 * time.Second
+// This file serves the bridge of another broker, such as Mosquitto, by the rules of package crossing.
+
+const (
+	// ledgerTopics begins the topics of a ledger's pages. The hash of the client ID and the page's index follow.
+	ledgerTopics = ownLevel + "/crossed/"
+	// ledgerRate is how many bytes of pages a bridge writes in a second, each of which counts ledgerOverhead more. Further changes gather.
+	ledgerRate     = 32 << 10
+	ledgerOverhead = 256
+	// A page lasts as long as a session can. While its bridge is connected, it is renewed at the age of renewAfter.
+	renewAfter = 24 * time.Hour
+	// circleWarnsFor is how long the status has the warning of a circle after it was last seen.
+	circleWarnsFor = time.Minute
+)
 
 // bridgeState matches the one topic under $SYS that a client may publish to, as in Mosquitto.
 var bridgeState, _ = wire.ParseFilter("$SYS/broker/connection/+/state")
 
-// bridge is a connection of another broker. Whenever it connects, each side sends the other all its retained messages. So two
-// that differ would change places, unless this side decides.
+// bridge is a connection of another broker.
 type bridge struct {
 	is      bool
-	resumed bool
-	left    time.Duration // when its session was last written, in the table's time
+	changed chan struct{} // holds a value if the ledger may have changed
+	saved   chan struct{} // is closed after the last save
+
+	mu     sync.Mutex // is taken last
+	ledger *crossing.Ledger
+	circle crossing.Circle
+	urgent bool // a change of the ledger is for a message that the disks have
+}
+
+// circleWarning is the last circle that a server has seen.
+type circleWarning struct {
+	node.Warning
+	at time.Time
 }
 
 // isBridge knows one of MQTT 5, which has no flag for that, by its will.
@@ -30,32 +59,229 @@ func isBridge(l *packet.Login) bool {
 	return l.Bridge || l.Will != nil && bridgeState.Match(l.Will.Topic)
 }
 
-func (b *bridge) noteRecord(r *sessions.Record, written time.Duration) {
-	if !r.Mirror && (!b.resumed || written > b.left) {
-		b.resumed = true
-		b.left = written
+// note tells the ledger something. For any other client it does nothing.
+func (b *bridge) note(tell func(*crossing.Ledger)) {
+	if !b.is {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	tell(b.ledger)
+	select {
+	case b.changed <- struct{}{}:
+	default:
 	}
 }
 
-// judgeStored compares a bridge's retained message with the topic's value. It is dropped if it is that value, or that was set
-// while the bridge was away. It goes back to the bridge if it replaces a value that is on its way there.
-func (c *client) judgeStored(post *node.Post) (drop, echo bool) {
-	s := c.server
-	if !c.bridge.is || !post.Keep || bridgeState.Match(post.Topic) || time.Since(c.acceptedAt) > bridgeOpening {
-		return false, false
-	}
-	s.onLoop(func(time.Time) {
-		v := s.table.Get(post.Topic)
-		if v == nil {
-			return
+// noteReceived is for each packet of the bridge.
+func (b *bridge) noteReceived(p *packet.Packet) {
+	b.note(func(l *crossing.Ledger) {
+		switch {
+		case p.Type == packet.Subscribe, p.Type == packet.Unsubscribe, p.Type == packet.Publish && bridgeState.Match(p.Topic):
+			l.Greeted(p.ID)
+		case p.Type == packet.Publish:
+			l.Received(p.ID, p.Retain)
+		case p.Type == packet.Pingreq:
+			l.Pinged()
+		case p.Type == packet.Puback:
+			b.urgent = l.Acknowledged(p.ID) || b.urgent
 		}
-		c.outbound.mu.Lock()
-		goesThere := c.outbound.filters.selects(post.Topic) && values.Header(v.Headers, headerClient) != c.hash
-		c.outbound.mu.Unlock()
-		earlier := v.Published < c.writer.Began
-		newer := goesThere && c.bridge.resumed && v.Published > c.bridge.left
-		drop = earlier && (newer || bytes.Equal(v.Text, post.Text) && v.TTL == 0)
-		echo = earlier && goesThere && !v.Deleted()
 	})
-	return drop, echo
+}
+
+// noteSent is for each message to the bridge, before it can be acknowledged.
+func (b *bridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
+	b.note(func(l *crossing.Ledger) {
+		if p.Retain {
+			l.Sent(p.Topic, crossing.SumOf(p.Payload), p.ID)
+		}
+		if from := header(m, headerClient); from != "" && live {
+			b.circle.Sent(p.Topic, p.Payload, from)
+		}
+	})
+}
+
+func (c *client) pageTopic(index int) string {
+	return ledgerTopics + c.hash + "/" + strconv.Itoa(index)
+}
+
+// openLedger loads what has crossed in earlier connections, at whichever peer, and keeps that up to date.
+func (c *client) openLedger() {
+	s, b := c.server, &c.bridge
+	s.awaitValues(c.ctx)
+	b.ledger = new(crossing.Ledger)
+	b.changed = make(chan struct{}, 1)
+	b.saved = make(chan struct{})
+	var oldest time.Duration
+	var unread error
+	s.onLoop(func(now time.Time) {
+		for index := range crossing.Pages {
+			v := s.table.Get(c.pageTopic(index))
+			if v == nil || v.Deleted() {
+				b.ledger.Touch(index)
+			} else if err := b.ledger.Load(index, v.Text); err != nil {
+				unread = err
+			} else {
+				oldest = max(oldest, s.core.Log.Instant(now)-v.Published)
+			}
+		}
+	})
+	if unread != nil {
+		c.refused(refuse(causeUnavailable, 0, "a record of what has crossed a bridge cannot be read, so the wrong retained message may win once: %v", unread))
+	}
+	b.urgent = true
+	s.wg.Go(func() { c.keepLedger(renewAfter - oldest) })
+}
+
+// keepLedger saves a change at once, unless the bridge is busy.
+func (c *client) keepLedger(renewIn time.Duration) {
+	b := &c.bridge
+	defer close(b.saved)
+	renew := time.NewTimer(renewIn)
+	defer renew.Stop()
+	for sleep(c.ctx, c.saveLedger(c.ctx)) {
+		select {
+		case <-c.ctx.Done():
+		case <-b.changed:
+		case <-renew.C:
+			renew.Reset(renewAfter)
+			b.note(func(l *crossing.Ledger) {
+				for index := range crossing.Pages {
+					l.Touch(index)
+				}
+			})
+		}
+	}
+}
+
+// closeLedger saves the last changes, for the bridge's next connection.
+func (c *client) closeLedger() {
+	<-c.bridge.saved
+	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
+	defer cancel()
+	c.saveLedger(ctx)
+}
+
+// saveLedger returns how long the next save must wait.
+func (c *client) saveLedger(ctx context.Context) (rest time.Duration) {
+	b := &c.bridge
+	b.mu.Lock()
+	pages := b.ledger.Changes()
+	urgent := b.urgent
+	b.urgent = false
+	b.mu.Unlock()
+	for index, text := range pages {
+		w := c.server.recordOf(c.pageTopic(index), text)
+		w.TTL = maxExpiry * time.Second
+		if !urgent { // values at QoS 0 spare the disks, and so does their record
+			w.Headers = nil
+		}
+		rest += time.Duration(len(text)+ledgerOverhead) * time.Second / ledgerRate
+		if _, err := c.server.post(ctx, w); err != nil {
+			rest = max(rest, tick)
+			b.note(func(l *crossing.Ledger) {
+				l.Touch(index)
+				b.urgent = b.urgent || urgent
+			})
+			if c.ctx.Err() == nil {
+				c.refused(refuse(refusalOf(err).cause, 0, "what has crossed a bridge is not saved, so the wrong retained message may win when it connects again: %v", err))
+			}
+		}
+	}
+	return rest
+}
+
+// judge says what to do with a client's message. If the verdict is Overrule, the mesh's value is on its way.
+func (c *client) judge(p *packet.Packet) (crossing.Verdict, error) {
+	s, b := c.server, &c.bridge
+	doubts := false
+	b.note(func(l *crossing.Ledger) { doubts = p.Retain && !bridgeState.Match(p.Topic) && l.Doubts(p.Topic) })
+	if !doubts {
+		return crossing.Take, nil
+	}
+	var value *crossing.Value
+	s.atOnce(func(time.Time) { value = c.valueOf(s.table.Get(p.Topic)) })
+	sum := crossing.SumOf(p.Payload)
+	var verdict crossing.Verdict
+	b.note(func(l *crossing.Ledger) { verdict = l.Judge(p.Topic, sum, value) })
+	if verdict != crossing.Overrule {
+		return verdict, nil
+	}
+	return verdict, c.resendValue(p.Topic)
+}
+
+// valueOf is a value of the table, which may be nil, as the bridge sees it.
+func (c *client) valueOf(v *values.Value) *crossing.Value {
+	if v == nil {
+		return nil
+	}
+	sum := crossing.SumOf(v.Text)
+	if f := parts.ManifestIn(v.Headers); f.Count > 0 && !v.Deleted() {
+		sum = crossing.Sum(f.Checksum)
+	}
+	withheld := values.Header(v.Headers, headerClient) == c.hash
+	writer, _ := dating.WriterOf(v)
+	c.outbound.mu.Lock()
+	defer c.outbound.mu.Unlock()
+	return &crossing.Value{
+		Sum: sum, Own: withheld || writer.Client == c.writer.Client, Outgoing: !withheld && c.outbound.filters.selects(v.Topic), Expires: v.TTL > 0,
+	}
+}
+
+// resendValue has the value or the deletion of a topic wait for the client.
+func (c *client) resendValue(topic string) error {
+	if err := acquire(c.ctx, c.session.lock); err != nil {
+		return err
+	}
+	defer func() { <-c.session.lock }()
+	o := &c.outbound
+	o.pause(true) // or a later value could come first
+	defer o.pause(false)
+	r := &retained{filters: &o.filters}
+	c.server.atOnce(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.addRetained(r)
+}
+
+// notePublished is for each message of the client that the mesh has taken.
+func (c *client) notePublished(p *packet.Packet, verdict crossing.Verdict) {
+	b := &c.bridge
+	var other string
+	b.note(func(l *crossing.Ledger) {
+		if p.Retain && !bridgeState.Match(p.Topic) {
+			l.Took(p.Topic, crossing.SumOf(p.Payload), verdict)
+			b.urgent = b.urgent || p.QoS > 0
+		}
+		other = b.circle.Received(time.Now(), p.Topic, p.Payload)
+	})
+	if other == "" {
+		return
+	}
+	w := node.Warning{
+		Cause:  "mqtt-circle",
+		Text:   fmt.Sprintf("messages circle over the bridges %.64q and %.64q, as on %.64q", c.id, c.server.clientID(other), p.Topic),
+		Remedy: "give the other broker one connection to this mesh, with several addresses",
+	}
+	c.server.circle.Store(&circleWarning{w, time.Now()})
+	c.server.log.Warn("MQTT: "+w.Text+": "+w.Remedy, "cause", w.Cause)
+}
+
+// clientID finds a client of any peer by its hash. For one that is out of sight, it returns the hash.
+func (s *Server) clientID(hash string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, connections := range s.roster {
+		if id, _ := url.PathUnescape(strings.TrimPrefix(connections[0].Name, sessions.Tokens)); sessions.Hash(id) == hash {
+			return id
+		}
+	}
+	return hash
+}
+
+func (s *Server) circleWarnings() []node.Warning {
+	if w := s.circle.Load(); w != nil && time.Since(w.at) < circleWarnsFor {
+		return []node.Warning{w.Warning}
+	}
+	return nil
 }

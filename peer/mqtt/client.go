@@ -51,8 +51,7 @@ type client struct {
 	bridge    bridge
 
 	connection roster.Connection
-	opened     time.Time // when it got its number, by the node's clock
-	acceptedAt time.Time
+	opened     time.Time     // when it got its number, by the node's clock
 	writer     dating.Writer // of its last retained message
 
 	accepted   atomic.Bool                  // it has got a CONNACK without an error
@@ -138,6 +137,9 @@ func (c *client) hangUp() {
 func (c *client) finish() {
 	if c.accepted.Load() {
 		c.closeSession()
+	}
+	if c.accepted.Load() && c.bridge.is {
+		c.closeLedger()
 	}
 	if c.feed != nil {
 		c.feed.Close()

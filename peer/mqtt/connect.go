@@ -52,9 +52,11 @@ func (c *client) connect() error {
 		}
 		return r
 	}
+	if c.bridge.is {
+		c.openLedger()
+	}
 	c.openWill()
 	c.answer(&connack, nil)
-	c.acceptedAt = time.Now()
 	c.accepted.Store(true)
 	c.server.counts.accepted.Add(1)
 	c.server.log.Debug("MQTT: a client has connected", "client", c.id, "user", c.user, "session_present", connack.Present)

@@ -141,6 +141,9 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	if wanted {
 		sent, full = s.emit(&p, m, g.ids)
 	}
+	if sent && s.bridge.is {
+		s.bridge.noteSent(&p, m, !atStart)
+	}
 	s.track(p.ID, m, from)
 	o.mu.Unlock()
 

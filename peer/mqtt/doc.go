@@ -28,9 +28,10 @@
 //	session.go, save.go       a persistent session, and its record
 //	will.go, show.go          the wills of this peer's clients, and those of other peers'
 //	records.go, upkeep.go     the other peers' records, and the removal of what has expired
+//	bridge.go                 another broker's bridge
 //	older.go                  what servers of release 0.4.0 need
 //
-// The packages wills, sessions and dating decide by the rules below, and are pure. The server reaches the node through its public
+// The packages wills, sessions, dating and crossing decide by the rules below, and are pure. The server reaches the node through its public
 // methods and package gateway. It sends through the node's own sender, and has no other way.
 //
 // # Rules
@@ -63,7 +64,8 @@
 // # Invariants
 //
 //   - A guess is never written as a fact: a will that is only shown is in no log and no table, so it can be taken back.
-//   - No two peers write the same record. Only the copies for release 0.4.0 are shared.
+//   - No two peers write the same record. Only the copies for release 0.4.0 are shared, and the pages of a bridge, which has one
+//     connection at a time.
 //   - While the mesh is whole, a message of QoS 2 is published once. After a crash or a cut it may come twice.
 //   - The table of values and the log are touched only in a turn of the node's loop.
 package mqtt

@@ -3,6 +3,7 @@ package mqtt
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"hearsay/peer/internal/access"
 	"hearsay/peer/internal/sessions"
+	"hearsay/peer/mqtt/internal/crossing"
 	"hearsay/peer/mqtt/internal/dating"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -45,6 +47,7 @@ func (in *inbound) init(c *client) {
 func (in *inbound) open(c *client) {
 	in.reader.Version = c.version
 	in.reader.Limit = c.server.maxPacket
+	in.reader.Skips = c.bridge.is
 	in.deadline = time.Time{}
 	_ = c.socket.SetReadDeadline(in.deadline) // it fails only if Read does
 }
@@ -74,8 +77,7 @@ func (c *client) read(p *packet.Packet) error {
 	}
 	if bad, ok := errors.AsType[*packet.Error](err); ok {
 		if bad.Reason == packet.TooLarge && c.accepted.Load() {
-			return refuse(causeTooLarge, bad.Reason, "%s: a payload may have 4 MiB, or a sixteenth of --retain-bytes if that is given, and %d MiB at most; raise that on all peers, or send less",
-				bad.Text, maxPayload>>20)
+			return tooLarge(bad.Text)
 		}
 		return refusalOf(err)
 	}
@@ -86,6 +88,11 @@ func (c *client) read(p *packet.Packet) error {
 		return refuse(causeKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)
 	}
 	return refuse(causeSlowConnect, 0, "CONNECT has not come within %v: is this an MQTT client, and does it use the right transport?", connectWithin)
+}
+
+func tooLarge(text string) *refusal {
+	return refuse(causeTooLarge, packet.TooLarge, "%s: a payload may have 4 MiB, or a sixteenth of --retain-bytes if that is given, and %d MiB at most; raise that on all peers, or send less",
+		text, maxPayload>>20)
 }
 
 // receive handles the client's packets, and returns why there are no more.
@@ -100,6 +107,9 @@ func (c *client) receive() (err error) {
 }
 
 func (c *client) handle(p *packet.Packet) error {
+	if c.bridge.is {
+		c.bridge.noteReceived(p)
+	}
 	switch p.Type {
 	case packet.Publish:
 		return c.onPublish(p)
@@ -122,8 +132,12 @@ func (c *client) handle(p *packet.Packet) error {
 }
 
 func (c *client) onPublish(p *packet.Packet) error {
-	if err := checkProperties(p); err != nil {
-		return err
+	unfit := checkProperties(p)
+	if size := c.inbound.reader.Skipped; size > 0 {
+		unfit = tooLarge(fmt.Sprintf("the packet has %d bytes, the limit is %d", size, c.server.maxPacket))
+	}
+	if unfit != nil && !c.bridge.is {
+		return unfit
 	}
 	if p.Topic == "" {
 		return refuse(causeMalformed, packet.ProtocolError, "PUBLISH has an empty topic")
@@ -134,14 +148,19 @@ func (c *client) onPublish(p *packet.Packet) error {
 		a.kind = packet.Pubrec
 		a.receipt, repeated = c.inbound.repeats(p)
 	}
-	if !repeated {
+	if unfit != nil {
+		a.refusal = refuse(unfit.cause, packet.Unacceptable, "%s", unfit.text) // an acknowledgement has fewer reasons
+	} else if !repeated {
 		a.receipt, a.refusal = c.publish(p)
 	}
 	canTell := c.version == packet.V5 && p.QoS > 0
 	if p.QoS == 2 && (a.refusal == nil || !canTell && a.refusal.cause == causeUnretained) {
 		c.inbound.hold(p.ID, unreleased{sum: sessions.Checksum(p.Topic, p.Payload), unsafe: a.receipt})
 	}
-	if r := a.refusal; r != nil {
+	if r := a.refusal; r != nil && c.bridge.is && r.isPermanent() {
+		// After the end of the connection, its broker would send the same message first, for ever.
+		c.refused(refuse(r.cause, 0, "a bridge's message on %.64q is passed over: %s", p.Topic, r.text))
+	} else if r != nil {
 		// Where no reason can be given, only the end of the connection tells of a loss. A denial is silent, as in Mosquitto.
 		lost := r.cause != causeForbidden && r.cause != causeUnretained
 		if !canTell && lost || r == errStopping || r == errTakenOver || c.ctx.Err() != nil {
@@ -159,7 +178,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 }
 
 // checkProperties finds the protocol errors in those of a message.
-func checkProperties(p *packet.Packet) error {
+func checkProperties(p *packet.Packet) *refusal {
 	for _, property := range p.Properties {
 		switch {
 		case property.ID == packet.TopicAlias:
@@ -212,11 +231,15 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	}
 	w := write{Post: c.postOf(p), client: c.id, alone: !c.inbound.reader.Buffered()}
 	w.parent = parentIn(w.Headers)
-	drop, echo := c.judgeStored(&w.Post)
-	if drop {
+	verdict, err := c.judge(p)
+	if err != nil {
+		c.end(refusalOf(err))
+		return sent{}, refusalOf(err)
+	}
+	if verdict == crossing.Drop || verdict == crossing.Overrule {
 		return sent{}, nil
 	}
-	if (c.bridge.is || c.noLocal.Load() > 0) && !echo {
+	if (c.bridge.is || c.noLocal.Load() > 0) && verdict != crossing.Echo {
 		w.Headers = append(w.Headers, node.Header{Key: headerClient, Value: c.hash})
 	}
 	if w.Keep {
@@ -241,6 +264,9 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	}
 	if err != nil {
 		return receipt, refusalOf(err)
+	}
+	if c.bridge.is {
+		c.notePublished(p, verdict)
 	}
 	return receipt, nil
 }

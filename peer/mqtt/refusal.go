@@ -51,6 +51,11 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.text }
 
+// isPermanent reports whether the same message would be refused again.
+func (r *refusal) isPermanent() bool {
+	return r.cause == causeTopic || r.cause == causeTooLarge || r.cause == causeMalformed || r.cause == causeUnsupported
+}
+
 func refuse(c cause, reason packet.Reason, format string, args ...any) *refusal {
 	return &refusal{c, reason, fmt.Sprintf(format, args...)}
 }

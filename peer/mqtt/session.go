@@ -90,7 +90,6 @@ func (c *client) openSession(l *packet.Login) (present bool, err error) {
 	for _, k := range c.session.absorbed {
 		if r := c.decode(k); r != nil && !l.Clean {
 			records = append(records, r)
-			c.bridge.noteRecord(r, k.written)
 		}
 	}
 	if l.Clean {

@@ -42,6 +42,7 @@ func (s *Server) addStatus(status *node.Status) {
 		})
 	}
 	status.MQTT = m
+	status.Warnings = append(status.Warnings, s.circleWarnings()...)
 	for _, w := range s.files.watched {
 		if err := w.trouble.Load(); err != nil {
 			status.Warnings = append(status.Warnings, node.Warning{

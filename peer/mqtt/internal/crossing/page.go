@@ -1,0 +1,106 @@
+package crossing
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+)
+
+const (
+	// Pages is how many records a Ledger is stored in, so that a change writes few bytes. It must never change.
+	Pages = 64
+	// maxEntries bounds a page to one message. All pages take more topics than a peer may retain. The broker wins on any further one.
+	maxEntries = 2500
+
+	format = 1
+)
+
+var errPage = errors.New("it is damaged, or of a later release")
+
+// key stands for a topic within its page.
+type key [6]byte
+
+type page struct {
+	entries map[key]*entry
+	changed bool
+}
+
+func (l *Ledger) pageOf(topic string) (*page, key) {
+	sum := sha256.Sum256([]byte(topic))
+	return &l.pages[sum[0]%Pages], key(sum[1:])
+}
+
+// entryOf returns nil if the page is full.
+func (l *Ledger) entryOf(topic string) *entry {
+	p, k := l.pageOf(topic)
+	if p.entries == nil {
+		p.entries = map[key]*entry{}
+	}
+	if p.entries[k] == nil && len(p.entries) < maxEntries {
+		p.entries[k] = new(entry)
+	}
+	return p.entries[k]
+}
+
+// Load takes a page that an earlier connection has saved.
+func (l *Ledger) Load(index int, text []byte) error {
+	if len(text) == 0 || text[0] != format {
+		return errPage
+	}
+	entries := map[key]*entry{}
+	for rest := text[1:]; len(rest) > 0; {
+		const head = len(key{}) + 1
+		if len(rest) < head || len(rest) < head+4*int(rest[head-1]) || rest[head-1] > maxSums || len(entries) == maxEntries {
+			return errPage
+		}
+		e := new(entry)
+		entries[key(rest)] = e
+		count := rest[head-1]
+		rest = rest[head:]
+		for range count {
+			e.sums = append(e.sums, Sum(binary.BigEndian.Uint32(rest)))
+			rest = rest[4:]
+		}
+		e.before = e.sums
+		e.stored = last(e.sums) != 0
+	}
+	l.pages[index].entries = entries
+	l.known = true
+	return nil
+}
+
+// Touch has a page saved again. The first is saved even without a topic, to show that the bridge is known.
+func (l *Ledger) Touch(index int) {
+	p := &l.pages[index]
+	p.changed = p.changed || index == 0 || len(p.entries) > 0
+}
+
+// Changes returns the pages that have changed since its last call, by index.
+func (l *Ledger) Changes() map[int][]byte {
+	texts := map[int][]byte{}
+	for i := range l.pages {
+		if p := &l.pages[i]; p.changed {
+			p.changed = false
+			texts[i] = p.encode()
+		}
+	}
+	return texts
+}
+
+func (p *page) encode() []byte {
+	text := []byte{format}
+	for _, k := range slices.SortedFunc(maps.Keys(p.entries), func(a, b key) int { return bytes.Compare(a[:], b[:]) }) {
+		sums := p.entries[k].sums
+		if len(sums) == 0 {
+			continue
+		}
+		text = append(append(text, k[:]...), byte(len(sums)))
+		for _, sum := range sums {
+			text = binary.BigEndian.AppendUint32(text, uint32(sum))
+		}
+	}
+	return text
+}
