@@ -22,7 +22,7 @@ var pure = []string{
 	"internal/doctor", "internal/lag", "internal/roll",
 	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
-	"mqtt/internal/wills", "mqtt/internal/dating", "mqtt/internal/crossing", "internal/sessions",
+	"mqtt/internal/wills", "mqtt/internal/dating", "mqtt/internal/incoming", "internal/sessions",
 	"../internal/presence", "../internal/readers", "../internal/replica", "../internal/lack", "../internal/turn",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }

@@ -12,14 +12,14 @@ import (
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/crossing"
 	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/peer/mqtt/internal/incoming"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
 
-// This file serves the bridge of another broker, such as Mosquitto, by the rules of package crossing.
+// This file serves the bridge of another broker, such as Mosquitto, by the rules of package incoming.
 
 const (
 	// ledgerTopics begins the topics of a ledger's pages. The hash of the client ID and the page's index follow.
@@ -43,8 +43,8 @@ type bridge struct {
 	saved   chan struct{} // is closed after the last save
 
 	mu     sync.Mutex // is taken last
-	ledger *crossing.Ledger
-	circle crossing.Circle
+	ledger *incoming.Ledger
+	circle incoming.Circle
 	urgent bool // a change of the ledger is for a message that the disks have
 }
 
@@ -60,7 +60,7 @@ func isBridge(l *packet.Login) bool {
 }
 
 // note tells the ledger something. For any other client it does nothing.
-func (b *bridge) note(tell func(*crossing.Ledger)) {
+func (b *bridge) note(tell func(*incoming.Ledger)) {
 	if !b.is {
 		return
 	}
@@ -75,7 +75,7 @@ func (b *bridge) note(tell func(*crossing.Ledger)) {
 
 // noteReceived is for each packet of the bridge.
 func (b *bridge) noteReceived(p *packet.Packet) {
-	b.note(func(l *crossing.Ledger) {
+	b.note(func(l *incoming.Ledger) {
 		switch {
 		case p.Type == packet.Subscribe, p.Type == packet.Unsubscribe, p.Type == packet.Publish && bridgeState.Match(p.Topic):
 			l.Greeted(p.ID)
@@ -91,9 +91,9 @@ func (b *bridge) noteReceived(p *packet.Packet) {
 
 // noteSent is for each message to the bridge, before it can be acknowledged.
 func (b *bridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
-	b.note(func(l *crossing.Ledger) {
+	b.note(func(l *incoming.Ledger) {
 		if p.Retain {
-			l.Sent(p.Topic, crossing.SumOf(p.Payload), p.ID)
+			l.Sent(p.Topic, incoming.SumOf(p.Payload), p.ID)
 		}
 		if from := header(m, headerClient); from != "" && live {
 			b.circle.Sent(p.Topic, p.Payload, from)
@@ -109,13 +109,13 @@ func (c *client) pageTopic(index int) string {
 func (c *client) openLedger() {
 	s, b := c.server, &c.bridge
 	s.awaitValues(c.ctx)
-	b.ledger = new(crossing.Ledger)
+	b.ledger = new(incoming.Ledger)
 	b.changed = make(chan struct{}, 1)
 	b.saved = make(chan struct{})
 	var oldest time.Duration
 	var unread error
 	s.onLoop(func(now time.Time) {
-		for index := range crossing.Pages {
+		for index := range incoming.Pages {
 			v := s.table.Get(c.pageTopic(index))
 			if v == nil || v.Deleted() {
 				b.ledger.Touch(index)
@@ -145,8 +145,8 @@ func (c *client) keepLedger(renewIn time.Duration) {
 		case <-b.changed:
 		case <-renew.C:
 			renew.Reset(renewAfter)
-			b.note(func(l *crossing.Ledger) {
-				for index := range crossing.Pages {
+			b.note(func(l *incoming.Ledger) {
+				for index := range incoming.Pages {
 					l.Touch(index)
 				}
 			})
@@ -179,7 +179,7 @@ func (c *client) saveLedger(ctx context.Context) (rest time.Duration) {
 		rest += time.Duration(len(text)+ledgerOverhead) * time.Second / ledgerRate
 		if _, err := c.server.post(ctx, w); err != nil {
 			rest = max(rest, tick)
-			b.note(func(l *crossing.Ledger) {
+			b.note(func(l *incoming.Ledger) {
 				l.Touch(index)
 				b.urgent = b.urgent || urgent
 			})
@@ -192,38 +192,38 @@ func (c *client) saveLedger(ctx context.Context) (rest time.Duration) {
 }
 
 // judge says what to do with a client's message. If the verdict is Overrule, the mesh's value is on its way.
-func (c *client) judge(p *packet.Packet) (crossing.Verdict, error) {
+func (c *client) judge(p *packet.Packet) (incoming.Verdict, error) {
 	s, b := c.server, &c.bridge
 	doubts := false
-	b.note(func(l *crossing.Ledger) { doubts = p.Retain && !bridgeState.Match(p.Topic) && l.Doubts(p.Topic) })
+	b.note(func(l *incoming.Ledger) { doubts = p.Retain && !bridgeState.Match(p.Topic) && l.Doubts(p.Topic) })
 	if !doubts {
-		return crossing.Take, nil
+		return incoming.Take, nil
 	}
-	var value *crossing.Value
+	var value *incoming.Value
 	s.atOnce(func(time.Time) { value = c.valueOf(s.table.Get(p.Topic)) })
-	sum := crossing.SumOf(p.Payload)
-	var verdict crossing.Verdict
-	b.note(func(l *crossing.Ledger) { verdict = l.Judge(p.Topic, sum, value) })
-	if verdict != crossing.Overrule {
+	sum := incoming.SumOf(p.Payload)
+	var verdict incoming.Verdict
+	b.note(func(l *incoming.Ledger) { verdict = l.Judge(p.Topic, sum, value) })
+	if verdict != incoming.Overrule {
 		return verdict, nil
 	}
 	return verdict, c.resendValue(p.Topic)
 }
 
 // valueOf is a value of the table, which may be nil, as the bridge sees it.
-func (c *client) valueOf(v *values.Value) *crossing.Value {
+func (c *client) valueOf(v *values.Value) *incoming.Value {
 	if v == nil {
 		return nil
 	}
-	sum := crossing.SumOf(v.Text)
+	sum := incoming.SumOf(v.Text)
 	if f := parts.ManifestIn(v.Headers); f.Count > 0 && !v.Deleted() {
-		sum = crossing.Sum(f.Checksum)
+		sum = incoming.Sum(f.Checksum)
 	}
 	withheld := values.Header(v.Headers, headerClient) == c.hash
 	writer, _ := dating.WriterOf(v)
 	c.outbound.mu.Lock()
 	defer c.outbound.mu.Unlock()
-	return &crossing.Value{
+	return &incoming.Value{
 		Sum: sum, Own: withheld || writer.Client == c.writer.Client, Outgoing: !withheld && c.outbound.filters.selects(v.Topic), Expires: v.TTL > 0,
 	}
 }
@@ -245,12 +245,12 @@ func (c *client) resendValue(topic string) error {
 }
 
 // notePublished is for each message of the client that the mesh has taken.
-func (c *client) notePublished(p *packet.Packet, verdict crossing.Verdict) {
+func (c *client) notePublished(p *packet.Packet, verdict incoming.Verdict) {
 	b := &c.bridge
 	var other string
-	b.note(func(l *crossing.Ledger) {
+	b.note(func(l *incoming.Ledger) {
 		if p.Retain && !bridgeState.Match(p.Topic) {
-			l.Took(p.Topic, crossing.SumOf(p.Payload), verdict)
+			l.Took(p.Topic, incoming.SumOf(p.Payload), verdict)
 			b.urgent = b.urgent || p.QoS > 0
 		}
 		other = b.circle.Received(time.Now(), p.Topic, p.Payload)

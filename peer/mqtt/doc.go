@@ -31,7 +31,7 @@
 //	bridge.go                 another broker's bridge
 //	older.go                  what servers of release 0.4.0 need
 //
-// The packages wills, sessions, dating and crossing decide by the rules below, and are pure. The server reaches the node through its public
+// The packages wills, sessions, dating and incoming decide by the rules below, and are pure. The server reaches the node through its public
 // methods and package gateway. It sends through the node's own sender, and has no other way.
 //
 // # Rules

@@ -12,8 +12,8 @@ import (
 
 	"hearsay/peer/internal/access"
 	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/crossing"
 	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/peer/mqtt/internal/incoming"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -236,10 +236,10 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 		c.end(refusalOf(err))
 		return sent{}, refusalOf(err)
 	}
-	if verdict == crossing.Drop || verdict == crossing.Overrule {
+	if verdict == incoming.Drop || verdict == incoming.Overrule {
 		return sent{}, nil
 	}
-	if (c.bridge.is || c.noLocal.Load() > 0) && verdict != crossing.Echo {
+	if (c.bridge.is || c.noLocal.Load() > 0) && verdict != incoming.Echo {
 		w.Headers = append(w.Headers, node.Header{Key: headerClient, Value: c.hash})
 	}
 	if w.Keep {

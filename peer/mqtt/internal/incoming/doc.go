@@ -1,4 +1,4 @@
-// Package crossing judges the messages of another broker's bridge, such as Mosquitto's. It is pure.
+// Package incoming judges the messages of another broker's bridge, such as Mosquitto's. It is pure.
 //
 // Whenever a bridge connects, its broker sends what it has queued, then all its stored retained messages, and then live ones. These
 // look alike, and the queue may have a copy of the stored ones for each attempt to connect.
@@ -19,4 +19,4 @@
 // dropped too, unless a PINGREQ or an unretained message has shown that its stored messages are over.
 //
 // A [Circle] finds two bridges between one broker and one mesh.
-package crossing
+package incoming

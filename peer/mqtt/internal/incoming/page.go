@@ -1,4 +1,4 @@
-package crossing
+package incoming
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package crossing
+package incoming
 
 // opening tells the messages that a broker has queued before this connection from fresh ones: its stored messages, and then live ones.
 //
