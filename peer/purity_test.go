@@ -24,6 +24,7 @@ var pure = []string{
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
 	"mqtt/internal/wills", "mqtt/internal/dating", "mqtt/internal/incoming", "internal/sessions",
 	"../internal/presence", "../internal/readers", "../internal/replica", "../internal/lack", "../internal/turn",
+	"../internal/group",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }
 

@@ -32,6 +32,7 @@ type Options struct {
 	ToEnd        bool
 
 	Feed      bool // its filters can change, and without any it gets nothing
+	Confirms  bool // its position moves by Confirm, as that of a feed does
 	Resumable bool // it keeps a position from the start
 	Raw       bool // it also gets copies of values, and values that have lost
 }
@@ -68,7 +69,7 @@ type Reader struct {
 
 // Open begins a reader in the log of a peer that publishes as self.
 func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader {
-	r := &Reader{feed: o.Feed, position: o.From, cursor: start(log, now, self, &o)}
+	r := &Reader{feed: o.Feed || o.Confirms, position: o.From, cursor: start(log, now, self, &o)}
 	if o.Feed {
 		r.cursor.Refilter(o.Filters, nil)
 	} else {

@@ -30,6 +30,7 @@
 //
 //   - [Node.Subscribe], [Node.SubscribeAll] and [Node.SubscribeWith] read all topics.
 //   - [Node.Resume] and [Node.ResumeAll] do so from ListenOptions.Position.
+//   - [Node.Join] makes a member of a consumer group, whose position the mesh keeps.
 //   - [Node.Feed] is for a server that passes messages on to its own clients, and whose filters change.
 package node
 
@@ -48,7 +49,7 @@ package node
 // The other parts stay in this package, because they work on exported types, and go doc shows no fields or methods through an alias:
 //
 //	reading      reading.go   gives each Subscription what comes next in the log, at the end of a turn
-//	services     services.go  requests (ask.go), members (members.go) and presence (presence.go), all made of transient messages
+//	services     services.go  requests (ask.go), members (members.go), presence (presence.go) and groups (group.go), all made of transient messages
 //	roster       roster.go    keeps this machine's record, and marks those of machines that are missing
 //	shortfalls   await.go     says why a sender has got too few copies
 //	lags         readers.go   measures the named readers, whose records listing.go writes

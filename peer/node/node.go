@@ -135,6 +135,7 @@ func (n *Node) makeReaders(now time.Time) {
 		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe, roster: n.roster,
 		presence: presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
 	}
+	n.services.groups = n.services.newGroups(cfg)
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}
 	n.lags = &lags{shell: sh, reading: n.reading, services: n.services, shortLived: cfg.ShortLived}
 	n.waits = &waits{shell: sh, sender: n.sender, links: n.links, folder: n.folder, monitor: n.monitor, sendOnly: cfg.SendOnly}

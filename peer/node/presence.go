@@ -198,15 +198,18 @@ func (v *services) beginWatch(w *PresenceWatch) error {
 		ErrPresenceIncomplete, strings.Join(lacking, ", "), presencePatience)
 }
 
+func (v *services) wantsPresence() bool { return len(v.presence.watches) > 0 || v.groups.Active() }
+
 // tendPresence runs on the loop after each change to the state, and at its deadline.
 func (v *services) tendPresence(now time.Time) {
 	p := &v.presence
-	p.state.Want(now, len(p.watches) > 0)
+	p.state.Want(now, v.wantsPresence())
 	p.state.Advance(now, func(m presence.Message) bool {
 		_, err := v.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
 		return err == nil || errors.Is(err, ErrClosed)                                                                  // a node that leaves has said its last word
 	})
 	if changes := p.state.Changes(); len(changes) > 0 {
+		v.groups.See(changes)
 		for _, w := range p.watches {
 			if w.begun && !w.add(changes) {
 				p.overruns++
@@ -231,7 +234,7 @@ func (v *services) tendPresence(now time.Time) {
 // follows from it waits for a later turn.
 func (v *services) presenceLinked(linked bool) {
 	v.presence.state.Linked(v.shell.Now(), linked)
-	if linked && len(v.presence.watches) > 0 {
+	if linked && v.wantsPresence() {
 		go v.shell.Tell(v.tendPresence)
 	}
 }

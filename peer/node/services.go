@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/group"
 	"hearsay/internal/presence"
 	"hearsay/peer/internal/roll"
 	"hearsay/peer/internal/sending"
@@ -11,8 +12,8 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// services is the part of a node that is built on transient messages: requests, the list of members, and presence. The loop owns its
-// state, except for the counts of requests.
+// services is the part of a node that is built on transient messages: requests, the list of members, presence, and consumer
+// groups. The loop owns its state, except for the counts of requests.
 type services struct {
 	shell    *shell.Shell
 	sender   *sending.Sender
@@ -25,6 +26,7 @@ type services struct {
 	asks     asks
 	presence presenceState
 	own      ownMessages
+	groups   *group.Peer
 }
 
 // asks counts requests: those of this node's callers, and the calls of Members that it answers.
@@ -59,4 +61,5 @@ func (v *services) onTransient(m *Message) {
 func (v *services) addLimits(limits map[string]uint64) {
 	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "roster": v.roster.refused, "presence-watch": v.presence.overruns})
 	addCounts(limits, v.presence.state.Limits())
+	addCounts(limits, v.groups.Limits())
 }

@@ -56,7 +56,7 @@ func (s *steps) Deliver()    { s.reading.fillAll() }
 func (s *steps) EndFlushes() { s.sender.EndFlushes() }
 func (s *steps) Fetch()      { s.folder.Fetch() }
 
-// Tend only queues its messages, for the next turn.
+// Tend queues most of its messages for the next turn. Those of groups go out in this one, since a member waits for them.
 func (s *steps) Tend() (published bool) {
 	if begins := s.sender.TendValues(); begins {
 		s.lags.measureIfDue(s.shell.Now())
@@ -66,7 +66,7 @@ func (s *steps) Tend() (published bool) {
 	s.reading.tendValues()
 	s.folder.WarnOfOldValues()
 	s.services.tendTransient()
-	return false
+	return s.services.tendGroups()
 }
 
 func (n *Node) untilDeadline() time.Duration {
@@ -75,7 +75,7 @@ func (n *Node) untilDeadline() time.Duration {
 		wait = outbox.RetryEvery
 	}
 	now := n.shell.Now()
-	for _, at := range [...]time.Time{n.shell.Mesh.Deadline(), n.folder.Deadline(), n.sender.Deadline(), n.reading.deadline()} {
+	for _, at := range [...]time.Time{n.shell.Mesh.Deadline(), n.folder.Deadline(), n.sender.Deadline(), n.reading.deadline(), n.services.groups.Deadline()} {
 		if !at.IsZero() {
 			wait = min(wait, at.Sub(now))
 		}
@@ -143,6 +143,7 @@ func (n *Node) observe(e *mesh.Effects) {
 
 // beginLeaving is the first turn after Close.
 func (n *Node) beginLeaving() {
+	n.services.stopGroups(n.shell.Now())
 	n.services.releaseTokens()
 	n.roster.sayGoodbye()
 	n.sender.Close()

@@ -98,3 +98,21 @@ func (s *Sender) awaitValues(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 }
+
+// SetRecord is SetOwn for a value that may also be an event, and that must beat what the neighbors have. So it is busy until those
+// values are known.
+func (s *Sender) SetRecord(now time.Time, p *outbox.Post) error {
+	select {
+	case <-s.valuesKnown:
+	default:
+		return outbox.ErrBusy
+	}
+	if p.Transient {
+		return s.SetOwn(*p, nil)
+	}
+	if err := p.Check(); err != nil {
+		return err
+	}
+	_, err := s.acceptValue(now, p, &Options{})
+	return err
+}

@@ -1,0 +1,168 @@
+package group
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/internal/readers"
+	"hearsay/peer/wire"
+)
+
+// group is what one peer knows of a group in which it has members.
+type group struct {
+	peer      *Peer
+	name, key string
+	members   []*Member // at this peer
+
+	roster roster // all members in reach, this peer's too
+	active roster // those that are dealt shards
+
+	records *cursor // reads the board
+	board   board
+	starts  starts
+
+	shards [SharedShards]*shard // those that a member at this peer has claimed
+	dealt  [SharedShards]*Member
+}
+
+func newGroup(now time.Time, p *Peer, name string) *group {
+	g := &group{peer: p, name: name, key: Key(name)}
+	filter, _ := wire.ParseFilter(g.key + "/#") // it is one
+	g.records = p.open(now, readers.Options{Filters: []wire.Filter{filter}, Current: true}, g.readBoard)
+	g.readBoard()
+	return g
+}
+
+// readBoard takes the records that have changed.
+func (g *group) readBoard() {
+	for more := true; more; {
+		g.records.Fill(g.peer.cfg.Log)
+		more = g.records.Take()
+		values := g.records.Rest()
+		for i := range values {
+			if !values[i].Kept {
+				continue
+			}
+			e := g.board.take(&values[i])
+			if e == nil || e.Shard == startShard {
+				g.starts.stale = true
+			} else if s := g.shards[e.Shard]; s != nil {
+				s.join(e)
+			}
+		}
+		g.records.Give(len(values))
+		g.records.Release()
+	}
+}
+
+// see takes the present members, and deals the shards.
+func (g *group) see(r roster) {
+	g.roster = r
+	g.active = r.active()
+	for _, m := range g.members {
+		if m.token.Active && len(g.active) > 0 && !m.token.agrees(&g.active[0]) { // they have joined on two sides of a partition
+			m.end(mismatch(m, &g.active[0]))
+		}
+	}
+	if len(g.active) > 0 {
+		first := g.active[0]
+		g.active = slices.DeleteFunc(g.active, func(t token) bool { return !t.agrees(&first) })
+	}
+	for i := range g.dealt {
+		g.dealt[i] = nil
+		if t := g.active.deal(i); t != nil && i < t.Shards {
+			g.dealt[i] = g.member(t.ID)
+		}
+	}
+}
+
+func mismatch(m *Member, other *token) error {
+	if m.token.Shards != other.Shards {
+		return sharingDiffers(m)
+	}
+	return fmt.Errorf("%w: a member of %q at %s reads other topics: give the same ones, or stop all members before you change them",
+		ErrMismatch, m.options.Name, other.peer)
+}
+
+func sharingDiffers(m *Member) error {
+	how := "shares its work among its members"
+	if m.options.Share {
+		how = "has one member work at a time"
+	}
+	return fmt.Errorf("%w: %q %s: join it that way, choose another name, or stop its members and remove it", ErrMismatch, m.options.Name, how)
+}
+
+// member returns the one with an ID, or nil if it is not at this peer.
+func (g *group) member(id string) *Member {
+	if i := slices.IndexFunc(g.members, func(m *Member) bool { return m.token.ID == id }); i >= 0 {
+		return g.members[i]
+	}
+	return nil
+}
+
+func (g *group) tend(now time.Time) {
+	g.tendStarts(now)
+	for i := range g.shards {
+		g.tendShard(now, i)
+	}
+	for _, m := range g.members {
+		m.tend(now)
+	}
+	g.members = slices.DeleteFunc(g.members, func(m *Member) bool { return m.gone })
+	if len(g.members) == 0 {
+		g.close(now)
+	}
+}
+
+// tendShard claims a shard, works in it, or yields it.
+func (g *group) tendShard(now time.Time, i int) {
+	dealt := g.dealt[i]
+	if dealt != nil && dealt.err != nil {
+		dealt = nil
+	}
+	s := g.shards[i]
+	switch {
+	case s == nil && dealt != nil:
+		g.shards[i] = &shard{group: g, index: i, holder: dealt, claimedAt: now}
+		dealt.token.Holds |= 1 << i
+	case s == nil:
+	case s.yielding || s.holder != dealt || s.cursor != nil && s.start != g.starts.current.Start:
+		if released := s.yield(now); released {
+			s.holder.token.Holds &^= 1 << i
+			g.shards[i] = nil
+		}
+	case s.cursor != nil:
+		s.saveIfDue(now)
+	case g.peer.passed(now, s.claimedAt.Add(claimFor)) && !g.roster.heldByOther(i, s.holder.token.ID) && len(g.starts.all) == 1:
+		s.open(now)
+	}
+}
+
+// stop is for a peer that stops, and so waits for nothing.
+func (g *group) stop(now time.Time, why error) {
+	for _, s := range g.shards {
+		if s != nil && s.cursor != nil {
+			_ = s.save(now, true) // it was reported
+		}
+	}
+	for _, m := range g.members {
+		m.end(why)
+		m.gone = true
+		m.changed()
+	}
+}
+
+// close follows the last member at this peer. A temporary group ends with the last of all.
+func (g *group) close(now time.Time) {
+	g.peer.cursors.Remove(g.records.Reader)
+	if len(g.active) == 0 && g.starts.temporary() {
+		g.removeAll(now)
+	}
+}
+
+func (g *group) removeAll(now time.Time) {
+	for _, e := range g.board {
+		g.peer.remove(now, e)
+	}
+}

@@ -1,0 +1,196 @@
+package group
+
+import (
+	"hash/fnv"
+	"slices"
+	"time"
+
+	"hearsay/internal/readers"
+	"hearsay/peer/journal"
+)
+
+const (
+	// claimFor is how long a claim stands before its member begins. Two members that join at once see each other in that time.
+	claimFor = 250 * time.Millisecond
+
+	// An event that comes later than lateAfter may have been handled on the other side of a partition. The shard then rests for
+	// restFor, in which that side's record comes. Further late ones are part of the same heal, until none has come for lateAfter.
+	lateAfter = 3 * time.Second
+	restFor   = time.Second
+
+	// maxPending is how many messages a shard reads from its oldest unconfirmed one on. Then it waits for that confirmation.
+	maxPending = MaxWindow + readers.ReadAhead
+	// maxAttempts is for how many messages a record counts attempts. Peers order publishers differently, so it needs more than one.
+	maxAttempts = 8
+)
+
+// ShardOf returns the shard of a message, in a group with so many. The changes of one value keep their order.
+func ShardOf(m *journal.Message, shards int) int {
+	if shards == 1 {
+		return 0
+	}
+	h := fnv.New64a()
+	var seq uint64
+	if m.Kept {
+		_, _ = h.Write([]byte(m.Topic)) // a hash cannot fail
+	} else {
+		_, _ = h.Write([]byte(m.Origin))
+		seq = m.Seq
+	}
+	// The finalizer of SplitMix64. Without it, a publisher that sends its topics in turn would fill only some shards.
+	x := h.Sum64() + seq*0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return int((x ^ x>>31) % uint64(shards))
+}
+
+// shard is one that a member at this peer has claimed.
+type shard struct {
+	group     *group
+	index     int
+	holder    *Member
+	claimedAt time.Time
+	yielding  bool
+
+	start    string            // the ID of the start from which it reads
+	cursor   *cursor           // nil until it is open
+	position *journal.Position // the cursor's
+	pending  []pending         // begins with a message that the holder has taken, or is empty
+	untold   Loss              // of messages that it has passed over
+	attempts []attempt
+
+	atEnd     bool      // the last fill has reached the end of the log
+	lateAt    time.Time // when the last late event came
+	restUntil time.Time
+
+	saving saving
+}
+
+// pending is a message behind which the position has yet to move.
+type pending struct {
+	message journal.Message
+	taken   bool // by the holder; otherwise it was passed over
+	shown   Loss // what it has told of messages that were passed over
+}
+
+// open begins to read behind all that the records cover.
+func (s *shard) open(now time.Time) {
+	g := s.group
+	g.readBoard() // a turn may have spared it
+	start := g.starts.current
+	base, position := g.board.resume(start, s.index, s.holder.options.Topics)
+	s.start = start.Start
+	s.position = position
+	s.untold = base.Loss
+	s.attempts = slices.Clone(base.Attempts)
+	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
+	s.cursor = g.peer.open(now, readers.Options{From: position, Filters: s.holder.filters, Confirms: true}, s.fill)
+	s.cursor.Amend(s.noteLate)
+	s.fill()
+	s.saveIfDue(now)
+}
+
+// join moves the position behind what another holder has handled.
+func (s *shard) join(e *entry) {
+	if s.cursor != nil && e.Start == s.start && slices.Equal(e.Filters, s.holder.options.Topics) && e.value.Topic != s.topic() {
+		s.position.Join(e.position())
+		s.saving.progressed = true
+	}
+}
+
+func (s *shard) fill() {
+	_, lost := s.cursor.Fill(s.group.peer.cfg.Log)
+	s.holder.noteLoss(lost, s.cursor.Cause())
+	s.atEnd = s.cursor.AtEnd()
+}
+
+// noteLate is the cursor's readers.Amender, and changes nothing. A shard that is behind anyway does not rest: it cannot repeat much
+// before the record comes.
+func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
+	now := s.group.peer.cfg.Log.Now()
+	late := func(m journal.Message) bool { return !m.Current && age(&m, now) > lateAfter }
+	if s.atEnd && slices.ContainsFunc(queue[first:], late) {
+		if now.Sub(s.lateAt) > lateAfter {
+			s.restUntil = now.Add(restFor)
+		}
+		s.lateAt = now
+	}
+	return queue
+}
+
+// ready passes over what is not for the holder, and reports whether a message for it comes next.
+func (s *shard) ready(now time.Time) bool {
+	peer := s.group.peer
+	for peer.passed(now, s.restUntil) && len(s.pending) < maxPending {
+		if len(s.cursor.Rest()) == 0 {
+			s.cursor.Release()
+			if wasFull := s.cursor.Take(); wasFull {
+				peer.more = true
+			}
+			if len(s.cursor.Rest()) == 0 {
+				return false
+			}
+		}
+		m := &s.cursor.Rest()[0]
+		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
+		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired {
+			return true
+		}
+		s.cursor.Give(1)
+		s.untold.add(s.lossOf(m))
+		if len(s.pending) == 0 {
+			s.cursor.Confirm(m)
+		} else {
+			s.pending = append(s.pending, pending{message: *m})
+		}
+	}
+	return false
+}
+
+// lossOf is what a message tells this shard. One of several cannot know how many of the missed messages were its own.
+func (s *shard) lossOf(m *journal.Message) Loss {
+	if s.holder.token.Shards > 1 {
+		return Loss{Gap: m.Gap || m.Missed > 0}
+	}
+	return Loss{Missed: m.Missed, Gap: m.Gap}
+}
+
+// take returns the message that ready has found.
+func (s *shard) take() journal.Message {
+	read := &s.cursor.Rest()[0]
+	s.cursor.Give(1)
+	m := *read
+	own := s.lossOf(read)
+	m.Missed = own.Missed
+	m.Gap = own.Gap
+	s.pending = append(s.pending, pending{message: *read, taken: true, shown: s.untold.show(&m)})
+	return m
+}
+
+// confirm moves the position behind the oldest message that the holder has taken, and those that were passed over behind it.
+func (s *shard) confirm() {
+	first := &s.pending[0].message
+	s.saving.progressed = s.saving.progressed || !first.Transient
+	if len(s.attempts) > 0 {
+		id := first.ID()
+		s.attempts = slices.DeleteFunc(s.attempts, func(a attempt) bool { return a.ID == id })
+	}
+	done := 0
+	for ; done == 0 || done < len(s.pending) && !s.pending[done].taken; done++ {
+		s.cursor.Confirm(&s.pending[done].message)
+	}
+	clear(s.pending[:done])
+	s.pending = s.pending[done:]
+}
+
+// attempt counts one at the oldest message that the holder has taken. The count is saved at once, since the message may end its member.
+func (s *shard) attempt() int {
+	a := attempt{ID: s.pending[0].message.ID(), Count: 1}
+	if i := slices.IndexFunc(s.attempts, func(earlier attempt) bool { return earlier.ID == a.ID }); i >= 0 {
+		a.Count += s.attempts[i].Count
+		s.attempts = slices.Delete(s.attempts, i, i+1)
+	}
+	s.attempts = append(s.attempts[max(0, len(s.attempts)+1-maxAttempts):], a)
+	s.saving.atOnce = true
+	return a.Count
+}
