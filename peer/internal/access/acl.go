@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,6 +38,9 @@ type rule struct {
 
 // ParseACL reads `user`, `topic` and `pattern` lines. An error names its line.
 func ParseACL(text string) (*ACL, error) {
+	if err := checkText(text); err != nil {
+		return nil, err
+	}
 	a := &ACL{users: map[string][]rule{}}
 	user := ""
 	for number, line := range lines(text) {
@@ -49,6 +53,7 @@ func ParseACL(text string) (*ACL, error) {
 			continue
 		}
 		r, err := parseRule(rest)
+		err = cmp.Or(checkRule(line, rest), err)
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("line %d: %w", number, err)

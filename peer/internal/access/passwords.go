@@ -43,7 +43,7 @@ type hash struct {
 func lines(text string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		for i, line := range strings.Split(text, "\n") {
-			line = strings.Trim(line, blanks)
+			line = trimLine(line)
 			if line != "" && line[0] != '#' && !yield(i+1, line) {
 				return
 			}
@@ -53,6 +53,9 @@ func lines(text string) iter.Seq2[int, string] {
 
 // ParsePasswords reads lines of USER:HASH. An error names its line, and never quotes it.
 func ParsePasswords(text string) (*Passwords, error) {
+	if err := checkText(text); err != nil {
+		return nil, err
+	}
 	p := &Passwords{users: map[string]hash{}}
 	for number, line := range lines(text) {
 		user, hashed, found := strings.Cut(line, ":")
@@ -145,7 +148,8 @@ func SetPassword(text, user, password string) (string, error) {
 func RemoveUser(text, user string) (_ string, found bool) {
 	var rest strings.Builder
 	for line := range strings.Lines(text) {
-		if strings.HasPrefix(strings.TrimSpace(line), user+":") {
+		name, _, isEntry := strings.Cut(trimLine(line), ":")
+		if isEntry && strings.Trim(name, blanks) == user && checkText(line) == nil {
 			found = true
 			continue
 		}

@@ -1,0 +1,76 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// byteOrderMark begins a file that Windows has saved, and a later line of files that were joined.
+const byteOrderMark = "\ufeff"
+
+// trimLine returns a line without what an editor may have put around it.
+func trimLine(line string) string {
+	return strings.Trim(strings.TrimPrefix(line, byteOrderMark), blanks+"\n")
+}
+
+// checkText refuses a file whose lines are not those that its author sees.
+func checkText(text string) error {
+	for i, line := range strings.Split(text, "\n") {
+		switch line = trimLine(line); {
+		case strings.Contains(line, "\x00"):
+			return fmt.Errorf("line %d has a NUL character, as UTF-16 has: save the file as UTF-8", i+1)
+		case strings.Contains(line, "\r"):
+			return fmt.Errorf("line %d has a carriage return without a line feed: save the file with LF or CRLF", i+1)
+		case !utf8.ValidString(line) && line[0] != '#':
+			return fmt.Errorf("line %d is not UTF-8: save the file so", i+1)
+		}
+	}
+	return nil
+}
+
+// checkRule refuses a `topic` or `pattern` line that would give more access than it seems to, or than Mosquitto gives.
+// The rule is what follows that word.
+func checkRule(line, rule string) error {
+	afterDeny, denies := strings.CutPrefix(strings.TrimLeftFunc(rule, isHidden), "deny")
+	if first, _ := utf8.DecodeRuneInString(afterDeny); denies && (afterDeny == "" || unicode.IsSpace(first) || isHidden(first)) {
+		return checkDenial(rule, strings.TrimLeft(afterDeny, blanks))
+	}
+	// Mosquitto refuses a file with a tab after the first word. A later one becomes part of the filter.
+	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' })
+	if len(words) == 2 && !strings.ContainsAny(words[0], blanks) && strings.ContainsAny(words[1], blanks) {
+		return errors.New("to Mosquitto its tab is part of the filter, so that it grants nothing: write a space")
+	}
+	return nil
+}
+
+func checkDenial(rule, filter string) error {
+	const (
+		nothing = "so it would not deny what it seems to"
+		orPlus  = "if a topic has that, write + for its level"
+	)
+	first, _ := utf8.DecodeRuneInString(filter)
+	last, _ := utf8.DecodeLastRuneInString(filter)
+	if at := strings.IndexFunc(rule, isHidden); at >= 0 {
+		hidden, _ := utf8.DecodeRuneInString(rule[at:])
+		return fmt.Errorf("it has the invisible character %U, %s: type the line again; %s", hidden, nothing, orPlus)
+	}
+	switch {
+	case filter == "":
+		return errors.New("it denies nothing: write a filter after deny")
+	case isQuote(first) && isQuote(last):
+		return fmt.Errorf("its quotes count as part of the filter, %s: remove them; %s", nothing, orPlus)
+	case strings.Contains(filter, " ;") || strings.Contains(filter, " //"):
+		return fmt.Errorf("its comment counts as part of the filter, %s: move that to a line that begins with #; %s", nothing, orPlus)
+	}
+	return nil
+}
+
+// isHidden reports whether a character looks like a space or like nothing, and is no blank.
+func isHidden(r rune) bool {
+	return r >= utf8.RuneSelf && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r))
+}
+
+func isQuote(r rune) bool { return r == '`' || unicode.Is(unicode.Quotation_Mark, r) }

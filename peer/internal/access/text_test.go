@@ -1,0 +1,61 @@
+package access
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFilesAreReadAsWindowsSavesThem(t *testing.T) {
+	saved := func(text string) string { return byteOrderMark + strings.ReplaceAll(text, "\n", "\r\n") }
+	joined := saved(strings.Replace(mosquittoFile, "\n", "\n# caf\xe9\n"+byteOrderMark, 1))
+	p, err := ParsePasswords(joined)
+	if err != nil || !p.Check("anna", "secret") || !p.Check("bob", "other one") {
+		t.Errorf("a user is locked out (%v)", err)
+	}
+	if rest, found := RemoveUser(joined, "anna"); !found || strings.Contains(rest, "anna") || !strings.Contains(rest, "bob") {
+		t.Errorf("the first user is not removed: %q", rest)
+	}
+	acl, err := ParseACL(saved("topic deny secret\ntopic #\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rules := acl.For("", "c"); rules.Allow(Read, "secret") || !rules.Allow(Read, "public") {
+		t.Error("the rules are misread")
+	}
+}
+
+func TestAFileThatIsNotWhatItSeemsIsRefusedWithItsLine(t *testing.T) {
+	for line, want := range map[string]string{
+		"\xff\xfe#\x00":           "UTF-16",
+		"# staff\rtopic deny a":   "carriage return",
+		"user J\xfcrgen":          "not UTF-8",
+		`topic deny "a/b"`:        "quotes",
+		"pattern deny 'a/%u'":     "quotes",
+		"topic deny „a b“":        "quotes",
+		"topic deny\u00a0a":       "U+00A0",
+		"topic \u00a0deny\u00a0a": "U+00A0",
+		"topic deny \u00a0a":      "U+00A0",
+		"topic deny a\u00a0":      "U+00A0",
+		"topic deny a/\u200bb":    "U+200B",
+		"topic deny":              "denies nothing",
+		"topic deny a ; secret":   "comment",
+		"topic read\ta/#":         "tab",
+		"topic \ta/#":             "tab",
+	} {
+		if _, err := ParseACL("topic #\n" + line); err == nil || !strings.HasPrefix(err.Error(), "line 2") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", line, err, want)
+		}
+	}
+	for _, line := range []string{"topic denying/#", "topic deny\ta", "topic deny 5\"", "topic deny Anna's", "topic\tread\ta", "topic read \ta", `topic read "a"`} {
+		if _, err := ParseACL(line); err != nil {
+			t.Errorf("%q: %v", line, err)
+		}
+	}
+	oneLine := strings.ReplaceAll(mosquittoFile, "\n", "\r")
+	if _, err := ParsePasswords(oneLine); err == nil || !strings.Contains(err.Error(), "line 1 has a carriage return") {
+		t.Errorf("got %v", err)
+	}
+	if _, found := RemoveUser(oneLine, "anna"); found {
+		t.Error("all users are removed with the first")
+	}
+}
