@@ -177,7 +177,8 @@ func tryAcquire(lock chan struct{}) bool {
 // Addrs are those of the listeners, in the order of Config.Listen, such as tcp://127.0.0.1:1883.
 func (s *Server) Addrs() []string { return slices.Clone(s.urls) }
 
-// Close publishes the wills, saves the sessions and ends all connections. Close the node after it.
+// Close publishes the wills, saves the sessions and ends all connections. A will with a delay is left to the other peers and to the
+// next run. Close the node after it.
 func (s *Server) Close() {
 	s.mu.Lock()
 	s.stop(errStopping)

@@ -30,8 +30,9 @@ const (
 
 // will is a connection's.
 type will struct {
-	record  *wills.Record // nil if there is none
-	unsaved atomic.Bool   // the table lacks the record as it is now
+	record  *wills.Record             // nil if there is none
+	unsaved atomic.Bool               // the table lacks the record as it is now
+	dueAt   atomic.Pointer[time.Time] // nil until its delay begins
 
 	lock  chan struct{} // is held while the client or its will publishes, and for what follows
 	slot  string        // the topic of the record; empty while it has none
@@ -101,14 +102,20 @@ func (c *client) openWill() {
 // saveWill writes the record. The caller has the will's lock, or is CONNECT.
 func (c *client) saveWill(headers []node.Header) {
 	s := c.server
-	c.will.record.Age = s.core.Now().Sub(c.opened)
-	text, _ := json.Marshal(c.will.record) // it has only strings and numbers
-	w := s.recordOf(c.will.slot, text)
-	w.Headers = headers
-	if _, err := s.post(s.ctx, w); err != nil && s.ctx.Err() == nil {
+	if err := c.writeWill(s.ctx, *c.will.record, headers); err != nil && s.ctx.Err() == nil {
 		c.will.unsaved.Store(true)
 		c.refused(refuse(refusalOf(err).cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
 	}
+}
+
+func (c *client) writeWill(ctx context.Context, r wills.Record, headers []node.Header) error {
+	s := c.server
+	r.Age = s.core.Now().Sub(c.opened)
+	text, _ := json.Marshal(r) // it has only strings and numbers
+	w := s.recordOf(c.will.slot, text)
+	w.Headers = headers
+	_, err := s.post(ctx, w)
+	return err
 }
 
 // tendWill brings the record up to date, or drops a will that the ACL no longer allows.
@@ -152,10 +159,11 @@ func (c *client) willDelay() time.Duration {
 // awaitWillDelay gives the client time to return. Its token stays meanwhile, so that no other peer shows the will.
 func (c *client) awaitWillDelay() {
 	s := c.server
-	if c.willDelay() == 0 || !c.accepted.Load() || !s.countDelayed(1) {
+	if c.willDelay() == 0 || !c.accepted.Load() || s.ctx.Err() != nil || !s.countDelayed(1) {
 		return
 	}
 	defer s.countDelayed(-1)
+	c.will.dueAt.Store(new(time.Now().Add(c.willDelay())))
 	timer := time.NewTimer(c.willDelay())
 	defer timer.Stop()
 	select {
@@ -177,7 +185,7 @@ func (s *Server) countDelayed(change int) (ok bool) {
 	return ok
 }
 
-// publishWill publishes the client's will once, if it is due, and deletes its record.
+// publishWill publishes the client's will once, if it is due, and deletes its record. One that is not due at a stop keeps that.
 func (c *client) publishWill() {
 	w := &c.will
 	if !c.accepted.Load() || w.record == nil {
@@ -193,10 +201,26 @@ func (c *client) publishWill() {
 	defer cancel()
 	cancelled := errors.Is(context.Cause(c.superseded), context.Canceled)
 	if !cancelled && c.mayLeaveWill(w.record.Will.Topic) {
+		if c.handOverWill(ctx) {
+			w.ended = true
+			return
+		}
 		s.onLoop(func(time.Time) {}) // so that the client's messages go out in an earlier turn
 		s.sendWill(ctx, w.record, c.writer.Began, c.id, w.last)
 	}
 	c.closeWill(ctx)
+}
+
+// handOverWill leaves the rest of a will's delay to the other peers and to the next run, as a crash does (section 3.1.2.5). It reports
+// false unless the server stops, some delay is left, and the record says so. The caller has the will's lock.
+func (c *client) handOverWill(ctx context.Context) bool {
+	r := *c.will.record
+	r.Delay = c.willDelay()
+	if dueAt := c.will.dueAt.Load(); dueAt != nil {
+		r.Delay = time.Until(*dueAt)
+	}
+	waits := c.server.ctx.Err() != nil && c.superseded.Err() == nil && r.Delay > 0
+	return waits && c.writeWill(ctx, r, nil) == nil
 }
 
 // closeWill frees the slot. The caller has the will's lock.
