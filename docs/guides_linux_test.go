@@ -16,7 +16,7 @@ import (
 )
 
 // guides are in the order in which one site goes through them.
-var guides = []string{"site", "settings", "events", "hook", "dashboard", "backup"}
+var guides = []string{"site", "settings", "events", "hook", "workers", "dashboard", "backup"}
 
 // guidePatience is how long one block of a guide may take, with its repeats.
 const guidePatience = 90 * time.Second

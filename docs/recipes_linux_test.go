@@ -86,7 +86,6 @@ func TestRecipes(t *testing.T) {
 	peer := installed(t)
 	t.Run("history", func(t *testing.T) { testHistory(t, newSite(t, peer)) })
 	t.Run("forward", func(t *testing.T) { testForward(t, peer) })
-	t.Run("jobs", func(t *testing.T) { testJobs(t, newSite(t, peer)) })
 	t.Run("ask", func(t *testing.T) { testAsk(t, newSite(t, peer)) })
 	t.Run("import", func(t *testing.T) { testImport(t, newSite(t, peer)) })
 	t.Run("mirror", func(t *testing.T) { testMirror(t, newSite(t, peer)) })
@@ -127,14 +126,6 @@ func testHistory(t *testing.T, s site) {
 	s.run("hearsay send --topic orders/1 tea; seq 9 | hearsay send --lines --topic 'big hall'; hearsay send plain")
 	s.await(recipe(t, "Replay from a time")[0], "shop [orders/1]: tea\n")
 	s.await(recipe(t, "Find the topic that fills the log")[0], "657 9 big hall\n75 1 orders/1\n69 1 (no topic)\n")
-}
-
-func testJobs(t *testing.T, s site) {
-	blocks := recipe(t, "Instead of a work queue or a lock")
-	s.run(`printf '#!/bin/sh\ncat >> done' > work; chmod +x work; touch done`)
-	s.run(strings.Replace(blocks[0], "1041", "1040", 1) + blocks[0])
-	s.listen(blocks[1])
-	s.await("cat done", "print 1041")
 }
 
 func testAsk(t *testing.T, s site) {

@@ -113,6 +113,10 @@ paths:
         - {name: since, in: query, description: "Begin at this time, such as 1h or 2026-03-01T14:30:00Z, unless a position is given", schema: {type: string}}
         - {name: until, in: query, description: "End at this time; now is the present end of the log", schema: {type: string}}
         - {name: name, in: query, description: "List the reader in GET /readers under this name", schema: {type: string}}
+        - {name: consumer_group, in: query, description: "Join this consumer group, and confirm by POST /handled. The answer has Hearsay-Stream", schema: {type: string}}
+        - {name: share, in: query, description: "The group's members share the work", schema: {type: boolean, default: false}}
+        - {name: window, in: query, description: "How many messages the member has unconfirmed at most", schema: {type: integer, default: 1024}}
+        - {name: label, in: query, description: "Tells the member from others in GET /readers", schema: {type: string}}
         - {name: Hearsay-Confirm, in: header, description: "The client says by POST /handled what it has handled. The answer has Hearsay-Stream", schema: {type: boolean}}
         - $ref: "#/components/parameters/after"
         - $ref: "#/components/parameters/history"
@@ -125,6 +129,7 @@ paths:
         "200": {$ref: "#/components/responses/stream"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
+        "409": {description: "The consumer group has other filters, or differs in share"}
         "503": {$ref: "#/components/responses/unavailable"}
   /values:
     get:
@@ -182,8 +187,9 @@ paths:
                 messages: {type: integer, description: "How many of its messages were handled"}
                 position: {type: string, description: "That of the last of them, for a reader with a name"}
                 error: {type: string, description: "Why the next one has failed, for GET /readers"}
+                attempt: {type: string, enum: [begin, withdraw], description: "Of a member of a consumer group: it begins an attempt at the next one, or takes that back"}
       responses:
-        "200": {description: It is noted}
+        "200": {description: "It is noted. After begin, the field attempt has that attempt's number"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "410": {description: There is no such stream}

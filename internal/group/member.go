@@ -105,6 +105,13 @@ func (m *Member) Attempt(now time.Time) int {
 	return m.unconfirmed[0].attempt()
 }
 
+// Withdraw takes the last Attempt back.
+func (m *Member) Withdraw() {
+	if len(m.unconfirmed) > 0 {
+		m.unconfirmed[0].withdraw()
+	}
+}
+
 // NoteError has the records of its shards say why it makes no progress. An empty text ends that.
 func (m *Member) NoteError(text string) { m.lastError = cut(text, maxError) }
 

@@ -194,3 +194,10 @@ func (s *shard) attempt() int {
 	s.saving.atOnce = true
 	return a.Count
 }
+
+func (s *shard) withdraw() {
+	if last := len(s.attempts) - 1; last >= 0 && s.attempts[last].ID == s.pending[0].message.ID() && s.attempts[last].Count > 0 {
+		s.attempts[last].Count--
+		s.saving.atOnce = true
+	}
+}

@@ -15,7 +15,7 @@ import (
 )
 
 // Handled is [node.Subscription.Handled], for a feed with Confirms. It may follow Close by a few seconds. At a peer of an earlier
-// release it does nothing.
+// release it does nothing. For a member of a consumer group, see [Client.Join].
 func (f *Feed) Handled(ctx context.Context, messages uint64, position string) error {
 	return f.confirm(ctx, confirmation{Messages: messages, Position: position})
 }
@@ -30,10 +30,14 @@ func (f *Feed) confirm(ctx context.Context, c confirmation) error {
 	if f.stream == "" {
 		return nil
 	}
+	_, err := f.post(ctx, c)
+	return err
+}
+
+func (f *Feed) post(ctx context.Context, c confirmation) (answer []byte, err error) {
 	c.Stream = f.stream
 	body, _ := json.Marshal(c) // strings and numbers cannot fail
-	_, err := f.client.do(ctx, http.MethodPost, "/handled", nil, bytes.NewReader(body))
-	return err
+	return f.client.do(ctx, http.MethodPost, "/handled", nil, bytes.NewReader(body))
 }
 
 // Readers is [node.Node.Readers] at the peer.

@@ -160,7 +160,7 @@ func TestDoubtfulQueriesGetAWarning(t *testing.T) {
 			t.Errorf("%s: %d %s", target, code, body)
 		}
 	}
-	const shared = "no shared subscriptions"
+	const shared = "only MQTT has shared subscriptions"
 	resp := ask(t, "GET", s.URL()+"/subscribe?topic=$share/tills/sales", "Accept", "text/event-stream")
 	events := bufio.NewReader(resp.Body)
 	nextEvent(t, events)

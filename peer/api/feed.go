@@ -39,6 +39,8 @@ type Line struct {
 	Warning    string `json:"warning,omitempty"`
 	// State says that the peer is alone, is catching up, or has caught up again: see [node.Node.WatchState].
 	State node.LogState `json:"state,omitempty"`
+	// Working says whether a member of a consumer group has work from now on, or stands by. It is nil in other lines.
+	Working *bool `json:"working,omitempty"`
 	// Forgotten comes with Live: see [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`
 	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.
@@ -90,11 +92,9 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	if options.Name != "" {
 		query.Set("name", options.Name)
 	}
-	f := &Feed{client: c}
-	f.ctx, f.cancel = context.WithCancelCause(ctx)
-	silence := time.AfterFunc(silentFor, func() { f.cancel(errSilent) })
+	f := c.newFeed(ctx)
+	silence := f.silence
 	defer silence.Stop()
-	f.silence = silence
 	if options.Current { // a peer that loads its values sends nothing yet
 		silence.Stop()
 		stop := c.watchLoad(f.ctx, f.cancel)
@@ -114,13 +114,18 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		f.cancel(err)
 		return nil, err
 	}
+	f.begin(resp)
+	return f, nil
+}
+
+// begin has the feed read the peer's answer.
+func (f *Feed) begin(resp *http.Response) {
 	f.Start = resp.Header.Get("Last-Event-ID")
 	f.Alone = resp.Header.Get(valuesHeader) == valuesAlone
-	f.clock = c.newStreamClock(time.Now())
+	f.clock = f.client.newStreamClock(time.Now())
 	f.body = resp.Body
 	f.stream = resp.Header.Get(streamHeader)
 	f.lines = bufio.NewReaderSize(resp.Body, maxLine)
-	return f, nil
 }
 
 // Next waits for the next line. That of a keep-alive is the zero Line.

@@ -62,8 +62,7 @@ type confirming struct {
 
 // add names a stream, and returns the function for its end. Of the streams that have ended, maxStreams wait for a last word.
 func (c *confirming) add(w http.ResponseWriter, sub *node.Subscription) (ended func()) {
-	id := rand.Text()
-	w.Header().Set(streamHeader, id)
+	id := nameStream(w)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.streams == nil {
@@ -81,6 +80,13 @@ func (c *confirming) add(w http.ResponseWriter, sub *node.Subscription) (ended f
 	return func() { time.AfterFunc(lastWordFor, remove) }
 }
 
+// nameStream gives a stream a name that only its client knows.
+func nameStream(w http.ResponseWriter) string {
+	id := rand.Text()
+	w.Header().Set(streamHeader, id)
+	return id
+}
+
 func (c *confirming) find(id string) *node.Subscription {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +98,8 @@ type confirmation struct {
 	Stream   string `json:"stream"`
 	Messages uint64 `json:"messages"`
 	Position string `json:"position,omitempty"`
-	Error    string `json:"error,omitempty"` // why the next message has failed
+	Error    string `json:"error,omitempty"`   // why the next message has failed
+	Attempt  string `json:"attempt,omitempty"` // of a member: it begins one at the next message, or withdraws it
 }
 
 // maxConfirmation has room for the longest position.
@@ -107,9 +114,17 @@ func (s *Server) handled(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, "the body must be a JSON object with stream, messages and position: "+err.Error())
 		return
 	}
+	if member := s.workers.find(c.Stream); member != nil {
+		member.handled(w, r, &c)
+		return
+	}
 	sub := s.confirming.find(c.Stream)
 	if sub == nil {
-		fail(w, http.StatusGone, "there is no such stream; open one with the header "+confirmHeader+": true, and name what its "+streamHeader+" says")
+		fail(w, http.StatusGone, "there is no such stream; open one with consumer_group or the header "+confirmHeader+": true, and name what its "+streamHeader+" says")
+		return
+	}
+	if c.Attempt != "" {
+		fail(w, http.StatusBadRequest, "only a consumer group counts attempts: leave attempt out")
 		return
 	}
 	if err := sub.Handled(c.Messages, c.Position); err != nil {

@@ -50,6 +50,7 @@ type Server struct {
 	warned  atomic.Pointer[time.Time] // when a client's doubtful filter was last logged
 
 	confirming *confirming
+	workers    *memberStreams
 }
 
 // Options are what an operator may choose about the API.
@@ -158,6 +159,7 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("POST /import", s.importLines)
 	s.mux.HandleFunc("GET /subscribe", s.subscribe)
 	s.confirming = new(confirming)
+	s.workers = new(memberStreams)
 	s.mux.HandleFunc("POST /handled", s.handled)
 	s.mux.HandleFunc("GET /readers", s.readers)
 	s.mux.HandleFunc("DELETE /readers", s.removeReader)

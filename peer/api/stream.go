@@ -62,8 +62,13 @@ func (s *Server) subscribe(w http.ResponseWriter, r *http.Request) {
 	want.Topics, filterErr = filtersOf(r)
 	currentErr := want.parseCurrent(query)
 	want.progress = want.notices || want.events
-	if err := cmp.Or(queryErr, err, filterErr, currentErr, want.parseWindow(query), want.parseReader(r, query)); err != nil {
+	member, memberErr := parseMember(query, &want)
+	if err := cmp.Or(queryErr, err, filterErr, memberErr, currentErr, want.parseWindow(query), want.parseReader(r, query)); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	if member != nil {
+		s.serveMember(w, r, &want, member)
 		return
 	}
 	s.stream(w, r, want)
@@ -87,13 +92,11 @@ func (want *streamRequest) parseCurrent(query url.Values) error {
 // EventSource misses nothing when it reconnects.
 func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamRequest) {
 	events := want.events
-	select {
-	case s.streams <- struct{}{}:
-		defer func() { <-s.streams }()
-	default:
-		refuseStream(w, events && fromBrowser(r), fmt.Sprintf("%d clients read the messages already", maxStreams))
+	release, ok := s.takeStream(w, events && fromBrowser(r))
+	if !ok {
 		return
 	}
+	defer release()
 	rc := http.NewResponseController(w)
 	rc.SetReadDeadline(time.Time{}) // the stream outlives the time for a request
 	sub, err := s.node.Listen(want.ListenOptions)
@@ -244,6 +247,17 @@ func (o *relay) run(limit time.Duration) bool {
 		}
 	}
 	return ctx.Err() != nil && o.r.Context().Err() == nil
+}
+
+// takeStream takes the place of one stream, or refuses it.
+func (s *Server) takeStream(w http.ResponseWriter, eventSource bool) (release func(), ok bool) {
+	select {
+	case s.streams <- struct{}{}:
+		return func() { <-s.streams }, true
+	default:
+		refuseStream(w, eventSource, fmt.Sprintf("%d clients read the messages already", maxStreams))
+		return nil, false
+	}
 }
 
 // refuseStream says why there is no stream for now. An EventSource gives up for good at any status but 200, so it gets

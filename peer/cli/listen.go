@@ -38,6 +38,10 @@ type listenCmd struct {
 
 	Name string `env:"-" help:"List this reader, and its lag, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
 
+	ConsumerGroup *string `env:"-" help:"Work as a member of this consumer group, whose position the mesh keeps. One member works, and the others stand by." placeholder:"NAME"`
+	Share         bool    `env:"-" help:"Share the work among the members of the consumer group, in no order."`
+	Unconfirmed   *int    `env:"-" name:"window" help:"How many messages a member has unconfirmed at most. Default: 1 with --exec, and else 1024." placeholder:"N"`
+
 	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position." placeholder:"TIME"`
 	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`
 	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
@@ -47,7 +51,7 @@ type listenCmd struct {
 
 	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
-	MaxAttempts *int           `env:"-" help:"Give a message up after so many failed attempts, and go on. With --resume they count across restarts. Default: never." placeholder:"N"`
+	MaxAttempts *int           `env:"-" help:"Give a message up after so many failed attempts, and go on. With --resume or --consumer-group they count across restarts. Default: never." placeholder:"N"`
 	Reply       bool           `env:"-" help:"Answer each request with the standard output of the command."`
 	DeadLetter  exactTexts     `env:"-" help:"Publish each message that is given up to this topic. Needs --max-attempts." placeholder:"TOPIC"`
 
@@ -177,6 +181,7 @@ func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *sl
 		Log:     log,
 	}
 	cfg.NoTransient = c.NoTransient
+	cfg.Group = c.group()
 	cfg.RequireComplete = c.RequireComplete
 	cfg.AllowAlone = c.AllowAlone
 	if c.JSON {

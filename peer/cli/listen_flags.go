@@ -18,7 +18,7 @@ import (
 func (c *listenCmd) filters() []string { return slices.Concat(c.Topic, c.Filter) }
 
 func (c *listenCmd) checkFlags() error {
-	if err := errors.Join(c.checkLimits(), c.checkExec()); err != nil {
+	if err := errors.Join(c.checkLimits(), c.checkExec(), c.checkGroup()); err != nil {
 		return usageError{err}
 	}
 	return cmp.Or(c.checkWindow(), checkFilters(c.filters()))
@@ -83,6 +83,9 @@ func (c *listenCmd) checkExec() error {
 func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 	if c.Name != "" && c.Resume == "" {
 		s.sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets what has come meanwhile")
+	}
+	if c.ConsumerGroup != nil && c.Exec != nil && c.ExecTimeout == nil && !c.Reply {
+		s.sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
 	}
 	if c.Reply && c.ExecTimeout == nil {
 		s.sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")

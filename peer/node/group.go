@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/group"
+	"hearsay/peer/internal/attempt"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/node/internal/shell"
 )
@@ -56,6 +57,9 @@ type Worker struct {
 	member *group.Member // the loop's
 	batch  []Message     // of Next
 
+	options GroupOptions
+	tracer  deliveryTracer // nil without one
+
 	mu          sync.Mutex
 	state       group.State
 	changed     chan struct{} // closed when state changes
@@ -76,6 +80,8 @@ func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) 
 		return nil, err
 	}
 	w := &Worker{shell: n.shell, changed: make(chan struct{}), workChanged: make(chan struct{}), losses: make(chan struct{}, 1)}
+	w.options = options
+	w.tracer, _ = n.cfg.Telemetry.(deliveryTracer)
 	refusal := ErrClosed
 	err := n.shell.Call(ctx, func(now time.Time) {
 		if !n.shell.Leaving() {
@@ -160,7 +166,24 @@ func (w *Worker) Next(ctx context.Context) ([]Message, error) {
 			return nil, err
 		}
 	}
+	w.trace()
 	return w.batch, nil
+}
+
+// deliveryTracer is what package telemetry has for deliveries.
+type deliveryTracer interface{ Delivered(*attempt.Delivery) }
+
+// trace records that the member has got its batch. The span is whole at once, so it shows an attempt that a crash has ended too.
+func (w *Worker) trace() {
+	for i := 0; w.tracer != nil && i < len(w.batch); i++ {
+		if m := &w.batch[i]; m.Context.Sampled {
+			now := time.Now()
+			w.tracer.Delivered(&attempt.Delivery{
+				Parent: m.Context, Start: now, End: now,
+				MessageID: m.ID(), Topic: m.Topic, Size: len(m.Text), Group: w.options.Name, ClientID: w.options.Label,
+			})
+		}
+	}
 }
 
 // Confirm says that the oldest unconfirmed messages of Next are handled, so many of them. Confirm all, the transient ones too. The
@@ -206,6 +229,11 @@ func (w *Worker) Alive() { w.shell.Tell(w.member.Alive) }
 func (w *Worker) Attempt(ctx context.Context) (count int, err error) {
 	err = w.call(ctx, func(now time.Time) { count = w.member.Attempt(now) })
 	return count, err
+}
+
+// Withdraw takes the last Attempt back. It is for one that has ended through no fault of the message, as when the program stops.
+func (w *Worker) Withdraw() {
+	_ = w.call(context.Background(), func(time.Time) { w.member.Withdraw() }) // a node that has stopped has saved the count
 }
 
 // NoteError has [Node.Readers] show why the member makes no progress, until it confirms a message or notes an empty text.

@@ -12,6 +12,11 @@ import (
 	"time"
 
 	"hearsay/internal/group"
+	"hearsay/peer/internal/attempt"
+	"hearsay/peer/mesh"
+	"hearsay/peer/overlay"
+	"hearsay/peer/plumtree"
+	"hearsay/peer/wire"
 )
 
 var (
@@ -403,6 +408,34 @@ func TestOfMembersThatDisagreeAfterAHealOneIsPutOut(t *testing.T) {
 		}
 		if out != 1 || working != 1 {
 			t.Errorf("%d members were put out, and %d work", out, working)
+		}
+	})
+}
+
+// deliverySpans is a Telemetry that records all traces, and keeps their deliveries.
+type deliverySpans chan attempt.Delivery
+
+func (deliverySpans) Sample(wire.Context, wire.TraceID) bool { return true }
+func (deliverySpans) Overlay(...overlay.Event)               {}
+func (deliverySpans) Broadcast(...plumtree.Event)            {}
+func (deliverySpans) Announced(...mesh.Announced)            {}
+func (c deliverySpans) Delivered(d *attempt.Delivery)        { c <- *d }
+
+func TestTheTraceOfARepeatedMessageHasBothMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		spans := make(deliverySpans, 2)
+		s := newWorkshop(t, 2, func(_ int, c *Config) { c.Telemetry = spans })
+		s.join(s.nodes[0], billing).Close()
+		s.publish(1, s.nodes[1])
+		for _, label := range []string{"dies", "goes on"} {
+			options := billing
+			options.Label = label
+			batch, err := s.join(s.nodes[0], options).Next(t.Context())
+			must(t, err)
+			if d := <-spans; d.Parent != batch[0].Context || d.MessageID != batch[0].ID() || d.Group != "billing" || d.ClientID != label {
+				t.Errorf("the span is %+v", d)
+			}
+			s.kill(s.nodes[0])
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math/rand/v2"
 	"sync"
@@ -23,7 +24,8 @@ type deliveries struct {
 	ring   ring[attempt.Delivery]
 }
 
-// Delivered takes a traced message that the MQTT server has sent to a client. It never waits for the collector.
+// Delivered takes a traced message that the MQTT server has sent to a client, or a node to a member of a consumer group. It never
+// waits for the collector.
 func (t *Telemetry) Delivered(d *attempt.Delivery) {
 	if t == nil || !t.traces {
 		return
@@ -44,17 +46,25 @@ func (t *Telemetry) Delivered(d *attempt.Delivery) {
 func (s *spans) delivered(d *attempt.Delivery) {
 	ids := d.Parent
 	binary.BigEndian.PutUint64(ids.Span[:], rand.Uint64()|1)
-	span := s.start(nameDeliver, tracepb.Span_SPAN_KIND_CONSUMER, ids, d.Start)
+	name := nameDeliver
+	if d.Group != "" {
+		name = nameAssign
+	}
+	span := s.start(name, tracepb.Span_SPAN_KIND_CONSUMER, ids, d.Start)
 	if span == nil {
 		return
 	}
 	span.parent(d.Parent, true)
 	span.add(delivering)
-	span.string(semconv.MessagingDestinationNameKey, d.Topic)
+	span.string(semconv.MessagingDestinationNameKey, cmp.Or(d.Topic, destination))
 	span.string(semconv.MessagingMessageIDKey, d.MessageID)
 	span.int(semconv.MessagingMessageBodySizeKey, d.Size)
 	span.string(semconv.MessagingClientIDKey, d.ClientID)
-	span.int(keyQoS, d.QoS)
+	if d.Group != "" {
+		span.string(semconv.MessagingConsumerGroupNameKey, d.Group)
+	} else {
+		span.int(keyQoS, d.QoS)
+	}
 	span.end(d.End)
 }
 

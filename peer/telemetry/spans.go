@@ -73,7 +73,7 @@ func (s *spans) start(name string, kind tracepb.Span_SpanKind, ids wire.Context,
 	if s.batch == nil || !ids.Sampled || !ids.Valid() {
 		return nil
 	}
-	if name == namePublish || name == nameProcess || name == nameSync || name == nameExec || name == nameDeliver {
+	if name == namePublish || name == nameProcess || name == nameSync || name == nameExec || name == nameDeliver || name == nameAssign {
 		return s.messages.span(name, kind, ids, at)
 	}
 	return s.batch.span(name, kind, ids, at)

@@ -20,6 +20,7 @@ const (
 	nameProcess  = "process " + destination
 	nameExec     = "exec " + destination
 	nameDeliver  = "deliver mqtt"
+	nameAssign   = "deliver group"
 )
 
 // destination is where plain messages go. Span names and metrics have it for all messages, since topics are without number.

@@ -6,7 +6,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A Delivery is a traced message that the MQTT server has sent to a client.
+// A Delivery is a traced message that the MQTT server has sent to a client, or that a member of a consumer group has got.
 type Delivery struct {
 	Parent     wire.Context // the span of the message
 	Start, End time.Time    // from its turn to when the client had room for it
@@ -16,6 +16,7 @@ type Delivery struct {
 	Size      int // bytes of the payload
 	ClientID  string
 	QoS       int
+	Group     string // the consumer group; empty for MQTT
 }
 
 // A Publication is a message of an MQTT client.

@@ -28,7 +28,7 @@ func SharedSubscription(filter string) string {
 	if match == nil {
 		return ""
 	}
-	return fmt.Sprintf("there are no shared subscriptions, so %+q matches only topics that begin so; with %+q, every reader gets every message", filter, match[1])
+	return fmt.Sprintf("only MQTT has shared subscriptions, so here %+q matches only topics that begin so; to share %+q, join a consumer group", filter, match[1])
 }
 
 // TopicAsWord is for the words of a plain message, if the first looks like a topic, as `nats pub` takes it.

@@ -41,7 +41,8 @@ func (e *AbsentError) Unwrap() error { return e.Err }
 // connection opens one feed after another, across restarts of the peer.
 type connection struct {
 	locator Locator
-	wait    bool // for a peer that has never answered, too
+	wait    bool               // for a peer that has never answered, too
+	group   *node.GroupOptions // each feed joins it; may be nil
 	log     *slog.Logger
 
 	// prepare completes the options of the first feed. It is nil once it has succeeded.
@@ -105,6 +106,9 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 
 // subscribe does without the name at a peer before release 0.5.0, as after a rollback. The name is only for the list of readers.
 func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions) (*api.Feed, error) {
+	if c.group != nil {
+		return join(ctx, c.peer.Client, c.group)
+	}
 	if c.prepare != nil {
 		if err := c.prepare(ctx, c.peer.Client, options); err != nil {
 			return nil, err

@@ -35,6 +35,8 @@ type Config struct {
 	Span moment.Span // its beginning counts unless the store has a position
 	Name string      // under which the mesh lists the reader
 
+	Group *node.GroupOptions // makes the reader a member of a consumer group; may be nil
+
 	RequireComplete bool // a read that may lack messages is an error
 	AllowAlone      bool // a peer without a neighbor is no cause for that, nor for a warning
 
@@ -55,7 +57,8 @@ type Consumer struct {
 	values   *valuesSeen
 	audit    audit
 	whole    completeness
-	reporter *reporter // of the present feed
+	reporter progress  // of the present feed
+	member   *member   // that, in a consumer group; else nil
 	expiry   *expiry   // of the message at hand
 	handler  *handler  // nil without a command
 	cutoff   time.Time // older messages are skipped
@@ -75,7 +78,7 @@ type Consumer struct {
 func New(cfg Config) (*Consumer, error) {
 	c := &Consumer{
 		cfg:     cfg,
-		conn:    &connection{locator: cfg.Locator, wait: cfg.Wait, log: cfg.Log},
+		conn:    &connection{locator: cfg.Locator, wait: cfg.Wait, group: cfg.Group, log: cfg.Log},
 		options: node.ListenOptions{Topics: cfg.Topics, History: cfg.History, NoTransient: cfg.NoTransient, Confirms: true},
 		left:    cmp.Or(cfg.Count, -1),
 	}
@@ -133,14 +136,19 @@ func (c *Consumer) Run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.reporter = startReporter(feed)
+		c.report(feed)
 		err = c.follow(ctx, feed)
-		feed.Close()
 		ended := errors.Is(err, errCounted)
 		if err == nil || ended {
 			err = c.commit()
 		}
+		feed.Close()
 		c.reporter.close()
+		if errors.Is(err, errNoMember) {
+			c.conn.lost(ctx, err)
+			err = nil
+			ended = c.left == 0
+		}
 		if ended {
 			return cmp.Or(err, c.whole.failure())
 		}
@@ -148,6 +156,26 @@ func (c *Consumer) Run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// report begins to tell the peer how far the consumer is in a feed.
+func (c *Consumer) report(feed *api.Feed) {
+	if c.cfg.Group == nil {
+		c.reporter = startReporter(feed)
+		return
+	}
+	c.member = &member{feed: feed, log: c.cfg.Log}
+	c.reporter = c.member
+	if c.handler != nil {
+		c.handler.member = c.member
+	}
+}
+
+func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
+	if c.member != nil {
+		return c.member.next(ctx)
+	}
+	return feed.Next()
 }
 
 // open begins the next feed. A reader of current values asks for them each time, since a value that has come to the peer from
@@ -201,7 +229,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 		if c.left == 0 && !feed.Ready() {
 			return errCounted
 		}
-		line, err := feed.Next()
+		line, err := c.next(ctx, feed)
 		switch {
 		case c.left == 0 && (err != nil || !line.Live):
 			return errCounted
@@ -215,6 +243,8 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			}
 		case line.Warning != "":
 			c.cfg.Log.Warn(line.Warning)
+		case line.Working != nil && c.member != nil:
+			c.member.logWork(*line.Working)
 		case line.State != "":
 			c.whole.logState(line.State)
 		case line.ID != "":
@@ -309,7 +339,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if !m.Transient || !journal.SamePlace(m.Position, c.Position()) {
 		c.moveTo(m.Position)
 	}
-	c.reporter.taken++
+	c.reporter.took()
 	if result != handled {
 		c.keepLosses(m)
 	}
@@ -335,6 +365,9 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	if c.values.has(m) {
 		c.values.learn(m)
+		return skipped, nil
+	}
+	if m.Transient && c.cfg.NoTransient { // a member gets those too
 		return skipped, nil
 	}
 	mayBeCurrent := m.Kept && c.values.current
@@ -387,6 +420,5 @@ func (c *Consumer) commit() (err error) {
 	c.lines.Reset()
 	c.unsaved = false
 	c.saved = c.Position()
-	c.reporter.committed(c.saved)
-	return c.values.save()
+	return cmp.Or(c.reporter.committed(c.saved), c.values.save())
 }

@@ -17,6 +17,7 @@
 //	since.go       --since, and its file FILE.since
 //	complete.go    whether a read by time is whole, and --require-complete
 //	report.go      tells the peer what was handled
+//	member.go      --consumer-group: the same for a member, whose position and attempts the mesh keeps
 //	seen.go        the kept values that were handled, and their file FILE.values
 //	snapshot.go    where those and the peer's values disagree
 //

@@ -41,6 +41,7 @@ type handler struct {
 	log      *slog.Logger
 	failed   func(string) // is told why an attempt has failed
 	attempts *attempts
+	member   *member // counts the attempts of all members of a consumer group; nil outside one
 	shell    shell
 	expiry   expiry // of the message at hand
 	hinted   bool   // the log has said that requests get no answer
@@ -75,6 +76,9 @@ func (h *handler) close() {
 func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	log := h.log.With("id", m.ID, "topic", m.Topic)
 	h.hintAtReply(m, log)
+	if h.member != nil {
+		defer h.member.keepAlive()()
+	}
 	if m.Transient { // no later run gets it, so its attempts need no file
 		saved := h.attempts
 		h.attempts = &attempts{}
@@ -139,12 +143,18 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	if h.expiry.passed(m) {
 		return nil, errExpired
 	}
-	t := h.attempts.of(m.ID)
-	t.count++
+	t, err := h.count(m)
+	if err != nil {
+		return nil, err
+	}
+	if h.member != nil && h.isLast(t.count-1) { // a member that had come to the limit and lived would have given the message up
+		return errReaderDied, h.attempts.set(tally{id: t.id, count: h.command.MaxAttempts})
+	}
 	stdout, answer := h.command.stdoutFor(m)
 	span := h.command.beginSpan(m, t.count)
 	p, err := h.command.start(&h.shell, m, t.count, span.traceparent(), stdout)
 	if err != nil {
+		h.withdraw(m)
 		h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", err), "", log)
 		return &startError{err}, nil
 	}
@@ -172,6 +182,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	}
 	if stopped {
 		ended.count-- // the message is not to blame
+		h.withdraw(m)
 	}
 	err = h.attempts.set(ended)
 	if err == nil && (stopped || h.isLast(t.count)) { // or a power cut would make it look as if it had killed the reader
@@ -181,6 +192,22 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		err = ctx.Err()
 	}
 	return failure, err
+}
+
+// count returns the tally of a message with one more attempt.
+func (h *handler) count(m *api.Message) (t tally, err error) {
+	t = h.attempts.of(m.ID)
+	t.count++
+	if h.member != nil && !m.Transient {
+		t.count, err = h.member.attempt()
+	}
+	return t, err
+}
+
+func (h *handler) withdraw(m *api.Message) {
+	if h.member != nil && !m.Transient {
+		h.member.withdraw()
+	}
 }
 
 // pause waits before a retry. It ends early if the message is replaced.

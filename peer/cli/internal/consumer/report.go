@@ -15,6 +15,17 @@ const (
 	reportFor = time.Second
 )
 
+// progress tells the peer how far the consumer is in one feed.
+type progress interface {
+	// took counts a message that was handled or skipped.
+	took()
+	// committed says that all that was taken is printed, and lies before a position. After an error the feed must end.
+	committed(position string) error
+	// fail says why the message behind all that was committed has failed.
+	fail(failure string)
+	close()
+}
+
 // reporter tells the peer how much of one feed was handled, beside the consumer's work. The peer cannot see that: sockets hold
 // thousands of messages.
 type reporter struct {
@@ -40,8 +51,9 @@ func startReporter(feed *api.Feed) *reporter {
 	return r
 }
 
-// committed says that all that was taken is printed, and lies before a position.
-func (r *reporter) committed(position string) {
+func (r *reporter) took() { r.taken++ }
+
+func (r *reporter) committed(position string) error {
 	before := r.latest.Load()
 	if before.messages != r.taken || before.position != position {
 		r.latest.Store(&report{messages: r.taken, position: position})
@@ -49,9 +61,9 @@ func (r *reporter) committed(position string) {
 	if before.messages != r.taken { // a position alone waits for the last report
 		r.wake()
 	}
+	return nil
 }
 
-// fail says why the message behind all that was committed has failed.
 func (r *reporter) fail(failure string) {
 	failed := *r.latest.Load()
 	failed.failure = failure

@@ -1,0 +1,268 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// standbyAfter is how long after it has joined a member is told that it stands by. One that is to work does so before.
+const standbyAfter = time.Second
+
+// memberParameters are those of GET /subscribe that need consumer_group, and notForMembers those that it cannot have.
+var (
+	memberParameters = []string{"share", "window", "label"}
+	notForMembers    = []string{"after", "current", "deletions", "catchup", "positions", "transient", "since", "until", "name"}
+)
+
+// parseMember returns what a query says of a member of a consumer group, or nil if it names no group.
+func parseMember(query url.Values, want *streamRequest) (*node.GroupOptions, error) {
+	if !query.Has("consumer_group") {
+		if i := slices.IndexFunc(memberParameters, query.Has); i >= 0 {
+			return nil, fmt.Errorf("%s is for a member of a consumer group: add consumer_group=NAME", memberParameters[i])
+		}
+		return nil, nil
+	}
+	if i := slices.IndexFunc(notForMembers, query.Has); i >= 0 {
+		return nil, fmt.Errorf("a consumer group gets all messages behind the position that the mesh keeps for it: leave %s out", notForMembers[i])
+	}
+	options := &node.GroupOptions{Name: query.Get("consumer_group"), Topics: want.Topics, History: want.History, Label: query.Get("label")}
+	var err error
+	if query.Has("window") {
+		if options.Window, err = strconv.Atoi(query.Get("window")); err != nil || options.Window < 1 {
+			return nil, fmt.Errorf("window is %.64q; it must be a number of messages, 1 or more", query.Get("window"))
+		}
+	}
+	options.Share, err = bareSwitch(query, "share")
+	return options, err
+}
+
+// serveMember serves GET /subscribe with consumer_group. The member leaves when its client goes.
+func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *streamRequest, options *node.GroupOptions) {
+	if want.events || r.Method == http.MethodHead {
+		fail(w, http.StatusBadRequest, "a member of a consumer group reads JSON lines by GET, and confirms them by POST /handled: leave text/event-stream out")
+		return
+	}
+	release, ok := s.takeStream(w, false)
+	if !ok {
+		return
+	}
+	defer release()
+	rc := http.NewResponseController(w)
+	_ = rc.SetReadDeadline(time.Time{}) // the stream outlives the time for a request
+	worker, err := s.node.Join(r.Context(), *options)
+	_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
+	if err != nil {
+		fail(w, statusOfJoin(err), err.Error())
+		return
+	}
+	defer worker.Close()
+	m := &memberStream{server: s, worker: worker, w: w, want: want, began: time.Now()}
+	defer s.workers.add(w, m)()
+	setStreamHeaders(w.Header(), r, "", false)
+	w.Header().Del("Last-Event-ID")
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	s.warnOfFilters(w, options.Topics)
+	m.run(r)
+}
+
+func statusOfJoin(err error) int {
+	switch {
+	case errors.Is(err, node.ErrGroupMismatch):
+		return http.StatusConflict
+	case errors.Is(err, node.ErrGroupUnavailable), errors.Is(err, node.ErrClosed):
+		return http.StatusServiceUnavailable
+	}
+	return http.StatusBadRequest
+}
+
+// memberNotice says whether a member works, or why its stream ends.
+type memberNotice struct {
+	Working *bool  `json:"working,omitempty"`
+	Warning string `json:"warning,omitempty"`
+}
+
+// memberStream is the stream of one member. A write that fails makes the next flush fail.
+type memberStream struct {
+	server *Server
+	worker *node.Worker
+	w      http.ResponseWriter
+	want   *streamRequest
+	began  time.Time
+
+	missed, gaps uint64 // as much as notices have told
+
+	mu        sync.Mutex // keeps the client's requests in order
+	confirmed uint64
+}
+
+// run writes messages and notices until the client goes, or the member ends.
+func (m *memberStream) run(r *http.Request) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	var pumping sync.WaitGroup
+	defer pumping.Wait()
+	defer cancel(nil)
+	batches := make(chan []node.Message)
+	pumping.Go(func() { cancel(m.pump(ctx, batches)) })
+
+	keepAlive := time.NewTicker(cmp.Or(m.server.options.keepAlive, keepAliveEvery))
+	defer keepAlive.Stop()
+	standby := time.After(standbyAfter)
+	_, workChanged := m.worker.Working()
+	states := m.server.node.WatchState(ctx)
+	rc := http.NewResponseController(m.w)
+	for rc.Flush() == nil && m.server.admits(r) {
+		var write func()
+		select {
+		case batch := <-batches:
+			write = func() { m.writeMessages(batch) }
+		case <-m.worker.Losses():
+			write = m.tellLoss
+		case <-workChanged:
+			write = func() { workChanged, standby = m.tellWork(), nil }
+		case <-standby:
+			write = func() { workChanged = m.tellWork() }
+		case state, open := <-states:
+			if !open {
+				states = nil
+				continue
+			}
+			write = func() { tell(m, stateNotice{State: state}) }
+		case <-keepAlive.C:
+			write = m.keepAlive
+		case <-ctx.Done():
+			_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
+			if why := context.Cause(ctx); r.Context().Err() == nil && !errors.Is(why, node.ErrClosed) {
+				tell(m, memberNotice{Warning: why.Error()})
+			}
+			return
+		}
+		_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
+		write()
+	}
+}
+
+// pump hands the member's messages over, and returns why there are no more.
+func (m *memberStream) pump(ctx context.Context, batches chan<- []node.Message) error {
+	for {
+		batch, err := m.worker.Next(ctx)
+		if err != nil {
+			return err
+		}
+		select {
+		case batches <- slices.Clone(batch):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (m *memberStream) writeMessages(batch []node.Message) {
+	enc := NewEncoder(m.w)
+	for i := range batch {
+		line := ToMessageAt(m.server.node, &batch[i])
+		if line.TTLMS > 0 {
+			line.StreamMS = time.Since(m.began).Milliseconds()
+		}
+		_ = enc.Encode(line)
+	}
+}
+
+func (m *memberStream) keepAlive() {
+	if m.want.blankLines {
+		_, _ = io.WriteString(m.w, "\n")
+	}
+}
+
+func (m *memberStream) tellLoss() {
+	missed, gaps := m.worker.Lost()
+	if news := (notice{Missed: missed - m.missed, Gap: gaps > m.gaps}); news != (notice{}) {
+		tell(m, news)
+	}
+	m.missed = missed
+	m.gaps = gaps
+}
+
+func (m *memberStream) tellWork() (changed <-chan struct{}) {
+	working, changed := m.worker.Working()
+	tell(m, memberNotice{Working: &working})
+	return changed
+}
+
+// tell writes a notice, if the client has asked for those.
+func tell[T notice | stateNotice | memberNotice](m *memberStream, line T) {
+	if m.want.notices {
+		_ = NewEncoder(m.w).Encode(line)
+	}
+}
+
+// The values of confirmation.Attempt.
+const (
+	attemptBegin    = "begin"
+	attemptWithdraw = "withdraw"
+)
+
+// attemptAnswer is that to POST /handled for a member.
+type attemptAnswer struct {
+	Attempt int `json:"attempt,omitempty"`
+}
+
+// handled serves POST /handled for the member. Each such request is a sign of life.
+func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confirmation) {
+	if c.Attempt != "" && c.Attempt != attemptBegin && c.Attempt != attemptWithdraw {
+		fail(w, http.StatusBadRequest, fmt.Sprintf("attempt is %.64q; it must be %s", c.Attempt, strings.Join([]string{attemptBegin, attemptWithdraw}, " or ")))
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if c.Messages > m.confirmed { // an earlier request may come late
+		more := c.Messages - m.confirmed
+		if err := m.worker.Confirm(int(min(more, 1<<30))); err != nil {
+			fail(w, http.StatusBadRequest, "messages counts those of the whole stream, and is too high: "+err.Error())
+			return
+		}
+		m.confirmed = c.Messages
+	}
+	m.worker.Alive()
+	if c.Error != "" {
+		m.worker.NoteError(c.Error)
+	}
+	var counted attemptAnswer
+	switch c.Attempt {
+	case attemptWithdraw:
+		m.worker.Withdraw()
+	case attemptBegin:
+		counted.Attempt, _ = m.worker.Attempt(r.Context()) // a peer that stops has no message for it
+		if counted.Attempt == 0 {
+			fail(w, http.StatusGone, "this member has no unconfirmed message to attempt; if its stream has ended, join again")
+			return
+		}
+	}
+	answer(w, http.StatusOK, counted)
+}
+
+// memberStreams are the streams of members, by the name that their clients know.
+type memberStreams struct{ streams sync.Map }
+
+// add names a stream, and returns the function for its end.
+func (ms *memberStreams) add(w http.ResponseWriter, m *memberStream) (ended func()) {
+	id := nameStream(w)
+	ms.streams.Store(id, m)
+	return func() { ms.streams.Delete(id) }
+}
+
+func (ms *memberStreams) find(id string) *memberStream {
+	found, _ := ms.streams.Load(id)
+	m, _ := found.(*memberStream)
+	return m
+}

@@ -1,0 +1,70 @@
+package api
+
+import (
+	"errors"
+	"net/http"
+	"testing"
+
+	"hearsay/peer/node"
+)
+
+func nextMessage(t *testing.T, feed *Feed) string {
+	t.Helper()
+	for {
+		if line := nextLine(t, feed); line.ID != "" {
+			return line.Text
+		}
+	}
+}
+
+func wantRefusal(t *testing.T, err error, status int) {
+	t.Helper()
+	if refusal, ok := errors.AsType[*Refusal](err); !ok || refusal.Status != status {
+		t.Fatalf("got %v, want status %d", err, status)
+	}
+}
+
+func TestWhatAMemberHasNotConfirmedGoesToTheNext(t *testing.T) {
+	n, s := serve(t)
+	c := NewClient(s.Addr())
+	ctx := patient(t)
+	options := node.GroupOptions{Name: "billing", Window: 2}
+	first, err := c.Join(ctx, options)
+	must(t, err)
+	say(t, n, "a", "b", "c", "d")
+	if got := nextMessage(t, first) + nextMessage(t, first); got != "ab" {
+		t.Fatalf("the first member gets %s", got)
+	}
+	wantRefusal(t, first.Handled(ctx, 3, ""), http.StatusBadRequest) // the window has kept the third back
+	if count, err := first.Attempt(ctx, 1); err != nil || count != 1 {
+		t.Fatalf("attempt %d (%v)", count, err)
+	}
+	must(t, first.Handled(ctx, 0, "")) // a request that comes late
+	_, err = c.Join(ctx, node.GroupOptions{Name: "billing", Share: true})
+	wantRefusal(t, err, http.StatusConflict)
+	first.Close()
+
+	second, err := c.Join(ctx, options)
+	must(t, err)
+	defer second.Close()
+	if got := nextMessage(t, second); got != "b" {
+		t.Fatalf("the second member begins with %s", got)
+	}
+	if count, err := second.Attempt(ctx, 0); err != nil || count != 2 {
+		t.Errorf("attempt %d (%v)", count, err)
+	}
+	_, err = first.Attempt(ctx, 1)
+	wantRefusal(t, err, http.StatusGone)
+}
+
+func TestParametersThatAGroupCannotHaveAreRefused(t *testing.T) {
+	_, s := serve(t)
+	for _, query := range []string{
+		"share", "window=1", "consumer_group=", "consumer_group=g&window=0", "consumer_group=g&window=70000", "consumer_group=g&current",
+		"consumer_group=g&after=", "consumer_group=g&name=n", "consumer_group=g&since=1h", "consumer_group=g&topic=a/%23/b",
+	} {
+		if code, body := do(t, http.MethodGet, s.URL()+"/subscribe?"+query, ""); code != http.StatusBadRequest {
+			t.Errorf("%s: %d, %s", query, code, body)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"hearsay/internal/group"
+	"hearsay/peer/node"
+)
+
+// checkGroup says what is wrong with the flags of a consumer group.
+func (c *listenCmd) checkGroup() error {
+	switch {
+	case c.ConsumerGroup == nil && (c.Share || c.Unconfirmed != nil):
+		return errors.New("--share and --window are for the members of a consumer group: add --consumer-group NAME")
+	case c.ConsumerGroup == nil:
+		return nil
+	case c.Resume != "":
+		return errors.New("the mesh keeps the position of a consumer group, so it needs no file: leave --resume out")
+	case c.Name != "":
+		return errors.New("a consumer group is listed under its own name: leave --name out")
+	case c.Current:
+		return errors.New("--current is for a reader with its own copy of the values, and a consumer group has none: use --resume in its place")
+	case c.Since != nil || c.Until != nil:
+		return errors.New("a consumer group goes on where it was, and has no end: leave --since and --until out; --history has a new group begin with all that is kept")
+	case isBelowOne(c.Unconfirmed) || orZero(c.Unconfirmed) > group.MaxWindow:
+		return fmt.Errorf("--window must be from 1 to %d", group.MaxWindow)
+	}
+	if err := group.CheckName(*c.ConsumerGroup); err != nil {
+		return fmt.Errorf("--consumer-group: %w", err)
+	}
+	return nil
+}
+
+// group returns the options of a member, or nil for a reader that is none.
+func (c *listenCmd) group() *node.GroupOptions {
+	if c.ConsumerGroup == nil {
+		return nil
+	}
+	options := &node.GroupOptions{
+		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History, Window: orZero(c.Unconfirmed),
+		Label: fmt.Sprint("pid ", os.Getpid()),
+	}
+	if c.Unconfirmed == nil && c.Exec != nil { // the messages that a member has taken wait for it, while others may be idle
+		options.Window = 1
+	}
+	return options
+}
