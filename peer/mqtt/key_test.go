@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"testing"
+	"time"
 
 	"hearsay/peer/node"
 )
@@ -10,7 +11,10 @@ func TestAClientGetsTheSendersID(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		p := l.peers[0]
 		p.send(node.Post{Topic: "t", Keep: true, Key: "\xff", Text: []byte("value")})
-		d := p.connect("d")
+		time.Sleep(time.Hour) // until only the table has the value
+		newcomer := l.add(node.Config{}, Config{})
+		time.Sleep(time.Minute)
+		d := newcomer.connect("d")
 		d.subscribe(1, "t")
 		if got := d.want("value")[0].Properties; len(got) != 1 || got[0].Key != keyProperty || got[0].Text != "hex:ff" {
 			l.t.Errorf("the value has %+v", got)
