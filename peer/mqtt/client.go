@@ -69,6 +69,7 @@ type client struct {
 	outbound outbound
 
 	filterCount         atomic.Int64
+	sharedCount         atomic.Int64 // shared subscriptions among those
 	noLocal             atomic.Int64 // subscriptions with that option
 	received, delivered atomic.Uint64
 }
@@ -99,6 +100,7 @@ func (s *Server) serve(k socket) {
 	err := c.connect()
 	if err == nil {
 		c.startBacklogs()
+		c.tendMembers()
 		s.wg.Go(c.deliver)
 		err = c.receive()
 	}

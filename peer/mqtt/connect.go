@@ -130,6 +130,7 @@ func (c *client) takeLogin(p *packet.Packet) error {
 	c.maxPacket = p.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
 	c.terse = p.Properties.Number(packet.RequestProblemInfo, 1) == 0
 	c.outbound.window = min(int(p.Properties.Number(packet.ReceiveMaximum, maxInFlight)), cmp.Or(c.server.cfg.InFlight, defaultInFlight))
+	c.outbound.memberWindow = min(int(p.Properties.Number(packet.ReceiveMaximum, defaultMemberWindow)), c.outbound.window)
 	c.bridge.is = isBridge(l)
 	c.keepAlive = time.Duration(l.KeepAlive) * time.Second * 3 / 2 // section 3.1.2.10
 	c.session.setExpiry(p)
@@ -186,7 +187,7 @@ func (c *client) describeServer(connect, connack *packet.Packet) error {
 	if connect.Properties.Number(packet.SessionExpiry, 0) > maxExpiry {
 		list = append(list, packet.Property{ID: packet.SessionExpiry, Number: maxExpiry})
 	}
-	list = append(list, packet.Property{ID: packet.MaximumPacketSize, Number: uint32(c.server.maxPacket)}, packet.Property{ID: packet.SharedAvailable})
+	list = append(list, packet.Property{ID: packet.MaximumPacketSize, Number: uint32(c.server.maxPacket)})
 	for count := len(list); count >= needed; count-- {
 		connack.Properties = list[:count]
 		if uint32(len(packet.Append(nil, connack, c.version))) <= c.maxPacket {

@@ -25,6 +25,7 @@ const keyProperty = "hearsay-key"
 type sender struct {
 	*client
 	properties packet.Properties // reused
+	job        *job              // of the message that it sends; nil unless it delivers for a member
 
 	// What the client has yet to be told.
 	missed uint64
@@ -113,9 +114,9 @@ func (s *sender) isPresent(m *node.Message) (present bool) {
 	return present
 }
 
-// send sends a message of a feed, or without one a retained message at the start of a subscription.
+// send sends a message of a feed or a member, or else a retained message at the start of a subscription.
 func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
-	atStart := from == nil
+	atStart := from == nil && s.job == nil
 	o := &s.outbound
 	var began time.Time
 	if s.server.tracer != nil && m.Context.Sampled && !atStart {
@@ -144,7 +145,11 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	if sent && s.bridge.is {
 		s.bridge.noteSent(&p, m, !atStart)
 	}
-	s.track(p.ID, m, from)
+	if s.job != nil {
+		o.trackJob(p.ID, s.job)
+	} else {
+		s.track(p.ID, m, from)
+	}
 	o.mu.Unlock()
 
 	switch {
@@ -186,7 +191,9 @@ func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
 
 // emit gathers a PUBLISH. If the client does not take that size, its ID stays 0. The caller has the lock of outbound.
 func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, full bool) {
-	if p.QoS > 0 {
+	if p.QoS > 0 && s.job != nil {
+		p.ID = s.outbound.nextID()
+	} else if p.QoS > 0 {
 		s.outbound.number(p, m)
 	}
 	if s.version == packet.V5 {
@@ -259,7 +266,7 @@ func (s *sender) noteLosses() {
 	o.missed = missed
 	o.gaps = gaps
 	o.mu.Unlock()
-	if s.filterCount.Load() == 0 {
+	if s.filterCount.Load() == s.sharedCount.Load() {
 		return
 	}
 	s.tellLosses(newlyMissed, newGaps)

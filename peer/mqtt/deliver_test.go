@@ -24,7 +24,7 @@ import (
 func TestEveryQoSCrossesPeersAndSubscribersGetOneAtMost(t *testing.T) {
 	withLAN(t, 3, func(l *lan) {
 		sub := l.peers[2].connect("sub", v311)
-		if got := sub.subscribe(2, "t/+", "t/#", "$share/g/t"); !slices.Equal(got, []packet.Reason{1, 1, 0x80}) {
+		if got := sub.subscribe(2, "t/+", "t/#", "$hearsay/#"); !slices.Equal(got, []packet.Reason{1, 1, 0x80}) {
 			l.t.Errorf("SUBACK has %v", got)
 		}
 		pub := l.peers[0].connect("", v311)

@@ -143,6 +143,9 @@ func (s *Server) rereadFiles() {
 		s.logWarnings()
 		for _, c := range s.allClients() {
 			c.applyAccess()
+			if c.accepted.Load() {
+				c.tendMembers()
+			}
 		}
 	}
 }

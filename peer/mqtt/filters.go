@@ -46,7 +46,7 @@ type filters struct{ topic.Set[*subscription] }
 func (f *filters) matching(topic string, visit func(*subscription)) {
 	ordinary := topic != "" && topic[0] != '$' // the set is exact for those
 	f.Match(topic, func(s *subscription) {
-		if !s.removed && (ordinary || s.filter.Match(topic)) {
+		if !s.removed && (ordinary || s.filter.Match(topic) && !s.isShared()) {
 			visit(s)
 		}
 	})
@@ -84,6 +84,9 @@ func (c *client) dropFilter(s *subscription) {
 func (c *client) countFilter(s *subscription, sign int64) {
 	c.filterCount.Add(sign)
 	c.server.filterBytes.Add(sign * int64(filterBytes+len(s.String())))
+	if s.isShared() {
+		c.sharedCount.Add(sign)
+	}
 	if s.options&packet.NoLocal != 0 {
 		c.noLocal.Add(sign)
 	}

@@ -24,6 +24,7 @@ const (
 // outbound is what a client has subscribed to, and what is on its way to it.
 type outbound struct {
 	window        int                    // how many messages may be in flight
+	memberWindow  int                    // how many of them each shared subscription may have
 	endsAtConnect map[wire.Origin]uint64 // of a session that resumes: the last message of each publisher then
 
 	mu      sync.Mutex
@@ -34,6 +35,8 @@ type outbound struct {
 	backlogs     []*backlog      // likewise
 	overlap      map[string]bool // the IDs of messages that two feeds may bring
 	overlapUntil sessions.Second // none of which was sent later
+
+	members []*member // of its shared subscriptions
 
 	barriers      []*barrier
 	retained      []*retained // wait to be sent, before any message that the feed gives later
@@ -58,6 +61,7 @@ type flight struct {
 	id      uint16        // 0 once it needs no acknowledgement
 	message *node.Message // nil unless the session can be resumed
 	feed    *node.Feed    // that it is confirmed to; nil for a retained message
+	job     *job          // in place of both, for a shared subscription
 }
 
 func (o *outbound) init(ctx context.Context) {
@@ -101,8 +105,12 @@ func (o *outbound) number(p *packet.Packet, m *node.Message) {
 			return
 		}
 	}
+	p.ID = o.nextID()
+}
+
+func (o *outbound) nextID() uint16 {
 	o.lastID = max(o.lastID+1, 1)
-	p.ID = o.lastID
+	return o.lastID
 }
 
 // takeFlights takes those of a record, and returns the topics among them that no filter matches any more.
@@ -121,7 +129,7 @@ func (o *outbound) takeFlights(r *sessions.Record) (topics []string) {
 func (o *outbound) savedFlights() []sessions.Flight {
 	list := slices.Collect(maps.Values(o.unfinished))
 	for _, f := range o.flights {
-		if f.id != 0 {
+		if f.id != 0 && f.job == nil {
 			list = append(list, sessions.Flight{ID: f.id, Message: f.message.ID(), Topic: f.message.Topic})
 		}
 	}
@@ -130,7 +138,7 @@ func (o *outbound) savedFlights() []sessions.Flight {
 
 // owesRetained reports whether retained messages wait, or are in flight.
 func (o *outbound) owesRetained() bool {
-	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.id != 0 })
+	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.job == nil && f.id != 0 })
 }
 
 // awaitRoom waits until another flight may begin, and reports whether the connection still lasts. The caller has the lock.
@@ -170,17 +178,37 @@ func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	}
 }
 
+// trackJob is track for a shared subscription.
+func (o *outbound) trackJob(id uint16, j *job) {
+	j.needsNoPuback = id == 0
+	if id != 0 {
+		o.flights = append(o.flights, flight{id: id, job: j})
+		o.inFlight++
+	}
+}
+
 func (c *client) onPuback(id uint16) {
-	o := &c.outbound
+	j, oldest := c.outbound.land(id)
+	if j != nil {
+		j.member.finish(j)
+	}
+	if oldest {
+		c.vouch()
+	}
+}
+
+// land ends a flight. It returns its job, if it has one, and whether it was the oldest flight.
+func (o *outbound) land(id uint16) (j *job, oldest bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	i := slices.IndexFunc(o.flights, func(f flight) bool { return f.id == id })
 	if i < 0 {
-		return // for a message of an earlier connection, which comes again
+		return nil, false // for a message of an earlier connection, which comes again
 	}
 	o.flights[i].id = 0
 	o.inFlight--
-	o.progress = true
+	j = o.flights[i].job
+	o.progress = o.progress || j == nil
 	for len(o.flights) > 0 && o.flights[0].id == 0 {
 		if f := o.flights[0]; f.message != nil && f.feed != nil {
 			f.feed.Confirm(f.message)
@@ -189,4 +217,5 @@ func (c *client) onPuback(id uint16) {
 		o.flights = o.flights[1:]
 	}
 	o.changed.Broadcast()
+	return j, i == 0
 }

@@ -76,6 +76,14 @@ func (o *output) flush(most int) {
 	}
 }
 
+// flushAll reports whether the socket has taken all that was gathered.
+func (o *output) flushAll() bool {
+	o.flush(0)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return !o.broken && !o.ended
+}
+
 // flushAside is flush for the reader of a client that gets messages. Those may fill the socket, and a client may not read before it
 // has written. So the reader must not wait for the socket.
 func (o *output) flushAside() {

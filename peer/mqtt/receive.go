@@ -27,6 +27,9 @@ type inbound struct {
 	deadline time.Time   // of the present read; zero if there is none
 	ended    atomic.Bool // the reader reads no more
 
+	lateSubacks chan struct{} // holds a value for each SUBACK that waits for a group
+	vouchedAt   time.Time     // when its members last got a sign
+
 	mu       sync.Mutex
 	synced   sync.Cond
 	unsynced []acknowledgement
@@ -229,6 +232,7 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	if r := c.checkTopic(p.Topic); r != nil {
 		return sent{}, r
 	}
+	c.awaitMembers(p.Topic)
 	w := write{Post: c.postOf(p), client: c.id, alone: !c.inbound.reader.Buffered()}
 	w.parent = parentIn(w.Headers)
 	verdict, err := c.judge(p)

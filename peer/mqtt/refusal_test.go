@@ -47,12 +47,12 @@ func TestWhatIsNotOfferedIsAnnouncedAndRefused(t *testing.T) {
 		p := l.peers[0]
 		d := p.connect("", persistent)
 		announced := d.connack.Properties
-		if _, named := announced.Find(packet.AssignedClientID); !named || announced.Number(packet.SharedAvailable, 1) != 0 ||
+		if _, named := announced.Find(packet.AssignedClientID); !named || announced.Number(packet.SharedAvailable, 1) != 1 ||
 			announced.Number(packet.MaximumPacketSize, 0) != 4<<20+packetRoom || announced.Number(packet.SessionExpiry, 0) != maxExpiry {
 			l.t.Errorf("CONNACK has %+v", announced)
 		}
-		got := d.subscribe(1, "$share/g/t", "a/#/b", "$hearsay/#", strings.Repeat("x", 256), "$SYS/#")
-		if !slices.Equal(got, []packet.Reason{packet.SharedNotSupported, packet.BadFilter, packet.NotAuthorized, packet.BadFilter, 1}) {
+		got := d.subscribe(1, "$share/g", "a/#/b", "$hearsay/#", strings.Repeat("x", 256), "$SYS/#")
+		if !slices.Equal(got, []packet.Reason{packet.BadFilter, packet.BadFilter, packet.NotAuthorized, packet.BadFilter, 1}) {
 			l.t.Errorf("SUBACK has %#x", got)
 		}
 		if got := d.subscribe(1, numbered(1, maxFilters)...); got[0] != packet.QuotaExceeded {

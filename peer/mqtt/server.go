@@ -57,6 +57,7 @@ type Server struct {
 	counts      counts
 	refusals    refusals
 	filterBytes atomic.Int64
+	members     atomic.Int64 // of groups, for shared subscriptions
 	circle      atomic.Pointer[circleWarning]
 	loaded      atomic.Bool // a client has waited for the values
 	mirrorsDue  atomic.Bool // a server of release 0.4.0 has come into sight

@@ -234,5 +234,6 @@ func (c *client) absorb(others []*sessions.Record) error {
 	c.refilter(c.takeFilters(own))
 	c.server.onLoop(func(time.Time) { c.recallShown(own) })
 	defer c.startBacklogs()
+	c.tendMembers()
 	return c.takeDue(own)
 }

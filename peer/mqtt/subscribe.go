@@ -32,6 +32,9 @@ type retained struct {
 }
 
 func (c *client) onSubscribe(p *packet.Packet) error {
+	if err := c.reserveSuback(p); err != nil {
+		return err
+	}
 	if err := acquire(c.ctx, c.session.lock); err != nil {
 		return err
 	}
@@ -47,6 +50,9 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 		s, r := subscriptionOf(f, p.Properties.Number(packet.SubscriptionID, 0))
 		if r != nil && r.reason == packet.BadFilter && c.version != packet.V5 && len(f.Text) <= wire.MaxTopic {
 			return r // MQTT 3.1.1, section 4.8
+		}
+		if r == nil {
+			r = c.checkShare(s)
 		}
 		if r == nil && c.outbound.filters.Get(f.Text) == nil {
 			r = full
@@ -68,16 +74,21 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 		}
 		c.saveFilters()
 	}
-	c.answer(&suback, nil)
+	if slices.ContainsFunc(p.Filters, isSharedFilter) {
+		c.answerOnceJoined(p, &suback)
+	} else {
+		c.answer(&suback, nil)
+	}
 	return nil
 }
 
 func subscriptionOf(f packet.Filter, id uint32) (*subscription, *refusal) {
 	filter, err := wire.ParseFilter(f.Text)
-	first, _, _ := strings.Cut(f.Text, "/")
+	topics, r := topicsOf(f.Text)
+	first, _, _ := strings.Cut(topics.String(), "/")
 	switch {
-	case first == "$share":
-		return nil, refuse(causeUnsupported, packet.SharedNotSupported, "%.64q is a shared subscription, which is not offered: subscribe one client to the filter itself", f.Text)
+	case r != nil:
+		return nil, r
 	case err != nil:
 		return nil, refuse(causeTopic, packet.BadFilter, "%v", err)
 	case first == ownLevel:
@@ -224,14 +235,20 @@ func (c *client) onUnsubscribe(p *packet.Packet) error {
 		return err
 	}
 	defer func() { <-c.session.lock }()
-	unsuback := packet.Packet{Type: packet.Unsuback, ID: p.ID, Reasons: make([]packet.Reason, len(p.Filters))}
+	c.answer(&packet.Packet{Type: packet.Unsuback, ID: p.ID, Reasons: c.unsubscribe(p.Filters)}, nil)
+	return nil
+}
+
+// unsubscribe removes subscriptions. The caller has the session's lock.
+func (c *client) unsubscribe(list []packet.Filter) []packet.Reason {
+	reasons := make([]packet.Reason, len(list))
 	var removed []wire.Filter
 	o := &c.outbound
 	o.mu.Lock()
-	for i, f := range p.Filters {
+	for i, f := range list {
 		s := o.filters.Get(f.Text)
 		if s == nil {
-			unsuback.Reasons[i] = packet.NoSubscription
+			reasons[i] = packet.NoSubscription
 			continue
 		}
 		c.dropFilter(s)
@@ -240,11 +257,11 @@ func (c *client) onUnsubscribe(p *packet.Packet) error {
 			c.session.removed = sessions.Remove(c.session.removed, sessions.Removal{Text: f.Text, Tag: s.Tag})
 		}
 	}
+	c.matchMembers()
 	o.mu.Unlock()
 	if len(removed) > 0 {
 		c.refilter(nil, removed)
 		c.saveFilters()
 	}
-	c.answer(&unsuback, nil)
-	return nil
+	return reasons
 }

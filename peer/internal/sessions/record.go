@@ -70,8 +70,11 @@ type Filter struct {
 	Grant
 }
 
-// Queues reports whether messages wait for the filter while its client is away.
-func (f *Filter) Queues() bool { return f.Options&3 > 0 }
+// SharePrefix begins the filter of a shared subscription, whose position is its group's.
+const SharePrefix = "$share/"
+
+// Queues reports whether messages wait in the session for the filter while its client is away.
+func (f *Filter) Queues() bool { return f.Options&3 > 0 && !strings.HasPrefix(f.Text, SharePrefix) }
 
 // Received is a message of QoS 2 that was published, and whose PUBREL has not come.
 type Received struct {

@@ -54,30 +54,29 @@ type Reason byte
 
 // The reasons that this server gives or tells apart (section 2.4).
 const (
-	Success            Reason = 0x00
-	NoSubscription     Reason = 0x11
-	Unspecified        Reason = 0x80
-	Malformed          Reason = 0x81
-	ProtocolError      Reason = 0x82
-	Unacceptable       Reason = 0x83 // "Implementation specific error"
-	BadVersion         Reason = 0x84
-	BadClientID        Reason = 0x85
-	BadPassword        Reason = 0x86
-	NotAuthorized      Reason = 0x87
-	Unavailable        Reason = 0x88
-	ShuttingDown       Reason = 0x8B
-	BadAuthMethod      Reason = 0x8C
-	KeepAliveTimeout   Reason = 0x8D
-	TakenOver          Reason = 0x8E
-	BadFilter          Reason = 0x8F
-	BadTopic           Reason = 0x90
-	IDNotFound         Reason = 0x92
-	BadAlias           Reason = 0x94
-	TooLarge           Reason = 0x95
-	QuotaExceeded      Reason = 0x97
-	Administrative     Reason = 0x98
-	BadPayloadFormat   Reason = 0x99
-	SharedNotSupported Reason = 0x9E
+	Success          Reason = 0x00
+	NoSubscription   Reason = 0x11
+	Unspecified      Reason = 0x80
+	Malformed        Reason = 0x81
+	ProtocolError    Reason = 0x82
+	Unacceptable     Reason = 0x83 // "Implementation specific error"
+	BadVersion       Reason = 0x84
+	BadClientID      Reason = 0x85
+	BadPassword      Reason = 0x86
+	NotAuthorized    Reason = 0x87
+	Unavailable      Reason = 0x88
+	ShuttingDown     Reason = 0x8B
+	BadAuthMethod    Reason = 0x8C
+	KeepAliveTimeout Reason = 0x8D
+	TakenOver        Reason = 0x8E
+	BadFilter        Reason = 0x8F
+	BadTopic         Reason = 0x90
+	IDNotFound       Reason = 0x92
+	BadAlias         Reason = 0x94
+	TooLarge         Reason = 0x95
+	QuotaExceeded    Reason = 0x97
+	Administrative   Reason = 0x98
+	BadPayloadFormat Reason = 0x99
 )
 
 // Failed reports whether a reason is an error.
