@@ -196,7 +196,7 @@ paths:
   /readers:
     get:
       operationId: readers
-      summary: List the named readers and persistent MQTT sessions of the mesh
+      summary: List the named readers, persistent MQTT sessions and consumer groups of the mesh
       parameters:
         - {name: name, in: query, description: "Only the reader of this name", schema: {type: string}}
       responses:
@@ -229,12 +229,24 @@ paths:
                         last_error: {type: string}
                         last_error_ms: {type: integer, description: "Its age"}
                         failing: {type: boolean, description: "No message was handled since"}
+                        group: {type: boolean, description: "It is a consumer group"}
+                        bridge: {type: boolean, description: "That of a bridge"}
+                        shards: {type: integer, description: "Into how many parts the group's work is divided"}
+                        members:
+                          type: array
+                          items:
+                            type: object
+                            required: [peer]
+                            properties:
+                              peer: {type: string}
+                              label: {type: string}
+                              shards: {type: array, items: {type: integer}, description: "Those in which it works. Without any it stands by"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}
     delete:
       operationId: removeReader
-      summary: Take a named reader that has stopped off the list, or else end an MQTT session
+      summary: Take a named reader that has stopped off the list, or else delete an MQTT session or a consumer group
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
       responses:

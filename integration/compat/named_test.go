@@ -46,7 +46,7 @@ func aNamedReaderOutlivesARollback(t *testing.T, old, current build) {
 	till := newSaver(t, "till")
 	till.start(t, current.peer)
 	handled := filepath.Join(t.TempDir(), "handled")
-	newReader(t, till, "sales/#", "--name", "billing").start(t, current, "--exec", "touch '"+handled+"'")
+	newReader(t, till, "sales/#", "--name", "billing").start(t, current, "--wait", "--exec", "touch '"+handled+"'")
 	till.awaitReader(t, node.Reader{Name: "billing", Filters: []string{"sales/#"}, Peer: "till", Connected: true})
 	till.stop(t)
 	till.start(t, old.peer)

@@ -143,6 +143,7 @@ func (g *group) tendShard(now time.Time, i int) {
 func (g *group) stop(now time.Time, why error) {
 	for _, s := range g.shards {
 		if s != nil && s.cursor != nil {
+			s.yielding = true
 			_ = s.save(now, true) // it was reported
 		}
 	}

@@ -3,6 +3,7 @@ package group
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"hearsay/internal/presence"
 	"hearsay/peer/journal"
@@ -30,8 +31,10 @@ type Present struct {
 // Progress is how far a group is in one shard. ShardOf says which of the messages behind the position wait in it.
 type Progress struct {
 	Position string
-	Loss            // before the position, and not yet shown to a member
-	Error    string // its holder's last
+	Loss               // before the position, and not yet shown to a member
+	Error    string    // its holder's last
+	Held     bool      // that holder has not released it
+	Saved    time.Time // when the last record was written
 }
 
 // List returns the groups that the values and tokens under Prefix tell of, sorted by name.
@@ -70,7 +73,9 @@ func summarize(b board, members roster) Summary {
 	sum.Temporary = start.Temporary
 	for i := range start.Shards {
 		base, position := b.resume(&start.record, i, sum.Filters)
-		sum.Shards = append(sum.Shards, Progress{Position: position.String(), Loss: base.Loss, Error: base.Error})
+		sum.Shards = append(sum.Shards, Progress{
+			Position: position.String(), Loss: base.Loss, Error: base.Error, Held: base.Held, Saved: b.savedAt(base),
+		})
 	}
 	for _, t := range members {
 		member := Present{ID: t.ID, Peer: t.peer, Label: t.Label}
@@ -82,4 +87,9 @@ func summarize(b board, members roster) Summary {
 		sum.Members = append(sum.Members, member)
 	}
 	return sum
+}
+
+// savedAt is when one of the board's records was written.
+func (b board) savedAt(r *record) time.Time {
+	return b[slices.IndexFunc(b, func(e *entry) bool { return &e.record == r })].value.Published
 }

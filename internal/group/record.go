@@ -52,6 +52,7 @@ type record struct {
 	Loss               // before the position, and no confirmed message has shown it
 	Attempts []attempt `json:"attempts,omitempty"` // at messages that are not confirmed
 	Error    string    `json:"error,omitempty"`    // the holder's last
+	Held     bool      `json:"held,omitempty"`     // the holder was not about to release the shard
 }
 
 // attempt counts how often members have begun with one message.

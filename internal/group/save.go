@@ -80,7 +80,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	g, v := s.group, &s.saving
 	r := record{
 		Group: g.name, Shards: s.holder.token.Shards, Shard: s.index, Start: s.start, Filters: s.holder.options.Topics, Peer: g.peer.cfg.Name,
-		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError,
+		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError, Held: !s.yielding,
 	}
 	for i := range s.pending {
 		r.add(s.pending[i].shown)

@@ -84,6 +84,7 @@ func (s *shard) open(now time.Time) {
 	s.untold = base.Loss
 	s.attempts = slices.Clone(base.Attempts)
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
+	s.saving.progressed = true // so that a record names the new holder
 	s.cursor = g.peer.open(now, readers.Options{From: position, Filters: s.holder.filters, Confirms: true}, s.fill)
 	s.cursor.Amend(s.noteLate)
 	s.fill()

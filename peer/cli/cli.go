@@ -45,7 +45,7 @@ type commands struct {
 
 	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none comes."`
 	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach, and the machines that are missing."`
-	Readers  readersCmd  `cmd:"" help:"List the named readers and persistent MQTT sessions of the mesh, and how far each is behind."`
+	Readers  readersCmd  `cmd:"" help:"List the named readers, MQTT sessions and consumer groups, with their lag."`
 	Announce announceCmd `cmd:"" help:"Hold a name for as long as this command runs."`
 	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch them come and go."`
 

@@ -18,7 +18,7 @@ import (
 type readersCmd struct {
 	target
 	JSON   bool    `name:"json" help:"Print each reader as a line of JSON."`
-	Remove *string `env:"-" help:"Take this reader, which has stopped, off the list. Or end the MQTT session of this client ID." placeholder:"NAME"`
+	Remove *string `env:"-" help:"Take this stopped reader off the list. Or else delete this MQTT session or consumer group." placeholder:"NAME"`
 }
 
 func (c *readersCmd) Run(s *streams) error {
@@ -34,7 +34,7 @@ func (c *readersCmd) Run(s *streams) error {
 		return err
 	}
 	if len(list) == 0 {
-		s.sayf("no reader has a name (listen --name), and there is no persistent MQTT session")
+		s.sayf("no reader has a name (listen --name), and there is no persistent MQTT session or consumer group")
 		return nil
 	}
 	for _, name := range sharedNames(list) {
@@ -74,8 +74,23 @@ func readersTable(list []node.Reader) []byte {
 		}
 		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), readerFilters(&r), readerError(&r)}
 		rows = append(rows, row[:len(head)])
+		for _, m := range r.Members {
+			rows = append(rows, memberRow(&m, r.Shards)[:len(head)])
+		}
 	}
 	return alignColumns(rows)
+}
+
+// memberRow has a member's shards in the place of filters.
+func memberRow(m *node.GroupMember, shards int) []string {
+	state, share := "working", "-"
+	switch {
+	case len(m.Shards) == 0:
+		state = "standby"
+	case shards > 1:
+		share = "shards " + strings.Trim(fmt.Sprint(m.Shards), "[]")
+	}
+	return []string{"  " + cmp.Or(m.Label, "-"), "member", m.Peer, state, "-", "-", share, "-"}
 }
 
 func readerState(r *node.Reader) string {

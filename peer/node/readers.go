@@ -13,7 +13,7 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// Reader is a named reader, or a persistent MQTT session, anywhere in the mesh.
+// Reader is a named reader, a persistent MQTT session or a consumer group, anywhere in the mesh.
 type Reader struct {
 	Name      string   `json:"name"` // of a session, the client ID
 	MQTT      bool     `json:"mqtt,omitempty"`
@@ -38,12 +38,33 @@ type Reader struct {
 	LastError   string `json:"last_error,omitempty"`
 	LastErrorMS int64  `json:"last_error_ms,omitempty"`
 	Failing     bool   `json:"failing,omitempty"`
+
+	// Group says that it is a consumer group, and Bridge that its members are bridges. It is connected while it has a member, and the
+	// other fields cover all its shards. Its LastError is that of [Worker.NoteError], and ends with the next confirmation.
+	Group  bool `json:"group,omitempty"`
+	Bridge bool `json:"bridge,omitempty"`
+	// Shards is into how many parts its work is divided: 1, or more with GroupOptions.Share.
+	Shards  int           `json:"shards,omitempty"`
+	Members []GroupMember `json:"members,omitempty"`
 }
 
-// Kind is reader, or mqtt for a session.
+// GroupMember is a member of a consumer group that is in reach.
+type GroupMember struct {
+	Peer  string `json:"peer"`
+	Label string `json:"label,omitempty"` // GroupOptions.Label
+	// Shards are those in which it works, counted from 0. Without any it stands by.
+	Shards []int `json:"shards,omitempty"`
+}
+
+// Kind is reader, mqtt, group or bridge.
 func (r *Reader) Kind() string {
-	if r.MQTT {
+	switch {
+	case r.MQTT:
 		return "mqtt"
+	case r.Bridge:
+		return "bridge"
+	case r.Group:
+		return "group"
 	}
 	return "reader"
 }
@@ -68,13 +89,13 @@ type lags struct {
 	services   *services // knows who is connected
 	shortLived bool      // Config.ShortLived
 
-	gauges  []*lag.Gauge // one for each reader, as of the last measurement
+	gauges  []*lag.Gauge // one for each reader or shard, as of the last measurement
 	dueAt   time.Time    // the earliest time of the next measurement for the status
 	running bool         // such a measurement is running
 }
 
-// Readers lists the named readers and the persistent MQTT sessions of the mesh, and how far each is behind in this node's log.
-// A reader's progress is a few seconds old. If one has vanished, Readers takes DefaultMembersFor longer, to look for its peer.
+// Readers lists the named readers, persistent MQTT sessions and consumer groups of the mesh, and how far each is behind in this
+// node's log. A reader's progress is a few seconds old. If one has vanished, Readers first looks for its peer, for DefaultMembersFor.
 func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 	records, err := n.lags.records(ctx)
 	if err != nil {
@@ -108,7 +129,7 @@ func (n *Node) checkReach(ctx context.Context, list []Reader) error {
 }
 
 // RemoveReader takes a named reader that is not connected off the list. If none has that name, it ends the persistent MQTT session
-// of that client ID, whose messages then no longer wait.
+// of that client ID, or else the consumer group. Their positions are then gone, and so messages no longer wait for them.
 func (n *Node) RemoveReader(ctx context.Context, name string) error {
 	records, err := n.lags.records(ctx)
 	if err != nil {
@@ -136,7 +157,7 @@ func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
 		return nil, err
 	}
 	tokens, err := l.services.tokens(ctx, "")
-	return lag.Connect(lag.Records(snapshot.Values), tokens), err
+	return append(lag.Connect(lag.Records(snapshot.Values), tokens), lag.Groups(snapshot.Values, tokens)...), err
 }
 
 // measure brings the gauges up to date, one step in a turn.
@@ -162,24 +183,51 @@ func (l *lags) measure(ctx context.Context, records []lag.Record) error {
 // list is the last measurement. It runs on the loop.
 func (l *lags) list(now time.Time) []Reader {
 	reach := l.shell.Mesh.Log().Reach(now).Expected
-	list := make([]Reader, len(l.gauges))
-	for i, g := range l.gauges {
-		r := Reader{
-			Name: g.Name, MQTT: g.MQTT, Filters: g.Filters, Peer: g.Peer, Connected: g.Connected, SharesName: g.Shared,
-			Waiting: g.Count, More: !g.Exact, LastError: g.Failure.Text, Failing: g.Failure.Lasts,
+	list := make([]Reader, 0, len(l.gauges))
+	for _, g := range l.gauges {
+		if g.Shard == 0 {
+			list = append(list, readerOf(&g.Record))
 		}
-		if !g.Connected {
-			r.OutOfReach = g.Open
-			r.Missed = g.Missed
-		}
-		if g.Count > 0 {
-			r.LagMS = g.Lag.Milliseconds()
-			r.AtRisk = lag.AtRisk(g.Lag, reach)
-		}
-		if r.LastError != "" {
-			r.LastErrorMS = max(time.Now().UnixMilli()-g.Failure.At, 0)
-		}
-		list[i] = r
+		list[len(list)-1].add(g, reach)
 	}
 	return list
+}
+
+// readerOf is a reader without what its gauges say.
+func readerOf(record *lag.Record) Reader {
+	r := Reader{Name: record.Name, MQTT: record.MQTT, Filters: record.Filters, Peer: record.Peer, Connected: record.Connected, SharesName: record.Shared}
+	if record.Group == nil {
+		return r
+	}
+	r.Group = true
+	r.Bridge = strings.HasPrefix(r.Name, lag.BridgePrefix)
+	r.Shards = len(record.Group.Shards)
+	for _, m := range record.Group.Members {
+		r.Members = append(r.Members, GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards})
+	}
+	slices.SortStableFunc(r.Members, func(a, b GroupMember) int { return strings.Compare(a.Peer, b.Peer) })
+	if i := slices.IndexFunc(r.Members, func(m GroupMember) bool { return slices.Contains(m.Shards, 0) }); i >= 0 {
+		r.Peer = r.Members[i].Peer
+	}
+	return r
+}
+
+// add adds the reader's gauge, or that of one of its shards. The log holds a message for the time of reach.
+func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
+	r.Waiting += g.Count
+	r.More = r.More || !g.Exact
+	if !g.Connected {
+		r.OutOfReach = r.OutOfReach || g.Open
+		r.Missed = max(r.Missed, g.Missed) // each shard counts those of all
+	}
+	if g.Count > 0 {
+		r.LagMS = max(r.LagMS, g.Lag.Milliseconds())
+		r.AtRisk = r.AtRisk || lag.AtRisk(g.Lag, reach)
+	}
+	age := max(time.Now().UnixMilli()-g.Failure.At, 0)
+	if g.Failure.Text != "" && (r.LastError == "" || age < r.LastErrorMS) {
+		r.LastError = g.Failure.Text
+		r.LastErrorMS = age
+		r.Failing = g.Failure.Lasts
+	}
 }

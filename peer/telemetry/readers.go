@@ -16,7 +16,7 @@ type readerMetrics struct {
 
 func newReaderMetrics(level func(name, unit, description string) metric.Int64ObservableUpDownCounter) readerMetrics {
 	return readerMetrics{
-		lag:       level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader or a persistent MQTT session of the mesh."),
+		lag:       level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader, MQTT session or group of the mesh."),
 		atRisk:    level("hearsay.readers.at_risk", "{reader}", "Those whose oldest waiting message has used three quarters of its time in the log."),
 		withLoss:  level("hearsay.readers.with_loss", "{reader}", "Those that are not connected, and have missed messages."),
 		lagByName: level("hearsay.reader.lag", "s", "The lag of a reader, for up to 100 names."),

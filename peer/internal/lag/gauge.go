@@ -4,12 +4,13 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/group"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
 
 const (
-	// MaxCount is where a gauge stops counting.
+	// MaxCount is where a gauge stops counting. That of a shard also stops once it has seen so many of all shards.
 	MaxCount = 10_000
 	// step is how many messages it counts in one turn of the loop.
 	step = 1000
@@ -25,6 +26,7 @@ type Gauge struct {
 	Missed uint64        // messages of any topic that have left the log
 	Exact  bool          // the count has come to the end of the log
 
+	seen     uint64            // Count, and the messages of other shards
 	oldest   time.Time         // by the clock of the log
 	expires  time.Time         // when the first counted message does, by that clock; zero if none will
 	position *journal.Position // nil if the record has none, or the count has ended
@@ -34,16 +36,15 @@ type Gauge struct {
 // Renew returns the gauges of some records. Those whose records have not changed go on, if the log, which reaches back to a
 // time, still has what they have counted, and none of that has expired.
 func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
-	known := make(map[[2]string]*Gauge, len(gauges))
+	known := make(map[gaugeKey]*Gauge, len(gauges))
 	for _, g := range gauges {
-		known[[2]string{g.Name, g.Position}] = g
+		known[g.key()] = g
 	}
 	renewed := make([]*Gauge, len(records))
 	for i, r := range records {
-		key := [2]string{r.Name, r.Position}
-		g := known[key]
-		delete(known, key) // a namesake needs its own
-		if g == nil || g.MQTT != r.MQTT || !slices.Equal(g.counted(), r.counted()) || !g.holds(reach, now) {
+		g := known[r.key()]
+		delete(known, r.key()) // a namesake needs its own
+		if g == nil || !slices.Equal(g.counted(), r.counted()) || !g.holds(reach, now) {
 			g = &Gauge{}
 			if p, err := journal.ParsePosition(r.Position); err == nil {
 				g.position = &p
@@ -54,6 +55,15 @@ func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 	}
 	return renewed
 }
+
+// gaugeKey is what a count depends on, beside the filters.
+type gaugeKey struct {
+	name, position string
+	mqtt           bool
+	shard, shards  int
+}
+
+func (r *Record) key() gaugeKey { return gaugeKey{r.Name, r.Position, r.MQTT, r.Shard, r.shards()} }
 
 // holds reports whether all that the gauge has counted still waits.
 func (g *Gauge) holds(reach, now time.Time) bool {
@@ -78,6 +88,10 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 		if m.Current {
 			continue
 		}
+		g.seen++
+		if group.ShardOf(&m, g.shards()) != g.Shard {
+			continue
+		}
 		g.Count++
 		published := log.Now().Add(m.TimeLeft(log.Now()) - m.TTL) // m.Published follows the wall clock
 		g.oldest = earlier(g.oldest, published)
@@ -87,8 +101,8 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 	}
 	g.Exact = g.cursor.AtEnd()
 	g.Missed = g.cursor.Missed
-	if g.Count >= MaxCount {
-		*g = Gauge{Record: g.Record, Count: MaxCount, Missed: g.Missed, oldest: g.oldest, expires: g.expires}
+	if g.seen >= MaxCount && g.Count > 0 { // without one, it would not know the lag
+		*g = Gauge{Record: g.Record, Count: min(g.Count, MaxCount), Missed: g.Missed, oldest: g.oldest, expires: g.expires}
 		return true
 	}
 	return g.Exact

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"hearsay/internal/group"
 	"hearsay/internal/journaltest"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -113,6 +114,31 @@ func TestAGaugeCountsInStepsAndStopsAtItsLimit(t *testing.T) {
 		peer.Wait(time.Minute)
 		if measure(t, g, peer); g.Count != MaxCount || g.Exact || g.Lag != time.Minute {
 			t.Errorf("a minute after %d messages the gauge says %+v, want its limit and that lag", waiting, g)
+		}
+	}
+}
+
+func TestTheGaugesOfAllShardsCountUpToTheLimitTogether(t *testing.T) {
+	for _, waiting := range []int{500, 3 * MaxCount} {
+		peer := journaltest.Start(journaltest.Config{}, began)
+		from := journaltest.NewPublisher(0)
+		publish(peer, from, "", waiting)
+		shared := &group.Summary{Shards: make([]group.Progress, group.SharedShards)}
+		var records []Record
+		for i := range shared.Shards {
+			records = append(records, Record{Group: shared, Shard: i, Position: positionAt(from, 0)})
+		}
+		var gauges []*Gauge
+		for range 2 { // the second time they go on
+			gauges = Renew(gauges, records, began, began)
+			var count uint64
+			for _, g := range gauges {
+				measure(t, g, peer)
+				count += g.Count
+			}
+			if count != uint64(min(waiting, MaxCount)) || gauges[0].Exact != (waiting < MaxCount) {
+				t.Errorf("of %d messages they count %d, and the first says %+v", waiting, count, gauges[0])
+			}
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package lag says how far the named readers and the persistent MQTT sessions of a mesh are behind.
+// Package lag says how far the named readers, the persistent MQTT sessions and the consumer groups of a mesh are behind.
 //
 // Each has a record among the kept values, with its filters and the position behind what it has handled. Every peer has those
 // records and the same log, so any peer can count what waits for any reader. The package is pure.
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/group"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
@@ -32,6 +33,9 @@ type Record struct {
 	Topics    []string `json:"-"` // of the values that it was made of
 	Connected bool     `json:"-"` // see Connect
 	Shared    bool     `json:"-"` // another connected reader has its name
+
+	Group *group.Summary `json:"-"` // nil unless it is one shard of a consumer group
+	Shard int            `json:"-"`
 
 	Filters  []string `json:"filters,omitempty"`
 	Peer     string   `json:"peer"` // at which it has last read
@@ -75,7 +79,7 @@ func (r *Record) Text() []byte {
 }
 
 // Filters select the values that may be records.
-func Filters() []string { return append(sessions.Filters(), Prefix+"#") }
+func Filters() []string { return append(sessions.Filters(), Prefix+"#", group.Prefix+"#") }
 
 // Records returns the readers that some values tell of. One whose record is malformed has no position.
 func Records(values []journal.Message) (list []Record) {

@@ -1,0 +1,35 @@
+package lag
+
+import (
+	"hearsay/internal/group"
+	"hearsay/internal/presence"
+	"hearsay/peer/journal"
+)
+
+// BridgePrefix begins the name of a bridge's consumer group.
+const BridgePrefix = "bridge/"
+
+// Groups returns a record for each shard of each consumer group, in the order of the shards.
+func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
+	for _, g := range group.List(values, tokens) {
+		for i, shard := range g.Shards {
+			r := Record{
+				Name: g.Name, Group: &g, Shard: i, Topics: g.Topics, Connected: len(g.Members) > 0,
+				Filters: g.Filters, Peer: g.Peer, Position: shard.Position, Open: shard.Held,
+			}
+			if shard.Error != "" { // a holder takes it back when it makes progress
+				r.Failure = NewFailure(shard.Error, shard.Saved)
+			}
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// shards is among how many records the messages of r's filters are divided.
+func (r *Record) shards() int {
+	if r.Group == nil {
+		return 1
+	}
+	return len(r.Group.Shards)
+}

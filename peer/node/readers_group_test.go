@@ -1,0 +1,107 @@
+package node
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+func (l *readerLAN) enter(n *testNode, options GroupOptions) *Worker {
+	l.t.Helper()
+	w, err := n.Join(l.t.Context(), options)
+	must(l.t, err)
+	time.Sleep(time.Second)
+	return w
+}
+
+// take returns once a member has so many messages.
+func (l *readerLAN) take(w *Worker, count int) {
+	l.t.Helper()
+	for count > 0 {
+		batch, err := w.Next(l.t.Context())
+		must(l.t, err)
+		count -= len(batch)
+	}
+}
+
+func TestAGroupIsListedWithItsMembersUntilItIsRemoved(t *testing.T) {
+	withReaderLAN(t, 3, time.Hour, func(l *readerLAN) {
+		first, second, there := l.nodes[0], l.nodes[1], l.nodes[2]
+		options := GroupOptions{Name: "billing", Topics: []string{"orders"}, Label: "old"}
+		worker := l.enter(second, options)
+		other := l.enter(first, GroupOptions{Name: options.Name, Topics: options.Topics})
+		for _, topic := range []string{"orders", "other", "orders", "orders"} {
+			l.post(there, Post{Topic: topic, Text: []byte("x")})
+		}
+		l.take(worker, 3)
+		must(l.t, worker.Confirm(1))
+		worker.NoteError("the printer is off")
+		l.wantReaders(there, Reader{
+			Name: "billing", Group: true, Shards: 1, Peer: second.Name(), Connected: true, Waiting: 2, LastError: "the printer is off", Failing: true,
+			Members: []GroupMember{{Peer: first.Name()}, {Peer: second.Name(), Label: "old", Shards: []int{0}}},
+		})
+		if lags := freshStatus(there).ReaderLags; len(lags) != 1 || lags[0].Kind != "group" || lags[0].LagMS == 0 {
+			l.t.Errorf("the status has %+v", lags)
+		}
+		if err := there.RemoveReader(l.t.Context(), "billing"); !errors.Is(err, ErrReaderConnected) {
+			l.t.Errorf("a group with members is removed: %v", err)
+		}
+
+		must(l.t, worker.Confirm(1))
+		other.Close()
+		worker.Close()
+		l.wantReaders(there, Reader{Name: "billing", Group: true, Shards: 1, Peer: second.Name(), Waiting: 1})
+		must(l.t, there.RemoveReader(l.t.Context(), "billing"))
+		time.Sleep(time.Second)
+		if list, err := first.Readers(l.t.Context()); err != nil || len(list) > 0 {
+			l.t.Errorf("after the removal the list is %+v (%v)", list, err)
+		}
+
+		options.Share = true // which the old group would refuse
+		l.enter(second, options)
+		if list, err := there.Readers(l.t.Context()); err != nil || len(list) != 1 || list[0].Waiting > 0 {
+			l.t.Errorf("the new group is %+v (%v)", list, err)
+		}
+	})
+}
+
+func TestTheLagOfASharedGroupIsThatOfAllItsShards(t *testing.T) {
+	withReaderLAN(t, 3, time.Hour, func(l *readerLAN) {
+		first, second, there := l.nodes[0], l.nodes[1], l.nodes[2]
+		options := GroupOptions{Name: "print", Topics: []string{"jobs"}, Share: true}
+		quick := l.enter(first, options)
+		l.enter(second, options) // it hangs
+		for range 100 {
+			l.post(there, Post{Topic: "jobs", Text: []byte("x")})
+		}
+		time.Sleep(time.Second)
+		batch, err := quick.Next(l.t.Context())
+		must(l.t, err)
+		must(l.t, quick.Confirm(len(batch)))
+		time.Sleep(3 * time.Second)
+		list, err := there.Readers(l.t.Context())
+		if err != nil || len(list) != 1 || len(batch) == 100 {
+			l.t.Fatalf("one member has %d jobs, and the list is %+v (%v)", len(batch), list, err)
+		}
+		r := list[0]
+		if r.Waiting != uint64(100-len(batch)) || r.More || r.LagMS < 3000 || r.Shards != 12 || len(r.Members[0].Shards) != 6 || len(r.Members[1].Shards) != 6 {
+			l.t.Errorf("after %d of 100 jobs the group is %+v", len(batch), r)
+		}
+	})
+}
+
+func TestABridgeWhosePeerIsCutOffIsOutOfReach(t *testing.T) {
+	withReaderLAN(t, 3, time.Hour, func(l *readerLAN) {
+		first, second, there := l.nodes[0], l.nodes[1], l.nodes[2]
+		options := GroupOptions{Name: "bridge/site@cloud:1883", Topics: []string{"up"}}
+		l.enter(first, options).Close()
+		l.enter(second, options)
+		time.Sleep(2 * time.Second)
+		l.lan.isolate(second)
+		time.Sleep(15 * time.Second)
+		list := l.wantReaders(there, Reader{Name: options.Name, Group: true, Bridge: true, Shards: 1, Peer: second.Name(), OutOfReach: true})
+		if kind := list[0].Kind(); kind != "bridge" {
+			l.t.Errorf("its kind is %s", kind)
+		}
+	})
+}
