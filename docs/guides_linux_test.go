@@ -16,7 +16,7 @@ import (
 )
 
 // guides are in the order in which one site goes through them.
-var guides = []string{"site", "settings", "events", "hook", "workers", "dashboard", "backup"}
+var guides = []string{"site", "settings", "events", "hook", "workers", "dashboard", "backup", "bridge"}
 
 // guidePatience is how long one block of a guide may take, with its repeats.
 const guidePatience = 90 * time.Second
@@ -32,12 +32,14 @@ type box struct {
 	root    string
 	program string
 	port    string // in place of the dashboard's 8080
+	mqtt    string // the address in place of port 8883
 	env     []string
 }
 
 // localize moves the paths and ports of a text into the box.
 func (b box) localize(text string) string {
-	text = strings.NewReplacer("8080", b.port, "127.0.0.1:7070", "127.0.0.1:0").Replace(text)
+	text = strings.NewReplacer("8080", b.port, "127.0.0.1:7070", "127.0.0.1:0",
+		"hq.example:8883", b.mqtt, ":8883", b.mqtt, "DNS:hq.example", "IP:127.0.0.1").Replace(text)
 	return systemPath.ReplaceAllString(text, "${1}"+b.root+"${2}")
 }
 
@@ -105,12 +107,13 @@ func newBoxes(t *testing.T) map[string]box {
 	t.Cleanup(func() { must(t, os.RemoveAll(folder)) })
 
 	addrs := []string{nodetest.Addr(t), nodetest.Addr(t)}
+	mqtt := nodetest.Addr(t)
 	boxes := map[string]box{}
 	for i, name := range []string{"office", "till"} {
 		root := filepath.Join(folder, name)
 		_, port, err := net.SplitHostPort(nodetest.Addr(t))
 		must(t, err)
-		b := box{root: root, program: program, port: port, env: []string{
+		b := box{root: root, program: program, port: port, mqtt: mqtt, env: []string{
 			"BOX=" + root,
 			"PATH=" + standIns + ":" + root + "/usr/bin:" + os.Getenv("PATH"),
 			"XDG_RUNTIME_DIR=" + root + "/run",
@@ -166,7 +169,7 @@ func TestGuides(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
-	for _, tool := range []string{"python3", "sqlite3", "curl", "jq"} {
+	for _, tool := range []string{"python3", "sqlite3", "curl", "jq", "openssl"} {
 		if _, err := exec.LookPath(tool); err != nil && os.Getenv("CI") == "" {
 			t.Skipf("%s is not installed", tool)
 		}

@@ -85,7 +85,6 @@ func TestRecipes(t *testing.T) {
 	t.Parallel()
 	peer := installed(t)
 	t.Run("history", func(t *testing.T) { testHistory(t, newSite(t, peer)) })
-	t.Run("forward", func(t *testing.T) { testForward(t, peer) })
 	t.Run("ask", func(t *testing.T) { testAsk(t, newSite(t, peer)) })
 	t.Run("import", func(t *testing.T) { testImport(t, newSite(t, peer)) })
 	t.Run("mirror", func(t *testing.T) { testMirror(t, newSite(t, peer)) })

@@ -25,6 +25,7 @@ var pure = []string{
 	"mqtt/internal/wills", "mqtt/internal/dating", "mqtt/internal/incoming", "internal/sessions",
 	"../internal/presence", "../internal/readers", "../internal/replica", "../internal/lack", "../internal/turn",
 	"../internal/group",
+	"mqtt/internal/bridging", "internal/crossing",
 	"internal/values", "internal/rounds", "internal/valuefile",
 }
 

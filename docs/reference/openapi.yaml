@@ -685,6 +685,15 @@ components:
         topic: {type: string, description: Absent for a plain message}
         headers: {type: object, additionalProperties: {type: string}, description: "Of a key that repeats, the last value"}
         key: {type: string, description: "The sender's Idempotency-Key, of a message with a topic"}
+        from:
+          type: object
+          description: "Of a message that came across a bridge: what it was at its first site"
+          required: [id, name, time]
+          properties:
+            id: {type: string}
+            name: {type: string}
+            time: {type: string, format: date-time}
+            key: {type: string}
         header_list:
           type: array
           description: "All headers in their order, only if a key repeats"

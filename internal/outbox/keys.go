@@ -28,8 +28,9 @@ func KeyLimits() [2]int { return [2]int{maxKeys, MaxBulkKeys} }
 // Keys remembers which message was accepted under each idempotency key, so that a retry makes no second message.
 type Keys struct {
 	messages map[string]*keyed
-	order    []string // the keys, the oldest first
-	bulk     []string // likewise, those of imports
+	order    []string             // the keys, the oldest first
+	bulk     []string             // likewise, those of imports
+	bridges  map[string]*[]string // likewise, those of each bridge
 	seed     maphash.Seed
 
 	forgotten uint64 // keys of imports, in this run
@@ -65,7 +66,9 @@ type Retry struct {
 }
 
 // NewKeys returns an empty table, whose fingerprints depend on seed.
-func NewKeys(seed maphash.Seed) Keys { return Keys{messages: map[string]*keyed{}, seed: seed} }
+func NewKeys(seed maphash.Seed) Keys {
+	return Keys{messages: map[string]*keyed{}, bridges: map[string]*[]string{}, seed: seed}
+}
 
 // Fingerprint hashes a message. Of the head's version it matters only whether there is one, since a retry would get another.
 func (k *Keys) Fingerprint(head *wire.Head, text []byte) Fingerprint {
@@ -79,7 +82,7 @@ func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Re
 	if !known {
 		return Retry{}, false
 	}
-	retry = Retry{ID: m.id, Parent: m.parent, Conflict: m.fingerprint != fingerprint}
+	retry = Retry{ID: m.id, Parent: m.parent, Conflict: m.fingerprint != fingerprint && !isBridgeKey(key)}
 	if m.restored != nil && !retry.Conflict {
 		r := m.restored
 		retry.Resave = &segment.Record{
@@ -104,10 +107,15 @@ func (k *Keys) Remember(stored string, fingerprint Fingerprint, id ID, parent wi
 
 // place returns the key that a stored one stands for, and the order that it belongs in.
 func (k *Keys) place(stored string) (key string, order *[]string, limit int) {
-	if key, bulk := strings.CutPrefix(stored, bulkPrefix); bulk {
+	key, bulk := strings.CutPrefix(stored, bulkPrefix)
+	switch {
+	case !bulk:
+		return key, &k.order, maxKeys
+	case !isBridgeKey(key):
 		return key, &k.bulk, MaxBulkKeys
 	}
-	return stored, &k.order, maxKeys
+	order, limit = k.bridgeOrder(key)
+	return key, order, limit
 }
 
 // Restore remembers the key of a record that an earlier run has saved. All such calls come before any other. Their order says
@@ -142,9 +150,9 @@ func (k *Keys) Restore(r *segment.Record) {
 	k.trim(order, limit)
 }
 
-// trim forgets the oldest key of an order that is beyond its limit.
+// trim forgets the oldest keys of an order that is beyond its limit.
 func (k *Keys) trim(order *[]string, limit int) {
-	if len(*order) > limit {
+	for len(*order) > limit {
 		delete(k.messages, (*order)[0])
 		*order = (*order)[1:]
 	}

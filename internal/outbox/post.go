@@ -124,7 +124,7 @@ func (p *Post) keyFits() bool {
 
 func (p *Post) head() *wire.Head {
 	head := &wire.Head{Topic: p.Topic, Headers: p.Headers, TTL: p.TTL.Truncate(time.Millisecond), Hidden: p.Hidden}
-	if p.Key != "" && p.keyFits() {
+	if p.Key != "" && !isBridgeKey(p.Key) && p.keyFits() {
 		head.Key = p.Key
 	}
 	return head

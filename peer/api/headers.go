@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"hearsay/peer/internal/crossing"
 	"hearsay/peer/node"
 )
 
@@ -117,6 +118,14 @@ func (m *Message) setHeaders(list []node.Header) {
 	if len(last) < len(list) {
 		m.HeaderList = HeaderList(NewHeaders(list))
 	}
+}
+
+// takeFrom sets From, and returns the other headers. So a program that sends them again does not claim another site's message.
+func (m *Message) takeFrom(from *node.Message) []node.Header {
+	if m.From = from.From(); m.From.ID == "" {
+		return from.Headers
+	}
+	return slices.DeleteFunc(slices.Clone(from.Headers), func(h node.Header) bool { return h.Key == crossing.Header })
 }
 
 // AllHeaders returns the headers as they were published.

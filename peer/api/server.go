@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 	"unicode/utf8"
@@ -87,6 +88,8 @@ type Message struct {
 	Text       string     `json:"text"`
 	// Key is the idempotency key that the sender gave a message with a topic. One that is not printable UTF-8 is hex: and its bytes.
 	Key string `json:"key,omitempty"`
+	// From is what a message that came across a bridge was at its first site: id, name, time and key. It is zero for any other.
+	From node.From `json:"from,omitzero"`
 	// Kept says that the message sets its topic's value, or deletes that if the text is empty.
 	Kept bool `json:"kept,omitempty"`
 	// Version orders the values and deletions of one topic: the greater text wins. A peer before release 0.4.0 sends none.
@@ -123,7 +126,7 @@ func ToMessage(m *node.Message) Message {
 		Transient: m.Transient, TransientMissed: m.TransientMissed, Key: wire.KeyText(m.Key()),
 	}
 	if len(m.Headers) > 0 {
-		out.setHeaders(m.Headers)
+		out.setHeaders(out.takeFrom(m))
 	}
 	if !utf8.Valid(m.Text) {
 		out.Base64 = base64.StdEncoding.EncodeToString(m.Text)
@@ -344,7 +347,7 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	}
 	// A trouble of the network, which comes first, must not hide one of the log.
 	for i, other := range st.Warnings {
-		if i > 0 && (other.Cause == "disk-failing" || other.Cause == "disk-damaged" || other.Cause == "retention-short") {
+		if i > 0 && (other.Cause == "disk-failing" || other.Cause == "disk-damaged" || other.Cause == "retention-short" || strings.HasPrefix(other.Cause, "bridge-")) {
 			health["warning"] = fmt.Sprintf("%s. Also, %s; %s", health["warning"], other.Text, other.Remedy)
 		}
 	}

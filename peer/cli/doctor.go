@@ -38,7 +38,8 @@ type doctorCmd struct {
 
 // doctorFlags are those that matter to the doctor. Its help hides the others.
 var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
-	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key"}
+	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
+	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key"}
 
 // doctorHelp fits the help of the peer's flags to the doctor.
 func doctorHelp() kong.Option {
@@ -74,6 +75,7 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 		cfg.Running, cfg.Silent = c.findRunning(ctx)
 	}
 	mqtt := c.surveyMQTT(ctx, cfg.Running.IsValid())
+	bridge := c.surveyBridge(ctx, cfg.Running.IsValid())
 	var collector doctor.Collector
 	var checking sync.WaitGroup
 	checking.Go(func() { collector = checkCollector(ctx) })
@@ -85,6 +87,7 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	seen.Collector = collector
 	seen.Paths = paths
 	seen.MQTT = mqtt
+	seen.Bridge = bridge
 	seen.Folder = folder
 	seen.Mistyped = c.settings.unusedVariables(k.Model)
 	seen.Settings = c.settings.Settings

@@ -26,7 +26,7 @@ func (c *doctorCmd) surveyMQTT(ctx context.Context, running bool) (seen doctor.M
 	}
 	var status *node.MQTTStatus
 	if running {
-		status = c.runningMQTT(ctx)
+		status = c.runningStatus(ctx).MQTT
 	}
 	if status != nil {
 		seen.Listeners = status.Listeners
@@ -54,17 +54,23 @@ func (c *doctorCmd) surveyMQTT(ctx context.Context, running bool) (seen doctor.M
 	return seen
 }
 
-// runningMQTT is the status of the MQTT server of the peer that `peer status` would find, or nil.
-func (c *doctorCmd) runningMQTT(ctx context.Context) *node.MQTTStatus {
+// mqttStatus is the parts of a peer's status that concern MQTT.
+type mqttStatus struct {
+	MQTT     *node.MQTTStatus
+	Bridge   *node.BridgeStatus
+	Warnings []node.Warning
+}
+
+// runningStatus is that of the peer that `peer status` would find, or zero.
+func (c *doctorCmd) runningStatus(ctx context.Context) (status mqttStatus) {
 	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
 	if err != nil {
-		return nil
+		return status
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusFor)
 	defer cancel()
-	var status struct{ MQTT *node.MQTTStatus }
 	if answer, err := client.Status(ctx); err != nil || json.Unmarshal(answer, &status) != nil {
-		return nil
+		return mqttStatus{}
 	}
-	return status.MQTT
+	return status
 }

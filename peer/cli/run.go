@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,6 +60,7 @@ type runCmd struct {
 
 	socketFlags
 	mqttFlags
+	bridgeFlags
 
 	dataPattern string // Data, before the name was put in
 }
@@ -78,7 +80,7 @@ func (c *runCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	if err := c.checkMQTT(); err != nil {
+	if err := cmp.Or(c.checkMQTT(), c.checkBridge()); err != nil {
 		return err
 	}
 	if c.Resume != "" && c.Quiet {
@@ -166,6 +168,13 @@ func (c *runCmd) Run(s *streams) error {
 		shutdown(tel, log)
 		return err
 	}
+	stopBridge, err := c.startBridge(n, cfg.Telemetry, log)
+	if err != nil {
+		stopMQTT()
+		_ = n.Close() // the error of the bridge comes first
+		shutdown(tel, log)
+		return err
+	}
 	tel.Observe(n.Status)
 	log.Info("listening", "name", n.Name(), "id", n.ID().Short(), "addr", n.Addr().String())
 
@@ -178,6 +187,7 @@ func (c *runCmd) Run(s *streams) error {
 	c.waitForEnd(ctx, n, log)
 	stop() // a second signal ends the process at once
 	log.Info("leaving")
+	stopBridge()
 	stopMQTT()
 	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
 		log.Error("not all was saved", "err", err)

@@ -56,6 +56,10 @@ groups:
               unless last_over_time(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[1d] offset 10m))
           or increase(hearsay_reader_gaps_total[10m]) > 0
           or (last_over_time(hearsay_reader_gaps_total[10m]) > 0 unless last_over_time(hearsay_reader_gaps_total[1d] offset 10m))
+          or increase(hearsay_bridge_missed_total[10m]) > 0
+          or (last_over_time(hearsay_bridge_missed_total[10m]) > 0 unless last_over_time(hearsay_bridge_missed_total[1d] offset 10m))
+          or increase(hearsay_mqtt_missed_total[10m]) > 0
+          or (last_over_time(hearsay_mqtt_missed_total[10m]) > 0 unless last_over_time(hearsay_mqtt_missed_total[1d] offset 10m))
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.service_instance_id }} missed messages, or may have"
@@ -93,6 +97,21 @@ groups:
         annotations:
           summary: "{{ $value }} readers that are not connected have missed messages"
           description: "`peer readers` names them. Start them, or remove them."
+      - alert: HearsayBridgeDown
+        expr: hearsay_bridge_down_seconds > 0 or hearsay_bridge_behind_seconds > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The bridge of {{ $labels.service_instance_id }} is down or behind"
+          description: Messages wait for as long as the retention. `peer health` on its machine has the last error.
+      - alert: HearsayBridgeRefused
+        expr: >-
+          increase(hearsay_bridge_refused_total[10m]) > 0
+          or (last_over_time(hearsay_bridge_refused_total[10m]) > 0 unless last_over_time(hearsay_bridge_refused_total[1d] offset 10m))
+        labels: {severity: critical}
+        annotations:
+          summary: "The bridge of {{ $labels.service_instance_id }} passes over messages"
+          description: One end refuses them, often by its ACL. `peer health` on its machine names the last one, and why.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

@@ -46,6 +46,9 @@ func (g *Log) AppendCopy(b []byte, due *Due) ([]byte, bool) {
 // Traffic is how many bytes the log has taken, without copies of values.
 func (g *Log) Traffic() uint64 { return g.values.table.Traffic() }
 
+// MessageOf is the message that set a value of the table, or deleted it.
+func (g *Log) MessageOf(v *values.Value) Message { return g.values.messageOf(v) }
+
 // ValueTable is the table of kept values, for the packages that exchange and save it.
 func (g *Log) ValueTable() *values.Table { return g.values.table }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"math"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -183,13 +182,10 @@ func (c *client) answer(p *packet.Packet, r *refusal) {
 	}
 	mayExplain := !c.terse || p.Type == packet.Connack || p.Type == packet.Disconnect
 	if r != nil && mayExplain {
-		text := strings.ToValidUTF8(r.text[:min(len(r.text), maxReasonText)], "")
 		explained := *p
-		explained.Properties = packet.Properties{{ID: packet.ReasonString, Text: text}}
-		if packet.ValidText(text) {
-			if fits, _ := c.out.add(&explained, c.version, c.maxPacket); fits {
-				return
-			}
+		explained.Properties = r.properties()
+		if fits, _ := c.out.add(&explained, c.version, c.maxPacket); fits {
+			return
 		}
 	}
 	c.out.add(p, c.version, c.maxPacket)

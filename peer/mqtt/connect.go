@@ -88,6 +88,9 @@ func (c *client) open(p, connack *packet.Packet) error {
 	case <-c.ctx.Done():
 		return context.Cause(c.ctx)
 	}
+	if err := c.openFarEnd(p, connack); err != nil {
+		return err
+	}
 	if !p.Login.Clean || c.session.persistent {
 		s.awaitValues(c.ctx)
 	}

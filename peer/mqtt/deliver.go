@@ -10,6 +10,7 @@ import (
 	"hearsay/peer/internal/access"
 	"hearsay/peer/internal/attempt"
 	"hearsay/peer/internal/parts"
+	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -38,6 +39,9 @@ func (c *client) deliver() {
 	for c.ctx.Err() == nil {
 		wait := c.outbound.nextWait(c.ctx)
 		s.catchUp()
+		if c.outbound.farEnd != nil {
+			s.tendFarEnd()
+		}
 		c.out.flush(writeSize)
 		batch, err := c.feed.Next(wait)
 		if errors.Is(err, node.ErrClosed) {
@@ -165,7 +169,8 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 
 // accepts reports whether the client may get a message that matches.
 func (s *sender) accepts(m *node.Message) bool {
-	if m.Expired() || !s.may(access.Read, m.Topic) {
+	crosses := s.outbound.farEnd != nil
+	if m.Expired() && !crosses || !s.may(access.Read, m.Topic) || crosses && !s.mayCross(m) {
 		return false
 	}
 	if !packet.ValidText(m.Topic) {
@@ -199,7 +204,7 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 	if s.version == packet.V5 {
 		p.Properties = s.propertiesOf(m, ids)
 	}
-	if s.version == packet.V5 && m.Context.Sampled && header(m, traceparent) == "" {
+	if s.version == packet.V5 && s.outbound.farEnd == nil && m.Context.Sampled && header(m, traceparent) == "" {
 		traced := *p
 		traced.Properties = append(p.Properties, packet.Property{ID: packet.UserProperty, Key: traceparent, Text: m.Traceparent()})
 		sent, full = s.out.add(&traced, s.version, s.maxPacket)
@@ -219,16 +224,17 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 }
 
 func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
-	list := appendProperties(s.properties[:0], m.Headers)
-	if m.TTL > 0 {
-		beyond, _ := strconv.ParseUint(cmp.Or(header(m, headerExpiry), "0"), 10, 32)
-		seconds := min(max(math.Ceil(s.server.node.TimeLeft(m).Seconds()), 1)+float64(beyond), math.MaxUint32)
-		list = append(list, packet.Property{ID: packet.MessageExpiry, Number: uint32(seconds)})
+	list := s.properties[:0]
+	f := s.outbound.farEnd
+	if f != nil {
+		list = s.server.appendCrossing(list, m, f.route)
+	} else {
+		list = s.server.appendExpiry(appendProperties(list, m.Headers), m)
 	}
 	for _, id := range ids {
 		list = append(list, packet.Property{ID: packet.SubscriptionID, Number: id})
 	}
-	if key := m.Key(); key != "" {
+	if key := m.Key(); key != "" && f == nil {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: keyProperty, Text: wire.KeyText(key)})
 	}
 	if s.gap || s.missed > 0 {
@@ -236,6 +242,16 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	}
 	s.properties = list
 	return list
+}
+
+// appendExpiry appends what is left of a message's time to live.
+func (s *gate) appendExpiry(list packet.Properties, m *node.Message) packet.Properties {
+	if m.TTL == 0 {
+		return list
+	}
+	beyond, _ := strconv.ParseUint(cmp.Or(header(m, headerExpiry), "0"), 10, 32)
+	seconds := min(max(math.Ceil(s.node.TimeLeft(m).Seconds()), 1)+float64(beyond), math.MaxUint32)
+	return append(list, packet.Property{ID: packet.MessageExpiry, Number: uint32(seconds)})
 }
 
 func missedText(missed uint64, gap bool) string {
@@ -282,6 +298,10 @@ func (s *sender) noteLosses() {
 func (s *sender) tellLosses(newlyMissed, newGaps uint64) {
 	s.missed += newlyMissed
 	s.gap = s.gap || newGaps > 0
+	if s.outbound.farEnd != nil {
+		s.bridgeMissed("to", bridging.Loss{Missed: newlyMissed, Gap: newGaps > 0})
+		return
+	}
 	s.server.counts.missed.Add(newlyMissed + newGaps)
 	s.refused(refuse(causeMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
 		missedText(newlyMissed, newGaps > 0)))
@@ -296,7 +316,7 @@ func (s *Server) watchLosses() {
 		o := &c.outbound
 		missed, gaps := c.feed.Lost()
 		o.mu.Lock()
-		if missed != o.missed || gaps != o.gaps {
+		if missed != o.missed || gaps != o.gaps || o.farEnd != nil { // a bridge may wait for the end of its backlog
 			o.interrupt()
 		}
 		o.mu.Unlock()

@@ -7,6 +7,8 @@
 //
 // It speaks MQTT 3.1, 3.1.1 and 5, over TCP, TLS and WebSocket. The manual's page docs/reference/mqtt.md has what it promises and refuses.
 //
+// [StartBridge] joins the mesh to another site, or to any broker. Package bridging has its rules.
+//
 // The rest of this page is for those who change the package.
 //
 // # Terms
@@ -31,6 +33,8 @@
 //	records.go, upkeep.go     the other peers' records, and the removal of what has expired
 //	bridge.go                 another broker's bridge
 //	older.go                  what servers of release 0.4.0 need
+//	bridge_*.go               a peer's own bridge to another site; far_end.go is the server's side of it
+//	cross.go, inlet.go        a message as it leaves a site, and as it enters one; site.go has the site's names
 //
 // The packages wills, sessions, dating and incoming decide by the rules below, and are pure. The server reaches the node through its public
 // methods and package gateway. It sends through the node's own sender, and has no other way.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/correlation"
+	"hearsay/peer/internal/crossing"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -132,6 +133,8 @@ func propertyOf(h node.Header) (_ packet.Property, ok bool) {
 	case headerCorrelation:
 		data, err := base64.StdEncoding.DecodeString(h.Value)
 		return packet.Property{ID: packet.CorrelationData, Text: string(data)}, err == nil
+	case crossing.Header:
+		return userProperty(fromProperty, h.Value), valid
 	case headerBytes:
 		return packet.Property{ID: packet.PayloadFormat}, true
 	case headerUTF8:

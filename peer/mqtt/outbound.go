@@ -23,6 +23,7 @@ const (
 
 // outbound is what a client has subscribed to, and what is on its way to it.
 type outbound struct {
+	farEnd        *farEnd                // nil unless the client is the bridge of another site
 	window        int                    // how many messages may be in flight
 	memberWindow  int                    // how many of them each shared subscription may have
 	endsAtConnect map[wire.Origin]uint64 // of a session that resumes: the last message of each publisher then

@@ -145,6 +145,9 @@ func (c *client) onPublish(p *packet.Packet) error {
 	if p.Topic == "" {
 		return refuse(causeMalformed, packet.ProtocolError, "PUBLISH has an empty topic")
 	}
+	if c.outbound.farEnd != nil {
+		return c.onCrossing(p)
+	}
 	a := acknowledgement{kind: packet.Puback, id: p.ID}
 	repeated := false
 	if p.QoS == 2 {

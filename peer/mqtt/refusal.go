@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -54,6 +55,15 @@ func (r *refusal) Error() string { return r.text }
 // isPermanent reports whether the same message would be refused again.
 func (r *refusal) isPermanent() bool {
 	return r.cause == causeTopic || r.cause == causeTooLarge || r.cause == causeMalformed || r.cause == causeUnsupported
+}
+
+// properties has its text for the client, if a packet can hold that.
+func (r *refusal) properties() packet.Properties {
+	text := strings.ToValidUTF8(r.text[:min(len(r.text), maxReasonText)], "")
+	if !packet.ValidText(text) {
+		return nil
+	}
+	return packet.Properties{{ID: packet.ReasonString, Text: text}}
 }
 
 func refuse(c cause, reason packet.Reason, format string, args ...any) *refusal {

@@ -31,6 +31,9 @@ type retention struct {
 	reserve bool          // it is on the topic of a will
 	will    *wills.Record // nil unless it is one
 
+	// admits is nil unless a bridge has brought it. It says why the write does not replace a value, which may be nil.
+	admits func(old *values.Value) error
+
 	parts    int    // that it needs
 	oldParts int    // that the topic had
 	version  uint64 // 0 until its first message is accepted
@@ -58,6 +61,11 @@ func sign(head *wire.Head, writer string) {
 func (r *retention) begin(now time.Time, head *wire.Head) error {
 	s := r.gate
 	old := s.table.Get(r.topic)
+	if r.admits != nil {
+		if err := r.admits(old); err != nil {
+			return err
+		}
+	}
 	abandoned := r.will != nil && r.will.Peer != s.node.ID() // the board decided on it in an earlier turn
 	if r.writer.Stale(old) || abandoned && !r.will.Covers(old) {
 		return errTakenOver
@@ -126,7 +134,9 @@ func (s *gate) retain(ctx context.Context, w write, r retention) (sent, error) {
 	r.topic = w.Topic
 	r.size = len(w.Text)
 	w.date = r.date
-	addHeader(&w.Post, values.WriterHeader, dating.Blank)
+	if r.admits == nil {
+		addHeader(&w.Post, values.WriterHeader, dating.Blank)
+	}
 	receipt, err := s.send(ctx, w, &r)
 	if err != nil {
 		return receipt, err

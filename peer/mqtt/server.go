@@ -56,6 +56,8 @@ type Server struct {
 
 	counts      counts
 	refusals    refusals
+	crossings   crossings // of the clients that are bridges
+	bridgeLoss  recent
 	filterBytes atomic.Int64
 	members     atomic.Int64 // of groups, for shared subscriptions
 	circle      atomic.Pointer[circleWarning]
@@ -127,6 +129,7 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	s.every(tick, s.rereadFiles)
 	s.every(tick, s.watchLosses)
 	s.every(tick, s.tendWills)
+	s.every(tick, s.followSiteNames)
 	s.every(tick, (&restorer{server: s}).restore)
 	s.every(sysEvery, s.reportSys)
 	s.every(tick, (&saver{server: s}).save)

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 
@@ -29,6 +30,7 @@ func (s *Server) addStatus(status *node.Status) {
 	}
 	m := &node.MQTTStatus{
 		Listeners: s.Addrs(), Accepted: s.counts.accepted.Load(), Missed: s.counts.missed.Load(), Wills: s.counts.wills.Load(),
+		Duplicates: s.crossings.duplicates.Load(), Looped: s.crossings.looped.Load(),
 		Refused: s.refusals.counts(), Clients: []node.MQTTClient{},
 	}
 	online := s.countMessages(m)
@@ -43,6 +45,7 @@ func (s *Server) addStatus(status *node.Status) {
 	}
 	status.MQTT = m
 	status.Warnings = append(status.Warnings, s.circleWarnings()...)
+	s.bridgeLoss.addTo(status, doctor.BridgeMissed, missedRemedy)
 	for _, w := range s.files.watched {
 		if err := w.trouble.Load(); err != nil {
 			status.Warnings = append(status.Warnings, node.Warning{

@@ -77,7 +77,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	if slices.ContainsFunc(p.Filters, isSharedFilter) {
 		c.answerOnceJoined(p, &suback)
 	} else {
-		c.answer(&suback, nil)
+		c.answer(&suback, c.checkReadable(wanted))
 	}
 	return nil
 }
@@ -199,6 +199,11 @@ func (o *outbound) dropBarriers(count int) {
 }
 
 func (o *outbound) addRetained(r *retained) error {
+	if o.farEnd != nil {
+		o.farEnd.due = true
+		o.interrupt()
+		return nil
+	}
 	if len(r.values) == 0 || r.filters.Len() == 0 {
 		return nil
 	}

@@ -26,6 +26,7 @@ type gate struct {
 	tracer     tracer        // nil if there is none
 	publishers publishers    // likewise
 	maxPacket  int           // the largest packet that it takes
+	site       siteNames
 	parting    chan struct{} // holds a value while a payload is sent in parts
 }
 
@@ -58,7 +59,7 @@ func (s *gate) post(ctx context.Context, w write) (node.Receipt, error) {
 		}
 	}
 	r, err := s.core.Sender.Post(ctx, (*outbox.Post)(&w.Post), options)
-	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient}, err
+	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated}, err
 }
 
 // onLoop runs a function in a turn of the node's loop, with all that was accepted in the log. After the node's end it does nothing.

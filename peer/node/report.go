@@ -11,6 +11,8 @@ type MQTTStatus struct {
 	Delivered   uint64            `json:"delivered"`         // Messages sent to clients
 	Missed      uint64            `json:"missed"`            // Messages that were gone before a client got them. An unknown number counts as one
 	Wills       uint64            `json:"wills"`             // Wills that this peer has published
+	Duplicates  uint64            `json:"duplicates"`        // Messages that the bridges of other sites sent again, and that were dropped
+	Looped      uint64            `json:"looped"`            // Messages that were kept from a site that they had left
 	Refused     map[string]uint64 `json:"refused,omitempty"` // Refusals and disconnections, by reason
 	Clients     []MQTTClient      `json:"clients"`           // The MQTT server's first 100 connected clients, by ID
 }

@@ -40,6 +40,7 @@ type Status struct {
 	Transient TransientStatus `json:"transient"`            // Transient messages, which are counted only here
 	Disk      *DiskStatus     `json:"disk,omitempty"`       // The data folder. Absent without one
 	MQTT      *MQTTStatus     `json:"mqtt,omitempty"`       // The MQTT server. Absent without one
+	Bridge    *BridgeStatus   `json:"bridge,omitempty"`     // The bridge to another site. Absent without one
 	Readers   *ReadersStatus  `json:"readers,omitempty"`    // Named readers, MQTT sessions and groups of the mesh, as measured after the previous call. Absent if there are none
 
 	ReaderLags []ReaderLag `json:"reader_lags,omitempty"` // The lag of up to 100 of those, by name. MQTT sessions are left out first, and then those that are least behind

@@ -38,6 +38,7 @@ import (
 //
 //	ID() string          // no other message has the same
 //	Key() string         // the sender's Post.Key, if the message has a topic
+//	From() From          // what it was at its first site; zero unless it came across a bridge
 //	Version() string     // of two values of a topic, the greater one wins
 //	Expired() bool       // it deletes a value whose time to live has ended
 //	TraceID() string     // its trace, in hex

@@ -47,6 +47,7 @@ type metrics struct {
 	transient transientMetrics
 	mqtt      mqttMetrics
 	readers   readerMetrics
+	bridge    bridgeMetrics
 
 	disk diskMetrics
 
@@ -116,6 +117,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.limits = counter("hearsay.limits.met", "{event}", "How often a limit was met, by its name.")
 	m.droppedTel = counter("hearsay.telemetry.dropped", "{item}", "Traces, metrics and logs that did not reach the collector, and events for which there was no room.")
 	m.values = newValueMetrics(level, counter)
+	m.bridge = newBridgeMetrics(level, counter)
 	m.mqtt = newMQTTMetrics(level, counter)
 	m.transient = newTransientMetrics(level, counter)
 	m.heal = histogram("hearsay.heal.duration", "From the loss of a link to its slot filled again.", healBuckets)
@@ -157,6 +159,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	m.disk.observe(o, s.Disk)
 	m.values.observe(o, &s.Values)
 	m.mqtt.observe(o, s.MQTT)
+	m.bridge.observe(o, s.Bridge)
 	m.transient.observe(o, &s.Transient)
 	o.ObserveInt64(m.links, int64(s.Slots.Out), metric.WithAttributes(keyDirection.String("out")))
 	o.ObserveInt64(m.links, int64(s.Slots.In), metric.WithAttributes(keyDirection.String("in")))

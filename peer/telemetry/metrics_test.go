@@ -45,6 +45,7 @@ func busy(context.Context) (node.Status, error) {
 		MQTT:       &node.MQTTStatus{Connections: 4, Delivered: 9, Refused: map[string]uint64{"password": 2}},
 		ReaderLags: []node.ReaderLag{{Name: `"bill\ing"`, Kind: "reader", LagMS: 600_000}},
 		Announce:   node.AnnounceStatus{Sent: 8, Heard: 9, OtherKey: 5},
+		Bridge:     &node.BridgeStatus{Sent: 3},
 		Faults: node.FaultStatus{
 			Refused: map[wire.Reason]uint64{wire.ReasonFull: 6}, Ended: map[wire.Reason]uint64{wire.ReasonEOF: 1},
 			Limits: map[string]uint64{"passive": 3},

@@ -128,3 +128,22 @@ tests:
       - expr: count by (alertname, service_instance_id) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples: [{labels: '{alertname="HearsayReaderAtRisk", service_instance_id="short"}', value: 1}]
+  - name: a bridge that stays down or behind fires, and so do its refusals and losses
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_bridge_down_seconds{service_instance_id="down"}', values: '0x4 1+60x10'}
+      - {series: 'hearsay_bridge_down_seconds{service_instance_id="passes"}', values: '0x5 20 0x8'}
+      - {series: 'hearsay_bridge_down_seconds{service_instance_id="behind"}', values: '0x14'}
+      - {series: 'hearsay_bridge_behind_seconds{service_instance_id="behind"}', values: '0x4 90x10'}
+      - {series: 'hearsay_bridge_refused_total{service_instance_id="refused"}', values: '0x5 1x9'}
+      - {series: 'hearsay_bridge_missed_total{service_instance_id="shop"}', values: '0x5 1x9'}
+      - {series: 'hearsay_mqtt_missed_total{service_instance_id="office"}', values: '0x5 1x9'}
+    promql_expr_test:
+      - expr: count by (alertname, service_instance_id) (max_over_time(ALERTS{alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="HearsayBridgeDown", service_instance_id="down"}', value: 1}
+          - {labels: '{alertname="HearsayBridgeDown", service_instance_id="behind"}', value: 1}
+          - {labels: '{alertname="HearsayBridgeRefused", service_instance_id="refused"}', value: 1}
+          - {labels: '{alertname="HearsayMessagesLost", service_instance_id="shop"}', value: 1}
+          - {labels: '{alertname="HearsayMessagesLost", service_instance_id="office"}', value: 1}

@@ -115,6 +115,16 @@ func (a *ACL) For(user, clientID string) Rules {
 	return rules
 }
 
+// Grants returns the filters of the rules that grant a right.
+func (rules Rules) Grants(right Right) (filters []string) {
+	for _, r := range slices.Concat(rules.own, rules.patterns) {
+		if r.rights&right != 0 {
+			filters = append(filters, r.filter.String())
+		}
+	}
+	return filters
+}
+
 // Allow reports whether the rules grant a right to a topic.
 func (rules Rules) Allow(right Right, topic string) (allowed bool) {
 	for _, list := range [2][]rule{rules.own, rules.patterns} {

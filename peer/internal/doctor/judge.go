@@ -28,6 +28,7 @@ func Judge(o *Observations) (all []Finding) {
 		{"versions", v.versions},
 		{"clocks", v.clocks},
 		{"mqtt", v.mqtt},
+		{"bridge", v.bridge},
 		{"collector", v.collector},
 	} {
 		for _, f := range check.judge() {

@@ -23,6 +23,7 @@ type Observations struct {
 	Strangers []Stranger
 	Collector Collector
 	MQTT      MQTT
+	Bridge    Bridge
 
 	Advertised Advertised
 	Paths      []Path

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"hearsay/peer/api"
 )
@@ -35,6 +36,13 @@ func environment(inherited []string, m *api.Message, attempt int) []string {
 	set("HEARSAY_NAME", m.Name)
 	set("HEARSAY_ORIGIN", m.Origin)
 	set("HEARSAY_TIME", m.Time)
+	set("HEARSAY_FROM_ID", m.From.ID)
+	set("HEARSAY_FROM_NAME", m.From.Name)
+	set("HEARSAY_FROM_KEY", m.From.Key)
+	set("HEARSAY_FROM_TIME", "")
+	if m.From.ID != "" {
+		set("HEARSAY_FROM_TIME", m.From.Time.Format(time.RFC3339Nano))
+	}
 	set("HEARSAY_TRACE_ID", m.TraceID)
 	set("HEARSAY_MISSED", strconv.FormatUint(m.Missed, 10))
 	set("HEARSAY_ATTEMPT", strconv.Itoa(attempt))

@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/mqtt"
+	"hearsay/peer/node"
+)
+
+// bridgeFlags join a peer's mesh to another site.
+type bridgeFlags struct {
+	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883; none switches it off. Further peers with these flags stand by." placeholder:"ADDR"`
+	BridgeOut          []string `help:"Topics that go there; sales/#=shops/7/ adds a prefix." placeholder:"FILTER[=PREFIX]"`
+	BridgeIn           []string `help:"Topics that come from there." placeholder:"FILTER[=PREFIX]"`
+	BridgeUser         string   `help:"User at the far end." placeholder:"NAME"`
+	BridgePasswordFile string   `help:"File with its password." placeholder:"FILE"`
+	BridgeID           string   `name:"bridge-id" help:"Client ID at the far end; each site needs its own. Default: the user." placeholder:"ID"`
+	BridgeCA           string   `name:"bridge-ca" help:"Certificates to trust for tls://, in PEM. Default: the system's." placeholder:"FILE"`
+	BridgeCert         string   `help:"Client certificate, in PEM." placeholder:"FILE"`
+	BridgeKey          string   `help:"Private key of --bridge-cert, in PEM." placeholder:"FILE"`
+}
+
+// bridgeFlagOf tells which flag sets a field of mqtt.BridgeConfig.
+var bridgeFlagOf = map[string]string{
+	"Addrs": "bridge", "Out": "bridge-out", "In": "bridge-in", "User": "bridge-user", "PasswordFile": "bridge-password-file",
+	"ID": "bridge-id", "CA": "bridge-ca", "Cert": "bridge-cert",
+}
+
+func bridgeError(err error) error {
+	if bad, ok := errors.AsType[*node.ConfigError](err); ok {
+		return flagError(bridgeFlagOf[bad.Field], bad.Err)
+	}
+	return err
+}
+
+// bridgeConfig is nil if no flag asks for a bridge. With the address none, the other flags do not count.
+func (f *bridgeFlags) bridgeConfig() *mqtt.BridgeConfig {
+	texts := f.BridgeUser + f.BridgePasswordFile + f.BridgeID + f.BridgeCA + f.BridgeCert + f.BridgeKey
+	if len(f.Bridge)+len(f.BridgeOut)+len(f.BridgeIn)+len(texts) == 0 || slices.Equal(f.Bridge, []string{"none"}) {
+		return nil
+	}
+	return &mqtt.BridgeConfig{
+		Addrs: f.Bridge, Out: f.BridgeOut, In: f.BridgeIn, User: f.BridgeUser, ID: f.BridgeID,
+		PasswordFile: f.BridgePasswordFile, CA: f.BridgeCA, Cert: f.BridgeCert, Key: f.BridgeKey,
+	}
+}
+
+// checkBridge finds what is wrong with the flags and their files, before the peer starts.
+func (f *bridgeFlags) checkBridge() error {
+	if cfg := f.bridgeConfig(); cfg != nil {
+		return bridgeError(cfg.Check())
+	}
+	return nil
+}
+
+// startBridge runs it until stop is called, which must be before the node is closed.
+func (f *bridgeFlags) startBridge(n *node.Node, tel node.Telemetry, log *slog.Logger) (stop func(), err error) {
+	cfg := f.bridgeConfig()
+	if cfg == nil {
+		return func() {}, nil
+	}
+	cfg.Log = log
+	cfg.Telemetry = tel
+	bridge, err := mqtt.StartBridge(n, *cfg)
+	if err != nil {
+		return nil, bridgeError(err)
+	}
+	return bridge.Close, nil
+}
+
+// surveyBridge checks the flags and their files, and asks a running peer. It dials no far end, which would take the bridge's place there.
+func (c *doctorCmd) surveyBridge(ctx context.Context, running bool) (seen doctor.Bridge) {
+	err := c.checkBridge()
+	unreadable, isPath := errors.AsType[*fs.PathError](err)
+	if err != nil && (!isPath || !c.closedToUser(unreadable.Path, err)) {
+		seen.Err = err.Error()
+	}
+	seen.Wanted = c.bridgeConfig() != nil
+	if !running {
+		return seen
+	}
+	status := c.runningStatus(ctx)
+	if b := status.Bridge; b != nil {
+		seen.State = b.State
+		seen.Addr = b.Addr
+	}
+	for _, w := range status.Warnings {
+		if strings.HasPrefix(w.Cause, "bridge-") {
+			seen.Troubles = append(seen.Troubles, doctor.Finding{Cause: doctor.Cause(w.Cause), Text: w.Text, Remedy: w.Remedy})
+		}
+	}
+	return seen
+}

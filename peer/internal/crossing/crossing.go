@@ -1,0 +1,98 @@
+// Package crossing is the trail of a message that has crossed bridges: who first published it, and which sites it has left. It is pure.
+//
+// A site is one mesh, and has a random name. A trail is stored with its message, so its format must never change:
+//
+//	ID MILLISECONDS NAME SITE[,SITE…] VERSION [KEY]
+package crossing
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/peer/internal/values"
+	"hearsay/peer/wire"
+)
+
+const (
+	// Header is the key under which a message is stored with its trail. MQTT clients cannot set it.
+	Header = "mqtt-from"
+	// MaxSites is how many sites a message may leave. It ends a circle through sites that have lost their names. A further bridge
+	// refuses the message.
+	MaxSites = 16
+)
+
+// From is a message as it was at the site that first published it.
+type From struct {
+	ID   string    `json:"id"`            // its ID there. Two messages that a bridge has repeated have the same
+	Name string    `json:"name"`          // of the peer that published it
+	Time time.Time `json:"time"`          // when it was published, by that site's clock, in whole milliseconds
+	Key  string    `json:"key,omitempty"` // the idempotency key that its sender gave it
+}
+
+// Trail is what a message carries across bridges.
+type Trail struct {
+	From
+	Sites   []string // that it has left, in order
+	Version uint64   // at the first of them; 0 unless it is kept
+}
+
+func (t *Trail) String() string {
+	b := append(make([]byte, 0, 128), t.ID...)
+	b = strconv.AppendInt(append(b, ' '), t.Time.UnixMilli(), 10)
+	b = append(append(b, ' '), t.Name...)
+	b = append(append(b, ' '), strings.Join(t.Sites, ",")...)
+	b = strconv.AppendUint(append(b, ' '), t.Version, 10)
+	if t.Key != "" {
+		b = append(append(b, ' '), t.Key...)
+	}
+	return string(b)
+}
+
+// lastTime is the end of the year 9999, in milliseconds. JSON has no form for a later time.
+const lastTime = 253402300799999
+
+// Parse reads a trail, and reports whether the text is one.
+func Parse(text string) (t Trail, ok bool) {
+	fields := strings.SplitN(text, " ", 6)
+	if len(fields) < 5 {
+		return Trail{}, false
+	}
+	_, _, idErr := wire.ParseMessageID(fields[0])
+	ms, timeErr := strconv.ParseInt(fields[1], 10, 64)
+	version, versionErr := strconv.ParseUint(fields[4], 10, 64)
+	if idErr != nil || timeErr != nil || versionErr != nil || ms > lastTime || ms < -lastTime/10 || wire.CheckName(fields[2]) != nil {
+		return Trail{}, false
+	}
+	t = Trail{From{ID: fields[0], Name: fields[2], Time: time.UnixMilli(ms).UTC()}, strings.Split(fields[3], ","), version}
+	if len(fields) == 6 {
+		t.Key = fields[5]
+	}
+	return t, true
+}
+
+// In returns the trail among a message's headers, and whether there is one.
+func In(headers []wire.Header) (Trail, bool) {
+	if text := values.Header(headers, Header); text != "" {
+		return Parse(text)
+	}
+	return Trail{}, false
+}
+
+// HasLeft reports whether the message has left a site that has these names.
+func (t *Trail) HasLeft(names []string) bool {
+	return slices.ContainsFunc(t.Sites, func(site string) bool { return slices.Contains(names, site) })
+}
+
+// Replaces reports whether a value with this trail takes the place of one with some headers. Only the versions of one site compare.
+// So a value from the writing site mends a stray local one, and a site that has lost its values, and its name with them, begins anew.
+func (t *Trail) Replaces(headers []wire.Header) bool {
+	old, crossed := In(headers)
+	return !crossed || old.Sites[0] != t.Sites[0] || t.stamp().Beats(old.stamp())
+}
+
+func (t *Trail) stamp() values.Stamp {
+	origin, seq, _ := wire.ParseMessageID(t.ID) // Parse has checked it
+	return values.Stamp{Version: t.Version, Origin: origin, Seq: seq}
+}

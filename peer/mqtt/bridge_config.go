@@ -1,0 +1,147 @@
+package mqtt
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"strings"
+
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+)
+
+// maxBridgeID keeps the name of a bridge's group short.
+const maxBridgeID = 64
+
+// BridgeConfig is a bridge's. An error that a field is to blame for is a *node.ConfigError with that field's name.
+type BridgeConfig struct {
+	// Addrs are those of the far end, such as tls://hq1:8883: peers of one mesh, or any broker for MQTT 5. One is used at a time.
+	Addrs []string
+	// Out and In are the topics that go there, and that come from there: each is FILTER, or FILTER=PREFIX for topics that get a prefix.
+	Out, In []string
+	// User is its name at the far end. ID is its client ID, and is User if it is empty. Bridges of one mesh that have the same ID and
+	// the same first address stand by for each other.
+	User, ID string
+	// PasswordFile has the password in its first line. CA has the certificates to trust in the place of the system's, and Cert and
+	// Key are the bridge's own, all in PEM. The files are read for each connection.
+	PasswordFile, CA, Cert, Key string
+
+	// Log may be nil.
+	Log *slog.Logger
+	// Telemetry, if it is that of package telemetry, names the bridge in the spans of the messages that it brings.
+	Telemetry node.Telemetry
+}
+
+// bridgeSettings is a BridgeConfig that has been checked.
+type bridgeSettings struct {
+	BridgeConfig
+	addresses []address
+	out, in   bridging.Routes
+	group     string
+}
+
+// Check says why StartBridge would refuse c. It reads the files, and dials nobody.
+func (c *BridgeConfig) Check() error {
+	_, err := c.settings()
+	return err
+}
+
+func (c *BridgeConfig) settings() (*bridgeSettings, error) {
+	s := &bridgeSettings{BridgeConfig: *c}
+	s.ID = cmp.Or(c.ID, c.User)
+	var err error
+	if s.addresses, err = c.parseAddrs(); err != nil {
+		return nil, fieldError("Addrs", err)
+	}
+	if s.out, err = bridging.ParseRoutes(c.Out); err != nil {
+		return nil, fieldError("Out", err)
+	}
+	if s.in, err = bridging.ParseRoutes(c.In); err == nil {
+		err = bridging.CheckDirections(s.out, s.in)
+	}
+	switch {
+	case err != nil:
+		return nil, fieldError("In", err)
+	case len(c.Out)+len(c.In) == 0:
+		return nil, fieldError("Out", errors.New("the bridge has no topics: give some that go out, such as sales/#, or that come in"))
+	case len(c.Out) > node.MaxFilters || len(c.In) > node.MaxFilters:
+		return nil, fieldError("Out", fmt.Errorf("a direction has more than %d filters: use wildcards", node.MaxFilters))
+	case !packet.ValidText(c.User) || len(c.User) > maxClientID:
+		return nil, fieldError("User", fmt.Errorf("a user is a text of up to %d bytes, without control characters", maxClientID))
+	case s.ID == "":
+		return nil, fieldError("ID", errors.New("without a user, the bridge needs an ID, such as shop7, that no other site has at the far end"))
+	case len(s.ID) > maxBridgeID || strings.ContainsFunc(s.ID, func(r rune) bool { return r <= ' ' || r > '~' || r == '+' || r == '#' }):
+		return nil, fieldError("ID", fmt.Errorf("%.64q cannot be the ID: give up to %d ASCII characters without spaces, + and #", s.ID, maxBridgeID))
+	}
+	s.group = "bridge/" + s.ID + "@" + s.addresses[0].hostPort
+	_, err = c.readSecrets()
+	return s, err
+}
+
+func (c *BridgeConfig) parseAddrs() (list []address, err error) {
+	if len(c.Addrs) == 0 {
+		return nil, errors.New("the bridge has no address: give one such as tls://hq1:8883")
+	}
+	for _, text := range c.Addrs {
+		if strings.Contains(text, "@") { // the error must not show it
+			return nil, errors.New("an address cannot have a user or a password: they have settings of their own")
+		}
+		a, err := parseAddress(text)
+		if err != nil || strings.HasPrefix(a.hostPort, ":") || a.transport != overTCP && a.transport != overTLS {
+			return nil, fmt.Errorf("%q is not an address such as tls://hq1:8883 or 10.8.0.1:1883", text)
+		}
+		if !a.encrypted() && c.CA+c.Cert+c.Key != "" {
+			return nil, fmt.Errorf("there is a certificate, and %s would not use it: begin it with tls://", text)
+		}
+		list = append(list, a)
+	}
+	return list, nil
+}
+
+// secrets are the contents of a bridge's files.
+type secrets struct {
+	password string
+	tls      *tls.Config
+}
+
+func (c *BridgeConfig) readSecrets() (s secrets, err error) {
+	s.tls = &tls.Config{MinVersion: tls.VersionTLS12}
+	if c.PasswordFile != "" {
+		text, err := readFile(c.PasswordFile)
+		line, _, _ := strings.Cut(text, "\n")
+		s.password = strings.TrimSuffix(line, "\r")
+		if err == nil && (s.password == "" || len(s.password) > math.MaxUint16) {
+			err = fmt.Errorf("the first line of %s must be the password", c.PasswordFile)
+		}
+		if err != nil {
+			return s, fieldError("PasswordFile", err)
+		}
+	}
+	if c.CA != "" {
+		text, err := readFile(c.CA)
+		s.tls.RootCAs = x509.NewCertPool()
+		if err == nil && !s.tls.RootCAs.AppendCertsFromPEM([]byte(text)) {
+			err = fmt.Errorf("%s has no certificate in PEM", c.CA)
+		}
+		if err != nil {
+			return s, fieldError("CA", err)
+		}
+	}
+	switch {
+	case c.Cert == "" && c.Key == "":
+	case c.Cert == "" || c.Key == "":
+		return s, fieldError("Cert", errors.New("a certificate and its key belong together: name both files"))
+	default:
+		pair, err := tls.LoadX509KeyPair(c.Cert, c.Key)
+		if err != nil {
+			return s, fieldError("Cert", fmt.Errorf("%w; give a certificate and its key, in PEM", err))
+		}
+		s.tls.Certificates = []tls.Certificate{pair}
+	}
+	return s, nil
+}

@@ -1,0 +1,168 @@
+package mqtt
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/node"
+)
+
+// behindAfter is the age of the oldest waiting message at which a bridge counts as behind.
+const behindAfter = time.Minute
+
+// The states of a bridge.
+const (
+	bridgeStandby   = "standby"
+	bridgeDown      = "down"
+	bridgeConnected = "connected"
+)
+
+// crossings counts the messages that come to a site.
+type crossings struct{ received, duplicates, looped atomic.Uint64 }
+
+// bridgeReport is what a bridge says in the status and in the log. The node's loop takes mu, so its holder must not call the node.
+type bridgeReport struct {
+	name string
+	log  *slog.Logger
+
+	crossings
+	sent, refused, missed atomic.Uint64
+	lastRefusal, lastLoss recent
+	logged                refusals
+
+	mu         sync.Mutex
+	member     *node.Worker // nil while it is none
+	state      string
+	since      time.Time // of the state
+	addr       string    // of the connection
+	lastError  string
+	lacking    string    // why a filter of this connection brings no messages, or not all
+	waitsSince time.Time // when the oldest message that has yet to cross was published; zero if there is none
+}
+
+func (r *bridgeReport) tell(m *node.Worker) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.member = m
+}
+
+// enter reports whether the state is new.
+func (r *bridgeReport) enter(state, addr string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	isNew := state != r.state
+	if isNew {
+		r.since = time.Now()
+	}
+	r.state = state
+	r.addr = addr
+	r.lacking = ""
+	return isNew
+}
+
+// noteError keeps the last error, also for the list of readers, and reports whether it differs from the one before.
+func (r *bridgeReport) noteError(text string) bool {
+	r.mu.Lock()
+	isNew := text != r.lastError
+	r.lastError = text
+	member := r.member
+	r.mu.Unlock()
+	if member != nil {
+		member.NoteError(text)
+	}
+	return isNew
+}
+
+func (r *bridgeReport) standBy() {
+	r.waits(time.Time{})
+	if r.enter(bridgeStandby, "") {
+		r.log.Info("bridge: this peer stands by")
+	}
+}
+
+// down takes the cause, which is nil before the first try.
+func (r *bridgeReport) down(err error) {
+	fell := r.enter(bridgeDown, "")
+	if err != nil && (r.noteError(err.Error()) || fell) {
+		r.warn(causeUnavailable, "the bridge is down, and messages wait in the log: "+err.Error())
+	}
+}
+
+func (r *bridgeReport) connected(a address) {
+	r.enter(bridgeConnected, a.String())
+	r.noteError("")
+	r.log.Info("bridge: connected", "addr", a.String())
+}
+
+func (r *bridgeReport) waits(since time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.waitsSince = since
+}
+
+func (r *bridgeReport) refuse(who, topic, why string) {
+	text := fmt.Sprintf("%s has refused a message on %.64q, which is passed over: %s", who, topic, why)
+	r.refused.Add(1)
+	r.lastRefusal.set(text)
+	r.noteError(text)
+	r.warn(causeSkipped, text)
+}
+
+func (r *bridgeReport) lack(text string) {
+	r.noteError(text)
+	r.warn(causeForbidden, text)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lacking = text
+}
+
+// miss reports a loss on the way to the far end, or from it.
+func (r *bridgeReport) miss(direction string, loss bridging.Loss) {
+	text := fmt.Sprintf("messages %s the far end of the bridge were gone before they could cross (%v, of any topic)", direction, loss)
+	r.missed.Add(loss.Count())
+	r.lastLoss.set(text)
+	r.warn(causeMissed, text+": "+missedRemedy)
+}
+
+func (r *bridgeReport) warn(c cause, text string) {
+	if due := r.logged.note(c); due > 0 {
+		r.log.Warn("bridge: "+text, "times", due)
+	}
+}
+
+// addTo runs on the node's loop.
+func (r *bridgeReport) addTo(status *node.Status) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := &node.BridgeStatus{
+		Name: r.name, State: r.state, Addr: r.addr, LastError: r.lastError,
+		Sent: r.sent.Load(), Received: r.received.Load(), Duplicates: r.duplicates.Load(), Looped: r.looped.Load(),
+		Refused: r.refused.Load(), Missed: r.missed.Load(),
+	}
+	status.Bridge = s
+	if !r.waitsSince.IsZero() {
+		s.BehindMS = max(time.Since(r.waitsSince).Milliseconds(), 1)
+	}
+	warn := func(cause doctor.Cause, text, remedy string) {
+		status.Warnings = append(status.Warnings, node.Warning{Cause: string(cause), Text: text, Remedy: remedy})
+	}
+	switch behind := time.Duration(s.BehindMS) * time.Millisecond; {
+	case r.state == bridgeDown:
+		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
+		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, "it is dialing"), "mend that before the retention is over; until then messages wait in the log")
+	case behind >= behindAfter:
+		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster line")
+	}
+	const refusedRemedy = "correct the ACL, the limit or the message; events that were passed over are not sent again"
+	if r.lacking != "" {
+		warn(doctor.BridgeRefused, r.lacking, "correct the far end's ACL or --bridge-in, and restart this peer to end the warning")
+	}
+	r.lastRefusal.addTo(status, doctor.BridgeRefused, refusedRemedy)
+	r.lastLoss.addTo(status, doctor.BridgeMissed, missedRemedy)
+}

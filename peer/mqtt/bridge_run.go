@@ -1,0 +1,212 @@
+package mqtt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+)
+
+const (
+	// firstRetry is how long a bridge waits before it dials again. That doubles up to lastRetry, and is spread, since the bridges of
+	// a head office all break at once.
+	firstRetry = 250 * time.Millisecond
+	lastRetry  = 8 * time.Second
+	// yieldFor is how long it leaves the far end to another connection with its ID, as from the other side of a partition.
+	yieldFor = 30 * time.Second
+	// savePositionEvery is how much crosses again after a blackout. The far end should still know its keys, and each save wears a card.
+	savePositionEvery = 10 * time.Second
+	// noTopic stands for the filters of a bridge that only receives. Its group still decides who dials.
+	noTopic = ownLevel + "/none"
+)
+
+// Bridge joins a node's mesh to another site, or to any broker, by topic.
+type Bridge struct {
+	gate   *gate
+	dialer dialer
+	log    *slog.Logger
+	report bridgeReport
+
+	stop context.CancelFunc
+	wg   sync.WaitGroup
+}
+
+// StartBridge runs a bridge until Close. It dials only while no other peer of the mesh does that for the same bridge, and tries again
+// after each failure: [node.Status] has its state. A node can have one.
+func StartBridge(n *node.Node, cfg BridgeConfig) (*Bridge, error) {
+	return startBridge(n, cfg, new(net.Dialer).DialContext)
+}
+
+func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, string, string) (net.Conn, error)) (*Bridge, error) {
+	settings, err := cfg.settings()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := n.Status(context.Background()); err != nil { // the node is closed
+		return nil, err
+	}
+	b := &Bridge{gate: openGate(n, cfg.Telemetry), log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)).With("bridge", settings.group)}
+	b.dialer = dialer{bridgeSettings: settings, maxPacket: b.gate.maxPacket, dial: dial}
+	b.report = bridgeReport{name: settings.group, log: b.log, state: bridgeStandby}
+	ctx, stop := context.WithCancel(context.Background())
+	b.stop = stop
+	n.ExtendStatus(func(status *node.Status) {
+		if ctx.Err() == nil {
+			b.report.addTo(status)
+		}
+	})
+	b.wg.Go(func() {
+		select {
+		case <-n.Done():
+			stop()
+		case <-ctx.Done():
+		}
+	})
+	b.wg.Go(func() {
+		for {
+			err := b.serve(ctx)
+			if ctx.Err() != nil {
+				return
+			}
+			b.report.down(err)
+			sleep(ctx, tick)
+		}
+	})
+	return b, nil
+}
+
+// Close ends the connection, and leaves the bridge to a peer that stands by. Close the node after it.
+func (b *Bridge) Close() {
+	b.stop()
+	b.wg.Wait()
+}
+
+// outlet is the way out of this site, for as long as the bridge is a member of its group.
+type outlet struct {
+	member  *node.Worker
+	batches chan []node.Message
+	window  bridging.Window[leaving]
+
+	missed, gaps uint64 // of the member, as far as the window has notices of them
+}
+
+// leaving is one message in the window.
+type leaving struct {
+	node.Message
+	notice   bridging.Loss // of a notice, which has no message
+	compared bool          // a comparison has brought it
+	size     int           // of its payload, once it is sent
+}
+
+// ofGroup reports whether the member has given it.
+func (l *leaving) ofGroup() bool { return !l.compared && l.notice == bridging.Loss{} }
+
+// serve joins the group, and dials whenever it holds that. It returns why it is a member no more.
+func (b *Bridge) serve(ctx context.Context) error {
+	topics := b.dialer.out.Filters()
+	if len(topics) == 0 {
+		topics = []string{noTopic}
+	}
+	member, err := b.gate.node.Join(ctx, node.GroupOptions{
+		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxWindow, SaveEvery: savePositionEvery,
+	})
+	if err != nil {
+		return err
+	}
+	defer member.Close()
+	b.report.tell(member)
+	defer b.report.tell(nil)
+	o := &outlet{member: member, batches: make(chan []node.Message)}
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	wg.Go(func() { end(o.read(ctx)) })
+	wg.Go(func() {
+		for sleep(ctx, tick) {
+			member.Alive() // the line is to blame for its silence
+			b.gate.followSiteNames()
+		}
+	})
+	for ctx.Err() == nil {
+		working, changed := member.Working()
+		held, release := context.WithCancel(ctx)
+		wg.Go(func() {
+			defer release()
+			select {
+			case <-changed:
+			case <-held.Done():
+			}
+		})
+		if working {
+			b.hold(held, o)
+		} else {
+			b.report.standBy()
+		}
+		<-held.Done()
+	}
+	return context.Cause(ctx)
+}
+
+func (o *outlet) read(ctx context.Context) error {
+	for {
+		batch, err := o.member.Next(ctx)
+		if err != nil {
+			return err
+		}
+		select {
+		case o.batches <- slices.Clone(batch):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// hold keeps a connection up until the context ends.
+func (b *Bridge) hold(ctx context.Context, o *outlet) {
+	b.report.down(nil)
+	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
+		began := time.Now()
+		confirmed := b.report.sent.Load() + b.report.refused.Load()
+		connected, err := b.connect(ctx, o)
+		if ctx.Err() != nil {
+			return
+		}
+		b.report.down(err)
+		if connected && (time.Since(began) > lastRetry || b.report.sent.Load()+b.report.refused.Load() > confirmed) {
+			retry = firstRetry
+		}
+		pause := retry/2 + rand.N(retry/2)
+		if away, ok := errors.AsType[*sentAway](err); ok {
+			b.dialer.shunned = away.reason != packet.TakenOver && away.reason != packet.KeepAliveTimeout && !bridging.BlamesMessage(away.reason)
+			if away.reason == packet.TakenOver {
+				pause = yieldFor
+			}
+		}
+		if !sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+// connect runs one connection to its end.
+func (b *Bridge) connect(ctx context.Context, o *outlet) (connected bool, _ error) {
+	here, err := b.gate.siteName(ctx)
+	if err != nil {
+		return false, err
+	}
+	l, err := b.dialer.connect(ctx, here)
+	if err != nil {
+		return false, err
+	}
+	return true, (&connection{bridge: b, line: l, outlet: o}).run(ctx)
+}

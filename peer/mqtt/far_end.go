@@ -1,0 +1,146 @@
+package mqtt
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/internal/readers"
+	"hearsay/peer/internal/access"
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+)
+
+// farEnd is what the server keeps for a client that is the bridge of another site.
+type farEnd struct {
+	route
+	inlet inlet
+
+	due     bool       // a comparison is, in the place of retained messages; under the lock of outbound
+	waiting comparison // for the end of the backlog; the sender's
+	atEnd   bool       // the batch that the sender took last has ended the backlog
+}
+
+const missedRemedy = "rebuild what depends on those messages; at the site that sends them, use --data, or raise --retain and --retain-bytes"
+
+// openFarEnd answers a CONNECT that names a site with the name of this one.
+func (c *client) openFarEnd(connect, connack *packet.Packet) error {
+	s := c.server
+	far := userText(connect.Properties, siteProperty)
+	if !isSiteName(far) {
+		return nil
+	}
+	here, err := s.siteName(c.ctx)
+	if err != nil {
+		return unavailable(err)
+	}
+	if slices.Contains(s.site.all(), far) {
+		return refuse(causeUnsupported, packet.Unacceptable, "the bridge is of this very site: give it another address, or if a data folder was copied, delete the value %s at one site", siteTopics+far)
+	}
+	connack.Properties = append(connack.Properties, userProperty(siteProperty, here))
+	c.outbound.window = min(int(connect.Properties.Number(packet.ReceiveMaximum, maxInFlight)), bridging.MaxWindow)
+	f := &farEnd{route: route{here, far}}
+	f.inlet = inlet{
+		gate: s.gate, bridge: c.user + "\x00" + c.id, client: c.id, out: &c.out, counts: &s.crossings, postOf: c.postOf,
+		refused: func(_ string, r *refusal) { c.refused(r) },
+		missed:  func(loss bridging.Loss) { c.bridgeMissed("from", loss) },
+	}
+	f.inlet.start(c.ctx, &s.wg, c.end)
+	c.outbound.farEnd = f
+	return nil
+}
+
+// bridgeMissed reports a loss on the way to the other site, or from it.
+func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
+	text := fmt.Sprintf("messages %s the site of the bridge %.64q were gone before they could cross (%v, of any topic)", direction, c.id, loss)
+	c.server.counts.missed.Add(loss.Count())
+	c.server.bridgeLoss.set(text)
+	c.refused(refuse(causeMissed, 0, "%s: %s", text, missedRemedy))
+}
+
+// onCrossing is onPublish for such a client.
+func (c *client) onCrossing(p *packet.Packet) error {
+	if p.Topic != noticeTopic {
+		c.received.Add(1)
+	}
+	return c.outbound.farEnd.inlet.take(c.ctx, p, c.checkTopic(p.Topic))
+}
+
+// checkReadable tells a bridge of a filter that is granted, and of which the ACL lets it read nothing.
+func (c *client) checkReadable(wanted []*subscription) *refusal {
+	rules := c.rules.Load()
+	if rules == nil || c.outbound.farEnd == nil {
+		return nil
+	}
+	for _, s := range wanted {
+		if !slices.ContainsFunc(rules.Grants(access.Read), func(granted string) bool { return bridging.Overlap(granted, s.String()) }) {
+			r := refuse(causeForbidden, 0, "the ACL lets this bridge read no topic of %.64q", s)
+			c.refused(r)
+			return r
+		}
+	}
+	return nil
+}
+
+// mayCross reports whether a message of the feed goes to the other site. A will that is only shown is a guess, which would become a
+// fact there.
+func (s *sender) mayCross(m *node.Message) bool {
+	if m.Seq == 0 || header(m, headerShown) != "" && m.Version() == "" {
+		return false
+	}
+	if s.server.circles(m, s.outbound.farEnd.route) {
+		s.server.crossings.looped.Add(1)
+		return false
+	}
+	return true
+}
+
+// tendFarEnd sends what no message of the feed brings: the notice of a loss, and a comparison. The sender calls it between batches.
+func (s *sender) tendFarEnd() {
+	o := &s.outbound
+	f := o.farEnd
+	o.mu.Lock()
+	due := f.due
+	f.due = false
+	o.mu.Unlock()
+	untold := s.missed > 0 || s.gap
+	if !due && !untold && f.waiting.done() {
+		return
+	}
+	wasAtEnd := f.atEnd && !due
+	idle := false
+	s.server.onLoop(func(time.Time) {
+		if due {
+			f.waiting = s.server.beginComparison()
+		}
+		s.server.core.WithReader(s.feed, func(r *readers.Reader) {
+			f.atEnd = r.AtEnd()
+			idle = f.atEnd && r.Queued() == 0
+		})
+	})
+	if idle && untold {
+		notice := packet.Packet{Type: packet.Publish, Topic: noticeTopic, Properties: packet.Properties{userProperty(missedProperty, missedText(s.missed, s.gap))}}
+		s.out.add(&notice, s.version, s.maxPacket)
+		s.missed = 0
+		s.gap = false
+	}
+	if idle || wasAtEnd {
+		s.compare(&f.waiting)
+	}
+}
+
+func (s *sender) compare(c *comparison) {
+	var subscribed filters
+	s.outbound.mu.Lock()
+	for _, sub := range s.outbound.filters.All() {
+		subscribed.Add(&subscription{filter: sub.filter})
+	}
+	s.outbound.mu.Unlock()
+	for !c.done() && s.ctx.Err() == nil {
+		list := s.server.compare(c, subscribed.selects)
+		for i := range list {
+			s.send(&list[i], grant{matches: true, qos: 1, retain: true}, nil)
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package bridging
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"hearsay/peer/wire"
+)
+
+// Route is the topics that cross in one direction, and the prefix that they get: FILTER or FILTER=PREFIX.
+type Route struct {
+	Filter wire.Filter
+	Prefix string
+}
+
+// Routes are those of one direction. The first that matches a topic counts.
+type Routes []Route
+
+// ParseRoutes reads routes. A filter with an equals sign of its own needs another at its end.
+func ParseRoutes(texts []string) (routes Routes, err error) {
+	for _, text := range texts {
+		var r Route
+		filter := text
+		if i := strings.LastIndexByte(text, '='); i >= 0 {
+			filter = text[:i]
+			r.Prefix = text[i+1:]
+		}
+		if r.Filter, err = wire.ParseFilter(filter); err != nil {
+			return nil, err
+		}
+		if r.Prefix != "" && (wire.CheckTopic(r.Prefix) != nil || !strings.HasSuffix(r.Prefix, "/")) {
+			return nil, fmt.Errorf("the prefix %.64q must be a topic without wildcards, and end with a slash, as in sales/#=shops/7/", r.Prefix)
+		}
+		for _, side := range []string{filter, r.target()} {
+			if first, _, _ := strings.Cut(side, "/"); first == "$hearsay" || first == "$share" {
+				return nil, fmt.Errorf("topics that begin with %s cross no bridge: leave %.64q out", first, text)
+			}
+		}
+		routes = append(routes, r)
+	}
+	return routes, nil
+}
+
+// target is the filter of the route's topics after they have crossed.
+func (r Route) target() string { return r.Prefix + r.Filter.String() }
+
+// Map returns what a topic is called after it has crossed, and whether it crosses.
+func (routes Routes) Map(topic string) (string, bool) {
+	for _, r := range routes {
+		if r.Filter.Match(topic) {
+			return r.Prefix + topic, true
+		}
+	}
+	return "", false
+}
+
+// Filters are the texts of their filters, sorted, and each once.
+func (routes Routes) Filters() (texts []string) {
+	for _, r := range routes {
+		texts = append(texts, r.Filter.String())
+	}
+	slices.Sort(texts)
+	return slices.Compact(texts)
+}
+
+// CheckDirections says why one bridge cannot have these routes: a topic would cross both ways, or enter as a reserved one.
+func CheckDirections(out, in Routes) error {
+	for _, i := range in {
+		if strings.HasPrefix(i.target(), "$SYS") {
+			return fmt.Errorf("this site has topics under $SYS of its own: give a prefix, as in %s=far/", i.Filter)
+		}
+		for _, o := range out {
+			if Overlap(o.Filter.String(), i.target()) || Overlap(o.target(), i.Filter.String()) {
+				return fmt.Errorf("%s comes in and %s goes out, so a topic would cross both ways: each topic has one writing site, so narrow a filter, or give it a prefix", i.Filter, o.Filter)
+			}
+		}
+	}
+	return nil
+}
+
+// Overlap reports whether some topic matches two filters.
+func Overlap(a, b string) bool {
+	isWild := func(filter string) bool { return filter[0] == '+' || filter[0] == '#' }
+	if isWild(a) && b[0] == '$' || isWild(b) && a[0] == '$' {
+		return false
+	}
+	x := strings.Split(a, "/")
+	y := strings.Split(b, "/")
+	for ; len(x) > 0 && len(y) > 0; x, y = x[1:], y[1:] {
+		switch {
+		case x[0] == "#" || y[0] == "#":
+			return true
+		case x[0] != y[0] && x[0] != "+" && y[0] != "+":
+			return false
+		}
+	}
+	rest := slices.Concat(x, y)
+	return len(rest) == 0 || rest[0] == "#"
+}

@@ -1,0 +1,174 @@
+package mqtt
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
+)
+
+// selfSigned writes a certificate for 127.0.0.1 that is its own authority, and its key.
+func selfSigned(t *testing.T, name string) (cert, key string) {
+	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
+	must(t, err)
+	secret, err := x509.MarshalPKCS8PrivateKey(private)
+	must(t, err)
+	write := func(kind string, der []byte) string {
+		return writeFile(t, filepath.Join(t.TempDir(), "pem"), string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
+	}
+	return write("CERTIFICATE", der), write("PRIVATE KEY", secret)
+}
+
+// cloudOfMosquitto is a Mosquitto that wants TLS, a client certificate and a password. It returns a bridge's settings for it.
+func cloudOfMosquitto(t *testing.T) BridgeConfig {
+	need(t, "mosquitto", "which", mosquittoProgram)
+	dir := t.TempDir()
+	addr := nodetest.Addr(t)
+	cfg := shopTo("tls://" + addr)
+	cfg.User = "shop7"
+	cfg.PasswordFile = writeFile(t, filepath.Join(dir, "password"), "secret\n")
+	cfg.Cert, cfg.Key = selfSigned(t, "shop7")
+	var key string
+	cfg.CA, key = selfSigned(t, "cloud")
+	settings := fmt.Sprintf("user root\nmax_packet_size 200000\npassword_file %s\nacl_file %s\nlistener %s 127.0.0.1\ncertfile %s\nkeyfile %s\ncafile %s\nrequire_certificate true\n",
+		writeFile(t, filepath.Join(dir, "passwords"), passwordsOf(t, "shop7", "office")),
+		writeFile(t, filepath.Join(dir, "acl"), "user office\ntopic #\nuser shop7\ntopic read prices/#\ntopic write shops/7/#\ntopic deny shops/7/sales/secret\n"),
+		strings.TrimPrefix(addr, "127.0.0.1:"), cfg.CA, key, cfg.Cert)
+	cmd := exec.CommandContext(t.Context(), mosquittoProgram, "-c", writeFile(t, filepath.Join(dir, "conf"), settings))
+	must(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() }) // it was killed
+	must(t, dialPatiently(t, "tcp", addr).Close())
+	return cfg
+}
+
+func awaitBridge(t *testing.T, n *node.Node, reached func(*node.BridgeStatus) bool) *node.BridgeStatus {
+	t.Helper()
+	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+		status, err := n.Status(t.Context())
+		must(t, err)
+		if status.Bridge != nil && reached(status.Bridge) {
+			return status.Bridge
+		}
+		if time.Since(began) > time.Minute {
+			t.Fatalf("the bridge stays at %+v", status.Bridge)
+		}
+	}
+}
+
+func TestABridgeToMosquitto(t *testing.T) {
+	cfg := cloudOfMosquitto(t)
+	secrets, err := cfg.readSecrets()
+	must(t, err)
+	conn, err := tls.Dial("tcp", strings.TrimPrefix(cfg.Addrs[0], "tls://"), secrets.tls)
+	must(t, err)
+	defer func() { _ = conn.Close() }()
+	office := try(t, conn, "office", as("office", "secret"))
+	office.subscribe(1|packet.RetainAsPublished, "shops/#")
+	const prices = 1500 // more than Mosquitto's queue
+	for i := range prices {
+		office.publish(packet.Packet{Topic: fmt.Sprint("prices/", i), Payload: []byte("1"), QoS: 1, Retain: true})
+	}
+	next := func(topic, text string) packet.Packet {
+		t.Helper()
+		select {
+		case p := <-office.messages:
+			if p.Topic != topic || string(p.Payload) != text {
+				t.Fatalf("got %.20q on %s, want %.20q on %s", p.Payload, p.Topic, text, topic)
+			}
+			return p
+		case <-time.After(time.Minute):
+			t.Fatalf("%.20q does not come", text)
+		}
+		return packet.Packet{}
+	}
+
+	n := loneNode(t)
+	send := func(post node.Post) node.Receipt {
+		receipt, err := n.Send(t.Context(), post)
+		must(t, err)
+		return receipt
+	}
+	large := strings.Repeat("x", 150_000)
+	parting := openGate(n, nil)
+	for _, text := range []string{large + large, large} {
+		_, err = parting.send(t.Context(), write{Post: node.Post{Topic: "sales/large", Text: []byte(text)}}, nil)
+		must(t, err)
+	}
+	send(node.Post{Topic: "sales/secret", Text: []byte("denied")})
+	first := send(node.Post{Topic: "sales/1", Text: []byte("tea")})
+	bridge, err := StartBridge(n, cfg)
+	must(t, err)
+	defer func() { bridge.Close() }()
+	next("shops/7/sales/large", large)
+	if p := next("shops/7/sales/1", "tea"); !strings.HasPrefix(userText(p.Properties, fromProperty), first.ID()) {
+		t.Errorf("got %+v", p)
+	}
+	status := awaitBridge(t, n, func(s *node.BridgeStatus) bool { return s.Received == prices && s.Sent == 2 })
+	if status.Refused != 2 || !strings.Contains(status.LastError, "sales/secret") || !strings.Contains(status.LastError, "ACL") {
+		t.Errorf("got %+v", status)
+	}
+
+	bridge.Close()
+	orders, err := n.Listen(node.ListenOptions{Topics: []string{"prices/order"}, Own: true})
+	must(t, err)
+	office.say("prices/order", "while it was away")
+	send(node.Post{Topic: "sales/open", Text: []byte("yes"), Keep: true, Transient: true})
+	bridge, err = StartBridge(n, cfg)
+	must(t, err)
+	if !next("shops/7/sales/open", "yes").Retain {
+		t.Error("the value is not retained")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if batch, err := orders.Next(ctx); err != nil || string(batch[0].Text) != "while it was away" {
+		t.Errorf("got %+v: %v", batch, err)
+	}
+}
+
+func TestABridgeSaysWhyMosquittoDoesNotTakeIt(t *testing.T) {
+	good := cloudOfMosquitto(t)
+	wrong := filepath.Join(t.TempDir(), "wrong")
+	must(t, os.WriteFile(wrong, []byte("hunter2"), 0o600))
+	for want, spoil := range map[string]func(*BridgeConfig){
+		"password is wrong":  func(c *BridgeConfig) { c.PasswordFile = wrong },
+		"--bridge-ca":        func(c *BridgeConfig) { c.CA = c.Cert },
+		"--bridge-cert":      func(c *BridgeConfig) { c.Cert, c.Key = "", "" },
+		"for another name":   func(c *BridgeConfig) { c.Addrs = []string{strings.Replace(c.Addrs[0], "127.0.0.1", "localhost", 1)} },
+		"cannot be resolved": func(c *BridgeConfig) { c.Addrs = []string{"tls://no..name:8883"} }, // no resolver is asked for that
+		"needs tls://": func(c *BridgeConfig) {
+			c.Addrs = []string{strings.TrimPrefix(c.Addrs[0], "tls://")}
+			c.CA, c.Cert, c.Key = "", "", ""
+		},
+	} {
+		cfg := good
+		spoil(&cfg)
+		settings, err := cfg.settings()
+		must(t, err)
+		d := dialer{bridgeSettings: settings, maxPacket: 1 << 20, dial: new(net.Dialer).DialContext}
+		if _, err := d.connect(t.Context(), "AAAAAAAA"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want %q, got %v", want, err)
+		}
+	}
+}

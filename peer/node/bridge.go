@@ -1,0 +1,27 @@
+package node
+
+import "hearsay/peer/internal/crossing"
+
+// From is a message that came across a bridge, as it was at its first site. Its fields:
+//
+//	ID   string    // its ID there. Two messages that a bridge has repeated have the same
+//	Name string    // of the peer that published it
+//	Time time.Time // when it was published, by that site's clock
+//	Key  string    // the idempotency key that its sender gave it
+type From = crossing.From
+
+// BridgeStatus is that of a node's bridge. Counts are since its start.
+type BridgeStatus struct {
+	Name       string `json:"name"`                 // That of its consumer group
+	State      string `json:"state"`                // connected, down, or standby while another peer holds the bridge
+	Addr       string `json:"addr,omitempty"`       // The far end's address, while it is connected
+	DownMS     int64  `json:"down_ms"`              // How long it has been down; 0 if it is not
+	BehindMS   int64  `json:"behind_ms"`            // Age of the oldest message that it has taken, and that has yet to cross
+	LastError  string `json:"last_error,omitempty"` // Why it is down, or the connection's last refusal
+	Sent       uint64 `json:"sent"`                 // Messages that the far end has taken
+	Received   uint64 `json:"received"`             // Messages from the far end that were published here
+	Duplicates uint64 `json:"duplicates"`           // Those that came again, and were dropped
+	Looped     uint64 `json:"looped"`               // Messages that were kept from a site that they had left
+	Refused    uint64 `json:"refused"`              // Messages that either end refused, and that were passed over
+	Missed     uint64 `json:"missed"`               // Messages that were gone before they could cross, either way. An unknown number counts as one
+}

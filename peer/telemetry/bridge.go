@@ -1,0 +1,49 @@
+package telemetry
+
+import (
+	"go.opentelemetry.io/otel/metric"
+
+	"hearsay/peer/node"
+)
+
+// bridgeMetrics are those of the bridge to another site. A peer without one has none of them.
+type bridgeMetrics struct {
+	connected, down, behind                             metric.Int64ObservableUpDownCounter
+	sent, received, duplicates, looped, refused, missed metric.Int64ObservableCounter
+}
+
+func newBridgeMetrics(
+	level func(name, unit, description string) metric.Int64ObservableUpDownCounter,
+	counter func(name, unit, description string) metric.Int64ObservableCounter,
+) bridgeMetrics {
+	return bridgeMetrics{
+		connected:  level("hearsay.bridge.connected", "{connection}", "1 while this peer's bridge is connected; 0 while it is down or stands by."),
+		down:       level("hearsay.bridge.down", "s", "How long it has been down."),
+		behind:     level("hearsay.bridge.behind", "s", "Age of the oldest message that it has taken, and that has yet to cross."),
+		sent:       counter("hearsay.bridge.sent", "{message}", "Messages that the far end has taken."),
+		received:   counter("hearsay.bridge.received", "{message}", "Messages from the far end that were published here."),
+		duplicates: counter("hearsay.bridge.duplicates", "{message}", "Those that came again, and were dropped."),
+		looped:     counter("hearsay.bridge.looped", "{message}", "Messages that were kept from a site that they had left."),
+		refused:    counter("hearsay.bridge.refused", "{message}", "Messages that either end refused, and that were passed over."),
+		missed:     counter("hearsay.bridge.missed", "{message}", "Messages that were gone before they could cross; an unknown number counts as one."),
+	}
+}
+
+func (m *bridgeMetrics) observe(o metric.Observer, s *node.BridgeStatus) {
+	if s == nil {
+		return
+	}
+	var connected int64
+	if s.Addr != "" {
+		connected = 1
+	}
+	o.ObserveInt64(m.connected, connected)
+	o.ObserveInt64(m.down, s.DownMS/1000)
+	o.ObserveInt64(m.behind, s.BehindMS/1000)
+	o.ObserveInt64(m.sent, int64(s.Sent))
+	o.ObserveInt64(m.received, int64(s.Received))
+	o.ObserveInt64(m.duplicates, int64(s.Duplicates))
+	o.ObserveInt64(m.looped, int64(s.Looped))
+	o.ObserveInt64(m.refused, int64(s.Refused))
+	o.ObserveInt64(m.missed, int64(s.Missed))
+}
