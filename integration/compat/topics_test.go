@@ -49,7 +49,7 @@ func topicsCrossAnOldPeer(t *testing.T, old build) {
 	must(t, first.Flush(ctx))
 	must(t, first.Close())
 
-	// This is what docs/topics.md shows.
+	// This is the head that peer/README.md shows under "Topics".
 	printed := regexp.MustCompile(`anna: @prices/eu unit=EUR ~[0-9a-f]{16} \{"milk":42\}\n`)
 	eventually(t, "the old peer prints the head before the text", func() error {
 		if out, err := os.ReadFile(filepath.Join(relay.dir, "out")); err != nil || !printed.Match(out) {
