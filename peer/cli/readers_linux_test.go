@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"hearsay/peer/node"
@@ -52,6 +53,53 @@ func TestReadersShowsAFailingReaderBesideItsNamesake(t *testing.T) {
 	table := regexp.MustCompile(`FILTERS +LAST ERROR\n.* connected +0 .* -\nbilling +reader +till +failing +1 .* ago: exit status 3, for orders/1 \S+\n$`)
 	until(t, patience, "both are listed", func() bool { return table.MatchString(office.want("", "readers")) })
 	office.start("readers").waitFor("several connected readers have the name")
+}
+
+func TestAFailingReaderStaysListedWhenItsPeerRestarts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for the reader's probe")
+	}
+	t.Parallel()
+	sh := newShell(t)
+	folder := t.TempDir()
+	peer := sh.startPeer("ann", "--data", filepath.Join(folder, "data"))
+	mended := filepath.Join(folder, "mended")
+	reader := sh.listen("--name", "billing", "orders", "--exec", "test -e '"+mended+"' && cat")
+	lists := func(row string) {
+		t.Helper()
+		table := regexp.MustCompile(`LAST ERROR\nbilling +reader +ann +` + row + ` .* ago: exit status 1, .*\n$`)
+		until(t, patience, row, func() bool { return table.MatchString(sh.want("", "readers")) })
+	}
+	sh.send("--topic", "orders", "first")
+	lists("failing +1")
+	peer.end(os.Interrupt)
+	sh.startPeer("ann", "--data", filepath.Join(folder, "data"))
+	sh.send("--topic", "orders", "second")
+	lists("failing +2")
+
+	must(t, os.WriteFile(mended, nil, 0o600))
+	if out := reader.waitFor("second").out.String(); out != "firstsecond" {
+		t.Errorf("the command has printed %q", out)
+	}
+	settled := regexp.MustCompile(`FILTERS.*\nbilling +reader +ann +connected +0 .*\n$`)
+	until(t, patience, "it has caught up", func() bool { return settled.MatchString(sh.want("", "readers")) })
+}
+
+func TestReadersShowsWhoWorksInAGroupAndRemovesIt(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	worker := sh.member("--exec", "exit 3").waitFor("msg=working")
+	standby := sh.member("--exec", "exit 3").waitFor("standing by")
+	sh.sendJobs("a\nb\n")
+	table := regexp.MustCompile(`\nbilling +group +ann +failing +2 .* ago: exit status 3.*\n +pid \d+ +member +ann +working .*\n +pid \d+ +member +ann +standby .*\n$`)
+	until(t, patience, "the group is listed", func() bool { return table.MatchString(sh.want("", "readers")) })
+	sh.refuses(exitFailed, "stop it first", "readers", "--remove", "billing")
+	standby.end(os.Interrupt)
+	worker.end(os.Interrupt)
+	until(t, patience, "it has stopped", func() bool { return strings.Contains(sh.want("", "readers"), " stopped ") })
+	sh.want("", "readers", "--remove", "billing")
+	sh.start("readers").wantOutput("")
 }
 
 func TestListenChecksItsName(t *testing.T) {

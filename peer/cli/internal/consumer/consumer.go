@@ -161,7 +161,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 // report begins to tell the peer how far the consumer is in a feed.
 func (c *Consumer) report(feed *api.Feed) {
 	if c.cfg.Group == nil {
-		c.reporter = startReporter(feed)
+		c.reporter = startReporter(feed, c.standIn())
 		return
 	}
 	c.member = &member{feed: feed, log: c.cfg.Log}

@@ -29,13 +29,18 @@ type progress interface {
 // reporter tells the peer how much of one feed was handled, beside the consumer's work. The peer cannot see that: sockets hold
 // thousands of messages.
 type reporter struct {
-	feed   *api.Feed
 	taken  uint64 // messages that were handled or skipped; of the consumer alone
 	latest atomic.Pointer[report]
 	failed atomic.Pointer[report] // the last failure, until it is told
 	due    chan struct{}
-	stop   chan struct{}
+	stop   context.CancelFunc
 	done   chan struct{}
+
+	// Of run alone.
+	feed    *api.Feed // the consumer's, or its stand-in
+	before  uint64    // messages that were taken before that began
+	told    report
+	failure *report // the last one that was to be told
 }
 
 type report struct {
@@ -44,10 +49,12 @@ type report struct {
 	failure  string // of the next message
 }
 
-func startReporter(feed *api.Feed) *reporter {
-	r := &reporter{feed: feed, due: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
+// startReporter takes what opens a stand-in for the feed, or nil for a reader without a name.
+func startReporter(feed *api.Feed, standIn openStandIn) *reporter {
+	ctx, stop := context.WithCancel(context.Background())
+	r := &reporter{feed: feed, due: make(chan struct{}, 1), stop: stop, done: make(chan struct{})}
 	r.latest.Store(new(report))
-	go r.run()
+	go r.run(ctx, standIn)
 	return r
 }
 
@@ -78,44 +85,56 @@ func (r *reporter) wake() {
 	}
 }
 
-func (r *reporter) run() {
+func (r *reporter) run(ctx context.Context, standIn openStandIn) {
 	defer close(r.done)
-	var told report
+	var probe <-chan time.Time
+	if standIn != nil {
+		ticker := time.NewTicker(probeEvery)
+		defer ticker.Stop()
+		probe = ticker.C
+	}
 	for stopped := false; !stopped; {
 		select {
 		case <-r.due:
-		case <-r.stop:
+		case <-ctx.Done():
+		case <-probe:
+			if !r.replaceIfGone(ctx, standIn) {
+				continue
+			}
 		}
-		select {
-		case <-time.After(reportEvery):
-		case <-r.stop:
-			stopped = true
-		}
-		latest := r.latest.Load()
-		if failed := r.failed.Swap(nil); failed != nil && r.tell(failed) == nil { // an older peer takes none
-			told = report{messages: failed.messages, position: failed.position}
-		}
-		switch {
-		case *latest == told || latest.messages < told.messages:
-		case r.tell(latest) == nil:
-			told = *latest
-		default: // the feed says if the peer is gone
-			r.wake()
-		}
+		stopped = sleep(ctx, reportEvery) != nil
+		r.tellNews()
 	}
 }
 
-func (r *reporter) tell(latest *report) error {
+func (r *reporter) tellNews() {
+	latest := r.latest.Load()
+	if failed := r.failed.Swap(nil); failed != nil {
+		r.failure = failed
+		_ = r.tell(failed) // an older peer takes none
+	}
+	if *latest != r.told && latest.messages >= r.told.messages && r.tell(latest) != nil {
+		r.wake() // the feed says if the peer is gone
+	}
+}
+
+func (r *reporter) tell(news *report) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), reportFor)
 	defer cancel()
-	if latest.failure != "" {
-		return r.feed.NoteError(ctx, latest.messages, latest.position, latest.failure)
+	messages := max(news.messages, r.before) - r.before
+	if news.failure != "" {
+		err = r.feed.NoteError(ctx, messages, news.position, news.failure)
+	} else {
+		err = r.feed.Handled(ctx, messages, news.position)
 	}
-	return r.feed.Handled(ctx, latest.messages, latest.position)
+	if err == nil {
+		r.told = report{messages: news.messages, position: news.position}
+	}
+	return err
 }
 
 // close sends the last report.
 func (r *reporter) close() {
-	close(r.stop)
+	r.stop()
 	<-r.done
 }
