@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"hearsay/peer/internal/crossing"
-	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
@@ -127,16 +126,12 @@ func (s *gate) compare(c *comparison, crosses func(topic string) bool) (list []n
 				after = v.Revision - 1
 				return
 			case !v.Replaced && crosses(v.Topic):
-				list = append(list, s.currentValue(v))
+				m := s.core.Log.MessageOf(v)
+				m.Current = true
+				list = append(list, m)
 			}
 		}
 	})
 	c.after = after
 	return list
-}
-
-func (s *gate) currentValue(v *values.Value) node.Message {
-	m := s.core.Log.MessageOf(v)
-	m.Current = true
-	return m
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -20,6 +21,7 @@ const (
 // siteNames follows the names of this site in the table of values.
 type siteNames struct {
 	sorted   atomic.Pointer[[]string] // nil until a bridge has needed them
+	naming   sync.Mutex               // keeps bridges that connect at once from making a name each
 	revision uint64                   // of the table, up to which it has looked; the loop's
 }
 
@@ -64,6 +66,8 @@ func isSiteName(name string) bool {
 // siteName returns the name under which messages leave this site. The first bridge makes one.
 func (s *gate) siteName(ctx context.Context) (string, error) {
 	_, _ = s.node.Values(ctx, ownLevel) // it waits for the table. One that is incomplete costs only a second name
+	s.site.naming.Lock()
+	defer s.site.naming.Unlock()
 	s.readSiteNames()
 	if names := s.site.all(); len(names) > 0 {
 		return names[0], nil

@@ -345,6 +345,16 @@ func TestAMessageThatAClientBringsBackLeavesNoMore(t *testing.T) {
 	})
 }
 
+func TestATrailThatASenderMakesUpBlocksNothing(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		for _, d := range directions(w.shopAndOffice(node.Config{})) {
+			trail := "0123456789abcdef0123456789abcdef.1.1 0 name two\nlines 0"
+			d.from.send(node.Post{Topic: d.topic + "x", Text: []byte("1"), Headers: []node.Header{{Key: "mqtt-from", Value: trail}}})
+			d.to.wantLogged(d.there+"x", "1")
+		}
+	})
+}
+
 func TestABridgeToItsOwnSiteIsRefused(t *testing.T) {
 	withWAN(t, func(w *wan) {
 		peers := w.site(2, node.Config{}, Config{}).peers
@@ -485,7 +495,7 @@ func TestAMessageTakesFewBytesOnTheLine(t *testing.T) {
 			w.mu.Lock()
 			overhead := w.carried/count - size - len(d.there+"x")
 			w.mu.Unlock()
-			if w.t.Log(overhead); overhead > 150 || arrived != count {
+			if overhead > 150 || arrived != count {
 				w.t.Errorf("each of %d takes %d bytes beyond its topic and payload", arrived, overhead)
 			}
 		}

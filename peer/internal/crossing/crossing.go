@@ -56,7 +56,7 @@ const lastTime = 253402300799999
 // Parse reads a trail, and reports whether the text is one.
 func Parse(text string) (t Trail, ok bool) {
 	fields := strings.SplitN(text, " ", 6)
-	if len(fields) < 5 {
+	if len(fields) < 5 || wire.KeyText(text) != text { // MQTT could not carry it
 		return Trail{}, false
 	}
 	_, _, idErr := wire.ParseMessageID(fields[0])

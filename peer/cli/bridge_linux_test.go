@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/peer/api"
+)
+
+func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	empty := filepath.Join(t.TempDir(), "empty")
+	must(t, os.WriteFile(empty, nil, 0o600))
+	for want, flags := range map[string]string{
+		"(PEER_BRIDGE): the bridge has no address":    "--bridge-out a",
+		"(PEER_BRIDGE): an address cannot have":       "--bridge tls://shop:hunter2@127.0.0.1:1 --bridge-out a",
+		"is not an address such as":                   "--bridge ws://127.0.0.1:1 --bridge-out a",
+		"would not use it":                            "--bridge 127.0.0.1:1 --bridge-out a --bridge-ca " + empty,
+		"(PEER_BRIDGE_OUT): the bridge has no topics": "--bridge 127.0.0.1:1 --bridge-id a",
+		"(PEER_BRIDGE_ID): without a user":            "--bridge 127.0.0.1:1 --bridge-out a",
+		"(PEER_BRIDGE_IN): a/b comes in":              "--bridge 127.0.0.1:1 --bridge-id a --bridge-out a/# --bridge-in a/b",
+		"must be the password":                        "--bridge 127.0.0.1:1 --bridge-id a --bridge-in a --bridge-password-file " + empty,
+		"has no certificate":                          "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-ca " + empty,
+		"name both files":                             "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-key " + empty,
+	} {
+		j := sh.preparePeer("shop", strings.Fields(flags)...).start()
+		if code := j.wait(); code != exitBadUsage || !strings.Contains(j.errs.String(), want) || strings.Contains(j.errs.String(), "hunter2") {
+			t.Errorf("%s: exit %d, %q", flags, code, j.errs.String())
+		}
+	}
+}
+
+func TestABridgeShowsThatItIsDownAndThenBringsMessagesWithTheirOrigin(t *testing.T) {
+	t.Parallel()
+	shop, office := newShell(t), newShell(t).with("HEARSAY_FROM_ID=inherited")
+	far := freeAddr(t)
+	shop.startPeer("till", "--bridge", far, "--bridge-id", "shop7", "--bridge-out", "sales/#=shops/7/").waitFor("the bridge is down")
+	shop.send("--topic", "sales/1", "--id", "receipt 17", "tea")
+	for _, command := range [][]string{{"health"}, {"readers"}, {"doctor", "--interface", "lo", "--group", "none"}} {
+		until(t, time.Minute, command[0]+" has the error", func() bool {
+			j := shop.start(command...)
+			j.wait()
+			return strings.Contains(j.out.String()+j.errs.String(), "connection refused")
+		})
+	}
+
+	office.startPeer("hq", "--mqtt", far)
+	read := func(sh shell, flags ...string) string {
+		return sh.want("", append([]string{"listen", "#", "--history", "--count", "1"}, flags...)...)
+	}
+	var first, crossed api.Message
+	must(t, json.Unmarshal([]byte(read(shop, "--json")), &first))
+	must(t, json.Unmarshal([]byte(read(office, "--json")), &crossed))
+	if f := crossed.From; f.ID != first.ID || f.Name != "till" || f.Key != "receipt 17" || len(crossed.AllHeaders()) > 0 || first.From.ID != "" {
+		t.Errorf("got %+v from %+v", crossed, first)
+	}
+	const show = `echo "$HEARSAY_FROM_ID,$HEARSAY_FROM_NAME,$HEARSAY_FROM_TIME,$HEARSAY_FROM_KEY"`
+	want := first.ID + ",till," + crossed.From.Time.Format(time.RFC3339Nano) + ",receipt 17\n"
+	if there, here := read(office, "--exec", show), read(shop, "--exec", show); there != want || here != ",,,\n" {
+		t.Errorf("a command gets %q there and %q here, want %q", there, here, want)
+	}
+	if line := read(office); line != "hq [shops/7/sales/1]: tea\n" {
+		t.Errorf("got %q", line)
+	}
+}
