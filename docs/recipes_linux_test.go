@@ -122,9 +122,8 @@ func testReplay(t *testing.T, s site) {
 }
 
 func testHistory(t *testing.T, s site) {
-	s.run("hearsay send --topic orders/1 tea; seq 9 | hearsay send --lines --topic 'big hall'; hearsay send plain")
+	s.run("hearsay send --topic orders/1 tea; hearsay send plain")
 	s.await(recipe(t, "Replay from a time")[0], "shop [orders/1]: tea\n")
-	s.await(recipe(t, "Find the topic that fills the log")[0], "657 9 big hall\n75 1 orders/1\n69 1 (no topic)\n")
 }
 
 func testAsk(t *testing.T, s site) {

@@ -4,6 +4,7 @@
 //	go run ./lab kill root                          in another shell: break it, and read how it healed
 //	go run ./lab explain last                       how a message travelled
 //	go run ./lab up --engine docker                 the same for the peers of a compose project
+//	go run ./lab watch                              a page for the real mesh of this machine's peer
 //	go run ./lab run lab/scenarios/FILE.yaml        a story with expectations, and its evidence
 //	go run ./lab --node 'python3 node.py'           your own node, written for Maelstrom, in the place of the peers
 //	go run ./lab sim --peers 1000 --kill 80%        thousands of peers in virtual time
@@ -47,6 +48,8 @@ type cli struct {
 	Graph   graphCmd   `cmd:"" help:"Draw the connections between peers."`
 	Top     topCmd     `cmd:"" help:"Watch peers, links and figures in the terminal."`
 	Down    downCmd    `cmd:"" help:"End the lab."`
+
+	Watch watchCmd `cmd:"" help:"Serve a page that shows a real mesh, and what is wrong with it, through this machine's peer. It only reads."`
 
 	Run     runCmd     `cmd:"" help:"Run scenarios, check what they expect, and keep the evidence."`
 	Report  reportCmd  `cmd:"" help:"Build the report page of a run again."`

@@ -127,8 +127,12 @@ func valueFilesOpen(t *testing.T, writer, reader build) {
 
 	m.start(t, reader.peer)
 	want.await(t, m)
-	if got := m.status(t).Values.Deletions; got != 1 {
-		t.Errorf("it remembers %d deletions", got)
+	deletions := 1
+	if writer.source == filepath.Join("..", "..") { // an earlier release counts the goodbye of today's peer
+		deletions++
+	}
+	if got := m.status(t).Values.Deletions; got != deletions {
+		t.Errorf("it remembers %d deletions, want %d", got, deletions)
 	}
 }
 

@@ -42,6 +42,7 @@ const (
 )
 
 type Config struct {
+	// Fleet is nil for a server that only shows what is added to its Mux. Such a one needs Unlisted.
 	Fleet fleet.Fleet
 	Watch *watch.Watch
 	// Name is what the lab is called where there are several. Empty means its port.
@@ -100,7 +101,9 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Name == "" {
 		s.cfg.Name = strconv.Itoa(s.Port())
 	}
-	s.routes()
+	if cfg.Fleet != nil {
+		s.routes()
+	}
 	return s, nil
 }
 

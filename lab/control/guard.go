@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 
 	"hearsay/lab/fleet"
 	"hearsay/peer/wire"
@@ -50,6 +51,9 @@ func (s *Server) allows(r *http.Request) error {
 	if !loopbackHost(r.Host) {
 		return forbidden("the lab is served on loopback: call it as localhost or 127.0.0.1")
 	}
+	if s.cfg.Fleet == nil {
+		return s.allowsLooking(r)
+	}
 	if s.cfg.Private && OfAnother(r) {
 		return forbidden("this lab is another user's, and its mesh has a key; one that was started with --open can be watched by all users")
 	}
@@ -71,6 +75,22 @@ func (s *Server) allows(r *http.Request) error {
 		return &Error{"the content type must be application/json", ExitUsage, http.StatusUnsupportedMediaType}
 	}
 	return nil
+}
+
+// allowsLooking is allows for a server without a fleet. It also admits the user who has started it with sudo, whose SSH tunnel is
+// not root's.
+func (s *Server) allowsLooking(r *http.Request) error {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return &Error{"this page only reads", ExitCannot, http.StatusMethodNotAllowed}
+	}
+	if !s.cfg.Private || !OfAnother(r) {
+		return nil
+	}
+	here, there, _ := ends(r)
+	if os.Getuid() == 0 && strconv.Itoa(socketOwner(there, here)) == os.Getenv("SUDO_UID") {
+		return nil
+	}
+	return forbidden("this page is another user's: start your own, or open the tunnel as that user")
 }
 
 // OfAnother reports whether a request comes from another user of this machine. The administrator counts as ours.

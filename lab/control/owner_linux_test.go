@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/lab/fleet"
 )
 
 // The owner of a connection is found whatever its socket was opened for.
@@ -37,6 +39,13 @@ func TestSocketOwner(t *testing.T) {
 
 // A private lab answers nobody but its own user, whatever kind of socket others open.
 func TestPrivate(t *testing.T) {
+	t.Run("a lab", func(t *testing.T) { testPrivate(t, struct{ fleet.Fleet }{}, "12345", false) })
+	t.Run("a site", func(t *testing.T) { testPrivate(t, nil, "54321", false) })
+	t.Run("a site that this user has started with sudo", func(t *testing.T) { testPrivate(t, nil, "12345", true) })
+}
+
+func testPrivate(t *testing.T, f fleet.Fleet, sudoUID string, admitted bool) {
+	t.Setenv("SUDO_UID", sudoUID)
 	if os.Getuid() != 0 {
 		t.Skip("only the administrator can open a connection as another user")
 	}
@@ -45,7 +54,7 @@ func TestPrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	s := &Server{cfg: Config{Listen: netip.MustParseAddr("127.0.0.1"), Private: true}}
+	s := &Server{cfg: Config{Fleet: f, Listen: netip.MustParseAddr("127.0.0.1"), Private: true}}
 	for _, addr := range []string{"127.0.0.1", "::ffff:127.0.0.1"} {
 		asks := func() error {
 			from, _ := dialAs(t, addr, l.Addr().(*net.TCPAddr).Port)
@@ -61,7 +70,7 @@ func TestPrivate(t *testing.T) {
 		err := asks()
 		syscall.Setfsuid(0)
 		runtime.UnlockOSThread()
-		if err == nil || !strings.Contains(err.Error(), "another user's") {
+		if admitted != (err == nil) || err != nil && !strings.Contains(err.Error(), "another user's") {
 			t.Errorf("another user at %s: %v", addr, err)
 		}
 	}

@@ -15,7 +15,9 @@ var files embed.FS
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-func file(w http.ResponseWriter, r *http.Request) {
+func file(w http.ResponseWriter, r *http.Request) { serveFile(w, r, r.URL.Path[1:]) }
+
+func serveFile(w http.ResponseWriter, r *http.Request, name string) {
 	h := w.Header()
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -23,7 +25,7 @@ func file(w http.ResponseWriter, r *http.Request) {
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cache-Control", "no-cache") // another lab may be here tomorrow
-	switch name := r.URL.Path[1:]; {
+	switch {
 	case name == "":
 		http.ServeFileFS(w, r, files, "static/index.html")
 	case strings.HasSuffix(name, "/"):

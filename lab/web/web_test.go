@@ -92,11 +92,14 @@ func TestTheDocument(t *testing.T) {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
+	var ofSite string
+	s.get("/static/site.html", &ofSite)
+	doc += ofSite
 	if m := regexp.MustCompile(`(?i)\son\w+=|\sstyle=|<style|javascript:|https?://`).FindString(doc); m != "" {
 		t.Errorf("the document has %q in it", m)
 	}
 	todo := []string{}
-	for _, m := range regexp.MustCompile(`(?:src|href)="([^"]+)"`).FindAllStringSubmatch(doc, -1) {
+	for _, m := range regexp.MustCompile(`(?:src|href)="([^"#]+)"`).FindAllStringSubmatch(doc, -1) {
 		todo = append(todo, m[1])
 	}
 	seen := map[string]bool{}

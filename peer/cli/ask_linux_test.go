@@ -124,3 +124,19 @@ func TestAskNamesItsTraceInJaegerAnsweredOrNot(t *testing.T) {
 	}
 	caller.refuses(exitFailed, "http://jaeger/trace/"+trace, "ask", "--jaeger", "http://jaeger", "--topic", "nobody", "--timeout", "1s")
 }
+
+func TestMembersListsAMissingMachineUntilItIsForgotten(t *testing.T) {
+	t.Parallel()
+	office, _, till := twoPeers(t, "till")
+	until(t, patience, "the till is on the roster", func() bool {
+		return strings.Contains(office.want("", "get", "$hearsay/member/#"), "member/till")
+	})
+	office.refuses(exitFailed, "no machine of that name is missing", "members", "--forget", "office")
+	till.end(os.Kill)
+	office.start("members").waitFor("missing: till, last at 127.0.0.1:")
+	office.want(`"missing":[{"name":"till"`, "members", "--json")
+	office.want("", "members", "--forget", "till")
+	if list := office.want("office", "members", "--json"); strings.Contains(list, "missing") {
+		t.Errorf("it is still listed: %s", list)
+	}
+}

@@ -49,7 +49,7 @@ func (t target) find() (target, error) {
 	case socketErr == nil:
 		return bySocket, nil
 	case errors.Is(socketErr, fs.ErrPermission):
-		return t, fmt.Errorf("this user may not use the service's socket %s: use sudo, or join its group (sudo usermod -aG hearsay $USER) and log in again", serviceSocket)
+		return t, errServiceSocketDenied()
 	}
 	return t, err
 }

@@ -1,0 +1,156 @@
+package site
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/quantity"
+	"hearsay/peer/node"
+)
+
+// Finding is one thing that is wrong.
+type Finding struct {
+	Cause  string `json:"cause"`
+	Text   string `json:"text"`
+	Remedy string `json:"remedy"`
+	// Command ends the remedy, if it is set. It can be pasted into a shell.
+	Command string `json:"command,omitempty"`
+	// Minor says that messages are neither held up nor at risk.
+	Minor bool `json:"minor,omitempty"`
+}
+
+// look is what the peers have answered at one moment.
+type look struct {
+	node.MemberList
+	self node.Status // of the peer that has asked
+	at   time.Time
+}
+
+// findingsPerCause is how many findings of one cause the page has. One more sums up the rest.
+const findingsPerCause = 4
+
+// findings says what is wrong with the machines. Before is the previous look, or nil.
+func findings(now, before *look) []Finding {
+	return slices.Concat(cutOff(now), missing(now), warned(now), behind(now, before), mixed(now), unlisted(now))
+}
+
+func peerDown(err error) Finding {
+	return Finding{
+		Cause: "peer-down", Text: fmt.Sprintf("The peer on this machine does not answer, so nothing is known of the site: %v.", err),
+		Remedy: "Watch from another machine, and look at this one's service:", Command: "systemctl status hearsay",
+	}
+}
+
+// warningsOf are those that a member gives, or would give if it were of this release.
+func (l *look) warningsOf(m *node.Member) []node.Warning {
+	switch {
+	case m.ID == l.self.ID:
+		return l.self.Warnings
+	case m.Root == "" && m.Disk != nil && m.Disk.Failing:
+		return []node.Warning{{Cause: "disk-failing", Text: "messages cannot be saved", Remedy: "`hearsay health` there has the error; make room, or mend the disk"}}
+	}
+	return m.Warnings
+}
+
+// warned has the warnings of `health` at each peer, and those of `members`. Peers that say the same share a sentence.
+func warned(l *look) (all []Finding) {
+	type said struct {
+		node.Warning
+		peers []string
+	}
+	byCause := map[string][]said{}
+	for i := range l.Members {
+		for _, w := range l.warningsOf(&l.Members[i]) {
+			list := byCause[w.Cause]
+			at := slices.IndexFunc(list, func(s said) bool { return s.Warning == w })
+			if at < 0 {
+				at = len(list)
+				list = append(list, said{Warning: w})
+			}
+			list[at].peers = append(list[at].peers, l.Members[i].Name)
+			byCause[w.Cause] = list
+		}
+	}
+	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
+		list := byCause[cause]
+		if len(list) > findingsPerCause {
+			rest := said{Warning: node.Warning{Cause: cause, Text: "further warnings of the cause " + cause, Remedy: "`hearsay health` there has them"}}
+			for _, s := range list[findingsPerCause:] {
+				rest.peers = append(rest.peers, s.peers...)
+			}
+			rest.peers = slices.Compact(rest.peers)
+			list = append(list[:findingsPerCause], rest)
+		}
+		for _, s := range list {
+			all = append(all, Finding{Cause: cause, Text: sentence("at " + names(s.peers) + ", " + s.Text), Remedy: sentence(s.Remedy)})
+		}
+	}
+	for _, w := range l.Warnings {
+		all = append(all, Finding{Cause: w.Cause, Text: sentence(w.Text), Remedy: sentence(w.Remedy), Minor: w.Cause == "same-name"})
+	}
+	return all
+}
+
+func isBehind(m *node.Member) bool {
+	return m.State == node.LogLoading || m.State == "" && m.Behind > 0
+}
+
+// behind has the peers that have not caught up. Under traffic any peer lacks a message for a moment, so it must have been so before.
+func behind(now, before *look) []Finding {
+	var peers []string
+	var most uint64
+	for _, m := range now.Members {
+		same := func(earlier node.Member) bool { return earlier.ID == m.ID && isBehind(&earlier) }
+		if isBehind(&m) && (before == nil || slices.ContainsFunc(before.Members, same)) {
+			peers = append(peers, m.Name)
+			most = max(most, m.Behind)
+		}
+	}
+	if len(peers) == 0 {
+		return nil
+	}
+	lack := quantity.Count(int(most), "message")
+	text := fmt.Sprintf("%s has not caught up: it lacks at least %s, so its readers may be stale.", peers[0], lack)
+	if len(peers) > 1 {
+		text = fmt.Sprintf("%s have not caught up: one lacks %s, so their readers may be stale.", names(peers), lack)
+	}
+	return []Finding{{
+		Cause: "behind", Text: text,
+		Remedy: "After a start or a cut, wait. This command there says what is in the way:", Command: "hearsay wait caught-up --timeout 10s",
+	}}
+}
+
+// mixed tells of several releases. Builds of one release count as the same.
+func mixed(l *look) []Finding {
+	peers := map[string][]string{}
+	for _, m := range l.Members {
+		release, _, _ := strings.Cut(m.Release, "+")
+		peers[release] = append(peers[release], m.Name)
+	}
+	if len(peers) < 2 {
+		return nil
+	}
+	releases := slices.SortedFunc(maps.Keys(peers), func(a, b string) int { return cmp.Or(len(peers[a])-len(peers[b]), strings.Compare(a, b)) })
+	for i, release := range releases {
+		releases[i] = release + " on " + names(peers[release])
+	}
+	return []Finding{{
+		Cause: "mixed-releases", Text: "The releases are mixed: " + strings.Join(releases[:min(len(releases), namedAtMost)], "; ") + ".", Minor: true,
+		Remedy: "Upgrade the older peers, one at a time. Those before v0.6.0 tell this page less, and are not missed if they crash.",
+	}}
+}
+
+// unlisted tells of a peer that cannot say who is missing.
+func unlisted(l *look) []Finding {
+	if !slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == l.self.ID && m.Root == "" }) {
+		return nil
+	}
+	return []Finding{{
+		Cause: "old-peer", Text: "The peer on this machine is of a release before v0.6.0, so this page lacks missing machines, links and other peers' warnings.",
+		Remedy: "Upgrade it, or watch from another machine.",
+	}}
+}

@@ -1,0 +1,171 @@
+package site
+
+import (
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+var night = time.Date(2026, 3, 3, 3, 30, 0, 0, time.UTC)
+
+// wellSite is a look at peers a, b, c and so on, in a row, as a sees them.
+func wellSite(peers int) *look {
+	l := &look{at: night, self: node.Status{ID: "id-a", Name: "a", Root: "id-a"}}
+	for i := range peers {
+		name := string(rune('a' + i))
+		l.Members = append(l.Members, node.Member{ID: "id-" + name, Name: name, Release: "v0.6.0+" + name, State: node.LogComplete, Root: "id-a"})
+		if i > 0 {
+			l.Members[i].Neighbors = append(l.Members[i].Neighbors, node.MemberLink{ID: l.Members[i-1].ID, Lazy: true})
+			l.Members[i-1].Neighbors = append(l.Members[i-1].Neighbors, node.MemberLink{ID: l.Members[i].ID})
+		}
+	}
+	return l
+}
+
+func gone(name string, away time.Duration) node.MissingMember {
+	return node.MissingMember{Name: name, Addr: "10.0.0.9:49152", AwayMS: away.Milliseconds()}
+}
+
+// wantFindings checks that each finding has its text, in "cause: text remedy command".
+func wantFindings(t *testing.T, got []Finding, want ...string) {
+	t.Helper()
+	if len(got) != len(want) {
+		t.Fatalf("the findings are %+v, want %q", got, want)
+	}
+	for i, f := range got {
+		if line := fmt.Sprintf("%s: %s %s %s", f.Cause, f.Text, f.Remedy, f.Command); !strings.Contains(line, want[i]) || f.Remedy == "" {
+			t.Errorf("finding %d is %q, want %q and a remedy", i, line, want[i])
+		}
+	}
+}
+
+func TestFindingsOfMachines(t *testing.T) {
+	full := node.Warning{Cause: "disk-failing", Text: "messages cannot be saved: no space", Remedy: "make room (`peer health`)"}
+	for _, c := range []struct {
+		name  string
+		fault func(*look)
+		want  []string
+	}{
+		{"none", func(*look) {}, nil},
+		{"a site with one peer", func(l *look) {
+			l.Members = l.Members[:1]
+			l.self.AloneMS = 1e6
+		}, nil},
+		{"missing since different times", func(l *look) {
+			l.Missing = []node.MissingMember{gone("x", 26*time.Hour), gone("y", 12*time.Minute), gone("z", 0)}
+		}, []string{
+			"missing: z has been missing for a few seconds", "y has been missing since 03:18 UTC (12 min ago). It was at 10.0.0.9:49152.",
+			"x has been missing since Mon 2 Mar 01:30 UTC (1 d 2 h ago)",
+		}},
+		{"missing together", func(l *look) {
+			l.Missing = []node.MissingMember{gone("x", time.Hour), gone("y", time.Hour-5*time.Second), gone("z", 2*time.Hour)}
+		}, []string{"split: The mesh may be split: x and y went together, and have been missing since 02:30 UTC (1 h ago).", "--forget z"}},
+		{"cut off", func(l *look) {
+			l.self.AloneMS = 90_000
+			l.Missing = []node.MissingMember{gone("x", time.Minute)}
+		}, []string{"alone: This machine, a, has had no link since 03:28 UTC", "missing: x"}},
+		{"the same warning twice", func(l *look) {
+			l.self.Warnings = []node.Warning{full}
+			l.Members[2].Warnings = []node.Warning{full}
+		}, []string{"disk-failing: At a and c, messages cannot be saved: no space. Make room (`hearsay health`)."}},
+		{"the disk of an earlier release", func(l *look) {
+			l.Members[1] = node.Member{ID: "id-b", Name: "b", Release: "v0.5.0", Disk: &node.MemberDisk{Failing: true}}
+		}, []string{"disk-failing: At b, messages cannot be saved.", "mixed-releases: The releases are mixed: v0.5.0 on b; v0.6.0 on a and c."}},
+		{"asked through an earlier release", func(l *look) { l.Members[0].Root = "" }, []string{"old-peer"}},
+		{"a warning of the list", func(l *look) {
+			l.Warnings = []node.Warning{{Cause: "no-answer", Text: "linked, and did not answer: x", Remedy: "check it"}}
+		}, []string{"no-answer: Linked, and did not answer: x. Check it."}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l := wellSite(3)
+			c.fault(l)
+			wantFindings(t, findings(l, nil), c.want...)
+		})
+	}
+}
+
+func TestAPeerIsBehindOnlyIfThatLasts(t *testing.T) {
+	now := wellSite(3)
+	now.Members[1].State = node.LogLoading
+	now.Members[1].Behind = 1200
+	wantFindings(t, findings(now, wellSite(3)))
+	wantFindings(t, findings(now, now), "behind: b has not caught up: it lacks at least 1,200 messages")
+	wantFindings(t, findings(now, nil), "behind: b")
+}
+
+func TestManyTroublesMakeFewFindings(t *testing.T) {
+	l := wellSite(26)
+	var readers []node.Reader
+	for i := range l.Members {
+		l.Members[i].Warnings = []node.Warning{{Cause: "retention-short", Text: fmt.Sprint("for ", i), Remedy: "raise it"}}
+		l.Missing = append(l.Missing, gone(fmt.Sprint("x", i), time.Duration(i+1)*time.Hour))
+	}
+	wantFindings(t, findings(l, nil), "x0", "x1", "x2", "x3", "and 16 more", "At b", "At c", "At d", "At e", "At f, g, h, i, j, k and 15 more")
+	for i := range 1000 {
+		readers = append(readers, node.Reader{Name: fmt.Sprint("r", i), Waiting: 1, LagMS: int64(i) * 1000})
+	}
+	got := readersOf(readers)
+	wantFindings(t, got.Findings, "r999", "r998", "r997", "r996", "and 960 more")
+	if got.Total != 1000 || len(got.Rows) != shownReaders || got.Rows[0].Name != "r999" {
+		t.Errorf("%d rows of %d, which begin with %+v", len(got.Rows), got.Total, got.Rows[0])
+	}
+}
+
+func TestFindingsOfReaders(t *testing.T) {
+	for _, c := range []struct {
+		reader node.Reader
+		want   []string
+	}{
+		{node.Reader{Connected: true, Waiting: 500, LagMS: 2000}, nil},
+		{node.Reader{}, nil},
+		{node.Reader{Connected: true, Waiting: 500, LagMS: 760_000}, []string{"The reader billing at office is behind. Its backlog is 500 messages, and the oldest is 12 min old."}},
+		{node.Reader{MQTT: true, Waiting: 10_000, More: true, LagMS: 9000, AtRisk: true}, []string{"MQTT session billing at office has stopped. Its backlog is over 10,000 messages, and the oldest is 9 s old. That one will soon"}},
+		{node.Reader{Connected: true, LastError: "exit status 1"}, nil},
+		{node.Reader{Connected: true, Failing: true, LastError: "no database", LastErrorMS: 2000}, []string{"reader-failing: The reader billing at office is failing. Its last error, 2 s ago: no database"}},
+		{node.Reader{Failing: true, LastError: "no database", Waiting: 1, LagMS: 60_000}, []string{"has stopped. Its backlog is 1 message, and the oldest is 1 min old. Its last error, 0 s ago: no database"}},
+		{node.Reader{OutOfReach: true, Waiting: 2, LagMS: 60_000}, []string{"reader-out-of-reach: The reader billing at office is out of reach"}},
+		{node.Reader{Connected: true, SharesName: true}, []string{"reader-shares-name"}},
+		{node.Reader{Missed: 3}, []string{"dropped 3 messages that it had not read. Start it. If it is no longer needed: hearsay readers --remove billing"}},
+	} {
+		c.reader.Name = "billing"
+		c.reader.Peer = "office"
+		wantFindings(t, readersOf([]node.Reader{c.reader}).Findings, c.want...)
+	}
+}
+
+func TestAShellGetsANameAsItIs(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("needs a shell")
+	}
+	for _, name := range []string{"till-3", "--json", "a b", "it's", "$(echo x)", "`echo x`;", "a\n", "*"} {
+		out, err := exec.Command("sh", "-c", "printf '%s=' "+option("--remove", name)).Output()
+		if want := "--remove=" + name + "="; err != nil || string(out) != want {
+			t.Errorf("the shell has got %q, want %q (%v)", out, want, err)
+		}
+	}
+}
+
+func TestMachinesAndLinks(t *testing.T) {
+	l := wellSite(3)
+	l.Members[2].Neighbors = append(l.Members[2].Neighbors, node.MemberLink{ID: "id-d"})
+	l.Silent = []node.KnownStatus{{ID: "id-d", Name: "d"}}
+	l.Missing = []node.MissingMember{gone("ab", time.Minute)}
+	mesh := meshOf(l, nil)
+	var got []string
+	for _, m := range mesh.Machines {
+		got = append(got, fmt.Sprintln(m.Number, m.Name, m.State, m.Root))
+	}
+	want := []string{"1 a complete true\n", "2 ab missing for 1 min false\n", "3 b complete false\n", "4 c complete false\n", "5 d linked, and does not answer false\n"}
+	if !slices.Equal(got, want) {
+		t.Errorf("the machines are %q", got)
+	}
+	forward := [2]bool{true, false}
+	if want := []Link{{1, 3, forward, true}, {3, 4, forward, true}, {4, 5, forward, false}}; !slices.Equal(mesh.Links, want) {
+		t.Errorf("the links are %v, want %v", mesh.Links, want)
+	}
+}

@@ -1,0 +1,110 @@
+package site
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"hearsay/peer/node"
+)
+
+// Mesh is the machines of a site, and what is wrong with them. It has no machines if the peer does not answer.
+type Mesh struct {
+	Self     string    `json:"self,omitempty"` // the name of the peer that is asked
+	Findings []Finding `json:"findings"`
+	Machines []Machine `json:"machines"`
+	Links    []Link    `json:"links"`
+}
+
+// Machine is a peer that answers, is linked, or is missing.
+type Machine struct {
+	Number  int    `json:"number"` // from 1, in the order of the names
+	Name    string `json:"name"`
+	Addr    string `json:"addr"`
+	Release string `json:"release"`
+	State   string `json:"state"` // in words
+	Uptime  string `json:"uptime"`
+	Disk    string `json:"disk"`
+	Missing bool   `json:"missing"`
+	Root    bool   `json:"root"`
+	// Troubles are the causes of what is wrong with it.
+	Troubles []string `json:"troubles"`
+
+	id string // empty if it is missing
+}
+
+// Link joins two machines, by their numbers.
+type Link struct {
+	From int `json:"from"`
+	To   int `json:"to"`
+	// Push is whether messages go from From to To, and whether back.
+	Push [2]bool `json:"push"`
+	// Agreed says that both ends have told of it.
+	Agreed bool `json:"agreed"`
+}
+
+func meshOf(now, before *look) Mesh {
+	machines := machinesOf(now)
+	return Mesh{Self: now.self.Name, Findings: findings(now, before), Machines: machines, Links: linksOf(now.Members, machines)}
+}
+
+func machinesOf(l *look) (list []Machine) {
+	for i := range l.Members {
+		list = append(list, machineOf(l, &l.Members[i]))
+	}
+	for _, m := range l.Silent {
+		list = append(list, Machine{id: m.ID, Name: m.Name, Addr: m.Addr, State: "linked, and does not answer", Troubles: []string{"no-answer"}})
+	}
+	for _, m := range l.Missing {
+		state := "missing"
+		if m.AwayMS > 0 {
+			state += " for " + age(m.AwayMS)
+		}
+		list = append(list, Machine{Name: m.Name, Addr: m.Addr, Release: m.Release, State: state, Missing: true, Troubles: []string{"missing"}})
+	}
+	slices.SortFunc(list, func(a, b Machine) int { return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.id, b.id)) })
+	for i := range list {
+		list[i].Number = i + 1
+	}
+	return list
+}
+
+func machineOf(l *look, m *node.Member) Machine {
+	machine := Machine{id: m.ID, Name: m.Name, Addr: m.Addr, Release: m.Release, Uptime: age(m.UptimeMS), Disk: "none", Root: m.ID == l.self.Root}
+	if m.Disk != nil {
+		machine.Disk = size(m.Disk.Bytes)
+	}
+	if isBehind(m) {
+		machine.Troubles = append(machine.Troubles, "behind")
+	}
+	for _, w := range l.warningsOf(m) {
+		machine.Troubles = append(machine.Troubles, w.Cause)
+	}
+	machine.Troubles = slices.Compact(machine.Troubles)
+	machine.State = cmp.Or(strings.Join(machine.Troubles, ", "), string(m.State), "answers")
+	return machine
+}
+
+func linksOf(members []node.Member, machines []Machine) (links []Link) {
+	numbers := map[string]int{}
+	for _, m := range machines {
+		if !m.Missing {
+			numbers[m.id] = m.Number
+		}
+	}
+	index := map[[2]int]int{} // of a link, by its ends
+	for _, m := range members {
+		for _, neighbor := range m.Neighbors {
+			from := numbers[m.ID]
+			to := numbers[neighbor.ID]
+			if i, known := index[[2]int{to, from}]; known {
+				links[i].Agreed = true
+				links[i].Push[1] = !neighbor.Lazy
+			} else if to != 0 {
+				index[[2]int{from, to}] = len(links)
+				links = append(links, Link{From: from, To: to, Push: [2]bool{!neighbor.Lazy}})
+			}
+		}
+	}
+	return links
+}

@@ -1,0 +1,74 @@
+package site
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// togetherWithin is how far apart two machines may be missed after one cut: links end by a timeout, and a roll call may have to wait.
+const togetherWithin = 15 * time.Second
+
+// cutOff tells of an asking peer that has lost all others. A site with one peer is in order.
+func cutOff(l *look) []Finding {
+	if l.self.AloneMS == 0 || len(l.Missing) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Cause: "alone", Text: fmt.Sprintf("This machine, %s, has had no link since %s. If the others still run, its values are stale.", l.self.Name, moment(l.at, l.self.AloneMS)),
+		Remedy: "Check its cable, or watch from another machine. This command tests the way to the mesh:", Command: "sudo hearsay doctor",
+	}}
+}
+
+// missing tells of the machines that do not answer, the latest first. From one side, a split looks like several that went together.
+func missing(l *look) (all []Finding) {
+	list := slices.Clone(l.Missing)
+	slices.SortStableFunc(list, func(a, b node.MissingMember) int { return cmp.Compare(a.AwayMS, b.AwayMS) })
+	for len(list) > 0 && len(all) < findingsPerCause {
+		count := 1
+		for count < len(list) && list[count].AwayMS-list[0].AwayMS <= togetherWithin.Milliseconds() {
+			count++
+		}
+		all = append(all, wentTogether(l, list[:count]))
+		list = list[count:]
+	}
+	if len(list) > 0 {
+		all = append(all, Finding{
+			Cause: "missing", Text: fmt.Sprintf("Also missing, and for longer: %s.", names(namesOf(list))),
+			Remedy: "The list of machines says since when. For one that is gone for good:", Command: "hearsay members --forget NAME",
+		})
+	}
+	return all
+}
+
+func wentTogether(l *look, group []node.MissingMember) Finding {
+	first := group[len(group)-1]
+	since := "for a few seconds"
+	if first.AwayMS > 0 {
+		since = "since " + moment(l.at, first.AwayMS)
+	}
+	if len(group) == 1 {
+		return Finding{
+			Cause: "missing", Text: fmt.Sprintf("%s has been missing %s. It was at %s.", first.Name, since, first.Addr),
+			Remedy:  "Check its power, its cable, and `systemctl status hearsay` there. If it is gone for good:",
+			Command: "hearsay members " + option("--forget", first.Name),
+		}
+	}
+	return Finding{
+		Cause:  "split",
+		Text:   fmt.Sprintf("The mesh may be split: %s went together, and have been missing %s.", names(namesOf(group)), since),
+		Remedy: "Check the switch, the firewall or the power that they share. If they still run, do not restart them: the parts merge by themselves, and exchange what they still retain.",
+	}
+}
+
+func namesOf(machines []node.MissingMember) []string {
+	list := make([]string, len(machines))
+	for i, m := range machines {
+		list[i] = m.Name
+	}
+	slices.Sort(list)
+	return list
+}

@@ -1,0 +1,168 @@
+// Package site shows a real mesh as one of its peers sees it, for `lab watch`. It only reads, and only through that peer's socket.
+//
+// A [Site] asks the peer, and only while a page asks it. The other files are pure, and turn the answers into what the page shows:
+//
+//	findings.go   what is wrong with the machines, in sentences. missing.go has those that do not answer
+//	readers.go    the readers, and what is wrong with them
+//	machines.go   the machines and their links
+//	topics.go     what fills the log
+//	values.go     the kept values, by a filter
+package site
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+const (
+	// meshEvery is the least time between two calls of Members, to which meshEveryPerPeer is added for each peer: a call makes every
+	// peer send to every other.
+	meshEvery        = time.Second
+	meshEveryPerPeer = 50 * time.Millisecond
+	// answerWithin is how long the peers have for their answers. One that is slower seems to be missing.
+	answerWithin = 2 * time.Second
+	// compareWithin is how old a look may be, to tell with the next one that a state lasts.
+	compareWithin = 30 * time.Second
+
+	// The least times between two readings of the other parts.
+	readersEvery = 2 * time.Second
+	valuesEvery  = 2 * time.Second
+	topicsEvery  = 20 * time.Second
+	// restShare is how many times as long as a reading has taken the next one waits, so that the page stays a small load on the peer.
+	restShare = 10
+	// patience bounds each reading. A peer gives up writing its values after that time.
+	patience = time.Minute
+)
+
+// Site is the mesh of one peer. Any goroutine may call its methods.
+type Site struct {
+	peer *api.Client
+
+	mesh    cache[Mesh]
+	readers cache[Readers]
+	topics  cache[Topics]
+	values  cache[table]
+
+	lastLook *look // only the reading of the mesh uses it
+}
+
+// New returns the site of a peer.
+func New(peer *api.Client) *Site { return &Site{peer: peer} }
+
+// Mesh returns the machines, and what is wrong with them.
+func (s *Site) Mesh(ctx context.Context) (Mesh, error) {
+	return s.mesh.get(ctx, func(ctx context.Context) (Mesh, time.Duration, error) {
+		now, err := s.look(ctx)
+		if err != nil {
+			return Mesh{Findings: []Finding{peerDown(err)}}, meshEvery, nil
+		}
+		before := s.lastLook
+		if before != nil && now.at.Sub(before.at) > compareWithin {
+			before = nil
+		}
+		s.lastLook = now
+		return meshOf(now, before), meshEvery + time.Duration(len(now.Members))*meshEveryPerPeer, nil
+	})
+}
+
+func (s *Site) look(ctx context.Context) (*look, error) {
+	status, err := s.status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	members, err := s.peer.Members(ctx, answerWithin)
+	return &look{MemberList: members, self: status, at: time.Now()}, err
+}
+
+func (s *Site) status(ctx context.Context) (status node.Status, err error) {
+	text, err := s.peer.Status(ctx)
+	if err != nil {
+		return status, err
+	}
+	if err := json.Unmarshal(text, &status); err != nil {
+		return status, fmt.Errorf("the peer's status: %w", err)
+	}
+	return status, nil
+}
+
+// Readers returns the named readers, and what is wrong with them.
+func (s *Site) Readers(ctx context.Context) (Readers, error) {
+	return s.readers.get(ctx, func(ctx context.Context) (Readers, time.Duration, error) {
+		list, err := s.peer.Readers(ctx)
+		return readersOf(list), readersEvery, err
+	})
+}
+
+// Values returns the kept values that a query selects.
+func (s *Site) Values(ctx context.Context, q Query) (Values, error) {
+	all, err := s.values.get(ctx, func(ctx context.Context) (table, time.Duration, error) {
+		began := time.Now()
+		list, err := s.peer.Values(ctx)
+		return tableOf(list, began), max(valuesEvery, restShare*time.Since(began)), err
+	})
+	if err != nil {
+		return Values{}, err
+	}
+	return all.query(q, time.Now())
+}
+
+// Topics returns the topics that take most of the log's newest part.
+func (s *Site) Topics(ctx context.Context) (Topics, error) {
+	return s.topics.get(ctx, func(ctx context.Context) (Topics, time.Duration, error) {
+		began := time.Now()
+		topics, err := s.sampleLog(ctx)
+		return topics, max(topicsEvery, restShare*time.Since(began)), err
+	})
+}
+
+// sampleLog reads ever more of the log, until it has a fair sample.
+func (s *Site) sampleLog(ctx context.Context) (Topics, error) {
+	status, err := s.status(ctx)
+	if err != nil {
+		return Topics{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, sampleFor)
+	defer cancel()
+	log := &status.Messages
+	var best sample
+	for span := firstSpan(log); span > 0; span = nextSpan(log, &best) {
+		next, err := s.readSince(ctx, span)
+		if err != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return Topics{}, err
+		}
+		if next.messages >= best.messages {
+			best = next
+		}
+		if !next.whole {
+			break
+		}
+		best.span = span
+	}
+	return topicsOf(log, &best), nil
+}
+
+func (s *Site) readSince(ctx context.Context, span time.Duration) (sample, error) {
+	read := sample{span: span}
+	feed, err := s.peer.Subscribe(ctx, node.ListenOptions{Since: time.Now().Add(-span), ToEnd: true, NoTransient: true})
+	if err != nil {
+		return read, err
+	}
+	defer feed.Close()
+	for !read.whole && !read.full() {
+		line, err := feed.Next()
+		if err != nil {
+			return read, err
+		}
+		if line.ID != "" {
+			read.add(&line.Message)
+		}
+		read.whole = line.End
+	}
+	return read, nil
+}

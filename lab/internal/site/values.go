@@ -1,0 +1,124 @@
+package site
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/api"
+	"hearsay/peer/wire"
+)
+
+const (
+	// shownValues is how many values the page has. It says how many more match.
+	shownValues = 100
+	// shownText is how many bytes of a value it has.
+	shownText = 200
+)
+
+// Order is that of the values on the page.
+type Order string
+
+// The orders. The empty one is ByTopic.
+const (
+	ByTopic     Order = "topic"
+	OldestFirst Order = "oldest"
+	NewestFirst Order = "newest"
+)
+
+// ErrBadQuery is for a query that cannot be used. It comes with the cause.
+var ErrBadQuery = errors.New("the values cannot be selected so")
+
+// Query selects values.
+type Query struct {
+	// Filter is a topic filter if it has a wildcard. Otherwise it is a part of a topic, or of a writer's name.
+	Filter string
+	Order  Order
+}
+
+// Values are the first of those that a query selects.
+type Values struct {
+	Total    int     `json:"total"`
+	Matching int     `json:"matching"`
+	Read     string  `json:"read"` // how long ago the peer was asked
+	Rows     []Value `json:"rows"`
+}
+
+// Value is a kept value.
+type Value struct {
+	Topic  string `json:"topic"`
+	Text   string `json:"text"` // its beginning
+	Writer string `json:"writer"`
+	Age    string `json:"age"`
+
+	set time.Time
+}
+
+// table is all values at one moment, sorted by topic.
+type table struct {
+	values []Value
+	at     time.Time
+}
+
+func tableOf(list []api.Message, at time.Time) table {
+	values := make([]Value, len(list))
+	for i := range list {
+		m := &list[i]
+		set, _ := time.Parse(time.RFC3339Nano, m.Time) // a peer writes no other
+		values[i] = Value{Topic: m.Topic, Text: beginning(m), Writer: m.Name, set: set}
+	}
+	return table{values: values, at: at}
+}
+
+func beginning(m *api.Message) string {
+	switch {
+	case m.Base64 != "":
+		return "(not text)"
+	case len(m.Text) > shownText:
+		return strings.ToValidUTF8(m.Text[:shownText], "") + "…"
+	}
+	return m.Text
+}
+
+func (t table) query(q Query, now time.Time) (Values, error) {
+	matches, err := matcher(q.Filter)
+	if err != nil {
+		return Values{}, err
+	}
+	var found []*Value
+	for i := range t.values {
+		if matches(&t.values[i]) {
+			found = append(found, &t.values[i])
+		}
+	}
+	switch q.Order {
+	case "", ByTopic:
+	case OldestFirst:
+		slices.SortFunc(found, func(a, b *Value) int { return cmp.Or(a.set.Compare(b.set), strings.Compare(a.Topic, b.Topic)) })
+	case NewestFirst:
+		slices.SortFunc(found, func(a, b *Value) int { return cmp.Or(b.set.Compare(a.set), strings.Compare(a.Topic, b.Topic)) })
+	default:
+		return Values{}, fmt.Errorf("%w: the order is %s, %s or %s", ErrBadQuery, ByTopic, OldestFirst, NewestFirst)
+	}
+	result := Values{Total: len(t.values), Matching: len(found), Read: age(now.Sub(t.at).Milliseconds())}
+	for _, v := range found[:min(len(found), shownValues)] {
+		row := *v
+		row.Age = age(t.at.Sub(v.set).Milliseconds()) // by now it may have been set again
+		result.Rows = append(result.Rows, row)
+	}
+	return result, nil
+}
+
+func matcher(text string) (func(*Value) bool, error) {
+	if !strings.ContainsAny(text, "+#") {
+		return func(v *Value) bool { return strings.Contains(v.Topic, text) || strings.Contains(v.Writer, text) }, nil
+	}
+	filter, err := wire.ParseFilter(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrBadQuery, err)
+	}
+	return func(v *Value) bool { return filter.Match(v.Topic) }, nil
+}

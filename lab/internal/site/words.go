@@ -1,0 +1,81 @@
+package site
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// namedAtMost is how many names a sentence has.
+const namedAtMost = 6
+
+// names is a list in a sentence: "a, b and c".
+func names(list []string) string {
+	if more := len(list) - namedAtMost; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(list[:namedAtMost], ", "), more)
+	}
+	last := len(list) - 1
+	if last < 1 {
+		return strings.Join(list, "")
+	}
+	return strings.Join(list[:last], ", ") + " and " + list[last]
+}
+
+// age is a time in its two largest units, and without seconds from a minute on.
+func age(ms int64) string {
+	const day = 24 * time.Hour
+	switch d := time.Duration(max(ms, 0)) * time.Millisecond; {
+	case d < time.Minute:
+		return fmt.Sprintf("%d s", d/time.Second)
+	case d < time.Hour:
+		return fmt.Sprintf("%d min", d/time.Minute)
+	case d < day:
+		return strings.TrimSuffix(fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute), " 0 min")
+	default:
+		return strings.TrimSuffix(fmt.Sprintf("%d d %d h", d/day, d%day/time.Hour), " 0 h")
+	}
+}
+
+// moment is a time in the past, in the zone of this machine's logs, and how long ago that is.
+func moment(now time.Time, agoMS int64) string {
+	then := now.Add(-time.Duration(agoMS) * time.Millisecond)
+	layout := "Mon 2 Jan 15:04 MST"
+	if then.Format(time.DateOnly) == now.Format(time.DateOnly) {
+		layout = "15:04 MST"
+	}
+	return fmt.Sprintf("%s (%s ago)", then.Format(layout), age(agoMS))
+}
+
+// size is a number of bytes.
+func size(bytes int64) string {
+	switch {
+	case bytes >= 1<<30:
+		return fmt.Sprintf("%.1f GiB", float64(bytes)/(1<<30))
+	case bytes >= 1<<20:
+		return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+	}
+	return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
+}
+
+var harmless = regexp.MustCompile(`^[\w][\w./:@-]*$`)
+
+// option is a flag with a user's text, as a shell must get it.
+func option(flag, text string) string {
+	if harmless.MatchString(text) {
+		return flag + " " + text
+	}
+	return flag + "='" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// sentence makes one of a peer's text, in which the program is called peer.
+func sentence(text string) string {
+	text = strings.ReplaceAll(text, "`peer ", "`hearsay ")
+	if text == "" {
+		return ""
+	}
+	if first := text[0]; 'a' <= first && first <= 'z' {
+		text = string(first-'a'+'A') + text[1:]
+	}
+	return strings.TrimSuffix(text, ".") + "."
+}

@@ -1,0 +1,184 @@
+package browser
+
+import (
+	"flag"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"hearsay/internal/nightly"
+)
+
+var steps = flag.String("steps", "", "write a picture of each step of the tests of a site into this folder")
+
+// whole shows all sections of a site's page at once.
+var whole = screen{width: 1280, height: 1500}
+
+// reads waits until the text of the elements that a selector finds matches a pattern. A fault may take a while to be noticed.
+func (p *page) reads(selector, pattern string) {
+	p.t.Helper()
+	want := regexp.MustCompile(pattern)
+	text := `[...document.querySelectorAll(` + strconv.Quote(selector) + `)].map((e) => e.innerText).join("\n")`
+	for end := time.Now().Add(4 * patience); !want.MatchString(eval[string](p, text)); time.Sleep(250 * time.Millisecond) {
+		if time.Now().After(end) {
+			p.t.Fatalf("%s does not match %q. The page says:\n%.4000s", selector, pattern, eval[string](p, "document.body.innerText"))
+		}
+	}
+}
+
+// finds waits for a finding.
+func (p *page) finds(cause, pattern string) {
+	p.t.Helper()
+	p.reads(fmt.Sprintf("#findings [data-cause=%q]", cause), pattern)
+}
+
+// mended waits until no finding has a cause.
+func (p *page) mended(cause string) {
+	p.t.Helper()
+	p.finds(cause, "^$")
+}
+
+func (p *page) snap(name string) {
+	p.t.Helper()
+	p.t.Log(time.Now().Format(time.TimeOnly), name)
+	if *steps != "" {
+		time.Sleep(2 * time.Second) // the dots drift to their places
+		p.picture(filepath.Join(*steps, name+".png"))
+	}
+}
+
+func (p *page) filter(text, order string) {
+	p.t.Helper()
+	eval[bool](p, fmt.Sprintf(`(() => {
+		document.getElementById("order").value = %q;
+		const box = document.getElementById("filter");
+		box.value = %q;
+		return box.dispatchEvent(new Event("input"));
+	})()`, order, text))
+}
+
+const markup = `<img src=x onerror=alert(1)>`
+
+// Each fault of a site comes to the top of the page, and goes when it is mended.
+func TestWatchASite(t *testing.T) {
+	nightly.Only(t)
+	s := newPlant(t)
+	s.on(s.host("cellar"), "mount -n -t tmpfs -o size=16m tmpfs %s", s.data("cellar"))
+	for _, name := range []string{"office", "cellar", "hall", "till-1", "till-2"} {
+		s.start(s.peer, name)
+	}
+	s.do("hall", `for i in 1 2 3; do hearsay send --topic hall/$i/temperature --keep 2$i.5; done
+		hearsay send --topic '`+markup+`' --keep "$(printf '<b>bold</b>\342\200\256\nnext')"
+		seq 200 | hearsay send --lines --topic orders/new`)
+	p, server := s.watch("office", whole)
+	p.reads("#machines h2", "5 of 5 in reach")
+	p.reads("#verdict", "Nothing is wrong")
+	p.drawn(5)
+	p.reads("#topics td", `orders/new`)
+	p.reads("#values tr", regexp.QuoteMeta(markup)+`\t.*\thall\t<b>bold</b>\\u202e\\nnext`)
+	p.snap("well")
+	p.filter("hall/+/temperature", "newest")
+	p.reads("#values", `(?s)3 of 4 match.*hall/3/.*hall/1/`)
+	p.filter("#/a", "topic")
+	p.reads("#values .note.bad", "cannot be selected")
+	p.filter("", "topic")
+
+	siteMissesMachines(s, p)
+	siteHasTroubledPeers(s, p)
+	siteHasTroubledReaders(s, p)
+	if eval[int](p, `document.querySelectorAll("main img, td *").length`) > 0 {
+		t.Error("a user's text has become markup")
+	}
+
+	s.on(s.lan, "ip link set office master br1")
+	p.finds("alone", "This machine, office, has had no link since")
+	p.finds("reader-out-of-reach", "printer at till-1 is out of reach")
+	p.snap("alone")
+	s.peers["office"].end(syscall.SIGKILL)
+	p.finds("peer-down", "systemctl status hearsay")
+	p.snap("peer-down")
+	s.start(s.peer, "office")
+	p.finds("split", `have been missing since \d\d:\d\d`) // by its own disk
+	server.end(syscall.SIGTERM)
+	p.reads("#verdict", "Nothing is known")
+	p.snap("server-down")
+	p.quiet("400 (Bad Request)", "409 (Conflict)", "ERR_CONNECTION_REFUSED", "ERR_EMPTY_RESPONSE", "ERR_CONNECTION_RESET")
+}
+
+func siteMissesMachines(s *plant, p *page) {
+	s.peers["till-2"].end(syscall.SIGKILL)
+	p.finds("missing", `(?s)till-2 has been missing since \d\d:\d\d.*10\.9\.0\.5:49152.*hearsay members --forget till-2`)
+	p.drawn(4)
+	p.snap("missing")
+	s.start(s.peer, "till-2")
+	p.reads("#verdict", "Nothing is wrong")
+
+	s.on(s.lan, "ip link set till-1 master br1; ip link set till-2 master br1")
+	p.finds("split", `till-1 and till-2 went together, and have been missing since \d\d:\d\d`)
+	p.snap("split")
+	if *pictures != "" {
+		p.do(chromedp.EmulateViewport(whole.width, 640))
+		p.keep("watch")
+		p.do(chromedp.EmulateViewport(whole.width, whole.height))
+	}
+	s.on(s.lan, "ip link set till-1 master br0; ip link set till-2 master br0")
+	p.reads("#verdict", "Nothing is wrong")
+
+	s.peers["till-2"].end(syscall.SIGKILL)
+	p.finds("missing", "till-2")
+	s.do("hall", eval[string](p, `document.querySelector("#findings [data-cause=missing] code").textContent`))
+	p.reads("#machines h2", "4 of 4 in reach")
+}
+
+func siteHasTroubledPeers(s *plant, p *page) {
+	const bulk = `head -c 3000000 /dev/urandom | base64 -w 1000 | hearsay send --lines --topic camera/door`
+	s.peers["till-1"].end(syscall.SIGTERM)
+	p.reads("#machines h2", "3 of 3 in reach")
+	s.do("hall", bulk)
+	s.on(s.lan, "tc qdisc add dev till-1 root tbf rate 400kbit burst 16kb latency 400ms")
+	s.start(s.peer, "till-1")
+	p.finds("behind", `till-1 has not caught up`)
+	p.snap("behind")
+	s.on(s.lan, "tc qdisc del dev till-1 root")
+	p.reads("#verdict", "Nothing is wrong")
+
+	s.start(s.former, "till-2")
+	p.finds("mixed-releases", `v0\.5\.0 on till-2`)
+	s.on(s.host("cellar"), "mountpoint -q %[1]s; cat /dev/zero >%[1]s/filler || true", s.data("cellar"))
+	s.start(s.peer, "roof", "--retain-bytes", "2MiB")
+	s.do("hall", bulk)
+	p.finds("disk-failing", "At cellar, .*no space left")
+	p.finds("retention-short", "At roof, .*--retain-bytes")
+	p.reads("#topics tbody tr:first-child", `camera/door\t(99|100) %`)
+	p.snap("disk-retention-releases")
+}
+
+func siteHasTroubledReaders(s *plant, p *page) {
+	listen := func(machine, name, flags string) *program {
+		reader := s.run(s.shell(machine, fmt.Sprintf("exec hearsay listen 'orders/#' --name '%s' %s", name, flags)))
+		p.reads("#readers tr", regexp.QuoteMeta(name)+`\t.*connected`)
+		return reader
+	}
+	listen("hall", "archive", "")
+	listen("hall", markup, "").end(syscall.SIGTERM)
+	listen("till-1", "printer", `--exec 'sleep 600'`)
+	listen("hall", "billing", `--exec 'echo "<i>no database</i>" >&2; false'`)
+	s.do("hall", "seq 20 | hearsay send --lines --topic orders/new")
+	p.finds("reader-failing", "The reader billing at hall is failing.*Its last error")
+	p.reads("#readers tr", `billing\t.*failing.* ago: `)
+	p.finds("reader-behind", "The reader printer at till-1 is behind. Its backlog is 20 messages")
+	p.finds("reader-stopped", regexp.QuoteMeta(markup)+" at hall has stopped")
+	p.snap("readers")
+	s.do("hall", eval[string](p, `document.querySelector("#findings [data-cause=reader-stopped] code").textContent`))
+	p.mended("reader-stopped")
+	if text := eval[string](p, `document.getElementById("findings").innerText`); strings.Contains(text, "archive") {
+		p.t.Errorf("a reader that keeps up is a finding: %s", text)
+	}
+}

@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"hearsay/peer/api"
+)
+
+// FindSocket returns the socket of a peer on this machine, as the commands find it. Via is its name or that path, or empty.
+func FindSocket(via string) (string, error) {
+	if path, ok := socketPath(via); ok {
+		return path, nil
+	}
+	if path := os.Getenv("PEER_SOCKET"); via == "" && path != "" && path != "none" {
+		return path, nil
+	}
+	found, err := target{Via: via}.find()
+	if err == nil && found.Socket != "" {
+		return found.Socket, nil
+	}
+	if _, denied := api.Identify(serviceSocket); found.found == "" && errors.Is(denied, fs.ErrPermission) {
+		return "", errServiceSocketDenied()
+	}
+	if err == nil {
+		return "", fmt.Errorf("the peer at %s has no socket: start it with --socket PATH", found.Via)
+	}
+	if errors.Is(err, api.ErrNoPeer) && via == "" {
+		return "", errors.New("no running peer found on this machine; start one, or name its socket with --via")
+	}
+	return "", err
+}
+
+func errServiceSocketDenied() error {
+	return fmt.Errorf("this user may not use the service's socket %s: use sudo, or join its group (sudo usermod -aG hearsay $USER) and log in again", serviceSocket)
+}
