@@ -172,6 +172,62 @@ func TestAFailoverAtEitherEndLosesNothing(t *testing.T) {
 	})
 }
 
+func TestTheSidesOfAPartitionedSiteTakeTurnsAndLoseNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
+	withWAN(t, func(w *wan) {
+		shop := w.site(2, node.Config{}, Config{})
+		office := w.site(1, node.Config{}, Config{}).peers[0]
+		for _, p := range shop.peers {
+			w.bridge(p, shopTo(w.at(1, office)))
+		}
+		shop.cut(shop.peers[0])
+		for i := range 100 {
+			shop.peers[i%2].sendEach("sales/x", fmt.Sprint(i))
+			office.sendEach("prices/x", fmt.Sprint(i))
+			time.Sleep(time.Second)
+		}
+		time.Sleep(2 * yieldFor)
+		want := slices.Sorted(slices.Values(numbered(0, 99)))
+		if got := slices.Sorted(slices.Values(office.texts("shops/#"))); !slices.Equal(got, want) {
+			w.t.Errorf("in the partition the office has %v", got)
+		}
+		shop.cut()
+		time.Sleep(2 * time.Minute)
+		for _, p := range shop.peers {
+			if got := slices.Compact(slices.Sorted(slices.Values(p.texts("prices/x")))); !slices.Equal(got, want) {
+				w.t.Errorf("%s has %v", p.Name(), got)
+			}
+			p.wantWarning("")
+		}
+		if got := office.texts("shops/#"); len(got) != 100 {
+			w.t.Errorf("after the heal the office has %v", got)
+		}
+	})
+}
+
+func TestATransientMessageCrossesOnlyWhileItIsFresh(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		for _, d := range directions(w.shopAndOffice(node.Config{})) {
+			watcher := d.to.connect("watcher")
+			watcher.subscribe(1, d.there+"x")
+			d.from.send(node.Post{Topic: d.topic + "x", Text: []byte("fresh"), Transient: true})
+			if watcher.want("fresh")[0].QoS != 0 {
+				w.t.Error("it has become an event")
+			}
+			w.setDown(true)
+			time.Sleep(time.Minute)
+			d.from.send(node.Post{Topic: d.topic + "x", Text: []byte("stale"), Transient: true})
+			time.Sleep(time.Minute)
+			w.setDown(false)
+			time.Sleep(time.Minute)
+			watcher.want()
+			watcher.leave()
+		}
+	})
+}
+
 func TestAfterAnOutageBeyondTheRetentionValuesConvergeAndBothSitesReportTheLoss(t *testing.T) {
 	for i := range 2 {
 		withWAN(t, func(w *wan) {
