@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/internal/crossing"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -398,6 +399,28 @@ func TestAMessageThatAClientBringsBackLeavesNoMore(t *testing.T) {
 		back.Payload = []byte("again")
 		shop.connect("relay").publish(back)
 		far.want()
+	})
+}
+
+// A broker between two sites checks nothing, so the site that receives must.
+func TestAMessageEntersNoSiteThatItHasLeftNorTooMany(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		office := l.peers[0]
+		bridge := office.connect("shop", func(p *packet.Packet) { p.Properties = packet.Properties{userProperty(siteProperty, "AAAAAAAA")} })
+		for sites, want := range map[string]packet.Reason{
+			"AAAAAAAA": packet.Success,
+			userText(bridge.connack.Properties, siteProperty) + ",AAAAAAAA": packet.Success,
+			strings.Repeat("BBBBBBBB,", crossing.MaxSites) + "AAAAAAAA":     packet.Unacceptable,
+		} {
+			trail := userProperty(fromProperty, "0123456789abcdef0123456789abcdef.1.1 0 till "+sites+" 0")
+			if got := bridge.publish(packet.Packet{Topic: "t", QoS: 1, Payload: []byte(sites), Properties: packet.Properties{trail}}); got != want {
+				l.t.Errorf("%s: the reason is %#x", sites, got)
+			}
+		}
+		office.wantLogged("t", "AAAAAAAA")
+		if looped := office.status().MQTT.Looped; looped != 1 {
+			l.t.Errorf("%d messages count as looped", looped)
+		}
 	})
 }
 
