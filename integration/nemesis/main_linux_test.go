@@ -92,7 +92,7 @@ func inNewNetwork(program string, args ...string) *exec.Cmd {
 }
 
 // needHosts skips a test that cannot run on this machine. In CI it fails instead.
-func needHosts(t *testing.T) {
+func needHosts(t testing.TB) {
 	t.Helper()
 	switch {
 	case testing.Short():

@@ -31,6 +31,8 @@ type mqttConn struct {
 	in   *bufio.Reader
 	got  func(topic, text string)
 	err  error
+
+	patience time.Duration // with an answer
 }
 
 func mqttText(text string) string {
@@ -39,8 +41,13 @@ func mqttText(text string) string {
 
 // dialMQTT resumes the session of a client, whose retained will is "offline" on state/ID.
 func dialMQTT(p *peer, id string, got func(topic, text string)) *mqttConn {
-	conn, err := net.DialTimeout("tcp", p.ip+":1883", mqttPatience)
-	c := &mqttConn{conn: conn, in: bufio.NewReader(conn), got: got, err: err}
+	return dialMQTTWith(mqttPatience, p, id, got)
+}
+
+// dialMQTTWith is dialMQTT for a client that waits so long for each answer.
+func dialMQTTWith(patience time.Duration, p *peer, id string, got func(topic, text string)) *mqttConn {
+	conn, err := net.DialTimeout("tcp", p.ip+":1883", patience)
+	c := &mqttConn{conn: conn, in: bufio.NewReader(conn), got: got, err: err, patience: patience}
 	c.send(mqttConnect, mqttText("MQTT")+"\x04\x2c\x00\x00"+mqttText(id)+mqttText("state/"+id)+mqttText("offline"))
 	c.await(mqttConnack)
 	return c
@@ -55,7 +62,7 @@ func (c *mqttConn) send(first byte, body string) {
 // await takes messages until a packet comes, and reports whether it did.
 func (c *mqttConn) await(want byte) bool {
 	for c.err == nil {
-		_ = c.conn.SetReadDeadline(time.Now().Add(mqttPatience)) // it fails only if Read does
+		_ = c.conn.SetReadDeadline(time.Now().Add(c.patience)) // it fails only if Read does
 		first, firstErr := c.in.ReadByte()
 		size, sizeErr := binary.ReadUvarint(c.in)
 		body := make([]byte, size)

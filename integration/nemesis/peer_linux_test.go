@@ -44,10 +44,7 @@ type peer struct {
 // newPeers makes a bridge with a host for each peer. The test's own namespace has an address on the bridge too, so writers and
 // readers reach every peer, also during a partition.
 func newPeers(w *workspace, withData bool) []*peer {
-	number := lanCount.Add(1)
-	l := &lan{bridge: fmt.Sprint("br", number), subnet: fmt.Sprintf("10.9.%d.", number%256)}
-	w.run("ip", "link", "add", "name", l.bridge, "up", "type", "bridge", "mcast_snooping", "0")
-	w.t.Cleanup(func() { w.run("ip", "link", "delete", l.bridge) })
+	l := newLAN(w)
 	var peers []*peer
 	for _, name := range peerNames {
 		p := l.newPeer(w, name, name)
@@ -56,8 +53,17 @@ func newPeers(w *workspace, withData bool) []*peer {
 		}
 		peers = append(peers, p)
 	}
-	w.run("ip", "addr", "add", l.subnet+"254/24", "dev", l.bridge)
 	return peers
+}
+
+func newLAN(w *workspace) *lan {
+	number := lanCount.Add(1)
+	l := &lan{bridge: fmt.Sprint("br", number), subnet: fmt.Sprintf("10.9.%d.", number%256)}
+	// Without an address of its own, a bridge takes the lowest of its ports, which changes with them.
+	w.run("ip", "link", "add", "name", l.bridge, "address", "02:00:00:00:00:fe", "up", "type", "bridge", "mcast_snooping", "0")
+	w.t.Cleanup(func() { w.run("ip", "link", "delete", l.bridge) })
+	w.run("ip", "addr", "add", l.subnet+"254/24", "dev", l.bridge)
+	return l
 }
 
 func (l *lan) newPeer(w *workspace, name, machine string) *peer {
@@ -110,6 +116,7 @@ func (p *peer) start() {
 type status struct {
 	Root     string
 	Links    []link
+	Bridge   struct{ State, Addr string }
 	Messages struct {
 		RetainedBytes int64 `json:"retained_bytes"`
 	}

@@ -21,14 +21,14 @@ const (
 
 // A workspace is a test with its folder and its clock.
 type workspace struct {
-	t       *testing.T
+	t       testing.TB
 	dir     string
 	begun   time.Time
 	outputs map[string]*output // by the name of the file
 }
 
 // newWorkspace makes a folder, which is kept if the test fails.
-func newWorkspace(t *testing.T) *workspace {
+func newWorkspace(t testing.TB) *workspace {
 	dir, err := os.MkdirTemp("", "hearsay-nemesis-")
 	w := &workspace{t: t, dir: dir, begun: time.Now(), outputs: map[string]*output{}}
 	w.must(err)
