@@ -7,7 +7,7 @@
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts
 #
 # LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml), a disk
-# (data.yaml) and MQTT (mqtt.yaml), and those for a Swarm and for Kubernetes.
+# (data.yaml), MQTT (mqtt.yaml) and a second site (sites.yaml), and those for a Swarm and for Kubernetes.
 name: hearsay
 
 x-locked-down: &locked-down
