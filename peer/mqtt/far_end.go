@@ -3,6 +3,7 @@ package mqtt
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"hearsay/internal/readers"
@@ -12,10 +13,16 @@ import (
 	"hearsay/peer/node"
 )
 
+// saveAfter is how many acknowledgements of a bridge have its session saved with the next tick. After saveEvery, a failover would
+// repeat more messages than the other site has keys for.
+const saveAfter = bridging.MaxWindow / 2
+
 // farEnd is what the server keeps for a client that is the bridge of another site.
 type farEnd struct {
 	route
 	inlet inlet
+
+	acknowledged atomic.Uint64 // by the bridge
 
 	due     bool       // a comparison is, in the place of retained messages; under the lock of outbound
 	waiting comparison // for the end of the backlog; the sender's

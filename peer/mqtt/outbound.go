@@ -190,6 +190,9 @@ func (o *outbound) trackJob(id uint16, j *job) {
 
 func (c *client) onPuback(id uint16) {
 	j, oldest := c.outbound.land(id)
+	if f := c.outbound.farEnd; f != nil && f.acknowledged.Add(1)%saveAfter == 0 {
+		c.session.unsaved.Store(true)
+	}
 	if j != nil {
 		j.member.finish(j)
 	}

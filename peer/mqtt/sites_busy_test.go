@@ -1,0 +1,35 @@
+package mqtt
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/node"
+)
+
+// Between two saves of an ordinary session, more messages cross than the shop has keys for.
+func TestAFailoverOfABusyFarEndRepeatsAtMostAWindow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
+	withWAN(t, func(w *wan) {
+		const bursts, burst = 50, 400
+		shop := w.site(1, node.Config{}, Config{}).peers[0]
+		offices := w.site(2, node.Config{}, Config{}).peers
+		w.bridge(shop, shopTo(w.at(1, offices[0]), w.at(2, offices[1])))
+		for i := range bursts {
+			offices[1].sendEach("prices/x", numbered(i*burst+1, (i+1)*burst)...)
+			time.Sleep(80 * time.Millisecond)
+		}
+		w.setDown(true)
+		offices[0].kill()
+		w.setDown(false)
+		time.Sleep(time.Minute)
+		got := shop.texts("prices/x")
+		if distinct := len(slices.Compact(slices.Sorted(slices.Values(got)))); distinct != bursts*burst || len(got) > distinct+bridging.MaxWindow {
+			w.t.Errorf("the shop has %d of %d messages, and %d with repeats", distinct, bursts*burst, len(got))
+		}
+	})
+}
