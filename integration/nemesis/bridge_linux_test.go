@@ -17,8 +17,12 @@ import (
 	"hearsay/internal/nightly"
 )
 
-// slowLine is the rate of the line in these tests, in bits a second.
-const slowLine = 4_000_000
+const (
+	// slowLine is the rate of the line in these tests, in bits a second.
+	slowLine = 4_000_000
+	// A blackout also repeats the ten seconds since the disks took the position, in which two writers fill two windows at most.
+	blackoutWindows = 3
+)
 
 // A shop has two peers with a bridge. The head office has two peers, or one Mosquitto:
 //
@@ -59,15 +63,15 @@ var (
 	shopFaults = []bridgeFault{
 		stopHolder,
 		{"the holder is killed", 1, func(b *bridged) { b.failOver(syscall.SIGKILL, b.holder()) }},
-		{"the shop has a blackout", 1, func(b *bridged) { b.restart(b.shop, syscall.SIGKILL) }},
-		{"the shop has a blackout during a cut", 1, func(b *bridged) { b.cut(func() { b.restart(b.shop, syscall.SIGKILL) }) }},
+		{"the shop has a blackout", blackoutWindows, func(b *bridged) { b.restart(b.shop, syscall.SIGKILL) }},
+		{"the shop has a blackout during a cut", blackoutWindows, func(b *bridged) { b.cut(func() { b.restart(b.shop, syscall.SIGKILL) }) }},
 	}
 	// Mosquitto loses messages when it is killed, so it is only stopped.
 	restartHQ = bridgeFault{"the head office restarts", 1, func(b *bridged) { b.restart(b.hq, syscall.SIGTERM) }}
 	hqFaults  = []bridgeFault{
 		restartHQ, killFarEnd,
 		{"both ends are killed", 2, func(b *bridged) { b.failOver(syscall.SIGKILL, b.holder(), b.farEnd()) }},
-		{"the head office has a blackout", 1, func(b *bridged) { b.restart(b.hq, syscall.SIGKILL) }},
+		{"the head office has a blackout", blackoutWindows, func(b *bridged) { b.restart(b.hq, syscall.SIGKILL) }},
 	}
 )
 
