@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"hearsay/peer/mqtt/internal/bridging"
@@ -83,6 +85,12 @@ func (c *connection) run(ctx context.Context) error {
 			c.confirm()
 		}
 		return fmt.Errorf("%v: %w", c.line.target.address, err)
+	}
+	if closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); closed && c.line.far == "" { // a peer gives its reason
+		if l := c.window.Closed(); l != nil {
+			b.report.refuse("the far end", l.Topic, "it closes the connection each time that it gets this message, and gives no reason")
+			c.confirm()
+		}
 	}
 	return fmt.Errorf("%v: %s", c.line.target.address, inWords(err))
 }

@@ -16,6 +16,9 @@ import (
 // behindAfter is the age of the oldest waiting message at which a bridge counts as behind.
 const behindAfter = time.Minute
 
+// dialing stands for the error of a bridge whose first try has not ended.
+const dialing = "it is dialing"
+
 // The states of a bridge.
 const (
 	bridgeStandby   = "standby"
@@ -81,6 +84,7 @@ func (r *bridgeReport) noteError(text string) bool {
 
 func (r *bridgeReport) standBy() {
 	r.waits(time.Time{})
+	r.noteError("")
 	if r.enter(bridgeStandby, "") {
 		r.log.Info("bridge: this peer stands by")
 	}
@@ -155,7 +159,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	switch behind := time.Duration(s.BehindMS) * time.Millisecond; {
 	case r.state == bridgeDown:
 		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
-		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, "it is dialing"), "mend that before the retention is over; until then messages wait in the log")
+		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), "mend that before the retention is over; until then messages wait in the log")
 	case behind >= behindAfter:
 		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster line")
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/group"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -23,6 +24,8 @@ const (
 	lastRetry  = 8 * time.Second
 	// yieldFor is how long it leaves the far end to another connection with its ID, as from the other side of a partition.
 	yieldFor = 30 * time.Second
+	// handOverAfter is how long a bridge is down before a peer that stands by gets its turn. That one's way out may work.
+	handOverAfter = time.Minute
 	// savePositionEvery is how much crosses again after a blackout. The far end should still know its keys, and each save wears a card.
 	savePositionEvery = 10 * time.Second
 	// noTopic stands for the filters of a bridge that only receives. Its group still decides who dials.
@@ -35,6 +38,7 @@ type Bridge struct {
 	dialer dialer
 	log    *slog.Logger
 	report bridgeReport
+	gaveUp bool // it has handed over since it was down, and has not seen another peer connect
 
 	stop context.CancelFunc
 	wg   sync.WaitGroup
@@ -77,7 +81,9 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 			if ctx.Err() != nil {
 				return
 			}
-			b.report.down(err)
+			if b.gaveUp = errors.Is(err, errHandedOver); !b.gaveUp {
+				b.report.down(err)
+			}
 			sleep(ctx, tick)
 		}
 	})
@@ -148,9 +154,11 @@ func (b *Bridge) serve(ctx context.Context) error {
 			}
 		})
 		if working {
-			b.hold(held, o)
+			if err := b.hold(held, o); err != nil {
+				return err
+			}
 		} else {
-			b.report.standBy()
+			b.standBy(held)
 		}
 		<-held.Done()
 	}
@@ -171,17 +179,48 @@ func (o *outlet) read(ctx context.Context) error {
 	}
 }
 
-// hold keeps a connection up until the context ends.
-func (b *Bridge) hold(ctx context.Context, o *outlet) {
+// errHandedOver ends a member whose bridge is down, so that another gets its turn.
+var errHandedOver = errors.New("another peer takes the bridge over")
+
+// standBy reports that state. A peer that has given up goes on warning until another has connected, since all may be down in turn.
+func (b *Bridge) standBy(ctx context.Context) {
+	for b.gaveUp {
+		if !sleep(ctx, lastRetry) {
+			return
+		}
+		records, _ := b.gate.node.Values(ctx, group.Key(b.dialer.group)+"/#") // without them it looks again
+		groups := group.List(records, nil)
+		b.gaveUp = len(groups) == 0 || groups[0].Shards[0].Error != ""
+	}
+	b.report.standBy()
+}
+
+// hasStandby reports whether another peer in reach has the same bridge.
+func (b *Bridge) hasStandby(ctx context.Context) bool {
+	members, _ := b.gate.node.Tokens(ctx, group.Key(b.dialer.group)) // without them it goes on dialing
+	return len(members) > 1
+}
+
+// hold keeps a connection up until the context ends, or returns errHandedOver.
+func (b *Bridge) hold(ctx context.Context, o *outlet) error {
+	b.gaveUp = false
 	b.report.down(nil)
+	o.member.NoteError(dialing)
+	downSince := time.Now()
 	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
 		began := time.Now()
 		confirmed := b.report.sent.Load() + b.report.refused.Load()
 		connected, err := b.connect(ctx, o)
 		if ctx.Err() != nil {
-			return
+			return nil
 		}
 		b.report.down(err)
+		if connected {
+			downSince = time.Now()
+		} else if time.Since(downSince) >= handOverAfter && b.hasStandby(ctx) {
+			b.log.Info("bridge: this peer cannot connect, and lets another try")
+			return errHandedOver
+		}
 		if connected && (time.Since(began) > lastRetry || b.report.sent.Load()+b.report.refused.Load() > confirmed) {
 			retry = firstRetry
 		}
@@ -193,7 +232,7 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) {
 			}
 		}
 		if !sleep(ctx, pause) {
-			return
+			return nil
 		}
 	}
 }

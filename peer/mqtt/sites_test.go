@@ -511,6 +511,9 @@ func (c *cloud) open() net.Conn {
 				}
 				c.mu.Unlock()
 			}
+			if reply.Type == 0 { // it closes without a word
+				return
+			}
 			_, _ = theirs.Write(packet.Append(nil, &reply, packet.V5))
 			if reply.Type == packet.Disconnect {
 				return
@@ -524,23 +527,27 @@ func TestABrokerThatHangsUpOverAMessageOrThrottlesGetsAllTheRest(t *testing.T) {
 	withWAN(t, func(w *wan) {
 		shop := w.site(1, node.Config{}, Config{}).peers[0]
 		throttled := 0
+		closed := 0
 		c := &cloud{answer: func(p *packet.Packet) (packet.Type, packet.Reason) {
 			switch text := string(p.Payload); {
 			case text == "poison":
 				return packet.Disconnect, packet.NotAuthorized
+			case text == "silent", text == "20" && closed < 3:
+				closed++
+				return 0, packet.Unacceptable
 			case text == "30" && throttled < 3:
 				throttled++
 				return packet.Puback, packet.QuotaExceeded
 			}
 			return packet.Puback, packet.Success
 		}}
-		shop.sendEach("sales/x", slices.Concat(numbered(1, 13), []string{"poison", "poison", strings.Repeat("x", 1000)}, numbered(14, 40))...)
+		shop.sendEach("sales/x", slices.Concat(numbered(1, 13), []string{"poison", "poison", strings.Repeat("x", 1000)}, numbered(14, 25), []string{"silent"}, numbered(26, 40))...)
 		w.bridge(shop, BridgeConfig{Addrs: []string{w.serve(1, c.open)}, Out: []string{"sales/#"}})
-		time.Sleep(time.Minute)
+		time.Sleep(2 * time.Minute)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		got := slices.Compact(slices.Sorted(slices.Values(c.taken)))
-		if b := shop.status().Bridge; !slices.Equal(got, slices.Sorted(slices.Values(numbered(1, 40)))) || b.Refused != 3 || b.BehindMS != 0 {
+		if b := shop.status().Bridge; !slices.Equal(got, slices.Sorted(slices.Values(numbered(1, 40)))) || b.Refused != 4 || b.BehindMS != 0 {
 			w.t.Errorf("the broker has %v, and the bridge says %+v", c.taken, b)
 		}
 	})

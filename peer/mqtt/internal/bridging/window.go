@@ -22,6 +22,7 @@ type Window[M any] struct {
 	limit    int // of those
 	lastID   uint16
 	suspects int // how many of the first flights go one by one, since the far end has hung up over one of them
+	closes   int // how many connections in a row the far end has closed without a reason, and without an answer
 }
 
 type flight[M any] struct {
@@ -90,6 +91,7 @@ func (w *Window[M]) Answered(id uint16) {
 	f.id = 0
 	f.done = true
 	w.awaited--
+	w.closes = 0
 }
 
 // HungUp takes the reason of the far end's DISCONNECT. If that blames a message, it does not say which. So those that were sent go
@@ -106,6 +108,22 @@ func (w *Window[M]) HungUp(reason packet.Reason) (refused *M) {
 	w.suspects = 0
 	w.Answered(w.flights[i].id)
 	return w.At(i)
+}
+
+// closesToBlame is how many connections in a row a far end must close over one message, if it gives no reason. A broken line also
+// ends a connection without one, but not so often at the same message right after a handshake.
+const closesToBlame = 5
+
+// Closed is HungUp for a far end that has closed the connection without a DISCONNECT, as MQTT allows.
+func (w *Window[M]) Closed() (refused *M) {
+	if w.awaited == 0 {
+		return nil
+	}
+	w.closes++
+	if w.suspects > 0 && w.closes < closesToBlame {
+		return nil
+	}
+	return w.HungUp(packet.ProtocolError)
 }
 
 // Take removes the oldest message if that is done, and reports whether it was.
