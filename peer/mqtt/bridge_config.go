@@ -10,6 +10,7 @@ import (
 	"math"
 	"strings"
 
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -78,7 +79,7 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 	case len(s.ID) > maxBridgeID || strings.ContainsFunc(s.ID, func(r rune) bool { return r <= ' ' || r > '~' || r == '+' || r == '#' }):
 		return nil, fieldError("ID", fmt.Errorf("%.64q cannot be the ID: give up to %d ASCII characters without spaces, + and #", s.ID, maxBridgeID))
 	}
-	s.group = "bridge/" + s.ID + "@" + s.addresses[0].hostPort
+	s.group = lag.BridgePrefix + s.ID + "@" + s.addresses[0].hostPort
 	_, err = c.readSecrets()
 	return s, err
 }

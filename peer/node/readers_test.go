@@ -156,6 +156,8 @@ func TestALossEndsWhenTheReaderHasReadOnWithoutAMessage(t *testing.T) {
 		l.wantReaders(there, Reader{Name: "siren", Peer: here.Name(), Missed: 1})
 
 		sub = l.listen(here, options)
+		l.post(there, Post{Topic: "noise", Text: []byte("x")}) // its first record lies before this, as before a loss that the files show later
+		time.Sleep(2 * time.Minute)
 		stop := l.keepReading(sub)
 		time.Sleep(2 * time.Second)
 		stop()
@@ -223,8 +225,13 @@ func TestTwoReadersOfOneNameAreWarnedAndBothListed(t *testing.T) {
 			if stuck.SharesName() {
 				l.t.Error("the one that is left is still warned")
 			}
-			l.listen(second, ListenOptions{Name: "billing"}).Close()
+			visitor := l.listen(second, ListenOptions{Name: "billing"})
+			time.Sleep(time.Duration(secondAt) * 3 * listEvery)
+			visitor.Close()
 			l.wantReaders(there, alone)
+			l.lan.isolate(first)
+			time.Sleep(15 * time.Second)
+			l.wantReaders(there, Reader{Name: "billing", Peer: first.Name(), OutOfReach: true, Waiting: 1})
 		})
 	}
 }
