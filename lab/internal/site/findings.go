@@ -50,7 +50,7 @@ func (l *look) warningsOf(m *node.Member) []node.Warning {
 	switch {
 	case m.ID == l.self.ID:
 		return l.self.Warnings
-	case m.Root == "" && m.Disk != nil && m.Disk.Failing:
+	case isOld(m) && m.Disk != nil && m.Disk.Failing:
 		return []node.Warning{{Cause: "disk-failing", Text: "messages cannot be saved", Remedy: "`hearsay health` there has the error; make room, or mend the disk"}}
 	}
 	return m.Warnings
@@ -95,8 +95,11 @@ func warned(l *look) (all []Finding) {
 	return all
 }
 
+// isOld reports whether a member is of a release before 0.6.0.
+func isOld(m *node.Member) bool { return m.State == "" }
+
 func isBehind(m *node.Member) bool {
-	return m.State == node.LogLoading || m.State == "" && m.Behind > 0
+	return m.State == node.LogLoading || isOld(m) && m.Behind > 0
 }
 
 // behind has the peers that have not caught up. Under traffic any peer lacks a message for a moment, so it must have been so before.
@@ -113,10 +116,12 @@ func behind(now, before *look) []Finding {
 	if len(peers) == 0 {
 		return nil
 	}
-	lack := quantity.Count(int(most), "message")
-	text := fmt.Sprintf("%s has not caught up: it lacks at least %s, so its readers may be stale.", peers[0], lack)
+	text := peers[0] + " has not caught up, so its readers may be stale."
 	if len(peers) > 1 {
-		text = fmt.Sprintf("%s have not caught up: one lacks %s, so their readers may be stale.", names(peers), lack)
+		text = names(peers) + " have not caught up, so their readers may be stale."
+	}
+	if most > 1 { // a peer that is loading says 1 until it knows better
+		text += fmt.Sprintf(" Up to %s have yet to come.", quantity.Count(int(most), "message"))
 	}
 	return []Finding{{
 		Cause: "behind", Text: text,
@@ -146,7 +151,7 @@ func mixed(l *look) []Finding {
 
 // unlisted tells of a peer that cannot say who is missing.
 func unlisted(l *look) []Finding {
-	if !slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == l.self.ID && m.Root == "" }) {
+	if !slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == l.self.ID && isOld(&m) }) {
 		return nil
 	}
 	return []Finding{{

@@ -76,7 +76,8 @@ func TestFindingsOfMachines(t *testing.T) {
 		{"the disk of an earlier release", func(l *look) {
 			l.Members[1] = node.Member{ID: "id-b", Name: "b", Release: "v0.5.0", Disk: &node.MemberDisk{Failing: true}}
 		}, []string{"disk-failing: At b, messages cannot be saved.", "mixed-releases: The releases are mixed: v0.5.0 on b; v0.6.0 on a and c."}},
-		{"asked through an earlier release", func(l *look) { l.Members[0].Root = "" }, []string{"old-peer"}},
+		{"asked through an earlier release", func(l *look) { l.Members[0].State = "" }, []string{"old-peer"}},
+		{"asked through a peer that has no root yet", func(l *look) { l.Members[0].Root = "" }, nil},
 		{"a warning of the list", func(l *look) {
 			l.Warnings = []node.Warning{{Cause: "no-answer", Text: "linked, and did not answer: x", Remedy: "check it"}}
 		}, []string{"no-answer: Linked, and did not answer: x. Check it."}},
@@ -94,7 +95,7 @@ func TestAPeerIsBehindOnlyIfThatLasts(t *testing.T) {
 	now.Members[1].State = node.LogLoading
 	now.Members[1].Behind = 1200
 	wantFindings(t, findings(now, wellSite(3)))
-	wantFindings(t, findings(now, now), "behind: b has not caught up: it lacks at least 1,200 messages")
+	wantFindings(t, findings(now, now), "behind: b has not caught up, so its readers may be stale. Up to 1,200 messages")
 	wantFindings(t, findings(now, nil), "behind: b")
 }
 
@@ -124,17 +125,28 @@ func TestFindingsOfReaders(t *testing.T) {
 		{node.Reader{Connected: true, Waiting: 500, LagMS: 2000}, nil},
 		{node.Reader{}, nil},
 		{node.Reader{Connected: true, Waiting: 500, LagMS: 760_000}, []string{"The reader billing at office is behind. Its backlog is 500 messages, and the oldest is 12 min old."}},
-		{node.Reader{MQTT: true, Waiting: 10_000, More: true, LagMS: 9000, AtRisk: true}, []string{"MQTT session billing at office has stopped. Its backlog is over 10,000 messages, and the oldest is 9 s old. That one will soon"}},
+		{node.Reader{MQTT: true, Waiting: 10_000, More: true, LagMS: 9000, AtRisk: true}, []string{"MQTT session billing at office is not connected. Its backlog is over 10,000 messages, and the oldest is 9 s old. That one will soon"}},
 		{node.Reader{Connected: true, LastError: "exit status 1"}, nil},
 		{node.Reader{Connected: true, Failing: true, LastError: "no database", LastErrorMS: 2000}, []string{"reader-failing: The reader billing at office is failing. Its last error, 2 s ago: no database"}},
 		{node.Reader{Failing: true, LastError: "no database", Waiting: 1, LagMS: 60_000}, []string{"has stopped. Its backlog is 1 message, and the oldest is 1 min old. Its last error, 0 s ago: no database"}},
 		{node.Reader{OutOfReach: true, Waiting: 2, LagMS: 60_000}, []string{"reader-out-of-reach: The reader billing at office is out of reach"}},
 		{node.Reader{Connected: true, SharesName: true}, []string{"reader-shares-name"}},
+		{node.Reader{Group: true, Waiting: 2, LagMS: 60_000}, []string{"The group billing at office has no member."}},
+		{node.Reader{Group: true, Connected: true, Waiting: 2, LagMS: 60_000}, []string{"whether a working member hangs"}},
+		{node.Reader{Group: true, Bridge: true}, []string{"bridge-stopped: The bridge billing at office is down"}},
+		{node.Reader{Group: true, Bridge: true, Connected: true, Failing: true}, nil}, // its peer warns
 		{node.Reader{Missed: 3}, []string{"dropped 3 messages that it had not read. Start it. If it is no longer needed: hearsay readers --remove billing"}},
 	} {
 		c.reader.Name = "billing"
 		c.reader.Peer = "office"
 		wantFindings(t, readersOf([]node.Reader{c.reader}).Findings, c.want...)
+	}
+}
+
+func TestAGroupIsWhereItsMembersAre(t *testing.T) {
+	group := node.Reader{Group: true, Peer: "c", Members: []node.GroupMember{{Peer: "a", Shards: []int{0}}, {Peer: "b"}}}
+	if row := readersOf([]node.Reader{group}).Rows[0]; row.Kind != "group" || row.Peer != "a; standby: b" {
+		t.Errorf("the row is %+v", row)
 	}
 }
 
@@ -167,5 +179,9 @@ func TestMachinesAndLinks(t *testing.T) {
 	forward := [2]bool{true, false}
 	if want := []Link{{1, 3, forward, true}, {3, 4, forward, true}, {4, 5, forward, false}}; !slices.Equal(mesh.Links, want) {
 		t.Errorf("the links are %v, want %v", mesh.Links, want)
+	}
+	l.Members[0].State = ""
+	if link := meshOf(l, nil).Links[0]; link.Push != [2]bool{} {
+		t.Errorf("a spare link to an earlier release is %v", link)
 	}
 }

@@ -97,12 +97,13 @@ func linksOf(members []node.Member, machines []Machine) (links []Link) {
 		for _, neighbor := range m.Neighbors {
 			from := numbers[m.ID]
 			to := numbers[neighbor.ID]
+			pushes := !neighbor.Lazy && !isOld(&m) // an earlier release does not say
 			if i, known := index[[2]int{to, from}]; known {
 				links[i].Agreed = true
-				links[i].Push[1] = !neighbor.Lazy
+				links[i].Push[1] = pushes
 			} else if to != 0 {
 				index[[2]int{from, to}] = len(links)
-				links = append(links, Link{From: from, To: to, Push: [2]bool{!neighbor.Lazy}})
+				links = append(links, Link{From: from, To: to, Push: [2]bool{pushes}})
 			}
 		}
 	}

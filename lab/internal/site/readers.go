@@ -25,6 +25,9 @@ const (
 	readerOutOfReach = "reader-out-of-reach"
 	readerStopped    = "reader-stopped"
 	readerSharesName = "reader-shares-name"
+	bridgeStopped    = "bridge-stopped"
+	// toldByPeer gets no finding here: the peer that runs a bridge warns that it is down or behind.
+	toldByPeer = "told-by-peer"
 )
 
 // Readers are the named readers, groups and MQTT sessions of a site, the worst first.
@@ -66,9 +69,11 @@ func readersOf(list []node.Reader) Readers {
 	var untold []string
 	for _, r := range troubled {
 		told[r.cause]++
-		if told[r.cause] <= findingsPerCause {
-			result.Findings = append(result.Findings, readerFinding(r.Reader, r.cause))
-		} else {
+		switch {
+		case r.cause == toldByPeer:
+		case told[r.cause] <= findingsPerCause:
+			result.Findings = slices.Compact(append(result.Findings, readerFinding(r.Reader, r.cause)))
+		default:
 			untold = append(untold, r.Name)
 		}
 	}
@@ -87,6 +92,10 @@ func readersOf(list []node.Reader) Readers {
 func troubleOf(r *node.Reader) string {
 	behind := r.LagMS >= behindFrom.Milliseconds() || r.AtRisk || r.Missed > 0
 	switch {
+	case r.Bridge && !r.Connected:
+		return bridgeStopped
+	case r.Bridge && (behind || r.Failing):
+		return toldByPeer
 	case r.Connected && r.Failing:
 		return readerFailing
 	case behind && r.Connected:
@@ -101,28 +110,36 @@ func troubleOf(r *node.Reader) string {
 	return ""
 }
 
-func readerFinding(r *node.Reader, cause string) Finding {
-	f := Finding{Cause: cause}
+// trouble says what is wrong with a reader, without the figures.
+func trouble(r *node.Reader, cause string) Finding {
 	who := fmt.Sprintf("The %s %s at %s", kindOf(r), r.Name, cmp.Or(r.Peer, "an unknown peer"))
-	switch cause {
-	case readerFailing:
-		f.Text = who + " is failing."
-		f.Remedy = "Mend what its error names. Its log has more."
-	case readerOutOfReach:
-		f.Text = who + " is out of reach: its peer has crashed, hangs or is cut off."
-		f.Remedy = "Bring that machine back. If it is only cut off, the reader then catches up by itself."
-	case readerSharesName:
-		f.Text = who + " shares its name with another, and each gets every message."
-		f.Remedy = "Give each its own name, or make them a consumer group."
-		f.Minor = true
+	remove := "hearsay readers " + option("--remove", r.Name)
+	switch {
+	case cause == bridgeStopped:
+		return Finding{Text: who + " is down: no peer in reach runs it.", Remedy: "Start that peer, or give another its --bridge flags. If it is no longer needed:", Command: remove}
+	case cause == readerFailing:
+		return Finding{Text: who + " is failing.", Remedy: "Mend what its error names. Its log has more."}
+	case cause == readerSharesName:
+		return Finding{Text: who + " shares its name with another, and each gets every message.", Remedy: "Give each its own name, or make them a consumer group.", Minor: true}
+	case cause == readerOutOfReach:
+		return Finding{Text: who + " is out of reach: its peer has crashed, hangs or is cut off.", Remedy: "Bring that machine back. If it is only cut off, the reader then catches up by itself."}
+	case cause == readerBehind && r.Group:
+		return Finding{Text: who + " is behind.", Remedy: "See whether a working member hangs, or speed it up. With --share, more members help."}
+	case cause == readerBehind:
+		return Finding{Text: who + " is behind.", Remedy: "See whether its program hangs, or speed it up."}
+	case r.Group:
+		return Finding{Text: who + " has no member.", Remedy: "Start one, on any machine. If it is no longer needed:", Command: remove}
+	case r.MQTT: // many devices sleep most of the time
+		return Finding{Text: who + " is not connected.", Remedy: "Check its device. If that is gone for good:", Command: remove, Minor: !r.AtRisk && r.Missed == 0}
+	}
+	return Finding{Text: who + " has stopped.", Remedy: "Start it. If it is no longer needed:", Command: remove}
+}
+
+func readerFinding(r *node.Reader, cause string) Finding {
+	f := trouble(r, cause)
+	f.Cause = cause
+	if cause == readerSharesName { // its twin has the same finding, and other figures
 		return f
-	case readerStopped:
-		f.Text = who + " has stopped."
-		f.Remedy = "Start it. If it is no longer needed:"
-		f.Command = "hearsay readers " + option("--remove", r.Name)
-	default:
-		f.Text = who + " is behind."
-		f.Remedy = "See whether its program hangs, or speed it up."
 	}
 	if r.Waiting > 0 {
 		f.Text += fmt.Sprintf(" Its backlog is %s, and the oldest is %s old.", waitingOf(r, quantity.Count(int(r.Waiting), "message")), age(r.LagMS))
@@ -142,7 +159,26 @@ func kindOf(r *node.Reader) string {
 	if r.MQTT {
 		return "MQTT session"
 	}
-	return "reader"
+	return r.Kind()
+}
+
+// whereOf is the peer of a reader, or those of a group's members.
+func whereOf(r *node.Reader) string {
+	if len(r.Members) == 0 {
+		return r.Peer
+	}
+	var working, standby []string
+	for _, m := range r.Members {
+		if len(m.Shards) > 0 {
+			working = append(working, m.Peer)
+		} else {
+			standby = append(standby, m.Peer)
+		}
+	}
+	if len(standby) == 0 {
+		return names(working)
+	}
+	return cmp.Or(names(working), "none") + "; standby: " + names(standby)
 }
 
 func stateOf(r *node.Reader) string {
@@ -174,7 +210,7 @@ func waitingOf(r *node.Reader, count string) string {
 
 func rowOf(r *node.Reader, troubled bool) Reader {
 	row := Reader{
-		Name: r.Name, Kind: kindOf(r), Peer: r.Peer, State: stateOf(r), Waiting: waitingOf(r, quantity.Number(int(r.Waiting))),
+		Name: r.Name, Kind: kindOf(r), Peer: whereOf(r), State: stateOf(r), Waiting: waitingOf(r, quantity.Number(int(r.Waiting))),
 		Filters: strings.Join(r.Filters, " "), LastError: lastErrorOf(r), Troubled: troubled,
 	}
 	if r.Waiting > 0 {

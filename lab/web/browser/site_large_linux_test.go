@@ -94,5 +94,5 @@ func TestWatchALargeSite(t *testing.T) {
 	if elements := eval[int](p, `document.querySelectorAll("*").length`); elements > 3000 {
 		t.Errorf("the page has %d elements", elements)
 	}
-	p.quiet()
+	p.quiet("409 (Conflict)") // on a busy machine a reading may take too long, and is repeated
 }

@@ -39,6 +39,12 @@ func (p *page) finds(cause, pattern string) {
 	p.reads(fmt.Sprintf("#findings [data-cause=%q]", cause), pattern)
 }
 
+// command is the one that a finding offers.
+func (p *page) command(cause string) string {
+	p.t.Helper()
+	return eval[string](p, fmt.Sprintf(`document.querySelector('#findings [data-cause=%q] code').textContent`, cause))
+}
+
 // mended waits until no finding has a cause.
 func (p *page) mended(cause string) {
 	p.t.Helper()
@@ -91,6 +97,7 @@ func TestWatchASite(t *testing.T) {
 	p.filter("", "topic")
 
 	siteMissesMachines(s, p)
+	siteHasABridge(s, p)
 	siteHasTroubledPeers(s, p)
 	siteHasTroubledReaders(s, p)
 	if eval[int](p, `document.querySelectorAll("main img, td *").length`) > 0 {
@@ -133,8 +140,24 @@ func siteMissesMachines(s *plant, p *page) {
 
 	s.peers["till-2"].end(syscall.SIGKILL)
 	p.finds("missing", "till-2")
-	s.do("hall", eval[string](p, `document.querySelector("#findings [data-cause=missing] code").textContent`))
+	s.do("hall", p.command("missing"))
 	p.reads("#machines h2", "4 of 4 in reach")
+}
+
+// The far site is a peer of another mesh, on the same switch.
+func siteHasABridge(s *plant, p *page) {
+	s.start(s.peer, "gate", "--bridge", "10.9.0.200:1883", "--bridge-id", "shop", "--bridge-out", "orders/#")
+	p.finds("bridge-down", "At gate, the bridge is down: .*10.9.0.200")
+	p.snap("bridge")
+	s.on(s.host("far"), "ip addr add 10.9.0.200/24 dev eth0")
+	far := s.run(s.shell("far", "exec hearsay --name far --group none --mqtt 10.9.0.200:1883 --mqtt-anonymous"))
+	p.reads("#verdict", "Nothing is wrong")
+	p.reads("#readers tr", `bridge\tgate\tconnected`)
+	s.peers["gate"].end(syscall.SIGTERM)
+	far.end(syscall.SIGTERM)
+	p.finds("bridge-stopped", "at gate is down: no peer in reach runs it")
+	s.do("hall", p.command("bridge-stopped"))
+	p.reads("#verdict", "Nothing is wrong")
 }
 
 func siteHasTroubledPeers(s *plant, p *page) {
@@ -169,14 +192,19 @@ func siteHasTroubledReaders(s *plant, p *page) {
 	listen("hall", "archive", "")
 	listen("hall", markup, "").end(syscall.SIGTERM)
 	listen("till-1", "printer", `--exec 'sleep 600'`)
-	listen("hall", "billing", `--exec 'echo "<i>no database</i>" >&2; false'`)
+	listen("hall", "billing", "--exec false")
+	for _, machine := range []string{"hall", "till-1"} {
+		s.run(s.shell(machine, "exec hearsay listen 'orders/#' --consumer-group shipping --exec 'exit 3'"))
+	}
+	p.reads("#readers tr", `shipping\tgroup\t(hall; standby: till-1|till-1; standby: hall)`)
 	s.do("hall", "seq 20 | hearsay send --lines --topic orders/new")
 	p.finds("reader-failing", "The reader billing at hall is failing.*Its last error")
 	p.reads("#readers tr", `billing\t.*failing.* ago: `)
+	p.finds("reader-failing", "The group shipping at .* is failing.*exit status 3")
 	p.finds("reader-behind", "The reader printer at till-1 is behind. Its backlog is 20 messages")
 	p.finds("reader-stopped", regexp.QuoteMeta(markup)+" at hall has stopped")
 	p.snap("readers")
-	s.do("hall", eval[string](p, `document.querySelector("#findings [data-cause=reader-stopped] code").textContent`))
+	s.do("hall", p.command("reader-stopped"))
 	p.mended("reader-stopped")
 	if text := eval[string](p, `document.getElementById("findings").innerText`); strings.Contains(text, "archive") {
 		p.t.Errorf("a reader that keeps up is a finding: %s", text)

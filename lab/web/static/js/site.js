@@ -35,7 +35,7 @@ const machines = new Section("machines", {
 
 const readers = new Section("readers", {
   address: () => "/api/site/readers",
-  columns: [["name", (r) => r.name], ["kind", (r) => r.kind], ["at", (r) => r.peer], ["state", (r) => r.state], ["waiting", (r) => r.waiting, "figure"], ["lag", (r) => r.lag, "figure"], ["filters", (r) => r.filters, "code"], ["last error", (r) => r.last_error, "long"]],
+  columns: [["name", (r) => r.name], ["kind", (r) => r.kind], ["at", (r) => r.peer, "wraps"], ["state", (r) => r.state], ["waiting", (r) => r.waiting, "figure"], ["lag", (r) => r.lag, "figure"], ["filters", (r) => r.filters, "code"], ["last error", (r) => r.last_error, "long"]],
   rows: (list) => list.rows,
   classOf: (r) => (r.troubled ? "bad" : ""),
   note: ({ rows, total }) => (!rows ? "None has a name: listen --name lists one here." : rows.length < total ? `${rows.length} of ${number(total)}, the troubled ones first` : String(total)),
