@@ -31,10 +31,9 @@ type saving struct {
 	stepAt   int64  // of the earliest step in the queue; 0 is none
 	syncing  bool   // that step syncs for the callers that wait
 
-	values        *mesh.ValueFiles // nil at a peer of an earlier release
-	valuesFed     bool             // they have a batch for their next step
-	valuesStalled bool             // the disk has stalled before it took that batch of values
-	valuesAt      int64            // of that step; 0 is none
+	values    *mesh.ValueFiles // nil at a peer of an earlier release
+	valuesFed bool             // they have a batch for their next step
+	valuesAt  int64            // of that step; 0 is none
 }
 
 // Borrow and Return are those of outbox.Disk. Each turn ends with save, which sees to the step.

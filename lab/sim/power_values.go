@@ -29,11 +29,11 @@ func (h *Host) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.Val
 // saveValues hands the files what is due, and sees to their next step.
 func (h *Host) saveValues() {
 	s := h.saving
-	if s.values == nil || s.valuesFed || h.disk.stalled {
+	if s.values == nil || s.valuesFed && s.valuesAt != 0 || h.disk.stalled {
 		return
 	}
 	at := h.w.now + 1
-	s.valuesFed = s.valuesStalled || s.values.Feed(h.mesh, h.local(), false)
+	s.valuesFed = s.valuesFed || s.values.Feed(h.mesh, h.local(), false)
 	switch deadline := s.values.Deadline(h.mesh); {
 	case s.valuesFed:
 		at += h.disk.values.rng.Int64N(int64(syncLatency))
@@ -51,10 +51,10 @@ func (h *Host) saveValues() {
 			return
 		}
 		s.valuesAt = 0
-		if !h.paused && !h.disk.stalled {
-			h.stepValues()
+		if h.paused || h.disk.stalled {
+			return // its next turn sees to it, or the end of the stall
 		}
-		s.valuesStalled = s.valuesFed && h.disk.stalled
+		h.stepValues()
 		s.valuesFed = false
 		h.save()
 	})
