@@ -83,6 +83,20 @@ func (cs *clocks) stalest() int {
 	return pick
 }
 
+// trustedClock returns the clock with an ID, and whether a position may be placed by it.
+//
+// Among disks a peer that drops a clock drops its jumps, and another peer may still have the reading from before them. Peers share
+// their clocks, so the stalest of a full table is a watermark: a clock that began after its last use was dropped nowhere.
+func (e *Evidence) trustedClock(id uint64) (Clock, bool) {
+	cs := &e.clocks
+	c, known := cs.find(id)
+	mayBeDropped := len(cs.used) == e.limits.clocks && id != cs.oldest.ID && indexOfClock(cs.used, id) >= 0
+	if e.disks.inMesh && mayBeDropped {
+		return c, c.Zero > cs.used[cs.stalest()].lastUsed
+	}
+	return c, known
+}
+
 // keepPrivate remembers a clock for the readers of this peer alone. At the limit it keeps those that it has.
 func (cs *clocks) keepPrivate(c Clock) {
 	if indexOfClock(cs.private, c.ID) < 0 && len(cs.private) < maxClocks {

@@ -11,7 +11,7 @@ const (
 	// and the watermark rises over it.
 	maxForgotten = 1 << 16
 	// maxClocks is how many used clocks are known. At the limit the one that was used longest ago is forgotten, and a reader
-	// that resumes from a position with it is told of a gap. Most positions refer to the oldest clock, which stays.
+	// that resumes from a position with it is told of a gap: see trustedClock. Most refer to the oldest clock, which stays.
 	maxClocks = 64
 	// maxLate is how many late arrivals are kept apart. At the limit the two that came closest in time are summed up.
 	maxLate = 16

@@ -116,7 +116,7 @@ func (c *Cursor) place(e *Evidence, log Log, r Reader) bool {
 }
 
 func (e *Evidence) situationOf(log Log, r Reader, from *resumption) situation {
-	clock, known := e.clocks.find(from.position.Clock)
+	clock, known := e.trustedClock(from.position.Clock)
 	_, shared := e.clocks.findShared(from.position.Clock)
 	return situation{
 		started: e.started, retain: e.retain, resumedAt: from.at,
@@ -195,9 +195,17 @@ func hasMessages(log Log, own bool) bool {
 	return false
 }
 
-// followJumps moves the times of a resumed reader back by as much as its clock has jumped.
+// followJumps moves the times of a resumed reader back by as much as its clock has jumped. If that can no longer be told, the reader
+// gets a gap, and messages of any age.
 func (c *Cursor) followJumps(e *Evidence) {
 	from := c.resumed
+	clock, trusted := e.trustedClock(from.position.Clock)
+	if !trusted && e.disks.inMesh {
+		from.method = atStart
+		c.Since = min(c.Since, from.at-2*e.retain)
+		c.Flag(Unknown)
+		return
+	}
 	if from.jumpsSeen == e.Jumps() || planted.On(planted.IgnoreJumps) {
 		return
 	}
@@ -205,9 +213,8 @@ func (c *Cursor) followJumps(e *Evidence) {
 		from.jumpsBefore = from.jumpsSeen
 	}
 	from.jumpsSeen = e.Jumps()
-	clock, ok := e.clocks.find(from.position.Clock)
 	more := from.clockZero - clock.Zero - from.move.Jumped
-	if !ok || more < minJump {
+	if more < minJump {
 		return
 	}
 	from.move.Jumped += more

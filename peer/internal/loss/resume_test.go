@@ -148,6 +148,29 @@ func TestAResumedReaderFollowsTheJumpsOfItsClockAlone(t *testing.T) {
 	}
 }
 
+func TestAmongDisksAClockThatOthersMayHaveDroppedPlacesNoPosition(t *testing.T) {
+	p := newPeer(1)
+	p.Shrink(3)
+	p.hear(wire.Note{Kind: wire.NoteDisk}, wire.Note{Kind: wire.NoteClock, Subject: 2, Age: time.Hour}, wire.Note{Kind: wire.NoteUsed, Subject: 3})
+	p.idle(time.Minute)
+	early := p.resume(positionAt(time.Second, 3))
+	early.want(t, 0, 0)
+
+	p.hear(wire.Note{Kind: wire.NoteUsed, Subject: 4, Age: time.Second}, wire.Note{Kind: wire.NoteUsed, Subject: 3})
+	p.idle(time.Minute)
+	p.hear(wire.Note{Kind: wire.NoteUsed, Subject: 5}) // the table is full, and only this clock began after the last use of its stalest
+	late := p.resume(positionAt(time.Second, 3))
+	late.awaitPlacement(t)
+	for _, r := range []*reader{early, late} {
+		if r.update(); r.Gaps != 1 || r.Since > -p.retain {
+			t.Errorf("it has %d gaps, and reads since %v", r.Gaps, r.Since)
+		}
+	}
+	for _, clock := range []uint64{2, 5} {
+		p.resume(positionAt(0, clock)).want(t, 0, 0)
+	}
+}
+
 func TestACrowdedPositionGetsOneGapForWhatItMayNotHaveRead(t *testing.T) {
 	const complete, since = time.Minute, 2 * time.Minute
 	const from, until = complete - Slack, since - Slack + timeError
