@@ -18,6 +18,7 @@ type Catalog struct {
 	Weight  int64 // what all segments count toward Limit
 	Limit   int64
 	Horizon int64 // newer messages than these fill the limit
+	Brink   int64 // newer ones than these seven eighths of it
 	Halfway int64 // and newer ones than these half of it
 
 	// Expired counts what the start has left out for its age, and Gone has the last of that for each origin. Only the first catalog has them.
@@ -291,10 +292,12 @@ func (s *Saver) publish() {
 	next := &Catalog{Weight: s.weight(), Limit: s.limit, Expired: c.expired, Gone: c.gone}
 	if c.current != nil && !c.rolled {
 		next.Horizon = c.current.Horizon
+		next.Brink = c.current.Brink
 		next.Halfway = c.current.Halfway
 	} else {
 		parts := s.byAge(0)
 		next.Horizon = filledAt(parts, s.limit)
+		next.Brink = filledAt(parts, s.limit-s.limit/8)
 		next.Halfway = filledAt(parts, s.limit/2)
 	}
 	due := c.valuesDue.number > 0 // that goal stays, or a busy log would never reach one

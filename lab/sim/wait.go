@@ -214,16 +214,20 @@ func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
 }
 
 // mayHaveEvicted is how much a holder with a full log may have evicted of what another peer has. It makes room for what else has come
-// during the wait, and two full logs of one size differ by a chunk.
+// during the wait, and two full logs of one size differ by a chunk. What a folder has beyond its own limit is about to go anyway.
 func (h *Host) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
 	w := h.w
 	if w.Ledger.bytes <= h.retainBytes() {
 		return 0
 	}
+	handed := other.heldSince(began)
 	if w.Ledger.bytes > other.retainBytes() {
 		size = h.retainBytes() / 8
 	}
-	handed := other.heldSince(began)
+	if other.disk != nil {
+		weight := w.sizeOf(handed.inOrder()) + quantity.Bytes(len(handed)*keptBeside)
+		size += max(weight-other.retainBytes(), 0)
+	}
 	for x := range has {
 		if m := w.message(x); !handed[x] && max(m.At, h.arrivals[x]) >= began {
 			size += quantity.Bytes(m.size + keptBeside)

@@ -30,6 +30,14 @@ func (g *Log) Horizon() time.Duration {
 	return g.store.memory.crowdedOut
 }
 
+// Brink is the time up to which messages lie in the last eighth of the log's room, and are about to go. It is long ago if none does.
+func (g *Log) Brink() time.Duration {
+	if s := g.store.files; s != nil {
+		return s.instant(s.catalog.Brink)
+	}
+	return g.store.memory.followedBy(g.Limit - g.Limit/8)
+}
+
 // Saving is how far the log is on the disk.
 func (g *Log) Saving() *lack.Saving {
 	g.saving.Entered = g.store.memory.appended.all - g.store.memory.restored + uint64(g.store.memory.prepended)

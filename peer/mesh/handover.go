@@ -17,7 +17,7 @@ import (
 // notes, and answers each with how far it has come.
 
 const (
-	// noteTakeover asks that. Subject names the wait, Count is the bytes of the log, and Age that of its oldest message.
+	// noteTakeover asks that. Subject names the wait, Count is the bytes of the log, and Age that of the oldest message to hold.
 	noteTakeover wire.NoteKind = "takeover"
 
 	// The answers repeat the Subject. Their Count is how many messages the neighbor lacks.
@@ -88,10 +88,11 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 	return h
 }
 
-// takeoverNote leaves out what the log has beyond its limit of bytes, since that is about to go.
+// takeoverNote leaves out what the log has beyond its limit of bytes, and the age of its last eighth. That is about to go, and two full
+// logs of one size differ by a chunk or a segment.
 func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 	bytes, limit := m.Log().Size()
-	oldest := m.Log().Reach(now).Oldest
+	oldest := min(m.Log().Reach(now).Oldest, m.age()-m.Log().Brink())
 	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: oldest}
 }
 
@@ -148,12 +149,14 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	m.sendNotes(l.conn, []wire.Note{answer})
 }
 
-// hasRoomFor reports whether this peer keeps what the asker does, and for as long. With a smaller log it must have evicted nothing
-// of that age, not even for messages that the asker has yet to get.
+// hasRoomFor reports whether this peer keeps what the asker does, and for as long. It must have evicted nothing of that age,
+// not even for messages that came late, or that the asker has yet to get.
 func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
-	smaller := limit < l.logBytes()
-	hasEvicted := m.Log().Horizon() >= m.age()-question.Age-loss.Slack
-	fits := question.Count <= uint64(limit) && m.cfg.Retain >= l.retain && (!smaller || !hasEvicted)
+	oldest := m.age() - question.Age
+	if limit < l.logBytes() { // otherwise the last eighth allows for errors in ages
+		oldest -= loss.Slack
+	}
+	fits := question.Count <= uint64(limit) && m.cfg.Retain >= l.retain && m.Log().Horizon() < oldest
 	return fits && m.ValueState() != journal.ValuesOverflowed
 }
