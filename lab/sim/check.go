@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"hearsay/lab/topology"
 )
@@ -114,6 +115,16 @@ func (w *World) Undelivered() *Violation { return lost(w.Missing(1)) }
 
 // Overdue is Undelivered without the messages that wait behind one whose only copy damage has destroyed.
 func (w *World) Overdue() *Violation { return lost(w.missing(1, false)) }
+
+// LastLinked is when the newest of the present links came up.
+func (w *World) LastLinked() (at time.Duration) {
+	for _, h := range w.hosts {
+		for _, l := range h.links {
+			at = max(at, l.since)
+		}
+	}
+	return at
+}
 
 func lost(n int, list []Missing) *Violation {
 	if n == 0 {

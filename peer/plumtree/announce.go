@@ -193,6 +193,9 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 		notDue := o.Published < l.since() || o.taken == 0 && !o.Own
 		if !v.fresh() || !notDue {
 			a.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
+		} else if e := a.keptLast(l, o); e != nil && v.told < e.Seq {
+			a.sendUpTo(l, wire.AppendSkip, &o.Origin, e.Seq, e.Published)
+			a.sendIHave(l, &o.Origin, e.Seq)
 		}
 		return false
 	}
@@ -220,6 +223,8 @@ func (a *announcer) tellChangedHoles(l *link, o *origin) {
 	if told > 0 && told != o.Changes {
 		lowest := o.Hole(1)
 		a.tellLack(l, &o.Origin, lowest.High, lowest.At)
-		a.tellBelow(l, &o.Origin, o.Top().High)
+		if top := o.Top(); top.Awaited { // otherwise a search would hold up the question that gets our GAP
+			a.tellBelow(l, &o.Origin, top.High)
+		}
 	}
 }

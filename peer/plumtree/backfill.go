@@ -18,8 +18,8 @@ import (
 //     for 200 ms. Among disks it does not rest between the holes of a search, unless it has been searched twice without news.
 //   - A neighbor is not asked for what it says that it lacks. None is once our log has evicted the message above the hole.
 //   - The message at the top of a hole may have died with its holders. So a neighbor that lacks it announces the next lower one
-//     that it has. We ask for that one once the origin has been silent for 200 ms, since a living publisher would fill the hole
-//     from the top. This splits the hole, at most 32 times for an origin, or 4,096 among disks ("splits").
+//     that it has. We ask for that one once the hole is 200 ms old, since another neighbor may fill it from the top.
+//     This splits the hole, at most 32 times for an origin, or 4,096 among disks ("splits").
 //   - We ask none while half of our memory waits for the disk ("disk-behind"), so a slow disk makes a slow copy. No hole is given up
 //     meanwhile, but after 30 s readers go on without them.
 //   - Neighbors are told DONE 1 when we await no history, and DONE 0 when we do again.
@@ -34,7 +34,7 @@ import (
 //
 // Serve. A second cursor goes backward through the log. Each request gets 64 KiB, every message after an OLD, and then MORE.
 // Where we lack the next message, we say FLOOR or GAP and send no more of that origin. Among disks, and to a neighbor with
-// more room, we also announce the next lower one that we have.
+// more room, we also announce the next lower one that we have. Among disks we go on with that, unless we were asked for a hole.
 type backfill struct {
 	*shared
 	repair     *repair
@@ -61,6 +61,7 @@ type backfillLink struct {
 
 	at         journal.Place // the cursor that serves it; zero before it begins
 	wantsSlice bool          // it has asked for the next slice
+	sliceSent  int           // how many bytes of that it has been sent
 	sliceAt    instant       // the earliest time for that
 	inFiles    bool          // the cursor has passed all of memory
 	pages      journal.Pages
@@ -75,6 +76,8 @@ type backfillView struct {
 	older uint64    // it may have any message up to this one, whatever its GAP says: we have not searched so far down
 	steps int       // for how many holes it was asked since its last news, or ours
 	wants uint64    // the next message that it has asked us for
+
+	passesHoles bool // it is sent the messages below our holes, too
 }
 
 // backfillOrigin is what backfill knows of one origin.
@@ -106,7 +109,7 @@ const (
 	lastCall = holeCheckEvery + 50*time.Millisecond
 	// holeCheckAfter is how soon we do so after history that we had not asked for.
 	holeCheckAfter = 4 * time.Millisecond
-	// splitAfter is how long an origin must be silent before one of its holes is split.
+	// splitAfter is how long a hole must have been open, or its origin silent, before it is split.
 	splitAfter = 200 * time.Millisecond
 	// holePatience is how long a hole is awaited when one neighbor says that it is gone, and holeClaimPatience when another
 	// says that it has some of it.
@@ -258,7 +261,7 @@ func (b *backfill) advance() {
 func (b *backfill) splits(o *origin, seq uint64) bool {
 	h := o.Hole(seq)
 	repairs := h.High > 0 && !b.expired(h.At) // a neighbor may have a part of a hole that was given up
-	return (h.Awaited || repairs) && b.now-o.movedAt >= splitAfter
+	return (h.Awaited || repairs) && b.now-min(o.movedAt, h.Opened) >= splitAfter
 }
 
 // ask asks l for the history that it may have, and reports whether it did.
@@ -348,8 +351,7 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 	return 0
 }
 
-// takes reports whether we take a message that comes as history: the first of its origin, the top of a hole, or one that may
-// split a hole.
+// takes reports whether we take a message that comes as history: the first of its origin, or one of a hole.
 func (b *backfill) takes(o *origin, a *arrival) bool {
 	if b.expired(a.published) {
 		return false
@@ -357,7 +359,7 @@ func (b *backfill) takes(o *origin, a *arrival) bool {
 	if o.Upto == 0 {
 		return true
 	}
-	return b.log.Wants(&o.Origin, a.Seq) == a.Seq && (a.Seq == o.Hole(a.Seq).High || b.splits(o, a.Seq))
+	return b.log.Wants(&o.Origin, a.Seq) == a.Seq
 }
 
 // onOld is called after a message has come as history, whether it was taken or not ("history").

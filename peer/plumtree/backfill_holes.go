@@ -52,8 +52,14 @@ func (b *backfill) mayRegain(o *origin) bool {
 	}
 	return slices.ContainsFunc(b.links, func(l *link) bool {
 		v := l.view(o)
-		return l.counts() && !l.backfill.spent && min(v.has, top) > v.backfill.lack.upto
+		return l.counts() && (!l.backfill.spent && min(v.has, top) > v.backfill.lack.upto || b.searchesSmallLog(l, o))
 	})
+}
+
+// searchesSmallLog reports whether a neighbor with less room has announced a message of o below its GAP, which has yet to come.
+func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
+	v := &l.view(o).backfill
+	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
 }
 
 // reviewHoles gives up the holes that no longer come, and reports whether we await no history.
@@ -121,9 +127,11 @@ func (b *backfill) unoffered(o *origin) (n uint64) {
 	return n
 }
 
-// unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks.
+// unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks. A search that has long
+// brought nothing does not count, or the GAP of a disk that gives up after 30 s would begin another wait.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
-	return b.policy().holesMayFill && slices.ContainsFunc(b.links, func(l *link) bool {
+	recent := b.now-max(o.waitsSince(h), b.linkedAt) < holeClaimPatience
+	return b.policy().holesMayFill && recent && slices.ContainsFunc(b.links, func(l *link) bool {
 		return l.backfill.unfinished || l.view(o).backfill.older > h.Low
 	})
 }

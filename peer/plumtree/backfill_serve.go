@@ -14,6 +14,7 @@ import (
 func (b *backfill) onHistory(l *link, hasMarks bool) {
 	c := &l.backfill
 	c.wantsSlice = !hasMarks
+	c.sliceSent = 0
 	if hasMarks && c.at != (journal.Place{}) {
 		c.at = journal.Place{}
 		c.inFiles = false
@@ -32,7 +33,12 @@ func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // told of that, it would graft in vain
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
+		// A far side that asks for what we are known to lack may have all the rest. An earlier release takes only what it asks for.
+		l.view(o).backfill.passesHoles = o.Had(seq) == seq && l.far.Answers
 		b.tellIfGone(l, o, seq)
+		if e := b.keptLast(l, o); e != nil && e.Seq < seq {
+			b.sendIHave(l, &o.Origin, e.Seq)
+		}
 	}
 }
 
@@ -57,20 +63,21 @@ func (b *backfill) serve(l *link) {
 	}
 	var slice []byte
 	more := slices.ContainsFunc(l.views, func(v view) bool { return v.backfill.wants > 0 })
-	for left := historyBytes; more && left > len(slice); left -= historySkipCost {
+	for left := historyBytes - c.sliceSent; more && left > len(slice); left -= historySkipCost {
 		chunk, e, waits := b.nextOld(l)
-		if waits && len(slice) == 0 {
+		switch {
+		case e != nil:
+			slice = b.appendOld(slice, l, chunk, e)
+		case waits: // the slice goes on with the next page, since each hole ends one
 			c.wantsSlice = true
+			c.sliceSent += len(slice)
+			if len(slice) > 0 {
+				b.send(l, slice)
+			}
 			return
+		default:
+			more = b.log.Saves() && b.tellUnserved(l)
 		}
-		if e == nil {
-			more = waits
-			break
-		}
-		slice = b.appendOld(slice, l, chunk, e)
-	}
-	if !more && b.log.Saves() {
-		b.tellUnserved(l)
 	}
 	b.send(l, wire.AppendMore(slice, more))
 }
@@ -103,24 +110,50 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 	if *wants > 0 && b.tellHole(l, o, e, *wants) {
 		if lower := b.keptBelow(l, e); lower > 0 {
 			b.sendIHave(l, o, lower)
-		} else if b.policy().holesMayFill {
-			b.tellBelow(l, o, *wants)
+			*wants = 0
+		} else {
+			b.passHole(l, o)
 		}
-		*wants = 0
 	}
 	return slice
 }
 
-// keptBelow returns the next lower message than e that we keep, if the far side has room for more than we have. Otherwise it is 0.
-// A full log evicts in the order of arrival, so it may lack a run in the middle of an origin. That is no hole, and no GAP shows its start.
-// A neighbor of an earlier release would ask for both sides of the run by turns (onLack).
+// passHole is called where we lack the message that l wants. Among disks we announce the next lower one, and go on there if we may.
+func (b *backfill) passHole(l *link, o *journal.Origin) {
+	v := &l.views[o.Slot].backfill
+	lacked := v.wants
+	v.wants = 0
+	if !b.policy().holesMayFill {
+		return
+	}
+	b.tellBelow(l, o, lacked)
+	if lower := o.Had(lacked); lower < lacked && v.passesHoles {
+		v.wants = lower
+	}
+}
+
+// keptBelow returns the next lower message than e that we keep, if l is told of such ones. Otherwise it is 0.
 func (b *backfill) keptBelow(l *link, e *journal.Entry) uint64 {
-	if !l.far.MoreRoom || !l.far.Answers || b.log.Saves() {
-		return 0
+	if _, lower := b.log.At(e.Prev); b.tellsKept(l, lower) {
+		return lower.Seq
 	}
-	_, lower := b.log.At(e.Prev)
-	if lower == nil || b.expired(lower.Published) {
-		return 0
+	return 0
+}
+
+// keptLast returns the highest message of o that we keep, if we have evicted the last and l is told of such ones. Otherwise it is nil.
+func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
+	for _, e := range s.log.Back(&o.Origin) {
+		if e.Seq < o.Upto && s.tellsKept(l, e) {
+			return e
+		}
+		break
 	}
-	return lower.Seq
+	return nil
+}
+
+// tellsKept reports whether we announce a message that lies below evicted ones: to a far side that has room for more than we have.
+// A full log evicts in the order of arrival, so it may lack a run in the middle of an origin, or its end. That is no hole, and no GAP
+// shows its start. A neighbor of an earlier release would ask for both sides of the run by turns (onLack).
+func (s *shared) tellsKept(l *link, e *journal.Entry) bool {
+	return e != nil && !s.expired(e.Published) && l.far.MoreRoom && l.far.Answers && !s.log.Saves()
 }

@@ -168,11 +168,16 @@ func TestLeavingHandsOnWhatFilledAHole(t *testing.T) {
 	}
 }
 
-// While the publisher speaks, history from the middle of a hole is an answer that came late.
-func TestHoleOfALivingPublisher(t *testing.T) {
+// What a neighbor has below its own hole is fetched, even if the publisher never pauses.
+func TestHoleOfABusyPublisher(t *testing.T) {
 	c := newcomer(t, "90s")
-	if c.old(1, 'a', 2, 90*time.Second); c.tree.Stats().History > 0 {
-		t.Error("it splits the hole")
+	c.lacks(1, "FLOOR 90s a.3", "IHAVE a.2")
+	for seq := uint64(5); !c.saw("1 HISTORY a.2"); seq++ {
+		if seq == 100 {
+			t.Fatalf("it never asks below the hole: %q", c.said)
+		}
+		c.msg(1, 'a', seq, 0)
+		c.wait(splitAfter / 4)
 	}
 }
 

@@ -91,8 +91,9 @@ func (b *backfill) nextOld(l *link) (_ *journal.Chunk, _ *journal.Entry, waits b
 	return nil, nil, c.pages.Open() || c.pages.AskBackward(&b.log, wants)
 }
 
-// tellUnserved ends a pass in which the files were not asked for messages that they lack.
-func (b *backfill) tellUnserved(l *link) {
+// tellUnserved is for the end of a pass in which the files were not asked for messages that they lack. It reports whether the pass
+// goes on below those.
+func (b *backfill) tellUnserved(l *link) (goesOn bool) {
 	for _, o := range b.origins {
 		wants := &l.view(o).backfill.wants
 		if *wants == 0 || !b.log.InFiles(&o.Origin, 0, unknown) {
@@ -100,8 +101,9 @@ func (b *backfill) tellUnserved(l *link) {
 		}
 		if first, before := b.log.KeptFrom(&o.Origin, *wants); first > *wants {
 			b.tellLack(l, &o.Origin, first-1, before)
-			b.tellBelow(l, &o.Origin, *wants)
-			*wants = 0
+			b.passHole(l, &o.Origin)
+			goesOn = goesOn || *wants > 0
 		}
 	}
+	return goesOn
 }

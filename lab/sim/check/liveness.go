@@ -111,7 +111,7 @@ func (p *play) whole() bool {
 func (p *play) owed() bool {
 	p.w.Armed.Note("lost", true)
 	due := p.w.Now() + owedWithin + p.ring()
-	if !p.within(due-p.w.Now(), p.w.Overdue) || !p.within(due+lateDiskWithin-p.w.Now(), p.w.Undelivered) {
+	if !p.within(due-p.w.Now(), p.w.Overdue) || !p.outwaitsDisks(due) {
 		return false
 	}
 	copies := uint64(0)
@@ -126,6 +126,15 @@ func (p *play) owed() bool {
 	}
 	p.w.Ledger.Through()
 	return true
+}
+
+// outwaitsDisks demands the messages that wait behind a destroyed one. A link that comes up meanwhile begins that wait anew, since it
+// may lead to a late disk.
+func (p *play) outwaitsDisks(due time.Duration) bool {
+	if p.w.Until(due+lateDiskWithin-p.w.Now(), lookEvery, func() bool { return p.stopped() || p.w.Undelivered() == nil }) >= 0 {
+		return !p.stopped()
+	}
+	return p.within(max(p.w.LastLinked()+owedWithin+lateDiskWithin-p.w.Now(), 0), p.w.Undelivered)
 }
 
 // kept demands that every peer, the newcomer too, keeps all that is kept, if logs have room for it.
