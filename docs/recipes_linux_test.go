@@ -105,7 +105,7 @@ func testReplay(t *testing.T, s site) {
 	must(t, os.WriteFile(filepath.Join(s.folder, "label.sh"), []byte(label), 0o600))
 	s.run("install label.sh print-label") // a file that this process has written may be busy, while another test forks
 	reader := s.listen(strings.Replace(recipe(t, "Get past a message that always fails")[0], "--max-attempts 5", "--max-attempts 1", 1))
-	s.run("hearsay send --topic orders/1 --header size=L shirt; hearsay send --topic orders/2 hopeless; hearsay send --topic orders/3 --keep value")
+	s.run("hearsay send --topic orders/1 --id o1 --header size=L shirt; hearsay send --topic orders/2 hopeless; hearsay send --topic orders/3 --keep value")
 	for range 3 {
 		reader.until("is given up")
 	}
@@ -114,7 +114,7 @@ func testReplay(t *testing.T, s site) {
 	if out := s.run(replay); !strings.Contains(out, "2 sent") {
 		t.Errorf("the first replay: %s", out)
 	}
-	reader.until(`printed orders/1 {"size":"L"} shirt`)
+	reader.until(`printed orders/1 {"retry-of":"o1","size":"L"} shirt`)
 	reader.until("is given up")
 	if out := s.run(replay); !strings.Contains(out, "1 sent") {
 		t.Errorf("the second replay: %s", out)

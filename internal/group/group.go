@@ -81,8 +81,8 @@ func mismatch(m *Member, other *token) error {
 	if m.token.Shards != other.Shards {
 		return sharingDiffers(m)
 	}
-	return fmt.Errorf("%w: a member of %q at %s reads other topics: give the same ones, or stop all members before you change them",
-		ErrMismatch, m.options.Name, other.peer)
+	return fmt.Errorf("%w: a member of %q at %s reads other topics than %s: give those that `hearsay readers` shows, or stop all members before you change them",
+		ErrMismatch, m.options.Name, other.peer, inWords(m.options.Topics))
 }
 
 func sharingDiffers(m *Member) error {
@@ -154,16 +154,13 @@ func (g *group) stop(now time.Time, why error) {
 	}
 }
 
-// close follows the last member at this peer. A temporary group ends with the last of all.
+// close follows the last member at this peer. A temporary group ends when the last of all leaves, but not when it falls silent: it
+// may only be cut off.
 func (g *group) close(now time.Time) {
 	g.peer.cursors.Remove(g.records.Reader)
 	if len(g.active) == 0 && g.starts.temporary() {
-		g.removeAll(now)
-	}
-}
-
-func (g *group) removeAll(now time.Time) {
-	for _, e := range g.board {
-		g.peer.remove(now, e)
+		for _, e := range g.board {
+			g.peer.remove(now, e)
+		}
 	}
 }

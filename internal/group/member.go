@@ -74,8 +74,9 @@ func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
 	return list
 }
 
+// reads reports whether the member may take from a shard. Among several starts it waits, since that of the shard may lose.
 func (m *Member) reads(s *shard) bool {
-	return s != nil && s.holder == m && s.cursor != nil && !s.yielding && m.err == nil
+	return s != nil && s.holder == m && s.cursor != nil && !s.yielding && m.err == nil && len(m.group.starts.all) <= 1
 }
 
 // Confirm says that the oldest of its unconfirmed messages are handled, so many. That is a sign, and ends the last error.

@@ -45,7 +45,6 @@ type record struct {
 	Position string   `json:"position"`
 
 	// Of a start.
-	History   bool `json:"history,omitempty"`   // it lies before all that was kept
 	Temporary bool `json:"temporary,omitempty"` // it ends with the group's last member
 
 	// Of progress.

@@ -87,7 +87,7 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 	list := g.starts.placing
 	g.starts.placing = nil
 	slices.SortStableFunc(list, func(a, b placing) int {
-		return cmp.Or(falseFirst(a.start.Temporary, b.start.Temporary), falseFirst(!a.start.History, !b.start.History), a.made.Compare(b.made))
+		return cmp.Or(falseFirst(a.start.Temporary, b.start.Temporary), a.made.Compare(b.made))
 	})
 	if list[0].made.IsZero() { // the others may be earlier
 		lost := readers.Losses{Gaps: 1}
@@ -154,8 +154,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 	if len(g.active) > 0 && !m.token.agrees(&g.active[0]) {
 		return mismatch(m, &g.active[0])
 	}
-	abandoned := len(g.active) == 0 && g.starts.temporary() && g.starts.all[0].Start != m.token.ID
-	if abandoned || len(g.starts.all) == 0 {
+	if len(g.starts.all) == 0 {
 		return g.found(now, m)
 	}
 	for _, start := range g.starts.all {
@@ -168,11 +167,39 @@ func (g *group) admit(now time.Time, m *Member) error {
 			return m.writeOnce(func() error { return g.setStart(now, &lasting) })
 		}
 	}
+	if len(g.active) == 0 {
+		if err := g.changeFilters(m); err != nil {
+			return err
+		}
+	}
 	m.token.Active = true
 	return nil
 }
 
-// found has the first of the members that join together write the start, in place of what a temporary group has left.
+// changeFilters decides on the filters of a group's only member. The position passes over the messages of a filter that is dropped, so
+// a member that keeps none is refused: it is more likely mistyped than meant.
+func (g *group) changeFilters(m *Member) error {
+	before, wanted := g.board.newest().Filters, m.options.Topics
+	dropped := slices.DeleteFunc(slices.Clone(before), func(filter string) bool { return slices.Contains(wanted, filter) })
+	switch {
+	case slices.Equal(before, wanted):
+	case len(dropped) == len(before):
+		return fmt.Errorf("%w: %q reads %s, and this member %s: keep one of the group's filters, choose another name, or remove the group and what waits for it",
+			ErrMismatch, g.name, inWords(before), inWords(wanted))
+	case len(dropped) > 0:
+		g.peer.cfg.Report(Report{Group: g.name, Err: fmt.Errorf("it no longer reads %s, and passes over what waits there", inWords(dropped))})
+	}
+	return nil
+}
+
+func inWords(filters []string) string {
+	if len(filters) == 0 {
+		return "all messages"
+	}
+	return fmt.Sprintf("%.80q", filters)
+}
+
+// found has the first of the members that join together write the start.
 func (g *group) found(now time.Time, m *Member) error {
 	if len(g.active) > 0 || len(g.roster) == 0 || g.roster[0].ID != m.token.ID || !g.peer.passed(now, m.joinedAt.Add(claimFor)) {
 		return nil
@@ -181,13 +208,9 @@ func (g *group) found(now time.Time, m *Member) error {
 		o := &m.options
 		err := g.setStart(now, &record{
 			Group: g.name, Shards: m.token.Shards, Shard: startShard, Start: m.token.ID, Filters: o.Topics, Peer: g.peer.cfg.Name,
-			Position: m.position, History: o.History, Temporary: o.Temporary,
+			Position: m.position, Temporary: o.Temporary,
 		})
-		switch {
-		case err != nil:
-		case g.starts.temporary():
-			g.removeAll(now)
-		case len(g.board) > 0: // the group has worked before, and its start is lost
+		if err == nil && len(g.board) > 0 { // the group has worked before, and its start is lost
 			m.lose(readers.Losses{Gaps: 1}, journal.GapDamaged)
 		}
 		return err

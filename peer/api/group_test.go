@@ -59,6 +59,9 @@ func TestWhatAMemberHasNotConfirmedGoesToTheNext(t *testing.T) {
 
 func TestParametersThatAGroupCannotHaveAreRefused(t *testing.T) {
 	_, s := serve(t)
+	if code, body := do(t, http.MethodHead, s.URL()+"/messages?consumer_group=g", ""); code != http.StatusBadRequest {
+		t.Errorf("a route without groups: %d, %s", code, body)
+	}
 	for _, query := range []string{
 		"share", "window=1", "consumer_group=", "consumer_group=g&window=0", "consumer_group=g&window=70000", "consumer_group=g&current",
 		"consumer_group=g&after=", "consumer_group=g&name=n", "consumer_group=g&since=1h", "consumer_group=g&topic=a/%23/b",

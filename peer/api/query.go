@@ -67,7 +67,7 @@ func strictQuery(r *http.Request) (url.Values, error) {
 // so topics have routes of their own, which those answer with 404.
 func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
-	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl", "since", "until"}
+	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl", "since", "until", "consumer_group"}
 	if r.Method == http.MethodPost { // a stream may leave transient messages out, since earlier releases have none
 		names = append(names, "transient", "copies")
 	}

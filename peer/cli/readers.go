@@ -27,7 +27,7 @@ func (c *readersCmd) Run(s *streams) error {
 		return err
 	}
 	if c.Remove != nil {
-		return client.RemoveReader(context.Background(), *c.Remove)
+		return c.remove(client, s)
 	}
 	list, err := client.Readers(context.Background())
 	if err != nil {
@@ -136,4 +136,20 @@ func readerError(r *node.Reader) string {
 		return "-"
 	}
 	return uptimeText(time.Duration(r.LastErrorMS)*time.Millisecond) + " ago: " + r.LastError
+}
+
+// remove says what is given up with the reader.
+func (c *readersCmd) remove(client *api.Client, s *streams) error {
+	list, _ := client.Readers(context.Background()) // the removal says what is wrong
+	if err := client.RemoveReader(context.Background(), *c.Remove); err != nil {
+		return err
+	}
+	list = slices.DeleteFunc(list, func(r node.Reader) bool { return r.Name != *c.Remove })
+	switch {
+	case len(list) > 1:
+		s.sayf("several readers have that name, and one is removed: a named reader first, then an MQTT session, then a consumer group")
+	case len(list) == 1 && list[0].Waiting > 0 && (list[0].Group || list[0].MQTT):
+		s.sayf("%q is removed, and so nothing gets the %d messages that waited for it", *c.Remove, list[0].Waiting)
+	}
+	return nil
 }

@@ -28,7 +28,7 @@ const (
 	handOverAfter = time.Minute
 	// savePositionEvery is how much crosses again after a blackout. The far end should still know its keys, and each save wears a card.
 	savePositionEvery = 10 * time.Second
-	// noTopic stands for the filters of a bridge that only receives. Its group still decides who dials.
+	// noTopic is a filter of every bridge's group. So all others may change, and one that only receives has a group that decides who dials.
 	noTopic = ownLevel + "/none"
 )
 
@@ -118,10 +118,7 @@ func (l *leaving) ofGroup() bool { return !l.compared && l.notice == bridging.Lo
 
 // serve joins the group, and dials whenever it holds that. It returns why it is a member no more.
 func (b *Bridge) serve(ctx context.Context) error {
-	topics := b.dialer.out.Filters()
-	if len(topics) == 0 {
-		topics = []string{noTopic}
-	}
+	topics := append(b.dialer.out.Filters(), noTopic)
 	member, err := b.gate.node.Join(ctx, node.GroupOptions{
 		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxWindow, SaveEvery: savePositionEvery,
 	})

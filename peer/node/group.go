@@ -32,7 +32,7 @@ type GroupOptions struct {
 	Patience time.Duration
 	// SaveEvery is how often the disks take the position of a busy member, and so how much work a blackout repeats. Zero is a minute.
 	SaveEvery time.Duration
-	// Temporary has the group end with its last member, unless one without Temporary has joined it.
+	// Temporary has the group end when its last member is closed, unless one without Temporary has joined it.
 	Temporary bool
 	// Label tells the member from others at its peer, in [Node.Readers].
 	Label string

@@ -45,7 +45,7 @@ func (v *services) reportGroup(report group.Report) {
 		v.shell.Warn("a consumer group came too late for messages that are no longer kept; it goes on with what is left", "group", report.Group, "missed", report.Missed)
 	}
 	if report.Err != nil {
-		v.shell.Warn("a consumer group has a fault", "group", report.Group, "err", report.Err)
+		v.shell.Warn("a consumer group needs attention", "group", report.Group, "err", report.Err)
 	}
 }
 

@@ -246,6 +246,23 @@ func TestANewMemberThatIsCutOffSkipsNothing(t *testing.T) {
 	})
 }
 
+func TestANewMachineWhoseNetworkComesLateRepeatsNoOldWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newWorkshop(t, 2, nil)
+		s.employ(s.nodes[0], billing)
+		s.publish(100, s.nodes...)
+		late := s.start(3, 1, nil)
+		s.isolate(late)
+		options := billing
+		options.History = true
+		s.employ(late, options)
+		time.Sleep(4 * time.Second)
+		s.net.partition(nil)
+		s.publish(300, s.nodes[0])
+		s.wantAll(0)
+	})
+}
+
 func TestAMemberThatHangsLosesItsShare(t *testing.T) {
 	for _, takes := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -320,12 +337,14 @@ func TestAMemberThatWantsSomethingElseIsRefused(t *testing.T) {
 		leave()
 		s.publish(5, s.nodes[0])
 		refused(shared)
+		refused(GroupOptions{Name: "billing", Topics: []string{"mistyped"}})
+		refused(GroupOptions{Name: "billing"})
 		s.employ(s.nodes[1], wider)
 		s.wantAll(0)
 	})
 }
 
-func TestATemporaryGroupEndsWithItsLastMember(t *testing.T) {
+func TestATemporaryGroupEndsOnlyWhenItsLastMemberLeaves(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newWorkshop(t, 3, nil)
@@ -342,11 +361,13 @@ func TestATemporaryGroupEndsWithItsLastMember(t *testing.T) {
 			if left := len(s.records(other)); !crash && left > 0 {
 				t.Errorf("%d records are left", left)
 			}
-			s.publish(5, other) // for nobody
-			s.sent -= 5
+			s.publish(5, other)
+			if !crash { // they are for nobody
+				s.sent -= 5
+			}
 			s.employ(other, temporary)
 			s.publish(20, other)
-			s.wantAll(0)
+			s.wantAll(map[bool]int{true: 11}[crash])
 			s.join(other, printing).Close() // it makes the group last
 			if groups := group.List(s.records(other), nil); len(groups) != 1 || groups[0].Temporary {
 				t.Errorf("the groups are %+v", groups)
