@@ -2,10 +2,12 @@ package group
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"hearsay/internal/readers"
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -70,6 +72,9 @@ func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
 		list = append(list, s.take())
 		m.untold.show(&list[len(list)-1])
 		m.unconfirmed = append(m.unconfirmed, s)
+	}
+	if planted.On(planted.ReverseJobs) {
+		slices.Reverse(list)
 	}
 	return list
 }
@@ -175,7 +180,7 @@ func (m *Member) look(now time.Time) {
 	}
 	m.busy = waiting || len(m.unconfirmed) > 0
 	peer := m.group.peer
-	if m.busy && peer.passed(now, m.signAt.Add(m.options.Patience)) {
+	if m.busy && !planted.On(planted.EndlessPatience) && peer.passed(now, m.signAt.Add(m.options.Patience)) {
 		m.end(fmt.Errorf("%w: it had work, and confirmed nothing and gave no sign for %v; other members get its messages", ErrSilent, m.options.Patience))
 		peer.limits["group-patience"]++
 		peer.cfg.Report(Report{Group: m.group.name, Err: m.err})

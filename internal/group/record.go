@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 )
 
 // Prefix begins the topics of all records, and the names of all members' tokens.
@@ -71,6 +73,11 @@ func (r *record) position() *journal.Position {
 	return &p
 }
 
+// follows reports whether the record is progress from a start.
+func (r *record) follows(start string) bool {
+	return r.Start == start || planted.On(planted.JoinOtherStarts)
+}
+
 // entry is a record as the table of kept values has it.
 type entry struct {
 	record
@@ -115,13 +122,14 @@ func (b board) newest() *entry {
 	if len(b) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(b, func(x, y *entry) int { return x.value.Published.Compare(y.value.Published) })
+	then := b[0].value.Published // any time will do; the ages hold also if the machine's clock was set between two records
+	return slices.MinFunc(b, func(x, y *entry) int { return cmp.Compare(age(&x.value, then), age(&y.value, then)) })
 }
 
 // resume returns the record from which a member with these filters goes on in a shard, and that record's position, joined with
 // those of its kind. Progress under other filters counts only if there is none under these: new topics then begin at the position.
 func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
-	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.Start == start.Start })
+	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) })
 	if len(progress) == 0 {
 		return start, start.position()
 	}

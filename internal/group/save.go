@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -50,6 +51,8 @@ func (s *shard) saveIfDue(now time.Time) {
 	limit := peer.cfg.Retain / retainShare
 	switch {
 	case v.atOnce:
+	case planted.On(planted.SaveSeldom) && !peer.passed(now, v.savedAt.Add(5*saveEvery)):
+		return
 	case v.progressed || v.error != s.holder.lastError:
 		if !peer.passed(now, v.savedAt.Add(saveEvery)) {
 			return
@@ -137,7 +140,7 @@ func (s *shard) yield(now time.Time) (released bool) {
 	if v.drainedAt.IsZero() {
 		v.drainedAt = now
 	}
-	if !v.final {
+	if !v.final && !planted.On(planted.ReleaseUnsaved) {
 		v.final = !errors.Is(s.save(now, true), outbox.ErrBusy)
 	}
 	saved := v.final && s.group.board.has(s.topic(), v.text)

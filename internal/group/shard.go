@@ -7,16 +7,16 @@ import (
 
 	"hearsay/internal/readers"
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 )
 
 const (
 	// claimFor is how long a claim stands before its member begins. Two members that join at once see each other in that time.
 	claimFor = 250 * time.Millisecond
 
-	// An event that comes later than lateAfter may have been handled on the other side of a partition. The shard then rests for
-	// restFor, in which that side's record comes. Further late ones are part of the same heal, until none has come for lateAfter.
-	lateAfter = 3 * time.Second
-	restFor   = time.Second
+	// An event that comes later than saveEvery may be in a record from the other side of a partition. The cursor's queue then rests
+	// for restFor, in which that record comes. It is a transient value, which may wait a second behind others that have expired.
+	restFor = 2 * time.Second
 
 	// maxPending is how many messages a shard reads from its oldest unconfirmed one on. Then it waits for that confirmation.
 	maxPending = MaxWindow + readers.ReadAhead
@@ -60,8 +60,7 @@ type shard struct {
 	attempts []attempt
 
 	atEnd     bool      // the last fill has reached the end of the log
-	lateAt    time.Time // when the last late event came
-	restUntil time.Time
+	restUntil time.Time // zero unless the cursor's queue has a late event
 
 	saving saving
 }
@@ -82,7 +81,9 @@ func (s *shard) open(now time.Time) {
 	s.start = start.Start
 	s.position = position
 	s.untold = base.Loss
-	s.attempts = slices.Clone(base.Attempts)
+	if !planted.On(planted.ForgetAttempts) {
+		s.attempts = slices.Clone(base.Attempts)
+	}
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // so that a record names the new holder
 	s.cursor = g.peer.open(now, readers.Options{From: position, Filters: s.holder.filters, Confirms: true}, s.fill)
@@ -93,7 +94,7 @@ func (s *shard) open(now time.Time) {
 
 // join moves the position behind what another holder has handled.
 func (s *shard) join(e *entry) {
-	if s.cursor != nil && e.Start == s.start && slices.Equal(e.Filters, s.holder.options.Topics) && e.value.Topic != s.topic() {
+	if s.cursor != nil && e.follows(s.start) && slices.Equal(e.Filters, s.holder.options.Topics) && e.value.Topic != s.topic() {
 		s.position.Join(e.position())
 		s.saving.progressed = true
 	}
@@ -109,12 +110,9 @@ func (s *shard) fill() {
 // before the record comes.
 func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
-	late := func(m journal.Message) bool { return !m.Current && age(&m, now) > lateAfter }
-	if s.atEnd && slices.ContainsFunc(queue[first:], late) {
-		if now.Sub(s.lateAt) > lateAfter {
-			s.restUntil = now.Add(restFor)
-		}
-		s.lateAt = now
+	late := func(m journal.Message) bool { return !m.Current && age(&m, now) > saveEvery }
+	if s.atEnd && s.restUntil.IsZero() && slices.ContainsFunc(queue[first:], late) && !planted.On(planted.NeverRest) {
+		s.restUntil = now.Add(restFor)
 	}
 	return queue
 }
@@ -122,8 +120,12 @@ func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) 
 // ready passes over what is not for the holder, and reports whether a message for it comes next.
 func (s *shard) ready(now time.Time) bool {
 	peer := s.group.peer
-	for peer.passed(now, s.restUntil) && len(s.pending) < maxPending {
+	for len(s.pending) < maxPending {
 		if len(s.cursor.Rest()) == 0 {
+			if !peer.passed(now, s.restUntil) {
+				return false
+			}
+			s.restUntil = time.Time{}
 			s.cursor.Release()
 			if wasFull := s.cursor.Take(); wasFull {
 				peer.more = true
@@ -160,6 +162,9 @@ func (s *shard) lossOf(m *journal.Message) Loss {
 func (s *shard) take() journal.Message {
 	read := &s.cursor.Rest()[0]
 	s.cursor.Give(1)
+	if planted.On(planted.ConfirmOnTake) {
+		s.position.Advance(read)
+	}
 	m := *read
 	own := s.lossOf(read)
 	m.Missed = own.Missed

@@ -10,6 +10,7 @@ import (
 	"hearsay/internal/outbox"
 	"hearsay/internal/readers"
 	"hearsay/peer/journal"
+	"hearsay/peer/planted"
 )
 
 const (
@@ -89,6 +90,9 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 	slices.SortStableFunc(list, func(a, b placing) int {
 		return cmp.Or(falseFirst(a.start.Temporary, b.start.Temporary), a.made.Compare(b.made))
 	})
+	if planted.On(planted.LaterStartWins) {
+		slices.Reverse(list)
+	}
 	if list[0].made.IsZero() { // the others may be earlier
 		lost := readers.Losses{Gaps: 1}
 		g.member(g.active[0].ID).lose(lost, journal.GapUnknown)
@@ -120,6 +124,9 @@ func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 		shift, known, placed := p.cursor.Placement()
 		if !placed {
 			return false
+		}
+		if planted.On(planted.DateStartsByWall) {
+			shift = 0
 		}
 		if known {
 			p.made = p.start.position().Made.Add(shift)

@@ -81,6 +81,16 @@ const (
 	TrustSmallLogs
 	IgnoreProgress
 	IgnoreFullLine
+	LaterStartWins
+	DateStartsByWall
+	JoinOtherStarts
+	ReleaseUnsaved
+	ConfirmOnTake
+	SaveSeldom
+	NeverRest
+	EndlessPatience
+	ForgetAttempts
+	ReverseJobs
 	count
 )
 
@@ -158,6 +168,16 @@ var infos = [...]Info{
 	{TrustSmallLogs, "trust-small-logs", "a message counts as gone because a neighbor with a smaller log has dropped it"},
 	{IgnoreProgress, "ignore-progress", "a wait for copies fails after five seconds, although they are under way"},
 	{IgnoreFullLine, "ignore-full-line", "a peer behind a narrow line goes on relaying and grafting"},
+	{LaterStartWins, "later-start-wins", "of two starts of a consumer group, the later one counts"},
+	{DateStartsByWall, "date-starts-by-wall", "the wall clocks decide which start of a consumer group is the earlier"},
+	{JoinOtherStarts, "join-other-starts", "a consumer group skips what the record of another start has passed"},
+	{ReleaseUnsaved, "release-unsaved", "a member releases a shard without saving its position"},
+	{ConfirmOnTake, "confirm-on-take", "the position of a consumer group moves over messages that are not confirmed"},
+	{SaveSeldom, "save-seldom", "a busy member saves its position every five seconds"},
+	{NeverRest, "never-rest", "after a heal, a member does not wait for the record of the other side"},
+	{EndlessPatience, "endless-patience", "a member that hangs keeps its share"},
+	{ForgetAttempts, "forget-attempts", "a member does not take over the count of attempts"},
+	{ReverseJobs, "reverse-jobs", "a member gets the messages of one call in reverse order"},
 }
 
 // All lists the bugs.
