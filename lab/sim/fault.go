@@ -85,6 +85,7 @@ func (h *Host) Stop() {
 	if h.paused {
 		h.Resume() // the signal waits until then
 	}
+	h.stopGroups()
 	if h.attendance != nil {
 		h.Release(len(h.attendance.held))
 	}
@@ -121,6 +122,7 @@ func (h *Host) leave() {
 func (h *Host) finish() {
 	h.noteUnpublished()
 	h.Unsubscribe()
+	h.endWorkers()
 	if h.paused {
 		h.w.calm.paused--
 	}
@@ -132,7 +134,7 @@ func (h *Host) finish() {
 		life.Linked = life.End
 	}
 	h.links = nil
-	if len(h.w.readers) > 0 && h.sender == nil {
+	if (len(h.w.readers) > 0 || h.w.crew != nil) && h.sender == nil {
 		life.heard = new(h.heard)
 	}
 	h.w.notePower(h)

@@ -67,6 +67,7 @@ type Host struct {
 	chatReader   *chatReader
 	laneReader   *journal.Reader // of transient messages, for those that watch; nil until there are any
 	attendance   *attendance     // nil without presence
+	workplace    *workplace      // nil until a worker joins at this run
 
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
 	beside     []*Host  // the machines of senders that have this one as their site
@@ -256,6 +257,9 @@ func (h *Host) Start() {
 	h.chatReader = nil
 	h.laneReader = nil
 	h.startPresence()
+	if w.crew != nil {
+		w.crew.reach.watch()
+	}
 	keys := outbox.NewKeys(w.Ledger.seed)
 	if h.disk != nil {
 		h.restore(&keys)

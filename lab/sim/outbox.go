@@ -200,13 +200,20 @@ func (h *Host) noteUnpublished() {
 	}
 }
 
-// deadline is when the core or the outbox needs a turn. The zero time means never.
+// deadline is when the core, the outbox or a consumer group needs a turn. The zero time means never.
 func (h *Host) deadline() time.Time {
-	core, box := h.mesh.Deadline(), h.out.box.Deadline()
-	if core.IsZero() || !box.IsZero() && box.Before(core) {
-		return box
+	due := earlier(h.mesh.Deadline(), h.out.box.Deadline())
+	if h.workplace != nil {
+		due = earlier(due, h.workplace.Deadline())
 	}
-	return core
+	return due
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
 }
 
 // await calls done once a message is acknowledged, or with the reason why it is not. If the peer ends before, it never does.

@@ -52,13 +52,17 @@ func (w *World) JudgePresence() { w.tokens = map[tokenID]*heldToken{} }
 
 func (h *Host) startPresence() {
 	h.attendance = nil
-	if h.w.tokens == nil || h.options.Older || h.sender != nil {
+	if h.w.tokens == nil && h.w.crew == nil || h.options.Older || h.sender != nil {
 		return
 	}
-	h.attendance = &attendance{State: presence.New(h.mesh.TransientSelf(), h.Name, h.local()), listed: map[tokenID]bool{}}
-	if h.Number%2 == 1 {
+	h.attend()
+	if h.Number%2 == 1 && h.w.tokens != nil {
 		h.beginWatch()
 	}
+}
+
+func (h *Host) attend() {
+	h.attendance = &attendance{State: presence.New(h.mesh.TransientSelf(), h.Name, h.local()), listed: map[tokenID]bool{}}
 }
 
 func (h *Host) beginWatch() {
@@ -127,6 +131,7 @@ func (h *Host) tendPresence() (published bool) {
 		a.Linked(h.local(), linked)
 	}
 	h.readPresence()
+	a.Want(h.local(), a.watched || h.workplace != nil && h.workplace.Active())
 	a.Advance(h.local(), func(m presence.Message) bool {
 		post := outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text, Transient: true}
 		if _, err := h.out.box.AcceptOwn(h.local(), post, wire.Context{}, false); err != nil {
@@ -140,8 +145,11 @@ func (h *Host) tendPresence() (published bool) {
 		return true
 	})
 	changes := a.Changes()
-	for i := range changes {
+	for i := 0; a.watched && i < len(changes); i++ {
 		h.judgeChange(&changes[i])
+	}
+	if h.workplace != nil {
+		h.workplace.See(changes)
 	}
 	h.armPresence()
 	return published

@@ -72,6 +72,8 @@ type World struct {
 
 	tokens map[tokenID]*heldToken // nil unless presence is judged
 
+	crew *crew // nil unless a consumer group is judged
+
 	judgesTransient bool
 	copiesExpire    bool // a value has a time to live, and so may events
 	chatters        []*chatter
@@ -292,6 +294,8 @@ type Observation struct {
 	Told   string           // what a sender is told when it closes, or what Reader is told
 	Read   *journal.Message // what Reader reads
 	Reader *Reader          // set beside Told or Read
+
+	Worked string // what a member of a consumer group does
 }
 
 func (w *World) observe(h *Host, o *Observation) {

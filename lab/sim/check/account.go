@@ -68,6 +68,9 @@ func (a *Account) Observe(w *sim.World, h *sim.Host, o *sim.Observation) {
 	case o.Reader != nil:
 		l.kind = told
 		l.text = o.Reader.Name + " " + o.Told
+	case o.Worked != "":
+		l.kind = told
+		l.text = o.Worked
 	case o.Told != "":
 		l.kind = told
 		l.from = h.ID()

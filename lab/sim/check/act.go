@@ -88,6 +88,9 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 	if s.holds() {
 		p.w.JudgePresence()
 	}
+	if s.has(work) {
+		p.w.JudgeGroup(eventTopic(jobTopic))
+	}
 	if s.asks() || s.has(Narrow) || len(s.Keeps) > 0 || s.Memory > 0 {
 		p.w.NoteArrivals()
 	}
@@ -232,6 +235,8 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		p.hold(h, s)
 	case Release:
 		h.Release(s.Count)
+	case work, quit, abort, hang:
+		p.manage(h, s)
 	case Job, Once:
 		p.runSenders(h, 0, s)
 	case Read, Recall:

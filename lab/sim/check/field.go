@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/group"
 	"hearsay/internal/outbox"
 	"hearsay/lab/quantity"
 	"hearsay/peer/units"
@@ -51,6 +52,7 @@ func (s *Schedule) fields() []field {
 		{"older", &s.Older, 1, peers},
 		{"data", &s.Data, 1, peers},
 		{"data-retain", &s.DataRetain, float64(time.Second), float64(maxEnd)},
+		{"share", choice{&s.share, "yes", "no"}, 0, 0},
 		{"sync-every", &s.SyncEvery, float64(time.Second), float64(time.Hour)},
 	}
 }
@@ -88,6 +90,8 @@ func (s *Step) fields() []field {
 		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}}
 	case Hold:
 		return []field{{"count", &s.Count, 1, maxHeld}, {"size", &s.Bytes, 0, maxHeldBytes}}
+	case work:
+		return []field{{"window", &s.Count, 1, group.MaxWindow}, {"takes", &s.Every, 0, float64(maxJobTime)}}
 	case Release:
 		return []field{{"count", &s.Count, 1, maxHeld}}
 	case Job, Once:

@@ -45,6 +45,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.orders()
 	m.scarcity()
 	m.batches()
+	m.workers()
 	m.sort()
 	return m.Schedule
 }

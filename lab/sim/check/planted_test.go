@@ -33,12 +33,17 @@ var foundAt = map[planted.Bug]uint64{
 	planted.ForgetClocks: 80, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 68,
 	planted.InventGap: 15, planted.NeverAskForNames: 50, planted.KeepSilentHolders: 96,
 	planted.ForgetKeys: 33, planted.PublishBeforeSync: 151, planted.PassUnconfirmed: 37, planted.HoldUnsynced: 33,
+	planted.LaterStartWins: workersFrom, planted.DateStartsByWall: workersFrom, planted.JoinOtherStarts: workersFrom,
+	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom,
+	planted.EndlessPatience: workersFrom, planted.ForgetAttempts: workersFrom, planted.ReverseJobs: workersFrom,
 }
 
 // onlyBy are bugs for which one rule was written. Another rule that stumbles over them would hide that it is blind.
 var onlyBy = map[planted.Bug]string{
 	planted.InventLoss: "invented", planted.InventGap: "alarm", planted.NeverAskForNames: "presence", planted.KeepSilentHolders: "presence",
 	planted.ForgetKeys: "doubled", planted.PublishBeforeSync: "doubled", planted.PassUnconfirmed: "redelivery", planted.HoldUnsynced: "copies",
+	planted.LaterStartWins: "undone", planted.DateStartsByWall: "undone", planted.JoinOtherStarts: "undone", planted.ConfirmOnTake: "undone",
+	planted.NeverRest: "redone", planted.EndlessPatience: "hung", planted.ForgetAttempts: "attempts", planted.ReverseJobs: "disorder",
 }
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
@@ -55,7 +60,7 @@ func TestPlantedBugs(t *testing.T) {
 		}
 		planted.Plant(info.Bug)
 		s := Search{From: max(foundAt[info.Bug], 1), Seeds: within, Least: 6, Most: 12, Parallel: 1, Enough: 1}
-		if nightly.On() {
+		if nightly.On() && s.From < workersFrom {
 			s.From = 1
 			s.Parallel = runtime.NumCPU()
 		}

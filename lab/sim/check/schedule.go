@@ -20,6 +20,7 @@ type Schedule struct {
 	Data       []int         // of the peers: they have a disk
 	DataRetain time.Duration // their retention, if it is longer than that of the others
 	Older      []int         // of the peers: they are of release 0.3.0
+	share      bool          // its workers share the work
 	Slots      []Slots
 	Keeps      []Keeps
 	Steps      []Step
@@ -108,6 +109,12 @@ const (
 	Hold    Verb = "hold"    // programs at the peer announce so many names
 	Release Verb = "release" // and release so many, the oldest first
 
+	// Members of a consumer group. All but the first concern the peer's oldest one.
+	work  Verb = "work"  // one joins
+	quit  Verb = "quit"  // it finishes its job, and leaves
+	abort Verb = "abort" // it leaves in the middle of its job
+	hang  Verb = "hang"  // it never finishes a job again
+
 	// Programs beside the peers.
 	Job     Verb = "job"    // Go programs that start an ordinary node, publish and close it
 	Once    Verb = "once"   // the same with a send-only node, as `peer send --once` has
@@ -145,6 +152,7 @@ var verbs = []Verb{
 	Post, Replay, Await, Handover,
 	Order, Batch, Consume,
 	Hold, Release,
+	work, quit, abort, hang,
 	Job, Once, Read, Recall, Unread, SetTime,
 	Blackout, Flip, Erase, Fill, Unfill, Stall, Unstall,
 	Narrow, Widen,

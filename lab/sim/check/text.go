@@ -284,6 +284,8 @@ func (s *Schedule) check() error {
 		return fmt.Errorf("serve %d is below links %d: newcomers would find no free connection", serve, links)
 	case alone && (s.NoMulticast || s.Domains > 1):
 		return errors.New("peers that multicast does not connect need a join list to meet")
+	case s.has(work) && !s.allowsWorkers():
+		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out either")
 	}
 	for _, step := range s.Steps {
 		if step.At > s.End {

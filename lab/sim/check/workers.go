@@ -1,0 +1,259 @@
+package check
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"hearsay/internal/group"
+	"hearsay/lab/sim"
+	"hearsay/peer/wire"
+)
+
+// Consumer groups in schedules. Package sim has the judge.
+
+const (
+	// workersShare in workersOneIn of the schedules that can have workers do. From seed workersFrom until scarceFrom all have.
+	workersOneIn = 16
+	workersShare = 0
+	workersFrom  = 500_000_000_000
+
+	// jobTopic is the number of the topic whose events are the jobs.
+	jobTopic = 1
+	// patience is that of each worker, and maxJobTime well below it.
+	patience   = 5 * time.Second
+	maxJobTime = 2 * time.Second
+	// takeoverWithin is how long a group may take to go on: for the tokens of a dead peer to end, and for the jobs that wait.
+	takeoverWithin = 60 * time.Second
+)
+
+// allowsWorkers reports whether the other judges of the schedule can ignore a group's records and tokens.
+func (s *Schedule) allowsWorkers() bool {
+	return len(s.Older) == 0 && !s.keepsValues() && !s.has(Hold, Batch)
+}
+
+// workers has a group work through the schedule's faults, and then through some of its own. It has a source of chance of its own.
+func (m *maker) workers() {
+	m.rng = rand.New(rand.NewPCG(m.Seed, 0x776f726b657273))
+	drawn := m.rng.IntN(workersOneIn) < workersShare || workersFrom <= m.Seed && m.Seed < scarceFrom
+	if !drawn || !m.allowsWorkers() || m.orphans || m.Limits > 0 || m.asks() {
+		return
+	}
+	if !m.carriesLongLists() { // nor has the table of values room for the records
+		m.RetainBytes = 0
+	}
+	m.share = m.chance(50)
+	if m.chance(50) { // repeats are judged only where news can travel
+		m.Loss = 0
+	}
+	if len(m.Data) == 0 && m.chance(25) {
+		m.wrongClocks()
+	}
+	m.sort()
+	crew := m.crewOf(m.number(2, 4))
+	for _, p := range crew[:m.number(1, len(crew))] {
+		m.join(m.time(0, min(m.End, 10*time.Second)), p)
+	}
+	for _, s := range m.Steps {
+		if s.Verb == Blackout && m.chance(70) { // it comes between jobs, and a worker returns
+			m.jobs(max(0, s.At-3*time.Second), s.At)
+		}
+		if (s.Verb == Start || s.Verb == Restart) && s.At > m.settled && slices.Contains(crew, s.Peers[0]) && m.chance(70) {
+			m.join(s.At+one(m, 0, time.Second), s.Peers[0])
+		}
+	}
+	m.jobs(time.Second, min(m.End, 15*time.Second))
+	for range m.number(1, 2) {
+		m.shift(crew)
+	}
+}
+
+// crewOf draws so many peers for workers. They can be dialled, and may die.
+func (m *maker) crewOf(count int) []int {
+	peers := slices.DeleteFunc(m.mortal(m.some(m.Peers)), func(p int) bool { return slices.Contains(m.Siphoners, p) })
+	m.rng.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	return peers[:min(count, len(peers))]
+}
+
+func (m *maker) join(at time.Duration, peer int) {
+	takes := one(m, 0, time.Millisecond, 20*time.Millisecond, 150*time.Millisecond)
+	m.add(Step{At: at, Verb: work, Peers: []int{peer}, Count: one(m, 1, 1, 4, group.DefaultWindow), Every: takes})
+}
+
+// jobs has one or two peers publish some throughout a time.
+func (m *maker) jobs(from, to time.Duration) {
+	for range m.number(1, 2) {
+		count := m.number(8, 24)
+		every := max(time.Millisecond, ((to - from) / time.Duration(count)).Truncate(time.Millisecond))
+		m.add(Step{At: from, Verb: Post, Peers: m.speaker(), Topic: jobTopic, Count: count, Every: every, Bytes: 20})
+	}
+}
+
+// shift extends act one by one thing that befalls the workers, while jobs come. The crew's first peer has a worker, and most
+// likely the one that works.
+func (m *maker) shift(crew []int) {
+	begin := m.End
+	m.End = maxEnd // so that add takes all
+	first := crew[:1]
+	m.add(Step{At: begin, Verb: Start, Peers: slices.Sorted(slices.Values(crew))})
+	m.join(begin, crew[0])
+	at := begin + m.time(7*time.Second, 9*time.Second)
+	end := one(m, m.comeAndGo, m.comeAndGo, m.loseMachine, m.loseMachine, m.splitCrew, m.splitCrew, m.cutOffNewcomer, m.poison)(at, crew)
+	if m.chance(20) {
+		m.add(Step{At: m.time(at, end), Verb: one(m, hang, abort), Peers: first})
+	}
+	m.End = end + m.time(time.Second, 4*time.Second)
+	m.jobs(at-2*time.Second, m.End)
+}
+
+// comeAndGo has workers join, leave, abort and hang, while their peers run.
+func (m *maker) comeAndGo(at time.Duration, crew []int) (end time.Duration) {
+	for range m.number(3, 6) {
+		peer := one(m, crew...)
+		if verb := one(m, work, work, work, quit, quit, abort, hang); verb == work {
+			m.join(at, peer)
+		} else {
+			m.add(Step{At: at, Verb: verb, Peers: []int{peer}})
+		}
+		at += m.soon(time.Millisecond, 2*time.Second)
+	}
+	return at
+}
+
+// loseMachine ends or pauses a worker's peer. Where all peers have disks, the power may fail instead, after a minute of work.
+func (m *maker) loseMachine(at time.Duration, crew []int) (end time.Duration) {
+	m.join(at-2*time.Second, crew[len(crew)-1])
+	if len(m.Data) == m.Peers && m.chance(50) {
+		all := m.some(m.Peers)
+		end = at + m.time(65*time.Second, 75*time.Second)
+		m.add(Step{At: end, Verb: Blackout, Peers: all})
+		m.add(Step{At: end + time.Second, Verb: Start, Peers: all})
+		m.join(end+time.Second, one(m, crew...))
+		return end + time.Second
+	}
+	how := one(m, Kill, Crash, Crash, Stop, Pause)
+	back := map[bool]Verb{true: Resume, false: Start}[how == Pause]
+	end = at + m.time(time.Second, 14*time.Second)
+	m.add(Step{At: at, Verb: how, Peers: crew[:1]})
+	m.add(Step{At: end, Verb: back, Peers: crew[:1]})
+	return end
+}
+
+// splitCrew cuts the network between two workers, mostly for so long that each side works.
+func (m *maker) splitCrew(at time.Duration, crew []int) (end time.Duration) {
+	last := crew[len(crew)-1]
+	m.join(at-2*time.Second, last)
+	end = at + one(m, m.time(time.Second, 10*time.Second), m.time(10*time.Second, 20*time.Second), m.time(10*time.Second, 50*time.Second))
+	m.cutOff(at, end, last, slices.DeleteFunc(m.few(), func(p int) bool { return p == crew[0] }))
+	return end
+}
+
+// cutOffNewcomer has jobs wait for a group without members, while a new member starts at a peer that knows nothing of it.
+func (m *maker) cutOffNewcomer(at time.Duration, crew []int) (end time.Duration) {
+	last := crew[len(crew)-1]
+	if m.chance(70) {
+		m.dismiss(at-time.Second, crew)
+	}
+	end = at + m.time(4*time.Second, 10*time.Second)
+	m.cutOff(at, end, last, nil)
+	if len(m.Data) == 0 && m.chance(50) {
+		m.add(Step{At: at, Verb: SetTime, Peers: []int{last}, Offset: one(m, -3*time.Hour, -time.Minute, 3*time.Hour)})
+	}
+	m.add(Step{At: at + time.Second, Verb: Restart, Peers: []int{last}})
+	m.join(at+time.Second, last)
+	m.add(Step{At: at + time.Second, Verb: Post, Peers: []int{last}, Topic: jobTopic, Count: 6, Every: time.Second, Bytes: 20})
+	return end
+}
+
+// poison has one slow worker after another end in the middle of a job, or with its peer.
+func (m *maker) poison(at time.Duration, crew []int) (end time.Duration) {
+	m.dismiss(at-time.Second, crew)
+	for range m.number(2, 4) {
+		peer := []int{one(m, crew...)}
+		m.add(Step{At: at, Verb: work, Peers: peer, Count: 1, Every: maxJobTime})
+		at += m.time(time.Second, 2*time.Second)
+		m.add(Step{At: at, Verb: one(m, abort, abort, abort, Restart), Peers: peer})
+	}
+	return at
+}
+
+// dismiss has the workers quit that a schedule is likely to have.
+func (m *maker) dismiss(at time.Duration, crew []int) {
+	for range 4 {
+		m.add(Step{At: at, Verb: quit, Peers: slices.Sorted(slices.Values(crew))})
+	}
+}
+
+// cutOff has a peer and some others be a part of their own for a time.
+func (m *maker) cutOff(from, to time.Duration, peer int, others []int) {
+	part := slices.Compact(slices.Sorted(slices.Values(append(others, peer))))
+	rest := slices.DeleteFunc(m.some(m.Peers), func(p int) bool { return slices.Contains(part, p) })
+	if len(rest) > 0 {
+		m.add(Step{At: from, Verb: Partition, Groups: [][]int{rest, part}})
+		m.add(Step{At: to, Verb: Partition})
+	}
+}
+
+// manage carries out a step that concerns a worker.
+func (p *play) manage(h *sim.Host, s *Step) {
+	if s.Verb == work {
+		p.hire(h, s.Count, s.Every)
+		return
+	}
+	if workers := h.Workers(); len(workers) > 0 && !h.Paused() {
+		map[Verb]func(){quit: workers[0].Quit, abort: workers[0].Kill, hang: workers[0].Hang}[s.Verb]()
+	}
+}
+
+// hire returns nil if the peer does not run. One that asks for history begins a new group with that.
+func (p *play) hire(h *sim.Host, window int, takes time.Duration) *sim.Worker {
+	p.programs++
+	k, _ := h.Hire(group.Options{
+		Name: "crew", Topics: []string{eventTopic(jobTopic)}, Share: p.s.share, History: slices.Contains(p.s.History, h.Number),
+		Window: window, Patience: patience,
+	}, takes)
+	return k
+}
+
+// worked has one more worker join the healed mesh, and demands that all jobs are done or reported, a last few too. Then all workers
+// leave, so that the mesh can come to rest.
+func (p *play) worked() bool {
+	if !p.s.has(work) {
+		return true
+	}
+	h := p.honest()
+	if h == nil {
+		return true
+	}
+	k := p.hire(h, 1, time.Millisecond)
+	admitted := p.within(takeoverWithin, func() *sim.Violation {
+		if k.State().Admitted {
+			return nil
+		}
+		if k.State().Err != nil { // the judge has excused that
+			k = p.hire(h, 1, time.Millisecond)
+		}
+		return &sim.Violation{Rule: "dismissed", Host: h, What: "a worker is not admitted at " + h.Name}
+	})
+	if !admitted || !p.w.Run(agreedAfter) {
+		return false
+	}
+	for i := range lastJobs {
+		_, _ = h.Post(wire.Head{Topic: eventTopic(jobTopic)}, false, fmt.Append(nil, "last job ", i)) // what a peer refuses was never accepted
+	}
+	if !p.w.Demand(p.longestWait()+takeoverWithin, toldEvery, p.o.Stop, k.Undone()) {
+		return false
+	}
+	for _, x := range p.hosts {
+		x.KillWorkers()
+	}
+	return p.w.Run(agreedAfter) && p.heard()
+}
+
+const (
+	// agreedAfter is how long the peers of a whole mesh take to have the same starts.
+	agreedAfter = 3 * time.Second
+	// lastJobs is how many jobs act two adds.
+	lastJobs = 4
+)

@@ -1,0 +1,339 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/internal/group"
+	"hearsay/internal/outbox"
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// The judge of one consumer group. It keeps its own record of all work. Of the group's records it reads only the topics of the starts.
+
+const (
+	// recordedWithin is the "about a second" after which the work of a member is in its record.
+	recordedWithin = 1100 * time.Millisecond
+	// endsWithin is how long after its patience a member that hangs must have ended.
+	endsWithin = 3 * time.Second
+	// startPart is in the topic of a start.
+	startPart = "/start/"
+)
+
+// crew is the judge's record of a group.
+type crew struct {
+	w      *World
+	topic  string
+	work   map[sentMessage][]*handling
+	starts []*groupStart
+	reach  reach
+	hired  int // so many workers have joined
+
+	missed     uint64        // as reported, in all
+	reportedAt time.Duration // when a loss was last reported; negative if never
+}
+
+// handling is one time that a worker has taken a job.
+type handling struct {
+	by        *Worker
+	start     string // from which its peer reads
+	taken     time.Duration
+	confirmed time.Duration // negative until then
+	attempt   int           // its number; 0 if none was counted
+}
+
+// groupStart is a start that a member has written.
+type groupStart struct {
+	topic      string
+	admitted   time.Duration // when its first member was; negative until then
+	replacedBy []string      // the other starts at the peer that has removed it
+}
+
+// JudgeGroup has the work of the Workers judged. They must be of one group, which reads the events of one topic.
+func (w *World) JudgeGroup(topic string) {
+	w.crew = &crew{w: w, topic: topic, work: map[sentMessage][]*handling{}, reportedAt: -1, reach: reach{w: w}}
+	w.NoteArrivals()
+}
+
+// startsAt lists the topics of the starts in a peer's table.
+func startsAt(h *Host) (topics []string) {
+	filter, _ := wire.ParseFilter(group.Prefix + "+" + startPart + "+") // it is one
+	for _, m := range h.mesh.Log().Values([]wire.Filter{filter}) {
+		topics = append(topics, m.Topic)
+	}
+	slices.Sort(topics)
+	return topics
+}
+
+func (c *crew) start(topic string) *groupStart {
+	i := slices.IndexFunc(c.starts, func(s *groupStart) bool { return s.topic == topic })
+	if i < 0 {
+		i = len(c.starts)
+		c.starts = append(c.starts, &groupStart{topic: topic, admitted: -1})
+	}
+	return c.starts[i]
+}
+
+func (c *crew) noteRecord(h *Host, post *outbox.Post) {
+	if !strings.Contains(post.Topic, startPart) {
+		return
+	}
+	s := c.start(post.Topic)
+	if len(post.Text) == 0 {
+		s.replacedBy = append(s.replacedBy, startsAt(h)...)
+	}
+	if len(c.w.watch) > 0 {
+		c.w.observe(h, &Observation{Worked: fmt.Sprintf("sets start %d to %d bytes", slices.Index(c.starts, s)+1, len(post.Text))})
+	}
+}
+
+func (c *crew) noteReport(report *group.Report) {
+	c.missed += report.Missed
+	if report.Missed+report.Gaps > 0 {
+		c.reportedAt = c.w.Now()
+	}
+}
+
+func (c *crew) noteAdmitted(k *Worker) {
+	for _, topic := range startsAt(k.host) {
+		if s := c.start(topic); s.admitted < 0 {
+			s.admitted = c.w.Now()
+		}
+	}
+}
+
+// jobOf finds a message in the ledger. It must be an event of the group's topic, as it was published.
+func (c *crew) jobOf(k *Worker, m *journal.Message) (x sentMessage, ok bool) {
+	l := &c.w.Ledger
+	speaker, known := l.byName[m.Origin]
+	x = sentMessage{speaker, m.Seq}
+	if known && m.Seq > 0 && m.Seq <= uint64(len(l.Speakers[speaker].Messages)) && c.isJob(x) && c.w.message(x).text == maphash.Bytes(l.seed, m.Text) {
+		return x, true
+	}
+	c.w.violateAt(k.host, nil, 0, "unexpected", fmt.Sprintf("%s gets %s, which is no job that was published", k.name, m.ID()))
+	return x, false
+}
+
+func (c *crew) isJob(x sentMessage) bool {
+	return c.w.message(x).event && c.w.message(x).topic == c.topic
+}
+
+func (c *crew) name(x sentMessage) string {
+	return fmt.Sprintf("number %d of %s", x.seq, c.w.Ledger.Speakers[x.speaker].name)
+}
+
+func (c *crew) violate(k *Worker, x sentMessage, rule, format string, args ...any) {
+	c.w.violateAt(k.host, c.w.Ledger.Speakers[x.speaker], x.seq, rule, k.name+" "+fmt.Sprintf(format, args...))
+}
+
+// noteTaken judges the jobs of a worker that had none.
+func (c *crew) noteTaken(k *Worker) {
+	place := k.host.workplace
+	if starts := startsAt(k.host); len(starts) == 1 {
+		place.start = starts[0]
+	}
+	for i := range k.jobs {
+		x, ok := c.jobOf(k, &k.jobs[i])
+		if !ok {
+			return
+		}
+		k.tell("takes %s", c.name(x))
+		next := &handling{by: k, start: place.start, taken: c.w.Now(), confirmed: -1}
+		c.judgeOrder(x, next)
+		c.noteArmed(x, next)
+		for _, earlier := range c.work[x] {
+			c.judgeRepeat(x, earlier, next)
+		}
+		c.work[x] = append(c.work[x], next)
+	}
+}
+
+// present returns the job at which a worker is, and its handling.
+func (c *crew) present(k *Worker) (sentMessage, *handling) {
+	x, _ := c.jobOf(k, &k.jobs[0])
+	for _, h := range slices.Backward(c.work[x]) {
+		if h.by == k {
+			return x, h
+		}
+	}
+	return x, &handling{} // the job has broken a rule
+}
+
+func (c *crew) noteConfirmed(k *Worker) {
+	_, h := c.present(k)
+	h.confirmed = c.w.Now()
+}
+
+// judgeOrder demands of a sole worker that no job comes before an earlier one of its publisher, unless it had that one already.
+func (c *crew) judgeOrder(x sentMessage, next *handling) {
+	if next.by.options.Share || !c.w.Armed.Note("disorder", len(c.starts) == 1 && c.reportedAt < 0) || len(c.work[x]) > 0 {
+		return
+	}
+	for later := x; later.seq < uint64(len(c.w.Ledger.Speakers[x.speaker].Messages)); {
+		later.seq++
+		if len(c.work[later]) > 0 && c.w.message(x).accepted() > c.starts[0].admitted {
+			c.violate(next.by, x, "disorder", "is the first to get %s, and number %d was handled before", c.name(x), later.seq)
+		}
+	}
+}
+
+// judgeRepeat is called for a job that was taken before.
+func (c *crew) judgeRepeat(x sentMessage, earlier, next *handling) {
+	switch rule := c.forbids(x, earlier, next); rule {
+	case "repeated":
+		c.violate(next.by, x, rule, "gets %s, which %s has had since %v, and nothing has come between them", c.name(x), earlier.by.name, earlier.taken)
+	case "redone":
+		c.violate(next.by, x, rule, "gets %s, which %s has confirmed at %v, and its peer could know that", c.name(x), earlier.by.name, earlier.confirmed)
+	}
+}
+
+// noteArmed notes the rule that would break if a worker also took the job before this one.
+func (c *crew) noteArmed(x sentMessage, next *handling) {
+	x.seq--
+	if list := c.work[x]; len(list) > 0 && list[len(list)-1].by != next.by {
+		rule := c.forbids(x, list[len(list)-1], next)
+		c.w.Armed.Note("repeated", rule == "repeated")
+		c.w.Armed.Note("redone", rule == "redone")
+	}
+}
+
+// forbids returns the rule by which a job must not be taken again, or nothing. The work from a start that has lost is repeated.
+func (c *crew) forbids(x sentMessage, earlier, next *handling) (rule string) {
+	a, b := earlier.by, next.by
+	if earlier.start != next.start || earlier.confirmed < 0 && (a.ended || a.member.Unconfirmed() == 0) {
+		return ""
+	}
+	if c.reach.together(a, b, earlier.taken) {
+		return "repeated"
+	}
+	came, received := b.host.arrivals[x]
+	if !received {
+		came = -1
+	}
+	if earlier.confirmed >= 0 && c.reach.informed(a, earlier.confirmed+recordedWithin+c.w.drifted(recordedWithin), b, came) {
+		return "redone"
+	}
+	return ""
+}
+
+// judgeAttempt demands that a count includes the attempts of which the worker's peer could know, and none that were not made.
+func (c *crew) judgeAttempt(k *Worker, count int) {
+	x, next := c.present(k)
+	next.attempt = count
+	made := 0
+	done := slices.ContainsFunc(c.work[x], func(h *handling) bool { return h.confirmed >= 0 })
+	for _, earlier := range c.work[x] {
+		if earlier.attempt > 0 {
+			made++
+		}
+		if earlier == next || earlier.attempt == 0 || earlier.start != next.start || done {
+			continue
+		}
+		known := c.reach.together(earlier.by, k, earlier.taken) || c.reach.informed(earlier.by, earlier.taken, k, -1)
+		if c.w.Armed.Note("attempts", known) && count <= earlier.attempt {
+			c.violate(k, x, "attempts", "begins attempt %d at %s, and %s has begun attempt %d", count, c.name(x), earlier.by.name, earlier.attempt)
+		}
+	}
+	if count < 1 || count > made {
+		c.violate(k, x, "attempts", "begins attempt %d at %s, and %d were made", count, c.name(x), made)
+	}
+}
+
+// demandEnd is called for a worker that hangs in a job.
+func (c *crew) demandEnd(k *Worker) {
+	since := c.w.Now()
+	most := k.options.Patience + endsWithin
+	k.after(most+c.w.drifted(most), func() {
+		if c.w.Armed.Note("hung", c.reach.ranSince(k, since)) {
+			c.w.violateAt(k.host, nil, 0, "hung", fmt.Sprintf("%s hangs since %v, and is still a member", k.name, since))
+		}
+	})
+}
+
+// judgeEnd is called for a worker that the group has ended.
+func (c *crew) judgeEnd(k *Worker, why error) {
+	switch {
+	case k.hung && errors.Is(why, group.ErrSilent):
+		c.w.Armed.Note("hung", true)
+	case errors.Is(why, group.ErrNotAdmitted) && (c.w.lastFault > k.joined-unrest || !c.w.Undisturbed() || k.host.firewalled):
+	case c.reach.ranSince(k, k.joined):
+		c.w.violateAt(k.host, nil, 0, "dismissed", fmt.Sprintf("%s works, and is ended: %v", k.name, why))
+	}
+}
+
+// survives reports whether a peer has a start, or one for which the group has removed it.
+func (c *crew) survives(s *groupStart, has []string, depth int) bool {
+	replaced := func(topic string) bool { return c.survives(c.start(topic), has, depth+1) }
+	return slices.Contains(has, s.topic) || depth < len(c.starts) && slices.ContainsFunc(s.replacedBy, replaced)
+}
+
+// due lists the jobs that the group must handle or report, once the mesh is whole. A start that has died with all who had it
+// promises nothing. The first list has the jobs that the peer keeps, and the second those that all peers had.
+func (c *crew) due(h *Host) (kept, gone []sentMessage) {
+	w := c.w
+	since := w.Now()
+	has := startsAt(h)
+	for _, s := range c.starts {
+		if s.admitted >= 0 && c.survives(s, has, 0) {
+			since = min(since, s.admitted)
+		}
+	}
+	keeps := h.keeps()
+	for k, s := range w.Ledger.Speakers {
+		for i := range s.Messages {
+			x := sentMessage{k, uint64(i + 1)}
+			m := &s.Messages[i]
+			if !c.isJob(x) || m.accepted() <= since+w.drifted(w.Now()-since) || c.mayLookOlder(x) {
+				continue
+			}
+			if c.isKept(h, keeps[s.Origin], x) {
+				kept = append(kept, x)
+			} else if w.reachedAll(x) && !w.diesUnseen(s, m) {
+				gone = append(gone, x)
+			}
+		}
+	}
+	return kept, gone
+}
+
+func (c *crew) isKept(h *Host, keeps []uint64, x sentMessage) bool {
+	_, kept := slices.BinarySearch(keeps, x.seq)
+	return kept && c.w.Now()-c.w.message(x).At <= min(c.w.cfg.Retain, h.retain())/2
+}
+
+// mayLookOlder is Reader.looksOlder for a group.
+func (c *crew) mayLookOlder(sentMessage) bool {
+	w := c.w
+	return w.misdating() && (w.power.strangers || w.spoiled() || w.drift > 0)
+}
+
+func (c *crew) done(x sentMessage) bool {
+	return slices.ContainsFunc(c.work[x], func(h *handling) bool { return h.confirmed >= 0 })
+}
+
+// Undone returns a function that is a violation as long as a job that is due now is neither confirmed nor reported. Only a count
+// tells of a job that the worker's peer keeps, and a gap of any other.
+func (k *Worker) Undone() func() *Violation {
+	c := k.host.w.crew
+	kept, gone := c.due(k.host)
+	c.w.Armed.Note("undone", len(kept) > 0)
+	return func() *Violation {
+		kept = slices.DeleteFunc(kept, c.done)
+		gone = slices.DeleteFunc(gone, func(x sentMessage) bool { return c.done(x) || c.reportedAt >= c.w.message(x).At })
+		lacking := gone
+		if uint64(len(kept)) > c.missed {
+			lacking = kept
+		}
+		if len(lacking) == 0 {
+			return nil
+		}
+		x := lacking[0]
+		what := fmt.Sprintf("no worker has confirmed %d jobs, such as %s, and the group has reported %d as missed", len(lacking), c.name(x), c.missed)
+		return &Violation{Rule: "undone", Host: k.host, From: c.w.Ledger.Speakers[x.speaker], Seq: x.seq, What: what}
+	}
+}

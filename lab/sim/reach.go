@@ -1,0 +1,194 @@
+package sim
+
+import (
+	"slices"
+	"time"
+)
+
+// reach is the history of which peers could talk with each other. The judge of groups asks it what a peer could know.
+
+const (
+	// reachEvery is how often the links are looked at.
+	reachEvery = 100 * time.Millisecond
+	// crossWithin is how long news takes through a part at rest, and mendWithin through one that has just changed.
+	crossWithin = 400 * time.Millisecond
+	mendWithin  = 2 * time.Second
+	// seenWithin is how long two members take to see each other, once they can talk: a beat, and the list that it makes a peer ask for.
+	seenWithin = 6 * time.Second
+	// storedWithin is how long a disk takes to save a transient value.
+	storedWithin = 62 * time.Second
+	// soundDelay is the longest that a sound link keeps what was written.
+	soundDelay = 100 * time.Millisecond
+)
+
+type reach struct {
+	w       *World
+	periods []period
+	looking bool // a look is planned
+}
+
+// period is a time in which no link has changed the parts.
+type period struct {
+	from   time.Duration
+	places []place // by the number of the host, less one
+}
+
+// place is where a host is in a period.
+type place struct {
+	run    uint32 // 0 while it does not run
+	paused bool
+	part   int // the lowest number among those that it reaches by sound links
+}
+
+// watch looks at the links from now on, for as long as any peer runs.
+func (r *reach) watch() {
+	if r.looking {
+		return
+	}
+	r.looking = true
+	r.w.After(reachEvery, func() {
+		r.looking = false
+		r.look()
+		if slices.ContainsFunc(r.w.hosts, (*Host).Alive) {
+			r.watch()
+		}
+	})
+}
+
+func (r *reach) look() {
+	places := make([]place, len(r.w.hosts))
+	for _, h := range r.w.hosts {
+		if h.longRunning() && !h.stopping && places[h.Number-1].run == 0 {
+			h.fillPart(places, h.Number)
+		}
+	}
+	if len(r.periods) == 0 || !slices.Equal(places, r.periods[len(r.periods)-1].places) {
+		r.periods = append(r.periods, period{r.w.Now(), places})
+	}
+}
+
+func (h *Host) fillPart(places []place, part int) {
+	places[h.Number-1] = place{h.run, h.paused, part}
+	for _, l := range h.links {
+		if far := h.neighbor(l); far != nil && places[far.Number-1].run == 0 && h.isSound(l, far) {
+			far.fillPart(places, part)
+		}
+	}
+}
+
+func (h *Host) isSound(l linked, far *Host) bool {
+	w := h.w
+	if h.paused || far.paused || h.firewalled || w.cfg.Loss > 0 || w.narrowed || w.stopped(h, far) || !h.agrees(l, far) {
+		return false
+	}
+	p := h.pipe(l.conn)
+	unspoiled := w.rule(h, far) == Spoiling{} && w.rule(far, h) == Spoiling{}
+	return unspoiled && max(p.last, p.back.last) <= w.now+int64(soundDelay)
+}
+
+func (p *period) of(h *Host) place {
+	if h.Number > len(p.places) {
+		return place{}
+	}
+	return p.places[h.Number-1]
+}
+
+// since returns the periods from a time until now.
+func (r *reach) since(at time.Duration) []period {
+	r.look()
+	first := slices.IndexFunc(r.periods, func(p period) bool { return p.from > at })
+	if first < 0 {
+		first = len(r.periods)
+	}
+	return r.periods[max(first-1, 0):]
+}
+
+// ranSince reports whether a worker's peer has not been paused since a time.
+func (r *reach) ranSince(k *Worker, at time.Duration) bool {
+	return !slices.ContainsFunc(r.since(at), func(p period) bool { return p.of(k.host).paused })
+}
+
+// together reports whether nothing has come between two workers since the first took a job, nor before. Its peer may have stopped in
+// good order meanwhile.
+func (r *reach) together(a, b *Worker, taken time.Duration) bool {
+	if a.host == b.host && a.run == b.run {
+		return true
+	}
+	for _, p := range r.since(taken - seenWithin) {
+		here, there := p.of(a.host), p.of(b.host)
+		if a.stoppedAt > 0 && p.from >= a.stoppedAt {
+			return r.restedAround(a.stoppedAt)
+		}
+		if here.run != a.run || there.run != b.run || here.part != there.part {
+			return false
+		}
+	}
+	return true
+}
+
+// restedAround reports whether only one peer's stop has changed the parts, around its time.
+func (r *reach) restedAround(at time.Duration) bool {
+	changes := 0
+	for _, p := range r.periods {
+		if p.from > at-mendWithin && p.from < at+mendWithin {
+			changes++
+		}
+	}
+	return changes == 1
+}
+
+// informed reports whether what the peer of one worker had to say at a time could have reached that of another by now. If a job
+// came by the same way, at the time came, its record is at most a moment behind it, and the worker must wait for that.
+func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Duration) bool {
+	type knower struct {
+		run   uint32
+		since time.Duration
+	}
+	now := r.w.Now()
+	knows := map[*Host]knower{}
+	periods := r.since(at)
+	if first := periods[0].of(a.host); at > now || first.run != a.run || first.paused {
+		return false
+	}
+	knows[a.host] = knower{a.run, at}
+	for i, p := range periods {
+		end := now
+		if i+1 < len(periods) {
+			end = periods[i+1].from - reachEvery
+		}
+		reached := map[int]time.Duration{} // by part: since when one in it knows
+		for h, k := range knows {
+			here := p.of(h)
+			if here.run != k.run && h.keepsValuesFor(k.run, k.since, p.from) {
+				k = knower{here.run, p.from}
+				if here.run != 0 {
+					knows[h] = k
+				}
+			}
+			if since, other := reached[here.part]; here.run == k.run && here.run != 0 && (!other || k.since < since) {
+				reached[here.part] = k.since
+			}
+		}
+		for _, h := range r.w.hosts {
+			here := p.of(h)
+			since, known := reached[here.part]
+			if !known || knows[h].run == here.run {
+				continue
+			}
+			if h == b.host && end == now && since+crossWithin <= came && p.from <= came+reachEvery && now < p.from+mendWithin {
+				return true
+			}
+			if due := max(p.from+mendWithin, since+crossWithin); due <= end {
+				knows[h] = knower{here.run, due}
+			}
+		}
+	}
+	return knows[b.host].run == b.run
+}
+
+// keepsValuesFor reports whether the host's disk must have a transient value that one of its runs has had since a time.
+func (h *Host) keepsValuesFor(run uint32, since, until time.Duration) bool {
+	i := slices.IndexFunc(h.w.Ledger.runs, func(l *Life) bool { return l.Host == h && l.Run == run })
+	end := h.w.Ledger.runs[i].End
+	return h.disk != nil && end-since > storedWithin && until >= end && h.mustStillHave(since)
+}
