@@ -12,15 +12,16 @@ type checker struct {
 	r    *reader
 	line int
 
-	peers            int      // how many places there can be here
-	sent             bool     // something was sent before
-	sending          bool     // and goes on
-	clients          bool     // the step clients came before
-	read             bool     // the reader has begun
-	reading          bool     // and has a peer
-	readAll, readOne bool     // a step has read at all peers; at one
-	kept             []string // topics whose values were set or deleted
-	kinds            []string // begin, and those of the steps so far that shake the mesh, each once: the last one is the last
+	peers            int       // how many places there can be here
+	sent             bool      // something was sent before
+	sending          bool      // and goes on
+	clients          bool      // the step clients came before
+	read             bool      // the reader has begun
+	reading          bool      // and has a peer
+	readAll, readOne bool      // a step has read at all peers; at one
+	work             *workStep // the last one so far
+	kept             []string  // topics whose values were set or deleted
+	kinds            []string  // begin, and those of the steps so far that shake the mesh, each once: the last one is the last
 }
 
 func (c *checker) fail(what, remedy string, args ...any) { c.r.fail(c.line, what, remedy, args...) }

@@ -15,7 +15,8 @@ var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	"meshed": readWithin, "delivered": readWithin, "rmr": readRMR, "traced": readTraced,
 	"copies": readCopies, "silent": readReaderClaim, "gaps": readReaderClaim, unreadKind: readUnread, valuesKind: readValues,
 	transientMissedKind: readTransientMissed,
-	inventedKind:        readCount, refusedKind: readCount, messagesKind: readMessages,
+	skippedKind:         readWorkClaim, repeatedKind: readWorkClaim,
+	inventedKind: readCount, refusedKind: readCount, messagesKind: readMessages,
 	wrongKind: readCount, availabilityKind: readAvailability, perOperationKind: readPerOperation, stableKind: readStable,
 }
 

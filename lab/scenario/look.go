@@ -173,6 +173,7 @@ type Sample struct {
 func (r *run) look(ctx context.Context) {
 	r.watch.Poll(ctx)
 	r.readers.poll(ctx)
+	r.crew.poll(ctx)
 	now := r.fleet.Now()
 	r.mu.Lock()
 	r.looked = now

@@ -35,6 +35,8 @@ type Verdict struct {
 	Data bool `json:"data,omitempty"`
 	// Transient is nil if no transient message was published.
 	Transient *TransientAccount `json:"transient,omitempty"`
+	// Work is nil if no step starts workers.
+	Work *WorkAccount `json:"work,omitempty"`
 	// Outlived counts the deliveries before which a time to live ended.
 	Outlived int `json:"outlived,omitempty"`
 	// Image is that of the peers' containers. Foreign says that they are of another system, and tell of messages alone.
@@ -202,6 +204,7 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 	v.Image = r.cfg.Image
 	v.Foreign = r.foreign
 	v.countKinds(res.Messages)
+	v.Work = r.crew.account()
 	v.Figures = res.figures(r, f)
 	add := func(name, want, got string, ok bool) {
 		v.Expectations = append(v.Expectations, Outcome{name, want, got, ok})

@@ -59,6 +59,7 @@ type run struct {
 	fails   []Failure
 
 	readers *readers  // nil if no step reads
+	crew    *crew     // nil if no step starts workers
 	nodes   nodeFleet // nil unless the peers are a user's own nodes
 
 	mu          sync.Mutex // of what follows; the fleet is never called with it held
@@ -118,6 +119,8 @@ func Run(ctx context.Context, sc *Scenario, e *engine.Engine, cfg Config) (*Resu
 	w.Follow(f)
 	r.readers = newReaders(sc, f)
 	defer r.readers.close()
+	r.crew = newCrew(sc, f)
+	defer r.crew.close()
 	stop := r.lookOn(ctx)
 	defer stop()
 	wall := time.Now()
@@ -150,6 +153,9 @@ func (s *Scenario) Can(f fleet.Fleet) error {
 		return err
 	}
 	if err := s.canRead(f); err != nil {
+		return err
+	}
+	if err := s.canWork(f); err != nil {
 		return err
 	}
 	if err := s.canPost(f); err != nil {
@@ -278,7 +284,7 @@ func (r *run) late() (why string) {
 		return quantity.Count(queued, "message") + " wait to be published"
 	}
 	r.watch.Read(func(m *watch.Model) { why = m.Late() })
-	return cmp.Or(why, r.readers.late())
+	return cmp.Or(why, r.readers.late(), r.crew.late())
 }
 
 // pass lets time pass until then. In virtual time it speaks, and looks at the mesh, on the way.

@@ -22,6 +22,12 @@ type Cursor struct {
 	Subscription int `json:"subscription"`
 	// Position is where a new subscription resumes. Empty is from now on.
 	Position string `json:"position,omitempty"`
+
+	// Group makes it a member of that consumer group, which gets all topics. A peer has one beside its subscription.
+	Group string `json:"group,omitempty"`
+	Share bool   `json:"share,omitempty"`
+	// Handled is how many of the member's messages are handled, in all. The answer has those that follow, so a request can be repeated.
+	Handled int `json:"handled,omitempty"`
 }
 
 // Batch is the answer to DoRead: what has come since the last one, of other peers and of this one.
@@ -30,6 +36,10 @@ type Batch struct {
 	Position string        `json:"position"`         // behind them
 	Missed   uint64        `json:"missed,omitempty"` // as the subscription has counted since it began
 	Gaps     uint64        `json:"gaps,omitempty"`   // likewise
+
+	// Of a member, which has no position.
+	Admitted bool   `json:"admitted,omitempty"` // its group gets all that is published from now on
+	Ended    string `json:"ended,omitempty"`    // why it has ended, if it has
 }
 
 // labReader is the subscription that a lab reads.
@@ -37,12 +47,16 @@ type labReader struct {
 	mu     sync.Mutex
 	number int
 	sub    *node.Subscription
+	worker labWorker
 }
 
 // read returns what is there, without waiting.
 func (r *labReader) read(n *node.Node, c *Cursor) (*Batch, error) {
 	if c == nil || c.Subscription < 1 {
 		return nil, errors.New("the request names no subscription")
+	}
+	if c.Group != "" {
+		return r.worker.work(n, c)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

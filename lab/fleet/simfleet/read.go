@@ -22,6 +22,9 @@ func (f *Fleet) Read(_ context.Context, peer int, c fleet.Cursor) (*fleet.Batch,
 	if err != nil {
 		return nil, err
 	}
+	if c.Group != "" {
+		return p.work(&c)
+	}
 	if p.sub.Subscription == nil || p.sub.number != c.Subscription {
 		sub, err := p.host.Subscribe(c.Position)
 		if err != nil {

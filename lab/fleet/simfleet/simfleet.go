@@ -56,6 +56,7 @@ type place struct {
 	eager   map[string]bool // links, as they were looked at last
 	spans   *recorder       // likewise; nil while there are none
 	sub     subscription    // of a reader
+	member  membership      // of a worker
 
 	publishing bool              // for the fleet, at this moment
 	queued     []uint64          // the numbers of the fleet's messages that wait in its outbox

@@ -24,6 +24,7 @@ var course = []unit{
 	{"graft", "The spare links bring a message around a fault, before it is noticed."},
 	{"catch-up", "Both sides of a cut go on, and later get what they missed."},
 	{"split-brain", "Both sides of a cut set one value, and the later write wins."},
+	{"standby", "A consumer group goes on without its worker's machine, and on both sides of a cut."},
 }
 
 // place is a scenario's place. A user's file that hides a lesson of the course has none: it may teach something else.

@@ -37,6 +37,7 @@ func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
 		"graft":       {"MSG=0", "IHAVE GRAFT MSG", "FOLLOW MSG=0", "MSG=4 GRAFT=0", "HELLO MSG"},
 		"catch-up":    {"MSG=0", "FOLLOW", "MSG=2", "HELLO GRAFT FOLLOW PRUNE MSG", "MSG=0"},
 		"split-brain": {"MSG=5", "MSG=0", "MSG=4", "MSG", "MSG=0"},
+		"standby":     {"MSG", "MSG", "MSG", "HELLO MSG"},
 	}
 	library := NewLibrary("")
 	name := course[0].scenario

@@ -1,0 +1,39 @@
+package simfleet
+
+import (
+	"hearsay/internal/group"
+	"hearsay/lab/fleet"
+	"hearsay/lab/sim"
+)
+
+// membership is the member of a consumer group that the lab has at one run of a peer.
+type membership struct {
+	*sim.Member
+	number  int
+	run     int // of the peer; 0 if there is no member
+	handled int
+}
+
+// work is Read for a member.
+func (p *place) work(c *fleet.Cursor) (*fleet.Batch, error) {
+	if p.member.run != p.run || p.member.number != c.Subscription {
+		member, err := p.host.Join(group.Options{Name: c.Group, Share: c.Share, Label: "lab"})
+		if err != nil {
+			return nil, err
+		}
+		if p.member.run == p.run {
+			p.member.Leave()
+		}
+		p.member = membership{Member: member, number: c.Subscription, run: p.run}
+	}
+	messages, state := p.member.Work(c.Handled - p.member.handled)
+	p.member.handled = c.Handled
+	if state.Err != nil {
+		return &fleet.Batch{Ended: state.Err.Error()}, nil
+	}
+	jobs := &fleet.Batch{Admitted: state.Admitted, Missed: state.Lost.Missed, Gaps: state.Lost.Gaps}
+	for _, m := range messages {
+		jobs.Messages = append(jobs.Messages, *message(m))
+	}
+	return jobs, nil
+}
