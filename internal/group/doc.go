@@ -12,7 +12,8 @@
 //  3. The first member writes the group's start, a position. A holder saves its progress from that start, in a record of its peer's own.
 //  4. Records of one start and the same filters are joined: each publisher's higher number counts.
 //  5. A member that is cut off may write a second start. The earlier one counts, by the clocks of the mesh and by no wall clock, since
-//     all that follows the later one follows it too. The work from the later start is repeated (start.go).
+//     all that follows the later one follows it too. It is temporary only if both were. The work from the later start is
+//     repeated (start.go).
 //  6. A member that has work and gives no sign for its patience is put out.
 //
 // # Invariant

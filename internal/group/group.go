@@ -103,6 +103,11 @@ func (g *group) member(id string) *Member {
 
 func (g *group) tend(now time.Time) {
 	g.tendStarts(now)
+	for _, m := range g.members {
+		if m.token.Active && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards { // its own start has lost
+			m.end(sharingDiffers(m))
+		}
+	}
 	for i := range g.shards {
 		g.tendShard(now, i)
 	}

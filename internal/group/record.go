@@ -127,16 +127,18 @@ func (b board) newest() *entry {
 }
 
 // resume returns the record from which a member with these filters goes on in a shard, and that record's position, joined with
-// those of its kind. Progress under other filters counts only if there is none under these: new topics then begin at the position.
+// those of its kind. Progress under other filters counts only if there is none under these, from any start: the filters were then
+// changed, and new topics begin at the position.
 func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
+	same := func(e *entry) bool { return e.Shard == shard && slices.Equal(e.Filters, filters) }
 	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) })
+	if len(progress) > 0 && !slices.ContainsFunc(b, same) {
+		filters = progress.newest().Filters
+	}
+	progress = progress.where(same)
 	if len(progress) == 0 {
 		return start, start.position()
 	}
-	if !slices.ContainsFunc(progress, func(e *entry) bool { return slices.Equal(e.Filters, filters) }) {
-		filters = progress.newest().Filters
-	}
-	progress = progress.where(func(e *entry) bool { return slices.Equal(e.Filters, filters) })
 	base := progress.newest()
 	position := base.position()
 	for _, e := range progress {

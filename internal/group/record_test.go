@@ -63,14 +63,13 @@ func TestTheRecordsOfTheFirstReleaseWithGroupsOpen(t *testing.T) {
 		key      = "$hearsay/group/0c95c7ece1ce1a9750275ef1"
 		position = "AYDY7pbvZoDY7pbvZkpfBuxnLjwjA3BanpZfAbqFBeYRefg"
 		start    = `{"group":"billing","shards":12,"shard":-1,"start":"s","filters":["orders/#"],"peer":"till","position":"` + position +
-			`","history":true,"temporary":true}`
+			`","temporary":true}`
 		progress = `{"group":"billing","shards":12,"shard":11,"start":"s","filters":["orders/#"],"peer":"till","position":"` + position +
 			`","missed":2,"gap":true,"attempts":[{"id":"a.1/4","count":3}],"error":"no paper","held":true}`
 	)
 	both := record{Group: "billing", Shards: 12, Start: "s", Filters: []string{"orders/#"}, Peer: "till", Position: position}
 	wantStart, wantProgress := both, both
 	wantStart.Shard = startShard
-	wantStart.History = true
 	wantStart.Temporary = true
 	wantProgress.Shard = 11
 	wantProgress.Loss = Loss{Missed: 2, Gap: true}
@@ -125,6 +124,7 @@ func TestAShardResumesBehindTheRecordsOfItsStartAndFilters(t *testing.T) {
 		"another start":               {[]record{progress("x", "s", 0, orders, 2, 2), progress("y", "t", 0, orders, 9, 9)}, "2 2"},
 		"another shard":               {[]record{progress("x", "s", 1, orders, 9, 9)}, "1 1"},
 		"other filters beside":        {[]record{progress("x", "s", 0, orders, 2, 2), progress("y", "s", 0, all, 9, 9)}, "2 2"},
+		"these from another start":    {[]record{progress("x", "t", 0, orders, 5, 5), progress("y", "s", 0, all, 9, 9)}, "1 1"},
 		"only the last other filters": {[]record{progress("y", "s", 0, nil, 9, 9), progress("x", "s", 0, all, 4, 4)}, "4 4"},
 	} {
 		_, position := boardOf(written(c.records...)).resume(&start, 0, orders)

@@ -1,7 +1,6 @@
 package group
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -87,11 +86,13 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 	}
 	list := g.starts.placing
 	g.starts.placing = nil
-	slices.SortStableFunc(list, func(a, b placing) int {
-		return cmp.Or(falseFirst(a.start.Temporary, b.start.Temporary), a.made.Compare(b.made))
-	})
+	slices.SortStableFunc(list, func(a, b placing) int { return a.made.Compare(b.made) })
 	if planted.On(planted.LaterStartWins) {
 		slices.Reverse(list)
+	}
+	if list[0].start.Temporary && !g.starts.temporary() { // the others go once the board shows it as lasting
+		_ = g.setLasting(now, list[0].start) // it was reported, and is tried again
+		return true
 	}
 	if list[0].made.IsZero() { // the others may be earlier
 		lost := readers.Losses{Gaps: 1}
@@ -101,16 +102,6 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 		g.peer.remove(now, later.start)
 	}
 	return true
-}
-
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
 }
 
 // place dates all starts by this peer's clock. It reports false while one waits for what the neighbors know.
@@ -138,6 +129,13 @@ func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 // setStart writes a start as an event, so that it outlasts a power cut as the events behind it do.
 func (g *group) setStart(now time.Time, start *record) error {
 	return g.peer.set(now, g.name, outbox.Post{Topic: startTopic(g.key, start.Start), Text: start.text(), Transient: start.Temporary})
+}
+
+// setLasting has a temporary start outlast the group's members.
+func (g *group) setLasting(now time.Time, start *entry) error {
+	lasting := start.record
+	lasting.Temporary = false
+	return g.setStart(now, &lasting)
 }
 
 // admit makes a member that has joined an active one, once the group has a start. The error refuses it.
@@ -169,9 +167,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 			return sharingDiffers(m)
 		}
 		if start.Temporary && !m.options.Temporary {
-			lasting := start.record
-			lasting.Temporary = false
-			return m.writeOnce(func() error { return g.setStart(now, &lasting) })
+			return m.writeOnce(func() error { return g.setLasting(now, start) })
 		}
 	}
 	if len(g.active) == 0 {
