@@ -1,0 +1,144 @@
+//go:build linux
+
+// Command workers compares hearsay's consumer groups with JetStream's consumers and Mosquitto's $share. It needs Linux and mosquitto.
+//
+//	cd lab/rivals && go run ./workers                all, in under three minutes
+//	cd lab/rivals && go run ./workers rate jobs      only some of rate, jobs, takeover and disk
+//
+// Each broker is a process on loopback with a folder in TMPDIR, which must be on a real disk. Hearsay and JetStream have three, and
+// Mosquitto has one. The workers are clients in this process. All systems have their defaults, except as their files say.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+var (
+	messages = flag.Int("messages", 100_000, "how many a round of rate has")
+	watch    = flag.Duration("watch", time.Minute, "for how long the disks are watched; give whole minutes")
+	only     = flag.String("only", "", "measure only the systems whose names have this text")
+)
+
+// A system is brokers of one kind, with one way to work on them.
+type system struct {
+	name     string
+	start    func() cluster
+	rateOnly bool
+}
+
+var systems = []system{
+	{name: "hearsay", start: startHearsay},
+	{name: "hearsay $share", start: startHearsayMQTT},
+	{name: "JetStream", start: func() cluster { return startJetStream(false) }},
+	{name: "JetStream AckAll", start: func() cluster { return startJetStream(true) }, rateOnly: true},
+	{name: "Mosquitto $share", start: startMosquitto},
+}
+
+// A cluster is the running brokers of a system. Each topic has one group.
+type cluster interface {
+	machines() []*process
+	// publish sends messages at the first machine, and waits until they are acknowledged.
+	publish(topic string, texts []string)
+	join(machine int, topic string, how style) worker
+}
+
+// style is how the members of a group work.
+type style struct {
+	shared     bool // all work, where a system has the choice
+	oneAtATime bool // they take no message ahead, where a system has the choice
+}
+
+// A worker is a member of a group. After an error it has ended.
+type worker interface {
+	next() (text string, err error)
+	// confirm confirms the last message. It may wait to do so while next has another at hand.
+	confirm() error
+	// settle returns when the broker has all confirmations. No message may be left.
+	settle() error
+	// crash closes its connection without a word, as the kernel does for a process that has died.
+	crash()
+}
+
+// A measure fills some rows of the table for one system.
+type measure struct {
+	name string
+	rows []string
+	run  func(system) []string
+	idle bool // it mostly waits, so all such run at the same time
+}
+
+var measures = []measure{
+	{name: "rate", run: measureRate, rows: []string{"confirmed messages a second, one worker", "µs of the brokers' processor time for each"}},
+	{name: "jobs", run: measureJobs, rows: []string{"jobs of 10 ms a second, one worker", "four workers", "times one's rate", "µs of the brokers' processor time for each"}},
+	{name: "takeover", run: measureTakeover, idle: true, rows: []string{"another worker has the job, after a reader's crash", "after a machine's"}},
+	{name: "disk", run: measureDisk, idle: true, rows: []string{"MiB a day at the worker's machine, five messages a second", "of those for the group"}},
+}
+
+func main() {
+	runChild()
+	flag.Parse()
+	log.SetFlags(0)
+	for _, name := range flag.Args() {
+		if !slices.ContainsFunc(measures, func(m measure) bool { return m.name == name }) {
+			log.Fatalf("there is no measure %q: give rate, jobs, takeover or disk", name)
+		}
+	}
+	measures = slices.DeleteFunc(measures, func(m measure) bool { return flag.NArg() > 0 && !slices.Contains(flag.Args(), m.name) })
+	systems = slices.DeleteFunc(systems, func(s system) bool { return !strings.Contains(s.name, *only) })
+	makeFolder()
+	began := time.Now()
+	cells := make([][][]string, len(measures))
+	var idle sync.WaitGroup
+	for i, m := range measures {
+		cells[i] = make([][]string, len(systems))
+		for k, s := range systems {
+			run := func() {
+				cells[i][k] = m.run(s)
+				log.Printf("%3.0f s  %s, %s: %s", time.Since(began).Seconds(), s.name, m.name, strings.Join(cells[i][k], ", "))
+			}
+			switch {
+			case s.rateOnly && m.name != "rate":
+				cells[i][k] = make([]string, len(m.rows))
+			case m.idle:
+				idle.Go(run)
+			default:
+				run()
+			}
+		}
+	}
+	idle.Wait()
+	printTable(cells)
+	must(os.RemoveAll(folder))
+}
+
+// printTable takes the cells by measure, system and row.
+func printTable(cells [][][]string) {
+	fmt.Print("| |")
+	for _, s := range systems {
+		fmt.Printf(" %s |", s.name)
+	}
+	fmt.Printf("\n|---|%s\n", strings.Repeat("--:|", len(systems)))
+	for i, m := range measures {
+		for row, title := range m.rows {
+			fmt.Printf("| %s |", title)
+			for k := range systems {
+				fmt.Printf(" %s |", cells[i][k][row])
+			}
+			fmt.Println()
+		}
+	}
+}
+
+// must ends the program, and so its brokers. Their folders and logs stay.
+func must(err error) {
+	if err != nil {
+		log.Panicf("%v (the brokers' logs are in %s)", err, folder)
+	}
+}
