@@ -103,6 +103,15 @@ func TestNothingIsLostRightBehindSubackOrTheClientsOwnSubscribe(t *testing.T) {
 		pub.publish(packet.Packet{Topic: "jobs", Payload: []byte("transient")})
 		pub.say("jobs", "event")
 		wantShared([]string{"transient", "event"}, d)
+		second := l.peers[0].worker("b")
+		for _, text := range numbered(1, 50) {
+			pub.publish(packet.Packet{Topic: "jobs", Payload: []byte(text)})
+		}
+		wantShared(numbered(1, 50), d, second)
+		list := l.peers[0].readers()
+		if len(list) != 1 || list[0].Name != printJobs || len(list[0].Members) != 2 || !slices.Contains([]string{"a", "b"}, list[0].Members[0].Label) {
+			l.t.Errorf("the readers are %+v, want the group with its clients' IDs", list)
+		}
 
 		d.write(&packet.Packet{Type: packet.Subscribe, ID: 1, Filters: []packet.Filter{{Text: "$share/g/own"}}})
 		d.ping() // before SUBACK
