@@ -139,7 +139,7 @@ func (g *group) tendShard(now time.Time, i int) {
 		}
 	case s.cursor != nil:
 		s.saveIfDue(now)
-	case g.peer.passed(now, s.claimedAt.Add(claimFor)) && !g.roster.heldByOther(i, s.holder.token.ID) && len(g.starts.all) == 1:
+	case s.claimHasStood(now) && !g.roster.heldByOther(i, s.holder.token.ID) && len(g.starts.all) == 1:
 		s.open(now)
 	}
 }

@@ -15,7 +15,7 @@ const (
 	claimFor = 250 * time.Millisecond
 
 	// An event that comes later than saveEvery may be in a record from the other side of a partition. The cursor's queue then rests
-	// for restFor, in which that record comes. It is a transient value, which may wait a second behind others that have expired.
+	// for restFor, in which that record comes. It is a transient value, which may wait a second behind others that are gone.
 	restFor = 2 * time.Second
 
 	// maxPending is how many messages a shard reads from its oldest unconfirmed one on. Then it waits for that confirmation.
@@ -70,6 +70,17 @@ type pending struct {
 	message journal.Message
 	taken   bool // by the holder; otherwise it was passed over
 	shown   Loss // what it has told of messages that were passed over
+}
+
+// claimHasStood reports whether rivals have had the time to show. A peer that has just got its links back has yet to hear of them,
+// and of their records.
+func (s *shard) claimHasStood(now time.Time) bool {
+	peer := s.group.peer
+	if peer.cfg.Presence.Complete(now) {
+		return peer.passed(now, s.claimedAt.Add(claimFor))
+	}
+	peer.wakeAt(now.Add(pollEvery))
+	return now.Sub(s.claimedAt) >= restFor
 }
 
 // open begins to read behind all that the records cover.
@@ -195,6 +206,13 @@ func (s *shard) attempt() int {
 	if i := slices.IndexFunc(s.attempts, func(earlier attempt) bool { return earlier.ID == a.ID }); i >= 0 {
 		a.Count += s.attempts[i].Count
 		s.attempts = slices.Delete(s.attempts, i, i+1)
+	}
+	for _, e := range s.group.board { // the other side of a partition has counted too
+		for _, counted := range e.Attempts {
+			if counted.ID == a.ID && e.value.Topic != s.topic() && !planted.On(planted.ForgetAttempts) {
+				a.Count = max(a.Count, counted.Count+1)
+			}
+		}
 	}
 	s.attempts = append(s.attempts[max(0, len(s.attempts)+1-maxAttempts):], a)
 	s.saving.atOnce = true
