@@ -21,7 +21,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.TrustDisks: true, planted.AckFailedWrite: true, planted.NeverMix: true,
 	planted.NeverCopy: true, planted.OvertakeLog: true, planted.DeleteUnsavedValues: true,
 	planted.EndWithoutVerdict: true, planted.AwaitForEver: true, planted.CatchUpUnsaved: true, planted.HandOverAtOnce: true,
-	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true,
+	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
@@ -33,8 +33,8 @@ var foundAt = map[planted.Bug]uint64{
 	planted.ForgetClocks: 80, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 68,
 	planted.InventGap: 15, planted.NeverAskForNames: 50, planted.KeepSilentHolders: 96,
 	planted.ForgetKeys: 33, planted.PublishBeforeSync: 151, planted.PassUnconfirmed: 37, planted.HoldUnsynced: 33,
-	planted.LaterStartWins: workersFrom, planted.DateStartsByWall: workersFrom, planted.JoinOtherStarts: workersFrom,
-	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom,
+	planted.LaterStartWins: workersFrom, planted.DateStartsByWall: workersFrom,
+	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom + 21,
 	planted.EndlessPatience: workersFrom, planted.ForgetAttempts: workersFrom, planted.ReverseJobs: workersFrom,
 }
 
@@ -42,7 +42,7 @@ var foundAt = map[planted.Bug]uint64{
 var onlyBy = map[planted.Bug]string{
 	planted.InventLoss: "invented", planted.InventGap: "alarm", planted.NeverAskForNames: "presence", planted.KeepSilentHolders: "presence",
 	planted.ForgetKeys: "doubled", planted.PublishBeforeSync: "doubled", planted.PassUnconfirmed: "redelivery", planted.HoldUnsynced: "copies",
-	planted.LaterStartWins: "undone", planted.DateStartsByWall: "undone", planted.JoinOtherStarts: "undone", planted.ConfirmOnTake: "undone",
+	planted.LaterStartWins: "undone", planted.DateStartsByWall: "undone", planted.ConfirmOnTake: "undone",
 	planted.NeverRest: "redone", planted.EndlessPatience: "hung", planted.ForgetAttempts: "attempts", planted.ReverseJobs: "disorder",
 }
 
@@ -65,6 +65,10 @@ func TestPlantedBugs(t *testing.T) {
 			s.Parallel = runtime.NumCPU()
 		}
 		r := s.Run()
+		for onlyBy[info.Bug] != "" && s.From < workersFrom && len(r.Found) > 0 && r.Found[0].Schedule.has(work) {
+			s.From = r.Found[0].Seed + 1 // groups are built on readers and presence, so they break with those
+			r = s.Run()
+		}
 		if len(r.Found) == 0 {
 			t.Errorf("%s is not found within %d schedules: %s", info.Name, within, info.What)
 			continue
@@ -148,6 +152,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.TrustSmallLogs, "returns_beside_smaller_logs", "hasty"},
 		{planted.IgnoreProgress, "copies_over_a_narrow_line", "impatient"},
 		{planted.IgnoreFullLine, "slow_root_gets_each_message_once", "waste"},
+		{planted.JoinOtherStarts, "jobs_wait_while_a_newcomer_starts_cut_off", "undone"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {
