@@ -15,6 +15,9 @@ const (
 	// saveEvery is how often a shard that makes progress is saved, and so how much a machine's crash repeats. The record is a
 	// transient value, which the disks take once a minute.
 	saveEvery = time.Second
+	// A busy shard is also saved after saveAfter confirmations, but not more often than each saveGap.
+	saveAfter = 512
+	saveGap   = 50 * time.Millisecond
 	// A position also moves over messages of other topics. If its record stood still, their expiry would be reported as a loss. So a
 	// shard without progress is saved each lookEvery if it has moved, and each refreshEvery anyway. A short retention shortens both.
 	lookEvery    = time.Minute
@@ -33,6 +36,7 @@ type saving struct {
 	error    string // likewise
 
 	progressed bool // since then
+	confirmed  int  // messages, since then
 	atOnce     bool // it cannot wait for saveEvery
 
 	savedAt   time.Time
@@ -53,6 +57,7 @@ func (s *shard) saveIfDue(now time.Time) {
 	case v.atOnce:
 	case planted.On(planted.SaveSeldom) && !peer.passed(now, v.savedAt.Add(5*saveEvery)):
 		return
+	case v.progressed && v.confirmed >= saveAfter && peer.passed(now, v.savedAt.Add(saveGap)):
 	case v.progressed || v.error != s.holder.lastError:
 		if !peer.passed(now, v.savedAt.Add(saveEvery)) {
 			return
@@ -100,6 +105,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	v.savedAt = now
 	v.lookedAt = now
 	v.atOnce = false
+	v.confirmed = 0
 	if err == nil {
 		v.text = post.Text
 		v.position = r.Position

@@ -188,6 +188,7 @@ func (s *shard) take() journal.Message {
 func (s *shard) confirm() {
 	first := &s.pending[0].message
 	s.saving.progressed = s.saving.progressed || !first.Transient
+	s.saving.confirmed++
 	if len(s.attempts) > 0 {
 		id := first.ID()
 		s.attempts = slices.DeleteFunc(s.attempts, func(a attempt) bool { return a.ID == id })
