@@ -16,6 +16,8 @@ func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 	sh := newShell(t)
 	empty := filepath.Join(t.TempDir(), "empty")
 	must(t, os.WriteFile(empty, nil, 0o600))
+	password := filepath.Join(t.TempDir(), "password")
+	must(t, os.WriteFile(password, []byte("hunter2"), 0o600))
 	for want, flags := range map[string]string{
 		"(PEER_BRIDGE): the bridge has no address":    "--bridge-out a",
 		"(PEER_BRIDGE): an address cannot have":       "--bridge tls://shop:hunter2@127.0.0.1:1 --bridge-out a",
@@ -25,6 +27,7 @@ func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 		"(PEER_BRIDGE_ID): without a user":            "--bridge 127.0.0.1:1 --bridge-out a",
 		"(PEER_BRIDGE_IN): a/b comes in":              "--bridge 127.0.0.1:1 --bridge-id a --bridge-out a/# --bridge-in a/b",
 		"must be the password":                        "--bridge 127.0.0.1:1 --bridge-id a --bridge-in a --bridge-password-file " + empty,
+		"a password, and no user":                     "--bridge 127.0.0.1:1 --bridge-id a --bridge-in a --bridge-password-file " + password,
 		"has no certificate":                          "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-ca " + empty,
 		"name both files":                             "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-key " + empty,
 	} {

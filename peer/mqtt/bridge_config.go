@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"strings"
 
 	"hearsay/peer/internal/lag"
@@ -26,7 +27,7 @@ type BridgeConfig struct {
 	// Out and In are the topics that go there, and that come from there: each is FILTER, or FILTER=PREFIX for topics that get a prefix.
 	Out, In []string
 	// User is its name at the far end. ID is its client ID, and is User if it is empty. Bridges of one mesh that have the same ID and
-	// the same first address stand by for each other.
+	// the same addresses, in any order, stand by for each other.
 	User, ID string
 	// PasswordFile has the password in its first line. CA has the certificates to trust in the place of the system's, and Cert and
 	// Key are the bridge's own, all in PEM. The files are read for each connection.
@@ -79,8 +80,11 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 	case len(s.ID) > maxBridgeID || strings.ContainsFunc(s.ID, func(r rune) bool { return r <= ' ' || r > '~' || r == '+' || r == '#' }):
 		return nil, fieldError("ID", fmt.Errorf("%.64q cannot be the ID: give up to %d ASCII characters without spaces, + and #", s.ID, maxBridgeID))
 	}
-	s.group = lag.BridgePrefix + s.ID + "@" + s.addresses[0].hostPort
-	_, err = c.readSecrets()
+	lowest := slices.MinFunc(s.addresses, func(a, b address) int { return strings.Compare(a.hostPort, b.hostPort) })
+	s.group = lag.BridgePrefix + s.ID + "@" + lowest.hostPort
+	if _, err = c.readSecrets(); err == nil && c.PasswordFile != "" && c.User == "" {
+		err = fieldError("User", errors.New("there is a password, and no user: give the one to whom it belongs"))
+	}
 	return s, err
 }
 
@@ -92,7 +96,7 @@ func (c *BridgeConfig) parseAddrs() (list []address, err error) {
 		if strings.Contains(text, "@") { // the error must not show it
 			return nil, errors.New("an address cannot have a user or a password: they have settings of their own")
 		}
-		a, err := parseAddress(text)
+		a, err := parseAddress(strings.TrimSpace(text))
 		if err != nil || strings.HasPrefix(a.hostPort, ":") || a.transport != overTCP && a.transport != overTLS {
 			return nil, fmt.Errorf("%q is not an address such as tls://hq1:8883 or 10.8.0.1:1883", text)
 		}

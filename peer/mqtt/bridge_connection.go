@@ -86,6 +86,11 @@ func (c *connection) run(ctx context.Context) error {
 		}
 		return fmt.Errorf("%v: %w", c.line.target.address, err)
 	}
+	for _, dead := range []error{syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
+		if errors.Is(c.out.failure, dead) { // a socket gives its error once, so the reader may have seen only an end
+			err = c.out.failure
+		}
+	}
 	if closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); closed && c.line.far == "" { // a peer gives its reason
 		if l := c.window.Closed(); l != nil {
 			b.report.refuse("the far end", l.Topic, "it closes the connection each time that it gets this message, and gives no reason")

@@ -41,6 +41,8 @@ type dialer struct {
 	maxPacket int
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 
+	aliases []string // the further names of this site
+
 	last    target // of the last connection; zero before the first
 	shunned bool   // that one has sent the bridge away, so the others come first
 }
@@ -155,6 +157,9 @@ func (d *dialer) greet(l *dialed, password, here string) error {
 		{ID: packet.MaximumPacketSize, Number: uint32(d.maxPacket)},
 		userProperty(siteProperty, here),
 	}}
+	for _, name := range d.aliases[:min(len(d.aliases), maxAliases)] {
+		connect.Properties = append(connect.Properties, userProperty(siteProperty, name))
+	}
 	if len(d.in) > 0 {
 		connect.Properties = append(connect.Properties, packet.Property{ID: packet.SessionExpiry, Number: maxExpiry})
 	} else {

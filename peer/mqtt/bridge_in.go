@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/sessions"
+	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/wire"
@@ -17,6 +18,9 @@ import (
 // that the far end has lost the session, and which filters an earlier configuration has left there.
 const bridgeTopics = ownLevel + "/bridge/"
 
+// headerSession has the far end's sessionProperty in that value.
+const headerSession = "mqtt-session"
+
 // The packet IDs of SUBSCRIBE and UNSUBSCRIBE, which messages never have.
 const (
 	subscribeID = bridging.LastID + 1 + iota
@@ -25,18 +29,23 @@ const (
 
 // subscribing is a connection's filters at the far end.
 type subscribing struct {
-	topic  string // of their record
-	saved  string // its text
-	wanted []string
+	topic   string // of their record
+	saved   string // its text
+	session string // its headerSession
+	wanted  []string
 }
 
 // openInlet subscribes, and lets messages in.
 func (c *connection) openInlet(wg *sync.WaitGroup) {
 	b := c.bridge
+	remedy := missedRemedy
+	if c.line.far == "" {
+		remedy = foreignMissedRemedy
+	}
 	c.inlet = inlet{
 		gate: b.gate, bridge: b.dialer.group, client: b.dialer.ID, out: &c.out, counts: &b.report.crossings, postOf: postOf,
 		refused: func(topic string, r *refusal) { b.report.refuse("this site", topic, r.text) },
-		missed:  func(loss bridging.Loss) { b.report.miss("from", loss) },
+		missed:  func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
 	}
 	c.inlet.start(c.ctx, wg, c.end)
 	s := &c.subscription
@@ -45,15 +54,20 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 	b.gate.onLoop(func(time.Time) {
 		if v := b.gate.table.Get(s.topic); v != nil {
 			s.saved = string(v.Text)
+			s.session = values.Header(v.Headers, headerSession)
 		}
 	})
 	if len(s.wanted) == 0 {
 		c.saveFilters(nil)
 		return
 	}
-	if s.saved != "" && !c.line.connack.Present { // the session has expired, or the far end has lost it
+	switch {
+	case s.saved != "" && !c.line.connack.Present: // the session has expired, or the far end has lost it
 		c.inlet.untold.Gap = true
-		c.inlet.missed(c.inlet.untold)
+		b.report.miss("from", c.inlet.untold, remedy)
+	case s.saved != "" && s.session != "" && s.session != c.session():
+		c.inlet.untold.Gap = true
+		b.report.miss("from", c.inlet.untold, "rebuild what depends on those messages; another site or client has had this bridge's session: "+sharedIDRemedy)
 	}
 	unsubscribe := packet.Packet{Type: packet.Unsubscribe, ID: unsubscribeID}
 	for text := range strings.SplitSeq(s.saved, "\n") {
@@ -88,10 +102,14 @@ func (c *connection) onSuback(p *packet.Packet) error {
 	return nil
 }
 
+func (c *connection) session() string { return userText(c.line.connack.Properties, sessionProperty) }
+
 func (c *connection) saveFilters(list []string) {
-	if text := strings.Join(list, "\n"); text != c.subscription.saved {
+	if text := strings.Join(list, "\n"); text != c.subscription.saved || text != "" && c.session() != c.subscription.session {
 		s := c.bridge.gate
-		if _, err := s.post(c.ctx, s.recordOf(c.subscription.topic, []byte(text))); err != nil && c.ctx.Err() == nil {
+		w := s.recordOf(c.subscription.topic, []byte(text))
+		addHeader(&w.Post, headerSession, c.session())
+		if _, err := s.post(c.ctx, w); err != nil && c.ctx.Err() == nil {
 			c.bridge.log.Warn("bridge: its filters are not saved, so a session that the far end loses goes unnoticed", "err", err)
 		}
 	}

@@ -92,7 +92,7 @@ func (c *connection) noteLosses() {
 	c.missed = missed
 	c.gaps = gaps
 	if loss != (bridging.Loss{}) && len(c.bridge.dialer.out) > 0 {
-		c.bridge.report.miss("to", loss)
+		c.bridge.report.miss("to", loss, missedRemedy)
 		c.window.Add(leaving{notice: loss})
 	}
 }

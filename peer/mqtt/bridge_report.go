@@ -16,6 +16,9 @@ import (
 // behindAfter is the age of the oldest waiting message at which a bridge counts as behind.
 const behindAfter = time.Minute
 
+// maxNamed bounds the refused messages that the log names in logEvery. The others are only counted.
+const maxNamed = 50
+
 // dialing stands for the error of a bridge whose first try has not ended.
 const dialing = "it is dialing"
 
@@ -47,6 +50,9 @@ type bridgeReport struct {
 	lastError  string
 	lacking    string    // why a filter of this connection brings no messages, or not all
 	waitsSince time.Time // when the oldest message that has yet to cross was published; zero if there is none
+
+	named       int // refusals since namingSince
+	namingSince time.Time
 }
 
 func (r *bridgeReport) tell(m *node.Worker) {
@@ -110,28 +116,42 @@ func (r *bridgeReport) waits(since time.Time) {
 	r.waitsSince = since
 }
 
+// refuse reports a message that is passed over. The bridge goes on, so its group is not failing.
 func (r *bridgeReport) refuse(who, topic, why string) {
 	text := fmt.Sprintf("%s has refused a message on %.64q, which is passed over: %s", who, topic, why)
 	r.refused.Add(1)
-	r.lastRefusal.set(text)
-	r.noteError(text)
-	r.warn(causeSkipped, text)
+	r.lastRefusal.set(text, "correct the ACL, the limit or the message; events that were passed over are not sent again")
+	r.mu.Lock()
+	r.lastError = text
+	if time.Since(r.namingSince) >= logEvery {
+		r.namingSince = time.Now()
+		r.named = 0
+	}
+	r.named++
+	named := r.named
+	r.mu.Unlock()
+	switch {
+	case named < maxNamed:
+		r.log.Warn("bridge: " + text)
+	case named == maxNamed:
+		r.log.Warn("bridge: "+text, "further", fmt.Sprintf("only counted, for up to %v", logEvery))
+	}
 }
 
 func (r *bridgeReport) lack(text string) {
-	r.noteError(text)
 	r.warn(causeForbidden, text)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.lastError = text
 	r.lacking = text
 }
 
 // miss reports a loss on the way to the far end, or from it.
-func (r *bridgeReport) miss(direction string, loss bridging.Loss) {
-	text := fmt.Sprintf("messages %s the far end of the bridge were gone before they could cross (%v, of any topic)", direction, loss)
+func (r *bridgeReport) miss(direction string, loss bridging.Loss, remedy string) {
+	text := fmt.Sprintf("messages %s the far end of the bridge have not crossed (%v, of any topic)", direction, loss)
 	r.missed.Add(loss.Count())
-	r.lastLoss.set(text)
-	r.warn(causeMissed, text+": "+missedRemedy)
+	r.lastLoss.set(text, remedy)
+	r.warn(causeMissed, text+": "+remedy)
 }
 
 func (r *bridgeReport) warn(c cause, text string) {
@@ -163,10 +183,9 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	case behind >= behindAfter:
 		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster line")
 	}
-	const refusedRemedy = "correct the ACL, the limit or the message; events that were passed over are not sent again"
 	if r.lacking != "" {
-		warn(doctor.BridgeRefused, r.lacking, "correct the far end's ACL or --bridge-in, and restart this peer to end the warning")
+		warn(doctor.BridgeRefused, r.lacking, "correct the far end's ACL or --bridge-in; if the far end is another broker, then restart this peer")
 	}
-	r.lastRefusal.addTo(status, doctor.BridgeRefused, refusedRemedy)
-	r.lastLoss.addTo(status, doctor.BridgeMissed, missedRemedy)
+	r.lastRefusal.addTo(status, doctor.BridgeRefused)
+	r.lastLoss.addTo(status, doctor.BridgeMissed)
 }

@@ -47,7 +47,7 @@ type Bridge struct {
 // StartBridge runs a bridge until Close. It dials only while no other peer of the mesh does that for the same bridge, and tries again
 // after each failure: [node.Status] has its state. A node can have one.
 func StartBridge(n *node.Node, cfg BridgeConfig) (*Bridge, error) {
-	return startBridge(n, cfg, new(net.Dialer).DialContext)
+	return startBridge(n, cfg, (&net.Dialer{Control: limitSilence}).DialContext)
 }
 
 func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, string, string) (net.Conn, error)) (*Bridge, error) {
@@ -223,7 +223,7 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) error {
 		}
 		pause := retry/2 + rand.N(retry/2)
 		if away, ok := errors.AsType[*sentAway](err); ok {
-			b.dialer.shunned = away.reason != packet.TakenOver && away.reason != packet.KeepAliveTimeout && !bridging.BlamesMessage(away.reason)
+			b.dialer.shunned = bridging.Shuns(away.reason)
 			if away.reason == packet.TakenOver {
 				pause = yieldFor
 			}
@@ -240,6 +240,7 @@ func (b *Bridge) connect(ctx context.Context, o *outlet) (connected bool, _ erro
 	if err != nil {
 		return false, err
 	}
+	b.dialer.aliases = slices.DeleteFunc(slices.Clone(b.gate.site.all()), func(name string) bool { return name == here })
 	l, err := b.dialer.connect(ctx, here)
 	if err != nil {
 		return false, err

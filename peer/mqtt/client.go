@@ -203,7 +203,9 @@ func (c *client) applyAccess() {
 	for acl := (*access.ACL)(nil); acl != files.acl.Load(); { // again, if the file was read meanwhile
 		acl = files.acl.Load()
 		rules := acl.For(c.user, c.id)
-		c.rules.Store(&rules)
+		if before := c.rules.Swap(&rules); c.connection.Site != "" && before != nil && !before.Equal(rules) {
+			c.end(errNewRules)
+		}
 		c.will.unsaved.CompareAndSwap(false, c.accepted.Load())
 	}
 	if c.user != "" && files.passwords.Load().Hash(c.user) != c.password {

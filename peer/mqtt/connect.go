@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"math"
+	"strconv"
 	"time"
 
 	"hearsay/peer/internal/sessions"
@@ -115,6 +116,9 @@ func (c *client) open(p, connack *packet.Packet) error {
 	}
 	if connack.Present, err = c.openSession(p.Login); err != nil {
 		return unavailable(err)
+	}
+	if c.outbound.farEnd != nil {
+		connack.Properties = append(connack.Properties, userProperty(sessionProperty, strconv.FormatUint(c.session.siteSince, 10)))
 	}
 	return nil
 }

@@ -17,7 +17,8 @@ import (
 
 // The user properties of a bridge. Only fromProperty and missedProperty go to a foreign broker.
 const (
-	siteProperty    = "hearsay-site"    // in CONNECT and CONNACK: the name of the sender's site
+	siteProperty    = "hearsay-site"    // in CONNECT and CONNACK: the name of the sender's site. CONNECT has its other names too
+	sessionProperty = "hearsay-session" // in CONNACK: it changes when the session is new, or another site has had it
 	fromProperty    = "hearsay-from"    // the message's trail
 	traceProperty   = "hearsay-trace"   // the span that published it at the last site
 	currentProperty = "hearsay-current" // it is a value from the table, and no change

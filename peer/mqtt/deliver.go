@@ -170,7 +170,13 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 // accepts reports whether the client may get a message that matches.
 func (s *sender) accepts(m *node.Message) bool {
 	crosses := s.outbound.farEnd != nil
-	if m.Expired() && !crosses || !s.may(access.Read, m.Topic) || crosses && !s.mayCross(m) {
+	if m.Expired() && !crosses || crosses && !s.mayCross(m) {
+		return false
+	}
+	if !s.may(access.Read, m.Topic) {
+		if crosses {
+			s.withhold(m)
+		}
 		return false
 	}
 	if !packet.ValidText(m.Topic) {

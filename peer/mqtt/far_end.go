@@ -8,8 +8,10 @@ import (
 
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/mqtt/internal/roster"
 	"hearsay/peer/node"
 )
 
@@ -20,6 +22,7 @@ const saveAfter = bridging.MaxWindow / 2
 // farEnd is what the server keeps for a client that is the bridge of another site.
 type farEnd struct {
 	route
+	names []string // all of the other site
 	inlet inlet
 
 	acknowledged atomic.Uint64 // by the bridge
@@ -29,7 +32,15 @@ type farEnd struct {
 	atEnd   bool       // the batch that the sender took last has ended the backlog
 }
 
-const missedRemedy = "rebuild what depends on those messages; at the site that sends them, use --data, or raise --retain and --retain-bytes"
+// What to do about a loss, by the kind of its sender.
+const (
+	missedRemedy        = "rebuild what depends on those messages; at the site that sends them, check the ACL, use --data, or raise --retain and --retain-bytes"
+	foreignMissedRemedy = "rebuild what depends on those messages; have that broker keep its sessions (Mosquitto: persistence true), and give no other client this ID"
+	sharedIDRemedy      = "give each site its own --bridge-user or --bridge-id"
+)
+
+// maxAliases bounds the names of a site in CONNECT. With more, a far end may take it for another site once.
+const maxAliases = 64
 
 // openFarEnd answers a CONNECT that names a site with the name of this one.
 func (c *client) openFarEnd(connect, connack *packet.Packet) error {
@@ -45,9 +56,19 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	if slices.Contains(s.site.all(), far) {
 		return refuse(causeUnsupported, packet.Unacceptable, "the bridge is of this very site: give it another address, or if a data folder was copied, delete the value %s at one site", siteTopics+far)
 	}
+	f := &farEnd{route: route{here, far}}
+	for _, p := range connect.Properties {
+		if p.Key == siteProperty && len(f.names) <= maxAliases {
+			f.names = append(f.names, p.Text)
+		}
+	}
+	if s.hasOtherSite(c, f.names) {
+		s.bridgeRefusal.set(fmt.Sprintf("two sites have the bridge ID %.64q, and the second, at %v, is refused", c.id, c.socket.raw.RemoteAddr()), sharedIDRemedy)
+		return refuse(causeTakenOver, packet.BadClientID, "another site is connected with the same client ID: %s. If this site has lost its data, that ends within a minute", sharedIDRemedy)
+	}
+	c.connection.Site = far
 	connack.Properties = append(connack.Properties, userProperty(siteProperty, here))
 	c.outbound.window = min(int(connect.Properties.Number(packet.ReceiveMaximum, maxInFlight)), bridging.MaxWindow)
-	f := &farEnd{route: route{here, far}}
 	f.inlet = inlet{
 		gate: s.gate, bridge: c.user + "\x00" + c.id, client: c.id, out: &c.out, counts: &s.crossings, postOf: c.postOf,
 		refused: func(_ string, r *refusal) { c.refused(r) },
@@ -58,11 +79,32 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	return nil
 }
 
+// hasOtherSite reports whether a client's ID is in use, at any peer, by the bridge of a site that has none of some names.
+func (s *Server) hasOtherSite(c *client, names []string) bool {
+	isOther := func(k roster.Connection) bool { return k.Site != "" && !slices.Contains(names, k.Site) }
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.roster[c.connection.Client()], isOther)
+}
+
+// claimSession notes which site has a bridge's session, and since when. Another name may be that of the same site without its disks,
+// so it inherits what waits. If the earlier one returns, it finds another time than the one that it knows.
+func (c *client) claimSession(r *sessions.Record) {
+	f := c.outbound.farEnd
+	switch {
+	case f == nil:
+	case r != nil && slices.Contains(f.names, r.Site):
+		c.session.siteSince = r.SiteSince
+	default:
+		c.session.siteSince = c.connection.Since
+	}
+}
+
 // bridgeMissed reports a loss on the way to the other site, or from it.
 func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
-	text := fmt.Sprintf("messages %s the site of the bridge %.64q were gone before they could cross (%v, of any topic)", direction, c.id, loss)
+	text := fmt.Sprintf("messages %s the site of the bridge %.64q have not crossed (%v, of any topic)", direction, c.id, loss)
 	c.server.counts.missed.Add(loss.Count())
-	c.server.bridgeLoss.set(text)
+	c.server.bridgeLoss.set(text, missedRemedy)
 	c.refused(refuse(causeMissed, 0, "%s: %s", text, missedRemedy))
 }
 
@@ -74,21 +116,35 @@ func (c *client) onCrossing(p *packet.Packet) error {
 	return c.outbound.farEnd.inlet.take(c.ctx, p, c.checkTopic(p.Topic))
 }
 
-// checkReadable tells a bridge of a filter that is granted, and of which the ACL lets it read nothing.
+// checkReadable tells a bridge of a filter that the ACL does not wholly allow. It is granted, so that what is withheld is counted.
 func (c *client) checkReadable(wanted []*subscription) *refusal {
 	rules := c.rules.Load()
 	if rules == nil || c.outbound.farEnd == nil {
 		return nil
 	}
 	for _, s := range wanted {
-		if !slices.ContainsFunc(rules.Grants(access.Read), func(granted string) bool { return bridging.Overlap(granted, s.String()) }) {
-			r := refuse(causeForbidden, 0, "the ACL lets this bridge read no topic of %.64q", s)
+		if !rules.AllowAll(access.Read, s.filter) {
+			r := refuse(causeForbidden, 0, "the ACL does not let this bridge read all of %.64q, and what it denies is passed over", s)
 			c.refused(r)
 			return r
 		}
 	}
 	return nil
 }
+
+// withhold reports an event that the ACL denies to a bridge. The other site learns only how many there are.
+func (s *sender) withhold(m *node.Message) {
+	if !isLogged(m) || m.Kept { // a comparison brings a value, once the ACL allows that
+		return
+	}
+	s.missed++
+	text := fmt.Sprintf("the ACL denies the bridge %.64q an event on %.64q, which is passed over", s.id, m.Topic)
+	s.server.bridgeRefusal.set(text, "correct the ACL, or narrow that site's --bridge-in; events that were passed over are not sent again")
+	s.refused(refuse(causeForbidden, 0, "%s", text))
+}
+
+// errNewRules has a bridge subscribe and compare again, by which it learns what the ACL allows now.
+var errNewRules = &refusal{"", bridging.ConnectAgain, "the ACL has changed for this bridge"}
 
 // mayCross reports whether a message of the feed goes to the other site. A will that is only shown is a guess, which would become a
 // fact there.

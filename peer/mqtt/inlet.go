@@ -228,25 +228,27 @@ func (in *inlet) acknowledge(ctx context.Context, first *acknowledgement) error 
 
 // recent is a trouble that the status warns of for a while.
 type recent struct {
-	mu   sync.Mutex
-	text string
-	at   time.Time
+	mu     sync.Mutex
+	text   string
+	remedy string
+	at     time.Time
 }
 
 // shownFor is that while: as long as the alerts last.
 const shownFor = 10 * time.Minute
 
-func (r *recent) set(text string) {
+func (r *recent) set(text, remedy string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.text = text
+	r.remedy = remedy
 	r.at = time.Now()
 }
 
-func (r *recent) addTo(status *node.Status, cause doctor.Cause, remedy string) {
+func (r *recent) addTo(status *node.Status, cause doctor.Cause) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.text != "" && time.Since(r.at) < shownFor {
-		status.Warnings = append(status.Warnings, node.Warning{Cause: string(cause), Text: r.text, Remedy: remedy})
+		status.Warnings = append(status.Warnings, node.Warning{Cause: string(cause), Text: r.text, Remedy: r.remedy})
 	}
 }

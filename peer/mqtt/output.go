@@ -35,8 +35,9 @@ type output struct {
 	packets int     // how many those are
 	answers int     // how many of the pending packets are no messages
 	writing bool
-	broken  bool // a write has failed. The reader learns that by itself, after what the client has sent before
-	ended   bool // the last packet is among them
+	broken  bool  // a write has failed. The reader learns that by itself, after what the client has sent before
+	failure error // of that write
+	ended   bool  // the last packet is among them
 }
 
 // add gathers a packet, unless it has more than limit bytes. It never waits. It reports whether it is time to flush.
@@ -116,10 +117,11 @@ func (o *output) write() {
 	for o.pending != nil {
 		b := o.take()
 		o.mu.Unlock()
-		ok := o.writeAll(*b)
+		err := o.writeAll(*b)
 		recycle(b)
 		o.mu.Lock()
-		if !ok {
+		if err != nil {
+			o.failure = err
 			o.broken = true
 			o.pending = nil
 		}
@@ -146,9 +148,9 @@ func recycle(b *[]byte) {
 	}
 }
 
-func (o *output) writeAll(b []byte) bool {
+func (o *output) writeAll(b []byte) error {
 	if b = b[o.quick.Write(b):]; len(b) == 0 {
-		return true
+		return nil
 	}
 	defer func() { _ = o.conn.SetWriteDeadline(time.Time{}) }()
 	for len(b) > 0 {
@@ -159,9 +161,9 @@ func (o *output) writeAll(b []byte) bool {
 			o.stalled()
 		}
 		if err != nil {
-			return false
+			return err
 		}
 		b = b[n:]
 	}
-	return true
+	return nil
 }

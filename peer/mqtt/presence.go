@@ -33,12 +33,13 @@ const (
 type tokenData struct {
 	Since uint64 `json:"since"`
 	Delay uint32 `json:"will_delay,omitempty"` // seconds; only in release 0.4.0
+	Site  string `json:"site,omitempty"`       // of a bridge
 }
 
 // announce holds the client's token, and waits until other peers have given up theirs.
 func (c *client) announce() error {
 	s := c.server
-	line, _ := json.Marshal(tokenData{Since: c.connection.Since}) // it has only numbers
+	line, _ := json.Marshal(tokenData{Since: c.connection.Since, Site: c.connection.Site}) // it has only numbers and a text
 	var held context.Context
 	held, c.release = context.WithCancel(context.Background())
 	if err := s.node.Announce(held, c.connection.Name, append(line, '\n')); err != nil {
@@ -65,7 +66,7 @@ func connectionOf(t *node.Token) (roster.Connection, tokenData) {
 	if json.Unmarshal(line, &data) != nil {
 		data = tokenData{}
 	}
-	return roster.Connection{Name: t.Name, Since: data.Since, Peer: t.Peer()}, data
+	return roster.Connection{Name: t.Name, Since: data.Since, Peer: t.Peer(), Site: data.Site}, data
 }
 
 // joinServers holds the server's token, and begins to follow the others.

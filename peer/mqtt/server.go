@@ -57,12 +57,13 @@ type Server struct {
 	counts      counts
 	refusals    refusals
 	crossings   crossings // of the clients that are bridges
-	bridgeLoss  recent
 	filterBytes atomic.Int64
 	members     atomic.Int64 // of groups, for shared subscriptions
 	circle      atomic.Pointer[circleWarning]
 	loaded      atomic.Bool // a client has waited for the values
 	mirrorsDue  atomic.Bool // a server of release 0.4.0 has come into sight
+
+	bridgeLoss, bridgeRefusal recent
 
 	// The node's loop takes mu for the status, so its holder must not call the node.
 	mu            sync.Mutex

@@ -21,6 +21,7 @@ const maxExpiry = 90 * 24 * 60 * 60
 type session struct {
 	persistent bool          // CONNECT gave it an expiry
 	resumable  bool          // its feed has a position
+	siteSince  uint64        // of its record
 	expiry     atomic.Uint32 // seconds
 	savedAt    atomic.Int64  // how long after the start of the connection its record was written, or found up to date
 	unsaved    atomic.Bool   // more than the position has changed since
@@ -96,6 +97,7 @@ func (c *client) openSession(l *packet.Login) (present bool, err error) {
 		c.session.floor = c.connection.Since
 	}
 	r := sessions.Merge(records, c.now())
+	c.claimSession(r)
 	if err := c.openFeed(r); err != nil {
 		return false, err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
 
@@ -32,4 +33,34 @@ func TestAFailoverOfABusyFarEndRepeatsAtMostAWindow(t *testing.T) {
 			w.t.Errorf("the shop has %d of %d messages, and %d with repeats", distinct, bursts*burst, len(got))
 		}
 	})
+}
+
+// A foreign broker knows no keys, so it gets again all that the group has not saved.
+func TestAFailoverOfABusyBridgeRepeatsAtMostAWindow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
+	}
+	for _, bursts := range []int{20, 26} { // half a second apart
+		withWAN(t, func(w *wan) {
+			const burst = 400
+			shops := w.site(2, node.Config{}, Config{}).peers
+			c := &cloud{window: bridging.MaxWindow, answer: func(*packet.Packet) (packet.Type, packet.Reason) { return packet.Puback, packet.Success }}
+			for _, p := range shops {
+				w.bridge(p, BridgeConfig{Addrs: []string{w.serve(1, c.open)}, Out: []string{"sales/#"}})
+			}
+			for i := range bursts {
+				shops[1].sendEach("sales/x", numbered(i*burst+1, (i+1)*burst)...)
+				time.Sleep(80 * time.Millisecond)
+			}
+			shops[0].kill()
+			time.Sleep(time.Minute)
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			distinct := len(slices.Compact(slices.Sorted(slices.Values(c.taken))))
+			w.t.Logf("%d of %d messages, and %d with repeats", distinct, bursts*burst, len(c.taken))
+			if distinct != bursts*burst || len(c.taken) > distinct+bridging.MaxWindow {
+				w.t.Fail()
+			}
+		})
+	}
 }

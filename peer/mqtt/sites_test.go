@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -466,7 +467,7 @@ func TestPasswordsAndRulesOfTheFarEndAreExplained(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		office.wantLogged("#", "1", "2")
 		shop.wantWarning("bridge-refused", "sales/secret", "ACL")
-		shop.wantWarning("bridge-refused", "read no topic", "prices/#")
+		shop.wantWarning("bridge-refused", "read all of", "prices/#")
 		status := shop.status()
 		if b := status.Bridge; b.Refused != 4 || b.Sent != 2 || b.State != bridgeConnected {
 			w.t.Errorf("got %+v", b)
@@ -477,17 +478,10 @@ func TestPasswordsAndRulesOfTheFarEndAreExplained(t *testing.T) {
 	})
 }
 
-func TestTwoSitesWithOneIDAreToldSo(t *testing.T) {
-	withWAN(t, func(w *wan) {
-		shop, office := w.shopAndOffice(node.Config{})
-		w.bridge(w.site(1, node.Config{}, Config{}).peers[0], shopTo(w.at(1, office)))
-		shop.wantWarning("bridge-down", "same client ID")
-	})
-}
-
 // cloud is a foreign broker that answers each message as a test says.
 type cloud struct {
 	answer func(p *packet.Packet) (packet.Type, packet.Reason) // PUBACK or DISCONNECT
+	window uint32                                              // 0 is 10
 	mu     sync.Mutex
 	taken  []string
 }
@@ -502,7 +496,9 @@ func (c *cloud) open() net.Conn {
 			switch p.Type {
 			case packet.Connect:
 				reply.Type = packet.Connack
-				reply.Properties = packet.Properties{{ID: packet.ReceiveMaximum, Number: 10}, {ID: packet.MaximumPacketSize, Number: 1000}}
+				reply.Properties = packet.Properties{{ID: packet.ReceiveMaximum, Number: cmp.Or(c.window, 10)}, {ID: packet.MaximumPacketSize, Number: 1000}}
+			case packet.Subscribe:
+				reply = packet.Packet{Type: packet.Suback, ID: p.ID, Reasons: []packet.Reason{1}}
 			case packet.Publish:
 				c.mu.Lock()
 				reply.ID = p.ID

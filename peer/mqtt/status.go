@@ -45,7 +45,8 @@ func (s *Server) addStatus(status *node.Status) {
 	}
 	status.MQTT = m
 	status.Warnings = append(status.Warnings, s.circleWarnings()...)
-	s.bridgeLoss.addTo(status, doctor.BridgeMissed, missedRemedy)
+	s.bridgeLoss.addTo(status, doctor.BridgeMissed)
+	s.bridgeRefusal.addTo(status, doctor.BridgeRefused)
 	for _, w := range s.files.watched {
 		if err := w.trouble.Load(); err != nil {
 			status.Warnings = append(status.Warnings, node.Warning{

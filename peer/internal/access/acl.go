@@ -115,14 +115,10 @@ func (a *ACL) For(user, clientID string) Rules {
 	return rules
 }
 
-// Grants returns the filters of the rules that grant a right.
-func (rules Rules) Grants(right Right) (filters []string) {
-	for _, r := range slices.Concat(rules.own, rules.patterns) {
-		if r.rights&right != 0 {
-			filters = append(filters, r.filter.String())
-		}
-	}
-	return filters
+// Equal reports whether two sets have the same lines.
+func (rules Rules) Equal(other Rules) bool {
+	same := func(a, b rule) bool { return a.rights == b.rights && a.filter.String() == b.filter.String() }
+	return slices.EqualFunc(rules.own, other.own, same) && slices.EqualFunc(rules.patterns, other.patterns, same)
 }
 
 // Allow reports whether the rules grant a right to a topic.

@@ -49,6 +49,10 @@ type Record struct {
 	// Values are those that the client has, of the topics of its filters. Releases up to 0.5.0 leave it nil.
 	Values *Watermarks `json:"values,omitempty"`
 
+	// Site is that of a bridge, and SiteSince the connection from which on no other has had the session.
+	Site      string `json:"site,omitempty"`
+	SiteSince uint64 `json:"site_since,omitempty"`
+
 	// Only a closing record has these, since they go stale at once.
 	Received   []Received `json:"received,omitempty"`
 	Unreleased []uint16   `json:"unreleased,omitempty"` // Received, in release 0.4.0

@@ -57,6 +57,11 @@ func TestRoutesThatCannotWorkAreRefused(t *testing.T) {
 		{"$hearsay/#=x/", "a", "cross no bridge"},
 		{"a", "b=$hearsay/", "cross no bridge"},
 		{"a", "$SYS/#", "give a prefix"},
+		{"a=$SYS/shop/", "b", "give a prefix"},
+		{"$SYS/#", "b", "give a prefix"},
+		{"a/*", "b", "no wildcard"},
+		{" house/# ", "house/1", "both ways"},
+		{"temp/# = house/ ", "house/temp/1=far/", "both ways"},
 	} {
 		out, err := ParseRoutes([]string{test.out})
 		var in Routes

@@ -23,5 +23,7 @@
 // 6. Each topic has one writing site. A value enters unless the same or a later one of that site is there. The log does not have
 // all values, so a comparison follows on each connection. It waits for the backlog, whose earlier changes would otherwise be dropped.
 //
-// 7. A loss is told to the far end, which counts it, and marks the next message.
+// 7. A loss is told to the far end, which counts it, and marks the next message. An event that the far end's ACL withholds is one.
+//
+// 8. A client ID is one site's while that is connected. Afterwards another inherits the session, and the first is told so if it returns.
 package bridging

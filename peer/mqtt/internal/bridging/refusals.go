@@ -15,6 +15,14 @@ const (
 	qosNotSupported    packet.Reason = 0x9B
 )
 
+// ConnectAgain is MQTT's "maximum connect time". A peer gives it to a bridge that is to return at once.
+const ConnectAgain packet.Reason = 0xA0
+
+// Shuns reports whether a bridge that is sent away for a reason tries its other addresses first.
+func Shuns(r packet.Reason) bool {
+	return r != packet.TakenOver && r != packet.KeepAliveTimeout && r != ConnectAgain && !BlamesMessage(r)
+}
+
 // BlamesMessage reports whether a reason can be a lasting verdict on one message.
 func BlamesMessage(r packet.Reason) bool {
 	switch r {
@@ -43,7 +51,8 @@ var meanings = map[packet.Reason]string{
 	banned:                  "it has banned this client",
 	packet.ShuttingDown:     "it is stopping",
 	packet.KeepAliveTimeout: "it has got nothing for too long",
-	packet.TakenOver:        "another connection has the same client ID: give each site its own --bridge-id, or mend this site's partition",
+	packet.TakenOver:        "another connection has the same client ID: give each site its own --bridge-id, and all peers of one the same addresses, or mend this site's partition",
+	ConnectAgain:            "it wants a new connection",
 	packet.BadFilter:        "it does not take the filter",
 	packet.BadTopic:         "it does not take the topic",
 	packet.TooLarge:         "the message is too large",

@@ -17,14 +17,19 @@ type Route struct {
 // Routes are those of one direction. The first that matches a topic counts.
 type Routes []Route
 
-// ParseRoutes reads routes. A filter with an equals sign of its own needs another at its end.
+// ParseRoutes reads routes. A filter with an equals sign of its own needs another at its end. Spaces around a filter or a prefix
+// do not count.
 func ParseRoutes(texts []string) (routes Routes, err error) {
 	for _, text := range texts {
 		var r Route
 		filter := text
 		if i := strings.LastIndexByte(text, '='); i >= 0 {
 			filter = text[:i]
-			r.Prefix = text[i+1:]
+			r.Prefix = strings.TrimSpace(text[i+1:])
+		}
+		filter = strings.TrimSpace(filter)
+		if strings.Contains(filter, "*") {
+			return nil, fmt.Errorf("the * in %.64q is no wildcard: write + for one level, or # for all that follow", filter)
 		}
 		if r.Filter, err = wire.ParseFilter(filter); err != nil {
 			return nil, err
@@ -36,6 +41,9 @@ func ParseRoutes(texts []string) (routes Routes, err error) {
 			if first, _, _ := strings.Cut(side, "/"); first == "$hearsay" || first == "$share" {
 				return nil, fmt.Errorf("topics that begin with %s cross no bridge: leave %.64q out", first, text)
 			}
+		}
+		if strings.HasPrefix(r.target(), "$SYS") {
+			return nil, fmt.Errorf("each side has topics under $SYS of its own: give a prefix outside it, as in %s=far/", r.Filter)
 		}
 		routes = append(routes, r)
 	}
@@ -64,12 +72,9 @@ func (routes Routes) Filters() (texts []string) {
 	return slices.Compact(texts)
 }
 
-// CheckDirections says why one bridge cannot have these routes: a topic would cross both ways, or enter as a reserved one.
+// CheckDirections says why one bridge cannot have these routes: a topic would cross both ways.
 func CheckDirections(out, in Routes) error {
 	for _, i := range in {
-		if strings.HasPrefix(i.target(), "$SYS") {
-			return fmt.Errorf("this site has topics under $SYS of its own: give a prefix, as in %s=far/", i.Filter)
-		}
 		for _, o := range out {
 			if Overlap(o.Filter.String(), i.target()) || Overlap(o.target(), i.Filter.String()) {
 				return fmt.Errorf("%s comes in and %s goes out, so a topic would cross both ways: each topic has one writing site, so narrow a filter, or give it a prefix", i.Filter, o.Filter)

@@ -14,6 +14,7 @@ type Connection struct {
 	Name  string  `json:"name"`  // of its token, which stands for the client ID
 	Since uint64  `json:"since"` // is greater for a later connection of that client
 	Peer  wire.ID `json:"peer"`
+	Site  string  `json:"site,omitempty"` // of a bridge
 }
 
 // Supersedes reports whether c is later than another connection of its client.
