@@ -116,15 +116,8 @@ func (w *World) Undelivered() *Violation { return lost(w.Missing(1)) }
 // Overdue is Undelivered without the messages that wait behind one whose only copy damage has destroyed.
 func (w *World) Overdue() *Violation { return lost(w.missing(1, false)) }
 
-// LastLinked is when the newest of the present links came up.
-func (w *World) LastLinked() (at time.Duration) {
-	for _, h := range w.hosts {
-		for _, l := range h.links {
-			at = max(at, l.since)
-		}
-	}
-	return at
-}
+// LastLinked is when a link last came up.
+func (w *World) LastLinked() time.Duration { return w.power.linkedAt }
 
 func lost(n int, list []Missing) *Violation {
 	if n == 0 {

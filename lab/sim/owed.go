@@ -276,6 +276,9 @@ func (w *World) overaged() time.Duration {
 	if !w.copiesExpire {
 		return 0
 	}
+	if w.cfg.Loss > 0 { // a round trip may include retransmissions
+		return 20*w.cfg.Latency.Max + settled
+	}
 	return 20 * w.cfg.Latency.Max
 }
 

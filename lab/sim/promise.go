@@ -158,6 +158,11 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 	if h.run > 1 {
 		w.power.ahead += max(h.startError-h.lastError, 0)
 	}
+	for _, r := range w.readers {
+		if h.run > 1 && h.startError > h.lastError && r.at != nil && r.resumed() == 0 {
+			r.jumpedAt = w.Now()
+		}
+	}
 	if h.run > 1 && (w.power.diskless || h.disk.damaged || h.disk.scrambled) {
 		w.power.suspectAt = cmp.Or(w.power.suspectAt, w.Now())
 	}
@@ -226,13 +231,15 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 }
 
 // looksOlder reports whether a reader may take a message for one from before its time, since a wall clock has jumped. A reader
-// that has a number of the publisher never does. Nor does one that has resumed since, where all peers had one clock.
+// that has a number of the publisher never does. Nor does one that has resumed since, where all peers had one clock, unless it had
+// passed over the message by then.
 func (r *Reader) looksOlder(speaker int, seq uint64) bool {
 	w := r.w
 	if !w.misdating() || speaker < len(r.heard) && r.heard[speaker].first() < seq {
 		return false
 	}
-	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed() < w.Ledger.Speakers[speaker].Messages[seq-1].At
+	published := w.Ledger.Speakers[speaker].Messages[seq-1].At
+	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed() < published || published < r.jumpedAt
 }
 
 // first is the first message that was heard; the highest number there is if none was.

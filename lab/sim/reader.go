@@ -31,6 +31,8 @@ type Reader struct {
 	gapDue  bool           // no message has shown that gap yet, so the next peer must repeat it
 	digest  digest         // of what it read, was told and saved
 
+	jumpedAt time.Duration // when a disk last returned with its clock ahead, while the reader read and had never resumed
+
 	counts
 	evidence
 }

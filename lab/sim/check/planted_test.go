@@ -27,7 +27,7 @@ var tooRare = map[planted.Bug]bool{
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
 // protocol it may take longer, and the nightly tier, which begins at 1, logs the new seeds.
 var foundAt = map[planted.Bug]uint64{
-	planted.PurgePassive: 89, planted.TurnAway: 15, planted.ServeSiphoners: 57, planted.NeverBridge: 29, planted.NeverProbe: 75,
+	planted.PurgePassive: 89, planted.TurnAway: 15, planted.ServeSiphoners: 57, planted.NeverBridge: 30, planted.NeverProbe: 75,
 	planted.NeverElect: 711, planted.TrustWallClock: 46, planted.TrustShortLived: 46, planted.DropBeyondHole: 116, planted.TrustPosition: 81,
 	planted.IgnoreGone: 432, planted.ForgetAnnounced: 432, planted.AckBeforeSync: 33, planted.VersionByClock: 47,
 	planted.ForgetClocks: 80, planted.AckUnsynced: 33, planted.NeverAsk: 46, planted.CompleteTooEarly: 42, planted.IgnoreTransit: 68,
