@@ -80,7 +80,9 @@ func TestTheEarlierStartCountsAlsoIfItIsTemporary(t *testing.T) {
 func TestOtherTopicsOfTheEarlierStartSkipNothingOfTheLater(t *testing.T) {
 	s := newTwoStarts(t, group.Options{Topics: []string{"a"}}, group.Options{Topics: []string{"b"}})
 	s.post("b", "a")
-	s.work(s.first)
+	if _, err := s.work(s.first); err != nil {
+		t.Fatal(err)
+	}
 	s.first.Leave()
 	s.w.Heal()
 	if handled, err := s.work(s.other); !slices.Contains(handled, "b4") || err != nil {

@@ -85,7 +85,7 @@ func (s *gate) appendCrossing(list packet.Properties, m *node.Message, r route) 
 	for i, h := range m.Headers {
 		switch {
 		case h.Key == crossing.Header:
-		case r.far != "" && !(packet.ValidText(h.Key) && packet.ValidText(h.Value)):
+		case r.far != "" && (!packet.ValidText(h.Key) || !packet.ValidText(h.Value)):
 			list = append(list, userProperty(escapedProperty, url.QueryEscape(h.Key)+"="+url.QueryEscape(h.Value)))
 		default:
 			list = appendProperties(list, m.Headers[i:i+1])
