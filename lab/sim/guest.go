@@ -22,6 +22,9 @@ func (w *World) checkRefusal(h *Host, e *overlay.Event) {
 	if refused == nil || refused.options.Firewalled || refused.sendOnly() {
 		return
 	}
+	if refused.stopping && h.stopping { // it may dial as a sender, which takes no slot, and a peer that stops serves none
+		return
+	}
 	for _, l := range h.links {
 		guest := w.byID[l.id]
 		if guest != nil && guest.options.Firewalled && !l.out && w.Now()-l.since > guestKnownAfter {
