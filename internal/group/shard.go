@@ -60,6 +60,7 @@ type shard struct {
 	attempts []attempt
 
 	atEnd     bool      // the last fill has reached the end of the log
+	lateAt    time.Time // when the last late event came, or the shard was opened
 	restUntil time.Time // zero unless the cursor's queue has a late event
 
 	saving saving
@@ -98,6 +99,7 @@ func (s *shard) open(now time.Time) {
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // so that a record names the new holder
 	s.cursor = g.peer.open(now, readers.Options{From: position, Filters: s.holder.filters, Confirms: true}, s.fill)
+	s.lateAt = now
 	s.cursor.Amend(s.noteLate)
 	s.fill()
 	s.saveIfDue(now)
@@ -122,7 +124,12 @@ func (s *shard) fill() {
 func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
 	late := func(m journal.Message) bool { return !m.Current && age(&m, now) > saveEvery }
-	if s.atEnd && s.restUntil.IsZero() && slices.ContainsFunc(queue[first:], late) && !planted.On(planted.NeverRest) {
+	if !slices.ContainsFunc(queue[first:], late) {
+		return queue
+	}
+	inBacklog := !s.atEnd && now.Sub(s.lateAt) < restFor // a cursor that waits for something is not at the end either
+	s.lateAt = now
+	if !inBacklog && s.restUntil.IsZero() && !planted.On(planted.NeverRest) {
 		s.restUntil = now.Add(restFor)
 	}
 	return queue

@@ -288,7 +288,7 @@ func (c *crew) due(h *Host) (kept, gone []sentMessage) {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if !c.isJob(x) || m.accepted() <= since+w.drifted(w.Now()-since) || c.mayLookOlder(x) {
+			if !c.isJob(x) || m.accepted() <= since+w.drifted(w.Now()-since) || c.mayLookOlder() {
 				continue
 			}
 			if c.isKept(h, keeps[s.Origin], x) {
@@ -306,8 +306,8 @@ func (c *crew) isKept(h *Host, keeps []uint64, x sentMessage) bool {
 	return kept && c.w.Now()-c.w.message(x).At <= min(c.w.cfg.Retain, h.retain())/2
 }
 
-// mayLookOlder is Reader.looksOlder for a group.
-func (c *crew) mayLookOlder(sentMessage) bool {
+// mayLookOlder reports whether the group may take any job for one from before its start, as Reader.looksOlder does.
+func (c *crew) mayLookOlder() bool {
 	w := c.w
 	return w.misdating() && (w.power.strangers || w.spoiled() || w.drift > 0)
 }
