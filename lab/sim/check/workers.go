@@ -37,12 +37,11 @@ func (s *Schedule) allowsWorkers() bool {
 func (m *maker) workers() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x776f726b657273))
 	drawn := m.rng.IntN(workersOneIn) < workersShare || workersFrom <= m.Seed && m.Seed < scarceFrom
-	if !drawn || !m.allowsWorkers() || m.orphans || m.Limits > 0 || m.asks() {
+	fillsPositions := m.Limits > 0 || slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Verb == Once && s.Count > 100 }) // those repeat
+	if !drawn || !m.allowsWorkers() || m.orphans || fillsPositions || m.asks() {
 		return
 	}
-	if !m.carriesLongLists() { // nor has the table of values room for the records
-		m.RetainBytes = 0
-	}
+	m.RetainBytes = 16 << 20 // a small log has no room for the records of a long cut, and they then come late
 	m.share = m.chance(50)
 	if m.chance(50) { // repeats are judged only where news can travel
 		m.Loss = 0
