@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/internal/access"
 	"hearsay/peer/node"
 )
 
@@ -44,7 +45,29 @@ func (f *files) certificateWarnings(now time.Time) []node.Warning {
 	return []node.Warning{w}
 }
 
-func (f *files) accessWarnings() []node.Warning {
+func (f *files) accessWarnings() (list []node.Warning) {
+	if passwords := f.passwords.Load(); passwords != nil {
+		list = doubtWarnings("password file", passwords.Doubts)
+	}
+	if acl := f.acl.Load(); acl != nil {
+		list = append(list, doubtWarnings("ACL", acl.Doubts)...)
+	}
+	return append(list, f.userWarnings()...)
+}
+
+// doubtWarnings names the first doubtful line of a file, and counts the others.
+func doubtWarnings(file string, doubts []access.Doubt) []node.Warning {
+	if len(doubts) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("line %d of the %s does not mean what it seems to: %s", doubts[0].Line, file, doubts[0].Text)
+	if len(doubts) > 1 {
+		text += fmt.Sprintf(" (the first of %d such lines)", len(doubts))
+	}
+	return []node.Warning{{Cause: "mqtt-users", Text: text, Remedy: doubts[0].Remedy}}
+}
+
+func (f *files) userWarnings() []node.Warning {
 	acl := f.acl.Load()
 	if acl == nil {
 		return nil

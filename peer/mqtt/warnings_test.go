@@ -39,6 +39,19 @@ func TestRulesForUsersWhoCannotLogInAreWarnedOfOnce(t *testing.T) {
 	})
 }
 
+func TestLinesInQuotesAreWarnedOf(t *testing.T) {
+	dir := t.TempDir()
+	cfg := Config{
+		ACL:       writeFile(t, filepath.Join(dir, "acl"), "topic a\ntopic read \"b\"\ntopic read 'c'\n"),
+		Passwords: writeFile(t, filepath.Join(dir, "passwords"), passwordsOf(t, `"dash"`)),
+	}
+	got := cfg.Warnings()
+	if len(got) != 2 || !strings.HasPrefix(got[0].Text, "line 1 of the password file") || !strings.HasPrefix(got[1].Text, "line 2 of the ACL") ||
+		!strings.Contains(got[1].Text, "quotes count as part of the filter (the first of 2") {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestTheLogNamesTheRemedyForTLSAndForALargePayload(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		_, _ = l.peers[0].socket().Write([]byte("\x16\x03\x01\x02\x00\x01"))

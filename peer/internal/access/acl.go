@@ -2,6 +2,7 @@ package access
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,7 @@ var rightWords = map[string]Right{"read": Read, "write": Write, "readwrite": Rea
 type ACL struct {
 	users    map[string][]rule // the empty name has those of anonymous clients
 	patterns []rule            // for all clients, with %u and %c
+	Doubts   []Doubt
 }
 
 // Rules are those of one client. As in Mosquitto, the user's own come first, and the patterns count only where those say nothing.
@@ -50,9 +52,18 @@ func ParseACL(text string) (*ACL, error) {
 		}
 		if word == "user" {
 			user = rest
+			if d, found := doubtOf(number, "name", user); found {
+				a.Doubts = append(a.Doubts, d)
+			}
 			continue
 		}
 		r, err := parseRule(rest)
+		if d, found := doubtOf(number, "filter", filterIn(rest)); found {
+			a.Doubts = append(a.Doubts, d)
+			if err != nil { // which tells of a wildcard, or of an access
+				err = errors.New(d.Text + ": " + d.Remedy)
+			}
+		}
 		err = cmp.Or(checkRule(line, rest), err)
 		switch {
 		case err != nil:
@@ -71,6 +82,15 @@ func cutWord(text string) (word, rest string) {
 		return text[:i], strings.Trim(text[i:], blanks)
 	}
 	return text, ""
+}
+
+// filterIn is a rule without its access, if it has one.
+func filterIn(text string) string {
+	word, filter := cutWord(text)
+	if _, known := rightWords[word]; known {
+		return filter
+	}
+	return text
 }
 
 func parseRule(text string) (rule, error) {

@@ -29,8 +29,9 @@ const (
 
 // Passwords are the users of a password file.
 type Passwords struct {
-	users map[string]hash
-	decoy hash // is computed for an unknown user, so that the time of a refusal does not tell who exists
+	users  map[string]hash
+	decoy  hash // is computed for an unknown user, so that the time of a refusal does not tell who exists
+	Doubts []Doubt
 }
 
 type hash struct {
@@ -69,6 +70,9 @@ func ParsePasswords(text string) (*Passwords, error) {
 		h, ok := parseHash(strings.Trim(hashed, blanks))
 		if !ok {
 			return nil, fmt.Errorf("line %d has no hash of the kinds $7$ (PBKDF2) or $6$ (SHA-512): set the password again with `peer passwd`", number)
+		}
+		if d, found := doubtOf(number, "name", user); found {
+			p.Doubts = append(p.Doubts, d)
 		}
 		p.users[user] = h
 		p.decoy = h

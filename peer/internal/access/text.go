@@ -3,6 +3,7 @@ package access
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -66,6 +67,26 @@ func checkDenial(rule, filter string) error {
 		return fmt.Errorf("its comment counts as part of the filter, %s: move that to a line that begins with #; %s", nothing, orPlus)
 	}
 	return nil
+}
+
+// A Doubt is a line that Mosquitto loads too, and that means something else than it seems to.
+type Doubt struct {
+	Line         int
+	Text, Remedy string
+}
+
+// doubtOf looks at a user's name or a filter, which what names.
+func doubtOf(number int, what, text string) (_ Doubt, found bool) {
+	first, _ := utf8.DecodeRuneInString(text)
+	last, _ := utf8.DecodeLastRuneInString(text)
+	isComment := func(word string) bool { return word[0] == '#' || word[0] == ';' || strings.HasPrefix(word, "//") }
+	switch words := strings.Fields(text); {
+	case len(words) > 1 && slices.ContainsFunc(words[1:], isComment):
+		return Doubt{number, "its comment counts as part of the " + what, "move that to a line that begins with #"}, true
+	case isQuote(first) && isQuote(last):
+		return Doubt{number, "its quotes count as part of the " + what, "remove them"}, true
+	}
+	return Doubt{}, false
 }
 
 // isHidden reports whether a character looks like a space or like nothing, and is no blank.

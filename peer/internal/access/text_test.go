@@ -59,3 +59,28 @@ func TestAFileThatIsNotWhatItSeemsIsRefusedWithItsLine(t *testing.T) {
 		t.Error("all users are removed with the first")
 	}
 }
+
+func TestQuotesAndCommentsAreNamedAsTheCause(t *testing.T) {
+	for line, want := range map[string]string{
+		`topic read "prices/#"`: "quotes", `topic "a b"`: "quotes", "topic read a # milk": "comment", "topic a/# # all": "comment", "topic deny a #x": "comment",
+	} {
+		if _, err := ParseACL("\n" + line); err == nil || !strings.HasPrefix(err.Error(), "line 2: its "+want) {
+			t.Errorf("%q: got %v, want %q", line, err, want)
+		}
+	}
+	for line, want := range map[string]string{
+		`topic read "a"`: "quotes", "pattern 'a'": "quotes", `user "dash"`: "quotes", "user dash # the wall": "comment", "topic read a ; milk": "comment",
+	} {
+		acl, err := ParseACL("\n" + line)
+		if err != nil || len(acl.Doubts) != 1 || acl.Doubts[0].Line != 2 || !strings.Contains(acl.Doubts[0].Text, want) || acl.For("", "c").Allow(Read, "a") {
+			t.Errorf("%q: got %+v (%v), want %q", line, acl, err, want)
+		}
+	}
+	if acl, err := ParseACL("topic #\ntopic read #\ntopic read a b/#\nuser Anna's"); err != nil || len(acl.Doubts) > 0 {
+		t.Errorf("got %+v (%v)", acl, err)
+	}
+	p, err := ParsePasswords(strings.Replace(mosquittoFile, "anna", `"anna"`, 1))
+	if err != nil || len(p.Doubts) != 1 || p.Check("anna", "secret") {
+		t.Errorf("a name in quotes gives %+v (%v)", p, err)
+	}
+}
