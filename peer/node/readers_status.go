@@ -2,12 +2,16 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"time"
+
+	"hearsay/peer/internal/loop"
+	"hearsay/peer/journal"
 )
 
-// ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew for later calls.
+// ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew, unless it is only seconds old.
 type ReadersStatus struct {
 	Count    int    `json:"count"`               // How many there are
 	AtRisk   int    `json:"at_risk"`             // How many are about to miss messages
@@ -28,18 +32,35 @@ const (
 	// Status has the readers measured at most every gaugeEvery, and for one part in gaugeShare of the time.
 	gaugeEvery = 5 * time.Second
 	gaugeShare = 20
+	// gaugePatience is how long Status waits for that. After it, the status has the previous measurement. A scrape has twice as long.
+	gaugePatience = 500 * time.Millisecond
 	// maxReaderLags bounds Status.ReaderLags, since each is a time series at every peer. ReadersStatus.Unnamed counts the rest.
 	maxReaderLags = 100
 )
 
-// measureIfDue begins the next measurement for the status.
-func (l *lags) measureIfDue(now time.Time) {
+// refresh has the readers measured for a status, if that is due.
+func (l *lags) refresh(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, gaugePatience)
+	defer cancel()
+	done, _ := loop.Ask(ctx, l.shell.Loop, l.measureIfDue) // the status says why the loop does not answer
+	if done != nil {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// measureIfDue begins the next measurement for the status. It returns what is closed at its end, or nil if there is nothing to wait for.
+func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 	nothing := len(l.gauges) == 0 && l.shell.Mesh.Log().ValueTable().Len() == 0
 	if l.running || now.Before(l.dueAt) || l.shortLived || nothing {
-		return
+		return nil
 	}
 	l.running = true
+	done := make(chan struct{})
 	l.shell.Go(func() {
+		defer close(done)
 		records, err := l.records(l.shell.Context()) // the state of the values, or of the links, says why it fails
 		began := time.Now()
 		if err == nil {
@@ -51,11 +72,14 @@ func (l *lags) measureIfDue(now time.Time) {
 			l.dueAt = end.Add(max(gaugeEvery, gaugeShare*took))
 		})
 	})
+	if l.shell.Mesh.ValueState() == journal.ValuesLoading { // the records come with them, and a probe for readiness must not wait
+		return nil
+	}
+	return done
 }
 
 // addReaders adds the last measurement to a status.
 func (l *lags) addReaders(status *Status, now time.Time) {
-	l.measureIfDue(now)
 	if len(l.gauges) > 0 {
 		status.Readers, status.ReaderLags = sumUpReaders(l.list(now))
 	}

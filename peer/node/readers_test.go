@@ -60,9 +60,7 @@ func TestANamedReaderIsListedWithWhatItHasNotHandled(t *testing.T) {
 		l.wantReader(there, false, 7, false)
 
 		time.Sleep(3 * time.Minute)
-		here.mustStatus()
-		time.Sleep(time.Second)
-		if s := here.mustStatus().Readers; s.AtRisk != 1 || s.Slowest != "billing" {
+		if s := here.mustStatus().Readers; s.AtRisk != 1 || s.LagMS < 180_000 || s.Slowest != "billing" {
 			l.t.Errorf("the status has %+v", s)
 		}
 		l.wantReader(there, false, 7, true)
@@ -86,9 +84,7 @@ func TestANamedReaderIsListedWithWhatItHasNotHandled(t *testing.T) {
 
 // freshStatus has a new measurement of the readers.
 func freshStatus(n *testNode) Status {
-	time.Sleep(gaugeEvery)
-	n.mustStatus()
-	time.Sleep(time.Second)
+	time.Sleep(2 * gaugeEvery)
 	return n.mustStatus()
 }
 

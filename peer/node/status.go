@@ -41,7 +41,7 @@ type Status struct {
 	Disk      *DiskStatus     `json:"disk,omitempty"`       // The data folder. Absent without one
 	MQTT      *MQTTStatus     `json:"mqtt,omitempty"`       // The MQTT server. Absent without one
 	Bridge    *BridgeStatus   `json:"bridge,omitempty"`     // The bridge to another site. Absent without one
-	Readers   *ReadersStatus  `json:"readers,omitempty"`    // Named readers, MQTT sessions and groups of the mesh, as measured after the previous call. Absent if there are none
+	Readers   *ReadersStatus  `json:"readers,omitempty"`    // Named readers, MQTT sessions and groups of the mesh, measured seconds ago. Absent if there are none
 
 	ReaderLags []ReaderLag `json:"reader_lags,omitempty"` // The lag of up to 100 of those, by name. MQTT sessions are left out first, and then those that are least behind
 
@@ -143,6 +143,7 @@ func (s *Status) Flapping() bool {
 
 // Status returns a copy of the node's state.
 func (n *Node) Status(ctx context.Context) (Status, error) {
+	n.lags.refresh(ctx)
 	return loop.Ask(ctx, n.shell.Loop, n.status)
 }
 
