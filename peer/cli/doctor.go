@@ -108,6 +108,11 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 var errReported = errors.New("see the report")
 
 func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
+	for i := range report.Findings {
+		f := &report.Findings[i]
+		f.Text = withName(f.Text, s.program)
+		f.Remedy = withName(f.Remedy, s.program)
+	}
 	if !c.JSON {
 		_, err := fmt.Fprint(s.out, report.String(), report.Summary(), "\n")
 		return err
