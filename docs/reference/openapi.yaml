@@ -219,7 +219,8 @@ paths:
                         filters: {type: array, items: {type: string}}
                         peer: {type: string}
                         connected: {type: boolean}
-                        out_of_reach: {type: boolean, description: "It has not stopped: its peer has vanished"}
+                        out_of_reach: {type: boolean, description: "Its peer is not in the mesh"}
+                        gave_up: {type: boolean, description: "It has gone on without the message of its last error"}
                         shares_name: {type: boolean, description: "Another connected reader has its name"}
                         waiting: {type: integer}
                         more: {type: boolean, description: "Counting has ended early"}

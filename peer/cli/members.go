@@ -31,7 +31,7 @@ func (c *membersCmd) Run(s *streams) error {
 		return err
 	}
 	if c.Forget != nil {
-		return client.ForgetMember(context.Background(), *c.Forget)
+		return c.forget(client, s)
 	}
 	list, err := client.Members(context.Background(), c.Timeout)
 	if err != nil {
@@ -54,6 +54,31 @@ func (c *membersCmd) Run(s *streams) error {
 	}
 	warnIfAlone(client, s, "it lists only itself")
 	return err
+}
+
+func (c *membersCmd) forget(client *api.Client, s *streams) error {
+	if err := client.ForgetMember(context.Background(), *c.Forget); err != nil {
+		return err
+	}
+	readers, _ := client.Readers(context.Background()) // the machine is forgotten all the same
+	if text := leftBehind(readers, *c.Forget); text != "" {
+		s.sayf("%s", text)
+	}
+	return nil
+}
+
+// leftBehind tells of the readers that have last read at a machine, if there are any.
+func leftBehind(readers []node.Reader, machine string) string {
+	var names []string
+	for _, r := range readers {
+		if r.Peer == machine && !r.Connected {
+			names = append(names, r.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("its readers stay listed (%d, such as %q); `hearsay readers --remove NAME` is for one that no other machine takes over", len(names), names[0])
 }
 
 func missingText(m node.MissingMember, now time.Time) string {

@@ -75,22 +75,24 @@ func readersTable(list []node.Reader) []byte {
 		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), readerFilters(&r), readerError(&r)}
 		rows = append(rows, row[:len(head)])
 		for _, m := range r.Members {
-			rows = append(rows, memberRow(&m, r.Shards)[:len(head)])
+			rows = append(rows, memberRow(&m, &r)[:len(head)])
 		}
 	}
 	return alignColumns(rows)
 }
 
 // memberRow has a member's shards in the place of filters.
-func memberRow(m *node.GroupMember, shards int) []string {
+func memberRow(m *node.GroupMember, group *node.Reader) []string {
 	state, share := "working", "-"
 	switch {
 	case len(m.Shards) == 0:
 		state = "standby"
-	case shards > 1:
+	case group.Bridge && group.Failing:
+		state = "down"
+	case group.Shards > 1:
 		share = "shards " + strings.Trim(fmt.Sprint(m.Shards), "[]")
 	}
-	return []string{"  " + cmp.Or(m.Label, "-"), "member", m.Peer, state, "-", "-", share, "-"}
+	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", share, "-"}
 }
 
 func readerState(r *node.Reader) string {
@@ -125,7 +127,7 @@ func readerFilters(r *node.Reader) string {
 		return fmt.Sprintf("%s (and %d more)", strings.Join(r.Filters[:shownFilters], " "), more)
 	case len(r.Filters) > 0:
 		return strings.Join(r.Filters, " ")
-	case r.MQTT:
+	case r.MQTT || r.Bridge:
 		return "(none)"
 	}
 	return "(all)"
@@ -148,8 +150,27 @@ func (c *readersCmd) remove(client *api.Client, s *streams) error {
 	switch {
 	case len(list) > 1:
 		s.sayf("several readers have that name, and one is removed: a named reader first, then an MQTT session, then a consumer group")
-	case len(list) == 1 && list[0].Waiting > 0 && (list[0].Group || list[0].MQTT):
-		s.sayf("%q is removed, and so nothing gets the %d messages that waited for it", *c.Remove, list[0].Waiting)
+	case len(list) == 1 && removalText(&list[0]) != "":
+		s.sayf("%s", removalText(&list[0]))
 	}
 	return nil
+}
+
+// removalText is empty if a removal has no more effect than it seems to.
+func removalText(r *node.Reader) string {
+	loss := fmt.Sprintf("nothing gets the %d messages that waited for it", r.Waiting)
+	if r.Waiting == 1 {
+		loss = "nothing gets the message that waited for it"
+	}
+	loses := r.Waiting > 0 && (r.Group || r.MQTT)
+	returns := fmt.Sprintf("%q is removed, but its peer %q is out of reach: if it still runs there, it comes back with that peer", r.Name, r.Peer)
+	switch {
+	case r.OutOfReach && loses:
+		return returns + "; otherwise " + loss
+	case r.OutOfReach:
+		return returns
+	case loses:
+		return fmt.Sprintf("%q is removed, and so %s", r.Name, loss)
+	}
+	return ""
 }

@@ -109,3 +109,18 @@ func TestListenChecksItsName(t *testing.T) {
 	sh.refuses(exitBadUsage, "--name", "listen", "--name", "a/#")
 	sh.listen("--name", "billing").waitFor("add --resume")
 }
+
+func TestReadersShowsThatAMessageWasGivenUp(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	flags := []string{"--exec", "grep -q good", "--max-attempts", "1"}
+	sh.listen(append(flags, "--name", "audit", "#")...)
+	sh.member(flags...).waitFor("msg=working")
+	sh.sendJobs("bad\n")
+	table := regexp.MustCompile(`\naudit +reader +ann +failing +0 .* ago: given up: exit status 1, .*\nbilling +group +ann +failing +0 .* ago: given up: exit status 1, `)
+	until(t, patience, "both have given up", func() bool { return table.MatchString(sh.want("", "readers")) })
+	sh.sendJobs("good\n")
+	recovered := regexp.MustCompile(`"name":"audit".*"last_error_ms":\d+,"gave_up":true`)
+	until(t, patience, "it fails no more", func() bool { return recovered.MatchString(sh.want("", "readers", "--json")) })
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"hearsay/peer/node"
@@ -18,13 +19,37 @@ func TestTheMembersOfAGroupFollowItsRow(t *testing.T) {
 	}))
 	const want = `NAME                    KIND    PEER  STATE         WAITING  LAG  FILTERS     LAST ERROR
 bridge/site@cloud:1883  bridge  hall  failing       7        9s   up/#        2s ago: refused\n\x1b[2J
-  -                     member  hall  working       -        -    -           -
-  -                     member  till  standby       -        -    -           -
+  hall                  member  hall  down          -        -    -           -
+  till                  member  till  standby       -        -    -           -
 print                   group   till  connected     0        0s   (all)       -
   laser                 member  till  working       -        -    shards 0 6  -
 siren                   reader  gate  out of reach  0        0s   (all)       -
 `
 	if got != want {
 		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestARemovalSaysWhatItEnds(t *testing.T) {
+	for want, r := range map[string]node.Reader{
+		`"x" is removed, and so nothing gets the message that waited for it`:                     {MQTT: true, Waiting: 1},
+		"it comes back with that peer; otherwise nothing gets the 2 messages that waited for it": {Group: true, OutOfReach: true, Waiting: 2},
+		"it comes back with that peer": {OutOfReach: true, Waiting: 2},
+		"":                             {Waiting: 2},
+	} {
+		r.Name = "x"
+		if got := removalText(&r); !strings.HasSuffix(got, want) || (got == "") != (want == "") {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAForgottenMachineLeavesItsReaders(t *testing.T) {
+	list := []node.Reader{{Name: "billing", Peer: "till"}, {Name: "panel", Peer: "till", MQTT: true}, {Name: "siren", Peer: "gate"}, {Name: "moved", Peer: "till", Connected: true}}
+	if got := leftBehind(list, "till"); !strings.Contains(got, `(2, such as "billing")`) || !strings.Contains(got, "readers --remove") {
+		t.Errorf("got %q", got)
+	}
+	if got := leftBehind(list, "hall"); got != "" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -34,8 +34,9 @@ type crossings struct{ received, duplicates, looped atomic.Uint64 }
 
 // bridgeReport is what a bridge says in the status and in the log. The node's loop takes mu, so its holder must not call the node.
 type bridgeReport struct {
-	name string
-	log  *slog.Logger
+	name   string
+	log    *slog.Logger
+	waitAt string // see whereMessagesWait
 
 	crossings
 	sent, refused, missed atomic.Uint64
@@ -50,6 +51,7 @@ type bridgeReport struct {
 	lastError  string
 	lacking    string    // why a filter of this connection brings no messages, or not all
 	waitsSince time.Time // when the oldest message that has yet to cross was published; zero if there is none
+	heldSince  time.Time // likewise, of those that no connection has taken yet
 
 	named       int // refusals since namingSince
 	namingSince time.Time
@@ -100,7 +102,7 @@ func (r *bridgeReport) standBy() {
 func (r *bridgeReport) down(err error) {
 	fell := r.enter(bridgeDown, "")
 	if err != nil && (r.noteError(err.Error()) || fell) {
-		r.warn(causeUnavailable, "the bridge is down, and messages wait in the log: "+err.Error())
+		r.warn(causeUnavailable, "the bridge is down, and messages wait "+r.waitAt+": "+err.Error())
 	}
 }
 
@@ -114,6 +116,23 @@ func (r *bridgeReport) waits(since time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.waitsSince = since
+}
+
+func (r *bridgeReport) holds(since time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.heldSince = since
+}
+
+// whereMessagesWait says that of a bridge that is down.
+func whereMessagesWait(cfg *BridgeConfig) string {
+	switch {
+	case len(cfg.In) == 0:
+		return "in the log"
+	case len(cfg.Out) == 0:
+		return "at the far end"
+	}
+	return "in the log and at the far end"
 }
 
 // refuse reports a message that is passed over. The bridge goes on, so its group is not failing.
@@ -170,8 +189,12 @@ func (r *bridgeReport) addTo(status *node.Status) {
 		Refused: r.refused.Load(), Missed: r.missed.Load(),
 	}
 	status.Bridge = s
-	if !r.waitsSince.IsZero() {
-		s.BehindMS = max(time.Since(r.waitsSince).Milliseconds(), 1)
+	since := r.waitsSince
+	if since.IsZero() && r.state == bridgeDown {
+		since = r.heldSince
+	}
+	if !since.IsZero() {
+		s.BehindMS = max(time.Since(since).Milliseconds(), 1)
 	}
 	warn := func(cause doctor.Cause, text, remedy string) {
 		status.Warnings = append(status.Warnings, node.Warning{Cause: string(cause), Text: text, Remedy: remedy})
@@ -179,7 +202,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	switch behind := time.Duration(s.BehindMS) * time.Millisecond; {
 	case r.state == bridgeDown:
 		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
-		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), "mend that before the retention is over; until then messages wait in the log")
+		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), "mend that before the retention is over; until then messages wait "+r.waitAt)
 	case behind >= behindAfter:
 		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster line")
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hearsay/internal/group"
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -28,8 +29,6 @@ const (
 	handOverAfter = time.Minute
 	// savePositionEvery is how much crosses again after a blackout. The far end should still know its keys, and each save wears a card.
 	savePositionEvery = 10 * time.Second
-	// noTopic is a filter of every bridge's group. So all others may change, and one that only receives has a group that decides who dials.
-	noTopic = ownLevel + "/none"
 )
 
 // Bridge joins a node's mesh to another site, or to any broker, by topic.
@@ -60,7 +59,7 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 	}
 	b := &Bridge{gate: openGate(n, cfg.Telemetry), log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)).With("bridge", settings.group)}
 	b.dialer = dialer{bridgeSettings: settings, maxPacket: b.gate.maxPacket, dial: dial}
-	b.report = bridgeReport{name: settings.group, log: b.log, state: bridgeStandby}
+	b.report = bridgeReport{name: settings.group, log: b.log, state: bridgeStandby, waitAt: whereMessagesWait(&cfg)}
 	ctx, stop := context.WithCancel(context.Background())
 	b.stop = stop
 	n.ExtendStatus(func(status *node.Status) {
@@ -118,7 +117,7 @@ func (l *leaving) ofGroup() bool { return !l.compared && l.notice == bridging.Lo
 
 // serve joins the group, and dials whenever it holds that. It returns why it is a member no more.
 func (b *Bridge) serve(ctx context.Context) error {
-	topics := append(b.dialer.out.Filters(), noTopic)
+	topics := append(b.dialer.out.Filters(), lag.NoTopic)
 	member, err := b.gate.node.Join(ctx, node.GroupOptions{
 		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxWindow, SaveEvery: savePositionEvery,
 	})
@@ -133,7 +132,7 @@ func (b *Bridge) serve(ctx context.Context) error {
 	defer wg.Wait()
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	wg.Go(func() { end(o.read(ctx)) })
+	wg.Go(func() { end(b.read(ctx, o)) })
 	wg.Go(func() {
 		for sleep(ctx, tick) {
 			member.Alive() // the line is to blame for its silence
@@ -162,11 +161,17 @@ func (b *Bridge) serve(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-func (o *outlet) read(ctx context.Context) error {
+// read passes the member's messages on. Without a connection it holds the first batch.
+func (b *Bridge) read(ctx context.Context, o *outlet) error {
+	defer b.report.holds(time.Time{})
 	for {
+		b.report.holds(time.Time{})
 		batch, err := o.member.Next(ctx)
 		if err != nil {
 			return err
+		}
+		if i := slices.IndexFunc(batch, func(m node.Message) bool { return isLogged(&m) }); i >= 0 {
+			b.report.holds(time.Now().Add(-ageOf(&batch[i], b.gate.core.Now())))
 		}
 		select {
 		case o.batches <- slices.Clone(batch):

@@ -565,6 +565,30 @@ func TestABridgeThatIsBehindWarnsUntilItHasCaughtUp(t *testing.T) {
 	})
 }
 
+func TestABridgeThatIsDownSaysWhatWaitsAndWhere(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		peers := w.site(2, node.Config{}, Config{}).peers
+		w.bridge(peers[0], BridgeConfig{Addrs: []string{"192.0.2.2:1883"}, ID: "out", Out: []string{"sales/#"}})
+		w.bridge(peers[1], BridgeConfig{Addrs: []string{"192.0.2.3:1883"}, ID: "in", In: []string{"prices/#"}})
+		peers[0].sendEach("sales/x", "1")
+		time.Sleep(30 * time.Second)
+		for i, want := range []struct {
+			behind int64
+			where  string
+		}{{30, "wait in the log"}, {0, "wait at the far end"}} {
+			s := peers[i].status()
+			says := func(w node.Warning) bool { return strings.HasSuffix(w.Remedy, want.where) }
+			if s.Bridge.BehindMS/10_000*10 != want.behind || !slices.ContainsFunc(s.Warnings, says) {
+				w.t.Errorf("the bridge says %+v and %+v, want %+v", s.Bridge, s.Warnings, want)
+			}
+		}
+		list, err := peers[0].Readers(w.t.Context())
+		if err != nil || len(list) != 2 || !slices.Equal(slices.Concat(list[0].Filters, list[1].Filters), []string{"sales/#"}) {
+			w.t.Errorf("the readers are %+v (%v)", list, err)
+		}
+	})
+}
+
 func TestAMessageTakesFewBytesOnTheLine(t *testing.T) {
 	withWAN(t, func(w *wan) {
 		const count, size = 1000, 100

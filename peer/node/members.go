@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/peer/internal/roll"
 )
 
 const (
@@ -104,7 +105,10 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 		return MemberList{}, cmp.Or(context.Cause(ctx), ErrClosed)
 	}
 	list := listMembers(heard)
-	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) { n.roster.addMissing(&list, asked, now) })
+	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) {
+		n.roster.addMissing(&list, asked, now)
+		list.warn(n.roster.machines())
+	})
 	return list, err
 }
 
@@ -124,17 +128,21 @@ func listMembers(heard map[string]Member) MemberList {
 	}
 	slices.SortStableFunc(list.Members, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(list.Silent, func(a, b KnownStatus) int { return strings.Compare(a.Name, b.Name) })
-	list.warn()
 	return list
 }
 
-func (l *MemberList) warn() {
+// warn takes the roster, whose machines are of a release that answers.
+func (l *MemberList) warn(roster []roll.Machine) {
 	addrs := map[string][]string{}
 	for _, m := range l.Members {
 		addrs[m.Name] = append(addrs[m.Name], m.Addr)
 	}
 	var silent []string
+	upgrade := ""
 	for _, s := range l.Silent {
+		if !slices.ContainsFunc(roster, func(m roll.Machine) bool { return m.Name == s.Name }) {
+			upgrade = "; upgrade peers of a release before 0.4.0, which neither answer nor pass the question on"
+		}
 		addrs[s.Name] = append(addrs[s.Name], s.Addr)
 		silent = append(silent, s.Name+" at "+s.Addr)
 	}
@@ -151,7 +159,7 @@ func (l *MemberList) warn() {
 		l.Warnings = append(l.Warnings, Warning{
 			Cause:  "no-answer",
 			Text:   "linked, and did not answer: " + strings.Join(silent, ", "),
-			Remedy: "check whether they are paused, overloaded or cut off, or allow more time; upgrade peers of a release before 0.4.0, which neither answer nor pass the question on",
+			Remedy: "check whether they are paused, overloaded or cut off, or allow more time" + upgrade,
 		})
 	}
 }

@@ -20,7 +20,7 @@ type Reader struct {
 	Filters   []string `json:"filters,omitempty"`
 	Peer      string   `json:"peer"` // at which it has last read
 	Connected bool     `json:"connected"`
-	// OutOfReach says that it has not stopped, as far as is known: its peer has crashed, hangs or is cut off.
+	// OutOfReach says that it has not stopped, as far as is known, and that its peer is not in the mesh.
 	OutOfReach bool `json:"out_of_reach,omitempty"`
 	// SharesName says that another connected reader has its name. Each of them is listed.
 	SharesName bool `json:"shares_name,omitempty"`
@@ -38,6 +38,8 @@ type Reader struct {
 	LastError   string `json:"last_error,omitempty"`
 	LastErrorMS int64  `json:"last_error_ms,omitempty"`
 	Failing     bool   `json:"failing,omitempty"`
+	// GaveUp says that it has gone on without the message of that error, as `listen --max-attempts` does.
+	GaveUp bool `json:"gave_up,omitempty"`
 
 	// Group says that it is a consumer group, and Bridge that its members are bridges. It is connected while it has a member, and the
 	// other fields cover all its shards. Its LastError is that of [Worker.NoteError], and ends with the next confirmation.
@@ -201,6 +203,7 @@ func readerOf(record *lag.Record) Reader {
 	}
 	r.Group = true
 	r.Bridge = strings.HasPrefix(r.Name, lag.BridgePrefix)
+	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(filter string) bool { return filter == lag.NoTopic })
 	r.Shards = len(record.Group.Shards)
 	for _, m := range record.Group.Members {
 		r.Members = append(r.Members, GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards})
@@ -229,5 +232,6 @@ func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 		r.LastError = g.Failure.Text
 		r.LastErrorMS = age
 		r.Failing = g.Failure.Lasts
+		r.GaveUp = strings.HasPrefix(g.Failure.Text, lag.GivenUp)
 	}
 }

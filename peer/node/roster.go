@@ -74,12 +74,40 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(list.Missing, func(m MissingMember) bool { return m.Name == name }) {
-		return fmt.Errorf("%w: `peer members` lists those that are", ErrNotMissing)
+	if err := list.checkMissing(name); err != nil {
+		return err
 	}
 	post := recordPost(name, nil)
 	_, err = n.sender.Post(ctx, &post, sending.Options{})
 	return err
+}
+
+// checkMissing says why a name is not that of a missing machine.
+func (l *MemberList) checkMissing(name string) error {
+	alike := slices.IndexFunc(l.Missing, func(m MissingMember) bool { return strings.EqualFold(m.Name, name) })
+	switch {
+	case slices.ContainsFunc(l.Missing, func(m MissingMember) bool { return m.Name == name }):
+		return nil
+	case l.present()[name]:
+		return fmt.Errorf("%w: %q is in the mesh; stop its peer, and it leaves the list by itself", ErrNotMissing, name)
+	case alike >= 0:
+		return fmt.Errorf("%w: upper and lower case differ; did you mean %q?", ErrNotMissing, l.Missing[alike].Name)
+	case len(l.Missing) == 0:
+		return fmt.Errorf("%w, nor is any other; a peer that was stopped cleanly needs no forgetting", ErrNotMissing)
+	}
+	return fmt.Errorf("%w: check the spelling; `peer members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
+}
+
+// present has the names of the peers that answer or are linked.
+func (l *MemberList) present() map[string]bool {
+	names := map[string]bool{}
+	for _, m := range l.Members {
+		names[m.Name] = true
+	}
+	for _, m := range l.Silent {
+		names[m.Name] = true
+	}
+	return names
 }
 
 // recordPost sets a machine's record, or without a text deletes it. It is in no log, and each disk saves it soon.
@@ -243,14 +271,7 @@ func (r *roster) machines() []roll.Machine {
 
 // addMissing adds to a list the machines that it lacks.
 func (r *roster) addMissing(list *MemberList, asked, now time.Time) {
-	present := map[string]bool{}
-	for _, m := range list.Members {
-		present[m.Name] = true
-	}
-	for _, m := range list.Silent {
-		present[m.Name] = true
-	}
-	for _, m := range roll.Absent(r.machines(), asked, present) {
+	for _, m := range roll.Absent(r.machines(), asked, list.present()) {
 		list.Missing = append(list.Missing, MissingMember{Name: m.Name, Addr: m.Addr, Release: m.Release, AwayMS: m.Away(now).Milliseconds()})
 		if !m.Marked() { // none of its neighbors keeps the roster, or their call is yet to come
 			r.doubt(now)

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/peer/internal/roll"
 )
 
 func onRoster(_ int, c *Config) { c.Roster = true }
@@ -178,4 +180,26 @@ func TestAnIncompleteReadNamesTheMissingMachine(t *testing.T) {
 			t.Errorf("the warning is %+v", w)
 		}
 	})
+}
+
+func TestANameThatCannotBeForgottenGetsItsReason(t *testing.T) {
+	list := MemberList{Members: []Member{{Name: "hall"}}, Missing: []MissingMember{{Name: "till"}}}
+	for name, want := range map[string]string{"hall": "is in the mesh", "Till": `did you mean "till"`, "tlil": `spelling`} {
+		if err := list.checkMissing(name); !errors.Is(err, ErrNotMissing) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if err := new(MemberList).checkMissing("till"); !errors.Is(err, ErrNotMissing) || !strings.Contains(err.Error(), "nor is any other") {
+		t.Errorf("with none missing: %v", err)
+	}
+}
+
+func TestASilentPeerOfTheRosterNeedsNoUpgrade(t *testing.T) {
+	for name, want := range map[string]bool{"till": false, "unknown": true} {
+		list := MemberList{Silent: []KnownStatus{{Name: name}}}
+		list.warn([]roll.Machine{{Name: "till"}})
+		if len(list.Warnings) != 1 || strings.Contains(list.Warnings[0].Remedy, "upgrade") != want {
+			t.Errorf("%s: %+v", name, list.Warnings)
+		}
+	}
 }

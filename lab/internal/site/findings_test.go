@@ -130,6 +130,9 @@ func TestFindingsOfReaders(t *testing.T) {
 		{node.Reader{Connected: true, Failing: true, LastError: "no database", LastErrorMS: 2000}, []string{"reader-failing: The reader billing at office is failing. Its last error, 2 s ago: no database"}},
 		{node.Reader{Failing: true, LastError: "no database", Waiting: 1, LagMS: 60_000}, []string{"has stopped. Its backlog is 1 message, and the oldest is 1 min old. Its last error, 0 s ago: no database"}},
 		{node.Reader{OutOfReach: true, Waiting: 2, LagMS: 60_000}, []string{"reader-out-of-reach: The reader billing at office is out of reach"}},
+		{node.Reader{Connected: true, GaveUp: true, LastError: "given up: no", LastErrorMS: 2000}, []string{"reader-gave-up: The reader billing at office has given a message up. Its last error, 2 s ago: given up: no"}},
+		{node.Reader{Connected: true, GaveUp: true, LastErrorMS: gaveUpFor.Milliseconds()}, nil},
+		{node.Reader{Connected: true, GaveUp: true, LastErrorMS: gaveUpFor.Milliseconds(), Failing: true}, []string{"reader-gave-up"}},
 		{node.Reader{Connected: true, SharesName: true}, []string{"reader-shares-name"}},
 		{node.Reader{Group: true, Waiting: 2, LagMS: 60_000}, []string{"The group billing at office has no member."}},
 		{node.Reader{Group: true, Connected: true, Waiting: 2, LagMS: 60_000}, []string{"whether a working member hangs"}},
@@ -140,6 +143,29 @@ func TestFindingsOfReaders(t *testing.T) {
 		c.reader.Name = "billing"
 		c.reader.Peer = "office"
 		wantFindings(t, readersOf([]node.Reader{c.reader}).Findings, c.want...)
+	}
+}
+
+func TestAReaderIsNotBlamedForItsPeer(t *testing.T) {
+	machines := []Machine{{Name: "here"}, {Name: "crashed", Missing: true}}
+	for _, c := range []struct {
+		reader  node.Reader
+		want    string
+		removes bool
+	}{
+		{node.Reader{Peer: "stopped", OutOfReach: true}, "is out of reach: its peer is not in the mesh, and may have been stopped.", true},
+		{node.Reader{Peer: "crashed", OutOfReach: true}, "is out of reach: its peer has crashed", false},
+		{node.Reader{Peer: "stopped", MQTT: true}, "is not connected, and its peer is not in the mesh", true},
+		{node.Reader{Peer: "crashed", MQTT: true}, "is not connected, and its peer has crashed", false},
+		{node.Reader{Peer: "here", MQTT: true}, "Check its device", true},
+	} {
+		c.reader.Name = "billing"
+		c.reader.LagMS = 60_000
+		got := readersOf([]node.Reader{c.reader}, machines...).Findings
+		wantFindings(t, got, c.want)
+		if removes := got[0].Command == "hearsay readers --remove billing"; removes != c.removes {
+			t.Errorf("%+v gets the command %q", c.reader, got[0].Command)
+		}
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 const (
 	// behindFrom is the lag from which a reader is a finding. Its progress is a few seconds old, and a restart takes some more.
 	behindFrom = 30 * time.Second
+	// gaveUpFor is how long a message that was given up is a finding, once the reader has handled another.
+	gaveUpFor = time.Hour
 	// shownReaders is how many readers the page has: a site may have thousands of MQTT sessions.
 	shownReaders = 200
 )
@@ -21,6 +23,7 @@ const (
 // The causes of the readers' findings.
 const (
 	readerFailing    = "reader-failing"
+	readerGaveUp     = "reader-gave-up"
 	readerBehind     = "reader-behind"
 	readerOutOfReach = "reader-out-of-reach"
 	readerStopped    = "reader-stopped"
@@ -50,7 +53,27 @@ type Reader struct {
 	Troubled  bool   `json:"troubled"`
 }
 
-func readersOf(list []node.Reader) Readers {
+// presence is what the mesh knows of a reader's peer.
+type presence int
+
+const (
+	peerPresent presence = iota // or nothing is known
+	peerMissing
+	peerUnlisted // it was stopped cleanly, is forgotten, or keeps no roster
+)
+
+func presenceOf(peer string, machines []Machine) presence {
+	i := slices.IndexFunc(machines, func(m Machine) bool { return m.Name == peer })
+	switch {
+	case i >= 0 && machines[i].Missing:
+		return peerMissing
+	case i < 0 && peer != "" && len(machines) > 0:
+		return peerUnlisted
+	}
+	return peerPresent
+}
+
+func readersOf(list []node.Reader, machines ...Machine) Readers {
 	type judged struct {
 		*node.Reader
 		cause string
@@ -72,7 +95,7 @@ func readersOf(list []node.Reader) Readers {
 		switch {
 		case r.cause == toldByPeer:
 		case told[r.cause] <= findingsPerCause:
-			result.Findings = slices.Compact(append(result.Findings, readerFinding(r.Reader, r.cause)))
+			result.Findings = slices.Compact(append(result.Findings, readerFinding(r.Reader, r.cause, presenceOf(r.Peer, machines))))
 		default:
 			untold = append(untold, r.Name)
 		}
@@ -96,6 +119,8 @@ func troubleOf(r *node.Reader) string {
 		return bridgeStopped
 	case r.Bridge && (behind || r.Failing):
 		return toldByPeer
+	case r.GaveUp && !behind && (r.Connected && r.Failing || r.LastErrorMS < gaveUpFor.Milliseconds()):
+		return readerGaveUp
 	case r.Connected && r.Failing:
 		return readerFailing
 	case behind && r.Connected:
@@ -111,7 +136,7 @@ func troubleOf(r *node.Reader) string {
 }
 
 // trouble says what is wrong with a reader, without the figures.
-func trouble(r *node.Reader, cause string) Finding {
+func trouble(r *node.Reader, cause string, peer presence) Finding {
 	who := fmt.Sprintf("The %s %s at %s", kindOf(r), r.Name, cmp.Or(r.Peer, "an unknown peer"))
 	remove := "hearsay readers " + option("--remove", r.Name)
 	switch {
@@ -119,24 +144,41 @@ func trouble(r *node.Reader, cause string) Finding {
 		return Finding{Text: who + " is down: no peer in reach runs it.", Remedy: "Start that peer, or give another its --bridge flags. If it is no longer needed:", Command: remove}
 	case cause == readerFailing:
 		return Finding{Text: who + " is failing.", Remedy: "Mend what its error names. Its log has more."}
+	case cause == readerGaveUp:
+		return Finding{Text: who + " has given a message up.", Remedy: "Mend what its error names. Its log has each such message, and says how to send it again."}
 	case cause == readerSharesName:
 		return Finding{Text: who + " shares its name with another, and each gets every message.", Remedy: "Give each its own name, or make them a consumer group.", Minor: true}
 	case cause == readerOutOfReach:
-		return Finding{Text: who + " is out of reach: its peer has crashed, hangs or is cut off.", Remedy: "Bring that machine back. If it is only cut off, the reader then catches up by itself."}
+		return withoutPeer(who+" is out of reach: its peer", peer, remove)
 	case cause == readerBehind && r.Group:
 		return Finding{Text: who + " is behind.", Remedy: "See whether a working member hangs, or speed it up. With --share, more members help."}
 	case cause == readerBehind:
 		return Finding{Text: who + " is behind.", Remedy: "See whether its program hangs, or speed it up."}
 	case r.Group:
 		return Finding{Text: who + " has no member.", Remedy: "Start one, on any machine. If it is no longer needed:", Command: remove}
+	case peer != peerPresent:
+		f := withoutPeer(who+" is not connected, and its peer", peer, remove)
+		f.Minor = r.MQTT && !r.AtRisk && r.Missed == 0
+		return f
 	case r.MQTT: // many devices sleep most of the time
 		return Finding{Text: who + " is not connected.", Remedy: "Check its device. If that is gone for good:", Command: remove, Minor: !r.AtRisk && r.Missed == 0}
 	}
 	return Finding{Text: who + " has stopped.", Remedy: "Start it. If it is no longer needed:", Command: remove}
 }
 
-func readerFinding(r *node.Reader, cause string) Finding {
-	f := trouble(r, cause)
+// withoutPeer ends a sentence about a peer that is not in the mesh. A machine that is missing is expected back, until it is forgotten.
+func withoutPeer(subject string, peer presence, remove string) Finding {
+	if peer == peerMissing {
+		return Finding{Text: subject + " has crashed, hangs or is cut off.", Remedy: "Bring that machine back. A reader that still runs then catches up by itself."}
+	}
+	return Finding{
+		Text:   subject + " is not in the mesh, and may have been stopped.",
+		Remedy: "Start that peer. If its machine is gone for good, and no other takes this reader over:", Command: remove,
+	}
+}
+
+func readerFinding(r *node.Reader, cause string, peer presence) Finding {
+	f := trouble(r, cause, peer)
 	f.Cause = cause
 	if cause == readerSharesName { // its twin has the same finding, and other figures
 		return f
@@ -149,7 +191,7 @@ func readerFinding(r *node.Reader, cause string) Finding {
 	} else if r.AtRisk {
 		f.Text += " That one will soon leave the log."
 	}
-	if r.Failing {
+	if r.Failing || r.GaveUp {
 		f.Text += " Its last error, " + lastErrorOf(r)
 	}
 	return f

@@ -94,8 +94,9 @@ func (s *Site) status(ctx context.Context) (status node.Status, err error) {
 // Readers returns the named readers, and what is wrong with them.
 func (s *Site) Readers(ctx context.Context) (Readers, error) {
 	return s.readers.get(ctx, func(ctx context.Context) (Readers, time.Duration, error) {
+		mesh, _ := s.Mesh(ctx) // without machines, no peer counts as absent
 		list, err := s.peer.Readers(ctx)
-		return readersOf(list), readersEvery, err
+		return readersOf(list, mesh.Machines...), readersEvery, err
 	})
 }
 

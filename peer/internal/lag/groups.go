@@ -9,6 +9,9 @@ import (
 // BridgePrefix begins the name of a bridge's consumer group.
 const BridgePrefix = "bridge/"
 
+// NoTopic is a filter of every bridge's group. So all others may change, and one that only receives has a group that decides who dials.
+const NoTopic = "$hearsay/none"
+
 // Groups returns a record for each shard of each consumer group, in the order of the shards.
 func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
 	for _, g := range group.List(values, tokens) {

@@ -46,6 +46,9 @@ type Record struct {
 	Written int64 `json:"written,omitempty"`
 }
 
+// GivenUp begins the text of a failure after which the reader has gone on without the message.
+const GivenUp = "given up: "
+
 // Failure is the last error of a reader.
 type Failure struct {
 	Text  string `json:"text"`

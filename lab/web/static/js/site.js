@@ -83,6 +83,7 @@ function showMesh() {
   const mesh = machines.answer;
   document.body.classList.toggle("off", !mesh);
   $("live").className = mesh?.machines ? "live" : "live off";
+  set($("empty"), "no peer has answered");
   if (!mesh) return set($("live"), "○ no answer: check hearsay-lab watch and the tunnel");
   set($("live"), (mesh.machines ? "● " : "○ ") + clock(Date.now()));
   set($("self"), mesh.self ? "as seen from " + plain(mesh.self) : "");

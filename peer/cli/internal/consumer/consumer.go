@@ -10,6 +10,7 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/internal/moment"
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/journal"
@@ -58,6 +59,7 @@ type Consumer struct {
 	audit    audit
 	whole    completeness
 	reporter progress  // of the present feed
+	failure  string    // of the last attempt that has failed
 	member   *member   // that, in a consumer group; else nil
 	expiry   *expiry   // of the message at hand
 	handler  *handler  // nil without a command
@@ -106,7 +108,7 @@ func New(cfg Config) (*Consumer, error) {
 		return nil, err
 	}
 	if cfg.Command != nil {
-		c.handler = &handler{command: cfg.Command, conn: c.conn, latest: cfg.Latest, log: cfg.Log, failed: func(text string) { c.reporter.fail(text) }}
+		c.handler = &handler{command: cfg.Command, conn: c.conn, latest: cfg.Latest, log: cfg.Log, failed: c.fail}
 		c.expiry = &c.handler.expiry
 		c.handler.attempts, err = openAttempts(cfg.Store.Path(), cfg.Log)
 	}
@@ -358,7 +360,16 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 			return err
 		}
 	}
+	if result == givenUp { // after the commit, which counts as a recovery
+		c.reporter.fail(lag.GivenUp + c.failure)
+	}
 	return c.handler.attempts.forget(m.ID)
+}
+
+// fail tells the peer why an attempt has failed.
+func (c *Consumer) fail(failure string) {
+	c.failure = failure
+	c.reporter.fail(failure)
 }
 
 // handle formats a message or runs the command for it, unless it is not wanted.
