@@ -8,6 +8,7 @@ import (
 	"hearsay/internal/readers"
 	"hearsay/peer/journal"
 	"hearsay/peer/planted"
+	"hearsay/peer/wire"
 )
 
 const (
@@ -59,9 +60,10 @@ type shard struct {
 	untold   Loss              // of messages that it has passed over
 	attempts []attempt
 
-	atEnd     bool      // the last fill has reached the end of the log
-	lateAt    time.Time // when the last late event came, or the shard was opened
-	restUntil time.Time // zero unless the cursor's queue has a late event
+	atEnd     bool                   // the last fill has reached the end of the log
+	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
+	lateAt    time.Time              // when the last late event came
+	restUntil time.Time              // zero unless the cursor's queue has a late event
 
 	saving saving
 }
@@ -99,7 +101,7 @@ func (s *shard) open(now time.Time) {
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // so that a record names the new holder
 	s.cursor = g.peer.open(now, readers.Options{From: position, Filters: s.holder.filters, Confirms: true}, s.fill)
-	s.lateAt = now
+	s.backlog = g.peer.cfg.Log.Ends()
 	s.cursor.Amend(s.noteLate)
 	s.fill()
 	s.saveIfDue(now)
@@ -123,7 +125,9 @@ func (s *shard) fill() {
 // before the record comes.
 func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
-	late := func(m journal.Message) bool { return !m.Current && age(&m, now) > saveEvery }
+	late := func(m journal.Message) bool {
+		return !m.Current && m.Seq > s.backlog[m.Origin] && age(&m, now) > saveEvery
+	}
 	if !slices.ContainsFunc(queue[first:], late) {
 		return queue
 	}

@@ -62,6 +62,8 @@ var floors = map[string]int{
 	"copies": 65, "doubled": 60, "redelivery": 85,
 	// Disks, values and presence.
 	"paged": 90, "indexed": 40, "durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
+	// Consumer groups, which few schedules have. "attempts" and "hung" have too few for a floor.
+	"disorder": 55, "redone": 15, "repeated": 35, "undone": 85,
 	// Scarcity. Few schedules have it, so these are four standard deviations lower. "hasty" and "impatient" have too few for a floor.
 	"behind": 80, "short": 20, "stranded": 50, "unended": 90, "waste": 5,
 }

@@ -14,9 +14,8 @@ import (
 // Consumer groups in schedules. Package sim has the judge.
 
 const (
-	// workersShare in workersOneIn of the schedules that can have workers do. From seed workersFrom until scarceFrom all have.
+	// workersOneIn is how rare workers are among the schedules that can have them. From seed workersFrom until scarceFrom all have.
 	workersOneIn = 16
-	workersShare = 0
 	workersFrom  = 500_000_000_000
 
 	// jobTopic is the number of the topic whose events are the jobs.
@@ -36,7 +35,7 @@ func (s *Schedule) allowsWorkers() bool {
 // workers has a group work through the schedule's faults, and then through some of its own. It has a source of chance of its own.
 func (m *maker) workers() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x776f726b657273))
-	drawn := m.rng.IntN(workersOneIn) < workersShare || workersFrom <= m.Seed && m.Seed < scarceFrom
+	drawn := m.rng.IntN(workersOneIn) == 0 || workersFrom <= m.Seed && m.Seed < scarceFrom
 	fillsPositions := m.Limits > 0 || slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Verb == Once && s.Count > 100 }) // those repeat
 	if !drawn || !m.allowsWorkers() || m.orphans || fillsPositions || m.asks() {
 		return
