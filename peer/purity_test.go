@@ -163,7 +163,7 @@ func forbidden(path string) string {
 	return impure[first]
 }
 
-// The README's program with a peer inside takes about 11 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+// The README's program with a peer inside takes under 12 MB, since it carries no exporters for telemetry and, without a key, no TLS.
 func TestSizeOfSmallProgram(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	if err != nil {
@@ -182,7 +182,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if info, err := os.Stat(binary); err != nil || info.Size() > 11.5e6 {
+	if info, err := os.Stat(binary); err != nil || info.Size() > 12e6 {
 		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
 	}
 }

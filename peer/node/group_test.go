@@ -129,6 +129,7 @@ func TestOneMemberWorksInOrderAndAStandbyGoesOnWithoutARepeat(t *testing.T) {
 		s.publish(20, s.nodes[2])
 		second, _ := s.employ(s.nodes[1], billing)
 		s.publish(20, s.nodes[2])
+		synctest.Wait()
 		if working, _ := second.Working(); working || s.by[first] != 40 {
 			t.Fatalf("the first member has handled %d of 40 jobs", s.by[first])
 		}
@@ -399,6 +400,7 @@ func TestAGroupIsToldOfWhatHasExpiredButNotOfOtherTopics(t *testing.T) {
 			w, _ := s.employ(s.nodes[1], options)
 			<-w.Losses()
 			s.publish(1, s.nodes[0])
+			synctest.Wait()
 			if missed, gaps := w.Lost(); missed+gaps == 0 || missed > 11 || s.flagged != 1 {
 				t.Errorf("it has missed %d, with %d gaps, and %d jobs tell of that", missed, gaps, s.flagged)
 			}
