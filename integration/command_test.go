@@ -46,7 +46,12 @@ func (c command) must(t testing.TB, name string, args ...string) string {
 // always runs it, also when the test is over, and only reports that it fails.
 func (c command) always(t testing.TB, name string, args ...string) {
 	t.Helper()
-	if _, err := c.run(context.Background(), name, args...); err != nil {
+	switch _, err := c.run(context.Background(), name, args...); {
+	case err == nil:
+	case strings.Contains(err.Error(), "has active endpoints"):
+		// Docker 20.10 can miscount the endpoints of containers that end together. It then keeps the empty network until it restarts.
+		t.Log(err)
+	default:
 		t.Error(err)
 	}
 }

@@ -74,7 +74,7 @@ func TestCompletionOffersCommandsFlagsAndChoices(t *testing.T) {
 		"--la":                nil, // so is --lab
 		"send --lin":          {"--lines"},
 		"send hello --key":    {"--key-file"},
-		"listen --c":          {"--current", "--count"},
+		"listen --c":          {"--current", "--count", "--consumer-group"},
 		"g":                   {"get"},
 		"send -- --ke":        nil,
 		"--name send --lin":   {"--links"},
