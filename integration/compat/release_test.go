@@ -112,6 +112,7 @@ func withIndexes(t *testing.T, old, current build) {
 }
 
 func withValueFiles(t *testing.T, old, current build) {
+	beside(t, "a consumer group", func(t *testing.T) { aGroupOutlivesItsMembersAtAnOldPeer(t, old) })
 	withTopicsAndDisk(t, old, current)
 	bothWays(t, "value files", old, current, valueFilesOpen)
 	bothWays(t, "MQTT sessions and large payloads", old, current, mqttStateOpens)
