@@ -71,6 +71,8 @@ type Neighbor struct {
 	Visitor  bool // it ends soon, so its word does not count
 	LessRoom bool // it keeps clearly fewer bytes than this peer
 	MoreRoom bool // it keeps clearly more
+
+	Retain time.Duration // for how long it keeps messages; 0 if that is not known
 }
 
 // Handover is how far a neighbor has come in taking over all that a peer has.

@@ -89,6 +89,7 @@ func (m *Mesh) hasSaved(messages, revision uint64) bool {
 func (m *Mesh) describe(l *noteLink) {
 	far := lack.Neighbor{Answers: m.shares(l, canTell), Visitor: l.visits(), LessRoom: m.hasLessRoom(l)}
 	far.MoreRoom = isClearlyLess(m.logBytes(), l.logBytes())
+	far.Retain = l.window().Retain
 	m.tree.Describe(l.conn, far)
 }
 

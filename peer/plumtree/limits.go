@@ -1,16 +1,11 @@
 package plumtree
 
 import (
-	"time"
-
 	"hearsay/peer/planted"
 )
 
 // A GAP speaks only for the neighbor that says it. One that keeps less than we do, by age or by bytes, cannot know that a message is
 // gone. So its GAP counts as FLOOR: the messages become a hole, which a later neighbor can fill.
-
-// retention is how long the far side keeps messages, and whether it has told that: its clock began so long before it did.
-func (l *link) retention() (time.Duration, bool) { return l.started - l.in.offset, l.in.clocked }
 
 // expireRumor counts the messages of a rumor as lost when they can no longer come, and returns when to look again. If they are gone
 // at a neighbor, by its limits, no later message need show that. So the wait for another neighbor is as long as that for a hole.
@@ -34,8 +29,7 @@ func (r *repair) expireRumor(o *origin) (again instant) {
 // goneOnlyAt reports whether we would keep a message of o that the limits of the far side of l may have cost it. Where o has no
 // room for another hole, we take the neighbor's word.
 func (s *shared) goneOnlyAt(l *link, o *origin, published instant) bool {
-	retention, known := l.retention()
-	shorter := known && retention < s.cfg.Retain-s.cfg.Retain/8
-	tooOld := shorter && s.now-published > retention-clockError
+	shorter := l.far.Retain > 0 && l.far.Retain < s.cfg.Retain-s.cfg.Retain/8
+	tooOld := shorter && s.now-published > l.far.Retain-clockError
 	return (l.far.LessRoom || tooOld) && !s.expired(published) && o.MaySplit() && !planted.On(planted.TrustSmallLogs)
 }
