@@ -134,10 +134,15 @@ func (w *World) reckon(x sentMessage) {
 	m.reckoned = true
 	for _, r := range w.readers {
 		r.announce(x.speaker, x.seq)
-		if r.history && !r.after(m) {
+		if r.history && !r.after(m) && r.isHistory(m) {
 			r.backfill = append(r.backfill, x)
 		}
 	}
+}
+
+// isHistory reports whether a message from before the reader began was within the retention of its first peer then.
+func (r *Reader) isHistory(m *Message) bool {
+	return r.began-m.At <= r.w.owedFor(r.firstPeer.retain())
 }
 
 // after reports whether a message was clearly published after the reader began.
