@@ -231,15 +231,16 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 }
 
 // looksOlder reports whether a reader may take a message for one from before its time, since a wall clock has jumped. A reader
-// that has a number of the publisher never does. Nor does one that has resumed since, where all peers had one clock, unless it had
-// passed over the message by then.
+// that has a number of the publisher never does. Nor does one that has resumed since, where all peers had one clock, unless it was
+// at its first peer during the jump. That one must flag a gap if it got the message before the reader left.
 func (r *Reader) looksOlder(speaker int, seq uint64) bool {
 	w := r.w
 	if !w.misdating() || speaker < len(r.heard) && r.heard[speaker].first() < seq {
 		return false
 	}
 	published := w.Ledger.Speakers[speaker].Messages[seq-1].At
-	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed() < published || published < r.jumpedAt
+	untold := r.passedBy[sentMessage{speaker, seq}] && r.gapAt < published
+	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed() < published || published < r.jumpedAt && !untold
 }
 
 // first is the first message that was heard; the highest number there is if none was.

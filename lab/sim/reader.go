@@ -32,6 +32,7 @@ type Reader struct {
 	digest  digest         // of what it read, was told and saved
 
 	jumpedAt time.Duration // when a disk last returned with its clock ahead, while the reader read and had never resumed
+	passedBy holdings      // what its first peer kept when it left, after such a return
 
 	counts
 	evidence
@@ -125,6 +126,9 @@ func (r *Reader) leave() {
 	}
 	r.noteLeave()
 	r.noteFull()
+	if r.jumpedAt > 0 && r.resumed() == 0 {
+		r.passedBy = r.at.holds()
+	}
 	r.saved = r.sub.Position()
 	r.digest.addText(r.saved)
 	r.sub.Close()

@@ -15,7 +15,7 @@ const (
 	GapDamaged = GapCause(loss.Damaged)
 	// GapUnknown means that no peer remembers the time of the position: all were restarted, or it is of another mesh.
 	GapUnknown = GapCause(loss.Unknown)
-	// GapClock means that the position can only be placed by the wall clock, which is wrong.
+	// GapClock means that a wall clock is wrong: the one by which the position is placed, or that of a disk which has returned.
 	GapClock = GapCause(loss.WrongClock)
 	// GapGone means that messages are gone, of a publisher of which the reader has no number.
 	GapGone = GapCause(loss.Gone)

@@ -3,6 +3,7 @@ package journal
 import (
 	"math"
 	"slices"
+	"time"
 
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/planted"
@@ -72,7 +73,7 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 		return false
 	}
 	if !m.marked {
-		r.loss.PassOver(e.Published)
+		w.goByTime(r, o, e.Published)
 		if e.Seq > m.seq+1 {
 			r.loss.PassOver(e.Before)
 		}
@@ -97,6 +98,12 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 	}
 	m.seq = e.Seq
 	return m.marked && e.Flags&Late == 0
+}
+
+// goByTime is called where r decides by its time alone whether it is owed a message of o.
+func (w *walker) goByTime(r *Reader, o *Origin, published time.Duration) {
+	r.loss.PassOver(published)
+	r.loss.PassOverJumped(w.evidence, o.jumps, published)
 }
 
 // countMissed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
@@ -127,7 +134,7 @@ func (w *walker) lookBack(r *Reader) {
 	var ready []*Origin
 	for o := range w.store.origins.all {
 		if m := r.upTo(o); !m.marked && m.seq < o.Upto && (!o.Own || r.Own) {
-			r.loss.PassOver(o.Published)
+			w.goByTime(r, o, o.Published)
 		}
 		if r.expectsHistoryOf(o) {
 			w.await(r, o)

@@ -23,6 +23,8 @@ type clocks struct {
 	used    []Clock // earlier positions may refer to these
 	private []Clock // from a disk that was off for longer than the retention; neighbors are not told of them
 	jumps   int     // how often a clock has jumped
+
+	ahead time.Duration // how far the oldest has jumped in all, since this peer first had a neighbor's reading
 }
 
 const (
@@ -196,6 +198,9 @@ func (e *Evidence) takeJump(kind wire.NoteKind, c Clock) {
 	}
 	cs.jumps++
 	if c.ID == cs.oldest.ID {
+		if e.informedAt < e.now { // the first neighbor corrects our own guess, and its messages are dated as they should be
+			cs.ahead += known.Zero - c.Zero
+		}
 		cs.oldest.Zero = c.Zero
 	}
 	if i := indexOfClock(cs.used, c.ID); i >= 0 {

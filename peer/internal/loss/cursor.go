@@ -43,6 +43,9 @@ type Cursor struct {
 	toldUntil  time.Duration       // see ToldUntil
 	cleared    time.Duration       // it has read, or was told of, the forgotten publishers that published before
 
+	aheadAtStart time.Duration // clocks.ahead, when the reader began
+	jumpsTold    int           // Evidence.Jumps, when it began or was last told of a gap for a jump
+
 	forgotReports bool // reported has overflowed, so a further count might repeat an earlier one
 
 	marks   map[uint64]uint64 // the numbers in the position from which the reader resumed
@@ -57,6 +60,9 @@ func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 		lastGoneAt: LongAgo,
 		cleared:    LongAgo,
 		toldUntil:  LongAgo,
+
+		aheadAtStart: e.clocks.ahead,
+		jumpsTold:    e.Jumps(),
 	}
 	if gone := e.absences.gone; len(gone) > 0 { // an outage comes first
 		c.passOutage(e, gone[0])

@@ -238,6 +238,17 @@ func (c *Cursor) PassOver(published time.Duration) {
 	}
 }
 
+// PassOverJumped is for a reader that has never resumed, and takes a message for one from before its start. If the message came after a
+// jump, when Evidence.Jumps had the given value, it may only look so old. The reader then gets a gap, and not the message: it may be
+// that old after all, and this reader has asked for nothing from before its time.
+func (c *Cursor) PassOverJumped(e *Evidence, jumps int, published time.Duration) {
+	earliest := c.Since - (e.clocks.ahead - c.aheadAtStart)
+	if c.resumed == nil && jumps > c.jumpsTold && earliest <= published && published < c.Since {
+		c.jumpsTold = e.Jumps()
+		c.Flag(WrongClock)
+	}
+}
+
 // flagCrowded flags the gap of a crowded position, once.
 func (c *Cursor) flagCrowded() {
 	if !c.resumed.flaggedCrowded {

@@ -148,6 +148,38 @@ func TestAResumedReaderFollowsTheJumpsOfItsClockAlone(t *testing.T) {
 	}
 }
 
+func TestANewReaderGetsAGapForWhatAJumpMayHaveMadeLookOld(t *testing.T) {
+	p := newPeer(1)
+	jump := func(by time.Duration) {
+		p.hear(wire.Note{Kind: wire.NoteClock, Subject: 1, Age: p.now - p.OldestClock().Zero + by})
+	}
+	r := p.tail()
+	passOver := func(jumps int, published time.Duration, gaps uint64) {
+		t.Helper()
+		r.PassOverJumped(&p.Evidence, jumps, published)
+		r.want(t, 0, gaps)
+	}
+	p.hear(wire.Note{Kind: wire.NoteDisk}, wire.Note{Kind: wire.NoteCovers})
+	jump(time.Hour)
+	passOver(1, -time.Second, 0) // the first neighbor has corrected the peer's own reading
+
+	p.idle(time.Minute)
+	jump(time.Hour)
+	passOver(2, -time.Hour-1, 0) // it is older than the jump explains
+	passOver(2, 0, 0)            // the reader gets it
+	passOver(0, -time.Second, 0) // it came before the jumps
+	passOver(2, -time.Hour, 1)
+	passOver(2, -time.Second, 1) // one gap stands for all
+	if r.Cause != WrongClock {
+		t.Errorf("the cause is %s", r.Cause)
+	}
+
+	r = p.tail()
+	jump(time.Second)
+	passOver(3, -2*time.Second, 0) // jumps before the reader began do not count
+	passOver(3, -time.Second, 1)
+}
+
 func TestAmongDisksAClockThatOthersMayHaveDroppedPlacesNoPosition(t *testing.T) {
 	p := newPeer(1)
 	p.Shrink(3)
