@@ -142,7 +142,7 @@ func (w *World) reckon(x sentMessage) {
 
 // isHistory reports whether a message from before the reader began was within the retention of its first peer then.
 func (r *Reader) isHistory(m *Message) bool {
-	return r.began-m.At <= r.w.owedFor(r.firstPeer.retain())
+	return r.began >= 0 && r.began-m.At <= r.w.owedFor(r.firstPeer.retain())
 }
 
 // after reports whether a message was clearly published after the reader began.
