@@ -93,5 +93,5 @@ with_race() {
 }
 without_race() { go list ./... | grep -vFx "$(with_race)"; }
 
-# The lab's commands that simulate and draw take minutes with -race.
-tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports)'
+# The lab's commands that simulate and draw take minutes with -race, and it cannot keep up with the exercises' broadcasts.
+tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports|NodeExercises)'
