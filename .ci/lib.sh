@@ -95,3 +95,5 @@ without_race() { go list ./... | grep -vFx "$(with_race)"; }
 
 # The lab's commands that simulate and draw take minutes with -race, and it cannot keep up with the exercises' broadcasts.
 tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports|NodeExercises)'
+# At night these run hundreds of seeds, which takes half an hour with -race. A landing runs the first few with it.
+! nightly || tests_without_race+='|^Test(AHouseEndsOnTheTruth|SubscribersEndOnThePresentValues)'
