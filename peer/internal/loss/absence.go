@@ -172,9 +172,14 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	if !e.isAbsent(log, a) || all.gone.has(a) {
 		return
 	}
+	// A neighbor whose clock runs fast makes the message older than it is, and a reader might not expect it then.
 	if p, ok := log.Publisher(a.publisher); ok && p.Claim.seq == a.seq {
-		// A neighbor whose clock runs fast makes the message older than it is, and a reader might not expect it then.
 		a.published = max(a.published, p.Claim.published)
+	}
+	for _, known := range all.expected {
+		if known.publisher == a.publisher && known.seq == a.seq {
+			a.published = max(a.published, known.published)
+		}
 	}
 	late := a.publisher != outage && e.isLate(a.published, e.now)
 	e.addLoss(lossEvent{absence: a, late: late})
