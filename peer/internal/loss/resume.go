@@ -34,6 +34,7 @@ type resumption struct {
 	move     Move            // see Cursor.Move
 
 	uncertainFrom  time.Duration // see placement
+	droppedOld     bool          // the position has dropped marks for their age
 	flaggedCrowded bool          // the reader was told that it may have passed over messages for lack of marks
 
 	clockZero   time.Duration // the Zero of the position's clock, when the position was placed by it
@@ -51,7 +52,7 @@ func (e *Evidence) Resume(p position.Fields) Cursor {
 	if expired := p.Made.Add(-e.retain); p.Clock == 0 && expired.After(p.ReportFrom) {
 		p.ReportFrom = expired // what had expired by then was the earlier peer's to tell
 	}
-	c.resumed = &resumption{position: p, at: e.now}
+	c.resumed = &resumption{position: p, at: e.now, droppedOld: !p.Crowded && p.Clock != 0 && p.Since.Sub(p.ReportFrom) > Slack}
 	if p.Gap {
 		c.Flag(Earlier)
 	}
@@ -75,6 +76,10 @@ func (c *Cursor) ReadUntil(e *Evidence) time.Duration {
 	}
 	return Bounded(c.resumed.position.Complete.Sub(e.started)) + c.resumed.move.Shift - Slack
 }
+
+// DroppedOld reports whether the reader has resumed from a position that has dropped marks for their age. It may then have read
+// the first messages of a publisher of which it has no number.
+func (c *Cursor) DroppedOld() bool { return c.resumed != nil && c.resumed.droppedOld }
 
 // Move is for the reader's position. It is zero unless the reader has resumed.
 func (c *Cursor) Move() Move {
@@ -155,7 +160,7 @@ func (c *Cursor) take(e *Evidence, log Log, r Reader, p placement) {
 // concerns every position that has dropped marks, for lack of room or for their age.
 func (c *Cursor) reportLateArrivals(e *Evidence, p placement) {
 	from := &c.resumed.position
-	hasDropped := from.Crowded || from.Clock != 0 && from.Since.Sub(from.ReportFrom) > Slack
+	hasDropped := from.Crowded || c.resumed.droppedOld
 	if !hasDropped || p.method == atStart || planted.On(planted.SilentCrowding) {
 		return
 	}
