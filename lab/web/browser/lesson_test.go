@@ -35,10 +35,11 @@ func TestEachStepOfTheCourseShowsSomething(t *testing.T) {
 	p := l.open(screen{width: rooms[1].width, height: rooms[1].height, still: true})
 	p.visit(l, rooms[1], "")
 	p.click("#lessons-open")
-	p.counts("#lessons-course li p", 5)
+	const lessons = 6
+	p.counts("#lessons-course li p", lessons)
 	p.do(chromedp.Navigate(eval[string](p, `document.querySelector("#lessons-course a").href`)))
 	const caption = `document.querySelector("#captions .current").textContent`
-	for number := 1; number <= 5; number++ {
+	for number := 1; number <= lessons; number++ {
 		p.shows("#lesson-part", "1 of")
 		p.shows("#lesson-title", fmt.Sprint("Lesson ", number))
 		presses := 0
@@ -55,7 +56,7 @@ func TestEachStepOfTheCourseShowsSomething(t *testing.T) {
 			}
 		}
 		t.Logf("lesson %d takes %d presses", number, presses)
-		if number < 5 {
+		if number < lessons {
 			p.do(chromedp.Navigate(eval[string](p, `document.querySelector("#lesson-next:not([hidden])").href`)))
 		}
 	}
