@@ -28,8 +28,8 @@ type counts struct {
 	had []uint64
 	// firstPeer is where the reader began.
 	firstPeer *Host
-	// goneAtStart are the messages that the first peer had had or published by then, and did not keep.
-	goneAtStart map[sentMessage]bool
+	// keptAtStart are the messages that the first peer kept then.
+	keptAtStart holdings
 	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
 	retold uint64
 }
@@ -38,23 +38,14 @@ type counts struct {
 func (r *Reader) noteStart(h *Host) {
 	r.had = make([]uint64, len(r.w.Ledger.Speakers))
 	r.firstPeer = h
-	r.goneAtStart = map[sentMessage]bool{}
 	keeps := h.keeps()
+	r.keptAtStart = r.w.holdingsOf(keeps)
 	for k, s := range r.w.Ledger.Speakers {
 		if k < len(h.heard) {
 			r.had[k] = h.heard[k].last
 		}
 		if kept := keeps[s.Origin]; len(kept) > 0 && (h.disk == nil || s.Life == r.w.Ledger.runs[h.origin]) {
 			r.had[k] = max(r.had[k], kept[len(kept)-1])
-		}
-		last := r.had[k]
-		if s.Life == r.w.Ledger.runs[h.origin] {
-			last = uint64(len(s.Messages))
-		}
-		for seq := uint64(1); seq <= last; seq++ {
-			if _, kept := slices.BinarySearch(keeps[s.Origin], seq); !kept {
-				r.goneAtStart[sentMessage{k, seq}] = true
-			}
 		}
 	}
 }

@@ -92,6 +92,19 @@ func (h *Host) takeCatalog() bool {
 // onDisk lists the messages that are in the host's folder, whatever the indexes say.
 func (h *Host) onDisk() holdings { return h.w.holdingsOf(h.disk.messages()) }
 
+// records is onDisk with the messages that are saved, and will be published once they are synced.
+func (h *Host) records() holdings {
+	all := holdings{}
+	for origin, list := range h.disk.messages() {
+		if k, known := h.w.Ledger.byName[origin]; known {
+			for _, seq := range list {
+				all[sentMessage{k, seq}] = true
+			}
+		}
+	}
+	return all
+}
+
 // keptInFiles lists the messages that the peer would serve from its disk, and that are intact there.
 func (h *Host) keptInFiles() map[wire.Origin][]uint64 {
 	all := map[wire.Origin][]uint64{}
@@ -134,9 +147,9 @@ type hit struct {
 // damage notes which messages a fault of the disk takes from a running peer.
 func (h *Host) damage(fault func()) {
 	w := h.w
-	before := h.onDisk()
+	before := h.records()
 	fault()
-	after := h.onDisk()
+	after := h.records()
 	if w.hits == nil {
 		w.hits = map[sentMessage][]hit{}
 	}

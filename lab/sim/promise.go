@@ -300,10 +300,10 @@ func (w *World) Forgotten() func() *Violation {
 	}
 }
 
-// evictedBeforeStart reports whether the first peer of a reader of history had evicted a message when the reader began, and has
-// flagged a gap for it. Full logs differ in what they evict, and no peer fetches a message twice.
+// evictedBeforeStart reports whether the first peer of a reader of history had no room for a message when the reader began, and has
+// flagged a gap. Full logs differ in what they evict, and no peer fetches what it has evicted, or would.
 func (r *Reader) evictedBeforeStart(x sentMessage) bool {
 	m := r.w.message(x)
-	noRoom := r.firstPeer.drops(m) && !r.after(m) // a small log does not fetch what it would evict
-	return (noRoom || r.w.Overflown() && r.goneAtStart[x]) && r.stays[0].gapAt >= 0
+	noRoom := r.firstPeer.drops(m) || r.w.Overflown() && !r.keptAtStart[x]
+	return noRoom && !r.after(m) && r.stays[0].gapAt >= 0
 }

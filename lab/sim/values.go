@@ -317,11 +317,25 @@ func (w *World) readersBehind(agreed map[string]*write) *Violation {
 		for _, r := range h.valueReaders {
 			for _, topic := range w.values.topics {
 				last := r.last[topic]
-				if h.holdsValues() && (r.current || last != nil) && last.live() != agreed[topic] {
+				if h.holdsValues() && (r.current || last != nil) && last.live() != agreed[topic] && !h.waitsForTheDead() {
 					return &Violation{Rule: "outdated", Host: h, What: fmt.Sprintf("of %s, a reader at %s has %v, and the peers have %v", topic, h.Name, last, agreed[topic])}
 				}
 			}
 		}
 	}
 	return nil
+}
+
+// waitsForTheDead reports whether the peer keeps messages behind one that died with its publisher. Its readers get those, and the
+// values of the table, when that wait ends.
+func (h *Host) waitsForTheDead() bool {
+	for k, s := range h.w.Ledger.Speakers {
+		if kept := h.kept(s); s.End >= 0 && k < len(h.heard) && len(kept) > 0 {
+			next := h.heard[k].last + 1
+			if next < kept[len(kept)-1] && !h.w.somebodyHas(k, next) {
+				return true
+			}
+		}
+	}
+	return false
 }
