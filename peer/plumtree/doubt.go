@@ -2,6 +2,7 @@ package plumtree
 
 import (
 	"math"
+	"time"
 
 	"hearsay/peer/journal"
 	"hearsay/peer/planted"
@@ -16,6 +17,9 @@ import (
 //   - A GRAFT opens a window of 16 KiB, or one message, for each origin that it names. It doubles a window that was used up and has
 //     arrived. When the graft ends, so does that window.
 //   - A message that is not in doubt ends the count.
+//   - What an eager link withholds is its backlog, so publishers are held back for it (flow.go).
+//   - No link has a window in a rush: for a second after our log has grown at 4 MiB a second. A graft for each window would make
+//     all later messages detours. A narrow line ends the rush, since it holds publishers back.
 //   - A neighbor of an earlier release does not graft again at once. It has a window only as a lazy link on our full line (congestion.go).
 
 const (
@@ -24,7 +28,37 @@ const (
 	doubtBytes = 8 << 10
 	// maxDoublings makes the largest window 128 MiB, beside which the round trip of a graft is nothing.
 	maxDoublings = 14
+	// rushBytes within rushWithin are four times what publishers send that are held back. rushFor outlasts their short holds.
+	rushBytes  = 512 << 10
+	rushWithin = 125 * time.Millisecond
+	rushFor    = time.Second
 )
+
+// rush measures how fast the log grows.
+type rush struct {
+	from  journal.Place // the end of the log
+	at    instant       // at this time
+	until instant       // when the rush ends
+}
+
+// watchRush is called in each turn, before the links get theirs.
+func (p *push) watchRush() {
+	r := &p.rush
+	if p.now-r.at < rushWithin && r.from != (journal.Place{}) {
+		if _, e := p.log.Next(&r.from); e == nil || p.log.Behind(r.from) < rushBytes {
+			return
+		}
+		r.until = p.now + rushFor
+		for _, l := range p.links {
+			if l.push.withholds {
+				p.release(l)
+				l.push.rewind = true
+			}
+		}
+	}
+	r.from = p.log.End()
+	r.at = p.now
+}
 
 // pushView is the window of one origin at one neighbor.
 type pushView struct {
@@ -74,7 +108,7 @@ func (p *push) shrinkWindows(l *link) {
 // inDoubt reports whether a message counts against the window of l.
 func (p *push) inDoubt(l *link, e *journal.Entry) bool {
 	switch {
-	case p.toAll || p.cfg.Flood || planted.On(planted.IgnoreFullLine):
+	case p.toAll || p.cfg.Flood || p.now < p.rush.until || planted.On(planted.IgnoreFullLine):
 		return false
 	case !p.eager(l):
 		return l.far.Answers || p.now < p.congestedUntil
@@ -116,8 +150,18 @@ func (p *push) withhold(l *link, o *journal.Origin, seq uint64) {
 		v.told = max(v.told, o.Upto)
 		p.sendIHave(l, o, o.Upto)
 	}
+	if _, stands := l.firstWithheld(); !stands {
+		l.push.withheldAt = l.push.at
+		l.push.withheldOf = o.Slot
+	}
 	v.push.withheld = max(v.push.withheld, seq)
 	l.push.withholds = true
+}
+
+// firstWithheld is where the cursor of l began to withhold an origin, and whether it still does.
+func (l *link) firstWithheld() (journal.Place, bool) {
+	c := &l.push
+	return c.withheldAt, c.withholds && l.views[c.withheldOf].push.withheld > l.views[c.withheldOf].sent
 }
 
 // release forgets what was withheld from l, so that its cursor comes back to it.

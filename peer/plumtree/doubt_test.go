@@ -91,3 +91,30 @@ func TestALinkThatPausesIsGraftedAgainOnce(t *testing.T) {
 	c.wait(20 * time.Millisecond)
 	c.wantSaw("that IHAVE has crossed the GRAFT", "2 GRAFT", false)
 }
+
+func TestWhatAnEagerLinkWithholdsHoldsPublishersBack(t *testing.T) {
+	c := newUpgradedLeaf(t)
+	c.bulk(2, 'b', 1, 100)
+	c.wantSent("they are detours", 1, 'b', perWindow)
+	if !c.tree.flow.held {
+		t.Error("a fifth of the log is withheld, and publishers may overrun the rest")
+	}
+	c.say(1, "IHAVE b.100")
+	if c.wait(time.Millisecond); c.tree.flow.held {
+		t.Error("they are held back for a link that has it all")
+	}
+}
+
+func TestARushHasNoWindows(t *testing.T) {
+	const inRush = perWindow * rushBytes / doubtBytes
+	c := newUpgradedLeaf(t)
+	c.bulk(2, 'b', 1, inRush/2)
+	c.wait(rushWithin)
+	c.bulk(2, 'b', inRush/2+1, inRush)
+	c.wantSent("the log grows at half that rate", 1, 'b', perWindow)
+	c.bulk(2, 'b', inRush+1, inRush+inRush/2+perWindow)
+	c.wantSent("it gets what was withheld too", 1, 'b', inRush+inRush/2+perWindow)
+	c.wait(rushFor)
+	c.bulk(2, 'c', 1, 10)
+	c.wantSent("the rush is over", 1, 'c', perWindow)
+}

@@ -31,6 +31,7 @@ type push struct {
 	toAll  bool  // lazy links get messages too
 
 	congestedUntil instant // until when our own line counts as full (congestion.go)
+	rush           rush    // doubt.go
 }
 
 // pushLink is the cursor of one link.
@@ -50,6 +51,9 @@ type pushLink struct {
 
 	withholds bool    // at may have passed messages that the far side lacks (doubt.go)
 	openedAt  instant // when a GRAFT last opened a window
+
+	withheldAt journal.Place // see firstWithheld
+	withheldOf int           // the slot of that origin
 
 	pages journal.Pages // while rewind is set
 }
@@ -118,11 +122,15 @@ func (p *push) backlog(l *link) int {
 	if l.sender || !moving && !p.eager(l) { // a new link of the tree counts before it gets messages
 		return 0
 	}
-	_, next := p.log.Next(&c.at)
+	at := &c.at
+	if from, stands := l.firstWithheld(); stands && p.eager(l) && from.Before(c.at) {
+		at = &from
+	}
+	_, next := p.log.Next(at)
 	if next == nil || next.Published < l.since() {
 		return 0
 	}
-	return p.log.Behind(c.at)
+	return p.log.Behind(*at)
 }
 
 func (p *push) linkUp(l *link) {

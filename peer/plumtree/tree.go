@@ -180,6 +180,7 @@ func (t *Tree) Effects() *Effects {
 	t.backfill.advance()
 	t.sweep()
 	t.repair.announce.advance()
+	t.push.watchRush()
 	for _, l := range t.links {
 		t.push.advance(l)
 		t.backfill.serve(l)
