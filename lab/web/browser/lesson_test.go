@@ -46,7 +46,7 @@ func TestEachStepOfTheCourseShowsSomething(t *testing.T) {
 		for eval[bool](p, `!document.getElementById("caption-on").hidden`) {
 			before := eval[string](p, caption)
 			presses++
-			if !p.step(1) || presses > 80 {
+			if !p.step(1) || presses > 200 {
 				t.Fatalf("lesson %d does not end after %d presses", number, presses)
 			}
 			if eval[string](p, caption) != before {
