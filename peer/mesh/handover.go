@@ -17,7 +17,8 @@ import (
 // notes, and answers each with how far it has come.
 
 const (
-	// noteTakeover asks that. Subject names the wait, Count is the bytes of the log, and Age that of the oldest message to hold.
+	// noteTakeover asks that. Subject names the wait, Count is the bytes of the log, and Age the time of the oldest message to hold.
+	// That is by the link's CLOCK, since an age would seem shorter by the time that a link holds the note up.
 	noteTakeover wire.NoteKind = "takeover"
 
 	// The answers repeat the Subject. Their Count is how many messages the neighbor lacks.
@@ -92,8 +93,8 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 // logs of one size differ by a chunk or a segment.
 func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 	bytes, limit := m.Log().Size()
-	oldest := min(m.Log().Reach(now).Oldest, m.age()-m.Log().Brink())
-	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: oldest}
+	oldest := max(m.age()-m.Log().Reach(now).Oldest, m.Log().Brink())
+	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: m.tree.Shown(oldest)}
 }
 
 // compareHandovers puts the one first that is nearer to its end.
@@ -153,7 +154,7 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 // not even for messages that came late, or that the asker has yet to get.
 func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
-	oldest := m.age() - question.Age
+	oldest := m.tree.Dated(l.conn, question.Age)
 	if limit < l.logBytes() { // otherwise the last eighth allows for errors in ages
 		oldest -= loss.Slack
 	}

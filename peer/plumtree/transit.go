@@ -88,6 +88,17 @@ func (t *Tree) Time(conn wire.Conn) {
 	}
 }
 
+// Shown is a time of our log as our CLOCK shows it. A neighbor converts it with Dated.
+func (t *Tree) Shown(at time.Duration) time.Duration { return t.clock(at) }
+
+// Dated converts a time that the far side of conn has shown to that of our log. Before its first CLOCK that is our start, less the retention.
+func (t *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
+	if l := t.link(conn); l != nil && l.in.clocked {
+		return shown + l.in.offset
+	}
+	return -t.cfg.Retain
+}
+
 // stalled reports whether what l brings now has been on its way for longer than usual.
 func (l *link) stalled() bool { return l.transit.timed && l.in.offset-l.transit.offset > leastStall }
 
