@@ -113,8 +113,13 @@ func (w *World) Unmeshed() *Violation {
 // Undelivered is a violation if something is owed to a peer and was not delivered, or nil.
 func (w *World) Undelivered() *Violation { return lost(w.Missing(1)) }
 
+// UndeliveredUpTo is Undelivered for what was published up to a time. Where copies of values never end, some are always under way.
+func (w *World) UndeliveredUpTo(until time.Duration) *Violation {
+	return lost(w.missing(1, until, true))
+}
+
 // Overdue is Undelivered without the messages that wait behind one whose only copy damage has destroyed.
-func (w *World) Overdue() *Violation { return lost(w.missing(1, false)) }
+func (w *World) Overdue() *Violation { return lost(w.missing(1, w.Now(), false)) }
 
 // LastLinked is when a link last came up.
 func (w *World) LastLinked() time.Duration { return w.power.linkedAt }

@@ -37,13 +37,19 @@ func (m Missing) String() string {
 
 // Missing lists what is owed to peers that run now and was not delivered to them, up to most of them; the
 // first result is how many there are. Siphoners are owed nothing.
-func (w *World) Missing(most int) (count int, list []Missing) { return w.missing(most, true) }
+func (w *World) Missing(most int) (count int, list []Missing) {
+	return w.missing(most, w.Now(), true)
+}
 
-// missing lists the deliveries that wait behind a destroyed message only if it is asked to.
-func (w *World) missing(most int, behindRuined bool) (count int, list []Missing) {
+// missing is Missing for the messages that were accepted up to a time. It lists the deliveries that wait behind a destroyed message
+// only if it is asked to.
+func (w *World) missing(most int, until time.Duration, behindRuined bool) (count int, list []Missing) {
 	holds := cachedHolds()
 	for k, s := range w.Ledger.Speakers {
 		last := w.owedLast(k)
+		for last > 0 && s.Messages[last-1].accepted() > until {
+			last--
+		}
 		w.listeners(k, func(h *Host, r hearing) {
 			last := last
 			if h.awaitsOlder(k, r.last+1) {
@@ -146,7 +152,7 @@ func (w *World) listeners(k int, do func(*Host, hearing)) {
 func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 	return uint64(sort.Search(len(s.Messages), func(i int) bool {
 		m := &s.Messages[i]
-		age := w.Now() - m.At
+		age := w.Now() - m.At + w.overaged()
 		return (h.options.History || w.afterStart(h, m.accepted())) && age <= h.window() && h.roomFor(m)
 	})) + 1
 }

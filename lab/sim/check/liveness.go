@@ -148,7 +148,8 @@ func (p *play) heard() bool {
 	if p.w.Overflown() {
 		most += goneWithin
 	}
-	return p.within(most, p.w.Undelivered)
+	said := p.w.Now()
+	return p.within(most, func() *sim.Violation { return p.w.UndeliveredUpTo(said) })
 }
 
 // single reports whether some peers open one link only.
