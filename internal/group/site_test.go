@@ -32,6 +32,7 @@ type machine struct {
 	posts    []outbox.Post // the values that this turn has set
 	sets     int           // how many all turns have set
 	refusal  error         // what Set answers
+	muted    bool          // its values stay out of the log, as transient ones do
 	loading  bool          // it lacks the values of the mesh
 	reports  []Report
 }
@@ -55,11 +56,13 @@ func newSite(t *testing.T) (s *site, a, b *machine) {
 }
 
 func (m *machine) set(_ time.Time, post *outbox.Post) error {
-	if m.refusal == nil {
-		m.posts = append(m.posts, *post)
-		m.sets++
+	if m.refusal != nil {
+		return m.refusal
 	}
-	return m.refusal
+	if m.sets++; !m.muted {
+		m.posts = append(m.posts, *post)
+	}
+	return nil
 }
 
 // publish adds a message whose text is exactly the given one.
@@ -95,7 +98,7 @@ func (m *machine) turn(other *machine) (published bool) {
 	published = m.Tend(s.now) || published
 	for _, post := range m.posts {
 		s.version++
-		m.publish(wire.Head{Topic: post.Topic, Version: s.version, Hidden: true}, string(post.Text))
+		m.publish(wire.Head{Topic: post.Topic, Version: s.version, Hidden: true, Headers: post.Headers}, string(post.Text))
 	}
 	m.posts = nil
 	return published
