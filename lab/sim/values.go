@@ -331,9 +331,10 @@ func (w *World) readersBehind(agreed map[string]*write) *Violation {
 func (h *Host) waitsForTheDead() bool {
 	for k, s := range h.w.Ledger.Speakers {
 		if kept := h.kept(s); s.End >= 0 && k < len(h.heard) && len(kept) > 0 {
-			next := h.heard[k].last + 1
-			if next < kept[len(kept)-1] && !h.w.somebodyHas(k, next) {
-				return true
+			for seq := h.heard[k].last + 1; seq < kept[len(kept)-1]; seq++ {
+				if !h.w.somebodyHas(k, seq) {
+					return true
+				}
 			}
 		}
 	}

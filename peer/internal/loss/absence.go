@@ -172,8 +172,12 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	if !e.isAbsent(log, a) || all.gone.has(a) {
 		return
 	}
-	// A neighbor whose clock runs fast makes the message older than it is, and a reader might not expect it then.
-	if p, ok := log.Publisher(a.publisher); ok && p.Claim.seq == a.seq {
+	// A neighbor whose clock runs fast, or has jumped, makes the message older than it is. A reader might not expect it then.
+	p, ok := log.Publisher(a.publisher)
+	if ok && p.Last > 0 {
+		a.published = max(a.published, p.Published)
+	}
+	if ok && p.Claim.seq == a.seq {
 		a.published = max(a.published, p.Claim.published)
 	}
 	for _, known := range all.expected {

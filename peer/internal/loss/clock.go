@@ -109,6 +109,9 @@ func (cs *clocks) keepPrivate(c Clock) {
 // learnClock takes a neighbor's oldest clock. Of two readings the higher one wins, since a note only loses time on its way.
 func (e *Evidence) learnClock(c Clock) {
 	cs := &e.clocks
+	if i := indexOfClock(cs.used, c.ID); i >= 0 { // the positions that refer to it follow this reading
+		e.keepClock(Clock{ID: c.ID, Zero: c.Zero, lastUsed: cs.used[i].lastUsed})
+	}
 	switch {
 	case c.ID == 0:
 	case c.ID == cs.oldest.ID:
@@ -117,7 +120,6 @@ func (e *Evidence) learnClock(c Clock) {
 		}
 	case c.Zero < cs.oldest.Zero:
 		if i := indexOfClock(cs.used, cs.oldest.ID); i >= 0 {
-			cs.used[i].Zero = cs.oldest.Zero
 			cs.used[i].lastUsed = e.now
 		}
 		cs.oldest = c
