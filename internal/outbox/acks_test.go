@@ -100,3 +100,19 @@ func TestAfterCloseOnlyWhatIsSyncedIsAcknowledged(t *testing.T) {
 	p.want("a later caller", p.wait(2, 2), errClosed)
 	p.want("a synced message", p.wait(1, 1), nil)
 }
+
+func TestTheLoopsTicketIsDoneAtOnceOnlyForWhatIsSynced(t *testing.T) {
+	p := newTestPeer(t)
+	p.send(1)
+	p.wait(1, 1)
+	p.save()
+	p.disk.err = errDisk
+	p.send(1)
+	p.wait(2, 2)
+	p.save()
+	for want, messages := range map[error]Span{nil: {1, 1}, errDisk: {1, 2}} {
+		if got := p.acks.ticket([]Span{messages}); !got.done || !errors.Is(got.err, want) {
+			t.Errorf("for %v the ticket is done: %t, with %v", messages, got.done, got.err)
+		}
+	}
+}

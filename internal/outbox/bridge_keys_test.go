@@ -48,3 +48,14 @@ func TestARepeatFromABridgeMayHaveOtherHeaders(t *testing.T) {
 		}
 	}
 }
+
+func TestBridgesBeyondTheLimitShareOneOrder(t *testing.T) {
+	k := NewKeys(maphash.MakeSeed())
+	for bridge := range maxBridges + 10 {
+		k.Remember(bulkPrefix+BridgeKey(fmt.Sprint(bridge), "id", "t", nil), 0, ID{}, wire.Context{})
+	}
+	k.Remember(bulkPrefix+BridgeKey("0", "other id", "t", nil), 0, ID{}, wire.Context{})
+	if len(k.bridges) != maxBridges+1 || len(*k.bridges[""]) != 10 || len(k.messages) != maxBridges+11 {
+		t.Errorf("%d orders have %d keys", len(k.bridges), len(k.messages))
+	}
+}

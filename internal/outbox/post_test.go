@@ -103,3 +103,25 @@ func TestATransientTopicYieldsToASenderThatNeedsADisk(t *testing.T) {
 		}
 	}
 }
+
+func TestReadersSeeAKeyExactlyIfItFitsAndIsNoBridges(t *testing.T) {
+	plain := Post{Topic: "a", Key: "k"}
+	crowded := Post{Topic: "a", Key: strings.Repeat("k", 200), Text: make([]byte, wire.MaxBody-100)}
+	for name, c := range map[string]struct {
+		post         Post
+		shown, warns bool
+	}{
+		"a short message": {plain, true, false},
+		"a full one":      {crowded, false, true},
+		"no key":          {Post{Topic: "a", Text: crowded.Text}, false, false},
+		"a bridge's":      {Post{Topic: "a", Key: BridgeKey("b", "id", "a", nil)}, false, false},
+	} {
+		if shown, err := c.post.head().Key != "", c.post.CheckKey(); shown != c.shown || (err != nil) != c.warns {
+			t.Errorf("%s: the key is shown: %t; %v", name, shown, err)
+		}
+	}
+	crowded.Topic = ""
+	if err := crowded.CheckKey(); err != nil {
+		t.Errorf("a message without a topic never shows its key, but: %v", err)
+	}
+}

@@ -441,3 +441,15 @@ func TestTheOpeningEndsWithTheLastOfTheFirstValues(t *testing.T) {
 		}
 	}
 }
+
+func TestAQueueThatBeginsWithAnEventIsNoOpening(t *testing.T) {
+	for current, want := range map[bool]bool{false: false, true: true} {
+		p := newPeer()
+		p.value("a")
+		r := p.open(readers.Options{Current: current})
+		p.event("b")
+		if r.Fill(p.Log); r.Opening(false) != want || r.Opening(true) != want {
+			t.Errorf("with current values: %t, it is opening: %t", current, !want)
+		}
+	}
+}

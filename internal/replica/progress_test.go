@@ -51,3 +51,13 @@ func TestAnOldQuestionIsRepeatedOnceASecond(t *testing.T) {
 		t.Errorf("the pause is %v", pause)
 	}
 }
+
+func TestBytesOnALinkWithABacklogAreProgress(t *testing.T) {
+	s := linked("10.0.0.1:49152", "10.0.0.2:49152")
+	p := s.Begin(span(1, 1), 2)
+	s.Draining(began.Add(time.Second), 1)
+	s.Draining(began.Add(time.Second), 9)
+	if got := s.Coming(p, began, false); got != 1 {
+		t.Errorf("%d copies are coming", got)
+	}
+}

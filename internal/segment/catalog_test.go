@@ -133,7 +133,7 @@ func TestTheCatalogSaysHowFarItsLimitReachesBack(t *testing.T) {
 	l.step()
 	c := CatalogOf(l.Saver)
 	const segment = 12 // messages. The open one has no ages yet
-	for what, got := range map[string][2]int64{"horizon": {ago(c.Horizon), 60}, "halfway": {ago(c.Halfway), 30}, "filled": {ago(c.FilledSince(40*each)) + segment, 40}} {
+	for what, got := range map[string][2]int64{"horizon": {ago(c.Horizon), 60}, "brink": {ago(c.Brink), 52}, "halfway": {ago(c.Halfway), 30}, "filled": {ago(c.FilledSince(40*each)) + segment, 40}} {
 		if got[0] < got[1] || got[0] > got[1]+segment {
 			t.Errorf("%s: %d messages back, want %d", what, got[0], got[1])
 		}
@@ -316,5 +316,30 @@ func TestASegmentThatReadersFailOnTwiceKeepsItsIndexInMemory(t *testing.T) {
 		if l.step(); (len(l.indexes.files) == 1) != filed || (CatalogOf(l.Saver).Extents[0].table == nil) != filed {
 			t.Errorf("it has %d indexes", len(l.indexes.files))
 		}
+	}
+}
+
+func TestASuspectSegmentThatHasLeftIsNotReadAgain(t *testing.T) {
+	l := newSmallLog(t)
+	l.fill(100, nil)
+	first := CatalogOf(l.Saver).Extents[0]
+	Recheck(l.Saver, first)
+	SetLimit(l.Saver, 4096)
+	l.step()
+	if s := l.Status(); s.Rechecks > 0 || s.MissingSegments > 0 || slices.Contains(CatalogOf(l.Saver).Extents, first) || len(l.catalog.suspects) > 0 {
+		t.Errorf("the status is %+v", s)
+	}
+}
+
+func TestABlockEndsWithTheRecordThatFillsIt(t *testing.T) {
+	x := newIndexer(250)
+	var ends []uint64
+	for seq := uint64(1); seq <= 7; seq++ {
+		if at := int64(seq) * 100; x.add(savedMessage(seq, savedDay), block{at, at + 100}) {
+			ends = append(ends, seq)
+		}
+	}
+	if !slices.Equal(ends, []uint64{3, 6}) || !slices.Equal(x.table.blocks, []block{{100, 400}, {400, 700}}) {
+		t.Errorf("the blocks %v end with %v", x.table.blocks, ends)
 	}
 }

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -123,5 +124,19 @@ func wantSaneIndex(t *testing.T, indexes Disk, x *Extent) {
 	badBlock := func(b block) bool { return b.from < 0 || b.to <= b.from || b.to > x.Size }
 	if slices.ContainsFunc(runs, badRun) || slices.ContainsFunc(blocks, badBlock) {
 		t.Fatalf("it believes the runs %v and the blocks %v", runs, blocks)
+	}
+}
+
+func TestASectionRefusesANumberThatIsCutShortOrOutOfItsRange(t *testing.T) {
+	for v, ok := range map[int64]bool{-1: false, 0: true, 299: true, 300: false} {
+		whole := binary.AppendVarint(nil, v)
+		s := section{rest: whole}
+		if got := s.below(300); (s.err == nil) != ok || ok && got != v || !ok && got != 0 {
+			t.Errorf("%d is read as %d: %v", v, got, s.err)
+		}
+		s = section{rest: whole[:len(whole)-1]}
+		if s.number(); s.err == nil {
+			t.Errorf("the beginning of %d is read", v)
+		}
 	}
 }

@@ -273,3 +273,48 @@ func TestALowerBudgetMakesRoomOnAFullDisk(t *testing.T) {
 		t.Errorf("%d of %d bytes are left", after, before)
 	}
 }
+
+// closedDisk takes no new file.
+type closedDisk struct{ Disk }
+
+func (closedDisk) Create(string) error { return errDisk }
+
+func TestASegmentThatCannotBeMadeIsTriedAgain(t *testing.T) {
+	disk := newFakeDisk()
+	r := startSaver(t, disk, savedDay)
+	r.disk = closedDisk{disk}
+	r.add(1, 2)
+	if err := r.Step(r.now, true); err != errDisk || r.Saved() > 0 || r.Status().Segments > 0 {
+		t.Fatalf("the step says %v, and the status is %+v", err, r.Status())
+	}
+	r.disk = disk
+	r.wait(RetryInterval)
+	startSaver(t, disk, r.now).wantRestored(1, 2)
+	wantNoDamage(t, disk)
+}
+
+func TestSegmentsThatSeemAncientStayForOneRetention(t *testing.T) {
+	disk := newFakeDisk()
+	startSaver(t, disk, savedDay).commit(1, 3)
+	r := startSaver(t, disk, savedDay.AddDate(10, 0, 0))
+	r.wait(savedWeek - 1)
+	early := len(disk.names())
+	if r.wait(time.Minute); early != 1 || len(disk.names()) > 0 {
+		t.Errorf("there are %d segments, and then %v", early, disk.names())
+	}
+}
+
+func TestAFileThatShrinksWhileItIsReadLosesOnlyItsEnd(t *testing.T) {
+	disk := newFakeDisk()
+	startSaver(t, disk, savedDay).commit(1, 100)
+	f, err := openFolder(disk)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &f.Segments[0]
+	file := disk.files[s.Name]
+	file.data = file.data[:len(file.data)/2]
+	if f.read(s, shifted(0), func(*Record, block) {}); s.Messages != 49 || s.Err != nil {
+		t.Errorf("%d messages are read: %v", s.Messages, s.Err)
+	}
+}

@@ -122,3 +122,32 @@ func TestACatchUpAmongNewMessagesPushesOutFewNewerOnes(t *testing.T) {
 		t.Errorf("%d of %d newer messages are left, and the reader has missed %d", left, kept, c.reader.Missed)
 	}
 }
+
+func TestHistoryThatAReaderWaitsForLeavesAQuarterOfTheLogToNewerMessages(t *testing.T) {
+	p, c := fullPeer(t)
+	live := p.origin(run("a", 1))
+	first, _ := p.KeptFrom(live, 1)
+	before := live.Upto - first
+	p.backfill(c, run("b", 1), 5000)
+	first, _ = p.KeptFrom(live, 1)
+	if left := live.Upto - first; left < before/5 || left > before/2 {
+		t.Errorf("%d of %d newer messages are left", left, before)
+	}
+}
+
+func TestLateMessagesWaitOnlyForAReaderThatStillLooks(t *testing.T) {
+	for away, spared := range map[time.Duration]bool{longestTurn: true, longestTurn + 1: false} {
+		p, _ := fullPeer(t)
+		late := func(count int) {
+			for range count {
+				p.receive(run("b", 1), strings.Repeat(".", 400), p.now.Add(-time.Minute))
+			}
+		}
+		late(1)
+		*p.now = p.now.Add(away)
+		late(1000)
+		if first, _ := p.KeptFrom(p.origin(run("b", 1)), 1); (first < 500) != spared {
+			t.Errorf("after %v without a look, the late messages begin at %d", away, first)
+		}
+	}
+}

@@ -48,6 +48,12 @@ func TestBusyReadersAreThoseThatAreNotIdle(t *testing.T) {
 					readers = readers[1:]
 				}
 			},
+			"add again": func(*rapid.T) {
+				if len(readers) > 0 {
+					router.Remove(readers[0])
+					router.Add(readers[0])
+				}
+			},
 			"publish": func(t *rapid.T) { publish(&g, lasting, topics.Draw(t, "topic")) },
 			"publish transient": func(t *rapid.T) {
 				if g.lane == nil {

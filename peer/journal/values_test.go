@@ -376,3 +376,20 @@ func TestAValueFromTheTableShowsALossIfNoMessageHas(t *testing.T) {
 	p.Expire(p.clock.now() + 1)
 	c.want("MISSED 1, open")
 }
+
+func TestAValueThatLosesIsShownOnlyWhileItsWinnerLiesAhead(t *testing.T) {
+	p := firstPeer(t)
+	early := p.tail()
+	p.set(anna, "door", 3, "winner")
+	late := p.tail()
+	p.set(ben, "door", 2, "loser")
+	p.set(ben, "lamp", 1, "first")
+	p.set(ben, "lamp", 2, "second")
+	p.set(ben, "lamp", 3, "third")
+	early.want("winner, first, second, third")
+	late.want("first, second, third")
+	p.set(anna, "lamp", 5, "fifth")
+	resumed := p.resume(early.save())
+	p.set(ben, "door", 1, "another loser")
+	resumed.want("fifth")
+}

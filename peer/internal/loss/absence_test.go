@@ -355,3 +355,48 @@ func TestAnAwaitedMessageWithoutRoomIsNoGapWhileItsClaimRemembersIt(t *testing.T
 		t.Errorf("the watermark is at %v, and it counts %v", p.watermark.at, p.Overflows())
 	}
 }
+
+func TestAGoneMessageIsNoOlderThanTheOneBeforeIt(t *testing.T) {
+	p := newPeer(1)
+	p.wait(time.Minute)
+	r := p.tail()
+	p.receive(7, 2)
+	p.hear(gone(7, 5, 5*365*24*time.Hour))
+	r.want(t, 3, 0)
+}
+
+func TestExpectedMessagesAreThoseThatMayStillCome(t *testing.T) {
+	p := newPeer(1)
+	p.wait(testRetain)
+	p.receive(1, 1).Announce(3, p.now)
+	p.receive(2, 3).Announce(3, p.now) // it has come
+	p.receive(3, 1).Announce(3, p.now-testRetain-1)
+	p.receive(4, 1).Announce(3, p.now)
+	p.hear(gone(4, 3, 0), wire.Note{Kind: wire.NoteLacks, Subject: 5, Count: 1, Age: time.Second})
+	want := []Expected{{5, p.now - time.Second, p.now}, {1, p.now, LongAgo}}
+	if got := slices.Collect(p.Expected(p)); !slices.Equal(got, want) {
+		t.Errorf("it expects %v, want %v", got, want)
+	}
+	p.wait(0)
+	want[1].Since = p.now
+	if got := slices.Collect(p.Expected(p)); !slices.Equal(got, want) {
+		t.Errorf("after a review it expects %v, want %v", got, want)
+	}
+	for range p.Expected(p) {
+		break // a loop that yields on would panic
+	}
+	if !p.IsGone(4, 3) || !p.IsGone(4, 2) || p.IsGone(4, 4) || p.IsGone(1, 3) {
+		t.Errorf("the gone ones are %v", p.absences.gone)
+	}
+}
+
+func TestLateArrivalsOfLongAgoAreSummedUpByASweep(t *testing.T) {
+	p := newPeer(1)
+	p.wait(time.Minute)
+	p.Appended(0, p.now)
+	p.wait(2 * testRetain)
+	early := len(p.late.recent)
+	if p.wait(1); early != 1 || len(p.late.recent) > 0 || p.late.older != (lateArrival{0, time.Minute}) {
+		t.Errorf("%d are recent, and then there are %+v", early, p.late)
+	}
+}

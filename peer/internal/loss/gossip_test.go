@@ -353,3 +353,44 @@ func TestAClockThatWasReadLateIsCorrected(t *testing.T) {
 		t.Errorf("the peers go on to tell %v", news)
 	}
 }
+
+func TestAUsedClockFollowsTheReadingsOfTheOldest(t *testing.T) {
+	p := newPeer(1)
+	p.wait(time.Minute)
+	p.hear(wire.Note{Kind: wire.NoteClock, Subject: 2, Age: 2 * time.Minute})
+	p.UseClock()
+	p.wait(time.Minute)
+	p.hear(wire.Note{Kind: wire.NoteClock, Subject: 2, Age: 3*time.Minute + 3*time.Second})
+	told := func(n wire.Note) bool {
+		return n.Kind == wire.NoteUsed && n.Subject == 2 && n.Age == 3*time.Minute+4*time.Second
+	}
+	if news := p.wait(time.Second); !slices.ContainsFunc(news, told) {
+		t.Errorf("the news are %v", news)
+	}
+}
+
+func TestAPeerThatIsAloneAfterAStartRemembersItsNeighborsForAWhile(t *testing.T) {
+	p := newPeer(1)
+	p.Restore(p, Saved{Record: wire.AppendNote(nil, wire.Note{Kind: noteLinked}), HasRecord: true, Written: testStart, Newest: LongAgo})
+	saysLinked := func() bool {
+		return slices.ContainsFunc(p.savedFacts(p), func(f fact) bool { return f.kind == noteLinked })
+	}
+	p.wait(maxWait - 1)
+	early := saysLinked()
+	if p.wait(1); !early || saysLinked() {
+		t.Errorf("its record says that it was linked: %t, and then %t", early, saysLinked())
+	}
+}
+
+func TestAPeerLastSavedAtItsNewestRecordOfAnyKind(t *testing.T) {
+	for want, saved := range map[time.Duration]Saved{
+		-3 * time.Hour: {Newest: -3 * time.Hour, Written: testStart},
+		-2 * time.Hour: {Newest: -3 * time.Hour, Written: testStart.Add(-2 * time.Hour), HasRecord: true},
+		-time.Hour:     {Newest: -time.Hour, Written: testStart.Add(-2 * time.Hour), HasRecord: true},
+	} {
+		p := newPeer(1)
+		if p.Restore(p, saved); p.disks.lastSaved != want {
+			t.Errorf("of %+v it takes %v, want %v", saved, p.disks.lastSaved, want)
+		}
+	}
+}

@@ -200,3 +200,44 @@ func TestADeviceIsKnownByItsClientIDOrItsWill(t *testing.T) {
 		}
 	}
 }
+
+func TestABoardRemembersOnlySoManyRetractedWills(t *testing.T) {
+	s := newScene(t)
+	for since := range uint64(maxShown + 5) {
+		s.record(fmt.Sprint(since), since+1, "there", nil)
+	}
+	s.Advance(s.now, s.sight)
+	s.Advance(s.now.Add(Grace), s.sight)
+	for e := range s.Entries() {
+		s.Remove(s.now.Add(Grace), e.Key)
+	}
+	s.Advance(s.now.Add(Grace+lingerFor), s.sight)
+	if got := s.RetractedSince(s.now); len(got) != maxShown || got[0].Source.Since != 6 {
+		t.Errorf("%d are remembered, from %+v on", len(got), got[0])
+	}
+}
+
+func TestAViewerAwaitsOnlySoManyBirths(t *testing.T) {
+	s := newScene(t)
+	var shown []Shown
+	for i := range maxShown + 5 {
+		shown = append(shown, Shown{Topic: fmt.Sprint(i), Awaits: true})
+	}
+	s.viewer = s.Viewer(shown)
+	s.after(0)
+	if s.viewer.Confirm(); len(s.viewer.Save()) != maxShown {
+		t.Errorf("it awaits %d", len(s.viewer.Save()))
+	}
+}
+
+func TestABirthOfAnotherDeviceMakesNoWillUnsure(t *testing.T) {
+	s := newScene(t)
+	will := Shown{Topic: "state", Source: Source{Client: 1, Will: 1, Since: 5}, Awaits: true, Published: true}
+	for birth, unsure := range map[Source]bool{{2, 2, 4}: false, {1, 1, 4}: true, {1, 1, 5}: true} {
+		v := s.Viewer([]Shown{will})
+		v.GotMarked("state", "", nil, Mark{Birth, birth}, s.now)
+		if got := v.Save(); len(got) != 1 || got[0].Unsure != unsure {
+			t.Errorf("after the birth of %v it has %+v", birth, got)
+		}
+	}
+}
