@@ -3,10 +3,8 @@ package group
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
-
-	"hearsay/internal/readers"
-	"hearsay/peer/wire"
 )
 
 // group is what one peer knows of a group in which it has members.
@@ -18,42 +16,29 @@ type group struct {
 	roster roster // all members in reach, this peer's too
 	active roster // those that are dealt shards
 
-	records *cursor // reads the board
-	board   board
-	starts  starts
+	revision uint64 // of the table, when the board was last read
+	board    board
+	starts   starts
 
 	shards [SharedShards]*shard // those that a member at this peer has claimed
 	dealt  [SharedShards]*Member
 }
 
-func newGroup(now time.Time, p *Peer, name string) *group {
-	g := &group{peer: p, name: name, key: Key(name)}
-	filter, _ := wire.ParseFilter(g.key + "/#") // it is one
-	g.records = p.open(now, readers.Options{Filters: []wire.Filter{filter}, Current: true}, g.readBoard)
-	g.readBoard()
-	return g
-}
-
-// readBoard takes the records that have changed.
+// readBoard takes the records that have changed in the table. A reader of the log would wait at each hole among the events.
 func (g *group) readBoard() {
-	for more := true; more; {
-		g.records.Fill(g.peer.cfg.Log)
-		more = g.records.Take()
-		values := g.records.Rest()
-		for i := range values {
-			if !values[i].Kept {
-				continue
-			}
-			e := g.board.take(&values[i])
-			if e == nil || e.Shard == startShard {
-				g.starts.stale = true
-			} else if s := g.shards[e.Shard]; s != nil {
-				s.join(e)
-			}
+	log := g.peer.cfg.Log
+	for _, v := range log.ValueTable().Since(g.revision) {
+		if rest, ours := strings.CutPrefix(v.Topic, g.key); !ours || !strings.HasPrefix(rest, "/") {
+			continue
 		}
-		g.records.Give(len(values))
-		g.records.Release()
+		e := g.board.take(new(log.MessageOf(v)))
+		if e == nil || e.Shard == startShard {
+			g.starts.stale = true
+		} else if s := g.shards[e.Shard]; s != nil {
+			s.join(e)
+		}
 	}
+	g.revision = log.ValueTable().Revision()
 }
 
 // see takes the present members, and deals the shards.
@@ -102,6 +87,7 @@ func (g *group) member(id string) *Member {
 }
 
 func (g *group) tend(now time.Time) {
+	g.readBoard()
 	g.tendStarts(now)
 	for _, m := range g.members {
 		if m.token.Active && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards { // its own start has lost
@@ -162,7 +148,6 @@ func (g *group) stop(now time.Time, why error) {
 // close follows the last member at this peer. A temporary group ends when the last of all leaves, but not when it falls silent: it
 // may only be cut off.
 func (g *group) close(now time.Time) {
-	g.peer.cursors.Remove(g.records.Reader)
 	if len(g.active) == 0 && g.starts.temporary() {
 		for _, e := range g.board {
 			g.peer.remove(now, e)

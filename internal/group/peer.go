@@ -49,20 +49,14 @@ type Report struct {
 type Peer struct {
 	cfg     Config
 	groups  []*group
-	cursors readers.Set[*cursor] // those of boards and shards
-	joined  int                  // how many members have joined; numbers them
+	cursors readers.Set[*shard] // those that are open
+	joined  int                 // how many members have joined; numbers them
 	limits  map[string]uint64
 
 	staleRosters bool      // a token of a group has changed
 	wrote        bool      // this turn has set a value, or changed a token
 	more         bool      // a cursor has had a full queue, so the log may have more for it
 	due          time.Time // see Deadline
-}
-
-// cursor is a reader of the log, with what fills it.
-type cursor struct {
-	*readers.Reader
-	fill func()
 }
 
 // NewPeer returns a peer without members. It costs nothing until one joins.
@@ -84,7 +78,7 @@ func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, er
 	}
 	m.announced = m.token
 	m.position = p.positionNow(now, options.History)
-	m.group = p.groupOf(now, options.Name)
+	m.group = p.groupOf(options.Name)
 	m.group.members = append(m.group.members, m)
 	p.touchTokens()
 	return m, nil
@@ -96,11 +90,11 @@ func (p *Peer) positionNow(now time.Time, history bool) string {
 	return r.Position(now)
 }
 
-func (p *Peer) groupOf(now time.Time, name string) *group {
+func (p *Peer) groupOf(name string) *group {
 	if i := slices.IndexFunc(p.groups, func(g *group) bool { return g.name == name }); i >= 0 {
 		return p.groups[i]
 	}
-	g := newGroup(now, p, name)
+	g := &group{peer: p, name: name, key: Key(name)}
 	p.groups = append(p.groups, g)
 	return g
 }
@@ -123,7 +117,7 @@ func (p *Peer) Tend(now time.Time) (wrote bool) {
 		return false
 	}
 	p.more = false
-	p.cursors.Turn(p.cfg.Log, func() time.Time { return now }, func(c *cursor) { c.fill() })
+	p.cursors.Turn(p.cfg.Log, func() time.Time { return now }, (*shard).fill)
 	p.readRosters()
 	for _, g := range p.groups {
 		g.tend(now)
@@ -186,14 +180,6 @@ func (p *Peer) passed(now, t time.Time) bool {
 func (p *Peer) touchTokens() {
 	p.staleRosters = true
 	p.wrote = true
-}
-
-// open begins a reader that the turns fill.
-func (p *Peer) open(now time.Time, options readers.Options, fill func()) *cursor {
-	options.Own = true // or a position would pass this peer's messages for ever
-	c := &cursor{Reader: readers.Open(p.cfg.Log, now, p.cfg.Self, options), fill: fill}
-	p.cursors.Add(c.Reader, c)
-	return c
 }
 
 // set queues a hidden value. Any failure but a full lane is reported.

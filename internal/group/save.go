@@ -153,6 +153,6 @@ func (s *shard) yield(now time.Time) (released bool) {
 	if !saved && !peer.passed(now, v.drainedAt.Add(releaseWithin)) {
 		return false
 	}
-	peer.cursors.Remove(s.cursor.Reader)
+	peer.cursors.Remove(s.cursor)
 	return true
 }

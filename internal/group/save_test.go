@@ -122,6 +122,33 @@ func TestAHolderPassesOverWhatTheOtherSideHasDone(t *testing.T) {
 	s.want(first.work(), "3")
 }
 
+func TestAShardThatOpensJustAfterLateEventsRestsToo(t *testing.T) {
+	s, a, b := newSite(t)
+	a.join(Options{}).leave()
+	s.isCut = true
+	b.send("1")
+	s.wait(5 * time.Second)
+	s.isCut = false
+	w := a.join(Options{})
+	s.want(w.take())
+	s.wait(restFor - time.Second)
+	s.want(w.take(), "1")
+}
+
+func TestTheBoardDoesNotWaitAtAHoleAmongTheEvents(t *testing.T) {
+	s, a, b := newSite(t)
+	a.join(Options{})
+	b.send("1")
+	s.isCut = true
+	b.send("lost")
+	b.posts = append(b.posts, outbox.Post{Topic: startTopic(Key("g"), "other"), Text: a.groups[0].starts.current.text()})
+	s.settle()
+	a.log.Receive(b.self, b.self.Last())
+	if s.settle(); len(a.groups[0].starts.all) != 2 {
+		t.Errorf("the board has %d starts, and the table %d", len(a.groups[0].starts.all), a.starts())
+	}
+}
+
 func TestTheDisksTakeARecordAtOnceOnlyIfItMatters(t *testing.T) {
 	s, a, _ := newSite(t)
 	w := a.join(Options{})

@@ -54,7 +54,7 @@ type shard struct {
 	yielding  bool
 
 	start    string            // the ID of the start from which it reads
-	cursor   *cursor           // nil until it is open
+	cursor   *readers.Reader   // nil until it is open
 	position *journal.Position // the cursor's
 	pending  []pending         // begins with a message that the holder has taken, or is empty
 	untold   Loss              // of messages that it has passed over
@@ -63,7 +63,7 @@ type shard struct {
 	atEnd     bool                   // the last fill has reached the end of the log
 	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
 	lateAt    time.Time              // when the last late event came
-	restUntil time.Time              // zero unless the cursor's queue has a late event
+	restUntil time.Time              // zero unless the cursor's queue may have a late event
 
 	saving saving
 }
@@ -89,7 +89,6 @@ func (s *shard) claimHasStood(now time.Time) bool {
 // open begins to read behind all that the records cover.
 func (s *shard) open(now time.Time) {
 	g := s.group
-	g.readBoard() // a turn may have spared it
 	start := g.starts.current
 	base, position := g.board.resume(start, s.index, s.holder.options.Topics)
 	s.start = start.Start
@@ -100,8 +99,14 @@ func (s *shard) open(now time.Time) {
 	}
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // so that a record names the new holder
-	s.cursor = g.peer.open(now, readers.Options{From: position, Filters: s.holder.filters, Confirms: true}, s.fill)
+	// Without Own, the position would pass this peer's messages for ever.
+	options := readers.Options{From: position, Filters: s.holder.filters, Confirms: true, Own: true}
+	s.cursor = readers.Open(g.peer.cfg.Log, now, g.peer.cfg.Self, options)
+	g.peer.cursors.Add(s.cursor, s)
 	s.backlog = g.peer.cfg.Log.Ends()
+	if until := g.peer.cfg.Log.LateAt().Add(restFor); until.After(now) && !planted.On(planted.NeverRest) {
+		s.restUntil = until
+	}
 	s.cursor.Amend(s.noteLate)
 	s.fill()
 	s.saveIfDue(now)

@@ -146,7 +146,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 		return fmt.Errorf("%w: this peer has not learned the members and the records of %q within %v; check its links and its values (`hearsay status`), and try again",
 			ErrNotAdmitted, g.name, admitWithin)
 	}
-	if !cfg.HasValues() || !cfg.Presence.Complete(now) || g.records.Opening(false) {
+	if !cfg.HasValues() || !cfg.Presence.Complete(now) {
 		m.informed = false
 		return nil
 	}

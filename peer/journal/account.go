@@ -22,6 +22,10 @@ func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.pu
 // Company is the neighbors that the peer remembers.
 func (g *Log) Company() *loss.Company { return (*loss.Company)(g.evidence) }
 
+// LateAt is when a message last came here that had been on its way for over a second, as after a partition. History that a new peer
+// copies does not count.
+func (g *Log) LateAt() time.Time { return g.clock.started.Add(g.evidence.LateAt()) }
+
 // Horizon is the time up to which messages have found no room in the log. It is long ago unless the log has been full.
 func (g *Log) Horizon() time.Duration {
 	if s := g.store.files; s != nil {

@@ -112,4 +112,4 @@ func (o *Origin) progress() loss.Publisher {
 }
 
 // HeldUp says that a new message may have been published as early as the given time, although it seems younger.
-func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Appended(published, now) }
+func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Arrived(published, now) }

@@ -253,11 +253,28 @@ func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 		}
 		return !e.isAbsent(log, a)
 	})
+	e.redateGone(log)
 	all.lacking = len(all.expected) > 0
 	for p := range log.Publishers {
 		unshared = e.reviewClaim(log, p) || unshared
 	}
 	return unshared
+}
+
+// redateGone learns anew of the gone messages that seem older than one before them, which has come since.
+func (e *Evidence) redateGone(log Log) {
+	var misdated []absence
+	e.absences.gone = slices.DeleteFunc(e.absences.gone, func(a absence) bool {
+		p, ok := log.Publisher(a.publisher)
+		wrong := ok && p.Last > 0 && e.isAbsent(log, a) && p.Published > a.published+timeError
+		if wrong {
+			misdated = append(misdated, a)
+		}
+		return wrong
+	})
+	for _, a := range misdated {
+		e.learnGone(log, a)
+	}
 }
 
 func (e *Evidence) isOverdue(a absence) bool {

@@ -272,8 +272,7 @@ func TestAtTheLimitTheClosestLateArrivalsBecomeOne(t *testing.T) {
 
 func TestAMessageIsLateUnlessItsPeerIsCatchingUp(t *testing.T) {
 	const s = time.Second
-	appended := func(p *peer, published time.Duration) { p.Appended(published, p.now) }
-	backfilled := func(p *peer, published time.Duration) { p.Backfilled(published, p.now) }
+	arrived := func(p *peer, published time.Duration) { p.Arrived(published, p.now) }
 	isGone := func(p *peer, published time.Duration) { p.Gone(p, 7, 1, published) }
 	for i, c := range []struct {
 		event          func(*peer, time.Duration)
@@ -281,20 +280,19 @@ func TestAMessageIsLateUnlessItsPeerIsCatchingUp(t *testing.T) {
 		now, published time.Duration
 		late           bool
 	}{
-		{appended, false, lateAfter, 0, false},
-		{appended, false, lateAfter + 1, 0, true},
-		{appended, false, 60 * s, -1, false},
+		{arrived, false, lateAfter, 0, false},
+		{arrived, false, lateAfter + 1, 0, true},
 		{isGone, false, lateAfter, 0, false},
 		{isGone, false, lateAfter + 1, 0, true},
 		{isGone, false, unlikelyFor, -1, false},
 		{isGone, false, unlikelyFor + 1, -1, true},
-		{backfilled, false, 60 * s, 0, false},
-		{backfilled, false, 9 * s, -9 * s, false},
-		{backfilled, false, 60 * s, -1, true},
-		{backfilled, true, unlikelyFor, -60 * s, false},
-		{backfilled, true, 9 * s, -60*s - 1, true}, // from before this peer's own stop
-		{backfilled, true, unlikelyFor + 1, 0, true},
-		{backfilled, true, 60 * s, 59 * s, false},
+		{arrived, false, 60 * s, 0, true},
+		{arrived, false, 9 * s, -9 * s, false},
+		{arrived, false, 60 * s, -1, true},
+		{arrived, true, unlikelyFor, -60 * s, false},
+		{arrived, true, 9 * s, -60*s - 1, true}, // from before this peer's own stop
+		{arrived, true, unlikelyFor + 1, 0, true},
+		{arrived, true, 60 * s, 59 * s, false},
 	} {
 		p := newPeer(1)
 		if c.disks {
@@ -357,12 +355,18 @@ func TestAnAwaitedMessageWithoutRoomIsNoGapWhileItsClaimRemembersIt(t *testing.T
 }
 
 func TestAGoneMessageIsNoOlderThanTheOneBeforeIt(t *testing.T) {
+	const years = 5 * 365 * 24 * time.Hour
 	p := newPeer(1)
 	p.wait(time.Minute)
 	r := p.tail()
 	p.receive(7, 2)
-	p.hear(gone(7, 5, 5*365*24*time.Hour))
+	p.hear(gone(7, 5, years), gone(8, 5, years))
 	r.want(t, 3, 0)
+	p.receive(8, 1)
+	for range 2 {
+		p.wait(time.Second)
+		r.want(t, 7, 0)
+	}
 }
 
 func TestExpectedMessagesAreThoseThatMayStillCome(t *testing.T) {
@@ -393,7 +397,7 @@ func TestExpectedMessagesAreThoseThatMayStillCome(t *testing.T) {
 func TestLateArrivalsOfLongAgoAreSummedUpByASweep(t *testing.T) {
 	p := newPeer(1)
 	p.wait(time.Minute)
-	p.Appended(0, p.now)
+	p.Arrived(0, p.now)
 	p.wait(2 * testRetain)
 	early := len(p.late.recent)
 	if p.wait(1); early != 1 || len(p.late.recent) > 0 || p.late.older != (lateArrival{0, time.Minute}) {

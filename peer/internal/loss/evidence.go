@@ -44,7 +44,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 	return Evidence{
 		started:    started,
 		retain:     retain,
-		late:       lateArrivals{older: noLateArrival},
+		late:       lateArrivals{older: noLateArrival, hereAt: LongAgo},
 		limits:     defaultLimits,
 		watermark:  watermark{at: LongAgo, surprisedAt: LongAgo},
 		informedAt: never,

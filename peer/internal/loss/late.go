@@ -22,6 +22,7 @@ var noLateArrival = lateArrival{LongAgo, LongAgo}
 type lateArrivals struct {
 	recent []lateArrival // in the order in which they came; none covers another
 	older  lateArrival   // the sum of those that came more than two retention windows ago, as a watermark
+	hereAt time.Duration // when the last one came to this peer
 }
 
 // lateAfter is how long a message may take before it counts as a late arrival.
@@ -107,22 +108,22 @@ func (e *Evidence) isLate(published, now time.Duration) bool {
 	return now-published > lateAfter && (published >= 0 || informed)
 }
 
-// Appended says that a new message has come now.
-func (e *Evidence) Appended(published, now time.Duration) {
-	if published >= 0 && now-published > lateAfter {
+// Arrived says that a message has come now: a new one, or the first of its publisher as history. Where peers have disks, old ones
+// come from a machine that returns late. They are no late arrivals while this peer copies what it has missed itself.
+func (e *Evidence) Arrived(published, now time.Duration) {
+	if now-published <= lateAfter {
+		return
+	}
+	d := &e.disks
+	returns := d.inMesh && (published < d.lastSaved || now-d.joinedAt > unlikelyFor)
+	if returns || e.isLate(published, now) {
+		e.late.hereAt = now
 		e.arrivedLate(lateArrival{published, now})
 	}
 }
 
-// Backfilled says that the first message of a publisher has come now, as history. Where peers have disks, that is how the
-// messages of a machine come that returns late. It is no late arrival while this peer copies what it has missed itself.
-func (e *Evidence) Backfilled(published, now time.Duration) {
-	d := &e.disks
-	returns := d.inMesh && (published < d.lastSaved || now-d.joinedAt > unlikelyFor)
-	if returns && now-published > lateAfter || published < 0 && e.isLate(published, now) {
-		e.arrivedLate(lateArrival{published, now})
-	}
-}
+// LateAt is when a message last arrived late at this peer; LongAgo if none has.
+func (e *Evidence) LateAt() time.Duration { return e.late.hereAt }
 
 // arrivedLate adds to the late arrivals, and passes news on.
 func (e *Evidence) arrivedLate(l lateArrival) {

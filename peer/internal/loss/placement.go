@@ -93,13 +93,11 @@ func (s situation) readsLate(p *position.Fields) bool {
 	return !s.amongDisks && made-s.resumedAt >= Slack
 }
 
-// byClock places a position by the clock that it shares with the peer. If it then lies in the future, the peer that wrote it
-// has taken a jump that this one has yet to hear of.
+// byClock places a position by the clock that it shares with the peer, but not in the future. The peer that wrote it may have had
+// a higher reading, from a jump or a fast clock, that this one has yet to hear of.
 func (s situation) byClock(p *position.Fields) placement {
 	shift := s.started.Add(s.clock.Zero).Sub(p.ClockZero)
-	if ahead := s.instant(p.Made.Add(shift)) - s.resumedAt; s.amongDisks && ahead >= Slack {
-		shift -= ahead
-	}
+	shift -= max(s.instant(p.Made.Add(shift))-s.resumedAt, 0)
 	result := s.shifted(p, byClock, shift, timeError)
 	// A reading of a clock is late by as long as its note took, and so are the position's times. The margin must leave a reader
 	// of history most of the time that it allows for messages which expire while they are copied.

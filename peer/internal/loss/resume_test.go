@@ -216,7 +216,7 @@ func TestACrowdedPositionGetsOneGapForWhatItMayNotHaveRead(t *testing.T) {
 		r.PassOver(published)
 		r.PassOver(published)
 		r.want(t, 0, gaps)
-		p.Appended(0, p.now)
+		p.Arrived(0, p.now)
 		if r.want(t, 0, 1); r.Cause != Crowded {
 			t.Errorf("the cause is %s", r.Cause)
 		}

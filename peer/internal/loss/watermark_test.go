@@ -141,7 +141,7 @@ func TestTheCountOfOutagesIsNeverDropped(t *testing.T) {
 // A message from the other side of a partition lies before the time that a position takes for read.
 func TestALateMessageIsAGapForAPositionThatHasDroppedMarks(t *testing.T) {
 	for name, comes := range map[string]func(*peer){
-		"it arrives": func(p *peer) { p.Appended(time.Second, p.now) },
+		"it arrives": func(p *peer) { p.Arrived(time.Second, p.now) },
 		"it is gone": func(p *peer) { p.hear(gone(7, 1, p.now-time.Second)) },
 	} {
 		for _, crowded := range []bool{true, false} {
