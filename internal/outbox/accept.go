@@ -42,7 +42,7 @@ func (o *Outbox) AcceptText(text []byte, parent wire.Context) (ID, error) {
 	return o.addPlain(Events, text, parent, "")
 }
 
-// Accept numbers a copy of a prepared post. The time matters only if that has a time to live. It is shared.
+// Accept numbers a copy of a prepared post. The time matters only if that has a time to live or a key. It is shared.
 func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	if p.Key != "" {
 		return o.AcceptOnce(now, p, parent)
@@ -52,7 +52,7 @@ func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 
 // AcceptOnce is Accept for a post whose key counts even if it is empty. It is shared.
 func (o *Outbox) AcceptOnce(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
-	return o.once(p, func() (Receipt, error) { return o.accept(now, p, parent) })
+	return o.once(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
 }
 
 // AcceptOwn accepts a transient message of the peer itself, which has a topic. No flush waits for it. It is shared.

@@ -254,6 +254,19 @@ func TestARetryAfterARestartIsSavedAgainAndOnlyAnImportNeedsNoCopiesOfWhatIsGone
 	}
 }
 
+func TestARetryOfAnExpiredMessageIsAcknowledgedAndNotSavedAgain(t *testing.T) {
+	for age, saved := range map[time.Duration]bool{time.Hour: true, time.Hour + 1: false} {
+		keys := NewKeys(maphash.MakeSeed())
+		d := newDriver(Config{Keys: keys, Retain: time.Hour}, true)
+		d.keys.Restore(&segment.Record{Origin: wire.NewOrigin(testOrigin.ID(), 9), Name: "anna", Seq: 40, Published: d.now.Add(-age), Key: "k"})
+		c := d.await(d.mustPost(Post{Key: "k", Copies: 1}))
+		d.run()
+		if _, found := d.synced()[40]; found != saved || len(c.answers) != 1 || c.answers[0] != nil {
+			t.Errorf("at the age of %v it is saved: %t, with the answers %v", age, found, c.answers)
+		}
+	}
+}
+
 func TestAPeerSaysThatItHoldsAMessageOnlyIfItsCopyLasts(t *testing.T) {
 	for _, c := range []struct {
 		name             string

@@ -2,12 +2,13 @@ package outbox
 
 import (
 	"fmt"
+	"time"
 
 	"hearsay/internal/segment"
 )
 
 // once calls accept unless the post is a retry, and remembers its key.
-func (o *Outbox) once(p *Post, accept func() (Receipt, error)) (Receipt, error) {
+func (o *Outbox) once(now time.Time, p *Post, accept func() (Receipt, error)) (Receipt, error) {
 	head := p.head()
 	if p.Keep {
 		head.Version = 1
@@ -17,7 +18,7 @@ func (o *Outbox) once(p *Post, accept func() (Receipt, error)) (Receipt, error) 
 	case retry.Conflict:
 		return Receipt{}, ErrKeyUsed
 	case known:
-		o.saveAgain(retry.Resave)
+		o.saveAgain(now, retry.Resave)
 		r := o.sent(p, retry.ID, retry.Parent)
 		r.Repeated = p.Bulk
 		return r, nil
@@ -48,13 +49,16 @@ func (p *Post) storedKey() string {
 	return p.Key
 }
 
-// saveAgain saves the record of an earlier run's message that is being retried, if there is one.
-func (o *Outbox) saveAgain(r *segment.Record) {
+// saveAgain saves the record of an earlier run's message that is being retried, if there is one. One that has expired is not
+// saved: if the clock has jumped, it would hide the copy that a neighbor gives back.
+func (o *Outbox) saveAgain(now time.Time, r *segment.Record) {
 	if r == nil {
 		return
 	}
-	o.cfg.Disk.Borrow().Add(r)
-	o.cfg.Disk.Return()
+	if o.cfg.Retain == 0 || now.Sub(r.Published) <= o.cfg.Retain {
+		o.cfg.Disk.Borrow().Add(r)
+		o.cfg.Disk.Return()
+	}
 	o.lanes[Events].Adopt(ID{r.Origin, r.Seq})
 }
 

@@ -60,7 +60,8 @@ type Disk interface {
 // Config is what the outbox must know of its peer.
 type Config struct {
 	Name            string
-	LogBytes        [Lanes]int // the limit of each lane's log
+	LogBytes        [Lanes]int    // the limit of each lane's log
+	Retain          time.Duration // of the log of events; 0 is for ever
 	TransientTopics []wire.Filter
 	Keys            Keys // with those that the data folder had
 	Disk            Disk // nil without a data folder

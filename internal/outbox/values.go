@@ -22,7 +22,7 @@ func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Recei
 		return o.sent(p, o.addHeaded(now, p, head, parent), parent), nil
 	}
 	if p.Key != "" {
-		return o.once(p, accept)
+		return o.once(now, p, accept)
 	}
 	return accept()
 }

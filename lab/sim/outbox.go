@@ -52,7 +52,7 @@ func (h *Host) callBack() {
 // openOutbox follows the restore.
 func (h *Host) openOutbox(keys outbox.Keys) {
 	limit := h.memory()
-	cfg := outbox.Config{Name: h.Name, Keys: keys, LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
+	cfg := outbox.Config{Name: h.Name, Keys: keys, Retain: h.retain(), LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
 	cfg.Visitor = h.sendOnly()
 	if h.disk != nil {
 		cfg.Disk = h.saving

@@ -261,7 +261,7 @@ func (c *Config) release() string { return cmp.Or(c.Release, "v"+release.Number)
 func (c *Config) outbox(keys outbox.Keys, disk outbox.Disk) outbox.Config {
 	transient, _ := parseFilters(c.TransientTopics) // withDefaults has checked them
 	return outbox.Config{
-		Name: c.Name, Keys: keys, Disk: disk, TransientTopics: transient, Copies: c.Copies, Visitor: c.visitor(),
+		Name: c.Name, Keys: keys, Retain: c.Retain, Disk: disk, TransientTopics: transient, Copies: c.Copies, Visitor: c.visitor(),
 		LogBytes: [outbox.Lanes]int{c.RetainBytes, c.RetainBytes / mesh.TransientShare},
 	}
 }
