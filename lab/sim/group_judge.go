@@ -212,7 +212,7 @@ func (c *crew) forbids(x sentMessage, earlier, next *handling) (rule string) {
 		return "repeated"
 	}
 	came, received := b.host.arrivals[x]
-	if !received {
+	if !received || b.host.disk != nil && b.host.disk.damaged { // a job that repairs the disk is no news, and no worker rests for it
 		came = -1
 	}
 	if earlier.confirmed >= 0 && c.reach.informed(a, earlier.confirmed+recordedWithin+c.w.drifted(recordedWithin), b, came) {

@@ -15,6 +15,8 @@ const (
 	mendWithin  = 2 * time.Second
 	// seenWithin is how long two members take to see each other, once they can talk: a beat, and the list that it makes a peer ask for.
 	seenWithin = 6 * time.Second
+	// forgottenWithin is how long the token of a member outlives its peer. Until then a newer member deals the shards otherwise.
+	forgottenWithin = 10 * time.Second
 	// storedWithin is how long a disk takes to save a transient value.
 	storedWithin = 62 * time.Second
 	// soundDelay is the longest that a sound link keeps what was written.
@@ -114,7 +116,11 @@ func (r *reach) together(a, b *Worker, taken time.Duration) bool {
 	if a.host == b.host && a.run == b.run {
 		return true
 	}
-	for _, p := range r.since(taken - seenWithin) {
+	from := taken - seenWithin
+	if r.lostARun(taken - forgottenWithin) {
+		from = taken - forgottenWithin
+	}
+	for _, p := range r.since(from) {
 		here, there := p.of(a.host), p.of(b.host)
 		if a.stoppedAt > 0 && p.from >= a.stoppedAt {
 			return r.restedAround(a.stoppedAt)
@@ -124,6 +130,11 @@ func (r *reach) together(a, b *Worker, taken time.Duration) bool {
 		}
 	}
 	return true
+}
+
+// lostARun reports whether a long-running peer has ended since a time.
+func (r *reach) lostARun(since time.Duration) bool {
+	return slices.ContainsFunc(r.w.Ledger.runs, func(l *Life) bool { return l.End > max(since, 0) && !l.short })
 }
 
 // restedAround reports whether only one peer's stop has changed the parts, around its time.

@@ -211,12 +211,17 @@ func (h *Host) readable() bool {
 func (h *Host) HasAllValues() bool { return h.mesh.ValueState() == journal.ValuesComplete }
 
 // Partial is a violation if a peer has other values than another of the mesh. A siphoner may be a part of its own, without a slot
-// anywhere, so a peer that has found that one has its values.
+// anywhere, so a peer that has found that one may have its value of any topic.
 func (w *World) Partial(h, other *Host) *Violation {
-	isSource := func(x *Host) bool {
-		return (x == other || x.alive && x.firewalled) && maps.Equal(w.values.table(h), w.values.table(x))
+	has := w.values.table(h)
+	unexplained := slices.Clone(w.values.topics)
+	for _, x := range w.hosts {
+		if x == other || x.alive && x.firewalled {
+			source := w.values.table(x)
+			unexplained = slices.DeleteFunc(unexplained, func(topic string) bool { return has[topic] == source[topic] })
+		}
 	}
-	if slices.ContainsFunc(w.hosts, isSource) {
+	if len(unexplained) == 0 {
 		return nil
 	}
 	return &Violation{Rule: "partial", Host: h, What: fmt.Sprintf("%s takes its %d values for complete, and %s has %d", h.Name, len(h.Values()), other.Name, len(other.Values()))}
