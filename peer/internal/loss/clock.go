@@ -85,16 +85,20 @@ func (cs *clocks) stalest() int {
 	return pick
 }
 
+// watermark is the last use up to which a full table takes no clock. Each hop makes a use seem a little later, so without the margin
+// two clocks would push each other out for ever, and their readings would creep.
+func (cs *clocks) watermark() time.Duration { return cs.used[cs.stalest()].lastUsed + timeError }
+
 // trustedClock returns the clock with an ID, and whether a position may be placed by it.
 //
 // Among disks a peer that drops a clock drops its jumps, and another peer may still have the reading from before them. Peers share
-// their clocks, so the stalest of a full table is a watermark: a clock that began after its last use was dropped nowhere.
+// their clocks, so one that began after the watermark was dropped nowhere.
 func (e *Evidence) trustedClock(id uint64) (Clock, bool) {
 	cs := &e.clocks
 	c, known := cs.find(id)
 	mayBeDropped := len(cs.used) == e.limits.clocks && id != cs.oldest.ID && indexOfClock(cs.used, id) >= 0
 	if e.disks.inMesh && mayBeDropped {
-		return c, c.Zero > cs.used[cs.stalest()].lastUsed
+		return c, c.Zero > cs.watermark()
 	}
 	return c, known
 }
@@ -156,10 +160,10 @@ func (e *Evidence) keepClock(c Clock) {
 	}
 	if len(cs.used) == e.limits.clocks {
 		e.overflow(limitClocks)
-		stalest := cs.stalest()
-		if c.ID != cs.oldest.ID && c.lastUsed <= cs.used[stalest].lastUsed {
+		if c.ID != cs.oldest.ID && c.lastUsed <= cs.watermark() {
 			return
 		}
+		stalest := cs.stalest()
 		cs.used = slices.Delete(cs.used, stalest, stalest+1)
 	}
 	c.repeatAt = e.now + repeatAfter

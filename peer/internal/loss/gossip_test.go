@@ -197,15 +197,15 @@ func TestAtTheLimitTheClockThatWasUsedLongestAgoIsForgotten(t *testing.T) {
 		{5, 30, []uint64{1, 2, 3, 4}}, {5, 15, []uint64{1, 2, 4, 5}},
 		{2, 5, []uint64{1, 2, 4, 5}}, {2, 99, []uint64{1, 2, 4, 5}}, {6, 0, []uint64{1, 2, 4, 6}},
 	} {
-		p.hear(wire.Note{Kind: wire.NoteUsed, Subject: step.id, Count: step.usedAgo, Age: time.Second})
+		p.hear(wire.Note{Kind: wire.NoteUsed, Subject: step.id, Count: step.usedAgo * 1000, Age: time.Second})
 		if got := subjects(ofKind(wire.NoteUsed, p.Notes(p))); !slices.Equal(got, step.want) {
 			t.Errorf("%+v: it has %v", step, got)
 		}
 	}
-	p.hear(wire.Note{Kind: wire.NoteClock, Subject: 9, Age: time.Hour}, wire.Note{Kind: wire.NoteUsed, Subject: 9, Count: 999, Age: time.Hour})
+	p.hear(wire.Note{Kind: wire.NoteClock, Subject: 9, Age: time.Hour}, wire.Note{Kind: wire.NoteUsed, Subject: 9, Count: 999_000, Age: time.Hour})
 	p.hear(wire.Note{Kind: wire.NoteUsed, Subject: 6, Age: time.Minute})
 	used := ofKind(wire.NoteUsed, p.Notes(p))
-	if !slices.Equal(subjects(used), []uint64{1, 2, 6, 9}) || used[2].Age != time.Minute || used[1].Count != 5 || p.Overflows()[limitClocks] != 4 {
+	if !slices.Equal(subjects(used), []uint64{1, 2, 6, 9}) || used[2].Age != time.Minute || used[1].Count != 5000 || p.Overflows()[limitClocks] != 4 {
 		t.Errorf("with an older clock it has %v, after the overflows %v", used, p.Overflows())
 	}
 }
@@ -351,6 +351,23 @@ func TestAClockThatWasReadLateIsCorrected(t *testing.T) {
 	pass(repeatAfter)
 	if news := slices.Concat(first.idle(time.Minute), second.idle(time.Minute), third.idle(time.Minute)); len(news) > 0 {
 		t.Errorf("the peers go on to tell %v", news)
+	}
+}
+
+func TestTwoClocksDoNotPushEachOtherOutOfAFullTable(t *testing.T) {
+	p := newPeer(1)
+	p.wait(time.Hour)
+	used := func(id uint64, ago time.Duration) wire.Note {
+		return wire.Note{Kind: wire.NoteUsed, Subject: id, Count: uint64(ago.Milliseconds()), Age: time.Minute}
+	}
+	for id := range uint64(maxClocks) {
+		p.hear(used(100+id, 10*time.Second))
+	}
+	p.wait(0)
+	p.hear(used(2, 10*time.Second-timeError), used(3, 10*time.Second-timeError-time.Millisecond))
+	_, near := p.clocks.find(2)
+	if _, later := p.clocks.find(3); near || !later {
+		t.Errorf("it takes the clock that was used about as long ago: %t; and the later one: %t", near, later)
 	}
 }
 
