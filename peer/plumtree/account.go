@@ -73,8 +73,9 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	case !t.hasNeighbor():
 		return t.judgeAlone(q)
 	}
-	// What follows a message is no older. But each hop makes that message seem younger by its latency.
-	offered := func(o *origin) bool { return o.Published-clockError <= q.Until && t.repair.offered(o) }
+	offered := func(o *origin) bool {
+		return slices.ContainsFunc(t.links, func(l *link) bool { return t.repair.offers(l, o) && mayOfferOfTime(l, o, q) })
+	}
 	switch lacksHistory := t.lacksHistory(q); {
 	case heard.Wait, planted.On(planted.AwaitForEver), slices.ContainsFunc(t.repair.behind, offered):
 		return wait
@@ -90,6 +91,12 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 		return lack.Verdict{Cause: lack.Unreached}
 	}
 	return heard
+}
+
+// mayOfferOfTime reports whether the next message of o on l may lie in the time of a query. What follows a message is no older. But
+// each hop makes that message seem younger, and a slow line by seconds. So a query that reaches to the present also goes by the word.
+func mayOfferOfTime(l *link, o *origin, q lack.Query) bool {
+	return o.Published-clockError <= q.Until || q.Until >= q.AsOf-clockError && l.view(o).atWord > l.after(o)
 }
 
 // judgeAlone is Judge without a neighbor. It waits for a hole until a lone peer has given it up (restore.go). It says NoNeighbor only

@@ -41,6 +41,7 @@ type link struct {
 type view struct {
 	has     uint64  // its mark, as it says
 	opening uint64  // its mark when the link began
+	atWord  uint64  // has, when it gave its word. That stands until we have as much (word.go)
 	sent    uint64  // its mark, with what we have sent
 	skip    uint64  // the mark of its last SKIP
 	skipAt  instant // when message skip was published

@@ -65,6 +65,7 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 		t.send(l, wire.AppendNote(nil, t.word.answer()))
 	case note.Kind == noteTold:
 		l.word.heardAt = l.word.askedAt
+		t.word.noteMarks(l)
 		l.word.missedFrom = never
 		if note.Count > 0 {
 			l.word.missedFrom = t.now - note.Age
@@ -73,6 +74,16 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 		return false
 	}
 	return true
+}
+
+// noteMarks is called when l has given its word. An earlier mark that we have not reached stays, or a peer that lags would never
+// end a wait while new ones begin.
+func (w *word) noteMarks(l *link) {
+	for _, o := range w.origins {
+		if v := l.view(o); v.atWord <= l.after(o) {
+			v.atWord = v.has
+		}
+	}
 }
 
 func (w *word) answer() wire.Note {
