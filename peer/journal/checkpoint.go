@@ -102,7 +102,7 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
 	m.Missed, m.Gap = r.loss.Show()
-	m.early = r.memory.awaitsHistory || r.files.early
+	m.early = r.memory.waitsForHistory() || r.files.early
 	if r.tracking.checkpointDue || m.Gap && r.tracking.active {
 		m.checkpoint = r.Checkpoint()
 		r.tracking.handedOver()

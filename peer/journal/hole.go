@@ -55,10 +55,11 @@ func (o *Origin) below(seq uint64) int {
 
 // Had is the last message up to seq that lies in no hole, or 0.
 func (o *Origin) Had(seq uint64) uint64 {
-	if h := o.Hole(seq); h.High > 0 {
-		return h.Low
+	seq = min(seq, o.Upto)
+	for i := o.below(seq); 0 <= i && i < len(o.holes) && seq <= o.holes[i].High; i++ { // holes of damage may lie side by side
+		seq = o.holes[i].Low
 	}
-	return min(seq, o.Upto)
+	return seq
 }
 
 // Holes yields all holes, the highest first.

@@ -107,7 +107,7 @@ func TestDamageMakesNoHoleOfAMessageThatMemoryStillHas(t *testing.T) {
 	for peer.Fetch() {
 		peer.Save()
 	}
-	if o.Pending() != 2 || o.Top().High != firstInMemory-1 {
+	if o.Pending() != 2 || o.Top().High != firstInMemory-1 || o.Had(firstInMemory-1) != firstInMemory-3 {
 		t.Errorf("memory begins at %d, and the holes are %+v", firstInMemory, slices.Collect(o.Holes))
 	}
 }
