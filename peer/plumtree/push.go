@@ -203,6 +203,7 @@ func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
 		v.sent = seq
 	}
 	p.tellIfGone(l, o, seq+1)
+	p.tellIfHistory(l, o)
 }
 
 func (p *push) onGraft(l *link) {
