@@ -125,6 +125,9 @@ func (w *World) inReach(x *Host) bool {
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
 		return false
 	}
+	if !x.sendOnly() && w.cfg.Serve == 1 { // in a ring, programs that start together may be each other's only neighbors
+		return false
+	}
 	found := false
 	for _, h := range w.hosts {
 		if !h.longRunning() {
