@@ -199,7 +199,7 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 		}
 		return false
 	}
-	if last != nil && l.skips(last) || last == nil && v.fresh() && !a.inFiles(l, o) {
+	if a.isHistoryAt(l, o) {
 		a.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
 		return true
 	}

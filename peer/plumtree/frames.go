@@ -120,16 +120,27 @@ func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uin
 	return true
 }
 
-// tellIfGone says GAP if the far side asks for a message that we had, and we keep none of that origin any more.
-func (s *shared) tellIfGone(l *link, o *origin, seq uint64) {
+// tellIfGone says GAP if the far side asks for a message that we had, and we keep none of that origin any more. It reports
+// whether it did.
+func (s *shared) tellIfGone(l *link, o *origin, seq uint64) bool {
 	_, last := s.log.At(o.Last)
 	switch {
 	case last != nil, seq > o.Upto, s.log.InFiles(&o.Origin, max(seq, 1)-1, unknown):
+		return false
 	case o.Hole(o.Upto).Awaited:
 		s.tellLack(l, &o.Origin, o.Upto, o.Published)
 	default:
 		s.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
 	}
+	return true
+}
+
+// isHistoryAt reports whether the far side is not pushed our last message of o, and must ask for it as history.
+func (s *shared) isHistoryAt(l *link, o *origin) bool {
+	if _, last := s.log.At(o.Last); last != nil {
+		return l.skips(last)
+	}
+	return l.view(o).fresh() && !s.inFiles(l, o)
 }
 
 // tellBelow announces the next lower message of o that we have, if we lack message seq.

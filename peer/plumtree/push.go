@@ -202,8 +202,10 @@ func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
 	} else {
 		v.sent = seq
 	}
-	p.tellIfGone(l, o, seq+1)
-	p.tellIfHistory(l, o)
+	// What we have announced may have become history since: it was repaired, or the files date it earlier than memory did.
+	if !p.tellIfGone(l, o, seq+1) && seq < o.Upto && p.isHistoryAt(l, o) {
+		p.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
+	}
 }
 
 func (p *push) onGraft(l *link) {

@@ -6,7 +6,6 @@ import (
 
 	"hearsay/internal/segment"
 	"hearsay/peer/journal"
-	"hearsay/peer/wire"
 )
 
 // At a peer with a folder, most of the log is in files. Push and backfill read those in pages, by the same rules as memory.
@@ -53,15 +52,6 @@ func (s *shared) inFiles(l *link, o *origin) bool {
 
 func (p *push) anyInFiles(l *link) bool {
 	return p.log.Saves() && slices.ContainsFunc(p.origins, func(o *origin) bool { return p.inFiles(l, o) })
-}
-
-// tellIfHistory says SKIP if the far side waits for messages that the files date before its start. Memory may have dated them after
-// it when they were announced, since a message with an id is saved before it is published.
-func (p *push) tellIfHistory(l *link, o *origin) {
-	_, last := p.log.At(o.Last)
-	if last == nil && l.view(o).fresh() && p.log.InFiles(&o.Origin, 0, unknown) && !p.inFiles(l, o) {
-		p.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
-	}
 }
 
 // sendPage sends l a slice from the files, or asks for the next page. It reports false once the cursor may go on in memory.
