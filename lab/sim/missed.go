@@ -28,6 +28,8 @@ type counts struct {
 	had []uint64
 	// firstPeer is where the reader began.
 	firstPeer *Host
+	// firstBegun is when that peer had started.
+	firstBegun time.Duration
 	// keptAtStart are the messages that the first peer kept then.
 	keptAtStart holdings
 	// retold is the allowance for counts that a full position has forgotten, and that the next peer may give again.
@@ -38,6 +40,7 @@ type counts struct {
 func (r *Reader) noteStart(h *Host) {
 	r.had = make([]uint64, len(r.w.Ledger.Speakers))
 	r.firstPeer = h
+	r.firstBegun = h.begun()
 	keeps := h.keeps()
 	r.keptAtStart = r.w.holdingsOf(keeps)
 	for k, s := range r.w.Ledger.Speakers {
@@ -123,7 +126,11 @@ func (r *Reader) skipped(x sentMessage) bool {
 }
 
 // mayExpect reports whether peers may take a message for one that the reader expects.
-func (r *Reader) mayExpect(x sentMessage) bool { return r.rewound || r.mayExpectFromStart(x) }
+// One that its first peer still awaited would have reached it, however old.
+func (r *Reader) mayExpect(x sentMessage) bool {
+	awaited := x.seq > r.hadOf(x.speaker) && r.w.message(x).At > r.firstBegun
+	return r.rewound || awaited || r.mayExpectFromStart(x)
+}
 
 // mayExpectFromStart is mayExpect for a reader that no gap has rewound.
 func (r *Reader) mayExpectFromStart(x sentMessage) bool {

@@ -92,19 +92,6 @@ func (h *Host) takeCatalog() bool {
 // onDisk lists the messages that are in the host's folder, whatever the indexes say.
 func (h *Host) onDisk() holdings { return h.w.holdingsOf(h.disk.messages()) }
 
-// records is onDisk with the messages that are saved, and will be published once they are synced.
-func (h *Host) records() holdings {
-	all := holdings{}
-	for origin, list := range h.disk.messages() {
-		if k, known := h.w.Ledger.byName[origin]; known {
-			for _, seq := range list {
-				all[sentMessage{k, seq}] = true
-			}
-		}
-	}
-	return all
-}
-
 // keptInFiles lists the messages that the peer would serve from its disk, and that are intact there.
 func (h *Host) keptInFiles() map[wire.Origin][]uint64 {
 	all := map[wire.Origin][]uint64{}
@@ -130,7 +117,7 @@ func (h *Host) keptInFilesOf(origin wire.Origin) []uint64 {
 // reads the record, and within a day.
 func (h *Host) unnoticed(k int, seq uint64) bool {
 	o := h.mesh.Log().OriginOf(journal.Publisher(h.w.Ledger.Speakers[k].Origin))
-	hit := slices.ContainsFunc(h.w.hits[sentMessage{k, seq}], func(x hit) bool { return x == hit{h, h.run} })
+	hit := slices.ContainsFunc(h.w.hitsOf(k, seq), func(x hit) bool { return x == hit{h, h.run} })
 	return hit && o != nil && inRuns(h.mesh.Log().Runs(o), seq)
 }
 
@@ -147,20 +134,27 @@ type hit struct {
 // damage notes which messages a fault of the disk takes from a running peer.
 func (h *Host) damage(fault func()) {
 	w := h.w
-	before := h.records()
+	before := h.disk.messages()
 	fault()
-	after := h.records()
+	after := h.disk.messages()
 	if w.hits == nil {
-		w.hits = map[sentMessage][]hit{}
+		w.hits = map[outbox.ID][]hit{}
 	}
-	for m := range before {
-		if h.alive && !after[m] {
-			w.hits[m] = append(w.hits[m], hit{h, h.run})
+	for origin, list := range before {
+		for _, seq := range list {
+			if id := (outbox.ID{Origin: origin, Seq: seq}); h.alive && !slices.Contains(after[origin], seq) {
+				w.hits[id] = append(w.hits[id], hit{h, h.run})
+			}
 		}
 	}
 }
 
+// hitsOf lists those of a message. One with an id may be hit before it is published, and so before the ledger has it.
+func (w *World) hitsOf(k int, seq uint64) []hit {
+	return w.hits[outbox.ID{Origin: w.Ledger.Speakers[k].Origin, Seq: seq}]
+}
+
 // ruined reports whether damage has hit a message, and no living peer has an intact copy.
 func (w *World) ruined(k int, seq uint64) bool {
-	return len(w.hits[sentMessage{k, seq}]) > 0 && !w.anyLiving(func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) })
+	return len(w.hitsOf(k, seq)) > 0 && !w.anyLiving(func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) })
 }

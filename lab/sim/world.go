@@ -18,6 +18,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/outbox"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
@@ -89,7 +90,7 @@ type World struct {
 	still   int // events at this very instant
 	digest  digest
 
-	hits map[sentMessage][]hit
+	hits map[outbox.ID][]hit
 }
 
 type Counts struct {
