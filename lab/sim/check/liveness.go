@@ -148,6 +148,10 @@ func (p *play) heard() bool {
 	if p.w.Overflown() {
 		most += goneWithin
 	}
+	// A peer may date a destroyed message just after its start. It then waits for that, and the publisher's new ones wait too.
+	if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Flip || s.Verb == Erase }) {
+		most += lateDiskWithin
+	}
 	said := p.w.Now()
 	return p.within(most, func() *sim.Violation { return p.w.UndeliveredUpTo(said) })
 }
