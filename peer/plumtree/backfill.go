@@ -183,7 +183,8 @@ func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 func (b *backfill) onLack(l *link, o *origin, said shortfall) {
 	v := &l.view(o).backfill
 	endsSearch := l == b.from && v.asked > 0 && (said.gone || said.limited)
-	if l.far.LessRoom && endsSearch && said.upto < v.lack.upto {
+	higherIsGap := said.upto < v.lack.upto && (v.lack.gone || v.lack.limited) // what a FLOOR spoke of may have come since
+	if l.far.LessRoom && endsSearch && higherIsGap {
 		return
 	}
 	v.lack.update(said, o.Upto)

@@ -127,8 +127,24 @@ func (b *backfill) passHole(l *link, o *journal.Origin) {
 		return
 	}
 	b.tellBelow(l, o, lacked)
-	if lower := o.Had(lacked); lower < lacked && v.passesHoles {
+	switch lower := o.Had(lacked); {
+	case lower == lacked:
+		b.tellStoredBelow(l, o, lacked)
+	case v.passesHoles:
 		v.wants = lower
+	}
+}
+
+// tellStoredBelow is tellsKept for a folder: it announces the highest message that we keep below an evicted one.
+func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
+	if !l.far.MoreRoom || !l.far.Answers || !b.log.Saves() {
+		return
+	}
+	for _, run := range slices.Backward(b.log.Runs(o)) {
+		if run[1] < evicted {
+			b.sendIHave(l, o, run[1])
+			return
+		}
 	}
 }
 
