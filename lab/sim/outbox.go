@@ -192,7 +192,11 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 // noteUnpublished is called when a run ends. Its disk may have messages that were written ahead, which the next run passes on.
 func (h *Host) noteUnpublished() {
 	queued := h.out.queued[outbox.Events]
-	if h.disk == nil || !slices.ContainsFunc(queued, func(m accepted) bool { return m.Key != "" }) {
+	if h.disk == nil || len(queued) == 0 {
+		return
+	}
+	hasKey := slices.ContainsFunc(queued, func(m accepted) bool { return m.Key != "" })
+	if !hasKey && !slices.Contains(h.disk.messages()[h.mesh.Self()], h.mesh.Next()) { // the one with the key may be published already
 		return
 	}
 	for i, m := range queued {
