@@ -105,7 +105,7 @@ func TestATransientTopicYieldsToASenderThatNeedsADisk(t *testing.T) {
 }
 
 func TestReadersSeeAKeyExactlyIfItFitsAndIsNoBridges(t *testing.T) {
-	plain := Post{Topic: "a", Key: "k"}
+	plain := Post{Topic: "a", Key: "an id that is longer than the mark of a bridge"}
 	crowded := Post{Topic: "a", Key: strings.Repeat("k", 200), Text: make([]byte, wire.MaxBody-100)}
 	for name, c := range map[string]struct {
 		post         Post
