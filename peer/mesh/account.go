@@ -18,6 +18,9 @@ import (
 // canTell is a part of the count of a wire.NoteCan: the sender answers the notes "tell" and "takeover".
 const canTell = wire.CanLanes << 1
 
+// syncWhileWaiting is how often the disk is synced while a wait goes on, however rare syncs are otherwise.
+const syncWhileWaiting = time.Second
+
 // catchUp is how far this peer is known to have caught up, for those that wait for it.
 type catchUp struct {
 	savedAsOf time.Duration // it has all that its neighbors had at this time, on its disk if it has one
@@ -27,6 +30,8 @@ type catchUp struct {
 	entered    uint64
 	revision   uint64
 	backfilled int // the log's at that time
+
+	syncAt time.Duration // when a wait next asks for a sync
 }
 
 // Account says what this peer lacks now.
@@ -56,6 +61,10 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 	// A peer that is out of reach is no reason to wait: this one has caught up with the others.
 	if verdict.Wait || verdict.Cause == lack.DiskStalled || !hasValues || !slices.ContainsFunc(m.noteLinks, (*noteLink).stays) {
 		c.hasAsOf = c.savedAsOf
+		if log.Saves() && m.age() >= c.syncAt { // messages that have left memory unsaved count as lacking until the next sync
+			c.syncAt = m.age() + syncWhileWaiting
+			log.Saving().Has(log.Saving().Entered)
+		}
 		return false, log.DiskBehind()
 	}
 	if c.backfilled != log.Backfilled() { // what has come as history since then must be saved too, as after damage
