@@ -42,6 +42,8 @@ type tracking struct {
 	passed         []position.Mark // what the reader has missed or passed over since the last message
 	checkpointDue  bool            // the next message carries a checkpoint
 	lastCheckpoint *Checkpoint     // the last one that was made; nil if it is out of date
+
+	lacking bool // the peer knows of messages that have yet to come, so the position is not complete beyond its present time
 }
 
 // follow has the position refer to the oldest clock of the mesh, and know whether a folder outlasts this peer's retention.
@@ -54,6 +56,7 @@ func (t *tracking) follow(evidence *loss.Evidence) {
 	}
 	t.checkpointDue = t.checkpointDue || t.outlasted != evidence.Outlasted()
 	t.outlasted = evidence.Outlasted()
+	t.lacking = evidence.Lacking()
 }
 
 // pass has the next checkpoint move the position behind a mark.
@@ -102,7 +105,7 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
 	m.Missed, m.Gap = r.loss.Show()
-	m.early = r.memory.waitsForHistory() || r.files.early
+	m.early = r.memory.waitsForHistory() || r.tracking.lacking || r.files.early
 	if r.tracking.checkpointDue || m.Gap && r.tracking.active {
 		m.checkpoint = r.Checkpoint()
 		r.tracking.handedOver()
