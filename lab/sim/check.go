@@ -118,8 +118,8 @@ func (w *World) UndeliveredUpTo(until time.Duration) *Violation {
 	return lost(w.missing(1, until, true))
 }
 
-// Overdue is Undelivered without the messages that wait behind one whose only copy damage has destroyed.
-func (w *World) Overdue() *Violation { return lost(w.missing(1, w.Now(), false)) }
+// Overdue is UndeliveredUpTo without the messages that wait behind one whose only copy damage has destroyed.
+func (w *World) Overdue(until time.Duration) *Violation { return lost(w.missing(1, until, false)) }
 
 // LastLinked is when a link last came up.
 func (w *World) LastLinked() time.Duration { return w.power.linkedAt }

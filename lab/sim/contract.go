@@ -132,6 +132,7 @@ func (w *World) reckon(x sentMessage) {
 		return
 	}
 	m.reckoned = true
+	m.surplus = w.Ledger.bytes-m.before > w.cfg.RetainBytes
 	for _, r := range w.readers {
 		r.announce(x.speaker, x.seq)
 		if r.history && !r.after(m) && r.isHistory(m) {

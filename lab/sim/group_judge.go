@@ -212,13 +212,20 @@ func (c *crew) forbids(x sentMessage, earlier, next *handling) (rule string) {
 		return "repeated"
 	}
 	came, received := b.host.arrivals[x]
-	if !received || b.host.disk != nil && b.host.disk.damaged { // a job that repairs the disk is no news, and no worker rests for it
+	if !received || b.host.repairs(x) { // such a job is no news, and no worker rests for it
 		came = -1
 	}
 	if earlier.confirmed >= 0 && c.reach.informed(a, earlier.confirmed+recordedWithin+c.w.drifted(recordedWithin), b, came) {
 		return "redone"
 	}
 	return ""
+}
+
+// repairs reports whether a message may have come to repair the peer's disk: that is damaged, and an earlier run had the message.
+func (h *Host) repairs(x sentMessage) bool {
+	return h.disk != nil && h.disk.damaged && slices.ContainsFunc(h.w.Ledger.runs, func(run *Life) bool {
+		return run.Host == h && run.heard != nil && x.speaker < len(*run.heard) && (*run.heard)[x.speaker].has(x.seq)
+	})
 }
 
 // judgeAttempt demands that a count includes the attempts of which the worker's peer could know, and none that were not made.

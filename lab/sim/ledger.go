@@ -49,6 +49,7 @@ type Life struct {
 	name       string
 	begin      time.Duration
 	short      bool       // it is a sender's
+	sendOnly   bool       // and takes no links
 	closedWell bool       // it was closed, without an error
 	heard      *[]hearing // its host's, once it has ended; kept only where there are readers. A pointer keeps Life comparable
 }
@@ -77,6 +78,7 @@ type Message struct {
 
 	lodged   bool // it was delivered at a long-running peer
 	reckoned bool // a peer of the whole mesh kept it
+	surplus  bool // the later ones may have filled a log by then. A folder keeps a little beyond its limit, and no peer fetches that
 }
 
 // accepted decides which peers and readers a message is due at. One that was written ahead has that time after a restart.
@@ -98,7 +100,7 @@ func (h *hearing) has(seq uint64) bool {
 func (l *Ledger) begin(h *Host) int {
 	l.runs = append(l.runs, &Life{
 		Host: h, Run: h.run, Origin: wire.NewOrigin(h.id, uint64(h.run)), End: -1, speaker: -1,
-		name: h.Name, begin: h.begun(), short: h.sender != nil,
+		name: h.Name, begin: h.begun(), short: h.sender != nil, sendOnly: h.sendOnly(),
 	})
 	return len(l.runs) - 1
 }

@@ -55,6 +55,11 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 			if h.awaitsOlder(k, r.last+1) {
 				last = min(last, r.last)
 			}
+			for seq := r.last + 1; !behindRuined && seq <= last; seq++ {
+				if w.ruined(k, seq) {
+					last = seq - 1
+				}
+			}
 			if r.last >= last && len(r.gaps) == 0 {
 				return
 			}
@@ -67,9 +72,6 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 						break // the later ones wait behind it
 					}
 					continue
-				}
-				if !behindRuined && r.last < seq && w.ruined(k, seq) {
-					break
 				}
 				if h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
 					continue

@@ -273,7 +273,7 @@ func (w *World) Forgotten() func() *Violation {
 	}
 	atStake := func(x sentMessage) bool {
 		m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
-		return m.Acknowledged && m.reckoned
+		return m.Acknowledged && m.reckoned && !m.surplus
 	}
 	due := make([][]sentMessage, len(w.readers))
 	for i, r := range w.readers {

@@ -125,9 +125,6 @@ func (w *World) inReach(x *Host) bool {
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
 		return false
 	}
-	if !x.sendOnly() && w.cfg.Serve == 1 { // in a ring, programs that start together may be each other's only neighbors
-		return false
-	}
 	found := false
 	for _, h := range w.hosts {
 		if !h.longRunning() {
@@ -161,9 +158,20 @@ func (h *Host) judgeClose() {
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Told: toldSender[sent]})
 	}
-	if w.Armed.Note("unsent", h.sender.inReach && w.lastFault < h.begun()) && !sent {
+	if w.Armed.Note("unsent", h.sender.inReach && w.lastFault < h.begun() && !h.sharesRing()) && !sent {
 		w.violateAt(h, nil, 0, "unsent", h.Name+" gets an error, though a peer runs in its reach and nothing is wrong")
 	}
+}
+
+// sharesRing reports whether a sender takes links where peers serve only one, and another such has run meanwhile. The two may be each
+// other's only neighbors.
+func (h *Host) sharesRing() bool {
+	if h.sendOnly() || h.w.cfg.Serve != 1 {
+		return false
+	}
+	return slices.ContainsFunc(h.w.Ledger.runs, func(run *Life) bool {
+		return run.short && !run.sendOnly && run.Host != h && (run.End < 0 || run.End >= h.begun())
+	})
 }
 
 var toldSender = map[bool]string{true: `closes, and is told "sent"`, false: "closes, and gets an error"}

@@ -111,7 +111,8 @@ func (p *play) whole() bool {
 func (p *play) owed() bool {
 	p.w.Armed.Note("lost", true)
 	due := p.w.Now() + owedWithin + p.ring()
-	if !p.within(due-p.w.Now(), p.w.Overdue) || !p.outwaitsDisks(due) {
+	overdue := func() *sim.Violation { return p.w.Overdue(p.w.Now()) }
+	if !p.within(due-p.w.Now(), overdue) || !p.outwaitsDisks(due) {
 		return false
 	}
 	copies := uint64(0)
@@ -148,12 +149,12 @@ func (p *play) heard() bool {
 	if p.w.Overflown() {
 		most += goneWithin
 	}
-	// A peer may date a destroyed message just after its start. It then waits for that, and the publisher's new ones wait too.
-	if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Flip || s.Verb == Erase }) {
-		most += lateDiskWithin
-	}
 	said := p.w.Now()
-	return p.within(most, func() *sim.Violation { return p.w.UndeliveredUpTo(said) })
+	if !p.within(most, func() *sim.Violation { return p.w.Overdue(said) }) {
+		return false
+	}
+	// A peer may date a destroyed message just after its start. It then waits for that, and the publisher's new ones wait too.
+	return p.within(said+most+lateDiskWithin-p.w.Now(), func() *sim.Violation { return p.w.UndeliveredUpTo(said) })
 }
 
 // single reports whether some peers open one link only.

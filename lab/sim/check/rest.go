@@ -72,7 +72,19 @@ func (p *play) round(h *sim.Host) (rmr float64, ok bool) {
 	if !w.Run(spreadFor) || w.Ledger.Delivered == delivered {
 		return 0, w.Failed() == nil
 	}
-	return float64(w.Counts.Copies-copies)/float64(w.Ledger.Delivered-delivered) - 1, true
+	// A message that waits behind a hole is not delivered yet, and its first copy is no duplicate.
+	needed := max(w.Ledger.Delivered-delivered, steady*p.listeners(h))
+	return float64(w.Counts.Copies-copies)/float64(needed) - 1, true
+}
+
+// listeners is how many other peers must get what h says.
+func (p *play) listeners(h *sim.Host) (n int) {
+	for _, other := range p.hosts {
+		if other != h && other.Alive() && !p.siphoner(other) {
+			n++
+		}
+	}
+	return n
 }
 
 func (p *play) quiet() bool {
