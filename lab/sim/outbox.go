@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/outbox"
+	"hearsay/lab/quantity"
 	"hearsay/peer/mesh"
 	"hearsay/peer/wire"
 )
@@ -226,7 +227,15 @@ func (h *Host) await(r outbox.Receipt, done func(error)) {
 }
 
 // awaitAll is await for several messages, with one answer for all.
-func (h *Host) awaitAll(receipts []outbox.Receipt, done func(error)) {
+func (h *Host) awaitAll(receipts []outbox.Receipt, judge func(error)) {
+	done := func(err error) {
+		if err == nil {
+			h.tell("acknowledges %s", quantity.Count(len(receipts), "message"))
+		} else {
+			h.tell("does not acknowledge %s: %v", quantity.Count(len(receipts), "message"), err)
+		}
+		judge(err)
+	}
 	out := h.out
 	request, err := out.box.Request(slices.Values(receipts))
 	if request == nil {

@@ -167,10 +167,13 @@ func (h *Host) HandOver(most time.Duration) {
 	since := h.local()
 	h.poll(func() bool {
 		answer := h.mesh.HandOver(h.local(), since)
+		over := w.Now()-began >= most
 		if answer.Done {
 			h.judgeHandover(answer, began)
+		} else if over {
+			h.tell("has not handed over within %v", most)
 		}
-		return answer.Done || w.Now()-began >= most
+		return answer.Done || over
 	})
 }
 

@@ -249,12 +249,12 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		if h.HasDisk() {
 			p.stake.begin(p.w, h.Number, itsDisk)
 		}
-		spoilDisk(s, h)
+		p.spoilDisk(s, h)
 	case Unstall, Unfill:
 		p.stake.end(p.w, between(h.Number, itsDisk))
-		spoilDisk(s, h)
+		p.spoilDisk(s, h)
 	case Flip, Erase:
-		spoilDisk(s, h)
+		p.spoilDisk(s, h)
 	case Narrow:
 		p.stake.begin(p.w, h.Number, itsLine)
 		h.Narrow(s.Bytes)

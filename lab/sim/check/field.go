@@ -16,6 +16,9 @@ import (
 	"hearsay/peer/wire"
 )
 
+// leastMemory is the least that the search draws. A real peer has 1 MiB at least, and no rule holds for a memory of a few messages.
+const leastMemory = 64 << 10
+
 // field is a value in a schedule's text, and the word before it.
 type field struct {
 	name        string
@@ -45,7 +48,7 @@ func (s *Schedule) fields() []field {
 		{"join", &s.JoinPeers, 1, peers},
 		{"retain", &s.Retain, float64(time.Second), float64(maxEnd)},
 		{"retain-bytes", &s.RetainBytes, 1, 1 << 50},
-		{"memory", &s.Memory, 1, 1 << 50},
+		{"memory", &s.Memory, leastMemory, 1 << 50},
 		{"limits", &s.Limits, 2, 16},
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
@@ -148,7 +151,9 @@ func (f field) read(text string) (err error) {
 	case *float64:
 		*to, err = strconv.ParseFloat(text, 64)
 	case *time.Duration:
-		*to, err = units.ParseDuration(text)
+		if *to, err = units.ParseDuration(text); err != nil {
+			return fmt.Errorf("%q is no time: write it with a unit, such as 3s or 250ms", text)
+		}
 	}
 	v := f.value()
 	if v.Kind() == reflect.Struct {

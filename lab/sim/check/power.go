@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -167,7 +168,10 @@ func (p *play) blackout(peers []int) {
 }
 
 // spoilDisk carries out a step that concerns a disk.
-func spoilDisk(s *Step, h *sim.Host) {
+func (p *play) spoilDisk(s *Step, h *sim.Host) {
+	if !h.HasDisk() {
+		p.note(fmt.Sprintf("that does nothing at %s, which the line data does not name", h.Name))
+	}
 	switch s.Verb {
 	case Flip:
 		h.FlipBits(s.Count)

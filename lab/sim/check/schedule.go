@@ -159,6 +159,8 @@ var verbs = []Verb{
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,
 }
 
+func (v Verb) name() string { return string(v) }
+
 // between reports whether it happens between peers.
 func (v Verb) between() bool { return slices.Index(verbs, v) >= slices.Index(verbs, Cut) }
 

@@ -99,6 +99,14 @@ func TestParseComplaints(t *testing.T) {
 		{head + "1s cut 1>1\n", "line 2: 1s: cut: there is nothing between peer 1 and itself"},
 		{head + "1s loss 2-2 30%\n", "between peer 2 and itself"},
 		{head + "1s kill 1,2,1\n", "peer 1 is named twice"},
+		{head + "kill 1\n", `begins with its time, such as "2s kill 1"`},
+		{head + "3 kill 1\n", "write it with a unit"},
+		{head + "1s kill 1, 2\n", "a list has no spaces"},
+		{head + "1s blakout 1\n", "batch, blackout, chat"},
+		{head + "sync_every 1m\n", "slots, sync-every"},
+		{head + "memory 1KiB\n", "is not from 64KiB"},
+		{head + "1s batch 1 count 1 every 0s copies 1\n1s keep 1 topic 1 count 1 every 0s size 1B\n2s end", "leave out batch"},
+		{"\xff\xfep\x00e\x00", "save it as UTF-8"},
 	} {
 		s, err := Parse(test.text)
 		if err == nil {
@@ -111,14 +119,14 @@ func TestParseComplaints(t *testing.T) {
 
 // A schedule is written by hand, too, with remarks.
 func TestParseByHand(t *testing.T) {
-	s, err := Parse(`
-		peers 3     # a small one
+	s, err := Parse("\ufeff" + `
+		peers 3     # a small one, with a byte order mark
 		multicast yes
 
 		0s   start 1,2,3
+		3s   partition none
 		2s   delay 1-2 50ms+-10ms
 		2s   cut 1>*
-		3s   partition none
 		4s   end
 	`)
 	if err != nil {

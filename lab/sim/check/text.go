@@ -68,11 +68,14 @@ func (s Step) rest() string {
 	return quantity.Join(s.fields(), " ", func(f field) string { return strings.TrimSpace(f.name + " " + f.String()) })
 }
 
-// Parse reads a schedule. Empty lines, and what follows a #, mean nothing. Errors name the line.
+// Parse reads a schedule, and sorts its steps by time. Empty lines, and what follows a #, mean nothing. Errors name the line.
 func Parse(text string) (*Schedule, error) {
+	if strings.ContainsRune(text, 0) {
+		return nil, errors.New("it has zero bytes, as UTF-16 has: save it as UTF-8")
+	}
 	s := &Schedule{}
 	had := map[string]bool{}
-	for i, l := range strings.Split(text, "\n") {
+	for i, l := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		l, _, _ = strings.Cut(l, "#")
 		words := strings.Fields(l)
 		if len(words) == 0 {
@@ -81,12 +84,16 @@ func Parse(text string) (*Schedule, error) {
 		err := errors.New("nothing follows the end")
 		switch name := words[0]; {
 		case s.End > 0:
+		case strings.Contains(strings.Join(words, " "), ", "):
+			err = errors.New("a list has no spaces: write it as 1,2")
 		case name[0] >= '0' && name[0] <= '9':
 			err = s.readStep(words)
 		case name == "slots" && len(words) == 3:
 			err = s.readSlots(words[1], words[2])
 		case name == "keeps" && len(words) == 3:
 			err = s.readKeeps(words[1], words[2])
+		case slices.Contains(verbs, Verb(name)) && name != string(Lose), name == "end":
+			err = fmt.Errorf("a step begins with its time, such as %q", "2s "+strings.Join(words, " "))
 		case had[name]:
 			err = errors.New("there is such a line already")
 		case len(words) != 2:
@@ -102,6 +109,7 @@ func Parse(text string) (*Schedule, error) {
 	if !had["found"] {
 		s.Found = s.Seed
 	}
+	s.sort()
 	return s, s.check()
 }
 
@@ -116,7 +124,7 @@ func (s *Schedule) read(name, value string) (err error) {
 	case "peers":
 		return field{name, &s.Peers, 1, maxPeers}.read(value)
 	}
-	err = errors.New("there is no such word")
+	err = fmt.Errorf("there is no such word; the settings are %s", strings.Join(s.settings(), ", "))
 	for _, f := range s.fields() {
 		if f.name == name {
 			if err = f.read(value); err == nil {
@@ -125,6 +133,16 @@ func (s *Schedule) read(name, value string) (err error) {
 		}
 	}
 	return err
+}
+
+// settings are the words with which a line before the steps may begin.
+func (s *Schedule) settings() []string {
+	names := []string{"seed", "peers", "slots", "keeps"}
+	for _, f := range s.fields() {
+		names = append(names, f.name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // readSlots reads 2,3 1/2: peers, and how many links they open and serve.
@@ -194,7 +212,7 @@ func (s *Schedule) readStep(words []string) error {
 func (s *Step) readPeers(text string, most int) (err error) {
 	switch {
 	case !slices.Contains(verbs, s.Verb):
-		return errors.New("nothing of that name can happen")
+		return fmt.Errorf("nothing of that name can happen; the steps are %s", quantity.Join(slices.Sorted(slices.Values(verbs)), ", ", Verb.name))
 	case s.Verb == Partition && text == "none":
 		return nil
 	case s.Verb == Partition:
@@ -285,7 +303,9 @@ func (s *Schedule) check() error {
 	case alone && (s.NoMulticast || s.Domains > 1):
 		return errors.New("peers that multicast does not connect need a join list to meet")
 	case s.has(work) && !s.allowsWorkers():
-		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out either")
+		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out work, or keep, chat on a topic, hold, batch and older")
+	case s.has(Batch) && s.keepsValues():
+		return errors.New("the judge of values knows none that only a disk had: leave out batch, or keep and chat on a topic")
 	}
 	for _, step := range s.Steps {
 		if step.At > s.End {
