@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"hearsay/internal/nightly"
 )
 
 // This file finds out what the programs offer: from their help, their output and their source.
@@ -20,6 +22,7 @@ import (
 // build builds peer, lab or an example, and returns the program's path.
 func build(t *testing.T, name string) string {
 	t.Helper()
+	nightly.Long(t)
 	program := filepath.Join(t.TempDir(), filepath.Base(name))
 	// The flags are those of the images, so that the build cache has the packages already.
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "hearsay/"+name)

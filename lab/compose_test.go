@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/control"
 	"hearsay/lab/web"
 	"hearsay/peer/api"
@@ -19,6 +20,7 @@ import (
 
 // A lab beside peers that others start, without an engine: it sees all and breaks nothing.
 func TestLabThatOnlyWatches(t *testing.T) {
+	nightly.Long(t)
 	if apart(t) {
 		return
 	}

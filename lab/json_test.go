@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/control"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -24,6 +25,7 @@ func object(t *testing.T, code int, into any, args ...string) {
 }
 
 func TestGraphJSON(t *testing.T) {
+	nightly.Long(t)
 	if apart(t) {
 		return
 	}

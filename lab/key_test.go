@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
 )
@@ -49,6 +50,7 @@ func TestOpenLab(t *testing.T) {
 
 // What a run leaves as evidence, with its spans and the peers' logs, does not have the key in it.
 func TestReportHasNoKey(t *testing.T) {
+	nightly.Long(t)
 	if apart(t) {
 		return
 	}

@@ -104,6 +104,7 @@ func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
 }
 
 func TestNodeStarterInGoNeedsOneLineForTheFirstExercise(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	source, err := os.ReadFile("../docs/examples/node/node.go")
 	noError(t, err)

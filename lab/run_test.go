@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/scenario"
 )
 
@@ -148,6 +149,7 @@ func TestRunUsage(t *testing.T) {
 }
 
 func TestRunSeveral(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	good, sad, _ := stories(t)
 	out := filepath.Join(t.TempDir(), "out")

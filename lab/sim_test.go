@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/control"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/curve"
@@ -181,6 +182,7 @@ func TestSimInterrupted(t *testing.T) {
 }
 
 func TestSimKeepsPicturesAndTrace(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	trace := filepath.Join(dir, "trace.json")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/sim/check"
 	"hearsay/peer/planted"
 )
@@ -55,6 +56,7 @@ func TestSimCheckUsage(t *testing.T) {
 }
 
 func TestSimCheckFindsNothing(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	code, out, err := simCheck(t, "--seeds", "20", "--json")
 	var r simCheckResult
@@ -158,6 +160,7 @@ func TestSimCheckSummary(t *testing.T) {
 }
 
 func TestSimCheckDigestDependsOnTheSeedsAlone(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	digest := func(args ...string) string {
 		_, out, _ := simCheck(t, append(args, "--digest", "--json")...)

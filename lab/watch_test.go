@@ -11,11 +11,13 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
 
 func TestWatchServesASiteAndOnlyReads(t *testing.T) {
+	nightly.Long(t)
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"hearsay/internal/nightly"
 )
 
 // pure are the packages that decide what to do and leave the doing to others. A test, a simulator of
@@ -165,6 +167,7 @@ func forbidden(path string) string {
 
 // The README's program with a peer inside takes under 12 MB, since it carries no exporters for telemetry and, without a key, no TLS.
 func TestSizeOfSmallProgram(t *testing.T) {
+	nightly.Long(t)
 	readme, err := os.ReadFile("../README.md")
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-// Package nightly marks the tests that `make nightly` runs, and that a landing does not wait for.
+// Package nightly marks the tests that `make nightly` runs and a landing does not wait for, and those that -short leaves out.
 package nightly
 
 import (
@@ -14,5 +14,13 @@ func Only(t testing.TB) {
 	t.Helper()
 	if !On() {
 		t.Skip("it is in the nightly tier: set HEARSAY_NIGHTLY=1 to run it")
+	}
+}
+
+// Long skips a test under -short: it takes seconds, or runs other programs. A landing runs it.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("it takes too long for -short")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/control"
 	"hearsay/lab/labtest"
 	"hearsay/lab/top"
@@ -15,6 +16,7 @@ import (
 
 // Real processes, and a lab that was not told their retention: it must count as a scenario does, and as the peers do.
 func TestALiveLabCountsWhatExpired(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	const patience = time.Minute
 	mesh := labtest.Start(t, 3, labtest.Flag("retain", "5s"))

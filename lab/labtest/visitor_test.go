@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/lab/labtest"
 	"hearsay/lab/watch"
@@ -83,6 +84,7 @@ func waitFor(t *testing.T, messages *node.Subscription, text string) (before []s
 }
 
 func TestAVisitorIsDrawnAndDoesNotBridgeACut(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	key := keyFile(t) // the peers cannot tell from the bytes who has dialled
 	m := labtest.Start(t, 2, labtest.Flag("key-file", key))
@@ -126,6 +128,7 @@ func TestAVisitorIsDrawnAndDoesNotBridgeACut(t *testing.T) {
 }
 
 func TestAVisitorThatComesDuringACutIsOnOneSide(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := labtest.Start(t, 2)
 	m.WaitMeshed(patience)
@@ -152,6 +155,7 @@ func TestAVisitorThatComesDuringACutIsOnOneSide(t *testing.T) {
 }
 
 func TestWhatCannotBeDoneToAVisitorFailsAndNamesIt(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := labtest.Start(t, 1)
 	visit(t, m, "shop", "")

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // beyondShare counts the slots that guests have beyond their share, which is one of a peer's six.
@@ -23,6 +25,7 @@ func beyondShare(w *World) (slots int) {
 
 // A guest dials three peers at once, and tells each that it has no link. It needs only one of them to be in the mesh.
 func TestAGuestKeepsOneSlotBeyondTheShareAtMost(t *testing.T) {
+	nightly.Long(t)
 	const guests, open = 4, 7
 	for _, pace := range []struct{ wait, apart time.Duration }{
 		{0, 0},

@@ -11,6 +11,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/peer/node"
 )
@@ -18,6 +19,7 @@ import (
 // TestPeersAgree has a thousand messages said while peers are killed, paused, cut off and started again, and asks of
 // every peer whether what the lab believes it has is what it says it has.
 func TestPeersAgree(t *testing.T) {
+	nightly.Long(t)
 	for _, test := range []struct {
 		what           string
 		traced, polled bool

@@ -9,6 +9,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 )
 
@@ -61,6 +62,7 @@ func lasts(span *tracepb.Span) time.Duration {
 }
 
 func TestAFaultOfTheRootIsOneTrace(t *testing.T) {
+	nightly.Long(t)
 	for seed := range uint64(10) {
 		for _, kind := range []fleet.FaultKind{fleet.Kill, fleet.Pause} {
 			s := newStage(t, seed, 12)

@@ -7,10 +7,12 @@ import (
 	"sync"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
 func TestEachRouteFollowsTheCopies(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	_, s := serveNode(t, node.Config{Name: "ann", Copies: 2})
 	var requests sync.WaitGroup

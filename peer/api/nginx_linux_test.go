@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -31,6 +32,7 @@ type nginx struct {
 // behindNginx starts an nginx whose location has proxy_pass and these further directives.
 func behindNginx(t *testing.T, s *Server, directives string) *nginx {
 	t.Helper()
+	nightly.Long(t)
 	program, err := exec.LookPath("nginx")
 	if err != nil {
 		program, err = exec.LookPath("/usr/sbin/nginx")

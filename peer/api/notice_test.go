@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -33,6 +34,7 @@ func TestEmptyPositionIsAGap(t *testing.T) {
 
 // The peer finds this gap seconds after the stream began, and no message follows.
 func TestNoticeComesWithoutAMessage(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	_, before := serve(t)
 	_, header := stream(t, before, "")

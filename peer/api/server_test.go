@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -230,6 +231,7 @@ func TestStream(t *testing.T) {
 
 // Whoever begins a request and does not end it loses its connection; whoever reads the messages keeps it.
 func TestSlowBody(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	n, s := serve(t)
 	resp, err := http.Get("http://" + s.Addr() + "/messages")

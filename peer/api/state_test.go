@@ -4,10 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
 func TestAStreamTellsWhenItsPeerIsAloneAndHasCaughtUp(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	n, s := serve(t)
 	plain, _ := stream(t, s, "")

@@ -19,6 +19,7 @@ import (
 	"time"
 	"unicode"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/api"
 	"hearsay/peer/telemetry"
 	"hearsay/peer/wire"
@@ -48,6 +49,7 @@ type process struct {
 
 // peerCommand is a peer that multicasts on lo alone, in a group of the test's own.
 func peerCommand(t *testing.T, group, name string, args ...string) *exec.Cmd {
+	nightly.Long(t)
 	cmd := exec.Command(os.Args[0], append([]string{"--name", name, "--group", group, "--interface", "lo", "--listen", "127.0.0.1:0"}, args...)...)
 	cmd.Env = append(os.Environ(), asPeer+"=1", "XDG_RUNTIME_DIR="+t.TempDir(), "TMPDIR="+t.TempDir())
 	return cmd

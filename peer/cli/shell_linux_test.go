@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
 )
@@ -22,6 +23,7 @@ type shell struct {
 }
 
 func newShell(t testing.TB) shell {
+	nightly.Long(t)
 	tmp := t.TempDir()
 	return shell{t, tmp, []string{asPeer + "=1", "PATH=" + os.Getenv("PATH"), "TMPDIR=" + tmp}}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/wire"
 )
 
@@ -43,6 +44,7 @@ func (l *lan) talk(round int) {
 }
 
 func TestPeersMeshTalkAndHeal(t *testing.T) {
+	nightly.Long(t)
 	for seed := uint64(1); seed <= 20; seed++ {
 		l := newLAN(t, seed, 30)
 		l.run(2 * time.Second)
@@ -83,6 +85,7 @@ func TestSameSeedSameRun(t *testing.T) {
 
 // A peer says at once that it is there; a mesh at rest is quiet, whatever its size, but for its root.
 func TestAnnouncements(t *testing.T) {
+	nightly.Long(t)
 	l := newLAN(t, 1, 100)
 	l.run(50 * time.Millisecond)
 	for i, h := range l.peers {

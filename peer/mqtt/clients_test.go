@@ -21,6 +21,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -66,6 +67,7 @@ func newSite(t *testing.T) *site {
 }
 
 func run(t *testing.T, input string, args ...string) (string, error) {
+	nightly.Long(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)

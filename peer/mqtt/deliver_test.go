@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/internal/attempt"
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/mesh"
@@ -231,6 +232,7 @@ func TestAPayloadWithoutRoomLeavesTheOldOne(t *testing.T) {
 }
 
 func TestAPayloadThatWasHalfReplacedCountsAsMissedAndOrphansAreSwept(t *testing.T) {
+	nightly.Long(t)
 	withLAN(t, 1, func(l *lan) {
 		p := l.peers[0]
 		d := p.connect("d")

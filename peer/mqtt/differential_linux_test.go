@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
@@ -51,6 +52,7 @@ func generateACL(random *rand.Rand) string {
 
 // runMosquitto returns a function that connects to it.
 func runMosquitto(t *testing.T, cfg *Config) func() net.Conn {
+	nightly.Long(t)
 	dir, err := os.MkdirTemp("", "mq") // the path of a socket must be short
 	must(t, err)
 	path := filepath.Join(dir, "socket")

@@ -163,6 +163,7 @@ func (h *house) judge() {
 }
 
 func TestAHouseEndsOnTheTruthAfterRandomFaults(t *testing.T) {
+	nightly.Long(t)
 	for seed := range seeds(6, 300) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			withLAN(t, 0, func(l *lan) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
@@ -88,6 +89,7 @@ func TestANewSubscriberEndsOnAValueThatACutHasHeldBack(t *testing.T) {
 }
 
 func TestARetainedTopicEndsOnItsClientsLastWriteOrOnAnotherClientsLaterOne(t *testing.T) {
+	nightly.Long(t)
 	for _, size := range []int{1, 200_000} {
 		for _, second := range []string{"plc", "phone"} {
 			withLAN(t, 2, func(l *lan) {

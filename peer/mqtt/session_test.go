@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -191,6 +192,7 @@ func TestAClientThatOutstaysTheRetentionIsToldAndGetsThePresentValues(t *testing
 }
 
 func TestSessionsEnd(t *testing.T) {
+	nightly.Long(t)
 	withLAN(t, 2, func(l *lan) {
 		a, b := l.peers[0], l.peers[1]
 		for _, id := range []string{"expires", "cleaned", "dies with its peer", "stays"} {

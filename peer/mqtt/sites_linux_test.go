@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -43,6 +44,7 @@ func selfSigned(t *testing.T, name string) (cert, key string) {
 
 // cloudOfMosquitto is a Mosquitto that wants TLS, a client certificate and a password. It returns a bridge's settings for it.
 func cloudOfMosquitto(t *testing.T) BridgeConfig {
+	nightly.Long(t)
 	need(t, "mosquitto", "which", mosquittoProgram)
 	dir := t.TempDir()
 	addr := nodetest.Addr(t)

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/internal/readers"
 	"hearsay/peer/wire"
 )
@@ -376,6 +377,7 @@ func TestMorePublishersThanAPeerRemembers(t *testing.T) {
 
 // A reader resumes again and again among more publishers than its position has room for. It gets each message once.
 func TestMorePublishersThanAPositionHolds(t *testing.T) {
+	nightly.Long(t)
 	withReaderLAN(t, 2, time.Hour, func(l *readerLAN) {
 		position := l.leave()
 		l.publishAsMany(l.nodes[0], 1200)

@@ -18,6 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
@@ -196,6 +197,7 @@ func TestStrangersAreNamed(t *testing.T) {
 // Peers that did not get the new key say so once the others have removed the old one, though they still have each other. So do
 // the others, and so do those that have told of another mesh before.
 func TestLeftBehind(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel() // it waits
 	dir, group := t.TempDir(), randomGroup()
 	old, next := keys.Generate(), keys.Generate()

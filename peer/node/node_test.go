@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // lan is a set of nodes under test.
@@ -312,6 +314,7 @@ func TestPartitionHealsWithBothHistories(t *testing.T) {
 }
 
 func TestSimultaneousDialsLeaveOneLink(t *testing.T) {
+	nightly.Long(t)
 	for seed := uint64(1); seed <= 1000; seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			// Two peers that each know the other's address from the start dial in the same instant.

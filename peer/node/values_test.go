@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 func (l *readerLAN) keep(n *testNode, topic, text string) {
@@ -288,6 +290,7 @@ func TestShortLivedNodesDoNotTakeEachOtherForTheMesh(t *testing.T) {
 
 // The table of the small peer drops some values, so its digest differs for good.
 func TestATableWithoutRoomSaysSoAndRecovers(t *testing.T) {
+	nightly.Long(t)
 	withReaderLAN(t, 0, time.Hour, func(l *readerLAN) {
 		large := l.add(func(c *Config) { c.RetainBytes = 256 << 20 })
 		const count = 600

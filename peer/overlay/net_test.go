@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // seeds runs a story with many seeds; a failure names its own, and with HEARSAY_SEED only that one
@@ -138,6 +140,7 @@ func TestKillHalf(t *testing.T) {
 }
 
 func TestPartitionHeals(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	for _, s := range [][2]int{{3, 6}, {3, 3}, {1, 1}} {
 		for _, n := range []int{6, 30} {

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 )
@@ -345,6 +346,7 @@ func TestProofFindsACutThatIsNone(t *testing.T) {
 }
 
 func TestIsolatePauseDelayAndLoss(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := newMesh(t, 5, nil)
 	ctx := t.Context()

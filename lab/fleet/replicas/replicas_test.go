@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/replicas"
 	"hearsay/lab/watch"
@@ -341,6 +342,7 @@ func TestAMesh(t *testing.T) {
 
 // One that a signal stops, or a container's freezer, accepts connections and does not answer.
 func TestPaused(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	one := start(t, "peer-1")
 	two := start(t, "peer-2", one)
@@ -374,6 +376,7 @@ func TestPaused(t *testing.T) {
 
 // Whose cable is pulled does not say so, and answers nobody.
 func TestVanishes(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	one, two := start(t, "peer-1"), start(t, "peer-2")
 	s := look(t, nil, one.at("127.0.0.1"), two.at("127.0.0.1"))
@@ -420,6 +423,7 @@ func TestKeepsTheNumber(t *testing.T) {
 
 // A name that stands for nobody any more does not end who still answers.
 func TestLeavesTheName(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	one := start(t, "peer-1")
 	n := &names{all: map[string]bool{"a": true}}
@@ -462,6 +466,7 @@ func TestReturnsWithoutTheName(t *testing.T) {
 
 // Numbers come of names, and whoever has none that will do gets the next.
 func TestNumbers(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	// Those whose names have numbers first: whoever has none may take any that is free.
 	n := &names{all: map[string]bool{"numbered": true}}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"hearsay/internal/nightly"
 )
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
@@ -57,6 +59,7 @@ func TestTextThatIsNone(t *testing.T) {
 }
 
 func TestSearch(t *testing.T) {
+	nightly.Long(t)
 	told := uint64(0)
 	s := Search{From: 1, Seeds: 40, Least: 6, Most: 12, Parallel: 2, Tell: func(r *Result) { told = r.Seeds }}
 	r := s.Run()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/sim"
 )
 
@@ -33,6 +34,7 @@ func (f *firstPublisher) Observe(w *sim.World, _ *sim.Host, o *sim.Observation) 
 
 // The judge excuses what it cannot be sure of. Here each blackout has its exact result.
 func TestWhatAReaderGetsAfterABlackout(t *testing.T) {
+	nightly.Long(t)
 	for _, test := range []struct {
 		file        string
 		least, sent int // it reads at least so many, and is told of the others of those sent
