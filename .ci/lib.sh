@@ -93,7 +93,7 @@ with_race() {
 }
 without_race() { go list ./... | grep -vFx "$(with_race)"; }
 
-# The lab's commands that simulate and draw take minutes with -race, and it cannot keep up with the exercises' broadcasts.
-tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports|NodeExercises)'
+# The lab's commands that simulate and draw take minutes with -race, and it cannot keep up with the broadcasts of exercises and challenges.
+tests_without_race='^Test(Sim[ABD-Z]|Curve|TheManual|Run|Compare|Reports|NodeExercises|NodeChallenges)'
 # At night these run hundreds of seeds, which takes half an hour with -race. A landing runs the first few with it.
 ! nightly || tests_without_race+='|^Test(AHouseEndsOnTheTruth|SubscribersEndOnThePresentValues)'
