@@ -61,7 +61,8 @@ func TestNodeChallengesEachHaveASolutionAndATrap(t *testing.T) {
 			folder := wantFailure(t, "challenge-"+c.challenge, pythonNode(t, c.wrong), c.bar, c.reason)
 			d, err := report.Load(folder)
 			noError(t, err)
-			if d.Verdict.Nodes.FirstFailure == nil || !strings.Contains(d.Summary(), "msgs-per-op: ") {
+			hasMoment := c.bar != "msgs-per-op" // too many messages fail a run as a whole
+			if hasMoment && d.Verdict.Nodes.FirstFailure == nil || !strings.Contains(d.Summary(), "msgs-per-op: ") {
 				t.Errorf("%+v\n%s", d.Verdict.Nodes, d.Summary())
 			}
 		})
