@@ -124,12 +124,13 @@ func makeSwarm(t *testing.T) {
 	t.Cleanup(func() {
 		command{}.always(t, "docker", "swarm", "leave", "--force")
 		// The tasks' containers are on their way out, and hold the network until they are gone.
-		eventually(t, time.Minute, "the Swarm's network is gone", func() error {
-			if before || !has() {
-				return nil
-			}
+		for begun := time.Now(); !before && has(); time.Sleep(poll) {
 			_, err := command{}.run(context.Background(), "docker", "network", "rm", bridge)
-			return err
-		})
+			if err != nil && time.Since(begun) > time.Minute {
+				// An engine may count an endpoint that no container has. That says nothing about the peers.
+				t.Logf("the network %s stays; remove it after the engine's next start: %v", bridge, err)
+				return
+			}
+		}
 	})
 }
