@@ -112,10 +112,10 @@ func (c *Cursor) remember(e *Evidence, publisher uint64, told reported) {
 	c.reported[publisher] = told
 }
 
-// passOutage takes an outage from shortly before the reader's start for told, and reports whether it does so now. Each hop makes
-// the time of a note later, so the reader's next peer might date the outage after that start. Its number is the same everywhere.
+// passOutage takes an outage from shortly before the reader's time for told, and reports whether it does so now. Each hop makes
+// the time of a note later, so the reader's next peer might date the outage within that time. Its number is the same everywhere.
 func (c *Cursor) passOutage(e *Evidence, a absence) bool {
-	justBefore := c.ReportFrom-maxWait < a.published && a.published < c.ReportFrom
+	justBefore := c.ReportFrom-maxWait < a.published && !c.expects(lossEvent{absence: a})
 	if a.publisher != outage || !justBefore || a.seq <= c.reportedOf(outage).high {
 		return false
 	}
