@@ -16,7 +16,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// leastMemory is the least that the search draws. A real peer has 1 MiB at least, and no rule holds for a memory of a few messages.
+// leastMemory is the least that the search draws. A real peer has 1 MiB at least.
 const leastMemory = 64 << 10
 
 // field is a value in a schedule's text, and the word before it.
