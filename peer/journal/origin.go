@@ -37,7 +37,7 @@ type Origin struct {
 	lostBefore uint64 // Lost, when the run began
 	serial     uint32 // tells its messages from those of a forgotten origin in the same slot
 	known      uint64 // the number of its last message when it was forgotten itself; readers have had that
-	uncertain  bool   // it may have been here before, and its last number was dropped
+	sureFrom   uint64 // if its last number may have been dropped, readers may have had all before this one: the first that came in time
 
 	publisher uint64 // see Publisher
 	sealer    wire.Sealer
@@ -60,7 +60,9 @@ func (o *Origin) begin(evidence *loss.Evidence) {
 	o.sealer = wire.NewSealer(o.ID)
 	before := evidence.Meet(o.publisher, &o.claim)
 	o.Lost = before.Lost
-	o.uncertain = before.Uncertain
+	if before.Uncertain {
+		o.sureFrom = wire.MaxSeq
+	}
 	if before.Last > 0 {
 		o.Upto = before.Last
 		o.Published = before.Published
@@ -76,6 +78,8 @@ func (o *Origin) add(e *Entry, p Place) {
 	o.Upto = max(o.Upto, e.Seq)
 	if e.Flags&Late != 0 {
 		o.lateUpto = max(o.lateUpto, e.Seq)
+	} else {
+		o.sureFrom = min(o.sureFrom, e.Seq)
 	}
 	if e.Published < 0 {
 		o.Early = max(o.Early, e.Seq)

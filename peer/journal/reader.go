@@ -91,7 +91,7 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 		return
 	}
 	if seq > m.seq {
-		if m.seq == 0 && (m.origin.uncertain || r.loss.DroppedOld()) {
+		if m.seq < m.origin.sureFrom || m.seq == 0 && r.loss.DroppedOld() {
 			r.loss.Flag(loss.Gone) // it may have read them
 		} else {
 			r.loss.Miss(m.origin.publisher, m.seq, seq)

@@ -201,6 +201,31 @@ func TestAPublisherThatMayHaveBeenForgottenGivesAGapInPlaceOfACount(t *testing.T
 	c.want("GAP, a3, MISSED 1, a5")
 }
 
+// The reader may have read all three before the peer dropped the publisher's number. They come back from a disk, long expired.
+func TestAPublisherThatMayHaveBeenForgottenGivesNoCountBeforeAMessage(t *testing.T) {
+	p := firstPeer(t)
+	p.ShrinkLimits(2)
+	for i := range 5 {
+		series{p, run("e", i), 0}.comes(1)
+		p.Forget(p.origin(run("e", i)))
+	}
+	c := p.tail()
+	p.wait(time.Minute)
+	a := series{p, anna, time.Minute}
+	expired := func(seqs ...uint64) {
+		for _, seq := range seqs {
+			o, e, m, now := a.entry(seq)
+			e.Flags = Late
+			p.Append(o, e, m, now)
+		}
+	}
+	expired(1, 2, 3)
+	a.comes(4)
+	expired(5)
+	a.comes(6)
+	c.want("GAP, a4, MISSED 1, a6")
+}
+
 func TestAPositionKeepsThatItsReaderWasToldOfUnnamedLosses(t *testing.T) {
 	p := firstPeer(t)
 	position := p.tail().save()
