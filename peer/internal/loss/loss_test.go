@@ -268,3 +268,21 @@ func TestAReaderThatBeganAfterAnOutageIsToldOfItAtNoPeer(t *testing.T) {
 		r.want(t, 0, 1)
 	}
 }
+
+// A position that has dropped marks takes all before a time for read, and so an outage from then too.
+func TestAnOutageThatAPositionTakesForReadIsToldAtNoPeer(t *testing.T) {
+	first := newPeer(1)
+	from := first.position()
+	first.wait(time.Minute)
+	r := first.tail()
+	r.ReportFrom = 0
+	r.unmarkedFrom = time.Minute
+	first.hear(gone(outage, 1, outageMargin))
+	r.want(t, 0, 0)
+	from.Marks = r.marks
+
+	second := newPeer(1)
+	second.wait(time.Minute + time.Second)
+	second.hear(gone(outage, 1, 0))
+	second.resume(from).want(t, 0, 0)
+}
