@@ -10,7 +10,6 @@ import (
 type environment struct {
 	cfg     Config    // the settings, with defaults, and with the retention that the peers report
 	now     time.Time // the latest time of any input
-	virtual bool      // time is simulated, so all events are dated exactly
 	foreign bool      // the peers are of another system
 	nodes   bool      // the peers speak Maelstrom's protocol: see expected_nodes.go
 }
@@ -18,10 +17,7 @@ type environment struct {
 func (env *environment) advance(to time.Time) { env.now = later(env.now, to) }
 
 // follow notes the kind of fleet.
-func (env *environment) follow(virtual, foreign bool) {
-	env.virtual = virtual
-	env.foreign = foreign
-}
+func (env *environment) follow(foreign bool) { env.foreign = foreign }
 
 // forever is how long nodes keep their values.
 const forever = 100 * 365 * 24 * time.Hour

@@ -123,7 +123,7 @@ func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standin
 
 // mayBeOld reports whether a peer that has just started may rightly take a message for older than itself.
 func (ex *expectations) mayBeOld(msg *message, p *place, r *run) bool {
-	if ex.env.virtual && !r.linkedAt.IsZero() && r.linkedAt.Before(msg.publishedAt) {
+	if !r.linkedAt.IsZero() && r.linkedAt.Before(msg.publishedAt) {
 		return false // it had a link by then, so it was up
 	}
 	h := msg.hopTo(runRef{p.Number, r.number})

@@ -96,7 +96,7 @@ func (w *Watch) Follow(f fleet.Fleet) {
 	w.follow.Do(func() {
 		w.mu.Lock()
 		w.fleet = f
-		w.model.env.follow(fleet.Virtual(f), fleet.Foreign(f))
+		w.model.env.follow(fleet.Foreign(f))
 		if f.Engine() == maelstrom.Engine {
 			w.model.env.followNodes()
 		}
