@@ -56,7 +56,7 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 				last = min(last, r.last)
 			}
 			for seq := r.last + 1; !behindRuined && seq <= last; seq++ {
-				if w.ruined(k, seq) {
+				if w.ruined(k, seq) && h.mayAwait(&s.Messages[seq-1]) {
 					last = seq - 1
 				}
 			}
@@ -83,6 +83,11 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 		})
 	}
 	return count, list
+}
+
+// mayAwait reports whether a peer may hold later messages back for this one: it wants history, or may date it after its start.
+func (h *Host) mayAwait(m *Message) bool {
+	return h.options.History || h.w.misdating() || h.begun()-m.At <= h.w.mistaken()
 }
 
 // awaitsOlder reports whether a peer with history may wait for a message that no running peer has, and that has expired

@@ -271,6 +271,7 @@ func (w *World) Forgotten() func() *Violation {
 	if w.power.disks == 0 {
 		return func() *Violation { return nil }
 	}
+	// A surplus message is for the rule hidden, which demands it wherever the reader's own peer keeps it.
 	atStake := func(x sentMessage) bool {
 		m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
 		return m.Acknowledged && m.reckoned && !m.surplus
