@@ -102,13 +102,18 @@ func isBehind(m *node.Member) bool {
 	return m.State == node.LogLoading || isOld(m) && m.Behind > 0
 }
 
+// wasBehind reports whether a peer was behind at this look, or too slow to say so: on a full line, the question waits behind history.
+func (l *look) wasBehind(id string) bool {
+	return slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == id && isBehind(&m) }) ||
+		slices.ContainsFunc(l.Silent, func(m node.KnownStatus) bool { return m.ID == id })
+}
+
 // behind has the peers that have not caught up. Under traffic any peer lacks a message for a moment, so it must have been so before.
 func behind(now, before *look) []Finding {
 	var peers []string
 	var most uint64
 	for _, m := range now.Members {
-		same := func(earlier node.Member) bool { return earlier.ID == m.ID && isBehind(&earlier) }
-		if isBehind(&m) && (before == nil || slices.ContainsFunc(before.Members, same)) {
+		if isBehind(&m) && (before == nil || before.wasBehind(m.ID)) {
 			peers = append(peers, m.Name)
 			most = max(most, m.Behind)
 		}

@@ -97,6 +97,11 @@ func TestAPeerIsBehindOnlyIfThatLasts(t *testing.T) {
 	wantFindings(t, findings(now, wellSite(3)))
 	wantFindings(t, findings(now, now), "behind: b has not caught up, so its readers may be stale. Up to 1,200 messages")
 	wantFindings(t, findings(now, nil), "behind: b")
+
+	silent := wellSite(3)
+	silent.Silent = []node.KnownStatus{{ID: silent.Members[1].ID}}
+	silent.Members = slices.Delete(silent.Members, 1, 2)
+	wantFindings(t, findings(now, silent), "behind: b")
 }
 
 func TestManyTroublesMakeFewFindings(t *testing.T) {
