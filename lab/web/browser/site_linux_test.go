@@ -164,12 +164,17 @@ func siteHasTroubledPeers(s *plant, p *page) {
 	const bulk = `head -c 3000000 /dev/urandom | base64 -w 1000 | hearsay send --lines --topic camera/door`
 	s.peers["till-1"].end(syscall.SIGTERM)
 	p.reads("#machines h2", "3 of 3 in reach")
-	s.do("hall", bulk)
-	s.on(s.lan, "tc qdisc add dev till-1 root tbf rate 400kbit burst 16kb latency 400ms")
 	s.start(s.peer, "till-1")
-	p.finds("behind", `till-1 has not caught up`)
+	p.reads("#machines h2", "4 of 4 in reach")
+
+	// The slow line is that of the page's own peer. Whether another one answers over it in time is chance.
+	s.peers["office"].end(syscall.SIGTERM)
+	s.do("hall", bulk)
+	s.on(s.lan, "tc qdisc add dev office root tbf rate 400kbit burst 16kb latency 400ms")
+	s.start(s.peer, "office")
+	p.finds("behind", `office has not caught up`)
 	p.snap("behind")
-	s.on(s.lan, "tc qdisc del dev till-1 root")
+	s.on(s.lan, "tc qdisc del dev office root")
 	p.reads("#verdict", "Nothing is wrong")
 
 	s.start(s.former, "till-2")
