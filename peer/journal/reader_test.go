@@ -186,13 +186,20 @@ func TestLostMessagesThatMayLieBeforeAReadersEndAreOneGap(t *testing.T) {
 	}
 }
 
-func TestAPublisherThatMayHaveBeenForgottenGivesAGapInPlaceOfACount(t *testing.T) {
+// forgetfulPeer has dropped the last numbers of some publishers.
+func forgetfulPeer(t *testing.T) *peer {
+	t.Helper()
 	p := firstPeer(t)
 	p.ShrinkLimits(2)
 	for i := range 5 {
 		series{p, run("e", i), 0}.comes(1)
 		p.Forget(p.origin(run("e", i)))
 	}
+	return p
+}
+
+func TestAPublisherThatMayHaveBeenForgottenGivesAGapInPlaceOfACount(t *testing.T) {
+	p := forgetfulPeer(t)
 	c := p.tail()
 	p.wait(time.Minute)
 	a := series{p, anna, time.Minute}
@@ -203,12 +210,7 @@ func TestAPublisherThatMayHaveBeenForgottenGivesAGapInPlaceOfACount(t *testing.T
 
 // The reader may have read all three before the peer dropped the publisher's number. They come back from a disk, long expired.
 func TestAPublisherThatMayHaveBeenForgottenGivesNoCountBeforeAMessage(t *testing.T) {
-	p := firstPeer(t)
-	p.ShrinkLimits(2)
-	for i := range 5 {
-		series{p, run("e", i), 0}.comes(1)
-		p.Forget(p.origin(run("e", i)))
-	}
+	p := forgetfulPeer(t)
 	c := p.tail()
 	p.wait(time.Minute)
 	a := series{p, anna, time.Minute}
