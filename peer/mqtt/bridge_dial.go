@@ -25,6 +25,11 @@ const (
 	maxTargets = 8
 	// bridgeKeepAlive is a bridge's, unless the far end sets another. It sends PINGREQ twice in that time.
 	bridgeKeepAlive = 20 * time.Second
+	// handshakeWithin bounds the time from the TCP handshake to CONNACK. A peer may wait connectWithin for its turn to check the
+	// password. With the 25 seconds in which silence is noticed, the bridge leaves a hung peer within 45 seconds.
+	handshakeWithin = connectWithin + 5*time.Second
+	// connectInterval is the least time between two handshakes. AWS IoT Core allows a client one CONNECT a second.
+	connectInterval = time.Second
 )
 
 // target is one IP address of the far end.
@@ -45,6 +50,8 @@ type dialer struct {
 
 	last    target // of the last connection; zero before the first
 	shunned bool   // that one has sent the bridge away, so the others come first
+
+	lastHandshake time.Time // when the last handshake ended, whether or not it succeeded
 }
 
 // dialed is a connection that the far end has accepted.
@@ -70,11 +77,13 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialed, error) {
 	if returns {
 		first = last
 	}
+	began := time.Now()
 	for i := range targets {
 		t := targets[(first+i)%len(targets)]
 		var l *dialed
 		var err error
-		if returns && i > 0 { // the line may have come back just now, and only the last peer knows the keys
+		// If no TCP connection has succeeded yet, the line may have come back just now, and only the last peer knows the keys.
+		if returns && i > 0 && !d.lastHandshake.After(began) {
 			if err = d.probe(ctx, t); err == nil {
 				l, _ = d.open(ctx, d.last, secrets, here) // its cause is listed already
 			}
@@ -123,11 +132,13 @@ func (d *dialer) probe(ctx context.Context, t target) error {
 }
 
 func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*dialed, error) {
+	sleep(ctx, time.Until(d.lastHandshake.Add(connectInterval)))
 	raw, err := d.socket(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*connectWithin) // the far end may wait that long for its turn to check the password
+	defer func() { d.lastHandshake = time.Now() }()
+	ctx, cancel := context.WithTimeout(ctx, handshakeWithin)
 	defer cancel()
 	keep := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	l := &dialed{Conn: raw, raw: raw, target: t}

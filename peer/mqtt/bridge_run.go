@@ -23,8 +23,6 @@ const (
 	// a head office all break at once.
 	firstRetry = 250 * time.Millisecond
 	lastRetry  = 8 * time.Second
-	// yieldFor is how long it leaves the far end to another connection with its ID, as from the other side of a partition.
-	yieldFor = 30 * time.Second
 	// handOverAfter is how long a bridge is down before a peer that stands by gets its turn. That one's way out may work.
 	handOverAfter = time.Minute
 	// savePositionEvery is how much crosses again after a blackout. The far end should still know its keys, and each save wears a card.
@@ -226,14 +224,14 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) error {
 		if connected && (time.Since(began) > lastRetry || b.report.sent.Load()+b.report.refused.Load() > confirmed) {
 			retry = firstRetry
 		}
-		pause := retry/2 + rand.N(retry/2)
 		if away, ok := errors.AsType[*sentAway](err); ok {
 			b.dialer.shunned = bridging.Shuns(away.reason)
 			if away.reason == packet.TakenOver {
-				pause = yieldFor
+				// The other side of a partition gets a turn. A longer one would leave the bridge idle after the heal.
+				retry = lastRetry
 			}
 		}
-		if !sleep(ctx, pause) {
+		if !sleep(ctx, retry/2+rand.N(retry/2)) {
 			return nil
 		}
 	}

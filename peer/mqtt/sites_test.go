@@ -190,7 +190,7 @@ func TestTheSidesOfAPartitionedSiteTakeTurnsAndLoseNothing(t *testing.T) {
 			office.sendEach("prices/x", fmt.Sprint(i))
 			time.Sleep(time.Second)
 		}
-		time.Sleep(2 * yieldFor)
+		time.Sleep(time.Minute)
 		want := slices.Sorted(slices.Values(numbered(0, 99)))
 		if got := slices.Sorted(slices.Values(office.texts("shops/#"))); !slices.Equal(got, want) {
 			w.t.Errorf("in the partition the office has %v", got)
