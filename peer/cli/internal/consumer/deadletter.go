@@ -7,36 +7,19 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/deadletter"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
-
-// The headers of a dead letter. Those of the message come before them.
-const (
-	deadTopic    = "dead-topic" // absent for a plain message
-	deadID       = "dead-id"
-	deadKey      = "dead-key" // absent if the message had none
-	deadError    = "dead-error"
-	deadAttempts = "dead-attempts"
-	deadKept     = "dead-kept" // 1 if the message set or deleted a value
-	deadCut      = "dead-cut"  // what had no room: headers, payload, or both
-)
-
-// maxErrorBytes bounds the header with the error, so that it always has room.
-const maxErrorBytes = 256
 
 // giveUp publishes the dead letter, and says what the user can do. The position moves only after that, so no letter is lost.
 func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
 	count := h.attempts.of(m.ID).count
 	log = log.With("attempts", count, "err", cause)
 	// Two readers would otherwise pass one message back and forth for ever.
-	isLetter := slices.ContainsFunc(m.AllHeaders(), func(header node.Header) bool { return header.Key == deadID })
+	isLetter := deadletter.Is(m.AllHeaders())
 	if h.isRequest(m) { // a replay would run it when its asker has long given up
 		log.Error("the request is given up, and gets no answer and no dead letter; mend the command, and ask again")
 		return nil
@@ -102,39 +85,13 @@ func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message)
 	return err
 }
 
-// deadLetter returns the letter for a message, and the value of its header deadCut. It is never kept, so it replaces no other.
-// It is transient if the message is, and expires with it.
+// deadLetter returns the letter for a message, and what was cut from it for lack of room.
 func deadLetter(topic string, m *api.Message, cause error, attempts int) (letter node.Post, cut string) {
-	why := cause.Error()
-	why = strings.ToValidUTF8(why[:min(len(why), maxErrorBytes)], "")
-	own := []node.Header{{Key: deadID, Value: m.ID}, {Key: deadError, Value: why}, {Key: deadAttempts, Value: strconv.Itoa(attempts)}}
-	if m.Topic != "" {
-		own = slices.Insert(own, 0, node.Header{Key: deadTopic, Value: m.Topic})
+	original := node.Post{
+		Topic: m.Topic, Headers: m.AllHeaders(), Text: m.Payload(), Key: m.Key, Keep: m.Kept, Transient: m.Transient, TTL: timeLeft(m),
 	}
-	if m.Key != "" {
-		own = append(own, node.Header{Key: deadKey, Value: m.Key})
-	}
-	if m.Kept {
-		own = append(own, node.Header{Key: deadKept, Value: "1"})
-	}
-	letter = node.Post{Topic: topic, Headers: slices.Concat(m.AllHeaders(), own), Text: m.Payload(), Transient: m.Transient, TTL: timeLeft(m)}
-	if letter.Check() == nil {
-		return letter, ""
-	}
-	for _, cut = range []string{"headers", "payload", "both"} {
-		letter.Headers = append(slices.Clone(own), node.Header{Key: deadCut, Value: cut})
-		letter.Text = m.Payload()
-		if cut == "payload" {
-			letter.Headers = slices.Concat(m.AllHeaders(), letter.Headers)
-		}
-		if cut != "headers" {
-			letter.Text = letter.Text[:min(len(letter.Text), wire.MaxBody-wire.MaxHead)]
-		}
-		if letter.Check() == nil {
-			break
-		}
-	}
-	return letter, cut
+	failure := deadletter.Failure{Message: original, ID: m.ID, Cause: cause.Error(), Attempts: attempts}
+	return failure.Letter(topic)
 }
 
 // timeLeft is a message's time to live, as [expiry.passed] has last set it. Zero is none.

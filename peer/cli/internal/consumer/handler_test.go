@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/deadletter"
 	"hearsay/peer/node"
 	"hearsay/peer/wire"
 )
@@ -61,7 +62,7 @@ func TestADeadLetterAlwaysFitsAndSaysWhatWasCut(t *testing.T) {
 		m := api.ToMessage(&node.Message{Origin: "abcdefgh", Topic: topic, Headers: test.headers, Text: make([]byte, test.size)})
 		letter, cut := deadLetter(topic, &m, errors.New(strings.Repeat("% é", 1000)), 3)
 		whole := len(letter.Text) == test.size
-		said := slices.Contains(letter.Headers, node.Header{Key: deadCut, Value: cut})
+		said := slices.Contains(letter.Headers, node.Header{Key: deadletter.HeaderCut, Value: cut})
 		if err := letter.Check(); err != nil || cut != want || whole != (want == "" || want == "headers") || said != (want != "") {
 			t.Errorf("want %q cut, got %q, with %d bytes (%v)", want, cut, len(letter.Text), err)
 		}
