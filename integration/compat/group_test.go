@@ -4,6 +4,9 @@ package compat_test
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -49,4 +52,43 @@ func aGroupOutlivesItsMembersAtAnOldPeer(t *testing.T, old build) {
 	}
 	_, w = join()
 	handle(w, "2")
+}
+
+// groupRecordsOpen has a consumer group handle some messages at a peer of one release, and fail once at the next. With that folder, a
+// peer of the other release must continue at that message, and must count the failed attempt.
+func groupRecordsOpen(t *testing.T, writer, reader build) {
+	till := newSaver(t, "till")
+	till.start(t, writer.peer)
+	for number := range 4 {
+		till.post(t, sale(number))
+	}
+	member := newMember(t, till)
+	if got := member.read(t, writer, "--count", "2"); got != "till [sales/0]: paid\ntill [sales/1]: paid\n" {
+		t.Fatalf("the group begins with %q", got)
+	}
+	began := filepath.Join(t.TempDir(), "began")
+	// The command never ends, so the attempt is counted exactly once.
+	kill := member.start(t, writer, "--max-attempts", "1", "--exec", "touch '"+began+"'; while kill -0 $PPID; do sleep 0.1; done")
+	awaitFile(t, began)
+	kill()
+	till.stop(t)
+
+	till.start(t, reader.peer)
+	till.post(t, sale(4))
+	// The only attempt at sale 2 is used up, and --history must not make the group begin again.
+	member.start(t, reader, "--max-attempts", "1", "--exec", `echo "$HEARSAY_TOPIC" >> '`+began+`'`)
+	eventually(t, "the group continues", func() error {
+		handled, err := os.ReadFile(began)
+		must(t, err)
+		if string(handled) != "sales/3\nsales/4\n" {
+			return fmt.Errorf("it has handled %q", handled)
+		}
+		return nil
+	})
+}
+
+// newMember returns a member of the group billing. It has no files of its own.
+func newMember(t *testing.T, at *machine) reader {
+	args := []string{"listen", "sales/#", "--via", at.apiAddr, "--history", "--consumer-group", "billing", "--timeout", patience.String()}
+	return reader{resume: filepath.Join(t.TempDir(), "unused"), args: args}
 }

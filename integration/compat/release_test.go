@@ -28,6 +28,7 @@ var releases = []struct {
 	{"812cfb3", withValuesInTheLog},
 	{"740f801", withMQTT},
 	{"4df0781a", withIndexes},
+	{"5f24790d", withGroupsAndBridges},
 }
 
 // build is the peer and the lab of one commit.
@@ -109,6 +110,14 @@ func withIndexes(t *testing.T, old, current build) {
 	backNightly(t, "MQTT records of a killed peer", old, current, mqttRecordsOpen)
 	bothWays(t, "copies", old, current, copiesCross)
 	beside(t, "run folders of nodes", func(t *testing.T) { nodeRunFolders(t, old, current) })
+}
+
+func withGroupsAndBridges(t *testing.T, old, current build) {
+	withIndexes(t, old, current)
+	bothWays(t, "the records of a group", old, current, groupRecordsOpen)
+	bothWays(t, "the records of a bridge", old, current, bridgeRecordsOpen)
+	bothWays(t, "the records of machines", old, current, machineRecordsOpen)
+	beside(t, "a replay of nodes", func(t *testing.T) { aReplayOpens(t, old, current) })
 }
 
 func withValueFiles(t *testing.T, old, current build) {

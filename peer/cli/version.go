@@ -9,7 +9,7 @@ import (
 )
 
 // release is the number of the release that this source is, or will be. The Makefile reads it from this line.
-var release = "0.6.0"
+var release = "0.7.0"
 
 // commit is set by the linker, in the Makefile and the Dockerfiles. Other builds take it from Go's own stamp.
 var commit string

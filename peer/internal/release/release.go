@@ -2,4 +2,4 @@
 package release
 
 // Number is the same as in peer/cli/version.go, which a test there checks.
-const Number = "0.6.0"
+const Number = "0.7.0"

@@ -1,0 +1,86 @@
+//go:build unix
+
+package compat_test
+
+import (
+	"slices"
+	"testing"
+
+	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
+)
+
+// bridgeRecordsOpen replaces the peers at both ends of a bridge by those of another release, one after the other. Each end publishes
+// while the other one is off. Every event must cross once, and both sites must keep their names.
+func bridgeRecordsOpen(t *testing.T, writer, reader build) {
+	addr := nodetest.Addr(t)
+	office := newSaver(t, "office")
+	office.flags = append(office.flags, "--mqtt", addr)
+	shop := newSaver(t, "shop")
+	shop.flags = append(shop.flags, "--bridge", addr, "--bridge-id", "shop7", "--bridge-out", "sales/#", "--bridge-in", "orders/#")
+	var want []string
+	publish := func(at *machine, topic string) {
+		at.post(t, node.Post{Topic: topic, Text: []byte("text")})
+		want = append(want, topic)
+	}
+	wantAtBoth := func() {
+		t.Helper()
+		for _, m := range []*machine{office, shop} {
+			m.wantTopics(t, want)
+		}
+	}
+
+	office.start(t, writer.peer)
+	shop.start(t, writer.peer)
+	publish(shop, "sales/1")
+	wantAtBoth()
+	shop.awaitValueOnDisk(t, "$hearsay/bridge/") // the bridge has subscribed
+	publish(office, "orders/1")
+	wantAtBoth()
+	names := shop.siteNames(t)
+
+	shop.stop(t)
+	publish(office, "orders/2")
+	shop.start(t, reader.peer)
+	publish(shop, "sales/2")
+	wantAtBoth()
+
+	office.stop(t)
+	publish(shop, "sales/3")
+	office.start(t, reader.peer)
+	publish(office, "orders/3")
+	wantAtBoth()
+
+	// A duplicate of an earlier event would arrive before these.
+	publish(shop, "sales/4")
+	publish(office, "orders/4")
+	wantAtBoth()
+	if got := shop.siteNames(t); len(names) == 0 || !slices.Equal(got, names) {
+		t.Errorf("the shop has the names %q, and had %q", got, names)
+	}
+}
+
+// wantTopics waits until the peer has as many events as there are topics, and wants one event of each topic.
+func (m *machine) wantTopics(t *testing.T, want []string) {
+	t.Helper()
+	var got []string
+	for _, message := range m.history(t, len(want)) {
+		got = append(got, message.Topic)
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		t.Fatalf("%s has %q, want %q", m.name, got, want)
+	}
+}
+
+// siteNames returns the topics of the records by which bridges know the peer's site.
+func (m *machine) siteNames(t *testing.T) (topics []string) {
+	t.Helper()
+	records, err := m.client.Values(t.Context(), "$hearsay/site/+")
+	must(t, err)
+	for _, record := range records {
+		topics = append(topics, record.Topic)
+	}
+	slices.Sort(topics)
+	return topics
+}
