@@ -48,6 +48,9 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 		missed:  func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
 	}
 	c.inlet.start(c.ctx, wg, c.end)
+	if c.line.far == "" && len(b.dialer.in) > 0 {
+		c.inlet.orderByConnection(c.ctx)
+	}
 	s := &c.subscription
 	s.topic = bridgeTopics + sessions.Hash(b.dialer.group)
 	s.wanted = b.dialer.in.Filters()

@@ -73,6 +73,14 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 		}
 	})
 	b.wg.Go(func() {
+		// The peer may have no MQTT server to do this, and a peer that stands by may be the only one that has the later value.
+		r := restorer{gate: b.gate}
+		for sleep(ctx, tick) {
+			r.restore(ctx)
+			b.gate.repairOutdated(b.log)
+		}
+	})
+	b.wg.Go(func() {
 		for {
 			err := b.serve(ctx)
 			if ctx.Err() != nil {

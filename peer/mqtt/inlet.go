@@ -35,6 +35,7 @@ type inlet struct {
 
 	unsynced chan *acknowledgement // at its limit, the connection is not read
 	untold   bridging.Loss         // that the next message will show
+	order    valueOrder
 }
 
 // arrival is what a PUBLISH has beside the message.
@@ -155,6 +156,9 @@ func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (rec
 		}
 		return errKnown
 	}}
+	if w.Keep {
+		r = in.inOrder(r, w.Topic, a)
+	}
 	if a.current && w.Keep { // without room, it must not become an event at each connection
 		receipt, err = in.gate.retain(ctx, w, r)
 	} else {
@@ -181,6 +185,7 @@ func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (rec
 // start begins to acknowledge. The connection ends if messages get too few copies, so that they come again.
 func (in *inlet) start(ctx context.Context, wg *sync.WaitGroup, end func(error)) {
 	in.unsynced = make(chan *acknowledgement, bridging.MaxWindow)
+	in.order.reconnect = end
 	wg.Go(func() {
 		for ctx.Err() == nil {
 			select {

@@ -134,7 +134,7 @@ func (s *gate) retain(ctx context.Context, w write, r retention) (sent, error) {
 	r.topic = w.Topic
 	r.size = len(w.Text)
 	w.date = r.date
-	if r.admits == nil {
+	if r.admits == nil || r.writer.Client != 0 {
 		addHeader(&w.Post, values.WriterHeader, dating.Blank)
 	}
 	receipt, err := s.send(ctx, w, &r)
@@ -151,12 +151,12 @@ func (s *gate) retain(ctx context.Context, w write, r retention) (sent, error) {
 
 // restorer sets the writes again that have lost to an earlier one of their client.
 type restorer struct {
-	server *Server
+	gate   *gate
 	waited map[values.Stamp]int // ticks, by displaced write
 }
 
-func (r *restorer) restore() {
-	s := r.server
+func (r *restorer) restore(ctx context.Context) {
+	s := r.gate
 	var writes []write
 	waited := map[values.Stamp]int{}
 	s.onLoop(func(now time.Time) {
@@ -176,18 +176,22 @@ func (r *restorer) restore() {
 	})
 	r.waited = waited
 	for _, w := range writes {
-		_, _ = s.post(s.ctx, w) // after an error it stays displaced
+		_, _ = s.post(ctx, w) // after an error it stays displaced
 	}
 }
 
 // restoring is the write that sets a displaced one again.
-func (s *Server) restoring(now time.Time, v *values.Value, version uint64) write {
+func (s *gate) restoring(now time.Time, v *values.Value, version uint64) write {
 	post := node.Post{Topic: v.Topic, Headers: slices.Clone(v.Headers), Text: v.Text, Keep: true, Transient: v.Transient, Hidden: v.Hidden}
 	if v.TTL > 0 && !v.Deleted() {
 		post.TTL = max(v.Published+v.TTL-s.core.Log.Instant(now), time.Millisecond)
 	}
 	writer, _ := dating.WriterOf(v)
 	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
+		present := s.table.Get(head.Topic)
+		if present != nil && present.Version >= version { // A node's server and its bridge each have a restorer.
+			return 0, errChanged
+		}
 		s.table.Backdate(version)
 		sign(head, writer.Header(s.core.Log.Instant(now), version))
 		return version, nil

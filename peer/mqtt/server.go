@@ -131,7 +131,9 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	s.every(tick, s.watchLosses)
 	s.every(tick, s.tendWills)
 	s.every(tick, s.followSiteNames)
-	s.every(tick, (&restorer{server: s}).restore)
+	r := restorer{gate: s.gate}
+	s.every(tick, func() { r.restore(s.ctx) })
+	s.every(tick, func() { s.repairOutdated(s.log) })
 	s.every(sysEvery, s.reportSys)
 	s.every(tick, (&saver{server: s}).save)
 	s.every(sweepEvery, (&sweeper{server: s}).sweep)

@@ -28,6 +28,9 @@ type gate struct {
 	maxPacket  int           // the largest packet that it takes
 	site       siteNames
 	parting    chan struct{} // holds a value while a payload is sent in parts
+
+	// offers has the values that bridges have brought. Only the node's loop accesses it.
+	offers dating.Offers[func(error)]
 }
 
 func openGate(n *node.Node, telemetry node.Telemetry) *gate {

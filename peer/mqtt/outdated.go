@@ -1,0 +1,81 @@
+package mqtt
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"hearsay/peer/internal/sessions"
+	"hearsay/peer/internal/values"
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/dating"
+)
+
+// This file keeps bridged values in the order of their writing site. A peer that was paused or partitioned can set a value after the
+// bridge has moved to another peer and has brought a newer one. The outdated value then wins, and one of two things repairs it.
+//
+//   - Another site sends all values and deletions on each connection. So the peer that has received the newer value ends the
+//     bridge's connection. This needs nothing from the far end or from the peer that was paused, so both may be of an earlier release.
+//   - A foreign broker does not repeat deletions, and its values have no versions. So the bridge writes them as an MQTT client does,
+//     with the number of its connection, and the restorer sets the later write again.
+
+// errOutdated ends a connection between two sites, so that the next connection compares their values.
+var errOutdated = &refusal{"", bridging.ConnectAgain, "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
+
+// valueOrder is what an inlet needs to keep its values in order.
+type valueOrder struct {
+	// reconnect ends the inlet's connection.
+	reconnect func(error)
+	// writer identifies the last value from a foreign broker. It is zero if the far end is another site.
+	writer dating.Writer
+}
+
+// orderByConnection prepares the inlet for the values of a foreign broker. The number of the connection is the version of a record
+// that each connection replaces, so it grows after a failover even if the new peer's clock is behind.
+func (in *inlet) orderByConnection(ctx context.Context) {
+	s := in.gate
+	topic := bridgeTopics + sessions.Hash(in.bridge) + "/connection"
+	s.onLoop(func(now time.Time) {
+		in.order.writer = dating.Writer{Client: dating.Hash(topic), Since: s.nextVersion(now, topic), Began: s.core.Log.Instant(now)}
+	})
+	// Without the record, the next number still follows the wall clock. The node itself warns of a full table.
+	_, _ = s.post(ctx, s.recordOf(topic, []byte("1")))
+}
+
+// inOrder adds the order of the writing site to the retention of an incoming message.
+func (in *inlet) inOrder(r retention, topic string, a *arrival) retention {
+	if in.order.writer.Client != 0 {
+		in.order.writer.Count++
+		r.writer = in.order.writer
+		return r
+	}
+	if a.trail == nil {
+		return r
+	}
+	admits := r.admits
+	r.admits = func(old *values.Value) error {
+		in.gate.offers.Note(in.gate.table, topic, a.trail, in.order.reconnect)
+		return admits(old)
+	}
+	return r
+}
+
+// repairOutdated ends each connection whose values have been replaced by outdated ones. Call it each tick.
+func (s *gate) repairOutdated(log *slog.Logger) {
+	var outdated []dating.Outdated[func(error)]
+	var forgotten int
+	s.onLoop(func(time.Time) {
+		outdated = s.offers.Outdated(s.table)
+		forgotten = s.offers.TakeForgotten()
+	})
+	if len(outdated) > 0 {
+		log.Warn("bridge: "+errOutdated.text, "topic", outdated[0].Topic, "values", len(outdated))
+	}
+	for _, value := range outdated {
+		value.From(errOutdated) // If that connection has ended already, the next one compares the values anyway.
+	}
+	if forgotten > 0 {
+		log.Info("bridge: this peer no longer watches its oldest bridged topics for outdated values, until their bridge connects again",
+			"topics", forgotten, "limit", dating.MaxOffers)
+	}
+}

@@ -1,0 +1,164 @@
+package mqtt
+
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/peer/internal/crossing"
+	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/node"
+)
+
+// setAndHold sets a value at the writing site. It returns the write that a paused peer of the other site makes when it resumes and
+// finds that value in its socket. Peers of release 0.6.0 make the same write.
+func (d direction) setAndHold(name, text string) node.Post {
+	d.from.keep(d.topic+name, text)
+	changes := d.from.logged(d.topic + name)
+	d.from.server.readSiteNames()
+	trail := trailOf(&changes[len(changes)-1], d.from.server.site.all()[0])
+	return node.Post{Topic: d.there + name, Text: []byte(text), Keep: true, Headers: []node.Header{{Key: crossing.Header, Value: trail.String()}}}
+}
+
+// wantValues checks values beneath a prefix. An empty text stands for no value.
+func (p *peer) wantValues(prefix string, want map[string]string) {
+	p.lan.t.Helper()
+	for name, text := range want {
+		var got []byte
+		list, err := p.Values(p.lan.t.Context(), prefix+name)
+		must(p.lan.t, err)
+		if len(list) > 0 {
+			got, _ = p.server.payload(p.lan.t.Context(), &list[0], true)
+		}
+		if string(got) != text {
+			p.lan.t.Errorf("%s has %.20q on %s, want %.20q", p.Name(), got, prefix+name, text)
+		}
+	}
+}
+
+func TestAValueThatAPausedPeerSetsLateIsRepaired(t *testing.T) {
+	large := strings.Repeat("x", 150<<10)
+	for name, c := range map[string]struct{ held, newer string }{
+		"an older value":                {"1", "2"},
+		"a value that was deleted":      {"1", ""},
+		"an older deletion":             {"", "2"},
+		"a value before a large update": {"1", large},
+	} {
+		for i, receiver := range []string{"office", "shop"} {
+			t.Run(name+" at the "+receiver, func(t *testing.T) {
+				withWAN(t, func(w *wan) {
+					shop := w.site(2, node.Config{}, Config{}).peers[0]
+					office := w.site(2, node.Config{}, Config{}).peers[0]
+					w.bridge(shop, shopTo(w.at(1, office)))
+					d := directions(shop, office)[i]
+					d.from.keep(d.topic+"v", "0")
+					late := d.setAndHold("v", c.held)
+					d.from.connect("device").retain(d.topic+"v", c.newer)
+					time.Sleep(time.Minute)
+					d.to.lan.peers[1].send(late)
+					time.Sleep(10 * time.Second)
+					for _, p := range d.to.lan.peers {
+						p.wantValues(d.there, map[string]string{"v": c.newer})
+					}
+					time.Sleep(time.Minute)
+					shop.wantWarning("")
+					if count := shop.lan.lines("bridge: connected"); count != 2 || d.to.lan.lines("an outdated value") == 0 {
+						t.Errorf("the bridge has connected %d times, want 2, and a line about the cause: %s", count, d.to.lan.log())
+					}
+				})
+			})
+		}
+	}
+}
+
+// A comparison does not store the deletion of a topic that the receiving peer has never had.
+func TestAValueOfAPartitionedPeerIsDeletedAfterAFailover(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(1, node.Config{Retain: time.Minute}, Config{}).peers[0]
+		office := w.site(2, node.Config{}, Config{})
+		cfg := shopTo(w.at(1, office.peers[0]))
+		b := w.bridge(shop, cfg)
+		office.cut(office.peers[0])
+		shop.keep("sales/alarm", "door open")
+		time.Sleep(15 * time.Second)
+		office.peers[0].wantValues("shops/7/sales/", map[string]string{"alarm": "door open"})
+		b.Close()
+		shop.send(node.Post{Topic: "sales/alarm", Keep: true, Transient: true})
+		time.Sleep(5 * time.Minute)
+		w.at(1, office.peers[1])
+		w.bridge(shop, cfg)
+		time.Sleep(time.Minute)
+		office.cut()
+		time.Sleep(2 * time.Minute)
+		for _, p := range office.peers {
+			p.wantValues("shops/7/sales/", map[string]string{"alarm": ""})
+		}
+	})
+}
+
+// pushingBroker returns a foreign broker that leaves each connection open, and a channel of those connections. The test sends the
+// broker's messages.
+func pushingBroker(t *testing.T) (open func() net.Conn, connections <-chan net.Conn) {
+	subscribed := make(chan net.Conn, 16)
+	return func() net.Conn {
+		ours, theirs := net.Pipe()
+		context.AfterFunc(t.Context(), func() { _ = theirs.Close() })
+		go func() {
+			r := packet.Reader{From: theirs, Version: packet.V5, Limit: 1 << 20}
+			reply := func(p packet.Packet) { _, _ = theirs.Write(packet.Append(nil, &p, packet.V5)) }
+			for p := (packet.Packet{}); r.Read(&p) == nil; {
+				switch p.Type {
+				case packet.Connect:
+					reply(packet.Packet{Type: packet.Connack, Present: true})
+				case packet.Subscribe:
+					reply(packet.Packet{Type: packet.Suback, ID: p.ID, Reasons: []packet.Reason{1}})
+					subscribed <- theirs
+				case packet.Pingreq:
+					reply(packet.Packet{Type: packet.Pingresp})
+				}
+			}
+		}()
+		return ours
+	}, subscribed
+}
+
+func TestALateValueFromAForeignBrokerLosesToThatOfALaterConnection(t *testing.T) {
+	for name, serves := range map[string]bool{"with MQTT ports": true, "without MQTT ports": false} {
+		t.Run(name, func(t *testing.T) {
+			withWAN(t, func(w *wan) {
+				shop := w.site(2, node.Config{}, Config{})
+				open, connections := pushingBroker(w.t)
+				for _, p := range shop.peers {
+					if !serves {
+						p.server.Close()
+					}
+					w.bridge(p, BridgeConfig{Addrs: []string{w.serve(1, open)}, In: []string{"prices/#"}})
+				}
+				push := func(conn net.Conn, texts map[string]string) {
+					for name, text := range texts {
+						p := packet.Packet{Type: packet.Publish, Topic: "prices/" + name, Payload: []byte(text), QoS: 1, ID: 1, Retain: true}
+						_, err := conn.Write(packet.Append(nil, &p, packet.V5))
+						must(w.t, err)
+					}
+					time.Sleep(10 * time.Second)
+				}
+				first := <-connections
+				shop.cut(shop.peers[0])
+				second := <-connections
+				want := map[string]string{"changed": "2", "deleted": "", "set": "2", "large": strings.Repeat("b", 150<<10)}
+				push(second, want)
+				push(first, map[string]string{"changed": "1", "deleted": "1", "set": "", "large": strings.Repeat("a", 150<<10)})
+				shop.cut()
+				time.Sleep(time.Minute)
+				for _, p := range shop.peers {
+					p.wantValues("prices/", want)
+				}
+				if changes := shop.peers[1].texts("prices/changed"); len(changes) > 3 {
+					w.t.Errorf("the later value is set again more than once: %q", changes)
+				}
+			})
+		})
+	}
+}
