@@ -16,7 +16,7 @@ import (
 // measured are the folders of the packages that are changed.
 var measured = []string{
 	"internal/group", "internal/outbox", "internal/readers", "internal/replica", "internal/segment", "peer/internal/lag",
-	"peer/internal/loss", "peer/internal/sessions", "peer/journal", "peer/mqtt/internal/wills",
+	"peer/internal/loss", "peer/internal/sessions", "peer/journal", "peer/mqtt/internal/bridging", "peer/mqtt/internal/wills",
 }
 
 func main() {

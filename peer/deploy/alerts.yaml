@@ -98,11 +98,11 @@ groups:
           summary: "{{ $value }} readers that are not connected have missed messages"
           description: "`peer readers` names them. Start them, or remove them."
       - alert: HearsayBridgeDown
-        expr: hearsay_bridge_down_seconds > 0 or hearsay_bridge_behind_seconds > 60
+        expr: hearsay_bridge_down_seconds > 0 or hearsay_bridge_stuck_seconds > 0 or hearsay_bridge_behind_seconds > 60
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "The bridge of {{ $labels.service_instance_id }} is down or behind"
+          summary: "The bridge of {{ $labels.service_instance_id }} is down, stuck or behind"
           description: Messages wait for as long as the retention. `peer health` on its machine has the last error.
       - alert: HearsayBridgeRefused
         expr: >-
@@ -111,7 +111,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The bridge of {{ $labels.service_instance_id }} passes over messages"
-          description: One end refuses them, often by its ACL. `peer health` on its machine names the last one, and why.
+          description: One end refuses them, often by its ACL. `peer health` on its machine names the last one, and why. Replay the dead letters.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

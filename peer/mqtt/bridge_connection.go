@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"sync"
@@ -20,23 +19,45 @@ import (
 // slowestLine is the rate, in bytes a second, at which a large message may be on its way before silence counts as a broken line.
 const slowestLine = 4 << 10
 
+// maxPings bounds the unanswered pings whose times are kept: those of nearly three hours. A further ping is sent all the same.
+const maxPings = 1024
+
 // connection is a bridge on one line. The goroutine of run sends, and owns the outlet. Another receives.
 type connection struct {
 	bridge *Bridge
 	line   *dialed
+	far    bridging.FarEnd
 	ctx    context.Context // its cause is why the connection ends
 	end    context.CancelCauseFunc
 	out    output
 
 	keepAlive time.Duration
-	underway  atomic.Int64        // bytes of the oldest message that awaits its answer
-	answers   chan *packet.Packet // each PUBACK
+	underway  atomic.Int64   // bytes of the oldest message that awaits its answer
+	pings     chan time.Time // when each unanswered PINGREQ was sent
+	answers   chan answer
 
 	*outlet
 	departures
 	inlet        inlet
 	subscription subscribing
 }
+
+// answer is a PUBACK, SUBACK, UNSUBACK or PINGRESP.
+type answer struct {
+	*packet.Packet
+	pingedAt time.Time // when the PINGREQ of a PINGRESP was sent
+}
+
+// readError is an error of the socket.
+type readError struct{ error }
+
+func (e readError) Unwrap() error { return e.error }
+
+// The causes for which a bridge ends a connection, so that it may send a request again.
+var (
+	errNoPuback = errors.New("the far end has not acknowledged a message in time, although it answers pings")
+	errNoSuback = errors.New("the far end has not answered a change of the subscriptions in time, although it answers pings")
+)
 
 // sentAway is the far end's DISCONNECT.
 type sentAway struct {
@@ -52,12 +73,21 @@ func (c *connection) run(ctx context.Context) error {
 	c.ctx, c.end = context.WithCancelCause(ctx)
 	c.keepAlive = cmp.Or(time.Duration(c.line.connack.Properties.Number(packet.ServerKeepAlive, 0))*time.Second, bridgeKeepAlive)
 	c.keepAlive = min(c.keepAlive, bridgeKeepAlive)
-	c.answers = make(chan *packet.Packet, bridging.MaxWindow)
+	c.pings = make(chan time.Time, maxPings)
+	c.answers = make(chan answer, bridging.MaxWindow+maxPings)
+	offered := c.line.connack.Properties
+	c.far = bridging.FarEnd{
+		Hearsay:        c.line.far != "",
+		Retains:        offered.Number(packet.RetainAvailable, 1) == 1,
+		ReceiveMaximum: int(offered.Number(packet.ReceiveMaximum, math.MaxUint16)),
+	}
 	c.out.conn = c.line.Conn
 	c.out.counts = new(traffic)
 	c.out.written.L = &c.out.mu
 	c.out.stalled = func() { c.end(os.ErrDeadlineExceeded) }
 	c.line.reader.From = c
+	c.line.reader.Lenient = true
+	c.line.reader.Skips = true
 	b.report.connected(c.line.target.address)
 
 	var wg sync.WaitGroup
@@ -67,7 +97,7 @@ func (c *connection) run(ctx context.Context) error {
 	})
 	wg.Go(func() {
 		for sleep(c.ctx, c.keepAlive/2) {
-			c.write(&packet.Packet{Type: packet.Pingreq})
+			c.ping()
 		}
 	})
 	c.openInlet(&wg)
@@ -75,29 +105,51 @@ func (c *connection) run(ctx context.Context) error {
 	c.end(c.send())
 	wg.Wait()
 
-	err := context.Cause(c.ctx)
-	if refusal := c.takeAnswers(); refusal != nil {
-		return refusal
+	c.drainAnswers()
+	return c.explainEnd(context.Cause(c.ctx))
+}
+
+// explainEnd reports the end of the connection to the window, and returns its cause in words.
+func (c *connection) explainEnd(err error) error {
+	if _, isRead := errors.AsType[readError](err); isRead && isDeadLine(c.out.failure) {
+		err = c.out.failure // a socket gives its error once, so the reader may have seen only an end
 	}
+	_, isRead := errors.AsType[readError](err)
+	end := bridging.Ending{Closed: isRead && !isDeadLine(err), Unanswered: errors.Is(err, errNoPuback)}
 	if away, ok := errors.AsType[*sentAway](err); ok {
-		if l := c.window.HungUp(away.reason); l != nil {
-			b.report.refuse("the far end", l.Topic, away.words)
-			c.confirm()
-		}
-		return fmt.Errorf("%v: %w", c.line.target.address, err)
+		end.Closed = true
+		end.Reason = away.reason
+	} else {
+		err = errors.New(inWords(err))
 	}
-	for _, dead := range []error{syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
-		if errors.Is(c.out.failure, dead) { // a socket gives its error once, so the reader may have seen only an end
-			err = c.out.failure
+	if suspect := c.window.Disconnect(time.Now(), end); suspect != nil {
+		c.noteFailure(suspect, err.Error())
+	}
+	c.confirm()
+	if !c.subscription.requests.Answered() {
+		c.bridge.report.obstacles.set(unsubscribed, time.Now(), "a connection has ended before its filters were subscribed: "+err.Error())
+	}
+	unfinished := !c.comparison.done() || c.compared > 0
+	c.resumesComparison = unfinished && !c.far.Hearsay && (end.Closed || end.Unanswered)
+	return fmt.Errorf("%v: %w", c.line.target.address, err)
+}
+
+// isDeadLine reports whether an error means that the far end could not be reached. No message is the cause of that.
+func isDeadLine(err error) bool {
+	for _, dead := range []error{os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
+		if errors.Is(err, dead) {
+			return true
 		}
 	}
-	if closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); closed && c.line.far == "" { // a peer gives its reason
-		if l := c.window.Closed(); l != nil {
-			b.report.refuse("the far end", l.Topic, "it closes the connection each time that it gets this message, and gives no reason")
-			c.confirm()
-		}
+	return false
+}
+
+func (c *connection) ping() {
+	select {
+	case c.pings <- time.Now():
+	default:
 	}
-	return fmt.Errorf("%v: %s", c.line.target.address, inWords(err))
+	c.write(&packet.Packet{Type: packet.Pingreq})
 }
 
 func (c *connection) write(p *packet.Packet) {
@@ -131,9 +183,14 @@ func (c *connection) Read(b []byte) (int, error) {
 func (c *connection) receive() (err error) {
 	for err == nil && c.ctx.Err() == nil {
 		p := new(packet.Packet)
-		if err = c.line.reader.Read(p); err == nil {
-			err = c.handle(p)
+		err = c.line.reader.Read(p)
+		if _, unreadable := errors.AsType[*packet.Error](err); unreadable {
+			return c.blockedBy(err)
 		}
+		if err != nil {
+			return readError{err}
+		}
+		err = c.handle(p)
 	}
 	return err
 }
@@ -142,14 +199,15 @@ func (c *connection) handle(p *packet.Packet) error {
 	switch p.Type {
 	case packet.Publish:
 		return c.onPublish(p)
-	case packet.Puback:
+	case packet.Puback, packet.Suback, packet.Unsuback, packet.Pingresp:
+		a := answer{Packet: p}
+		if p.Type == packet.Pingresp && len(c.pings) > 0 {
+			a.pingedAt = <-c.pings
+		}
 		select {
-		case c.answers <- p:
+		case c.answers <- a:
 		case <-c.ctx.Done():
 		}
-	case packet.Suback:
-		return c.onSuback(p)
-	case packet.Pingresp, packet.Unsuback:
 	case packet.Disconnect:
 		return &sentAway{p.Reason, bridging.Explain(p.Type, p.Reason, p.Properties)}
 	default:

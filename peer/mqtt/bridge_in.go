@@ -2,7 +2,6 @@ package mqtt
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,21 +20,18 @@ const bridgeTopics = ownLevel + "/bridge/"
 // headerSession has the far end's sessionProperty in that value.
 const headerSession = "mqtt-session"
 
-// The packet IDs of SUBSCRIBE and UNSUBSCRIBE, which messages never have.
-const (
-	subscribeID = bridging.LastID + 1 + iota
-	unsubscribeID
-)
-
 // subscribing is a connection's filters at the far end.
 type subscribing struct {
 	topic   string // of their record
 	saved   string // its text
 	session string // its headerSession
 	wanted  []string
+
+	requests *bridging.Subscriptions
+	recorded bool // this connection has saved the record
 }
 
-// openInlet subscribes, and lets messages in.
+// openInlet lets messages in, and prepares the subscriptions.
 func (c *connection) openInlet(wg *sync.WaitGroup) {
 	b := c.bridge
 	remedy := missedRemedy
@@ -44,10 +40,11 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 	}
 	c.inlet = inlet{
 		gate: b.gate, bridge: b.dialer.group, client: b.dialer.ID, out: &c.out, counts: &b.report.crossings, postOf: postOf,
-		refused: func(topic string, r *refusal) { b.report.refuse("this site", topic, r.text) },
-		missed:  func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
+		missed:       func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
+		setAside:     c.setAsideIncoming,
+		acknowledged: func() { b.report.obstacles.clear(unstored) },
 	}
-	c.inlet.start(c.ctx, wg, c.end)
+	c.inlet.start(c.ctx, wg, func(err error) { c.end(c.blockedBy(err)) })
 	if c.line.far == "" && len(b.dialer.in) > 0 {
 		c.inlet.orderByConnection(c.ctx)
 	}
@@ -60,10 +57,13 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 			s.session = values.Header(v.Headers, headerSession)
 		}
 	})
-	if len(s.wanted) == 0 {
+	if len(s.wanted) == 0 { // the connection has a clean session, so no filter is left there
+		s.requests = bridging.NewSubscriptions(c.far, nil, nil)
 		c.saveFilters(nil)
 		return
 	}
+	earlier := strings.FieldsFunc(s.saved, func(r rune) bool { return r == '\n' })
+	s.requests = bridging.NewSubscriptions(c.far, s.wanted, earlier)
 	switch {
 	case s.saved != "" && !c.line.connack.Present: // the session has expired, or the far end has lost it
 		c.inlet.untold.Gap = true
@@ -72,37 +72,25 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 		c.inlet.untold.Gap = true
 		b.report.miss("from", c.inlet.untold, "rebuild what depends on those messages; another site or client has had this bridge's session: "+sharedIDRemedy)
 	}
-	unsubscribe := packet.Packet{Type: packet.Unsubscribe, ID: unsubscribeID}
-	for text := range strings.SplitSeq(s.saved, "\n") {
-		if text != "" && !slices.Contains(s.wanted, text) {
-			unsubscribe.Filters = append(unsubscribe.Filters, packet.Filter{Text: text})
-		}
-	}
-	if len(unsubscribe.Filters) > 0 {
-		c.write(&unsubscribe)
-	}
-	subscribe := packet.Packet{Type: packet.Subscribe, ID: subscribeID}
-	for _, text := range s.wanted {
-		subscribe.Filters = append(subscribe.Filters, packet.Filter{Text: text, Options: 1 | packet.RetainAsPublished})
-	}
-	c.write(&subscribe)
 }
 
-func (c *connection) onSuback(p *packet.Packet) error {
-	wanted := c.subscription.wanted
-	for i, reason := range p.Reasons[:min(len(p.Reasons), len(wanted))] {
-		switch {
-		case reason.Failed():
-			c.bridge.report.lack(fmt.Sprintf("the far end refuses the filter %q: %s", wanted[i], bridging.Explain(p.Type, reason, p.Properties)))
-		case reason == 0:
-			c.bridge.report.lack(fmt.Sprintf("the far end grants the filter %q only QoS 0, so a broken line loses messages", wanted[i]))
-		}
+// subscribe sends the next SUBSCRIBE or UNSUBSCRIBE, if one is due.
+func (c *connection) subscribe() {
+	if request := c.subscription.requests.Next(time.Now()); request != nil {
+		c.write(request)
 	}
-	if warning, given := p.Properties.Find(packet.ReasonString); given && c.line.far != "" {
-		c.bridge.report.lack(fmt.Sprintf("the far end says %.200q", warning.Text))
+}
+
+// onSuback handles a SUBACK or an UNSUBACK.
+func (c *connection) onSuback(p *packet.Packet) {
+	s := &c.subscription
+	s.requests.Answer(time.Now(), p)
+	c.bridge.report.lack(s.requests.Problem())
+	if s.requests.Answered() && !s.recorded {
+		s.recorded = true
+		c.bridge.report.obstacles.clear(unsubscribed)
+		c.saveFilters(s.wanted)
 	}
-	c.saveFilters(wanted)
-	return nil
 }
 
 func (c *connection) session() string { return userText(c.line.connack.Properties, sessionProperty) }
@@ -124,10 +112,27 @@ func (c *connection) onPublish(p *packet.Packet) error {
 	if routed {
 		p.Topic = topic
 	}
-	if err := wire.CheckTopic(p.Topic); err != nil {
+	reader := &c.line.reader
+	switch err := wire.CheckTopic(p.Topic); {
+	case err != nil:
 		denied = refuse(causeTopic, packet.BadTopic, "%v", err)
-	} else if !routed {
+	case !routed:
 		denied = refuse(causeForbidden, packet.NotAuthorized, "no filter of --bridge-in matches it")
+	case reader.Skipped > 0:
+		denied = refuse(causeTooLarge, packet.Unacceptable, "it has %d bytes, and the limit is %d", reader.Skipped, reader.Limit)
+	case reader.Flaw != nil:
+		denied = refuse(causeMalformed, packet.Unacceptable, "%v", reader.Flaw)
 	}
-	return c.inlet.take(c.ctx, p, denied)
+	if err := c.inlet.take(c.ctx, p, denied); err != nil {
+		return c.blockedBy(err)
+	}
+	return nil
+}
+
+// blockedBy reports an error that keeps incoming messages out, unless the connection has ended already. It returns the error.
+func (c *connection) blockedBy(err error) error {
+	if c.ctx.Err() == nil {
+		c.bridge.report.obstacles.set(unstored, time.Now(), fmt.Sprintf("this site cannot take the next message: %v", err))
+	}
+	return err
 }

@@ -14,55 +14,88 @@ import (
 // staleAfter is the age at which a transient message that has waited for a connection is dropped, as the mesh would drop it.
 const staleAfter = 30 * time.Second
 
+// unblockedAfter is how long a connection must last to show that nothing blocks incoming messages, if none arrives. It is longer than
+// any wait for copies.
+const unblockedAfter = 2 * time.Minute
+
 // departures is what a connection keeps of the way out.
 type departures struct {
 	began      time.Time
-	maxPacket  uint32 // that the far end takes
-	retains    bool   // it has retained messages
+	heldUntil  time.Time // when the connection began, or a message last failed; transient messages age until then
+	maxPacket  uint32    // that the far end takes
 	properties packet.Properties
-	untold     bridging.Loss // that the next message will show a foreign broker
+	probeSize  int // the payload's size, if the last message was sent as a probe
 
-	comparison comparison
-	caughtUp   bool // the backlog is over, so the comparison may go
-	quiet      bool // nothing of the log has been in the window since the last tick
+	caughtUp bool // the backlog is over, so the comparison may go
+	quiet    bool // nothing of the log has been in the window since the last tick
 }
 
 // send passes messages on, and returns why it no longer can.
 func (c *connection) send() error {
-	s := c.bridge.gate
-	offered := c.line.connack.Properties
-	c.began = s.core.Now()
-	c.maxPacket = offered.Number(packet.MaximumPacketSize, math.MaxUint32)
-	c.retains = offered.Number(packet.RetainAvailable, 1) == 1
-	c.window.Connect(int(offered.Number(packet.ReceiveMaximum, math.MaxUint16)))
-	if c.retains && len(c.bridge.dialer.out) > 0 {
-		s.onLoop(func(time.Time) { c.comparison = s.beginComparison() })
-	}
+	c.began = c.bridge.gate.core.Now()
+	c.heldUntil = c.began
+	c.maxPacket = c.line.connack.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
+	c.window.Connect(c.far)
+	c.beginComparison()
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	for c.ctx.Err() == nil {
+		c.subscribe()
+		now := time.Now() // before pump, so that a pause cannot end unnoticed between the two calls
 		c.pump()
+		var pauseEnds <-chan time.Time
+		if deadline := c.window.Deadline(now); !deadline.IsZero() {
+			pauseEnds = time.After(time.Until(deadline))
+		}
 		select {
 		case batch := <-c.batches:
 			c.add(batch)
-		case p := <-c.answers:
-			if err := c.onPuback(p); err != nil {
-				return err
-			}
-			if err := c.takeAnswers(); err != nil {
-				return err
-			}
+		case a := <-c.answers:
+			c.onAnswer(a)
+			c.drainAnswers()
 		case <-ticker.C:
-			c.noteLosses()
-			c.caughtUp = c.caughtUp || c.quiet
-			c.quiet = !c.holdsLogged()
+			c.onTick()
+		case <-pauseEnds:
 		case <-c.ctx.Done():
 		}
 	}
 	return context.Cause(c.ctx)
 }
 
+func (c *connection) beginComparison() {
+	s := c.bridge.gate
+	var next comparison
+	if c.far.Retains && len(c.bridge.dialer.out) > 0 {
+		s.onLoop(func(time.Time) { next = s.beginComparison() })
+	}
+	if c.resumesComparison {
+		next.after = c.comparison.after
+	}
+	c.comparison = next
+	c.resumesComparison = false
+}
+
+func (c *connection) onTick() {
+	report := &c.bridge.report
+	c.noteLosses()
+	c.caughtUp = c.caughtUp || c.quiet
+	c.quiet = !c.holdsLogged()
+	c.unsaved.failed = false
+	if c.bridge.gate.core.Now().Sub(c.began) > unblockedAfter {
+		report.obstacles.clear(unstored)
+	}
+	report.noteObstacle()
+}
+
 func isLogged(m *node.Message) bool { return !m.Transient && !m.Current && m.Seq > 0 }
+
+// valueTopic is the topic of a value, and empty for any other message.
+func valueTopic(m *node.Message) string {
+	if m.Kept {
+		return m.Topic
+	}
+	return ""
+}
 
 func (c *connection) holdsLogged() bool {
 	for i := range c.window.Len() {
@@ -77,7 +110,7 @@ func (c *connection) add(batch []node.Message) {
 	c.noteLosses()
 	for i := range batch {
 		m := &batch[i]
-		c.window.Add(leaving{Message: *m})
+		c.window.Add(leaving{Message: *m}, valueTopic(m))
 		if isLogged(m) {
 			c.quiet = false
 			c.caughtUp = c.caughtUp || ageOf(m, c.began) < 0
@@ -93,7 +126,7 @@ func (c *connection) noteLosses() {
 	c.gaps = gaps
 	if loss != (bridging.Loss{}) && len(c.bridge.dialer.out) > 0 {
 		c.bridge.report.miss("to", loss, missedRemedy)
-		c.window.Add(leaving{notice: loss})
+		c.window.Add(leaving{notice: loss}, "")
 	}
 }
 
@@ -104,63 +137,89 @@ func (c *connection) pump() {
 		return routed
 	}
 	for c.ctx.Err() == nil {
-		for l, id := c.window.Next(); l != nil && c.ctx.Err() == nil; l, id = c.window.Next() {
-			c.window.Sent(c.transmit(l, id))
-		}
+		c.transmitAll()
+		// Settled messages may leave the window now, which makes room for the reserved ones.
+		held := c.window.Len()
 		c.confirm()
-		if !c.caughtUp || c.comparison.done() || c.window.Len() >= bridging.MaxWindow {
+		if c.window.Len() < held {
+			continue
+		}
+		if !c.caughtUp || c.comparison.done() || c.compared >= bridging.MaxWindow {
 			break
 		}
 		for _, m := range c.bridge.gate.compare(&c.comparison, crosses) {
-			c.window.Add(leaving{Message: m, compared: true})
+			c.window.Add(leaving{Message: m, compared: true}, m.Topic)
+			c.compared++
 		}
 	}
 	c.out.flush(writeSize)
 }
 
-// transmit sends a message or passes it over, and reports whether an answer is due.
-func (c *connection) transmit(l *leaving, id uint16) (awaitsAnswer bool) {
+func (c *connection) transmitAll() {
+	for c.ctx.Err() == nil {
+		l, id := c.window.Next(time.Now())
+		if l == nil {
+			return
+		}
+		switch fate := c.transmit(l, id); {
+		case fate == bridging.Pending:
+			c.window.Sent(time.Now())
+		case fate == bridging.Refused && c.ctx.Err() != nil: // the search for its parts was cut short, so the next connection tries again
+		default:
+			c.window.Settle(fate)
+		}
+	}
+}
+
+// transmit sends a message if it must and can cross. The fate is Pending if an answer is due.
+func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
 	s := c.bridge.gate
 	report := &c.bridge.report
 	m := &l.Message
-	foreign := c.line.far == ""
 	p := packet.Packet{Type: packet.Publish, QoS: 1, ID: id, Topic: noticeTopic}
 	switch {
-	case l.notice != bridging.Loss{} && foreign:
+	case l.notice != bridging.Loss{} && !c.far.Hearsay:
 		c.untold.Add(l.notice)
-		return false
+		return bridging.Skipped
 	case l.notice != bridging.Loss{}:
 		p.Properties = packet.Properties{userProperty(missedProperty, l.notice.String())}
 		c.write(&p)
-		return true
-	case !m.Kept && (m.TTL > 0 && s.node.TimeLeft(m) <= 0 || m.Transient && ageOf(m, c.began) > staleAfter):
-		return false
+		return bridging.Pending
+	case !m.Kept && (m.TTL > 0 && s.node.TimeLeft(m) <= 0 || m.Transient && ageOf(m, c.heldUntil) > staleAfter):
+		return bridging.Skipped
 	case s.circles(m, c.line.route):
 		report.looped.Add(1)
-		return false
+		return bridging.Skipped
 	}
-	if why := c.pack(&p, m); why != "" {
-		if c.ctx.Err() != nil { // the next connection tries again
-			return true
-		}
-		report.refuse("the bridge", m.Topic, why)
-		return false
+	c.untold.Add(l.told) // its last attempt may not have arrived
+	l.told = bridging.Loss{}
+	why := c.pack(&p, m)
+	l.unfit = why != ""
+	if l.unfit {
+		l.failure = why
+		return bridging.Refused
 	}
 	fits, full := c.out.add(&p, packet.V5, c.maxPacket)
 	if !fits {
-		report.refuse("the far end", m.Topic, fmt.Sprintf("it takes no packet of more than %d bytes", c.maxPacket))
-		return false
+		l.failure = fmt.Sprintf("it takes no packet of more than %d bytes", c.maxPacket)
+		return bridging.Refused
 	}
+	l.told = c.untold
 	c.untold = bridging.Loss{}
 	l.size = len(p.Payload)
 	c.underway.CompareAndSwap(0, int64(l.size))
+	c.probeSize = 0
+	if c.window.NeedsAnswers() {
+		c.probeSize = l.size
+	}
 	if full {
 		c.out.flush(writeSize)
 	}
-	if p.QoS == 0 {
-		report.sent.Add(1)
+	if p.QoS > 0 {
+		return bridging.Pending
 	}
-	return p.QoS > 0
+	report.sent.Add(1)
+	return bridging.Passed
 }
 
 // pack puts a message into a PUBLISH, or says why it cannot.
@@ -170,8 +229,8 @@ func (c *connection) pack(p *packet.Packet, m *node.Message) (why string) {
 	if !packet.ValidText(p.Topic) {
 		return "its topic has a character that MQTT forbids"
 	}
-	p.Retain = m.Kept && c.retains
-	if m.Transient && !m.Current {
+	p.Retain = m.Kept && c.far.Retains
+	if m.Transient && !m.Current && !c.window.NeedsAnswers() {
 		p.QoS = 0
 	}
 	if m.TTL == 0 || s.node.TimeLeft(m) > 0 { // a value that has expired here deletes its predecessor there
@@ -186,56 +245,4 @@ func (c *connection) pack(p *packet.Packet, m *node.Message) (why string) {
 	}
 	p.Properties = c.properties
 	return ""
-}
-
-// takeAnswers handles those that have come.
-func (c *connection) takeAnswers() error {
-	defer c.confirm()
-	for range len(c.answers) {
-		if err := c.onPuback(<-c.answers); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (c *connection) onPuback(p *packet.Packet) error {
-	l := c.window.Awaiting(p.ID)
-	report := &c.bridge.report
-	switch {
-	case l == nil:
-		return nil
-	case !p.Reason.Failed() && l.ofGroup():
-		report.sent.Add(1)
-	case !p.Reason.Failed():
-	case c.line.far != "" || bridging.Lasts(p.Reason, l.Kept): // a peer hangs up for any other
-		report.refuse("the far end", l.Topic, bridging.Explain(p.Type, p.Reason, p.Properties))
-	default:
-		return fmt.Errorf("%v: the far end takes no message for now: %s", c.line.target.address, bridging.Explain(p.Type, p.Reason, p.Properties))
-	}
-	c.window.Answered(p.ID)
-	return nil
-}
-
-// confirm tells the group of the messages that are done.
-func (c *connection) confirm() {
-	count := 0
-	for l, ok := c.window.Take(); ok; l, ok = c.window.Take() {
-		if l.ofGroup() {
-			count++
-		}
-	}
-	if count > 0 {
-		_ = c.member.Confirm(count) // it has given them all
-	}
-	var oldest leaving
-	if c.window.Len() > 0 {
-		oldest = *c.window.At(0)
-	}
-	c.underway.Store(int64(oldest.size))
-	var waitsSince time.Time
-	if isLogged(&oldest.Message) {
-		waitsSince = time.Now().Add(-ageOf(&oldest.Message, c.bridge.gate.core.Now()))
-	}
-	c.bridge.report.waits(waitsSince)
 }

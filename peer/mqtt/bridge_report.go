@@ -40,6 +40,8 @@ type bridgeReport struct {
 
 	crossings
 	sent, refused, missed atomic.Uint64
+	deadLetters           atomic.Uint64
+	obstacles             obstacles
 	lastRefusal, lastLoss recent
 	logged                refusals
 
@@ -92,6 +94,7 @@ func (r *bridgeReport) noteError(text string) bool {
 
 func (r *bridgeReport) standBy() {
 	r.waits(time.Time{})
+	r.obstacles.clearAll()
 	r.noteError("")
 	if r.enter(bridgeStandby, "") {
 		r.log.Info("bridge: this peer stands by")
@@ -135,11 +138,17 @@ func whereMessagesWait(cfg *BridgeConfig) string {
 	return "in the log and at the far end"
 }
 
-// refuse reports a message that is passed over. The bridge goes on, so its group is not failing.
-func (r *bridgeReport) refuse(who, topic, why string) {
+// refuse reports a message that is set aside, and the topic of its dead letter if it gets one. The bridge goes on, so its group is not
+// failing.
+func (r *bridgeReport) refuse(who, topic, why, letterTopic string) {
 	text := fmt.Sprintf("%s has refused a message on %.64q, which is passed over: %s", who, topic, why)
+	remedy := "correct the ACL, the limit or the message; only events become dead letters, and values are sent again on the next connection"
+	if letterTopic != "" {
+		text = fmt.Sprintf("%s has refused a message on %.64q, which becomes a dead letter: %s", who, topic, why)
+		remedy = fmt.Sprintf("correct the ACL, the limit or the message, and replay the letters: `peer listen '%s' --history --until now --json` lists them", letterTopic)
+	}
 	r.refused.Add(1)
-	r.lastRefusal.set(text, "correct the ACL, the limit or the message; events that were passed over are not sent again")
+	r.lastRefusal.set(text, remedy)
 	r.mu.Lock()
 	r.lastError = text
 	if time.Since(r.namingSince) >= logEvery {
@@ -157,12 +166,27 @@ func (r *bridgeReport) refuse(who, topic, why string) {
 	}
 }
 
+// lack takes why a filter brings no messages, or an empty text if all filters work.
 func (r *bridgeReport) lack(text string) {
-	r.warn(causeForbidden, text)
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.lastError = text
+	isNew := text != "" && text != r.lacking
+	if isNew {
+		r.lastError = text
+	}
 	r.lacking = text
+	r.mu.Unlock()
+	if isNew {
+		r.warn(causeForbidden, text)
+	}
+}
+
+// noteObstacle has the status and the list of readers show why a connected bridge is stuck.
+func (r *bridgeReport) noteObstacle() {
+	for _, o := range r.obstacles.lasting() {
+		if o.kind.isOutgoing() {
+			r.noteError(o.cause)
+		}
+	}
 }
 
 // miss reports a loss on the way to the far end, or from it.
@@ -186,7 +210,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	s := &node.BridgeStatus{
 		Name: r.name, State: r.state, Addr: r.addr, LastError: r.lastError,
 		Sent: r.sent.Load(), Received: r.received.Load(), Duplicates: r.duplicates.Load(), Looped: r.looped.Load(),
-		Refused: r.refused.Load(), Missed: r.missed.Load(),
+		Refused: r.refused.Load(), Missed: r.missed.Load(), DeadLetters: r.deadLetters.Load(),
 	}
 	status.Bridge = s
 	since := r.waitsSince
@@ -206,8 +230,12 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	case behind >= behindAfter:
 		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster line")
 	}
+	for _, o := range r.obstacles.lasting() {
+		s.StuckMS = max(s.StuckMS, time.Since(o.since).Milliseconds())
+		status.Warnings = append(status.Warnings, o.warning())
+	}
 	if r.lacking != "" {
-		warn(doctor.BridgeRefused, r.lacking, "correct the far end's ACL or --bridge-in; if the far end is another broker, then restart this peer")
+		warn(doctor.BridgeRefused, r.lacking, "correct the far end's ACL or --bridge-in; the bridge subscribes again each minute")
 	}
 	r.lastRefusal.addTo(status, doctor.BridgeRefused)
 	r.lastLoss.addTo(status, doctor.BridgeMissed)

@@ -106,6 +106,15 @@ type outlet struct {
 	member  *node.Worker
 	batches chan []node.Message
 	window  bridging.Window[leaving]
+	passed  uint64 // how many messages the far end has acknowledged
+	unsaved unsaved
+	untold  bridging.Loss // that the next message will show a foreign broker
+
+	comparison comparison
+	compared   int // how many messages of the window a comparison has brought
+	// resumesComparison says that a foreign broker has ended the connection during the comparison. It may do so for a rate limit, under
+	// which a comparison that began again each time would never end.
+	resumesComparison bool
 
 	missed, gaps uint64 // of the member, as far as the window has notices of them
 }
@@ -116,6 +125,9 @@ type leaving struct {
 	notice   bridging.Loss // of a notice, which has no message
 	compared bool          // a comparison has brought it
 	size     int           // of its payload, once it is sent
+	told     bridging.Loss // the loss that its last attempt reported to a foreign broker
+	failure  string        // why its last attempt failed
+	unfit    bool          // the bridge could not make a packet of it
 }
 
 // ofGroup reports whether the member has given it.
@@ -125,7 +137,7 @@ func (l *leaving) ofGroup() bool { return !l.compared && l.notice == bridging.Lo
 func (b *Bridge) serve(ctx context.Context) error {
 	topics := append(b.dialer.out.Filters(), lag.NoTopic)
 	member, err := b.gate.node.Join(ctx, node.GroupOptions{
-		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxWindow, SaveEvery: savePositionEvery,
+		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxHeld, SaveEvery: savePositionEvery,
 	})
 	if err != nil {
 		return err
@@ -217,19 +229,21 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) error {
 	downSince := time.Now()
 	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
 		began := time.Now()
-		confirmed := b.report.sent.Load() + b.report.refused.Load()
+		passed := o.passed
 		connected, err := b.connect(ctx, o)
 		if ctx.Err() != nil {
 			return nil
 		}
 		b.report.down(err)
+		// After a failed dial the far end may have restarted, and lost its values.
+		o.resumesComparison = o.resumesComparison && connected
 		if connected {
 			downSince = time.Now()
 		} else if time.Since(downSince) >= handOverAfter && b.hasStandby(ctx) {
 			b.log.Info("bridge: this peer cannot connect, and lets another try")
 			return errHandedOver
 		}
-		if connected && (time.Since(began) > lastRetry || b.report.sent.Load()+b.report.refused.Load() > confirmed) {
+		if connected && (time.Since(began) > lastRetry || o.passed > passed) {
 			retry = firstRetry
 		}
 		if away, ok := errors.AsType[*sentAway](err); ok {

@@ -33,6 +33,10 @@ type inlet struct {
 	refused func(topic string, r *refusal)
 	missed  func(bridging.Loss)
 
+	// Only a bridge sets these fields. A server needs none of them, because the bridge that it refuses makes the dead letter.
+	setAside     func(context.Context, *packet.Packet, *arrival, *acknowledgement) error // takes the place of refused
+	acknowledged func()
+
 	unsynced chan *acknowledgement // at its limit, the connection is not read
 	untold   bridging.Loss         // that the next message will show
 	order    valueOrder
@@ -103,8 +107,14 @@ func (in *inlet) take(ctx context.Context, p *packet.Packet, denied *refusal) er
 			}
 		}
 	}
-	if ack.refusal != nil {
+	switch {
+	case ack.refusal == nil:
+	case in.setAside == nil:
 		in.refused(p.Topic, ack.refusal)
+	default:
+		if err := in.setAside(ctx, p, &a, ack); err != nil {
+			return refusalOf(err)
+		}
 	}
 	if p.QoS == 0 {
 		return nil
@@ -228,6 +238,9 @@ func (in *inlet) acknowledge(ctx context.Context, first *acknowledgement) error 
 		in.out.add(&puback, packet.V5, maxConnect)
 	}
 	in.out.flush(writeSize)
+	if in.acknowledged != nil {
+		in.acknowledged()
+	}
 	return nil
 }
 

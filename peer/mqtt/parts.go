@@ -52,7 +52,7 @@ func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 		return sent{}, err
 	}
 	defer func() { <-s.parting }()
-	count := (len(w.Text) + parts.Size - 1) / parts.Size
+	count := partCount(w.Text)
 	if r != nil {
 		r.parts = count
 	}
@@ -64,25 +64,41 @@ func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 }
 
 func (s *gate) sendParts(ctx context.Context, w write, count int) (sent, error) {
-	f := parts.Manifest{Count: count, Checksum: crc32.ChecksumIEEE(w.Text), Last: strings.Repeat("0", 100)}
 	head := w
-	head.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients and `get --raw` get whole", len(w.Text))
-	head.Headers = append(slices.Clip(head.Headers), node.Header{Key: parts.Header, Value: f.String()})
+	head.Post = headOf(w.Post, parts.Manifest{Count: count, Last: strings.Repeat("0", 100)})
 	if err := head.Check(); err != nil { // with room for any ID
 		return sent{}, err
 	}
-	var receipts []node.Receipt
-	for i, topic := range partTopics(w.Topic, 0, count) {
+	manifest, receipts, err := s.postParts(ctx, w)
+	if err != nil {
+		return sent{}, err
+	}
+	head.Post = headOf(w.Post, manifest)
+	receipt, err := s.post(ctx, head)
+	return sent{receipt, receipts}, err
+}
+
+func partCount(payload []byte) int { return (len(payload) + parts.Size - 1) / parts.Size }
+
+// headOf returns the message that stands for a payload in parts.
+func headOf(post node.Post, f parts.Manifest) node.Post {
+	post.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients and `get --raw` get whole", len(post.Text))
+	post.Headers = append(slices.Clip(post.Headers), node.Header{Key: parts.Header, Value: f.String()})
+	return post
+}
+
+// postParts publishes the parts of a payload, without their head. The caller holds s.parting.
+func (s *gate) postParts(ctx context.Context, w write) (f parts.Manifest, receipts []node.Receipt, _ error) {
+	f = parts.Manifest{Count: partCount(w.Text), Checksum: crc32.ChecksumIEEE(w.Text)}
+	for i, topic := range partTopics(w.Topic, 0, f.Count) {
 		receipt, err := s.post(ctx, partOf(&w, topic, w.Text[i*parts.Size:min((i+1)*parts.Size, len(w.Text))]))
 		if err != nil {
-			return sent{}, err
+			return f, nil, err
 		}
 		f.Last = receipt.ID()
 		receipts = append(receipts, receipt)
 	}
-	head.Headers[len(head.Headers)-1].Value = f.String()
-	receipt, err := s.post(ctx, head)
-	return sent{receipt, receipts}, err
+	return f, receipts, nil
 }
 
 // partTopics are those of a topic's parts, from one index to another.

@@ -37,7 +37,8 @@ const (
 	causeDeclared    cause = "declared-dead"
 	causeUnretained  cause = "unretained"
 	causeSkipped     cause = "skipped"
-	causeMissed      cause = "missed" // only in the log, since it has a count of its own
+	causeRetried     cause = "retried" // only in a bridge's log
+	causeMissed      cause = "missed"  // only in the log, since it has a count of its own
 )
 
 // logEvery is how often the log has a line for one cause. It counts the others.

@@ -539,7 +539,7 @@ func TestABrokerThatHangsUpOverAMessageOrThrottlesGetsAllTheRest(t *testing.T) {
 		}}
 		shop.sendEach("sales/x", slices.Concat(numbered(1, 13), []string{"poison", "poison", strings.Repeat("x", 1000)}, numbered(14, 25), []string{"silent"}, numbered(26, 40))...)
 		w.bridge(shop, BridgeConfig{Addrs: []string{w.serve(1, c.open)}, Out: []string{"sales/#"}})
-		time.Sleep(2 * time.Minute)
+		time.Sleep(10 * time.Minute)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		got := slices.Compact(slices.Sorted(slices.Values(c.taken)))

@@ -17,6 +17,7 @@ type BridgeStatus struct {
 	Addr       string `json:"addr,omitempty"`       // The far end's address, while it is connected
 	DownMS     int64  `json:"down_ms"`              // How long it has been down; 0 if it is not
 	BehindMS   int64  `json:"behind_ms"`            // Age of the oldest message that it has taken, and that has yet to cross
+	StuckMS    int64  `json:"stuck_ms"`             // How long a direction has made no progress although the far end accepts connections; 0 if neither is stuck
 	LastError  string `json:"last_error,omitempty"` // Why it is down, or the connection's last refusal
 	Sent       uint64 `json:"sent"`                 // Messages that the far end has taken
 	Received   uint64 `json:"received"`             // Messages from the far end that were published here
@@ -24,4 +25,6 @@ type BridgeStatus struct {
 	Looped     uint64 `json:"looped"`               // Messages that were kept from a site that they had left
 	Refused    uint64 `json:"refused"`              // Messages that either end refused, and that were passed over
 	Missed     uint64 `json:"missed"`               // Messages that were gone before they could cross, either way. An unknown number counts as one
+
+	DeadLetters uint64 `json:"dead_letters"` // Refused events that were stored as dead letters
 }

@@ -10,6 +10,9 @@ import (
 type bridgeMetrics struct {
 	connected, down, behind                             metric.Int64ObservableUpDownCounter
 	sent, received, duplicates, looped, refused, missed metric.Int64ObservableCounter
+
+	stuck       metric.Int64ObservableUpDownCounter
+	deadLetters metric.Int64ObservableCounter
 }
 
 func newBridgeMetrics(
@@ -26,6 +29,9 @@ func newBridgeMetrics(
 		looped:     counter("hearsay.bridge.looped", "{message}", "Messages that were kept from a site that they had left."),
 		refused:    counter("hearsay.bridge.refused", "{message}", "Messages that either end refused, and that were passed over."),
 		missed:     counter("hearsay.bridge.missed", "{message}", "Messages that were gone before they could cross; an unknown number counts as one."),
+
+		stuck:       level("hearsay.bridge.stuck", "s", "How long a direction has made no progress although the far end accepts connections."),
+		deadLetters: counter("hearsay.bridge.dead_letters", "{message}", "Refused events that were stored as dead letters."),
 	}
 }
 
@@ -46,4 +52,6 @@ func (m *bridgeMetrics) observe(o metric.Observer, s *node.BridgeStatus) {
 	o.ObserveInt64(m.looped, int64(s.Looped))
 	o.ObserveInt64(m.refused, int64(s.Refused))
 	o.ObserveInt64(m.missed, int64(s.Missed))
+	o.ObserveInt64(m.stuck, s.StuckMS/1000)
+	o.ObserveInt64(m.deadLetters, int64(s.DeadLetters))
 }

@@ -135,6 +135,7 @@ tests:
       - {series: 'hearsay_bridge_down_seconds{service_instance_id="passes"}', values: '0x5 20 0x8'}
       - {series: 'hearsay_bridge_down_seconds{service_instance_id="behind"}', values: '0x14'}
       - {series: 'hearsay_bridge_behind_seconds{service_instance_id="behind"}', values: '0x4 90x10'}
+      - {series: 'hearsay_bridge_stuck_seconds{service_instance_id="stuck"}', values: '0x4 5+60x10'}
       - {series: 'hearsay_bridge_refused_total{service_instance_id="refused"}', values: '0x5 1x9'}
       - {series: 'hearsay_bridge_missed_total{service_instance_id="shop"}', values: '0x5 1x9'}
       - {series: 'hearsay_mqtt_missed_total{service_instance_id="office"}', values: '0x5 1x9'}
@@ -144,6 +145,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="HearsayBridgeDown", service_instance_id="down"}', value: 1}
           - {labels: '{alertname="HearsayBridgeDown", service_instance_id="behind"}', value: 1}
+          - {labels: '{alertname="HearsayBridgeDown", service_instance_id="stuck"}', value: 1}
           - {labels: '{alertname="HearsayBridgeRefused", service_instance_id="refused"}', value: 1}
           - {labels: '{alertname="HearsayMessagesLost", service_instance_id="shop"}', value: 1}
           - {labels: '{alertname="HearsayMessagesLost", service_instance_id="office"}', value: 1}

@@ -5,6 +5,7 @@ const (
 	BridgeSettings Cause = "bridge-settings"
 	BridgeDown     Cause = "bridge-down"
 	BridgeBehind   Cause = "bridge-behind"
+	BridgeStuck    Cause = "bridge-stuck"
 	BridgeRefused  Cause = "bridge-refused"
 	BridgeMissed   Cause = "bridge-missed"
 )

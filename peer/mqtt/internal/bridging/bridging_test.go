@@ -5,9 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/wire"
 )
 
@@ -75,71 +72,4 @@ func TestRoutesThatCannotWorkAreRefused(t *testing.T) {
 			t.Errorf("%+v: %v", test, err)
 		}
 	}
-}
-
-// The far end takes messages in order, hangs up over poison, and answers in any order. The line breaks at any time.
-func TestAWindowPassesOverOnlyPoisonAndLetsGoInOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		poison := rapid.SliceOfN(rapid.Bool(), 1, 30).Draw(t, "poison")
-		limit := rapid.IntRange(1, 8).Draw(t, "limit")
-		var w Window[int]
-		for i := range poison {
-			w.Add(i)
-		}
-		var sent, answers []uint16
-		settled := map[int]bool{}
-		reconnect := func() {
-			sent, answers = nil, nil
-			w.Connect(limit)
-		}
-		reconnect()
-		released := 0
-		step := func(action int) {
-			switch {
-			case action == 0:
-				if m, id := w.Next(); m != nil {
-					w.Sent(true)
-					sent = append(sent, id)
-				}
-			case action == 1 && len(sent) > 0 && poison[*w.Awaiting(sent[0])]:
-				if refused := w.HungUp(packet.NotAuthorized); refused != nil && !poison[*refused] {
-					t.Fatalf("message %d is passed over", *refused)
-				} else if refused != nil {
-					settled[*refused] = true
-				}
-				reconnect()
-			case action == 1 && len(sent) > 0:
-				answers = append(answers, sent[0])
-				sent = sent[1:]
-			case action == 2 && len(answers) > 0:
-				last := answers[len(answers)-1]
-				answers = answers[:len(answers)-1]
-				settled[*w.Awaiting(last)] = true
-				w.Answered(last)
-			case action == 3:
-				if w.HungUp(packet.ShuttingDown) != nil {
-					t.Fatal("a message is blamed for a stop")
-				}
-				reconnect()
-			}
-			if len(sent)+len(answers) > limit {
-				t.Fatalf("%d messages are on their way", len(sent)+len(answers))
-			}
-			for m, ok := w.Take(); ok; m, ok = w.Take() {
-				if m != released || !settled[m] {
-					t.Fatalf("message %d is let go after %d others; that it was answered is %v", m, released, settled[m])
-				}
-				released++
-			}
-		}
-		for _, action := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 0, 0, 1, 1, 2, 2, 3}), 0, 200).Draw(t, "actions") {
-			step(action)
-		}
-		for i := range 12 * len(poison) {
-			step(i % 3)
-		}
-		if released != len(poison) {
-			t.Fatalf("it is stuck at message %d", released)
-		}
-	})
 }

@@ -20,23 +20,45 @@ const ConnectAgain packet.Reason = 0xA0
 
 // Shuns reports whether a bridge that is sent away for a reason tries its other addresses first.
 func Shuns(r packet.Reason) bool {
-	return r != packet.TakenOver && r != packet.KeepAliveTimeout && r != ConnectAgain && !BlamesMessage(r)
+	return r != packet.TakenOver && r != packet.KeepAliveTimeout && r != ConnectAgain && !objectsToPacket(r)
 }
 
-// BlamesMessage reports whether a reason can be a lasting verdict on one message.
-func BlamesMessage(r packet.Reason) bool {
+// objectsToPacket reports whether a reason objects to something that the bridge has sent. In a DISCONNECT it does not say to what.
+func objectsToPacket(r packet.Reason) bool {
+	return r == packet.Malformed || r == packet.ProtocolError || namesMessageFault(r)
+}
+
+// namesMessageFault reports whether a reason names something about a message that a second attempt does not change.
+func namesMessageFault(r packet.Reason) bool {
 	switch r {
-	case packet.Malformed, packet.ProtocolError, packet.NotAuthorized, packet.BadTopic, packet.TooLarge, packet.BadPayloadFormat,
-		retainNotSupported, qosNotSupported:
+	case packet.NotAuthorized, packet.BadTopic, packet.TooLarge, packet.BadPayloadFormat, retainNotSupported, qosNotSupported:
 		return true
 	}
 	return false
 }
 
-// Lasts reports whether a refusal in PUBACK would come again, so that its message is passed over. Any other ends the connection, and
-// the message is sent again. A quota lasts only for a retained message: a full table stays full, and a later comparison brings the value.
-func Lasts(r packet.Reason, retained bool) bool {
-	return BlamesMessage(r) || r == packet.Unacceptable || r == packet.QuotaExceeded && retained
+// isPermanent reports whether a failing PUBACK is evidence enough against its message. A peer ends the connection for any temporary
+// trouble, so all its refusals are permanent.
+func isPermanent(r packet.Reason, far FarEnd) bool { return far.Hearsay || namesMessageFault(r) }
+
+// Ending is how a connection has ended. The zero value is for a broken line, or a cause at this site.
+type Ending struct {
+	Closed     bool          // the far end has closed the connection
+	Reason     packet.Reason // that of its DISCONNECT; 0 if it sent none
+	Unanswered bool          // a message has missed its deadline
+}
+
+// mayConcernMessage reports whether a message in flight may be the cause. Foreign brokers close the connection over a message with
+// many reasons, or with none. A peer always answers a message that it can read.
+func (e Ending) mayConcernMessage(far FarEnd) bool {
+	if far.Hearsay {
+		return objectsToPacket(e.Reason)
+	}
+	switch e.Reason {
+	case packet.TakenOver, packet.ShuttingDown, packet.KeepAliveTimeout, ConnectAgain:
+		return false
+	}
+	return e.Closed || e.Unanswered
 }
 
 var meanings = map[packet.Reason]string{

@@ -1,140 +1,249 @@
 package bridging
 
 import (
-	"slices"
+	"time"
 
 	"hearsay/peer/mqtt/internal/packet"
 )
 
-// MaxWindow is how many messages may be on their way across a bridge in one direction: 12,800 a second at a round trip of 80 ms.
-// The others wait in the log.
-const MaxWindow = 1024
+const (
+	// MaxWindow is how many messages may be in flight across a bridge in one direction: 12,800 a second at a round trip of 80 ms.
+	MaxWindow = 1024
+	// MaxHeld is how many messages a bridge takes from the log before it acknowledges the oldest. The others wait there. Those beyond
+	// MaxWindow are sent only as probes, so that a trial has some left even if all messages in flight have passed.
+	MaxHeld = 2 * MaxWindow
+	// LastID is the highest packet ID of a message. Higher ones are for subscriptions.
+	LastID = 1 << 15
+)
 
-// LastID is the highest packet ID of a message. The others are for subscribing.
-const LastID = 1 << 15
+// FarEnd is what CONNACK says about the far end.
+type FarEnd struct {
+	Hearsay        bool // it is a peer that knows bridges, and no foreign broker
+	Retains        bool // it has retained messages
+	ReceiveMaximum int  // how many unanswered messages it accepts
+}
 
-// Window holds messages in order, from when a bridge takes them until the far end has answered. It outlasts connections. The zero
-// value is empty.
+// Fate is what has become of a message.
+type Fate uint8
+
+// The fates. A message leaves the window with any but Pending.
+const (
+	Pending    Fate = iota
+	Passed          // the far end has acknowledged it, or it was sent at QoS 0
+	Skipped         // it need not cross, for example because it has expired
+	Superseded      // it is a value, and a later value of its topic has passed
+	Refused         // it was refused permanently, or no packet can hold it
+	Convicted       // it has failed repeatedly while other messages passed
+)
+
+// Flight is a message in a window.
+type Flight[M any] struct {
+	Message  M
+	Fate     Fate
+	Attempts int // how often it was sent
+
+	valueTopic string // empty unless the message is a value
+	id         uint16 // 0 unless it awaits an answer on this connection
+	outdated   bool   // a later value of its topic has passed, so it must not be sent again
+	failedIn   int    // the last round in which it failed as a probe; 0 if there was none
+	strikes    int    // the rounds in which it failed and a later message passed
+}
+
+// Window holds the outgoing messages in order, from when a bridge takes them until each has a fate. It decides which message is sent
+// when, and what a failure means. It outlasts connections. The zero value is empty, and sends nothing before Connect.
 type Window[M any] struct {
-	flights  []flight[M]
-	unsent   int // the index of the first that this connection has not dealt with
-	awaited  int // how many answers this connection expects
-	limit    int // of those
-	lastID   uint16
-	suspects int // how many of the first flights go one by one, since the far end has hung up over one of them
-	closes   int // how many connections in a row the far end has closed without a reason, and without an answer
+	flights []Flight[M]
+	far     FarEnd
+	next    int // the index at which Next looks for a message to send
+	awaited int // how many messages await an answer
+	lastID  uint16
+	timer   answerTimer // runs for the oldest message that awaits an answer
+
+	// withheld is how many of the MaxWindow places may not be used. After a failure only one place is left, and each message that
+	// passes frees another, as in TCP's slow start. So a rate limit refuses few messages.
+	withheld int
+
+	trial        trial
+	probing      bool // the message that awaits an answer is a probe of the trial
+	probeRefused bool // the last answer on this connection refused a probe
 }
 
-type flight[M any] struct {
-	message M
-	id      uint16 // 0 unless it awaits an answer on this connection
-	done    bool
+// Add appends a message. The topic is empty unless the message is a value.
+func (w *Window[M]) Add(m M, valueTopic string) {
+	w.flights = append(w.flights, Flight[M]{Message: m, valueTopic: valueTopic})
 }
 
-// Add appends a message.
-func (w *Window[M]) Add(m M) { w.flights = append(w.flights, flight[M]{message: m}) }
-
-// Len is how many messages it holds.
+// Len is how many messages the window holds.
 func (w *Window[M]) Len() int { return len(w.flights) }
 
-// At returns one of them. The first is the oldest.
-func (w *Window[M]) At(i int) *M { return &w.flights[i].message }
+// At returns one of the messages. The first is the oldest.
+func (w *Window[M]) At(i int) *M { return &w.flights[i].Message }
 
-// Connect begins a connection whose far end takes so many messages at once. All that are not done are sent again.
-func (w *Window[M]) Connect(limit int) {
-	w.limit = min(limit, MaxWindow)
-	w.unsent = 0
-	w.awaited = 0
-	for i := range w.flights {
-		w.flights[i].id = 0
-	}
-}
+// Connect begins a connection. All pending messages are sent again.
+func (w *Window[M]) Connect(far FarEnd) { w.far = far }
 
-// Next returns the message that may be sent now, with a packet ID for it, or nil. The caller then calls Sent.
-func (w *Window[M]) Next() (m *M, id uint16) {
-	for w.unsent < len(w.flights) && w.flights[w.unsent].done {
-		w.unsent++
+// Next returns the message to send now and its packet ID, or nil. The caller reports the result to Sent or to Settle.
+func (w *Window[M]) Next(now time.Time) (m *M, id uint16) {
+	if w.trial.active && (w.awaited > 0 || now.Before(w.trial.resumeAt)) {
+		return nil, 0
 	}
-	if w.unsent == len(w.flights) || w.awaited >= w.limit || w.suspects > 0 && w.awaited > 0 {
+	for w.next < len(w.flights) && !w.isCandidate(&w.flights[w.next]) {
+		w.next++
+	}
+	if w.trial.active && w.trial.roundIsOver(w.next < len(w.flights)) {
+		w.trial.endRoundWithoutPass(now)
+		w.next = 0
+		return nil, 0
+	}
+	full := w.awaited >= min(w.far.ReceiveMaximum, MaxWindow-w.withheld)
+	reserved := w.next >= MaxWindow && !w.trial.active
+	if w.next == len(w.flights) || full || reserved {
 		return nil, 0
 	}
 	w.lastID = w.lastID%LastID + 1
-	return w.At(w.unsent), w.lastID
+	return w.At(w.next), w.lastID
 }
 
-// Sent notes whether the message of Next awaits an answer. Otherwise it is done: it was sent at QoS 0, or passed over.
-func (w *Window[M]) Sent(awaitsAnswer bool) {
-	f := &w.flights[w.unsent]
-	w.unsent++
-	f.done = !awaitsAnswer
-	if awaitsAnswer {
-		f.id = w.lastID
-		w.awaited++
+func (w *Window[M]) isCandidate(f *Flight[M]) bool {
+	return f.Fate == Pending && !(w.trial.active && f.failedIn == w.trial.round)
+}
+
+// Deadline is when Next may return a message although nothing else has happened. The zero time means never.
+func (w *Window[M]) Deadline(now time.Time) time.Time {
+	if w.trial.active && now.Before(w.trial.resumeAt) {
+		return w.trial.resumeAt
 	}
+	return time.Time{}
 }
 
-// Awaiting returns the message that awaits an answer under a packet ID, or nil.
-func (w *Window[M]) Awaiting(id uint16) *M {
-	if i := w.index(id); i >= 0 {
-		return w.At(i)
-	}
-	return nil
-}
+// NeedsAnswers reports whether even a transient message must be sent at QoS 1. Without an answer it would be no use as a probe, and a
+// stream of such messages would fill the window before any evidence is found. A peer would make an event of it, so it gets QoS 0.
+func (w *Window[M]) NeedsAnswers() bool { return w.trial.active && !w.far.Hearsay }
 
-func (w *Window[M]) index(id uint16) int {
-	return slices.IndexFunc(w.flights[:w.unsent], func(f flight[M]) bool { return f.id == id })
-}
-
-// Answered notes that the far end has taken the message of Awaiting, or has refused it for good.
-func (w *Window[M]) Answered(id uint16) {
-	f := &w.flights[w.index(id)]
-	f.id = 0
-	f.done = true
-	w.awaited--
-	w.closes = 0
-}
-
-// HungUp takes the reason of the far end's DISCONNECT. If that blames a message, it does not say which. So those that were sent go
-// again one by one. One over which the far end then hangs up again is done, and is returned.
-func (w *Window[M]) HungUp(reason packet.Reason) (refused *M) {
-	i := slices.IndexFunc(w.flights, func(f flight[M]) bool { return f.id != 0 })
-	switch {
-	case i < 0 || !BlamesMessage(reason):
-		return nil
-	case w.suspects == 0:
-		w.suspects = w.unsent
-		return nil
-	}
-	w.suspects = 0
-	w.Answered(w.flights[i].id)
-	return w.At(i)
-}
-
-// closesToBlame is how many connections in a row a far end must close over one message, if it gives no reason. A broken line also
-// ends a connection without one, but not so often at the same message right after a handshake.
-const closesToBlame = 5
-
-// Closed is HungUp for a far end that has closed the connection without a DISCONNECT, as MQTT allows.
-func (w *Window[M]) Closed() (refused *M) {
+// Sent records that the message of Next was sent, and awaits an answer.
+func (w *Window[M]) Sent(now time.Time) {
+	f := &w.flights[w.next]
+	f.id = w.lastID
+	f.Attempts++
+	w.next++
+	w.probing = w.trial.active
 	if w.awaited == 0 {
-		return nil
+		w.timer.start(now)
 	}
-	w.closes++
-	if w.suspects > 0 && w.closes < closesToBlame {
-		return nil
-	}
-	return w.HungUp(packet.ProtocolError)
+	w.awaited++
 }
 
-// Take removes the oldest message if that is done, and reports whether it was.
-func (w *Window[M]) Take() (m M, ok bool) {
-	if len(w.flights) == 0 || !w.flights[0].done {
-		return m, false
+// Settle gives the message of Next a fate without an answer: Passed at QoS 0, Skipped or Refused.
+func (w *Window[M]) Settle(fate Fate) {
+	w.flights[w.next].Fate = fate
+	if fate == Passed {
+		w.supersede(w.next)
 	}
-	m = w.flights[0].message
-	w.flights[0] = flight[M]{}
+}
+
+// Answer handles a PUBACK. It returns the message, or nil if no message awaits that packet ID.
+func (w *Window[M]) Answer(now time.Time, id uint16, reason packet.Reason) *Flight[M] {
+	i, oldest := w.find(id)
+	if i < 0 {
+		return nil
+	}
+	if oldest {
+		w.timer.start(now)
+	}
+	f := &w.flights[i]
+	w.release(f)
+	w.probeRefused = w.probing && reason.Failed()
+	switch {
+	case !reason.Failed():
+		w.pass(now, i)
+	case isPermanent(reason, w.far):
+		f.Fate = Refused
+	default:
+		w.fail(now, f)
+	}
+	return f
+}
+
+// find returns the index of the message that awaits a packet ID, or -1, and whether it is the oldest that awaits an answer.
+func (w *Window[M]) find(id uint16) (index int, oldest bool) {
+	oldest = true
+	for i := range w.flights {
+		switch w.flights[i].id {
+		case 0:
+		case id:
+			return i, oldest
+		default:
+			oldest = false
+		}
+	}
+	return -1, false
+}
+
+// release records that a message no longer awaits an answer.
+func (w *Window[M]) release(f *Flight[M]) {
+	f.id = 0
+	w.awaited--
+	if f.outdated {
+		f.Fate = Superseded
+	}
+}
+
+// supersede keeps older values of a topic from being sent after the one that has passed. A foreign broker would retain the last one
+// that it gets. A peer compares versions, and logs each change.
+func (w *Window[M]) supersede(passed int) {
+	topic := w.flights[passed].valueTopic
+	if topic == "" || w.far.Hearsay || !w.far.Retains {
+		return
+	}
+	for i := range passed {
+		f := &w.flights[i]
+		if f.Fate != Pending || f.valueTopic != topic {
+			continue
+		}
+		f.outdated = true
+		if f.id == 0 {
+			f.Fate = Superseded
+		}
+	}
+}
+
+// Overdue handles a PINGRESP whose PINGREQ was sent at pingedAt. It reports whether a message has missed its deadline. MQTT allows
+// sending it again only on a new connection, so the caller must end this one.
+func (w *Window[M]) Overdue(now, pingedAt time.Time) bool {
+	return w.awaited > 0 && w.timer.expired(now, pingedAt, w.far)
+}
+
+// Disconnect ends a connection. If a message may have caused that, it returns the oldest one that was in flight, and otherwise nil.
+func (w *Window[M]) Disconnect(now time.Time, end Ending) (suspect *M) {
+	for i := range w.flights {
+		f := &w.flights[i]
+		if f.id == 0 {
+			continue
+		}
+		w.release(f)
+		// A broker may refuse a probe and then close the connection. That says nothing about the next probe.
+		if suspect == nil && end.mayConcernMessage(w.far) && !w.probeRefused {
+			suspect = &f.Message
+			w.fail(now, f)
+		}
+	}
+	w.probeRefused = false
+	w.next = 0
+	w.far.ReceiveMaximum = 0
+	return suspect
+}
+
+// Take removes the oldest message if it has a fate, and reports whether it did.
+func (w *Window[M]) Take() (f Flight[M], ok bool) {
+	if len(w.flights) == 0 || w.flights[0].Fate == Pending {
+		return f, false
+	}
+	f = w.flights[0]
+	w.flights[0] = Flight[M]{}
 	w.flights = w.flights[1:]
-	w.unsent = max(w.unsent-1, 0)
-	w.suspects = max(w.suspects-1, 0)
-	return m, true
+	w.next = max(w.next-1, 0)
+	if len(w.flights) == 0 {
+		w.trial.active = false
+	}
+	return f, true
 }

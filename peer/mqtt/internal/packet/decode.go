@@ -25,8 +25,13 @@ func Size(b []byte) (int, error) {
 
 // Decode reads one whole packet into p. CONNECT names its own version, which p.Login has also after an error.
 func Decode(p *Packet, b []byte, v Version) error {
-	*p = Packet{}
 	d := decoder{rest: b, version: v}
+	return d.packet(p)
+}
+
+func (d *decoder) packet(p *Packet) error {
+	*p = Packet{}
+	b := d.rest
 	first := d.byte()
 	if length := d.varint(); int(length) != len(d.rest) {
 		d.fail(Malformed, "the packet is not as long as it says")
@@ -51,6 +56,9 @@ type decoder struct {
 	rest    []byte
 	version Version
 	err     *Error
+
+	lenient bool   // see Reader.Lenient
+	flaw    *Error // see Reader.Flaw
 }
 
 func (d *decoder) fail(reason Reason, text string) {
@@ -219,7 +227,7 @@ func (d *decoder) properties(in Type) (list Properties) {
 	if d.version != V5 {
 		return nil
 	}
-	inner := decoder{rest: d.take(int(d.varint()))}
+	inner := decoder{rest: d.take(int(d.varint())), lenient: d.lenient}
 	var seen uint64
 	for len(inner.rest) > 0 {
 		p := inner.property(in)
@@ -233,7 +241,12 @@ func (d *decoder) properties(in Type) (list Properties) {
 			inner.fail(QuotaExceeded, fmt.Sprintf("the packet has more than %d properties", maxProperties))
 		}
 	}
-	if inner.err != nil {
+	switch {
+	case inner.err == nil:
+	case d.lenient && in == Publish:
+		d.flaw = inner.err
+		return list[:len(list)-1] // the last one is the cause
+	default:
 		d.fail(inner.err.Reason, inner.err.Text)
 	}
 	return list
@@ -317,7 +330,7 @@ func (d *decoder) binary() string { return string(d.take(int(d.uint16()))) }
 
 func (d *decoder) text() string {
 	text := d.binary()
-	if !ValidText(text) {
+	if !d.lenient && !ValidText(text) {
 		d.fail(Malformed, fmt.Sprintf("the text %.64q is not UTF-8, or has a control character or a noncharacter", text))
 	}
 	return text

@@ -19,6 +19,12 @@ type Reader struct {
 	Skips   bool // a larger PUBLISH is no error: Read gives its flags, topic and ID, and passes over the rest
 	Skipped int  // the size of the last packet, if it was such a one
 
+	// Lenient accepts any bytes in a text, and a PUBLISH whose properties cannot be read. A client needs that, because a broker would
+	// send the same message on each new connection.
+	Lenient bool
+	// Flaw says why the properties of the last packet are incomplete. It is nil unless Lenient has accepted such a PUBLISH.
+	Flaw *Error
+
 	buffer []byte
 	start  int // of what is not decoded yet
 }
@@ -26,6 +32,7 @@ type Reader struct {
 // Read reads the next packet into p. The payload is good until the next call. An error is the stream's, or an *Error.
 func (r *Reader) Read(p *Packet) error {
 	r.Skipped = 0
+	r.Flaw = nil
 	for {
 		rest := r.buffer[r.start:]
 		size, err := Size(rest)
@@ -38,7 +45,10 @@ func (r *Reader) Read(p *Packet) error {
 			return tooLarge(size, r.Limit)
 		case size > 0 && size <= len(rest):
 			r.start += size
-			return Decode(p, rest[:size], r.Version)
+			d := decoder{rest: rest[:size], version: r.Version, lenient: r.Lenient}
+			err := d.packet(p)
+			r.Flaw = d.flaw
+			return err
 		}
 		p.Payload = nil
 		if err := r.fill(size); err != nil {
@@ -56,7 +66,7 @@ func (r *Reader) skip(p *Packet, size int) error {
 			return err
 		}
 	}
-	d := decoder{rest: r.buffer[r.start:][:head], version: V311} // which has no properties
+	d := decoder{rest: r.buffer[r.start:][:head], version: V311, lenient: r.Lenient} // which has no properties
 	first := d.byte()
 	d.varint()
 	p.Type = Publish

@@ -1,0 +1,116 @@
+package mqtt
+
+import (
+	"fmt"
+	"time"
+
+	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/packet"
+)
+
+// This file hands the far end's answers to the window, and carries out what the window decides.
+
+// drainAnswers handles the answers that have arrived.
+func (c *connection) drainAnswers() {
+	for range len(c.answers) {
+		c.onAnswer(<-c.answers)
+	}
+}
+
+func (c *connection) onAnswer(a answer) {
+	switch a.Type {
+	case packet.Puback:
+		c.onPuback(a.Packet)
+	case packet.Pingresp:
+		c.checkDeadlines(a.pingedAt)
+	default:
+		c.onSuback(a.Packet)
+	}
+}
+
+func (c *connection) checkDeadlines(pingedAt time.Time) {
+	now := time.Now()
+	switch {
+	case c.window.Overdue(now, pingedAt):
+		c.end(errNoPuback)
+	case c.subscription.requests.Overdue(now, pingedAt):
+		c.end(errNoSuback)
+	}
+}
+
+func (c *connection) onPuback(p *packet.Packet) {
+	f := c.window.Answer(time.Now(), p.ID, p.Reason)
+	if f == nil {
+		return
+	}
+	l := &f.Message
+	switch f.Fate {
+	case bridging.Passed:
+		c.passed++
+		if l.ofGroup() {
+			c.bridge.report.sent.Add(1)
+		}
+	case bridging.Refused:
+		l.failure = bridging.Explain(p.Type, p.Reason, p.Properties)
+	default:
+		c.noteFailure(l, bridging.Explain(p.Type, p.Reason, p.Properties))
+	}
+}
+
+// noteFailure reports a failure after which the message is sent again.
+func (c *connection) noteFailure(l *leaving, why string) {
+	l.failure = why
+	c.heldUntil = c.bridge.gate.core.Now()
+	c.bridge.report.warn(causeRetried, failureText(l)+"; it is sent again")
+}
+
+func failureText(l *leaving) string {
+	return fmt.Sprintf("the far end has not taken a message on %.64q: %s", l.Topic, l.failure)
+}
+
+// confirm takes the settled messages from the window. It acknowledges them to the group once their dead letters are stored.
+func (c *connection) confirm() {
+	for f, ok := c.window.Take(); ok; f, ok = c.window.Take() {
+		l := &f.Message
+		if f.Fate == bridging.Refused || f.Fate == bridging.Convicted {
+			c.setAsideOutgoing(f)
+		}
+		if f.Fate != bridging.Passed {
+			c.untold.Add(l.told)
+		}
+		if l.ofGroup() {
+			c.unsaved.messages++
+		}
+		if l.compared {
+			c.compared--
+		}
+	}
+	if c.saveLetters() && c.unsaved.messages > 0 {
+		_ = c.member.Confirm(c.unsaved.messages) // it has given them all
+		c.unsaved.messages = 0
+	}
+	c.reportOldest()
+}
+
+// reportOldest reports the message that has waited longest.
+func (c *connection) reportOldest() {
+	report := &c.bridge.report
+	if c.window.Len() == 0 {
+		c.underway.Store(0)
+		report.waits(time.Time{})
+		report.obstacles.clear(untaken)
+		return
+	}
+	oldest := c.window.At(0)
+	c.underway.Store(int64(max(oldest.size, c.probeSize)))
+	var waitsSince time.Time
+	if isLogged(&oldest.Message) {
+		waitsSince = time.Now().Add(-ageOf(&oldest.Message, c.bridge.gate.core.Now()))
+	}
+	report.waits(waitsSince)
+	if since := c.window.StuckSince(); since.IsZero() || oldest.failure == "" {
+		report.obstacles.clear(untaken)
+	} else {
+		report.obstacles.set(untaken, since, failureText(oldest))
+	}
+}

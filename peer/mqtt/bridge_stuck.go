@@ -1,0 +1,87 @@
+package mqtt
+
+import (
+	"sync"
+	"time"
+
+	"hearsay/peer/internal/doctor"
+	"hearsay/peer/node"
+)
+
+// stuckAfter is how long an obstacle lasts before the bridge counts as stuck. A rate limit makes shorter ones all the time.
+const stuckAfter = 5 * time.Second
+
+// obstacleKind is a way in which a direction of the bridge makes no progress although the far end accepts connections.
+type obstacleKind int
+
+const (
+	untaken      obstacleKind = iota // the far end does not take the oldest outgoing message
+	unlettered                       // this site cannot store the dead letter of an outgoing event
+	unsubscribed                     // the far end has not answered for every filter
+	unstored                         // this site cannot read or store an incoming message
+	obstacleKinds
+)
+
+func (k obstacleKind) isOutgoing() bool { return k == untaken || k == unlettered }
+
+var obstacleRemedies = [obstacleKinds]string{
+	untaken:      "check the far end's load, quotas and limits before the retention is over; if later messages pass, this one is set aside",
+	unlettered:   "check this site's disks, and that enough peers run for --copies",
+	unsubscribed: "check the far end's limits and ACL for the filters of --bridge-in",
+	unstored:     "check this site's disks, that enough peers run for --copies, and that the far end speaks MQTT 5 correctly",
+}
+
+type obstacle struct {
+	kind  obstacleKind
+	since time.Time // zero if there is no such obstacle
+	cause string
+}
+
+func (o *obstacle) warning() node.Warning {
+	direction := "incoming"
+	if o.kind.isOutgoing() {
+		direction = "outgoing"
+	}
+	text := "the bridge's " + direction + " messages are stuck: " + o.cause
+	return node.Warning{Cause: string(doctor.BridgeStuck), Text: text, Remedy: obstacleRemedies[o.kind]}
+}
+
+// obstacles outlast connections, because a stuck bridge may connect again and again. The zero value has none.
+type obstacles struct {
+	mu     sync.Mutex
+	byKind [obstacleKinds]obstacle
+}
+
+// set records an obstacle. One that is there already keeps its time, and gets the new cause.
+func (all *obstacles) set(kind obstacleKind, since time.Time, cause string) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if earlier := all.byKind[kind].since; !earlier.IsZero() {
+		since = earlier
+	}
+	all.byKind[kind] = obstacle{kind, since, cause}
+}
+
+func (all *obstacles) clear(kind obstacleKind) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.byKind[kind] = obstacle{}
+}
+
+func (all *obstacles) clearAll() {
+	for kind := range obstacleKinds {
+		all.clear(kind)
+	}
+}
+
+// lasting returns the obstacles that have lasted for stuckAfter.
+func (all *obstacles) lasting() (list []obstacle) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, o := range all.byKind {
+		if !o.since.IsZero() && time.Since(o.since) >= stuckAfter {
+			list = append(list, o)
+		}
+	}
+	return list
+}

@@ -1,0 +1,69 @@
+package bridging
+
+import "time"
+
+// This file has what a window concludes from passes and failures. The file trial.go has the timing.
+
+// StuckSince is when the present trial began, or the zero time if messages are flowing.
+func (w *Window[M]) StuckSince() time.Time {
+	if !w.trial.active {
+		return time.Time{}
+	}
+	return w.trial.began
+}
+
+// fail handles a failure that does not say whether the message or the connection is at fault.
+func (w *Window[M]) fail(now time.Time, f *Flight[M]) {
+	w.withheld = MaxWindow - 1
+	if w.probing {
+		f.failedIn = w.trial.round
+		w.trial.failures++
+		return
+	}
+	// Other messages may have been in flight, so this failure is no evidence.
+	w.trial.begin(now)
+	w.next = 0
+}
+
+// pass handles the far end's acknowledgement of a message.
+func (w *Window[M]) pass(now time.Time, i int) {
+	f := &w.flights[i]
+	f.Fate = Passed
+	w.supersede(i)
+	w.trial.noteFalseStrikes(now, f.strikes)
+	switch {
+	case !w.trial.active:
+		w.withheld = max(w.withheld-1, 0)
+	case !w.probing: // it was in flight when the trial began
+	case w.trial.failures == 0:
+		w.acquit()
+	default:
+		w.strike(now)
+	}
+}
+
+// acquit ends the trial, because the oldest message has passed. The fault was the connection's, so all evidence is void.
+func (w *Window[M]) acquit() {
+	w.trial.active = false
+	for i := range w.flights {
+		w.flights[i].strikes = 0
+	}
+}
+
+// strike ends a round in which a message has passed after others have failed. That counts against each of them.
+func (w *Window[M]) strike(now time.Time) {
+	needed := w.trial.strikesToConvict(now)
+	for i := range w.flights {
+		f := &w.flights[i]
+		if f.Fate != Pending || f.failedIn != w.trial.round {
+			continue
+		}
+		f.strikes++
+		if f.strikes >= needed {
+			f.Fate = Convicted
+			w.trial.lastStrike = time.Time{} // or the pauses would grow with each bad message
+		}
+	}
+	w.trial.endRoundWithPass(now)
+	w.next = 0
+}
