@@ -15,21 +15,22 @@ import (
 
 // bridgeFlags join a peer's mesh to another site.
 type bridgeFlags struct {
-	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883; none switches it off. Further peers with these flags stand by." placeholder:"ADDR"`
+	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883 or wss://hq1/mqtt; none switches it off. Further peers with these flags stand by." placeholder:"ADDR"`
 	BridgeOut          []string `help:"Topics that go there; sales/#=shops/7/ adds a prefix." placeholder:"FILTER[=PREFIX]"`
 	BridgeIn           []string `help:"Topics that come from there." placeholder:"FILTER[=PREFIX]"`
 	BridgeUser         string   `help:"User at the far end." placeholder:"NAME"`
 	BridgePasswordFile string   `help:"File with its password." placeholder:"FILE"`
 	BridgeID           string   `name:"bridge-id" help:"Client ID at the far end; each site needs its own. Default: the user." placeholder:"ID"`
-	BridgeCA           string   `name:"bridge-ca" help:"Certificates to trust for tls://, in PEM. Default: the system's." placeholder:"FILE"`
+	BridgeCA           string   `name:"bridge-ca" help:"Certificates to trust for tls:// and wss://, in PEM. Default: the system's." placeholder:"FILE"`
 	BridgeCert         string   `help:"Client certificate, in PEM." placeholder:"FILE"`
 	BridgeKey          string   `help:"Private key of --bridge-cert, in PEM." placeholder:"FILE"`
+	BridgeALPN         string   `name:"bridge-alpn" help:"Protocol name to offer in the TLS handshake. Some clouds need one on port 443." placeholder:"NAME"`
 }
 
 // bridgeFlagOf tells which flag sets a field of mqtt.BridgeConfig.
 var bridgeFlagOf = map[string]string{
 	"Addrs": "bridge", "Out": "bridge-out", "In": "bridge-in", "User": "bridge-user", "PasswordFile": "bridge-password-file",
-	"ID": "bridge-id", "CA": "bridge-ca", "Cert": "bridge-cert",
+	"ID": "bridge-id", "CA": "bridge-ca", "Cert": "bridge-cert", "ALPN": "bridge-alpn",
 }
 
 func bridgeError(err error) error {
@@ -41,13 +42,13 @@ func bridgeError(err error) error {
 
 // bridgeConfig is nil if no flag asks for a bridge. With the address none, the other flags do not count.
 func (f *bridgeFlags) bridgeConfig() *mqtt.BridgeConfig {
-	texts := f.BridgeUser + f.BridgePasswordFile + f.BridgeID + f.BridgeCA + f.BridgeCert + f.BridgeKey
+	texts := f.BridgeUser + f.BridgePasswordFile + f.BridgeID + f.BridgeCA + f.BridgeCert + f.BridgeKey + f.BridgeALPN
 	if len(f.Bridge)+len(f.BridgeOut)+len(f.BridgeIn)+len(texts) == 0 || slices.Equal(f.Bridge, []string{"none"}) {
 		return nil
 	}
 	return &mqtt.BridgeConfig{
 		Addrs: f.Bridge, Out: f.BridgeOut, In: f.BridgeIn, User: f.BridgeUser, ID: f.BridgeID,
-		PasswordFile: f.BridgePasswordFile, CA: f.BridgeCA, Cert: f.BridgeCert, Key: f.BridgeKey,
+		PasswordFile: f.BridgePasswordFile, CA: f.BridgeCA, Cert: f.BridgeCert, Key: f.BridgeKey, ALPN: f.BridgeALPN,
 	}
 }
 

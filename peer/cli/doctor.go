@@ -39,7 +39,7 @@ type doctorCmd struct {
 // doctorFlags are those that matter to the doctor. Its help hides the others.
 var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
 	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
-	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key"}
+	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key", "bridge-alpn"}
 
 // doctorHelp fits the help of the peer's flags to the doctor.
 func doctorHelp() kong.Option {

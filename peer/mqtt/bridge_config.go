@@ -20,9 +20,13 @@ import (
 // maxBridgeID keeps the name of a bridge's group short.
 const maxBridgeID = 64
 
+// maxALPN is the length of the longest protocol name in TLS (RFC 7301, section 3.1).
+const maxALPN = 255
+
 // BridgeConfig is a bridge's. An error that a field is to blame for is a *node.ConfigError with that field's name.
 type BridgeConfig struct {
 	// Addrs are those of the far end, such as tls://hq1:8883: peers of one mesh, or any broker for MQTT 5. One is used at a time.
+	// An address such as wss://broker.example/mqtt uses WebSocket. Encrypted connections obey HTTPS_PROXY and NO_PROXY.
 	Addrs []string
 	// Out and In are the topics that go there, and that come from there: each is FILTER, or FILTER=PREFIX for topics that get a prefix.
 	Out, In []string
@@ -32,6 +36,8 @@ type BridgeConfig struct {
 	// PasswordFile has the password in its first line. CA has the certificates to trust in the place of the system's, and Cert and
 	// Key are the bridge's own, all in PEM. The files are read for each connection.
 	PasswordFile, CA, Cert, Key string
+	// ALPN is the protocol name that the TLS handshake offers, such as x-amzn-mqtt-ca. Some clouds need one on port 443.
+	ALPN string
 
 	// Log may be nil.
 	Log *slog.Logger
@@ -75,6 +81,10 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 		return nil, fieldError("Out", fmt.Errorf("a direction has more than %d filters: use wildcards", node.MaxFilters))
 	case !packet.ValidText(c.User) || len(c.User) > maxClientID:
 		return nil, fieldError("User", fmt.Errorf("a user is a text of up to %d bytes, without control characters", maxClientID))
+	case len(c.ALPN) > maxALPN:
+		return nil, fieldError("ALPN", fmt.Errorf("a protocol name has up to %d bytes: give the one that the broker documents, such as mqtt", maxALPN))
+	case c.ALPN != "" && !slices.ContainsFunc(s.addresses, address.encrypted):
+		return nil, fieldError("ALPN", errors.New("ALPN is a part of TLS, and no address uses that: begin one with tls:// or wss://"))
 	case s.ID == "":
 		return nil, fieldError("ID", errors.New("without a user, the bridge needs an ID, such as shop7, that no other site has at the far end"))
 	case len(s.ID) > maxBridgeID || strings.ContainsFunc(s.ID, func(r rune) bool { return r <= ' ' || r > '~' || r == '+' || r == '#' }):
@@ -96,9 +106,13 @@ func (c *BridgeConfig) parseAddrs() (list []address, err error) {
 		if strings.Contains(text, "@") { // the error must not show it
 			return nil, errors.New("an address cannot have a user or a password: they have settings of their own")
 		}
-		a, err := parseAddress(strings.TrimSpace(text))
-		if err != nil || strings.HasPrefix(a.hostPort, ":") || a.transport != overTCP && a.transport != overTLS {
-			return nil, fmt.Errorf("%q is not an address such as tls://hq1:8883 or 10.8.0.1:1883", text)
+		parse := parseAddress
+		if strings.HasPrefix(strings.TrimSpace(text), overWSS+"://") {
+			parse = parseWebSocketAddress
+		}
+		a, err := parse(strings.TrimSpace(text))
+		if err != nil || strings.HasPrefix(a.hostPort, ":") || a.transport == overWS {
+			return nil, fmt.Errorf("%q is not an address such as tls://hq1:8883, wss://hq1/mqtt or 10.8.0.1:1883", withoutQuery(text))
 		}
 		if !a.encrypted() && c.CA+c.Cert+c.Key != "" {
 			return nil, fmt.Errorf("there is a certificate, and %s would not use it: begin it with tls://", text)
@@ -111,11 +125,15 @@ func (c *BridgeConfig) parseAddrs() (list []address, err error) {
 // secrets are the contents of a bridge's files.
 type secrets struct {
 	password string
+	ca       string // The certificates of BridgeConfig.CA, in PEM.
 	tls      *tls.Config
 }
 
 func (c *BridgeConfig) readSecrets() (s secrets, err error) {
 	s.tls = &tls.Config{MinVersion: tls.VersionTLS12}
+	if c.ALPN != "" {
+		s.tls.NextProtos = []string{c.ALPN}
+	}
 	if c.PasswordFile != "" {
 		text, err := readFile(c.PasswordFile)
 		line, _, _ := strings.Cut(text, "\n")
@@ -129,6 +147,7 @@ func (c *BridgeConfig) readSecrets() (s secrets, err error) {
 	}
 	if c.CA != "" {
 		text, err := readFile(c.CA)
+		s.ca = text
 		s.tls.RootCAs = x509.NewCertPool()
 		if err == nil && !s.tls.RootCAs.AppendCertsFromPEM([]byte(text)) {
 			err = fmt.Errorf("%s has no certificate in PEM", c.CA)

@@ -32,10 +32,22 @@ const (
 	connectInterval = time.Second
 )
 
-// target is one IP address of the far end.
+// target is one way to reach an address of the far end.
 type target struct {
 	address
-	ipPort string
+	dialAt   string // The host and port of the TCP connection: one IP address of the far end, or the proxy.
+	proxy    proxy
+	fallback bool // The address has a proxy, and this target dials it directly.
+}
+
+func (t target) String() string {
+	switch {
+	case t.proxy != proxy{}:
+		return fmt.Sprintf("%v through the proxy %v", t.address, t.proxy)
+	case t.fallback:
+		return fmt.Sprintf("%v without the proxy", t.address)
+	}
+	return t.address.String()
 }
 
 func (a address) String() string { return a.transport + "://" + a.hostPort }
@@ -57,7 +69,7 @@ type dialer struct {
 // dialed is a connection that the far end has accepted.
 type dialed struct {
 	net.Conn
-	raw net.Conn // beneath TLS
+	raw net.Conn // beneath TLS and WebSocket
 	route
 	target  target
 	reader  packet.Reader
@@ -71,20 +83,14 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialed, error) {
 		return nil, err
 	}
 	targets, causes := d.resolve(ctx)
-	last := slices.Index(targets, d.last)
-	returns := last >= 0 && !d.shunned
-	first := last + 1
-	if returns {
-		first = last
-	}
+	returns := slices.Contains(targets, d.last) && !d.shunned
 	began := time.Now()
-	for i := range targets {
-		t := targets[(first+i)%len(targets)]
+	for i, t := range d.inOrder(targets, returns) {
 		var l *dialed
 		var err error
 		// If no TCP connection has succeeded yet, the line may have come back just now, and only the last peer knows the keys.
 		if returns && i > 0 && !d.lastHandshake.After(began) {
-			if err = d.probe(ctx, t); err == nil {
+			if err = d.probe(ctx, t, secrets); err == nil {
 				l, _ = d.open(ctx, d.last, secrets, here) // its cause is listed already
 			}
 		}
@@ -92,73 +98,201 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialed, error) {
 			l, err = d.open(ctx, t, secrets, here)
 		}
 		if err == nil {
+			d.noteFallback(l.target, causes)
 			d.last = l.target
 			d.shunned = false
 			return l, nil
 		}
-		causes = append(causes, fmt.Sprintf("%v: %s", t.address, inWords(err)))
+		causes = append(causes, fmt.Sprintf("%v: %s", t, inWords(err)))
 	}
 	return nil, errors.New(strings.Join(slices.Compact(causes), "; "))
 }
 
+// inOrder begins with the last target if the bridge returns there, and otherwise with the next one. A proxy is bypassed only after
+// all other targets have failed.
+func (d *dialer) inOrder(targets []target, returns bool) []target {
+	first := slices.Index(targets, d.last)
+	if !returns {
+		first++
+	}
+	var preferred, fallbacks []target
+	for i, t := range slices.Concat(targets[first:], targets[:first]) {
+		if t.fallback && (i > 0 || !returns) {
+			fallbacks = append(fallbacks, t)
+		} else {
+			preferred = append(preferred, t)
+		}
+	}
+	return append(preferred, fallbacks...)
+}
+
+// noteFallback warns when the bridge begins to connect without its proxy.
+func (d *dialer) noteFallback(t target, causes []string) {
+	if t.fallback && t != d.last && d.Log != nil {
+		d.Log.Warn("bridge: it has connected without the proxy of HTTPS_PROXY: if that is intended, add the far end to NO_PROXY",
+			"addr", t.address.String(), "causes", strings.Join(causes, "; "))
+	}
+}
+
+// resolve lists the targets of all addresses. It leaves the name of an address that has a proxy to that proxy, since a company's
+// own resolver often knows no public names.
 func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string) {
 	for _, a := range d.addresses {
-		host, port, _ := net.SplitHostPort(a.hostPort) // it was checked
-		lookup, cancel := context.WithTimeout(ctx, dialWithin)
-		ips, err := net.DefaultResolver.LookupHost(lookup, host)
-		cancel()
-		if err != nil {
-			causes = append(causes, fmt.Sprintf("%v: the name cannot be resolved (%v)", a, err))
+		p, err := proxyFor(a)
+		switch {
+		case err != nil:
+			causes = append(causes, fmt.Sprintf("%v: %v", a, err))
+		case p != proxy{}:
+			targets = append(targets, target{address: a, dialAt: p.hostPort, proxy: p})
+		default:
+			direct, err := lookUp(ctx, a)
+			if err != nil {
+				causes = append(causes, fmt.Sprintf("%v: the name cannot be resolved (%v)", a, err))
+			}
+			targets = append(targets, direct...)
+			continue
 		}
-		for _, ip := range ips[:min(len(ips), maxTargets)] {
-			targets = append(targets, target{a, net.JoinHostPort(ip, port)})
+		// Release 0.6.0 ignored HTTPS_PROXY, and many proxies refuse port 8883. A bridge that worked then must keep working.
+		if a.transport == overTLS {
+			targets = append(targets, target{address: a, dialAt: a.hostPort, fallback: true})
 		}
 	}
 	return targets, causes
 }
 
-func (d *dialer) socket(ctx context.Context, t target) (net.Conn, error) {
+// lookUp returns a target for each IP address of a name.
+func lookUp(ctx context.Context, a address) (targets []target, err error) {
+	host, port, _ := net.SplitHostPort(a.hostPort) // it was checked
 	ctx, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()
-	return d.dial(ctx, "tcp", t.ipPort)
+	ips, err := net.DefaultResolver.LookupHost(ctx, host)
+	for _, ip := range ips[:min(len(ips), maxTargets)] {
+		targets = append(targets, target{address: a, dialAt: net.JoinHostPort(ip, port)})
+	}
+	return targets, err
 }
 
-func (d *dialer) probe(ctx context.Context, t target) error {
-	conn, err := d.socket(ctx, t)
+// socket returns a line that reaches the far end, and on which nothing has been sent to it.
+func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialed, error) {
+	dialing, cancel := context.WithTimeout(ctx, dialWithin)
+	defer cancel()
+	raw, err := d.dial(dialing, "tcp", t.dialAt)
+	direct := t.proxy == proxy{}
+	switch {
+	case err != nil && direct:
+		return nil, err
+	case err != nil:
+		return nil, proxyFailure(err)
+	case direct:
+		return &dialed{Conn: raw, raw: raw, target: t}, nil
+	}
+	tunnel, err := t.proxy.tunnel(ctx, raw, t.hostPort, s.ca)
+	if err != nil {
+		_ = raw.Close() // The error of the tunnel comes first.
+		return nil, err
+	}
+	return &dialed{Conn: tunnel, raw: raw, target: t}, nil
+}
+
+func (d *dialer) probe(ctx context.Context, t target, s secrets) error {
+	l, err := d.socket(ctx, t, s)
 	if err == nil {
-		_ = conn.Close() // nothing was written
+		_ = l.raw.Close() // nothing was written
 	}
 	return err
 }
 
+// open connects to one target. Two sites recognize each other by user properties in CONNECT, which Azure Event Grid refuses. So a
+// refusal that may have that cause is followed by a CONNECT without them. The dialer does not remember this for the next
+// connection, because a peer may have replaced the broker by then.
 func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*dialed, error) {
+	l, err := d.handshake(ctx, t, s, here, d.introduction(here))
+	if refusal, ok := errors.AsType[*connectRefusal](err); ok && refusal.mayBlameUserProperties() {
+		return d.handshake(ctx, t, s, here, nil)
+	}
+	return l, err
+}
+
+// introduction returns the user properties by which a peer recognizes a bridge.
+func (d *dialer) introduction(here string) packet.Properties {
+	list := packet.Properties{userProperty(siteProperty, here)}
+	for _, name := range d.aliases[:min(len(d.aliases), maxAliases)] {
+		list = append(list, userProperty(siteProperty, name))
+	}
+	return list
+}
+
+// handshake makes one connection, up to the far end's CONNACK.
+func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string, introduction packet.Properties) (*dialed, error) {
 	sleep(ctx, time.Until(d.lastHandshake.Add(connectInterval)))
-	raw, err := d.socket(ctx, t)
+	l, err := d.socket(ctx, t, s)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { d.lastHandshake = time.Now() }()
 	ctx, cancel := context.WithTimeout(ctx, handshakeWithin)
 	defer cancel()
+	raw := l.raw
 	keep := context.AfterFunc(ctx, func() { _ = raw.Close() })
-	l := &dialed{Conn: raw, raw: raw, target: t}
-	if t.encrypted() {
-		config := s.tls.Clone()
-		config.ServerName, _, _ = net.SplitHostPort(t.hostPort)
-		l.Conn = tls.Client(raw, config)
+	err = l.openTransport(ctx, s)
+	if err == nil {
+		err = d.greet(l, s.password, here, introduction)
 	}
-	err = d.greet(l, s.password, here)
-	switch {
-	case err == nil && keep():
+	if err == nil && keep() {
 		return l, nil
-	case ctx.Err() != nil:
+	}
+	_ = l.raw.Close() // The error of the handshake comes first.
+	if ctx.Err() != nil {
 		return nil, os.ErrDeadlineExceeded
 	}
 	return nil, err
 }
 
+// openTransport puts TLS and WebSocket on the line, as far as its address asks for them.
+func (l *dialed) openTransport(ctx context.Context, s secrets) error {
+	if !l.target.encrypted() {
+		return nil
+	}
+	config := s.tls.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(l.target.hostPort)
+	encrypted := tls.Client(l.Conn, config)
+	l.Conn = encrypted
+	err := encrypted.HandshakeContext(ctx)
+	switch {
+	case isHangUp(err):
+		return errNoAnswer
+	case err != nil || l.target.transport != overWSS:
+		return err
+	}
+	return l.openWebSocket(ctx)
+}
+
+var errNoAnswer = errors.New("the far end hangs up without an answer: check the port, and whether it needs tls:// or wss://, " +
+	"a client certificate (--bridge-cert), or ALPN (--bridge-alpn)")
+
+// connectRefusal is a CONNACK with a failure.
+type connectRefusal struct {
+	reason     packet.Reason
+	properties packet.Properties
+}
+
+func (r *connectRefusal) Error() string {
+	return "the far end refuses the connection: " + bridging.Explain(packet.Connack, r.reason, r.properties)
+}
+
+// mayBlameUserProperties reports whether the reason is too general to rule the user properties out. It must be false for each refusal
+// by a peer. The peer would accept the next CONNECT as an ordinary client's, and the protections between two sites would be lost.
+func (r *connectRefusal) mayBlameUserProperties() bool {
+	switch r.reason {
+	case packet.Unspecified, packet.Malformed, packet.ProtocolError, packet.Unacceptable:
+		words, _ := r.properties.Find(packet.ReasonString)
+		return !strings.HasPrefix(words.Text, ownSiteRefusal)
+	}
+	return false
+}
+
 // greet sends CONNECT, and reads the answer.
-func (d *dialer) greet(l *dialed, password, here string) error {
+func (d *dialer) greet(l *dialed, password, here string, introduction packet.Properties) error {
 	connect := packet.Packet{Type: packet.Connect, Login: &packet.Login{
 		Version: packet.V5, ClientID: d.ID, KeepAlive: uint16(bridgeKeepAlive / time.Second),
 		HasUser: d.User != "", User: d.User, HasPassword: password != "", Password: password,
@@ -166,11 +300,8 @@ func (d *dialer) greet(l *dialed, password, here string) error {
 		// Mosquitto drops the retained messages that fit neither this window nor its queue.
 		{ID: packet.ReceiveMaximum, Number: math.MaxUint16},
 		{ID: packet.MaximumPacketSize, Number: uint32(d.maxPacket)},
-		userProperty(siteProperty, here),
 	}}
-	for _, name := range d.aliases[:min(len(d.aliases), maxAliases)] {
-		connect.Properties = append(connect.Properties, userProperty(siteProperty, name))
-	}
+	connect.Properties = append(connect.Properties, introduction...)
 	if len(d.in) > 0 {
 		connect.Properties = append(connect.Properties, packet.Property{ID: packet.SessionExpiry, Number: maxExpiry})
 	} else {
@@ -185,19 +316,22 @@ func (d *dialer) greet(l *dialed, password, here string) error {
 	case unreadable && p.Type == packet.Connack:
 		return errors.New("the far end does not speak MQTT 5")
 	case unreadable || err == nil && p.Type != packet.Connack:
-		return errors.New("the far end does not answer in MQTT: check the port, and whether it needs tls://")
+		return errors.New("the far end does not answer in MQTT: check the port, and whether it needs tls://, wss:// or ALPN (--bridge-alpn)")
 	case isHangUp(err):
-		return errors.New("the far end hangs up without an answer: check the port, and whether it needs tls:// or a client certificate (--bridge-cert)")
+		return errNoAnswer
 	case err != nil:
 		return err
 	case p.Reason.Failed():
-		return fmt.Errorf("the far end refuses the connection: %s", bridging.Explain(p.Type, p.Reason, p.Properties))
+		return &connectRefusal{p.Reason, p.Properties}
 	case p.Properties.Number(packet.MaximumQoS, 1) == 0:
 		return errors.New("the far end acknowledges no messages, so they could be lost: let it offer QoS 1")
 	}
 	l.route = route{here, userText(p.Properties, siteProperty)}
 	return nil
 }
+
+// noApplicationProtocol is the TLS alert for a wrong ALPN (RFC 7301, section 3.2). Only its text identifies a received alert.
+const noApplicationProtocol = tls.AlertError(120)
 
 // inWords says what an error of the network means for a bridge.
 func inWords(err error) string {
@@ -216,6 +350,8 @@ func inWords(err error) string {
 		return fmt.Sprintf("the far end's certificate is not valid (%v): renew it, or correct this machine's clock", err)
 	case plain:
 		return "the far end does not speak TLS at this port"
+	case op != nil && op.Op == "remote error" && op.Err.Error() == noApplicationProtocol.Error():
+		return "the far end refuses the handshake, because it wants another protocol name: set --bridge-alpn as its manual says"
 	case op != nil && op.Op == "remote error":
 		return fmt.Sprintf("the far end refuses the handshake (%v): it may want a client certificate, or another one (--bridge-cert)", op.Err)
 	case timeout != nil && timeout.Timeout():

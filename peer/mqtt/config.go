@@ -43,11 +43,12 @@ const (
 
 var schemes = map[string]string{"tcp": overTCP, "mqtt": overTCP, "tls": overTLS, "mqtts": overTLS, "ws": overWS, "wss": overWSS}
 
-// address is an entry of Config.Listen.
+// address is an entry of Config.Listen or of BridgeConfig.Addrs.
 type address struct {
 	transport string
 	hostPort  string
 	loopback  bool
+	resource  string // The path and the query with which a bridge opens a WebSocket. The query may hold a secret.
 }
 
 func (a address) encrypted() bool { return a.transport == overTLS || a.transport == overWSS }
@@ -66,7 +67,7 @@ func parseAddress(text string) (address, error) {
 		return address{}, fmt.Errorf("%q is not an address such as 127.0.0.1:1883, tls://:8883, ws://127.0.0.1:9001 or wss://:8884", text)
 	}
 	ip, _ := netip.ParseAddr(host) // a name is no loopback address
-	return address{schemes[scheme], hostPort, host == "localhost" || ip.IsLoopback()}, nil
+	return address{transport: schemes[scheme], hostPort: hostPort, loopback: host == "localhost" || ip.IsLoopback()}, nil
 }
 
 func fieldError(field string, err error) error { return &node.ConfigError{Field: field, Err: err} }

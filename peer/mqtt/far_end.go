@@ -39,6 +39,10 @@ const (
 	sharedIDRemedy      = "give each site its own --bridge-user or --bridge-id"
 )
 
+// ownSiteRefusal begins the only refusal of a bridge's CONNECT that has a general reason code. A bridge recognizes a peer of any
+// release by it, so it must never change.
+const ownSiteRefusal = "the bridge is of this very site"
+
 // maxAliases bounds the names of a site in CONNECT. With more, a far end may take it for another site once.
 const maxAliases = 64
 
@@ -54,7 +58,7 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 		return unavailable(err)
 	}
 	if slices.Contains(s.site.all(), far) {
-		return refuse(causeUnsupported, packet.Unacceptable, "the bridge is of this very site: give it another address, or if a data folder was copied, delete the value %s at one site", siteTopics+far)
+		return refuse(causeUnsupported, packet.Unacceptable, ownSiteRefusal+": give it another address, or if a data folder was copied, delete the value %s at one site", siteTopics+far)
 	}
 	f := &farEnd{route: route{here, far}}
 	for _, p := range connect.Properties {

@@ -24,13 +24,13 @@ import (
 	"hearsay/peer/node/nodetest"
 )
 
-// selfSigned writes a certificate for 127.0.0.1 that is its own authority, and its key.
+// selfSigned writes a certificate for 127.0.0.1 and a name that is its own authority, and its key.
 func selfSigned(t *testing.T, name string) (cert, key string) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{name},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
 	must(t, err)
@@ -154,11 +154,16 @@ func TestABridgeSaysWhyMosquittoDoesNotTakeIt(t *testing.T) {
 	wrong := filepath.Join(t.TempDir(), "wrong")
 	must(t, os.WriteFile(wrong, []byte("hunter2"), 0o600))
 	for want, spoil := range map[string]func(*BridgeConfig){
-		"password is wrong":  func(c *BridgeConfig) { c.PasswordFile = wrong },
-		"--bridge-ca":        func(c *BridgeConfig) { c.CA = c.Cert },
-		"--bridge-cert":      func(c *BridgeConfig) { c.Cert, c.Key = "", "" },
-		"for another name":   func(c *BridgeConfig) { c.Addrs = []string{strings.Replace(c.Addrs[0], "127.0.0.1", "localhost", 1)} },
-		"cannot be resolved": func(c *BridgeConfig) { c.Addrs = []string{"tls://no..name:8883"} }, // no resolver is asked for that
+		"password is wrong": func(c *BridgeConfig) { c.PasswordFile = wrong },
+		"--bridge-ca":       func(c *BridgeConfig) { c.CA = c.Cert },
+		"--bridge-cert":     func(c *BridgeConfig) { c.Cert, c.Key = "", "" },
+		"for another name":  func(c *BridgeConfig) { c.Addrs = []string{strings.Replace(c.Addrs[0], "127.0.0.1", "localhost", 1)} },
+		"cannot be resolved": func(c *BridgeConfig) {
+			c.Addrs = []string{"no..name:1883"} // Neither a resolver nor a proxy is asked for that.
+			c.CA = ""
+			c.Cert = ""
+			c.Key = ""
+		},
 		"needs tls://": func(c *BridgeConfig) {
 			c.Addrs = []string{strings.TrimPrefix(c.Addrs[0], "tls://")}
 			c.CA, c.Cert, c.Key = "", "", ""

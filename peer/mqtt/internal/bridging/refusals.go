@@ -13,6 +13,8 @@ const (
 	rateTooHigh        packet.Reason = 0x96
 	retainNotSupported packet.Reason = 0x9A
 	qosNotSupported    packet.Reason = 0x9B
+	useAnotherServer   packet.Reason = 0x9C
+	serverMoved        packet.Reason = 0x9D
 )
 
 // ConnectAgain is MQTT's "maximum connect time". A peer gives it to a bridge that is to return at once.
@@ -82,6 +84,8 @@ var meanings = map[packet.Reason]string{
 	packet.QuotaExceeded:    "a quota is used up",
 	packet.BadPayloadFormat: "the payload is not the UTF-8 that it claims to be",
 	retainNotSupported:      "it has no retained messages",
+	useAnotherServer:        "another server is to be used for now",
+	serverMoved:             "it has moved",
 }
 
 // Explain puts the reason of the far end's packet into words.
@@ -95,6 +99,9 @@ func Explain(kind packet.Type, r packet.Reason, properties packet.Properties) st
 	}
 	if own, given := properties.Find(packet.ReasonString); given {
 		text += fmt.Sprintf("; it says %.200q", own.Text)
+	}
+	if other, given := properties.Find(packet.ServerReference); given {
+		text += fmt.Sprintf("; it redirects to %.200q: if you trust that server, name it in --bridge", other.Text)
 	}
 	return text
 }

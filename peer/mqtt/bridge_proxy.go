@@ -1,0 +1,134 @@
+package mqtt
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"golang.org/x/net/http/httpproxy"
+)
+
+const (
+	// tunnelWithin bounds a proxy's answer to CONNECT. The proxy has to look the far end up and to dial it, each within dialWithin.
+	tunnelWithin = 2 * dialWithin
+	// maxProxyAnswer bounds the head of that answer. A longer one fails the attempt, and the warning of the bridge says so.
+	maxProxyAnswer = 16 << 10
+)
+
+// errBadProxy does not repeat the variable, which may contain a password.
+var errBadProxy = errors.New("HTTPS_PROXY is not a URL such as http://proxy:3128 or https://USER:PASSWORD@proxy: " +
+	"correct it, percent-encode the user and the password, or add the far end to NO_PROXY")
+
+// proxy is an HTTP proxy that opens tunnels. The zero value stands for a direct connection.
+type proxy struct {
+	hostPort      string
+	encrypted     bool   // The connection to the proxy itself uses TLS.
+	authorization string // The value of Proxy-Authorization, or empty. It is a secret.
+}
+
+// String omits the user and the password.
+func (p proxy) String() string { return p.hostPort }
+
+// proxyFor returns the proxy that HTTPS_PROXY and NO_PROXY choose for an address. Only encrypted connections use one.
+func proxyFor(a address) (proxy, error) {
+	settings := httpproxy.FromEnvironment()
+	text := settings.HTTPSProxy
+	if text == "" || !a.encrypted() {
+		return proxy{}, nil
+	}
+	// The library ignores a URL that it cannot parse. So it gets a valid one, and only applies the exceptions.
+	settings.HTTPSProxy = "http://proxy"
+	chosen, err := settings.ProxyFunc()(&url.URL{Scheme: "https", Host: a.hostPort})
+	if chosen == nil {
+		return proxy{}, err
+	}
+	return parseProxy(text)
+}
+
+func parseProxy(text string) (proxy, error) {
+	if !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil {
+		return proxy{}, errBadProxy
+	}
+	defaultPort := map[string]string{"http": "80", "https": "443"}[u.Scheme]
+	// A password with an unencoded / ? or # ends the host early, and its beginning would then be taken for the port.
+	hasRest := strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != ""
+	if defaultPort == "" || u.Hostname() == "" || hasRest {
+		return proxy{}, errBadProxy
+	}
+	p := proxy{hostPort: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPort)), encrypted: u.Scheme == "https"}
+	if u.User != nil {
+		password, _ := u.User.Password()
+		p.authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(u.User.Username()+":"+password))
+	}
+	return p, nil
+}
+
+// tunnel asks the proxy at the other end of raw for a connection to hostPort (RFC 9110, section 9.3.6). A proxy with TLS needs a
+// certificate from one of the system's authorities, or from one in extraCA.
+func (p proxy) tunnel(ctx context.Context, raw net.Conn, hostPort, extraCA string) (net.Conn, error) {
+	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+	_ = raw.SetDeadline(time.Now().Add(tunnelWithin)) // It fails only if Read and Write do.
+	defer func() { _ = raw.SetDeadline(time.Time{}) }()
+	conn := raw
+	if p.encrypted {
+		conn = tls.Client(raw, p.tlsConfig(extraCA))
+	}
+	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: hostPort}, Host: hostPort, Header: http.Header{}}
+	if p.authorization != "" {
+		request.Header.Set("Proxy-Authorization", p.authorization)
+	}
+	err := request.Write(conn)
+	if err != nil {
+		return nil, proxyFailure(err)
+	}
+	// The buffer takes nothing from the tunnel, because the far end says nothing before the TLS handshake begins.
+	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxProxyAnswer)), request)
+	switch {
+	case err != nil:
+		return nil, proxyFailure(err)
+	case answer.StatusCode == http.StatusProxyAuthRequired:
+		return nil, fmt.Errorf("the proxy answers %s: write a valid user and password into HTTPS_PROXY, as in http://USER:PASSWORD@%v", statusOf(answer), p)
+	case answer.StatusCode >= http.StatusInternalServerError:
+		return nil, fmt.Errorf("the proxy answers %s: check that it can reach the far end, or add the far end to NO_PROXY", statusOf(answer))
+	case answer.StatusCode/100 != 2:
+		return nil, fmt.Errorf("the proxy answers %s: have it allow this host and port, use port 443, or add the far end to NO_PROXY", statusOf(answer))
+	}
+	return conn, nil
+}
+
+func (p proxy) tlsConfig(extraCA string) *tls.Config {
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+	roots.AppendCertsFromPEM([]byte(extraCA))
+	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, ServerName: hostName(p.hostPort)}
+}
+
+// proxyFailure does not wrap its cause, because inWords would then blame the far end.
+func proxyFailure(cause error) error {
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](cause); untrusted {
+		return fmt.Errorf("the proxy's certificate is not accepted (%v): add its authority to the system's, or to --bridge-ca", cause)
+	}
+	return fmt.Errorf("the proxy gives no valid answer (%.200v): check HTTPS_PROXY, or add the far end to NO_PROXY", cause)
+}
+
+// statusOf uses the standard text of a status, since the server's own could be anything.
+func statusOf(answer *http.Response) string {
+	return strings.TrimSpace(fmt.Sprintf("%d %s", answer.StatusCode, http.StatusText(answer.StatusCode)))
+}

@@ -1,0 +1,120 @@
+package mqtt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/coder/websocket"
+)
+
+// defaultWebSocketPath is the path that AWS IoT Core, Azure Event Grid and EMQX document. A peer accepts any path.
+const defaultWebSocketPath = "/mqtt"
+
+// parseWebSocketAddress reads wss://HOST[:PORT][/PATH][?QUERY].
+func parseWebSocketAddress(text string) (address, error) {
+	u, err := url.Parse(text)
+	if err != nil {
+		return address{}, err
+	}
+	a, err := parseAddress(overWSS + "://" + net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")))
+	u.Path = cmp.Or(u.Path, defaultWebSocketPath)
+	a.resource = u.RequestURI()
+	return a, err
+}
+
+// withoutQuery returns a URL that may be shown. Some brokers take a token in the query.
+func withoutQuery(text string) string {
+	shown, _, _ := strings.Cut(text, "?")
+	return shown
+}
+
+// openWebSocket upgrades a line whose TLS handshake is complete.
+func (l *dialed) openWebSocket(ctx context.Context) error {
+	encrypted := l.Conn
+	client := &http.Client{
+		Transport: &http.Transport{DialTLSContext: func(context.Context, string, string) (net.Conn, error) { return encrypted, nil }},
+		// The password must go only to the addresses that the operator has named.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	location := overWSS + "://" + strings.TrimSuffix(l.target.hostPort, ":443") + l.target.resource
+	ws, answer, err := websocket.Dial(ctx, location, &websocket.DialOptions{HTTPClient: client, Subprotocols: []string{"mqtt"}})
+	if err != nil {
+		return upgradeFailure(answer, err)
+	}
+	stream := newWebSocketStream(ws)
+	l.Conn = stream
+	l.raw = webSocketBase{l.raw, stream}
+	return nil
+}
+
+// upgradeFailure explains why a server has opened no WebSocket. The answer is nil if there was none.
+func upgradeFailure(answer *http.Response, err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		err = failed.Err // The outer error shows the query.
+	}
+	switch {
+	case answer == nil:
+		return fmt.Errorf("the far end does not answer in HTTP (%w): check the port, and whether it needs tls://", err)
+	case answer.StatusCode/100 == 3:
+		return fmt.Errorf("the far end answers %s, and redirects to %.200q: if you trust that server, name it in --bridge",
+			statusOf(answer), withoutQuery(answer.Header.Get("Location")))
+	case answer.StatusCode != http.StatusSwitchingProtocols:
+		return fmt.Errorf("the far end answers %s, and opens no WebSocket: check the path in --bridge, and whom the server admits", statusOf(answer))
+	}
+	return err
+}
+
+// webSocketStream is the binary messages of a WebSocket as a stream of bytes.
+//
+// The library closes a WebSocket when a read deadline passes. The bridge instead extends its deadline while it uploads a large
+// message. So a goroutine reads without a deadline, and passes the bytes through a pipe, whose deadline is harmless.
+type webSocketStream struct {
+	net.Conn
+	ws      *websocket.Conn
+	pipe    net.Conn
+	readErr error         // Why the goroutine has stopped. It is set before the goroutine closes its end of the pipe.
+	stopped chan struct{} // It is closed when the goroutine returns.
+}
+
+func newWebSocketStream(ws *websocket.Conn) *webSocketStream {
+	ours, theirs := net.Pipe()
+	s := &webSocketStream{Conn: websocket.NetConn(context.Background(), ws, websocket.MessageBinary), ws: ws, pipe: ours, stopped: make(chan struct{})}
+	go func() {
+		defer close(s.stopped)
+		_, s.readErr = io.Copy(theirs, s.Conn)
+		_ = theirs.Close() // Closing a pipe never fails.
+	}()
+	return s
+}
+
+func (s *webSocketStream) Read(b []byte) (int, error) {
+	n, err := s.pipe.Read(b)
+	if errors.Is(err, io.EOF) {
+		err = cmp.Or(s.readErr, err)
+	}
+	return n, err
+}
+
+func (s *webSocketStream) SetReadDeadline(t time.Time) error { return s.pipe.SetReadDeadline(t) }
+
+// webSocketBase is the socket beneath a webSocketStream. Closing it also ends the stream's goroutine, and never waits for the far end.
+type webSocketBase struct {
+	net.Conn
+	stream *webSocketStream
+}
+
+func (b webSocketBase) Close() error {
+	err := b.Conn.Close()
+	_ = b.stream.pipe.Close()  // Closing a pipe never fails.
+	_ = b.stream.ws.CloseNow() // It reports that the socket is closed already.
+	<-b.stream.stopped
+	return err
+}
