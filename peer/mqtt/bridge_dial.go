@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/lineage"
 	"hearsay/peer/mqtt/internal/packet"
 )
 
@@ -58,7 +59,8 @@ type dialer struct {
 	maxPacket int
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	aliases []string // the further names of this site
+	aliases []string        // the further names of this site
+	lineage lineage.Lineage // The runs of this peer's data folder. It is zero without a folder.
 
 	last    target // of the last connection; zero before the first
 	shunned bool   // that one has sent the bridge away, so the others come first
@@ -218,6 +220,9 @@ func (d *dialer) introduction(here string) packet.Properties {
 	list := packet.Properties{userProperty(siteProperty, here)}
 	for _, name := range d.aliases[:min(len(d.aliases), maxAliases)] {
 		list = append(list, userProperty(siteProperty, name))
+	}
+	if d.lineage.Folder != "" {
+		list = append(list, userProperty(lineageProperty, d.lineage.String()))
 	}
 	return list
 }

@@ -45,6 +45,8 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 		acknowledged: func() { b.report.obstacles.clear(unstored) },
 	}
 	c.inlet.start(c.ctx, wg, func(err error) { c.end(c.blockedBy(err)) })
+	c.inlet.order.reconnect = c.end
+	c.watchForClone(wg)
 	if c.line.far == "" && len(b.dialer.in) > 0 {
 		c.inlet.orderByConnection(c.ctx)
 	}

@@ -37,6 +37,8 @@ type Bridge struct {
 	report bridgeReport
 	gaveUp bool // it has handed over since it was down, and has not seen another peer connect
 
+	reportedClone string // The lineage of the last clone that was reported. Only one connection at a time accesses it.
+
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 }
@@ -81,6 +83,10 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 		}
 	})
 	b.wg.Go(func() {
+		err := b.recordRun(ctx)
+		if err != nil && ctx.Err() == nil {
+			b.log.Warn("bridge: this run is not recorded, so a clone of the data folder may go unnoticed: check the disk, and restart", "err", err)
+		}
 		for {
 			err := b.serve(ctx)
 			if ctx.Err() != nil {

@@ -120,6 +120,9 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if c.outbound.farEnd != nil {
 		connack.Properties = append(connack.Properties, userProperty(sessionProperty, strconv.FormatUint(c.session.siteSince, 10)))
 	}
+	if reader := c.outbound.farEnd.lineage(); reader != "" {
+		connack.Properties = append(connack.Properties, userProperty(lineageProperty, reader))
+	}
 	return nil
 }
 

@@ -36,6 +36,7 @@
 //	bridge_*.go               a peer's own bridge to another site; far_end.go is the server's side of it
 //	cross.go, inlet.go        a message as it leaves a site, and as it enters one; site.go has the site's names
 //	outdated.go               the repair of a bridged value that has lost to an older one
+//	clones.go                 the warning that a clone of a data folder has taken a site's events
 //
 // The packages wills, sessions, dating and incoming decide by the rules below, and are pure. The server reaches the node through its public
 // methods and package gateway. It sends through the node's own sender, and has no other way.

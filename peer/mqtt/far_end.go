@@ -10,6 +10,7 @@ import (
 	"hearsay/peer/internal/access"
 	"hearsay/peer/internal/sessions"
 	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/peer/mqtt/internal/lineage"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/mqtt/internal/roster"
 	"hearsay/peer/node"
@@ -22,8 +23,9 @@ const saveAfter = bridging.MaxWindow / 2
 // farEnd is what the server keeps for a client that is the bridge of another site.
 type farEnd struct {
 	route
-	names []string // all of the other site
-	inlet inlet
+	names  []string // all of the other site
+	inlet  inlet
+	reader lastReader
 
 	acknowledged atomic.Uint64 // by the bridge
 
@@ -66,6 +68,9 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 			f.names = append(f.names, p.Text)
 		}
 	}
+	if runs, ok := lineage.Parse(userText(connect.Properties, lineageProperty)); ok {
+		f.reader.own = runs.String()
+	}
 	if s.hasOtherSite(c, f.names) {
 		s.bridgeRefusal.set(fmt.Sprintf("two sites have the bridge ID %.64q, and the second, at %v, is refused", c.id, c.socket.raw.RemoteAddr()), sharedIDRemedy)
 		return refuse(causeTakenOver, packet.BadClientID, "another site is connected with the same client ID: %s. If this site has lost its data, that ends within a minute", sharedIDRemedy)
@@ -78,6 +83,7 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 		refused: func(_ string, r *refusal) { c.refused(r) },
 		missed:  func(loss bridging.Loss) { c.bridgeMissed("from", loss) },
 	}
+	f.inlet.order.reconnect = c.end
 	f.inlet.start(c.ctx, &s.wg, c.end)
 	c.outbound.farEnd = f
 	return nil
@@ -99,6 +105,7 @@ func (c *client) claimSession(r *sessions.Record) {
 	case f == nil:
 	case r != nil && slices.Contains(f.names, r.Site):
 		c.session.siteSince = r.SiteSince
+		f.reader.prior = r.SiteReader
 	default:
 		c.session.siteSince = c.connection.Since
 	}

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hearsay/internal/outbox"
@@ -39,6 +40,7 @@ type inlet struct {
 
 	unsynced chan *acknowledgement // at its limit, the connection is not read
 	untold   bridging.Loss         // that the next message will show
+	cloned   atomic.Bool           // A clone of this site has taken events, which untold does not say yet.
 	order    valueOrder
 }
 
@@ -150,6 +152,9 @@ func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (rec
 		w.Key = outbox.BridgeKey(in.bridge, a.trail.ID, w.Topic, w.Text)
 		w.Bulk = true
 	}
+	if in.cloned.Swap(false) {
+		in.untold.Gap = true
+	}
 	tells := in.untold != (bridging.Loss{}) && !w.Keep && !w.Transient // a value would show it for ever
 	if tells {
 		addHeader(&w.Post, missedProperty, in.untold.String())
@@ -195,7 +200,6 @@ func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (rec
 // start begins to acknowledge. The connection ends if messages get too few copies, so that they come again.
 func (in *inlet) start(ctx context.Context, wg *sync.WaitGroup, end func(error)) {
 	in.unsynced = make(chan *acknowledgement, bridging.MaxWindow)
-	in.order.reconnect = end
 	wg.Go(func() {
 		for ctx.Err() == nil {
 			select {

@@ -189,6 +189,7 @@ func (o *outbound) trackJob(id uint16, j *job) {
 }
 
 func (c *client) onPuback(id uint16) {
+	c.noteReader(id)
 	j, oldest := c.outbound.land(id)
 	if f := c.outbound.farEnd; f != nil && f.acknowledged.Add(1)%saveAfter == 0 {
 		c.session.unsaved.Store(true)

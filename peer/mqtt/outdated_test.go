@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"testing"
@@ -94,6 +95,24 @@ func TestAValueOfAPartitionedPeerIsDeletedAfterAFailover(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		for _, p := range office.peers {
 			p.wantValues("shops/7/sales/", map[string]string{"alarm": ""})
+		}
+	})
+}
+
+// A node's server and its bridge each have a restorer, and both may find a write in the same tick.
+func TestAWriteThatTwoRestorersFindIsSetAgainOnce(t *testing.T) {
+	withLAN(t, 1, func(l *lan) {
+		p := l.peers[0]
+		p.connect("device").retain("t", "1")
+		var w write
+		p.server.onLoop(func(now time.Time) {
+			v := p.server.table.Get("t")
+			w = p.server.restoring(now, v, v.Version+1)
+		})
+		_, first := p.server.post(l.t.Context(), w)
+		_, second := p.server.post(l.t.Context(), w)
+		if first != nil || !errors.Is(second, errChanged) {
+			l.t.Errorf("got %v, and then %v", first, second)
 		}
 	})
 }

@@ -35,13 +35,18 @@ func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
 	for _, id := range runs {
 		earlier = append(earlier, wire.ID(id))
 	}
+	return earlier, replaceFile(path, strings.Join(append(runs, string(self)), "\n"))
+}
+
+// replaceFile stores a text and a newline. After a power cut, the file has either its old or its new content.
+func replaceFile(path, text string) error {
 	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return earlier, err
+		return err
 	}
-	_, err = fmt.Fprintln(file, strings.Join(append(runs, string(self)), "\n"))
+	_, err = fmt.Fprintln(file, text)
 	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return earlier, err
+		return err
 	}
-	return earlier, errors.Join(disk.Rename(file.Name(), path), disk.SyncFolder(folder))
+	return errors.Join(disk.Rename(file.Name(), path), disk.SyncFolder(filepath.Dir(path)))
 }

@@ -34,7 +34,7 @@ func (c *client) record() *sessions.Record {
 	r := &sessions.Record{
 		ClientID: c.id, Since: c.connection.Since, Expiry: c.session.expiry.Load(), Position: position, Closed: c.session.closed,
 		Floor: c.session.floor, Removed: c.session.removed, Backlogs: c.savedBacklogs(), Written: c.now(),
-		Site: c.connection.Site, SiteSince: c.session.siteSince,
+		Site: c.connection.Site, SiteSince: c.session.siteSince, SiteReader: o.farEnd.lineage(),
 	}
 	r.Shown, r.Values = c.savedView()
 	o.mu.Lock()

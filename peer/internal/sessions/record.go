@@ -52,6 +52,8 @@ type Record struct {
 	// Site is that of a bridge, and SiteSince the connection from which on no other has had the session.
 	Site      string `json:"site,omitempty"`
 	SiteSince uint64 `json:"site_since,omitempty"`
+	// SiteReader is the lineage of the bridge that has last acknowledged an event. Releases up to 0.6.0 leave it empty.
+	SiteReader string `json:"site_reader,omitempty"`
 
 	// Only a closing record has these, since they go stale at once.
 	Received   []Received `json:"received,omitempty"`
