@@ -3,8 +3,8 @@
 // The answer is worked out in one place, peer/plumtree/account.go, from the holes in the log, the marks of the neighbors, and the
 // evidence of absent messages. Nothing stores it. The status, the end of a read by time, and the two waits all ask there.
 //
-// A peer compares itself with its neighbors, and with what they know to exist. Of a peer that it has never met, and cannot reach,
-// it knows nothing.
+// A peer compares itself with its neighbors, and with what they know to exist. For a read by time, peer/internal/roll adds the other
+// machines of the site. Of a machine that has no record there, and is out of reach, a peer knows nothing.
 package lack
 
 import (
@@ -46,7 +46,7 @@ const (
 	Lost Cause = "lost"
 	// NoNeighbor means that the peer is alone, and knows of no peer or message that it lacks.
 	NoNeighbor Cause = "alone"
-	// Unreached means that a neighbor has vanished or does not answer, or that messages exist which no neighbor has.
+	// Unreached means that a machine is missing, that a neighbor has vanished or does not answer, or that messages exist which no neighbor has.
 	Unreached Cause = "unreached"
 	// DiskStalled means that neighbors have more, and the peer's disk takes nothing.
 	DiskStalled Cause = "disk"
@@ -61,8 +61,26 @@ type Query struct {
 
 // Verdict answers a Query. The zero value means that the peer has them all.
 type Verdict struct {
-	Wait  bool  // some may be on their way, so the answer is open
-	Cause Cause // none is on its way, and yet some may be missing
+	Wait   bool   // some may be on their way, so the answer is open
+	Cause  Cause  // none is on its way, and yet some may be missing
+	Absent Absent // the peers that cause Unreached, as far as their names are known
+}
+
+// Absent names the peers that may have messages of a time, and are out of reach. Each field is a list for a sentence, or empty.
+type Absent struct {
+	Machines string // those on the roster
+	Unlisted string // former neighbors that are not on it
+}
+
+// And returns the verdict for a query that needs the answers of both v and other.
+func (v Verdict) And(other Verdict) Verdict {
+	switch {
+	case v.Wait || other.Wait:
+		return Verdict{Wait: true}
+	case v.Cause == "", other.Absent != Absent{}, v.Cause == NoNeighbor && other.Cause != "":
+		return other
+	}
+	return v
 }
 
 // Neighbor is what the far side of a link has said of itself.

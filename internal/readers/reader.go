@@ -169,5 +169,8 @@ func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
 // Incomplete says why the reader may not have had all messages of its time. The loop calls it.
 func (r *Reader) Incomplete() lack.Cause { return r.cursor.Incomplete() }
 
+// Absent names the peers for which Incomplete is lack.Unreached.
+func (r *Reader) Absent() lack.Absent { return r.cursor.Absent() }
+
 // Refilter changes the filters of a feed. The loop calls it.
 func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }

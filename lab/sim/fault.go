@@ -86,6 +86,7 @@ func (h *Host) Stop() {
 		h.Resume() // the signal waits until then
 	}
 	h.stopGroups()
+	h.leaveRoster()
 	if h.attendance != nil {
 		h.Release(len(h.attendance.held))
 	}

@@ -67,6 +67,7 @@ type Host struct {
 	chatReader   *chatReader
 	laneReader   *journal.Reader // of transient messages, for those that watch; nil until there are any
 	attendance   *attendance     // nil without presence
+	roster       roster          // nil unless the World keeps rosters
 	workplace    *workplace      // nil until a worker joins at this run
 
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
@@ -222,6 +223,7 @@ func (h *Host) Start() {
 	h.wet, h.backlog, h.inbox, h.answers, h.lookups = nil, nil, nil, nil, 0
 	h.started, h.linkedUntil = w.now, -1
 	h.subscribed = false
+	w.guesses.noteStart(h)
 	h.skew += h.clockError - h.startError
 	h.startError = h.clockError
 	rng := rand.New(rand.NewPCG(w.cfg.Seed+uint64(h.run)<<32, uint64(h.Number)))
@@ -265,6 +267,7 @@ func (h *Host) Start() {
 		h.restore(&keys)
 	}
 	h.openOutbox(keys)
+	h.startRoster()
 	w.notePower(h)
 	w.note(h, "start")
 	h.perform()
@@ -275,6 +278,7 @@ func (h *Host) Start() {
 func (h *Host) free() {
 	h.mesh = nil
 	h.out = nil
+	h.roster = nil
 	h.reader = journal.Reader{}
 	h.laneReader = nil
 }

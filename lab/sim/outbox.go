@@ -183,7 +183,7 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 		h.notePublished(m.Key)
 		h.w.Ledger.publish(h.w, h, seq, m)
 	}
-	if m.Keep {
+	if m.Keep && !isRecordOfMachine(m.Topic) {
 		head, _ := wire.ParseHead(body[:wire.NewSealer(origin).HeadLen(body, seq)])
 		h.w.noteWrite(h, &head, origin, seq, m.Text, m.at)
 	}

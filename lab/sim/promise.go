@@ -175,7 +175,7 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 		w.power.jumped = true
 		h.misdated = h.misdated || jump.Abs() > w.cfg.Retain/20
 	}
-	if sound := !h.disk.damaged && !h.misdated && !h.cramped(); h.run == 1 || !w.Armed.Note("unsaved", sound) {
+	if sound := !h.disk.damaged && !h.cramped(); h.run == 1 || !w.Armed.Note("unsaved", sound) {
 		return
 	}
 	for k, s := range w.Ledger.Speakers {

@@ -221,6 +221,7 @@ func (r *Reader) violate(h *Host, s *Speaker, seq uint64, rule, what string) {
 // SetClock has the machine's wall clock be wrong by so much from now on; 0 sets it right. A peer reads the wall clock when
 // it starts, and a monotonic one afterwards. In one that runs, only versions and the times of messages follow.
 func (h *Host) SetClock(wrongBy time.Duration) {
+	h.w.guesses.noteStep(h, wrongBy-h.clockError)
 	h.clockError = wrongBy
 	if h.alive {
 		h.mesh.Log().FollowClock(wrongBy - h.startError)

@@ -121,9 +121,6 @@ func (r *replay) judgeWhole() {
 		w.violateAt(h, nil, 0, "short", fmt.Sprintf("%v ends without a warning, although the peer is alone", r))
 		return
 	}
-	if w.misdating() {
-		return
-	}
 	for _, x := range r.expected().inOrder() {
 		if m := w.message(x); m.event && r.matches(m) && r.covers(m) && w.Armed.Note("short", true) && !r.read[x] {
 			r.violate(x, "short", "ends without a warning, and without %s")
@@ -132,17 +129,15 @@ func (r *replay) judgeWhole() {
 	}
 }
 
-// expected lists what the peer or its neighbors had when the end was due. A read from a time also expects what the peer has
-// delivered, and what has expired there. A link that ends in this very turn still counts.
+// expected lists what the peer or any host of its site had when the end was due. A read from a time also expects what the peer has
+// delivered, and what has expired there.
 func (r *replay) expected() holdings {
 	h := r.host
 	w := h.w
 	due := max(r.began, r.until)
 	all := h.heldSince(due)
-	for _, l := range h.links {
-		if far := h.neighbor(l); far != nil {
-			maps.Copy(all, far.heldSince(due))
-		}
+	for _, other := range h.siteMates() {
+		maps.Copy(all, other.storedSince(due))
 	}
 	if r.fromStart { // it asks only for what this peer should keep
 		maps.DeleteFunc(all, func(x sentMessage, _ bool) bool { return !h.shouldKeep(w.message(x)) })
@@ -165,8 +160,9 @@ func (r *replay) expected() holdings {
 func (r *replay) covers(m *Message) bool {
 	w := r.host.w
 	slack := time.Millisecond + w.drifted(w.Now()-m.At+time.Second)
-	begun := r.fromStart || m.accepted()-slack-w.overaged() > r.since
-	return begun && m.At+slack+w.underaged() < r.until
+	earliest, latest := w.guesses.datesOf(m)
+	begun := r.fromStart || earliest-slack-w.overaged() > r.since
+	return begun && latest+slack+w.underaged() < r.until
 }
 
 func (r *replay) String() string {

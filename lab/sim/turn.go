@@ -47,7 +47,7 @@ func (s steps) Deliver() {
 }
 
 func (s steps) Tend() (published bool) {
-	return s.w.failure == nil && (s.tendOutbox() || s.tendPresence() || s.tendGroups())
+	return s.w.failure == nil && (s.tendOutbox() || s.tendRoster() || s.tendPresence() || s.tendGroups())
 }
 
 func (s steps) Fetch() {

@@ -99,7 +99,7 @@ func (h *Host) judgeComplete() {
 func (h *Host) compare(has holdings, l linked, asOf time.Duration, claim string) {
 	w := h.w
 	far := h.neighbor(l)
-	if far == nil || w.misdating() {
+	if far == nil {
 		return
 	}
 	for _, x := range far.heldSince(asOf).inOrder() {
@@ -196,9 +196,6 @@ func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
 		return
 	default:
 		has = holder.holds()
-	}
-	if w.misdating() {
-		return
 	}
 	var lacking []sentMessage
 	handed := h.heldSince(began).inOrder()

@@ -59,6 +59,8 @@ type World struct {
 	lesser   []*Host // those with a lower limit than the Config's
 
 	notesArrivals bool
+	keepsRosters  bool
+	guesses       guesses
 	replays       []*replay
 	waits         []*wait
 

@@ -19,8 +19,10 @@ func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.
 // IsGone reports whether readers have been told that the messages of o up to seq do not come.
 func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
 
-// Company is the neighbors that the peer remembers.
-func (g *Log) Company() *loss.Company { return (*loss.Company)(g.evidence) }
+// Company remembers no neighbor.
+//
+// Deprecated: Use node.Node.Members, which lists the machines that are missing.
+func (g *Log) Company() *loss.Company { return new(loss.Company) }
 
 // LateAt is when a message last came here that had been on its way for over a second, as after a partition. History that a new peer
 // copies does not count.

@@ -13,9 +13,10 @@ type timeBounds struct {
 	asOf        time.Duration // it gets what the neighbors have at this time: the later of its end and when that was set
 	someStopped bool          // it has stopped some origin at the end: see readUpTo.stopped
 
-	hasVerdict bool       // it has asked reading.judge whether more messages of its time may come
-	drained    bool       // the last Read has left nothing that the reader could read, but it may wait for more
-	incomplete lack.Cause // why the reader may not have had all; empty if it has
+	hasVerdict bool        // it has asked reading.judge whether more messages of its time may come
+	drained    bool        // the last Read has left nothing that the reader could read, but it may wait for more
+	incomplete lack.Cause  // why the reader may not have had all; empty if it has
+	absent     lack.Absent // the peers that cause lack.Unreached
 }
 
 // setEnd gives the reader an end.
@@ -50,6 +51,7 @@ func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended 
 		b.incomplete = lack.Lost
 	default:
 		b.incomplete = verdict.Cause
+		b.absent = verdict.Absent
 	}
 	return true
 }

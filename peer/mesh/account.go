@@ -8,7 +8,6 @@ import (
 	"hearsay/internal/lack"
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/journal"
-	"hearsay/peer/overlay"
 	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
@@ -39,6 +38,9 @@ func (m *Mesh) Account() lack.Account {
 	a := m.tree.Account()
 	if m.rounds.Awaits() {
 		a.State = lack.Loading
+		a.Awaited = max(a.Awaited, 1)
+	}
+	if m.hasYetToFindSite() {
 		a.Awaited = max(a.Awaited, 1)
 	}
 	return a
@@ -114,29 +116,5 @@ func isClearlyLess(bytes, other int64) bool { return bytes < other-other/8 }
 // logBytes is how many bytes of messages a neighbor keeps.
 func (l *noteLink) logBytes() int64 { return int64(cmp.Or(l.toldBytes, assumedBytes)) }
 
-// noteLeft is called when a link has ended.
-func (m *Mesh) noteLeft(e *overlay.Effect) {
-	if m.keeper.leaving { // its neighbors stay
-		return
-	}
-	if e.Reason == wire.ReasonGoodbye {
-		m.Log().Company().Goodbye(nameHash(e.Link.Name))
-	}
-	m.countCompany()
-}
-
 // stays reports whether a neighbor has said what it has, and does not end soon.
 func (l *noteLink) stays() bool { return l.ready && !l.visits() }
-
-// countCompany tells the log which neighbors are there.
-func (m *Mesh) countCompany() {
-	var names []uint64
-	for _, l := range m.noteLinks {
-		if l.stays() {
-			names = append(names, l.name)
-		}
-	}
-	m.Log().Company().Present(names, len(names) >= max(m.cfg.Links, 1))
-}
-
-func nameHash(name string) uint64 { return journal.Publisher(wire.Origin(name)) }

@@ -94,49 +94,6 @@ func TestAReadByTimeJustAfterACutSaysSo(t *testing.T) {
 	}
 	since := l.now
 	l.peers[1].await("the catch-up with the peer in reach", func() bool { return l.peers[1].CaughtUp(l.now, since) })
-	l.run(11 * time.Minute)
-	if _, cause, _ := l.peers[1].readUntilNow(); cause != "" {
-		t.Errorf("after ten minutes it is still told %q", cause)
-	}
-}
-
-func TestANeighborThatSaysGoodbyeIsNotMissed(t *testing.T) {
-	l := settledLAN(t, 3)
-	leaver := l.peers[0]
-	leaver.Leaving(l.now)
-	leaver.Leave(l.now)
-	leaver.perform()
-	leaver.stopped = true
-	l.run(time.Second)
-	if _, cause, _ := l.peers[1].readUntilNow(); cause != "" {
-		t.Errorf("it is told %q", cause)
-	}
-}
-
-func TestAPeerWithEnoughNeighborsMissesNone(t *testing.T) {
-	l := settledLAN(t, 12)
-	l.peers[0].kill()
-	l.run(10 * time.Second)
-	for _, h := range l.peers[1:] {
-		if _, cause, _ := h.readUntilNow(); cause != "" {
-			t.Errorf("%s is told %q", h.cfg.Name, cause)
-		}
-	}
-}
-
-func TestARestartedPeerRemembersItsNeighbors(t *testing.T) {
-	first, _ := restoredPeer(powerBack, 1<<20, nil)
-	cursor := first.Log().Unsaved()
-	first.Log().Company().Present([]uint64{nameHash("bob")}, false)
-	second, _ := restoredPeer(powerBack.Add(time.Minute), 1<<20, unsavedRecords(first, &cursor))
-	pass(t, second, powerBack.Add(2*time.Minute))
-	if a := second.Account(); a != (lack.Account{State: lack.Alone, Awaited: 1}) {
-		t.Errorf("it has not found its neighbor, and its account is %+v", a)
-	}
-	pass(t, second, powerBack.Add(12*time.Minute))
-	if a := second.Account(); a != (lack.Account{State: lack.Alone}) {
-		t.Errorf("after ten minutes its account is %+v", a)
-	}
 }
 
 func TestAReadOfAnExpiredTimeSaysSo(t *testing.T) {
@@ -219,35 +176,5 @@ func TestAPeerBehindASlowLinkKnowsThatItLags(t *testing.T) {
 	l.run(time.Second)
 	if a := slow.Account(); a != (lack.Account{State: lack.Complete}) {
 		t.Errorf("once it has all, its account is %+v", a)
-	}
-}
-
-func TestAPeerLearnsOfOneThatItsNeighborMisses(t *testing.T) {
-	l := settledLAN(t, 3)
-	l.peers[0].stopped = true
-	l.run(10 * time.Second)
-	newcomer := l.peers[1]
-	newcomer.Log().Company().Goodbye(nameHash(l.peers[0].cfg.Name)) // as if they had never met
-	newcomer.countCompany()
-	if _, cause, _ := newcomer.readUntilNow(); cause != lack.Unreached {
-		t.Errorf("it is told %q", cause)
-	}
-}
-
-func TestATimeLongBeforeAPeerVanishedIsWhole(t *testing.T) {
-	l := settledLAN(t, 3)
-	until := l.now
-	l.run(2 * time.Minute)
-	l.peers[0].stopped = true
-	l.run(10 * time.Second)
-	h := l.peers[1]
-	r := h.Log().History(true)
-	h.Log().Until(&r, until)
-	h.await("the end of the read", func() bool {
-		h.Log().Read(&r, nil, math.MaxInt)
-		return h.Log().Ended(&r)
-	})
-	if r.Incomplete() != "" {
-		t.Errorf("it is told %q", r.Incomplete())
 	}
 }

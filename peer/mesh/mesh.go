@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/replica"
 	"hearsay/peer/internal/loss"
+	"hearsay/peer/internal/roll"
 	"hearsay/peer/internal/rounds"
 	"hearsay/peer/journal"
 	"hearsay/peer/overlay"
@@ -71,6 +72,9 @@ type Mesh struct {
 
 	catchUp      catchUp
 	handoverAsOf uint64 // the Subject of the note "takeover"
+
+	roster *roll.Roster // nil unless the shell has started it
+	hasMet bool         // this run has had a neighbor that stays
 }
 
 // Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
@@ -378,6 +382,7 @@ func (m *Mesh) wake(now time.Time) {
 func (m *Mesh) Deadline() time.Time {
 	broadcast := earliest(m.tree.Deadline(), m.Log().Deadline())
 	broadcast = earliest(broadcast, m.lane.deadline())
+	broadcast = earliest(broadcast, m.rosterDeadline())
 	broadcast = earliest(broadcast, earliest(m.keeper.deadline, m.values.deadline))
 	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
 }

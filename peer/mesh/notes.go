@@ -15,7 +15,7 @@ const fleetingFor = time.Second
 // noteLink is one neighbor in the exchange of notes, by which readers learn whether they have missed something.
 type noteLink struct {
 	conn     wire.Conn
-	name     uint64    // the hash of the neighbor's
+	name     string    // the neighbor's
 	started  time.Time // when the neighbor did
 	upgraded bool      // it has sent a note, so it understands ours
 	ready    bool      // it has said what it has
@@ -44,7 +44,7 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 		m.sendCan(e.Conn)
 		return
 	}
-	l := &noteLink{conn: e.Conn, name: nameHash(e.Link.Name), started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
+	l := &noteLink{conn: e.Conn, name: e.Link.Name, started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
 	m.noteLinks = append(m.noteLinks, l)
 	m.describe(l)
 	notes := append(m.Log().AllNotes(), m.valueNotes(l)...)
@@ -84,7 +84,7 @@ func (l *noteLink) visits() bool { return l.can&wire.CanOnlyVisit != 0 }
 func (m *Mesh) notesDown(e *overlay.Effect) {
 	m.noteLinks = slices.DeleteFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == e.Conn })
 	m.rounds.LinkDown(e.Conn)
-	m.noteLeft(e)
+	m.rosterLinkDown(e)
 	m.shareRoom()
 	m.Log().Review()
 }
@@ -138,7 +138,7 @@ func (m *Mesh) notesReady(l *noteLink) {
 		m.learn(l, note.Note, note.at)
 	}
 	l.opening = nil
-	m.countCompany()
+	m.rosterLinkUp(l)
 	m.shareRoom()
 	if m.shares(l, wire.CanRounds) {
 		m.rounds.Ready(l.conn)
@@ -154,9 +154,6 @@ func (m *Mesh) notesReady(l *noteLink) {
 // shareNews tells the neighbors what the log has learned.
 func (m *Mesh) shareNews() {
 	m.meetNeighbors()
-	if m.Log().Company().Overdue() {
-		m.countCompany()
-	}
 	news := m.Log().News()
 	if len(news) == 0 {
 		return

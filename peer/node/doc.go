@@ -50,7 +50,7 @@ package node
 //
 //	reading      reading.go   gives each Subscription what comes next in the log, at the end of a turn
 //	services     services.go  requests (ask.go), members (members.go), presence (presence.go) and groups (group.go), all made of transient messages
-//	roster       roster.go    keeps this machine's record, and marks those of machines that are missing
+//	roster       roster.go    starts package roll, which keeps the records of machines, and forgets a machine
 //	shortfalls   await.go     says why a sender has got too few copies
 //	lags         readers.go   measures the named readers, whose records listing.go writes
 //	waits        wait.go      polls the core until the node has caught up, or has handed over

@@ -17,7 +17,7 @@ const findNeighbor = "if there should be one, start it, or run `peer doctor`"
 //	expired    ListenOptions.Since is older than the retention
 //	lost       the reader was told of missed messages, or of a gap
 //	alone      the node has no neighbor, and knows of no other peer, as at a site with one
-//	unreached  a peer that may have some of the messages is out of reach
+//	unreached  a peer that may have some of the messages is out of reach, such as a machine that Members lists as missing
 //	disk       the neighbors have more, and the node's disk takes nothing
 func (s *Subscription) Incomplete() *Warning {
 	s.mu.Lock()
@@ -30,13 +30,13 @@ func (s *Subscription) Incomplete() *Warning {
 
 // noteIncomplete keeps what the reader knows, for Incomplete. The loop calls it.
 func (s *Subscription) noteIncomplete(cause lack.Cause) {
-	warning := s.reading.explainIncomplete(cause)
+	warning := s.reading.explainIncomplete(cause, s.reader.Absent())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.incomplete = warning
 }
 
-func (r *reading) explainIncomplete(cause lack.Cause) Warning {
+func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warning {
 	w := Warning{Cause: string(cause)}
 	switch cause {
 	case lack.Expired:
@@ -49,11 +49,27 @@ func (r *reading) explainIncomplete(cause lack.Cause) Warning {
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
 		w.Remedy = cmp.Or(r.monitor.Obstacle(), findNeighbor)
 	case lack.Unreached:
-		w.Text = "a peer that may have some of the messages is out of reach" + r.roster.nameMissing()
-		w.Remedy = "read again when it is back; `peer members` lists the peers in reach, and those that are missing"
+		w.Text, w.Remedy = explainUnreached(absent)
 	case lack.DiskStalled:
 		w.Text = "the neighbors have messages that the peer cannot copy, since its disk is full, broken or stalled"
 		w.Remedy = "read at another peer, or mend the disk (`peer health`)"
 	}
 	return w
+}
+
+func explainUnreached(absent lack.Absent) (text, remedy string) {
+	text = "a peer that may have some of the messages is out of reach"
+	remedy = "read again when it is back"
+	if absent == (lack.Absent{}) {
+		return text, remedy + "; `peer members` lists the peers in reach, and those that are missing"
+	}
+	if absent.Machines != "" {
+		text += " (missing: " + absent.Machines + ")"
+		remedy += "; if it is gone permanently, run `peer members --forget NAME`"
+	}
+	if absent.Unlisted != "" {
+		text += " (vanished: " + absent.Unlisted + ")"
+		remedy += "; a vanished neighbor is not on the roster, and counts for ten minutes"
+	}
+	return text, remedy
 }

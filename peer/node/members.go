@@ -106,8 +106,8 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	}
 	list := listMembers(heard)
 	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) {
-		n.roster.addMissing(&list, asked, now)
-		list.warn(n.roster.machines())
+		list.addMissing(n.roster, asked, now)
+		list.warn(n.roster.Machines())
 	})
 	return list, err
 }

@@ -10,6 +10,7 @@ import (
 	"hearsay/internal/outbox"
 	"hearsay/internal/presence"
 	"hearsay/peer/internal/loop"
+	"hearsay/peer/internal/roll"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/keys"
 	"hearsay/peer/mesh"
@@ -36,15 +37,15 @@ type Node struct {
 	sender  *sending.Sender    // the one way in for messages
 
 	// These parts are in this package, beside the exported types that they serve.
-	reading    *reading    // subscriptions, feeds and snapshots
-	services   *services   // requests, members and presence
-	roster     *roster     // the machines of the mesh, and which are missing
-	shortfalls *shortfalls // senders that have got too few copies
-	lags       *lags       // how far the named readers are behind
-	waits      *waits      // WaitCaughtUp and WaitHandedOver
-	states     *stateWatch // WatchState
-	watch      *watch      // Config.Watch
-	heap       *heap       // garbage and huge pages
+	reading    *reading     // subscriptions, feeds and snapshots
+	services   *services    // requests, members and presence
+	roster     *roll.Roster // the machines of the mesh, and which are missing
+	shortfalls *shortfalls  // senders that have got too few copies
+	lags       *lags        // how far the named readers are behind
+	waits      *waits       // WaitCaughtUp and WaitHandedOver
+	states     *stateWatch  // WatchState
+	watch      *watch       // Config.Watch
+	heap       *heap        // garbage and huge pages
 
 	unseenKeys atomic.Uint64 // messages that had no room for their key
 
@@ -129,8 +130,8 @@ func (n *Node) makeCore(now time.Time) {
 // makeReaders makes the parts that read the core, once that has been restored.
 func (n *Node) makeReaders(now time.Time) {
 	sh, cfg := n.shell, &n.cfg
-	n.roster = newRoster(sh, n.sender, cfg)
-	n.reading = &reading{roster: n.roster, shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
+	n.roster = n.startRoster()
+	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{
 		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe, roster: n.roster,
 		presence: presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
@@ -138,7 +139,7 @@ func (n *Node) makeReaders(now time.Time) {
 	n.services.groups = n.services.newGroups(cfg)
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}
 	n.lags = &lags{shell: sh, reading: n.reading, services: n.services, shortLived: cfg.ShortLived}
-	n.waits = &waits{shell: sh, sender: n.sender, links: n.links, folder: n.folder, monitor: n.monitor, sendOnly: cfg.SendOnly}
+	n.waits = &waits{roster: n.roster, shell: sh, sender: n.sender, links: n.links, folder: n.folder, monitor: n.monitor, sendOnly: cfg.SendOnly}
 	n.states = &stateWatch{shell: sh}
 	n.watch = &watch{tell: cfg.Watch, reader: rawReader(sh.Mesh.Log())}
 }

@@ -17,7 +17,6 @@ import (
 // reading is the part of a node that serves its local readers: subscriptions, feeds and snapshots of the values. Package readers has the
 // rules. The loop owns its state, and a Subscription shares its own with the loop under its lock.
 type reading struct {
-	roster   *roster // names the machines that a read may lack
 	shell    *shell.Shell
 	sender   *sending.Sender // publishes what was accepted, before a read that must find it
 	folder   *folder.Folder  // has the pages that a reader needs after the loop's end

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net/netip"
 	"strings"
 	"testing"
@@ -162,22 +161,6 @@ func TestARosterAtRestSendsAndWritesNothing(t *testing.T) {
 		}
 		if after.Values.Count != 0 || after.Messages.Retained != 0 {
 			t.Errorf("users see %d values and %d messages", after.Values.Count, after.Messages.Retained)
-		}
-	})
-}
-
-func TestAnIncompleteReadNamesTheMissingMachine(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := meshOf(t, 3, onRoster)
-		l.kill(l.nodes[2])
-		time.Sleep(time.Minute)
-		sub, err := l.nodes[0].Listen(ListenOptions{Since: time.Now().Add(-time.Minute), ToEnd: true})
-		must(t, err)
-		if _, err := sub.Next(t.Context()); err != io.EOF {
-			t.Fatal(err)
-		}
-		if w := sub.Incomplete(); w == nil || !strings.Contains(w.Text, "(missing: peer-3)") {
-			t.Errorf("the warning is %+v", w)
 		}
 	})
 }

@@ -19,7 +19,7 @@ type services struct {
 	sender   *sending.Sender
 	reading  *reading // gets the answers to requests
 	monitor  *diagnosis.Monitor
-	roster   *roster                    // gets the messages of roll calls
+	roster   *roll.Roster               // counts a limit
 	sendOnly bool                       // Config.SendOnly
 	describe func(now time.Time) Member // returns this peer's answer to a call of Members
 
@@ -48,8 +48,6 @@ func (v *services) onTransient(m *Message) {
 	switch m.Topic {
 	case whoTopic:
 		v.answerWho(v.shell.Now(), m)
-	case roll.CallTopic, roll.AnswerTopic:
-		v.roster.receive(m)
 	case presence.Topic:
 		now := v.shell.Now()
 		v.presence.state.Receive(now, m.Origin, m.Name, m.Text, timeLeft(m, v.shell.Clock))
@@ -59,7 +57,7 @@ func (v *services) onTransient(m *Message) {
 
 // addLimits adds how often requests and presence have met their limits.
 func (v *services) addLimits(limits map[string]uint64) {
-	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "roster": v.roster.refused, "presence-watch": v.presence.overruns})
+	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "roster": v.roster.Refused(), "presence-watch": v.presence.overruns})
 	addCounts(limits, v.presence.state.Limits())
 	addCounts(limits, v.groups.Limits())
 }

@@ -5,7 +5,6 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/internal/turn"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
@@ -60,9 +59,8 @@ func (s *steps) Fetch()      { s.folder.Fetch() }
 func (s *steps) Tend() (published bool) {
 	if begins := s.sender.TendValues(); begins {
 		s.lags.measureIfDue(s.shell.Now())
-		s.roster.begin(s.shell.Now(), s.links.OwnAddr())
 	}
-	s.roster.tend()
+	s.roster.Tend(s.shell.Now())
 	s.reading.tendValues()
 	s.folder.WarnOfOldValues()
 	s.services.tendTransient()
@@ -122,9 +120,6 @@ func (n *Node) performOverlay(e *overlay.Effect) {
 			n.links.RejoinWhileAlone(n.monitor.AloneSince)
 			n.services.presenceLinked(false)
 		}
-		if doctor.Broke(e.Reason) {
-			n.roster.doubt(n.shell.Now())
-		}
 		n.watch.linked(e)
 	}
 }
@@ -145,7 +140,7 @@ func (n *Node) observe(e *mesh.Effects) {
 func (n *Node) beginLeaving() {
 	n.services.stopGroups(n.shell.Now())
 	n.services.releaseTokens()
-	n.roster.sayGoodbye()
+	n.roster.Leave()
 	n.sender.Close()
 	n.shell.Mesh.Leaving(n.shell.Now())
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"hearsay/peer/internal/roll"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/internal/unanswered"
 	"hearsay/peer/node/internal/diagnosis"
@@ -70,6 +71,7 @@ type waits struct {
 	links    *transport.Links
 	folder   *folder.Folder
 	monitor  *diagnosis.Monitor
+	roster   *roll.Roster
 	sendOnly bool // Config.SendOnly
 }
 

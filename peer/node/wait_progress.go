@@ -32,7 +32,7 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 	}
 	p := WaitProgress{Left: account.Missing + account.Awaited, Cause: causeCopying, Remedy: allowTime}
 	alone := account.State == lack.Alone
-	knowsOfMore := p.Left > 0 || w.shell.Mesh.Log().Company().Misses()
+	knowsOfMore := p.Left > 0 || w.roster.MissesRecently(now)
 	switch diskErr := w.folder.Failure(); {
 	case alone && allowAlone && !knowsOfMore:
 		return WaitProgress{Done: true, Text: "the peer has no neighbor to catch up with"}

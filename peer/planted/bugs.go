@@ -91,6 +91,7 @@ const (
 	EndlessPatience
 	ForgetAttempts
 	ReverseJobs
+	IgnoreRoster
 	count
 )
 
@@ -178,6 +179,7 @@ var infos = [...]Info{
 	{EndlessPatience, "endless-patience", "a member that hangs keeps its share"},
 	{ForgetAttempts, "forget-attempts", "a member does not take over the count of attempts"},
 	{ReverseJobs, "reverse-jobs", "a member gets the messages of one call in reverse order"},
+	{IgnoreRoster, "ignore-roster", "a read by time is called complete although a machine beyond the neighbors is missing"},
 }
 
 // All lists the bugs.

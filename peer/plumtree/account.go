@@ -31,9 +31,7 @@ func (t *Tree) Account() lack.Account {
 	for _, o := range t.backfill.incomplete.list {
 		a.Unoffered = min(a.Unoffered+t.backfill.unoffered(o), wire.MaxSeq)
 	}
-	// A peer that has restarted among others, and has found none of them, has copied nothing yet.
-	unfound := t.backfill.linkedAt == unknown && t.log.Company().Misses()
-	if a.State == lack.Loading || unfound {
+	if a.State == lack.Loading {
 		a.Awaited = max(a.Awaited, 1)
 	}
 	return a
@@ -87,9 +85,6 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	if expected := t.expected(q); expected != (lack.Verdict{}) {
 		return expected
 	}
-	if t.word.missesPeer(q.Until) {
-		return lack.Verdict{Cause: lack.Unreached}
-	}
 	return heard
 }
 
@@ -114,7 +109,7 @@ func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	switch {
 	case lacksHistory && slices.ContainsFunc(t.backfill.incomplete.list, isNew) && t.backfill.pausedAt == never:
 		return lack.Verdict{Wait: true}
-	case lacksHistory, t.expected(q) != lack.Verdict{}, t.word.missesPeer(q.Until):
+	case lacksHistory, t.expected(q) != (lack.Verdict{}):
 		return lack.Verdict{Cause: lack.Unreached}
 	}
 	return lack.Verdict{Cause: lack.NoNeighbor}
@@ -130,14 +125,13 @@ func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
 
 func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }
 
-// isSearching reports whether we have just started, and have not found all that we may: a neighbor that has had the time to look
-// itself, and those that we remember.
+// isSearching reports whether we have just started, and have not found a neighbor that has had the time to look itself.
 func (t *Tree) isSearching() bool {
 	if t.now >= t.word.startedAt+searchFor {
 		return false
 	}
 	settled := func(l *link) bool { return l.counts() && t.now-l.started >= searchFor }
-	return !slices.ContainsFunc(t.links, settled) || t.log.Company().Misses()
+	return !slices.ContainsFunc(t.links, settled)
 }
 
 // isOverdue reports whether a neighbor offers messages of o that are not merely under way.

@@ -99,7 +99,7 @@ func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *lin
 		seats:   new(int),
 		out:     outbound{clockAt: unknown},
 		transit: newTransit(t.now),
-		word:    wordLink{askedAt: unknown, heardAt: unknown, missedFrom: never},
+		word:    wordLink{askedAt: unknown, heardAt: unknown},
 	}
 	t.links = append(t.links, l)
 	t.push.linkUp(l)

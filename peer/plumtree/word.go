@@ -1,7 +1,6 @@
 package plumtree
 
 import (
-	"slices"
 	"time"
 
 	"hearsay/internal/lack"
@@ -33,12 +32,10 @@ type word struct {
 type wordLink struct {
 	askedAt instant // when it was last asked
 	heardAt instant // we know all that its far side had at this time
-
-	missedFrom instant // by its last word, it misses a peer that may have messages from this time on; never if it misses none
 }
 
 const (
-	// noteTell asks for all marks, and noteTold follows them. Its Count is 1 if the peer misses another from Age ago on.
+	// noteTell asks for all marks, and noteTold follows them. Release 0.6.0 puts a guess into its Count and Age, which is ignored.
 	noteTell wire.NoteKind = "tell"
 	noteTold wire.NoteKind = "told"
 	// tellLagEvery is how often a link that is behind is told so.
@@ -62,14 +59,10 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 		l.in.earlier = note.Age
 	case note.Kind == noteTell:
 		t.word.announce.tellAll(l)
-		t.send(l, wire.AppendNote(nil, t.word.answer()))
+		t.send(l, wire.AppendNote(nil, wire.Note{Kind: noteTold}))
 	case note.Kind == noteTold:
 		l.word.heardAt = l.word.askedAt
 		t.word.noteMarks(l)
-		l.word.missedFrom = never
-		if note.Count > 0 {
-			l.word.missedFrom = t.now - note.Age
-		}
 	default:
 		return false
 	}
@@ -84,19 +77,6 @@ func (w *word) noteMarks(l *link) {
 			v.atWord = v.has
 		}
 	}
-}
-
-func (w *word) answer() wire.Note {
-	from := w.log.Company().MissedFrom()
-	if from > w.now {
-		return wire.Note{Kind: noteTold}
-	}
-	return wire.Note{Kind: noteTold, Count: 1, Age: w.now - from}
-}
-
-// missesPeer reports whether we, or a neighbor, miss a peer that may have messages from before a time.
-func (w *word) missesPeer(until instant) bool {
-	return w.log.Company().MissedFrom() <= until || slices.ContainsFunc(w.links, func(l *link) bool { return l.word.missedFrom <= until })
 }
 
 // onBytes is called when anything has come on l.

@@ -94,6 +94,9 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 	if s.asks() || s.has(Narrow) || len(s.Keeps) > 0 || s.Memory > 0 {
 		p.w.NoteArrivals()
 	}
+	if s.has(Replay) {
+		p.w.KeepRosters()
+	}
 	p.addPeers()
 	p.addReaders()
 	if p.actOne() {

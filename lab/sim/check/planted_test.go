@@ -22,6 +22,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.NeverCopy: true, planted.OvertakeLog: true, planted.DeleteUnsavedValues: true,
 	planted.EndWithoutVerdict: true, planted.AwaitForEver: true, planted.CatchUpUnsaved: true, planted.HandOverAtOnce: true,
 	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
+	planted.IgnoreRoster: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
@@ -146,6 +147,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.InventLoss, "reader_beside_an_older_peer", "invented"},
 		{planted.InventGap, "reader_beside_an_older_peer", "alarm"},
 		{planted.EndWithoutVerdict, "replay_after_a_partition", "short"},
+		{planted.IgnoreRoster, "replay_while_a_machine_is_missing", "short"},
 		{planted.AwaitForEver, "replay_after_a_partition", "unended"},
 		{planted.CatchUpUnsaved, "waits_while_the_disk_stalls", "behind"},
 		{planted.HandOverAtOnce, "waits_while_the_disk_stalls", "stranded"},

@@ -20,7 +20,6 @@ type Evidence struct {
 	forgotten lastNumbers  // how far the publishers had come that the log has forgotten
 	late      lateArrivals // messages that came long after they were published
 	disks     disks        // who has a data folder, and what this peer's last stop may have cost
-	company   company      // the neighbors that this peer remembers
 
 	news     []fact        // what the neighbors have yet to be told
 	retell   bool          // the news did not fit, so the neighbors must be told everything

@@ -93,7 +93,6 @@ func TestTheRecordFollowsEveryChange(t *testing.T) {
 		p := newPeer(1).restart(false)
 		var recorder Recorder
 		var saved Saved
-		company := (*Company)(&p.Evidence)
 		check := func(t *rapid.T) {
 			if body := recorder.Next(&p.Evidence, p); body != nil {
 				saved = Saved{Record: body, HasRecord: true, Written: p.wall(), Newest: LongAgo}
@@ -107,11 +106,9 @@ func TestTheRecordFollowsEveryChange(t *testing.T) {
 			}
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"hear":    func(t *rapid.T) { p.hear(p.anyNote(t)) },
-			"link":    func(t *rapid.T) { p.Linked(rapid.Bool().Draw(t, "has a disk")) },
-			"meet":    func(t *rapid.T) { company.Present([]uint64{rapid.Uint64Range(1, 3).Draw(t, "name")}, false) },
-			"goodbye": func(t *rapid.T) { company.Goodbye(rapid.Uint64Range(1, 3).Draw(t, "name")) },
-			"wait":    func(t *rapid.T) { p.wait(anyAge.Draw(t, "for")) },
+			"hear": func(t *rapid.T) { p.hear(p.anyNote(t)) },
+			"link": func(t *rapid.T) { p.Linked(rapid.Bool().Draw(t, "has a disk")) },
+			"wait": func(t *rapid.T) { p.wait(anyAge.Draw(t, "for")) },
 			"evict": func(*rapid.T) {
 				id := uint64(100 + len(p.publishers))
 				p.receive(id, 1)
@@ -130,8 +127,8 @@ func TestTheRecordFollowsEveryChange(t *testing.T) {
 				t.Fatalf("the notes of kind %s are of %v after a restart, want %v", kind, got, want)
 			}
 		}
-		if !next.Saves() || next.WasLinked() != p.disks.linked || !slices.Equal(next.company.names, p.company.names) {
-			t.Fatalf("after a restart it has %+v and %+v", next.disks, next.company)
+		if !next.Saves() || next.WasLinked() != p.disks.linked {
+			t.Fatalf("after a restart it has %+v", next.disks)
 		}
 	})
 }
@@ -264,42 +261,18 @@ func TestALongRunOfNewsIsRetoldOnceASecond(t *testing.T) {
 	}
 }
 
-func TestANeighborIsMissedFromItsCutUntilItReturnsSaysGoodbyeOrIsGivenUp(t *testing.T) {
-	p := newPeer(1)
-	c := (*Company)(&p.Evidence)
-	want := func(why string, from time.Duration) {
-		t.Helper()
-		if c.MissedFrom() != from || c.Misses() != (from != never) || c.Overdue() {
-			t.Errorf("%s: one is missed from %v, want %v; overdue: %t", why, c.MissedFrom(), from, c.Overdue())
-		}
+// Release 0.6.0 saved the names of neighbors among its notes.
+func TestARecordWithTheNeighborsOfAnEarlierReleaseOpens(t *testing.T) {
+	p := newPeer(1).restart(false)
+	p.Linked(true)
+	record := wire.AppendNote(nil, wire.Note{Kind: "neighbor", Subject: 7})
+	record = append(record, new(Recorder).Next(&p.Evidence, p)...)
+	next := &peer{Evidence: New(p.wall(), testRetain)}
+	next.Join(2)
+	next.Restore(next, Saved{Record: record, HasRecord: true, Written: p.wall(), Newest: LongAgo})
+	if !next.WasLinked() {
+		t.Errorf("the notes after the neighbor's are lost: %q", record)
 	}
-	c.Present([]uint64{1, 2, 3, 4, 5}, false)
-	p.wait(time.Hour)
-	c.Present([]uint64{1, 2, 3, 4}, false)
-	want("the fifth is not remembered", never)
-	c.Present([]uint64{1, 2, 3}, true)
-	want("it has enough", never)
-	c.Goodbye(4)
-	c.Present([]uint64{1, 2, 3}, false)
-	want("one has said goodbye", never)
-	c.Present([]uint64{1, 2}, false)
-	p.wait(maxWait)
-	c.Present([]uint64{1, 2}, false)
-	want("one is cut off", time.Hour-unnoticedFor)
-	if p.wait(1); !c.Overdue() {
-		t.Error("it is missed for ever")
-	}
-	c.Present([]uint64{1, 2}, false)
-	want("it is given up", never)
-
-	c = (*Company)(&p.restart(false).Evidence)
-	want("after a restart", LongAgo)
-	c.Present([]uint64{1}, false)
-	want("one is back", LongAgo)
-	c.Present([]uint64{1, 2}, false)
-	want("both are back", never)
-	c.Present([]uint64{2}, false)
-	want("one is cut off again", -unnoticedFor)
 }
 
 func TestANeighborWithoutNotesVouchesForItsUptimeUpToTheRetention(t *testing.T) {

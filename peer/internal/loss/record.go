@@ -72,7 +72,6 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
 	facts = append(facts, e.disklessFacts()...)
-	facts = append(facts, e.company.facts()...)
 	if d.linked || d.wasLinked && e.now < maxWait {
 		facts = append(facts, fact{kind: noteLinked})
 	}
@@ -122,8 +121,6 @@ func (e *Evidence) restoreFact(log Log, f fact, written time.Duration) {
 		e.learn(log, f)
 	case wire.NoteDiskless:
 		d.stop.diskless = true
-	case noteNeighbor:
-		e.company.restore(f.subject)
 	case noteLinked:
 		d.wasLinked = true
 	case noteStopped, noteDamaged: // the last run ended before it could tell

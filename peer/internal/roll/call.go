@@ -7,10 +7,11 @@ import (
 	"hearsay/peer/internal/values"
 )
 
-// The transient messages of a roll call. Their sender's name is all that they say.
+// The transient messages of a roll call. Only those for a read have a text: see answer.go.
 const (
 	CallTopic   = "$hearsay/roll/call"
 	AnswerTopic = "$hearsay/roll/answer"
+	callTopics  = "$hearsay/roll/+"
 )
 
 const (
@@ -27,6 +28,7 @@ const (
 // Call decides when this peer calls the roll, and collects the answers. The zero value has nothing to do.
 type Call struct {
 	doubtedAt time.Time // when the doubt arose that the next call is to settle; zero without one
+	prompt    bool      // that doubt arose when a link ended or the peer started
 	dueAt     time.Time // of that call
 	lastAt    time.Time // when any peer last called
 	open      *Result   // the call that waits for its answers, or nil
@@ -35,18 +37,30 @@ type Call struct {
 // Result is a call and its answers.
 type Result struct {
 	DoubtedAt time.Time // since when those who have not answered count as missing
+	Prompt    bool      // an absence may have begun only then. Otherwise it was noticed by chance
 	CalledAt  time.Time
 	Answered  map[string]bool // by name
 }
 
 // Doubt says that a machine may be missing from now on.
 func (c *Call) Doubt(now time.Time, rng *rand.Rand) {
-	if !c.doubtedAt.IsZero() {
+	if !c.doubtedAt.IsZero() && c.prompt {
 		return
 	}
 	c.doubtedAt = now
+	c.prompt = true
 	wait := max(callAfter, callEvery-now.Sub(c.lastAt))
 	c.dueAt = now.Add(wait + time.Duration(rng.Int64N(int64(callSpread))))
+}
+
+// Suspect says that a machine has been missing for an unknown time. The call is later than any that a Doubt causes, since a peer
+// that has lost a link to the machine can date the absence.
+func (c *Call) Suspect(now time.Time) {
+	if c.doubtedAt.IsZero() {
+		c.doubtedAt = now
+		c.prompt = false
+		c.dueAt = now.Add(callEvery + callSpread + 2*AnswerWithin)
+	}
 }
 
 // Called says that another peer calls the roll. That settles a doubt, unless the call may be older.
@@ -88,7 +102,7 @@ func (c *Call) Advance(now time.Time, send func() bool) *Result {
 	doubtedAt := c.doubtedAt
 	c.doubtedAt = time.Time{}
 	if send() {
-		c.open = &Result{DoubtedAt: doubtedAt, CalledAt: now, Answered: map[string]bool{}}
+		c.open = &Result{DoubtedAt: doubtedAt, Prompt: c.prompt, CalledAt: now, Answered: map[string]bool{}}
 		c.lastAt = now
 	}
 	return nil

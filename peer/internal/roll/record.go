@@ -3,10 +3,12 @@
 // A machine has a [Record] among the kept values, under its name. Three rules keep the records true:
 //
 //   - A machine writes its own when it starts, and again whenever that is deleted or marked. It deletes it when it says goodbye.
-//   - After a link has broken, and after a start, one peer calls the roll ([Call]). It marks the records of those that do not answer.
+//   - After a link has ended, and after a start, one peer calls the roll ([Call]). It marks the records of those that do not answer.
 //   - A mark lives for the retention.
 //
 // So a mesh at rest sends and writes nothing. A mark only dates an absence: who is missing now is told by who answers now.
+//
+// A read by time asks the roster whether a machine may have messages that the peer lacks ([Roster.Judge]).
 package roll
 
 import (
@@ -26,6 +28,9 @@ type Record struct {
 	RetainMS int64  `json:"retain_ms"`
 	// AwayMS marks the record. It is how long the machine had been missing when that was written.
 	AwayMS int64 `json:"away_ms,omitempty"`
+	// Dated says that the machine was present until then. Otherwise it may have been missing for longer, as when the peer that marked
+	// it had just started. Release 0.6.0 does not say.
+	Dated bool `json:"dated,omitempty"`
 }
 
 // Topic is that of a machine's record.

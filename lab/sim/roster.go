@@ -1,0 +1,133 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/peer/mesh"
+	"hearsay/peer/wire"
+)
+
+// A host drives the peers' own rules for the list of machines, as package node does.
+
+const (
+	// machineTopics and a machine's name are the topic of its record.
+	machineTopics = "$hearsay/member/"
+	// enlistedWithin is how long a machine's record takes to reach all peers: ten seconds until it may be written, and some for the way.
+	enlistedWithin = 15 * time.Second
+)
+
+// roster is the list of machines at one run of a peer.
+type roster interface {
+	Tend(now time.Time)
+	Leave()
+}
+
+// KeepRosters makes each upgraded, long-running peer that starts from now on one of the site's machines. Replay needs that.
+func (w *World) KeepRosters() { w.keepsRosters = true }
+
+func (h *Host) startRoster() {
+	if !h.w.keepsRosters || h.options.Older || h.sender != nil {
+		return
+	}
+	h.roster = h.mesh.StartRoster(mesh.RosterConfig{
+		Listed: true,
+		Addr:   h.Addr().String,
+		Rand:   rand.New(rand.NewPCG(h.w.cfg.Seed+uint64(h.run)<<32, ^uint64(h.Number))),
+		Set:    h.setMachineRecord,
+		Post:   h.postRollCall,
+		Warn:   func(text string, err error) { h.tell("warns: %s: %v", text, err) },
+	})
+}
+
+func (h *Host) setMachineRecord(post outbox.Post, date outbox.Dater) (err error) {
+	box := h.out.box
+	if err := box.Prepare(&post); err != nil {
+		return err
+	}
+	h.publishQueued() // so that the table has all that was accepted
+	if date == nil {
+		_, err = box.AcceptValue(h.local(), &post, wire.Context{})
+	} else {
+		_, err = box.AcceptDated(h.local(), &post, wire.Context{}, date)
+	}
+	if err == nil {
+		h.out.expect(post)
+	}
+	return err
+}
+
+func (h *Host) postRollCall(post outbox.Post) error {
+	post.Transient = true
+	_, err := h.out.box.AcceptOwn(h.local(), post, wire.Context{}, false)
+	if err == nil {
+		h.out.expect(post)
+	}
+	return err
+}
+
+// tendRoster gives the roster its turn, and reports whether it has published.
+func (h *Host) tendRoster() (published bool) {
+	if h.roster == nil || h.down {
+		return false
+	}
+	h.roster.Tend(h.local())
+	return h.publishIfQueued()
+}
+
+func (h *Host) leaveRoster() {
+	if h.roster != nil {
+		h.roster.Leave()
+	}
+}
+
+// isRecordOfMachine reports whether a topic is the roster's. The judge of values leaves those out, since no program sees them.
+func isRecordOfMachine(topic string) bool { return strings.HasPrefix(topic, machineTopics) }
+
+// siteMates lists the other hosts that the peer must account for in a read by time: its neighbors, the hosts of which its table has a
+// record, and those that it has long had a path to. Of any other host it cannot know. A link that ends in this very turn still counts.
+func (h *Host) siteMates() (mates []*Host) {
+	settled := h.settledReach()
+	for _, other := range h.w.hosts {
+		isNeighbor := slices.ContainsFunc(h.links, func(l linked) bool { return h.neighbor(l) == other })
+		if other != h && (isNeighbor || h.hasRecordOf(other) || slices.Contains(settled, other)) {
+			mates = append(mates, other)
+		}
+	}
+	return mates
+}
+
+func (h *Host) hasRecordOf(other *Host) bool {
+	record := h.mesh.Log().ValueTable().Get(machineTopics + other.Name)
+	return record != nil && !record.Deleted()
+}
+
+// settledReach lists the peer, and those that it has had a path to for so long that their records must have arrived. It does not
+// depend on any table, so the judge notices a record that is missing.
+func (h *Host) settledReach() []*Host {
+	w := h.w
+	reach := []*Host{h}
+	for i := 0; i < len(reach) && w.calmAround(w.Now()-enlistedWithin) && w.calmAround(w.Now()); i++ {
+		for _, l := range reach[i].links {
+			far := reach[i].neighbor(l)
+			if far != nil && far.roster != nil && w.Now()-l.since > enlistedWithin && !slices.Contains(reach, far) {
+				reach = append(reach, far)
+			}
+		}
+	}
+	return reach
+}
+
+// storedSince is heldSince for a host that may be off. It then has what its disk has.
+func (h *Host) storedSince(at time.Duration) holdings {
+	switch {
+	case h.alive:
+		return h.heldSince(at)
+	case h.disk == nil:
+		return nil
+	}
+	return h.onDisk()
+}
