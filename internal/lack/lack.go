@@ -93,6 +93,28 @@ type Neighbor struct {
 	Retain time.Duration // for how long it keeps messages; 0 if that is not known
 }
 
+// Limits are how long and how much a peer's log keeps.
+type Limits struct {
+	Retain time.Duration
+	Bytes  int64
+}
+
+// Shortfall is what a peer that has caught up does not keep of a neighbor's log.
+type Shortfall struct {
+	Neighbor    string
+	Own, Theirs Limits
+
+	ByAge  bool // the peer's retention is a cause
+	BySize bool // the peer's size limit is a cause
+
+	// Held is how many messages the neighbor holds, and Messages how many more that is than the peer holds. Both are 0 if the neighbor
+	// is of a release that does not say. The causes are then only likely.
+	Held, Messages uint64
+}
+
+// Any reports whether one of the peer's limits is a cause.
+func (s Shortfall) Any() bool { return s.ByAge || s.BySize }
+
 // Handover is how far a neighbor has come in taking over all that a peer has.
 type Handover struct {
 	Done     bool
@@ -116,4 +138,6 @@ const (
 	KeepsLess Obstacle = "keeps-less"
 	// DiskBehind means that the neighbor waits for its disk.
 	DiskBehind Obstacle = "disk-behind"
+	// FilesLost means that files of the neighbor's data folder were deleted while it was running.
+	FilesLost Obstacle = "files-lost"
 )

@@ -31,6 +31,7 @@
 //	catalog.go             what the saver tells readers; it reads a segment again when they find damage
 //	pager.go               reads the next messages for a reader, on any goroutine
 //	survey.go              reads a folder without a saver
+//	audit.go               the check that no file was deleted under a running saver
 //	series.go              what the files of values need: segments without retention, and segments of the log that wait for them
 //
 // # Rules

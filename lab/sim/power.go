@@ -143,6 +143,9 @@ func (h *Host) save() {
 		return
 	}
 	h.saveValues()
+	if audit := &h.mesh.Log().Saving().Audit; audit.Due() {
+		audit.Note(audit.Wanted, files.Audit(s.saver, 0))
+	}
 	fed := h.feed()
 	h.setBrake()
 	switch deadline := s.saver.Deadline(); {

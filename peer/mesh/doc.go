@@ -28,6 +28,8 @@
 // Neighbors keep their tables of values equal in rounds (values.go). Beside a neighbor of an earlier release, a peer copies the
 // values forward before the log loses them (keeper.go). The driver asks for the copies with AppendCopy.
 //
+// A driver that calls [Mesh.StartRoster] has each read by time account for all machines of the site (roster.go).
+//
 // # Frames
 //
 // Receive decodes frames with package wire. On a link, those from ORIGIN to HOLD go to the broadcast. All others go to the

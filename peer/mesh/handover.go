@@ -24,8 +24,9 @@ const (
 	// The answers repeat the Subject. Their Count is how many messages the neighbor lacks.
 	noteHasAll  wire.NoteKind = "hasall"
 	noteCopying wire.NoteKind = "copying"
-	noteSaving  wire.NoteKind = "saving" // it waits for its disk
-	noteNoRoom  wire.NoteKind = "noroom" // its limits are too small
+	noteSaving  wire.NoteKind = "saving"  // it waits for its disk
+	noteNoRoom  wire.NoteKind = "noroom"  // its limits are too small
+	noteNoFiles wire.NoteKind = "nofiles" // its folder has lost files. Release 0.6.0 ignores this answer, and keeps waiting
 
 	// takeoverEvery is how often a neighbor is asked, and half of it how often one is answered. An answer looks at all origins.
 	takeoverEvery = 200 * time.Millisecond
@@ -85,6 +86,8 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 		h.Obstacle = lack.DiskBehind
 	case noteNoRoom:
 		h.Obstacle = lack.KeepsLess
+	case noteNoFiles:
+		h.Obstacle = lack.FilesLost
 	}
 	return h
 }
@@ -99,7 +102,7 @@ func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 
 // compareHandovers puts the one first that is nearer to its end.
 func compareHandovers(a, b lack.Handover) int {
-	order := []lack.Obstacle{"", lack.DiskBehind, lack.KeepsLess, lack.OlderRelease, lack.NoDisk, lack.NobodyThere}
+	order := []lack.Obstacle{"", lack.DiskBehind, lack.FilesLost, lack.KeepsLess, lack.OlderRelease, lack.NoDisk, lack.NobodyThere}
 	rank := func(h lack.Handover) int {
 		if h.Done {
 			return -1
@@ -114,7 +117,7 @@ func (m *Mesh) takeHandover(l *noteLink, note wire.Note) bool {
 	switch note.Kind {
 	case noteTakeover:
 		m.answerTakeover(l, note)
-	case noteHasAll, noteCopying, noteSaving, noteNoRoom:
+	case noteHasAll, noteCopying, noteSaving, noteNoRoom, noteNoFiles:
 		l.handover.answer = note
 	default:
 		return false
@@ -133,11 +136,14 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	}
 	h.answeredAt = m.ran
 	answer := wire.Note{Subject: question.Subject}
+	audit := &m.Log().Saving().Audit
 	switch done, waitsForDisk := m.caughtUp(h.takesAsOf); {
 	case !m.hasRoomFor(l, question):
 		answer.Kind = noteNoRoom
-	case done, planted.On(planted.HandOverAtOnce):
+	case done && (!m.Log().Saves() || audit.Intact(h.takesAsOf)), planted.On(planted.HandOverAtOnce):
 		answer.Kind = noteHasAll
+	case audit.Err != nil:
+		answer.Kind = noteNoFiles
 	case waitsForDisk:
 		answer.Kind = noteSaving
 	default:

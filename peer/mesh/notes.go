@@ -31,6 +31,7 @@ type noteLink struct {
 	keeperLink
 	room     roomLink
 	handover handoverLink
+	holding  holding
 }
 
 type receivedNote struct {
@@ -117,7 +118,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 			m.rounds.Visits(conn)
 		}
 	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.rounds.TakeNote(m.age(), conn, note)):
-	case isNote && m.shares(l, canTell) && (m.tree.TakeNote(conn, note) || m.takeHandover(l, note)):
+	case isNote && m.shares(l, canTell) && (m.takeHolding(l, note) || m.tree.TakeNote(conn, note) || m.takeHandover(l, note)):
 	case isNote && l.ready:
 		m.learn(l, note, at)
 	case isNote && len(l.opening) < loss.MaxNotes:

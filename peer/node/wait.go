@@ -41,8 +41,8 @@ type WaitProgress struct {
 	Left uint64 `json:"left"`
 	// Holder is the name of the neighbor that takes over, in a wait for a handover. It is empty if there is none.
 	Holder string `json:"holder,omitempty"`
-	// Cause is why the wait goes on: copying, alone, disk-failing or values-overflowed; for a handover copying, alone, no-disk,
-	// keeps-less, disk-behind or older-release. It is empty with Done.
+	// Cause is why the wait goes on: copying, alone or files-lost; for a catch-up also disk-failing or values-overflowed; for a
+	// handover also no-disk, keeps-less, disk-behind or older-release. It is empty with Done.
 	Cause string `json:"cause,omitempty"`
 	// Text says all that in words, and Remedy what to do if it lasts.
 	Text   string `json:"text"`
@@ -50,8 +50,8 @@ type WaitProgress struct {
 }
 
 // WaitCaughtUp returns once this node has all messages and values that its neighbors had at the call, with Config.Data on its disk.
-// It cannot know of peers that are out of reach. The error is the context's, or ErrClosed. Use errors.Is: a deadline comes with the
-// cause and the remedy.
+// It cannot know of peers that are out of reach. If the node's limits keep only a part of a neighbor's log, the last progress says so.
+// The error is the context's, or ErrClosed. Use errors.Is: a deadline comes with the cause and the remedy.
 func (n *Node) WaitCaughtUp(ctx context.Context, options WaitOptions) error {
 	return n.waits.wait(ctx, options.Progress, func(now, since time.Time) WaitProgress {
 		return n.waits.catchUpProgress(now, since, options.AllowAlone)

@@ -10,6 +10,7 @@ import (
 	"hearsay/internal/lack"
 	"hearsay/peer/internal/disk"
 	"hearsay/peer/journal"
+	"hearsay/peer/node/internal/shell"
 )
 
 const (
@@ -22,11 +23,17 @@ const (
 func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
 	overflowed := w.shell.Mesh.ValueState() == journal.ValuesOverflowed
 	done := w.shell.Mesh.CaughtUp(now, since) && !overflowed
+	log := w.shell.Mesh.Log()
+	audit := &log.Saving().Audit
+	done = done && (w.folder == nil || audit.Intact(log.Instant(since)))
 	account := w.shell.Mesh.Account()
 	if done {
 		text := "caught up with " + w.neighborNames(now)
 		if account.Unoffered > 0 {
 			text += fmt.Sprintf("; %d older messages are at no neighbor: they have expired there, or are on a peer that is off", account.Unoffered)
+		}
+		if shortfall := w.shell.Mesh.Shortfall(); shortfall.Any() {
+			text += "; " + explainShortfall(&shortfall)
 		}
 		return WaitProgress{Done: true, Text: text}
 	}
@@ -46,6 +53,10 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 		p.Remedy = cmp.Or(w.monitor.Obstacle(), findNeighbor)
 	case w.monitor.Alone():
 		p.Text = "the peer is looking for neighbors"
+	case audit.Err != nil:
+		p.Cause = string(lack.FilesLost)
+		p.Text = "the data folder has lost files: " + audit.Err.Error()
+		p.Remedy = disk.AuditRemedy
 	case diskErr != nil:
 		p.Cause = "disk-failing"
 		p.Text = "messages cannot be saved: " + diskErr.Error()
@@ -67,6 +78,23 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 		p.Text = "the peer waits for a neighbor's answer"
 	}
 	return p
+}
+
+// explainShortfall says how much of a neighbor's log the peer does not keep, and which flags to raise.
+func explainShortfall(s *lack.Shortfall) string {
+	text := fmt.Sprintf("this peer does not keep %d of the %d messages that %s holds", s.Messages, s.Held, s.Neighbor)
+	if s.Held == 0 {
+		text = fmt.Sprintf("this peer may not keep all that %s holds, whose release does not say how much that is", s.Neighbor)
+	}
+	var flags []string
+	if s.ByAge {
+		flags = append(flags, fmt.Sprintf("--retain from %s to %s", shell.Days(s.Own.Retain), shell.Days(s.Theirs.Retain)))
+	}
+	if s.BySize {
+		const mib = 1 << 20
+		flags = append(flags, fmt.Sprintf("--retain-bytes from %dMiB to %dMiB", s.Own.Bytes/mib, (s.Theirs.Bytes+mib-1)/mib))
+	}
+	return text + ": to keep them, raise " + strings.Join(flags, " and ")
 }
 
 // handoverProgress is one look of WaitHandedOver.
@@ -96,6 +124,10 @@ func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
 		p.Cause = "disk-behind"
 		p.Text = holder + " has not saved everything yet"
 		p.Remedy = "allow more time, and check its disk (`peer members`)"
+	case lack.FilesLost:
+		p.Cause = string(lack.FilesLost)
+		p.Text = "files of the data folder of " + holder + " were deleted while it was running"
+		p.Remedy = "restart " + holder + ", so that it fetches the lost data again"
 	case lack.OlderRelease:
 		p.Cause = "older-release"
 		p.Text = "the neighbors are of a release before 0.6.0, and cannot say what they hold"

@@ -3,6 +3,10 @@ package node
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -181,4 +185,67 @@ func TestANodeWithALongerRetentionSaysWhatNoNeighborHas(t *testing.T) {
 		wantState(t, states, LogComplete)
 		wantHeldUp(t, long.WaitHandedOver, "keeps-less", "--retain")
 	})
+}
+
+func TestACatchUpSaysWhatSmallerLimitsDoNotKeep(t *testing.T) {
+	for name, c := range map[string]struct {
+		limit func(c *Config)
+		want  string // a regular expression
+	}{
+		"equal limits":   {func(*Config) {}, `$`},
+		"enough of both": {func(c *Config) { c.RetainBytes = 16 << 20; c.Retain = 5 * time.Minute }, `$`},
+		"fewer bytes": {func(c *Config) { c.RetainBytes = MinRetainBytes },
+			`; this peer does not keep 2\d{3} of the 3000 messages that peer-1 holds: to keep them, raise --retain-bytes from 1MiB to 64MiB$`},
+		"a shorter time": {func(c *Config) { c.Retain = 30 * time.Second },
+			`; this peer does not keep 3000 of the 3000 messages that peer-1 holds: to keep them, raise --retain from 30s to 10m0?s?$`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLAN(t, 1, 1, nil)
+			l.nodes[0].sendSome(t, 3000)
+			time.Sleep(time.Minute)
+			fresh := l.start(2, 1, func(_ int, config *Config) { c.limit(config) })
+			last, err := waitAMinute(t, fresh.WaitCaughtUp, WaitOptions{})
+			if err != nil || !last.Done || !regexp.MustCompile(`^caught up with peer-1`+c.want).MatchString(last.Text) {
+				t.Errorf("with %s the wait ends with %+v (%v)", name, last, err)
+			}
+		})
+	}
+}
+
+func TestNoWaitSucceedsWithAFolderThatHasLostFiles(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not delete open files")
+	}
+	for name, damage := range map[string]func(m *machine) error{
+		"the folder is deleted":  func(m *machine) error { return os.RemoveAll(m.dir) },
+		"the values are deleted": func(m *machine) error { return os.RemoveAll(filepath.Join(m.dir, "values")) },
+		"a segment is deleted":   func(m *machine) error { return os.Remove(m.segments()[0]) },
+		"a segment is truncated": func(m *machine) error { return os.Truncate(m.segments()[0], 100) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLAN(t, 1, 0, nil)
+				old := l.startOn(1, newMachine(t))
+				disk := newMachine(t)
+				heir := l.startOn(2, disk)
+				_, err := old.Send(t.Context(), Post{Topic: "price", Keep: true, Transient: true, Text: []byte("1")})
+				must(t, err)
+				old.sendSome(t, 10)
+				wantDone(t, old.WaitHandedOver, WaitOptions{}, "handed over to peer-2")
+				time.Sleep(time.Minute) // so that the heir has nothing more to write
+
+				must(t, damage(disk))
+				wantHeldUp(t, old.WaitHandedOver, "files-lost", "restart peer-2")
+				wantHeldUp(t, heir.WaitCaughtUp, "files-lost", "restart the peer")
+				disk.wantLogged(1, "has lost files")
+
+				l.kill(heir)
+				heir = l.startOn(2, disk)
+				wantDone(t, old.WaitHandedOver, WaitOptions{}, "handed over to peer-2")
+				if s := heir.mustStatus(); s.Messages.Retained != 10 || s.Values.Count != 1 {
+					t.Errorf("after the restart the heir has %d messages and %d values", s.Messages.Retained, s.Values.Count)
+				}
+			})
+		})
+	}
 }

@@ -99,8 +99,13 @@ func (w *Writer) deadline() time.Time {
 	if w.files == nil {
 		return at
 	}
-	if values := w.files.Deadline(); at.IsZero() || !values.IsZero() && values.Before(at) {
-		return values
+	return sooner(at, w.files.Deadline())
+}
+
+// sooner is the earlier of two deadlines. The zero time means never.
+func sooner(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
 	}
-	return at
+	return a
 }

@@ -39,6 +39,7 @@ type Writer struct {
 	traces    []Trace
 	status    Status
 	values    valueSlot
+	audit     auditSlot
 	suspects  []*segment.Extent
 }
 
@@ -141,9 +142,10 @@ func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool)
 	for {
 		last := w.commit(w.now(), false)
 		_ = w.commitValues(w.now()) // it has logged the error, and tries again at the deadline
+		auditAt := w.runAudit(w.now())
 		w.gather(last, timer)
 		timer.Stop()
-		if at := w.deadline(); !at.IsZero() {
+		if at := sooner(w.deadline(), auditAt); !at.IsZero() {
 			timer.Reset(max(time.Nanosecond, at.Sub(w.now())))
 		}
 		select {

@@ -87,6 +87,9 @@ func (f *Files) Step(now, wall time.Time) error {
 	return f.saver.Step(now, false)
 }
 
+// Audit reports an error if a file that has present values was deleted or truncated.
+func (f *Files) Audit() error { return segment.Audit(f.saver, f.rewriteIn) }
+
 // Deadline is when Step must be called next. The zero time means never.
 func (f *Files) Deadline() time.Time { return f.saver.Deadline() }
 

@@ -50,6 +50,9 @@ func (f *Folder) Save() {
 	f.unsaved.Save()
 	f.setBrake()
 	f.saveValues(false)
+	if audit := &f.shell.Mesh.Log().Saving().Audit; audit.Due() {
+		f.writer.Audit(audit)
+	}
 	if f.unsaved.Skipped() > f.warnedSkipped {
 		f.warnedSkipped = f.unsaved.Skipped()
 		f.shell.Warn(f.whyUnsaved(), "messages", f.warnedSkipped)
