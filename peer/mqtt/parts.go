@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/peer/internal/deadletter"
 	"hearsay/peer/internal/parts"
 	"hearsay/peer/internal/values"
 	"hearsay/peer/mqtt/internal/dating"
@@ -125,7 +127,7 @@ func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]by
 	if f.Count == 0 {
 		return m.Text, true
 	}
-	filter := parts.Of(m.Topic) + "+"
+	filter := parts.Of(partsOwner(m)) + "+"
 	origin, seq, _ := wire.ParseMessageID(f.Last) // a bad one finds nothing
 	imported := !m.Current && m.Origin != origin
 	for end := time.Now().Add(partsWithin); ; {
@@ -139,6 +141,16 @@ func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]by
 			return payload, whole
 		}
 	}
+}
+
+// partsOwner is the topic under whose hash a head's parts are stored. A bridge's dead letter shares the parts of its event, and so
+// has a manifest before its own headers. A letter that was split again, as at another site, has its manifest after them.
+func partsOwner(m *node.Message) string {
+	if !strings.HasPrefix(m.Topic, letterTopics) {
+		return m.Topic
+	}
+	i := slices.IndexFunc(m.Headers, func(h node.Header) bool { return h.Key == parts.Header })
+	return cmp.Or(values.Header(m.Headers[i:], deadletter.HeaderTopic), m.Topic)
 }
 
 func byIndex(list []node.Message) map[int][]byte {

@@ -259,6 +259,7 @@ func TestAHungPeerAtTheFarEndCostsAtMost45Seconds(t *testing.T) {
 		w.setDown(false)
 		shop.sendEach("sales/x", "2")
 		took := secondsUntil(func() bool { return shop.status().Bridge.Sent == 2 })
+		w.t.Logf("nothing has crossed for %.1f s", took)
 		if addr := shop.status().Bridge.Addr; took > 45 || !strings.Contains(addr, "192.0.2.2") {
 			w.t.Errorf("after %.0f s the bridge is at %q", took, addr)
 		}
@@ -278,6 +279,7 @@ func TestEventsCrossWithinTenSecondsAfterAPartitionOfTheSiteHeals(t *testing.T) 
 			shop.cut()
 			crossedAt := time.Now()
 			var received uint64
+			var longest time.Duration
 			for i := range 80 {
 				shop.peers[i%2].sendEach("sales/x", fmt.Sprint(i))
 				time.Sleep(500 * time.Millisecond)
@@ -285,9 +287,11 @@ func TestEventsCrossWithinTenSecondsAfterAPartitionOfTheSiteHeals(t *testing.T) 
 					received = count
 					crossedAt = time.Now()
 				}
-				if time.Since(crossedAt) > 10*time.Second {
-					w.t.Fatalf("after a partition of %v, nothing has crossed for ten seconds", partition)
-				}
+				longest = max(longest, time.Since(crossedAt))
+			}
+			w.t.Logf("after a partition of %v, nothing has crossed for %v", partition, longest)
+			if longest > 10*time.Second {
+				w.t.Fail()
 			}
 		})
 	}

@@ -26,6 +26,8 @@ func TestARefusedEventOfAnySizeCanBeReplayedFromItsLetter(t *testing.T) {
 		b := &faultyBroker{onPublish: denyAll}
 		shop, cfg := w.shopWith(b)
 		w.bridge(shop, cfg)
+		watcher := shop.connect("watcher")
+		watcher.subscribe(1, "$dead/#")
 		full := strings.Repeat("f", wire.MaxBody-100) // it leaves no room for a letter's headers
 		large := strings.Repeat("l", 200<<10)
 		shop.send(node.Post{Topic: "sales/1", Text: []byte("tea"), Key: "receipt-17", Headers: []node.Header{{Key: "till", Value: "3"}}, TTL: time.Hour})
@@ -34,6 +36,7 @@ func TestARefusedEventOfAnySizeCanBeReplayedFromItsLetter(t *testing.T) {
 		shop.keep("sales/open", "a value needs no letter")
 		time.Sleep(5 * time.Second)
 
+		watcher.want("tea", full, large)
 		letters := shop.logged("$dead/bridge/shop/out")
 		if s := shop.status().Bridge; len(letters) != 3 || s.DeadLetters != 3 || s.Refused != 4 {
 			w.t.Fatalf("there are %d letters: %+v", len(letters), s)
@@ -90,6 +93,20 @@ func TestARefusedLetterGetsNoLetter(t *testing.T) {
 		if refused := shop.status().Bridge.Refused; refused != 2 {
 			w.t.Errorf("%d messages were refused", refused)
 		}
+	})
+}
+
+func TestALargeLetterCrossesToAnotherSiteWhole(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(1, node.Config{}, Config{}).peers[0]
+		office := w.site(1, node.Config{}, Config{}).peers[0]
+		w.bridge(shop, BridgeConfig{Addrs: []string{w.at(1, office)}, Out: []string{"sales/#=shops/7/", "$dead/#"}})
+		watcher := office.connect("watcher")
+		watcher.subscribe(1, "$dead/#")
+		large := strings.Repeat("l", 200<<10)
+		shop.connect("camera").say("sales/"+strings.Repeat("x", 245), large) // its topic is too long with the prefix
+		time.Sleep(5 * time.Second)
+		watcher.want(large)
 	})
 }
 

@@ -101,3 +101,22 @@ func TestOnlyAPeerGetsAllFiltersAtOnceAndMayWarnInItsAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestEachRequestHasItsOwnDeadline(t *testing.T) {
+	s := NewSubscriptions(foreign, filtersFrom(0, 9), nil)
+	request := s.Next(epoch)
+	var overdue []int
+	for second := 5; second <= 40; second += 5 {
+		now := epoch.Add(time.Duration(second) * time.Second)
+		if s.Overdue(now, now) {
+			overdue = append(overdue, second)
+		}
+		if second == 15 || second == 35 {
+			s.Answer(now, &packet.Packet{ID: request.ID, Reasons: slices.Repeat([]packet.Reason{1}, 8)})
+			request = s.Next(now)
+		}
+	}
+	if !slices.Equal(overdue, []int{35}) {
+		t.Errorf("a request is overdue at the seconds %v", overdue)
+	}
+}

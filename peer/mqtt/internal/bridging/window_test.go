@@ -310,3 +310,65 @@ func TestFalseEvidenceRaisesTheStrikesForAnHour(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise the strikes of separate outages would add up against a good message.
+func TestAPassOfTheOldestMessageVoidsAllEvidence(t *testing.T) {
+	c := newTalk(t, FarEnd{ReceiveMaximum: 1}, events(5)...)
+	c.probe(0)
+	for _, round := range [][]int{{0}, {0, 1}, {0, 1}} {
+		c.Next(c.now)
+		c.now = c.Deadline(c.now)
+		c.probe(round...)
+	}
+	c.wantSent("a later message", 2)
+	c.answer(packet.Success, 2)
+	c.wantPause(1)
+	c.wantSent("the oldest", 0)
+	c.answer(packet.Success, 0)
+	if strikes := c.flights[1].strikes; strikes != 0 {
+		t.Errorf("the second message keeps %d strikes", strikes)
+	}
+
+	c.now = c.now.Add(30 * time.Second)
+	c.probe(1)
+	c.wantPause(1)
+	c.probe(1)
+	c.wantPause(2)
+	c.probe(1)
+	c.wantSent("a later message", 3)
+	c.answer(packet.Success, 3)
+	c.wantPause(1)
+}
+
+func TestMessagesBeyondTheWindowWaitAndPacketIDsStayInRange(t *testing.T) {
+	c := newTalk(t, FarEnd{ReceiveMaximum: 65535}, events(MaxHeld)...)
+	c.lastID = LastID - 10
+	sent := 0
+	for m, id := c.Next(c.now); m != nil; m, id = c.Next(c.now) {
+		c.Sent(c.now)
+		if id == 0 || id > LastID {
+			t.Fatalf("a packet has the ID %d", id)
+		}
+		if sent > 0 {
+			c.Answer(c.now, id, packet.Success)
+		}
+		sent++
+	}
+	if sent != MaxWindow {
+		t.Errorf("%d messages are sent before the first has its answer", sent)
+	}
+}
+
+func TestAReasonIsExplainedWithTheFarEndsOwnWords(t *testing.T) {
+	words := packet.Properties{{ID: packet.ReasonString, Text: "full\n"}}
+	for got, want := range map[string]string{
+		Explain(packet.Puback, packet.NotAuthorized, nil):  "its ACL does not allow that",
+		Explain(packet.Connack, packet.NotAuthorized, nil): meanings[packet.BadPassword],
+		Explain(packet.Connack, serverBusy, nil):           "it is busy",
+		Explain(packet.Puback, packet.Unacceptable, words): `its reason code is 0x83; it says "full\n"`,
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
