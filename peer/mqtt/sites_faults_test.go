@@ -96,7 +96,7 @@ func limitedTo(rate int, failure response) func(*packet.Packet) response {
 	}
 }
 
-// Most values are older than the log's messages, so only a comparison brings them, and it has more than a window.
+// The second time, the broker has lost its values. Only a comparison brings them, and it has more than a window.
 func TestARateLimitLosesNeitherEventsNorValues(t *testing.T) {
 	forEachFailure(t, func(w *wan, failure response) {
 		b := &faultyBroker{onPublish: limitedTo(100, failure)}
@@ -113,14 +113,21 @@ func TestARateLimitLosesNeitherEventsNorValues(t *testing.T) {
 			shop.sendEach("sales/x", text)
 		}
 		w.bridge(shop, cfg)
-		time.Sleep(15 * time.Minute)
-		b.wantEvents(shop, numbered(1, 150)...)
-		b.locked(func() {
-			if !maps.Equal(b.retained, want) {
-				w.t.Errorf("the broker has %d of %d values, and the total %s", len(b.retained), len(want), b.retained["sales/total"])
-			}
-		})
-		shop.wantWarning("")
+		for range 2 {
+			time.Sleep(20 * time.Minute)
+			b.wantEvents(shop, numbered(1, 150)...)
+			shop.wantWarning("")
+			b.locked(func() {
+				if !maps.Equal(b.retained, want) {
+					w.t.Errorf("the broker has %d of %d values, and the total %s", len(b.retained), len(want), b.retained["sales/total"])
+				}
+				if time.Since(b.connects[len(b.connects)-1]) < time.Minute {
+					w.t.Error("the bridge still runs into the limit")
+				}
+				clear(b.retained)
+				_ = b.conn.Close()
+			})
+		}
 	})
 }
 
