@@ -117,6 +117,7 @@ func withGroupsAndBridges(t *testing.T, old, current build) {
 	bothWays(t, "the records of a group", old, current, groupRecordsOpen)
 	bothWays(t, "the records of a bridge", old, current, bridgeRecordsOpen)
 	bothWays(t, "the records of machines", old, current, machineRecordsOpen)
+	beside(t, "a read by time hears from a distant peer", func(t *testing.T) { aDistantMachineAnswers(t, old, current) })
 	beside(t, "a replay of nodes", func(t *testing.T) { aReplayOpens(t, old, current) })
 }
 

@@ -3,11 +3,13 @@
 package compat_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
 	"time"
 
 	"hearsay/peer/node"
+	"hearsay/peer/node/nodetest"
 )
 
 // machineRecordsOpen has a peer of one release miss a machine. With that folder, a peer of the other release must still miss it, since
@@ -31,8 +33,43 @@ func machineRecordsOpen(t *testing.T, writer, reader build) {
 
 	till.start(t, writer.peer)
 	till.awaitLink(t)
-	eventually(t, "a read by time is complete again", func() error {
-		return command(reader.peer, "listen", "--via", office.apiAddr, "--history", "--until", "now", "--require-complete").Run()
+	office.awaitCompleteRead(t, reader)
+}
+
+// aDistantMachineAnswers has a peer of today read by time with one link, beside two machines of the release. So one of those is no
+// neighbor, and the read is complete only if that one answers today's call.
+func aDistantMachineAnswers(t *testing.T, old, current build) {
+	office := newSaver(t, "office")
+	office.start(t, old.peer)
+	till := newSaver(t, "till")
+	till.join(office)
+	till.start(t, old.peer)
+	laptop := newSaver(t, "laptop")
+	laptop.join(office)
+	// The others cannot dial the address that it advertises.
+	laptop.flags = append(laptop.flags, "--links", "1", "--advertise", nodetest.Addr(t))
+	laptop.start(t, current.peer)
+	laptop.awaitValueOnDisk(t, "$hearsay/member/office")
+	laptop.awaitValueOnDisk(t, "$hearsay/member/till")
+	laptop.awaitCompleteRead(t, current)
+	printed, err := laptop.client.Status(t.Context())
+	must(t, err)
+	var status struct{ Links []json.RawMessage }
+	must(t, json.Unmarshal(printed, &status))
+	if len(status.Links) != 1 {
+		t.Errorf("the laptop has %d links, so no machine was distant", len(status.Links))
+	}
+}
+
+// awaitCompleteRead waits until a read by time at the machine's peer has no warning.
+func (m *machine) awaitCompleteRead(t *testing.T, commands build) {
+	t.Helper()
+	eventually(t, "a read by time at "+m.name+" is complete", func() error {
+		printed, err := command(commands.peer, "listen", "--via", m.apiAddr, "--history", "--until", "now", "--require-complete").CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("%w: %s", err, printed)
+		}
+		return nil
 	})
 }
 

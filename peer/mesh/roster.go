@@ -30,8 +30,8 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 // judgeRead says whether this peer has all messages of a time that the site has.
 func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))
-	// The records of the machines are values, so a peer that still loads those may not know all machines.
-	if verdict == (lack.Verdict{}) && m.ValueState() == journal.ValuesLoading {
+	// The records of the machines are values, so a peer that still loads those may not know all machines. A sender loads none.
+	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.ValueState() == journal.ValuesLoading {
 		verdict.Wait = true
 	}
 	return verdict

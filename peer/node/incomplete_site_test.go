@@ -166,3 +166,12 @@ func TestANeighborWithoutARecordIsMissedUntilItAnswersOrForTenMinutes(t *testing
 		n.wantRead(t, ListenOptions{}, "alone")
 	})
 }
+
+func TestAReadEndsAtANodeThatOnlySends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := meshOf(t, 2, onRoster)
+		sender := l.start(3, 1, func(_ int, c *Config) { c.SendOnly = true })
+		must(t, sender.WaitForPeer(t.Context()))
+		sender.wantRead(t, ListenOptions{}, "")
+	})
+}

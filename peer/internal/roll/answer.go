@@ -21,6 +21,9 @@ const (
 	// markTimeout is how long a read waits while no message arrives that brings the log nearer to an answer's marks. The broadcast
 	// waits as long for a message that no neighbor offers.
 	markTimeout = 30 * time.Second
+
+	// plainAnswer answers a call that is not for a read. A read would take an empty text for the answer of release 0.6.0, which has no marks.
+	plainAnswer = "{}"
 )
 
 // question is the text of a call for a read. Release 0.6.0 ignores it, and answers without a text.

@@ -7,7 +7,7 @@ import (
 	"hearsay/peer/internal/values"
 )
 
-// The transient messages of a roll call. Only those for a read have a text: see answer.go.
+// The transient messages of a roll call. answer.go has their texts.
 const (
 	CallTopic   = "$hearsay/roll/call"
 	AnswerTopic = "$hearsay/roll/answer"

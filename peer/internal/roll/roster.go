@@ -268,7 +268,7 @@ func (r *Roster) receive(now time.Time, m *journal.Message) {
 		r.answerForRead(now, m.Text)
 	case r.cfg.Listed:
 		r.call.Called(now)
-		r.post(AnswerTopic, nil)
+		r.post(AnswerTopic, []byte(plainAnswer))
 	}
 }
 
