@@ -90,6 +90,8 @@ type Neighbor struct {
 	LessRoom bool // it keeps clearly fewer bytes than this peer
 	MoreRoom bool // it keeps clearly more
 
+	TakesHeld bool // it understands the note that marks late messages
+
 	Retain time.Duration // for how long it keeps messages; 0 if that is not known
 }
 

@@ -25,6 +25,8 @@ type Publisher struct {
 	Name      string
 	Next      ID     // of the next message that is published
 	Published uint64 // the count of the last message that was published
+
+	Unshared time.Time // see segment.Record
 }
 
 // Feeder decides which records go to the disk, and in which order. It belongs to the event loop.
@@ -105,7 +107,7 @@ func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bo
 	if !inTurn && a.Err() == nil {
 		return false
 	}
-	r := segment.Record{Origin: self.Next.Origin, Name: self.Name, Published: now, Before: f.lastPublished}
+	r := segment.Record{Origin: self.Next.Origin, Name: self.Name, Published: now, Before: f.lastPublished, Local: true, Unshared: self.Unshared}
 	if !inTurn {
 		r.Before = now
 	}

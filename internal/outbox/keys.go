@@ -51,6 +51,8 @@ type keyed struct {
 type restored struct {
 	name, key, head   string
 	published, before int64 // in Unix nanoseconds
+	held              time.Duration
+	local             bool
 }
 
 // Retry is the answer to a key that is known.
@@ -87,7 +89,7 @@ func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Re
 		r := m.restored
 		retry.Resave = &segment.Record{
 			Origin: m.id.Origin, Name: r.name, Seq: m.id.Seq, Published: time.Unix(0, r.published), Before: time.Unix(0, r.before),
-			Context: m.parent, Key: r.key, Body: append([]byte(r.head), text...),
+			Context: m.parent, Key: r.key, Body: append([]byte(r.head), text...), Local: r.local, Late: r.held > 0, Held: r.held,
 		}
 		m.restored = nil
 	}
@@ -144,7 +146,7 @@ func (k *Keys) Restore(r *segment.Record) {
 	}
 	headLen := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, _ := wire.ParseHead(r.Body[:headLen])
-	rest := &restored{r.Name, r.Key, string(r.Body[:headLen]), published, r.Before.UnixNano()}
+	rest := &restored{r.Name, r.Key, string(r.Body[:headLen]), published, r.Before.UnixNano(), r.Held, r.Local}
 	k.messages[key] = &keyed{ID{r.Origin, r.Seq}, r.Context, k.Fingerprint(&head, r.Body[headLen:]), rest}
 	*order = slices.Insert(*order, at, key)
 	k.trim(order, limit)

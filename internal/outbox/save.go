@@ -72,7 +72,7 @@ func (o *Outbox) waitsForDisk(now time.Time) bool {
 	acks := o.cfg.Disk.Borrow()
 	defer o.cfg.Disk.Return()
 	q := &o.lanes[Events]
-	self := Publisher{Name: o.cfg.Name, Next: ID{o.core.Self(), o.core.Next()}, Published: o.core.Published()}
+	self := Publisher{Name: o.cfg.Name, Next: ID{o.core.Self(), o.core.Next()}, Published: o.core.Published(), Unshared: o.core.Log().Unshared()}
 	if q.Taken.HasKeys() && !o.feeder.WriteAhead(acks, q, self, now) {
 		return true
 	}

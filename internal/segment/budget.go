@@ -173,14 +173,23 @@ func (s *Saver) copyFirst(now time.Time) bool {
 func (s *Saver) readSince(segment Segment, after int64) (records []byte, err error) {
 	segment.Err = nil
 	scanner := scanner{disk: s.disk}
+	var decoder decoder
+	var encoder Encoder
+	var r Record
 	scanner.begin(&segment, segment.Size)
 	for e := scanner.record(); e != nil; e = scanner.record() {
 		// The restore has dated a message from the future back, and no later than newest.
 		at := min(e.nanos()+int64(segment.step-s.skew), segment.newest.UnixNano())
-		if e.kind() == kindMessage && !segment.newest.IsZero() && at > after {
-			e.seal(time.Duration(at-e.nanos()) + s.skew)
-			records = append(records, e...)
+		if e.kind() != kindMessage || segment.newest.IsZero() || at <= after || !decoder.message(e, time.Unix(0, at), &r) {
+			continue
 		}
+		if segment.extent != nil { // the holds of earlier runs do not reach the copy
+			segment.extent.dating.holdRecord(&r)
+		}
+		r.Unshared = time.Time{}
+		start := len(records)
+		records = encoder.Append(records, &r)
+		encoded(records[start:]).seal(s.skew)
 	}
 	if errors.Is(segment.Err, fs.ErrNotExist) {
 		return records, nil

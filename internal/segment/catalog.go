@@ -24,6 +24,8 @@ type Catalog struct {
 	// Expired counts what the start has left out for its age, and Gone has the last of that for each origin. Only the first catalog has them.
 	Expired int
 	Gone    map[wire.Origin]Run
+
+	Return Return // what the start has found out about the outage before it
 }
 
 // FilledSince is a time after which the last segments have so many bytes, or a segment less.
@@ -57,6 +59,8 @@ type catalog struct {
 	since   int64 // older messages had expired at the start
 	expired int
 	gone    map[wire.Origin]Run
+
+	returned Return
 
 	suspects  []string // the segments that readers have failed on
 	recheckAt time.Time
@@ -289,7 +293,7 @@ func isTemporary(err error) bool {
 // publish makes the next catalog.
 func (s *Saver) publish() {
 	c := s.catalog
-	next := &Catalog{Weight: s.weight(), Limit: s.limit, Expired: c.expired, Gone: c.gone}
+	next := &Catalog{Weight: s.weight(), Limit: s.limit, Expired: c.expired, Gone: c.gone, Return: c.returned}
 	if c.current != nil && !c.rolled {
 		next.Horizon = c.current.Horizon
 		next.Brink = c.current.Brink

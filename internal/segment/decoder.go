@@ -44,14 +44,22 @@ func (d *decoder) message(e encoded, published time.Time, r *Record) bool {
 		return false
 	}
 	context, rest, _ := cutField(rest[n+m:])
-	key, _, ok := cutField(rest)
+	key, rest, ok := cutField(rest)
 	if !ok || len(e.body()) > wire.MaxBody {
 		return false
 	}
 	*r = Record{Origin: p.origin, Name: p.name, Seq: seq, Published: published, Key: string(key), Body: e.body()}
 	r.Before = published.Add(-bounded(time.Duration(interval)))
 	r.Context = parseContext(context)
+	readCustody(rest, r)
 	return true
+}
+
+// note returns the record of a note, whose time is given.
+func (e encoded) note(at time.Time) Record {
+	r := Record{Note: true, Published: at, Body: e.body()}
+	readCustody(e.fields(), &r)
+	return r
 }
 
 // ReadContext reads what AppendContext wrote at the start of b.

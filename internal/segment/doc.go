@@ -11,6 +11,8 @@
 //	salt      eight random bytes with which each record of a segment begins. After damage the scanner searches for them
 //	marker    an empty file whose name says which segments must exist
 //	run       a peer from its start to its end. A [Run] is consecutive messages of one
+//	local     a message that was published at this peer, or that a sender handed to it
+//	hold      a start moves the dates of unconfirmed local messages forward by the outage
 //	torn      the unfinished write at the end of a segment. It was never synced, so it is no damage
 //	retired   a segment that has left the marker, and waits for its deletion
 //
@@ -25,6 +27,7 @@
 //	retention.go           which segments are deleted, and when
 //	budget.go              the limit of bytes: which messages are outdated, and the copying of the others
 //	open.go                the start: which segments are read, and which are known by their indexes
+//	hold.go                keeps an outage from aging the messages that no other peer has
 //	extent.go, stock.go    which messages a segment has, and which a folder has of one origin
 //	indexer.go, bloom.go   where in a segment they lie, and which topics a block may have
 //	indexfile.go           that as a file

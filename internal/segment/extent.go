@@ -62,6 +62,8 @@ type Extent struct {
 	at     sections // of that file
 	keys   [keyKinds]int
 
+	since int64 // older messages had expired when the segment was read. They are in no part, and another copy may have a better date
+
 	unreadable bool // the disk has refused some of it, and may give it later
 }
 
@@ -72,7 +74,12 @@ type Part struct {
 	Runs   []Run // sorted, with gaps between them
 	In     *Extent
 
-	index int // in In.Parts
+	Local bool          // its records are local, so holds concern it
+	Held  time.Duration // the most by which one of its dates is later than the best guess
+
+	index     int           // in In.Parts
+	saved     []Run         // Runs without the holds of later runs
+	savedHeld time.Duration // Held without those holds
 }
 
 // AddTo adds its parts to those of their origins.
@@ -95,11 +102,12 @@ func (x *Extent) times() (oldest, newest int64) {
 	return oldest, newest
 }
 
-// adopt makes x the owner of its parts.
+// adopt makes x the owner of its parts, and dates them.
 func (x *Extent) adopt() *Extent {
 	for i := range x.Parts {
 		x.Parts[i].In = x
 		x.Parts[i].index = i
+		x.Parts[i].hold()
 	}
 	return x
 }
@@ -133,9 +141,10 @@ type keyedRecord struct {
 // dating turns the saved times of one segment into the core's.
 type dating struct {
 	shift int64
-	now   int64 // a later time is that of a wrong clock,
-	end   int64 // and becomes this one
-	limit int64 // no time is later
+	now   int64  // a later time is that of a wrong clock,
+	end   int64  // and becomes this one
+	limit int64  // no time is later
+	holds []hold // these move the dates of local messages afterward
 }
 
 // shifted is the dating that believes every time.

@@ -33,6 +33,8 @@ type Segment struct {
 	ages   ages          // zero while it is open
 	copied bool          // its messages that are not outdated have been added to a later segment
 
+	heldUntil time.Time // the date of its newest message after all holds, where that has been worked out
+
 	extent   *Extent // nil unless the saver has a catalog
 	partial  bool    // that lacks messages or has other times than the file, so it makes no index
 	checks   int     // how often a reader has had the segment read again
@@ -164,7 +166,7 @@ func (f *folder) readHeader(s *Segment) error {
 	return nil
 }
 
-// read visits the messages and notes of a segment.
+// read visits the messages and notes of a segment. It applies no holds.
 func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 	var r Record
 	f.scanner.begin(s, s.Size)
@@ -175,7 +177,7 @@ func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 		case kindHeader:
 			s.opened = at
 		case kindNote:
-			r = Record{Note: true, Published: at, Body: e.body()}
+			r = e.note(at)
 			visit(&r, f.scanner.placeOf(e))
 		case kindMessage:
 			if !f.decoder.message(e, at, &r) {
@@ -226,32 +228,56 @@ func (f *folder) damage() (fingerprints string, isNew bool) {
 	return string(all), isNew
 }
 
-// lastTime is the time at which the folder was last written. Segments that are far in the future of now count only if all are:
-// then it is the present clock that is wrong, and otherwise it was an earlier one.
-func (f *folder) lastTime(now time.Time) time.Time {
-	var plausible, all time.Time
+// ending is how the last run of a folder ended, by the saved times. The zero value is that of a new folder.
+type ending struct {
+	last     time.Time // when the last record was written
+	unshared time.Time // the latest Record.Unshared; zero if no record says
+}
+
+func (a ending) latest(b ending) ending {
+	return ending{later(a.last, b.last), later(a.unshared, b.unshared)}
+}
+
+// ending reads the newest segments. Those that are far in the future of now count only if all are: then it is the present clock that
+// is wrong, and otherwise it was an earlier one.
+func (f *folder) ending(now time.Time) ending {
+	var plausible, all ending
 	for _, s := range slices.Backward(f.Segments) {
-		if !all.IsZero() && s.header.opened.Sub(now) > clockJump {
+		if !all.last.IsZero() && s.header.opened.Sub(now) > clockJump {
 			continue
 		}
-		var last time.Time
-		f.scanner.begin(&s, s.Size)
-		for e := f.scanner.record(); e != nil; e = f.scanner.record() {
-			last = later(last, e.time().Add(s.step))
-		}
-		all = later(all, last)
-		if last.Sub(now) > clockJump {
+		end := f.endingOf(&s)
+		all = all.latest(end)
+		if end.last.Sub(now) > clockJump {
 			continue
 		}
-		plausible = later(plausible, last)
-		if !s.header.opened.IsZero() {
+		plausible = plausible.latest(end)
+		if !s.header.opened.IsZero() && (!plausible.unshared.IsZero() || s.header.hold.from == 0) {
 			break
 		}
 	}
-	if plausible.IsZero() {
+	if plausible.last.IsZero() {
 		return all
 	}
 	return plausible
+}
+
+// endingOf reads one segment.
+func (f *folder) endingOf(s *Segment) (end ending) {
+	var r Record
+	f.scanner.begin(s, s.Size)
+	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
+		at := e.time().Add(s.step)
+		r.Unshared = time.Time{}
+		switch e.kind() {
+		case kindNote:
+			r = e.note(at)
+		case kindMessage:
+			f.decoder.message(e, at, &r)
+		}
+		end = end.latest(ending{at, r.Unshared})
+	}
+	return end
 }
 
 // readBlock visits the messages in a piece of a segment, and reports whether that is intact.
@@ -261,6 +287,7 @@ func (f *folder) readBlock(x *Extent, b block, visit func(*Record)) bool {
 	f.scanner.seek(&s, b)
 	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
 		if e.kind() == kindMessage && f.decoder.message(e, time.Unix(0, x.dating.of(e)), &r) {
+			x.dating.holdRecord(&r)
 			visit(&r)
 		}
 	}

@@ -82,7 +82,7 @@ type Encoder struct {
 func (e *Encoder) Append(b []byte, r *Record) []byte {
 	start := len(b)
 	if r.Note {
-		return endRecord(beginRecord(b, kindNote, r.Published), start, r.Body)
+		return endRecord(appendCustody(beginRecord(b, kindNote, r.Published), r), start, r.Body)
 	}
 	b = beginRecord(b, kindMessage, r.Published)
 	if r.Origin != e.origin {
@@ -95,7 +95,59 @@ func (e *Encoder) Append(b []byte, r *Record) []byte {
 	b = binary.AppendVarint(b, int64(bounded(r.Published.Sub(r.Before))))
 	b = AppendContext(b, &r.Context)
 	b = appendField(b, r.Key)
-	return endRecord(b, start, r.Body)
+	return endRecord(appendCustody(b, r), start, r.Body)
+}
+
+// These flags begin the last fields of a record, which most records do without.
+const (
+	flagLocal    = 1 << iota // Record.Local
+	flagLate                 // Record.Late; Record.Held follows
+	flagUnshared             // the time from Record.Unshared to the record's own time follows
+)
+
+// appendCustody appends the fields that say who has had a message, and when.
+func appendCustody(b []byte, r *Record) []byte {
+	var flags byte
+	if r.Local {
+		flags |= flagLocal
+	}
+	if r.Late {
+		flags |= flagLate
+	}
+	if !r.Unshared.IsZero() {
+		flags |= flagUnshared
+	}
+	if flags == 0 {
+		return b
+	}
+	b = append(b, flags)
+	if flags&flagLate != 0 {
+		b = binary.AppendVarint(b, int64(r.Held))
+	}
+	if flags&flagUnshared != 0 {
+		b = binary.AppendVarint(b, int64(bounded(r.Published.Sub(r.Unshared))))
+	}
+	return b
+}
+
+// readCustody reads what appendCustody wrote, if anything, into a record that has its time.
+func readCustody(b []byte, r *Record) {
+	if len(b) == 0 {
+		return
+	}
+	flags := b[0]
+	b = b[1:]
+	r.Local = flags&flagLocal != 0
+	r.Late = flags&flagLate != 0
+	if r.Late {
+		held, n := binary.Varint(b)
+		r.Held = max(bounded(time.Duration(held)), 0)
+		b = b[max(n, 0):]
+	}
+	if flags&flagUnshared != 0 {
+		since, _ := binary.Varint(b)
+		r.Unshared = r.Published.Add(-bounded(time.Duration(since)))
+	}
 }
 
 func beginRecord(b []byte, kind byte, at time.Time) []byte {
@@ -152,6 +204,7 @@ type header struct {
 	step   time.Duration // how far the wall clock has been set forward during that run; it is added to all times of the run
 	damage string        // the fingerprints of the damage that the run found, four bytes each
 	before int64         // how many bytes of the segment before this one are known to be on the disk
+	hold   hold          // what the start of that run has done to the dates of earlier messages
 }
 
 func appendHeader(b []byte, h header) []byte {
@@ -161,6 +214,10 @@ func appendHeader(b []byte, h header) []byte {
 	b = binary.LittleEndian.AppendUint64(b, uint64(h.step))
 	b = appendField(b, h.damage)
 	b = binary.AppendUvarint(b, uint64(h.before))
+	if h.hold.from != 0 {
+		b = binary.AppendVarint(b, h.hold.from)
+		b = binary.AppendVarint(b, int64(h.hold.by))
+	}
 	return endRecord(b, start, nil)
 }
 
@@ -199,6 +256,12 @@ func (e encoded) header() (header, bool) {
 	}
 	step := time.Duration(binary.LittleEndian.Uint64(f[8:]))
 	damage, rest, _ := cutField(f[16:])
-	before, _ := binary.Uvarint(rest) // 0 if the field is absent
-	return header{e.time(), binary.LittleEndian.Uint64(f), max(bounded(step), 0), string(damage), int64(min(before, 2*maxSegment))}, true
+	before, n := binary.Uvarint(rest) // this and the next fields are 0 if they are absent
+	rest = rest[max(n, 0):]
+	from, n := binary.Varint(rest)
+	by, _ := binary.Varint(rest[max(n, 0):])
+	return header{
+		opened: e.time(), run: binary.LittleEndian.Uint64(f), step: max(bounded(step), 0), damage: string(damage),
+		before: int64(min(before, 2*maxSegment)), hold: hold{from: from, by: max(bounded(time.Duration(by)), 0)},
+	}, true
 }

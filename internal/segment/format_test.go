@@ -124,7 +124,7 @@ func FuzzSegment(f *testing.F) {
 	message := func(seq uint64) []byte { return sealed(AppendRecord(nil, savedMessage(seq, savedDay))) }
 	f.Add(message(7))
 	f.Add(message(7)[kindAt:])
-	f.Add(appendHeader(nil, header{savedDay, 1, time.Hour, "abcd", 4096})[kindAt:])
+	f.Add(appendHeader(nil, header{savedDay, 1, time.Hour, "abcd", 4096, hold{from: 1, by: time.Hour}})[kindAt:])
 	f.Add(AppendRecord(nil, &Record{Note: true, Published: savedDay})[kindAt:])
 	f.Add([]byte("Z a kind of a later release"))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -2,7 +2,9 @@ package segment
 
 import (
 	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"hearsay/peer/wire"
 )
@@ -22,6 +24,8 @@ type indexedOrigin struct {
 	origin wire.Origin
 	name   string
 	runs   []blockRun
+	local  bool          // one of its records is local
+	held   time.Duration // the largest Record.Held
 }
 
 func newIndexer(blockBytes int) *indexer {
@@ -43,6 +47,8 @@ func (x *indexer) add(r *Record, at block) bool {
 	}
 
 	o := x.originOf(r)
+	o.local = o.local || r.Local
+	o.held = max(o.held, r.Held)
 	run := blockRun{runOf(r), len(x.table.blocks)}
 	if last := len(o.runs) - 1; last < 0 || o.runs[last].block != run.block || !o.runs[last].join(run.Run) {
 		o.runs = append(o.runs, run)
@@ -89,14 +95,14 @@ func (x *indexer) endBlock() {
 // extent ends the open block, and returns all that was added. More may follow.
 func (x *indexer) extent(s *Segment, size int64, d dating) *Extent {
 	x.endBlock()
-	made := &Extent{File: File{s.Name, size}, Weight: s.weight, id: s.id, dating: d, table: new(x.table)}
+	made := &Extent{File: File{s.Name, size}, Weight: s.weight, id: s.id, dating: d, since: math.MinInt64, table: new(x.table)}
 	for _, origin := range slices.Sorted(maps.Keys(x.origins)) {
 		o := x.origins[origin]
 		runs := make([]Run, len(o.runs))
 		for i := range runs {
 			runs[i] = o.runs[i].Run
 		}
-		made.Parts = append(made.Parts, Part{Origin: origin, Name: o.name, Runs: slices.Clone(joinRuns(runs))})
+		made.Parts = append(made.Parts, Part{Origin: origin, Name: o.name, Local: o.local, saved: slices.Clone(joinRuns(runs)), savedHeld: o.held})
 		made.table.runs = append(made.table.runs, o.runs)
 	}
 	for _, k := range x.table.keyed {

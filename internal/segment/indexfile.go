@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"math"
 	"math/bits"
 	"slices"
 	"strings"
@@ -46,6 +47,14 @@ func (n *numbers) put(values ...int64) {
 	}
 }
 
+func (n *numbers) putFlag(set bool) {
+	if set {
+		n.put(1)
+	} else {
+		n.put(0)
+	}
+}
+
 func (n *numbers) putBytes(b []byte) {
 	n.put(int64(len(b)))
 	*n = append(*n, b...)
@@ -84,11 +93,9 @@ func encodeIndex(s *Segment, x *Extent) ([]byte, sections) {
 		keys.put(k.from, k.to, int64(k.kind))
 	}
 
-	var values int64
-	if s.values {
-		values = 1
-	}
-	head.put(int64(len(blocks)), int64(len(topics)), x.Size, s.Torn, s.weight, values, int64(x.keys[0]), int64(x.keys[1]))
+	head.put(int64(len(blocks)), int64(len(topics)), x.Size, s.Torn, s.weight)
+	head.putFlag(s.values)
+	head.put(int64(x.keys[0]), int64(x.keys[1]))
 	for _, part := range &s.ages {
 		head.put(part.at-shift, part.weight)
 	}
@@ -96,10 +103,14 @@ func encodeIndex(s *Segment, x *Extent) ([]byte, sections) {
 	for _, p := range x.Parts {
 		head.putBytes([]byte(p.Origin))
 		head.putBytes([]byte(p.Name))
-		head.put(int64(len(p.Runs)))
-		for _, r := range p.Runs {
+		head.put(int64(len(p.saved)))
+		for _, r := range p.saved {
 			head.putRun(r, shift)
 		}
+	}
+	for _, p := range x.Parts { // earlier releases stop reading before these
+		head.putFlag(p.Local)
+		head.put(int64(p.savedHeld))
 	}
 	file := slices.Concat(head.sealed(s.id), blocks.sealed(s.id), topics.sealed(s.id), keys.sealed(s.id))
 	return file, layout(int64(len(head)), int64(len(blocks)), int64(len(topics)), int64(len(file)))
@@ -191,7 +202,7 @@ func (s *section) block(size int64) block {
 func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 	head := readSection(disk, s.id, 0, size)
 	length := int64(len(head.rest))
-	x := &Extent{File: s.File, Unread: true, id: s.id, dating: d}
+	x := &Extent{File: s.File, Unread: true, id: s.id, dating: d, since: math.MinInt64}
 	x.at = layout(length, head.number(), head.number(), size)
 	head.need(head.number() == s.Size)
 	s.Torn = head.number()
@@ -208,18 +219,25 @@ func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 		p := &x.Parts[i]
 		p.Origin = unique.Make(wire.Origin(head.bytes())).Value() // all segments name the same few
 		p.Name = unique.Make(string(head.bytes())).Value()
-		p.Runs = make([]Run, head.count())
-		head.need(len(p.Runs) > 0)
-		for j := range p.Runs {
-			p.Runs[j] = head.run(d.shift)
-			s.Messages += int(p.Runs[j].Count())
+		p.saved = make([]Run, head.count())
+		head.need(len(p.saved) > 0)
+		for j := range p.saved {
+			p.saved[j] = head.run(d.shift)
+			s.Messages += int(p.saved[j].Count())
+			s.newest = later(s.newest, time.Unix(0, p.saved[j].Newest))
+			head.need(p.saved[j].Newest < d.limit)
 		}
 	}
-	if _, newest := x.times(); len(x.Parts) > 0 {
-		s.newest = time.Unix(0, newest)
-		head.need(newest < d.limit)
+	// An earlier release writes an index without these fields. If the segment is not one of its own, it must be read again.
+	head.need(len(head.rest) > 0 || len(x.Parts) == 0 || s.header.hold.from == 0)
+	for i := 0; i < len(x.Parts) && len(head.rest) > 0; i++ {
+		x.Parts[i].Local = head.number() == 1
+		x.Parts[i].savedHeld = max(bounded(time.Duration(head.number())), 0)
 	}
 	s.extent = x.adopt()
+	if _, newest := x.times(); len(x.Parts) > 0 {
+		s.heldUntil = time.Unix(0, newest)
+	}
 	return s, head.err == nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/planted"
 	"hearsay/peer/wire"
 )
 
@@ -53,7 +54,12 @@ func (s *Saver) start(now time.Time, restore func(*Record)) (*Saver, error) {
 	s.number = f.nextNumber()
 	s.marking = f.marking
 	s.run = s.rng.Uint64() | 1
-	if last := f.lastTime(now); last.After(now) {
+	end := f.ending(now)
+	last := end.last
+	if s.catalog != nil && !end.unshared.IsZero() && !planted.On(planted.AgeUnshared) {
+		s.hold = hold{from: end.unshared.UnixNano(), by: max(bounded(now.Sub(last)), 0)}
+	}
+	if last.After(now) {
 		s.skew = last.Sub(now)
 		s.found.ClockBehind = s.skew
 	} else if !last.IsZero() && now.Sub(last) > clockJump {
@@ -80,6 +86,7 @@ func (s *Saver) start(now time.Time, restore func(*Record)) (*Saver, error) {
 		}
 	}
 	if s.catalog != nil {
+		s.catalog.returned = s.describeReturn(last, now)
 		s.publish()
 	}
 	return s, nil
@@ -102,6 +109,9 @@ func (s *Saver) datings(now time.Time) []dating {
 		}
 		segment.opened = time.Unix(0, d.end)
 	}
+	if s.catalog != nil {
+		s.addHolds(list, now)
+	}
 	return list
 }
 
@@ -122,7 +132,7 @@ func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
 				restore(r)
 				return
 			}
-			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)}
+			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)} // its Unshared is out of date
 			s.noteIn = segment.id.number
 		})
 		s.writeIndex(segment)
@@ -142,18 +152,22 @@ func (s *Saver) scan(f *folder, segment *Segment, d dating, visit func(*Record))
 	if c != nil {
 		index = newIndexer(c.BlockBytes)
 	}
+	var held Record
 	f.read(segment, d, func(r *Record, at block) {
-		visit(r)
 		if r.Note {
+			visit(r)
 			return
 		}
-		published := r.Published.UnixNano()
-		f.ages.add(published, int64(len(r.Body)+Overhead))
+		f.ages.add(r.Published.UnixNano(), int64(len(r.Body)+Overhead))
+		held = *r
+		d.holdRecord(&held)
+		visit(&held)
+		segment.heldUntil = later(segment.heldUntil, held.Published)
 		switch {
 		case c == nil:
-		case published < c.since:
+		case held.Published.UnixNano() < c.since:
 			segment.partial = true
-			c.expire(r.Origin, runOf(r))
+			c.expire(r.Origin, runOf(&held))
 		default:
 			index.add(r, at)
 		}
@@ -162,6 +176,7 @@ func (s *Saver) scan(f *folder, segment *Segment, d dating, visit func(*Record))
 	f.ages.finish(segment)
 	if c != nil {
 		segment.extent = index.extent(segment, segment.Size, d)
+		segment.extent.since = c.since
 	}
 }
 

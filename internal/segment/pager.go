@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"hearsay/peer/wire"
 )
@@ -29,7 +30,7 @@ type Query struct {
 	Backward bool          // the newest first. No time counts then
 	Filters  []wire.Filter // blocks without a match are passed over, unless this is nil
 	Horizon  int64         // later messages wait
-	Until    int64         // an origin ends before its first later message
+	Until    int64         // an origin ends before its first message that is later by the best guess
 }
 
 // Sink takes a page. Of each want it is told of the numbers in their order, and without a gap.
@@ -176,16 +177,17 @@ func (p *Pager) oldest() (oldest *cursor, horizon int64) {
 func (p *Pager) locate(c *cursor) {
 	if !c.run.Has(c.From) {
 		c.part, c.run = c.Stock.find(c.From)
-		c.at = p.timeOf(c, c.at, c.run)
+		c.at = p.timeOf(c, c.at, c.run, c.part.Held)
 	}
 }
 
-// timeOf is when a run begins for a cursor that has come to a time. Saved times may go back a little.
-func (p *Pager) timeOf(c *cursor, reached int64, r Run) int64 {
+// timeOf is when a run begins for a cursor that has come to a time. Saved times may go back a little. Forward, it is the best guess,
+// for a run that was held by so much at most.
+func (p *Pager) timeOf(c *cursor, reached int64, r Run, held time.Duration) int64 {
 	if p.query.Backward {
 		return max(reached, -r.Newest)
 	}
-	return min(max(reached, r.Oldest), c.Ends)
+	return min(max(reached, r.Oldest-int64(held)), c.Ends)
 }
 
 // after is the number that follows another.
@@ -230,7 +232,7 @@ func (p *Pager) stop(c *cursor) {
 
 // step moves a cursor within its segment, or finds that its next message is later than it seemed. It reports false for damage.
 func (p *Pager) step(c *cursor) bool {
-	if c.run.Oldest > p.query.Until {
+	if c.run.Oldest-int64(c.part.Held) > p.query.Until {
 		p.stop(c)
 		return true
 	}
@@ -245,12 +247,12 @@ func (p *Pager) step(c *cursor) bool {
 		if i < 0 {
 			return false
 		}
-		r := &runs[i]
+		r := blockRun{part.holdRun(runs[i].Run), runs[i].block}
 		if r.Newest < c.Since || r.Oldest >= c.Since && r.Newest <= p.query.Until && !p.mayMatch(t, r.block) {
 			p.pass(c, r.Run)
 			continue
 		}
-		c.at = p.timeOf(c, c.at, r.Run)
+		c.at = p.timeOf(c, c.at, r.Run, part.Held)
 		return c.at > began || p.read(c, t.blocks[r.block])
 	}
 	return true
@@ -322,7 +324,8 @@ func (p *Pager) gather(x *Extent, b block) {
 		if c == nil || c.part.Origin != r.Origin {
 			c = p.byOrigin[r.Origin]
 		}
-		if c != nil && !c.done && min(c.From, c.To) <= r.Seq && r.Seq <= max(c.From, c.To) {
+		wanted := c != nil && !c.done && min(c.From, c.To) <= r.Seq && r.Seq <= max(c.From, c.To)
+		if wanted && r.Published.UnixNano() >= x.since {
 			c.found = append(c.found, len(p.records))
 			p.records = append(p.records, *r)
 		}
@@ -340,7 +343,7 @@ func (p *Pager) line(c *cursor) bool {
 	next, at := c.From, c.at
 	for _, i := range c.found {
 		if r := &p.records[i]; r.Seq == next {
-			at = p.timeOf(c, at, runOf(r))
+			at = p.timeOf(c, at, runOf(r), r.Held)
 			p.ready = append(p.ready, readyRecord{at, int32(c.index), int32(i), int32(len(p.ready))})
 			next = p.after(next)
 		}
@@ -355,7 +358,7 @@ func (p *Pager) give(next readyRecord, horizon, elsewhere int64) {
 	}
 	c.at = max(c.at, next.at)
 	switch published := r.Published.UnixNano(); {
-	case published > p.query.Until:
+	case published-int64(r.Held) > p.query.Until:
 		p.stop(c)
 	case published < c.Since:
 		p.pass(c, runOf(r))

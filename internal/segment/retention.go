@@ -158,7 +158,7 @@ func (s *Saver) inUse() bool {
 // it stays until that clock has been in use for the whole retention, which leaves time to set it.
 func (s *Saver) expiry() time.Time {
 	for i := range s.segments {
-		last := later(s.segments[i].opened, s.segments[i].newest)
+		last := later(later(s.segments[i].opened, s.segments[i].newest), s.segments[i].heldUntil)
 		if s.retention.started.Sub(last) <= clockJump {
 			return last.Add(s.cfg.Retain)
 		}

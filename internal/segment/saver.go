@@ -23,8 +23,8 @@ const (
 	segmentShare = 16
 	// noteShare of a full segment is the most that the note at its head takes.
 	noteShare = 4
-	// clockStepMin is the least change of the wall clock that is followed. Smaller ones are drift.
-	clockStepMin = time.Minute
+	// ClockStepMin is the least change of the wall clock that is followed. Smaller ones are drift.
+	ClockStepMin = time.Minute
 )
 
 // SaverConfig says how much a Saver keeps: as much as the log.
@@ -51,6 +51,7 @@ type Saver struct {
 	run  uint64        // the random ID of this run, which each header repeats
 	skew time.Duration // what is added to the core's times, so that this run does not begin before the last one ended
 	step time.Duration // how far the wall clock has been set forward during this run
+	hold hold          // what the start has done to the dates of earlier messages, by the saved times
 
 	damage string // the fingerprints of the damage that this run found, which each header repeats
 
@@ -174,7 +175,7 @@ func (s *Saver) interval() time.Duration {
 // so are the times that this run has saved. The header of a new segment corrects them all.
 func (s *Saver) FollowClock(now, wall time.Time) {
 	step := bounded(wall.Round(0).Sub(now.Round(0))) - s.skew
-	if step < s.step+clockStepMin {
+	if step < s.step+ClockStepMin {
 		return
 	}
 	s.step = step
@@ -277,7 +278,7 @@ func (s *Saver) firstNumber() uint64 {
 func (s *Saver) open(now time.Time) error {
 	id := segmentID{number: s.number, version: formatVersion}
 	binary.LittleEndian.PutUint64(id.salt[:], s.rng.Uint64())
-	segment := Segment{File: File{Name: id.name()}, id: id, opened: now, header: header{opened: now, run: s.run, step: s.step, damage: s.damage}}
+	segment := Segment{File: File{Name: id.name()}, id: id, opened: now, header: header{opened: now, run: s.run, step: s.step, damage: s.damage, hold: s.hold}}
 	if len(s.segments) > 0 {
 		segment.header.before = s.last().synced
 	}

@@ -222,7 +222,7 @@ func TestAFailingDiskIsTriedOnlyAtItsInterval(t *testing.T) {
 
 func TestOnlyALargeStepForwardOfTheClockCorrectsTheSavedTimes(t *testing.T) {
 	const behind = time.Hour // of the run's clock at its start
-	for step, corrects := range map[time.Duration]bool{-time.Hour: false, clockStepMin - 1: false, clockStepMin: true} {
+	for step, corrects := range map[time.Duration]bool{-time.Hour: false, ClockStepMin - 1: false, ClockStepMin: true} {
 		disk := newFakeDisk()
 		startSaver(t, disk, savedDay).commit(1, 1)
 		r := startSaver(t, disk, savedDay.Add(-behind))

@@ -75,8 +75,8 @@ func (v *Survey) Stocks() map[wire.Origin]Stock {
 	return stocks
 }
 
-// Messages yields each message between two times once, the oldest first, and those of an origin in order. Damage that it meets is
-// added to the contents.
+// Messages yields each message between two times once, the oldest first, and those of an origin in order. Their dates are the best
+// guesses. Damage that it meets is added to the contents.
 func (v *Survey) Messages(since, until int64) iter.Seq[*Record] {
 	return func(yield func(*Record) bool) {
 		stocks := v.Stocks()
@@ -154,9 +154,13 @@ func (m *merger) flush(upto int64, yield func(*Record) bool) bool {
 func (m *merger) Message(want int, r *Record, _ bool) {
 	o := m.asked[want]
 	o.next = r.Seq + 1
-	o.since = math.MinInt64
-	o.reached = max(o.reached, r.Published.UnixNano())
 	kept := *r
+	kept.Published = r.Published.Add(-r.Held)
+	if kept.Published.UnixNano() < o.since {
+		return
+	}
+	o.since = math.MinInt64
+	o.reached = max(o.reached, kept.Published.UnixNano())
 	kept.Body = bytes.Clone(r.Body)
 	m.waiting = append(m.waiting, mergedRecord{&kept, o.reached})
 }

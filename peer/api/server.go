@@ -111,7 +111,9 @@ type Message struct {
 	// Missed is how many messages are missing before this one, since they are no longer kept.
 	Missed uint64 `json:"missed,omitempty"`
 	// Gap says that messages before this one may be missing, and that their number is unknown.
-	Gap    bool   `json:"gap,omitempty"`
+	Gap bool `json:"gap,omitempty"`
+	// Late says that the message was held back while its publisher was off or alone. Time is then the best guess.
+	Late   bool   `json:"late,omitempty"`
 	Base64 string `json:"base64,omitempty"` // the text's bytes, if it is not UTF-8
 	// Traceparent names the span that published it, as W3C Trace Context does. Peers before 0.4.0 leave it out.
 	Traceparent string `json:"traceparent,omitempty"`
@@ -123,7 +125,7 @@ func ToMessage(m *node.Message) Message {
 		ID: m.ID(), Origin: string(m.Origin.ID()), Name: m.Name, Seq: m.Seq, Hops: m.Hops,
 		TraceID: m.TraceID(), Time: m.Published.UTC().Format(time.RFC3339Nano), Text: string(m.Text), Missed: m.Missed, Gap: m.Gap,
 		Traceparent: m.Traceparent(), Topic: m.Topic, Kept: m.Kept, Version: m.Version(), Current: m.Current,
-		Transient: m.Transient, TransientMissed: m.TransientMissed, Key: wire.KeyText(m.Key()),
+		Transient: m.Transient, TransientMissed: m.TransientMissed, Key: wire.KeyText(m.Key()), Late: m.Late,
 	}
 	if len(m.Headers) > 0 {
 		out.setHeaders(out.takeFrom(m))

@@ -13,6 +13,10 @@ type timeBounds struct {
 	asOf        time.Duration // it gets what the neighbors have at this time: the later of its end and when that was set
 	someStopped bool          // it has stopped some origin at the end: see readUpTo.stopped
 
+	hasStart bool          // the reader has asked for the messages since a time
+	start    time.Duration // that time
+	askedAt  time.Duration // when it asked
+
 	hasVerdict bool        // it has asked reading.judge whether more messages of its time may come
 	drained    bool        // the last Read has left nothing that the reader could read, but it may wait for more
 	incomplete lack.Cause  // why the reader may not have had all; empty if it has
@@ -24,6 +28,12 @@ func (b *timeBounds) setEnd(end, now time.Duration) {
 	b.hasEnd = true
 	b.end = end
 	b.asOf = max(end, now)
+}
+
+// beginsAfter reports whether a held message is from before the start of a read by time, by the best guess. One that may have been
+// published since the read began is not left out for a guess.
+func (b *timeBounds) beginsAfter(e *Entry) bool {
+	return b.hasStart && e.guess() < b.start && e.Published < b.askedAt
 }
 
 // endsBefore reports whether a time is beyond the end.

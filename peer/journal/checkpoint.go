@@ -46,16 +46,18 @@ type tracking struct {
 	lacking bool // the peer knows of messages that have yet to come, so the position is not complete beyond its present time
 }
 
-// follow has the position refer to the oldest clock of the mesh, and know whether a folder outlasts this peer's retention.
-func (t *tracking) follow(evidence *loss.Evidence) {
+// follow has the position refer to the oldest clock of the mesh, and know whether a folder outlasts this peer's retention. This
+// peer's own does if it holds messages.
+func (t *tracking) follow(evidence *loss.Evidence, holds bool) {
 	oldest := evidence.OldestClock()
 	if !t.hasClock || t.clock.ID != oldest.ID || t.clock.Zero != oldest.Zero {
 		t.clock = evidence.UseClock()
 		t.hasClock = true
 		t.checkpointDue = true
 	}
-	t.checkpointDue = t.checkpointDue || t.outlasted != evidence.Outlasted()
-	t.outlasted = evidence.Outlasted()
+	outlasted := holds || evidence.Outlasted()
+	t.checkpointDue = t.checkpointDue || t.outlasted != outlasted
+	t.outlasted = outlasted
 	t.lacking = evidence.Lacking()
 }
 
@@ -105,7 +107,7 @@ func (r *Reader) pass(publisher, seq uint64, published time.Duration) {
 // show has a message carry what its reader has yet to be told.
 func (r *Reader) show(m *Message) {
 	m.Missed, m.Gap = r.loss.Show()
-	m.early = r.memory.waitsForHistory() || r.tracking.lacking || r.files.early
+	m.early = r.memory.waitsForHistory() || r.tracking.lacking || r.files.early || m.Late // a late message may be dated after others that follow it
 	if r.tracking.checkpointDue || m.Gap && r.tracking.active {
 		m.checkpoint = r.Checkpoint()
 		r.tracking.handedOver()

@@ -24,6 +24,7 @@ type Entry struct {
 	Seq       uint64
 	Published time.Duration
 	Before    time.Duration // when its origin's previous message was published, at the latest
+	Held      time.Duration // by how much Published is later than the best guess of its publication
 	Prev      Place         // of the message of its origin that came before it
 	off, size uint32        // its frame in buf
 	body      uint32        // length
@@ -45,6 +46,8 @@ const (
 	Detour                   // it was new, but did not come over the tree all the way
 	parsed                   // its head is more than a simple topic
 	paged                    // it lies in a page, and points to no other
+
+	HeldBack // it was held back while its publisher was off or alone
 )
 
 // weight is how many bytes the messages count.

@@ -28,6 +28,13 @@ func (c *logClock) byWall(t time.Time) time.Duration { return c.instant(t.Round(
 // they are copied.
 func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + c.retain/8 }
 
+// dateEntry says when a message of the log was published, by the best guess, and whether it is late.
+func (c *logClock) dateEntry(m *Message, e *Entry) {
+	c.dateMessage(m, e.guess())
+	m.ahead -= e.Held
+	m.Late = e.Flags&HeldBack != 0
+}
+
 // dateMessage says when a message was published, by the machine's clock.
 func (c *logClock) dateMessage(m *Message, published time.Duration) {
 	m.Published = c.started.Add(published)

@@ -32,7 +32,7 @@ func (pr *presenter) appendEarlier(list []Message, o *Origin, before uint64, fil
 func (pr *presenter) appendMatch(list []Message, o *Origin, c *Chunk, e *Entry, filter wire.Filter) []Message {
 	raw := Reader{selection: selection{raw: true}}
 	m := Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Text: c.Text(e), Transient: pr.transient}
-	pr.clock.dateMessage(&m, e.Published)
+	pr.clock.dateEntry(&m, e)
 	if pr.selects(&raw, &m, c, e) && !m.Copy && filter.Match(m.Topic) {
 		list = append(list, m)
 	}

@@ -14,6 +14,9 @@ func (p *Position) Join(other *Position) {
 	if p.newest.After(published) {
 		published = p.newest
 	}
+	if complete := p.since.Add(other.complete.Sub(other.since)); complete.After(p.complete) {
+		p.complete = complete
+	}
 	for _, mark := range other.marks {
 		i := p.findPublisher(mark.Publisher)
 		if p.marks[i].Seq < mark.Seq {

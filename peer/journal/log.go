@@ -53,10 +53,10 @@ func New(started time.Time, limit int, retain time.Duration) Log {
 	}
 }
 
-// Append keeps the next message of an origin at the end of the log. Of e it takes the times, hops and flags.
+// Append keeps the next message of an origin at the end of the log. Of e it takes the times, the hold, hops and flags.
 func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	c := g.store.memory.chunkAtEnd(m, now-e.Published > delayedAfter, now, g.Limit, g.tailBytes())
-	g.evidence.Arrived(e.Published, now)
+	g.evidence.Arrived(e.guess(), now)
 	g.write(o, c, g.store.memory.addAtEnd(c, o, &e), m, now)
 }
 
@@ -70,9 +70,10 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	g.demand.protect(c, o, &e, len(m.Body)+headMax+EntryBytes)
 	p := mem.addAtStart(c, &e)
 	if o.Last == (Place{}) {
-		g.evidence.Arrived(e.Published, now)
+		g.evidence.Arrived(e.guess(), now)
 		o.Last = p
 		o.Published = e.Published
+		o.lastHeld = e.Held
 		o.newest = p
 	} else if split := g.store.fill(o, c.entry(p), p); split {
 		g.countSplit(o)
@@ -114,7 +115,6 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg, now time.Duration
 	g.export()
 	o.add(e, p)
 	g.values.admit(o, e, p, m)
-	o.jumps = g.evidence.Jumps()
 	if g.Bytes > g.Limit && g.store.files != nil {
 		g.shed(g.Limit)
 	}
@@ -227,6 +227,7 @@ func (g *Log) Instant(t time.Time) time.Duration { return g.clock.instant(t) }
 // messages follow it. Ages do not.
 func (g *Log) FollowClock(ahead time.Duration) {
 	g.clock.wallAhead = ahead
+	g.followStep(ahead)
 	if g.lane != nil {
 		g.lane.clock.wallAhead = ahead
 	}

@@ -39,7 +39,7 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 		g.store.files.unsaved = u
 	}
 	if body := u.notes.Next(g.evidence, g.store.view()); body != nil {
-		*r = Record{Note: true, Published: g.Now(), Body: body}
+		*r = Record{Note: true, Published: g.Now(), Unshared: g.Unshared(), Body: body}
 		return true
 	}
 	return u.nextMessage(g.store, g.clock.started, r)

@@ -72,6 +72,7 @@ func (mem *memory) addAtEnd(c *Chunk, o *Origin, e *Entry) Place {
 	c.entries = append(c.entries, *e)
 	o.Last = Place{c.number, uint32(len(c.entries)) - 1}
 	o.Published = e.Published
+	o.lastHeld = e.Held
 	o.newest = o.Last
 	return o.Last
 }

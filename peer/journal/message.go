@@ -17,6 +17,7 @@ type Message struct {
 	Text      []byte       // the payload, in the log's memory: read only
 	Missed    uint64       // how many messages the reader did not get before this one, since they are no longer kept
 	Gap       bool         // messages before this one may be missing, and their number is unknown
+	Late      bool         // it was held back while its publisher was off or alone, and Published may rest on a wall clock
 
 	TransientMissed uint64 // like Missed, for a transient message and those of its kind
 
@@ -34,7 +35,7 @@ type Message struct {
 
 	key        string        // see Key
 	version    uint64        // of a kept message
-	ahead      time.Duration // by how much Published is ahead of the log's clock
+	ahead      time.Duration // by how much Published is ahead of the message's date in the log
 	checkpoint *Checkpoint   // for Position.Advance; usually nil
 	carrier    *carrier      // likewise
 }

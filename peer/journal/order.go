@@ -48,7 +48,7 @@ func (w *walker) dateQueue(q *queue) bool {
 		return false
 	}
 	_, e := w.store.memory.at(q.places[0])
-	q.next = max(q.next, e.Published)
+	q.next = max(q.next, e.guess())
 	return true
 }
 

@@ -9,10 +9,11 @@ import (
 
 // Origin is what the log knows of one publisher's run.
 type Origin struct {
-	ID   wire.Origin
-	Name string // the publisher's, for people
-	Own  bool   // it is this peer
-	Slot int    // no other origin in the log has the same
+	ID    wire.Origin
+	Name  string // the publisher's, for people
+	Own   bool   // it is this peer
+	Local bool   // it is this peer or an earlier run of it, or a sender that has handed its messages to this peer
+	Slot  int    // no other origin in the log has the same
 
 	Upto      uint64        // the number of its last message here
 	Last      Place         // where that is
@@ -44,9 +45,10 @@ type Origin struct {
 	carries   bool       // it has brought a kept value
 	claim     loss.Claim // the highest message that a neighbor has named
 
-	awaited  awaited // what readers wait for of its history
-	restored bool    // its first messages came from the disk
-	jumps    int     // loss.Evidence.Jumps, when its last message came
+	awaited  awaited       // what readers wait for of its history
+	restored bool          // its first messages came from the disk
+	held     time.Duration // the most by which this peer's folder has held one of its messages
+	lastHeld time.Duration // Entry.Held of its last message
 
 	heldBack *heldBack // the last such count; nil until there is one
 

@@ -150,6 +150,10 @@ func (f *pageSink) Message(want int, r *Record, early bool) {
 	if r.Context.Valid() {
 		e.Flags |= Traced
 	}
+	if r.Late {
+		e.Flags |= HeldBack
+		e.Held = r.Held
+	}
 	if r.Seq <= o.lateUpto {
 		e.Flags |= Late
 	}

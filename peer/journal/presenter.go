@@ -65,13 +65,13 @@ func (pr *presenter) simpleTopic(head []byte) string {
 
 // present appends a message that r reads to list, if r is shown it.
 func (pr *presenter) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) []Message {
-	if e.head == 0 && r.selection.filters != nil {
+	if e.head == 0 && r.selection.filters != nil || e.Held > 0 && r.bounds.beginsAfter(e) {
 		r.skip(o, e)
 		return list
 	}
 	list = append(list, Message{Origin: o.ID, Seq: e.Seq, Name: o.Name, Hops: int(e.Hops), Text: c.Text(e)})
 	m := &list[len(list)-1]
-	pr.clock.dateMessage(m, e.Published)
+	pr.clock.dateEntry(m, e)
 	if e.Flags&Traced != 0 {
 		m.Context = wire.MsgContext(c.Frame(e))
 	}
@@ -102,7 +102,7 @@ func (pr *presenter) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 		m.Copy = h.Of.Seq > 0
 		return true
 	}
-	if h.TTL > 0 && pr.clock.now()-e.Published+h.Of.Age >= h.TTL {
+	if h.TTL > 0 && pr.clock.now()-e.guess()+h.Of.Age >= h.TTL {
 		return false
 	}
 	return r.selection.selects(h.Topic, h.Hidden) && (!m.Kept || pr.selectsValue(r, m, &h, e))

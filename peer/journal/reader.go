@@ -58,7 +58,16 @@ func (r *Reader) upTo(o *Origin) *readUpTo {
 
 // owed reports whether r is owed a message that it has not read, and that was published at the given time.
 func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
-	return m.marked || published >= r.loss.SinceFor(m.origin.jumps)
+	return m.marked || published >= r.sinceFor(m.origin)
+}
+
+// sinceFor is the date from which r is owed the messages of an origin of which it has read nothing. A hold can move messages that
+// r has passed beyond its start. Its position has marks for those, unless it is crowded. Then r goes by the best guess.
+func (r *Reader) sinceFor(o *Origin) time.Duration {
+	if o.held > 0 && r.loss.IsCrowded() {
+		return r.loss.Since + o.held
+	}
+	return r.loss.Since
 }
 
 // readableUpTo is how far r may read o. Beyond that lies history that r is owed, and that may still come.
@@ -125,7 +134,7 @@ func (r *Reader) need(o *Origin) (after uint64, since time.Duration) {
 	case m.marked:
 		return m.seq, loss.LongAgo
 	default:
-		return m.seq, r.loss.SinceFor(o.jumps)
+		return m.seq, r.sinceFor(o)
 	}
 }
 

@@ -82,6 +82,9 @@ func (d *reading) history(own bool, since time.Duration) Reader {
 // historySince returns a Reader of what was published since a time, by the machine's clock.
 func (d *reading) historySince(own bool, t time.Time) Reader {
 	r := d.history(own, d.clock.byWall(t))
+	r.bounds.hasStart = true
+	r.bounds.start = d.clock.byWall(t)
+	r.bounds.askedAt = d.clock.now()
 	if d.evidence.HasExpired(d.clock.byWall(t)) {
 		r.bounds.incomplete = lack.Expired
 	}

@@ -76,6 +76,7 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	g.store.memory.spare = nil
 	for _, run := range runs {
 		did.Holes += g.arrangeHoles(run.origin)
+		run.origin.claim.Restore(run.origin.Upto)
 	}
 	did.Messages = g.Messages
 	did.Publishers = len(runs)

@@ -38,7 +38,9 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 	}
 	g.evidence.Restore(g.store.view(), loss.Saved{
 		Record: saved.note.Body, HasRecord: saved.note.Note, Written: saved.note.Published, Newest: newest, Damaged: saved.Damaged,
+		Returns: s.catalog.Return.Guessed > math.MinInt64, Outage: s.catalog.Return.Outage, Guessed: s.instant(s.catalog.Return.Guessed),
 	})
+	g.store.custody = custody{unshared: s.instant(s.catalog.Return.Unshared), behind: s.catalog.Return.Behind}
 	g.store.origins.allowSavedSplits()
 	g.values.restore(&saved.values)
 	g.values.offerSaved(&saved.logged, false)
@@ -53,6 +55,7 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 			continue
 		}
 		did.Holes += s.restoreOrigin(table.Meet(f.ID, f.Name), f)
+		g.store.custody.holds = g.store.custody.holds || f.held > 0
 		did.Messages += count
 		did.Publishers++
 	}
@@ -70,6 +73,13 @@ func (fs *fileStore) savedOrigins() (found []*Origin) {
 	for id, list := range parts {
 		o := &Origin{ID: id, Name: list[0].Name, Published: loss.LongAgo}
 		o.stock = o.stock.Update(list, nil, math.MinInt64)
+		for _, part := range list {
+			o.lastHeld = max(o.lastHeld, part.Held)
+			if part.Local {
+				o.Local = true
+				o.held = max(o.held, part.Held)
+			}
+		}
 		for _, run := range o.stock.Runs {
 			o.Upto = run.Last
 			o.Published = max(o.Published, fs.instant(run.Newest))
@@ -113,14 +123,21 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	o.Early = o.Upto
 	o.Published = found.Published
 	o.Last = Place{chunk: middle} // no chunk has that number
-	o.jumps = fs.evidence.Jumps()
+	o.Local = found.Local
+	o.held = found.held
+	o.lastHeld = found.lastHeld
+	o.claim.Restore(o.Upto)
 	o.lostBefore = o.Lost
 	o.originInFiles = originInFiles{stock: found.stock, left: o.Upto, leftAt: o.Published, hadNoRoom: true}
 	previous := loss.LongAgo
 	for _, run := range o.stock.Runs {
 		if run.First > low+1 {
 			o.Changes++
-			if at := max(fs.instant(run.Before), previous); !fs.evidence.HasExpired(at) {
+			at := max(fs.instant(run.Before), previous)
+			if o.held > 0 && fs.evidence.HasExpired(at) { // if the clock is wrong, the neighbors that confirmed them still have them
+				at = min(at+fs.catalog.Return.Outage, fs.instant(run.Oldest))
+			}
+			if !fs.evidence.HasExpired(at) {
 				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
 				between += int(min(low, 1))
 			}

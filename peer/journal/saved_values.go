@@ -48,6 +48,7 @@ func (s *savedValues) add(r *Record) {
 		s.winners = map[string]savedValue{}
 	}
 	v := savedValue{*r, stamp}
+	v.Published = r.Published.Add(-r.Held)
 	v.Body = bytes.Clone(r.Body)
 	if wire.CheckName(r.Name) != nil {
 		v.Name = wire.SanitizeName(r.Name)

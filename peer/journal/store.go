@@ -15,6 +15,7 @@ type store struct {
 	memory  memory      // the chunks
 	origins originTable // the publishers of the messages
 	files   *fileStore  // the messages in the data folder; nil unless older ones are read from there
+	custody custody     // which of the messages no other peer may have
 }
 
 // nextStored returns the first run in the files that a cursor may have to read there: one that follows a number, and has a

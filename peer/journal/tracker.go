@@ -51,7 +51,7 @@ func (t *tracker) refresh(r *Reader) bool {
 		r.memory.awaitsHistory = r.memory.awaitsHistory || r.expectsHistory(&t.store.origins)
 	}
 	if r.tracking.active {
-		r.tracking.follow(t.evidence)
+		r.tracking.follow(t.evidence, t.store.custody.holds)
 	}
 	return true
 }
@@ -59,6 +59,7 @@ func (t *tracker) refresh(r *Reader) bool {
 // position is how far r has read, less some messages. From now on r makes checkpoints. logSince is [Log.Since].
 func (t *tracker) position(r *Reader, logSince time.Duration, unread []Message) Position {
 	r.tracking.active = true
+	t.evidence.ReaderBegins()
 	t.refresh(r)
 	r.export()
 	p := NewPosition(t.clock.started.Add(max(r.Since, r.loss.ReportFrom-t.clock.retain)), t.clock.retain)
@@ -128,10 +129,19 @@ func (t *tracker) readMarks(r *Reader, logSince time.Duration, before map[uint64
 		if !ok {
 			seq = r.upTo(o).seq
 		}
+		published := o.Published
+		// A hold may move the messages beyond the position's time. So they need a mark, which is not dropped without a trace.
+		mayBeHeld := t.store.custody.isUnshared(o)
+		if mayBeHeld {
+			published = max(published, r.Since-loss.Slack+time.Millisecond)
+		}
+		if mayBeHeld && !r.owed(r.upTo(o), o.Published) {
+			seq = o.Upto
+		}
 		if o.Own && !r.Own {
 			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: All, Published: position.Forever})
-		} else if seq > 0 && (r.upTo(o).marked || !o.isPast(logSince)) {
-			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: seq, Published: t.clock.started.Add(o.Published)})
+		} else if seq > 0 && (r.upTo(o).marked || mayBeHeld || !o.isPast(logSince)) {
+			marks = append(marks, position.Mark{Publisher: o.publisher, Seq: seq, Published: t.clock.started.Add(published)})
 		}
 	}
 	r.loss.EachReport(func(key, seq uint64, published time.Duration) {

@@ -43,7 +43,10 @@ func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 		}
 		*r = Record{
 			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: started.Add(e.Published), Before: started.Add(loss.Bounded(e.Before)),
-			Body: c.Text(e),
+			Body: c.Text(e), Late: e.Flags&HeldBack != 0, Held: e.Held, Local: o.Local,
+		}
+		if r.Local {
+			r.Unshared = started.Add(s.custody.unshared)
 		}
 		if e.Flags&Traced != 0 {
 			r.Context = wire.MsgContext(c.Frame(e))

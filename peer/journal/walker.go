@@ -3,7 +3,6 @@ package journal
 import (
 	"math"
 	"slices"
-	"time"
 
 	"hearsay/peer/internal/loss"
 	"hearsay/peer/planted"
@@ -73,7 +72,7 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 		return false
 	}
 	if !m.marked {
-		w.goByTime(r, o, e.Published)
+		r.loss.PassOver(e.Published)
 		if e.Seq > m.seq+1 {
 			r.loss.PassOver(e.Before)
 		}
@@ -84,7 +83,7 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 			return false
 		}
 	}
-	if r.bounds.endsBefore(e.Published) {
+	if r.bounds.endsBefore(e.guess()) {
 		r.miss(m, e.Seq-1, e.Before)
 		r.stop(m)
 		return false
@@ -98,12 +97,6 @@ func (w *walker) reads(r *Reader, o *Origin, e *Entry) bool {
 	}
 	m.seq = e.Seq
 	return m.marked && e.Flags&Late == 0
-}
-
-// goByTime is called where r decides by its time alone whether it is owed a message of o.
-func (w *walker) goByTime(r *Reader, o *Origin, published time.Duration) {
-	r.loss.PassOver(published)
-	r.loss.PassOverJumped(w.evidence, o.jumps, published)
 }
 
 // countMissed counts what r has not read of origins whose last message is gone, once r has read the earlier ones that are kept.
@@ -134,7 +127,7 @@ func (w *walker) lookBack(r *Reader) {
 	var ready []*Origin
 	for o := range w.store.origins.all {
 		if m := r.upTo(o); !m.marked && m.seq < o.Upto && (!o.Own || r.Own) {
-			w.goByTime(r, o, o.Published)
+			r.loss.PassOver(o.Published)
 		}
 		if r.expectsHistoryOf(o) {
 			w.await(r, o)
@@ -162,7 +155,7 @@ func (w *walker) lookBack(r *Reader) {
 // await notes that r waits for history of an origin.
 func (w *walker) await(r *Reader, o *Origin) {
 	m := r.upTo(o)
-	since := r.loss.SinceFor(o.jumps)
+	since := r.sinceFor(o)
 	if m.marked {
 		since = math.MinInt64
 	}

@@ -41,7 +41,7 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	r.files.used = true
 	f, inMemory := w.fetchFor(r, ready)
 	if len(f.origins) > 0 {
-		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.Published) > cutAt })
+		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.guess()) > cutAt })
 	}
 	if places := w.readableByTime(r, inMemory); len(places) > 0 {
 		r.files.early = true // the files may have older ones
@@ -57,11 +57,11 @@ func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Pla
 	horizon := loss.Century
 	for _, o := range origins {
 		if w.hasInFiles(r, o) {
-			horizon = min(horizon, o.Published)
+			horizon = min(horizon, o.guess())
 		}
 	}
 	for i := 1; i < len(places); i++ {
-		if _, e := w.store.memory.at(places[i]); e.Published > horizon {
+		if _, e := w.store.memory.at(places[i]); e.guess() > horizon {
 			return places[:i]
 		}
 	}
@@ -84,11 +84,11 @@ func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Ori
 		if run, ok := w.store.nextInFiles(o, after, since, 0); ok && run.First <= limit {
 			want := f.want(o, run.First, min(run.Last, limit))
 			want.Since = s.date(since)
-			want.Ends = s.date(o.Published)
+			want.Ends = s.date(o.guess())
 			want.Continues = run.Last < limit
 		} else if e := w.store.memory.highestBelow(o, limit+1); e != nil && e.Seq > after && e.Published >= since {
 			inMemory = append(inMemory, o)
-			f.query.Horizon = min(f.query.Horizon, s.date(o.Published))
+			f.query.Horizon = min(f.query.Horizon, s.date(o.guess()))
 		}
 	}
 	return f, inMemory

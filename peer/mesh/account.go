@@ -17,6 +17,9 @@ import (
 // canTell is a part of the count of a wire.NoteCan: the sender answers the notes "tell" and "takeover".
 const canTell = wire.CanLanes << 1
 
+// canHold is a part of the count of a wire.NoteCan: the sender understands the note "held".
+const canHold = canTell << 1
+
 // syncWhileWaiting is how often the disk is synced while a wait goes on, however rare syncs are otherwise.
 const syncWhileWaiting = time.Second
 
@@ -101,6 +104,7 @@ func (m *Mesh) describe(l *noteLink) {
 	far := lack.Neighbor{Answers: m.shares(l, canTell), Visitor: l.visits(), LessRoom: m.hasLessRoom(l)}
 	far.MoreRoom = isClearlyLess(m.logBytes(), l.logBytes())
 	far.Retain = l.window().Retain
+	far.TakesHeld = m.shares(l, canHold)
 	m.tree.Describe(l.conn, far)
 }
 

@@ -70,9 +70,9 @@ func (m *Mesh) can() uint64 {
 	case m.cfg.Older:
 		return 0
 	case m.cfg.ShortLived:
-		return wire.CanRounds | wire.CanLanes | canTell | wire.CanOnlyVisit
+		return wire.CanRounds | wire.CanLanes | canTell | canHold | wire.CanOnlyVisit
 	}
-	return wire.CanRounds | wire.CanLanes | canTell
+	return wire.CanRounds | wire.CanLanes | canTell | canHold
 }
 
 // shares reports whether both ends of a link can do something.
@@ -110,6 +110,8 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	l := m.noteLinks[i]
 	l.upgraded = l.upgraded || isNote
 	switch {
+	case isNote && note.Kind == loss.NoteDoubt: // it concerns the marks that follow, so it cannot wait for their end
+		m.tree.LearnDoubt(conn, note, at)
 	case isNote && note.Kind == wire.NoteCan:
 		if !l.ready {
 			l.can = note.Count

@@ -22,6 +22,7 @@ func (m *Mesh) learn(l *noteLink, note wire.Note, at time.Time) {
 	if note.Kind == wire.NoteDisk {
 		l.savesFor = time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
 	}
+	note = m.tree.DateNote(l.conn, note, at)
 	if note.Kind == wire.NoteGone && m.keepsLess(l) {
 		m.Log().LearnGoneThere(note, at)
 		return

@@ -22,6 +22,9 @@ const missedProperty = "hearsay-missed"
 // keyProperty has the idempotency key that the sender gave a message.
 const keyProperty = "hearsay-key"
 
+// lateProperty marks a message that was held back while its publisher was off or alone. It has the best guess of the publication.
+const lateProperty = "hearsay-late"
+
 // sender is the goroutine that delivers to a client.
 type sender struct {
 	*client
@@ -242,6 +245,9 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	}
 	if key := m.Key(); key != "" && f == nil {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: keyProperty, Text: wire.KeyText(key)})
+	}
+	if m.Late && f == nil {
+		list = append(list, packet.Property{ID: packet.UserProperty, Key: lateProperty, Text: m.Published.UTC().Format(time.RFC3339Nano)})
 	}
 	if s.gap || s.missed > 0 {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: missedProperty, Text: missedText(s.missed, s.gap)})

@@ -92,6 +92,9 @@ const (
 	ForgetAttempts
 	ReverseJobs
 	IgnoreRoster
+	TrustGuesses
+	SilentSuspicion
+	AgeUnshared
 	count
 )
 
@@ -180,6 +183,9 @@ var infos = [...]Info{
 	{ForgetAttempts, "forget-attempts", "a member does not take over the count of attempts"},
 	{ReverseJobs, "reverse-jobs", "a member gets the messages of one call in reverse order"},
 	{IgnoreRoster, "ignore-roster", "a read by time is called complete although a machine beyond the neighbors is missing"},
+	{TrustGuesses, "trust-guesses", "a peer believes the dates that a returning folder has guessed"},
+	{SilentSuspicion, "silent-suspicion", "a resumed reader is not told that it may have passed over messages for their dates"},
+	{AgeUnshared, "age-unshared", "an outage counts toward the age of messages that no other peer has"},
 }
 
 // All lists the bugs.

@@ -98,11 +98,16 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 	if e.Seq == *wants {
 		b.tellClock(l)
 		b.mark(l, o, e.Seq)
+		slice = l.appendHeld(slice, o, e)
 		if e.Seq > 1 {
 			slice = b.appendEarlier(slice, l, e.Before)
 		}
 		slice = wire.AppendOld(slice, b.clock(e.Before))
-		slice = append(slice, chunk.Frame(e)...)
+		frame := l.shortened(o, chunk, e)
+		if frame == nil {
+			frame = chunk.Frame(e)
+		}
+		slice = append(slice, frame...)
 		b.stats.Relayed++
 		v.sent = max(v.sent, e.Seq)
 		*wants = e.Seq - 1

@@ -65,7 +65,14 @@ func (s *shared) send(l *link, frame []byte) {
 }
 
 // sendMessage sends a message from the log, at the next flush.
-func (s *shared) sendMessage(l *link, c *journal.Chunk, e *journal.Entry) {
+func (s *shared) sendMessage(l *link, o *journal.Origin, c *journal.Chunk, e *journal.Entry) {
+	if note := l.appendHeld(nil, o, e); note != nil {
+		s.send(l, note)
+	}
+	if frame := l.shortened(o, c, e); frame != nil {
+		s.send(l, frame)
+		return
+	}
 	if !l.out.messages.Add(c, e) {
 		s.flush(l)
 		l.out.messages.Add(c, e)

@@ -47,6 +47,7 @@ type ping struct {
 	open    bool          // it is not answered yet
 	reached journal.Place // how much of the log the far side had been sent
 	own     uint64        // how many of our own messages it had been sent
+	until   instant       // it had been sent all messages that are dated before this
 	mature  bool          // it had run for longRunning
 }
 
@@ -101,7 +102,7 @@ func (h *handoff) pingAt(l *link) instant {
 
 // onPingSent is called when a ping goes out on l.
 func (h *handoff) onPingSent(l *link) {
-	l.handoff.ping = ping{open: true, reached: h.push.reached(l), own: h.sentOwn(l), mature: h.now-l.started >= longRunning}
+	l.handoff.ping = ping{open: true, reached: h.push.reached(l), own: h.sentOwn(l), until: h.pushedUntil(l), mature: h.now-l.started >= longRunning}
 }
 
 // onPong is called for the answer. The far side stays if it does not stop before we do.
@@ -115,6 +116,9 @@ func (h *handoff) onPong(l *link, stays bool) {
 	}
 	if stays {
 		n.safe = n.ping.reached
+	}
+	if !n.lacksHistory && !l.sender && !l.far.Visitor {
+		h.log.Shared(n.ping.until, h.leaving)
 	}
 	h.confirm(l)
 }

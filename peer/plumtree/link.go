@@ -27,6 +27,7 @@ type link struct {
 	in      inbound
 	out     outbound
 	transit transit
+	late    lateLink
 	catchUp catchUp
 
 	push     pushLink

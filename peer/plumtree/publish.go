@@ -128,4 +128,5 @@ func (t *Tree) Renew(now time.Time, self wire.Origin) {
 	t.epoch = epoch{beginsAt: max(t.now, t.epoch.beginsAt+renewEvery)}
 	t.self = t.meet(self, t.cfg.Name)
 	t.self.Own = true
+	t.self.Local = true
 }

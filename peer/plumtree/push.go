@@ -310,7 +310,7 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	v.told = max(v.told, e.Seq)
 	p.tellClock(l)
 	p.mark(l, o, e.Seq)
-	p.sendMessage(l, chunk, e)
+	p.sendMessage(l, o, chunk, e)
 	p.stats.Relayed++
 	return len(chunk.Frame(e))
 }

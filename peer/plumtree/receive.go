@@ -115,6 +115,7 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 // onReady is called when the far side of a new link has told its marks.
 func (t *Tree) onReady(l *link) {
 	l.ready = true
+	t.noteNeighbors()
 	if planted.On(planted.NoCatchUp) {
 		for _, o := range t.origins {
 			l.view(o).learn(o.Upto)
@@ -142,6 +143,11 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	if t.forged(o, m.Seq, nil) || o.Own && !o.Top().Damage {
 		return
 	}
+	theirs := published
+	published = t.date(l, o, m.Seq, theirs)
+	if o.Had(m.Seq) != m.Seq { // it may never come
+		t.log.Dated(&o.Origin, m.Seq, published, published-theirs)
+	}
 	t.repair.onRumor(l, o, m.Seq, published, verb != wire.VerbSkip)
 	if m.Seq > o.Upto {
 		t.sweepBy(t.now + unclaimedPatience)
@@ -166,9 +172,10 @@ type arrival struct {
 	link        *link
 	at          instant // when it arrived
 	published   instant
-	unannounced bool         // the far side pushed it without an IHAVE before
-	old         bool         // it comes as history
-	span        wire.Context // this hop's, in the message's trace; zero if that is not recorded
+	moved       time.Duration // by how much published is later than the far side's date
+	unannounced bool          // the far side pushed it without an IHAVE before
+	old         bool          // it comes as history
+	span        wire.Context  // this hop's, in the message's trace; zero if that is not recorded
 }
 
 // before is when the previous message of o was published, at the latest. Only the link that brings this one is believed.
@@ -194,7 +201,12 @@ func (a *arrival) jumps(o *origin) bool { return o.Upto > 0 && a.Seq-1 > o.Upto 
 // onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number)
-	a := arrival{Msg: m, link: l, at: at, published: l.publishedAt(m, at), old: l.in.old}
+	theirs := l.publishedAt(m, at)
+	a := arrival{Msg: m, link: l, at: at, published: t.date(l, o, m.Seq, theirs), old: l.in.old}
+	a.moved = a.published - theirs
+	if a.old && m.Seq > 1 {
+		l.in.oldBefore = t.date(l, o, m.Seq-1, l.in.oldBefore)
+	}
 	l.in.old = false
 	if m.Context.Sampled && !t.isHistory(o, &a) { // history makes no spans
 		a.span = m.Context.Child(t.spans)
@@ -243,6 +255,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 		t.repair.onGivenUp(a.link, o)
 	}
 	e.Flags |= t.count(o, a)
+	t.noteLateness(o, a, &e)
 	t.dateAsCounted(o, a, &e)
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
 		e.Flags |= journal.Late
@@ -280,6 +293,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 // onFirst is called for the first message of an origin that we take. The name that comes with it is the publisher's.
 func (t *Tree) onFirst(o *origin, a *arrival) {
 	o.Name = a.link.in.names[a.Number].publisher
+	o.Local = o.Local || a.link.sender
 	for _, l := range t.links {
 		l.view(o).named = false
 	}

@@ -68,6 +68,7 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	t.log.Consult(t.Judge)
 	t.self = t.meet(cfg.Self, cfg.Name)
 	t.self.Own = true
+	t.self.Local = true
 	if cfg.History {
 		t.log.Since = unknown
 	}
@@ -99,6 +100,7 @@ func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *lin
 		seats:   new(int),
 		out:     outbound{clockAt: unknown},
 		transit: newTransit(t.now),
+		late:    lateLink{unshared: t.at(t.log.Unshared())},
 		word:    wordLink{askedAt: unknown, heardAt: unknown},
 	}
 	t.links = append(t.links, l)
@@ -122,6 +124,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.repair.linkDown(l)
 	t.backfill.linkDown(l)
 	t.word.linkDown(l)
+	t.noteNeighbors()
 }
 
 // Follow says that conn leads to the root from now on. If it is zero, there is no link.

@@ -14,6 +14,15 @@ type Claim struct {
 	reviewed     bool          // waitingSince is set
 	shared       bool          // the neighbors know that this peer lacks it
 	givenUp      uint64        // readers were told that the messages up to this one do not come
+
+	old      uint64 // the messages up to this one are known to be too old for any doubt to matter
+	restored uint64 // the peer's folder had the messages up to this one at the start, or knew that they are gone
+}
+
+// Restore notes that the peer's folder had the messages up to seq at the start.
+func (c *Claim) Restore(seq uint64) {
+	c.old = max(c.old, seq)
+	c.restored = max(c.restored, seq)
 }
 
 // shareAfter is how long an announced message may take before the neighbors are told of it. They then know of it if this peer
@@ -25,7 +34,7 @@ func (c *Claim) Announce(seq uint64, published time.Duration) {
 	switch {
 	case planted.On(planted.ForgetAnnounced):
 	case seq > c.seq:
-		*c = Claim{seq: seq, published: published, givenUp: c.givenUp}
+		*c = Claim{seq: seq, published: published, givenUp: c.givenUp, old: c.old, restored: c.restored}
 	case seq == c.seq:
 		c.published = min(c.published, published)
 	}

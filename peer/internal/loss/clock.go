@@ -22,9 +22,6 @@ type clocks struct {
 	oldest  Clock   // new positions refer to this one
 	used    []Clock // earlier positions may refer to these
 	private []Clock // from a disk that was off for longer than the retention; neighbors are not told of them
-	jumps   int     // how often a clock has jumped
-
-	ahead time.Duration // how far the oldest has jumped in all, since this peer first had a neighbor's reading
 }
 
 const (
@@ -188,25 +185,19 @@ func (e *Evidence) repeatClocks() (next time.Duration) {
 	return next
 }
 
-// Jumps is how often a clock has jumped. The log keeps the count with each publisher's last message: see Cursor.SinceFor.
-func (e *Evidence) Jumps() int { return e.clocks.jumps }
-
 // takeJump takes a neighbor's reading of a clock, if it is a jump.
 //
 // A clock that comes from a disk has gone on by what the machine's wall clock says, and those may differ about how long the
-// power was off. The highest reading wins, as always, so at the other peers the clock jumps. The messages that come after a
-// jump look older by that much. So neighbors must hear of the jump before they get those messages.
+// power was off. The highest reading wins, as always, so at the other peers the clock jumps. Positions are placed by the
+// reading, so the neighbors and the folder learn of a jump immediately.
 func (e *Evidence) takeJump(kind wire.NoteKind, c Clock) {
 	cs := &e.clocks
 	known, ok := cs.findShared(c.ID)
 	if !e.disks.inMesh || !ok || known.Zero-c.Zero < minJump {
 		return
 	}
-	cs.jumps++
+	e.SaveAgain()
 	if c.ID == cs.oldest.ID {
-		if e.informedAt < e.now { // the first neighbor corrects our own guess, and its messages are dated as they should be
-			cs.ahead += known.Zero - c.Zero
-		}
 		cs.oldest.Zero = c.Zero
 	}
 	if i := indexOfClock(cs.used, c.ID); i >= 0 {

@@ -43,9 +43,6 @@ type Cursor struct {
 	toldUntil  time.Duration       // see ToldUntil
 	cleared    time.Duration       // it has read, or was told of, the forgotten publishers that published before
 
-	aheadAtStart time.Duration // clocks.ahead, when the reader began
-	jumpsTold    int           // Evidence.Jumps, when it began or was last told of a gap for a jump
-
 	forgotReports bool // reported has overflowed, so a further count might repeat an earlier one
 
 	marks   map[uint64]uint64 // the numbers in the position from which the reader resumed
@@ -60,9 +57,6 @@ func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 		lastGoneAt: LongAgo,
 		cleared:    LongAgo,
 		toldUntil:  LongAgo,
-
-		aheadAtStart: e.clocks.ahead,
-		jumpsTold:    e.Jumps(),
 	}
 	if gone := e.absences.gone; len(gone) > 0 { // an outage comes first
 		c.passOutage(e, gone[0])
@@ -82,9 +76,13 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 		return false
 	}
 	c.ReportLosses(e, log, r)
-	if c.resumed != nil && e.late.cameLate(c.Since, c.resumed.uncertainFrom) {
+	if c.resumed == nil {
+		return true
+	}
+	if e.late.cameLate(c.Since, c.resumed.uncertainFrom) {
 		c.flagCrowded()
 	}
+	c.reportSuspicions(e)
 	return true
 }
 

@@ -21,12 +21,18 @@ type Evidence struct {
 	late      lateArrivals // messages that came long after they were published
 	disks     disks        // who has a data folder, and what this peer's last stop may have cost
 
-	news     []fact        // what the neighbors have yet to be told
-	retell   bool          // the news did not fit, so the neighbors must be told everything
-	retellAt time.Duration // the earliest time for that
-	reviewAt time.Duration // when to look for absent messages, and to send the news
-	syncAt   time.Duration // when the neighbors are next told the oldest clock
-	revision uint64        // grows whenever the saved record may have changed
+	doubts     Doubts     // how much of the log's dates is guessed
+	correction correction // by how much the guess of the last outage was too short
+	suspicions suspicions // which resumed readers may have passed over a message for its date
+	exposure   exposure   // when readers may have begun on this peer's side before it started
+
+	news      []fact        // what the neighbors have yet to be told
+	retell    bool          // the news did not fit, so the neighbors must be told everything
+	retellAt  time.Duration // the earliest time for that
+	reviewAt  time.Duration // when to look for absent messages, and to send the news
+	syncAt    time.Duration // when the neighbors are next told the oldest clock
+	revision  uint64        // grows whenever the saved record may have changed
+	saveAgain uint64        // how often a record was asked for although nothing in it has changed
 
 	readerWaited    bool          // some resumed reader has had to wait for evidence
 	readerWaitsTill time.Duration // the last of those readers waits at least until then
@@ -47,6 +53,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 		limits:     defaultLimits,
 		watermark:  watermark{at: LongAgo, surprisedAt: LongAgo},
 		informedAt: never,
+		exposure:   exposure{from: LongAgo, until: LongAgo, endedAt: LongAgo},
 		disks:      disks{disklessAt: LongAgo, lastSaved: LongAgo},
 		reviewAt:   never,
 		syncAt:     syncEvery,

@@ -15,6 +15,7 @@ type LastNumber struct {
 	Lost      uint64        // the broadcast had given up the messages up to this one
 	Uncertain bool          // the publisher is unknown, and may be one that the full table has dropped
 	own       bool          // the publisher was this peer
+	old       uint64        // see Claim.old
 }
 
 // lastNumbers is a table of forgotten publishers, in two generations.
@@ -45,7 +46,7 @@ func (e *Evidence) keepLastNumber(p Publisher) {
 		t.older = t.newer
 		t.newer = map[uint64]LastNumber{}
 	}
-	t.newer[p.ID] = LastNumber{Last: p.Last, Published: p.Published, Lost: p.Lost, own: p.Own}
+	t.newer[p.ID] = LastNumber{Last: p.Last, Published: p.Published, Lost: p.Lost, own: p.Own, old: p.Claim.old}
 }
 
 // since lists the last messages that were published since then, the oldest first. Those of this peer count only with own.
@@ -68,6 +69,10 @@ func (t *lastNumbers) since(since time.Duration, own bool) []absence {
 func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 	before := e.forgotten.find(publisher)
 	claim.givenUp = before.Lost
+	claim.old = before.old
+	if e.disks.inMesh {
+		claim.Restore(e.absences.gone.seq(publisher))
+	}
 	before.Uncertain = before.Last == 0 && e.Overflows()[limitForgotten] > 0
 	return before
 }
@@ -75,7 +80,7 @@ func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 // Forget says that the log is about to forget a publisher, and that its messages are no longer read.
 func (e *Evidence) Forget(log Log, handle Forgotten) {
 	p := handle.Final()
-	if p.Last > 0 || p.Lost > 0 {
+	if p.Last > 0 || p.Lost > 0 || p.Claim.old > 0 && e.disks.inMesh {
 		e.keepLastNumber(p)
 	}
 	if p.Last > 0 {

@@ -167,8 +167,8 @@ func TestTheOldestClockAndItsHighestReadingWin(t *testing.T) {
 		{2, time.Second, Clock{ID: 2, Zero: -time.Minute}},
 	} {
 		p.hear(wire.Note{Kind: wire.NoteClock, Subject: step.id, Age: step.age})
-		if got := p.OldestClock(); got != step.want || p.Jumps() > 0 {
-			t.Errorf("%+v: it has %+v, after %d jumps", step, got, p.Jumps())
+		if got := p.OldestClock(); got != step.want {
+			t.Errorf("%+v: it has %+v", step, got)
 		}
 	}
 	p.wait(time.Second)

@@ -15,6 +15,10 @@ const (
 	maxClocks = 64
 	// maxLate is how many late arrivals are kept apart. At the limit the two that came closest in time are summed up.
 	maxLate = 16
+	// maxDoubts is how many doubts are kept apart, of this peer and of each neighbor. At the limit two become one that covers both.
+	maxDoubts = 16
+	// maxSuspicions is how many suspicions are kept apart. At the limit the two oldest become one that covers both.
+	maxSuspicions = 16
 	// maxNews is how many notes are passed on at a time, so that a neighbor that invents notes cannot flood the mesh. If there
 	// are more, the neighbors are told everything anew, at most once in retellEvery.
 	maxNews = MaxShortNotes
@@ -24,12 +28,12 @@ const (
 )
 
 // limits are those of one peer. Each field stands for the constant of its name.
-type limits struct{ absences, losses, forgotten, clocks, late, news, reported int }
+type limits struct{ absences, losses, forgotten, clocks, late, doubts, suspicions, news, reported int }
 
-var defaultLimits = limits{maxAbsences, maxLosses, maxForgotten, maxClocks, maxLate, maxNews, maxReported}
+var defaultLimits = limits{maxAbsences, maxLosses, maxForgotten, maxClocks, maxLate, maxDoubts, maxSuspicions, maxNews, maxReported}
 
 // Shrink sets every limit to n, so that short tests cross them. It is called before anything else, with an n from 2 to 16.
-func (e *Evidence) Shrink(n int) { e.limits = limits{n, n, n, n, n, n, n} }
+func (e *Evidence) Shrink(n int) { e.limits = limits{n, n, n, n, n, n, n, n, n} }
 
 // The names under which Overflows counts.
 const (

@@ -13,12 +13,12 @@ type fact struct {
 	subject uint64        // a clock or a publisher
 	count   uint64        // the note's Count, unless that is a second age
 	at      time.Duration // the time of the note's Age
-	second  time.Duration // the time of the note's Count, for the kinds "used" and "late"
+	second  time.Duration // the time of the note's Count, for the kinds "used", "late" and "suspect"
 }
 
 const (
 	// MaxNotes is the most that Notes returns: five single ones, the watermark, and the tables.
-	MaxNotes = 6 + maxLate + maxClocks + 2*maxAbsences
+	MaxNotes = 6 + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
 	// MaxShortNotes is the most that ShortNotes returns, and how many notes a peer of release 0.3 takes on a new link.
 	MaxShortNotes = 5 + maxLate + maxClocks + 2*shortAbsences
 	// shortAbsences is how many absences of each kind such a peer keeps.
@@ -56,6 +56,7 @@ func (e *Evidence) News(log Log) []wire.Note {
 	}
 	unshared := e.reviewAbsences(log)
 	undecided := e.reviewStop(log)
+	e.reviewSuspicions()
 	if e.now >= e.syncAt {
 		e.syncAt = e.now + syncEvery
 		e.share(e.clocks.oldest.fact(wire.NoteClock))
@@ -93,6 +94,7 @@ func (e *Evidence) Notes(log Log) []wire.Note {
 	return e.asNotes(slices.Concat(
 		e.openingFacts(), gone[:goneFirst].facts(wire.NoteGone), lacking[:lackingFirst].facts(wire.NoteLacks),
 		gone[goneFirst:].facts(wire.NoteGone), lacking[lackingFirst:].facts(wire.NoteLacks), mark.facts(),
+		e.doubts.facts(0), e.suspicions.facts(),
 	))
 }
 
@@ -121,7 +123,7 @@ func (e *Evidence) asNotes(facts []fact) []wire.Note {
 	var notes []wire.Note
 	for _, f := range facts {
 		note := wire.Note{Kind: f.kind, Subject: f.subject, Count: f.count, Age: e.now - f.at}
-		if f.kind == wire.NoteUsed || f.kind == wire.NoteLate {
+		if f.kind == wire.NoteUsed || f.kind == wire.NoteLate || f.kind == noteSuspect {
 			note.Count = uint64(max(e.now-f.second, 0).Milliseconds())
 		}
 		notes = append(notes, note)
@@ -160,6 +162,8 @@ func (e *Evidence) learn(log Log, f fact) {
 		e.learnWatermark(f.at)
 	case wire.NoteLate:
 		e.arrivedLate(lateArrival{published: f.at, arrived: f.second})
+	case noteSuspect:
+		e.learnSuspicion(f.suspicion())
 	case wire.NoteDisk:
 		e.learnDisks()
 		if !e.disks.saves || f.count > uint64(e.retain.Milliseconds()) {

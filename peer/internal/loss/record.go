@@ -25,13 +25,19 @@ const recordTolerance = 100 * time.Millisecond
 // Recorder decides when the evidence is saved again. The zero value has saved nothing.
 type Recorder struct {
 	facts    []fact // of the last record
-	jumps    int    // Evidence.Jumps, at the last record
+	asked    uint64 // Evidence.saveAgain, at the last record
 	revision uint64 // of the evidence, when it was last compared with the facts
 	followed bool   // messages were saved since the last record
 }
 
 // SavedMessage says that a message follows the last record.
 func (r *Recorder) SavedMessage() { r.followed = true }
+
+// SaveAgain has the next record saved even if it says nothing new.
+func (e *Evidence) SaveAgain() {
+	e.saveAgain++
+	e.revision++
+}
 
 // Next returns the body of a record to save now, or nil if the last one is still good. At rest it always is.
 func (r *Recorder) Next(e *Evidence, log Log) (body []byte) {
@@ -40,10 +46,10 @@ func (r *Recorder) Next(e *Evidence, log Log) (body []byte) {
 	}
 	r.revision = e.revision
 	facts := e.savedFacts(log)
-	if r.jumps == e.Jumps() && slices.EqualFunc(facts, r.facts, r.same) {
+	if r.asked == e.saveAgain && slices.EqualFunc(facts, r.facts, r.same) {
 		return nil
 	}
-	*r = Recorder{facts: facts, revision: e.revision, jumps: e.Jumps()}
+	*r = Recorder{facts: facts, revision: e.revision, asked: e.saveAgain}
 	for _, note := range e.asNotes(facts) {
 		body = wire.AppendNote(body, note)
 	}
@@ -60,14 +66,19 @@ func (r *Recorder) same(a, b fact) bool {
 // come back after any time.
 func (e *Evidence) savedFacts(log Log) []fact {
 	d := &e.disks
-	facts := []fact{e.clocks.oldest.fact(wire.NoteClock)}
-	facts = append(facts, e.clocks.usedFacts()...)
+	facts := []fact{e.correction.corrected(e.clocks.oldest).fact(wire.NoteClock)}
+	for _, c := range e.clocks.used {
+		facts = append(facts, e.correction.corrected(c).fact(wire.NoteUsed))
+	}
 	for _, c := range e.clocks.private {
 		if _, better := e.clocks.findShared(c.ID); !better {
-			facts = append(facts, c.fact(notePrivate))
+			facts = append(facts, e.correction.corrected(c).fact(notePrivate))
 		}
 	}
 	facts = append(facts, e.late.facts()...)
+	facts = append(facts, e.doubts.facts(e.correction.longer)...)
+	facts = append(facts, e.suspicions.facts()...)
+	facts = append(facts, e.exposure.facts()...)
 	gone, mark := e.goneHere(log, e.limits.absences)
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
@@ -91,6 +102,10 @@ type Saved struct {
 	Written   time.Time     // when that record was made
 	Newest    time.Duration // when the newest message was published; LongAgo if there is none
 	Damaged   bool          // records are unreadable that were good at the last start
+
+	Returns bool          // the folder is not new, so the next two fields count
+	Outage  time.Duration // for how long the folder was off, by the wall clock
+	Guessed time.Duration // no message that has aged by the outage has a later date
 }
 
 // Restore takes the evidence from a data folder, before the peer has readers or neighbors. From now on the peer saves.
@@ -104,21 +119,30 @@ func (e *Evidence) Restore(log Log, s Saved) {
 		d.lastSaved = max(s.Newest, written)
 	}
 	d.stop = suspectStop{damaged: s.Damaged, at: d.lastSaved, outages: wire.MaxSeq}
+	e.exposure.until = d.lastSaved
 	for _, note := range decodeNotes(s.Record) {
-		e.restoreFact(log, asFact(note, written), written)
+		e.restoreFact(log, asFact(note, written), written, s.Outage)
+	}
+	e.exposure.endedAt = e.exposure.until
+	if s.Returns {
+		e.doubts.add(doubt{until: s.Guessed, latest: s.Guessed}.after(s.Outage), e.limits.doubts, e.now)
 	}
 	d.stop.clock = e.clocks.oldest
 	d.stop.outages = min(d.stop.outages, e.outages())
 	e.reviewIn(0)
 }
 
-func (e *Evidence) restoreFact(log Log, f fact, written time.Duration) {
+func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 	d := &e.disks
 	switch f.kind {
 	case wire.NoteClock, wire.NoteUsed, notePrivate:
 		e.restoreClock(f, written)
-	case wire.NoteLate, wire.NoteGone, wire.NoteDropped:
+	case wire.NoteLate, wire.NoteGone, wire.NoteDropped, noteSuspect:
 		e.learn(log, f)
+	case NoteDoubt:
+		e.doubts.add(f.doubt().after(outage), e.limits.doubts, e.now)
+	case noteAlone:
+		e.exposure.until = f.at
 	case wire.NoteDiskless:
 		d.stop.diskless = true
 	case noteLinked:
@@ -142,6 +166,10 @@ func (e *Evidence) restoreClock(f fact, written time.Duration) {
 	if f.kind == wire.NoteUsed {
 		c.lastUsed = f.second
 	}
+	if f.kind == wire.NoteClock {
+		e.exposure.from = c.Zero - Slack
+	}
+	e.correction.clocks = append(e.correction.clocks, c)
 	lastSaved := e.disks.lastSaved
 	if f.kind == notePrivate || e.HasExpired(lastSaved) || lastSaved-written > e.retain {
 		e.clocks.keepPrivate(c)

@@ -37,9 +37,8 @@ type resumption struct {
 	droppedOld     bool          // the position has dropped marks for their age
 	flaggedCrowded bool          // the reader was told that it may have passed over messages for lack of marks
 
-	clockZero   time.Duration // the Zero of the position's clock, when the position was placed by it
-	jumpsSeen   int           // Evidence.Jumps, when the cursor last looked
-	jumpsBefore int           // Evidence.Jumps, before the first jump of the position's clock
+	clockZero      time.Duration // the Zero of the position's clock, when the position was placed by it
+	suspectedUntil time.Duration // the reader was told of the suspicions that arrived before this time
 }
 
 // Resume returns the cursor of a reader that goes on from a position. Update places it.
@@ -53,6 +52,7 @@ func (e *Evidence) Resume(p position.Fields) Cursor {
 		p.ReportFrom = expired // what had expired by then was the earlier peer's to tell
 	}
 	c.resumed = &resumption{position: p, at: e.now, droppedOld: !p.Crowded && p.Clock != 0 && p.Since.Sub(p.ReportFrom) > Slack}
+	c.resumed.suspectedUntil = LongAgo
 	if p.Gap {
 		c.Flag(Earlier)
 	}
@@ -80,6 +80,9 @@ func (c *Cursor) ReadUntil(e *Evidence) time.Duration {
 // DroppedOld reports whether the reader has resumed from a position that has dropped marks for their age. It may then have read
 // the first messages of a publisher of which it has no number.
 func (c *Cursor) DroppedOld() bool { return c.resumed != nil && c.resumed.droppedOld }
+
+// IsCrowded reports whether the reader has resumed from a position that has dropped marks for lack of room.
+func (c *Cursor) IsCrowded() bool { return c.resumed != nil && c.resumed.position.Crowded }
 
 // Move is for the reader's position. It is zero unless the reader has resumed.
 func (c *Cursor) Move() Move {
@@ -111,7 +114,6 @@ func (c *Cursor) place(e *Evidence, log Log, r Reader) bool {
 			return true
 		}
 		from.clockZero = s.clock.Zero
-		from.jumpsSeen = e.Jumps()
 		c.take(e, log, r, p)
 	}
 	if from.method == byClock {
@@ -211,46 +213,20 @@ func (c *Cursor) followJumps(e *Evidence) {
 		c.Flag(Unknown)
 		return
 	}
-	if from.jumpsSeen == e.Jumps() || planted.On(planted.IgnoreJumps) {
-		return
-	}
-	if from.move.Jumped == 0 {
-		from.jumpsBefore = from.jumpsSeen
-	}
-	from.jumpsSeen = e.Jumps()
 	more := from.clockZero - clock.Zero - from.move.Jumped
-	if more < minJump {
+	if !e.disks.inMesh || more < minJump || planted.On(planted.IgnoreJumps) {
 		return
 	}
 	from.move.Jumped += more
+	c.Since -= more
 	c.ReportFrom -= more
 	c.unmarkedFrom -= more
-}
-
-// SinceFor is Since for a publisher whose last message came when Evidence.Jumps had the given value. Messages that came after a
-// jump look older by that much.
-func (c *Cursor) SinceFor(jumps int) time.Duration {
-	if c.resumed != nil && jumps > c.resumed.jumpsBefore {
-		return c.Since - c.resumed.move.Jumped
-	}
-	return c.Since
 }
 
 // PassOver says that the reader takes a message for read, by its time alone.
 func (c *Cursor) PassOver(published time.Duration) {
 	if c.resumed != nil && c.resumed.uncertainFrom <= published && published < c.Since {
 		c.flagCrowded()
-	}
-}
-
-// PassOverJumped is for a reader that has never resumed, and takes a message for one from before its start. If the message came after a
-// jump, when Evidence.Jumps had the given value, it may only look so old. The reader then gets a gap, and not the message: it may be
-// that old after all, and this reader has asked for nothing from before its time.
-func (c *Cursor) PassOverJumped(e *Evidence, jumps int, published time.Duration) {
-	earliest := c.Since - (e.clocks.ahead - c.aheadAtStart)
-	if c.resumed == nil && jumps > c.jumpsTold && earliest <= published && published < c.Since {
-		c.jumpsTold = e.Jumps()
-		c.Flag(WrongClock)
 	}
 }
 

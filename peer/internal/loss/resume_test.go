@@ -130,54 +130,20 @@ func TestAResumedReaderFollowsTheJumpsOfItsClockAlone(t *testing.T) {
 	if got := r.ReadUntil(&p.Evidence); got != time.Minute-Slack || p.tail().ReadUntil(&p.Evidence) != LongAgo {
 		t.Errorf("it has read until %v", got)
 	}
-	for i, step := range []struct {
+	for _, step := range []struct {
 		clock      uint64
 		by, jumped time.Duration
 	}{{2, time.Hour, 0}, {1, time.Second, time.Second}, {2, 2 * time.Hour, time.Second}, {1, 5 * time.Second, 5 * time.Second}} {
 		p.hear(wire.Note{Kind: wire.NoteUsed, Subject: step.clock, Age: time.Minute + step.by})
 		r.want(t, 0, 0)
 		want := before
+		want.Since -= step.jumped
 		want.ReportFrom -= step.jumped
 		want.unmarkedFrom -= step.jumped
-		if r.Window != want || r.Move().Jumped != step.jumped || p.Jumps() != i+1 {
-			t.Errorf("%+v: it has %+v and %+v, after %d jumps", step, r.Window, r.Move(), p.Jumps())
-		}
-		if r.SinceFor(1) != before.Since || r.SinceFor(2) != before.Since-step.jumped {
-			t.Errorf("%+v: it reads since %v and %v", step, r.SinceFor(1), r.SinceFor(2))
+		if r.Window != want || r.Move().Jumped != step.jumped {
+			t.Errorf("%+v: it has %+v and %+v", step, r.Window, r.Move())
 		}
 	}
-}
-
-func TestANewReaderGetsAGapForWhatAJumpMayHaveMadeLookOld(t *testing.T) {
-	p := newPeer(1)
-	jump := func(by time.Duration) {
-		p.hear(wire.Note{Kind: wire.NoteClock, Subject: 1, Age: p.now - p.OldestClock().Zero + by})
-	}
-	r := p.tail()
-	passOver := func(jumps int, published time.Duration, gaps uint64) {
-		t.Helper()
-		r.PassOverJumped(&p.Evidence, jumps, published)
-		r.want(t, 0, gaps)
-	}
-	p.hear(wire.Note{Kind: wire.NoteDisk}, wire.Note{Kind: wire.NoteCovers})
-	jump(time.Hour)
-	passOver(1, -time.Second, 0) // the first neighbor has corrected the peer's own reading
-
-	p.idle(time.Minute)
-	jump(time.Hour)
-	passOver(2, -time.Hour-1, 0) // it is older than the jump explains
-	passOver(2, 0, 0)            // the reader gets it
-	passOver(0, -time.Second, 0) // it came before the jumps
-	passOver(2, -time.Hour, 1)
-	passOver(2, -time.Second, 1) // one gap stands for all
-	if r.Cause != WrongClock {
-		t.Errorf("the cause is %s", r.Cause)
-	}
-
-	r = p.tail()
-	jump(time.Second)
-	passOver(3, -2*time.Second, 0) // jumps before the reader began do not count
-	passOver(3, -time.Second, 1)
 }
 
 func TestAmongDisksAClockThatOthersMayHaveDroppedPlacesNoPosition(t *testing.T) {

@@ -22,5 +22,15 @@ const (
 // Bounded limits a time to a century before or after the peer's start.
 func Bounded(d time.Duration) time.Duration { return min(max(d, -Century), Century) }
 
+// inMillis converts a duration for a note. It rounds up, and takes a negative one for 0.
+func inMillis(d time.Duration) uint64 {
+	return uint64((max(d, 0) + time.Millisecond - 1).Milliseconds())
+}
+
+// ofMillis converts a duration from a note.
+func ofMillis(n uint64) time.Duration {
+	return time.Duration(min(n, uint64(Century.Milliseconds()))) * time.Millisecond
+}
+
 // sinceStart converts a time of the wall clock to one that counts from the peer's start.
 func sinceStart(started, t time.Time) time.Duration { return Bounded(t.Sub(started)) }

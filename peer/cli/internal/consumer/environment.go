@@ -53,6 +53,7 @@ func environment(inherited []string, m *api.Message, attempt int) []string {
 	}
 	flag("HEARSAY_TRANSIENT", m.Transient)
 	flag("HEARSAY_GAP", m.Gap)
+	flag("HEARSAY_LATE", m.Late)
 	flag("HEARSAY_KEPT", m.Kept)
 	flag("HEARSAY_CURRENT", m.Current)
 	headers, _ := json.Marshal(m.Headers) // strings cannot fail

@@ -1,0 +1,132 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/peer/internal/loss"
+	"hearsay/peer/journal"
+	"hearsay/peer/wire"
+)
+
+// A message is late if it was held back while its publisher was off or alone. Its TIME may then be later than the best guess of its
+// publication, so that no reader skips it for a wrong clock (package journal).
+//
+//   - A neighbor confirms our messages with a PONG, once it has been pushed all that it lacked and awaits no history.
+//   - The note "held" says that the MSGs after it are late, and by how much their TIME is later than the best guess. It stands
+//     until the next such note.
+//   - A neighbor of an earlier release gets no such note. So that it lets no message outlive its time to live, it gets a shorter one.
+//   - Each time that a neighbor tells us is dated by the doubts that it has told us.
+
+const (
+	// noteHeld has the Count 1 for late messages, and 0 for others. Its Age is journal.Entry.Held.
+	noteHeld wire.NoteKind = "held"
+	// aloneFor is how long a message must have waited for a link to count as late. Peers find each other within a second.
+	aloneFor = 3 * time.Second
+)
+
+// lateness is what a note "held" says. The zero value is that of a message that is not late.
+type lateness struct {
+	late bool
+	held time.Duration
+}
+
+// lateLink is what a link knows of late messages.
+type lateLink struct {
+	in, out  lateness    // of the next MSG in each direction
+	doubts   loss.Doubts // how much of the far side's dates is guessed
+	unshared instant     // when the link came up, no neighbor had confirmed our local messages from this date on
+}
+
+// LearnDoubt takes a note of the kind loss.NoteDoubt, which arrived on conn at the given time.
+func (t *Tree) LearnDoubt(conn wire.Conn, note wire.Note, arrived time.Time) {
+	if l := t.link(conn); l != nil {
+		t.log.LearnDoubt(&l.late.doubts, note, arrived)
+	}
+}
+
+// DateNote returns a note that arrived on conn, with the date at which we take the message that it names.
+func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.Note {
+	if l := t.link(conn); l != nil {
+		return t.log.DateNote(&l.late.doubts, note, arrived)
+	}
+	return note
+}
+
+// date returns the date at which we take a message that the far side of l has dated.
+func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant {
+	return s.log.Date(&l.late.doubts, &o.Origin, seq, published)
+}
+
+// noteLateness gives the entry of a message what its link and we know of its lateness.
+func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
+	s.log.Dated(&o.Origin, a.Seq, a.published, a.moved)
+	if said := a.link.late.in; said.late || a.moved > 0 {
+		e.Flags |= journal.HeldBack
+		e.Held = loss.Bounded(said.held + a.moved)
+	}
+}
+
+// latenessOf says how a message is sent on l.
+func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
+	waited := o.Local && e.Published >= l.late.unshared && e.Published < l.transit.linkedAt-aloneFor
+	return lateness{late: waited || e.Flags&journal.HeldBack != 0, held: e.Held}
+}
+
+// appendHeld adds the note that must come before a message, if one must.
+func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte {
+	next := l.latenessOf(o, e)
+	if next == l.late.out || !l.far.TakesHeld {
+		return b
+	}
+	l.late.out = next
+	note := wire.Note{Kind: noteHeld, Age: next.held}
+	if next.late {
+		note.Count = 1
+	}
+	return wire.AppendNote(b, note)
+}
+
+// shortened returns the frame of a held message with a time to live, for a far side that would take its TIME for the publication.
+// It returns nil if the frame in the log will do.
+func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) []byte {
+	if e.Held == 0 || l.far.TakesHeld || !wire.MayExpire(c.Text(e)) {
+		return nil
+	}
+	var f wire.Frame
+	if _, err := wire.Decode(c.Frame(e), &f); err != nil {
+		panic("the log has a frame that cannot be decoded: " + err.Error())
+	}
+	sealer := wire.NewSealer(o.ID)
+	size := sealer.HeadLen(f.Msg.Body, e.Seq)
+	head, ok := wire.ParseHead(f.Msg.Body[:size])
+	if !ok || head.TTL == 0 {
+		return nil
+	}
+	head.TTL = max(head.TTL-e.Held, time.Millisecond)
+	body := wire.AppendHead(nil, &head)
+	sealer.Seal(body, e.Seq)
+	m := wire.Msg{Time: f.Msg.Time, Hops: f.Msg.Hops, Span: f.Msg.Span, Number: f.Msg.Number, Seq: e.Seq, Context: f.Msg.Context}
+	m.Body = append(body, f.Msg.Body[size:]...)
+	if len(m.Body) > wire.MaxBody { // another publisher may escape less of a head than we do
+		return nil
+	}
+	return wire.AppendMsg(nil, &m)
+}
+
+// pushedUntil is the date before which the far side of l has been sent all messages that it lacked; unknown if there is none.
+func (h *handoff) pushedUntil(l *link) instant {
+	reached := h.push.reached(l)
+	if reached == (journal.Place{}) || !h.push.open(l) {
+		return unknown
+	}
+	if _, next := h.log.Next(&reached); next != nil {
+		return next.Published
+	}
+	return h.now
+}
+
+// noteNeighbors tells the log whether we have a neighbor.
+func (s *shared) noteNeighbors() {
+	s.log.HasNeighbors(slices.ContainsFunc(s.links, func(l *link) bool { return l.ready && !l.sender }))
+}
