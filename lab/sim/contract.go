@@ -173,6 +173,12 @@ func (w *World) reachedAll(x sentMessage) bool {
 	})
 }
 
+// isWitnessed reports whether a message was acknowledged by a host that is in the mesh now, and whose folder has lost nothing unseen.
+func (w *World) isWitnessed(s *Speaker, m *Message) bool {
+	h := s.Host
+	return m.Acknowledged && h.longRunning() && !h.firewalled && !h.disk.damaged && !h.erased && !h.options.Older
+}
+
 // due lists the messages that the reader has not read, and must read or be told of.
 func (r *Reader) due() []sentMessage {
 	list := slices.Clone(r.backfill)
@@ -184,10 +190,10 @@ func (r *Reader) due() []sentMessage {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if !s.sent() || !r.after(m) || r.has(k, x.seq) || r.looksOlder(k, x.seq) {
+			if !s.sent() || !r.after(m) || r.has(k, x.seq) {
 				continue
 			}
-			if x.seq <= traced || r.w.reachedAll(x) && !r.w.diesUnseen(s, m) {
+			if x.seq <= traced || r.w.isWitnessed(s, m) || r.w.reachedAll(x) && !r.w.diesUnseen(s, m) {
 				list = append(list, x)
 			}
 		}
@@ -259,7 +265,7 @@ func (w *World) Hidden() func() *Violation {
 }
 
 func (r *Reader) hasOrMayPass(x sentMessage) bool {
-	return r.has(x.speaker, x.seq) || r.evictedBeforeStart(x) || r.mayPass(&r.w.Ledger.Speakers[x.speaker].Messages[x.seq-1])
+	return r.has(x.speaker, x.seq) || r.evictedBeforeStart(x) || r.hasGapForClock(x) || r.mayPass(&r.w.Ledger.Speakers[x.speaker].Messages[x.seq-1])
 }
 
 // mustRead reports whether a rule is armed: some message is at stake that the reader would have no excuse to lack.
@@ -268,7 +274,7 @@ func (r *Reader) mustRead(atStake func(sentMessage) bool) bool {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if atStake(x) && s.sent() && r.after(m) && !r.looksOlder(k, x.seq) && !r.mayPass(m) && !r.passable[x] {
+			if atStake(x) && s.sent() && r.after(m) && !r.mayPass(m) && !r.passable[x] {
 				return true
 			}
 		}

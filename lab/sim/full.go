@@ -34,7 +34,7 @@ func (r *Reader) noteFull() {
 func (r *Reader) mayRepeat(m *Message) bool {
 	w := r.w
 	heldUp := w.calm.stalled(w.Now()) > 0 || w.cfg.Loss > 0 || w.cfg.Bandwidth > 0
-	return r.full && m.At <= r.left && (r.gapAt >= m.At || heldUp || w.drift > 0 || w.misdating())
+	return r.full && m.At <= r.left && (r.gapAt >= m.At || heldUp || w.drift > 0 || w.misdating() || w.youngest(m) > m.At)
 }
 
 // mayPass reports whether a full position may have taken a message for read, and the reader was told of a gap for it.

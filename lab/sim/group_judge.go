@@ -295,12 +295,12 @@ func (c *crew) due(h *Host) (kept, gone []sentMessage) {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if !c.isJob(x) || m.accepted() <= since+w.drifted(w.Now()-since) || c.mayLookOlder() {
+			if !c.isJob(x) || m.accepted() <= since+w.drifted(w.Now()-since) {
 				continue
 			}
 			if c.isKept(h, keeps[s.Origin], x) {
 				kept = append(kept, x)
-			} else if w.reachedAll(x) && !w.diesUnseen(s, m) {
+			} else if w.isWitnessed(s, m) || w.reachedAll(x) && !w.diesUnseen(s, m) {
 				gone = append(gone, x)
 			}
 		}
@@ -313,10 +313,9 @@ func (c *crew) isKept(h *Host, keeps []uint64, x sentMessage) bool {
 	return kept && c.w.Now()-c.w.message(x).At <= min(c.w.cfg.Retain, h.retain())/2
 }
 
-// mayLookOlder reports whether the group may take any job for one from before its start, as Reader.looksOlder does.
-func (c *crew) mayLookOlder() bool {
-	w := c.w
-	return w.misdating() && (w.power.strangers || w.spoiled() || w.drift > 0)
+// hasGapForClock is Reader.hasGapForClock for the group.
+func (c *crew) hasGapForClock(x sentMessage) bool {
+	return c.reportedAt >= c.w.message(x).At && c.w.isMisjudged(x)
 }
 
 func (c *crew) done(x sentMessage) bool {
@@ -330,7 +329,7 @@ func (k *Worker) Undone() func() *Violation {
 	kept, gone := c.due(k.host)
 	c.w.Armed.Note("undone", len(kept) > 0)
 	return func() *Violation {
-		kept = slices.DeleteFunc(kept, c.done)
+		kept = slices.DeleteFunc(kept, func(x sentMessage) bool { return c.done(x) || c.hasGapForClock(x) })
 		gone = slices.DeleteFunc(gone, func(x sentMessage) bool { return c.done(x) || c.reportedAt >= c.w.message(x).At })
 		lacking := gone
 		if uint64(len(kept)) > c.missed {

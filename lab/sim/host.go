@@ -84,15 +84,16 @@ type Host struct {
 	arrivals         map[sentMessage]time.Duration // when this run last received each; nil unless the World notes that
 	toldBy           map[wire.Conn]bool            // the connections on which this run has received marks; likewise
 
-	disk       *disk   // nil if it has none
-	saving     *saving // of this run
-	restored   journal.Restored
-	ended      uint32        // the last run whose end was noted
-	vouched    []wire.ID     // its runs that have surely saved their clocks
-	firstError time.Duration // of its wall clock, at its first start
-	lastError  time.Duration // and at its last
-	misdated   bool          // that has jumped so far that saved messages may seem expired, or new
-	erased     bool          // a file was deleted from its disk
+	disk        *disk   // nil if it has none
+	saving      *saving // of this run
+	restored    journal.Restored
+	ended       uint32        // the last run whose end was noted
+	vouched     []wire.ID     // its runs that have surely saved their clocks
+	firstError  time.Duration // of its wall clock, at its first start
+	lastError   time.Duration // and at its last
+	misdated    bool          // that has jumped so far that saved messages may seem expired, or new
+	clockWasSet bool          // since its last start, while it ran
+	erased      bool          // a file was deleted from its disk
 }
 
 // Options are what one peer differs in from the others.

@@ -192,7 +192,7 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	}
 	r.last = d.Seq
 	m.lodged = m.lodged || h.sender == nil
-	if before := h.begun() - m.At; before > w.mistaken() && !h.options.History && !w.misdating() {
+	if before := h.begun() - m.At; before > w.mistaken() && !h.mayAwait(m) {
 		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was published %v before it started", h.Name, name(), before))
 		return
 	}

@@ -128,7 +128,7 @@ func (r *Reader) skipped(x sentMessage) bool {
 // mayExpect reports whether peers may take a message for one that the reader expects.
 // One that its first peer still awaited would have reached it, however old.
 func (r *Reader) mayExpect(x sentMessage) bool {
-	awaited := x.seq > r.hadOf(x.speaker) && r.w.message(x).At > r.firstBegun
+	awaited := x.seq > r.hadOf(x.speaker) && r.w.youngest(r.w.message(x)) > r.firstBegun
 	return r.rewound || awaited || r.mayExpectFromStart(x)
 }
 
@@ -142,7 +142,7 @@ func (r *Reader) mayExpectFromStart(x sentMessage) bool {
 		return x.seq > had
 	}
 	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
-	return r.began-m.At-startSlack <= w.mistaken()
+	return r.began-w.youngest(m)-startSlack <= w.mistaken()
 }
 
 func (r *Reader) hadOf(speaker int) uint64 {

@@ -87,7 +87,7 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 
 // mayAwait reports whether a peer may hold later messages back for this one: it wants history, or may date it after its start.
 func (h *Host) mayAwait(m *Message) bool {
-	return h.options.History || h.w.misdating() || h.begun()-m.At <= h.w.mistaken()
+	return h.options.History || h.w.misdating() || h.begun()-h.w.youngest(m) <= h.w.mistaken()
 }
 
 // awaitsOlder reports whether a peer with history may wait for a message that no running peer has, and that has expired
@@ -261,6 +261,9 @@ func (w *World) Unkept() *Violation {
 				if _, ok := slices.BinarySearch(kept, seq); !all[seq] || ok || h.unnoticed(k, seq) {
 					continue
 				}
+				if w.mayExpireEarly(x) {
+					continue
+				}
 				if !w.beyondSome(w.message(x)) || h.canFetch(x, holds) {
 					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.name)}
 				}
@@ -277,11 +280,10 @@ func (w *World) Unkept() *Violation {
 func (w *World) window() time.Duration { return w.owedFor(w.cfg.Retain) }
 
 // afterStart reports whether h can tell that a message was published after it started. Clocks drift apart while the message
-// ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance,
-// unless a disk has come back with its clock ahead.
+// ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance.
 func (w *World) afterStart(h *Host, published time.Duration) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)+w.power.ahead+w.overaged()
+	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)+w.overaged()
 }
 
 // overaged is by how much a message with a time to live may seem older than it is: by a round trip at each hop.

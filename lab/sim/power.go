@@ -111,6 +111,9 @@ func (h *Host) restore(keys *outbox.Keys) {
 	h.reader.Raw()
 	own := h.onDisk()
 	h.noteReturn(own)
+	if h.run > 1 {
+		h.noteComeback(own)
+	}
 	maps.DeleteFunc(own, func(m sentMessage, _ bool) bool { return h.w.Ledger.Speakers[m.speaker].Host != h })
 	h.judgeRestore(own)
 }

@@ -27,9 +27,8 @@ type power struct {
 	linkedAt time.Duration // when the last link came up
 	alone    time.Duration // until when there had been none; 0 if there still is none
 
-	unwarned  bool // a peer with a disk has ended before it could know of one without
-	strangers bool // a peer with a disk has ended that may not have had the clock of all others
-	jumped    bool // the wall clock of a peer with a disk has changed since its first start
+	unwarned bool // a peer with a disk has ended before it could know of one without
+	jumped   bool // the wall clock of a peer with a disk has changed since its first start
 
 	suspectAt time.Duration // when a peer first came back with a disk that may lack messages without a trace; 0 if none has
 
@@ -38,6 +37,8 @@ type power struct {
 	apart      time.Duration // for how long in all a peer with a disk was off while another peer ran,
 	apartSince time.Duration // before this time
 	isApart    bool
+
+	comebacks []comeback // the starts from folders that were not new, in their order
 
 	returned map[sentMessage]*Life // what a disk has brought back when peers may have been about to give it up
 }
@@ -144,9 +145,6 @@ func (h *Host) noteEnd() {
 	if !still || !slices.ContainsFunc(known, func(x *Host) bool { return x.disk == nil }) {
 		w.power.unwarned = true
 	}
-	if !still || slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.sender == nil && x.run > 0 && !slices.Contains(known, x) }) {
-		w.power.strangers = true
-	}
 }
 
 // judgeRestore is called when a peer has read its folder, in which it has found some of its host's messages.
@@ -157,11 +155,6 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 	}
 	if h.run > 1 {
 		w.power.ahead += max(h.startError-h.lastError, 0)
-	}
-	for _, r := range w.readers {
-		if h.run > 1 && h.startError > h.lastError && r.at != nil && r.resumed() == 0 {
-			r.jumpedAt = w.Now()
-		}
 	}
 	if h.run > 1 && (w.power.diskless || h.disk.damaged || h.disk.scrambled) {
 		w.power.suspectAt = cmp.Or(w.power.suspectAt, w.Now())
@@ -175,17 +168,8 @@ func (h *Host) judgeRestore(found map[sentMessage]bool) {
 		w.power.jumped = true
 		h.misdated = h.misdated || jump.Abs() > w.cfg.Retain/20
 	}
-	if sound := !h.disk.damaged && !h.cramped(); h.run == 1 || !w.Armed.Note("unsaved", sound) {
-		return
-	}
-	for k, s := range w.Ledger.Speakers {
-		for i := 0; s.Host == h && i < len(s.Messages); i++ {
-			m, seq := &s.Messages[i], uint64(i+1)
-			if m.Acknowledged && w.Now()-m.At < h.window() && !found[sentMessage{k, seq}] {
-				w.violateAt(h, s, seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, seq))
-				return
-			}
-		}
+	if h.run > 1 {
+		h.judgeFolder(found)
 	}
 }
 
@@ -225,33 +209,9 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 		return false
 	case m.Acknowledged: // a peer alone knows that nobody repairs its damage
 		alone := s.Host.alive && (w.power.alone == 0 || w.power.alone > s.Host.begun()+unrest)
-		return !alone || s.Host.misdated || s.Host.cramped() || s.Host.erased
+		return !alone || s.Host.cramped() || s.Host.erased
 	}
 	return s.Host.disk != nil || w.power.unwarned || w.spoiled() || w.misdating()
-}
-
-// looksOlder reports whether a reader may take a message for one from before its time, since a wall clock has jumped. A reader
-// that has a number of the publisher never does. Nor does one that has resumed since, where all peers had one clock, unless it was
-// at its first peer during the jump. That one must flag a gap if it got the message before the reader left.
-func (r *Reader) looksOlder(speaker int, seq uint64) bool {
-	w := r.w
-	if !w.misdating() || speaker < len(r.heard) && r.heard[speaker].first() < seq {
-		return false
-	}
-	published := w.Ledger.Speakers[speaker].Messages[seq-1].At
-	untold := r.passedBy[sentMessage{speaker, seq}] && r.gapAt < published
-	return w.power.strangers || w.spoiled() || w.drift > 0 || r.resumed() < published || published < r.jumpedAt && !untold
-}
-
-// first is the first message that was heard; the highest number there is if none was.
-func (h *hearing) first() uint64 {
-	switch {
-	case h.last == 0:
-		return wire.MaxSeq
-	case len(h.gaps) > 0 && h.gaps[0].first == 1:
-		return h.gaps[0].last + 1
-	}
-	return 1
 }
 
 // remembers reports whether the disk of h must know a position that was taken among the given peers, and lack nothing since.

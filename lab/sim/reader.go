@@ -31,9 +31,6 @@ type Reader struct {
 	gapDue  bool           // no message has shown that gap yet, so the next peer must repeat it
 	digest  digest         // of what it read, was told and saved
 
-	jumpedAt time.Duration // when a disk last returned with its clock ahead, while the reader read and had never resumed
-	passedBy holdings      // what its first peer kept when it left, after such a return
-
 	counts
 	evidence
 }
@@ -89,14 +86,6 @@ func (r *Reader) resume(h *Host) (err error) {
 	return err
 }
 
-// resumed is when the reader last resumed; 0 if it never has.
-func (r *Reader) resumed() time.Duration {
-	if len(r.stays) < 2 {
-		return 0
-	}
-	return r.stay().began
-}
-
 // takeRepeats takes what a new subscription must tell again, since no message has shown it. That is no further loss.
 func (r *Reader) takeRepeats() {
 	r.counted = r.unshown
@@ -126,9 +115,6 @@ func (r *Reader) leave() {
 	}
 	r.noteLeave()
 	r.noteFull()
-	if r.jumpedAt > 0 && r.resumed() == 0 {
-		r.passedBy = r.at.holds()
-	}
 	r.saved = r.sub.Position()
 	r.digest.addText(r.saved)
 	r.sub.Close()
@@ -224,6 +210,7 @@ func (h *Host) SetClock(wrongBy time.Duration) {
 	h.w.guesses.noteStep(h, wrongBy-h.clockError)
 	h.clockError = wrongBy
 	if h.alive {
+		h.clockWasSet = true
 		h.mesh.Log().FollowClock(wrongBy - h.startError)
 	}
 }

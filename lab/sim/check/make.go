@@ -28,6 +28,10 @@ func Make(seed uint64, least, most int) *Schedule {
 		rng:      rand.New(rand.NewPCG(seed, 0x7363686564756c65)),
 	}
 	m.Peers = least + m.rng.IntN(most-least+1)
+	if dates := *m; dates.wrongDates() {
+		m.sort()
+		return m.Schedule
+	}
 	m.network()
 	m.length()
 	m.starts()

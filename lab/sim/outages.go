@@ -1,0 +1,109 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// What the judge knows of the times for which data folders were off. No peer can measure such a time. So a message that has been
+// through an outage may be taken for younger than it is, and after a wrong clock a reader may get a gap in place of a message.
+
+// doubtSlack is how long after a folder's last record a message may be published and still be taken for one of that folder's time.
+const doubtSlack = 2 * time.Second
+
+// comeback is one start of a peer from a folder that an earlier run has left.
+type comeback struct {
+	host      *Host
+	at        time.Duration
+	stoppedAt time.Duration // when the earlier run ended
+	wroteAt   time.Duration // the folder's last record is no older than this
+	linkedAt  time.Duration // until when the host had had a neighbor; negative if it never had one
+	misjudged bool          // the host's wall clock has been set since its last start, so its guess of the outage is wrong
+}
+
+// noteComeback is called when a peer has read a folder that is not new, and has found these messages in it.
+func (h *Host) noteComeback(found holdings) {
+	w := h.w
+	c := comeback{host: h, at: w.Now(), linkedAt: -1, misjudged: h.startError != h.lastError || h.clockWasSet}
+	for _, run := range w.Ledger.runs[:h.origin] {
+		if run.Host == h {
+			c.stoppedAt = run.End
+			c.linkedAt = max(c.linkedAt, run.Linked)
+		}
+	}
+	for x := range found {
+		c.wroteAt = max(c.wroteAt, w.message(x).accepted())
+	}
+	h.clockWasSet = false
+	w.power.comebacks = append(w.power.comebacks, c)
+}
+
+// youngest is the latest time at which peers may take a message to be published. Each folder that returns may have been off for no
+// time at all, as far as they can tell.
+func (w *World) youngest(m *Message) time.Duration {
+	list := w.power.comebacks
+	after := make([]time.Duration, len(list)) // the answer once each comeback has happened
+	latest := m.At
+	for i, c := range list {
+		atStop := m.At
+		for j := range i {
+			if list[j].at <= c.stoppedAt {
+				atStop = after[j]
+			}
+		}
+		switch {
+		case m.accepted() > c.stoppedAt+doubtSlack:
+		case w.cfg.Limits > 0: // a full table merges doubts
+			latest = c.at
+		default:
+			latest = max(latest, c.at-max(c.wroteAt-atStop, 0))
+		}
+		after[i] = latest
+	}
+	return latest
+}
+
+// isMisjudged reports whether a wrong guess of an outage may have misled some peer about a message. That is never so for the guesses
+// of a publisher that has been alone ever since, so those excuse nothing.
+func (w *World) isMisjudged(x sentMessage) bool {
+	m := w.message(x)
+	publisher := w.Ledger.Speakers[x.speaker].Host
+	return slices.ContainsFunc(w.power.comebacks, func(c comeback) bool {
+		wasAlone := c.host == publisher && c.linkedAt < m.accepted()
+		return c.misjudged && c.at >= m.At && !wasAlone
+	})
+}
+
+// mayExpireEarly reports whether a wrong guess of an outage may have made a message expire.
+func (w *World) mayExpireEarly(x sentMessage) bool { return w.isMisjudged(x) && w.mayHaveExpired(w.message(x)) }
+
+// hasGapForClock reports whether a reader was told of a gap, which may stand for a message that a wrong clock has misdated.
+func (r *Reader) hasGapForClock(x sentMessage) bool {
+	return r.gapAt >= r.w.message(x).At && r.w.isMisjudged(x)
+}
+
+// judgeFolder demands that a sound folder has all that its host has acknowledged, and that the peer keeps what it alone has. A message
+// that a neighbor may have got is not demanded once a wrong clock may have made it expire.
+func (h *Host) judgeFolder(found holdings) {
+	w := h.w
+	if !w.Armed.Note("unsaved", !h.disk.damaged && !h.cramped()) {
+		return
+	}
+	keeps := h.holds()
+	for k, s := range w.Ledger.Speakers {
+		for i := 0; s.Host == h && i < len(s.Messages); i++ {
+			m := &s.Messages[i]
+			x := sentMessage{k, uint64(i + 1)}
+			switch {
+			case !m.Acknowledged, w.Now()-m.At >= h.window(), w.mayExpireEarly(x):
+			case !found[x]:
+				w.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, x.seq))
+				return
+			case !keeps[x]:
+				w.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, and does not keep it", h.Name, x.seq))
+				return
+			}
+		}
+	}
+}
