@@ -16,6 +16,7 @@
 //	gap        messages may be missing, and their number is unknown
 //	end        the time that [Log.Until] gives a reader. "At the end", as in atEnd, is about the end of the log instead
 //	stopped    a reader has met a message of the origin that was published after its end, and reads no more of that origin
+//	date       the time by which a message is owed and expires. It may be later than the best guess of its publication (custody.go)
 //	position   how far a reader has read, as a text with which it goes on at any peer
 //	page       messages that were read from the files for one cursor
 //	lane       a second Log for transient messages, which a reader reads in turn with the first

@@ -15,7 +15,8 @@ const (
 	GapDamaged = GapCause(loss.Damaged)
 	// GapUnknown means that no peer remembers the time of the position: all were restarted, or it is of another mesh.
 	GapUnknown = GapCause(loss.Unknown)
-	// GapClock means that a wall clock is wrong: the one by which the position is placed, or that of a disk which has returned.
+	// GapClock means that the wall clock by which the position is placed is wrong, or that the reader has passed over messages whose
+	// age rests on a wall clock.
 	GapClock = GapCause(loss.WrongClock)
 	// GapGone means that messages are gone, of a publisher of which the reader has no number.
 	GapGone = GapCause(loss.Gone)

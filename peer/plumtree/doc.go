@@ -37,6 +37,7 @@
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
 // publish.go), and gives each a turn in Effects. A peer that only publishes runs a part of this (sender.go).
 // One with a disk begins with what it has saved, and waits for holes by other rules (restore.go, policy.go).
+// A message that was held back while its publisher was off or alone is marked, and dated so that no reader skips it (late.go).
 // Messages that a neighbor may be getting twice have a window (doubt.go), and a peer whose own line is full avoids them (congestion.go).
 //
 // # The life of a message

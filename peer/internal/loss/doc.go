@@ -15,6 +15,8 @@
 //     was evicted, or if it was announced (claim.go) and has not come in ten minutes.
 //   - The last numbers of the publishers that the log has forgotten (forgotten.go).
 //   - Late arrivals (late.go), which may lie before the time of a position that has dropped publishers.
+//   - Doubts (doubt.go): how much of the log's dates is a folder's guess of an outage. A neighbor dates new messages by them.
+//   - Suspicions (suspicion.go): between which times a resumed reader may have begun that passes over such a message.
 //   - Outages (outage.go): stops of all peers in which messages may have ended with peers without a disk, or with damaged records.
 //
 // # Invariant
@@ -47,5 +49,5 @@
 // if it passes over a message that it may not have read, or if a late arrival may lie before that time.
 //
 // If only disks lead back to a position, and it names messages of which no peer has heard, the disks are older than the position,
-// as after a restore from backups. That is a gap too (rollback.go).
+// as after a restore from backups. That is a gap too (rollback.go). So is a suspicion in whose time the position begins.
 package loss
