@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -22,6 +23,10 @@ const (
 	slowLine = 4_000_000
 	// A blackout also repeats the ten seconds since the disks took the position, in which two writers fill two windows at most.
 	blackoutWindows = 3
+	// pauseAfterFailover is how long a pause goes on after the bridge has moved, so that the backlog crosses first.
+	pauseAfterFailover = 15 * time.Second
+	// uncopiedEvents is how many events a peer receives between its last copy and the loss of its disk. That takes several round trips.
+	uncopiedEvents = 100
 )
 
 // A shop has two peers with a bridge. The head office has two peers, or one Mosquitto:
@@ -55,6 +60,10 @@ var (
 	stopHolder = bridgeFault{"the holder is stopped", 1, func(b *bridged) { b.failOver(syscall.SIGTERM, b.holder()) }}
 	killFarEnd = bridgeFault{"the far end is killed", 1, func(b *bridged) { b.failOver(syscall.SIGKILL, b.farEnd()) }}
 
+	// A paused peer repeats a window when it resumes, beside the window that the failover repeats.
+	pauseHolder = bridgeFault{"the holder is paused", 2, func(b *bridged) { b.pause(b.holder()) }}
+	pauseFarEnd = bridgeFault{"the far end is paused", 2, func(b *bridged) { b.pause(b.farEnd()) }}
+
 	lineFaults = []bridgeFault{
 		resetLine,
 		{"the line is cut", 0, func(b *bridged) { b.cut(func() {}) }},
@@ -65,11 +74,12 @@ var (
 		{"the holder is killed", 1, func(b *bridged) { b.failOver(syscall.SIGKILL, b.holder()) }},
 		{"the shop has a blackout", blackoutWindows, func(b *bridged) { b.restart(b.shop, syscall.SIGKILL) }},
 		{"the shop has a blackout during a cut", blackoutWindows, func(b *bridged) { b.cut(func() { b.restart(b.shop, syscall.SIGKILL) }) }},
+		pauseHolder,
 	}
 	// Mosquitto loses messages when it is killed, so it is only stopped.
 	restartHQ = bridgeFault{"the head office restarts", 1, func(b *bridged) { b.restart(b.hq, syscall.SIGTERM) }}
 	hqFaults  = []bridgeFault{
-		restartHQ, killFarEnd,
+		restartHQ, killFarEnd, pauseFarEnd,
 		{"both ends are killed", 2, func(b *bridged) { b.failOver(syscall.SIGKILL, b.holder(), b.farEnd()) }},
 		{"the head office has a blackout", blackoutWindows, func(b *bridged) { b.restart(b.hq, syscall.SIGKILL) }},
 	}
@@ -95,7 +105,24 @@ func TestABridgeToMosquittoUnderAllFaults(t *testing.T) {
 	nightly.Only(t)
 	t.Parallel()
 	w := newWorkspace(t)
-	newBridged(w, newMosquittoSite(w, "hq")).runFaults(inRandomOrder(t, lineFaults, shopFaults, []bridgeFault{restartHQ}))
+	newBridged(w, newMosquittoSite(w, "hq")).runFaults(inRandomOrder(t, lineFaults, shopFaults, []bridgeFault{restartHQ, pauseFarEnd}))
+}
+
+func TestABridgeLosesNothingWithTheDiskOfTheReceivingPeer(t *testing.T) {
+	needHosts(t)
+	nightly.Only(t)
+	t.Parallel()
+	w := newWorkspace(t)
+	// The third peer of each site gives messages their second copy while one peer is away.
+	shop := newSite(w, "shop", 3)
+	hq := newSite(w, "hq", 3)
+	for _, p := range slices.Concat(shop.peers, hq.peers) {
+		p.flags = append(p.flags, "--copies", "2")
+	}
+	bridgeSites(w, shop, hq).runFaults(inRandomOrder(t, []bridgeFault{
+		{"the holder loses its disk", 1, func(b *bridged) { b.loseDisk(b.shop, b.holder()) }},
+		{"the far end loses its disk", 1, func(b *bridged) { b.loseDisk(b.hq, b.farEnd()) }},
+	}))
 }
 
 func inRandomOrder(t *testing.T, lists ...[]bridgeFault) []bridgeFault {
@@ -109,9 +136,11 @@ func inRandomOrder(t *testing.T, lists ...[]bridgeFault) []bridgeFault {
 	return faults
 }
 
-// newBridged returns when the bridge is connected, and both readers read.
-func newBridged(w *workspace, hq *site) *bridged {
-	shop := newSite(w, "shop", 2)
+// newBridged is bridgeSites for a shop of two peers.
+func newBridged(w *workspace, hq *site) *bridged { return bridgeSites(w, newSite(w, "shop", 2), hq) }
+
+// bridgeSites returns when the bridge is connected, and both readers read.
+func bridgeSites(w *workspace, shop, hq *site) *bridged {
 	b := &bridged{workspace: w, shop: shop, hq: hq, line: newWAN(w, shop.peers, hq.peers, slowLine)}
 	b.ways = [2]*way{{from: shop, to: hq, prefix: "shops/7/"}, {from: hq, to: shop}}
 	shop.bridgeTo(hq, "--bridge-out", "shop/#=shops/7/", "--bridge-in", "hq/#")
@@ -212,22 +241,7 @@ func (b *bridged) judge() {
 	var found []anomaly
 	for _, w := range b.ways {
 		b.awaitCrossed(w)
-		var diverging []anomaly
-		b.poll(func() bool {
-			want := w.from.retained(w.from.peers[0], w.from.name+"/values/")
-			if len(want) == 0 {
-				b.t.Fatalf("%s has no values", w.from.name)
-			}
-			diverging = nil
-			for _, p := range w.to.peers {
-				got := w.to.retained(p, w.prefix+w.from.name+"/values/")
-				diverging = append(diverging, checkRetained(p.machine, got, want, w.from.lastAtQoS0)...)
-			}
-			if len(diverging) > 0 {
-				time.Sleep(5 * time.Second) // each look leaves a session behind
-			}
-			return len(diverging) == 0
-		})
+		diverging := b.awaitValues(w, func(string) bool { return true })
 		h := w.history()
 		found = slices.Concat(found, diverging, checkCrossing(h))
 		data, err := json.MarshalIndent(h, "", "\t")
@@ -236,6 +250,31 @@ func (b *bridged) judge() {
 		b.t.Logf("%s: %d events, %d repeats", h.Reader, len(h.Got), len(h.Got)-len(slices.Compact(slices.Sorted(slices.Values(h.Got)))))
 	}
 	b.shop.report(found)
+}
+
+// awaitValues waits until the receiving site has the writing site's values of some topics. It returns the differences that remain.
+func (b *bridged) awaitValues(w *way, counts func(name string) bool) (diverging []anomaly) {
+	b.t.Helper()
+	read := func(s *site, p *peer, prefix string) map[string]string {
+		texts := s.retained(p, prefix+w.from.name+"/values/")
+		maps.DeleteFunc(texts, func(name, _ string) bool { return !counts(name) })
+		return texts
+	}
+	b.poll(func() bool {
+		want := read(w.from, w.from.peers[0], "")
+		if len(want) == 0 {
+			b.t.Fatalf("%s has no values", w.from.name)
+		}
+		diverging = nil
+		for _, p := range w.to.peers {
+			diverging = append(diverging, checkRetained(p.machine, read(w.to, p, w.prefix), want, w.from.lastWrites())...)
+		}
+		if len(diverging) > 0 {
+			time.Sleep(5 * time.Second) // each look leaves a session behind
+		}
+		return len(diverging) == 0
+	})
+	return diverging
 }
 
 // holder waits until a peer of the shop is connected, and returns it.
@@ -255,9 +294,12 @@ func (b *bridged) awaitConnection(without ...*peer) (near, far *peer) {
 	b.t.Helper()
 	b.await("the bridge is connected", func() bool {
 		for _, near = range b.shop.peers {
+			if slices.Contains(without, near) { // If it is paused, it does not answer.
+				continue
+			}
 			s, _ := near.status()
 			for _, far = range b.hq.peers {
-				if strings.HasSuffix(s.Bridge.Addr, far.mqttAddr()) && !slices.Contains(without, near) && !slices.Contains(without, far) {
+				if strings.HasSuffix(s.Bridge.Addr, far.mqttAddr()) && !slices.Contains(without, far) {
 					return true
 				}
 			}
@@ -312,4 +354,59 @@ func (b *bridged) failOver(signal syscall.Signal, peers ...*peer) {
 func (b *bridged) restart(s *site, signal syscall.Signal) {
 	s.stopPeers(s.peers, signal)
 	s.start(s.peers...)
+}
+
+// pause stops a process, as a virtual machine is stopped, until the bridge has left it and has brought newer values. When the process
+// resumes, it finds the older ones in its socket.
+func (b *bridged) pause(p *peer) {
+	b.t.Helper()
+	alone := len(b.hq.peers) == 1 && p == b.hq.peers[0]
+	holder := b.holder()
+	p.process.setPaused(true)
+	if alone {
+		b.awaitDown(holder)
+	} else {
+		b.awaitConnection(p)
+	}
+	time.Sleep(pauseAfterFailover)
+	p.process.setPaused(false)
+	b.shop.awaitWhole()
+	b.hq.awaitWhole()
+	b.awaitTraffic()
+	// The values are checked now, because the next fault would repair them with a new connection.
+	for _, w := range b.ways {
+		diverging := b.awaitValues(w, w.from.finishedTopics())
+		if len(diverging) > 0 {
+			b.shop.report(diverging)
+			b.t.FailNow()
+		}
+	}
+}
+
+// loseDisk replaces a peer that receives from the bridge by one with an empty folder. The peer's neighbors get nothing in its last
+// moments, so each event that it acknowledges too early is lost.
+func (b *bridged) loseDisk(s *site, p *peer) {
+	b.t.Helper()
+	others := slices.DeleteFunc(slices.Clone(s.peers), func(other *peer) bool { return other == p })
+	s.stream.kill() // At that peer, the reader would get the events that its site loses.
+	s.stream.resume(others[0])
+	received := func() int {
+		status, _ := p.status()
+		return status.Bridge.Received + status.MQTT.Received
+	}
+	s.dropPackets(others, []*peer{p})
+	before := received()
+	b.await(p.machine+" receives events that it cannot copy", func() bool { return received() >= before+uncopiedEvents })
+	s.stopPeers([]*peer{p}, syscall.SIGKILL)
+	b.must(os.RemoveAll(p.folder))
+	b.awaitConnection(p)
+	// The dead peer's kernel still has the copies, and would deliver them over a link that is open.
+	for _, other := range others {
+		b.await(other.machine+" has closed its link to "+p.machine, func() bool {
+			status, ok := other.status()
+			return ok && !status.hasLinkTo(p)
+		})
+		other.run(other.onHost("nft", "flush ruleset")...)
+	}
+	p.start()
 }

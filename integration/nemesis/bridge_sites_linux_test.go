@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -38,6 +39,7 @@ type site struct {
 	begun        []string
 	acknowledged []string
 	lastAtQoS0   map[string]string // the texts of the values whose last write was one, by topic as in retained
+	writing      map[string]string // the topic, as in retained, on which each host's writer sets values now
 	got          []string          // by the reader of a Mosquitto
 	stream       *stream           // the reader of a mesh
 }
@@ -45,7 +47,7 @@ type site struct {
 // newSite makes hosts for peers with data folders and MQTT ports.
 func newSite(w *workspace, name string, hosts int) *site {
 	l := newLAN(w)
-	s := &site{cluster: &cluster{workspace: w}, name: name, lastAtQoS0: map[string]string{}}
+	s := &site{cluster: &cluster{workspace: w}, name: name, lastAtQoS0: map[string]string{}, writing: map[string]string{}}
 	for i := range hosts {
 		machine := fmt.Sprint(name, i+1)
 		p := l.newPeer(w, machine, machine)
@@ -142,7 +144,29 @@ func (s *site) write(ctx, stop context.Context, p *peer) {
 		}
 		s.mu.Lock()
 		s.lastAtQoS0[name] = atQoS0
+		s.writing[p.machine] = name
 		s.mu.Unlock()
+	}
+}
+
+// lastWrites returns a copy of lastAtQoS0.
+func (s *site) lastWrites() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.lastAtQoS0)
+}
+
+// finishedTopics returns a test for the topics that the writers have left by now. Their values no longer change.
+func (s *site) finishedTopics() func(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	finished := maps.Clone(s.lastAtQoS0)
+	for _, name := range s.writing {
+		delete(finished, name)
+	}
+	return func(name string) bool {
+		_, found := finished[name]
+		return found
 	}
 }
 

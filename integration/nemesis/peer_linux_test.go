@@ -114,9 +114,13 @@ func (p *peer) start() {
 
 // A status tells the nemesis whether a step has taken effect. The checker never sees one.
 type status struct {
-	Root     string
-	Links    []link
-	Bridge   struct{ State, Addr string }
+	Root   string
+	Links  []link
+	Bridge struct {
+		State, Addr string
+		Received    int
+	}
+	MQTT     struct{ Received int }
 	Messages struct {
 		RetainedBytes int64 `json:"retained_bytes"`
 	}
