@@ -130,7 +130,8 @@ func (c *connection) explainEnd(err error) error {
 		c.bridge.report.obstacles.set(unsubscribed, time.Now(), "a connection has ended before its filters were subscribed: "+err.Error())
 	}
 	unfinished := !c.comparison.done() || c.compared > 0
-	c.resumesComparison = unfinished && !c.far.Hearsay && (end.Closed || end.Unanswered)
+	overwritten := end.Reason == packet.TakenOver // Another peer of this site may now send outdated values.
+	c.resumesComparison = unfinished && !c.far.Hearsay && !overwritten && (end.Closed || end.Unanswered)
 	return fmt.Errorf("%v: %w", c.line.target.address, err)
 }
 

@@ -28,6 +28,8 @@ type departures struct {
 
 	caughtUp bool // the backlog is over, so the comparison may go
 	quiet    bool // nothing of the log has been in the window since the last tick
+
+	lateAfter uint64 // compareLate has examined the table up to this revision.
 }
 
 // send passes messages on, and returns why it no longer can.
@@ -80,6 +82,7 @@ func (c *connection) onTick() {
 	c.noteLosses()
 	c.caughtUp = c.caughtUp || c.quiet
 	c.quiet = !c.holdsLogged()
+	c.compareLate()
 	c.unsaved.failed = false
 	if c.bridge.gate.core.Now().Sub(c.began) > unblockedAfter {
 		report.obstacles.clear(unstored)
@@ -186,6 +189,8 @@ func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
 		c.write(&p)
 		return bridging.Pending
 	case !m.Kept && (m.TTL > 0 && s.node.TimeLeft(m) <= 0 || m.Transient && ageOf(m, c.heldUntil) > staleAfter):
+		return bridging.Skipped
+	case c.leftToComparison(l):
 		return bridging.Skipped
 	case s.circles(m, c.line.route):
 		report.looped.Add(1)

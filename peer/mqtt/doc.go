@@ -35,7 +35,7 @@
 //	older.go                  what servers of release 0.4.0 need
 //	bridge_*.go               a peer's own bridge to another site; far_end.go is the server's side of it
 //	cross.go, inlet.go        a message as it leaves a site, and as it enters one; site.go has the site's names
-//	outdated.go               the repair of a bridged value that has lost to an older one
+//	outdated.go               the repair of a bridged value that has lost to an older one; bridge_late.go does that at a foreign broker
 //	clones.go                 the warning that a clone of a data folder has taken a site's events
 //
 // The packages wills, sessions, dating and incoming decide by the rules below, and are pure. The server reaches the node through its public

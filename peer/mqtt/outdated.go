@@ -12,12 +12,12 @@ import (
 )
 
 // This file keeps bridged values in the order of their writing site. A peer that was paused or partitioned can set a value after the
-// bridge has moved to another peer and has brought a newer one. The outdated value then wins, and one of two things repairs it.
+// bridge has moved to another peer and has brought a newer one. The outdated value then wins, and two things repair that.
 //
-//   - Another site sends all values and deletions on each connection. So the peer that has received the newer value ends the
-//     bridge's connection. This needs nothing from the far end or from the peer that was paused, so both may be of an earlier release.
-//   - A foreign broker does not repeat deletions, and its values have no versions. So the bridge writes them as an MQTT client does,
-//     with the number of its connection, and the restorer sets the later write again.
+//  1. A bridged value names its writer, as an MQTT client's does, so the restorer sets the later write again. Between two sites, the
+//     writing site's versions give the order. A foreign broker has none, so the bridge numbers its connections and their values.
+//  2. If an outdated value from another site stays all the same, the peer that has received the newer one ends the bridge's connection.
+//     The next connection brings all values and deletions. The far end and the peer that was paused may be of release 0.6.0.
 
 // errOutdated ends a connection between two sites, so that the next connection compares their values.
 var errOutdated = &refusal{"", bridging.ConnectAgain, "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
@@ -52,6 +52,7 @@ func (in *inlet) inOrder(r retention, topic string, a *arrival) retention {
 	if a.trail == nil {
 		return r
 	}
+	r.writer = dating.OfSite(a.trail.Sites[0], a.trail.Version)
 	admits := r.admits
 	r.admits = func(old *values.Value) error {
 		in.gate.offers.Note(in.gate.table, topic, a.trail, in.order.reconnect)

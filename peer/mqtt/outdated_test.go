@@ -3,8 +3,14 @@ package mqtt
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -13,8 +19,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// setAndHold sets a value at the writing site. It returns the write that a paused peer of the other site makes when it resumes and
-// finds that value in its socket. Peers of release 0.6.0 make the same write.
+// setAndHold sets a value at the writing site. It returns the write that a paused peer of release 0.6.0 makes when it resumes and
+// finds that value in its socket. That write names no writer, so only a new comparison repairs it.
 func (d direction) setAndHold(name, text string) node.Post {
 	d.from.keep(d.topic+name, text)
 	changes := d.from.logged(d.topic + name)
@@ -58,8 +64,10 @@ func TestAValueThatAPausedPeerSetsLateIsRepaired(t *testing.T) {
 					late := d.setAndHold("v", c.held)
 					d.from.connect("device").retain(d.topic+"v", c.newer)
 					time.Sleep(time.Minute)
+					// A far end also compares values with each report of $SYS. This test wants the repair before the next one.
+					time.Sleep(time.Until(time.Now().Truncate(sysEvery).Add(sysEvery + time.Second)))
 					d.to.lan.peers[1].send(late)
-					time.Sleep(10 * time.Second)
+					time.Sleep(8 * time.Second)
 					for _, p := range d.to.lan.peers {
 						p.wantValues(d.there, map[string]string{"v": c.newer})
 					}
@@ -72,6 +80,34 @@ func TestAValueThatAPausedPeerSetsLateIsRepaired(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The bridge has moved to the second peer. The first one takes what is left of the old connection, and the line is down by then.
+func TestALateValueFromAnotherSiteIsRepairedWithoutAConnection(t *testing.T) {
+	withLAN(t, 2, func(l *lan) {
+		l.cut(l.peers[0])
+		bring := func(p *peer, version int, texts map[string]string) {
+			bridge := p.connect("shop", func(p *packet.Packet) { p.Properties = packet.Properties{userProperty(siteProperty, "AAAAAAAA")} })
+			defer bridge.leave()
+			trail := userProperty(fromProperty, fmt.Sprintf("0123456789abcdef0123456789abcdef.1.%d 0 till AAAAAAAA %[1]d", version))
+			for name, text := range texts {
+				bridge.publish(packet.Packet{Topic: "sales/" + name, Payload: []byte(text), QoS: 1, Retain: true, Properties: packet.Properties{trail}})
+			}
+		}
+		time.Sleep(time.Minute)
+		want := map[string]string{"changed": "2", "deleted": "", "set": "2", "large": strings.Repeat("b", 150<<10)}
+		bring(l.peers[1], 2, want)
+		time.Sleep(time.Minute)
+		bring(l.peers[0], 1, map[string]string{"changed": "1", "deleted": "1", "set": "", "large": strings.Repeat("a", 150<<10)})
+		l.cut()
+		time.Sleep(time.Minute)
+		for _, p := range l.peers {
+			p.wantValues("sales/", want)
+		}
+		if l.lines("an outdated value") > 0 {
+			t.Errorf("a comparison was asked for: %s", l.log())
+		}
+	})
 }
 
 // A comparison does not store the deletion of a topic that the receiving peer has never had.
@@ -180,4 +216,96 @@ func TestALateValueFromAForeignBrokerLosesToThatOfALaterConnection(t *testing.T)
 			})
 		})
 	}
+}
+
+// The first holder takes the bridge back during a partition, and overwrites what the second holder has sent.
+func TestAForeignBrokerEndsWithTheValuesThatAPartitionedHolderGetsLate(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(2, node.Config{}, Config{})
+		var mu sync.Mutex
+		var last net.Conn
+		retained := map[string]string{}
+		broker := &cloud{answer: func(p *packet.Packet) (packet.Type, packet.Reason) {
+			retained[p.Topic] = string(p.Payload)
+			return packet.Puback, packet.Success
+		}}
+		takeOver := func() net.Conn {
+			mu.Lock()
+			defer mu.Unlock()
+			if last != nil {
+				_ = last.Close()
+			}
+			last = broker.open()
+			return last
+		}
+		// Each peer has a line of its own, so that the test decides which one reaches the broker.
+		const both = -1
+		var reaches atomic.Int32
+		for i, p := range shop.peers {
+			dial := func(context.Context, string, string) (net.Conn, error) {
+				if only := reaches.Load(); only != both && only != int32(i) {
+					return nil, syscall.ENETUNREACH
+				}
+				return takeOver(), nil
+			}
+			b, err := startBridge(p.Node, BridgeConfig{Addrs: []string{"192.0.2.1:1883"}, ID: "shop", Out: []string{"sales/#"}}, dial)
+			must(w.t, err)
+			defer b.Close()
+			time.Sleep(5 * time.Second)
+		}
+		want := map[string]string{"sales/changed": "2", "sales/deleted": "", "sales/after-qos0": "2"}
+		for topic := range want {
+			shop.peers[1].keep(topic, "0")
+		}
+		time.Sleep(5 * time.Second)
+		shop.cut(shop.peers[0])
+		reaches.Store(1)
+		time.Sleep(25 * time.Second)
+		shop.peers[1].send(node.Post{Topic: "sales/after-qos0", Text: []byte("1"), Keep: true, Transient: true})
+		for topic, text := range want {
+			shop.peers[1].keep(topic, text)
+		}
+		time.Sleep(15 * time.Second)
+		reaches.Store(0)
+		time.Sleep(15 * time.Second)
+		wantAtBroker := func(want map[string]string) {
+			w.t.Helper()
+			broker.mu.Lock()
+			defer broker.mu.Unlock()
+			if !maps.Equal(retained, want) {
+				w.t.Fatalf("the broker has %q, want %q", retained, want)
+			}
+		}
+		wantAtBroker(map[string]string{"sales/changed": "0", "sales/deleted": "0", "sales/after-qos0": "0"})
+		shop.cut()
+		time.Sleep(15 * time.Second)
+		reaches.Store(both) // Either peer may hold the bridge now.
+		time.Sleep(30 * time.Second)
+		wantAtBroker(want)
+	})
+}
+
+// Such values are in no order with the log, so an old one could follow a newer one.
+func TestAForeignBrokerGetsOnlyTheLastTransientValueFromBeforeTheConnection(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(1, node.Config{}, Config{}).peers[0]
+		broker := &cloud{answer: func(*packet.Packet) (packet.Type, packet.Reason) { return packet.Puback, packet.Success }}
+		w.setDown(true)
+		w.bridge(shop, BridgeConfig{Addrs: []string{w.serve(1, broker.open)}, Out: []string{"sales/#"}})
+		set := func(texts ...string) {
+			for _, text := range texts {
+				shop.send(node.Post{Topic: "sales/total", Text: []byte(text), Keep: true, Transient: true})
+				time.Sleep(time.Second)
+			}
+		}
+		set("1", "2", "3")
+		w.setDown(false)
+		time.Sleep(time.Minute)
+		set("4", "5")
+		broker.mu.Lock()
+		defer broker.mu.Unlock()
+		if want := []string{"3", "4", "5"}; !slices.Equal(broker.taken, want) {
+			w.t.Errorf("the broker has got %q, want %q", broker.taken, want)
+		}
+	})
 }

@@ -9,19 +9,31 @@ import (
 // it forgets the older half. An outdated value on a forgotten topic stays until the bridge connects again.
 const MaxOffers = values.MaxValues + values.MaxDeletions
 
+// An outdated value is reported only if it stays for some calls of Outdated, since there are cheaper repairs than a comparison.
+const (
+	// restoreTicks leaves time to set a [Displaced] write again.
+	restoreTicks = 4
+	// backlogTicks applies if this peer has set the outdated value itself. A comparison can overtake the end of a backlog, and the
+	// rest of that backlog then usually brings the newer value.
+	backlogTicks = 30
+)
+
 // Offers remembers the latest version of each value that bridges have brought to this peer from other sites. With that it finds
 // outdated values that enter the table later.
 //
 // A bridge gives a value a new local version when the value arrives. So an outdated value can win, if another peer of this site was
-// paused or partitioned while it held that value. The writing site still has the right value, and a new comparison brings it.
+// paused or partitioned while it held that value. Usually the newer value is then [Displaced], and is set again. Offers finds the
+// other cases: the older write names no [Writer], the newer one was a deletion that the table did not store, or too many were
+// displaced. The writing site still has the right value, and a new comparison brings it.
 //
 // A Connection identifies the connection of a bridge. The zero value is ready.
 type Offers[Connection any] struct {
 	// The keys are hashes of topics, and the offers hold no texts, so each topic takes about 100 bytes.
 	recent, older map[uint64]offer[Connection]
 
-	revision  uint64 // Outdated has examined the table up to this revision.
-	forgotten int    // This many topics were dropped at MaxOffers since the last call of TakeForgotten.
+	suspects  []suspect // The values that were outdated when they entered the table, and are not reported yet.
+	revision  uint64    // Outdated has examined the table up to this revision.
+	forgotten int       // This many topics were dropped at MaxOffers since the last call of TakeForgotten.
 }
 
 type offer[Connection any] struct {
@@ -30,6 +42,11 @@ type offer[Connection any] struct {
 	version  uint64 // The version at that site.
 	revision uint64 // The revision of the local table when the value was offered.
 	from     Connection
+}
+
+type suspect struct {
+	value     *values.Value
+	ticksLeft int
 }
 
 // Outdated is a value in the table that is older than one that a connection has brought.
@@ -70,24 +87,44 @@ func (o *Offers[Connection]) find(key uint64) (offer[Connection], bool) {
 	return found, ok
 }
 
-// Outdated returns the outdated values that have entered the table since the last call.
+// Outdated returns each outdated value of the table once. Call it about once a second.
 func (o *Offers[Connection]) Outdated(table *values.Table) (list []Outdated[Connection]) {
 	if o.recent == nil {
 		return nil
 	}
 	for _, v := range table.Since(o.revision) {
-		trail, crossed := crossing.In(v.Headers)
-		if !crossed {
-			continue
-		}
-		latest, known := o.find(Hash(v.Topic))
-		// A value from before the offer has either been replaced, or the table has refused the offer. A comparison changes neither.
-		if known && v.Revision > latest.revision && latest.follows(&trail) {
-			list = append(list, Outdated[Connection]{v.Topic, latest.from})
+		_, outdated := o.laterOffer(v)
+		switch {
+		case outdated && v.Own:
+			o.suspects = append(o.suspects, suspect{v, backlogTicks})
+		case outdated:
+			o.suspects = append(o.suspects, suspect{v, restoreTicks})
 		}
 	}
 	o.revision = table.Revision()
+	var waiting []suspect
+	for _, s := range o.suspects {
+		later, outdated := o.laterOffer(s.value)
+		switch {
+		case outdated && s.ticksLeft > 0:
+			waiting = append(waiting, suspect{s.value, s.ticksLeft - 1})
+		case outdated:
+			list = append(list, Outdated[Connection]{s.value.Topic, later.from})
+		}
+	}
+	o.suspects = waiting
 	return list
+}
+
+// laterOffer returns the offer that makes a value outdated, and whether there is one. A replaced value has no headers, and so has none.
+func (o *Offers[Connection]) laterOffer(v *values.Value) (offer[Connection], bool) {
+	trail, crossed := crossing.In(v.Headers)
+	if !crossed {
+		return offer[Connection]{}, false
+	}
+	latest, known := o.find(Hash(v.Topic))
+	// If the value is from before the offer, the table has refused the offer. A comparison would not change that.
+	return latest, known && v.Revision > latest.revision && latest.follows(&trail)
 }
 
 // follows reports whether the offer may be a later write than the one with the trail. If two writes of a site have the same version,

@@ -28,6 +28,14 @@ func enter(table *values.Table, topic string, trail *crossing.Trail) {
 	table.Offer(0, &values.Arrival{Head: &head, Text: []byte("x"), Origin: someOrigin, Seq: head.Version})
 }
 
+// afterRestoring returns what is still outdated when the time for a restoration is over.
+func afterRestoring[C any](offers *Offers[C], table *values.Table) (list []Outdated[C]) {
+	for range restoreTicks + 1 {
+		list = append(list, offers.Outdated(table)...)
+	}
+	return list
+}
+
 func TestOnlyAnOlderWriteOfTheSameSiteIsOutdated(t *testing.T) {
 	for name, c := range map[string]struct {
 		topic    string
@@ -51,10 +59,10 @@ func TestOnlyAnOlderWriteOfTheSameSiteIsOutdated(t *testing.T) {
 		if c.outdated {
 			want = []Outdated[string]{{"t", "second"}}
 		}
-		if got := offers.Outdated(table); !slices.Equal(got, want) {
+		if got := afterRestoring(&offers, table); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
-		if again := offers.Outdated(table); again != nil {
+		if again := afterRestoring(&offers, table); again != nil {
 			t.Errorf("%s: it is reported again as %v", name, again)
 		}
 	}
@@ -66,7 +74,30 @@ func TestAnOfferThatTheTableRefusesAsksForNoComparison(t *testing.T) {
 	offers.Note(table, "t", trailAt("A", 1, 1), 1)
 	enter(table, "t", trailAt("A", 1, 1))
 	offers.Note(table, "t", trailAt("A", 2, 2), 1)
-	if got := offers.Outdated(table); got != nil {
+	if got := afterRestoring(&offers, table); got != nil {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestAValueFromThisPeersOwnBacklogIsOutdatedOnlyIfItStays(t *testing.T) {
+	table := values.NewTable(1 << 30)
+	var offers Offers[int]
+	bring := func(topic string, trail *crossing.Trail) {
+		offers.Note(table, topic, trail, 1)
+		head := wire.Head{Topic: topic, Version: table.Revision() + 1, Headers: []wire.Header{{Key: crossing.Header, Value: trail.String()}}}
+		table.Offer(0, &values.Arrival{Head: &head, Text: []byte("x"), Origin: someOrigin, Seq: head.Version, Own: true})
+	}
+	for _, topic := range []string{"replaced", "stays"} {
+		offers.Note(table, topic, trailAt("A", 2, 2), 1) // A comparison brings a deletion, which the table does not store.
+		bring(topic, trailAt("A", 1, 1))
+	}
+	for tick := range backlogTicks {
+		if got := offers.Outdated(table); got != nil {
+			t.Fatalf("got %v at tick %d", got, tick)
+		}
+	}
+	bring("replaced", trailAt("A", 2, 2))
+	if got := offers.Outdated(table); len(got) != 1 || got[0].Topic != "stays" {
 		t.Errorf("got %v", got)
 	}
 }
@@ -80,7 +111,7 @@ func TestOffersForgetTheOlderHalfAtTheirLimit(t *testing.T) {
 	}
 	enter(table, strconv.Itoa(MaxOffers-1), trailAt("A", 1, 1))
 	enter(table, strconv.Itoa(MaxOffers), trailAt("A", 1, 1))
-	if got := offers.Outdated(table); len(got) != 1 || got[0].From != MaxOffers {
+	if got := afterRestoring(&offers, table); len(got) != 1 || got[0].From != MaxOffers {
 		t.Errorf("got %v", got)
 	}
 	if first, second := offers.TakeForgotten(), offers.TakeForgotten(); first != MaxOffers || second != 0 {
@@ -103,7 +134,7 @@ func TestComparisonsOnRequestEndWithTheValuesOfTheWritingSite(t *testing.T) {
 			}
 		}
 		tick := func() (compared bool) {
-			if offers.Outdated(table) == nil {
+			if afterRestoring(&offers, table) == nil {
 				return false
 			}
 			for i := range 3 {

@@ -33,6 +33,12 @@ func Hash(text string) uint64 {
 	return binary.BigEndian.Uint64(sum[:]) >> 16
 }
 
+// OfSite is the Writer of a value that another site has written at some version. Its connection began ten years ago, so only the
+// versions decide between two such writes, and no clock does.
+func OfSite(site string, version uint64) Writer {
+	return Writer{Client: Hash("site " + site), Since: version, Began: -10 * 365 * 24 * time.Hour}
+}
+
 // Blank takes as much room as any result of Header.
 var Blank = Writer{}.Header(0, 0)
 
