@@ -5,12 +5,20 @@ package compat_test
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
+
+// hasRoster reports whether a build's peer keeps the records of machines, as from release 0.6.0 on.
+func (b build) hasRoster() bool {
+	_, err := os.Stat(filepath.Join(b.source, "peer", "internal", "roll"))
+	return err == nil
+}
 
 // machineRecordsOpen has a peer of one release miss a machine. With that folder, a peer of the other release must still miss it, since
 // the same time. When the machine returns with the first release, it must take the mark off its record.

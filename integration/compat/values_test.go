@@ -128,7 +128,7 @@ func valueFilesOpen(t *testing.T, writer, reader build) {
 	m.start(t, reader.peer)
 	want.await(t, m)
 	deletions := 1
-	if writer.source == filepath.Join("..", "..") { // an earlier release counts the goodbye of today's peer
+	if writer.hasRoster() && !reader.hasRoster() { // a release without the roster counts the other peer's goodbye
 		deletions++
 	}
 	if got := m.status(t).Values.Deletions; got != deletions {

@@ -178,3 +178,16 @@ func TestAPeerBehindASlowLinkKnowsThatItLags(t *testing.T) {
 		t.Errorf("once it has all, its account is %+v", a)
 	}
 }
+
+// Such a neighbor tells its limits, and not what it holds.
+func TestAShorterRetentionIsNamedBesideANeighborOfAnEarlierRelease(t *testing.T) {
+	l := settledLAN(t, 2)
+	h := l.peers[0]
+	if s := h.Shortfall(); s.Any() {
+		t.Errorf("with equal limits it reports %+v", s)
+	}
+	h.noteLinks[0].retain = 2 * h.cfg.Retain
+	if s := h.Shortfall(); !s.ByAge || s.BySize || s.Held != 0 || s.Neighbor != l.peers[1].cfg.Name {
+		t.Errorf("with half the retention it reports %+v", s)
+	}
+}

@@ -69,7 +69,7 @@ func TestAReadIsUnreachedFromAMachinesCutUntilItsReturn(t *testing.T) {
 		l.isolate(till)
 		till.sendSome(t, 5)
 		wantReads(t, others, ListenOptions{}, "unreached: a peer that may have some of the messages is out of reach (missing: peer-1)")
-		time.Sleep(3 * time.Minute)
+		time.Sleep(20 * time.Second)
 		wantReads(t, others, ListenOptions{}, "peer members --forget")
 		till.wantRead(t, ListenOptions{}, "(missing: peer-10, peer-2, peer-3, peer-4, peer-5, and 4 more)")
 
@@ -156,13 +156,19 @@ func TestANeighborWithoutARecordIsMissedUntilItAnswersOrForTenMinutes(t *testing
 		l := meshOf(t, siteSize, nil)
 		n := l.nodes[0]
 		l.isolate(n)
-		time.Sleep(time.Minute)
+		time.Sleep(10 * time.Second)
 		n.wantRead(t, ListenOptions{}, "(vanished: ")
 		l.endPartition()
 		wantReads(t, l.nodes, ListenOptions{}, "") // most former neighbors have other links now
-
-		l.isolate(n)
-		time.Sleep(11 * time.Minute)
+	})
+	synctest.Test(t, func(t *testing.T) {
+		l := meshOf(t, 2, nil)
+		n := l.nodes[0]
+		time.Sleep(time.Second)
+		l.kill(l.nodes[1])
+		time.Sleep(9 * time.Minute)
+		n.wantRead(t, ListenOptions{}, "(vanished: peer-2)")
+		time.Sleep(2 * time.Minute)
 		n.wantRead(t, ListenOptions{}, "alone")
 	})
 }

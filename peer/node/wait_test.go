@@ -192,12 +192,13 @@ func TestACatchUpSaysWhatSmallerLimitsDoNotKeep(t *testing.T) {
 		limit func(c *Config)
 		want  string // a regular expression
 	}{
-		"equal limits":   {func(*Config) {}, `$`},
-		"enough of both": {func(c *Config) { c.RetainBytes = 16 << 20; c.Retain = 5 * time.Minute }, `$`},
+		"equal limits": {func(*Config) {}, `$`},
+		"enough bytes": {func(c *Config) { c.RetainBytes = 16 << 20 }, `$`},
+		"enough time":  {func(c *Config) { c.Retain = 5 * time.Minute }, `$`},
 		"fewer bytes": {func(c *Config) { c.RetainBytes = MinRetainBytes },
 			`; this peer does not keep 2\d{3} of the 3000 messages that peer-1 holds: to keep them, raise --retain-bytes from 1MiB to 64MiB$`},
 		"a shorter time": {func(c *Config) { c.Retain = 30 * time.Second },
-			`; this peer does not keep 3000 of the 3000 messages that peer-1 holds: to keep them, raise --retain from 30s to 10m0?s?$`},
+			`; this peer does not keep 3000 of the 3000 messages that peer-1 holds: to keep them, raise --retain from 30s to 10m0s$`},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLAN(t, 1, 1, nil)

@@ -80,3 +80,26 @@ func TestAnotherPeersCallSettlesOnlyAnEarlierDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADoubtAboutALinkDatesAnAbsence(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	finish := func(c *Call) *Result {
+		c.Advance(c.Deadline(), func() bool { return true })
+		return c.Advance(c.Deadline(), nil)
+	}
+	var suspicious, both Call
+	suspicious.Suspect(start)
+	both.Suspect(start)
+	linkEnded := start.Add(time.Second)
+	both.Doubt(linkEnded, rng)
+	both.Suspect(linkEnded.Add(time.Second))
+	if !both.Deadline().Before(suspicious.Deadline()) {
+		t.Errorf("a peer that has lost a link calls at %v, and one that has not at %v", both.Deadline(), suspicious.Deadline())
+	}
+	if r := finish(&suspicious); r.Prompt {
+		t.Errorf("a suspicion alone gives %+v", r)
+	}
+	if r := finish(&both); !r.Prompt || !r.DoubtedAt.Equal(linkEnded) {
+		t.Errorf("the end of a link gives %+v", r)
+	}
+}
