@@ -92,7 +92,11 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 			if ctx.Err() != nil {
 				return
 			}
-			if b.gaveUp = errors.Is(err, errHandedOver); !b.gaveUp {
+			b.gaveUp = errors.Is(err, errHandedOver)
+			switch {
+			case errors.Is(err, errYielded):
+				b.report.standBy()
+			case !b.gaveUp:
 				b.report.down(err)
 			}
 			sleep(ctx, tick)
@@ -174,12 +178,10 @@ func (b *Bridge) serve(ctx context.Context) error {
 			}
 		})
 		if working {
-			if err := b.hold(held, o); err != nil {
-				return err
-			}
-		} else {
-			b.standBy(held)
+			err := b.hold(held, o)
+			return cmp.Or(err, context.Cause(ctx), errYielded)
 		}
+		b.standBy(held)
 		<-held.Done()
 	}
 	return context.Cause(ctx)
@@ -207,6 +209,10 @@ func (b *Bridge) read(ctx context.Context, o *outlet) error {
 
 // errHandedOver ends a member whose bridge is down, so that another gets its turn.
 var errHandedOver = errors.New("another peer takes the bridge over")
+
+// errYielded ends a member when the group has given the bridge to another peer, as after a pause or a partition. The group would
+// otherwise wait forever for the messages in the window to be confirmed, and could never give the bridge to this peer again.
+var errYielded = errors.New("another peer has the bridge")
 
 // standBy reports that state. A peer that has given up goes on warning until another has connected, since all may be down in turn.
 func (b *Bridge) standBy(ctx context.Context) {

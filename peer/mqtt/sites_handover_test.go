@@ -3,6 +3,7 @@ package mqtt
 import (
 	"context"
 	"net"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -40,5 +41,38 @@ func TestAPeerWithoutAWayOutHandsTheBridgeOverAndWarnsUntilAnotherHasOne(t *test
 		office.wantLogged("sales/x", numbered(1, 5)...)
 		shops[0].wantWarning("")
 		shops[1].wantWarning("")
+	})
+}
+
+// Both peers hold the bridge in the partition, and have messages that they cannot send. One of them yields after the heal.
+func TestAPeerThatHasYieldedWithUnsentMessagesTakesTheBridgeOverAgain(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(2, node.Config{}, Config{})
+		office := w.site(1, node.Config{}, Config{}).peers[0]
+		w.setDown(true)
+		for _, p := range shop.peers {
+			w.bridge(p, shopTo(w.at(1, office)))
+		}
+		shop.cut(shop.peers[0])
+		time.Sleep(15 * time.Second)
+		for _, p := range shop.peers {
+			p.sendEach("sales/x", p.Name())
+		}
+		time.Sleep(5 * time.Second)
+		shop.cut()
+		time.Sleep(10 * time.Second)
+		w.setDown(false)
+		time.Sleep(30 * time.Second)
+		holder := slices.IndexFunc(shop.peers, func(p *peer) bool { return p.status().Bridge.State == bridgeConnected })
+		if holder < 0 {
+			w.t.Fatalf("no peer is connected: %s", shop.log())
+		}
+		shop.peers[holder].kill()
+		shop.peers[1-holder].sendEach("sales/y", "after the failover")
+		time.Sleep(time.Minute)
+		office.wantLogged("shops/7/sales/y", "after the failover")
+		if got := office.texts("shops/7/sales/x"); len(got) != 2 {
+			w.t.Errorf("of the messages from the partition, the office has %q", got)
+		}
 	})
 }
