@@ -47,6 +47,7 @@ func (c *connection) onPuback(p *packet.Packet) {
 	switch f.Fate {
 	case bridging.Passed:
 		c.passed++
+		c.bridge.report.obstacles.clear(interrupted)
 		if l.ofGroup() {
 			c.bridge.report.sent.Add(1)
 		}
@@ -99,6 +100,7 @@ func (c *connection) reportOldest() {
 		c.underway.Store(0)
 		report.waits(time.Time{})
 		report.obstacles.clear(untaken)
+		report.obstacles.clear(interrupted)
 		return
 	}
 	oldest := c.window.At(0)

@@ -125,6 +125,9 @@ func (c *connection) explainEnd(err error) error {
 	if suspect := c.window.Disconnect(time.Now(), end); suspect != nil {
 		c.noteFailure(suspect, err.Error())
 	}
+	if c.far.Hearsay && (end.Unanswered || end.Closed && bridging.Shuns(end.Reason)) {
+		c.bridge.report.obstacles.set(interrupted, time.Now(), err.Error())
+	}
 	c.confirm()
 	if !c.subscription.requests.Answered() {
 		c.bridge.report.obstacles.set(unsubscribed, time.Now(), "a connection has ended before its filters were subscribed: "+err.Error())

@@ -247,8 +247,10 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) error {
 			return nil
 		}
 		b.report.down(err)
-		// After a failed dial the far end may have restarted, and lost its values.
-		o.resumesComparison = o.resumesComparison && connected
+		if !connected {
+			o.resumesComparison = false   // the far end may have restarted, and lost its values
+			b.report.obstacles.clearAll() // the bridge is down, which has a warning of its own
+		}
 		if connected {
 			downSince = time.Now()
 		} else if time.Since(downSince) >= handOverAfter && b.hasStandby(ctx) {

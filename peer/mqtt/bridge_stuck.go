@@ -16,16 +16,18 @@ type obstacleKind int
 
 const (
 	untaken      obstacleKind = iota // the far end does not take the oldest outgoing message
+	interrupted                      // a peer has not answered or has hung up, which begins no trial, and no message has passed since
 	unlettered                       // this site cannot store the dead letter of an outgoing event
 	unsubscribed                     // the far end has not answered for every filter
 	unstored                         // this site cannot read or store an incoming message
 	obstacleKinds
 )
 
-func (k obstacleKind) isOutgoing() bool { return k == untaken || k == unlettered }
+func (k obstacleKind) isOutgoing() bool { return k == untaken || k == interrupted || k == unlettered }
 
 var obstacleRemedies = [obstacleKinds]string{
 	untaken:      "check the far end's load, quotas and limits before the retention is over; if later messages pass, this one is set aside",
+	interrupted:  "run `peer health` at the far end, and check its disks and that enough peers run for its --copies",
 	unlettered:   "check this site's disks, and that enough peers run for --copies",
 	unsubscribed: "check the far end's limits and ACL for the filters of --bridge-in",
 	unstored:     "check this site's disks, that enough peers run for --copies, and that the far end speaks MQTT 5 correctly",

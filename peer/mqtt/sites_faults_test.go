@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/mqtt/internal/bridging"
 	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
@@ -98,6 +99,7 @@ func limitedTo(rate int, failure response) func(*packet.Packet) response {
 
 // The second time, the broker has lost its values. Only a comparison brings them, and it has more than a window.
 func TestARateLimitLosesNeitherEventsNorValues(t *testing.T) {
+	nightly.Long(t)
 	forEachFailure(t, func(w *wan, failure response) {
 		b := &faultyBroker{onPublish: limitedTo(100, failure)}
 		shop, cfg := w.shopWith(b)
@@ -237,6 +239,25 @@ func TestTheBridgeWarnsWhileThisSiteCannotStoreIncomingMessages(t *testing.T) {
 		site.add(node.Config{Data: w.t.TempDir()}, Config{})
 		time.Sleep(30 * time.Second)
 		shop.wantWarning("")
+	})
+}
+
+func TestTheBridgeWarnsWhileTheOtherSiteCannotStoreItsMessages(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(1, node.Config{}, Config{}).peers[0]
+		office := w.site(1, node.Config{Copies: 2}, Config{})
+		w.bridge(shop, shopTo(w.at(1, office.peers[0])))
+		shop.sendEach("sales/x", "1")
+		time.Sleep(15 * time.Second)
+		for range 20 {
+			time.Sleep(1300 * time.Millisecond)
+			shop.wantWarning("bridge-stuck", "outgoing")
+		}
+		office.add(node.Config{Data: w.t.TempDir()}, Config{})
+		time.Sleep(30 * time.Second)
+		shop.wantWarning("")
+		shop.wantLogged(letterTopics + "#")
+		office.peers[1].wantLogged("shops/#", "1")
 	})
 }
 
