@@ -105,7 +105,8 @@ func (w *Window[M]) Next(now time.Time) (m *M, id uint16) {
 }
 
 func (w *Window[M]) isCandidate(f *Flight[M]) bool {
-	return f.Fate == Pending && !(w.trial.active && f.failedIn == w.trial.round)
+	probed := w.trial.active && f.failedIn == w.trial.round
+	return f.Fate == Pending && !probed
 }
 
 // Deadline is when Next may return a message although nothing else has happened. The zero time means never.
