@@ -146,13 +146,13 @@ func (w *World) FalseAlarm() *Violation {
 func (r *Reader) isClear(s *stay, at time.Duration) bool {
 	w := r.w
 	switch {
-	case s.unclear || !r.inMesh():
+	case gapWithoutWitness.grants(s.unclear) || !r.inMesh():
 		return false
-	case w.cfg.Limits > 0 || r.full || w.tableFull(): // a limit that drops evidence leaves a gap
+	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.tableFull()): // a limit that drops evidence leaves a gap
 		return false
-	case w.drifted(at) > startSlack || w.misdating(): // the position may seem to lie in the future
+	case gapAfterWrongClock.grants(w.drifted(at) > startSlack || w.misdating()): // the position may seem to lie in the future
 		return false
-	case w.power.suspectAt > 0 && w.power.suspectAt <= at && !w.rested(s.began): // a peer may declare an outage
+	case gapAfterOutage.grants(w.power.suspectAt > 0 && w.power.suspectAt <= at && !w.rested(s.began)): // a peer may declare an outage
 		return false
 	}
 	return r.lacksNothing(s, at)

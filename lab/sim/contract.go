@@ -128,7 +128,7 @@ func (w *World) Reckon() {
 // reckon notes that a peer of the whole mesh keeps a message.
 func (w *World) reckon(x sentMessage) {
 	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
-	if m.reckoned || w.Now()-m.At > w.cfg.Retain/2 {
+	if m.reckoned || retentionEnds.grants(w.Now()-m.At > w.cfg.Retain/2) {
 		return
 	}
 	m.reckoned = true
@@ -149,7 +149,7 @@ func (r *Reader) isHistory(m *Message) bool {
 // after reports whether a message was clearly published after the reader began.
 func (r *Reader) after(m *Message) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return m.accepted() > r.began+r.w.drifted(r.w.Now()-m.At+clockEvery)
+	return m.accepted() > r.began+startIsBlurred.margin(r.w.drifted(r.w.Now()-m.At+clockEvery))
 }
 
 // sent reports whether the speaker's program was told "sent": by Publish at a long-running peer, or by Close.
@@ -176,7 +176,17 @@ func (w *World) reachedAll(x sentMessage) bool {
 // isWitnessed reports whether a message was acknowledged by a host that is in the mesh now, and whose folder has lost nothing unseen.
 func (w *World) isWitnessed(s *Speaker, m *Message) bool {
 	h := s.Host
-	return m.Acknowledged && h.longRunning() && !h.firewalled && !h.disk.damaged && !h.erased && !h.options.Older
+	return m.Acknowledged && h.longRunning() && !h.firewalled && !diskFails.grants(h.disk.damaged || h.erased) && !h.options.Older
+}
+
+// mayVanish reports whether a message of which the reader has no trace may be lost without a report.
+func (w *World) mayVanish(x sentMessage) bool {
+	s := w.Ledger.Speakers[x.speaker]
+	m := w.message(x)
+	if w.isWitnessed(s, m) {
+		return false
+	}
+	return diesWithPublisher.grants(!w.reachedAll(x)) || w.diesUnseen(s, m)
 }
 
 // due lists the messages that the reader has not read, and must read or be told of.
@@ -193,7 +203,7 @@ func (r *Reader) due() []sentMessage {
 			if !s.sent() || !r.after(m) || r.has(k, x.seq) {
 				continue
 			}
-			if x.seq <= traced || r.w.isWitnessed(s, m) || r.w.reachedAll(x) && !r.w.diesUnseen(s, m) {
+			if x.seq <= traced || !r.w.mayVanish(x) {
 				list = append(list, x)
 			}
 		}
@@ -228,7 +238,7 @@ func (w *World) Untold() func() *Violation {
 }
 
 // inMesh reports whether the reader reads at a peer to which messages are owed.
-func (r *Reader) inMesh() bool { return r.at != nil && !r.at.firewalled }
+func (r *Reader) inMesh() bool { return r.at != nil && !guestHasNoSlot.grants(r.at.firewalled) }
 
 // Hidden returns a function that is a violation as long as a reader lacks a message that is due now, and that its peer keeps.
 // A gap does not excuse that, so a wrong clock cannot hide a message behind one, unless a full position has passed the message.
@@ -244,7 +254,7 @@ func (w *World) Hidden() func() *Violation {
 		atStake := func(x sentMessage) bool {
 			s := w.Ledger.Speakers[x.speaker]
 			_, kept := slices.BinarySearch(keeps[s.Origin], x.seq)
-			return kept && w.Now()-s.Messages[x.seq-1].At <= min(w.cfg.Retain, r.at.retain())/2
+			return kept && !retentionEnds.grants(w.Now()-s.Messages[x.seq-1].At > min(w.cfg.Retain, r.at.retain())/2)
 		}
 		w.Armed.Note("hidden", r.mustRead(atStake))
 		due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })

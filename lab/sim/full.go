@@ -25,7 +25,7 @@ func (r *Reader) noteFull() {
 		places = 2*places + 1
 	}
 	r.full = r.full || places > room
-	if r.full {
+	if fullPositionRecounts.grants(r.full) {
 		r.retold = r.missed
 	}
 }
@@ -34,12 +34,12 @@ func (r *Reader) noteFull() {
 func (r *Reader) mayRepeat(m *Message) bool {
 	w := r.w
 	heldUp := w.calm.stalled(w.Now()) > 0 || w.cfg.Loss > 0 || w.cfg.Bandwidth > 0
-	return r.full && m.At <= r.left && (r.gapAt >= m.At || heldUp || w.drift > 0 || w.misdating() || w.youngest(m) > m.At)
+	return fullPositionRepeats.grants(r.full && m.At <= r.left && (r.gapAt >= m.At || heldUp || w.drift > 0 || w.misdating() || w.youngest(m) > m.At))
 }
 
 // mayPass reports whether a full position may have taken a message for read, and the reader was told of a gap for it.
 func (r *Reader) mayPass(m *Message) bool {
 	w := r.w
 	looksOlderBy := w.drifted(w.Now()-m.At) + w.power.ahead
-	return r.full && m.At-looksOlderBy <= min(r.left+droppedFor, r.stay().began) && r.gapAt >= m.At
+	return fullPositionSkips.grants(r.full && m.At-looksOlderBy <= min(r.left+droppedFor, r.stay().began) && r.gapAt >= m.At)
 }

@@ -205,20 +205,21 @@ func (c *crew) noteArmed(x sentMessage, next *handling) {
 // forbids returns the rule by which a job must not be taken again, or nothing. The work from a start that has lost is repeated.
 func (c *crew) forbids(x sentMessage, earlier, next *handling) (rule string) {
 	a, b := earlier.by, next.by
-	if earlier.start != next.start || earlier.confirmed < 0 && (a.ended || a.member.Unconfirmed() == 0) {
+	if startLoses.grants(earlier.start != next.start) || memberEnds.grants(earlier.confirmed < 0 && (a.ended || a.member.Unconfirmed() == 0)) {
 		return ""
 	}
 	if c.reach.together(a, b, earlier.taken) {
 		return "repeated"
 	}
 	came, received := b.host.arrivals[x]
-	if !received || b.host.repairs(x) { // such a job is no news, and no worker rests for it
+	if !received || repairRedoes.grants(b.host.repairs(x)) { // such a job is no news, and no worker rests for it
 		came = -1
 	}
-	if earlier.confirmed >= 0 && c.reach.informed(a, earlier.confirmed+recordedWithin+c.w.drifted(recordedWithin), b, came) {
-		return "redone"
+	known := earlier.confirmed >= 0 && c.reach.informed(a, earlier.confirmed+recordedWithin+c.w.drifted(recordedWithin), b, came)
+	if workNotKnown.grants(!known) {
+		return ""
 	}
-	return ""
+	return "redone"
 }
 
 // repairs reports whether a message may have come to repair the peer's disk: that is damaged, and an earlier run had the message.
@@ -267,7 +268,7 @@ func (c *crew) judgeEnd(k *Worker, why error) {
 	switch {
 	case k.hung && errors.Is(why, group.ErrSilent):
 		c.w.Armed.Note("hung", true)
-	case errors.Is(why, group.ErrNotAdmitted) && (c.w.lastFault > k.joined-unrest || !c.w.Undisturbed() || k.host.firewalled):
+	case errors.Is(why, group.ErrNotAdmitted) && joinFails.grants(c.w.lastFault > k.joined-unrest || !c.w.Undisturbed() || k.host.firewalled):
 	case c.reach.ranSince(k, k.joined):
 		c.w.violateAt(k.host, nil, 0, "dismissed", fmt.Sprintf("%s works, and is ended: %v", k.name, why))
 	}
@@ -286,7 +287,7 @@ func (c *crew) due(h *Host) (kept, gone []sentMessage) {
 	since := w.Now()
 	has := startsAt(h)
 	for _, s := range c.starts {
-		if s.admitted >= 0 && c.survives(s, has, 0) {
+		if s.admitted >= 0 && !groupStartDies.grants(!c.survives(s, has, 0)) {
 			since = min(since, s.admitted)
 		}
 	}
@@ -295,12 +296,12 @@ func (c *crew) due(h *Host) (kept, gone []sentMessage) {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
-			if !c.isJob(x) || m.accepted() <= since+w.drifted(w.Now()-since) {
+			if !c.isJob(x) || m.accepted() <= since+startIsBlurred.margin(w.drifted(w.Now()-since)) {
 				continue
 			}
 			if c.isKept(h, keeps[s.Origin], x) {
 				kept = append(kept, x)
-			} else if w.isWitnessed(s, m) || w.reachedAll(x) && !w.diesUnseen(s, m) {
+			} else if !w.mayVanish(x) {
 				gone = append(gone, x)
 			}
 		}
@@ -310,12 +311,12 @@ func (c *crew) due(h *Host) (kept, gone []sentMessage) {
 
 func (c *crew) isKept(h *Host, keeps []uint64, x sentMessage) bool {
 	_, kept := slices.BinarySearch(keeps, x.seq)
-	return kept && c.w.Now()-c.w.message(x).At <= min(c.w.cfg.Retain, h.retain())/2
+	return kept && !retentionEnds.grants(c.w.Now()-c.w.message(x).At > min(c.w.cfg.Retain, h.retain())/2)
 }
 
 // hasGapForClock is Reader.hasGapForClock for the group.
 func (c *crew) hasGapForClock(x sentMessage) bool {
-	return c.reportedAt >= c.w.message(x).At && c.w.isMisjudged(x)
+	return clockGivesGap.grants(c.reportedAt >= c.w.message(x).At && c.w.isMisjudged(x))
 }
 
 func (c *crew) done(x sentMessage) bool {

@@ -27,5 +27,6 @@ func (g *guesses) datesOf(m *Message) (earliest, latest time.Duration) {
 	if m.At >= g.last {
 		return m.accepted(), m.At
 	}
-	return m.accepted() - g.most, min(m.At+g.most, g.last)
+	wrongBy := readGoesByGuess.margin(g.most)
+	return m.accepted() - wrongBy, min(m.At+wrongBy, g.last)
 }

@@ -108,12 +108,12 @@ func (r *Reader) countable(speaker int, passable map[sentMessage]bool) uint64 {
 		x := sentMessage{speaker, uint64(i + 1)}
 		lacks := (passable[x] || r.skipped(x)) && r.mayExpect(x) && !r.w.leftNoTrace(x)
 		// A message that a full position would repeat is counted instead, once it has expired.
-		if lacks || r.mayRepeat(&messages[i]) {
+		if lacks || fullPositionRecounts.grants(r.mayRepeat(&messages[i])) {
 			lacked++
 			last = x.seq
 		}
 	}
-	if r.mayLackNumber(speaker) {
+	if countWithoutNumber.grants(r.mayLackNumber(speaker)) {
 		return last
 	}
 	return lacked
@@ -129,20 +129,20 @@ func (r *Reader) skipped(x sentMessage) bool {
 // One that its first peer still awaited would have reached it, however old.
 func (r *Reader) mayExpect(x sentMessage) bool {
 	awaited := x.seq > r.hadOf(x.speaker) && r.w.youngest(r.w.message(x)) > r.firstBegun
-	return r.rewound || awaited || r.mayExpectFromStart(x)
+	return countBeforeStart.grants(r.rewound || awaited) || r.mayExpectFromStart(x)
 }
 
 // mayExpectFromStart is mayExpect for a reader that no gap has rewound.
 func (r *Reader) mayExpectFromStart(x sentMessage) bool {
 	w := r.w
-	if r.history || w.misdating() {
+	if r.history || countBeforeStart.grants(w.misdating()) {
 		return true
 	}
 	if had := r.hadOf(x.speaker); had > 0 && !r.full {
 		return x.seq > had
 	}
 	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
-	return r.began-w.youngest(m)-startSlack <= w.mistaken()
+	return countBeforeStart.grants(r.began-w.youngest(m)-startSlack <= w.mistaken())
 }
 
 func (r *Reader) hadOf(speaker int) uint64 {

@@ -83,7 +83,7 @@ func (h *Host) offer(o *order, turn bool) (outbox.Receipt, error) {
 	if err != nil {
 		return r, err
 	}
-	known := before.run == h.run || before.published && w.Armed.Note("doubled", h.mustStillHave(before.at))
+	known := before.run == h.run || before.published && w.Armed.Note("doubled", !idForgotten.grants(!h.mustStillHave(before.at)))
 	if r.ID != o.id {
 		if known {
 			w.violateAt(h, nil, 0, "doubled", fmt.Sprintf("%s makes a second message of the id %q", h.Name, o.post.Key))
@@ -129,7 +129,7 @@ func (h *Host) judgeCopies(o *order) {
 			have++
 		case x.disk != nil && x.disk.hasSynced(o.post.Text):
 			have++
-		case x.disk != nil && (x.disk.damaged || x.keepsLess() && (x.cramped() || w.Now()-o.at > x.window())):
+		case x.disk != nil && (diskFails.grants(x.disk.damaged) || x.keepsLess() && retentionEnds.grants(x.cramped() || w.Now()-o.at > x.window())):
 			sound = false
 		}
 	}

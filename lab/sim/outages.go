@@ -76,18 +76,20 @@ func (w *World) isMisjudged(x sentMessage) bool {
 }
 
 // mayExpireEarly reports whether a wrong guess of an outage may have made a message expire.
-func (w *World) mayExpireEarly(x sentMessage) bool { return w.isMisjudged(x) && w.mayHaveExpired(w.message(x)) }
+func (w *World) mayExpireEarly(x sentMessage) bool {
+	return clockExpiresEarly.grants(w.isMisjudged(x) && w.mayHaveExpired(w.message(x)))
+}
 
 // hasGapForClock reports whether a reader was told of a gap, which may stand for a message that a wrong clock has misdated.
 func (r *Reader) hasGapForClock(x sentMessage) bool {
-	return r.gapAt >= r.w.message(x).At && r.w.isMisjudged(x)
+	return clockGivesGap.grants(r.gapAt >= r.w.message(x).At && r.w.isMisjudged(x))
 }
 
 // judgeFolder demands that a sound folder has all that its host has acknowledged, and that the peer keeps what it alone has. A message
 // that a neighbor may have got is not demanded once a wrong clock may have made it expire.
 func (h *Host) judgeFolder(found holdings) {
 	w := h.w
-	if !w.Armed.Note("unsaved", !h.disk.damaged && !h.cramped()) {
+	if !w.Armed.Note("unsaved", !diskFails.grants(h.disk.damaged) && !retentionEnds.grants(h.cramped())) {
 		return
 	}
 	keeps := h.holds()
@@ -96,7 +98,7 @@ func (h *Host) judgeFolder(found holdings) {
 			m := &s.Messages[i]
 			x := sentMessage{k, uint64(i + 1)}
 			switch {
-			case !m.Acknowledged, w.Now()-m.At >= h.window(), w.mayExpireEarly(x):
+			case notYetSynced.grants(!m.Acknowledged), retentionEnds.grants(w.Now()-m.At >= h.window()), w.mayExpireEarly(x):
 			case !found[x]:
 				w.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, x.seq))
 				return

@@ -67,13 +67,13 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 				if r.has(seq) || slices.Contains(r.forgone, seq) {
 					continue
 				}
-				if x := (sentMessage{k, seq}); (w.beyondSome(w.message(x)) || w.mayLeaveUnsaved()) && !h.canFetch(x, holds) {
+				if x := (sentMessage{k, seq}); (neighborsKeepLess.grants(w.beyondSome(w.message(x))) || w.mayLeaveUnsaved()) && !h.canFetch(x, holds) {
 					if r.last < seq {
 						break // the later ones wait behind it
 					}
 					continue
 				}
-				if h.late(s, seq) && !w.somebodyHas(k, seq) || w.ruined(k, seq) {
+				if holderStaysAway.grants(h.late(s, seq) && !w.somebodyHas(k, seq)) || w.ruined(k, seq) {
 					continue
 				}
 				if count++; len(list) < most {
@@ -87,7 +87,7 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 
 // mayAwait reports whether a peer may hold later messages back for this one: it wants history, or may date it after its start.
 func (h *Host) mayAwait(m *Message) bool {
-	return h.options.History || h.w.misdating() || h.begun()-h.w.youngest(m) <= h.w.mistaken()
+	return h.options.History || lateMessageLooksNew.grants(h.w.misdating() || h.begun()-h.w.youngest(m) <= h.w.mistaken())
 }
 
 // awaitsOlder reports whether a peer with history may wait for a message that no running peer has, and that has expired
@@ -99,7 +99,7 @@ func (h *Host) awaitsOlder(speaker int, seq uint64) bool {
 		return false
 	}
 	age := w.Now() - s.Messages[seq-1].At
-	return w.window() < age && age <= h.retain() && !w.somebodyHas(speaker, seq)
+	return holderStaysAway.grants(w.window() < age && age <= h.retain() && !w.somebodyHas(speaker, seq))
 }
 
 // late reports whether a message was said before the host's peer started: its history, which it gets from those who have it.
@@ -143,7 +143,7 @@ func (w *World) AllHeard() bool {
 func (w *World) listeners(k int, do func(*Host, hearing)) {
 	s := w.Ledger.Speakers[k]
 	for _, h := range w.hosts {
-		if !h.longRunning() || h.firewalled || h == s.Host && h.run == s.Run {
+		if !h.longRunning() || guestHasNoSlot.grants(h.firewalled) || h == s.Host && h.run == s.Run {
 			continue
 		}
 		var r hearing
@@ -160,7 +160,7 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 	return uint64(sort.Search(len(s.Messages), func(i int) bool {
 		m := &s.Messages[i]
 		age := w.Now() - m.At + w.overaged()
-		return (h.options.History || w.afterStart(h, m.accepted())) && age <= h.window() && h.roomFor(m)
+		return (h.options.History || w.afterStart(h, m.accepted())) && !retentionEnds.grants(age > h.window() || !h.roomFor(m))
 	})) + 1
 }
 
@@ -170,7 +170,7 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 // "When messages can be lost").
 func (w *World) owedLast(k int) uint64 {
 	s := w.Ledger.Speakers[k]
-	if s.Host.options.Firewalled && s.Host.disk != nil { // it copies values for its disk, also without a link
+	if guestHasNoSlot.grants(s.Host.options.Firewalled && s.Host.disk != nil) { // it copies values for its disk, also without a link
 		return 0
 	}
 	if s.End < 0 {
@@ -181,7 +181,7 @@ func (w *World) owedLast(k int) uint64 {
 		if min(s.End, s.Linked)-m.At >= settled && w.calmAround(m.At) && w.power.disks == 0 {
 			continue
 		}
-		if w.Now()-m.At <= w.window() && !w.somebodyHas(k, seq) {
+		if diesWithPublisher.grants(w.Now()-m.At <= w.window() && !w.somebodyHas(k, seq)) {
 			return seq - 1
 		}
 	}
@@ -258,13 +258,13 @@ func (w *World) Unkept() *Violation {
 			kept := keeps[h][s.Origin]
 			for seq := first; v == nil && seq <= uint64(len(s.Messages)); seq++ {
 				x := sentMessage{k, seq}
-				if _, ok := slices.BinarySearch(kept, seq); !all[seq] || ok || h.unnoticed(k, seq) {
+				if _, ok := slices.BinarySearch(kept, seq); !all[seq] || ok || damageNotYetFound.grants(h.unnoticed(k, seq)) {
 					continue
 				}
 				if w.mayExpireEarly(x) {
 					continue
 				}
-				if !w.beyondSome(w.message(x)) || h.canFetch(x, holds) {
+				if !neighborsKeepLess.grants(w.beyondSome(w.message(x))) || h.canFetch(x, holds) {
 					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.name)}
 				}
 			}
@@ -283,7 +283,7 @@ func (w *World) window() time.Duration { return w.owedFor(w.cfg.Retain) }
 // ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance.
 func (w *World) afterStart(h *Host, published time.Duration) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return published > h.begun()+w.drifted(w.Now()-published+clockEvery)+w.overaged()
+	return published > h.begun()+startIsBlurred.margin(w.drifted(w.Now()-published+clockEvery))+w.overaged()
 }
 
 // overaged is by how much a message with a time to live may seem older than it is: by a round trip at each hop.
@@ -292,9 +292,9 @@ func (w *World) overaged() time.Duration {
 		return 0
 	}
 	if w.cfg.Loss > 0 { // a round trip may include retransmissions
-		return 20*w.cfg.Latency.Max + settled
+		return timeToLiveEnds.margin(20*w.cfg.Latency.Max + settled)
 	}
-	return 20 * w.cfg.Latency.Max
+	return timeToLiveEnds.margin(20 * w.cfg.Latency.Max)
 }
 
 // drifted is by how much clocks of different speeds may differ about a duration.
@@ -357,7 +357,7 @@ func (w *World) Uncounted() (h *Host, missed int) {
 				continue
 			}
 			for _, g := range h.heard[k].gaps {
-				if g.first == 1 && w.Overflown() {
+				if retentionEnds.grants(g.first == 1 && w.Overflown()) {
 					continue
 				}
 				for seq := g.first; seq <= g.last; seq++ {

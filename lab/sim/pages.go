@@ -156,5 +156,6 @@ func (w *World) hitsOf(k int, seq uint64) []hit {
 
 // ruined reports whether damage has hit a message, and no living peer has an intact copy.
 func (w *World) ruined(k int, seq uint64) bool {
-	return len(w.hitsOf(k, seq)) > 0 && !w.anyLiving(func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) })
+	keeps := func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) }
+	return onlyCopyDestroyed.grants(len(w.hitsOf(k, seq)) > 0 && !w.anyLiving(keeps))
 }

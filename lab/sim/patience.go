@@ -12,13 +12,13 @@ import (
 func (h *Host) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	w := h.w
 	m := w.message(x)
-	if h.drops(m) || h.outwaitedDisk() || h.returnedTooLate(x) {
+	if retentionEnds.grants(h.drops(m)) || h.outwaitedDisk() || h.returnedTooLate(x) {
 		return true
 	}
 	if !w.beyondSome(m) && !w.mayLeaveUnsaved() {
 		return false
 	}
-	if !w.anyLiving(func(other *Host) bool { return !other.drops(m) && holds(other)[x] }) {
+	if neighborsKeepLess.grants(!w.anyLiving(func(other *Host) bool { return !other.drops(m) && holds(other)[x] })) {
 		return true
 	}
 	// A neighbor that should keep the message, and lacks it, may have waited in the peer's place.
@@ -34,18 +34,18 @@ func (h *Host) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 			offered = true
 		}
 	}
-	return w.Now()-waitedSince > patienceLeast && !offered
+	return neighborsKeepLess.grants(w.Now()-waitedSince > patienceLeast && !offered)
 }
 
 // outwaitedDisk reports whether the peer's disk has taken nothing for as long as readers wait for it.
 func (h *Host) outwaitedDisk() bool {
-	return h.disk != nil && h.outgrowsMemory() && h.disk.outage.lasted(h.w.Now()) > patienceLeast
+	return diskStaysFull.grants(h.disk != nil && h.outgrowsMemory() && h.disk.outage.lasted(h.w.Now()) > patienceLeast)
 }
 
 // mayLeaveUnsaved reports whether a peer may have lost messages from its memory while its disk took nothing.
 func (w *World) mayLeaveUnsaved() bool {
 	return w.cfg.Memory > 0 && slices.ContainsFunc(w.hosts, func(h *Host) bool {
-		return h.disk != nil && h.disk.outage.lasted(w.Now()) > 0
+		return diskStaysFull.grants(h.disk != nil && h.disk.outage.lasted(w.Now()) > 0)
 	})
 }
 

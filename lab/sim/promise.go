@@ -94,7 +94,7 @@ func (h *Host) noteReturn(restored holdings) {
 // yet, or only just. Every wait ends at some instant, and a disk may return in that.
 func (h *Host) returnedTooLate(x sentMessage) bool {
 	holder := h.w.power.returned[x]
-	return holder != nil && holder.End < 0 && h.reader.Missed > 0 && !slices.Contains(h.component(settled), holder.Host)
+	return holderStaysAway.grants(holder != nil && holder.End < 0 && h.reader.Missed > 0 && !slices.Contains(h.component(settled), holder.Host))
 }
 
 // forgone lists which of the messages that h passes over now are not owed to it when their disk returns: no running peer has
@@ -104,7 +104,7 @@ func (w *World) forgone(h *Host, speaker int, first, last uint64) (list []uint64
 		return nil
 	}
 	for seq := max(first, w.owedFirst(h, w.Ledger.Speakers[speaker])); seq <= last; seq++ {
-		if !w.somebodyHas(speaker, seq) || w.ruined(speaker, seq) {
+		if holderStaysAway.grants(!w.somebodyHas(speaker, seq)) || w.ruined(speaker, seq) {
 			list = append(list, seq)
 		}
 	}
@@ -209,9 +209,9 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 		return false
 	case m.Acknowledged: // a peer alone knows that nobody repairs its damage
 		alone := s.Host.alive && (w.power.alone == 0 || w.power.alone > s.Host.begun()+unrest)
-		return !alone || s.Host.cramped() || s.Host.erased
+		return diskFails.grants(!alone || s.Host.cramped() || s.Host.erased)
 	}
-	return s.Host.disk != nil || w.power.unwarned || w.spoiled() || w.misdating()
+	return notYetSynced.grants(s.Host.disk != nil) || disklessPeerUnknown.grants(w.power.unwarned) || diskFails.grants(w.spoiled()) || w.misdating()
 }
 
 // remembers reports whether the disk of h must know a position that was taken among the given peers, and lack nothing since.
@@ -234,7 +234,7 @@ func (w *World) Forgotten() func() *Violation {
 	// A surplus message is for the rule hidden, which demands it wherever the reader's own peer keeps it.
 	atStake := func(x sentMessage) bool {
 		m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
-		return m.Acknowledged && m.reckoned && !m.surplus
+		return m.Acknowledged && m.reckoned && !retentionEnds.grants(m.surplus)
 	}
 	due := make([][]sentMessage, len(w.readers))
 	for i, r := range w.readers {
@@ -243,12 +243,16 @@ func (w *World) Forgotten() func() *Violation {
 			due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })
 		}
 	}
-	mayGiveUp := w.apart()+w.calm.stalled(w.Now()) > patienceLeast || w.spoiled() || slices.ContainsFunc(w.hosts, (*Host).outwaitedDisk)
+	mayGiveUp := holderStaysAway.grants(w.apart()+w.calm.stalled(w.Now()) > patienceLeast) ||
+		diskFails.grants(w.spoiled()) ||
+		slices.ContainsFunc(w.hosts, (*Host).outwaitedDisk)
 	return func() *Violation {
 		for i, r := range w.readers {
 			due[i] = slices.DeleteFunc(due[i], r.hasOrMayPass)
 			// The rule hasty judges whether a reader was told too soon of a message that some peers have dropped.
-			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool { return w.beyondSome(w.message(x)) && r.wasToldOf(x) })
+			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool {
+				return neighborsKeepLess.grants(w.beyondSome(w.message(x)) && r.wasToldOf(x))
+			})
 			if len(due[i]) == 0 || mayGiveUp && r.toldOf(due[i]) {
 				continue
 			}
@@ -266,5 +270,5 @@ func (w *World) Forgotten() func() *Violation {
 func (r *Reader) evictedBeforeStart(x sentMessage) bool {
 	m := r.w.message(x)
 	noRoom := r.firstPeer.drops(m) || r.w.Overflown() && !r.keptAtStart[x]
-	return noRoom && !r.after(m) && r.stays[0].gapAt >= 0
+	return historyEvicted.grants(noRoom && !r.after(m) && r.stays[0].gapAt >= 0)
 }

@@ -158,7 +158,7 @@ func (h *Host) judgeClose() {
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Told: toldSender[sent]})
 	}
-	if w.Armed.Note("unsent", h.sender.inReach && w.lastFault < h.begun() && !h.sharesRing()) && !sent {
+	if w.Armed.Note("unsent", h.sender.inReach && w.lastFault < h.begun() && !sendersFindEachOther.grants(h.sharesRing())) && !sent {
 		w.violateAt(h, nil, 0, "unsent", h.Name+" gets an error, though a peer runs in its reach and nothing is wrong")
 	}
 }
@@ -182,7 +182,7 @@ func (w *World) judgeCustody(h *Host) {
 	l := &w.Ledger
 	life := l.runs[h.origin]
 	l.inCustody = slices.DeleteFunc(l.inCustody, func(s *Speaker) bool {
-		if s.Messages[0].lodged || w.Now()-s.Messages[0].At > w.window() || w.Overflown() {
+		if s.Messages[0].lodged || retentionEnds.grants(w.Now()-s.Messages[0].At > w.window() || w.Overflown()) {
 			return true
 		}
 		holds := func(x *Host) bool { return len(x.kept(s)) > 0 }
@@ -191,7 +191,7 @@ func (w *World) judgeCustody(h *Host) {
 			return false
 		case h.sender == nil || !life.closedWell:
 			return true // it is long-running, was killed, or its program knows
-		case h.sender.stayed && !w.inReach(h):
+		case lastPeerStops.grants(h.sender.stayed && !w.inReach(h)):
 			return true // it counts as long-running, and is the last peer to stop
 		case slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.sendOnly() && holds(x) }):
 			return false

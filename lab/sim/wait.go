@@ -117,7 +117,7 @@ func (h *Host) unchecked(x sentMessage) bool {
 	if h.disk == nil || !h.disk.damaged || h.onDisk()[x] {
 		return false
 	}
-	return h.unnoticed(x.speaker, x.seq) || h.onlyIndexed(x)
+	return damageNotYetFound.grants(h.unnoticed(x.speaker, x.seq) || h.onlyIndexed(x))
 }
 
 // onlyIndexed reports whether a segment that the start has not read is said to have a message.
@@ -200,7 +200,7 @@ func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
 	var lacking []sentMessage
 	handed := h.heldSince(began).inOrder()
 	for _, x := range handed {
-		expiring := w.Now()-w.message(x).At > w.owedFor(h.retain())
+		expiring := retentionEnds.grants(w.Now()-w.message(x).At > w.owedFor(h.retain()))
 		damaged := holder.disk != nil && holder.disk.damaged && (!holder.alive || holder.unchecked(x))
 		if !expiring && !damaged && w.Armed.Note("stranded", true) && !has[x] {
 			lacking = append(lacking, x)
@@ -217,7 +217,7 @@ func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
 // during the wait, and two full logs of one size differ by a chunk. What a folder has beyond its own limit is about to go anyway.
 func (h *Host) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
 	w := h.w
-	if w.Ledger.bytes <= h.retainBytes() {
+	if !holderEvicts.grants(w.Ledger.bytes > h.retainBytes()) {
 		return 0
 	}
 	handed := other.heldSince(began)
