@@ -77,6 +77,8 @@ type backfillView struct {
 	steps int       // for how many holes it was asked since its last news, or ours
 	wants uint64    // the next message that it has asked us for
 
+	tooOld uint64 // it has sent this message, which had expired here, so the earlier ones have too
+
 	passesHoles bool // it is sent the messages below our holes, too
 }
 
@@ -184,7 +186,7 @@ func (b *backfill) onLack(l *link, o *origin, said shortfall) {
 	v := &l.view(o).backfill
 	endsSearch := l == b.from && v.asked > 0 && (said.gone || said.limited)
 	higherIsGap := said.upto < v.lack.upto && (v.lack.gone || v.lack.limited) // what a FLOOR spoke of may have come since
-	if l.far.LessRoom && endsSearch && higherIsGap {
+	if l.far.LessRoom && endsSearch && higherIsGap || said.upto < v.tooOld {
 		return
 	}
 	v.lack.update(said, o.Upto)
@@ -380,6 +382,7 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	}
 	if v := &l.view(o).backfill; b.expired(a.published) { // it keeps more, and would send this again and again
 		o.dateHole(a.Seq, a.published)
+		v.tooOld = max(v.tooOld, a.Seq)
 		v.lack.upto = max(v.lack.upto, a.Seq)
 		v.below = 0
 		v.asked = 0
