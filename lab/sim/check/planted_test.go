@@ -37,6 +37,7 @@ var foundAt = map[planted.Bug]uint64{
 	planted.LaterStartWins: workersFrom, planted.DateStartsByWall: workersFrom,
 	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom + 21,
 	planted.EndlessPatience: workersFrom, planted.ForgetAttempts: workersFrom, planted.ReverseJobs: workersFrom,
+	planted.AgeUnshared: clocksFrom, planted.TrustGuesses: clocksFrom, planted.SilentSuspicion: clocksFrom,
 }
 
 // onlyBy are bugs for which one rule was written. Another rule that stumbles over them would hide that it is blind.
@@ -61,7 +62,7 @@ func TestPlantedBugs(t *testing.T) {
 		}
 		planted.Plant(info.Bug)
 		s := Search{From: max(foundAt[info.Bug], 1), Seeds: within, Least: 6, Most: 12, Parallel: 1, Enough: 1}
-		if nightly.On() && s.From < workersFrom {
+		if nightly.On() && s.From < clocksFrom {
 			s.From = 1
 			s.Parallel = runtime.NumCPU()
 		}
@@ -133,7 +134,10 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
 		{planted.AckBeforeSync, "blackout_of_a_lone_peer", "unsaved"},
 		{planted.AckFailedWrite, "blackout_with_a_full_disk", "unsaved"},
-		{planted.IgnoreJumps, "blackout_and_a_clock_ahead", "durable"},
+		{planted.IgnoreJumps, "office_loses_time_beside_a_running_till", "durable"},
+		{planted.AgeUnshared, "lone_till_with_a_slow_clock", "unsaved"},
+		{planted.TrustGuesses, "island_with_a_slow_clock", "lost"},
+		{planted.SilentSuspicion, "office_loses_time_and_meets_a_stranger", "durable"},
 		{planted.TrustDisks, "blackout_of_peers_without_disks", "silent"},
 		{planted.TrustDisks, "blackout_and_the_last_record_damaged", "silent"},
 		{planted.NeverAsk, "value_older_than_the_logs", "disagree"},

@@ -44,6 +44,7 @@ type placement struct {
 	method method
 	gap    Cause         // why the mesh cannot vouch for the position; empty if it can
 	shift  time.Duration // from the position's times to the peer's
+	ahead  time.Duration // by how much the position lay in the future by its clock, and was moved back
 
 	// The reader of a crowded position may or may not have read what was published from uncertainFrom to Since.
 	uncertainFrom time.Duration
@@ -97,8 +98,10 @@ func (s situation) readsLate(p *position.Fields) bool {
 // a higher reading, from a jump or a fast clock, that this one has yet to hear of.
 func (s situation) byClock(p *position.Fields) placement {
 	shift := s.started.Add(s.clock.Zero).Sub(p.ClockZero)
-	shift -= max(s.instant(p.Made.Add(shift))-s.resumedAt, 0)
+	ahead := max(s.instant(p.Made.Add(shift))-s.resumedAt, 0)
+	shift -= ahead
 	result := s.shifted(p, byClock, shift, timeError)
+	result.ahead = ahead
 	// A reading of a clock is late by as long as its note took, and so are the position's times. The margin must leave a reader
 	// of history most of the time that it allows for messages which expire while they are copied.
 	result.margin = min(Slack, s.retain/16)

@@ -37,6 +37,7 @@ type resumption struct {
 	droppedOld     bool          // the position has dropped marks for their age
 	flaggedCrowded bool          // the reader was told that it may have passed over messages for lack of marks
 
+	ahead          time.Duration // see placement
 	clockZero      time.Duration // the Zero of the position's clock, when the position was placed by it
 	suspectedUntil time.Duration // the reader was told of the suspicions that arrived before this time
 }
@@ -141,6 +142,7 @@ func (c *Cursor) take(e *Evidence, log Log, r Reader, p placement) {
 	c.Window = p.Window
 	from.method = p.method
 	from.uncertainFrom = p.uncertainFrom
+	from.ahead = p.ahead
 	if earlier != wait {
 		if earlier == byWallClock && c.Since < earlierSince-Slack/2 { // it has passed over messages by a wrong wall clock
 			c.Flag(WrongClock)

@@ -115,7 +115,7 @@ func (e *Evidence) HasNeighbors(linked bool) {
 	}
 }
 
-// ReaderBegins says that a reader gets its first position.
+// ReaderBegins says that a reader gets its first position. For publishers without a mark, such a reader begins with this run.
 func (e *Evidence) ReaderBegins() {
 	if !e.exposure.hasReader {
 		e.exposure.hasReader = true
@@ -143,9 +143,10 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 		return
 	}
 	told := max(c.ReadUntil(e)-lateAfter, from.suspectedUntil)
+	began := c.Since + from.ahead
 	for _, s := range e.suspicions.list {
 		getsThem := s.redated && c.unmarkedFrom >= 0
-		if s.arrived > told && s.from < c.Since && c.Since <= s.until && !getsThem {
+		if s.arrived > told && s.from < began && c.Since <= s.until && !getsThem {
 			from.suspectedUntil = e.now + lateAfter
 			if !c.gapPending {
 				c.Flag(WrongClock)
