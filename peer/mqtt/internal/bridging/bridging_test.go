@@ -73,3 +73,31 @@ func TestRoutesThatCannotWorkAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFirstRouteThatMatchesGivesThePrefix(t *testing.T) {
+	routes, err := ParseRoutes([]string{"sales/eu/#=eu/", "sales/#", "sales/#=never/", "alarm"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for topic, want := range map[string]string{"sales/eu/1": "eu/sales/eu/1", "sales/us": "sales/us", "prices": ""} {
+		if got, crosses := routes.Map(topic); got != want || crosses != (want != "") {
+			t.Errorf("%s becomes %q; that it crosses is %v", topic, got, crosses)
+		}
+	}
+	if got := routes.Filters(); !slices.Equal(got, []string{"alarm", "sales/#", "sales/eu/#"}) {
+		t.Errorf("the filters are %q", got)
+	}
+}
+
+func TestLossesAddUpAndAGapCountsAsOneMessage(t *testing.T) {
+	var sum Loss
+	for _, step := range []struct {
+		adds, text string
+		count      uint64
+	}{{"2", "2", 2}, {"3", "5", 5}, {"unknown", "unknown", 6}, {"1", "unknown", 7}} {
+		sum.Add(ParseLoss(step.adds))
+		if sum.String() != step.text || sum.Count() != step.count {
+			t.Errorf("after %s the loss is %v, and counts as %d", step.adds, sum, sum.Count())
+		}
+	}
+}

@@ -346,7 +346,7 @@ func TestMessagesBeyondTheWindowWaitAndPacketIDsStayInRange(t *testing.T) {
 	sent := 0
 	for m, id := c.Next(c.now); m != nil; m, id = c.Next(c.now) {
 		c.Sent(c.now)
-		if id == 0 || id > LastID {
+		if want := (LastID-10+sent)%LastID + 1; int(id) != want {
 			t.Fatalf("a packet has the ID %d", id)
 		}
 		if sent > 0 {
