@@ -79,7 +79,7 @@ func TestAPlacementMovesEveryTimeAndHidesNothingAfterTheReadersReturn(t *testing
 		p.Crowded = c.crowded
 		got := place(&p, situation{started: testStart, retain: testRetain, clock: Clock{ID: 1, Zero: c.late}, clockKnown: true, joined: true, amongDisks: c.disks})
 		uncertainFrom := map[bool]time.Duration{false: never, true: c.made + c.shift - Slack}[c.crowded]
-		if got != (placement{Window: c.want, method: byClock, shift: c.shift, uncertainFrom: uncertainFrom}) {
+		if got != (placement{Window: c.want, method: byClock, shift: c.shift, ahead: c.late - c.shift, uncertainFrom: uncertainFrom}) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
