@@ -31,6 +31,7 @@ func bridgeRecordsOpen(t *testing.T, writer, reader build) {
 	}
 
 	office.start(t, writer.peer)
+	values{}.await(t, office) // until its peer answers
 	shop.start(t, writer.peer)
 	publish(shop, "sales/1")
 	wantAtBoth()
