@@ -108,6 +108,9 @@ func (r *Reader) announce(speaker int, seq uint64) {
 
 // Reckon is called when the mesh is whole, and every reader reads. From now on no loss is excused of which a peer has a trace.
 func (w *World) Reckon() {
+	if len(w.readers) > 0 || w.crew != nil {
+		w.noteSurvivors()
+	}
 	if len(w.readers) == 0 {
 		return
 	}
@@ -128,13 +131,15 @@ func (w *World) Reckon() {
 // reckon notes that a peer of the whole mesh keeps a message.
 func (w *World) reckon(x sentMessage) {
 	m := &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
+	for _, r := range w.readers {
+		r.announce(x.speaker, x.seq)
+	}
 	if m.reckoned || retentionEnds.grants(w.Now()-m.At > w.cfg.Retain/2) {
 		return
 	}
 	m.reckoned = true
 	m.surplus = w.Ledger.bytes-m.before > w.cfg.RetainBytes
 	for _, r := range w.readers {
-		r.announce(x.speaker, x.seq)
 		if r.history && !r.after(m) && r.isHistory(m) {
 			r.backfill = append(r.backfill, x)
 		}
@@ -150,6 +155,24 @@ func (r *Reader) isHistory(m *Message) bool {
 func (r *Reader) after(m *Message) bool {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
 	return m.accepted() > r.began+startIsBlurred.margin(r.w.drifted(r.w.Now()-m.At+clockEvery))
+}
+
+// expects reports whether a message is plainly from after the reader began. Drifting clocks cannot blur that if the reader has read
+// an earlier message of its publisher, since a position that has room then goes by numbers.
+func (r *Reader) expects(x sentMessage) bool {
+	m := r.w.message(x)
+	if r.after(m) {
+		return true
+	}
+	if m.accepted() <= r.began || r.full || x.speaker >= len(r.heard) {
+		return false
+	}
+	heard := &r.heard[x.speaker]
+	first := uint64(1)
+	if len(heard.gaps) > 0 && heard.gaps[0].first == 1 {
+		first = heard.gaps[0].last + 1
+	}
+	return heard.last > 0 && first < x.seq
 }
 
 // sent reports whether the speaker's program was told "sent": by Publish at a long-running peer, or by Close.
@@ -173,20 +196,12 @@ func (w *World) reachedAll(x sentMessage) bool {
 	})
 }
 
-// isWitnessed reports whether a message was acknowledged by a host that is in the mesh now, and whose folder has lost nothing unseen.
-func (w *World) isWitnessed(s *Speaker, m *Message) bool {
-	h := s.Host
-	return m.Acknowledged && h.longRunning() && !h.firewalled && !diskFails.grants(h.disk.damaged || h.erased) && !h.options.Older
-}
-
 // mayVanish reports whether a message of which the reader has no trace may be lost without a report.
 func (w *World) mayVanish(x sentMessage) bool {
-	s := w.Ledger.Speakers[x.speaker]
-	m := w.message(x)
-	if w.isWitnessed(s, m) {
+	if w.isWitnessed(x) {
 		return false
 	}
-	return diesWithPublisher.grants(!w.reachedAll(x)) || w.diesUnseen(s, m)
+	return diesWithPublisher.grants(!w.reachedAll(x)) || w.diesUnseen(w.Ledger.Speakers[x.speaker], w.message(x))
 }
 
 // due lists the messages that the reader has not read, and must read or be told of.
@@ -199,8 +214,7 @@ func (r *Reader) due() []sentMessage {
 		}
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
-			m := &s.Messages[i]
-			if !s.sent() || !r.after(m) || r.has(k, x.seq) {
+			if !s.sent() || !r.expects(x) || r.has(k, x.seq) {
 				continue
 			}
 			if x.seq <= traced || !r.w.mayVanish(x) {

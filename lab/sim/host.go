@@ -87,6 +87,7 @@ type Host struct {
 	disk        *disk   // nil if it has none
 	saving      *saving // of this run
 	restored    journal.Restored
+	stored      holdings      // what any of its runs has found in its folder
 	ended       uint32        // the last run whose end was noted
 	vouched     []wire.ID     // its runs that have surely saved their clocks
 	firstError  time.Duration // of its wall clock, at its first start

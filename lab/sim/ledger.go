@@ -77,6 +77,7 @@ type Message struct {
 	Acknowledged bool // its publisher has said that it is synced
 
 	lodged   bool // it was delivered at a long-running peer
+	survived bool // a peer with a disk kept it in the whole mesh, however old it was
 	reckoned bool // a peer of the whole mesh kept it
 	surplus  bool // the later ones may have filled a log by then. A folder keeps a little beyond its limit, and no peer fetches that
 }

@@ -52,7 +52,7 @@ func (w *World) mayLeaveUnsaved() bool {
 // judgePassed is called when a reader goes on without some messages of a speaker. Its peer must not have given up too soon.
 func (r *Reader) judgePassed(speaker int, passed gap) {
 	w := r.w
-	if len(w.lesser) == 0 || r.full || r.at.firewalled || w.spoiled() || w.misdating() || w.cfg.Limits > 0 {
+	if len(w.lesser) == 0 || r.full || r.at.firewalled || diskFails.grants(w.spoiled()) || w.cfg.Limits > 0 {
 		return
 	}
 	holds := cachedHolds()
@@ -60,6 +60,9 @@ func (r *Reader) judgePassed(speaker int, passed gap) {
 		x := sentMessage{speaker, seq}
 		m := w.message(x)
 		if !r.after(m) || !w.beyondSome(m) || r.passable[x] && r.stay().began > r.countedAt || w.Now()-m.At > r.at.window() {
+			continue
+		}
+		if w.mayExpireEarly(x) || r.hasGapForClock(x) {
 			continue
 		}
 		if w.Armed.Note("hasty", true) && !r.at.mayGiveUp(x, holds) {

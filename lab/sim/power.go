@@ -110,6 +110,7 @@ func (h *Host) restore(keys *outbox.Keys) {
 	}
 	h.reader.Raw()
 	own := h.onDisk()
+	h.noteStored(own)
 	h.noteReturn(own)
 	if h.run > 1 {
 		h.noteComeback(own)

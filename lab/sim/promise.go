@@ -191,7 +191,7 @@ func (h *Host) cramped() bool {
 // spoiled reports whether any disk may have lost or refused what it was to keep.
 func (w *World) spoiled() bool {
 	return w.cramped() || slices.ContainsFunc(w.hosts, func(h *Host) bool {
-		return h.disk != nil && (h.disk.damaged || h.disk.failed || h.misdated)
+		return h.disk != nil && (h.disk.damaged || h.disk.failed)
 	})
 }
 
@@ -211,7 +211,7 @@ func (w *World) diesUnseen(s *Speaker, m *Message) bool {
 		alone := s.Host.alive && (w.power.alone == 0 || w.power.alone > s.Host.begun()+unrest)
 		return diskFails.grants(!alone || s.Host.cramped() || s.Host.erased)
 	}
-	return notYetSynced.grants(s.Host.disk != nil) || disklessPeerUnknown.grants(w.power.unwarned) || diskFails.grants(w.spoiled()) || w.misdating()
+	return notYetSynced.grants(s.Host.disk != nil) || disklessPeerUnknown.grants(w.power.unwarned) || diskFails.grants(w.spoiled())
 }
 
 // remembers reports whether the disk of h must know a position that was taken among the given peers, and lack nothing since.
