@@ -128,7 +128,8 @@ var (
 		told: notTold,
 	})
 
-	// A disk that is damaged, or deletes for room, need not keep what it has acknowledged. Every other disk still counts.
+	// A disk that is damaged or full may lose a message. The loss may be silent only if no sound disk in the mesh has had the message,
+	// and no disk there has it intact.
 	diskFails = declare(allowance{
 		name: "diskFails",
 		page: deliveryPage,
@@ -136,7 +137,7 @@ var (
 		told: toldIfEvidence,
 	})
 
-	// A power cut may take a message that its publisher's disk has not acknowledged.
+	// A power cut may take a message that its publisher's disk has not acknowledged, and that no disk in the mesh has saved.
 	notYetSynced = declare(allowance{
 		name: "notYetSynced",
 		page: deliveryPage,
@@ -169,7 +170,7 @@ var (
 	})
 
 	// A message may seem older than a reader's start by as much as clocks of different speeds drift apart while it ages.
-	// With clocks of one speed this allows nothing.
+	// With clocks of one speed this allows nothing. It does not apply once the reader has read an earlier message of that publisher.
 	startIsBlurred = declare(allowance{
 		name: "startIsBlurred",
 		page: deliveryPage,
@@ -185,7 +186,7 @@ var (
 		told: notTold,
 	})
 
-	// Nothing is demanded for a reader at a guest, which may have no link. This is wider than the row: it also holds while the guest has one.
+	// No delivery is demanded at a guest, which can lose its slot at any time. While it has a link, the rule silent holds for its readers.
 	guestHasNoSlot = declare(allowance{
 		name: "guestHasNoSlot",
 		page: deliveryPage,

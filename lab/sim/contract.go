@@ -12,8 +12,8 @@ import (
 // is told, by a count of missed messages or by a gap. No count is too high (missed.go), and no gap is flagged for nothing
 // (alarm.go). The judge sees everything, and believes no peer.
 //
-// One loss is excused, since no protocol could notice it: a peer that ran when the message was published never got it, and no
-// trace of it has reached the reader. That peer truthfully says that it was there and saw nothing.
+// A loss may be silent only where no protocol could notice it: no trace of the message has reached the reader, and no surviving
+// disk has had it (survivors.go). allowances.go lists all that the judge excuses.
 
 // tableOrigins is how many publishers a peer remembers.
 const tableOrigins = 4096
@@ -230,7 +230,7 @@ func (r *Reader) due() []sentMessage {
 func (w *World) Untold() func() *Violation {
 	due := make([][]sentMessage, len(w.readers))
 	for i, r := range w.readers {
-		if w.Armed.Note("silent", r.inMesh()) {
+		if w.Armed.Note("silent", r.isLinked()) {
 			due[i] = r.due()
 		}
 	}
@@ -239,7 +239,7 @@ func (w *World) Untold() func() *Violation {
 			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool {
 				return r.has(x.speaker, x.seq) || r.gapAt >= w.Ledger.Speakers[x.speaker].Messages[x.seq-1].At
 			})
-			if r.toldOf(due[i]) {
+			if r.toldOf(due[i]) || !r.isLinked() {
 				continue
 			}
 			x := due[i][0]
@@ -249,6 +249,15 @@ func (w *World) Untold() func() *Violation {
 		}
 		return nil
 	}
+}
+
+// isLinked reports whether the reader is in the mesh, or at a guest that has a link to it.
+func (r *Reader) isLinked() bool {
+	if r.at == nil {
+		return false
+	}
+	hasNeighbor := slices.ContainsFunc(r.at.links, func(l linked) bool { return r.at.neighbor(l) != nil })
+	return !guestHasNoSlot.grants(r.at.firewalled && !hasNeighbor)
 }
 
 // inMesh reports whether the reader reads at a peer to which messages are owed.
