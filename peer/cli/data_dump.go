@@ -64,7 +64,7 @@ func (c *dataDumpCmd) Run(s *streams) error {
 
 // unpackRecord returns a record as readers get it, its key, and for a copy of a value the ID of the original.
 func unpackRecord(r *segment.Record) (m node.Message, key, copyOf string) {
-	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Context: r.Context, Text: r.Body}
+	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Late: r.Late, Context: r.Context, Text: r.Body}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
 	if !ok {
