@@ -134,8 +134,9 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 		if run.First > low+1 {
 			o.Changes++
 			at := max(fs.instant(run.Before), previous)
-			if o.held > 0 && fs.evidence.HasExpired(at) { // if the clock is wrong, the neighbors that confirmed them still have them
-				at = min(at+fs.catalog.Return.Outage, fs.instant(run.Oldest))
+			heldFromHere := at+o.held <= fs.instant(run.Oldest)
+			if heldFromHere && fs.evidence.HasExpired(at) { // if the clock is wrong, the neighbors that confirmed them still have them
+				at += o.held
 			}
 			if !fs.evidence.HasExpired(at) {
 				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
