@@ -105,7 +105,7 @@ var (
 	clockExpiresEarly = declare(allowance{
 		name: "clockExpiresEarly",
 		page: deliveryPage,
-		row:  "Machines that were cut off together return with clocks that have jumped forward by more than the retention",
+		row:  "Machines that were not alone return with clocks that have jumped forward by more than a peer's retention",
 		told: told,
 	})
 
@@ -260,6 +260,14 @@ var (
 		name: "gapAfterWrongClock",
 		page: deliveryPage,
 		row:  "A reader resumes after clocks have jumped, or have drifted two seconds apart",
+		told: noColumn,
+	})
+
+	// A gap moves a reader's start back, perhaps into an outage. The reader is then suspected as one that began there.
+	gapRepeats = declare(allowance{
+		name: "gapRepeats",
+		page: deliveryPage,
+		row:  "A reader has got a `gap` after an outage, and resumes again",
 		told: noColumn,
 	})
 

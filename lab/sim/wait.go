@@ -103,7 +103,7 @@ func (h *Host) compare(has holdings, l linked, asOf time.Duration, claim string)
 		return
 	}
 	for _, x := range far.heldSince(asOf).inOrder() {
-		if h.shouldKeep(w.message(x)) && w.Armed.Note("behind", true) && !has[x] && !h.unchecked(x) {
+		if h.shouldKeep(w.message(x)) && !w.mayExpireEarly(x) && w.Armed.Note("behind", true) && !has[x] && !h.unchecked(x) {
 			what := fmt.Sprintf("%s %s, and lacks %s, which %s had at %v", h.Name, claim, w.nameOfMessage(x), far.Name, asOf)
 			w.violateAt(h, w.Ledger.Speakers[x.speaker], x.seq, "behind", what)
 			return
