@@ -154,6 +154,8 @@ func (r *Reader) isClear(s *stay, at time.Duration) bool {
 		return false
 	case gapAfterOutage.grants(w.power.suspectAt > 0 && w.power.suspectAt <= at && !w.rested(s.began)): // a peer may declare an outage
 		return false
+	case gapAfterSplit.grants(w.power.split && len(w.power.comebacks) > 0):
+		return false
 	case gapRepeats.grants(s.rewound && len(w.power.comebacks) > 0):
 		return false
 	}

@@ -263,6 +263,14 @@ var (
 		told: noColumn,
 	})
 
+	// A message that first crosses a healed network after an outage has no certain date. No peer can prove that it is older than a reader.
+	gapAfterSplit = declare(allowance{
+		name: "gapAfterSplit",
+		page: deliveryPage,
+		row:  "A partition heals while a reader is away, and machines have restarted during it",
+		told: noColumn,
+	})
+
 	// A gap moves a reader's start back, perhaps into an outage. The reader is then suspected as one that began there.
 	gapRepeats = declare(allowance{
 		name: "gapRepeats",

@@ -276,6 +276,7 @@ func (w *World) hasten(a, b *Host) {
 
 // changed lets pass what may pass now. What must not any more is held when it is next looked at.
 func (w *World) changed() {
+	w.power.split = w.power.split || w.groups || w.ruled
 	w.disturb()
 	w.noteFault()
 	w.held = slices.DeleteFunc(w.held, func(p *pipe) bool {

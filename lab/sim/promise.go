@@ -38,6 +38,7 @@ type power struct {
 	apartSince time.Duration // before this time
 	isApart    bool
 
+	split     bool       // the network has had a partition, or a rule for some of its paths
 	comebacks []comeback // the starts from folders that were not new, in their order
 
 	returned map[sentMessage]*Life // what a disk has brought back when peers may have been about to give it up

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 
 	"hearsay/internal/nightly"
@@ -15,7 +16,7 @@ import (
 // within is how many schedules may pass until a planted bug is found.
 const within = 2000
 
-// tooRare are the bugs that need more than random schedules often have. TestPlantedBugsInKeptSchedules finds them.
+// tooRare are the bugs that need more than random schedules often have. Tests with kept schedules find them.
 var tooRare = map[planted.Bug]bool{
 	planted.SilentForgetting: true, planted.SilentCrowding: true, planted.WaitWithoutLimit: true, planted.IgnoreJumps: true,
 	planted.TrustDisks: true, planted.AckFailedWrite: true, planted.NeverMix: true,
@@ -134,7 +135,6 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.HistoryFromNow, "history_asked_for_late", "silent"},
 		{planted.AckBeforeSync, "blackout_of_a_lone_peer", "unsaved"},
 		{planted.AckFailedWrite, "blackout_with_a_full_disk", "unsaved"},
-		{planted.IgnoreJumps, "office_loses_time_beside_a_running_till", "durable"},
 		{planted.AgeUnshared, "lone_till_with_a_slow_clock", "unsaved"},
 		{planted.TrustGuesses, "island_with_a_slow_clock", "lost"},
 		{planted.SilentSuspicion, "office_loses_time_and_meets_a_stranger", "durable"},
@@ -171,6 +171,27 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		planted.Plant(c.bug)
 		if v := s.Run(Options{}).Violation; v == nil || v.Rule != c.rule {
 			t.Errorf("with %v, %s breaks %v, want %s", c.bug, c.file, v, c.rule)
+		}
+	}
+}
+
+// A reader that ignores the correction of its clock breaks no promise, since it is told of a gap. It should get the messages.
+func TestPlantedBugTurnsMessagesIntoAGap(t *testing.T) {
+	defer planted.Plant(planted.None)
+	text, err := os.ReadFile(filepath.Join("testdata", "found", "office_loses_time_beside_a_running_till.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := Parse(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for bug, wantGap := range map[planted.Bug]bool{planted.None: false, planted.IgnoreJumps: true} {
+		planted.Plant(bug)
+		account := NewAccount()
+		s.Run(Options{Account: account})
+		if gap := strings.Contains(account.All(), "is told of a gap"); gap != wantGap {
+			t.Errorf("with the bug %q, a gap is %v, want %v", bug, gap, wantGap)
 		}
 	}
 }

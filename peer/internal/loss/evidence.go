@@ -53,7 +53,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 		limits:     defaultLimits,
 		watermark:  watermark{at: LongAgo, surprisedAt: LongAgo},
 		informedAt: never,
-		exposure:   exposure{from: LongAgo, until: LongAgo, endedAt: LongAgo},
+		exposure:   exposure{until: LongAgo, endedAt: LongAgo},
 		disks:      disks{disklessAt: LongAgo, lastSaved: LongAgo},
 		reviewAt:   never,
 		syncAt:     syncEvery,

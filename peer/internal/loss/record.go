@@ -166,9 +166,6 @@ func (e *Evidence) restoreClock(f fact, written time.Duration) {
 	if f.kind == wire.NoteUsed {
 		c.lastUsed = f.second
 	}
-	if f.kind == wire.NoteClock {
-		e.exposure.from = c.Zero - Slack
-	}
 	e.correction.clocks = append(e.correction.clocks, c)
 	lastSaved := e.disks.lastSaved
 	if f.kind == notePrivate || e.HasExpired(lastSaved) || lastSaved-written > e.retain {

@@ -91,7 +91,7 @@ func (e *Evidence) reviewSuspicions() {
 
 // exposure is the time before this peer's start in which a reader may have begun at it, or at a peer that was linked to it.
 type exposure struct {
-	from, until time.Duration
+	until time.Duration // when that time ended
 
 	linked    bool          // the peer has a neighbor now
 	hasReader bool          // a reader with a position has begun in this run
@@ -132,7 +132,7 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	guess := date - moved
 	mayHaveKnown := seq <= claim.restored || guess <= e.watermark.at
 	if guess < x.until && !mayHaveKnown {
-		e.suspect(suspicion{from: max(guess, x.from), until: x.until, arrived: e.now})
+		e.suspect(suspicion{from: guess, until: x.until, arrived: e.now})
 	}
 }
 
