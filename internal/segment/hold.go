@@ -108,6 +108,15 @@ func (p *Part) hold() {
 	}
 }
 
+// LeastHeld is the least by which this folder's holds have moved a message of the part.
+func (p *Part) LeastHeld() time.Duration {
+	least := time.Duration(math.MaxInt64)
+	for i, saved := range p.saved {
+		least = min(least, time.Duration(p.Runs[i].Oldest-saved.Oldest), time.Duration(p.Runs[i].Newest-saved.Newest))
+	}
+	return least
+}
+
 // Return is what a start has found out about the time for which its folder was off. Its times are the core's.
 type Return struct {
 	Outage time.Duration // for how long the folder was off, by the wall clock

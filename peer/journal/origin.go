@@ -48,6 +48,7 @@ type Origin struct {
 	awaited  awaited       // what readers wait for of its history
 	restored bool          // its first messages came from the disk
 	held     time.Duration // the most by which this peer's folder has held one of its messages
+	allHeld  time.Duration // the least by which it has held one
 	lastHeld time.Duration // Entry.Held of its last message
 
 	heldBack *heldBack // the last such count; nil until there is one

@@ -62,10 +62,11 @@ func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
 }
 
 // sinceFor is the date from which r is owed the messages of an origin of which it has read nothing. A hold can move messages that
-// r has passed beyond its start. Its position has marks for those, unless it is crowded. Then r goes by the best guess.
+// r has passed beyond its start. Its position has marks for those, unless it is crowded. Then the start moves too, but only as
+// far as all of the origin's messages have moved: a repeat is better than a loss.
 func (r *Reader) sinceFor(o *Origin) time.Duration {
-	if o.held > 0 && r.loss.IsCrowded() {
-		return r.loss.Since + o.held
+	if o.allHeld > 0 && r.loss.IsCrowded() {
+		return r.loss.Since + o.allHeld
 	}
 	return r.loss.Since
 }

@@ -71,10 +71,11 @@ func (fs *fileStore) savedOrigins() (found []*Origin) {
 		x.AddTo(parts)
 	}
 	for id, list := range parts {
-		o := &Origin{ID: id, Name: list[0].Name, Published: loss.LongAgo}
+		o := &Origin{ID: id, Name: list[0].Name, Published: loss.LongAgo, allHeld: list[0].LeastHeld()}
 		o.stock = o.stock.Update(list, nil, math.MinInt64)
 		for _, part := range list {
 			o.lastHeld = max(o.lastHeld, part.Held)
+			o.allHeld = min(o.allHeld, part.LeastHeld())
 			if part.Local {
 				o.Local = true
 				o.held = max(o.held, part.Held)
@@ -125,6 +126,7 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	o.Last = Place{chunk: middle} // no chunk has that number
 	o.Local = found.Local
 	o.held = found.held
+	o.allHeld = found.allHeld
 	o.lastHeld = found.lastHeld
 	o.claim.Restore(o.Upto)
 	o.lostBefore = o.Lost
