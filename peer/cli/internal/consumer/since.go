@@ -55,9 +55,10 @@ func openCutoff(since time.Time, resume string, resumed bool) (cutoff time.Time,
 	return cutoff, nil
 }
 
-// isBefore reports whether a message of the log is older than the cutoff. A current value has no age.
+// isBefore reports whether a message of the log is older than the cutoff. A current value has no age. The time of a late
+// message is a guess, which must not make a waiting reader skip it; the peer leaves out those that were there when the read began.
 func isBefore(m *api.Message, cutoff time.Time) bool {
-	if cutoff.IsZero() || m.Current {
+	if cutoff.IsZero() || m.Current || m.Late {
 		return false
 	}
 	published, err := time.Parse(time.RFC3339Nano, m.Time)
