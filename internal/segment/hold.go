@@ -70,6 +70,11 @@ func (d *dating) held(guess int64) int64 {
 	return max(min(at, d.limit), guess)
 }
 
+// concerns reports whether some start has held a local message, if only by nothing because the wall clock had gone back.
+func (d *dating) concerns(guess int64) bool {
+	return slices.ContainsFunc(d.holds, func(h hold) bool { return guess >= h.from })
+}
+
 // holdRecord moves the dates of a record that has just been decoded.
 func (d *dating) holdRecord(r *Record) {
 	if !r.Local || len(d.holds) == 0 {
@@ -80,7 +85,7 @@ func (d *dating) holdRecord(r *Record) {
 	r.Published = r.Published.Add(by)
 	r.Before = time.Unix(0, d.held(r.Before.UnixNano()))
 	r.Held += by
-	r.Late = r.Late || by > 0
+	r.Late = r.Late || by > 0 || d.concerns(guess)
 }
 
 // holdRun moves the dates of a run of a part. A later message never gets an earlier date, so the ends of the run stay its ends.

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -95,6 +96,20 @@ func TestOutagesDoNotAgeWhatNoNeighborHasConfirmed(t *testing.T) {
 			t.Fatalf("%d messages are no later than the best guess of number %d", len(got), all[half].Seq)
 		}
 	})
+}
+
+func TestAnUnconfirmedMessageIsLateAlsoIfTheClockHasGoneBack(t *testing.T) {
+	l := newSmallLog(t)
+	l.sell(2, l.now)
+	l.sell(3, l.now)
+	l.returnAfter(-month)
+	var late []bool
+	for _, r := range l.readUntil(math.MaxInt64) {
+		late = append(late, r.Late)
+	}
+	if want := []bool{false, false, true, true, true}; !slices.Equal(late, want) {
+		t.Errorf("the messages are late as %v, want %v", late, want)
+	}
 }
 
 func TestAHeldMessageIsDeletedOnlyOnceThePeerHasRunForTheRetention(t *testing.T) {
