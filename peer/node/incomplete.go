@@ -43,8 +43,8 @@ func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warnin
 		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", shell.Days(r.retain))
 		w.Remedy = "begin at a later time, or raise --retain on all peers"
 	case lack.Lost:
-		w.Text = "messages were gone before they could be read"
-		w.Remedy = "the peer's log says why; see --retain and --retain-bytes"
+		w.Text = "messages were gone before they could be read, or no peer can rule that out"
+		w.Remedy = "the peer's log says why; see --retain, --retain-bytes and --data"
 	case lack.NoNeighbor:
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
 		w.Remedy = cmp.Or(r.monitor.Obstacle(), findNeighbor)

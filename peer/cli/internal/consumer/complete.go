@@ -16,7 +16,7 @@ import (
 const (
 	mayLack = "the read may lack messages"
 	// lostWarning stands in for the peer's words, since a later feed does not know of an earlier one's loss.
-	lostWarning = "messages were gone before they could be read; the peer's log says why; see --retain and --retain-bytes"
+	lostWarning = "messages were gone before they could be read, or no peer can rule that out; the peer's log says why; see --retain, --retain-bytes and --data"
 )
 
 var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot say whether a read is whole: upgrade it")
