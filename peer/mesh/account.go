@@ -62,7 +62,7 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 	c := &m.catchUp
 	log := m.Log()
 	verdict := m.tree.Judge(lack.Query{Since: loss.LongAgo, Until: asOf, AsOf: asOf})
-	hasValues := m.rounds.Level(asOf) && m.ValueState() != journal.ValuesLoading
+	hasValues := m.rounds.Level(asOf) && (m.ValueState() != journal.ValuesLoading || m.rounds.HasLostSource())
 	// A peer that is out of reach is no reason to wait: this one has caught up with the others.
 	if verdict.Wait || verdict.Cause == lack.DiskStalled || !hasValues || !slices.ContainsFunc(m.noteLinks, (*noteLink).stays) {
 		c.hasAsOf = c.savedAsOf

@@ -32,6 +32,9 @@ func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))
 	// The records of the machines are values, so a peer that still loads those may not know all machines. A sender loads none.
 	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.ValueState() == journal.ValuesLoading {
+		if m.rounds.HasLostSource() {
+			return lack.Verdict{Cause: lack.Unreached}
+		}
 		verdict.Wait = true
 	}
 	return verdict

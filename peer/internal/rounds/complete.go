@@ -29,6 +29,8 @@ const (
 	waiting = unreachable - 1
 	// sourceMemory is how long a peer waits for a complete table that it has heard of and lost: the default retention, an honest guess.
 	sourceMemory = 10 * time.Minute
+	// sourceLostAfter is how long such a table must have been out of reach to count as lost. The mesh mends a link within that time.
+	sourceLostAfter = 10 * time.Second
 	// searchFor is how long a new peer looks for neighbors: peers on one LAN find each other within a second. A visitor is
 	// never the first of its mesh, so it looks for visitorSearch.
 	searchFor     = time.Second
@@ -77,6 +79,12 @@ func (r *Rounds) State() State { return r.completion.state }
 
 // Awaits reports whether values are known to exist that have yet to come.
 func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.distance < unreachable }
+
+// HasLostSource reports whether the table is loading only because the complete ones that it has heard of are out of reach.
+func (r *Rounds) HasLostSource() bool {
+	c := &r.completion
+	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < c.nearAt+sourceMemory
+}
 
 // judge brings the distance and the state up to date.
 func (r *Rounds) judge(older Older) {

@@ -133,6 +133,21 @@ func TestNewcomersThatLostTheirSourceWaitForIt(t *testing.T) {
 	m.want(other, Complete, 1)
 }
 
+func TestASourceIsLostOnceTheMeshHasHadTimeToMend(t *testing.T) {
+	m, a, n := interrupted(t)
+	m.cut(a, n)
+	m.link(n, m.add("other"))
+	for _, step := range []struct {
+		run  time.Duration
+		lost bool
+	}{{sourceLostAfter / 2, false}, {2 * sourceLostAfter, true}, {2 * sourceMemory, false}} {
+		m.run(step.run)
+		if lost := n.HasLostSource(); lost != step.lost {
+			t.Errorf("after %v more, the source is lost: %v, want %v", step.run, lost, step.lost)
+		}
+	}
+}
+
 func TestASilentNeighborIsPassedOver(t *testing.T) {
 	m, a, n := interrupted(t)
 	a.frozen = true
