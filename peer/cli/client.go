@@ -41,7 +41,7 @@ func (c *healthCmd) Run(s *streams) error {
 		return err
 	}
 	if warning != "" {
-		warning = ", but " + warning
+		warning = ", but " + withName(warning, s.program)
 	}
 	fmt.Fprintln(s.out, "ok"+warning)
 	return nil

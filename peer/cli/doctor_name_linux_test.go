@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -13,5 +16,16 @@ func TestTheDoctorCallsTheProgramByItsName(t *testing.T) {
 	must(t, new(doctorCmd).print(&streams{out: &out, program: "hearsay"}, &report))
 	if got := out.String(); !strings.Contains(got, "`hearsay status`") || !strings.Contains(got, "`hearsay passwd`") {
 		t.Errorf("it prints %q", got)
+	}
+}
+
+func TestHealthCallsTheProgramByItsName(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, "{\"status\":\"ok\",\"warning\":\"`peer listen` lists them\"}")
+	}))
+	defer server.Close()
+	if code, got := callAs("hearsay", "health", "--via", server.Listener.Addr().String()); code != exitOK || got != "ok, but `hearsay listen` lists them\n" {
+		t.Errorf("it exits with %d, and prints %q", code, got)
 	}
 }

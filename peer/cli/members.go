@@ -50,7 +50,7 @@ func (c *membersCmd) Run(s *streams) error {
 		s.sayf("check the power, the service and the network of what is missing; `hearsay members --forget NAME` is for a machine that is gone for good")
 	}
 	for _, warning := range list.Warnings {
-		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), warning.Remedy)
+		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), withName(warning.Remedy, s.program))
 	}
 	warnIfAlone(client, s, "it lists only itself")
 	return err
