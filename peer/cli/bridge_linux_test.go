@@ -21,7 +21,8 @@ func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 	for want, flags := range map[string]string{
 		"(PEER_BRIDGE): the bridge has no address":    "--bridge-out a",
 		"(PEER_BRIDGE): an address cannot have":       "--bridge tls://shop:hunter2@127.0.0.1:1 --bridge-out a",
-		"is not an address such as":                   "--bridge ws://127.0.0.1:1 --bridge-out a",
+		"without TLS: use wss://":                     "--bridge ws://127.0.0.1:1/mqtt?token=hunter2 --bridge-out a",
+		"is not an address such as":                   "--bridge udp://127.0.0.1:1 --bridge-out a",
 		"(PEER_BRIDGE_ALPN): ALPN is a part of TLS":   "--bridge 127.0.0.1:1 --bridge-id a --bridge-out a --bridge-alpn mqtt",
 		"wss://hq1/mqtt":                              "--bridge wss://127.0.0.1:x/mqtt?token=hunter2 --bridge-out a",
 		"would not use it":                            "--bridge 127.0.0.1:1 --bridge-out a --bridge-ca " + empty,

@@ -106,12 +106,15 @@ func (c *BridgeConfig) parseAddrs() (list []address, err error) {
 		if strings.Contains(text, "@") { // the error must not show it
 			return nil, errors.New("an address cannot have a user or a password: they have settings of their own")
 		}
+		if strings.HasPrefix(strings.TrimSpace(text), overWS+"://") {
+			return nil, errors.New("the bridge does not support ws://, which is WebSocket without TLS: use wss://, or the far end's port for plain MQTT")
+		}
 		parse := parseAddress
 		if strings.HasPrefix(strings.TrimSpace(text), overWSS+"://") {
 			parse = parseWebSocketAddress
 		}
 		a, err := parse(strings.TrimSpace(text))
-		if err != nil || strings.HasPrefix(a.hostPort, ":") || a.transport == overWS {
+		if err != nil || strings.HasPrefix(a.hostPort, ":") {
 			return nil, fmt.Errorf("%q is not an address such as tls://hq1:8883, wss://hq1/mqtt or 10.8.0.1:1883", withoutQuery(text))
 		}
 		if !a.encrypted() && c.CA+c.Cert+c.Key != "" {

@@ -61,6 +61,8 @@ func upgradeFailure(answer *http.Response, err error) error {
 		err = failed.Err // The outer error shows the query.
 	}
 	switch {
+	case answer == nil && isHangUp(err):
+		return errors.New("the far end has hung up without an answer in HTTP: check the port, and whether it needs tls:// in place of wss://")
 	case answer == nil:
 		return fmt.Errorf("the far end does not answer in HTTP (%w): check the port, and whether it needs tls://", err)
 	case answer.StatusCode/100 == 3:

@@ -164,6 +164,7 @@ func TestABridgeSaysWhyMosquittoDoesNotTakeIt(t *testing.T) {
 			c.Cert = ""
 			c.Key = ""
 		},
+		"tls:// in place of wss://": func(c *BridgeConfig) { c.Addrs = []string{strings.Replace(c.Addrs[0], "tls://", "wss://", 1)} },
 		"needs tls://": func(c *BridgeConfig) {
 			c.Addrs = []string{strings.TrimPrefix(c.Addrs[0], "tls://")}
 			c.CA, c.Cert, c.Key = "", "", ""
