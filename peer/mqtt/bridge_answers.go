@@ -53,6 +53,9 @@ func (c *connection) onPuback(p *packet.Packet) {
 		}
 	case bridging.Refused:
 		l.failure = bridging.Explain(p.Type, p.Reason, p.Properties)
+		if p.Reason == packet.TooLarge {
+			l.failure += fmt.Sprintf("; its payload has %d bytes, and the limit is in the far end's settings", l.size)
+		}
 	default:
 		c.noteFailure(l, bridging.Explain(p.Type, p.Reason, p.Properties))
 	}

@@ -27,6 +27,9 @@ func (b *Bridge) letterTopic(direction string) string {
 	return letterTopics + b.dialer.ID + "/" + direction
 }
 
+// allLetters is the filter for both directions, since a warning names only the latest refusal.
+func (b *Bridge) allLetters() string { return b.letterTopic("#") }
+
 // unsaved is what has left the window, and is not yet acknowledged to the group because a dead letter is not yet stored.
 type unsaved struct {
 	messages int                  // how many of the group's messages wait for that
@@ -57,7 +60,7 @@ func (c *connection) setAsideOutgoing(f bridging.Flight[leaving]) {
 		return
 	}
 	c.unsaved.failures = append(c.unsaved.failures, deadletter.Failure{Message: post, ID: m.ID(), Cause: why, Attempts: f.Attempts})
-	c.bridge.report.refuse(who, m.Topic, why, c.bridge.letterTopic("out"))
+	c.bridge.report.refuse(who, m.Topic, why, c.bridge.allLetters())
 }
 
 // saveLetters publishes the queued dead letters, and waits for their copies. It reports whether all are stored.
@@ -125,7 +128,7 @@ func (c *connection) setAsideIncoming(ctx context.Context, p *packet.Packet, a *
 	if err != nil {
 		return err
 	}
-	b.report.refuse("this site", p.Topic, why, b.letterTopic("in"))
+	b.report.refuse("this site", p.Topic, why, b.allLetters())
 	return nil
 }
 

@@ -206,7 +206,8 @@ func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
 	}
 	fits, full := c.out.add(&p, packet.V5, c.maxPacket)
 	if !fits {
-		l.failure = fmt.Sprintf("it takes no packet of more than %d bytes", c.maxPacket)
+		l.failure = fmt.Sprintf("the payload has %d bytes, and the far end takes no packet of more than %d bytes, with topic and headers",
+			len(p.Payload), c.maxPacket)
 		return bridging.Refused
 	}
 	l.told = c.untold

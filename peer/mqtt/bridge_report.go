@@ -138,14 +138,14 @@ func whereMessagesWait(cfg *BridgeConfig) string {
 	return "in the log and at the far end"
 }
 
-// refuse reports a message that is set aside, and the topic of its dead letter if it gets one. The bridge goes on, so its group is not
-// failing.
-func (r *bridgeReport) refuse(who, topic, why, letterTopic string) {
+// refuse reports a message that is set aside, and a filter for the bridge's dead letters if it gets one. The bridge goes on, so its
+// group is not failing.
+func (r *bridgeReport) refuse(who, topic, why, letters string) {
 	text := fmt.Sprintf("%s has refused a message on %.64q, which is passed over: %s", who, topic, why)
 	remedy := "correct the ACL, the limit or the message; only events become dead letters, and values are sent again on the next connection"
-	if letterTopic != "" {
+	if letters != "" {
 		text = fmt.Sprintf("%s has refused a message on %.64q, which becomes a dead letter: %s", who, topic, why)
-		remedy = fmt.Sprintf("correct the ACL, the limit or the message, and replay the letters: `peer listen '%s' --history --until now --json` lists them", letterTopic)
+		remedy = fmt.Sprintf("correct the ACL, the limit or the message, and replay the letters: `peer listen '%s' --history --until now --json` lists them", letters)
 	}
 	r.refused.Add(1)
 	r.lastRefusal.set(text, remedy)

@@ -43,7 +43,7 @@ func TestARefusedEventOfAnySizeCanBeReplayedFromItsLetter(t *testing.T) {
 		}
 		want := []node.Header{
 			{Key: "till", Value: "3"}, {Key: "dead-topic", Value: "sales/1"}, {Key: "dead-id", Value: shop.logged("sales/1")[0].ID()},
-			{Key: "dead-error", Value: "its ACL does not allow that"}, {Key: "dead-attempts", Value: "1"}, {Key: "dead-key", Value: "receipt-17"},
+			{Key: "dead-error", Value: "the far end's ACL does not allow that"}, {Key: "dead-attempts", Value: "1"}, {Key: "dead-key", Value: "receipt-17"},
 		}
 		if first := letters[0]; !slices.Equal(first.Headers, want) || first.TTL == 0 || first.TTL > time.Hour {
 			w.t.Errorf("the first letter is %+v", first)
@@ -79,6 +79,20 @@ func TestAnEventIsAcknowledgedOnlyOnceItsLetterHasItsCopies(t *testing.T) {
 			bridge.Close()
 		}
 		site.peers[1].wantLogged("$dead/bridge/shop/out", "tea")
+	})
+}
+
+func TestTheLetterOfATooLargeEventHasItsSize(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop, cfg := w.shopWith(&faultyBroker{onPublish: func(*packet.Packet) response { return response{reason: packet.TooLarge} }})
+		w.bridge(shop, cfg)
+		photo := strings.Repeat("p", 3000)
+		shop.sendEach("sales/1", photo)
+		time.Sleep(5 * time.Second)
+		shop.wantLogged("$dead/#", photo)
+		if cause := header(&shop.logged("$dead/#")[0], deadletter.HeaderError); !strings.Contains(cause, "too large; its payload has 3000 bytes") {
+			w.t.Errorf("the cause is %q", cause)
+		}
 	})
 }
 
@@ -161,6 +175,7 @@ func TestBetweenTwoSitesTheBridgeKeepsTheLettersOfBothDirections(t *testing.T) {
 		shop.wantLogged("$dead/bridge/shop/out", "sale")
 		shop.wantLogged("$dead/bridge/shop/in", "price")
 		office.wantLogged("$dead/#")
+		shop.wantRemedy("listen '$dead/bridge/shop/#'")
 		letter := shop.logged("$dead/bridge/shop/in")[0]
 		if id := office.logged("prices/#")[0].ID(); header(&letter, deadletter.HeaderID) != id || letter.From().ID != id {
 			w.t.Errorf("the letter is %+v", letter)

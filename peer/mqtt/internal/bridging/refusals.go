@@ -69,7 +69,7 @@ var meanings = map[packet.Reason]string{
 	packet.BadVersion:       "it does not speak MQTT 5",
 	packet.BadClientID:      "it does not take the client ID (--bridge-id)",
 	packet.BadPassword:      "the user or the password is wrong (--bridge-user, --bridge-password-file)",
-	packet.NotAuthorized:    "its ACL does not allow that",
+	packet.NotAuthorized:    "the far end's ACL does not allow that",
 	packet.Unavailable:      "it is not ready",
 	serverBusy:              "it is busy",
 	banned:                  "it has banned this client",

@@ -362,7 +362,7 @@ func TestMessagesBeyondTheWindowWaitAndPacketIDsStayInRange(t *testing.T) {
 func TestAReasonIsExplainedWithTheFarEndsOwnWords(t *testing.T) {
 	words := packet.Properties{{ID: packet.ReasonString, Text: "full\n"}}
 	for got, want := range map[string]string{
-		Explain(packet.Puback, packet.NotAuthorized, nil):  "its ACL does not allow that",
+		Explain(packet.Puback, packet.NotAuthorized, nil):  "the far end's ACL does not allow that",
 		Explain(packet.Connack, packet.NotAuthorized, nil): meanings[packet.BadPassword],
 		Explain(packet.Connack, serverBusy, nil):           "it is busy",
 		Explain(packet.Puback, packet.Unacceptable, words): `its reason code is 0x83; it says "full\n"`,
