@@ -89,6 +89,7 @@ func TestRecipes(t *testing.T) {
 	t.Run("import", func(t *testing.T) { testImport(t, newSite(t, peer)) })
 	t.Run("mirror", func(t *testing.T) { testMirror(t, newSite(t, peer)) })
 	t.Run("replay", func(t *testing.T) { testReplay(t, newSite(t, peer)) })
+	t.Run("bad letters", func(t *testing.T) { testReplayOfBadLetters(t, newSite(t, peer)) })
 }
 
 func testMirror(t *testing.T, s site) {
@@ -119,6 +120,38 @@ func testReplay(t *testing.T, s site) {
 	if out := s.run(replay); !strings.Contains(out, "1 sent") {
 		t.Errorf("the second replay: %s", out)
 	}
+}
+
+func testReplayOfBadLetters(t *testing.T, s site) {
+	blocks := recipe(t, "Replay dead letters")
+	replay := strings.Replace(blocks[0], "--timeout 5s", "--until now", 1) // It need not wait for letters.
+	correct, leaveOut := blocks[1], blocks[2]
+	letter := func(topic, rest string) {
+		s.run("hearsay send --topic dead/orders --header dead-id=x --header dead-topic=" + topic + " " + rest)
+	}
+	wantOutput := func(commands string, parts ...string) {
+		t.Helper()
+		out := s.run(commands)
+		for _, part := range parts {
+			if !strings.Contains(out, part) {
+				t.Fatalf("want %q in %s", part, out)
+			}
+		}
+	}
+	tooLong := "orders/" + strings.Repeat("x", 300)
+	failing := strings.TrimSpace(replay) + " || true"
+	letter("orders/1", "--header dead-cut=payload "+strings.Repeat("c", 20_000))
+	letter(tooLong, "hopeless")
+	letter(tooLong, "corrected")
+	letter("orders/4", "early")
+	letter(tooLong, "left")
+	letter("orders/6", "--ttl 1h fleeting")
+	wantOutput(failing, `line 1, for "orders/1": it is cut short`, `line 6, for "orders/6": it has a time to live`, "stopped at line 2")
+	wantOutput(leaveOut+failing, "stopped at line 2")
+	wantOutput(correct+failing, "stopped at line 4")
+	letter("orders/8", "late")
+	s.run(strings.Replace(leaveOut, "2d", "4d", 1) + replay + replay)
+	s.await("hearsay listen 'orders/#' --history --until now --json | jq -r '.topic + \" \" + .text'", "orders/7 corrected\norders/4 early\norders/8 late\n")
 }
 
 func testHistory(t *testing.T, s site) {
