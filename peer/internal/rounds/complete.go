@@ -80,7 +80,8 @@ func (r *Rounds) State() State { return r.completion.state }
 // Awaits reports whether values are known to exist that have yet to come.
 func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.distance < unreachable }
 
-// HasLostSource reports whether the table is loading only because the complete ones that it has heard of are out of reach.
+// HasLostSource reports whether the table is loading only because the complete ones that it has heard of are out of reach. It is
+// as of the last call of Advance.
 func (r *Rounds) HasLostSource() bool {
 	c := &r.completion
 	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < c.nearAt+sourceMemory

@@ -142,6 +142,7 @@ func TestASourceIsLostOnceTheMeshHasHadTimeToMend(t *testing.T) {
 		lost bool
 	}{{sourceLostAfter / 2, false}, {2 * sourceLostAfter, true}, {2 * sourceMemory, false}} {
 		m.run(step.run)
+		m.turn(n)
 		if lost := n.HasLostSource(); lost != step.lost {
 			t.Errorf("after %v more, the source is lost: %v, want %v", step.run, lost, step.lost)
 		}
