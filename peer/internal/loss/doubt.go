@@ -65,9 +65,9 @@ func (all *Doubts) latest(published time.Duration) time.Duration {
 	return latest
 }
 
-// add reports whether a doubt is news. At the limit it merges two neighbors of the list into one that covers both. It takes those
+// addDoubt reports whether a doubt is news. At the limit it merges two neighbors of the list into one that covers both. It takes those
 // for which that adds the least doubt in relation to their age, since new readers are concerned only by recent ones.
-func (all *Doubts) add(d doubt, limit int, now time.Duration) bool {
+func (e *Evidence) addDoubt(all *Doubts, d doubt) bool {
 	if slices.ContainsFunc(all.list, func(known doubt) bool { return known.covers(d) }) {
 		return false
 	}
@@ -76,9 +76,10 @@ func (all *Doubts) add(d doubt, limit int, now time.Duration) bool {
 	})
 	list = append(list, d)
 	slices.SortStableFunc(list, func(a, b doubt) int { return cmp.Compare(a.until, b.until) })
-	if len(list) > limit {
+	if len(list) > e.limits.doubts {
+		e.overflow(limitDoubts)
 		cost := func(i int) float64 {
-			age := max(now-max(list[i-1].latest, list[i].latest), 0) + time.Second
+			age := max(e.now-max(list[i-1].latest, list[i].latest), 0) + time.Second
 			return float64((list[i-1].by - list[i].by).Abs()) / float64(age)
 		}
 		pick := 1
@@ -105,14 +106,14 @@ func (all *Doubts) facts(outage time.Duration) (facts []fact) {
 
 // LearnDoubt adds a note of a neighbor, which arrived at the given time, to the doubts of that neighbor.
 func (e *Evidence) LearnDoubt(theirs *Doubts, note wire.Note, arrived time.Time) {
-	theirs.add(asFact(note, min(e.instant(arrived), e.now)).doubt(), e.limits.doubts, e.now)
+	e.addDoubt(theirs, asFact(note, min(e.instant(arrived), e.now)).doubt())
 }
 
 // adopt is called when this peer takes over a neighbor's guessed date. Its own neighbors must hear of the doubts before they
 // hear of the message.
 func (e *Evidence) adopt(theirs *Doubts) {
 	for _, d := range theirs.list {
-		if e.doubts.add(d, e.limits.doubts, e.now) {
+		if e.addDoubt(&e.doubts, d) {
 			e.share(d.fact())
 			e.reviewIn(0)
 		}

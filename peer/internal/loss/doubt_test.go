@@ -121,13 +121,16 @@ func TestMergedDoubtsCoverAllThatWereAdded(t *testing.T) {
 		minutes := func(name string) time.Duration {
 			return time.Duration(rapid.IntRange(0, 50).Draw(t, name)) * time.Minute
 		}
+		p := newPeer(1)
+		p.Shrink(3)
+		p.wait(time.Hour)
 		var all Doubts
 		var added []doubt
 		for range rapid.IntRange(1, 12).Draw(t, "doubts") {
 			until := -minutes("until")
 			d := doubt{until: until, latest: until}.after(minutes("outage"))
 			added = append(added, d)
-			all.add(d, 3, time.Hour)
+			p.addDoubt(&all, d)
 		}
 		published := -minutes("published")
 		for _, d := range added {

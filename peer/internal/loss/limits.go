@@ -42,6 +42,9 @@ const (
 	limitForgotten = "forgotten"
 	limitClocks    = "clocks"
 	limitNews      = "news"
+
+	limitDoubts     = "doubts"
+	limitSuspicions = "suspicions"
 )
 
 func (e *Evidence) overflow(limit string) {

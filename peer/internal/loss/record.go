@@ -125,7 +125,7 @@ func (e *Evidence) Restore(log Log, s Saved) {
 	}
 	e.exposure.endedAt = e.exposure.until
 	if s.Returns {
-		e.doubts.add(doubt{until: s.Guessed, latest: s.Guessed}.after(s.Outage), e.limits.doubts, e.now)
+		e.addDoubt(&e.doubts, doubt{until: s.Guessed, latest: s.Guessed}.after(s.Outage))
 	}
 	d.stop.clock = e.clocks.oldest
 	d.stop.outages = min(d.stop.outages, e.outages())
@@ -140,7 +140,7 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 	case wire.NoteLate, wire.NoteGone, wire.NoteDropped, noteSuspect:
 		e.learn(log, f)
 	case NoteDoubt:
-		e.doubts.add(f.doubt().after(outage), e.limits.doubts, e.now)
+		e.addDoubt(&e.doubts, f.doubt().after(outage))
 	case noteAlone:
 		e.exposure.until = f.at
 	case wire.NoteDiskless:

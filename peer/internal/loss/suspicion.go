@@ -67,6 +67,7 @@ func (e *Evidence) learnSuspicion(s suspicion) {
 	all.list = append(all.list, s)
 	slices.SortStableFunc(all.list, func(a, b suspicion) int { return cmp.Compare(a.arrived, b.arrived) })
 	if len(all.list) > e.limits.suspicions {
+		e.overflow(limitSuspicions)
 		all.list[1] = all.list[1].union(all.list[0])
 		all.list = slices.Delete(all.list, 0, 1)
 	}

@@ -87,7 +87,7 @@ func TestAFullTableOfSuspicionsForgetsNone(t *testing.T) {
 	for i := range time.Duration(5) {
 		p.resume(p.positionAt(i*time.Hour+30*time.Second, (i+1)*time.Hour)).want(t, 0, 1)
 	}
-	if got := p.suspicions.list; len(got) != 2 {
-		t.Errorf("it has %+v", got)
+	if got := p.suspicions.list; len(got) != 2 || p.Overflows()[limitSuspicions] != 3 {
+		t.Errorf("it has %+v, and counts %v", got, p.Overflows())
 	}
 }
