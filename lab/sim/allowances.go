@@ -221,6 +221,14 @@ var (
 		told: noColumn,
 	})
 
+	// A peer cannot tell whether it has had a message that may be new, once it has dropped its publisher's last number.
+	forgottenRepeats = declare(allowance{
+		name: "forgottenRepeats",
+		page: deliveryPage,
+		row:  "A machine returns to a peer that has forgotten more than 65,536 publishers",
+		told: noColumn,
+	})
+
 	// A count may include messages from before the reader began. These are those that its first peer still awaited, and those of
 	// the last two seconds if that peer had none of the publisher or the position is full. After a gap at a resume, or after a disk's
 	// clock has jumped or drifted, it may include any that the reader lacks and its peer could not give.

@@ -165,6 +165,9 @@ func (w *World) deliver(h *Host, d *journal.Message) {
 	}
 	r := &h.heard[k]
 	if d.Seq <= r.last {
+		if h.mayTakeAgain(m) {
+			return
+		}
 		if r.has(d.Seq) {
 			l.Duplicated++
 			w.violateAt(h, s, d.Seq, "twice", fmt.Sprintf("%s delivered %s twice", h.Name, name()))

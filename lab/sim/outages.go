@@ -80,6 +80,11 @@ func (w *World) mayExpireEarly(x sentMessage) bool {
 	return clockExpiresEarly.grants(w.isMisjudged(x) && w.mayHaveExpired(w.message(x)))
 }
 
+// mayTakeAgain reports whether an outage can make a message look new to a peer that has dropped the last numbers of publishers.
+func (h *Host) mayTakeAgain(m *Message) bool {
+	return forgottenRepeats.grants(h.w.youngest(m) > m.At && h.mesh.Log().Limits()["forgotten"] > 0)
+}
+
 // hasGapForClock reports whether a reader was told of a gap, which may stand for a message that a wrong clock has misdated.
 func (r *Reader) hasGapForClock(x sentMessage) bool {
 	return clockGivesGap.grants(r.gapAt >= r.w.message(x).At && r.w.isMisjudged(x))

@@ -173,6 +173,7 @@ func (r *Reader) receive(m *journal.Message) {
 	case m.Missed > r.unshown:
 		r.violate(r.at, s, m.Seq, "invented", fmt.Sprintf("reads number %d of %s with more missed than its subscription counts", m.Seq, s.name))
 	case m.Seq <= heard.last && m.Seq > r.here[k] && r.mayRepeat(&s.Messages[m.Seq-1]):
+	case m.Seq <= heard.last && r.at.mayTakeAgain(&s.Messages[m.Seq-1]):
 	case heard.has(m.Seq):
 		r.violate(r.at, s, m.Seq, "twice", fmt.Sprintf("reads number %d of %s twice", m.Seq, s.name))
 	case m.Seq < heard.last:
