@@ -167,13 +167,16 @@ func (h *Host) readValues() {
 }
 
 // judgeSeries is called when a reader gets a value. One from the table must not overtake its own message, if the neighbor that
-// sent it had both.
+// sent it had both, and is still there to send the message.
 func (h *Host) judgeSeries(r *valueReader, x *write, m *journal.Message) {
 	if !m.Current || r.current || x.transient || h.w.cfg.Retain < defaultRetain || h.w.Overflown() || h.w.power.disks > 0 {
 		return
 	}
 	k, known := h.w.Ledger.byName[x.origin]
 	if !known || !r.server.hasMessage(k, x.seq) {
+		return
+	}
+	if !slices.ContainsFunc(h.links, func(l linked) bool { return h.neighbor(l) == r.server }) {
 		return
 	}
 	run := h.run
