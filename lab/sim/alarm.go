@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
 
@@ -119,10 +120,19 @@ func (w *World) noteFault() {
 // noteGap is called when the reader is told of a new gap.
 func (r *Reader) noteGap() {
 	s := r.stay()
-	if s.gapAt < 0 {
+	if s.gapAt < 0 && !r.mayBeSuspected(s) {
 		s.gapAt = r.w.Now()
 	}
 	r.rewound = r.rewound || len(r.stays) > 1
+}
+
+// mayBeSuspected reports whether the reader's latest gap is for the date of a message, which an outage has made uncertain.
+func (r *Reader) mayBeSuspected(s *stay) bool {
+	power := &r.w.power
+	if r.sub.reader.Cause() != journal.GapClock || len(power.comebacks) == 0 {
+		return false
+	}
+	return gapAfterSplit.grants(power.split) || gapRepeats.grants(s.rewound)
 }
 
 // FalseAlarm is a violation if a reader that lacks nothing was told of a gap, though the mesh could plainly tell; or nil.
@@ -153,10 +163,6 @@ func (r *Reader) isClear(s *stay, at time.Duration) bool {
 	case gapAfterWrongClock.grants(w.drifted(at) > startSlack || w.misdating()): // the position may seem to lie in the future
 		return false
 	case gapAfterOutage.grants(w.power.suspectAt > 0 && w.power.suspectAt <= at && !w.rested(s.began)): // a peer may declare an outage
-		return false
-	case gapAfterSplit.grants(w.power.split && len(w.power.comebacks) > 0):
-		return false
-	case gapRepeats.grants(s.rewound && len(w.power.comebacks) > 0):
 		return false
 	}
 	return r.lacksNothing(s, at)
