@@ -71,6 +71,7 @@ func content(m api.Message) api.Message {
 	m.Hops = 0
 	m.Traceparent = "" // release 0.3.0 has no such field
 	m.Key = ""         // nor has 0.5.0 this one
+	m.Late = false     // nor has 0.6.0 this one
 	return m
 }
 
