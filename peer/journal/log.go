@@ -114,6 +114,7 @@ func (g *Log) write(o *Origin, c *Chunk, p Place, m *wire.Msg, now time.Duration
 	g.store.memory.write(o, c, e, m)
 	g.export()
 	o.add(e, p)
+	o.allHeld = 0 // the folder has not held this message
 	g.values.admit(o, e, p, m)
 	if g.Bytes > g.Limit && g.store.files != nil {
 		g.shed(g.Limit)
