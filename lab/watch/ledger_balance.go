@@ -11,7 +11,7 @@ type Balance struct {
 	Peer       int
 	Published  int // with copies of values, as the peer counts
 	Delivered  int // likewise
-	Unexpected int // further deliveries, which should not have been made
+	Unexpected int // further deliveries: of late messages from before the run, and those that should not have been made
 	Lacking    int // messages that the figures count as lost, expired or pending at this peer
 	Skipped    int // those that it lacks between two that it delivered of the same publisher: it must know of them
 	Excused    int // other messages that it lacks: they are older than its run, or died with their publisher

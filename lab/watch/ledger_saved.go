@@ -49,18 +49,26 @@ func (led *ledger) recovered(e *fleet.Event) {
 }
 
 // deliveredAgain takes the delivery of a message that is older than the peer's run, and reports whether it was one. A program of
-// another system prints such messages when it resumes.
+// another system prints such messages when it resumes. A peer delivers a late message that may have been published since its start,
+// since it cannot tell that an earlier run had it.
 func (led *ledger) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
 	if !led.saves || r == nil || !msg.reported || msg.transient {
 		return false
 	}
 	early := e.Run > r.number // a container may print before the fleet has told of its start
-	older := r.number > 1 && r.began.Sub(msg.publishedAt) > led.startDoubt()
+	late := e.Message.Late
+	older := (r.number > 1 || late) && r.began.Sub(msg.publishedAt) > led.startDoubt()
 	if !early && !older {
 		return false
 	}
+	if late {
+		led.receiptsOf(p).unexpected++ // the peer counts it as delivered
+	}
 	if msg.origin.number == p.Number || msg.runWithIt(p) != nil {
+		if late {
+			return true
+		}
 		led.measures.duplicated++
 		led.events.note(Event{At: e.At, Kind: kindTwice, Peer: e.Peer, Text: "delivered " + quantity.Quote(msg.text, 40) + " again after its restart"})
 		return true
