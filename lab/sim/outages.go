@@ -12,6 +12,9 @@ import (
 // doubtSlack is how long after a folder's last record a message may be published and still be taken for one of that folder's time.
 const doubtSlack = 2 * time.Second
 
+// confirmedWithin is how long a neighbor takes at most to confirm a message, so that no later start holds it.
+const confirmedWithin = 5 * time.Second
+
 // comeback is one start of a peer from a folder that an earlier run has left.
 type comeback struct {
 	host      *Host
@@ -57,7 +60,11 @@ func (w *World) youngest(m *Message) time.Duration {
 		case w.cfg.Limits > 0: // a full table merges doubts
 			latest = c.at
 		default:
-			latest = max(latest, c.at-max(c.wroteAt-atStop, 0))
+			age := max(c.wroteAt-atStop, 0)
+			if outage := c.at - c.wroteAt; outage < age+doubtSlack && age < confirmedWithin { // it may be held, and in doubt too
+				age = max(age-outage, 0)
+			}
+			latest = max(latest, c.at-age)
 		}
 		after[i] = latest
 	}
