@@ -16,6 +16,9 @@ exporters:
   - gomod: go.opentelemetry.io/collector/exporter/debugexporter v0.162.0
   - gomod: go.opentelemetry.io/collector/exporter/otlpexporter v0.162.0
   - gomod: go.opentelemetry.io/collector/exporter/otlphttpexporter v0.162.0
+  - gomod: github.com/open-telemetry/opentelemetry-collector-contrib/exporter/prometheusexporter v0.162.0
+connectors:
+  - gomod: github.com/open-telemetry/opentelemetry-collector-contrib/connector/spanmetricsconnector v0.162.0
 extensions:
   - gomod: github.com/open-telemetry/opentelemetry-collector-contrib/extension/healthcheckextension v0.162.0
 providers:
