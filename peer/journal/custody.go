@@ -73,6 +73,11 @@ func (g *Log) DateNote(theirs *loss.Doubts, note wire.Note, arrived time.Time) w
 	return g.evidence.DateNote(g.store.view(), theirs, note, arrived)
 }
 
+// DateClock corrects a neighbor's first reading of a clock, whose note may have been on its way for so long.
+func (g *Log) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
+	return g.evidence.DateClock(note, onItsWay)
+}
+
 // Dated says that the log takes or learns of a message that is new to it, at a date which Date has moved forward by so much.
 func (g *Log) Dated(o *Origin, seq uint64, date, moved time.Duration) {
 	if moved > 0 || date < 0 {

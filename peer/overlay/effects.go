@@ -64,6 +64,7 @@ type Link struct {
 	Addr    netip.AddrPort // where the neighbor listens
 	Out     bool           // we dialled it
 	Uptime  time.Duration  // the neighbor's, when the link came up
+	Began   time.Time      // when it was dialled or accepted
 	Since   time.Time
 	RTT     time.Duration // smoothed; zero until measured
 	Context wire.Context  // of our dial or accept span

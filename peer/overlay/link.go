@@ -17,7 +17,7 @@ const wordsPerSecond = 16
 func (o *Overlay) describe(c *conn) *Link {
 	return &Link{
 		Conn: c.id, ID: c.peer, Name: c.name, Addr: c.addr, Out: c.out, AsSender: o.cfg.SendOnly || c.asSender,
-		Uptime: c.hello.Uptime, Since: c.since, RTT: c.rtt, Context: shown(c.context),
+		Uptime: c.hello.Uptime, Began: c.began, Since: c.since, RTT: c.rtt, Context: shown(c.context),
 	}
 }
 

@@ -143,7 +143,10 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 	if len(e.suspicions.list) == 0 || from.method == atStart || planted.On(planted.SilentSuspicion) {
 		return
 	}
-	told := max(c.ReadUntil(e)-lateAfter, from.suspectedUntil)
+	// An idle folder saves nothing, so after an outage that was guessed too short its clock passes the same readings again. The
+	// position may then seem newer than it is, by as much as the wall clock of its writer was off.
+	readUntil := c.ReadUntil(e) - Bounded(from.move.Shift).Abs()
+	told := max(readUntil-lateAfter, from.suspectedUntil)
 	began := c.Since + from.ahead
 	for _, s := range e.suspicions.list {
 		getsThem := s.redated && c.unmarkedFrom >= 0

@@ -48,6 +48,19 @@ func TestAReaderThatBeganBetweenTheTwoDatesOfAMessageGetsOneGapElsewhere(t *test
 	}
 }
 
+func TestAPositionFromAWrongClockDoesNotShowThatItsReaderWasTold(t *testing.T) {
+	till := newPeer(1)
+	till.wait(time.Hour)
+	till.learnSuspicion(suspicion{from: 20 * time.Minute, until: 40 * time.Minute, arrived: time.Hour})
+	till.wait(time.Hour)
+	from := till.positionAt(30*time.Minute, time.Hour+10*time.Minute)
+	till.resume(from).want(t, 0, 0)
+	for _, at := range []*time.Time{&from.Made, &from.Since, &from.ReportFrom, &from.Complete, &from.ClockZero} {
+		*at = at.Add(-night)
+	}
+	till.resume(from).want(t, 0, 1)
+}
+
 func TestAStrangersOldMessageIsSuspectOnlyWhereAReaderMayHaveBegunBeforeTheOutage(t *testing.T) {
 	for name, c := range map[string]struct {
 		before    func(*peer)
