@@ -137,6 +137,20 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	}
 }
 
+// mayPassOver reports whether a suspected message may seem older than the start of a resumed reader. A reader gets the messages since
+// its first peer started, but is told of absent ones only since it came itself.
+func (c *Cursor) mayPassOver(e *Evidence, s suspicion) bool {
+	ahead := c.resumed.ahead
+	if s.from < c.Since+ahead {
+		return true
+	}
+	untold := func(a absence) bool {
+		suspected := a.publisher != outage && s.from-timeError <= a.published && a.published <= s.until
+		return suspected && a.published < c.ReportFrom-c.margin+ahead
+	}
+	return c.ReportFrom-c.margin <= s.until && slices.ContainsFunc(e.absences.gone, untold)
+}
+
 // reportSuspicions gives a resumed reader a gap, once, if it may have passed over a message that is younger than it looks.
 func (c *Cursor) reportSuspicions(e *Evidence) {
 	from := c.resumed
@@ -147,10 +161,9 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 	// position may then seem newer than it is, by as much as the wall clock of its writer was off.
 	readUntil := c.ReadUntil(e) - Bounded(from.move.Shift).Abs()
 	told := max(readUntil-lateAfter, from.suspectedUntil)
-	began := c.Since + from.ahead
 	for _, s := range e.suspicions.list {
 		getsThem := s.redated && c.unmarkedFrom >= 0
-		if s.arrived > told && s.from < began && c.Since <= s.until && !getsThem {
+		if s.arrived > told && c.Since <= s.until && !getsThem && c.mayPassOver(e, s) {
 			from.suspectedUntil = e.now + lateAfter
 			if !c.gapPending {
 				c.Flag(WrongClock)
