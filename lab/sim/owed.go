@@ -9,6 +9,7 @@ import (
 
 	"hearsay/lab/quantity"
 	"hearsay/peer/journal"
+	"hearsay/peer/overlay"
 	"hearsay/peer/wire"
 )
 
@@ -282,8 +283,21 @@ func (w *World) window() time.Duration { return w.owedFor(w.cfg.Retain) }
 // afterStart reports whether h can tell that a message was published after it started. Clocks drift apart while the message
 // ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance.
 func (w *World) afterStart(h *Host, published time.Duration) bool {
+	return published > h.begun()+w.blurred(published)+w.overaged()
+}
+
+// blurred is by how much clocks of different speeds can make a message seem older than it is. They drift apart while it ages, and
+// before that since the last CLOCK of each link. A link that has just stalled has had no good one for as long.
+func (w *World) blurred(published time.Duration) time.Duration {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	return published > h.begun()+startIsBlurred.margin(w.drifted(w.Now()-published+clockEvery))+w.overaged()
+	if w.drift == 0 {
+		return startIsBlurred.margin(0)
+	}
+	var stalled time.Duration
+	for _, h := range w.hosts {
+		stalled = max(stalled, min(h.longestTransit, overlay.SilentFor))
+	}
+	return startIsBlurred.margin(w.drifted(w.Now() - published + clockEvery + stalled))
 }
 
 // overaged is by how much a message with a time to live may seem older than it is: by a round trip at each hop.
