@@ -251,7 +251,7 @@ func (h *Host) holdsValues() bool { return h.longRunning() && !h.firewalled }
 func (w *World) Disagreement() func() *Violation {
 	newest := map[string]*write{}
 	for _, h := range w.hosts {
-		if !h.holdsValues() {
+		if !h.holdsValues() || h.stopping { // a fault may have used up its time to hand on
 			continue
 		}
 		known := slices.Collect(maps.Values(w.values.table(h)))
