@@ -244,14 +244,14 @@ func (j *valueJudge) shown(h *Host) map[string]*write {
 }
 
 // holdsValues reports whether a host's values count: it stays, and others can reach it.
-func (h *Host) holdsValues() bool { return h.longRunning() && !h.firewalled }
+func (h *Host) holdsValues() bool { return h.longRunning() && !h.stopping && !h.firewalled }
 
 // Disagreement returns a function that is a violation as long as peers or their readers differ in a value, or agree on one
 // that is older than what one of them has by now, or has acknowledged.
 func (w *World) Disagreement() func() *Violation {
 	newest := map[string]*write{}
 	for _, h := range w.hosts {
-		if !h.holdsValues() || h.stopping { // a fault may have used up its time to hand on
+		if !h.holdsValues() {
 			continue
 		}
 		known := slices.Collect(maps.Values(w.values.table(h)))
