@@ -35,6 +35,7 @@ type Progress struct {
 	Error    string    // its holder's last
 	Held     bool      // that holder has not released it
 	Saved    time.Time // when the last record was written
+	GivenUp  GivenUp   // of any holder
 }
 
 // List returns the groups that the values and tokens under Prefix tell of, sorted by name.
@@ -75,6 +76,7 @@ func summarize(b board, members roster) Summary {
 		base, position := b.resume(&start.record, i, sum.Filters)
 		sum.Shards = append(sum.Shards, Progress{
 			Position: position.String(), Loss: base.Loss, Error: base.Error, Held: base.Held, Saved: b.savedAt(base),
+			GivenUp: b.lastGivenUp(i, func(e *entry) time.Time { return e.value.Published }),
 		})
 	}
 	for _, t := range members {

@@ -32,6 +32,7 @@ type Member struct {
 	busy        bool      // it has unconfirmed messages, or one waits
 	signAt      time.Time // its last sign, or when it became busy
 	lastError   string
+	givenUp     GivenUp
 
 	lost   readers.Losses // in this turn
 	cause  journal.GapCause
@@ -119,7 +120,10 @@ func (m *Member) Withdraw() {
 }
 
 // NoteError has the records of its shards say why it makes no progress. An empty text ends that.
-func (m *Member) NoteError(text string) { m.lastError = cut(text, maxError) }
+func (m *Member) NoteError(text string) {
+	m.lastError = cut(text, maxError)
+	m.givenUp.note(m.group.peer.cfg.Log.Now(), m.lastError)
+}
 
 // Leave ends the member. Its unconfirmed messages go to others.
 func (m *Member) Leave() { m.end(ErrLeft) }

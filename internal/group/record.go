@@ -54,6 +54,8 @@ type record struct {
 	Attempts []attempt `json:"attempts,omitempty"` // at messages that are not confirmed
 	Error    string    `json:"error,omitempty"`    // the holder's last
 	Held     bool      `json:"held,omitempty"`     // the holder was not about to release the shard
+
+	GivenUp storedGivenUp `json:"given_up,omitzero"` // Release 0.6.0 drops it.
 }
 
 // attempt counts how often members have begun with one message.

@@ -58,7 +58,7 @@ func (s *shard) saveIfDue(now time.Time) {
 	case planted.On(planted.SaveSeldom) && !peer.passed(now, v.savedAt.Add(5*saveEvery)):
 		return
 	case v.progressed && v.confirmed >= saveAfter && peer.passed(now, v.savedAt.Add(saveGap)):
-	case v.progressed || v.error != s.holder.lastError:
+	case v.progressed || v.error != s.holder.lastError || s.holder.givenUp.At.After(s.givenUp.At):
 		if !peer.passed(now, v.savedAt.Add(saveEvery)) {
 			return
 		}
@@ -86,9 +86,11 @@ func (s *shard) positionText(now time.Time) string {
 // save sets the shard's record. If it is urgent, the disks take it within a second.
 func (s *shard) save(now time.Time, urgent bool) error {
 	g, v := s.group, &s.saving
+	s.givenUp.keepLater(s.holder.givenUp)
 	r := record{
 		Group: g.name, Shards: s.holder.token.Shards, Shard: s.index, Start: s.start, Filters: s.holder.options.Topics, Peer: g.peer.cfg.Name,
 		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError, Held: !s.yielding,
+		GivenUp: s.givenUp.store(now),
 	}
 	for i := range s.pending {
 		r.add(s.pending[i].shown)

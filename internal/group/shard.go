@@ -59,6 +59,7 @@ type shard struct {
 	pending  []pending         // begins with a message that the holder has taken, or is empty
 	untold   Loss              // of messages that it has passed over
 	attempts []attempt
+	givenUp  GivenUp // as in its last record
 
 	atEnd     bool                   // the last fill has reached the end of the log
 	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
@@ -94,6 +95,7 @@ func (s *shard) open(now time.Time) {
 	s.start = start.Start
 	s.position = position
 	s.untold = base.Loss
+	s.adoptGivenUp(now)
 	if !planted.On(planted.ForgetAttempts) {
 		s.attempts = slices.Clone(base.Attempts)
 	}
@@ -116,6 +118,7 @@ func (s *shard) open(now time.Time) {
 func (s *shard) join(e *entry) {
 	if s.cursor != nil && e.follows(s.start) && slices.Equal(e.Filters, s.holder.options.Topics) && e.value.Topic != s.topic() {
 		s.position.Join(e.position())
+		s.adoptGivenUp(s.group.peer.cfg.Log.Now())
 		s.saving.progressed = true
 	}
 }

@@ -42,7 +42,8 @@ type Reader struct {
 	GaveUp bool `json:"gave_up,omitempty"`
 
 	// Group says that it is a consumer group, and Bridge that its members are bridges. It is connected while it has a member, and the
-	// other fields cover all its shards. Its LastError is that of [Worker.NoteError], and ends with the next confirmation.
+	// other fields cover all its shards. Its LastError is that of [Worker.NoteError], and ends with the next confirmation,
+	// unless it is about a message that was given up.
 	Group  bool `json:"group,omitempty"`
 	Bridge bool `json:"bridge,omitempty"`
 	// Shards is into how many parts its work is divided: 1, or more with GroupOptions.Share.
@@ -228,7 +229,11 @@ func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 		r.AtRisk = r.AtRisk || lag.AtRisk(g.Lag, reach)
 	}
 	age := max(time.Now().UnixMilli()-g.Failure.At, 0)
-	if g.Failure.Text != "" && (r.LastError == "" || age < r.LastErrorMS) {
+	shown := age < r.LastErrorMS
+	if g.Failure.Lasts != r.Failing { // a shard that is failing comes before one that has recovered
+		shown = g.Failure.Lasts
+	}
+	if g.Failure.Text != "" && (r.LastError == "" || shown) {
 		r.LastError = g.Failure.Text
 		r.LastErrorMS = age
 		r.Failing = g.Failure.Lasts

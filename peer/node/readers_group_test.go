@@ -105,3 +105,45 @@ func TestABridgeWhosePeerIsCutOffIsOutOfReach(t *testing.T) {
 		}
 	})
 }
+
+func TestAGroupKeepsThatItGaveAMessageUp(t *testing.T) {
+	for _, share := range []bool{false, true} {
+		withReaderLAN(t, 3, time.Hour, func(l *readerLAN) {
+			there := l.nodes[2]
+			options := GroupOptions{Name: "billing", Topics: []string{"orders"}, Share: share}
+			handle := func(w *Worker) {
+				l.post(there, Post{Topic: "orders", Text: []byte("x")})
+				l.take(w, 1)
+				must(l.t, w.Confirm(1))
+			}
+			want := func(text string, failing bool, age time.Duration) {
+				l.t.Helper()
+				time.Sleep(3 * time.Second)
+				list, err := there.Readers(l.t.Context())
+				must(l.t, err)
+				r := list[0]
+				off := time.Duration(r.LastErrorMS)*time.Millisecond - age
+				if r.LastError != text || r.Failing != failing || r.GaveUp != (text == "given up: no") || off < 0 || off > 20*time.Second {
+					l.t.Errorf("the group is %+v, want %q from %v ago", r, text, age)
+				}
+			}
+			first := l.enter(l.nodes[0], options)
+			handle(first)
+			first.NoteError("given up: no")
+			handle(first) // before the record is saved
+			time.Sleep(5 * time.Minute)
+			want("given up: no", false, 5*time.Minute)
+
+			first.Close()
+			second := l.enter(l.nodes[1], options)
+			handle(second)
+			second.NoteError("the printer is off")
+			want("the printer is off", true, 0)
+			time.Sleep(5 * time.Minute)
+			for range 64 { // so that each shard removes the first member's record
+				handle(second)
+			}
+			want("given up: no", false, 10*time.Minute)
+		})
+	}
+}

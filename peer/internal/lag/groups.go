@@ -18,15 +18,25 @@ func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
 		for i, shard := range g.Shards {
 			r := Record{
 				Name: g.Name, Group: &g, Shard: i, Topics: g.Topics, Connected: len(g.Members) > 0,
-				Filters: g.Filters, Peer: g.Peer, Position: shard.Position, Open: shard.Held,
-			}
-			if shard.Error != "" { // a holder takes it back when it makes progress
-				r.Failure = NewFailure(shard.Error, shard.Saved)
+				Filters: g.Filters, Peer: g.Peer, Position: shard.Position, Open: shard.Held, Failure: failureOf(&shard),
 			}
 			list = append(list, r)
 		}
 	}
 	return list
+}
+
+// failureOf is the holder's error, which ends when it makes progress. Without one, it is the last message that was given up.
+func failureOf(shard *group.Progress) Failure {
+	if shard.Error != "" && shard.Error != shard.GivenUp.Text {
+		return NewFailure(shard.Error, shard.Saved)
+	}
+	if shard.GivenUp.Text == "" {
+		return Failure{}
+	}
+	f := NewFailure(shard.GivenUp.Text, shard.GivenUp.At)
+	f.Lasts = shard.Error != ""
+	return f
 }
 
 // shards is among how many records the messages of r's filters are divided.

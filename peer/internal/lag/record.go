@@ -47,7 +47,7 @@ type Record struct {
 }
 
 // GivenUp begins the text of a failure after which the reader has gone on without the message.
-const GivenUp = "given up: "
+const GivenUp = group.GivenUpPrefix
 
 // Failure is the last error of a reader.
 type Failure struct {
