@@ -17,6 +17,7 @@
 //	records.go    the reserve, and values that are saved soon
 //	roster.go     the records of machines, which count apart
 //	displaced.go  writes that have lost to an earlier one of their writer
+//	overruled.go  values of this peer that a wrong clock has replaced by older ones
 //	republish.go  which values must be published again for a neighbor of an earlier release
 //
 // # Invariants

@@ -90,3 +90,19 @@ func TestOnlyAnEarlierWriteOverrulesAnOwnOne(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOverruledValueIsListedUntilItsTopicChanges(t *testing.T) {
+	for topic, want := range map[string][2]int{"price": {1, 1}, "$hearsay/reader/billing": {1, 0}, RosterTopics + "a": {0, 0}} {
+		own := write(topic, 1, "own")
+		own.Own = true
+		own.Published = time.Minute
+		table := tableOf(own, write(topic, 2, "older"))
+		if got := [2]int{int(table.Stats().Overruled), len(table.StillOverruled())}; got != want {
+			t.Errorf("%s: counted and listed are %v, want %v", topic, got, want)
+		}
+		table.Offer(time.Hour, write(topic, 3, "again"))
+		if list := table.StillOverruled(); list != nil {
+			t.Errorf("after a new value the list is %v", list)
+		}
+	}
+}

@@ -38,6 +38,7 @@ type Table struct {
 	roster    tally // of stats
 	stats     Stats
 	overruled Overruled
+	outdated  map[*Value]struct{} // the values in byTopic that have overruled one of this peer
 	copies    copies
 
 	displaced displaced
@@ -57,12 +58,6 @@ type Stats struct {
 	Forgotten  uint64 // deletions that are no longer remembered
 	Overruled  uint64 // values of this peer that lost to one that was set earlier
 	Expired    uint64 // values whose time to live ended here
-}
-
-// Overruled is a value of this peer that lost to one that was set earlier.
-type Overruled struct {
-	Topic string
-	By    string // the name of the peer that set the winner
 }
 
 // NewTable returns an empty table for a peer whose log may take so many bytes.
@@ -95,10 +90,7 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 		return nil
 	}
 	v.follows = v.Own && (v.Version == t.backdated || old != nil && follows(v, old))
-	if old != nil && old.Own && !old.follows && !v.Own && v.Published < old.Published-ageError {
-		t.stats.Overruled++
-		t.overruled = Overruled{v.Topic, v.Name}
-	}
+	t.noteOverruled(v, old)
 	if old != nil && a.Transient {
 		v.carried = old.carried // or each reading of a sensor would be copied into the log
 	}
@@ -153,6 +145,7 @@ func (t *Table) set(v *Value) {
 func (t *Table) remove(v *Value) {
 	t.count(v, -1)
 	delete(t.byTopic, v.Topic)
+	delete(t.outdated, v)
 	*v = Value{Revision: v.Revision, Replaced: true} // its text is not held until the list is compacted
 }
 
@@ -219,6 +212,3 @@ func (t *Table) Stats() Stats {
 	s.Bytes -= t.roster.bytes
 	return s
 }
-
-// LastOverruled is the last of Stats.Overruled.
-func (t *Table) LastOverruled() Overruled { return t.overruled }
