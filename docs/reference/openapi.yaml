@@ -274,14 +274,14 @@ paths:
         "503": {$ref: "#/components/responses/unavailable"}
     delete:
       operationId: forgetMember
-      summary: Take a missing machine off the list
+      summary: Take a missing or stopped machine off the list
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
       responses:
         "200": {description: It is forgotten}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
-        "410": {description: No machine of that name is missing}
+        "410": {description: No machine of that name is missing or stopped}
         "503": {$ref: "#/components/responses/unavailable"}
   /wait/caught-up:
     get:
@@ -744,6 +744,15 @@ components:
               addr: {type: string}
               release: {type: string}
               away_ms: {type: integer, format: int64, description: The time since a peer first missed it. 0 for the first few seconds}
+        stopped:
+          type: array
+          description: The last 100 machines that were stopped cleanly within the retention, and have not returned
+          items:
+            type: object
+            required: [name, away_ms]
+            properties:
+              name: {type: string}
+              away_ms: {type: integer, format: int64, description: The time since it stopped}
         warnings: {type: array, items: {$ref: "#/components/schemas/Warning"}}
     Member:
       type: object

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -329,6 +330,9 @@ func answer(w http.ResponseWriter, code int, v any) {
 	json.NewEncoder(w).Encode(v)
 }
 
+// neverHidden are the causes that health names also if they are not the first warning.
+var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", string(doctor.LockedOut), string(doctor.Overruled)}
+
 func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	// Asking the loop is what makes this a health check: a stuck loop does not answer.
 	st, err := s.node.Status(r.Context())
@@ -349,7 +353,7 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	}
 	// A trouble of the network, which comes first, must not hide one of the log.
 	for i, other := range st.Warnings {
-		if i > 0 && (other.Cause == "disk-failing" || other.Cause == "disk-damaged" || other.Cause == "retention-short" || strings.HasPrefix(other.Cause, "bridge-")) {
+		if i > 0 && (slices.Contains(neverHidden, other.Cause) || strings.HasPrefix(other.Cause, "bridge-")) {
 			health["warning"] = fmt.Sprintf("%s. Also, %s; %s", health["warning"], other.Text, other.Remedy)
 		}
 	}

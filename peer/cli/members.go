@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"hearsay/internal/paste"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -19,7 +20,7 @@ type membersCmd struct {
 	target
 	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
-	Forget  *string       `env:"-" help:"Take this machine, which is missing and will not return, off the list." placeholder:"NAME"`
+	Forget  *string       `env:"-" help:"Take this machine, which is missing or stopped and will not return, off the list." placeholder:"NAME"`
 }
 
 func (c *membersCmd) Run(s *streams) error {
@@ -47,7 +48,11 @@ func (c *membersCmd) Run(s *streams) error {
 		s.sayf("missing: %s", appendEscaped(nil, []byte(missingText(m, time.Now()))))
 	}
 	if len(list.Missing) > 0 {
-		s.sayf("check the power, the service and the network of what is missing; `hearsay members --forget NAME` is for a machine that is gone for good")
+		s.sayf("check the power, the service and the network of what is missing; `%s members --forget %s` is for a machine that is gone for good",
+			s.program, paste.Word(list.Missing[0].Name, "NAME"))
+	}
+	for _, m := range list.Stopped {
+		s.sayf("note: %s was stopped %s ago, and has not returned", appendEscaped(nil, []byte(m.Name)), uptimeText(time.Duration(m.AwayMS)*time.Millisecond))
 	}
 	for _, warning := range list.Warnings {
 		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), withName(warning.Remedy, s.program))
@@ -62,7 +67,7 @@ func (c *membersCmd) forget(client *api.Client, s *streams) error {
 	}
 	readers, _ := client.Readers(context.Background()) // the machine is forgotten all the same
 	if text := leftBehind(readers, *c.Forget); text != "" {
-		s.sayf("%s", text)
+		s.sayf("%s", withName(text, s.program))
 	}
 	return nil
 }
@@ -78,7 +83,8 @@ func leftBehind(readers []node.Reader, machine string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("its readers stay listed (%d, such as %q); `hearsay readers --remove NAME` is for one that no other machine takes over", len(names), names[0])
+	return fmt.Sprintf("its readers stay listed (%d, such as %q); `peer readers --remove %s` is for one that no other machine takes over",
+		len(names), names[0], paste.Word(names[0], "NAME"))
 }
 
 func missingText(m node.MissingMember, now time.Time) string {

@@ -28,10 +28,10 @@ func withName(message, name string) string {
 	return strings.ReplaceAll(message, "`"+usualName+" ", "`"+name+" ")
 }
 
-// logWithName applies withName to the message of each log record. Attributes may hold users' text, and stay as they are.
+// logWithName applies withName to the message and the remedy of each log record. Other attributes may hold users' text, and stay as they are.
 func logWithName(name string) func([]string, slog.Attr) slog.Attr {
 	return func(groups []string, a slog.Attr) slog.Attr {
-		if a.Key == slog.MessageKey && len(groups) == 0 {
+		if (a.Key == slog.MessageKey || a.Key == "remedy") && len(groups) == 0 {
 			return slog.String(a.Key, withName(a.Value.String(), name))
 		}
 		return a

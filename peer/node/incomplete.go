@@ -3,8 +3,10 @@ package node
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"hearsay/internal/lack"
+	"hearsay/internal/paste"
 	"hearsay/peer/node/internal/shell"
 )
 
@@ -65,7 +67,8 @@ func explainUnreached(absent lack.Absent) (text, remedy string) {
 	}
 	if absent.Machines != "" {
 		text += " (missing: " + absent.Machines + ")"
-		remedy += "; if it is gone permanently, run `peer members --forget NAME`"
+		first, _, _ := strings.Cut(absent.Machines, ", ")
+		remedy += "; if it is gone permanently, run `peer members --forget " + paste.Word(first, "NAME") + "`"
 	}
 	if absent.Unlisted != "" {
 		text += " (vanished: " + absent.Unlisted + ")"

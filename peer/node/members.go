@@ -69,7 +69,9 @@ type MemberList struct {
 	// Silent are neighbors of the members that did not answer: peers of a release before 0.4.0, or slow ones.
 	Silent []KnownStatus `json:"silent,omitempty"`
 	// Missing are sorted by name. A machine is listed until it returns, is forgotten, or has been away for the retention.
-	Missing  []MissingMember `json:"missing,omitempty"`
+	Missing []MissingMember `json:"missing,omitempty"`
+	// Stopped are sorted by name, and are listed in the same way. They are the last 100 within this node's retention.
+	Stopped  []StoppedMember `json:"stopped,omitempty"`
 	Warnings []Warning       `json:"warnings,omitempty"`
 }
 
@@ -77,10 +79,11 @@ type MemberList struct {
 // Peers of a release before 0.4.0 do not answer.
 func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	var own Member
-	var asked time.Time
+	var asked, askedByWall time.Time
 	err := n.shell.Call(ctx, func(now time.Time) {
 		own = n.describe(now)
 		asked = now
+		askedByWall = n.shell.Clock.WallNow()
 	})
 	if err != nil {
 		return MemberList{}, err
@@ -95,11 +98,16 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	}
 	defer answers.Close()
 	heard := map[string]Member{own.ID: own}
+	clocks := []memberClock{{name: own.Name}}
 	for m := range answers.All() {
-		var answer Member
-		if json.Unmarshal(m.Text, &answer) == nil && answer.ID == string(m.Origin.ID()) && len(heard) < maxMembers {
-			heard[answer.ID] = answer
+		var answer whoAnswer
+		if json.Unmarshal(m.Text, &answer) != nil || answer.ID != string(m.Origin.ID()) || len(heard) >= maxMembers {
+			continue
 		}
+		if _, known := heard[answer.ID]; !known && answer.ClockMS != nil {
+			clocks = append(clocks, answer.clock(askedByWall, n.shell.Clock.Now().Sub(asked)))
+		}
+		heard[answer.ID] = answer.Member
 	}
 	if err := answers.ctx.Err(); err != context.DeadlineExceeded {
 		return MemberList{}, cmp.Or(context.Cause(ctx), ErrClosed)
@@ -107,8 +115,10 @@ func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	list := listMembers(heard)
 	err = n.shell.Call(context.WithoutCancel(ctx), func(now time.Time) {
 		list.addMissing(n.roster, asked, now)
+		list.addStopped(n.roster, now)
 		list.warn(n.roster.Machines())
 	})
+	list.warnOfClocks(clocks)
 	return list, err
 }
 
@@ -198,7 +208,8 @@ func (v *services) answerWho(now time.Time, request *Message) {
 		a.whoDeclined++
 		return
 	}
-	text, _ := json.Marshal(v.describe(now)) // strings and numbers cannot fail
+	answer := whoAnswer{Member: v.describe(now), ClockMS: new(v.shell.Clock.WallNow().UnixMilli())}
+	text, _ := json.Marshal(answer) // strings and numbers cannot fail
 	parent := answerParent(request)
 	if _, err := v.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++

@@ -131,6 +131,7 @@ func (n *Node) makeCore(now time.Time) {
 func (n *Node) makeReaders(now time.Time) {
 	sh, cfg := n.shell, &n.cfg
 	n.roster = n.startRoster()
+	n.monitor.WatchRoster(n.roster)
 	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{
 		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe, roster: n.roster,

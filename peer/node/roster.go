@@ -24,7 +24,13 @@ type MissingMember struct {
 	AwayMS int64 `json:"away_ms"`
 }
 
-// ErrNotMissing is the error of ForgetMember for a name that is not in MemberList.Missing.
+// StoppedMember is a machine that was stopped cleanly, and has not returned. No read or wait expects it.
+type StoppedMember struct {
+	Name   string `json:"name"`
+	AwayMS int64  `json:"away_ms"` // the time since it stopped
+}
+
+// ErrNotMissing is the error of ForgetMember for a name that is neither in MemberList.Missing nor in MemberList.Stopped.
 var ErrNotMissing = errors.New("no machine of that name is missing")
 
 // startRoster gives the node's core the list of the mesh's machines, whose rules package roll has.
@@ -44,7 +50,7 @@ func (n *Node) startRoster() *roll.Roster {
 	})
 }
 
-// ForgetMember takes a missing machine off the list of Members, at all peers. It is listed again if it returns.
+// ForgetMember takes a missing or stopped machine off the list of Members, at all peers. It is listed again if it returns.
 func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	asking, cancel := context.WithTimeout(ctx, DefaultMembersFor)
 	defer cancel()
@@ -66,12 +72,14 @@ func (l *MemberList) checkMissing(name string) error {
 	switch {
 	case slices.ContainsFunc(l.Missing, func(m MissingMember) bool { return m.Name == name }):
 		return nil
+	case slices.ContainsFunc(l.Stopped, func(m StoppedMember) bool { return m.Name == name }):
+		return nil
 	case l.present()[name]:
-		return fmt.Errorf("%w: %q is in the mesh; stop its peer, and it leaves the list by itself", ErrNotMissing, name)
+		return fmt.Errorf("%w: %q is in the mesh; stop its peer first", ErrNotMissing, name)
 	case alike >= 0:
 		return fmt.Errorf("%w: upper and lower case differ; did you mean %q?", ErrNotMissing, l.Missing[alike].Name)
 	case len(l.Missing) == 0:
-		return fmt.Errorf("%w, nor is any other; a peer that was stopped cleanly needs no forgetting", ErrNotMissing)
+		return fmt.Errorf("%w, nor is any other, and no stopped machine has that name; `peer members` lists them", ErrNotMissing)
 	}
 	return fmt.Errorf("%w: check the spelling; `peer members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
 }
@@ -94,6 +102,16 @@ func (l *MemberList) addMissing(roster *roll.Roster, asked, now time.Time) {
 		l.Missing = append(l.Missing, MissingMember{Name: m.Name, Addr: m.Addr, Release: m.Release, AwayMS: m.Away(now).Milliseconds()})
 		if !m.Marked() { // none of its neighbors keeps the roster, or their call is yet to come
 			roster.Suspect(now)
+		}
+	}
+}
+
+// addStopped adds the stopped machines. One that answers has returned, and its record is in flight.
+func (l *MemberList) addStopped(roster *roll.Roster, now time.Time) {
+	present := l.present()
+	for _, m := range roster.Stopped(now) {
+		if !present[m.Name] {
+			l.Stopped = append(l.Stopped, StoppedMember{Name: m.Name, AwayMS: m.Away.Milliseconds()})
 		}
 	}
 }

@@ -57,7 +57,8 @@ func (v *services) onTransient(m *Message) {
 
 // addLimits adds how often requests and presence have met their limits.
 func (v *services) addLimits(limits map[string]uint64) {
-	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "roster": v.roster.Refused(), "presence-watch": v.presence.overruns})
+	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "presence-watch": v.presence.overruns})
+	addCounts(limits, v.roster.Limits())
 	addCounts(limits, v.presence.state.Limits())
 	addCounts(limits, v.groups.Limits())
 }

@@ -12,8 +12,8 @@ import (
 const (
 	// clockWarning is an offset that shows in traces, and that a machine with NTP does not have.
 	clockWarning = time.Second
-	// clockProblem is the age at which a keyed peer takes an announcement for a replay.
-	clockProblem = 30 * time.Second
+	// ClockProblem is the age at which a keyed peer takes an announcement for a replay.
+	ClockProblem = 30 * time.Second
 )
 
 func (v *view) dials() (found []Finding) {
@@ -123,7 +123,7 @@ func (v *view) clocks() (found []Finding) {
 			way = "behind"
 		}
 		f := problem(ClockOffset, "the clock of %s is %v %s this machine's", p.Name, offset.Round(100*time.Millisecond), way)
-		found = append(found, f.withRemedy("run NTP on both; messages still arrive, but traces and logs do not line up").mildIf(offset < clockProblem))
+		found = append(found, f.withRemedy("run NTP on both; messages still arrive, but traces and logs do not line up").mildIf(offset < ClockProblem))
 	}
 	switch {
 	case len(found) > 0:

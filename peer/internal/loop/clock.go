@@ -27,6 +27,14 @@ func (c *Clock) Now() time.Time {
 	return c.began.Add(time.Since(c.began) + time.Duration(c.slept.Load()))
 }
 
+// WallNow is what the machine's clock shows. Only the loop may call it.
+func (c *Clock) WallNow() time.Time {
+	if c.Wall != nil {
+		return c.Wall()
+	}
+	return time.Now()
+}
+
 // check finds out whether the machine has slept. The loop calls it before it takes what has come.
 func (c *Clock) check() {
 	// To ask the kernel takes long for a loop that turns ten thousand times a second. But the wall clock goes on, too.

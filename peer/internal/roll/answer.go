@@ -86,6 +86,9 @@ func (r *Roster) newestMarks(now time.Time) []mark {
 			others = append(others, m)
 		}
 	}
+	if max(len(own), len(others)) > maxMarks {
+		r.limits["roster-marks"]++
+	}
 	return append(newest(own), newest(others)...)
 }
 

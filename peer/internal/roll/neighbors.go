@@ -57,6 +57,7 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 	}
 	n.forget(name)
 	if len(n.vanished) == maxVanished {
+		r.limits["roster-vanished"]++
 		n.vanished = slices.Delete(n.vanished, 0, 1)
 	}
 	n.vanished = append(n.vanished, vanished{name: name, at: now, revision: r.revisionOf(Topic(name))})

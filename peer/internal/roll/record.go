@@ -8,6 +8,8 @@
 //
 // So a mesh at rest sends and writes nothing. A mark only dates an absence: who is missing now is told by who answers now.
 //
+// The deletions show which machines were stopped ([Roster.Stopped]).
+//
 // A read by time asks the roster whether a machine may have messages that the peer lacks ([Roster.Judge]).
 package roll
 

@@ -60,7 +60,6 @@ type Roster struct {
 	enlisted bool      // the table has had this run's record
 	enlistAt time.Time // when that record is written; zero if no write is planned
 	revision uint64    // of that record, when it was last looked at
-	refused  uint64    // how often the roster was full
 
 	reader    *journal.Reader // reads calls and answers; nil until the transient lane opens
 	call      Call
@@ -70,6 +69,9 @@ type Roster struct {
 	// seen has the machines that this peer has had contact with since it last started or woke. It can date only their absence.
 	seen     map[string]bool
 	tendedAt time.Time
+
+	lockedOut map[string]LockedOut // by name; only machines that the table has an entry for
+	limits    map[string]uint64    // how often each limit was reached
 }
 
 // New returns the roster of a peer that has just started.
@@ -80,6 +82,8 @@ func New(cfg Config, peer Peer, now time.Time) *Roster {
 		neighbors: neighbors{linked: map[wire.Conn]string{}, unlinkedAt: now},
 		check:     check{answers: map[string]*answered{}},
 		seen:      map[string]bool{},
+		lockedOut: map[string]LockedOut{},
+		limits:    map[string]uint64{},
 	}
 }
 
@@ -144,8 +148,8 @@ func (r *Roster) Suspect(now time.Time) {
 	}
 }
 
-// Refused is how often the roster had no room for this peer's record.
-func (r *Roster) Refused() uint64 { return r.refused }
+// Limits is how often each limit was reached, by its name in the status. The caller must not change the map.
+func (r *Roster) Limits() map[string]uint64 { return r.limits }
 
 // Machines returns the machines that have a record, in the order of their names.
 func (r *Roster) Machines() []Machine {
@@ -221,7 +225,7 @@ func (r *Roster) enlist(now time.Time) {
 		r.enlisted = true
 		r.enlistAt = time.Time{}
 	case errors.Is(err, values.ErrFull):
-		r.refused++
+		r.limits["roster"]++
 		r.cfg.Warn("this peer is not on the roster, so no peer will miss it", err)
 		r.enlistAt = now.Add(enlistAgainAfter)
 	default:

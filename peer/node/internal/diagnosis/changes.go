@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ const maxEndedLinks = 16
 type EndedLink struct {
 	ID     wire.ID     // the neighbor's ID
 	Name   string      // the neighbor's name
+	Addr   netip.Addr  // the neighbor's address
 	Reason wire.Reason // why the link ended
 	At     time.Time   // when it ended
 }
@@ -31,7 +33,7 @@ func (c *lastChanges) linkEnded(now time.Time, e *overlay.Effect) {
 	if len(c.ended) == maxEndedLinks {
 		c.ended = slices.Delete(c.ended, 0, 1)
 	}
-	c.ended = append(c.ended, EndedLink{ID: e.Link.ID, Name: e.Link.Name, Reason: e.Reason, At: now})
+	c.ended = append(c.ended, EndedLink{ID: e.Link.ID, Name: e.Link.Name, Addr: e.Link.Addr.Addr().Unmap(), Reason: e.Reason, At: now})
 }
 
 func (c *lastChanges) observe(events []overlay.Event) {

@@ -14,7 +14,7 @@
 // A [Monitor] has a file for each trouble.
 //
 //	alone.go       the peer has no link, and why. obstacle.go says it in one sentence
-//	strangers.go   peers with another key or version
+//	strangers.go   peers with another key or version. locked_out.go has those that were machines of this mesh
 //	guest.go       the neighbors cannot dial it, or its port has moved
 //	links.go       links come, go, flap and evict each other. changes.go keeps the last changes for the status
 //	retention.go   the log's size ends messages before their age does

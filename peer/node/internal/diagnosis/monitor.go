@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/doctor"
+	"hearsay/peer/internal/roll"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/overlay"
@@ -39,6 +40,8 @@ type Monitor struct {
 	shell *shell.Shell
 	cfg   Config
 	links Links // nil before Start
+
+	roster *roll.Roster // knows which strangers are machines of this mesh
 
 	isolation    isolation            // whether the peer has links, and since when it has none
 	solitude     doctor.Solitude      // dials, look-ups and strangers, which explain why it has no link
@@ -81,7 +84,7 @@ func (m *Monitor) Tend(now time.Time) {
 
 // Report is the monitor's share of a status.
 type Report struct {
-	// Warnings are those about links.
+	// Warnings are those about links, keys and clocks.
 	Warnings []Warning
 	// Ended are the last links that have ended, the oldest first. They are good until the end of the turn.
 	Ended []EndedLink
@@ -118,6 +121,12 @@ func (m *Monitor) warnings(now time.Time) (all []Warning) {
 		if f.Level == doctor.Problem {
 			all = append(all, Warning{Cause: string(f.Cause), Text: f.Text, Remedy: f.Remedy})
 		}
+	}
+	if w, found := m.lockedOutWarning(now); found {
+		all = append(all, w)
+	}
+	if w, found := m.values.overruledWarning(now); found {
+		all = append(all, w)
 	}
 	return all
 }

@@ -18,11 +18,12 @@ type heardStranger struct {
 	at time.Time // when it was heard
 }
 
-// HeardOtherKey notes the announcement of a peer that has none of our keys. Any goroutine may call it.
+// HeardOtherKey notes the announcement of a peer that has none of our keys. It runs off the loop.
 func (m *Monitor) HeardOtherKey(from netip.AddrPort, a *wire.Announcement) {
 	if a.Slots != (wire.Slots{}) { // a sender or a doctor could give no link
 		stranger := doctor.Stranger{Name: a.Name, Addr: netip.AddrPortFrom(from.Addr(), a.Port), Reason: wire.ReasonKey}
 		m.otherKey.Store(&heardStranger{stranger, time.Now()})
+		m.shell.Tell(func(now time.Time) { m.roster.NoteStranger(now, stranger.Name, from.Addr().Unmap()) })
 	}
 	m.nameStranger(from, false)
 }
@@ -59,7 +60,10 @@ func (m *Monitor) noteKeyed(events []overlay.Event) {
 }
 
 // MetOtherKey logs a connection of a peer that has none of our keys.
-func (m *Monitor) MetOtherKey(addr netip.AddrPort) { m.nameStranger(addr, false) }
+func (m *Monitor) MetOtherKey(addr netip.AddrPort) {
+	m.noteStrangerAt(addr.Addr().Unmap())
+	m.nameStranger(addr, false)
+}
 
 // KeysChanged has the log name the next stranger. Any goroutine may call it.
 func (m *Monitor) KeysChanged() { m.strangerLoggedAt.Store(0) }

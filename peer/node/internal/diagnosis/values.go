@@ -1,8 +1,11 @@
 package diagnosis
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
+	"hearsay/peer/internal/doctor"
 	table "hearsay/peer/internal/values"
 	"hearsay/peer/journal"
 	"hearsay/peer/mesh"
@@ -12,12 +15,20 @@ import (
 // olderWarnEvery is how often the log repeats each cost of a neighbor of an earlier release.
 const olderWarnEvery = time.Hour
 
+const (
+	// overruledWarnFor is how long the status warns of an overruled value that is not set again. That lasts over a night.
+	overruledWarnFor = 24 * time.Hour
+	// namedOverruled is how many topics that warning names. It counts the others.
+	namedOverruled = 3
+)
+
 // valueWatch is what the log has said of the kept values, and of neighbors of earlier releases.
 type valueWatch struct {
 	shell *shell.Shell
 	links Links
 
 	lastStats    table.Stats   // the counts of the table, at the last look
+	overruledAt  time.Time     // when a value of this peer was last overruled
 	copiesWarned time.Time     // when the log last warned that all values are published again
 	laneEnd      journal.Place // the end of the transient messages, at the last look
 	laneWarned   time.Time     // when the log last warned that a neighbor gets no transient messages
@@ -39,6 +50,7 @@ func (v *valueWatch) warnOfValues(before, now *table.Stats) {
 		v.shell.Warn("the oldest deletions of values are forgotten, so a peer that has been away since then may bring those values back: use the same topics again", "limit", table.MaxDeletions)
 	}
 	if now.Overruled > before.Overruled {
+		v.overruledAt = v.shell.Now()
 		lost := v.shell.Mesh.Log().ValueTable().LastOverruled()
 		v.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
 	}
@@ -46,6 +58,29 @@ func (v *valueWatch) warnOfValues(before, now *table.Stats) {
 	if name, open := v.links.Name(conn); open && now.Copied > before.Copied {
 		v.warnOfCopies(name, window)
 	}
+}
+
+// overruledWarning names the topics that have an older value than the one that was set here.
+func (v *valueWatch) overruledWarning(now time.Time) (w Warning, found bool) {
+	if v.overruledAt.IsZero() || now.Sub(v.overruledAt) >= overruledWarnFor {
+		return Warning{}, false
+	}
+	lost := v.shell.Mesh.Log().ValueTable().StillOverruled()
+	if len(lost) == 0 {
+		return Warning{}, false
+	}
+	var topics []string
+	for _, o := range lost[:min(len(lost), namedOverruled)] {
+		topics = append(topics, fmt.Sprintf("%q (from %s)", o.Topic, o.By))
+	}
+	if more := len(lost) - namedOverruled; more > 0 {
+		topics = append(topics, fmt.Sprintf("and %d more", more))
+	}
+	return Warning{
+		Cause:  string(doctor.Overruled),
+		Text:   "a wrong clock has let an older value overwrite one that was set here: " + strings.Join(topics, ", "),
+		Remedy: "correct the clock that `peer members` warns of, if any, and set the value again",
+	}, true
 }
 
 // warnOfCopies says what a neighbor of an earlier release costs, once in olderWarnEvery.

@@ -1,0 +1,96 @@
+package roll
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/peer/internal/values"
+)
+
+// A machine that stops cleanly deletes its own record. The table remembers who wrote a deletion, and when, so that deletion shows
+// that the machine has not returned. A deletion by any other peer forgets the machine.
+
+const (
+	// maxStopped is how many stopped machines are listed, since containers may have a new name at each start. The oldest are left out.
+	maxStopped = 100
+	// strangerFor is how long a machine counts as locked out after it was last seen with another key. Peers that have links announce
+	// themselves about once a minute, and take turns.
+	strangerFor = 5 * time.Minute
+)
+
+// StoppedMachine is a machine that was stopped cleanly, and has not returned.
+type StoppedMachine struct {
+	Name string
+	Away time.Duration
+}
+
+// Stopped returns the machines that were stopped within this peer's retention, in the order of their names.
+func (r *Roster) Stopped(now time.Time) (list []StoppedMachine) {
+	for _, v := range r.peer.Log.ValueTable().Since(0) {
+		if away, stopped := r.stoppedFor(now, v); stopped {
+			list = append(list, StoppedMachine{Name: v.Name, Away: away})
+		}
+	}
+	if len(list) > maxStopped {
+		r.limits["roster-stopped"]++
+		slices.SortFunc(list, func(a, b StoppedMachine) int { return cmp.Compare(a.Away, b.Away) })
+		list = list[:maxStopped]
+	}
+	slices.SortFunc(list, func(a, b StoppedMachine) int { return strings.Compare(a.Name, b.Name) })
+	return list
+}
+
+// stoppedFor reports whether v is a machine's deletion of its own record within the retention, and returns its age.
+func (r *Roster) stoppedFor(now time.Time, v *values.Value) (away time.Duration, stopped bool) {
+	if !v.Deleted() || !strings.HasPrefix(v.Topic, values.RosterTopics) || v.Topic != Topic(v.Name) {
+		return 0, false
+	}
+	away = max(r.peer.Log.Instant(now)-v.Published, 0)
+	return away, away < r.peer.Retain
+}
+
+// LockedOut is a machine that is missing or stopped, and that seems to run with another key.
+type LockedOut struct {
+	Name string
+	Addr netip.Addr
+
+	seenAt   time.Time
+	revision uint64 // of its record when it was seen. The record changes when the machine returns or is forgotten
+}
+
+// NoteStranger records a peer that has none of this peer's keys, if it has the name of an absent machine. It reports whether it has.
+// Other strangers belong to another mesh.
+func (r *Roster) NoteStranger(now time.Time, name string, addr netip.Addr) bool {
+	if !r.isAbsent(now, name) {
+		return false
+	}
+	r.lockedOut[name] = LockedOut{Name: name, Addr: addr, seenAt: now, revision: r.revisionOf(Topic(name))}
+	return true
+}
+
+// LockedOut returns the machines that are locked out, in the order of their names.
+func (r *Roster) LockedOut(now time.Time) (list []LockedOut) {
+	for name, m := range r.lockedOut {
+		if now.Sub(m.seenAt) < strangerFor && m.revision == r.revisionOf(Topic(name)) && r.isAbsent(now, name) {
+			list = append(list, m)
+		} else {
+			delete(r.lockedOut, name)
+		}
+	}
+	slices.SortFunc(list, func(a, b LockedOut) int { return strings.Compare(a.Name, b.Name) })
+	return list
+}
+
+// isAbsent reports whether a machine is marked as missing, or listed as stopped.
+func (r *Roster) isAbsent(now time.Time, name string) bool {
+	v := r.peer.Log.ValueTable().Get(Topic(name))
+	if v == nil || r.isNear(name) {
+		return false
+	}
+	_, stopped := r.stoppedFor(now, v)
+	record, ok := Parse(v.Text)
+	return stopped || ok && record.Marked()
+}
