@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"hearsay/peer/node"
@@ -114,13 +115,35 @@ func TestReadersShowsThatAMessageWasGivenUp(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	flags := []string{"--exec", "grep -q good", "--max-attempts", "1"}
+	flags := []string{"--exec", "grep -q good || { echo first; echo '<no> such order'; false; } >&2", "--max-attempts", "1"}
 	sh.listen(append(flags, "--name", "audit", "#")...)
 	sh.member(flags...).waitFor("msg=working")
 	sh.sendJobs("bad\n")
 	table := regexp.MustCompile(`\naudit +reader +ann +failing +0 .* ago: given up: exit status 1, .*\nbilling +group +ann +failing +0 .* ago: given up: exit status 1, `)
 	until(t, patience, "both have given up", func() bool { return table.MatchString(sh.want("", "readers")) })
 	sh.sendJobs("good\n")
-	recovered := regexp.MustCompile(`"name":"audit".*"last_error_ms":\d+,"gave_up":true`)
-	until(t, patience, "it fails no more", func() bool { return recovered.MatchString(sh.want("", "readers", "--json")) })
+	recovered := regexp.MustCompile(`(?m)(^.*; stderr: <no> such order","last_error_ms":\d+,"gave_up":true.*\n){2}`)
+	until(t, patience, "neither fails any more", func() bool { return recovered.MatchString(sh.want("", "readers", "--json")) })
+}
+
+func TestAServerThatACommandStartsCanWriteErrorsAfterTheReaderHasEnded(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	dir := t.TempDir()
+	must(t, syscall.Mkfifo(filepath.Join(dir, "go"), 0o600))
+	output, err := os.Create(filepath.Join(dir, "errors"))
+	must(t, err)
+	defer output.Close()
+	sh.sendJobs("start\n")
+	reader := sh.prepare("listen", "--history", "--count", "1", "--exec", "(read -r _ <"+dir+"/go; echo still here >&2) >/dev/null &")
+	reader.cmd.Stderr = output
+	if code := reader.start().wait(); code != exitOK {
+		t.Fatalf("the reader exits with %d", code)
+	}
+	must(t, os.WriteFile(filepath.Join(dir, "go"), []byte("\n"), 0o600))
+	until(t, patience, "the server has written", func() bool {
+		text, err := os.ReadFile(output.Name())
+		return err == nil && strings.Contains(string(text), "still here")
+	})
 }

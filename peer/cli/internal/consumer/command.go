@@ -41,7 +41,7 @@ type Command struct {
 }
 
 // start returns the process of an attempt, which waits for its release.
-func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent string, stdout io.Writer) (*process, error) {
+func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent string, stdout, stderr io.Writer) (*process, error) {
 	input, closeInput, err := openPayload(m.Payload())
 	if err != nil {
 		return nil, fmt.Errorf("the payload cannot be put into a pipe or a temporary file; set TMPDIR to a writable folder: %w", err)
@@ -50,7 +50,7 @@ func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent stri
 	cmd.Env = environment(inTrace(os.Environ(), traceparent), m, attempt)
 	cmd.Stdin = input
 	cmd.Stdout = stdout
-	cmd.Stderr = c.Stderr
+	cmd.Stderr = stderr
 	cmd.WaitDelay = stopFor
 	p, err := sh.start(cmd, closeInput)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"hearsay/peer/api"
@@ -57,7 +58,7 @@ func TestThePayloadIsWholeBeforeTheCommandBegins(t *testing.T) {
 
 func TestNothingRunsIfTheReaderDiesBeforeTheRelease(t *testing.T) {
 	h, out := newHandler(t, "", Command{Line: "echo ran"})
-	p, err := h.command.start(&h.shell, &api.Message{ID: "m"}, 1, "", h.command.Stdout)
+	p, err := h.command.start(&h.shell, &api.Message{ID: "m"}, 1, "", h.command.Stdout, nil)
 	must(t, err)
 	p.abandon()
 	p.close()
@@ -140,5 +141,28 @@ func TestTheFileOfAttemptsKeepsItsSize(t *testing.T) {
 	data, err := os.ReadFile(resume + attemptsSuffix)
 	if last := next.attempts.of(strings.Repeat("m", 100)); err != nil || len(data) != attemptsBytes || last.count != 100 {
 		t.Errorf("%d bytes (%v), and the last message has %+v", len(data), err, last)
+	}
+}
+
+func TestAFailureHasTheLastLineOfStandardError(t *testing.T) {
+	for line, want := range map[string]string{
+		`exit 3`: "",
+		`printf 'first\n  \033[31mno\tdata\377base\033[0m\r\n \n' >&2; exit 3`: "; stderr: no database",
+		`head -c 300000 /dev/zero | tr '\0' x >&2; exit 3`:                     "; stderr: " + strings.Repeat("x", maxErrorLine) + "…",
+		`echo held >&2; (read -r _ <"$HOLD") >/dev/null & exit 3`:              "; stderr: held",
+	} {
+		hold := filepath.Join(t.TempDir(), "hold")
+		must(t, syscall.Mkfifo(hold, 0o600))
+		t.Setenv("HOLD", hold)
+		h, _ := newHandler(t, "", Command{Line: line, MaxAttempts: 1})
+		var got string
+		h.failed = func(failure string) { got = failure }
+		_, err := h.handle(t.Context(), &api.Message{ID: "m"})
+		if err != nil || got != "exit status 3, for m"+want {
+			t.Errorf("%s fails with %q (%v)", line, got, err)
+		}
+		if strings.Contains(line, "HOLD") {
+			must(t, os.WriteFile(hold, []byte("\n"), 0o600))
+		}
 	}
 }

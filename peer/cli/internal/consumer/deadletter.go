@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"hearsay/internal/paste"
 	"hearsay/peer/api"
 	"hearsay/peer/internal/deadletter"
 	"hearsay/peer/node"
@@ -40,20 +41,22 @@ func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *
 			log = log.With("cut_for_lack_of_room", cut)
 		}
 	}
-	log.Error("the message is given up, and later ones go on; " + remedy(m, published, isLetter))
+	log.Error("the message is given up, and later ones go on; " + h.remedy(m, published, isLetter))
 	return nil
 }
 
-func remedy(m *api.Message, published, isLetter bool) string {
+func (h *handler) remedy(m *api.Message, published, isLetter bool) string {
+	topic := paste.Word(m.Topic, "TOPIC")
 	switch {
 	case m.Kept && m.Text == "":
-		return "mend the command, and delete the value again to get it again: `peer send --topic TOPIC --keep --raw </dev/null`"
+		return "mend the command, and delete the value again to get it again: `peer send --topic " + topic + " --keep --raw </dev/null`"
 	case m.Kept:
-		return "mend the command, and set the value again to get it again: `peer get --json TOPIC` piped into `peer send --import`"
+		return "mend the command, and set the value again to get it again: `peer get --json " + topic + "` piped into `peer send --import`"
 	case m.Transient:
 		return "mend the command; the message is transient, so no history has it, and only a reader that is connected now gets a dead letter of it"
 	case published:
-		return "mend the command, and send the message again from its dead letter: `peer listen --history --json --topic DEAD_LETTER` prints that"
+		return "mend the command, and send the message again from its dead letter: `peer listen --history --json --topic " +
+			paste.Word(h.command.DeadLetter, "DEAD_LETTER") + "` prints that"
 	case isLetter:
 		return "it is a dead letter itself and gets no other; `peer listen --history --json` prints it while it is retained"
 	}

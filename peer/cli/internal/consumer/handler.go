@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"hearsay/peer/api"
@@ -45,6 +46,8 @@ type handler struct {
 	shell    shell
 	expiry   expiry // of the message at hand
 	hinted   bool   // the log has said that requests get no answer
+
+	errorLine string // the last line of the last attempt's standard error
 }
 
 // open makes sure that no command of an earlier run is left.
@@ -88,7 +91,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		return skipped, err
 	}
 	if last := h.attempts.of(m.ID); last.running {
-		h.failed(failureOf(m, errReaderDied))
+		h.failed(failureOf(m, errReaderDied, ""))
 		if h.isLast(last.count) {
 			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
 		}
@@ -103,7 +106,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		if failure == nil || err != nil {
 			return handled, err
 		}
-		h.failed(failureOf(m, failure))
+		h.failed(failureOf(m, failure, h.errorLine))
 		count := h.attempts.of(m.ID).count
 		_, notStarted := errors.AsType[*startError](failure)
 		switch {
@@ -123,9 +126,13 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	}
 }
 
-// failureOf names the message in an error, for the list of readers.
-func failureOf(m *api.Message, failure error) string {
-	return fmt.Sprintf("%v, for %s", failure, strings.TrimSpace(m.Topic+" "+m.ID))
+// failureOf adds the message and the command's last line to an error, for the list of readers.
+func failureOf(m *api.Message, failure error, errorLine string) string {
+	text := fmt.Sprintf("%v, for %s", failure, strings.TrimSpace(m.Topic+" "+m.ID))
+	if errorLine != "" {
+		text += "; stderr: " + errorLine
+	}
+	return text
 }
 
 func (h *handler) isLast(attempt int) bool {
@@ -137,6 +144,7 @@ type startError struct{ error }
 
 // attempt runs the command once. The failure is the command's, and err ends the reader, unless it is errExpired.
 func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger) (failure, err error) {
+	h.errorLine = ""
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -150,13 +158,17 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	if h.member != nil && h.isLast(t.count-1) { // a member that had come to the limit and lived would have given the message up
 		return errReaderDied, h.attempts.set(tally{id: t.id, count: h.command.MaxAttempts})
 	}
+	stderr, err := tapStderr(h.command.Stderr)
+	if err != nil {
+		return h.notStarted(ctx, m, err, log), nil
+	}
+	finishStderr := sync.OnceValue(stderr.finish)
+	defer finishStderr()
 	stdout, answer := h.command.stdoutFor(m)
 	span := h.command.beginSpan(m, t.count)
-	p, err := h.command.start(&h.shell, m, t.count, span.traceparent(), stdout)
+	p, err := h.command.start(&h.shell, m, t.count, span.traceparent(), stdout, stderr.input)
 	if err != nil {
-		h.withdraw(m)
-		h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", err), "", log)
-		return &startError{err}, nil
+		return h.notStarted(ctx, m, err, log), nil
 	}
 	defer p.close()
 	// The count is on the disk before the command begins, since that may reboot the machine.
@@ -172,6 +184,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	}
 	p.release()
 	failure = h.command.supervise(p, log.With("attempt", t.count))
+	h.errorLine = finishStderr()
 	ended := tally{id: t.id, count: t.count}
 	stopped := failure != nil && ctx.Err() != nil
 	span.end(failure, stopped, h.isLast(t.count))
@@ -192,6 +205,13 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		err = ctx.Err()
 	}
 	return failure, err
+}
+
+// notStarted takes back an attempt whose command could not be started, and returns its failure.
+func (h *handler) notStarted(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
+	h.withdraw(m)
+	h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", cause), "", log)
+	return &startError{cause}
 }
 
 // count returns the tally of a message with one more attempt.

@@ -1,0 +1,97 @@
+package consumer
+
+import (
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"unicode"
+)
+
+// maxErrorLine is how many bytes of a command's last line the list of readers shows. The reader's standard error has all of it.
+const maxErrorLine = 200
+
+// stderrTap passes the standard error of one attempt on, and remembers its last line.
+type stderrTap struct {
+	input  *os.File      // the command writes to this end of the pipe
+	pipe   *os.File      // the tap reads this end
+	out    io.Writer     // the reader's standard error
+	copied chan struct{} // closed when the first copy has ended
+
+	mu   sync.Mutex
+	last lastLine
+}
+
+// tapStderr starts to copy to out, which may be nil. The caller must call finish.
+func tapStderr(out io.Writer) (*stderrTap, error) {
+	pipe, input, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	if out == nil {
+		out = io.Discard
+	}
+	t := &stderrTap{input: input, pipe: pipe, out: out, copied: make(chan struct{})}
+	go func() {
+		defer close(t.copied)
+		_, _ = io.Copy(t, pipe) // it ends with the last writer, or when release interrupts it
+	}()
+	return t, nil
+}
+
+// Write never fails, so that a command does not wait for a broken standard error.
+func (t *stderrTap) Write(p []byte) (int, error) {
+	t.mu.Lock()
+	t.last.add(p)
+	t.mu.Unlock()
+	_, _ = t.out.Write(p) // there is no other place for the error
+	return len(p), nil
+}
+
+// finish is called once the command has ended. It returns the last line that is not blank.
+func (t *stderrTap) finish() string {
+	_ = t.input.Close() // a pipe has nothing to flush
+	t.release()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.last.text()
+}
+
+// lastLine keeps the beginning of the last line of a stream that is not blank. The zero value has seen none.
+type lastLine struct {
+	line  []byte // at most maxErrorLine bytes
+	cut   bool   // the line was longer
+	ended bool   // the next visible byte begins another line
+}
+
+func (l *lastLine) add(p []byte) {
+	for _, c := range p {
+		switch {
+		case c == '\n' || c == '\r':
+			l.ended = true
+		case (l.ended || len(l.line) == 0) && c <= ' ' && c != escape:
+		case l.ended:
+			*l = lastLine{line: append(l.line[:0], c)}
+		case len(l.line) < maxErrorLine:
+			l.line = append(l.line, c)
+		default:
+			l.cut = true
+		}
+	}
+}
+
+const escape = 0x1b
+
+// colors matches the sequences with which programs color their errors.
+var colors = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
+
+// text is the line as valid UTF-8 without control characters.
+func (l *lastLine) text() string {
+	text := colors.ReplaceAllString(strings.ToValidUTF8(string(l.line), ""), "")
+	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
+	if l.cut {
+		text += "…"
+	}
+	return text
+}
