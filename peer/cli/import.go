@@ -94,8 +94,8 @@ func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []n
 	return receipts, nil
 }
 
-// summary says what was done.
-func (im *importer) summary() string {
+// summary says what was done. Repeated describes the lines that were skipped, in words that fit the caller's sentence.
+func (im *importer) summary(repeated string) string {
 	done := im.done
 	var counts []string
 	if done.Set > 0 {
@@ -112,7 +112,7 @@ func (im *importer) summary() string {
 		text += fmt.Sprintf(" (%d transient)", done.Transient)
 	}
 	if done.Repeated > 0 {
-		text += fmt.Sprintf(", %d skipped as sent before", done.Repeated)
+		text += fmt.Sprintf(", %d skipped as %s", done.Repeated, repeated)
 	}
 	return text
 }

@@ -103,6 +103,10 @@ func TestABadLineStopsTheImport(t *testing.T) {
 		t.Errorf("exit %d: %s", code, j.errs.String())
 	}
 	sh.want("once: 1", "get", "once")
+	keyed := `{"text":"a","idempotency_key":"k"}` + "\n"
+	if j, _ := sh.pipe(keyed+keyed+"{", "send", "--import"); !strings.Contains(j.errs.String(), "1 skipped as duplicates before it: ") {
+		t.Errorf("after a repeated line it says %s", j.errs.String())
+	}
 	sh.imports("", "0 sent")
 	sh.refuses(exitBadUsage, "--import < FILE", "send", "--import", "prices.jsonl")
 	sh.refuses(exitBadUsage, "its own topic", "send", "--import", "--keep")

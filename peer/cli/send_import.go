@@ -34,10 +34,10 @@ func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) erro
 		}
 		_ = json.NewEncoder(result).Encode(outcome) // into a buffer
 	} else if err == nil {
-		fmt.Fprintln(result, im.summary())
+		fmt.Fprintln(result, im.summary("sent before"))
 	}
 	if err != nil {
-		return fmt.Errorf("stopped at line %d, with %s before it: %w", im.done.Lines+1, im.summary(), err)
+		return fmt.Errorf("stopped at line %d, with %s before it: %w", im.done.Lines+1, im.summary("duplicates"), err)
 	}
 	return nil
 }
