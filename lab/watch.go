@@ -35,7 +35,7 @@ func (c *watchCmd) Run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	web.SiteRoutes(server.Mux(), site.New(client))
+	web.SiteRoutes(server.Mux(), site.New(client, c.Via))
 	server.Serve()
 	defer server.Close()
 	host, err := os.Hostname()

@@ -2,6 +2,7 @@ package site
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 )
@@ -28,6 +29,7 @@ func (c *cache[T]) get(ctx context.Context, read func(context.Context) (T, time.
 	var good time.Duration
 	c.value, good, c.err = read(ctx)
 	if c.err != nil {
+		c.err = errors.New(installed(c.err.Error()))
 		good = max(time.Second, time.Since(began))
 	}
 	c.until = time.Now().Add(good)

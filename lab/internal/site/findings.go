@@ -21,6 +21,8 @@ type Finding struct {
 	Command string `json:"command,omitempty"`
 	// Minor says that messages are neither held up nor at risk.
 	Minor bool `json:"minor,omitempty"`
+	// Note says that it may be intended, and so does not count as wrong. A note is also minor.
+	Note bool `json:"note,omitempty"`
 }
 
 // look is what the peers have answered at one moment.
@@ -35,12 +37,12 @@ const findingsPerCause = 4
 
 // findings says what is wrong with the machines. Before is the previous look, or nil.
 func findings(now, before *look) []Finding {
-	return slices.Concat(cutOff(now), missing(now), warned(now), behind(now, before), mixed(now), unlisted(now))
+	return slices.Concat(cutOff(now), missing(now), warned(now), behind(now, before), mixed(now), unlisted(now), stopped(now))
 }
 
 func peerDown(err error) Finding {
 	return Finding{
-		Cause: "peer-down", Text: fmt.Sprintf("The peer on this machine does not answer, so nothing is known of the site: %v.", err),
+		Cause: "peer-down", Text: sentence("the peer on this machine does not answer, so the rest of this page is stale: " + err.Error()),
 		Remedy: "Watch from another machine, and look at this one's service:", Command: "systemctl status hearsay",
 	}
 }
@@ -86,7 +88,10 @@ func warned(l *look) (all []Finding) {
 			list = append(list[:findingsPerCause], rest)
 		}
 		for _, s := range list {
-			all = append(all, Finding{Cause: cause, Text: sentence("at " + names(s.peers) + ", " + s.Text), Remedy: sentence(s.Remedy)})
+			if cause != lockedOut {
+				s.Text = "at " + names(s.peers) + ", " + s.Text
+			}
+			all = append(all, Finding{Cause: cause, Text: sentence(s.Text), Remedy: sentence(s.Remedy)})
 		}
 	}
 	for _, w := range l.Warnings {

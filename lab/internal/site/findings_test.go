@@ -2,7 +2,6 @@ package site
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -181,18 +180,6 @@ func TestAGroupIsWhereItsMembersAre(t *testing.T) {
 	}
 }
 
-func TestAShellGetsANameAsItIs(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("needs a shell")
-	}
-	for _, name := range []string{"till-3", "--json", "a b", "it's", "$(echo x)", "`echo x`;", "a\n", "*"} {
-		out, err := exec.Command("sh", "-c", "printf '%s=' "+option("--remove", name)).Output()
-		if want := "--remove=" + name + "="; err != nil || string(out) != want {
-			t.Errorf("the shell has got %q, want %q (%v)", out, want, err)
-		}
-	}
-}
-
 func TestMachinesAndLinks(t *testing.T) {
 	l := wellSite(3)
 	l.Members[2].Neighbors = append(l.Members[2].Neighbors, node.MemberLink{ID: "id-d"})
@@ -214,5 +201,30 @@ func TestMachinesAndLinks(t *testing.T) {
 	l.Members[0].State = ""
 	if link := meshOf(l, nil).Links[0]; link.Push != [2]bool{} {
 		t.Errorf("a spare link to an earlier release is %v", link)
+	}
+}
+
+func TestAStoppedMachineIsANote(t *testing.T) {
+	l := wellSite(2)
+	l.Stopped = []node.StoppedMember{{Name: "till 3", AwayMS: 600_000}}
+	mesh := meshOf(l, nil)
+	wantFindings(t, mesh.Findings, "stopped: till 3 was stopped cleanly, and has been away since 03:20 UTC (10 min ago). If till 3 will not return: hearsay members --forget='till 3'")
+	if m := mesh.Machines[2]; !mesh.Findings[0].Note || !m.Stopped || m.Missing || m.Troubles != nil || m.State != "stopped for 10 min" {
+		t.Errorf("the note is %+v, and the machine %+v", mesh.Findings[0], m)
+	}
+	reader := node.Reader{Name: "billing", Peer: "till 3", MQTT: true, LagMS: 60_000}
+	wantFindings(t, readersOf([]node.Reader{reader}, mesh.Machines...).Findings, "its peer is not in the mesh")
+
+	l.Stopped = append(l.Stopped, node.StoppedMember{Name: "x", AwayMS: 700_000})
+	wantFindings(t, findings(l, nil), "till 3 and x were stopped cleanly, and have not returned. The list of machines says since when. If x will")
+}
+
+func TestAMachineWithAnotherKeyIsNoTroubleOfThoseThatHearIt(t *testing.T) {
+	l := wellSite(2)
+	l.self.Warnings = []node.Warning{{Cause: lockedOut, Text: "the machine c has another key", Remedy: "give it the key"}}
+	mesh := meshOf(l, nil)
+	wantFindings(t, mesh.Findings, "locked-out: The machine c has another key.")
+	if troubles := mesh.Machines[0].Troubles; troubles != nil {
+		t.Errorf("a has the troubles %v", troubles)
 	}
 }

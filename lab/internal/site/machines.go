@@ -8,6 +8,9 @@ import (
 	"hearsay/peer/node"
 )
 
+// lockedOut is the cause of a warning about another machine than the one that gives it.
+const lockedOut = "locked-out"
+
 // Mesh is the machines of a site, and what is wrong with them. It has no machines if the peer does not answer.
 type Mesh struct {
 	Self     string    `json:"self,omitempty"` // the name of the peer that is asked
@@ -16,7 +19,7 @@ type Mesh struct {
 	Links    []Link    `json:"links"`
 }
 
-// Machine is a peer that answers, is linked, or is missing.
+// Machine is a peer that answers, is linked, is missing, or was stopped.
 type Machine struct {
 	Number  int    `json:"number"` // from 1, in the order of the names
 	Name    string `json:"name"`
@@ -26,11 +29,12 @@ type Machine struct {
 	Uptime  string `json:"uptime"`
 	Disk    string `json:"disk"`
 	Missing bool   `json:"missing"`
+	Stopped bool   `json:"stopped,omitempty"`
 	Root    bool   `json:"root"`
 	// Troubles are the causes of what is wrong with it.
 	Troubles []string `json:"troubles"`
 
-	id string // empty if it is missing
+	id string // empty if it is missing or stopped
 }
 
 // Link joins two machines, by their numbers.
@@ -62,6 +66,9 @@ func machinesOf(l *look) (list []Machine) {
 		}
 		list = append(list, Machine{Name: m.Name, Addr: m.Addr, Release: m.Release, State: state, Missing: true, Troubles: []string{"missing"}})
 	}
+	for _, m := range l.Stopped {
+		list = append(list, Machine{Name: m.Name, State: "stopped for " + age(m.AwayMS), Stopped: true})
+	}
 	slices.SortFunc(list, func(a, b Machine) int { return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.id, b.id)) })
 	for i := range list {
 		list[i].Number = i + 1
@@ -78,7 +85,9 @@ func machineOf(l *look, m *node.Member) Machine {
 		machine.Troubles = append(machine.Troubles, "behind")
 	}
 	for _, w := range l.warningsOf(m) {
-		machine.Troubles = append(machine.Troubles, w.Cause)
+		if w.Cause != lockedOut {
+			machine.Troubles = append(machine.Troubles, w.Cause)
+		}
 	}
 	machine.Troubles = slices.Compact(machine.Troubles)
 	machine.State = cmp.Or(strings.Join(machine.Troubles, ", "), string(m.State), "answers")
@@ -88,7 +97,7 @@ func machineOf(l *look, m *node.Member) Machine {
 func linksOf(members []node.Member, machines []Machine) (links []Link) {
 	numbers := map[string]int{}
 	for _, m := range machines {
-		if !m.Missing {
+		if m.id != "" {
 			numbers[m.id] = m.Number
 		}
 	}

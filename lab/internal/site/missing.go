@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/paste"
 	"hearsay/peer/node"
 )
 
@@ -36,9 +37,10 @@ func missing(l *look) (all []Finding) {
 		list = list[count:]
 	}
 	if len(list) > 0 {
+		oldest := list[len(list)-1].Name
 		all = append(all, Finding{
 			Cause: "missing", Text: fmt.Sprintf("Also missing, and for longer: %s.", names(namesOf(list))),
-			Remedy: "The list of machines says since when. For one that is gone for good:", Command: "hearsay members --forget NAME",
+			Remedy: "The list of machines says since when. If " + oldest + " is gone for good:", Command: forget(oldest),
 		})
 	}
 	return all
@@ -54,7 +56,7 @@ func wentTogether(l *look, group []node.MissingMember) Finding {
 		return Finding{
 			Cause: "missing", Text: fmt.Sprintf("%s has been missing %s. It was at %s.", first.Name, since, first.Addr),
 			Remedy:  "Check its power, its cable, and `systemctl status hearsay` there. If it is gone for good:",
-			Command: "hearsay members " + option("--forget", first.Name),
+			Command: forget(first.Name),
 		}
 	}
 	return Finding{
@@ -63,6 +65,28 @@ func wentTogether(l *look, group []node.MissingMember) Finding {
 		Remedy: "Check the switch, the firewall or the power that they share. If they still run, do not restart them: the parts merge by themselves, and exchange what they still retain.",
 	}
 }
+
+// stopped is a note about the machines that were stopped cleanly, and have not returned.
+func stopped(l *look) []Finding {
+	if len(l.Stopped) == 0 {
+		return nil
+	}
+	oldest := slices.MaxFunc(l.Stopped, func(a, b node.StoppedMember) int { return cmp.Compare(a.AwayMS, b.AwayMS) })
+	note := Finding{
+		Cause: "stopped", Text: fmt.Sprintf("%s was stopped cleanly, and has been away since %s.", oldest.Name, moment(l.at, oldest.AwayMS)),
+		Remedy: "If " + oldest.Name + " will not return:", Command: forget(oldest.Name), Minor: true, Note: true,
+	}
+	if len(l.Stopped) > 1 {
+		var list []string
+		for _, m := range l.Stopped {
+			list = append(list, m.Name)
+		}
+		note.Text = names(list) + " were stopped cleanly, and have not returned. The list of machines says since when."
+	}
+	return []Finding{note}
+}
+
+func forget(machine string) string { return "hearsay members " + paste.Option("--forget", machine) }
 
 func namesOf(machines []node.MissingMember) []string {
 	list := make([]string, len(machines))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/paste"
 	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
@@ -67,7 +68,7 @@ func presenceOf(peer string, machines []Machine) presence {
 	switch {
 	case i >= 0 && machines[i].Missing:
 		return peerMissing
-	case i < 0 && peer != "" && len(machines) > 0:
+	case i >= 0 && machines[i].Stopped, i < 0 && peer != "" && len(machines) > 0:
 		return peerUnlisted
 	}
 	return peerPresent
@@ -138,7 +139,7 @@ func troubleOf(r *node.Reader) string {
 // trouble says what is wrong with a reader, without the figures.
 func trouble(r *node.Reader, cause string, peer presence) Finding {
 	who := fmt.Sprintf("The %s %s at %s", kindOf(r), r.Name, cmp.Or(r.Peer, "an unknown peer"))
-	remove := "hearsay readers " + option("--remove", r.Name)
+	remove := "hearsay readers " + paste.Option("--remove", r.Name)
 	switch {
 	case cause == bridgeStopped:
 		return Finding{Text: who + " is down: no peer in reach runs it.", Remedy: "Start that peer, or give another its --bridge flags. If it is no longer needed:", Command: remove}

@@ -14,8 +14,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"hearsay/internal/paste"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -27,6 +29,8 @@ const (
 	meshEveryPerPeer = 50 * time.Millisecond
 	// answerWithin is how long the peers have for their answers. One that is slower seems to be missing.
 	answerWithin = 2 * time.Second
+	// lookWithin bounds a look at the mesh, so that a page soon shows a peer that hangs. A busy peer has three seconds beside answerWithin.
+	lookWithin = answerWithin + 3*time.Second
 	// compareWithin is how old a look may be, to tell with the next one that a state lasts.
 	compareWithin = 30 * time.Second
 
@@ -43,6 +47,7 @@ const (
 // Site is the mesh of one peer. Any goroutine may call its methods.
 type Site struct {
 	peer *api.Client
+	via  string // see New
 
 	mesh    cache[Mesh]
 	readers cache[Readers]
@@ -52,13 +57,28 @@ type Site struct {
 	lastLook *look // only the reading of the mesh uses it
 }
 
-// New returns the site of a peer.
-func New(peer *api.Client) *Site { return &Site{peer: peer} }
+// New returns the site of a peer. Via is the --via that a command on this machine needs to reach that peer, or empty.
+func New(peer *api.Client, via string) *Site { return &Site{peer: peer, via: via} }
+
+// addVia makes the commands that are for this machine reach the same peer as the page does.
+func (s *Site) addVia(findings []Finding) {
+	for i := range findings {
+		command := &findings[i].Command
+		if s.via != "" && (strings.HasPrefix(*command, "hearsay members") || strings.HasPrefix(*command, "hearsay readers")) {
+			*command += " " + paste.Option("--via", s.via)
+		}
+	}
+}
 
 // Mesh returns the machines, and what is wrong with them.
 func (s *Site) Mesh(ctx context.Context) (Mesh, error) {
 	return s.mesh.get(ctx, func(ctx context.Context) (Mesh, time.Duration, error) {
+		ctx, cancel := context.WithTimeout(ctx, lookWithin)
+		defer cancel()
 		now, err := s.look(ctx)
+		if err != nil && ctx.Err() != nil {
+			err = fmt.Errorf("it has been silent for %v, and may hang or be overloaded", lookWithin)
+		}
 		if err != nil {
 			return Mesh{Findings: []Finding{peerDown(err)}}, meshEvery, nil
 		}
@@ -67,7 +87,9 @@ func (s *Site) Mesh(ctx context.Context) (Mesh, error) {
 			before = nil
 		}
 		s.lastLook = now
-		return meshOf(now, before), meshEvery + time.Duration(len(now.Members))*meshEveryPerPeer, nil
+		mesh := meshOf(now, before)
+		s.addVia(mesh.Findings)
+		return mesh, meshEvery + time.Duration(len(now.Members))*meshEveryPerPeer, nil
 	})
 }
 
@@ -96,7 +118,9 @@ func (s *Site) Readers(ctx context.Context) (Readers, error) {
 	return s.readers.get(ctx, func(ctx context.Context) (Readers, time.Duration, error) {
 		mesh, _ := s.Mesh(ctx) // without machines, no peer counts as absent
 		list, err := s.peer.Readers(ctx)
-		return readersOf(list, mesh.Machines...), readersEvery, err
+		readers := readersOf(list, mesh.Machines...)
+		s.addVia(readers.Findings)
+		return readers, readersEvery, err
 	})
 }
 

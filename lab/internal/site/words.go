@@ -2,7 +2,6 @@ package site
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 )
@@ -58,19 +57,12 @@ func size(bytes int64) string {
 	return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
 }
 
-var harmless = regexp.MustCompile(`^[\w][\w./:@-]*$`)
+// installed gives the commands in a peer's text the name under which the program is installed. The peer calls it peer.
+func installed(text string) string { return strings.ReplaceAll(text, "`peer ", "`hearsay ") }
 
-// option is a flag with a user's text, as a shell must get it.
-func option(flag, text string) string {
-	if harmless.MatchString(text) {
-		return flag + " " + text
-	}
-	return flag + "='" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-// sentence makes one of a peer's text, in which the program is called peer.
+// sentence makes one of a peer's text.
 func sentence(text string) string {
-	text = strings.ReplaceAll(text, "`peer ", "`hearsay ")
+	text = installed(text)
 	if text == "" {
 		return ""
 	}

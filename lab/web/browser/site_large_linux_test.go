@@ -70,7 +70,7 @@ func TestWatchALargeSite(t *testing.T) {
 
 	server, err := control.New(control.Config{Unlisted: true})
 	must(t, err)
-	web.SiteRoutes(server.Mux(), site.New(api.NewSocketClient(socket.Addr().String())))
+	web.SiteRoutes(server.Mux(), site.New(api.NewSocketClient(socket.Addr().String()), ""))
 	server.Serve()
 	t.Cleanup(server.Close)
 	p := (&lab{t: t, url: server.URL()}).open(whole)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -42,7 +43,7 @@ func (p *page) finds(cause, pattern string) {
 // command is the one that a finding offers.
 func (p *page) command(cause string) string {
 	p.t.Helper()
-	return eval[string](p, fmt.Sprintf(`document.querySelector('#findings [data-cause=%q] code').textContent`, cause))
+	return eval[string](p, fmt.Sprintf(`document.querySelector('#findings [data-cause=%q] > code').textContent`, cause))
 }
 
 // mended waits until no finding has a cause.
@@ -164,6 +165,7 @@ func siteHasTroubledPeers(s *plant, p *page) {
 	const bulk = `head -c 3000000 /dev/urandom | base64 -w 1000 | hearsay send --lines --topic camera/door`
 	s.peers["till-1"].end(syscall.SIGTERM)
 	p.reads("#machines h2", "3 of 3 in reach")
+	p.finds("stopped", "till-1")
 	s.start(s.peer, "till-1")
 	p.reads("#machines h2", "4 of 4 in reach")
 
@@ -197,13 +199,13 @@ func siteHasTroubledReaders(s *plant, p *page) {
 	listen("hall", "archive", "")
 	listen("hall", markup, "").end(syscall.SIGTERM)
 	listen("till-1", "printer", `--exec 'sleep 600'`)
-	listen("hall", "billing", "--exec false")
+	listen("hall", "billing", `--exec 'echo "`+markup+`" >&2; false'`)
 	for _, machine := range []string{"hall", "till-1"} {
 		s.run(s.shell(machine, "exec hearsay listen 'orders/#' --consumer-group shipping --exec 'exit 3'"))
 	}
 	p.reads("#readers tr", `shipping\tgroup\t(hall; standby: till-1|till-1; standby: hall)`)
 	s.do("hall", "seq 20 | hearsay send --lines --topic orders/new")
-	p.finds("reader-failing", "The reader billing at hall is failing.*Its last error")
+	p.finds("reader-failing", "The reader billing at hall is failing.*Its last error.*stderr: "+regexp.QuoteMeta(markup))
 	p.reads("#readers tr", `billing\t.*failing.* ago: `)
 	p.finds("reader-failing", "The group shipping at .* is failing.*exit status 3")
 	p.finds("reader-behind", "The reader printer at till-1 is behind. Its backlog is 20 messages")
@@ -214,4 +216,65 @@ func siteHasTroubledReaders(s *plant, p *page) {
 	if text := eval[string](p, `document.getElementById("findings").innerText`); strings.Contains(text, "archive") {
 		p.t.Errorf("a reader that keeps up is a finding: %s", text)
 	}
+}
+
+// A process that hangs gives no error, so the page must notice the silence.
+func TestWatchShowsThatItIsStale(t *testing.T) {
+	nightly.Only(t)
+	s := newPlant(t)
+	s.start(s.peer, "office")
+	p, server := s.watch("office", whole)
+	for cause, process := range map[string]*program{"peer-down": s.peers["office"], "stale": server} {
+		p.reads("#verdict", "Nothing is wrong")
+		must(t, process.cmd.Process.Signal(syscall.SIGSTOP))
+		began := time.Now()
+		p.finds(cause, "stale")
+		t.Logf("%s after %v", cause, time.Since(began))
+		p.reads("#verdict", "Nothing is known")
+		p.snap(cause)
+		must(t, process.cmd.Process.Signal(syscall.SIGCONT))
+	}
+	p.reads("#verdict", "Nothing is wrong")
+}
+
+func TestWatchFitsAPhone(t *testing.T) {
+	nightly.Only(t)
+	s := newPlant(t)
+	s.start(s.peer, "office")
+	s.start(s.peer, "till")
+	p, _ := s.watch("office", screen{width: 360, height: 1300})
+	p.reads("#machines h2", "2 of 2 in reach")
+	s.peers["till"].end(syscall.SIGTERM)
+	p.reads("#verdict", "Nothing is wrong, but see the note")
+	s.run(s.shell("office", `exec hearsay listen 'orders/#' --name billing-of-the-northern-branch --exec 'echo no database >&2; false'`))
+	p.reads("#readers tr", "connected")
+	s.do("office", "seq 1200 | hearsay send --lines --topic orders/new")
+	p.reads("#readers tr", `(?s)failing.*1,200.*stderr: no database`)
+	p.snap("phone")
+	const outside = `[...document.querySelectorAll("#readers td, #findings li")].filter((e) => e.getBoundingClientRect().right > 360 || e.scrollWidth > e.clientWidth).map((e) => e.innerText)`
+	if cut := eval[[]string](p, outside); len(cut) > 0 {
+		t.Errorf("these do not fit: %q", cut)
+	}
+	const corners = `[...document.querySelectorAll("#readers td")].map((e) => e.getBoundingClientRect()).map((r) => r.left + " " + r.top)`
+	if list := eval[[]string](p, corners); len(slices.Compact(slices.Sorted(slices.Values(list)))) != len(list) {
+		t.Errorf("cells overlap: their corners are %q", list)
+	}
+	s.do("office", p.command("stopped"))
+	p.mended("stopped")
+}
+
+func TestWatchShowsAMachineWithAnotherKey(t *testing.T) {
+	nightly.Only(t)
+	s := newPlant(t)
+	for _, name := range []string{"office", "hall", "till"} {
+		s.start(s.peer, name)
+	}
+	p, _ := s.watch("office", whole)
+	p.reads("#machines h2", "3 of 3 in reach")
+	s.peers["till"].end(syscall.SIGTERM)
+	s.run(s.shell("till", `umask 077; hearsay keygen >"$HOME/other"; exec hearsay --name till --key-file "$HOME/other"`))
+	p.finds("locked-out", `The machine till has left this mesh, and seems to run at 10\.9\.0\.3 with another key`)
+	p.snap("locked-out")
+	s.do("hall", eval[string](p, `document.querySelector('#findings [data-cause="locked-out"] span code').textContent`))
+	p.reads("#verdict", "^Nothing is wrong$")
 }

@@ -1,9 +1,11 @@
 // A section of a site's page: a table that one route fills, again and again.
 
 import { $, el, set } from "./dom.js";
-import { plain } from "./text.js";
+import { clock, plain } from "./text.js";
 
 const askEvery = 2000; // ms; the server decides how often the peer is asked
+// ms from the last answer until it counts as stale. That leaves ten seconds for the next, and the slowest part usually takes six.
+const staleAfter = 12_000;
 const patience = 130_000; // ms for one answer, which may wait for an earlier reading
 
 /** keep has an element hold one child for each item. Children are used again, so that a text stays selected while others change. */
@@ -14,11 +16,13 @@ export function keep(parent, items, make, show) {
 }
 
 export class Section extends EventTarget {
-  answer = null; // the last one; null if the last question has failed
+  answer = null; // the last one; null if the last question has failed, or if it is stale
   error = ""; // why it has
   unreachable = false; // the server itself has not answered
+  answeredAt = 0; // when the last answer came; 0 if none has
   #asked = 0; // counts the questions: only the last one's answer counts
   #timer = 0;
+  #staleTimer = 0;
 
   /** Columns are [title, the text of a row, classes]. Rows, note and address are functions. */
   constructor(id, { address, columns, rows, note, classOf = () => "" }) {
@@ -28,6 +32,7 @@ export class Section extends EventTarget {
     const titles = columns.map(([title, , classes]) => el("th", { class: classes, scope: "col" }, title));
     this.box.querySelector("table").append(el("thead", {}, el("tr", {}, titles)), this.body);
     document.addEventListener("visibilitychange", () => this.ask());
+    this.#expireLater();
     this.ask();
   }
 
@@ -38,8 +43,22 @@ export class Section extends EventTarget {
     if (document.hidden) return;
     const result = await this.#fetch();
     if (asked !== this.#asked) return;
-    Object.assign(this, { answer: null, error: "", unreachable: false }, result);
     this.#timer = setTimeout(() => this.ask(), askEvery);
+    if (result.answer) this.answeredAt = Date.now();
+    this.#expireLater();
+    this.#take(result);
+  }
+
+  /** expireLater ends the last answer if no other follows: a server, its peer or a tunnel can hang without an error. */
+  #expireLater() {
+    clearTimeout(this.#staleTimer);
+    this.#staleTimer = setTimeout(() => {
+      if (!this.error) this.#take({ error: this.answeredAt ? `no answer since ${clock(this.answeredAt)}, so this is stale` : "no answer yet" });
+    }, staleAfter);
+  }
+
+  #take(result) {
+    Object.assign(this, { answer: null, error: "", unreachable: false }, result);
     this.#show();
     this.dispatchEvent(new Event("change"));
   }

@@ -25,17 +25,23 @@ const scene = new Scene($("stage"), $("links"), $("moves"), {
 
 const troubledFirst = (mesh) => (mesh.machines ?? []).toSorted((a, b) => Boolean(b.troubles) - Boolean(a.troubles));
 
+function countOf(list) {
+  const stopped = list.filter((m) => m.stopped).length;
+  const missing = list.filter((m) => m.missing).length;
+  return `${list.length - stopped - missing} of ${list.length - stopped} in reach` + (stopped ? `, ${stopped} stopped` : "");
+}
+
 const machines = new Section("machines", {
   address: () => "/api/site/mesh",
   columns: [["no.", (m) => m.number, "figure"], ["name", (m) => m.name], ["state", (m) => m.state], ["address", (m) => m.addr], ["release", (m) => m.release], ["up for", (m) => m.uptime, "figure"], ["disk", (m) => m.disk, "figure"]],
   rows: troubledFirst,
-  classOf: (m) => (m.troubles ? "bad" : "") + (dots.selected.has(m.number) ? " chosen" : ""),
-  note: (mesh) => (mesh.machines ? `${mesh.machines.filter((m) => !m.missing).length} of ${mesh.machines.length} in reach` : "unknown"),
+  classOf: (m) => (m.troubles ? "bad" : m.stopped ? "dim" : "") + (dots.selected.has(m.number) ? " chosen" : ""),
+  note: (mesh) => (mesh.machines ? countOf(mesh.machines) : "unknown"),
 });
 
 const readers = new Section("readers", {
   address: () => "/api/site/readers",
-  columns: [["name", (r) => r.name], ["kind", (r) => r.kind], ["at", (r) => r.peer, "wraps"], ["state", (r) => r.state], ["waiting", (r) => r.waiting, "figure"], ["lag", (r) => r.lag, "figure"], ["filters", (r) => r.filters, "code"], ["last error", (r) => r.last_error, "long"]],
+  columns: [["name", (r) => r.name], ["kind", (r) => r.kind, "secondary"], ["at", (r) => r.peer, "wraps secondary at"], ["state", (r) => r.state], ["waiting", (r) => r.waiting, "figure"], ["lag", (r) => r.lag, "figure"], ["filters", (r) => r.filters, "code secondary"], ["last error", (r) => r.last_error, "long secondary"]],
   rows: (list) => list.rows,
   classOf: (r) => (r.troubled ? "bad" : ""),
   note: ({ rows, total }) => (!rows ? "None has a name: listen --name lists one here." : rows.length < total ? `${rows.length} of ${number(total)}, the troubled ones first` : String(total)),
@@ -81,14 +87,14 @@ dots.addEventListener("select", () => {
 
 function showMesh() {
   const mesh = machines.answer;
-  document.body.classList.toggle("off", !mesh);
+  document.body.classList.toggle("off", !mesh?.machines);
   $("live").className = mesh?.machines ? "live" : "live off";
   set($("empty"), "no peer has answered");
   if (!mesh) return set($("live"), "○ no answer: check hearsay-lab watch and the tunnel");
   set($("live"), (mesh.machines ? "● " : "○ ") + clock(Date.now()));
   set($("self"), mesh.self ? "as seen from " + plain(mesh.self) : "");
   // The missing machines are drawn as a part of their own.
-  const peers = (mesh.machines ?? []).map((m) => ({
+  const peers = (mesh.machines ?? []).filter((m) => !m.stopped).map((m) => ({
     number: m.number, name: m.name, root: m.root, faults: m.troubles, part: m.missing ? 2 : 1,
     alive: !m.missing, out_of_reach: m.missing, paused: false, unreachable: false,
   }));
@@ -97,21 +103,53 @@ function showMesh() {
   scene.show(store);
 }
 
-/** showFindings says that nothing is wrong only once it has both answers. */
-function showFindings() {
-  const all = [...(machines.answer?.findings ?? []), ...(readers.answer?.findings ?? [])];
-  if (machines.answer?.machines && readers.error && !readers.unreachable) {
+/** staleFinding is for a page that has no fresh answer from its server. */
+function staleFinding() {
+  return {
+    cause: "stale",
+    text: machines.answeredAt ? `This page is stale: its last answer came at ${clock(machines.answeredAt)}.` : "This page has had no answer.",
+    remedy: "Check that `hearsay-lab watch` still runs, and the tunnel to it. The page keeps asking.",
+  };
+}
+
+function allFindings() {
+  if (machines.error) return [staleFinding()];
+  const all = [...(machines.answer?.findings ?? [])];
+  if (!machines.answer?.machines) return all;
+  all.push(...(readers.answer?.findings ?? []));
+  if (readers.error && !readers.unreachable) {
     all.push({ cause: "no-readers", text: `The readers are unknown: ${readers.error}.`, remedy: "If that lasts, watch from another machine." });
   }
-  all.sort((a, b) => Boolean(a.minor) - Boolean(b.minor));
-  const good = !all.length && Boolean(machines.answer && readers.answer);
-  const verdict = all.length ? `${all.length} ${all.length === 1 ? "thing is" : "things are"} wrong` : good ? "Nothing is wrong" : machines.error ? "Nothing is known" : "Asking the peers…";
+  const rank = (f) => Boolean(f.minor) + Boolean(f.note);
+  return all.sort((a, b) => rank(a) - rank(b));
+}
+
+/** verdictOf returns the headline and its class. It says that nothing is wrong only once it has both answers. */
+function verdictOf(wrong, notes) {
+  if (machines.error || (machines.answer && !machines.answer.machines)) return ["Nothing is known", "bad"];
+  if (wrong.length) return [`${wrong.length} ${wrong.length === 1 ? "thing is" : "things are"} wrong`, wrong.some((f) => !f.minor) ? "bad" : ""];
+  if (!machines.answer || !readers.answer) return ["Asking the peers…", ""];
+  return ["Nothing is wrong" + (notes ? ", but see the note" : ""), "good"];
+}
+
+/** showRemedy shows each command between backticks as code, which one click selects. */
+function showRemedy(span, remedy) {
+  const parts = plain(remedy).split("`");
+  keep(span, parts, () => el(span.children.length % 2 ? "code" : "span"), set);
+}
+
+function showFindings() {
+  const all = allFindings();
+  const wrong = all.filter((f) => !f.note);
+  const [verdict, className] = verdictOf(wrong, all.length - wrong.length);
   set($("verdict"), verdict);
-  $("verdict").className = good ? "good" : all.some((f) => !f.minor) ? "bad" : "";
-  document.title = (all.length ? `(${all.length}) ` : "") + "hearsay watch";
+  $("verdict").className = className;
+  document.title = (machines.error ? "(stale) " : wrong.length ? `(${wrong.length}) ` : "") + "hearsay watch";
   keep($("findings"), all, () => el("li", {}, el("b"), el("span"), el("code")), (li, f) => {
-    li.className = f.minor ? "minor" : "";
+    li.className = f.note ? "minor remark" : f.minor ? "minor" : "";
     li.dataset.cause = f.cause;
-    [f.text, f.remedy, f.command].forEach((text, i) => set(li.children[i], plain(text)));
+    set(li.children[0], plain(f.text));
+    showRemedy(li.children[1], f.remedy);
+    set(li.children[2], plain(f.command));
   });
 }

@@ -1,0 +1,41 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"hearsay/internal/nightly"
+	"hearsay/peer/api"
+)
+
+func TestAPeerThatHangsIsAFinding(t *testing.T) {
+	nightly.Long(t)
+	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	defer hanging.Close()
+	mesh, err := New(api.NewClient(hanging.URL), "").Mesh(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantFindings(t, mesh.Findings, "peer-down: The peer on this machine does not answer, so the rest of this page is stale: it has been silent for 5s")
+}
+
+func TestCommandsForThisMachineNameItsPeer(t *testing.T) {
+	list := []Finding{{Command: forget("till")}, {Command: "systemctl status hearsay"}}
+	New(nil, "/run/a b.sock").addVia(list)
+	if list[0].Command != "hearsay members --forget till --via='/run/a b.sock'" || list[1].Command != "systemctl status hearsay" {
+		t.Errorf("the findings are %+v", list)
+	}
+}
+
+func TestAPeersErrorNamesTheInstalledProgram(t *testing.T) {
+	_, err := new(cache[int]).get(t.Context(), func(context.Context) (int, time.Duration, error) {
+		return 0, 0, errors.New("check its links (`peer status`)")
+	})
+	if err == nil || err.Error() != "check its links (`hearsay status`)" {
+		t.Errorf("the error is %v", err)
+	}
+}
