@@ -545,7 +545,7 @@ components:
     traceparent:
       name: traceparent
       in: header
-      description: The parent of the message's span (W3C Trace Context)
+      description: The parent of the message's span (W3C Trace Context). The headers tracestate and baggage go with it
       schema: {type: string}
   headers:
     values:

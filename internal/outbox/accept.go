@@ -35,6 +35,8 @@ type Receipt struct {
 	Copies   int          // as the sender chose
 	Keyed    bool
 	Repeated bool // it answers the retry of a bulk post
+
+	NotSampled string // why a single send is not traced; empty for any other message, and for a retry
 }
 
 // AcceptText is Accept for a plain event of at most wire.MaxBody bytes. It is shared.
@@ -42,7 +44,7 @@ func (o *Outbox) AcceptText(text []byte, parent wire.Context) (ID, error) {
 	return o.addPlain(Events, text, parent, "")
 }
 
-// Accept numbers a copy of a prepared post. The time matters only if that has a time to live or a key. It is shared.
+// Accept numbers a copy of a prepared post. The time matters only if that has a time to live or a key, or is a single send. It is shared.
 func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	if p.Key != "" {
 		return o.AcceptOnce(now, p, parent)
@@ -68,7 +70,7 @@ func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace 
 	if !mayTrace {
 		o.lanes[Transient].Untrace()
 	}
-	return Receipt{ID: id, Lane: Transient, Parent: parent}, nil
+	return Receipt{ID: id, Lane: Transient, Parent: parent, NotSampled: o.noteTracing(now, &p, id, parent)}, nil
 }
 
 // UntraceOwn keeps the transient message that was just accepted out of the traces. It is shared.
@@ -83,12 +85,12 @@ func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 		if err != nil {
 			return Receipt{}, err
 		}
-		return o.sent(p, id, parent), nil
+		return o.added(now, p, id, parent), nil
 	}
 	if err := o.admit(p.Lane()); err != nil {
 		return Receipt{}, err
 	}
-	return o.sent(p, o.addHeaded(now, p, p.head(), parent), parent), nil
+	return o.added(now, p, o.addHeaded(now, p, p.head(), parent), parent), nil
 }
 
 // admit says why a lane takes no message now.
@@ -125,6 +127,13 @@ func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent wire.
 		q.Date(max(now.Sub(o.started), 1))
 	}
 	return id
+}
+
+// added is sent for a post that is no retry.
+func (o *Outbox) added(now time.Time, p *Post, id ID, parent wire.Context) Receipt {
+	r := o.sent(p, id, parent)
+	r.NotSampled = o.noteTracing(now, p, id, parent)
+	return r
 }
 
 // sent notes that the message which was added last is a caller's, and returns its receipt.

@@ -198,6 +198,7 @@ func (o *Outbox) settle(now time.Time) {
 		for _, p := range r.polls {
 			p.End()
 		}
+		o.spans.onAnswer(r)
 		r.caller.Answer(err)
 		return true
 	})

@@ -24,6 +24,10 @@ type Message struct {
 	Parent   wire.Context // the publisher's span, if it has one
 	Kind     Kind
 	Accepted time.Duration // by the peer's clock, if it has a time to live; otherwise 0
+
+	sampling sampling
+	copies   int8 // Post.Copies
+	async    bool // Post.Async
 }
 
 // Batch is a series of accepted messages. It reuses its memory, so a message costs no allocation.

@@ -23,7 +23,8 @@
 //	Feeder  takes records from the log, or ahead of it from the queue, and adds them to the Acks
 //	Acks    buffers records for the saver, learns what is synced, and answers the callers that wait
 //
-// A peer without a disk has only the first two.
+// A peer without a disk has only the first two. A peer that traces also decides here which messages are traced (sampling.go), and
+// how long their spans last (publish_span.go).
 //
 //	without a key   Queue ──> log ──> Feeder ──> Acks ──> saver
 //	with a key      Queue ──> Feeder ──> Acks ──> saver, and after the sync Queue ──> log

@@ -73,10 +73,16 @@ func NewKeys(seed maphash.Seed) Keys {
 }
 
 // Fingerprint hashes a message. Of the head's version it matters only whether there is one, since a retry would get another.
+// A retry may also come from another trace, so the headers of the trace context do not matter.
 func (k *Keys) Fingerprint(head *wire.Head, text []byte) Fingerprint {
 	same := wire.Head{Topic: head.Topic, Headers: head.Headers, Version: min(head.Version, 1)}
+	if slices.ContainsFunc(head.Headers, isTraceState) {
+		same.Headers = slices.DeleteFunc(slices.Clone(head.Headers), isTraceState)
+	}
 	return Fingerprint(maphash.Bytes(k.seed, append(wire.AppendHead(nil, &same), text...)))
 }
+
+func isTraceState(h wire.Header) bool { return h.Key == "tracestate" || h.Key == "baggage" }
 
 // Retry looks a key up, for a message with that fingerprint and text.
 func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Retry, known bool) {

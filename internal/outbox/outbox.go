@@ -67,6 +67,7 @@ type Config struct {
 	Disk            Disk // nil without a data folder
 	Copies          int  // for senders that do not choose
 	Visitor         bool // the peer ends soon, so its copies do not count
+	Tracer          Tracer
 }
 
 // Outbox has all rules for a peer's own messages. The package's comment says which methods are shared.
@@ -88,6 +89,12 @@ type Outbox struct {
 	requests []*Request // the oldest first
 	promises []promise
 	deadline time.Time
+
+	spans      publishSpans
+	publishing struct { // the message that the core is publishing, for Admit
+		message *Message
+		lane    Lane
+	}
 }
 
 // New returns the outbox of a core that has just been made, and restored if it has a disk.

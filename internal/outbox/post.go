@@ -35,6 +35,7 @@ type Post struct {
 	Copies    int
 	Async     bool
 	Bulk      bool
+	Single    bool
 }
 
 // Lane is the lane that a prepared post takes.

@@ -25,12 +25,17 @@ func (o *Outbox) Busy() bool { return o.Holds(Events) || o.Holds(Transient) }
 // The driver reads its clock after Take, since the process may be frozen in between. With an earlier time, a peer that has
 // started meanwhile would take the messages for history.
 func (o *Outbox) Publish(now time.Time, lane Lane) (all bool) {
+	if o.spans.takenAt[lane].IsZero() && o.Holds(lane) {
+		o.spans.takenAt[lane] = now
+	}
 	if lane == Events && o.waitsForDisk(now) {
 		return false
 	}
 	batch := &o.lanes[lane].Taken
+	o.publishing.lane = lane
 	for i := range batch.Len() {
 		m, body := batch.At(i)
+		o.publishing.message = m
 		if err := o.publishOne(now, lane, m, body); err != nil {
 			if !errors.Is(err, plumtree.ErrBusy) {
 				panic("outbox: the core refused a message that was checked: " + err.Error())
@@ -40,6 +45,7 @@ func (o *Outbox) Publish(now time.Time, lane Lane) (all bool) {
 		}
 	}
 	batch.Drop(batch.Len())
+	o.spans.takenAt[lane] = time.Time{}
 	return true
 }
 

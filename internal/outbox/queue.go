@@ -94,12 +94,13 @@ func (q *Queue) Add(head *wire.Head, text []byte, parent wire.Context, key strin
 }
 
 // Date notes when the last message was accepted.
-func (q *Queue) Date(accepted time.Duration) {
-	q.waiting.messages[q.waiting.Len()-1].Accepted = accepted
-}
+func (q *Queue) Date(accepted time.Duration) { q.last().Accepted = accepted }
 
 // Untrace has the last message, which has a topic, published without a trace.
-func (q *Queue) Untrace() { q.waiting.messages[q.waiting.Len()-1].Kind = Untraced }
+func (q *Queue) Untrace() { q.last().Kind = Untraced }
+
+// last is the message that was added last. The loop must not have taken it.
+func (q *Queue) last() *Message { return &q.waiting.messages[q.waiting.Len()-1] }
 
 // AddCopy accepts the copy of a value that appendCopy appends, and reports whether there was one, and room for it. Copies may
 // overfill the queue by half: a program that keeps it full must not starve them.

@@ -19,7 +19,7 @@ func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Recei
 		if o.closed {
 			return Receipt{}, ErrClosed
 		}
-		return o.sent(p, o.addHeaded(now, p, head, parent), parent), nil
+		return o.added(now, p, o.addHeaded(now, p, head, parent), parent), nil
 	}
 	if p.Key != "" {
 		return o.once(now, p, accept)
@@ -55,7 +55,7 @@ func (o *Outbox) AcceptDated(now time.Time, p *Post, parent wire.Context, date D
 		return Receipt{}, err
 	}
 	head.Version = min(version, wire.MaxVersion)
-	return o.sent(p, o.addHeaded(now, p, head, parent), parent), nil
+	return o.added(now, p, o.addHeaded(now, p, head, parent), parent), nil
 }
 
 func (o *Outbox) valueMustWait(p *Post) bool {

@@ -201,7 +201,7 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	start, end := unixNano(s.StartTimeUnixNano), unixNano(s.EndTimeUnixNano)
 	m.begin(end)
 	a := attrs(s.Attributes)
-	if a.hidden() || m.messages.forgot(a.text(attrMessage)) {
+	if a.hidden() || a.history() || m.messages.forgot(a.text(attrMessage)) {
 		return
 	}
 	switch s.Name {

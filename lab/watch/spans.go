@@ -69,6 +69,9 @@ func (a attrs) number(key string) int64     { return a.value(key).GetIntValue() 
 func (a attrs) flag(key string) bool        { return a.value(key).GetBoolValue() }
 func (a attrs) ms(key string) time.Duration { return quantity.Duration(a.value(key).GetDoubleValue()) }
 
+// history reports whether a span is the hop of a message from before the peer started. The lab expects no such delivery.
+func (a attrs) history() bool { return a.text(attrReason) == "history" }
+
 // hidden reports whether a span is about a message of the peers themselves.
 func (a attrs) hidden() bool {
 	return a.flag(attrTransient) && strings.HasPrefix(a.text(attrTopic), ownTopics)

@@ -94,20 +94,21 @@ func (c *Client) Health(ctx context.Context) (warning string, err error) {
 const maxAnswer = 4 << 20
 
 func (c *Client) do(ctx context.Context, method, path string, header http.Header, body io.Reader) ([]byte, error) {
-	return c.doBy(ctx, &c.http, method, path, header, body)
+	data, _, err := c.doBy(ctx, &c.http, method, path, header, body)
+	return data, err
 }
 
-func (c *Client) doBy(ctx context.Context, client *http.Client, method, path string, header http.Header, body io.Reader) ([]byte, error) {
+func (c *Client) doBy(ctx context.Context, client *http.Client, method, path string, header http.Header, body io.Reader) ([]byte, http.Header, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if header != nil {
 		req.Header = header
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, c.unanswered(err)
+		return nil, nil, c.unanswered(err)
 	}
 	defer resp.Body.Close()
 	if resp.Header.Get(batchHeader) != "" {
@@ -115,12 +116,12 @@ func (c *Client) doBy(ctx context.Context, client *http.Client, method, path str
 	}
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.where()+path, err)
+		return nil, nil, fmt.Errorf("%s: %w", c.where()+path, err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return data, c.refusal(resp, data)
+		return data, resp.Header, c.refusal(resp, data)
 	}
-	return data, nil
+	return data, resp.Header, nil
 }
 
 // get returns a response whose body may be long or endless.

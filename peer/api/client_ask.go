@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/correlation"
+	"hearsay/peer/internal/tracing"
 	"hearsay/peer/node"
 )
 
@@ -54,9 +55,7 @@ func (c *Client) begin(ctx context.Context, method, target string, body []byte, 
 	if err != nil {
 		return nil, err
 	}
-	if traceparent != "" {
-		req.Header.Set("Traceparent", traceparent)
-	}
+	setTraceHeaders(ctx, req.Header, traceparent)
 	endless := http.Client{Transport: c.http.Transport}
 	resp, err := endless.Do(req)
 	if err != nil {
@@ -134,7 +133,11 @@ func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, tr
 	}
 	post.Transient = true
 	post.Headers = correlation.Answer(request.AllHeaders(), post.Headers)
-	return c.Post(ctx, post, cmp.Or(traceparent, request.Traceparent))
+	traceparent = cmp.Or(traceparent, request.Traceparent)
+	if tracing.StateOf(ctx) == (tracing.State{}) {
+		ctx = tracing.ContinueText(ctx, traceparent, tracing.StateIn(request.AllHeaders()))
+	}
+	return c.Post(ctx, post, traceparent)
 }
 
 // Members returns the peers that answer within the timeout. Zero is node.DefaultMembersFor.

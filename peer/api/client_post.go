@@ -18,14 +18,15 @@ import (
 var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
 
 // Post publishes a message, with all that the post has but Hidden. An error says so if the message may have been published
-// all the same. A peer of a release without transient messages or a time to live refuses such a post.
+// all the same. A peer of a release without transient messages or a time to live refuses such a post. The tracestate and the
+// baggage of ctx go with the traceparent.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
 	path := "/messages" // which every release has
 	if query := queryOf(&post); len(query) > 0 {
 		path = "/publish?" + encodeQuery(query)
 	}
 	var published Published
-	body, err := c.post(ctx, path, &post, traceparent, "the message")
+	body, header, err := c.post(ctx, path, &post, traceparent, "the message")
 	if err != nil && path != "/messages" {
 		err = c.needsTopics(err)
 	}
@@ -35,6 +36,7 @@ func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (
 	if err := json.Unmarshal(body, &published); err != nil {
 		return published, err
 	}
+	published.NotSampled = header.Get(notSampledHeader)
 	return published, c.checkKind(&post, published.Transient)
 }
 
@@ -52,7 +54,7 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 		post.Text = slices.Concat(byteOrderMark, post.Text)
 	}
 	var batch Batch
-	body, err := c.post(ctx, "/publish/lines?"+encodeQuery(query), &post, traceparent, "this line and the following ones")
+	body, _, err := c.post(ctx, "/publish/lines?"+encodeQuery(query), &post, traceparent, "this line and the following ones")
 	if err != nil {
 		_ = json.Unmarshal(body, &batch) // without an answer none is known to be
 		return batch, c.needsTopics(err)
@@ -73,14 +75,15 @@ func (c *Client) checkKind(post *node.Post, transient bool) error {
 }
 
 // post sends the post's text. It returns the body of a refusal too.
-func (c *Client) post(ctx context.Context, path string, post *node.Post, traceparent, what string) ([]byte, error) {
+func (c *Client) post(ctx context.Context, path string, post *node.Post, traceparent, what string) ([]byte, http.Header, error) {
 	header := http.Header{"Content-Type": {"text/plain; charset=utf-8"}}
 	if post.Key != "" {
 		header.Set("Idempotency-Key", post.Key)
 	}
-	if traceparent != "" {
-		header.Set("Traceparent", traceparent)
+	if post.Single {
+		header.Set(singleHeader, "true")
 	}
+	setTraceHeaders(ctx, header, traceparent)
 	var sent atomic.Bool // and not answered
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		WroteHeaders:         func() { sent.Store(true) },
@@ -89,11 +92,11 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 	ctx, stop := c.whilePeerAnswers(ctx)
 	defer stop()
 	patient := http.Client{Transport: c.http.Transport, Timeout: postFor}
-	body, err := c.doBy(ctx, &patient, http.MethodPost, path, header, bytes.NewReader(post.Text))
+	body, answered, err := c.doBy(ctx, &patient, http.MethodPost, path, header, bytes.NewReader(post.Text))
 	if err != nil && sent.Load() {
 		err = fmt.Errorf("%w; %s may still arrive", err, what)
 	}
-	return body, err
+	return body, answered, err
 }
 
 // needsTopics explains a 404 from a route with topics.

@@ -22,7 +22,7 @@ func TestEachRouteFollowsTheCopies(t *testing.T) {
 		"/messages?copies=1": 400, "/publish?copies=4": 400, "/publish?copies": 400, "/publish?copies=1&transient": 400,
 	} {
 		requests.Go(func() {
-			body, err := NewClient(s.Addr()).post(t.Context(), path, &node.Post{Text: []byte(`{"text":"a"}`)}, "", "it")
+			body, _, err := NewClient(s.Addr()).post(t.Context(), path, &node.Post{Text: []byte(`{"text":"a"}`)}, "", "it")
 			got := http.StatusOK
 			if refusal, refused := errors.AsType[*Refusal](err); refused {
 				got = refusal.Status

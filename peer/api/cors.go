@@ -29,7 +29,7 @@ func isPreflight(r *http.Request) bool {
 
 func answerPreflight(w http.ResponseWriter) {
 	w.Header().Set("Access-Control-Allow-Methods", "GET, HEAD, POST")
-	w.Header().Set("Access-Control-Allow-Headers", "Cache-Control, Content-Type, Idempotency-Key, Last-Event-ID, Traceparent, Tracestate")
+	w.Header().Set("Access-Control-Allow-Headers", "Cache-Control, Content-Type, Idempotency-Key, Last-Event-ID, Traceparent, Tracestate, Baggage")
 	w.Header().Set("Access-Control-Max-Age", "600")
 	w.WriteHeader(http.StatusNoContent)
 }

@@ -181,7 +181,7 @@ func (c *Client) ImportWith(ctx context.Context, lines []byte, options ImportOpt
 		path += "?" + encodeQuery(query)
 	}
 	var result Imported
-	body, err := c.post(ctx, path, &node.Post{Text: lines}, traceparent, "this line and the following ones")
+	body, _, err := c.post(ctx, path, &node.Post{Text: lines}, traceparent, "this line and the following ones")
 	if err != nil {
 		_ = json.Unmarshal(body, &result) // without an answer none is known to be
 		return result, err

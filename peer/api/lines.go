@@ -1,14 +1,12 @@
 package api
 
 import (
-	"context"
 	"encoding/json"
 	"io"
 	"net/http"
 	"time"
 
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // writeFor is how long a client of answers or of presence may read nothing.
@@ -68,10 +66,4 @@ func answerList[T node.MemberList | []Token](w http.ResponseWriter, list T) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", "application/json")
 	_ = NewEncoder(w).Encode(list) // the client has gone
-}
-
-// inTraceOf puts a context into the trace that a request names, if it names one.
-func inTraceOf(ctx context.Context, r *http.Request) context.Context {
-	parent, _ := wire.ParseContext(r.Header.Get("Traceparent"))
-	return node.InTrace(ctx, parent)
 }

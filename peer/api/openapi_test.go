@@ -151,7 +151,9 @@ func TestOpenAPIHasTheFieldsOfTheTypes(t *testing.T) {
 		var fields []string
 		for field := range kind.Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			fields = append(fields, name)
+			if name != "-" {
+				fields = append(fields, name)
+			}
 		}
 		slices.Sort(fields)
 		if described := slices.Sorted(maps.Keys(spec.Components.Schemas[kind.Name()].Properties)); !slices.Equal(fields, described) {

@@ -80,6 +80,7 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 	ctx, cancel := publishContext(r)
 	defer cancel()
 	post.Async = true
+	post.Single = r.Header.Get(singleHeader) == "true"
 	receipt, err := s.node.Send(ctx, post)
 	if err != nil {
 		fail(w, statusOf(err), "not published: "+err.Error())
@@ -88,6 +89,9 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 	if err := s.sync(ctx, r, post.Copies, receipt); err != nil {
 		unacknowledged{Messages: 1}.fail(w, err, retryAdvice(&post))
 		return
+	}
+	if receipt.NotSampled != "" {
+		w.Header().Set(notSampledHeader, receipt.NotSampled)
 	}
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
 	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Warning: publishWarning(r, &post, "body")})
@@ -220,12 +224,7 @@ func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what
 
 // publishContext is in the caller's trace, and ends after publishFor.
 func publishContext(r *http.Request) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithTimeout(r.Context(), publishFor)
-	// A traceparent that is not one is ignored, as the recommendation asks (W3C Trace Context, section 3.2.2.2).
-	if parent, err := wire.ParseContext(r.Header.Get("Traceparent")); err == nil {
-		ctx = node.InTrace(ctx, parent)
-	}
-	return ctx, cancel
+	return context.WithTimeout(inTraceOf(r.Context(), r), publishFor)
 }
 
 // statusOf is the status code for an error of the node.

@@ -71,6 +71,8 @@ type Published struct {
 	Transient bool `json:"transient,omitempty"`
 	// Warning says that the message may not be what the request meant.
 	Warning string `json:"warning,omitempty"`
+	// NotSampled is node.Receipt.NotSampled. It comes in the header Not-Sampled, which peers before 0.7.0 do not send.
+	NotSampled string `json:"-"`
 }
 
 // Message is one line of GET /messages, and of a peer's standard output with --json.

@@ -223,7 +223,7 @@ func TestOnlyTheByteOrderMarkOfAFileIsDropped(t *testing.T) {
 	_, s := serveNode(t, node.Config{})
 	c := NewClient(s.Addr())
 	feed := subscribe(t, c, node.ListenOptions{Own: true})
-	_, err := c.post(t.Context(), "/publish/lines", &node.Post{Text: []byte("\ufeffa\r\n\ufeffb\r\n")}, "", "a file")
+	_, _, err := c.post(t.Context(), "/publish/lines", &node.Post{Text: []byte("\ufeffa\r\n\ufeffb\r\n")}, "", "a file")
 	must(t, err)
 	_, err = c.PostLines(t.Context(), node.Post{Text: []byte("\ufeffc\n")}, false, "")
 	must(t, err)

@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -57,7 +56,7 @@ func saysWhyAlone(err error) bool { return strings.Contains(err.Error(), doctor.
 // ask prints the answers as they come. It returns the request's trace, if the request was published.
 func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) (trace string, err error) {
 	options := api.AskOptions{Timeout: c.Timeout, All: c.All, Traceparent: os.Getenv("TRACEPARENT")}
-	for answer, err := range client.Ask(context.Background(), post, options) {
+	for answer, err := range client.Ask(callersTrace(), post, options) {
 		if err != nil {
 			return cmp.Or(trace, unansweredTrace(err)), err
 		}

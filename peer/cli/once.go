@@ -54,15 +54,17 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 		return send, fmt.Errorf("not sent: %w", err)
 	}
 	transient := false
+	trace := callersTrace()
 	pending := unacknowledged{node: n, within: j.Within}
 	send.one = func(post node.Post) (api.Published, error) {
 		post.Async = true
-		receipt, err := n.Send(callersTrace(), post)
+		receipt, err := n.Send(trace, post)
 		if err != nil {
 			return api.Published{}, fmt.Errorf("not sent: %w", err)
 		}
 		transient = transient || receipt.Transient
-		return api.Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient}, pending.add(&post, receipt)
+		sent := api.Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, NotSampled: receipt.NotSampled}
+		return sent, pending.add(&post, receipt)
 	}
 	send.leave = func() error {
 		defer shutdown(tel, log)
@@ -96,13 +98,4 @@ func startTraces(cfg *node.Config) *telemetry.Telemetry {
 		cfg.Telemetry = tel
 	}
 	return tel
-}
-
-// callersTrace is in the trace that TRACEPARENT names. One that is not valid is ignored, as the API ignores it.
-func callersTrace() context.Context {
-	parent, err := wire.ParseContext(os.Getenv("TRACEPARENT"))
-	if err != nil {
-		return context.Background()
-	}
-	return node.InTrace(context.Background(), parent)
 }

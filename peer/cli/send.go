@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -191,10 +190,12 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 			return usageError{err}
 		}
 	}
+	post.Single = true
 	sent, err := send.one(post)
 	if err != nil {
 		return err
 	}
+	sayNotSampled(s, sent.NotSampled, c.Jaeger != "")
 	if err := post.CheckKey(); err != nil {
 		s.sayf("warning: %v", err)
 	}
@@ -230,19 +231,20 @@ func (c *sendCmd) open(s *streams) (sender, error) {
 
 // senderThrough sends through a running peer. With ids, a batch names its messages.
 func senderThrough(client *api.Client, ids bool) sender {
+	ctx := callersTrace()
 	parent := os.Getenv("TRACEPARENT")
 	return sender{
 		one: func(post node.Post) (api.Published, error) {
-			return client.Post(context.Background(), post, parent)
+			return client.Post(ctx, post, parent)
 		},
 		batch: func(post node.Post) (api.Batch, error) {
 			if !client.TakesBatches() {
 				return api.Batch{}, errNoBatches
 			}
-			return client.PostLines(context.Background(), post, ids, parent)
+			return client.PostLines(ctx, post, ids, parent)
 		},
 		imports: func(lines []byte, options api.ImportOptions) (api.Imported, error) {
-			return client.ImportWith(context.Background(), lines, options, parent)
+			return client.ImportWith(ctx, lines, options, parent)
 		},
 		leave: func() error { return nil },
 	}

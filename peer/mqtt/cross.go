@@ -96,8 +96,8 @@ func (s *gate) appendCrossing(list packet.Properties, m *node.Message, r route) 
 	case !m.Context.Valid():
 	case r.far != "":
 		list = append(list, userProperty(traceProperty, m.Traceparent()))
-	case m.Context.Sampled && header(m, traceparent) == "":
-		list = append(list, userProperty(traceparent, m.Traceparent()))
+	default:
+		list, _ = tracedProperties(list, m)
 	}
 	if m.Current && r.far != "" {
 		list = append(list, userProperty(currentProperty, "1"))

@@ -213,10 +213,12 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 	if s.version == packet.V5 {
 		p.Properties = s.propertiesOf(m, ids)
 	}
-	if s.version == packet.V5 && s.outbound.farEnd == nil && m.Context.Sampled && header(m, traceparent) == "" {
-		traced := *p
-		traced.Properties = append(p.Properties, packet.Property{ID: packet.UserProperty, Key: traceparent, Text: m.Traceparent()})
-		sent, full = s.out.add(&traced, s.version, s.maxPacket)
+	if s.version == packet.V5 && s.outbound.farEnd == nil {
+		if list, changed := tracedProperties(p.Properties, m); changed {
+			traced := *p
+			traced.Properties = list
+			sent, full = s.out.add(&traced, s.version, s.maxPacket)
+		}
 	}
 	if !sent {
 		sent, full = s.out.add(p, s.version, s.maxPacket)

@@ -327,13 +327,17 @@ func TestATraceparentIsContinuedToTheDelivery(t *testing.T) {
 		d.publish(packet.Packet{Topic: "t", QoS: 1, Payload: []byte("traced"), Properties: packet.Properties{
 			{ID: packet.UserProperty, Key: "traceparent", Text: "00-" + trace + "-00f067aa0ba902b7-01"},
 		}})
-		if got := d.want("untraced", "traced"); len(got[0].Properties) != 0 || len(got[1].Properties) != 1 {
-			l.t.Errorf("got %+v", got)
+		got := d.want("untraced", "traced")
+		if len(got[0].Properties) != 0 || len(got[1].Properties) != 1 {
+			l.t.Fatalf("got %+v", got)
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if len(r.deliveries) != 1 || r.deliveries[0].Parent.Trace.String() != trace || r.deliveries[0].ClientID != "d" {
-			l.t.Errorf("got %+v", r.deliveries)
+			l.t.Fatalf("got %+v", r.deliveries)
+		}
+		if parent := got[1].Properties[0].Text; parent != r.deliveries[0].Parent.String() {
+			l.t.Errorf("the subscriber's parent is %s, and the publication is %v", parent, r.deliveries[0].Parent)
 		}
 	})
 }

@@ -142,6 +142,7 @@ func lastingRefusal(err error) *refusal {
 
 func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (receipt sent, err error) {
 	w := write{Post: in.postOf(p), client: in.client, parent: a.parent}
+	w.Async = true // its acknowledgement waits for the copies
 	if !w.parent.Valid() {
 		w.parent = parentIn(w.Headers)
 	}

@@ -238,6 +238,7 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	c.awaitMembers(p.Topic)
 	w := write{Post: c.postOf(p), client: c.id, alone: !c.inbound.reader.Buffered()}
 	w.parent = parentIn(w.Headers)
+	w.Async = true // its acknowledgement waits for the copies
 	verdict, err := c.judge(p)
 	if err != nil {
 		c.end(refusalOf(err))

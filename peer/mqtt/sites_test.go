@@ -49,6 +49,7 @@ func TestAMessageCrossesWithItsOriginHeadersAndTrace(t *testing.T) {
 	withWAN(t, func(w *wan) {
 		for _, d := range directions(w.shopAndOffice(node.Config{})) {
 			headers := []node.Header{{Key: "content-type", Value: "text/csv"}, {Key: "note", Value: "two\nlines = 100%"}, {Key: "note", Value: ""}}
+			headers = append(headers, node.Header{Key: "tracestate", Value: "v=1"}, node.Header{Key: "baggage", Value: "shop=7"})
 			parent := wire.NewContext(rand.New(rand.NewPCG(1, 2)), true)
 			post := node.Post{Topic: d.topic + "1", Text: []byte("\xfftea"), Headers: headers, Key: "till 3", TTL: time.Hour}
 			_, err := d.from.Send(node.InTrace(context.Background(), parent), post)

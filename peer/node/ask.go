@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/outbox"
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/correlation"
+	"hearsay/peer/internal/tracing"
 	"hearsay/peer/internal/unanswered"
 	"hearsay/peer/wire"
 )
@@ -125,12 +126,14 @@ func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error
 	filter, _ := wire.ParseFilter(topic) // it has letters and digits alone
 	a.notices = unanswered.NoticeTopic(topic)
 	notices, _ := wire.ParseFilter(a.notices)
+	state := tracing.StateOf(a.ctx)
 	late := false
 	try := func(now time.Time) {
 		left := deadline.Sub(now)
 		late = left < time.Millisecond || a.ctx.Err() != nil
 		if !late && !v.shell.Leaving() {
 			request := p.asRequest(topic, left.Truncate(time.Millisecond))
+			v.traceState.add(&request, state)
 			accepted, _ := v.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // a busy lane is tried again
 			a.Request = receiptOf(accepted)
 		}
@@ -211,16 +214,16 @@ func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, er
 	}
 	p.Transient = true
 	p.Headers = correlation.Answer(request.Headers, p.Headers)
-	if parent := answerParent(request); parentOf(ctx).Trace != parent.Trace {
-		ctx = InTrace(ctx, parent)
+	if parentOf(ctx).Trace != publisherSpan(request).Trace {
+		ctx = InTraceOf(ctx, request)
 	}
 	return n.Send(ctx, p)
 }
 
-// answerParent is the span that the answers to a request descend from. If the request is not traced, neither are they.
-func answerParent(request *Message) wire.Context {
-	if request.Context.Valid() {
-		return request.Context
+// publisherSpan is the span that published a message. Answers descend from it, so if a request is not traced, neither are they.
+func publisherSpan(m *Message) wire.Context {
+	if m.Context.Valid() {
+		return m.Context
 	}
-	return wire.MessageContext(request.Origin, request.Seq, wire.Context{})
+	return wire.MessageContext(m.Origin, m.Seq, wire.Context{})
 }

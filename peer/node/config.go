@@ -262,7 +262,7 @@ func (c *Config) outbox(keys outbox.Keys, disk outbox.Disk) outbox.Config {
 	transient, _ := parseFilters(c.TransientTopics) // withDefaults has checked them
 	return outbox.Config{
 		Name: c.Name, Keys: keys, Retain: c.Retain, Disk: disk, TransientTopics: transient, Copies: c.Copies, Visitor: c.visitor(),
-		LogBytes: [outbox.Lanes]int{c.RetainBytes, c.RetainBytes / mesh.TransientShare},
+		LogBytes: [outbox.Lanes]int{c.RetainBytes, c.RetainBytes / mesh.TransientShare}, Tracer: tracerOf(c.Telemetry),
 	}
 }
 

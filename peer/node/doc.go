@@ -57,6 +57,7 @@ package node
 //	stateWatch   state.go     tells when the node falls behind, and when it has caught up
 //	watch        watch.go     tells a lab what happens
 //	heap         heap.go      keeps the log's memory small
+//	traceState   trace_state.go  turns a sender's tracestate and baggage into headers
 //
 // Invariants:
 //

@@ -173,13 +173,15 @@ func (w *Worker) Next(ctx context.Context) ([]Message, error) {
 // deliveryTracer is what package telemetry has for deliveries.
 type deliveryTracer interface{ Delivered(*attempt.Delivery) }
 
-// trace records that the member has got its batch. The span is whole at once, so it shows an attempt that a crash has ended too.
+// trace records how long each message of a batch has waited for the member, since its publication. The span ends before the work begins,
+// so it shows an attempt that a crash has ended too.
 func (w *Worker) trace() {
 	for i := 0; w.tracer != nil && i < len(w.batch); i++ {
 		if m := &w.batch[i]; m.Context.Sampled {
 			now := time.Now()
+			waited := max(now.Sub(m.Published), 0)
 			w.tracer.Delivered(&attempt.Delivery{
-				Parent: m.Context, Start: now, End: now,
+				Parent: m.Context, Start: now.Add(-waited), End: now,
 				MessageID: m.ID(), Topic: m.Topic, Size: len(m.Text), Group: w.options.Name, ClientID: w.options.Label,
 			})
 		}

@@ -210,7 +210,7 @@ func (v *services) answerWho(now time.Time, request *Message) {
 	}
 	answer := whoAnswer{Member: v.describe(now), ClockMS: new(v.shell.Clock.WallNow().UnixMilli())}
 	text, _ := json.Marshal(answer) // strings and numbers cannot fail
-	parent := answerParent(request)
+	parent := publisherSpan(request)
 	if _, err := v.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++
 	}

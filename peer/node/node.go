@@ -46,6 +46,7 @@ type Node struct {
 	states     *stateWatch  // WatchState
 	watch      *watch       // Config.Watch
 	heap       *heap        // garbage and huge pages
+	traceState *traceState  // tracestate and baggage
 
 	unseenKeys atomic.Uint64 // messages that had no room for their key
 
@@ -91,6 +92,7 @@ func Start(cfg Config) (*Node, error) {
 	n.heap = newHeap(n.shell, n.folder, &n.cfg)
 	n.folder.Restore(now)
 	n.sender = sending.New(n.shell.Loop, n.shell.Mesh, n.cfg.outbox(ids, n.folder.Disk()), cfg.SendOnly, now)
+	n.traceState = &traceState{sender: n.sender, log: cfg.Log}
 	n.makeReaders(now)
 
 	n.monitor.Start(now, n.links)
@@ -119,9 +121,7 @@ func (n *Node) makeCore(now time.Time) {
 	}
 	if cfg.Telemetry != nil {
 		core.Sample = cfg.Telemetry.Sample
-	}
-	if limiter, ok := cfg.Telemetry.(TraceLimiter); ok {
-		core.Admit = limiter.Admit
+		core.Admit = func(now time.Time) bool { return n.sender.Admit(now) } // the sender is made after the core
 	}
 	n.shell.Mesh = mesh.New(core, now, rng)
 	n.shell.Mesh.Log().ValueTable().SetLimits(cfg.valueLimits())
@@ -135,7 +135,8 @@ func (n *Node) makeReaders(now time.Time) {
 	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{
 		shell: sh, sender: n.sender, reading: n.reading, monitor: n.monitor, sendOnly: cfg.SendOnly, describe: n.describe, roster: n.roster,
-		presence: presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
+		traceState: n.traceState,
+		presence:   presenceState{state: presence.New(sh.Mesh.TransientSelf(), cfg.Name, now)},
 	}
 	n.services.groups = n.services.newGroups(cfg)
 	n.shortfalls = &shortfalls{shell: sh, monitor: n.monitor, saves: n.Saves(), visitor: cfg.visitor()}

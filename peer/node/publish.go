@@ -24,6 +24,9 @@ type Receipt struct {
 	Transient bool
 	// Repeated says that the key of a Bulk post was known, so that nothing was published.
 	Repeated bool
+	// NotSampled says why a post with Single is not traced: "off" without a collector, "sampler" or "limit". It is empty if the message is
+	// traced, for a retry, and for any other post.
+	NotSampled string
 
 	parent wire.Context
 	copies int8 // Post.Copies
@@ -32,7 +35,7 @@ type Receipt struct {
 
 func receiptOf(r outbox.Receipt) Receipt {
 	return Receipt{
-		Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated,
+		Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated, NotSampled: r.NotSampled,
 		parent: r.Parent, copies: int8(r.Copies), keyed: r.Keyed,
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/sending"
+	"hearsay/peer/internal/tracing"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
@@ -66,6 +67,9 @@ type Post struct {
 	Async bool
 	// Bulk is for the lines of an import. Their keys are remembered apart from the last 4096 others, up to 131,072 of them.
 	Bulk bool
+	// Single is for a message that a person sends by hand. When the trace limit is met, it is traced from a small reserve that other
+	// messages do not use. Receipt.NotSampled says if it is not traced. It needs the Telemetry of package telemetry.
+	Single bool
 }
 
 // Check says why Send would refuse p, whatever the state of the node.
@@ -76,7 +80,7 @@ func (p *Post) Check() error { return (*outbox.Post)(p).Check() }
 func (p *Post) CheckKey() error { return (*outbox.Post)(p).CheckKey() }
 
 // Send is Publish for a message with a topic and headers. A publisher's messages keep their order across topics. There is
-// no order between its transient messages and its others.
+// no order between its transient messages and its others. A message with a topic gets the tracestate and the baggage of ctx as headers.
 //
 // A value that is kept replaces the one that this node knows, whatever the clocks say. So a node that has just started first
 // waits for the values of the mesh, for ten seconds at most.
@@ -95,6 +99,7 @@ func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
 	if p.Copies > 1 && n.cfg.SendOnly {
 		return Receipt{}, errOneLink
 	}
+	n.traceState.add(p, tracing.StateOf(ctx))
 	accepted, err := n.sender.Post(ctx, (*outbox.Post)(p), sending.Options{Parent: parentOf(ctx)})
 	if err == nil && p.Key != "" {
 		n.warnOfUnseenKey(p)

@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/outbox"
 	"hearsay/peer/internal/sending"
+	"hearsay/peer/internal/tracing"
 	"hearsay/peer/journal"
 )
 
@@ -42,7 +43,7 @@ func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 		if !first.Keep {
 			continue
 		}
-		if receipts, err = keepAtOnce(ctx, n.sender, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
+		if receipts, err = n.keepAtOnce(ctx, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
 			return receipts, err
 		}
 	}
@@ -66,18 +67,20 @@ func valuesForOneTurn(posts []Post) []Post {
 }
 
 // keepAtOnce sets values in one turn, until one would have to wait. It appends their receipts.
-func keepAtOnce(ctx context.Context, sender *sending.Sender, values []Post, receipts []Receipt) ([]Receipt, error) {
+func (n *Node) keepAtOnce(ctx context.Context, values []Post, receipts []Receipt) ([]Receipt, error) {
 	if len(values) == 0 {
 		return receipts, nil
 	}
+	state := tracing.StateOf(ctx)
 	posts := func(yield func(outbox.Post) bool) {
-		for i := range values {
-			if !yield(outbox.Post(values[i])) {
+		for _, p := range values {
+			n.traceState.add(&p, state)
+			if !yield(outbox.Post(p)) {
 				return
 			}
 		}
 	}
 	collect := func(r outbox.Receipt) { receipts = append(receipts, receiptOf(r)) }
-	err := sender.PostValues(ctx, posts, sending.Options{Parent: parentOf(ctx), Accepted: collect})
+	err := n.sender.PostValues(ctx, posts, sending.Options{Parent: parentOf(ctx), Accepted: collect})
 	return receipts, err
 }

@@ -15,13 +15,14 @@ import (
 // services is the part of a node that is built on transient messages: requests, the list of members, presence, and consumer
 // groups. The loop owns its state, except for the counts of requests.
 type services struct {
-	shell    *shell.Shell
-	sender   *sending.Sender
-	reading  *reading // gets the answers to requests
-	monitor  *diagnosis.Monitor
-	roster   *roll.Roster               // counts a limit
-	sendOnly bool                       // Config.SendOnly
-	describe func(now time.Time) Member // returns this peer's answer to a call of Members
+	shell      *shell.Shell
+	sender     *sending.Sender
+	reading    *reading // gets the answers to requests
+	monitor    *diagnosis.Monitor
+	roster     *roll.Roster               // counts a limit
+	sendOnly   bool                       // Config.SendOnly
+	traceState *traceState                // gives requests their tracestate and baggage
+	describe   func(now time.Time) Member // returns this peer's answer to a call of Members
 
 	asks     asks
 	presence presenceState

@@ -29,6 +29,7 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 		t.drop(a, reasonLate)
 	case t.isHistory(o, a), readersPassed, givenUp:
 		t.stats.History++
+		t.traceHistory(a)
 	case t.expired(a.published): // we may have forgotten its origin, and had it before
 		t.drop(a, reasonExpired)
 		return journal.Late
@@ -43,6 +44,17 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 		}
 	}
 	return 0
+}
+
+// traceHistory reports the hop of a traced message that is taken as history. Telemetry may summarize such hops, so later hops must not
+// name this span as their parent.
+func (t *Tree) traceHistory(a *arrival) {
+	if !a.Context.Sampled {
+		return
+	}
+	a.span = a.Context.Child(t.spans)
+	t.processed(a, Delivered, reasonHistory, 0)
+	a.span = wire.Context{}
 }
 
 // dateAsCounted puts the times of an entry on the side of our start on which its message was counted. Readers go by those times,

@@ -75,6 +75,7 @@ const (
 	reasonEager   = "eager"
 	reasonGraft   = "graft"
 	reasonCatchUp = "catch-up"
+	reasonHistory = "history" // it is from before this peer started
 
 	reasonExpired = "expired" // older than the retention window
 	reasonLate    = "late"    // readers had gone on without it, since a neighbor called it older than this peer

@@ -53,13 +53,16 @@ type metrics struct {
 
 	heal    metric.Float64Histogram
 	process metric.Float64Histogram
+
+	processExemplars processExemplars
+	delayExemplars   delayExemplars
 }
 
 // Buckets, in seconds. A loud death heals in about one and a silent one in about three; a message is
 // processed in microseconds, unless it waits for an earlier one.
 var (
 	healBuckets    = []float64{.01, .025, .05, .1, .25, .5, 1, 2, 3, 4, 5, 10, 30, 60}
-	processBuckets = []float64{.00001, .000025, .00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .5, 1, 5, 10}
+	processBuckets = [...]float64{.00001, .000025, .00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .5, 1, 5, 10}
 )
 
 // register makes the instruments.
@@ -121,7 +124,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.mqtt = newMQTTMetrics(level, counter)
 	m.transient = newTransientMetrics(level, counter)
 	m.heal = histogram("hearsay.heal.duration", "From the loss of a link to its slot filled again.", healBuckets)
-	m.process = histogram("messaging.process.duration", "How long this peer took to handle a message. Traced messages only.", processBuckets)
+	m.process = histogram("messaging.process.duration", "How long this peer took to handle a message. Traced messages only.", processBuckets[:])
 	_, err := meter.RegisterCallback(m.observe, append(all, m.disk.register(meter, &errs)...)...)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		panic("our own instruments are wrong: " + err.Error())
@@ -220,7 +223,7 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 // healed measures a healing, sampled or not.
 func (m *metrics) healed(e *overlay.Event) {
 	if m != nil && e.Outcome == "linked" {
-		m.heal.Record(context.Background(), e.End.Sub(e.Start).Seconds())
+		m.heal.Record(inSpan(e.Context), e.End.Sub(e.Start).Seconds())
 	}
 }
 
@@ -237,10 +240,11 @@ var processLabels = func() (l [plumtree.Dropped + 1]metric.MeasurementOption) {
 	return l
 }()
 
-// processed measures a hop.
-func (m *metrics) processed(e *plumtree.Event) {
+// processed measures a hop, whose span has these IDs.
+func (m *metrics) processed(e *plumtree.Event, span wire.Context) {
 	if m != nil && int(e.Outcome) < len(processLabels) {
-		m.process.Record(context.Background(), e.End.Sub(e.Start).Seconds(), processLabels[e.Outcome])
+		m.process.Record(m.processExemplars.contextOf(e, span), e.End.Sub(e.Start).Seconds(), processLabels[e.Outcome])
+		m.delayExemplars.add(e)
 	}
 }
 
@@ -252,6 +256,7 @@ func (m *metrics) Produce(context.Context) ([]metricdata.ScopeMetrics, error) {
 		return nil, nil
 	}
 	p := metricdata.HistogramDataPoint[float64]{StartTime: m.begun, Time: time.Now(), Sum: d.Sum.Seconds(), BucketCounts: d.Counts[:]}
+	p.Exemplars = m.delayExemplars.list()
 	for _, bound := range journal.DelayBounds {
 		p.Bounds = append(p.Bounds, bound.Seconds())
 	}

@@ -74,6 +74,7 @@ func TestRingKeepsOrder(t *testing.T) {
 // What the event loop does for telemetry allocates nothing, on or off.
 func TestCostsNothing(t *testing.T) {
 	on := &Telemetry{traces: true, events: newQueue(true, 64), sampler: sampler{true, sdktrace.TraceIDRatioBased(0.5)}}
+	off := &Telemetry{}
 	unsampled := hop
 	unsampled.Context.Sampled = false
 	events := []plumtree.Event{hop}
@@ -84,7 +85,6 @@ func TestCostsNothing(t *testing.T) {
 			off.Sample(wire.Context{}, wire.TraceID{1})
 		},
 		"off": func() {
-			off := &Telemetry{}
 			off.Broadcast(events...)
 			off.Overlay(overlay.Event{})
 			off.Announced(mesh.Announced{})

@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/otlptranslator"
 	"go.opentelemetry.io/otel/attribute"
 	otelprometheus "go.opentelemetry.io/otel/exporters/prometheus"
@@ -25,7 +24,7 @@ func newScrape(p sdkmetric.Producer) (sdkmetric.Reader, http.Handler) {
 	if err != nil {
 		panic("the options above are wrong: " + err.Error())
 	}
-	return reader, promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
+	return reader, withOpenMetrics(registry)
 }
 
 // Metrics serves GET /metrics.

@@ -24,7 +24,7 @@ func scraped(t *testing.T) string {
 	defer tel.Shutdown(t.Context())
 	tel.Observe(busy)
 	tel.metrics.healed(&overlay.Event{Outcome: "linked"})
-	tel.metrics.processed(&hop)
+	tel.metrics.processed(&hop, hop.Context)
 	w := httptest.NewRecorder()
 	tel.Metrics().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	if w.Code != 200 {

@@ -95,6 +95,9 @@ type settings struct {
 	sampler               sampler          // of traces
 	batch                 batchSettings    // of traces
 	traceLimit            float64          // messages a second
+	traceRecords          bool             // the peer's own records are traced
+	samplesNone           bool             // traces are off because of the sampler alone
+	shortLived            bool             // the process ends soon, so its copy of history is only summarized
 }
 
 func (s settings) off() bool { return !s.traces && !s.metrics && !s.logs && !s.scraped }
@@ -128,9 +131,14 @@ func readSettings(getenv func(string) string) (s settings, warnings []string) {
 		if warning != "" {
 			warnings = append(warnings, warning)
 		}
+		s.traceRecords, warning = readTraceRecords(env)
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
 		batch, more := readBatch(env)
 		s.sampler, s.batch, warnings = sampler, batch, append(warnings, more...)
-		s.traces = !sampler.never() // or messages that others sample would make spans here
+		s.samplesNone = sampler.never()
+		s.traces = !s.samplesNone // or messages that others sample would make spans here
 	}
 	return s, warnings
 }

@@ -57,7 +57,6 @@ func (s *spans) broadcast(e *plumtree.Event) {
 	case plumtree.Published:
 		s.published(e)
 	case plumtree.Processed:
-		s.metrics.processed(e)
 		s.processed(e)
 	case plumtree.Synced:
 		s.synced(e)
@@ -80,8 +79,10 @@ func (s *spans) start(name string, kind tracepb.Span_SpanKind, ids wire.Context,
 }
 
 // dueAt is when the next batch must go; the zero time means never.
-func (s *spans) dueAt() time.Time {
-	a, b := s.batch.dueAt(), s.messages.dueAt()
+func (s *spans) dueAt() time.Time { return earliest(s.batch.dueAt(), s.messages.dueAt()) }
+
+// earliest returns the earlier of two deadlines. The zero time means never.
+func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}
@@ -168,7 +169,9 @@ func (s *spans) published(e *plumtree.Event) {
 const lateAfter = time.Second
 
 func (s *spans) processed(e *plumtree.Event) {
-	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, s.late.contextOf(e), e.Start)
+	ids := s.late.contextOf(e)
+	s.metrics.processed(e, ids)
+	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, ids, e.Start)
 	if span == nil {
 		return
 	}

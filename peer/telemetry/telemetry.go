@@ -33,6 +33,7 @@ import (
 	sdklog "go.opentelemetry.io/otel/sdk/log"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 
+	"hearsay/peer/internal/tracing"
 	"hearsay/peer/mesh"
 	"hearsay/peer/overlay"
 	"hearsay/peer/plumtree"
@@ -58,6 +59,12 @@ type Telemetry struct {
 	scrape  http.Handler
 
 	publishers publishers
+	backfill   backfill
+
+	// These fields are copied from the settings.
+	traceRecords bool
+	samplesNone  bool
+	shortLived   bool
 
 	traces bool
 	// Each is nil while its signal is off.
@@ -100,6 +107,9 @@ func startAsSet(r Resource, s settings, warnings []string, log *slog.Logger) *Te
 // start is Start with the exporters given. A nil one leaves its signal off.
 func start(r Resource, s settings, e exporters, rep *reporter) *Telemetry {
 	t := &Telemetry{sampler: s.sampler, version: r.Version, stop: make(chan struct{}), stopped: make(chan struct{})}
+	t.traceRecords = s.traceRecords
+	t.samplesNone = s.samplesNone
+	t.shortLived = s.shortLived
 	t.life, t.endLife = context.WithCancel(context.Background())
 	res := r.describe()
 	spans := &spans{publishers: &t.publishers}
@@ -168,8 +178,29 @@ func (t *Telemetry) Admit(now time.Time) bool {
 	if t == nil || !t.traces {
 		return false
 	}
-	congested := t.sender.messages.halfFull() || t.events.broadcast.halfFull()
-	return t.limiter.admit(now, congested)
+	return t.limiter.admit(now, t.congested())
+}
+
+// AdmitSingle is Sample and Admit for a message with node.Post.Single, which has a reserve that other messages do not use. It returns
+// the message's node.Receipt.NotSampled.
+func (t *Telemetry) AdmitSingle(now time.Time, parent wire.Context, trace wire.TraceID) (notSampled string) {
+	switch {
+	case t == nil || !t.traces && !t.samplesNone:
+		return tracing.Off
+	case !t.Sample(parent, trace):
+		return tracing.BySampler
+	case !t.limiter.admitSingle(now, t.congested()):
+		return tracing.ByLimit
+	}
+	return ""
+}
+
+// TracesRecords reports whether PEER_TRACE_RECORDS asks for traces of the peer's own messages under $hearsay/.
+func (t *Telemetry) TracesRecords() bool { return t != nil && t.traceRecords }
+
+// congested reports whether spans of messages pile up at this peer.
+func (t *Telemetry) congested() bool {
+	return t.sender.messages.halfFull() || t.events.broadcast.halfFull()
 }
 
 // Overlay takes what the overlay tells. It never blocks.
@@ -197,6 +228,10 @@ func (t *Telemetry) Broadcast(events ...plumtree.Event) {
 	}
 	for i := range events {
 		e := &events[i]
+		if isHistory(e) {
+			t.takeHistory(e)
+			continue
+		}
 		if e.Kind == plumtree.Processed && e.Outcome == plumtree.Delivered {
 			t.limiter.observe(e.End)
 		}
@@ -205,6 +240,17 @@ func (t *Telemetry) Broadcast(events ...plumtree.Event) {
 			continue
 		}
 		t.events.broadcast.put(e, t.events)
+	}
+}
+
+// takeHistory gives the hop of a message from before the peer's start a span, or counts it for the backfill span.
+func (t *Telemetry) takeHistory(e *plumtree.Event) {
+	if !t.shortLived && t.limiter.admitHistory(e.End, t.congested()) {
+		t.events.broadcast.put(e, t.events)
+		return
+	}
+	if first := t.backfill.add(e); first {
+		signal(t.events.wake)
 	}
 }
 
@@ -223,13 +269,17 @@ func (t *Telemetry) Announced(events ...mesh.Announced) {
 // run makes spans and sends them, until Shutdown; and then what is left.
 func (t *Telemetry) run(s *spans, rep *reporter) {
 	defer close(t.stopped)
-	for t.events.wait(t.stop, s.dueAt()) {
+	for t.events.wait(t.stop, earliest(s.dueAt(), t.backfill.dueAt())) {
 		t.drain(s, rep)
+		if due := t.backfill.dueAt(); !due.IsZero() && !due.After(time.Now()) {
+			s.backfilled(t.backfill.take())
+		}
 		s.batch.sendDue(time.Now())
 		s.messages.sendDue(time.Now())
 		rep.limited(t.limiter.refused.Load())
 	}
 	t.drain(s, rep)
+	s.backfilled(t.backfill.take())
 	s.batch.send()
 	s.messages.send()
 	t.sender.close()

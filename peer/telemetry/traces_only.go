@@ -12,5 +12,6 @@ func StartTraces(r Resource, log *slog.Logger) *Telemetry {
 	s.metrics = false
 	s.logs = false
 	s.scraped = false
+	s.shortLived = true
 	return startAsSet(r, s, warnings, log)
 }

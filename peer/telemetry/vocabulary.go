@@ -15,6 +15,7 @@ const (
 	nameAccept   = "accept"
 	nameHeal     = "heal"
 	nameCatchUp  = "catch-up"
+	nameBackfill = "backfill"
 	nameSync     = "sync disk"
 	namePublish  = "publish " + destination // the conventions' {operation} {destination}
 	nameProcess  = "process " + destination
@@ -66,6 +67,7 @@ const (
 	keyNeighbors   = attribute.Key("hearsay.neighbors")    // of heal: links at its end
 	keyFailedDials = attribute.Key("hearsay.failed_dials") // of a relinked heal: since the first heal span ended
 	keyExplanation = attribute.Key("hearsay.explanation")  // of heal: its outcome as a sentence
+	keySummarized  = attribute.Key("hearsay.summarized")   // of backfill: traced messages whose hop has no span
 )
 
 // What is known of a message, of a reader's attempt at it, and of who reports.

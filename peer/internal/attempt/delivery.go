@@ -9,7 +9,7 @@ import (
 // A Delivery is a traced message that the MQTT server has sent to a client, or that a member of a consumer group has got.
 type Delivery struct {
 	Parent     wire.Context // the span of the message
-	Start, End time.Time    // from its turn to when the client had room for it
+	Start, End time.Time    // from its turn until the client had room for it; in a group, from its publication until the member got it
 
 	MessageID string
 	Topic     string

@@ -54,7 +54,7 @@ func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (r
 	}
 	for {
 		var now time.Time
-		if p.TTL > 0 || p.Key != "" || o.Once {
+		if p.TTL > 0 || p.Key != "" || p.Single || o.Once {
 			now = s.loop.Now()
 		}
 		s.mu.Lock()

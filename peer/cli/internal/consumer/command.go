@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/tracing"
 )
 
 const (
@@ -47,7 +48,7 @@ func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent stri
 		return nil, fmt.Errorf("the payload cannot be put into a pipe or a temporary file; set TMPDIR to a writable folder: %w", err)
 	}
 	cmd := shellCommand(c.Line)
-	cmd.Env = environment(inTrace(os.Environ(), traceparent), m, attempt)
+	cmd.Env = environment(inTrace(os.Environ(), traceparent, tracing.StateIn(m.AllHeaders())), m, attempt)
 	cmd.Stdin = input
 	cmd.Stdout = stdout
 	cmd.Stderr = stderr

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/tracing"
 )
 
 const (
@@ -64,12 +65,18 @@ func environment(inherited []string, m *api.Message, attempt int) []string {
 	return env
 }
 
-// inTrace sets the parent of a command's spans. An inherited TRACESTATE belongs to another trace.
-func inTrace(env []string, traceparent string) []string {
+// inTrace sets the parent of a command's spans, and the sender's state. An inherited TRACESTATE belongs to another trace.
+func inTrace(env []string, traceparent string, state tracing.State) []string {
+	if state.Baggage != "" {
+		env = append(env, "BAGGAGE="+state.Baggage)
+	}
 	if traceparent == "" {
 		return env
 	}
 	env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "TRACESTATE=") })
+	if state.Tracestate != "" {
+		env = append(env, "TRACESTATE="+state.Tracestate)
+	}
 	return append(env, "TRACEPARENT="+traceparent)
 }
 

@@ -77,7 +77,7 @@ func (h *handler) close() {
 // Whatever the count is, a run tries once: the command may have been repaired. The exception is a message whose last attempt
 // has taken the reader down, and would do so again.
 func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
-	log := h.log.With("id", m.ID, "topic", m.Topic)
+	log := h.command.withTraceID(h.log.With("id", m.ID, "topic", m.Topic), m)
 	h.hintAtReply(m, log)
 	if h.member != nil {
 		defer h.member.keepAlive()()

@@ -3,6 +3,7 @@ package consumer
 import (
 	"encoding/binary"
 	"errors"
+	"log/slog"
 	"math/rand/v2"
 	"os/exec"
 	"time"
@@ -39,6 +40,15 @@ func (c *Command) beginSpan(m *api.Message, number int) *attemptSpan {
 	}
 	binary.BigEndian.PutUint64(s.Context.Span[:], rand.Uint64()|1)
 	return s
+}
+
+// withTraceID adds the trace of a message to a log, if the message or the attempts at it are recorded.
+func (c *Command) withTraceID(log *slog.Logger, m *api.Message) *slog.Logger {
+	parent, err := wire.ParseContext(m.Traceparent)
+	if err != nil || !parent.Sampled && (c.Tracer == nil || !c.Tracer.Sample(parent, parent.Trace)) {
+		return log
+	}
+	return log.With("trace_id", parent.Trace.String())
 }
 
 // traceparent is the parent for what the command does: this span if it is recorded, and else the message's. So the trace

@@ -1,0 +1,36 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"hearsay/peer/internal/tracing"
+)
+
+const (
+	// singleHeader is true in a request to publish a post with node.Post.Single. Earlier releases ignore it, and would refuse a parameter.
+	singleHeader = "Single-Send"
+	// notSampledHeader has node.Receipt.NotSampled in the answer to such a request.
+	notSampledHeader = "Not-Sampled"
+)
+
+// inTraceOf returns a context with the W3C trace context and baggage of a request.
+func inTraceOf(ctx context.Context, r *http.Request) context.Context {
+	state := tracing.State{Tracestate: strings.Join(r.Header["Tracestate"], ","), Baggage: strings.Join(r.Header["Baggage"], ",")}
+	return tracing.ContinueText(ctx, r.Header.Get("Traceparent"), state)
+}
+
+// setTraceHeaders gives a request its traceparent, and the tracestate and baggage of ctx.
+func setTraceHeaders(ctx context.Context, header http.Header, traceparent string) {
+	state := tracing.StateOf(ctx)
+	if traceparent != "" {
+		header.Set("Traceparent", traceparent)
+	}
+	if traceparent != "" && state.Tracestate != "" {
+		header.Set("Tracestate", state.Tracestate)
+	}
+	if state.Baggage != "" {
+		header.Set("Baggage", state.Baggage)
+	}
+}
