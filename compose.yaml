@@ -4,7 +4,7 @@
 #   docker compose up -d --build --scale peer=6 --wait
 #   docker compose exec peer /peer send hello
 #   echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab     # so that the lab can break them, too
-#   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts
+#   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts, and Jaeger's Monitor tab
 #
 # LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml), a disk
 # (data.yaml), MQTT (mqtt.yaml) and a second site (sites.yaml), and those for a Swarm and for Kubernetes.
@@ -77,6 +77,11 @@ services:
     command:
       - --set=extensions.jaeger_query.enable_tracing=false
       - --set=extensions.jaeger_storage.backends.some_storage.memory.max_traces=${JAEGER_TRACES:-10000}
+      # The Monitor tab asks Prometheus. Without that, only this tab is empty.
+      - --set=extensions.jaeger_query.storage.metrics=spm
+      - --set=extensions.jaeger_storage.metric_backends.spm.prometheus.endpoint=http://prometheus:9090
+      - --set=extensions.jaeger_storage.metric_backends.spm.prometheus.normalize_calls=true
+      - --set=extensions.jaeger_storage.metric_backends.spm.prometheus.normalize_duration=true
     environment:
       GOMEMLIMIT: 1700MiB
     ports: ["127.0.0.1:${JAEGER_PORT:-16686}:16686"]
@@ -138,7 +143,11 @@ services:
     profiles: [metrics]
     image: prom/prometheus:v3.5.0
     attach: false
-    command: [--config.file=/etc/prometheus/prometheus.yaml, --storage.tsdb.path=/prometheus, --storage.tsdb.retention.size=200MB]
+    command:
+      - --config.file=/etc/prometheus/prometheus.yaml
+      - --storage.tsdb.path=/prometheus
+      - --storage.tsdb.retention.size=200MB
+      - --enable-feature=exemplar-storage
     configs:
       - {source: prometheus, target: /etc/prometheus/prometheus.yaml}
       - {source: alerts, target: /etc/prometheus/alerts.yaml}

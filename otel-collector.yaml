@@ -1,9 +1,12 @@
-# Takes traces, metrics and logs from every peer over OTLP, and hands the traces to Jaeger and to the lab.
+# Takes traces, metrics and logs over OTLP, from the peers and from your own services. It hands the traces to Jaeger and to the
+# lab, and makes metrics of them for Jaeger's Monitor tab.
 receivers:
   otlp:
     protocols:
       grpc:
         endpoint: 0.0.0.0:4317
+      http:
+        endpoint: 0.0.0.0:4318
 
 processors:
   # First in every pipeline: at the limit it refuses data, and the peers keep their spans and try again.
@@ -14,11 +17,17 @@ processors:
   # All peers report service.name=peer, as replicas should. Jaeger colours, groups and draws its
   # dependency graph by service name alone, so here, and only for traces, each peer gets its own.
   # That is its name, which a restart keeps. Peers before 0.4.0 report none, and get their instance ID.
+  # Other services keep their names. Only a peer has hearsay.id, so only a peer gets the two attributes that are inserted from it, and
+  # an update changes only an attribute that exists.
   resource/peer:
     attributes:
-      - {key: hearsay.service, from_attribute: service.name, action: upsert}
-      - {key: service.name, from_attribute: service.instance.id, action: upsert}
-      - {key: service.name, from_attribute: hearsay.name, action: upsert}
+      - {key: hearsay.service, from_attribute: hearsay.id, action: insert}
+      - {key: hearsay.service, from_attribute: service.name, action: update}
+      - {key: hearsay.rename, from_attribute: hearsay.id, action: insert}
+      - {key: hearsay.rename, from_attribute: service.instance.id, action: update}
+      - {key: hearsay.rename, from_attribute: hearsay.name, action: update}
+      - {key: service.name, from_attribute: hearsay.rename, action: upsert}
+      - {key: hearsay.rename, action: delete}
       # Peers on one machine have one clock: told so, Jaeger does not warn of skew between them.
       - {key: ip, from_attribute: host.id, action: insert}
   # Short, so that a person who has just sent a message finds its trace.
@@ -27,6 +36,16 @@ processors:
     # Spans of about 500 bytes. Without a maximum a batch outgrows the 4 MiB that gRPC takes, and all of it is lost.
     send_batch_size: 1024
     send_batch_max_size: 1024
+
+connectors:
+  # Counts and times the spans that Jaeger gets, under the service names that Jaeger has.
+  span_metrics:
+    metrics_flush_interval: 5s
+    # The default buckets begin at 2 ms, and a hop takes microseconds.
+    histogram: {unit: ms, explicit: {buckets: [50us, 100us, 250us, 1ms, 5ms, 25ms, 100ms, 1s, 10s]}}
+    # A service that puts IDs into the names of its spans must not fill the memory. Further names share one series.
+    aggregation_cardinality_limit: 1000
+    metrics_expiration: 1h   # of a process that has ended
 
 exporters:
   otlp_grpc:
@@ -54,6 +73,9 @@ exporters:
       num_consumers: 1
       sizer: items
       queue_size: 15000
+  # The Prometheus of `--profile metrics` scrapes this.
+  prometheus:
+    endpoint: 0.0.0.0:8889
   debug:
     verbosity: basic
 
@@ -78,7 +100,7 @@ service:
     traces:
       receivers: [otlp]
       processors: [memory_limiter, resource/peer, batch]
-      exporters: [otlp_grpc]
+      exporters: [otlp_grpc, span_metrics]
     traces/lab:
       receivers: [otlp]
       processors: [memory_limiter, batch]
@@ -87,6 +109,9 @@ service:
       receivers: [otlp]
       processors: [memory_limiter, batch]
       exporters: [debug]
+    metrics/spans:
+      receivers: [span_metrics]
+      exporters: [prometheus]
     logs:
       receivers: [otlp]
       processors: [memory_limiter, batch]

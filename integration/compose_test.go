@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -171,6 +172,24 @@ func TestComposeSettings(t *testing.T) {
 		if s.Restart != "unless-stopped" {
 			t.Errorf("%s has the restart policy %q", name, s.Restart)
 		}
+	}
+}
+
+// Without a profile the stack has its four services, and publishes only the two pages.
+func TestPlainComposeHasNoFurtherServiceOrPort(t *testing.T) {
+	t.Parallel()
+	needCompose(t)
+	var project struct {
+		Services map[string]struct{ Ports []struct{ Target int } }
+	}
+	out := command{}.must(t, "docker", "compose", "--file", "compose.yaml", "config", "--format", "json")
+	must(t, "read the project", json.Unmarshal([]byte(out), &project))
+	ports := map[string]int{}
+	for name, s := range project.Services {
+		ports[name] = len(s.Ports)
+	}
+	if want := map[string]int{"peer": 0, "otel-collector": 0, "jaeger": 1, "lab": 1}; !maps.Equal(ports, want) {
+		t.Errorf("the services publish %v ports, want %v", ports, want)
 	}
 }
 

@@ -20,9 +20,10 @@ func TestTheDockerfilesShareTheirSlowSteps(t *testing.T) {
 		return steps[:first+1]
 	}
 	ofPeer := upToFirstRun("Dockerfile")
-	ofLab := upToFirstRun("lab/Dockerfile")
-	if !slices.Equal(ofPeer, ofLab) {
-		t.Errorf("the peer's build begins with\n%s\nand the lab's with\n%s", strings.Join(ofPeer, "\n"), strings.Join(ofLab, "\n"))
+	for _, file := range []string{"lab/Dockerfile", "docs/examples/traced/Dockerfile"} {
+		if other := upToFirstRun(file); !slices.Equal(ofPeer, other) {
+			t.Errorf("the peer's build begins with\n%s\nand %s with\n%s", strings.Join(ofPeer, "\n"), file, strings.Join(other, "\n"))
+		}
 	}
 }
 

@@ -12,17 +12,18 @@ import (
 )
 
 const (
-	handlerHeading = ". Follow a trace into a failing handler\n"
-	execSpan       = "exec mesh"
-	syncSpan       = "sync disk"
+	handlerHeading  = ". Follow a trace into a failing handler\n"
+	programsHeading = ". Trace your own programs\n"
+	execSpan        = "exec mesh"
+	syncSpan        = "sync disk"
 )
 
-// inHandlerExperiment tells the steps of that experiment from the others of a page. It has a stack of its own.
-func inHandlerExperiment(t *testing.T, page string) func(manualStep) bool {
+// inExperiment tells the steps under a heading from the others of a page. Such an experiment has a stack of its own.
+func inExperiment(t *testing.T, page, heading string) func(manualStep) bool {
 	t.Helper()
 	source, err := os.ReadFile(filepath.Join(repo, page))
 	must(t, "read the page", err)
-	before, rest, found := strings.Cut(string(source), handlerHeading)
+	before, rest, found := strings.Cut(string(source), heading)
 	section, _, _ := strings.Cut(rest, "\n## ")
 	first := 1 + strings.Count(before, "\n")
 	last := first + strings.Count(section, "\n")
@@ -37,7 +38,7 @@ func TestManualTracesIntoAHandler(t *testing.T) {
 	nightly.Only(t)
 	t.Parallel()
 	const page = "docs/tutorial.md"
-	belongs := inHandlerExperiment(t, page)
+	belongs := inExperiment(t, page, handlerHeading)
 	steps := slices.DeleteFunc(stepsOf(t, page), func(s manualStep) bool { return !belongs(s) })
 	if len(steps) == 0 {
 		t.Fatalf("%s lacks the experiment", page)

@@ -31,7 +31,8 @@ func TestManual(t *testing.T) {
 				nightly.Only(t)
 			}
 			t.Parallel()
-			steps := slices.DeleteFunc(stepsOf(t, page), inHandlerExperiment(t, page))
+			steps := slices.DeleteFunc(stepsOf(t, page), inExperiment(t, page, handlerHeading))
+			steps = slices.DeleteFunc(steps, inExperiment(t, page, programsHeading))
 			r := newPageRun(t, "hearsay-compose-"+run+"-"+name)
 			for _, step := range steps {
 				r.do(t, fmt.Sprintf("%s:%d", page, step.line), step)

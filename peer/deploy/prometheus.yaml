@@ -9,3 +9,6 @@ scrape_configs:
   - job_name: otel-collector
     static_configs:
       - targets: ["otel-collector:8888"]
+  - job_name: span-metrics   # for Jaeger's Monitor tab
+    static_configs:
+      - targets: ["otel-collector:8889"]
