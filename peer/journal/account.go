@@ -13,6 +13,9 @@ import (
 // Consult has the log ask a function whether the peer has the messages of a time. Without one, the log has them all.
 func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.judge = judge }
 
+// Overdue says whether a neighbor offers messages that are not merely under way. Until they come, no position is complete.
+func (g *Log) Overdue(overdue bool) { g.evidence.Overdue(overdue) }
+
 // Expected yields the last messages of publishers that are known to exist, and may still come.
 func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.store.view()) }
 

@@ -25,6 +25,7 @@ type absences struct {
 	gone     newest // no longer to be had
 	expected newest // this peer or a neighbor lacks them, and they may still come
 	lacking  bool   // at the last review, some message was still to come
+	overdue  bool   // see Evidence.Overdue
 	losses   losses // what has gone, for the readers that are here
 
 	copiedAt time.Duration // when a message of history last came
@@ -139,8 +140,11 @@ func (e *Evidence) addLoss(event lossEvent) {
 // total is how many losses there have been.
 func (l *losses) total() int { return l.trimmed + len(l.queue) }
 
-// Lacking reports whether some message was still to come at the last review.
-func (e *Evidence) Lacking() bool { return e.absences.lacking }
+// Lacking reports whether some message was still to come at the last review, or is overdue now.
+func (e *Evidence) Lacking() bool { return e.absences.lacking || e.absences.overdue }
+
+// Overdue says whether a neighbor offers messages that are not merely under way.
+func (e *Evidence) Overdue(overdue bool) { e.absences.overdue = overdue }
 
 // Copied says that a message of history has come.
 func (e *Evidence) Copied(now time.Duration) { e.absences.copiedAt = now }
