@@ -21,7 +21,7 @@ import (
 // that ends with the first of them that looks at a clock or waits for a goroutine.
 var pure = []string{
 	"wire", "trickle", "overlay", "journal", "plumtree", "mesh", "planted",
-	"internal/doctor", "internal/lag", "internal/roll",
+	"internal/doctor", "internal/gauge", "internal/lag", "internal/roll",
 	"../internal/segment", "internal/position", "internal/loss", "../internal/outbox",
 	"internal/topic", "mqtt/internal/packet", "mqtt/internal/roster",
 	"mqtt/internal/wills", "mqtt/internal/dating", "mqtt/internal/incoming", "internal/sessions",

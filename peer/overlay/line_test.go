@@ -20,15 +20,17 @@ type pinged struct {
 // neighbor is how a far side behaves: it answers a ping after rtt, or never if that is zero, and brings some bytes.
 type neighbor struct {
 	rtt    time.Duration
-	inflow int
 	silent bool
+	brings bool // we measure that it brings them over a narrow line
+	takes  bool // it has measured that ours come over one
 }
 
 var (
 	quick    = neighbor{rtt: time.Millisecond}
 	slowed   = neighbor{rtt: 9 * time.Millisecond}
-	inbound  = neighbor{inflow: 200 << 10}
-	outbound = neighbor{}
+	inbound  = neighbor{brings: true}
+	outbound = neighbor{takes: true}
+	busy     = neighbor{}
 )
 
 // newPinged is a root with three links, whose round trips are known.
@@ -74,7 +76,10 @@ func (p *pinged) seconds(count int, neighbors ...neighbor) {
 				continue
 			}
 			p.o.Alive(p.now, c.id)
-			p.o.Took(c.id, n.inflow/1000)
+			p.o.NeighborIsNarrow(c.id, n.takes)
+			if n.brings {
+				p.o.Narrow(p.now)
+			}
 			if n.rtt > 0 && !c.pinged.IsZero() && p.now.Sub(c.pinged) >= n.rtt {
 				p.receive(c.id, wire.AppendPong(nil, wire.Pong{Nonce: c.nonce}))
 			}
@@ -99,10 +104,11 @@ func TestOnlyAPeerWhoseOwnLineIsFullBecomesALeaf(t *testing.T) {
 		neighbors []neighbor
 		hops      []int
 	}{
-		{"its downlink is full", []neighbor{slowed, inbound, slowed}, []int{leafHops, 0, leafHops}},
+		{"its downlink is full", []neighbor{slowed, inbound, slowed}, []int{0, leafHops, leafHops}},
 		{"its uplink is full", []neighbor{outbound, outbound, slowed}, []int{0, leafHops, leafHops}},
 		{"a publisher's uplink is full", []neighbor{slowed, inbound, quick}, []int{0, 0, 0}},
 		{"it is busy, and one child is slow", []neighbor{slowed, outbound, slowed}, []int{0, 0, 0}},
+		{"every ping is late, and nothing is measured", []neighbor{busy, busy, busy}, []int{0, 0, 0}},
 		{"two neighbors have frozen", []neighbor{{silent: true}, {silent: true}, slowed}, []int{0, 0, 0}},
 	} {
 		p := newPinged(t)
@@ -117,10 +123,15 @@ func TestOnlyAPeerWhoseOwnLineIsFullBecomesALeaf(t *testing.T) {
 func TestALeafReturnsToTheTreeWhenItsLineHasLongBeenFree(t *testing.T) {
 	p := newPinged(t)
 	p.seconds(3, slowed, inbound, slowed)
-	p.seconds(1, quick, quick, quick)
 	p.congested = 0
-	p.seconds(int(leafFor/time.Second)-10, quick, quick, quick)
-	p.wantHops("the next burst may come soon", leafHops, 0, leafHops)
+	p.seconds(5, slowed, neighbor{rtt: slowed.rtt, brings: true}, slowed)
+	if p.congested != 5 {
+		t.Errorf("a line that is busy without a backlog counts as congested in %d of 5 seconds", p.congested)
+	}
+	p.seconds(2, quick, quick, quick)
+	p.congested = 0
+	p.seconds(int(leafFor/time.Second)-15, quick, quick, quick)
+	p.wantHops("the next burst may come soon", 0, leafHops, leafHops)
 	p.seconds(15, quick, quick, quick)
 	p.wantHops("none has come", 0, 0, 0)
 	if p.congested > 0 {
@@ -133,16 +144,15 @@ func TestALeafShedsBacklogsExceptOnItsParentLink(t *testing.T) {
 	wantLinks := func(why string, want int) {
 		t.Helper()
 		p.o.Shed(p.now)
-		if got := p.o.degree(); got != want || p.o.conn(p.links[1]) == nil {
+		if got := p.o.degree(); got != want || p.o.conn(p.links[0]) == nil {
 			t.Fatalf("%s: it has %d links, want %d, with that to its parent", why, got, want)
 		}
 	}
-	little := neighbor{inflow: 50 << 10}
-	p.seconds(3, little, inbound, quick)
+	p.seconds(3, inbound, busy, quick)
 	wantLinks("the line is not ours", 3)
-	p.seconds(2, little, inbound, slowed)
+	p.seconds(2, inbound, busy, slowed)
 	wantLinks("it is", 2)
-	p.seconds(3, little, inbound, little)
+	p.seconds(3, inbound, busy, busy)
 	wantLinks("it has just shed one", 2)
 }
 

@@ -67,7 +67,7 @@ func TestATreeThatBringsBytesIsNotGrafted(t *testing.T) {
 	if c.saw("2 GRAFT") {
 		t.Fatalf("it grafts while the tree is busy: %q", c.said)
 	}
-	c.wait(busyMax)
+	c.wait(stallMax)
 	if !c.saw("2 GRAFT a.1") {
 		t.Errorf("it does not graft when the tree has fallen silent: %q", c.said)
 	}

@@ -216,7 +216,7 @@ func TestNewcomerBeginsEarlier(t *testing.T) {
 	c.say(1, "SKIP 90s a.5")
 	c.say(1, "IHAVE a.5")
 	c.msg(2, 'a', 3, 2*time.Minute)
-	c.wait(2 * graftDelayMin)
+	c.wait(firstLag)
 	if !slices.Contains(c.said, "1 GRAFT a.3") {
 		t.Errorf("the first neighbor is not asked for the rest: %q", c.said)
 	}

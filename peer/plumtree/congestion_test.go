@@ -3,8 +3,6 @@ package plumtree
 import (
 	"testing"
 	"time"
-
-	"hearsay/peer/wire"
 )
 
 // newSlowLeaf has link 1 to its parent, the lazy link 2, and message a1.
@@ -35,18 +33,14 @@ func (c *talk) wantSaw(why, prefix string, want bool) {
 	c.said = nil
 }
 
-func TestAFullLineIsGraftedOnceAMinute(t *testing.T) {
+func TestAFullLineGraftsNoSecondSourceForAMinute(t *testing.T) {
 	c := newSlowLeaf(t)
 	c.congested(time.Second)
 	c.say(2, "IHAVE a.9")
-	c.congested(congestedGraftEvery - time.Second)
+	c.congested(maxHeld - time.Second)
 	c.wantSaw("the messages are only queued", "2 GRAFT", false)
 	c.congested(2 * time.Second)
 	c.wantSaw("the parent may be lying", "2 GRAFT", true)
-	c.congested(congestedGraftEvery / 2)
-	c.wantSaw("that graft is queued too", "2 GRAFT", false)
-	c.wait(congestedFor)
-	c.wantSaw("the line is free", "2 GRAFT", true)
 }
 
 func TestADroppedMessageIsGraftedOnAFullLineToo(t *testing.T) {
@@ -90,37 +84,6 @@ func TestOnAFullLineMessagesAfterAGapAreTakenIfTheyAreKnownToExist(t *testing.T)
 	}
 }
 
-func TestAFullLineServesALazyLinkOneWindowAMinute(t *testing.T) {
-	c := newSlowLeaf(t)
-	for range 2 {
-		if err := c.tree.Publish(c.now, make([]byte, sliceBytes), wire.Context{}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c.wait(time.Second)
-	before := c.tree.Stats().Relayed
-	wantRelayed := func(why string, want uint64) {
-		t.Helper()
-		if got := c.tree.Stats().Relayed - before; got != want {
-			t.Fatalf("%s: it has sent %d messages, want %d", why, got, want)
-		}
-	}
-	if c.tree.Congested(c.now) {
-		t.Error("it knows of duplicates too early")
-	}
-	c.say(2, "IHAVE a.1")
-	c.say(2, "GRAFT s.0")
-	if !c.tree.Congested(c.now) {
-		t.Error("a graft does not count as duplicates")
-	}
-	c.congested(congestedGraftEvery / 2)
-	c.say(2, "GRAFT s.1")
-	wantRelayed("the tree brings it the same", 1)
-	c.wait(congestedFor)
-	c.say(2, "GRAFT s.1")
-	wantRelayed("the line is free", 2)
-}
-
 func TestAFullLineReportsDuplicates(t *testing.T) {
 	c := newSlowLeaf(t)
 	c.msg(2, 'a', 1, 0)
@@ -129,5 +92,10 @@ func TestAFullLineReportsDuplicates(t *testing.T) {
 	}
 	if c.tree.Congested(c.now.Add(congestedFor)) {
 		t.Error("an old duplicate is reported")
+	}
+	c.wait(2 * congestedFor)
+	c.say(2, "GRAFT a.0")
+	if !c.tree.Congested(c.now) {
+		t.Error("a graft of a lazy link does not count as duplicates")
 	}
 }

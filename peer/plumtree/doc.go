@@ -38,13 +38,29 @@
 // publish.go), and gives each a turn in Effects. A peer that only publishes runs a part of this (sender.go).
 // One with a disk begins with what it has saved, and waits for holes by other rules (restore.go, policy.go).
 // A message that was held back while its publisher was off or alone is marked, and dated so that no reader skips it (late.go).
-// Messages that a neighbor may be getting twice have a window (doubt.go), and a peer whose own line is full avoids them (congestion.go).
 //
 // # The life of a message
 //
 // Publish appends it to the log. Push sends it on every eager link, and each peer that takes it does the same. Repair announces
 // it on the lazy links a little later. A peer that hears of it, and does not get it in time, grafts the link. A peer that starts
 // later gets it by backfill. When it is older than the retention window, it leaves the log.
+//
+// # Flow control
+//
+// What is pushed cannot be taken back. So a second copy of a queue is the one great waste, and each rule answers one question.
+//
+// Can the receiver's line afford a second copy? The receiver measures that, and tells its neighbors (package gauge). Until it has
+// said that its line is wide, messages that it may be getting on another link have a window: 8 KiB of each origin, which each GRAFT
+// doubles. A lazy link always has one. All other messages are pushed at once (doubt.go).
+//
+// Is a missing message lost, or only queued? The age of the messages that the tree still brings shows how long its queues are,
+// whether a line or a processor is short. A graft waits for four times that lag, and while a link is in the middle of a frame
+// (slow.go). In a tree without lag it waits for the graft delay, which grows if grafts prove needless (delay.go).
+//
+// Is our own line full? The overlay says so only of a line that was measured as narrow, and makes us a leaf. We then graft no
+// second source, and take messages after a gap at once (congestion.go).
+//
+// Is a peer about to lose messages? A link whose cursor is a sixteenth of the log behind slows all publishers down (flow.go).
 //
 // # Frames
 //

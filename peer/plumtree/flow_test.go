@@ -217,7 +217,7 @@ func TestGraftAtTheEndOfALongLog(t *testing.T) {
 	}
 	c.say(1, "IHAVE s.200000")
 	c.say(1, "GRAFT s.200000")
-	c.wait(slicePause)
+	c.wait(time.Millisecond)
 	if sent := c.tree.Stats().Relayed; sent != 600 || c.tree.flow.held {
 		t.Errorf("%d of 600 messages are sent; publishers are held back: %v", sent, c.tree.flow.held)
 	}

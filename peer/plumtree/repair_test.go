@@ -268,7 +268,6 @@ func TestAnsweredGraftIsNotWaitedFor(t *testing.T) {
 	c.say(2, "IHAVE a.2")
 	c.msg(1, 'a', 1, 0)
 	c.wait(2 * graftDelayMin)
-	c.wait(slicePause)
 	c.want("it may have more, in its next slice", "deliver a1")
 	c.say(1, "IHAVE a.2")
 	c.wait(graftDelayMin)

@@ -2,60 +2,87 @@ package plumtree
 
 import "time"
 
-// This is the part of repair that tells a slow tree from a broken one. A graft on a slow line brings the whole backlog twice.
+// This is the part of repair that tells a slow tree from a broken one. A graft in a slow tree brings its whole backlog twice.
 
 const (
-	// slowRate is the rate in bytes a second from which on a tree counts as slow and not as broken: half a megabit.
-	slowRate = 64 << 10
-	// headerBytes is about what a MSG takes beside its body.
-	headerBytes = 32
-	// busyMin is how far ahead the tree may put a graft off at first. It outlasts one retransmission timeout of TCP, which is 200 ms on Linux.
-	busyMin = 250 * time.Millisecond
-	// busyMax is how far it may in the end. Soon after that the overlay gives a silent link up.
-	busyMax = 2500 * time.Millisecond
+	// lagFactor is how many times the tree's lag a missing message is waited for. While queues fill, a message needs longer than
+	// those before it, and it may come from farther away.
+	lagFactor = 4
+	// maxLag bounds the lag that is believed. So a neighbor that sends only old messages puts a graft off for a minute at most.
+	maxLag = time.Minute / lagFactor
+	// firstLag is the most that a lone late message shows. The longest message needs that on a line of 1 Mbit/s.
+	firstLag = 500 * time.Millisecond
+	// partialFor is how long a link may stall in the middle of a frame. The rest has been sent, but a narrow line loses packets,
+	// and TCP then waits for 200 ms, and twice as long the next time.
+	partialFor = time.Second
+	// stallMax is the longest silence that is taken for a queue. Soon after that the overlay gives a silent link up.
+	stallMax = 2500 * time.Millisecond
 )
 
-// onPartial is called when l has brought bytes, and says whether they ended within a frame.
-func (r *repair) onPartial(l *link, partial bool) {
-	l.repair.partialUntil = 0
-	if partial {
-		l.repair.partialUntil = r.now + r.stallAllowance()
-	}
+// lag is the age of the oldest message that the tree has brought lately. It runs down with the time, as a queue does.
+type lag struct {
+	since  instant // when the first of the late messages came
+	endsAt instant // when it reaches zero
+	until  instant // when the queues count as empty, unless they bring another late message
 }
 
-// creditTree puts grafts off for a message that the tree has brought. The length of the frame does not count, or tracing would
-// change what a peer does.
-func (r *repair) creditTree(a *arrival) {
-	from := max(r.now, r.busyUntil)
-	credit := instant(len(a.Body)+headerBytes) * time.Second / slowRate
-	r.busyUntil = min(from+credit, r.now+r.stallAllowance())
+// add takes the age of a message that the tree has just brought. A queue grows no faster than time passes, so the few old messages
+// of a catch-up make little lag.
+func (g *lag) add(age, now instant) {
+	if now > g.until {
+		*g = lag{since: now}
+	}
+	age = min(age, firstLag+now-g.since, maxLag)
+	g.endsAt = max(g.endsAt, now+age)
+	g.until = max(g.until, now+min(age, stallMax))
 }
 
-// stallAllowance is how far ahead the tree may put a graft off. A line that has been backed up for long has long queues and
-// loses packets, so TCP stalls for long.
-func (r *repair) stallAllowance() instant {
-	if len(r.behind) == 0 {
-		return busyMin
-	}
-	return min(busyMin+4*(r.now-r.behindSince), busyMax)
+// outwaitedAt is when a wait that began at a time reaches lagFactor times the lag.
+func (g *lag) outwaitedAt(since instant) instant {
+	return (since + lagFactor*g.endsAt) / (1 + lagFactor)
 }
 
 // isUnasked reports whether l brings messages by itself. A former parent does, until its queue is empty.
 func (r *repair) isUnasked(l *link) bool { return r.push.eager(l) || !l.repair.grafted }
 
+// onPartial is called when l has brought bytes, and says whether they ended within a frame.
+func (r *repair) onPartial(l *link, partial bool) {
+	l.repair.partialUntil = 0
+	if partial {
+		l.repair.partialUntil = r.now + partialFor
+	}
+}
+
+// queuedUntil is until when the tree may still bring the missing messages of o by itself. It does not if it withholds them, if it
+// has been asked for them, or if we have dropped them.
+func (r *repair) queuedUntil(o *origin) instant {
+	m := &o.repair
+	isEager := func(l *link) bool { return l != nil && r.push.eager(l) }
+	if m.dropped || isEager(m.from) || m.paused && isEager(r.link(m.by)) {
+		return unknown
+	}
+	outwaited := r.lag.outwaitedAt(m.since)
+	until := min(r.lag.until, outwaited)
+	for _, l := range r.links {
+		if r.isUnasked(l) {
+			until = max(until, min(l.repair.partialUntil, max(outwaited, m.since+stallMax)))
+		}
+	}
+	return until
+}
+
 // flows reports whether a slow link is bringing o, so that the rest is probably in its queue.
 func (r *repair) flows(o *origin) bool {
 	l := r.link(o.repair.by)
-	if l == nil || o.repair.paused || r.now-o.movedAt >= r.stallAllowance() {
+	if l == nil || o.repair.paused || r.now-o.movedAt >= partialFor {
 		return false
 	}
-	return r.now < max(r.busyUntil, l.repair.partialUntil)
+	return r.now < max(r.lag.until, l.repair.partialUntil)
 }
 
 // onPause is called when the link that was bringing o announces more of it. Unless those messages follow at once, it withholds them.
 func (r *repair) onPause(o *origin) {
 	o.repair.paused = true
-	r.busyUntil = 0
 	if o.repair.waiting {
 		r.arm(o, r.delay.at(r.now))
 	}
@@ -68,15 +95,4 @@ func (m *repairOrigin) graftPaused() bool { return m.paused && m.from != nil && 
 // next link would send the same slice. A second turn is the limit.
 func (b *backfill) isAnswering() bool {
 	return b.from != nil && b.from.repair.partialUntil != 0 && b.now < b.turnEnds+historyTurn
-}
-
-// treeBusyUntil is until when what the tree brings puts a graft off.
-func (r *repair) treeBusyUntil() instant {
-	until := r.busyUntil
-	for _, l := range r.links {
-		if r.isUnasked(l) {
-			until = max(until, l.repair.partialUntil)
-		}
-	}
-	return until
 }

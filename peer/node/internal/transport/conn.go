@@ -34,12 +34,13 @@ const (
 
 // Input is what one read brought.
 type Input struct {
-	conn *conn       // where it came from
-	at   time.Time   // when the read returned
-	buf  []byte      // headroom, and then the bytes
-	n    int         // bytes in buf, from headroom on
-	end  wire.Reason // why the connection ended behind them; empty if it goes on
-	err  *wire.Error // set if the connection ended because the far side is not a member of a keyed mesh
+	conn   *conn         // where it came from
+	at     time.Time     // when the read returned
+	waited time.Duration // how long the read took
+	buf    []byte        // headroom, and then the bytes
+	n      int           // bytes in buf, from headroom on
+	end    wire.Reason   // why the connection ended behind them; empty if it goes on
+	err    *wire.Error   // set if the connection ended because the far side is not a member of a keyed mesh
 }
 
 var smallInputs, largeInputs = sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+smallRead)} }},
@@ -224,8 +225,10 @@ func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<-
 			brake.Wait()
 		}
 		b := pool.Get().(*Input)
+		began := clock.Now()
 		n, err := from.Read(b.buf[headroom:])
 		b.conn, b.at, b.n = c, clock.Now(), n
+		b.waited = b.at.Sub(began)
 		if pool = &smallInputs; n >= smallRead/2 {
 			pool = &largeInputs
 		}

@@ -65,6 +65,9 @@ func (l *Links) take(now time.Time, b *Input) {
 		l.logBroken(c, err)
 		return
 	}
+	if len(frames) > b.n && used < len(frames) {
+		l.shell.Mesh.Measure(now, c.id, b.n, b.waited)
+	}
 	c.keep(frames[used:])
 	if b.end == "" {
 		return

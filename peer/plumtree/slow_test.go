@@ -1,0 +1,59 @@
+package plumtree
+
+import (
+	"testing"
+	"time"
+)
+
+// queueUp has the parent bring a message of a every 100 ms, for a time. They are at most so late.
+func (c *talk) queueUp(d, late time.Duration) {
+	for ; d > 0; d -= 100 * time.Millisecond {
+		c.msg(1, 'a', c.last['a']+1, late)
+		c.wait(100 * time.Millisecond)
+	}
+}
+
+func TestAGraftWaitsForTheLagOfTheTree(t *testing.T) {
+	const late = 2 * time.Second
+	c := newUpgradedLeaf(t)
+	c.wait(late)
+	c.queueUp(late, late)
+	c.say(2, "IHAVE b.1")
+	c.queueUp(lagFactor*late-time.Second, late)
+	c.wantSaw("it may wait in the same queues", "2 GRAFT", false)
+	c.queueUp(2*time.Second, late)
+	c.wantSaw("it would have come by now", "2 GRAFT b.0", true)
+}
+
+func TestATreeThatFallsSilentHasNoLag(t *testing.T) {
+	const late = 10 * time.Second
+	c := newUpgradedLeaf(t)
+	c.wait(late)
+	c.queueUp(late, late)
+	c.say(2, "IHAVE b.1")
+	c.wait(stallMax - 200*time.Millisecond)
+	c.wantSaw("TCP may be sending a packet again", "2 GRAFT", false)
+	c.wait(200 * time.Millisecond)
+	c.wantSaw("the link is silent", "2 GRAFT b.0", true)
+}
+
+func TestOneOldMessageIsNoLongQueue(t *testing.T) {
+	c := newUpgradedLeaf(t)
+	c.wait(time.Minute)
+	c.msg(1, 'a', 2, 30*time.Second)
+	c.say(2, "IHAVE b.1")
+	c.wait(firstLag)
+	c.wantSaw("it was a catch-up", "2 GRAFT b.0", true)
+}
+
+func TestALazyLinkIsNotGraftedAgainWhileTheTreeLags(t *testing.T) {
+	c := newUpgradedLeaf(t)
+	c.say(2, "IHAVE b.100")
+	c.wait(20 * time.Millisecond)
+	c.wantSaw("the tree brings nothing", "2 GRAFT b.0", true)
+	c.queueUp(100*time.Millisecond, time.Second)
+	c.bulk(2, 'b', 1, 8)
+	c.say(2, "IHAVE b.100")
+	c.queueUp(time.Second, time.Second)
+	c.wantSaw("the tree works, and will bring the rest", "2 GRAFT", false)
+}
