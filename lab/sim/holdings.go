@@ -15,12 +15,13 @@ import (
 func (w *World) NoteArrivals() { w.notesArrivals = true }
 
 // noteArrival is called for a message that has come in a frame of some size.
-func (h *Host) noteArrival(x sentMessage, size int) {
+func (p *pipe) noteArrival(x sentMessage, size int) {
+	h := p.to
 	if !h.w.notesArrivals {
 		return
 	}
 	_, again := h.arrivals[x]
-	h.countTraffic(size, again || h.w.Ledger.Speakers[x.speaker].Life == h.w.Ledger.runs[h.origin])
+	p.countTraffic(size, again || h.w.Ledger.Speakers[x.speaker].Life == h.w.Ledger.runs[h.origin])
 	h.arrivals[x] = h.w.Now()
 }
 

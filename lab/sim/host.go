@@ -79,7 +79,6 @@ type Host struct {
 	startError time.Duration // what that was when this run started; it is a part of skew
 
 	uplink, downlink line
-	traffic          Traffic
 	longestTransit   time.Duration                 // of anything that it has read from a connection
 	arrivals         map[sentMessage]time.Duration // when this run last received each; nil unless the World notes that
 	toldBy           map[wire.Conn]bool            // the connections on which this run has received marks; likewise

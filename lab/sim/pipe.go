@@ -29,6 +29,7 @@ type pipe struct {
 	slow     bool  // it is in the World's list
 	inLane   bool  // its frames are those of transient messages; known only where there are readers
 	inLine   bool  // it waits for its turn on a narrow line
+	joinedAt int64 // since when
 	carried  int   // bytes that have crossed that line, and are not read yet
 	busy     bool  // its last read was large
 	partial  []byte
@@ -187,6 +188,7 @@ func (p *pipe) arrive(w *World) {
 		return
 	}
 	read := 0
+	beganInFrame := len(p.partial) > 0
 	for p.head < len(p.segments) && p.segments[p.head].at <= w.now && !p.dead && read < most {
 		s := p.segments[p.head]
 		if len(s.frame) > most-read {
@@ -210,6 +212,9 @@ func (p *pipe) arrive(w *World) {
 		if w.failure != nil {
 			return
 		}
+	}
+	if !p.dead {
+		p.measure(w, read, beganInFrame)
 	}
 	p.carried = 0
 	p.busy = read >= largeRead

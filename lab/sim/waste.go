@@ -2,22 +2,25 @@ package sim
 
 import "hearsay/lab/quantity"
 
-// Traffic is what a host has received of messages over its narrow line. The judge counts the frames itself.
+// Traffic is what has crossed one direction of a host's narrow line in messages. The judge counts the frames itself.
 type Traffic struct {
 	Bytes quantity.Bytes
-	// Wasted is the part that the same run of the peer had received before: duplicates, and what it had dropped behind a gap.
+	// Wasted is the part that the same run of its receiver had got before: duplicates, and what that had dropped behind a gap.
 	Wasted quantity.Bytes
 }
 
-// Traffic is zero unless the World notes arrivals.
-func (h *Host) Traffic() Traffic { return h.traffic }
+// Traffic is that of the host's downlink, and UplinkTraffic that of its uplink. Both are zero unless the World notes arrivals.
+func (h *Host) Traffic() Traffic       { return h.downlink.traffic }
+func (h *Host) UplinkTraffic() Traffic { return h.uplink.traffic }
 
-func (h *Host) countTraffic(size int, wasted bool) {
-	if h.downlink.rate == 0 {
-		return
-	}
-	h.traffic.Bytes += quantity.Bytes(size)
-	if wasted {
-		h.traffic.Wasted += quantity.Bytes(size)
+func (p *pipe) countTraffic(size int, wasted bool) {
+	for _, l := range []*line{&p.from.uplink, &p.to.downlink} {
+		if l.rate == 0 {
+			continue
+		}
+		l.traffic.Bytes += quantity.Bytes(size)
+		if wasted {
+			l.traffic.Wasted += quantity.Bytes(size)
+		}
 	}
 }

@@ -55,8 +55,9 @@ type World struct {
 	calm   calm
 	drift  float64 // by how much the speed of any clock ever differed from 1
 
-	narrowed bool    // a host is behind a narrow line
-	lesser   []*Host // those with a lower limit than the Config's
+	narrowed  bool    // a host is behind a narrow line
+	processor line    // that all peers share; see ShareProcessor
+	lesser    []*Host // those with a lower limit than the Config's
 
 	notesArrivals bool
 	keepsRosters  bool

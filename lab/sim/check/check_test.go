@@ -10,7 +10,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x9f8ae9c73f3f66d1, 2: 0xc47718d52cf6258e, 3: 0x331416b8ff138d0c}
+var digests = map[uint64]uint64{1: 0x7ecdacb7414bbf00, 2: 0x94da13a6e50b447, 3: 0x396740c1fa633a12}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {
