@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, install, mutants, wine, tests]   # all those of .ci/run
+        group: [checks, simulations, race, browser, install, mutants, speed, wine, tests]   # all those of .ci/run
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
