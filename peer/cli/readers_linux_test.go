@@ -134,7 +134,7 @@ func TestAServerThatACommandStartsCanWriteErrorsAfterTheReaderHasEnded(t *testin
 	must(t, syscall.Mkfifo(filepath.Join(dir, "go"), 0o600))
 	output, err := os.Create(filepath.Join(dir, "errors"))
 	must(t, err)
-	defer output.Close()
+	defer func() { must(t, output.Close()) }()
 	sh.sendJobs("start\n")
 	reader := sh.prepare("listen", "--history", "--count", "1", "--exec", "(read -r _ <"+dir+"/go; echo still here >&2) >/dev/null &")
 	reader.cmd.Stderr = output
