@@ -97,7 +97,7 @@ func (s *shard) open(now time.Time) {
 	s.untold = base.Loss
 	s.adoptGivenUp(now)
 	if !planted.On(planted.ForgetAttempts) {
-		s.attempts = slices.Clone(base.Attempts)
+		s.attempts = s.withOwnAttempts(base.Attempts)
 	}
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // so that a record names the new holder
@@ -112,6 +112,25 @@ func (s *shard) open(now time.Time) {
 	s.cursor.Amend(s.noteLate)
 	s.fill()
 	s.saveIfDue(now)
+}
+
+// withOwnAttempts adds those of this peer's earlier record to a list, since the next save replaces that record. After a
+// partition the shard may go on from the record of the other side.
+func (s *shard) withOwnAttempts(others []attempt) []attempt {
+	all := slices.Clone(others)
+	for _, e := range s.group.board {
+		if e.value.Topic != s.topic() || !e.follows(s.start) {
+			continue
+		}
+		for _, own := range e.Attempts {
+			if i := slices.IndexFunc(all, func(a attempt) bool { return a.ID == own.ID }); i >= 0 {
+				all[i].Count = max(all[i].Count, own.Count)
+			} else {
+				all = append(all, own)
+			}
+		}
+	}
+	return all[max(0, len(all)-maxAttempts):]
 }
 
 // join moves the position behind what another holder has handled.
