@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// thinNetwork brings one packet in packetTakes while it is narrow.
+// thinNetwork brings one packet with each read. While it is narrow, that takes packetTakes.
 type thinNetwork struct {
 	Network
 	narrow atomic.Bool
@@ -53,10 +53,9 @@ type thinConn struct {
 }
 
 func (c thinConn) Read(b []byte) (int, error) {
-	if !c.network.narrow.Load() {
-		return c.Conn.Read(b)
+	if c.network.narrow.Load() {
+		defer time.Sleep(packetTakes)
 	}
-	defer time.Sleep(packetTakes)
 	return c.Conn.Read(b[:min(len(b), packetBytes)])
 }
 
@@ -87,7 +86,7 @@ func TestTheStatusFollowsTheWidthOfTheLine(t *testing.T) {
 			t.Errorf("behind 2 Mbit/s its line is %+v", got)
 		}
 		line.narrow.Store(false)
-		if got := measure(200); got.Verdict != "wide" {
+		if got := measure(20); got.Verdict != "wide" {
 			t.Errorf("without a limit its line is %+v", got)
 		}
 	})
