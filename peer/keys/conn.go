@@ -88,6 +88,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 	if err := c.handshake(); err != nil {
 		return 0, err
 	}
+	c.socket.timed.reads = c.socket.timed.reads[:0]
 	n, err := c.Conn.Read(p)
 	for err == nil && n < len(p) && c.socket.ready() {
 		var more int
@@ -109,7 +110,8 @@ func (c *Conn) handshake() error {
 		}
 		if c.failed == nil {
 			c.chain = c.ConnectionState().PeerCertificates
-			c.socket.in = bufio.NewReaderSize(c.socket.Conn, socketBuffer)
+			c.socket.timed.from = c.socket.Conn
+			c.socket.in = bufio.NewReaderSize(&c.socket.timed, socketBuffer)
 		}
 	})
 	return c.failed

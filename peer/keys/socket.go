@@ -18,7 +18,8 @@ const (
 // costs a busy link a fifth of its speed. This reads as many as have come, and writes as many as there are.
 type socket struct {
 	net.Conn
-	in *bufio.Reader // nil until the handshake is done: strangers get no buffers
+	in    *bufio.Reader // nil until the handshake is done: strangers get no buffers
+	timed timedReader   // beneath in
 
 	mu      sync.Mutex // TLS may answer something while the peer writes
 	out     []byte

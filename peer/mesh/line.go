@@ -35,6 +35,9 @@ func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Dur
 	}
 }
 
+// Line is what this peer has measured of its line.
+func (m *Mesh) Line() gauge.Reading { return m.gauge.Reading }
+
 // tellLine tells a neighbor our verdict, if there is one.
 func (m *Mesh) tellLine(l *noteLink) {
 	if m.gauge.Verdict != gauge.Unknown && m.shares(l, canGauge) {

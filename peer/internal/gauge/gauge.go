@@ -40,6 +40,12 @@ const (
 	leastWait = time.Microsecond
 )
 
+// Sample is one read that has begun and ended within what its sender wrote at once.
+type Sample struct {
+	Bytes  int
+	Waited time.Duration
+}
+
 // Reading is a verdict, and the last measurement that supports it.
 type Reading struct {
 	Verdict Verdict

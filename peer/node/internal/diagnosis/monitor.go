@@ -42,6 +42,7 @@ type Monitor struct {
 	links Links // nil before Start
 
 	roster *roll.Roster // knows which strangers are machines of this mesh
+	line   lineLog      // what the log has said of the line
 
 	isolation    isolation            // whether the peer has links, and since when it has none
 	solitude     doctor.Solitude      // dials, look-ups and strangers, which explain why it has no link
@@ -75,11 +76,12 @@ func (m *Monitor) Start(now time.Time, links Links) {
 	m.alone(now)
 }
 
-// Tend runs at the end of each turn, and logs what has gone wrong with the values and the log.
+// Tend runs at the end of each turn, and logs what has gone wrong with the values, the log and the line.
 func (m *Monitor) Tend(now time.Time) {
 	m.values.watchValues()
 	m.values.watchLane()
 	m.watchRetention(now)
+	m.watchLine(now)
 }
 
 // Report is the monitor's share of a status.

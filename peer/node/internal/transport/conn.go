@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/gauge"
 	"hearsay/peer/internal/loop"
 	"hearsay/peer/internal/quickio"
 	"hearsay/peer/keys"
@@ -34,13 +35,14 @@ const (
 
 // Input is what one read brought.
 type Input struct {
-	conn   *conn         // where it came from
-	at     time.Time     // when the read returned
-	waited time.Duration // how long the read took
-	buf    []byte        // headroom, and then the bytes
-	n      int           // bytes in buf, from headroom on
-	end    wire.Reason   // why the connection ended behind them; empty if it goes on
-	err    *wire.Error   // set if the connection ended because the far side is not a member of a keyed mesh
+	conn    *conn          // where it came from
+	at      time.Time      // when the read returned
+	waited  time.Duration  // how long the read took
+	samples []gauge.Sample // the reads beneath TLS of which it consists
+	buf     []byte         // headroom, and then the bytes
+	n       int            // bytes in buf, from headroom on
+	end     wire.Reason    // why the connection ended behind them; empty if it goes on
+	err     *wire.Error    // set if the connection ended because the far side is not a member of a keyed mesh
 }
 
 var smallInputs, largeInputs = sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+smallRead)} }},
@@ -229,6 +231,7 @@ func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<-
 		n, err := from.Read(b.buf[headroom:])
 		b.conn, b.at, b.n = c, clock.Now(), n
 		b.waited = b.at.Sub(began)
+		b.samples = keys.AppendSamples(b.samples[:0], c.net)
 		if pool = &smallInputs; n >= smallRead/2 {
 			pool = &largeInputs
 		}

@@ -65,7 +65,10 @@ func (l *Links) take(now time.Time, b *Input) {
 		l.logBroken(c, err)
 		return
 	}
-	if len(frames) > b.n && used < len(frames) {
+	for _, s := range b.samples {
+		l.shell.Mesh.Measure(now, c.id, s.Bytes, s.Waited)
+	}
+	if len(b.samples) == 0 && len(frames) > b.n && used < len(frames) {
 		l.shell.Mesh.Measure(now, c.id, b.n, b.waited)
 	}
 	c.keep(frames[used:])
