@@ -21,6 +21,7 @@ type comeback struct {
 	at        time.Duration
 	stoppedAt time.Duration // when the earlier run ended
 	wroteAt   time.Duration // the folder's last record is no older than this
+	syncedAt  time.Duration // likewise, without the writes of the last moments, which a power cut may have torn
 	linkedAt  time.Duration // until when the host had had a neighbor; negative if it never had one
 	misjudged bool          // the host's wall clock has been set since its last start, so its guess of the outage is wrong
 }
@@ -36,7 +37,11 @@ func (h *Host) noteComeback(found holdings) {
 		}
 	}
 	for x := range found {
-		c.wroteAt = max(c.wroteAt, w.message(x).accepted())
+		at := w.message(x).accepted()
+		c.wroteAt = max(c.wroteAt, at)
+		if at < c.stoppedAt-doubtSlack {
+			c.syncedAt = max(c.syncedAt, at)
+		}
 	}
 	h.clockWasSet = false
 	w.power.comebacks = append(w.power.comebacks, c)
@@ -61,7 +66,9 @@ func (w *World) youngest(m *Message) time.Duration {
 			latest = c.at
 		default:
 			age := max(c.wroteAt-atStop, 0)
-			if outage := c.at - c.wroteAt; outage < age+doubtSlack && age < confirmedWithin { // it may be held, and in doubt too
+			// A confirmation is saved with the next write, and a power cut may take it from the last one.
+			mayBeHeld := c.syncedAt-atStop < confirmedWithin
+			if outage := c.at - c.wroteAt; outage < age+doubtSlack && mayBeHeld { // it may be held, and in doubt too
 				age = max(age-outage, 0)
 			}
 			latest = max(latest, c.at-age)
