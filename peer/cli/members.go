@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -12,6 +13,7 @@ import (
 
 	"hearsay/internal/paste"
 	"hearsay/peer/api"
+	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 
@@ -54,11 +56,21 @@ func (c *membersCmd) Run(s *streams) error {
 	for _, m := range list.Stopped {
 		s.sayf("note: %s was stopped %s ago, and has not returned", appendEscaped(nil, []byte(m.Name)), uptimeText(time.Duration(m.AwayMS)*time.Millisecond))
 	}
-	for _, warning := range list.Warnings {
+	for _, warning := range append(list.Warnings, lockedOut(list.Members)...) {
 		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), withName(warning.Remedy, s.program))
 	}
 	warnIfAlone(client, s, "it lists only itself")
 	return err
+}
+
+// lockedOut returns the first member's warning of a machine that runs with another key, if there is one.
+func lockedOut(members []node.Member) []node.Warning {
+	for _, m := range members {
+		if i := slices.IndexFunc(m.Warnings, func(w node.Warning) bool { return w.Cause == string(doctor.LockedOut) }); i >= 0 {
+			return m.Warnings[i : i+1]
+		}
+	}
+	return nil
 }
 
 func (c *membersCmd) forget(client *api.Client, s *streams) error {

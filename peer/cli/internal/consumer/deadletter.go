@@ -56,7 +56,7 @@ func (h *handler) remedy(m *api.Message, published, isLetter bool) string {
 		return "mend the command; the message is transient, so no history has it, and only a reader that is connected now gets a dead letter of it"
 	case published:
 		return "mend the command, and send the message again from its dead letter: `peer listen --history --json --topic " +
-			paste.Word(h.command.DeadLetter, "DEAD_LETTER") + "` prints that"
+			paste.Word(h.command.DeadLetter, "DEAD_LETTER") + "` prints that, and the recipe 'Replay dead letters' sends it"
 	case isLetter:
 		return "it is a dead letter itself and gets no other; `peer listen --history --json` prints it while it is retained"
 	}
