@@ -42,6 +42,10 @@ type NodeReport struct {
 	Services []NodeService  `json:"services,omitempty"` // those that a node has used
 	// FirstFailure is nil unless a scenario has failed at a moment that is known.
 	FirstFailure *NodeFailure `json:"first_failure,omitempty"`
+	// Examples has the smallest example of each anomaly that a judge has found.
+	Examples []NodeExample `json:"examples,omitempty"`
+	// Began is when a scenario began, by Fleet.Now's clock. The times that the lab prints count from it.
+	Began time.Time `json:"began,omitzero"`
 }
 
 // NodeProblem is one kind of trouble with one node.

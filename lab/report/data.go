@@ -256,6 +256,9 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 	for _, e := range v.Expectations {
 		fmt.Fprintf(w, "%-4s  %-*s %-*s %s\n", word(e.OK), nameWidth, e.Name, wantWidth, e.Want, e.Got)
 	}
+	for _, e := range examples(v) {
+		fmt.Fprintln(w, strings.Join(e.lines(), "\n"))
+	}
 	for _, line := range tracebacks(v) {
 		fmt.Fprintln(w, line)
 	}

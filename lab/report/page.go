@@ -84,7 +84,8 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		Files           []string
 		Foreign         bool
 		Node            nodeWords
-	}{Data: d, Node: nodeWords{d.Verdict.Nodes}, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
+		Examples        []example
+	}{Data: d, Examples: examples(&d.Verdict), Node: nodeWords{d.Verdict.Nodes}, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
 	for _, m := range d.Messages {
 		if m.Reached() < m.Peers() {
 			v.Missed = append(v.Missed, m)

@@ -257,6 +257,7 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 		}
 	}
 	if v.Nodes != nil {
+		v.Nodes.Began = res.Began
 		v.Nodes.SlowMachine = res.slowMachine(failed)
 		v.Nodes.FirstFailure = res.firstFailure(failed)
 	}

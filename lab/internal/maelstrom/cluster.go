@@ -9,6 +9,7 @@
 //	values.go, recognize.go, spans.go    broadcast: which node has which value, and by which message
 //	stable.go, answers.go, counter.go    broadcast's stable latencies, and the judges of the other workloads
 //	problems.go, crash.go                the sentences for nodes that misbehave
+//	example.go                           the smallest example of an anomaly, which each judge hands over
 package maelstrom
 
 import (
@@ -136,6 +137,7 @@ func (c *Cluster) Report() fleet.NodeReport {
 	r := c.report
 	r.Types = maps.Clone(r.Types)
 	r.Problems = append([]fleet.NodeProblem{}, r.Problems...)
+	r.Examples = slices.Clone(r.Examples)
 	for _, n := range c.nodes {
 		r.Names = append(r.Names, n.Name)
 	}

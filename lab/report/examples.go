@@ -1,0 +1,75 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+	"hearsay/lab/scenario"
+)
+
+// example is a fleet.NodeExample in words.
+type example struct {
+	Heading string
+	Text    string // It is empty if a line of the verdict already has it.
+	Rows    []exampleRow
+}
+
+type exampleRow struct {
+	Client, Node, Began, Ended, Outcome, Text string
+	Culprit                                   bool
+}
+
+// examples returns the smallest examples of a failed run of nodes.
+func examples(v *scenario.Verdict) (list []example) {
+	if v.Nodes == nil || !v.Failed() {
+		return nil
+	}
+	for _, e := range v.Nodes.Examples {
+		list = append(list, describeExample(v, e))
+	}
+	return list
+}
+
+func describeExample(v *scenario.Verdict, e fleet.NodeExample) example {
+	words := example{Heading: "The smallest example of " + quantity.Plain(e.Anomaly)}
+	if e.BeyondMaelstrom {
+		words.Heading += " (Maelstrom lacks this rule, and may pass the node)"
+	}
+	if !slices.ContainsFunc(v.Expectations, func(o scenario.Outcome) bool { return strings.Contains(o.Got, e.Text) }) {
+		words.Text = quantity.Plain(e.Text) + "."
+	}
+	seconds := func(at time.Time) string { return fmt.Sprintf("%.4f s", at.Sub(v.Nodes.Began).Seconds()) }
+	for _, op := range e.Operations {
+		words.Rows = append(words.Rows, exampleRow{
+			Client:  quantity.Plain(op.Client),
+			Node:    quantity.Plain(op.Name),
+			Began:   seconds(op.Began),
+			Ended:   seconds(op.Ended),
+			Outcome: quantity.Plain(string(op.Outcome)),
+			Text:    quantity.Plain(op.Text),
+			Culprit: op.Culprit,
+		})
+	}
+	return words
+}
+
+// lines is the example for a terminal. An arrow marks the culprit.
+func (e example) lines() []string {
+	const format = "%-1s %-6s %-4s %10s %10s  %-7s  %s"
+	lines := []string{
+		strings.TrimSpace(e.Heading + ": " + e.Text),
+		fmt.Sprintf(format, "", "client", "node", "began", "ended", "outcome", "operation"),
+	}
+	for _, row := range e.Rows {
+		mark := ""
+		if row.Culprit {
+			mark = ">"
+		}
+		lines = append(lines, fmt.Sprintf(format, mark, row.Client, row.Node, row.Began, row.Ended, row.Outcome, row.Text))
+	}
+	return lines
+}

@@ -1,0 +1,49 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/scenario"
+)
+
+func runWithExample() *Data {
+	d := nodeRun("a", scenario.Outcome{Name: "wrong", Want: "0", Got: "1"})
+	began := time.Unix(1e9, 0)
+	at := func(ms time.Duration) time.Time { return began.Add(ms * time.Millisecond) }
+	d.Verdict.Nodes.Began = began
+	d.Verdict.Nodes.Examples = []fleet.NodeExample{{
+		Anomaly: "stale-read", Text: "the read missed the write", BeyondMaelstrom: true,
+		Operations: []fleet.NodeOperation{
+			{Client: "c1", Name: "n0", Text: "write <b>", Began: at(1000), Ended: at(1002), Outcome: fleet.OutcomeUnknown},
+			{Client: "c12", Name: "n1", Text: "read\x1b[2J", Began: at(12003), Ended: at(12004), Outcome: fleet.OutcomeOK, Culprit: true},
+		},
+	}}
+	return d
+}
+
+func TestAFailedVerdictPrintsItsExamples(t *testing.T) {
+	text := runWithExample().Summary()
+	for _, want := range []string{
+		"The smallest example of stale-read (Maelstrom lacks this rule, and may pass the node): the read missed the write.\n",
+		"  client node      began      ended  outcome  operation\n",
+		"  c1     n0     1.0000 s   1.0020 s  unknown  write <b>\n",
+		"> c12    n1    12.0030 s  12.0040 s  ok       read",
+	} {
+		if !strings.Contains(text, want) || strings.Contains(text, "\x1b") {
+			t.Errorf("want %q, and no escape, in\n%s", want, text)
+		}
+	}
+}
+
+func TestTheReportShowsAnExampleAsText(t *testing.T) {
+	var page strings.Builder
+	if err := runWithExample().page(&page, nil); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(page.String(), "<td>write &lt;b&gt;</td>") {
+		t.Error(page.String())
+	}
+}
