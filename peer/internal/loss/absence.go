@@ -9,32 +9,34 @@ import (
 	"hearsay/peer/wire"
 )
 
-// absence is the last known message of a publisher, if it is not here. No later message will show a reader that it is missing.
+// absence is a publisher's last known message, which this peer does not have. Since the message is the last one, readers cannot
+// detect the loss from a jump in sequence numbers.
 type absence struct {
 	publisher uint64
 	seq       uint64
-	published time.Duration // at the latest
+	published time.Duration // the latest possible publication time
 
-	waitingSince time.Duration // when this peer began to wait for it, if it may still come
-	unlikely     bool          // it is gone at a neighbor that keeps less than this peer
-	lastHere     uint64        // the publisher's last message here, when the wait for an unlikely one began
+	waitingSince time.Duration // when this peer started to wait for the message; set only for expected messages
+	unlikely     bool          // a neighbor with a shorter retention has reported the message as gone
+	lastHere     uint64        // the publisher's last local sequence number when the wait for an unlikely message started
 }
 
-// absences are the messages that a peer knows of and cannot give to its readers.
+// absences tracks the messages that a peer knows of but cannot deliver to its readers.
 type absences struct {
-	gone     newest // no longer to be had
-	expected newest // this peer or a neighbor lacks them, and they may still come
-	lacking  bool   // at the last review, some message was still to come
+	gone     newest // messages that are no longer available
+	expected newest // messages that this peer or a neighbor lacks, and that may still arrive
+	lacking  bool   // the last review found a message that was still expected
 	overdue  bool   // see Evidence.Overdue
-	losses   losses // what has gone, for the readers that are here
+	losses   losses // the queue of losses that the connected readers must process
 
-	copiedAt time.Duration // when a message of history last came
+	copiedAt time.Duration // when backfill last delivered a message
 }
 
 const (
-	// maxWait is how long an announced message is waited for, unless it expires sooner.
+	// maxWait is how long a peer waits for an announced message, unless the message expires sooner.
 	maxWait = 10 * time.Minute
-	// unlikelyFor is how long a message is waited for that is gone at a neighbor, while nothing of its publisher comes.
+	// unlikelyFor is how long a peer waits for a message that a neighbor has reported as gone. The wait restarts whenever
+	// another message of the same publisher arrives.
 	unlikelyFor = 30 * time.Second
 )
 
@@ -44,15 +46,16 @@ func (a absence) fact(kind wire.NoteKind) fact {
 
 func (f fact) absence() absence { return absence{publisher: f.subject, seq: f.count, published: f.at} }
 
-// last is the last message that came of a publisher.
+// last returns the last message that arrived from the publisher, as an absence.
 func (p Publisher) last() absence {
 	return absence{publisher: p.ID, seq: p.Last, published: p.Published}
 }
 
-// newest is a list of absences in the order of byImportance, with one for each publisher.
+// newest is a list of absences, sorted by byImportance. It has at most one entry per publisher.
 type newest []absence
 
-// byImportance puts the newest absence first. Outages come before all, since their count must never be dropped.
+// byImportance sorts the newest absence first. The entry for outages precedes all others, because the number of outages must
+// never be dropped.
 func byImportance(a, b absence) int {
 	switch {
 	case a.publisher == b.publisher:
@@ -64,7 +67,7 @@ func byImportance(a, b absence) int {
 	return cmp.Compare(b.published, a.published)
 }
 
-// seq is the number of a publisher's absent message; 0 if the list has none.
+// seq returns the sequence number of the publisher's absent message, or 0 if the list has no entry for the publisher.
 func (list newest) seq(publisher uint64) uint64 {
 	for i := range list {
 		if list[i].publisher == publisher {
@@ -74,11 +77,11 @@ func (list newest) seq(publisher uint64) uint64 {
 	return 0
 }
 
-// has reports whether the list has the message, or a later one of its publisher.
+// has reports whether the list contains the message a, or a later message of the same publisher.
 func (list newest) has(a absence) bool { return list.seq(a.publisher) >= a.seq }
 
-// add puts an absence in the place of its publisher's earlier one. If the list is then over the limit, it drops and returns the
-// last, which may be the new one.
+// add inserts a, and removes any earlier entry of the same publisher. If the list then exceeds the limit, add drops the last
+// entry and returns it. The dropped entry may be a itself.
 func (list *newest) add(a absence, limit int) (dropped absence, full bool) {
 	rest := slices.DeleteFunc(*list, func(x absence) bool { return x.publisher == a.publisher })
 	i := sort.Search(len(rest), func(i int) bool { return byImportance(a, rest[i]) < 0 })
@@ -87,9 +90,11 @@ func (list *newest) add(a absence, limit int) (dropped absence, full bool) {
 	return rest[len(rest)-1], len(rest) > limit
 }
 
-// newestOf returns the absences that fit a limit, and when the newest of the others was published; LongAgo if all fit.
+// newestOf returns the newest absences, at most limit of them. cutAt is the publication time of the newest absence that did not
+// fit, or LongAgo if all fit.
 func newestOf(all []absence, limit int) (kept newest, cutAt time.Duration) {
-	if len(all) > 2*limit { // a peer with a disk does this at each eviction, and plain times sort many times faster
+	// A peer with a disk runs this code at each eviction, and plain times sort many times faster than absences.
+	if len(all) > 2*limit {
 		times := make([]time.Duration, len(all))
 		for i := range all {
 			times[i] = all[i].published
@@ -113,18 +118,18 @@ func (list newest) facts(kind wire.NoteKind) []fact {
 	return facts
 }
 
-// losses is a queue of what has gone, in that order. Each cursor has a place in it.
+// losses is a queue of lost messages, in the order in which the peer learned of them. Each cursor has an offset in it.
 type losses struct {
 	queue   []lossEvent
-	trimmed int // how many were removed from the front of the queue
+	trimmed int // how many entries were removed from the front of the queue
 }
 
 // lossEvent is one entry of losses.
 type lossEvent struct {
 	absence
-	forgotten Forgotten // nil unless the message was here, and left with its publisher
-	late      bool      // this peer would have got the message in time if it had been in reach
-	unnamed   bool      // only the time is known: it is that of a watermark
+	forgotten Forgotten // nil unless the log had the message and has now forgotten its publisher
+	late      bool      // the peer learned of the message late, for example after a partition
+	unnamed   bool      // the event comes from a watermark, so only the publication time is known
 }
 
 func (e *Evidence) addLoss(event lossEvent) {
@@ -137,24 +142,24 @@ func (e *Evidence) addLoss(event lossEvent) {
 	l.queue = append(l.queue, event)
 }
 
-// total is how many losses there have been.
+// total returns the number of losses so far, including those that were trimmed.
 func (l *losses) total() int { return l.trimmed + len(l.queue) }
 
-// Lacking reports whether some message was still to come at the last review, or is overdue now.
+// Lacking reports whether the last review found a message that was still expected, or whether a message is overdue now.
 func (e *Evidence) Lacking() bool { return e.absences.lacking || e.absences.overdue }
 
-// Overdue says whether a neighbor offers messages that are not merely under way.
+// Overdue records whether a neighbor offers messages that this peer lacks and that are not simply in flight.
 func (e *Evidence) Overdue(overdue bool) { e.absences.overdue = overdue }
 
-// Copied says that a message of history has come.
+// Copied records that backfill has delivered a message.
 func (e *Evidence) Copied(now time.Duration) { e.absences.copiedAt = now }
 
-// Gone says that a message will not come, and that no later one of its publisher may show that.
+// Gone records that a message will never arrive. The publisher may send no later message that would reveal the loss.
 func (e *Evidence) Gone(log Log, publisher, seq uint64, published time.Duration) {
 	e.learnGone(log, absence{publisher: publisher, seq: seq, published: published})
 }
 
-// lastHere is the number of the last message of a publisher that was ever here.
+// lastHere returns the sequence number of the last message that this peer has ever had from the publisher.
 func (e *Evidence) lastHere(log Log, publisher uint64) uint64 {
 	if p, ok := log.Publisher(publisher); ok {
 		return p.Last
@@ -162,7 +167,7 @@ func (e *Evidence) lastHere(log Log, publisher uint64) uint64 {
 	return e.forgotten.find(publisher).Last
 }
 
-// isAbsent reports whether a message is of another peer, and was never here.
+// isAbsent reports whether the message comes from another peer and has never reached this peer.
 func (e *Evidence) isAbsent(log Log, a absence) bool {
 	if p, ok := log.Publisher(a.publisher); ok {
 		return a.seq > p.Last && !p.Own
@@ -170,13 +175,14 @@ func (e *Evidence) isAbsent(log Log, a absence) bool {
 	return a.seq > e.forgotten.find(a.publisher).Last
 }
 
-// learnGone notes that a message will not come, and passes that on.
+// learnGone records that a message will never arrive, and forwards that fact to the neighbors.
 func (e *Evidence) learnGone(log Log, a absence) {
 	all := &e.absences
 	if !e.isAbsent(log, a) || all.gone.has(a) {
 		return
 	}
-	// A neighbor whose clock runs fast, or has jumped, makes the message older than it is. A reader might not expect it then.
+	// If a neighbor's clock runs fast or has jumped, the neighbor reports the message as older than it is. A reader might then
+	// not expect the message and miss the loss. So use the latest known publication time.
 	p, ok := log.Publisher(a.publisher)
 	if ok && p.Last > 0 {
 		a.published = max(a.published, p.Published)
@@ -196,12 +202,13 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	}
 	e.watermark.surprisedAt = e.now
 	e.share(a.fact(wire.NoteGone))
-	if late { // no reader has had it in time, so a position must not take it for read
+	// No reader has received a late message in time, so a position must not treat it as read.
+	if late {
 		e.arrivedLate(lateArrival{a.published, e.now})
 	}
 }
 
-// keepGone adds to the table of gone messages. It reports whether that or the watermark has changed.
+// keepGone adds a to the table of gone messages. It reports whether the table or the watermark has changed.
 func (e *Evidence) keepGone(a absence) bool {
 	if e.absences.gone.has(a) {
 		return false
@@ -216,8 +223,8 @@ func (e *Evidence) keepGone(a absence) bool {
 	return isNews
 }
 
-// expect notes that a message exists and has not come, and passes that on. One for which there is no room counts as gone,
-// unless its publisher's claim remembers it.
+// expect records that a message exists but has not arrived, and forwards that fact to the neighbors. If the table is full, the
+// dropped message counts as gone, unless its publisher's Claim still tracks it.
 func (e *Evidence) expect(log Log, a absence) {
 	all := &e.absences
 	a.waitingSince = e.now
@@ -240,8 +247,8 @@ func isClaimed(log Log, a absence) bool {
 	return ok && p.Claim.seq >= a.seq
 }
 
-// reviewAbsences gives up the messages that have been waited for long enough. It reports whether the neighbors have yet to be
-// told of a claim.
+// reviewAbsences declares expected messages gone when their wait has timed out. It reports whether some Claim has not yet been
+// reported to the neighbors.
 func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	all := &e.absences
 	for i, a := range all.expected {
@@ -265,7 +272,8 @@ func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	return unshared
 }
 
-// redateGone learns anew of the gone messages that seem older than one before them, which has come since.
+// redateGone corrects the publication times of gone messages. Such a time is wrong if an earlier message of the same publisher
+// has since arrived with a later time.
 func (e *Evidence) redateGone(log Log) {
 	var misdated []absence
 	e.absences.gone = slices.DeleteFunc(e.absences.gone, func(a absence) bool {
@@ -283,14 +291,16 @@ func (e *Evidence) redateGone(log Log) {
 
 func (e *Evidence) isOverdue(a absence) bool {
 	waited := e.now - a.waitingSince
-	if a.published < 0 { // history comes newest first, so this message may be the last of a long copy
+	// Backfill delivers the newest messages first, so a message from before the peer's start may arrive at the end of a long
+	// backfill.
+	if a.published < 0 {
 		waited = min(waited, e.now-e.absences.copiedAt)
 	}
 	return e.HasExpired(a.published) || waited > maxWait || a.unlikely && waited > unlikelyFor
 }
 
-// goneHere lists the messages that a new neighbor cannot get here, now or later: as many as a limit allows, and a watermark for
-// the others.
+// goneHere lists the messages that a new neighbor can never get from this peer. It returns at most limit messages, and a
+// watermark that covers the rest.
 func (e *Evidence) goneHere(log Log, limit int) (newest, watermark) {
 	var all []absence
 	for _, a := range e.absences.gone {
@@ -309,8 +319,8 @@ func (e *Evidence) goneHere(log Log, limit int) (newest, watermark) {
 	return gone, mark
 }
 
-// lackingHere lists the messages that a new neighbor cannot get here yet. Those beyond the limit are not dropped: this peer
-// goes on waiting for them, and tells its neighbors if they do not come.
+// lackingHere lists the messages that a new neighbor cannot get from this peer yet. Messages beyond the limit are omitted but
+// not forgotten: this peer keeps waiting for them, and notifies its neighbors if they do not arrive.
 func (e *Evidence) lackingHere(log Log, limit int) newest {
 	var all []absence
 	for _, a := range e.absences.expected {

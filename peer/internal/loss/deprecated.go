@@ -16,7 +16,7 @@ func (*Company) Goodbye(name uint64) {}
 // Misses is always false.
 func (*Company) Misses() bool { return false }
 
-// MissedFrom is always after every time.
+// MissedFrom always returns a time that is later than any real time.
 func (*Company) MissedFrom() time.Duration { return never }
 
 // Overdue is always false.

@@ -1,53 +1,76 @@
-// Package loss answers one question for a reader: was anything lost? It is pure, and holds no messages.
+// Package loss detects whether a reader has lost messages. The package is pure, and it stores no messages.
 //
-// A reader sees a missing message when a later one of the same publisher comes. This package is for all other cases: the last
-// messages of a publisher, publishers that the reader has never read, and the time in which the reader was away.
+// A reader normally notices a missing message when a later message of the same publisher arrives. This package handles all
+// other cases: the last messages of a publisher, publishers that the reader has never read, and the time while the reader was
+// disconnected.
+//
+// # Terms
+//
+//   - A position is the saved offset from which a reader resumes. It contains marks, and a start time for all other publishers.
+//   - A mark is a high-water mark: the sequence number of the last message that the reader has read from one publisher.
+//   - A gap is a report to a reader that an unknown number of messages may be missing.
+//   - A note is a control frame that carries one piece of evidence to a neighbor.
+//   - A message's date is its publication time, as one peer calculates it.
+//   - A mesh clock counts the time since some peer started. Peers share it, so their wall clocks need not agree.
 //
 // # Evidence
 //
-// Each peer has one [Evidence]. Its log reports events to it, and answers questions through [Log]. Neighbors exchange it as
-// notes (notes.go), and a peer with a data folder saves it as one record (record.go). It has:
+// Each peer has one [Evidence]. The peer's log reports events to the Evidence, and answers its queries through [Log]. Neighbors
+// exchange evidence as notes (notes.go). A peer with a data folder saves its evidence as one record (record.go). The evidence
+// consists of:
 //
-//   - Clocks (clock.go). Each peer begins its own, and takes the oldest that it hears of. A clock ends only when all peers stop
-//     and none has a disk. A peer that knows a position's clock knows that a chain of peers or disks leads back to the position.
-//   - Coverage: how far back a chain of running peers leads. A neighbor without notes vouches for its uptime, up to the retention.
-//   - Absences (absence.go): the last message of a publisher, if it is gone, or may still come. It is gone once it has expired or
-//     was evicted, or if it was announced (claim.go) and has not come in ten minutes.
-//   - The last numbers of the publishers that the log has forgotten (forgotten.go).
-//   - Late arrivals (late.go), which may lie before the time of a position that has dropped publishers.
-//   - Doubts (doubt.go): how much of the log's dates is a folder's guess of an outage. A neighbor dates new messages by them.
-//   - Suspicions (suspicion.go): between which times a resumed reader may have begun that passes over such a message.
-//   - Outages (outage.go): stops of all peers in which messages may have ended with peers without a disk, or with damaged records.
+//   - Mesh clocks (clock.go). Each peer starts its own clock, and adopts the oldest clock that it learns of. A clock ends only
+//     when all peers stop and none has a disk. So if a peer knows a position's clock, an unbroken chain of peers or disks leads
+//     back to that position.
+//   - Coverage: how far back an unbroken chain of running peers leads. An older neighbor that sends no notes contributes its
+//     uptime, up to the retention time.
+//   - Absences (absence.go). An absence is a publisher's last known message, which this peer lacks. The message is either gone
+//     or still expected. It is gone if it has expired or was evicted, or if a neighbor announced it (claim.go) and it has not
+//     arrived within ten minutes.
+//   - The last sequence numbers of the publishers that the log has forgotten (forgotten.go).
+//   - Late arrivals (late.go). A position that has dropped marks may wrongly treat a late message as already read.
+//   - Doubts (doubt.go). After a restart, a peer must estimate its downtime. A doubt says how wrong the log's dates can be as a
+//     result. A neighbor uses the doubts to date new messages.
+//   - Suspicions (suspicion.go). A suspicion is a time range. A resumed reader that started in that range may wrongly skip a
+//     message whose date is in doubt.
+//   - Outages (outage.go). An outage is a stop of all peers that may have lost messages, because some peers had no disk or
+//     because records were damaged.
 //
 // # Invariant
 //
-// A limit that drops evidence leaves a watermark, and a reader behind the watermark is told of a gap (limits.go, watermark.go).
-// [Evidence.Overflows] counts how often. One time stands for all dropped absences and last numbers, and one sum for all old late
-// arrivals. A dropped clock is a gap by itself, and news that do not fit are told again.
+// When a limit drops evidence, the peer raises a watermark, and a reader that is behind the watermark gets a gap (limits.go,
+// watermark.go). [Evidence.Overflows] counts these drops. One timestamp replaces all dropped absences and last sequence
+// numbers. One summary replaces all old late arrivals. A dropped clock needs no watermark, because an unknown clock already
+// causes a gap. Notes that do not fit into the send queue are sent again later.
 //
 // # Cursors
 //
-// Each reader has one [Cursor]. Its [Window] says which messages the reader expects. For an absent one that it expects, it is
-// told (report.go):
+// Each reader has one [Cursor]. The cursor's [Window] defines which messages the reader expects. If an expected message is
+// gone, the reader gets one of two reports (report.go):
 //
-//   - a count, Missed, if the reader or its peer has a number of the publisher;
-//   - a gap otherwise.
+//   - A count, Missed, if the reader or its peer knows an earlier sequence number of the publisher.
+//   - A gap otherwise.
 //
-// The reader's position keeps what it was told, so nothing is told twice.
+// The reader's position records each report, so no loss is reported twice.
 //
 // # Placement
 //
-// A reader that resumes brings a position whose times are those of another peer. One pure function, place, turns those into a
-// Window:
+// The times in the position of a resuming reader come from another peer. To place a position is to convert those times into a
+// Window in this peer's time. One pure function, place, does that. It distinguishes four cases:
 //
-//	the peer knows the position's clock                  by that clock, with no gap
-//	it does not, and may yet find neighbors              wait, for five seconds after the peer's start at most
-//	the position has no clock, or old peers took part    by the wall clock; a gap unless the coverage reaches back to it
-//	the clock has ended, or the wall clock is wrong      a gap, and then all that is kept and that the marks do not cover
+//   - The peer knows the position's clock. It converts the times with that clock, and reports no gap.
+//   - The peer does not know the clock, but may still find neighbors. The reader waits, at most until the peer has run for five
+//     seconds.
+//   - The position has no clock, or the mesh has had older peers that send no notes. The peer uses the wall clock. It reports a
+//     gap unless its coverage reaches back to the position.
+//   - The clock has ended, or the wall clock is wrong. The reader gets a gap, and then every retained message that its marks do
+//     not cover.
 //
-// A crowded position has dropped the marks of some publishers, and takes all before a time for read. Its reader is told of a gap
-// if it passes over a message that it may not have read, or if a late arrival may lie before that time.
+// A crowded position has dropped the marks of some publishers for lack of room. It treats all their messages before a certain
+// time as read. Its reader gets a gap if it skips a message that it may not have read, or if a late arrival may have been
+// published before that time.
 //
-// If only disks lead back to a position, and it names messages of which no peer has heard, the disks are older than the position,
-// as after a restore from backups. That is a gap too (rollback.go). So is a suspicion in whose time the position begins.
+// A reader also gets a gap if the disks are older than its position, for example after a restore from backups (rollback.go).
+// The peer detects this case when only disks lead back to the position, and the position names messages that no peer knows.
+// Finally, a reader gets a gap if its position starts within the time range of a suspicion.
 package loss

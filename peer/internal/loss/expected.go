@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Expected is the last known message of a publisher, if it has not come and is not known to be gone.
+// Expected is a publisher's last known message, which has not arrived and is not known to be gone.
 type Expected struct {
 	Publisher uint64
-	Published time.Duration // at the latest
-	Since     time.Duration // when a review first found it missing; LongAgo if none has
+	Published time.Duration // the latest possible publication time
+	Since     time.Duration // when a review first found the message missing; LongAgo if no review has yet
 }
 
-// Expected yields the messages that neighbors have named, here or elsewhere, and that may still come.
+// Expected yields the messages that may still arrive. They were announced to this peer, or reported as missing by another peer.
 func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 	return func(yield func(Expected) bool) {
 		mayCome := func(a absence) bool {
@@ -35,5 +35,6 @@ func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 	}
 }
 
-// IsGone reports whether a message that was never here, or a later one of its publisher, is known to be gone.
+// IsGone reports whether a message that never reached this peer is known to be gone. It is also true if a later message of the
+// same publisher is known to be gone.
 func (e *Evidence) IsGone(publisher, seq uint64) bool { return e.absences.gone.seq(publisher) >= seq }

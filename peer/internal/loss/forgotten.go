@@ -8,19 +8,19 @@ import (
 	"hearsay/peer/planted"
 )
 
-// LastNumber is how far a publisher had come when the log forgot it. The zero value is that of an unknown publisher.
+// LastNumber is the state of a publisher at the time when the log forgot it. The zero value describes an unknown publisher.
 type LastNumber struct {
-	Last      uint64        // the number of the last message that came
-	Published time.Duration // when that message was published
-	Lost      uint64        // the broadcast had given up the messages up to this one
-	Uncertain bool          // the publisher is unknown, and may be one that the full table has dropped
+	Last      uint64        // the sequence number of the last message that arrived
+	Published time.Duration // when the last message was published
+	Lost      uint64        // the broadcast layer had stopped waiting for the messages up to this sequence number
+	Uncertain bool          // the publisher is unknown, but its entry may have been dropped when the table was full
 	own       bool          // the publisher was this peer
 	old       uint64        // see Claim.old
 }
 
 // lastNumbers is a table of forgotten publishers, in two generations.
 type lastNumbers struct {
-	newer map[uint64]LastNumber // takes new entries; when it is full, it replaces the older one
+	newer map[uint64]LastNumber // receives new entries; when it is full, it replaces the map older
 	older map[uint64]LastNumber
 }
 
@@ -31,7 +31,7 @@ func (t *lastNumbers) find(publisher uint64) LastNumber {
 	return t.older[publisher]
 }
 
-// keepLastNumber adds a publisher to the table of forgotten ones.
+// keepLastNumber adds a publisher to the table of forgotten publishers.
 func (e *Evidence) keepLastNumber(p Publisher) {
 	t := &e.forgotten
 	if t.newer == nil || len(t.newer) == e.limits.forgotten/2 {
@@ -49,7 +49,8 @@ func (e *Evidence) keepLastNumber(p Publisher) {
 	t.newer[p.ID] = LastNumber{Last: p.Last, Published: p.Published, Lost: p.Lost, own: p.Own, old: p.Claim.old}
 }
 
-// since lists the last messages that were published since then, the oldest first. Those of this peer count only with own.
+// since lists the last message of each forgotten publisher, oldest first, if that message was published at or after the given
+// time. It includes this peer's own messages only if own is true.
 func (t *lastNumbers) since(since time.Duration, own bool) []absence {
 	var list []absence
 	for _, generation := range []map[uint64]LastNumber{t.newer, t.older} {
@@ -65,7 +66,8 @@ func (t *lastNumbers) since(since time.Duration, own bool) []absence {
 	return list
 }
 
-// Meet says that the log takes a publisher in, with the given claim. It returns how far the publisher had come before.
+// Meet is called when the log adds a publisher. It initializes the publisher's claim. If the log had forgotten the publisher
+// earlier, Meet returns the publisher's state at that time.
 func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 	before := e.forgotten.find(publisher)
 	claim.givenUp = before.Lost
@@ -77,7 +79,7 @@ func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 	return before
 }
 
-// Forget says that the log is about to forget a publisher, and that its messages are no longer read.
+// Forget is called just before the log forgets a publisher. Readers can no longer read that publisher's messages.
 func (e *Evidence) Forget(log Log, handle Forgotten) {
 	p := handle.Final()
 	if p.Last > 0 || p.Lost > 0 || p.Claim.old > 0 && e.disks.inMesh {
@@ -90,7 +92,7 @@ func (e *Evidence) Forget(log Log, handle Forgotten) {
 	a, pending := p.claimed()
 	switch {
 	case !pending:
-	case a.published < 0: // no neighbor offers history twice
+	case a.published < 0: // the message is from before the peer's start, and no neighbor offers backfill twice
 		e.learnGone(log, a)
 	default:
 		e.expect(log, a)

@@ -1,41 +1,44 @@
 package loss
 
-// The limits of the evidence. None drops anything without a trace: see the invariant in the package's documentation.
+// These are the size limits of the evidence. No limit drops anything silently: see the invariant in the package documentation.
 const (
-	// maxAbsences is how many absent messages of each kind a peer keeps and tells: the newest. The watermark rises over the
-	// others. It is more than the publishers that a position names, so a reader that has read them all is never behind it.
+	// maxAbsences limits how many gone messages, and how many expected messages, a peer stores and sends. The peer keeps the
+	// newest ones and raises the watermark to cover the others. The limit exceeds the number of publishers in a position, so a
+	// reader that has read all its publishers is never behind the watermark.
 	maxAbsences = 512
-	// maxLosses is how many losses wait for readers. A reader that has not looked for so long is told of a gap.
+	// maxLosses limits the queue of losses that readers have yet to process. A reader that falls behind the queue gets a gap.
 	maxLosses = 1 << 13
-	// maxForgotten is how many forgotten publishers are known again when they go on. At the limit the older half is dropped,
-	// and the watermark rises over it.
+	// maxForgotten is how many forgotten publishers the peer still recognizes if they publish again. At the limit, the older
+	// half is dropped and the watermark rises to cover it.
 	maxForgotten = 1 << 16
-	// maxClocks is how many used clocks are known. At the limit the one that was used longest ago is forgotten, and a reader
-	// that resumes from a position with it is told of a gap: see trustedClock. Most refer to the oldest clock, which stays.
+	// maxClocks limits the table of clocks that positions use. At the limit, the least recently used clock is evicted. A reader
+	// whose position refers to that clock gets a gap when it resumes: see trustedClock. Most positions refer to the oldest
+	// clock, which is never evicted.
 	maxClocks = 64
-	// maxLate is how many late arrivals are kept apart. At the limit the two that came closest in time are summed up.
+	// maxLate limits the list of recent late arrivals. At the limit, the two entries with the closest arrival times are merged.
 	maxLate = 16
-	// maxDoubts is how many doubts are kept apart, of this peer and of each neighbor. At the limit two become one that covers both.
+	// maxDoubts limits this peer's list of doubts, and the list of each neighbor. At the limit, two entries are merged.
 	maxDoubts = 16
-	// maxSuspicions is how many suspicions are kept apart. At the limit the two oldest become one that covers both.
+	// maxSuspicions limits the list of suspicions. At the limit, the two oldest entries are merged.
 	maxSuspicions = 16
-	// maxNews is how many notes are passed on at a time, so that a neighbor that invents notes cannot flood the mesh. If there
-	// are more, the neighbors are told everything anew, at most once in retellEvery.
+	// maxNews is how many notes a peer forwards in one batch, so that a faulty neighbor cannot flood the mesh with notes. If
+	// there are more, the peer sends all its evidence again, at most once per retellEvery.
 	maxNews = MaxShortNotes
-	// maxReported is for how many publishers a cursor remembers what its reader was told. At the limit it forgets all, and the
-	// reader is told of gaps from then on, since a count might repeat an earlier one.
+	// maxReported is the number of publishers for which a cursor remembers the losses that it has reported. At the limit, the
+	// cursor forgets them all. From then on it reports gaps, because a count might include messages that were counted before.
 	maxReported = 4096
 )
 
-// limits are those of one peer. Each field stands for the constant of its name.
+// limits holds the size limits of one peer. Each field defaults to the matching constant, such as maxAbsences.
 type limits struct{ absences, losses, forgotten, clocks, late, doubts, suspicions, news, reported int }
 
 var defaultLimits = limits{maxAbsences, maxLosses, maxForgotten, maxClocks, maxLate, maxDoubts, maxSuspicions, maxNews, maxReported}
 
-// Shrink sets every limit to n, so that short tests cross them. It is called before anything else, with an n from 2 to 16.
+// Shrink sets every limit to n, so that short tests can exceed the limits. Call it before any other method, with n from 2 to
+// 16.
 func (e *Evidence) Shrink(n int) { e.limits = limits{n, n, n, n, n, n, n, n, n} }
 
-// The names under which Overflows counts.
+// These are the keys of the map that Overflows returns.
 const (
 	limitAbsences  = "absences"
 	limitLosses    = "losses"
@@ -54,5 +57,5 @@ func (e *Evidence) overflow(limit string) {
 	e.overflows[limit]++
 }
 
-// Overflows is how often each limit has dropped evidence, by its name. The caller must not change it.
+// Overflows returns how often each limit has dropped evidence, by the limit's name. The caller must not change the map.
 func (e *Evidence) Overflows() map[string]uint64 { return e.overflows }

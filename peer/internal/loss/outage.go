@@ -7,41 +7,45 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A clock that comes from a disk shows that the disks lead back to a position, but not that they hold everything. Messages may
-// have ended with peers that have no disk, or with damaged records. Then the peer declares an outage: it notes a message of a
-// publisher that does not exist as gone, and so every reader from before is told of a gap, once. A reader that began after
-// it keeps its number, and is told at no peer.
+// A clock that was restored from disk proves that the disks reach back to a position. It does not prove that they hold every
+// message. Messages may have been lost with peers that have no disk, or in damaged records.
+//
+// In that case the peer declares an outage: it records a gone message of a reserved, fictitious publisher. Every reader that
+// started earlier then gets one gap. A reader that started later stores the outage's sequence number in its position, so no
+// peer reports that outage to it.
 
-// disks is what a peer knows of its own data folder and those of the mesh.
+// disks is what a peer knows about its own data folder and the data folders of other peers.
 type disks struct {
 	saves  bool // this peer has a data folder
 	inMesh bool // some peer of the mesh has one
 
-	outlasted bool // a folder may keep messages for longer than this peer does
+	outlasted bool // some data folder may keep messages for longer than this peer does
 
 	linked     bool          // this peer has had a neighbor in this run
-	wasLinked  bool          // it had one in its last run
-	joinedAt   time.Duration // when it first had a neighbor in a mesh with disks
-	disklessAt time.Duration // when a peer without a disk was last known to take part
-	lastSaved  time.Duration // when the newest record of the last run was made
-	stop       suspectStop   // this peer's last stop, as long as it may have cost messages
+	wasLinked  bool          // this peer had a neighbor in its previous run
+	joinedAt   time.Duration // when this peer first had a neighbor in a mesh with disks
+	disklessAt time.Duration // the last known time at which a peer without a disk was in the mesh
+	lastSaved  time.Duration // when the previous run wrote its newest record
+	stop       suspectStop   // this peer's last stop, until it is known whether that stop lost messages
 }
 
-// suspectStop is a stop of this peer in which messages may have been lost without a trace. The zero value is none.
+// suspectStop describes a stop of this peer that may have lost messages undetected. The zero value means no such stop.
 type suspectStop struct {
-	diskless bool          // peers without a disk took part; a peer that has run all the time clears that
-	damaged  bool          // records are unreadable; any neighbor clears that, since it repairs them
+	diskless bool          // the mesh had peers without a disk; reset when it turns out that some peer kept running
+	damaged  bool          // some records are unreadable; reset when any neighbor connects, because the neighbor repairs them
 	at       time.Duration // when this peer was last known to run
-	clock    Clock         // the reading of the oldest clock by which that time is told
-	outages  uint64        // how many outages were declared before the stop
+	// the reading of the oldest clock at startup; if the clock jumps later, the field at is corrected by the jump
+	clock   Clock
+	outages uint64 // how many outages were declared before the stop
 }
 
 const (
-	// outage is the publisher whose gone messages are outages.
+	// outage is the ID of a fictitious publisher. Each outage is recorded as a gone message of this publisher.
 	outage uint64 = 0x6f7574616765
-	// outageMargin keeps an outage apart from the readers that begin with the peers' return.
+	// outageMargin dates an outage slightly before the peers' restart, so that readers that start at the restart get no gap.
 	outageMargin = 50 * time.Millisecond
-	// disklessFor is how long a peer without a disk counts as taking part. Its neighbors say so again in each syncEvery.
+	// disklessFor is how long a peer without a disk counts as part of the mesh after it was last reported. Its neighbors report
+	// it again once per syncEvery.
 	disklessFor = 3 * syncEvery
 )
 
@@ -57,7 +61,7 @@ func (e *Evidence) Outlasted() bool { return e.disks.outlasted }
 // WasLinked reports whether this peer had a neighbor before it last stopped.
 func (e *Evidence) WasLinked() bool { return e.disks.wasLinked }
 
-// Linked says that a neighbor is there. The caller says so again and again of one that has no disk.
+// Linked records that the peer has a neighbor. For a neighbor without a disk, the caller repeats the call periodically.
 func (e *Evidence) Linked(hasDisk bool) {
 	d := &e.disks
 	if !d.linked {
@@ -70,7 +74,7 @@ func (e *Evidence) Linked(hasDisk bool) {
 	}
 }
 
-// learnDisks notes that some peer has a disk, and passes that on.
+// learnDisks records that some peer has a disk, and forwards that fact to the neighbors.
 func (e *Evidence) learnDisks() {
 	if e.disks.inMesh {
 		return
@@ -80,7 +84,8 @@ func (e *Evidence) learnDisks() {
 	e.share(e.diskFact())
 }
 
-// learnDiskless notes when a peer without a disk took part, and passes that on now and then.
+// learnDiskless records a time at which a peer without a disk was in the mesh. It forwards that fact to the neighbors at most
+// once per syncEvery.
 func (e *Evidence) learnDiskless(at time.Duration) {
 	if at > e.disks.disklessAt+syncEvery {
 		e.disks.disklessAt = at
@@ -96,7 +101,7 @@ func (e *Evidence) diskFact() fact {
 	return f
 }
 
-// diskFacts are what a new neighbor is told about disks. A mesh without any says nothing.
+// diskFacts returns the facts about disks for a new neighbor. In a mesh without disks it returns nothing.
 func (e *Evidence) diskFacts() (facts []fact) {
 	if e.disks.inMesh {
 		facts = append(facts, e.diskFact())
@@ -104,7 +109,7 @@ func (e *Evidence) diskFacts() (facts []fact) {
 	return append(facts, e.disklessFacts()...)
 }
 
-// disklessFacts has a fact if a peer without a disk counts as taking part.
+// disklessFacts returns one fact if a peer without a disk was in the mesh within disklessFor, and otherwise nil.
 func (e *Evidence) disklessFacts() []fact {
 	if e.now-e.disks.disklessAt >= disklessFor {
 		return nil
@@ -112,18 +117,18 @@ func (e *Evidence) disklessFacts() []fact {
 	return []fact{{kind: wire.NoteDiskless, at: e.disks.disklessAt}}
 }
 
-// outages is how many outages are known.
+// outages returns the number of known outages.
 func (e *Evidence) outages() uint64 { return e.absences.gone.seq(outage) }
 
 func (s suspectStop) stands() bool {
 	return (s.diskless || s.damaged) && !planted.On(planted.TrustDisks)
 }
 
-// unclearedStop is what remains of the suspicion about this peer's last stop, with all that neighbors have told.
+// unclearedStop returns this peer's last stop, without the reasons for suspicion that the neighbors' evidence has ruled out.
 func (e *Evidence) unclearedStop() suspectStop {
 	s := e.disks.stop
 	at := s.at
-	if c, ok := e.clocks.find(s.clock.ID); ok { // the stop may have been longer than the wall clock said
+	if c, ok := e.clocks.find(s.clock.ID); ok { // the downtime may have been longer than the wall clock showed
 		at += c.Zero - s.clock.Zero
 	}
 	s.diskless = s.diskless && e.coverage.since > at && e.outages() <= s.outages
@@ -131,13 +136,13 @@ func (e *Evidence) unclearedStop() suspectStop {
 	return s
 }
 
-// mayDeclareOutage reports whether this peer may yet declare an outage. That is decided evidenceFor after its start.
+// mayDeclareOutage reports whether this peer may still declare an outage. The peer decides when it has run for evidenceFor.
 func (e *Evidence) mayDeclareOutage() bool {
 	return e.disks.stop.stands() && e.unclearedStop().stands()
 }
 
-// reviewStop clears this peer's last stop, or declares an outage once neighbors have had time to come. It reports whether it
-// is too early for either.
+// reviewStop decides whether this peer's last stop may have lost messages. If neighbors have had time to connect and have not
+// ruled that out, it declares an outage. It returns true if it is too early to decide.
 func (e *Evidence) reviewStop(log Log) (undecided bool) {
 	s := &e.disks.stop
 	if !s.stands() {

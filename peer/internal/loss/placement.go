@@ -7,50 +7,52 @@ import (
 	"hearsay/peer/planted"
 )
 
-// reorder is how much later than a newer message an older one may come, other than as a late arrival.
+// reorder is how long after a newer message an older message may normally arrive. Late arrivals are tracked separately.
 const reorder = 250 * time.Millisecond
 
-// situation is all that decides where a position lies in a peer's time, besides the position itself.
+// situation is the state of the peer that the function place needs to convert a position's times to the peer's time.
 type situation struct {
 	started   time.Time     // when the peer started
-	retain    time.Duration // how long it keeps messages
-	resumedAt time.Duration // when the reader came
+	retain    time.Duration // the peer's retention time
+	resumedAt time.Duration // when the reader resumed
 
 	clock        Clock // the peer's reading of the position's clock
-	clockKnown   bool  // the peer has such a reading
-	clockPrivate bool  // the reading is from a disk that was off for long, so a neighbor's would be better
+	clockKnown   bool  // the peer knows the position's clock
+	clockPrivate bool  // the reading comes from a disk that was off for a long time, so a neighbor's reading would be better
 
 	coverage     coverage // how far back the peer's evidence is complete
 	joined       bool     // the peer is part of a mesh
 	amongDisks   bool     // some peer of the mesh has a data folder
-	mayLearnMore bool     // neighbors that the peer has yet to find may know more
-	placed       bool     // the reader reads already, by the wall clock or from the start
+	mayLearnMore bool     // the peer may still find neighbors that have more evidence
+	placed       bool     // the reader is already reading, after a placement with byWallClock or atStart
 }
 
-// method is how a position is placed.
+// method is the way in which a position's times are converted to the peer's time.
 type method uint8
 
 const (
-	wait        method = iota // it is too early to tell
-	unchanged                 // the earlier placement stands
-	byClock                   // by a clock that the position shares with the peer, and so for good
-	byWallClock               // by the wall clock, until the position's clock is learned
-	atStart                   // not at all: the reader gets all that is kept and that its marks do not cover
+	wait        method = iota // it is too early to decide
+	unchanged                 // the earlier placement remains valid
+	byClock                   // use a mesh clock that both the position and the peer know; this placement is final
+	byWallClock               // use the wall clock until the peer learns the position's clock
+	atStart                   // ignore the times: the reader gets every retained message that its marks do not cover
 )
 
-// placement is where a position lies in a peer's time.
+// placement is the result of converting a position's times to the peer's time.
 type placement struct {
 	Window
 	method method
-	gap    Cause         // why the mesh cannot vouch for the position; empty if it can
-	shift  time.Duration // from the position's times to the peer's
-	ahead  time.Duration // by how much the position lay in the future by its clock, and was moved back
+	gap    Cause         // why messages since the position may be missing; empty if the evidence reaches back to the position
+	shift  time.Duration // the offset that converts the position's times to the peer's times
+	ahead  time.Duration // how far the position was moved back, because its clock put it in the future
 
-	// The reader of a crowded position may or may not have read what was published from uncertainFrom to Since.
+	// uncertainFrom applies to a crowded position. Its reader may or may not have read the messages that were published between
+	// uncertainFrom and Since.
 	uncertainFrom time.Duration
 }
 
-// place decides where a position lies, and whether the evidence reaches back to it. It changes nothing.
+// place converts a position's times to the peer's time, and decides whether the evidence reaches back to the position. It has
+// no side effects.
 func place(p *position.Fields, s situation) placement {
 	trustWallClock := planted.On(planted.TrustWallClock)
 	switch {
@@ -64,7 +66,7 @@ func place(p *position.Fields, s situation) placement {
 
 	made := s.instant(p.Made)
 	wrongClock := made > s.resumedAt+Slack && !trustWallClock
-	// If all peers pass clocks on, an unknown one shows that the chain is broken, whatever the wall clock says.
+	// If all peers forward clocks, an unknown clock proves that the chain of peers is broken, whatever the wall clock says.
 	broken := p.Clock != 0 && !s.coverage.mixed && !trustWallClock
 	covered := !wrongClock && !broken && s.coverage.since <= made
 	trusted := covered || !s.joined || planted.On(planted.TrustPosition)
@@ -87,25 +89,28 @@ func place(p *position.Fields, s situation) placement {
 
 func (s situation) instant(t time.Time) time.Duration { return sinceStart(s.started, t) }
 
-// readsLate reports whether the peer's reading of the clock puts the position in the future. Then the note that brought the
-// reading was held up on its way, and by it the reader would pass over what it expects. Among disks that is a jump instead.
+// readsLate reports whether the peer's reading of the clock puts the position in the future. That happens when the note with
+// the reading was delayed in transit. Using that reading would make the reader skip messages that it expects. In a mesh with
+// disks, the difference is handled as a clock jump instead.
 func (s situation) readsLate(p *position.Fields) bool {
 	made := s.clock.Zero + p.Made.Sub(p.ClockZero)
 	return !s.amongDisks && made-s.resumedAt >= Slack
 }
 
-// byClock places a position by the clock that it shares with the peer, but not in the future. The peer that wrote it may have had
-// a higher reading, from a jump or a fast clock, that this one has yet to hear of.
+// byClock converts a position's times with the mesh clock that both the position and the peer know. It never puts the position
+// in the future. The peer that wrote the position may have had a higher reading, from a jump or a fast clock, that this peer
+// has not received yet.
 func (s situation) byClock(p *position.Fields) placement {
 	shift := s.started.Add(s.clock.Zero).Sub(p.ClockZero)
 	ahead := max(s.instant(p.Made.Add(shift))-s.resumedAt, 0)
 	shift -= ahead
 	result := s.shifted(p, byClock, shift, timeError)
 	result.ahead = ahead
-	// A reading of a clock is late by as long as its note took, and so are the position's times. The margin must leave a reader
-	// of history most of the time that it allows for messages which expire while they are copied.
+	// A clock reading lags by the transit time of its note, so the converted times are too late by that much. The margin is
+	// capped, because a reader of old messages allows some time for messages that expire during backfill. The margin must not
+	// use up most of that time.
 	result.margin = min(Slack, s.retain/16)
-	// Wall clocks that differ as little as this are more likely right than the reading.
+	// If the shift is this small, a delayed clock note is a more likely cause than a wrong wall clock.
 	if heldUp := reorder <= shift && shift < Slack; heldUp && !p.Crowded {
 		result.unmarkedFrom -= shift
 		result.Since = min(result.Since, result.unmarkedFrom)
@@ -113,18 +118,19 @@ func (s situation) byClock(p *position.Fields) placement {
 	return result
 }
 
-// shifted moves the times of a position by so much. A message of a publisher that the position has dropped may seem later than
-// it was by the given error.
+// shifted returns the placement that results from adding shift to the position's times. timeError is how much newer than its
+// real publication time a message may seem, if the position has dropped its publisher's mark.
 func (s situation) shifted(p *position.Fields, m method, shift, timeError time.Duration) placement {
 	since := s.instant(p.Since.Add(shift))
 	w := Window{Since: since - Slack/2, ReportFrom: s.instant(p.ReportFrom.Add(shift)), unmarkedFrom: since}
 	uncertainFrom := never
 	if p.Crowded && !planted.On(planted.SilentCrowding) {
 		w.Since = since - Slack + timeError
-		uncertainFrom = s.instant(p.Complete.Add(shift)) - Slack // two readings of one clock may differ so much
+		uncertainFrom = s.instant(p.Complete.Add(shift)) - Slack // two readings of one clock may differ by Slack
 		w.unmarkedFrom = min(w.Since, uncertainFrom)
 	}
-	if !planted.On(planted.TrustWallClock) { // no position hides what is published after its reader is back
+	// A position must never hide messages that are published after its reader has resumed.
+	if !planted.On(planted.TrustWallClock) {
 		w.Since = min(w.Since, s.resumedAt)
 		w.ReportFrom = min(w.ReportFrom, s.resumedAt)
 		w.unmarkedFrom = min(w.unmarkedFrom, s.resumedAt)
@@ -132,7 +138,8 @@ func (s situation) shifted(p *position.Fields, m method, shift, timeError time.D
 	return placement{Window: w, method: m, shift: shift, uncertainFrom: uncertainFrom}
 }
 
-// atStart has the reader get all that is kept and that its marks do not cover. Better a message twice than not at all.
+// atStart returns a placement that delivers every retained message that the position's marks do not cover. A duplicate is
+// better than a loss.
 func (s situation) atStart(p *position.Fields) placement {
 	since := s.resumedAt - 2*s.retain
 	return placement{

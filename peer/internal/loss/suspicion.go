@@ -9,23 +9,28 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A new date (doubt.go) helps only the readers of the peers that gave it. A resumed reader may be at a peer that has the old date.
-// Its own start may also have been through an outage that was longer than guessed, which no date of a message can make up for. So a
-// peer that gets a message which may be such a reader's tells the mesh between which times that reader began. The reader gets a gap.
+// Correcting a message's date (doubt.go) helps only the readers at the peers that made the correction. A reader may resume at a
+// peer that still has the old date. The reader's own start time may also be wrong, if a downtime since then was longer than
+// estimated. No correction of the message's date can compensate for that.
+//
+// So when a peer receives a message that such a reader might skip, it sends a suspicion to the mesh: the range of start times
+// that are affected. A resumed reader that started in that range gets a gap.
 
 const (
-	// noteSuspect is a suspicion. Age is that of suspicion.until, Count is that of suspicion.arrived in milliseconds, and Subject is
-	// the time from suspicion.from to suspicion.until in milliseconds.
+	// noteSuspect is the kind of note that carries a suspicion. Age is the age of suspicion.until. Count is the age of
+	// suspicion.arrived in milliseconds. Subject is the time from suspicion.from to suspicion.until in milliseconds.
 	noteSuspect wire.NoteKind = "suspect"
-	// noteAlone is only saved, and never sent. No reader has begun at this peer, or beside it, for the time of Age.
+	// noteAlone is only saved, and never sent. It means that no reader has started at this peer or its neighbors for the
+	// duration Age.
 	noteAlone wire.NoteKind = "alone"
 )
 
-// suspicion says that a reader which began between two times may take a message for older than its start, and be wrong.
+// suspicion is a range of start times. A reader that started in this range may skip a message that wrongly seems older than the
+// reader's start.
 type suspicion struct {
 	from, until time.Duration
-	arrived     time.Duration // when the message came; a reader that had read everything later has been told
-	redated     bool          // this peer has the message at its latest date, so the readers that began here get it
+	arrived     time.Duration // when the message arrived; a reader that was up to date after this time already got its gap
+	redated     bool          // this peer gave the message its latest possible date, so readers that started here do get it
 }
 
 func (s suspicion) fact() fact {
@@ -36,7 +41,7 @@ func (f fact) suspicion() suspicion {
 	return suspicion{from: f.at - ofMillis(f.subject), until: f.at, arrived: f.second}
 }
 
-// covers reports whether s says about all that other does.
+// covers reports whether s includes other, within a tolerance.
 func (s suspicion) covers(other suspicion) bool {
 	return s.from <= other.from+clockTolerance && other.until <= s.until+timeError && other.arrived <= s.arrived+lateAfter
 }
@@ -45,10 +50,12 @@ func (s suspicion) union(other suspicion) suspicion {
 	return suspicion{min(s.from, other.from), max(s.until, other.until), max(s.arrived, other.arrived), s.redated && other.redated}
 }
 
-// suspicions are all that a peer knows of.
+// suspicions holds all suspicions that a peer knows of.
 type suspicions struct {
-	list    []suspicion // in the order of their arrivals
-	pending *suspicion  // the sum of this peer's own since the last review, so that a long catch-up makes few notes
+	list []suspicion // sorted by suspicion.arrived
+	// pending is the union of this peer's own suspicions since the last review. Merging them keeps the number of notes small
+	// during a long catch-up.
+	pending *suspicion
 }
 
 func (all *suspicions) facts() (facts []fact) {
@@ -58,7 +65,7 @@ func (all *suspicions) facts() (facts []fact) {
 	return facts
 }
 
-// learnSuspicion adds a suspicion, and passes news on. At the limit the two oldest become one.
+// learnSuspicion adds a suspicion, and forwards it to the neighbors if it is new. At the limit, the two oldest are merged.
 func (e *Evidence) learnSuspicion(s suspicion) {
 	all := &e.suspicions
 	if slices.ContainsFunc(all.list, func(known suspicion) bool { return known.covers(s) }) {
@@ -74,7 +81,7 @@ func (e *Evidence) learnSuspicion(s suspicion) {
 	e.share(s.fact())
 }
 
-// suspect notes a suspicion of this peer's own.
+// suspect records a suspicion that this peer has raised itself.
 func (e *Evidence) suspect(s suspicion) {
 	if earlier := e.suspicions.pending; earlier != nil {
 		s = s.union(*earlier)
@@ -90,16 +97,17 @@ func (e *Evidence) reviewSuspicions() {
 	}
 }
 
-// exposure is the time before this peer's start in which a reader may have begun at it, or at a peer that was linked to it.
+// exposure is the period before this run in which a reader may have started at this peer, or at a peer that was linked to it.
 type exposure struct {
-	until time.Duration // when that time ended
+	until time.Duration // when the period ended
 
 	linked    bool          // the peer has a neighbor now
-	hasReader bool          // a reader with a position has begun in this run
-	endedAt   time.Duration // when the peer last had a neighbor, or a run with such a reader ended
+	hasReader bool          // a reader with a position has started in this run
+	endedAt   time.Duration // when the peer last had a neighbor, or when the last run that had a reader with a position ended
 }
 
-// facts has a fact unless a reader may begin now. Without one, the exposure lasts until the folder's last record.
+// facts returns the end of the exposure as a fact to save. It returns nil while the peer has a neighbor or a reader. If the
+// fact is missing after a restart, the exposure lasts until the folder's last record.
 func (x *exposure) facts() []fact {
 	if x.linked || x.hasReader {
 		return nil
@@ -107,7 +115,7 @@ func (x *exposure) facts() []fact {
 	return []fact{{kind: noteAlone, at: x.endedAt}}
 }
 
-// HasNeighbors says whether the peer has a neighbor now.
+// HasNeighbors records whether the peer has a neighbor now.
 func (e *Evidence) HasNeighbors(linked bool) {
 	if x := &e.exposure; linked != x.linked {
 		x.linked = linked
@@ -116,7 +124,8 @@ func (e *Evidence) HasNeighbors(linked bool) {
 	}
 }
 
-// ReaderBegins says that a reader gets its first position. For publishers without a mark, such a reader begins with this run.
+// ReaderBegins records that a reader gets its first position. For publishers without a mark, such a reader starts at the
+// beginning of this run.
 func (e *Evidence) ReaderBegins() {
 	if !e.exposure.hasReader {
 		e.exposure.hasReader = true
@@ -124,7 +133,8 @@ func (e *Evidence) ReaderBegins() {
 	}
 }
 
-// Dated says that this peer takes a message at a date, which Date has moved forward by so much.
+// Dated records that this peer accepts a message with the given date, and raises suspicions if necessary. moved is how far Date
+// has moved the date forward.
 func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	if moved > 0 {
 		e.suspect(suspicion{from: date - moved, until: date, arrived: e.now, redated: true})
@@ -137,8 +147,8 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	}
 }
 
-// mayPassOver reports whether a suspected message may seem older than the start of a resumed reader. A reader gets the messages since
-// its first peer started, but is told of absent ones only since it came itself.
+// mayPassOver reports whether a message that s describes may seem older than the start of a resumed reader. Two start times
+// matter. The reader gets the messages since its first peer started, but gets loss reports only since it first connected.
 func (c *Cursor) mayPassOver(e *Evidence, s suspicion) bool {
 	ahead := c.resumed.ahead
 	if s.from < c.Since+ahead {
@@ -151,14 +161,14 @@ func (c *Cursor) mayPassOver(e *Evidence, s suspicion) bool {
 	return c.ReportFrom-c.margin <= s.until && slices.ContainsFunc(e.absences.gone, untold)
 }
 
-// reportSuspicions gives a resumed reader a gap, once, if it may have passed over a message that is younger than it looks.
+// reportSuspicions gives a resumed reader one gap if it may have skipped a message that is newer than its date says.
 func (c *Cursor) reportSuspicions(e *Evidence) {
 	from := c.resumed
 	if len(e.suspicions.list) == 0 || from.method == atStart || planted.On(planted.SilentSuspicion) {
 		return
 	}
-	// An idle folder saves nothing, so after an outage that was guessed too short its clock passes the same readings again. The
-	// position may then seem newer than it is, by as much as the wall clock of its writer was off.
+	// An idle peer saves nothing. So if it underestimates its downtime, its clock repeats readings that it has already shown.
+	// The position may then seem newer than it is, by the error of the wall clock of the peer that wrote it.
 	readUntil := c.ReadUntil(e) - Bounded(from.move.Shift).Abs()
 	told := max(readUntil-lateAfter, from.suspectedUntil)
 	for _, s := range e.suspicions.list {

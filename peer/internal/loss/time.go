@@ -6,11 +6,11 @@ import (
 )
 
 const (
-	// Century bounds every time, so that sums do not overflow whatever a position or a note says.
+	// Century bounds every time, so that sums cannot overflow, whatever values a position or a note contains.
 	Century = 100 * 365 * 24 * time.Hour
-	// LongAgo is before every time.
+	// LongAgo is earlier than every real time.
 	LongAgo = -Century
-	// never is after every time.
+	// never is later than every real time.
 	never time.Duration = math.MaxInt64
 
 	// Slack is how much the wall clocks of two peers may differ before one counts as wrong.
@@ -22,7 +22,7 @@ const (
 // Bounded limits a time to a century before or after the peer's start.
 func Bounded(d time.Duration) time.Duration { return min(max(d, -Century), Century) }
 
-// inMillis converts a duration for a note. It rounds up, and takes a negative one for 0.
+// inMillis converts a duration to milliseconds for a note. It rounds up, and returns 0 for a negative duration.
 func inMillis(d time.Duration) uint64 {
 	return uint64((max(d, 0) + time.Millisecond - 1).Milliseconds())
 }
@@ -32,5 +32,5 @@ func ofMillis(n uint64) time.Duration {
 	return time.Duration(min(n, uint64(Century.Milliseconds()))) * time.Millisecond
 }
 
-// sinceStart converts a time of the wall clock to one that counts from the peer's start.
+// sinceStart converts a wall clock time to a duration since the peer's start.
 func sinceStart(started, t time.Time) time.Duration { return Bounded(t.Sub(started)) }

@@ -6,26 +6,28 @@ import (
 	"hearsay/peer/wire"
 )
 
-// watermark stands for the absences that a limit has dropped. A reader that expects messages from before it is told of a gap.
+// watermark summarizes the absences that were dropped at a limit. A reader that expects messages from before the watermark gets
+// a gap.
 //
-// A reader that is here when a table overflows has been told of each absence by name, so the watermark concerns only readers
-// that come later, and those whose peer may never have heard the names.
+// A reader that is connected when a table overflows has already got a report for each absence. So the watermark affects only
+// readers that connect later, and readers whose peer may never have received the individual absences.
 type watermark struct {
 	at          time.Duration // no dropped absence was published later; LongAgo if none was dropped
-	surprisedAt time.Duration // when a neighbor last named a gone message that this peer did not know of
+	surprisedAt time.Duration // when a neighbor last reported a gone message that this peer did not know of
 }
 
-// surpriseFor is how long after such a surprise a neighbor's watermark may stand for more of them. It spans one retelling.
+// surpriseFor is how long after watermark.surprisedAt a neighbor's watermark may cover more losses that this peer does not know
+// of. It is long enough for the neighbor to send all its evidence again once.
 const surpriseFor = 2 * retellEvery
 
-// raise reports whether the watermark has risen.
+// raise raises the watermark to at least the given time, and reports whether it has changed.
 func (w *watermark) raise(published time.Duration) bool {
 	rises := published > w.at
 	w.at = max(w.at, published)
 	return rises
 }
 
-// facts tells of the watermark, if there is one.
+// facts returns the watermark as a fact, or nil if no absence was dropped.
 func (w watermark) facts() []fact {
 	if w.at == LongAgo {
 		return nil
@@ -33,11 +35,12 @@ func (w watermark) facts() []fact {
 	return []fact{{kind: wire.NoteDropped, at: w.at}}
 }
 
-// learnWatermark takes a neighbor's. It comes behind the absences that the neighbor can name. If this peer knew all of those,
-// it has kept up with the neighbor, and its readers were told of the older ones too.
+// learnWatermark processes a neighbor's watermark, which the neighbor sends after its list of absences. If this peer already
+// knew all those absences, it has kept up with the neighbor. Its readers then already got reports for the older absences too.
 func (e *Evidence) learnWatermark(at time.Duration) {
 	w := &e.watermark
-	if at <= w.at+timeError { // each hop makes a time a little later, and it must not creep
+	// Each hop makes a time slightly later. The tolerance keeps the watermark from drifting forward.
+	if at <= w.at+timeError {
 		return
 	}
 	w.raise(at)
@@ -48,7 +51,7 @@ func (e *Evidence) learnWatermark(at time.Duration) {
 	}
 }
 
-// reportUnnamed tells the reader of a gap if it may expect one of the unnamed messages that were published up to then.
+// reportUnnamed gives the reader a gap if it may expect a message that a watermark covers. published is the watermark's time.
 func (c *Cursor) reportUnnamed(e *Evidence, published time.Duration) {
 	if published == LongAgo || published < max(c.ReportFrom, c.unmarkedFrom) {
 		return
@@ -57,6 +60,6 @@ func (c *Cursor) reportUnnamed(e *Evidence, published time.Duration) {
 	c.toldUntil = max(c.toldUntil, min(published+timeError, e.now))
 }
 
-// ToldUntil is the time before which a gap has told the reader of all absent messages, or LongAgo. Its position keeps that as
-// its ReportFrom, so that the watermark does not give it the same gap again.
+// ToldUntil returns the time before which all absent messages are covered by a gap that the reader already got, or LongAgo. The
+// reader's position stores this time as ReportFrom, so that the watermark does not cause the same gap again.
 func (c *Cursor) ToldUntil() time.Duration { return c.toldUntil }

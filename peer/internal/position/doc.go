@@ -1,12 +1,13 @@
-// Package position turns a reader's position into its text, and back. It is pure, and knows nothing of logs or readers:
-// package journal keeps a position up to date, and package loss decides what it means at another peer.
+// Package position encodes a reader's position as text, and decodes it. A position is the offset from which a reader resumes.
+// It contains one high-water mark, or "mark", per publisher. The package is pure, and knows nothing about logs or readers.
+// Package journal keeps a position up to date, and package loss interprets it at another peer.
 //
-// The text is opaque to users, and safe in a URL and an HTTP header. Programs store it for years, and take it from one release
-// to another, so every release must read what every other one writes.
+// The text is opaque to users, and safe in a URL and an HTTP header. Programs store it for years and across upgrades, so every
+// release must be able to read the text of every other release.
 //
 // # The text
 //
-// It is unpadded URL-safe base64 of:
+// The text is the unpadded URL-safe base64 encoding of:
 //
 //	form      one byte, always 1
 //	since     varint, Unix milliseconds
@@ -16,8 +17,8 @@
 //
 // # The trailer
 //
-// Form 1 has no room for further fields, and release 0.2 refuses any other form. So these fields travel as marks, behind the
-// true ones:
+// Form 1 has no room for more fields, and release 0.2 rejects any other form. So the following fields are encoded as extra
+// marks after the real marks:
 //
 //	clock     8 bytes
 //	flags     uvarint: 1 is Gap, 2 is Crowded
@@ -25,12 +26,13 @@
 //	times     ClockZero, ReportFrom and Complete: varints, milliseconds after since
 //	groups    pairs of a count of marks and a time at which the newest of them was published
 //
-// The trailer is cut into pieces of eight bytes, and each is written as a mark with the number 1. A last mark, the seal, has a
-// tag, a checksum and the number of pieces. A peer that knows no trailer takes all these for publishers that it never meets.
-// When that peer writes the position again, the seal no longer fits, and they stay ordinary marks.
+// The trailer is split into pieces of eight bytes. Each piece is written as a mark with the sequence number 1. A final mark,
+// the seal, contains a tag, a checksum and the number of pieces. An older peer that does not know trailers treats these marks
+// as publishers that it never sees. When that peer writes the position again, the seal no longer matches, so the pieces remain
+// ordinary marks.
 //
 // # What the text does not keep
 //
-// Times are cut to milliseconds. The time of a mark comes back later than it was, and never earlier: as the time of its group,
-// or as Made if the position has too few marks for groups.
+// Times are truncated to milliseconds. A decoded mark's time can be later than the original, but never earlier. It is the time
+// of the mark's group, or Made if the position has too few marks for groups.
 package position
