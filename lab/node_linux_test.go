@@ -136,7 +136,7 @@ func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 		{"StopsReading", "protocol", "stopped reading"},
 		{"EndlessLine", "protocol", "over 2MiB without a line break"},
 		{"Storm", "protocol", "sends a storm"},
-		{"OtherWorkload", "protocol", "the lab has echo, unique-ids, broadcast and g-counter"},
+		{"OtherWorkload", "protocol", "the lab has echo, unique-ids, broadcast"},
 		{"KeepsFields", "protocol", `leave out the field "message"`},
 		{"Invents", "invented", "lists 42 in a read"},
 		{"Encoded", "traced", "7000001: the lab saw the value in no message"},
@@ -166,13 +166,13 @@ func TestNodeFlagsAreChecked(t *testing.T) {
 	wantBad(t, 2, "leave out --engine sim", "--node", "true", "--engine", "sim")
 	wantBad(t, 2, "--topology is for --node", "--topology", "line")
 	wantBad(t, 2, "--workload is for --node", "--workload", "echo")
-	wantBad(t, 2, "one of echo, unique-ids, broadcast and g-counter", "--node", "true", "--workload", "kafka")
+	wantBad(t, 2, "one of echo, unique-ids, broadcast", "--node", "true", "--workload", "paxos")
 	wantBad(t, 2, "echo has none", "run", "challenge-1", "--node", "true", "--topology", "line")
 	wantBad(t, 2, "name their command", "run", "challenge-4", "--engine", "sim")
 	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
 	wantBad(t, 2, "hearsay's own peers", "--node", "true", "--data")
 	wantBad(t, 2, "name their command", "run", "1-one", "--engine", "sim")
-	wantBad(t, 2, "1-one, 2-many", "run", "kafka", "--node", "true")
+	wantBad(t, 2, "1-one, 2-many", "run", "paxos", "--node", "true")
 	wantBad(t, 3, "means nothing for nodes", "run", "churn", "--node", "true")
 }
 

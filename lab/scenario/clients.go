@@ -66,17 +66,20 @@ func (s *Scenario) checkWorkload(r *reader) {
 
 // clientsStep starts the clients. They go on beside the steps that follow.
 type clientsStep struct {
-	rate  quantity.Rate // of all of them together
-	lasts time.Duration
+	rate    quantity.Rate // of all of them together
+	lasts   time.Duration
+	perNode int // Zero selects the workload's default.
 }
 
 func readClients(r *reader, n *yaml.Node, kind string) action {
 	s := &clientsStep{}
-	had := r.mapping(n, kind, fields{"rate": &s.rate, "for": &s.lasts})
+	had := r.mapping(n, kind, fields{"rate": &s.rate, "for": &s.lasts, "per-node": &s.perNode})
 	switch {
 	case n.Kind != yaml.MappingNode:
 	case !had["rate"] || !had["for"]:
 		r.fail(n.Line, "clients does not say how often or for how long", "write clients: {rate: 10/s, for: 20s}")
+	case had["per-node"] && (s.perNode < 1 || s.perNode > maelstrom.MaxClientsPerNode):
+		r.fail(n.Line, fmt.Sprintf("a node cannot have %d clients", s.perNode), "choose per-node from 1 to %d", maelstrom.MaxClientsPerNode)
 	case float64(s.rate)*s.lasts.Seconds() > maelstrom.MaxOperations/2: // chance decides how many there are
 		r.fail(n.Line, fmt.Sprintf("%v for %v are too many operations", s.rate, s.lasts), "a run has up to %d", maelstrom.MaxOperations/2)
 	}
@@ -97,7 +100,7 @@ func (s *clientsStep) check(c *checker) {
 
 func (s *clientsStep) do(_ context.Context, r *run) error {
 	r.say("%s", s)
-	r.nodes.StartClients(s.rate.Gap(), s.lasts)
+	r.nodes.StartClients(s.rate.Gap(), s.lasts, s.perNode)
 	return nil
 }
 

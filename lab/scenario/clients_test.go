@@ -13,7 +13,7 @@ import (
 func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
 	const clients = "clients: {rate: 5/s, for: 1s}"
 	for _, c := range []struct{ head, steps, expect, want string }{
-		{"workload: kafka", clients, "wrong: 0", "one of echo, unique-ids, broadcast and g-counter"},
+		{"workload: paxos", clients, "wrong: 0", "one of echo, unique-ids, broadcast"},
 		{"workload: echo, topology: line", clients, "wrong: 0", "echo has no topology"},
 		{"workload: echo", "send", "wrong: 0", "send is for broadcast"},
 		{"workload: echo", clients, "lost: 0", "lost is not for the workload echo"},

@@ -37,7 +37,7 @@ type nodeFleet interface {
 	Broken() bool
 	Workload() maelstrom.Workload
 	StopPolling()
-	StartClients(gap, lasts time.Duration)
+	StartClients(gap, lasts time.Duration, perNode int)
 	AwaitClients(context.Context) error
 	ReadAll(context.Context) error
 	Conclude()

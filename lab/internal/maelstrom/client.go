@@ -48,8 +48,12 @@ type client struct {
 
 type request struct {
 	labBody
-	id        int  // it grows with each request of any client
-	operation bool // it is not init, topology or one of the lab's own reads
+	session   *session
+	client    string     // The session's name when the request was sent.
+	op        *operation // It is nil unless the workload has a history.
+	call      call       // It is zero unless the workload has a history.
+	id        int        // it grows with each request of any client
+	operation bool       // it is not init, topology or one of the lab's own reads
 	at        time.Time
 	since     time.Time                      // the same, by Cluster.awake
 	lines     int                            // that the node had written by then
@@ -80,16 +84,24 @@ func (cl *client) awaits(kind string) bool {
 	return slices.ContainsFunc(cl.pending, func(r *request) bool { return r.Type == kind })
 }
 
-func (c *Cluster) ask(n *node, body labBody) *request {
-	client := c.clientOf(n)
-	c.lastID++
-	c.lastMsgID[client]++
-	body.MsgID = c.lastMsgID[client]
-	r := &request{labBody: body, id: c.lastID, at: c.Now(), since: c.awake(), lines: n.lines}
-	r.operation = n.ready && (body.Type != typeRead || !c.polling)
+// ask sends a request that belongs to no history.
+func (c *Cluster) ask(s *session, body labBody) *request {
+	r := c.submit(s, body)
+	r.operation = c.nodeOf(s).ready && (body.Type != typeRead || !c.polling)
 	if r.operation {
 		c.countOperation()
 	}
+	return r
+}
+
+// submit writes a client's request to its node.
+func (c *Cluster) submit(s *session, body labBody) *request {
+	n := c.nodeOf(s)
+	client := s.name
+	c.lastID++
+	c.lastMsgID[client]++
+	body.MsgID = c.lastMsgID[client]
+	r := &request{labBody: body, session: s, client: client, id: c.lastID, at: c.Now(), since: c.awake(), lines: n.lines}
 	n.pending = append(n.pending, r)
 	text := body.encode()
 	number := c.tap.Message(Client, n.Number, body.Type, shown(text), c.Now(), c.Now())
@@ -116,7 +128,7 @@ func (c *Cluster) sendInit(n *node) {
 	for i := range c.nodes {
 		names = append(names, Name(i+1))
 	}
-	c.ask(n, labBody{Type: typeInit, NodeID: n.Name, NodeIDs: names})
+	c.ask(c.firstSession(n), labBody{Type: typeInit, NodeID: n.Name, NodeIDs: names})
 }
 
 func (c *Cluster) sendTopology(n *node) {
@@ -128,7 +140,7 @@ func (c *Cluster) sendTopology(n *node) {
 		}
 		topology[each.Name] = names
 	}
-	c.ask(n, labBody{Type: typeTopology, Topology: topology})
+	c.ask(c.firstSession(n), labBody{Type: typeTopology, Topology: topology})
 }
 
 // Started returns nil once a node has answered init and, for broadcast, topology. Otherwise it returns ErrStarting, or why it never will.
@@ -160,7 +172,7 @@ func (c *Cluster) Request(number int, text string, done func(answer string, err 
 	if !n.ready {
 		return fleet.Published{}, ErrStarting
 	}
-	r, err := c.invoke(n, text)
+	r, err := c.invoke(c.firstSession(n), text)
 	if err != nil {
 		return fleet.Published{}, err
 	}
@@ -175,8 +187,8 @@ func (c *Cluster) Request(number int, text string, done func(answer string, err 
 func (c *Cluster) take(l *Line) (*node, *request) {
 	id, _ := integer(l.body["in_reply_to"]) // no request has the ID 0
 	for _, n := range c.nodes {
-		i := slices.IndexFunc(n.pending, func(r *request) bool { return r.MsgID == id })
-		if i >= 0 && c.clientOf(n) == l.dest {
+		i := slices.IndexFunc(n.pending, func(r *request) bool { return r.MsgID == id && r.client == l.dest })
+		if i >= 0 {
 			r := n.pending[i]
 			n.pending = slices.Delete(n.pending, i, i+1)
 			return n, r
@@ -192,6 +204,10 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 		return false
 	}
 	c.tap.Arrived(c.tapLine(from, Client, l), Client, c.Now())
+	if r.op != nil {
+		c.callAnswered(n, r, l)
+		return true
+	}
 	flaw := l.malformed(r.Type, c.workload.field(r.Type))
 	switch {
 	case n.givenUp:
@@ -257,9 +273,7 @@ func (c *Cluster) fail(n *node, r *request, p problem) {
 	if !c.storming() || p.kind != kindSilent {
 		c.complain(n, p)
 	}
-	if t := c.tally(r.Type); t.node == nil && p.note {
-		t.node = n
-		t.failure = p
+	if t := c.tally(r.Type); p.note && t.noteFailure(n, p) {
 		t.unhandled = p.kind == kindSilent && n.lines == r.lines
 	}
 	if r.Type == typeRead && n.wantRead > 0 {
@@ -278,10 +292,12 @@ func (c *Cluster) retryRead(n *node, p problem) {
 
 // refuse ends a request without an acknowledgement.
 func (c *Cluster) refuse(n *node, r *request, why error) {
-	switch r.Type {
-	case typeBroadcast:
+	switch {
+	case r.op != nil:
+		r.op.completed = c.Now()
+	case r.Type == typeBroadcast:
 		c.emit(n, fleet.Event{Kind: Refused, Message: &r.value.message})
-	case typeAdd:
+	case r.Type == typeAdd:
 		c.counter.mayAdd(*r.Delta)
 	}
 	r.end("", why)
@@ -298,12 +314,13 @@ func (c *Cluster) Poll() {
 			c.read(n)
 		}
 	}
+	c.finish()
 }
 
 func (c *Cluster) readIsDue(n *node) bool {
 	waited := c.clock.wall.Sub(n.readAt)
 	switch {
-	case !c.workload.Reads() || n.awaits(typeRead):
+	case !c.spec.finalReads || c.driver != nil || n.awaits(typeRead):
 		return false
 	case n.wantRead > 0 && n.failedReads > 0:
 		return waited >= retryEvery
@@ -314,24 +331,28 @@ func (c *Cluster) readIsDue(n *node) bool {
 }
 
 func (c *Cluster) read(n *node) {
-	c.ask(n, labBody{Type: typeRead})
+	c.ask(c.firstSession(n), labBody{Type: typeRead})
 	n.readAt = c.clock.wall
 	n.idle = min(n.idle+1, maxIdle)
 }
 
 func (c *Cluster) expire(n *node) {
-	for len(n.pending) > 0 && c.awake().Sub(later(n.pending[0].since, n.resumed)) > answerWithin {
+	for len(n.pending) > 0 && c.awake().Sub(later(n.pending[0].since, n.resumed)) > c.spec.timeout {
 		r := n.pending[0]
 		n.pending = n.pending[1:]
 		c.report.Unanswered++
-		p := silent(r.Type, n.lines-r.lines, n.clue)
+		p := silent(r.Type, c.spec.timeout, n.lines-r.lines, n.clue)
 		c.fail(n, r, *cmp.Or(r.stray, &p))
 	}
 }
 
 // ReadAll asks for a new read of each node. Busy says when that is over.
 func (c *Cluster) ReadAll() {
-	if !c.workload.Reads() {
+	if !c.spec.finalReads {
+		return
+	}
+	if c.driver != nil {
+		_, c.finishing = c.driver.(finisher)
 		return
 	}
 	c.finalAfter = c.lastID
@@ -343,5 +364,5 @@ func (c *Cluster) ReadAll() {
 
 // Busy reports whether the clients are at work, or a running node has yet to answer an operation or the read of ReadAll.
 func (c *Cluster) Busy() bool {
-	return c.loading() || slices.ContainsFunc(c.nodes, func(n *node) bool { return n.running() && (n.wantRead > 0 || n.operating()) })
+	return c.loading() || c.finishing || slices.ContainsFunc(c.nodes, func(n *node) bool { return n.running() && (n.wantRead > 0 || n.operating()) })
 }

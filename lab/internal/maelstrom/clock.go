@@ -34,7 +34,7 @@ func (c *Cluster) Deadline() time.Time {
 	if len(c.network.flying) > 0 {
 		due = c.network.flying[0].due
 	}
-	if (due.IsZero() || c.load.next.Before(due)) && c.freeNode() != nil {
+	if (due.IsZero() || c.load.next.Before(due)) && c.freeSession() != nil {
 		due = c.load.next
 	}
 	if c.clock.pace.Paused || due.IsZero() {

@@ -6,6 +6,7 @@
 //	network.go, clock.go                 messages between nodes, and the time by which they travel
 //	service.go, store.go                 seq-kv, lin-kv and lww-kv
 //	client.go, load.go, workload.go      the lab's requests, when clients make them, and what they ask
+//	specs.go, session.go, history.go     the list of workloads, the clients of a node, and operations that form a history
 //	values.go, recognize.go, spans.go    broadcast: which node has which value, and by which message
 //	stable.go, answers.go, counter.go    broadcast's stable latencies, and the judges of the other workloads
 //	problems.go, crash.go                the sentences for nodes that misbehave
@@ -62,6 +63,7 @@ type Cluster struct {
 	shell    Shell
 	tap      Tap
 	workload Workload
+	spec     spec
 	live     bool // the workload is not a scenario's
 	topology Topology
 	rng      *rand.Rand
@@ -76,6 +78,9 @@ type Cluster struct {
 	// Of the clients.
 	polling          bool // the lab sends reads of its own
 	load             load
+	sessions         []*session // The clients that take turns in the load.
+	clientNames      int        // How many names the clients have used.
+	finishing        bool       // The driver is making its final operations.
 	atFirstOperation clock
 	lastID           int            // of their requests
 	lastMsgID        map[string]int // by client
@@ -83,6 +88,7 @@ type Cluster struct {
 	tallies          []*tally
 
 	// Of the workloads.
+	driver   driver // It is nil unless the workload has a history.
 	values   []*value
 	invented map[string]bool
 	carriers map[carrier]bool
@@ -109,7 +115,8 @@ func New(now time.Time, workload Workload, topology Topology, seed uint64, shell
 	if workload != Broadcast {
 		topology = "total"
 	}
-	return &Cluster{
+	c := &Cluster{
+		spec:  workload.spec(),
 		shell: shell, tap: tap, workload: workload, topology: topology, rng: rand.New(rand.NewPCG(seed, 0)),
 		clock:     clock{wall: now, now: now, pace: fleet.Pace{Speed: 1}},
 		services:  newServices(seed),
@@ -121,6 +128,10 @@ func New(now time.Time, workload Workload, topology Topology, seed uint64, shell
 		carriers:  map[carrier]bool{},
 		ids:       map[idHash]idOrigin{},
 	}
+	if c.spec.newDriver != nil {
+		c.driver = c.spec.newDriver(c)
+	}
+	return c
 }
 
 // Peers are the nodes, in the order of their numbers.
@@ -186,6 +197,7 @@ func (c *Cluster) Do(f fleet.Fault) {
 	c.network.faults = c.network.faults.With(f)
 	if len(c.nodes) == 0 {
 		c.nodes = make([]*node, len(f.Peers))
+		c.addSessions(1)
 	}
 	for _, number := range f.Peers {
 		n := c.nodes[number-1]

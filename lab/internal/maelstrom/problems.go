@@ -138,8 +138,8 @@ func silentAtStart(request string, stderr []string) problem {
 }
 
 // silent takes how many other lines the node has written since the request, and its clue.
-func silent(request string, lines int, clue string) problem {
-	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, answerWithin)
+func silent(request string, timeout time.Duration, lines int, clue string) problem {
+	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, timeout)
 	switch {
 	case lines >= swampedLines:
 		text += fmt.Sprintf("it wrote %s other lines in that time, so it may retry until a cut heals, or be caught in a storm; answer the client first",

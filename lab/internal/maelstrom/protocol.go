@@ -48,6 +48,9 @@ type labBody struct {
 	Message   *int                `json:"message,omitempty"`
 	Echo      *string             `json:"echo,omitempty"`
 	Delta     *int                `json:"delta,omitempty"`
+	Key       json.RawMessage     `json:"key,omitempty"`
+	From      *int                `json:"from,omitempty"`
+	To        *int                `json:"to,omitempty"`
 	Value     json.RawMessage     `json:"value,omitempty"`
 	InReplyTo json.RawMessage     `json:"in_reply_to,omitempty"`
 	Code      int                 `json:"code,omitempty"`
@@ -174,11 +177,6 @@ func (l *Line) open(envelope object) {
 // malformed says why an answer does not fit Maelstrom's schema, or is nil. Field is the one that it must have, or empty. Of
 // init_ok, Maelstrom checks only the type.
 func (l *Line) malformed(request, field string) *problem {
-	allowed := []string{"type", "in_reply_to", "msg_id"}
-	if field != "" {
-		allowed = append(allowed, field)
-	}
-	extra, hasExtra := l.body.extra(allowed...)
 	_, whole := integer(l.body[field])
 	switch {
 	case l.kind != request+"_ok":
@@ -189,6 +187,18 @@ func (l *Line) malformed(request, field string) *problem {
 		return new(noList(l.rawBody))
 	case field == "value" && !whole:
 		return new(malformedAnswer(request, l.rawBody, "put the counter, even if it is 0, as a whole number into the field value"))
+	}
+	return l.wrongFields(request, field)
+}
+
+// wrongFields says which field an answer lacks or must not have, or is nil.
+func (l *Line) wrongFields(request, field string) *problem {
+	allowed := []string{"type", "in_reply_to", "msg_id"}
+	if field != "" {
+		allowed = append(allowed, field)
+	}
+	extra, hasExtra := l.body.extra(allowed...)
+	switch {
 	case field != "" && l.body[field] == nil:
 		return new(malformedAnswer(request, l.rawBody, "it lacks the field "+field))
 	case hasExtra:

@@ -3,7 +3,6 @@ package maelstrom
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,22 +20,20 @@ const (
 	GCounter  Workload = "g-counter"
 )
 
-const workloadNames = "echo, unique-ids, broadcast and g-counter"
-
 // answerEvery is how often an echo or an ID of one node becomes an event, unless a person has asked for it.
 const answerEvery = 100 * time.Millisecond
 
 // UnmarshalText accepts the workloads that the lab has.
 func (w *Workload) UnmarshalText(text []byte) error {
-	if !slices.Contains([]Workload{Echo, UniqueIDs, Broadcast, GCounter}, Workload(text)) {
-		return fmt.Errorf("the lab has no workload %.40q: write it as one of %s", text, workloadNames)
+	if Workload(text).spec().name == "" {
+		return fmt.Errorf("the lab has no workload %.40q: write it as one of %s", text, workloadNames())
 	}
 	*w = Workload(text)
 	return nil
 }
 
 // Reads reports whether the nodes keep something, which a final read shows.
-func (w Workload) Reads() bool { return w == Broadcast || w == GCounter }
+func (w Workload) Reads() bool { return w.spec().finalReads }
 
 // field is the one field that the answer to a request has beside the usual ones, or empty.
 func (w Workload) field(request string) string {
@@ -59,9 +56,9 @@ func (c *Cluster) SetLive() { c.live = true }
 // chooseWorkload is the remedy for a node of another workload.
 func (c *Cluster) chooseWorkload() string {
 	if c.live {
-		return "name its workload with --workload: the lab has " + workloadNames
+		return "name its workload with --workload: the lab has " + workloadNames()
 	}
-	return "run a challenge for its workload: the lab has " + workloadNames
+	return "run a challenge for its workload: the lab has " + workloadNames()
 }
 
 // ifUnhandled is the remedy for a type of request that a node may not know.
@@ -69,38 +66,38 @@ func (c *Cluster) ifUnhandled(request string) string {
 	return "if the node has no handler for " + request + ", add one, or " + c.chooseWorkload()
 }
 
-// clientOf is the client that asks a node. In Maelstrom each node has its own, so a msg_id alone is not unique. Broadcast nodes
-// were promised c1 by release 0.5.0.
-func (c *Cluster) clientOf(n *node) string {
-	if c.workload == Broadcast {
-		return clientName
-	}
-	return "c" + strconv.Itoa(n.Number)
-}
-
 // invoke sends the workload's request that is no read. Text is a broadcast's label, an echo, or an add's delta.
-func (c *Cluster) invoke(n *node, text string) (*request, error) {
+// A workload with a history ignores the text, and makes its next operation.
+func (c *Cluster) invoke(s *session, text string) (*request, error) {
+	n := c.nodeOf(s)
+	if c.driver != nil {
+		if c.report.Operations >= MaxOperations {
+			return nil, fmt.Errorf("the lab remembers at most %d operations: start it again", MaxOperations)
+		}
+		c.driver.operate(s)
+		return n.pending[len(n.pending)-1], nil
+	}
 	switch c.workload {
 	case Echo:
-		return c.ask(n, labBody{Type: typeEcho, Echo: &text}), nil
+		return c.ask(s, labBody{Type: typeEcho, Echo: &text}), nil
 	case UniqueIDs:
 		if len(c.ids) >= MaxOperations {
 			return nil, fmt.Errorf("the lab remembers at most %d IDs: start it again", MaxOperations)
 		}
-		return c.ask(n, labBody{Type: typeGenerate}), nil
+		return c.ask(s, labBody{Type: typeGenerate}), nil
 	case GCounter:
 		delta, err := deltaOf(strings.TrimSpace(text))
 		if err != nil {
 			return nil, err
 		}
-		return c.ask(n, labBody{Type: typeAdd, Delta: &delta}), nil
+		return c.ask(s, labBody{Type: typeAdd, Delta: &delta}), nil
 	}
 	if len(c.values) == maxValues {
 		c.complain(n, tooManyValues())
 		return nil, tooManyValues().of(n)
 	}
 	v := c.newValue(n, text)
-	r := c.ask(n, labBody{Type: typeBroadcast, Message: new(v.number())})
+	r := c.ask(s, labBody{Type: typeBroadcast, Message: new(v.number())})
 	r.value = v
 	return r, nil
 }
@@ -157,6 +154,9 @@ func (c *Cluster) Conclude() {
 	if c.workload == GCounter {
 		c.judgeCounter()
 	}
+	if c.driver != nil {
+		c.driver.judge()
+	}
 }
 
 // tally is how the requests of one type have come out.
@@ -166,6 +166,16 @@ type tally struct {
 	node      *node   // at which the first has failed, or nil
 	failure   problem // and why
 	unhandled bool    // the node wrote nothing at all for it
+}
+
+// noteFailure keeps the first failure, and reports whether this is it.
+func (t *tally) noteFailure(n *node, p problem) bool {
+	if t.node != nil {
+		return false
+	}
+	t.node = n
+	t.failure = p
+	return true
 }
 
 func (c *Cluster) tally(request string) *tally {

@@ -226,7 +226,7 @@ func TestClientsKeepTheirRateAndTheirMix(t *testing.T) {
 	for workload, reads := range map[Workload]int{Broadcast: 250, GCounter: 333} {
 		r := runningFor(t, workload)
 		r.StopPolling()
-		r.StartClients(10*time.Millisecond, 5*time.Second)
+		r.StartClients(10*time.Millisecond, 5*time.Second, 0)
 		counts := r.serveClients(0)
 		near := func(got, want int) bool { return max(got-want, want-got) < 40 }
 		if !near(r.Report().Operations, 500) || !near(counts[typeRead], reads) || counts["n0"]-counts["n2"] > 1 || r.Busy() {
@@ -238,7 +238,7 @@ func TestClientsKeepTheirRateAndTheirMix(t *testing.T) {
 func TestAStuckNodeGetsOneOperationAtATime(t *testing.T) {
 	r := runningFor(t, GCounter)
 	r.StopPolling()
-	r.StartClients(10*time.Millisecond, 6*time.Second)
+	r.StartClients(10*time.Millisecond, 6*time.Second, 0)
 	r.serveClients(2)
 	if got := r.Report(); got.Unanswered != 1 || got.Operations != got.Succeeded+2 || got.Succeeded < 500 || !r.Busy() {
 		t.Errorf("%+v", got)

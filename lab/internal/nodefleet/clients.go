@@ -54,9 +54,10 @@ func (f *Fleet) request(ctx context.Context, peer int, text string) (published f
 // StopPolling ends the lab's own reads, but for those of ReadAll.
 func (f *Fleet) StopPolling() { f.locked(f.cluster.StopPolling) }
 
-// StartClients makes operations for so long, with a mean time between them.
-func (f *Fleet) StartClients(gap, lasts time.Duration) {
-	f.locked(func() { f.cluster.StartClients(gap, lasts) })
+// StartClients makes operations for so long, with a mean time between them. Each node gets perNode clients, or the
+// workload's default if that is zero.
+func (f *Fleet) StartClients(gap, lasts time.Duration, perNode int) {
+	f.locked(func() { f.cluster.StartClients(gap, lasts, perNode) })
 }
 
 // AwaitClients waits until all operations are made, and answered or given up. It does not wait for a fleet that is Broken.

@@ -13,6 +13,7 @@ const workloads = {
   "unique-ids": { placeholder: "send asks for an ID", tabs: ["answers", "events", "frames"] },
   "g-counter": { placeholder: "a number to add: 1", tabs: ["state", "answers", "events", "frames"] },
 };
+const withHistory = { placeholder: "send makes the next operation", tabs: ["answers", "events", "frames"] };
 
 export class Nodes {
   #asking = false;
@@ -27,12 +28,12 @@ export class Nodes {
 
   #begin() {
     const { workload } = this.lab;
-    const { placeholder, tabs } = workloads[workload];
+    const { placeholder, tabs } = workloads[workload] ?? withHistory;
     useNames((n) => this.store.name(n));
     reword(document.body);
     document.body.classList.add("nodes", workload);
     $("say-text").placeholder = placeholder;
-    $("say-text").readOnly = workload === "unique-ids";
+    $("say-text").readOnly = workload === "unique-ids" || !workloads[workload];
     $("layout-grid").hidden = this.lab.info.topology !== "grid";
     this.layout.useTopology(this.lab.info.topology);
     this.lists.useNodes(tabs);

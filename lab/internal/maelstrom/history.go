@@ -1,0 +1,173 @@
+package maelstrom
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Some workloads are judged by their history: which client asked what, when, and with which outcome. Each of them has a driver,
+// which chooses the operations, records what they read and wrote, and judges them at the end.
+
+// driver runs one workload with a history. Workload.spec names its constructor.
+type driver interface {
+	// operate starts the next operation of a client, with Cluster.begin and Cluster.call.
+	operate(s *session)
+	// judge checks the whole history. It is called once, at the end of a scenario.
+	judge()
+}
+
+// finisher is a driver that reads the nodes after the quiet time at the end of a scenario.
+type finisher interface {
+	// finish starts the final operations that are due, and reports whether all have ended. It is called repeatedly until then.
+	finish() (done bool)
+}
+
+// outcome is how an operation has ended.
+type outcome uint8
+
+const (
+	// outcomeUnknown means that the operation may or may not have taken effect. It is still under way, has timed out, or got a
+	// malformed answer or an indefinite error.
+	outcomeUnknown outcome = iota
+	// outcomeOK means that each request of the operation got a valid answer.
+	outcomeOK
+	// outcomeFailed means that the operation's last request got a definite error, and so had no effect.
+	outcomeFailed
+)
+
+// operation is one entry of a history. A driver embeds it in a type that also has what was read and written.
+type operation struct {
+	client    string
+	node      int
+	invoked   time.Time
+	completed time.Time // It is zero while the operation is under way.
+	outcome   outcome
+	code      int // The code of the error that ended the operation, or 0.
+
+	session *session
+	counted bool // The report counts it among the operations.
+	calls   int  // How many requests it has made.
+}
+
+// call is one request of an operation.
+type call struct {
+	body labBody
+	// field is the one field that the answer must have beside the usual ones. It may be empty.
+	field string
+	// parse reads that field. If the field is malformed, parse records nothing and returns the remedy.
+	parse func(field json.RawMessage) (remedy string)
+	// then runs after a valid answer, and may make the operation's next call. It may be nil.
+	then func()
+	// normal lists definite error codes that are valid answers, such as that of a cas whose precondition does not hold.
+	normal []int
+}
+
+// begin starts an operation of a client whose node is running.
+func (c *Cluster) begin(s *session) *operation {
+	c.countOperation()
+	op := c.beginUncounted(s)
+	op.counted = true
+	return op
+}
+
+// beginUncounted starts an operation that Maelstrom does not make, so that it changes none of Maelstrom's figures.
+func (c *Cluster) beginUncounted(s *session) *operation {
+	return &operation{client: s.name, node: s.node, invoked: c.Now(), session: s}
+}
+
+// call sends a request of an operation. The operation ends with the first call that fails or is not followed by another.
+func (c *Cluster) call(op *operation, q call) {
+	op.calls++
+	r := c.submit(op.session, q.body)
+	r.operation = true
+	r.op = op
+	r.call = q
+}
+
+// flaw says why an answer is malformed, or is nil.
+func (q call) flaw(l *Line) *problem {
+	request := q.body.Type
+	if l.kind != request+"_ok" {
+		return new(wrongType(request, l.kind))
+	}
+	if p := l.wrongFields(request, q.field); p != nil || q.parse == nil {
+		return p
+	}
+	if remedy := q.parse(l.body[q.field]); remedy != "" {
+		return new(malformedAnswer(request, l.rawBody, remedy))
+	}
+	return nil
+}
+
+// callAnswered takes the answer to a call.
+func (c *Cluster) callAnswered(n *node, r *request, l *Line) {
+	if l.kind == "error" {
+		c.callRejected(n, r, l)
+		return
+	}
+	if flaw := r.call.flaw(l); flaw != nil {
+		c.fail(n, r, *flaw)
+		return
+	}
+	c.tally(r.Type).succeeded = true
+	calls := r.op.calls
+	if r.call.then != nil {
+		r.call.then()
+	}
+	if r.op.calls == calls {
+		r.op.outcome = outcomeOK
+		c.complete(r.op)
+	}
+	c.showCall(n, r, l)
+}
+
+func (c *Cluster) callRejected(n *node, r *request, l *Line) {
+	code, _ := integer(l.body["code"]) // The code 0 promises nothing.
+	r.op.code = code
+	if definite(code) {
+		r.op.outcome = outcomeFailed
+	}
+	p := rejected(r.Type, code, l.body.text("text"), c.chooseWorkload())
+	if !slices.Contains(r.call.normal, code) {
+		c.fail(n, r, p)
+		return
+	}
+	p.at = r.at
+	c.tally(r.Type).noteFailure(n, p)
+	c.complete(r.op)
+	c.showCall(n, r, l)
+}
+
+// complete ends an operation that got valid answers.
+func (c *Cluster) complete(op *operation) {
+	op.completed = c.Now()
+	if op.counted {
+		c.report.Succeeded++
+	}
+}
+
+// showCall reports a valid answer to the watchers, and to a person who waits for it.
+func (c *Cluster) showCall(n *node, r *request, l *Line) {
+	answer := l.kind
+	switch {
+	case l.kind == "error":
+		answer = fmt.Sprintf("error %d", r.op.code)
+	case r.call.field != "":
+		answer = excerpt(l.body[r.call.field])
+	}
+	c.show(n, r, answer)
+	if r.done != nil {
+		asked := r.labBody
+		asked.MsgID = 0
+		r.done(fmt.Sprintf("%s answered %s with %s", n.Name, excerpt(asked.encode()), answer), nil)
+	}
+}
+
+// finish lets the driver make its final operations.
+func (c *Cluster) finish() {
+	if f, ok := c.driver.(finisher); ok && c.finishing {
+		c.finishing = !f.finish()
+	}
+}
