@@ -9,21 +9,29 @@ import (
 	"unicode/utf8"
 )
 
-// Head is a message's topic and headers. It travels at the start of the body, so a peer that knows no topics relays it unharmed:
+// Head holds a message's topic and headers. It is encoded at the start of the message body, so a peer that does not support
+// topics still relays it unchanged:
 //
 //	@TOPIC {KEY=VALUE} ~SEAL PAYLOAD
 //
-// In topic, key and value, the bytes up to space, DEL, %, = and ~ are written %XX. Keys that begin with $ are the protocol's,
-// and unknown ones are ignored. A head without a topic marks a plain message whose own text has a valid seal.
+// In the topic, keys and values, these bytes are escaped as %XX: all bytes up to and including space, DEL, %, = and ~. Keys
+// that begin with $ are reserved for the protocol, and unknown reserved keys are ignored.
+//
+// A head without a topic marks a plain message whose payload happens to begin with a validly sealed head.
 type Head struct {
 	Topic   string
 	Headers []Header
-	Version uint64 // $keep: the message sets its topic's value; 0 if it does not
-	Of      Source // $of, $by and $age: the message is a copy of a value; zero if it is not
+	// Version ($keep) is nonzero if the message sets the kept (retained) value of its topic. The highest version wins.
+	Version uint64
+	// Of ($of, $by and $age) identifies the original message if this one is a copy of a kept value. Otherwise it is zero.
+	Of Source
 
-	TTL    time.Duration // $ttl: the message expires at this age, in whole milliseconds; 0 if it does not
-	Hidden bool          // $hide: only a reader with a filter that matches the topic gets the message
-	Key    string        // $key: the sender's idempotency key; see [Head.KeyFits]
+	// TTL ($ttl) is the age at which the message expires, in whole milliseconds. Zero means no time to live.
+	TTL time.Duration
+	// Hidden ($hide) restricts delivery to readers that have a filter which matches the topic.
+	Hidden bool
+	// Key ($key) is the publisher's idempotency key. See [Head.KeyFits].
+	Key string
 }
 
 // Header is one header of a message. Headers keep their order, and a key may repeat.
@@ -32,20 +40,23 @@ type Header struct {
 	Value string `json:"value"`
 }
 
-// Source is the message that set a value.
+// Source identifies the message that originally set a kept value.
 type Source struct {
 	Origin Origin
 	Seq    uint64
-	Name   string        // its publisher's
-	Age    time.Duration // how long before the copy it was published, in milliseconds
+	Name   string        // the name of the message's publisher
+	Age    time.Duration // the message's age when the copy was made, encoded in milliseconds
 }
 
 const (
-	// MaxHead is the most bytes that a topic and its headers take in a body. Every peer parses them for every message.
+	// MaxHead is the maximum encoded size of a topic and its headers, in bytes. It is small because every peer parses the head
+	// of every message.
 	MaxHead = 4096
-	// MaxHeaders is the most headers of a message. Each becomes a variable of a command's environment.
+	// MaxHeaders is the maximum number of headers in a message. Each header becomes an environment variable for the command of
+	// `listen --exec`.
 	MaxHeaders = 64
-	// KeptRoom is what a kept message leaves free of MaxBody, for its version and for the Source of a copy.
+	// KeptRoom is the number of bytes of MaxBody that a kept message must leave unused. They are reserved for the value's
+	// version, and for the Source that a copy of the value carries.
 	KeptRoom = 384
 	// MaxVersion is the highest version of a value.
 	MaxVersion = 1 << 62
@@ -54,11 +65,11 @@ const (
 
 	ttlKey      = " $ttl="
 	maxWireHead = MaxHead + KeptRoom
-	// maxAge keeps sums of times from overflowing.
+	// maxAge caps Source.Age, so that time arithmetic cannot overflow.
 	maxAge = 50 * 365 * 24 * time.Hour
 )
 
-// Check says why no message can have this topic and these headers. Otherwise it returns how many bytes they take.
+// Check validates the topic and headers, and returns their encoded size in bytes.
 func (h *Head) Check() (size int, err error) {
 	if !isSimpleTopic(h.Topic) {
 		if err := CheckTopic(h.Topic); err != nil {
@@ -95,7 +106,8 @@ func (h Header) check() error {
 	return nil
 }
 
-// AppendHead appends a head that Check has accepted, or the zero Head. The payload follows, and [Sealer.Seal] completes it.
+// AppendHead appends the encoding of h to b. h must have passed Check, or be the zero Head. The caller then appends the
+// payload, and calls [Sealer.Seal] to fill in the seal.
 func AppendHead(b []byte, h *Head) []byte {
 	b = appendEscaped(append(b, '@'), h.Topic)
 	for _, header := range h.Headers {
@@ -122,7 +134,8 @@ func AppendHead(b []byte, h *Head) []byte {
 	return append(b, unsealed...)
 }
 
-// MayExpire reports whether a body may be that of a message with a time to live. It does not look at the seal.
+// MayExpire reports whether a message body appears to have a time to live. It does not verify the seal, so it can report a
+// false positive.
 func MayExpire(body []byte) bool {
 	if len(body) == 0 || body[0] != '@' {
 		return false
@@ -131,8 +144,9 @@ func MayExpire(body []byte) bool {
 	return bytes.Contains(head, []byte(ttlKey))
 }
 
-// SimpleTopic returns the topic of a head that has nothing else, and whose topic stands there as it is. Otherwise it returns
-// nil, and the head is for ParseHead. It takes the bytes that [Sealer.HeadLen] has counted, and allocates nothing.
+// SimpleTopic is a fast path for ParseHead that does not allocate. It returns the topic if the head has only a topic, in ASCII
+// and without escapes. Otherwise it returns nil, and the caller must use ParseHead. head is the prefix of the body whose length
+// [Sealer.HeadLen] returned.
 func SimpleTopic(head []byte) []byte {
 	if topic := head[1 : len(head)-len(unsealed)]; isSimpleTopic(topic) {
 		return topic
@@ -140,12 +154,13 @@ func SimpleTopic(head []byte) []byte {
 	return nil
 }
 
-// ParseHead takes apart the bytes that [Sealer.HeadLen] has counted. If they are malformed, the whole body is a plain message.
+// ParseHead decodes head, the prefix of a message body whose length [Sealer.HeadLen] returned. If the head is malformed, ok is
+// false, and the caller must treat the whole body as a plain message.
 func ParseHead(head []byte) (h Head, ok bool) {
 	if len(head) <= len(unsealed) || head[0] != '@' {
 		return Head{}, false
 	}
-	text := string(head[1 : len(head)-len(unsealed)]) // the one allocation, which topic and headers share
+	text := string(head[1 : len(head)-len(unsealed)]) // the only copy: the topic and headers are substrings of it
 	if text == "" {
 		return Head{}, true
 	}
@@ -162,7 +177,7 @@ func ParseHead(head []byte) (h Head, ok bool) {
 	return h, true
 }
 
-// take takes one KEY=VALUE, and reports whether it is well-formed.
+// take parses one KEY=VALUE pair into h, and reports whether the pair is well-formed.
 func (h *Head) take(word string) bool {
 	rawKey, rawValue, found := strings.Cut(word, "=")
 	key, keyOK := unescape(rawKey)
@@ -186,7 +201,7 @@ func (h *Head) take(word string) bool {
 	case "$hide":
 		h.Hidden = value == "1"
 	case "$key":
-		if len(value) <= MaxKey { // a longer one is ignored, as earlier releases ignore any
+		if len(value) <= MaxKey { // a longer key is ignored and not rejected, because earlier releases ignore every $key
 			h.Key = value
 		}
 	case "$by":
@@ -210,7 +225,7 @@ func (h *Head) wellFormed() bool {
 	return h.Of == Source{} || h.Version > 0 && h.Of.Seq > 0 && CheckName(h.Of.Name) == nil
 }
 
-// isSimpleTopic reports whether a text is a topic of ASCII characters, none of which is escaped.
+// isSimpleTopic reports whether topic is a valid topic that has only ASCII characters and needs no escaping.
 func isSimpleTopic[T string | []byte](topic T) bool {
 	for i := range len(topic) {
 		if !simple[topic[i]] {

@@ -12,12 +12,13 @@ const (
 	MaxKey = 128
 
 	keyWord = " $key="
-	// expiryRoom is the most that $ttl and $hide take.
+	// expiryRoom is the maximum encoded size of the $ttl and $hide fields together.
 	expiryRoom = len(" $ttl=31622400000 $hide=1")
 )
 
-// KeyFits reports whether a head that Check has accepted has room for its key, beside a payload of a size. Check does not count the
-// key, since earlier releases accept the message without it. A value and its copies get the same answer.
+// KeyFits reports whether the idempotency key fits into a message with this head and a payload of the given size. h must have
+// passed Check. Check does not count the key, because earlier releases accept the same message without one. The result is the
+// same for a kept value and for its copies.
 func (h *Head) KeyFits(payload int) bool {
 	size, _ := h.Check()
 	size += len(keyWord) + escapedLen(h.Key)
@@ -30,8 +31,8 @@ func (h *Head) KeyFits(payload int) bool {
 	return size <= maxWireHead && size+payload <= MaxBody
 }
 
-// KeyText is a key as JSON, variables and MQTT have it. One that they cannot all hold becomes hex: and its bytes, so that two keys
-// stay two.
+// KeyText formats an idempotency key for JSON, environment variables and MQTT. If the key is not text that all three can carry,
+// the result is "hex:" followed by the key in hexadecimal. Replacing the bad bytes instead could make two keys equal.
 func KeyText(key string) string {
 	unfit := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Noncharacter_Code_Point, r) }
 	if utf8.ValidString(key) && !strings.ContainsFunc(key, unfit) {

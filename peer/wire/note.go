@@ -7,19 +7,21 @@ import (
 	"time"
 )
 
-// Note is a fact about the mesh's memory that one peer tells another. Package journal says what the kinds mean.
+// Note is a piece of metadata that a peer sends to a neighbor, mostly about which messages the mesh has or has lost. Package
+// journal defines the meaning of each kind.
 //
-// It travels as an ORIGIN frame that no publisher can have, since its ID is all zeros:
+// A note is encoded as an ORIGIN frame with an all-zero peer ID, which no real publisher has:
 //
 //	ORIGIN 0 00000000000000000000000000000000.SUBJECT KIND,COUNT,AGE
 //
-// A peer that does not know notes takes it for the name of origin 0. That does no harm before origin 0 has its true name.
-// So a peer sends notes first on a new link, and later only to a neighbor that has sent some too.
+// A peer that does not support notes treats the frame as the definition of origin number 0 on that link. This is harmless only
+// until the real origin 0 is defined. A peer therefore sends its notes first on a new link. After that, it sends notes only to
+// a neighbor that has also sent notes.
 type Note struct {
 	Kind    NoteKind
-	Subject uint64        // a clock or a publisher, in hex
+	Subject uint64        // identifies a clock or a publisher, or holds a digest; encoded in hex
 	Count   uint64        // 0 to MaxSeq
-	Age     time.Duration // how long ago it happened, in milliseconds: 0 to MaxTime
+	Age     time.Duration // the time since the event, 0 to MaxTime; encoded in milliseconds
 }
 
 // NoteKind says what a note is about. A peer ignores kinds that it does not know.
@@ -27,36 +29,41 @@ type NoteKind string
 
 // The kinds of note.
 const (
-	NoteClock  NoteKind = "clock"  // the oldest clock known is Subject, which began Age ago
-	NoteUsed   NoteKind = "used"   // clock Subject began Age ago, and a position referred to it Count milliseconds ago
-	NoteCovers NoteKind = "covers" // the memory goes back by Age; Count is 1 if a peer without notes has taken part
-	NoteGone   NoteKind = "gone"   // message Count of publisher Subject, published Age ago, is no longer to be had
-	NoteLacks  NoteKind = "lacks"  // that message exists, and has not come yet
+	NoteClock NoteKind = "clock" // the oldest clock that the sender knows is Subject, which started Age ago
+	NoteUsed  NoteKind = "used"  // clock Subject started Age ago, and a reader's position used it Count milliseconds ago
+	// NoteCovers says that the mesh knows what was published during the last Age. Count is 1 if a peer that does not support
+	// notes has been part of the mesh.
+	NoteCovers NoteKind = "covers"
+	NoteGone   NoteKind = "gone"   // message Count of publisher Subject, published Age ago, is no longer available
+	NoteLacks  NoteKind = "lacks"  // message Count of publisher Subject exists, but has not arrived yet
 	NoteLate   NoteKind = "late"   // a message published Age ago reached a peer only Count milliseconds ago
-	NoteKeeps  NoteKind = "keeps"  // the sender keeps messages for Age, and Count bytes of them
-	NoteValues NoteKind = "values" // the digest of the sender's kept values is Subject, and that of its deletions Count
+	NoteKeeps  NoteKind = "keeps"  // the sender's retention limits: Age is the time, and Count is the size in bytes
+	NoteValues NoteKind = "values" // Subject is the digest of the sender's kept values, and Count that of its deletions
 
-	NoteCan   NoteKind = "can"   // Count is the sum of what the sender can: see CanRounds
-	NoteTable NoteKind = "table" // the digest of the sender's values and deletions is Subject; a complete table is Count links away
-	NoteFloor NoteKind = "floor" // the sender has forgotten the deletions up to version Count
+	NoteCan   NoteKind = "can"   // Count holds the sender's capability flags, such as CanRounds
+	NoteTable NoteKind = "table" // Subject is the digest of the sender's value table; a complete table is Count hops away
+	NoteFloor NoteKind = "floor" // the sender has discarded its deletion markers (tombstones) up to version Count
 
-	NoteDropped NoteKind = "dropped" // more messages are gone than the sender can name; the newest was published Age ago
+	NoteDropped NoteKind = "dropped" // more messages are gone than the sender can list; the newest was published Age ago
 
-	NoteDisk     NoteKind = "disk"     // some peer has a disk. The sender saves messages for Count milliseconds; 0 if it has none
-	NoteDiskless NoteKind = "diskless" // a peer without a disk was the neighbor of one with a disk, Age ago
+	// NoteDisk says that some peer in the mesh has a disk. Count is the sender's own retention time on disk in milliseconds, or
+	// 0 if the sender has no disk.
+	NoteDisk NoteKind = "disk"
+	// NoteDiskless says that a peer without a disk was a neighbor of a peer with a disk, Age ago.
+	NoteDiskless NoteKind = "diskless"
 )
 
-// The parts of the count of a NoteCan. A peer sends a frame of a later release only to a neighbor that can take it.
+// Capability flags in the Count of a NoteCan. A peer sends newer frame types only to a neighbor that has set the matching flag.
 const (
-	CanRounds    = 1 << iota // it takes SUMS, VALUE and SYNCED
-	CanOnlyVisit             // it ends soon, so no peer should rely on it
-	CanLanes                 // it takes LANE, and tells its clock as a time to live needs
+	CanRounds    = 1 << iota // the peer accepts SUMS, VALUE and SYNCED frames
+	CanOnlyVisit             // the peer is short-lived, so other peers should not rely on it
+	CanLanes                 // the peer accepts LANE frames, and sends the clock readings that a time to live needs
 )
 
-// noteOrigin is how the origin of a note begins.
+// noteOrigin is the prefix of the origin in a note's frame.
 const noteOrigin = "00000000000000000000000000000000."
 
-// AppendNote appends the frame of a note. A count or an age that is out of range becomes the nearest that is not.
+// AppendNote appends the frame of a note to b. It clamps the count and the age to their valid ranges.
 func AppendNote(b []byte, n Note) []byte {
 	age := min(max(n.Age, 0), MaxTime)
 	return AppendNamed(b, Named{
@@ -65,7 +72,7 @@ func AppendNote(b []byte, n Note) []byte {
 	})
 }
 
-// Note returns the note that a frame carries, and whether it is one. A malformed note has no kind.
+// Note returns the note in f, and reports whether f is a note. For a malformed note it returns the zero Note and true.
 func (f *Frame) Note() (Note, bool) {
 	if f.Verb != VerbOrigin {
 		return Note{}, false

@@ -6,9 +6,10 @@ import (
 	"encoding/hex"
 )
 
-// The frames of a round, in which neighbors compare their kept values. Only a peer that has noted [CanRounds] gets them.
+// This file has the frames of a round: the anti-entropy exchange in which two neighbors compare their kept values. A peer sends
+// these frames only to a neighbor that has announced [CanRounds].
 
-// Buckets is into how many parts a table of values is divided: by the first byte of the SHA-256 of the topic.
+// Buckets is the number of hash buckets in a table of kept values. A topic's bucket is the first byte of its SHA-256.
 const Buckets = 256
 
 // Sums has a digest of each bucket.
@@ -16,31 +17,32 @@ type Sums [Buckets]uint64
 
 const (
 	sumsLen = 2 * 8 * Buckets
-	// maxValue is the longest body of a VALUE. It names the message that set the value, for which that may have left no room.
+	// maxValue is the maximum body size of a VALUE frame. It exceeds MaxBody because the frame adds a Source to the original
+	// message, which may already have had the maximum size.
 	maxValue = MaxBody + KeptRoom
 )
 
-// Synced says how a slice of a round ends.
+// Synced is the status that ends each slice (batch of VALUE frames) of a round.
 type Synced uint8
 
-// The ends of a slice.
+// The values of Synced.
 const (
-	SyncedSome     Synced = iota // more is to come: ask for the next slice
-	SyncedAll                    // that was all
-	SyncedComplete               // that was all, and the sender's table was complete when it was asked
+	SyncedSome     Synced = iota // more values follow, so the receiver should request the next slice
+	SyncedAll                    // this was the last slice
+	SyncedComplete               // this was the last slice, and the sender's table was complete at the time of the request
 )
 
-// Round is what the frames of a round carry. Its slices alias the decoder's buffer.
+// Round holds the decoded content of a SUMS, VALUE or SYNCED frame. Its byte slices alias the decoder's buffer.
 type Round struct {
-	Sums    *Sums   // SUMS; nil asks for the next slice
-	Head    Head    // VALUE; its Of names the message that set the value
-	Text    []byte  // VALUE
-	Body    []byte  // VALUE: head and text as they came
-	Context Context // VALUE: that message's, if it is known
-	Synced  Synced  // SYNCED
+	Sums    *Sums   // SUMS: the bucket digests; nil requests the next slice
+	Head    Head    // VALUE: the value's head; Head.Of identifies the message that set the value
+	Text    []byte  // VALUE: the payload
+	Body    []byte  // VALUE: the head and the payload, as received
+	Context Context // VALUE: the trace context of the message that set the value, if known
+	Synced  Synced  // SYNCED: the status of the slice
 }
 
-// AppendSums appends a SUMS frame. Nil asks for the next slice.
+// AppendSums appends a SUMS frame to b. If sums is nil, the frame requests the next slice of values.
 func AppendSums(b []byte, sums *Sums) []byte {
 	if sums == nil {
 		return append(b, "SUMS 0\n\n"...)
@@ -53,7 +55,7 @@ func AppendSums(b []byte, sums *Sums) []byte {
 	return append(b, '\n')
 }
 
-// AppendValue appends a VALUE frame. The body is an unsealed head with a Source, and the text.
+// AppendValue appends a VALUE frame to b. body consists of an unsealed head that has a Source, followed by the payload.
 func AppendValue(b []byte, c Context, body []byte) []byte {
 	b = c.AppendTo(append(b, "VALUE "...))
 	b = appendNumber(append(b, ' '), uint64(len(body)))
@@ -66,12 +68,13 @@ func AppendSynced(b []byte, how Synced) []byte {
 	return append(appendNumber(append(b, "SYNCED "...), uint64(how)), '\n')
 }
 
-// hasRoundBody reports whether a line is that of a SUMS or VALUE.
+// hasRoundBody reports whether line is the first line of a SUMS or VALUE frame. A body follows such a line.
 func hasRoundBody(line []byte) bool {
 	return bytes.HasPrefix(line, []byte("VALUE ")) || bytes.HasPrefix(line, []byte("SUMS "))
 }
 
-// decodeRound decodes a SUMS or VALUE whose line is buf[:head].
+// decodeRound decodes a SUMS or VALUE frame whose first line is buf[:head]. It returns the frame's length, or 0 if buf does not
+// hold the whole frame yet.
 func (f *Frame) decodeRound(buf []byte, head int) (int, *Error) {
 	c := cursor{line: buf[:head]}
 	verb := VerbSums
@@ -131,7 +134,7 @@ func (r *Round) takeValue(body []byte) (ok bool) {
 	return ok && r.Head.Of.Seq > 0 && len(r.Text) <= MaxBody && r.fits()
 }
 
-// fits reports whether a message could have carried the value.
+// fits reports whether the value's topic, headers and payload fit into one message.
 func (r *Round) fits() bool {
 	size, _ := r.Head.Check() // ParseHead has checked it
 	return size+len(r.Text) <= MaxBody

@@ -6,26 +6,28 @@ import (
 	"encoding/binary"
 )
 
-// A body is any bytes, so no prefix can say that it has a [Head]: a script that repeats what it has read would forge one.
-// A head therefore ends with a seal, which follows from the ID of its own message. It is no signature.
+// A message body can hold arbitrary bytes, so no fixed prefix can prove that it starts with a [Head]. A script that republishes
+// a body that it has read would forge a head by accident. A head therefore ends with a seal: a checksum of the ID of its own
+// message. The seal is not a cryptographic signature.
 const (
 	sealLabel = "hearsay head 1 "
 	sealMark  = " ~"
 	sealLen   = 16
-	// unsealed is how a head ends before its message has an ID.
+	// unsealed is the placeholder that ends a head until the message has an ID and can be sealed.
 	unsealed = sealMark + "0000000000000000 "
 )
 
-// Sealer makes the seals of one origin.
+// Sealer computes the seals for the messages of one origin. A seal is the checksum of the message ID that ends a [Head].
 type Sealer uint64
 
-// NewSealer returns the first eight bytes of the SHA-256 of a label and the origin.
+// NewSealer returns the Sealer for o. Its value is the first eight bytes of the SHA-256 of a fixed label and the origin.
 func NewSealer(o Origin) Sealer {
 	sum := sha256.Sum256([]byte(sealLabel + o))
 	return Sealer(binary.BigEndian.Uint64(sum[:]))
 }
 
-// seal is output number seq of SplitMix64, seeded with s. A SHA-256 for each message would cost as much as its delivery.
+// seal returns output number seq of the SplitMix64 generator, seeded with s. Computing a SHA-256 for each message would cost as
+// much as delivering the message.
 func (s Sealer) seal(seq uint64) uint64 {
 	z := uint64(s) + seq*0x9e3779b97f4a7c15
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
@@ -33,13 +35,14 @@ func (s Sealer) seal(seq uint64) uint64 {
 	return z ^ z>>31
 }
 
-// Seal completes a body that begins with the result of AppendHead, for message seq.
+// Seal writes the seal of message seq into body, which must begin with the output of AppendHead.
 func (s Sealer) Seal(body []byte, seq uint64) {
 	at := bytes.IndexByte(body, '~') + 1
 	appendHex64(body[:at], s.seal(seq))
 }
 
-// HeadLen is how many bytes of the body of message seq are its head. It is 0 if the body has no head with the right seal.
+// HeadLen returns the length of the head at the start of body, the body of message seq. It returns 0 if body does not start
+// with a correctly sealed head.
 func (s Sealer) HeadLen(body []byte, seq uint64) int {
 	if len(body) == 0 || body[0] != '@' {
 		return 0

@@ -8,13 +8,14 @@ import (
 	"unicode/utf8"
 )
 
-// MaxTopic is the longest topic or filter, in bytes. A topic is an attribute of spans and a key of every peer's table of values.
+// MaxTopic is the maximum length of a topic or filter, in bytes. It is small because a topic is an attribute of spans, and a
+// key in every peer's table of kept values.
 const MaxTopic = 255
 
-// ErrBadTopic is what every error about a topic, a filter or a header wraps.
+// ErrBadTopic is wrapped by every error about an invalid topic, filter or header.
 var ErrBadTopic = errors.New("bad topic, filter or header")
 
-// topicError is an ErrBadTopic in its own words.
+// topicError is an error that wraps ErrBadTopic, but has its own message.
 type topicError string
 
 func (e topicError) Error() string { return string(e) }
@@ -24,8 +25,8 @@ func badTopic(what, text, why string) error {
 	return topicError(fmt.Sprintf("the %s %.64q %s", what, text, why))
 }
 
-// CheckTopic says why a message cannot have this topic. A topic is UTF-8 text without control characters and wildcards,
-// in levels that a slash divides (MQTT 5, section 4.7).
+// CheckTopic returns an error if topic is not valid for a message. A topic is UTF-8 text without control characters or
+// wildcards. Slashes separate its levels (MQTT 5, section 4.7).
 func CheckTopic(topic string) error {
 	if err := checkLevels("topic", topic); err != nil {
 		return err
@@ -36,7 +37,7 @@ func CheckTopic(topic string) error {
 	return nil
 }
 
-// checkLevels checks what topics and filters have in common.
+// checkLevels checks the rules that apply to both topics and filters.
 func checkLevels(what, text string) error {
 	switch {
 	case text == "":
@@ -51,11 +52,12 @@ func checkLevels(what, text string) error {
 	return nil
 }
 
-// Filter selects topics as in MQTT. The level + matches any one level. The last level may be #, which matches its parent and
-// all beneath that. A wildcard at the start does not match a topic that begins with $. The zero Filter matches nothing.
+// Filter is an MQTT topic filter. The wildcard + matches any one level. The wildcard # must be the last level, and matches the
+// parent level and all levels below it. A filter that starts with a wildcard does not match a topic that begins with $. The
+// zero Filter matches nothing.
 type Filter struct{ text string }
 
-// ParseFilter checks that text is a filter.
+// ParseFilter validates text and returns it as a Filter.
 func ParseFilter(text string) (Filter, error) {
 	if err := checkLevels("filter", text); err != nil {
 		return Filter{}, err
