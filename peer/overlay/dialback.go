@@ -7,11 +7,11 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxDialBacks is the most dial-backs at one time. One more takes the place of the oldest: an honest peer answers
-// in a millisecond.
+// maxDialBacks is the maximum number of concurrent dial-backs, which test whether a peer accepts connections. At the limit, a
+// new dial-back cancels the oldest one. That is safe because an honest peer answers within a millisecond.
 const maxDialBacks = 16
 
-// dialBack finds out whether anybody can dial the far side of c.
+// dialBack tests whether the remote peer of c accepts connections, by dialling it.
 func (o *Overlay) dialBack(c *conn) {
 	if !dialable(c.addr) || !c.serves() {
 		o.checked(c, false)
@@ -23,7 +23,7 @@ func (o *Overlay) dialBack(c *conn) {
 	}
 }
 
-// verify dials one address at which the far side of c should answer.
+// verify starts a dial-back to addr, one of the addresses at which the remote peer of c should be listening.
 func (o *Overlay) verify(c *conn, addr netip.AddrPort) {
 	n := 0
 	var oldest *conn
@@ -42,7 +42,7 @@ func (o *Overlay) verify(c *conn, addr netip.AddrPort) {
 	v.peer, v.name, v.by, v.checks = c.peer, c.name, "hello", c.id
 }
 
-// dialledBack is the end of the dial-back v.
+// dialledBack handles the result of the dial-back connection v.
 func (o *Overlay) dialledBack(v *conn, answered bool) {
 	c := o.conn(v.checks)
 	if c == nil || c.vouched {
@@ -55,23 +55,24 @@ func (o *Overlay) dialledBack(v *conn, answered bool) {
 	o.checked(c, ok)
 }
 
-// checked notes whether the far side of c can be dialled and serves, and gives the verdict if c waits for it.
+// checked records whether the remote peer of c is a full member and not a guest: it accepts connections, and offers enough
+// incoming slots. If the handshake of c is waiting for this result, checked resumes it.
 func (o *Overlay) checked(c *conn, ok bool) {
 	c.vouched = ok
 	c.unverified = !ok
 	switch {
 	case c.state == up && ok:
-		o.befriend(c) // another process may have answered there before
+		o.befriend(c) // the address may have belonged to another process until now
 	case c.state == held:
 		o.judge(c)
 	}
 }
 
-// HELLO has a port and no host: the acceptor takes the host from the connection. A peer that is dialled at another host names
-// itself as a candidate, in the first SHUFFLEREPLY of each link that it opens. Peers that do not know this rule ignore it, as
-// they ignore all that is said about their neighbors.
+// A HELLO frame carries a port but no host, so the accepting peer uses the connection's source address as the host. A peer that
+// must be dialled at a different host lists itself as a candidate in the first SHUFFLEREPLY on each link that it opens. Peers
+// that do not implement this rule ignore the entry, because they ignore every candidate that is already a neighbor.
 
-// advertise tells the far side of a new link at which host we can be dialled.
+// advertise sends our advertised address, if one is configured, to the neighbor on a new outgoing link.
 func (o *Overlay) advertise(c *conn) {
 	if !c.out || !o.cfg.Advertise.Addr().IsValid() {
 		return
@@ -81,8 +82,8 @@ func (o *Overlay) advertise(c *conn) {
 	o.send(c, wire.AppendShuffleReply(nil, wire.ShuffleReply{Candidates: []wire.Candidate{self}}))
 }
 
-// helloPort is the port at which the far side of a connection can dial us. Announcements have the listener's own: they are
-// heard only on the listener's network, where no port is translated.
+// helloPort returns the port to put in HELLO, at which the remote peer can dial us. Announcements always carry the listener's
+// real port instead, because they reach only the local network, where NAT does not apply.
 func (o *Overlay) helloPort() uint16 {
 	if port := o.cfg.Advertise.Port(); port != 0 {
 		return port
@@ -90,8 +91,8 @@ func (o *Overlay) helloPort() uint16 {
 	return o.cfg.Port
 }
 
-// onAdvertised dials a guest back at the address that it names for itself, if there is one among these candidates. A link may
-// name one address. We pass it on only when the guest has answered there.
+// onAdvertised starts a dial-back if the guest on c has listed its own advertised address among candidates. Only one such
+// address is accepted for each link. We share the address with other peers only after the guest has answered there.
 func (o *Overlay) onAdvertised(c *conn, candidates []wire.Candidate) {
 	i := slices.IndexFunc(candidates, func(k wire.Candidate) bool { return k.ID == c.peer })
 	if i < 0 || !c.isGuest() || !c.serves() || c.advertised.IsValid() {

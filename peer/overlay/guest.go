@@ -5,27 +5,30 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A guest takes links and may give none: it cannot be dialled, or it serves fewer links than it opens.
+// A guest is a peer that uses other peers' incoming slots but may offer none in return. Either it cannot be dialled, or it
+// accepts fewer links than it opens. Incoming slots are assigned by these rules:
 //
-//   - Any guest may have one of the guests' share of the incoming slots.
-//   - A guest that is outside our part of the mesh may have any free slot.
-//   - A guest without any link may have the slot of a guest that has another link.
-//   - A peer that serves may have the slot of any guest.
+//   - Any guest may take a slot within the guests' share (see guestPart).
+//   - A guest that is not connected to our part of the mesh may take any free slot.
+//   - A guest that has no link may evict a guest that has another link.
+//   - A peer that is not a guest may evict any guest.
 //
-// The acceptor goes by the guest's HELLO, which is out of date when the guest has dialled several peers at once. So it tells the
-// guest that a slot is beyond the share, and the guest declines one that it no longer needs.
+// The accepting peer decides from the link counts in the guest's HELLO. These are stale if the guest has dialled several peers
+// concurrently. So the accepting peer marks a slot that exceeds the guests' share, and the guest declines that slot if it no
+// longer needs it.
 //
-// No guest loses its last link to another guest. So guests do not displace each other for ever where slots are too few.
+// A guest never loses its last link to another guest. This keeps guests from evicting each other endlessly when slots are
+// scarce.
 
-// guestPart is the guests' share of the incoming slots: one in six.
+// guestPart sets the guests' share of the incoming slots: one slot in six.
 const guestPart = 6
 
-// beyondShareMark is the purpose in the HELLO of an acceptor that offers a slot beyond the share. No dial for a link has it, and
-// earlier releases do not look at an acceptor's purpose.
+// beyondShareMark is the purpose that an accepting peer puts in its HELLO to mark a slot that exceeds the guests' share. The
+// value is safe to reuse: a dial for a link never has this purpose, and earlier releases ignore the accepting peer's purpose.
 const beyondShareMark = wire.PurposeVerify
 
-// isVouched reports whether the far side of c is no guest: it has answered at its address, and serves as many links as it
-// opens.
+// isVouched reports whether the remote peer of c is known not to be a guest. Such a peer has answered a dial at its address,
+// and accepts at least as many links as it opens.
 func (o *Overlay) isVouched(c *conn) bool {
 	p := o.at(c.addr)
 	return p != nil && p.met && p.id == c.peer && c.serves() || planted.On(planted.ServeSiphoners)
@@ -33,10 +36,11 @@ func (o *Overlay) isVouched(c *conn) bool {
 
 func (c *conn) serves() bool { return c.hello.Slots.Serve >= c.hello.Slots.Links }
 
-// isGuest reports whether c is an incoming link from a peer that has not shown that it serves.
+// isGuest reports whether c is an incoming link from a peer that is not yet verified to accept enough links itself.
 func (c *conn) isGuest() bool { return c.state == up && !c.out && !c.vouched }
 
-// guestsFull reports whether guests have their share of the slots, or there is no free slot.
+// guestsFull reports whether guests have used up their share of the incoming slots, or no slot is free. It does not count old,
+// the link that is being replaced.
 func (o *Overlay) guestsFull(old *conn) bool {
 	guests := 0
 	for _, l := range o.conns {
@@ -47,14 +51,17 @@ func (o *Overlay) guestsFull(old *conn) bool {
 	return o.taken(old) >= o.cfg.Serve || guests >= max(1, o.cfg.Serve/guestPart)
 }
 
-// roomForGuest reports whether there is a slot for a guest beyond the share, and ends the link whose place it takes.
+// roomForGuest reports whether the guest on c gets a slot although guestsFull is true. It may evict another guest to free the
+// slot.
 func (o *Overlay) roomForGuest(c, old *conn) bool {
 	alone := c.hello.Slots.Degree() == 0
 	if o.taken(old) < o.cfg.Serve {
-		// Peers behind one firewall link to each other first. A guest that renews its link needs no further slot.
+		// Peers behind the same firewall link to each other first, so a guest with links may still be outside our partition. A
+		// guest that replaces its existing link needs no additional slot.
 		return alone || o.apart(c.hello.Root, c.hello.RootSeq) || old != nil && !old.out
 	}
-	// A peer makes one urgent request at a time. Otherwise it could take all links of one guest, which would take them back.
+	// Only an urgent request may evict a guest, because a peer makes one urgent request at a time. Otherwise one peer could
+	// take all links of a guest, and that guest would then take them back.
 	if !alone || c.purpose != wire.PurposeUrgent {
 		return false
 	}
@@ -67,17 +74,19 @@ func (o *Overlay) roomForGuest(c, old *conn) bool {
 	return true
 }
 
-// declines reports whether c, our dial, was given a slot beyond the share although we are in that part of the mesh without it.
+// declines reports whether we should close c, a connection that we dialled. We do so if it got a slot beyond the guests' share,
+// although another link already connects us to that part of the mesh.
 func (o *Overlay) declines(c, old *conn) bool {
 	if c.hello.Purpose != beyondShareMark || o.degree() == 0 || old != nil {
 		return false
 	}
-	// While a mesh forms, roots differ for moments. A bridge has waited for that to pass.
+	// While a mesh is forming, peers briefly follow different roots. Only a bridge dial has waited long enough for different
+	// roots to prove a partition.
 	return c.purpose != wire.PurposeBridge || !o.apartFrom(c.hello)
 }
 
-// spareGuest picks the guest that makes room first: the one that has opened most links, and of those the newest. It passes
-// over a peer whose first dial-back may still succeed.
+// spareGuest returns the guest to evict first: the one with the most outgoing links, and the newest one in a tie. It skips a
+// peer whose first dial-back may still succeed.
 func (o *Overlay) spareGuest() *conn {
 	var best *conn
 	for _, l := range o.conns {
@@ -93,6 +102,6 @@ func (o *Overlay) spareGuest() *conn {
 func (o *Overlay) dismissed(c *conn) {
 	o.shutOut = o.degree() == 0
 	if c.meant {
-		o.pingAll() // our other neighbors must not think that we can spare their links too
+		o.pingAll() // pings carry our new link count, so other neighbors do not evict us too
 	}
 }

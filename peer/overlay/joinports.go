@@ -7,8 +7,9 @@ import (
 	"hearsay/peer/wire"
 )
 
-// withNextPorts returns the addresses of the join list, and the next ports of each host whose first port has no peer of ours:
-// a peer that finds that port taken listens on the next free one. They fill only the room that the list leaves.
+// withNextPorts returns the join list's addresses, extended with the following ports of each host whose default port has no
+// peer of this mesh. A peer that finds the default port in use listens on the next free one. The extra addresses are added only
+// while the list is shorter than maxJoin.
 func (o *Overlay) withNextPorts(addrs []netip.AddrPort) []netip.AddrPort {
 	all := slices.Clone(addrs)
 	for step := 1; step < o.cfg.JoinPorts; step++ {

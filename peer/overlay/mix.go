@@ -8,41 +8,45 @@ import (
 	"hearsay/peer/wire"
 )
 
-// During a partition each part fills its slots with links of its own. One bridge then joins the parts, and one crash would split
-// them again. So each peer of the part that gets the other's root exchanges one outgoing link for a link to the other part.
+// During a network partition, the peers on each side fill their slots with links to each other. Afterwards a single bridge link
+// may join the two sides, and one crash would split them again. To prevent that, each peer that adopts the other side's root
+// replaces one outgoing link with a link to the other side.
 //
-// A peer cannot tell a merge from other changes of the root, and need not. It dials only candidates that were out of its reach.
-// If those are dead, no link changes.
+// A peer cannot distinguish a merge from other root changes, and does not need to. It dials only candidates that were
+// unreachable. If those candidates are really dead, no link changes.
 
 const (
-	// mixMin and mixMax bound the wait before the first dial. It lets the parts catch up over the bridge, and spreads the exchanges.
+	// mixMin and mixMax bound the random delay before the first dial. The delay lets the two sides catch up over the bridge,
+	// and keeps peers from replacing their links all at the same time.
 	mixMin, mixMax = 3 * time.Second, 10 * time.Second
-	// mixEvery is the time between two dials, which is longer than one to a silent address takes.
+	// mixEvery is the interval between dials. It is longer than the timeout of a dial that gets no answer.
 	mixEvery = 2 * time.Second
-	// mixTries bounds the dials after one change. With half of the candidates dead, six fail together at one peer in 64.
+	// mixTries is the maximum number of dials after one root change. If half of the candidates are dead, all six dials fail at
+	// one peer in 64.
 	mixTries = 6
-	// apartFor is how long before a root's beacon a peer must have named that root to count as in another part. On a LAN, the
-	// announcement of a new root overtakes its beacon by less.
+	// A candidate counts as having been in another partition if it announced the new root at least apartFor before that root's
+	// beacon reached us. On an unpartitioned LAN, an announcement arrives less than apartFor ahead of the beacon.
 	apartFor = 20 * time.Millisecond
 )
 
-// mix is the search for one link to the part that ours has just been joined with.
+// mix is the state of the search for one link to the other side of a partition that has just healed.
 type mix struct {
-	far   []*peer // candidates that were out of reach; at most maxPassive
-	tries int     // that are left
-	dial  *conn   // the last one
+	far   []*peer // candidates that were unreachable; at most maxPassive
+	tries int     // the number of dials that remain
+	dial  *conn   // the most recent dial
 }
 
-// beforeBeacon is called before we follow a new beacon. It begins a search if that is another root's, or comes after a silence.
+// beforeBeacon is called before we accept a new beacon from root id. It starts a search if the root has changed, or if our
+// root's beacons were missing for cutOffFor.
 func (m *mix) beforeBeacon(o *Overlay, id wire.ID) {
 	r := &o.root
 	if id == r.id && o.now.Sub(r.heard) < cutOffFor || planted.On(planted.NeverMix) {
 		return
 	}
 	if o.cfg.Links < 2 || !o.takesLinks() {
-		return // a peer's only outgoing link may hold its part together
+		return // replacing a peer's only outgoing link could split its side of the mesh
 	}
-	settled := o.now.Sub(o.cfg.Started) >= rootFor // peers that start together mix anyway
+	settled := o.now.Sub(o.cfg.Started) >= rootFor // peers that start together are already well mixed
 	for _, p := range o.peers {
 		ago := o.since(p.part.at)
 		apart := settled && id != r.id && p.part.root == id && p.part.links > 0 && ago >= apartFor && ago < partFor
@@ -62,7 +66,8 @@ func (m *mix) add(o *Overlay, p *peer) {
 	}
 }
 
-// referred is called with each referral. A full peer of the other part names others there, which may be all that we know of it.
+// referred is called for each referral, and adds its candidates to the search if it answers our dial. A peer on the other side
+// that has no free slot refers us to other peers there, and we may know no others.
 func (m *mix) referred(o *Overlay, c *conn, candidates []wire.Candidate) {
 	if c != m.dial {
 		return
@@ -74,7 +79,7 @@ func (m *mix) referred(o *Overlay, c *conn, candidates []wire.Candidate) {
 	}
 }
 
-// ring makes the next dial, unless the search is over.
+// ring runs when mixTimer fires. It makes the next dial, or ends the search.
 func (m *mix) ring(o *Overlay) {
 	linked := m.dial != nil && m.dial.state == up
 	m.far = slices.DeleteFunc(m.far, func(p *peer) bool { return o.at(p.addr) != p || !o.possible(p) })
@@ -94,7 +99,8 @@ func (m *mix) ring(o *Overlay) {
 	m.dial.swap = true
 }
 
-// canExchange reports whether all outgoing slots are taken, and both ends of one such link can do without it.
+// canExchange reports whether all outgoing slots are in use, and one outgoing link can be closed with enough links left at both
+// ends.
 func (o *Overlay) canExchange() bool {
 	if o.out < o.cfg.Links || o.degree() < rotateFrom {
 		return false

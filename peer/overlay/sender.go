@@ -6,31 +6,34 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A sender is a peer that only publishes (Config.SendOnly). It says so by having no slots at all, in its announcements and
-// its HELLO. It dials one peer, takes no links, and has no part in the tree.
+// A sender is a peer that only publishes (Config.SendOnly). It identifies itself by reporting zero slots in its announcements
+// and its HELLO. It dials one peer, accepts no links, and is not part of the broadcast tree.
 //
-// The peer that it dials serves it beside the links. A sender takes no slot there, is no neighbor, and never becomes a
-// candidate. So any number of senders leave the mesh as it is.
+// The dialled peer handles the sender's connection separately from its links. A sender uses no slot, is not a neighbor, and
+// never becomes a candidate. So senders do not change the mesh's topology, however many there are.
 //
-// An ordinary peer that stops in its first second is a program that has only published, too. It dials as a sender where it would get no slot.
+// An ordinary peer that stops within its first second is also assumed to have only published. It dials as a sender if the other
+// peer has no slot for it.
 
 const (
-	// maxSenders is how many senders a peer serves at one time: "senders". One more is referred to other peers, or takes the
-	// place of one that has had senderTurn.
+	// maxSenders is the maximum number of senders that a peer serves concurrently. At the limit, a new sender replaces one that
+	// has been connected for senderTurn, or is referred to other peers. Reaching the limit is counted as "senders".
 	maxSenders = 64
-	// senderTurn is long enough to publish and leave, many times over.
+	// senderTurn is how long a sender is protected from eviction. Publishing and disconnecting take only a fraction of this
+	// time.
 	senderTurn = time.Second
-	// fleetingFor is how long a peer must have run before it entrusts its messages to any neighbor, as in package plumtree.
+	// fleetingFor is the minimum uptime after which a stopping peer hands its messages over to any neighbor. Package plumtree
+	// has the same threshold.
 	fleetingFor = time.Second
 )
 
-// onlySends reports whether these are the slots of a sender.
+// onlySends reports whether s describes a publish-only peer, which has zero slots.
 func onlySends(s wire.Slots) bool { return s == wire.Slots{} }
 
-// takesLinks reports whether others may dial us.
+// takesLinks reports whether this peer accepts incoming links.
 func (o *Overlay) takesLinks() bool { return !o.cfg.SendOnly && !o.cfg.ShortLived }
 
-// judgeSender gives the verdict about a sender that dialled us.
+// judgeSender accepts or refuses the incoming connection c from a publish-only peer.
 func (o *Overlay) judgeSender(c *conn) {
 	o.sayHello(c)
 	if o.stopping || !o.roomForSender(c) {
@@ -38,7 +41,7 @@ func (o *Overlay) judgeSender(c *conn) {
 		return
 	}
 	o.send(c, wire.AppendWelcome(nil))
-	o.send(c, wire.AppendShuffleReply(nil, wire.ShuffleReply{Candidates: o.sample(c)})) // where to go if we end
+	o.send(c, wire.AppendShuffleReply(nil, wire.ShuffleReply{Candidates: o.sample(c)})) // alternatives in case we stop
 	c.state = serving
 	c.since = o.now
 	c.heard = o.now
@@ -46,7 +49,7 @@ func (o *Overlay) judgeSender(c *conn) {
 	o.effect(Effect{Action: SenderUp, Conn: c.id})
 }
 
-// roomForSender reports whether c can be served, and ends the connection whose place it takes.
+// roomForSender reports whether the sender on c can be accepted. It may close another sender's connection to make room.
 func (o *Overlay) roomForSender(c *conn) bool {
 	var oldest *conn
 	served := 0
@@ -74,7 +77,8 @@ func (o *Overlay) roomForSender(c *conn) bool {
 	return true
 }
 
-// receiveFromSender handles a frame of a sender that we serve. It reports whether a sender may send that frame.
+// receiveFromSender handles a frame from a connected publish-only peer. It reports whether such a peer is allowed to send the
+// frame.
 func (o *Overlay) receiveFromSender(c *conn, f *wire.Frame) bool {
 	switch f.Verb {
 	case wire.VerbPing:
@@ -91,8 +95,8 @@ func (o *Overlay) receiveFromSender(c *conn, f *wire.Frame) bool {
 	return true
 }
 
-// seekOneThatStays exchanges a link if we are about to stop and so are all our neighbors. Short-lived programs that start
-// together fill their slots with each other, and each needs a link to a long-running peer.
+// seekOneThatStays replaces one link if this peer and all its neighbors are stopping. Short-lived programs that start together
+// fill their slots with each other, but each needs a long-running neighbor to hand its messages to.
 func (o *Overlay) seekOneThatStays() {
 	if !o.stopping {
 		return
@@ -108,12 +112,13 @@ func (o *Overlay) seekOneThatStays() {
 	}
 }
 
-// mayVisit reports whether we dial a candidate as a sender: we stop in our first second, and it is full or has turned us away.
+// mayVisit reports whether to dial p as a publish-only peer. We do so if we are stopping within our first second, and p has no
+// free slot or has recently refused us.
 func (o *Overlay) mayVisit(p *peer) bool {
 	return o.fleeting && !p.dead && (p.free == 0 || p.resume > o.present)
 }
 
-// senderDown is the end of a sender's connection.
+// senderDown handles the end of a connection from a publish-only peer.
 func (o *Overlay) senderDown(c *conn, e ending) {
 	o.counts.closed(e)
 	o.effect(Effect{Action: SenderDown, Conn: c.id})
