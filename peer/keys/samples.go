@@ -8,13 +8,15 @@ import (
 	"hearsay/peer/internal/gauge"
 )
 
-// maxSamples is how many reads of the socket are kept for one read of a Conn. A record takes twelve packets.
+// maxSamples is the maximum number of socket reads that are recorded during one Conn.Read. A full TLS record spans twelve
+// packets.
 const maxSamples = 16
 
-// timedReader times the reads of a socket. TLS hands over only whole records, which hides how their packets came.
+// timedReader measures how long each read of a socket takes, for bandwidth estimation. It sits below TLS, because TLS returns
+// only whole records and so hides when their packets arrived.
 type timedReader struct {
 	from  io.Reader
-	reads []gauge.Sample // since the read of the Conn began
+	reads []gauge.Sample // the socket reads since the current Conn.Read began
 }
 
 func (r *timedReader) Read(p []byte) (int, error) {
@@ -26,8 +28,9 @@ func (r *timedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// AppendSamples adds the reads of the socket that the last Read of c made within one record. It is for the goroutine that reads.
-// A connection of an open mesh has none.
+// AppendSamples appends the timings of the socket reads made during the last Read of c. It omits the first and the last read,
+// so that only reads in the middle of a TLS record remain. It appends nothing if c is not encrypted. Only the goroutine that
+// reads from c may call it.
 func AppendSamples(samples []gauge.Sample, c net.Conn) []gauge.Sample {
 	k, keyed := c.(*Conn)
 	if !keyed || len(k.socket.timed.reads) < 3 {
