@@ -7,17 +7,19 @@ import (
 	"syscall"
 )
 
-// bindGroup binds a shared socket to an IPv4 group's own address, which package net would replace by all addresses.
+// bindGroup binds a socket with SO_REUSEADDR to the address of an IPv4 multicast group. It uses system calls because package
+// net would bind to the wildcard address instead.
 //
-// The default port is among those that Linux hands out at random. So a DNS query may hold it for a moment, or Docker's resolver
-// for a container's whole life. Such a socket has one local address, and does not conflict with the group's.
+// The default port is in Linux's ephemeral range. So a DNS query may hold the port briefly, or Docker's resolver may hold it
+// for a container's lifetime. Such a socket is bound to one local address. It conflicts with the wildcard address, but not with
+// the group's address.
 func bindGroup(group netip.AddrPort) (net.PacketConn, error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
 	}
 	file := os.NewFile(uintptr(fd), group.String())
-	defer func() { _ = file.Close() }() // the connection has its own descriptor
+	defer func() { _ = file.Close() }() // FilePacketConn duplicates the descriptor
 
 	if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
 		return nil, os.NewSyscallError("setsockopt", err)

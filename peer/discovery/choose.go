@@ -7,11 +7,13 @@ import (
 	"slices"
 )
 
-// maxJoined is how many interfaces are joined in all. Our own announcement comes back on each, and must leave room in
-// receiveQueue. Others are logged and left: see rank for which.
+// maxJoined is the maximum number of interfaces on which the multicast group is joined. Our own announcement loops back once on
+// each interface, and those copies must not fill receiveQueue. Further interfaces are logged and skipped. choice.rank decides
+// which interfaces come first.
 const maxJoined = 5 * MaxInterfaces
 
-// Choose returns the interfaces that Open would join now, the most promising first, and those that are too many.
+// Choose returns the interfaces on which Open would join the multicast group now, best first. left lists the suitable
+// interfaces that exceed the limit.
 func Choose(cfg Config) (chosen, left []Interface, err error) {
 	group, err := checkGroup(cfg.Group)
 	if err != nil {
@@ -29,15 +31,15 @@ func Choose(cfg Config) (chosen, left []Interface, err error) {
 	return all[:n:n], all[n:], err
 }
 
-// choice is what decides which interfaces are joined: the fields of Config.
+// choice holds the fields of Config that determine on which interfaces the multicast group is joined.
 type choice struct {
 	names  []string
 	group  netip.AddrPort
 	source netip.Addr
 }
 
-// places returns the interfaces to be joined now, the most promising first: the named ones that are up and have an address,
-// or all that suit. More than maxJoined may be returned.
+// places returns the interfaces to join now, best first. If interfaces are configured by name, it returns those that are up and
+// have an address. Otherwise it returns all suitable interfaces. The result may be longer than maxJoined.
 func (c choice) places() ([]place, error) {
 	all, err := upWithAddress(c.group.Addr().Is6())
 	if err != nil {
@@ -63,8 +65,9 @@ func (c choice) places() ([]place, error) {
 	return found, nil
 }
 
-// loopback returns the loopback interface if peers of this machine cannot meet us on the others: those have no carrier, or we
-// listen on loopback alone. IPv6 has no multicast there.
+// loopback returns the loopback interface if peers on this host cannot discover us on any other interface. That happens when no
+// other interface has a carrier, or when we listen only on loopback. It returns nil for an IPv6 group, because IPv6 has no
+// multicast on loopback.
 func (c choice) loopback(all, others []place) []place {
 	online := slices.ContainsFunc(others, place.hasCarrier)
 	if online && !c.source.IsLoopback() || c.group.Addr().Is6() {
@@ -81,7 +84,7 @@ func (c choice) loopback(all, others []place) []place {
 	return []place{lo}
 }
 
-// rank is lowest for the interface by which others most probably reach us.
+// rank returns the sort key of an interface. The interface on which other peers are most likely to reach us has the lowest key.
 func (c choice) rank(p place, routed netip.Addr) int {
 	switch {
 	case p.addrs[0] == c.source:
@@ -94,8 +97,8 @@ func (c choice) rank(p place, routed netip.Addr) int {
 	return 2
 }
 
-// routedSource returns the address from which the system itself would send to the group: that of the default route, as a rule.
-// It sends nothing. The result is invalid if there is no route.
+// routedSource returns the source address that the operating system would use to send to the group. That is usually the address
+// of the default route's interface. It sends no packet. The result is invalid if there is no route.
 func routedSource(group netip.AddrPort) netip.Addr {
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(group))
 	if err != nil {

@@ -7,15 +7,16 @@ import (
 )
 
 const (
-	// duplicatesWithin is how long after an announcement its duplicates may be read.
+	// duplicatesWithin is how long after an announcement an identical datagram counts as its duplicate.
 	duplicatesWithin = time.Second
-	// recentSenders is of how many peers of this machine the duplicates may be mixed. Of more, some duplicates are handed on.
+	// recentSenders is the number of recent announcements from this host that are remembered. If more local peers announce at
+	// the same time, some duplicates are not filtered.
 	recentSenders = 8
 )
 
-// duplicates recognises an announcement from another peer of this machine, which we hear once on each interface. The
-// first has the sender's most promising address. The others would fill the table of candidates with the addresses of
-// bridges, and other machines would be told to dial those.
+// duplicates filters repeated announcements from other peers on this host, which arrive once on each interface. Only the first
+// copy is kept, and it has the sender's best address. The other copies would fill the candidate table with the addresses of
+// virtual network bridges, and we would refer other hosts to those addresses.
 type duplicates struct {
 	recent [recentSenders]firstDatagram
 	next   int
@@ -40,7 +41,7 @@ func (c *duplicates) repeats(members []*member, d Datagram, now time.Time) bool 
 		if first.From != d.From {
 			return true
 		}
-		first.at = now // the same again, in a new announcement
+		first.at = now // same source address, so this is a new announcement with the same content
 		return false
 	}
 	d.Data = slices.Clone(d.Data) // the receiver owns the original

@@ -7,10 +7,12 @@ import (
 	"syscall"
 )
 
-// Linux lets one socket join on MaxInterfaces interfaces. But it hands the shared socket the datagrams of every group that any
-// socket has joined. So each further membership gets a socket of its own, which does nothing else.
+// Linux lets one socket join a multicast group on at most MaxInterfaces interfaces. However, the shared socket also receives
+// the datagrams of groups that other sockets have joined. So each membership beyond the limit gets its own socket, which only
+// holds the membership.
 
-// join joins, if need be after leaving: a membership may have outlived its interface.
+// join joins the multicast group on ifi. If that fails, it leaves the group and tries again, because a stale membership can
+// remain after an interface is removed.
 func (m *Multicast) join(ifi net.Interface) error {
 	err := m.shared.JoinGroup(&ifi, m.groupAddr())
 	if err != nil {
@@ -23,7 +25,7 @@ func (m *Multicast) join(ifi net.Interface) error {
 	return err
 }
 
-// joinApart joins with a socket of its own.
+// joinApart joins the multicast group on ifi with a dedicated socket.
 func (m *Multicast) joinApart(ifi net.Interface) error {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -40,8 +42,9 @@ func (m *Multicast) joinApart(ifi net.Interface) error {
 	return nil
 }
 
-// leave leaves. That fails on some systems when the interface is gone, and is needed on Linux, where
-// its membership counts against the socket's limit until it is left by its old index.
+// leave leaves the multicast group on ifi, and ignores errors. On some systems, leaving fails if the interface no longer
+// exists. Linux needs the call even then: the membership counts against the socket's limit until it is left by the old
+// interface index.
 func (m *Multicast) leave(ifi net.Interface) {
 	if holder := m.watcher.holders[ifi.Index]; holder != nil {
 		delete(m.watcher.holders, ifi.Index)

@@ -1,8 +1,8 @@
 package discovery
 
-// Rejoin leaves the group on every interface and joins it again, so that the system reports the memberships to the switches.
-// Changes tells when that is done. It does not wait. The system reports nothing while another socket of this machine is in the
-// group.
+// Rejoin leaves and rejoins the multicast group on every interface, so that the operating system sends new membership reports
+// to the switches. It returns immediately, and Changes signals when the work is done. The system sends no report while another
+// socket on this host is in the group.
 func (m *Multicast) Rejoin() {
 	m.rejoin.Store(true)
 	m.lookNow()
@@ -14,5 +14,5 @@ func (m *Multicast) renew(p *member, failed map[string]string) *member {
 	if m.tryJoin(p.place, p.patience, failed) == nil {
 		return nil
 	}
-	return p // with what is known of its hearing
+	return p // keep the existing member, which records whether multicast works on the interface
 }
