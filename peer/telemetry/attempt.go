@@ -9,11 +9,12 @@ import (
 	"hearsay/peer/internal/attempt"
 )
 
-// maxAttempts is how many attempts may wait to become spans: more than processes can start while they wait. Beyond it they
-// are dropped and counted.
+// maxAttempts is the capacity of the queue of `listen --exec` runs that wait to become spans. Processes cannot start fast
+// enough to fill it in normal operation. If it is full, further attempts are dropped and counted.
 const maxAttempts = 256
 
-// Attempted takes a run of the command of `peer listen --exec`. It is for one goroutine, and never blocks.
+// Attempted records one run of the command of `hearsay listen --exec` as a span. It never blocks. Only one goroutine may call
+// it.
 func (t *Telemetry) Attempted(a *attempt.Attempt) {
 	if t != nil && t.traces {
 		t.events.attempts.put(a, t.events)

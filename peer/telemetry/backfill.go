@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// reasonHistory is the reason of a hop that brings a message from before the peer's start.
+	// reasonHistory is the reason in the event for a backfilled message, which was published before this peer started.
 	reasonHistory = "history"
-	// backfillPeriod is the longest time that one backfill span covers, so that a long copy shows while it runs.
+	// backfillPeriod is the longest time that one backfill span covers, so that a long backfill is visible while it still runs.
 	backfillPeriod = 5 * time.Second
 )
 
@@ -22,8 +22,8 @@ func isHistory(e *plumtree.Event) bool {
 	return e.Kind == plumtree.Processed && e.Reason == reasonHistory
 }
 
-// backfill counts the hops of history that get no span of their own. The event loop adds to it, and the goroutine that makes spans
-// takes the sum. The zero value is empty.
+// backfill counts the backfilled messages that get no span of their own, for one summary span. The event loop adds to the
+// count, and the goroutine that builds spans collects it. The zero value is ready to use.
 type backfill struct {
 	mu      sync.Mutex
 	summary backfillSummary
@@ -36,7 +36,7 @@ type backfillSummary struct {
 	hops       int
 }
 
-// add counts a hop, and reports whether it is the first of a summary.
+// add counts one backfilled message, and reports whether it is the first in the current summary.
 func (b *backfill) add(e *plumtree.Event) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -50,14 +50,14 @@ func (b *backfill) add(e *plumtree.Event) (first bool) {
 	return first
 }
 
-// dueAt is when the summary must be taken. The zero time means never.
+// dueAt returns when the summary should become a span. It returns the zero time if the summary is empty.
 func (b *backfill) dueAt() time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.due
 }
 
-// take returns the summary, and begins another.
+// take returns the current summary and starts a new one.
 func (b *backfill) take() backfillSummary {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -67,7 +67,7 @@ func (b *backfill) take() backfillSummary {
 	return summary
 }
 
-// backfilled makes the span of a summary, in a trace of its own.
+// backfilled records a backfill summary as a span in a new trace.
 func (s *spans) backfilled(summary backfillSummary) {
 	if summary.hops == 0 {
 		return

@@ -6,37 +6,38 @@ import (
 	"sync/atomic"
 )
 
-// The bounds of the encoded spans that wait for the collector. When one is reached, the oldest spans of that kind are
-// dropped and counted. A span takes 300 to 500 bytes.
+// Size limits for the encoded spans that wait to be sent to the collector. When a queue is full, its oldest spans are dropped
+// and counted. A span takes 300 to 500 bytes.
 const (
-	// messageBacklog holds a cut of 30 seconds at 1,000 messages a second.
+	// messageBacklog limits the spans of messages. It covers a 30-second network outage at 1,000 messages a second.
 	messageBacklog = 16 << 20
-	// meshBacklog is for discovery and healing. It is separate, so that messages cannot push those out.
+	// meshBacklog limits the spans of discovery and link repair. They have their own queue, so that message spans cannot evict
+	// them.
 	meshBacklog = 2 << 20
-	// requestBytes is the size at which a request takes no more spans. A collector refuses more than 4 MiB.
+	// requestBytes is the target size limit of one export request. A collector refuses requests over 4 MiB.
 	requestBytes = 512 << 10
 )
 
 var errBacklogFull = errors.New("too many spans wait for the collector; see that it runs and can be reached, or lower " + traceLimitName)
 
-// encodedSpans are spans, one behind the other, as the field of ScopeSpans that holds them.
+// encodedSpans is a sequence of n spans in protobuf encoding, as the repeated field ScopeSpans.spans.
 type encodedSpans struct {
 	data []byte
 	n    int
 }
 
-// backlog is a bounded queue of spans that the collector has not taken yet. Any goroutine may use it.
+// backlog is a bounded queue of spans that wait to be sent to the collector. It is safe for concurrent use.
 type backlog struct {
 	limit  int           // in bytes
 	ready  chan struct{} // signalled when spans are added
 	report *reporter
-	bytes  atomic.Int64 // written with mu held; the event loop reads it without
+	bytes  atomic.Int64 // written with mu held; the event loop reads it without the lock
 
 	mu      sync.Mutex
 	waiting []encodedSpans // the oldest first
 }
 
-// put adds spans, and drops the oldest if there is no room. It keeps s.data.
+// put adds spans, and drops the oldest spans if the queue is full. It retains s.data, so the caller must not reuse it.
 func (b *backlog) put(s encodedSpans) {
 	dropped := 0
 	b.mu.Lock()
@@ -61,8 +62,8 @@ func (b *backlog) pop() encodedSpans {
 	return s
 }
 
-// fill moves the oldest spans into a request, while that stays within most spans and requestBytes. An empty request
-// takes the first batch whatever its size.
+// fill moves the oldest spans into request, until the next batch would exceed `most` spans or requestBytes. An empty request
+// accepts the first batch regardless of its size.
 func (b *backlog) fill(request *encodedSpans, most int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -80,5 +81,5 @@ func (b *backlog) fill(request *encodedSpans, most int) {
 
 func (b *backlog) empty() bool { return b.bytes.Load() == 0 }
 
-// halfFull reports whether new traces should wait, so that those that have begun still find room.
+// halfFull reports whether the queue is more than half full. New traces are then limited, to leave room for traces in progress.
 func (b *backlog) halfFull() bool { return b.bytes.Load() > int64(b.limit/2) }

@@ -6,7 +6,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// bridgeMetrics are those of the bridge to another site. A peer without one has none of them.
+// bridgeMetrics holds the instruments for the bridge to another site. A peer without a bridge does not report them.
 type bridgeMetrics struct {
 	connected, down, behind                             metric.Int64ObservableUpDownCounter
 	sent, received, duplicates, looped, refused, missed metric.Int64ObservableCounter

@@ -15,15 +15,16 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 )
 
-// SignalCheck is what became of one export.
+// SignalCheck is the result of a test export of one telemetry signal.
 type SignalCheck struct {
 	Signal   string // traces, metrics or logs
 	Endpoint string // the collector's scheme, host and port
 	Err      error
 }
 
-// Check makes one export of each signal that the environment switches on, within the context's time. Those of traces and metrics
-// are empty. That of logs has one line, since the exporter sends no empty one. The warnings are about variables that are set wrongly.
+// Check makes one test export for each signal that the environment enables, within the deadline of ctx. The trace and metric
+// exports are empty. The log export has one record, because the log exporter skips empty exports. The warnings describe invalid
+// environment variables.
 func Check(ctx context.Context) (checks []SignalCheck, warnings []string) {
 	s, warnings := readSettings(os.Getenv)
 	e, err := s.exporters(ctx)
@@ -35,7 +36,7 @@ func Check(ctx context.Context) (checks []SignalCheck, warnings []string) {
 		checks = append(checks, SignalCheck{Signal: strings.ToLower(signal), Endpoint: s.endpoint(signal)})
 		exports = append(exports, export)
 	}
-	// The result of the export is all that matters, so errors of stopping are dropped.
+	// Only the result of the export matters, so shutdown errors are ignored.
 	if e.spans != nil {
 		defer func() { _ = e.spans.Stop(ctx) }()
 		add("TRACES", func() error { return e.spans.UploadTraces(ctx, nil) })
@@ -59,7 +60,7 @@ func Check(ctx context.Context) (checks []SignalCheck, warnings []string) {
 	return checks, warnings
 }
 
-// endpoint names a signal's collector without a path or a password.
+// endpoint returns the URL of a signal's collector, without its path or credentials.
 func (s settings) endpoint(signal string) string {
 	_, set := first(os.Getenv, "OTEL_EXPORTER_OTLP_"+signal+"_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT")
 	u, err := url.Parse(strings.TrimSpace(cmp.Or(s.routes[signal].url, set)))

@@ -10,10 +10,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// diskInstrument is one whole number of a node.DiskStatus.
+// diskInstrument describes one integer metric that is read from a node.DiskStatus.
 type diskInstrument struct {
 	name, unit, description string
-	counts                  bool // it only rises
+	counts                  bool // true for a monotonic counter
 	read                    func(*node.DiskStatus) int64
 }
 
@@ -42,13 +42,13 @@ var diskInstruments = []diskInstrument{
 		func(d *node.DiskStatus) int64 { return int64(d.Skipped) }},
 }
 
-// diskMetrics are those of the data folder. A peer without one has none of them.
+// diskMetrics holds the instruments for the data folder. A peer without a data folder does not report them.
 type diskMetrics struct {
-	numbers  []metric.Int64Observable // as in diskInstruments
+	numbers  []metric.Int64Observable // in the order of diskInstruments
 	syncTime metric.Float64ObservableCounter
 }
 
-// register makes the instruments, and adds what went wrong to errs.
+// register creates the instruments and returns them. It appends any errors to errs.
 func (m *diskMetrics) register(meter metric.Meter, errs *[]error) (all []metric.Observable) {
 	var err error
 	for _, in := range diskInstruments {
@@ -79,7 +79,7 @@ func (m *diskMetrics) observe(o metric.Observer, d *node.DiskStatus) {
 	o.ObserveFloat64(m.syncTime, float64(d.SyncUS)/1e6)
 }
 
-// synced makes the span of the sync that saved a message.
+// synced records a span for the disk sync that saved a message.
 func (s *spans) synced(e *plumtree.Event) {
 	span := s.start(nameSync, tracepb.Span_SPAN_KIND_INTERNAL, e.Context, e.Start)
 	if span == nil {

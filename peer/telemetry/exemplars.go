@@ -14,20 +14,24 @@ import (
 	"hearsay/peer/wire"
 )
 
-// exemplarEvery is how often a bucket of a busy histogram gets another exemplar. Each costs allocations, and a scrape shows only one.
+// exemplarEvery is the minimum interval between exemplars in one histogram bucket. Each exemplar allocates memory, and a scrape
+// shows only one for each bucket.
 const exemplarEvery = time.Second
 
-// inSpan returns a context from which the SDK takes a span as the exemplar of a measurement, if that span is sampled.
+// inSpan returns a context that carries span. If the span is sampled, the SDK uses it as the exemplar of a measurement that is
+// recorded with this context.
 func inSpan(span wire.Context) context.Context {
 	return tracing.Continue(context.Background(), span, tracing.State{})
 }
 
-// processExemplars chooses the hops that become exemplars of messaging.process.duration. The goroutine that makes spans owns it.
+// processExemplars chooses which received messages become exemplars of messaging.process.duration. Only the goroutine that
+// builds spans uses it.
 type processExemplars struct {
-	last [len(processLabels)][len(processBuckets) + 1]time.Time // by outcome and bucket
+	last [len(processLabels)][len(processBuckets) + 1]time.Time // the time of the last exemplar, by outcome and bucket
 }
 
-// contextOf returns the context for the measurement of a hop, whose span has these IDs.
+// contextOf returns the context in which to record the processing time of e. The context carries span if the histogram bucket
+// is due for a new exemplar.
 func (x *processExemplars) contextOf(e *plumtree.Event, span wire.Context) context.Context {
 	bucket, _ := slices.BinarySearch(processBuckets[:], e.End.Sub(e.Start).Seconds())
 	last := &x.last[e.Outcome][bucket]
@@ -38,7 +42,7 @@ func (x *processExemplars) contextOf(e *plumtree.Event, span wire.Context) conte
 	return inSpan(span)
 }
 
-// delayExemplars has the newest traced delivery in each bucket of hearsay.delivery.duration. Any goroutine may use it.
+// delayExemplars holds the newest traced delivery in each bucket of hearsay.delivery.duration. It is safe for concurrent use.
 type delayExemplars struct {
 	mu     sync.Mutex
 	newest [len(journal.DelayBounds) + 1]delayExemplar
@@ -50,7 +54,8 @@ type delayExemplar struct {
 	delay time.Duration
 }
 
-// add takes a hop. The histogram counts neither history nor transient messages.
+// add records e as an exemplar if it is a traced delivery. It skips backfilled and transient messages, because the histogram
+// does not count them.
 func (x *delayExemplars) add(e *plumtree.Event) {
 	if e.Outcome != plumtree.Delivered || e.Transient || isHistory(e) || !e.Context.Sampled {
 		return

@@ -10,18 +10,20 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A heal span lasts from a neighbor's last sign of life to the link that replaces the lost one. If no peer is left to
-// dial, the overlay ends the repair without a link, and its span goes out at once. The link may still come, for example
-// when the network is back. Then a second heal span in the same trace covers the whole time.
+// A heal span covers the repair of a lost link, from the last data received from the neighbor until a new link is up. If no
+// peer is left to dial, the overlay ends the repair without a link, and the span is exported immediately. A link may still come
+// up later, for example when the network recovers. A second heal span in the same trace then covers the whole period.
 
 const (
-	// maxOpenHeals is how many repairs without a link are remembered. Beyond it the oldest gets no second span.
+	// maxOpenHeals is the maximum number of remembered repairs that ended without a link. At the limit, the oldest repair is
+	// forgotten and gets no second span.
 	maxOpenHeals = 16
-	// openHealFor is how long after such a repair a new link counts as its end: the default retention of messages.
+	// openHealFor is how long a new link can still complete a repair that ended without one. It equals the default retention
+	// time of messages.
 	openHealFor = 10 * time.Minute
 )
 
-// Outcomes of heal spans. The overlay has all but the last.
+// Outcomes of heal spans. The overlay reports the first three, and this package adds healRelinked.
 const (
 	healLinked    = "linked"
 	healSaturated = "saturated"
@@ -29,7 +31,7 @@ const (
 	healRelinked  = "relinked"
 )
 
-// healExplanations say in the span itself what an outcome means.
+// healExplanations maps each outcome to a description that is added to the span as an attribute.
 var healExplanations = map[string]string{
 	healLinked:    "A new link has replaced the lost one.",
 	healSaturated: "No peer is left to dial: all that answer are neighbors already. The other links carry the messages.",
@@ -40,10 +42,10 @@ var healExplanations = map[string]string{
 // openHeal is a repair that ended without a new link.
 type openHeal struct {
 	overlay.Event
-	failedDials int // since it ended
+	failedDials int // the number of dials that have failed since the repair ended
 }
 
-// healed makes the span of a repair that has ended.
+// healed records the span for a link repair that has ended.
 func (s *spans) healed(e *overlay.Event) {
 	heal := *e
 	for l := range s.links.all {
@@ -66,7 +68,8 @@ func (s *spans) healed(e *overlay.Event) {
 	s.openHeals = append(s.openHeals, openHeal{Event: heal})
 }
 
-// beginHeal begins a heal span, with all that happened to links in its time. It returns nil for what is not recorded.
+// beginHeal starts a heal span, and adds a span event for each link change during the repair. It returns nil if the span is not
+// recorded.
 func (s *spans) beginHeal(e *overlay.Event) *span {
 	start := e.Start
 	if !e.LastHeard.IsZero() {
@@ -100,7 +103,7 @@ func changedAt(e *overlay.Event) time.Time {
 	return e.Start
 }
 
-// linkChange tells of a new link, a lost link or a change of root.
+// linkChange adds a span event for a new link, a lost link or a root change.
 func (s *span) linkChange(e *overlay.Event, at time.Time) {
 	switch e.Kind {
 	case overlay.Rooted:
@@ -112,7 +115,8 @@ func (s *span) linkChange(e *overlay.Event, at time.Time) {
 	}
 }
 
-// handshakeEnded takes a dial or an accept, and ends the open repairs whose link it brings.
+// handshakeEnded handles the end of an outgoing or incoming handshake. If the handshake created a link, it completes the open
+// repairs that were waiting for that link.
 func (s *spans) handshakeEnded(e *overlay.Event) {
 	s.openHeals = slices.DeleteFunc(s.openHeals, func(h openHeal) bool { return e.End.Sub(h.End) > openHealFor })
 	if e.Kind == overlay.Dialled && e.Outcome == "failed" {
@@ -133,7 +137,7 @@ func (s *spans) handshakeEnded(e *overlay.Event) {
 			open = append(open, h)
 		}
 	}
-	// A link that we dialled fills one free slot, whichever peer it leads to.
+	// An outgoing link fills one free slot, so it completes the oldest repair even if it leads to a different peer.
 	if e.Kind == overlay.Dialled && len(open) > 0 && len(open) == len(s.openHeals) {
 		s.relinked(open[0], e)
 		open = open[1:]
@@ -141,7 +145,8 @@ func (s *spans) handshakeEnded(e *overlay.Event) {
 	s.openHeals = open
 }
 
-// relinked makes the second span of a repair. It links to the dial or accept that ended it.
+// relinked records the second span of a repair that got its link later. The span has a span link to the dial or accept that
+// completed the repair.
 func (s *spans) relinked(h openHeal, link *overlay.Event) {
 	e := h.Event
 	e.Outcome = healRelinked
@@ -154,7 +159,8 @@ func (s *spans) relinked(h openHeal, link *overlay.Event) {
 	span.end(e.End)
 }
 
-// secondSpanID follows from the first, so that the same seed gives the same trace. It is never zero, nor the first.
+// secondSpanID derives the ID of a repair's second span from that of its first, so that the same seed gives the same trace. The
+// result is never zero, and never equals id.
 func secondSpanID(id wire.SpanID) wire.SpanID {
 	id[0] ^= 0xff
 	id[len(id)-1] |= 1

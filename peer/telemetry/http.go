@@ -23,17 +23,20 @@ import (
 
 const (
 	protobufType = "application/x-protobuf"
-	// maxReply bounds what is read of a collector's answer, which is a count and a sentence.
+	// maxReply is the maximum number of bytes that are read from a collector's response. A normal response has only a count and
+	// a short message.
 	maxReply = 64 << 10
-	// maxReason is how many characters of the reason for a refusal are logged.
+	// maxReason is the maximum number of characters that are logged from a collector's error message.
 	maxReason = 300
 	// idleFor is how long an unused connection is kept.
 	idleFor = 30 * time.Second
 )
 
-// poster sends the requests of a gRPC exporter as OTLP/HTTP, whose messages are the same. The SDK's HTTP exporters do not
-// export their errors, so with them we could tell neither a failure that passes from one that stays, nor how much of a
-// batch was rejected. This way both protocols share retries, timeouts, headers and counters.
+// poster sends a gRPC exporter's requests over OTLP/HTTP, which uses the same protobuf messages.
+//
+// The SDK's HTTP exporters do not export their error types. With them, we could not distinguish temporary from permanent
+// failures, or learn how much of a batch was rejected. With poster, both protocols also share the code for retries, timeouts,
+// headers and counters.
 type poster struct {
 	url    string
 	gzip   bool
@@ -50,12 +53,13 @@ func newPoster(env func(string) string, signal, url string) (*poster, error) {
 		return nil, fmt.Errorf("the certificates for %s: %w", url, err)
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, IdleConnTimeout: idleFor}
-	// A redirect could turn the POST into a GET, whose success would hide that nothing was taken.
+	// Do not follow redirects. A redirect could turn the POST into a GET, which would succeed without delivering any data.
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return &poster{url: url, gzip: setting("COMPRESSION") == "gzip", client: http.Client{Transport: transport, CheckRedirect: stay}}, nil
 }
 
-// loadTLS reads the files that are named. Without an authority's, the system's are trusted.
+// loadTLS builds a TLS configuration from the given PEM files. If authority is empty, the system's root certificates are
+// trusted.
 func loadTLS(authority, certificate, key string) (*tls.Config, error) {
 	config := &tls.Config{}
 	if authority != "" {
@@ -78,7 +82,7 @@ func loadTLS(authority, certificate, key string) (*tls.Config, error) {
 	return config, nil
 }
 
-// intercept takes the place of the gRPC call, so the exporter never dials.
+// intercept is a gRPC interceptor that replaces the call with an HTTP POST, so the exporter never opens a gRPC connection.
 func (p *poster) intercept(ctx context.Context, _ string, request, reply any, _ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption) error {
 	post, err := p.newRequest(ctx, request.(proto.Message))
 	if err != nil {
@@ -103,13 +107,14 @@ func (p *poster) intercept(ctx context.Context, _ string, request, reply any, _ 
 	return proto.Unmarshal(body, reply.(proto.Message))
 }
 
-// refusalText says who has refused a request, and why. A collector gives its reason as a Status, and a proxy as text.
+// refusalText returns an error message with the URL, HTTP status and reason of a refused request. A collector sends the reason
+// as a protobuf Status, and a proxy sends it as plain text.
 func refusalText(response *http.Response, body []byte) string {
 	text := fmt.Sprintf("%s answers %s", response.Request.URL.Redacted(), response.Status)
 	reason := string(bytes.TrimSpace(body))
 	if response.Header.Get("Content-Type") == protobufType {
 		var s statuspb.Status
-		_ = proto.Unmarshal(body, &s) // anything else has no reason to show
+		_ = proto.Unmarshal(body, &s) // if the body is not a Status, the reason stays empty
 		reason = s.GetMessage()
 	}
 	if reason == "" {
@@ -130,7 +135,7 @@ func (p *poster) newRequest(ctx context.Context, message proto.Message) (*http.R
 	if err != nil {
 		return nil, err
 	}
-	headers, _ := metadata.FromOutgoingContext(ctx) // those of OTEL_EXPORTER_OTLP_HEADERS
+	headers, _ := metadata.FromOutgoingContext(ctx) // the headers from OTEL_EXPORTER_OTLP_HEADERS
 	for name, values := range headers {
 		post.Header[http.CanonicalHeaderKey(name)] = values
 	}

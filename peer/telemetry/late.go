@@ -7,11 +7,12 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxLateSpans is how many late duplicates share a trace. The next one begins another.
+// maxLateSpans is the maximum number of late duplicates in one trace. The next duplicate starts a new trace.
 const maxLateSpans = 1000
 
-// lateDuplicates is the trace for duplicates that come after their message's trace has finished, which they would stretch from
-// milliseconds to minutes. Those of one second share a trace: a catch-up can bring thousands, and Jaeger keeps only so many traces.
+// lateDuplicates assigns a separate trace to duplicates that arrive after their message's trace has finished. In the original
+// trace they would stretch the duration from milliseconds to minutes. The duplicates of one second share a trace, because a
+// catch-up can bring thousands and Jaeger stores a limited number of traces.
 type lateDuplicates struct {
 	trace wire.TraceID
 	began time.Time
@@ -25,7 +26,7 @@ func (l *lateDuplicates) contextOf(e *plumtree.Event) wire.Context {
 		return ids
 	}
 	if l.spans == maxLateSpans || e.Start.Sub(l.began) > time.Second {
-		// The span's ID is random, and the same seed gives the same one.
+		// Derive the new trace ID from the span ID, which is random but reproducible from the seed.
 		*l = lateDuplicates{trace: ids.Trace, began: e.Start}
 		copy(l.trace[len(l.trace)-len(ids.Span):], ids.Span[:])
 	}

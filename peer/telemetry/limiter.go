@@ -11,42 +11,43 @@ import (
 	"time"
 )
 
-// traceLimitName is the variable that says how many messages a second are traced in the whole mesh.
+// traceLimitName is the environment variable that limits the traced messages per second in the whole mesh.
 const traceLimitName = "PEER_TRACE_LIMIT"
 
-// traceRecordsName is the variable that has the peer's own records traced like other messages.
+// traceRecordsName is the environment variable that enables tracing for the internal records that a peer publishes.
 const traceRecordsName = "PEER_TRACE_RECORDS"
 
 const (
-	// defaultTraceLimit leaves every message traced at 1,000 a second, with room for an uneven pace.
+	// defaultTraceLimit is high enough to trace every message at 1,000 a second, even if the rate is uneven.
 	defaultTraceLimit = 1500
-	// noTraceLimit is what "none" stands for.
+	// noTraceLimit represents the setting "none".
 	noTraceLimit = 0
-	// traceBurst is the least number of messages that are traced after a quiet time: a pasted file, or an experiment.
+	// traceBurst is the minimum burst size. After an idle period, this many messages are all traced, for example the lines of a
+	// pasted file.
 	traceBurst = 1000
-	// traceDebt bounds how far the shared bucket goes below zero. Publishers that take its last token at the same time
-	// pay that back, but a peer that ignores the limit does not stop tracing for long after it has gone.
+	// traceDebt limits how far the shared bucket can go below zero. The debt makes up for publishers that took the last token
+	// at the same time. The limit lets tracing resume soon after a peer that ignores the trace limit has left.
 	traceDebt = 100
-	// reserveBurst and reserveRate are each publisher's own traces, for when the shared ones are used up. With them a
-	// quiet peer has traces, however busy the other publishers are.
+	// reserveBurst and reserveRate configure each publisher's own token bucket, which it uses when the shared bucket is empty.
+	// So a quiet peer still gets traces, however busy the other publishers are.
 	reserveBurst = 5
 	reserveRate  = 0.1
-	// singleBurst and singleRate are the reserve that only single sends use. It covers what a person can type. A script that exceeds
-	// it is told that its message is not sampled.
+	// singleBurst and singleRate configure a second reserve, for messages with node.Post.Single. It covers the rate at
+	// which a person can type. A script that sends faster is told that its message was not sampled.
 	singleBurst = 10
 	singleRate  = 1
 )
 
-// limiter bounds the rate of traced messages in the whole mesh. Every peer sees every traced message and takes a token
-// for it, so all peers have about the same bucket without a word between them. Any goroutine may use it.
+// limiter limits the rate of traced messages in the whole mesh. Every peer receives every traced message and takes a token for
+// it. So the token buckets of all peers stay roughly equal without any coordination. It is safe for concurrent use.
 //
 // The zero value has no limit.
 type limiter struct {
-	mu      sync.Mutex // guards the buckets: a single send is decided on its caller's goroutine
+	mu      sync.Mutex // guards the buckets, because admitSingle runs on the publishing goroutine
 	shared  bucket
 	reserve bucket
 	single  bucket
-	history bucket        // for the hops of messages from before this peer's start
+	history bucket        // for backfilled messages, which were published before this peer started
 	refused atomic.Uint64 // messages that were not traced
 }
 
@@ -58,13 +59,13 @@ func (l *limiter) setLimit(perSecond float64) {
 	l.history = l.shared
 }
 
-// admit decides on a message that is published here. Congested means that spans pile up at this peer. Each peer makes
-// about one span for a message, so they probably pile up at the others too.
+// admit reports whether to trace a message that this peer publishes. congested means that spans are queueing up at this peer.
+// Every peer creates about one span for each message, so the other peers are probably congested too.
 func (l *limiter) admit(now time.Time, congested bool) bool {
 	return l.admitWith(&l.reserve, now, congested)
 }
 
-// admitSingle is admit for a single send.
+// admitSingle is like admit, but uses the reserve for messages with node.Post.Single.
 func (l *limiter) admitSingle(now time.Time, congested bool) bool {
 	return l.admitWith(&l.single, now, congested)
 }
@@ -89,8 +90,8 @@ func (l *limiter) admitWith(reserve *bucket, now time.Time, congested bool) bool
 	return true
 }
 
-// admitHistory decides whether the hop of a message from before this peer's start gets a span. Such hops have a bucket of their own, so
-// that a long copy costs no live message its trace.
+// admitHistory reports whether a backfilled message gets its own span. Backfill has a separate token bucket, so that a long
+// backfill does not use up the tokens of live messages.
 func (l *limiter) admitHistory(now time.Time, congested bool) bool {
 	if congested {
 		return false
@@ -108,7 +109,7 @@ func (l *limiter) admitHistory(now time.Time, congested bool) bool {
 	return true
 }
 
-// observe counts a traced message of another publisher.
+// observe takes a token for a traced message from another publisher.
 func (l *limiter) observe(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -116,10 +117,10 @@ func (l *limiter) observe(now time.Time) {
 	l.shared.take()
 }
 
-// bucket is a token bucket that can be in debt.
+// bucket is a token bucket whose balance can be negative.
 type bucket struct {
 	rate   float64 // tokens a second
-	burst  float64 // the most tokens
+	burst  float64 // the maximum number of tokens
 	tokens float64
 	filled time.Time // when tokens was last brought up to date
 }
@@ -133,7 +134,7 @@ func (b *bucket) refill(now time.Time) {
 
 func (b *bucket) take() { b.tokens = max(-traceDebt, b.tokens-1) }
 
-// readTraceRecords reads whether the peers' own records are traced. What it cannot read is as if it were not set, and earns a warning.
+// readTraceRecords reads PEER_TRACE_RECORDS. For an invalid value it returns false and a warning.
 func readTraceRecords(env func(string) string) (on bool, warning string) {
 	value := env(traceRecordsName)
 	on, err := strconv.ParseBool(cmp.Or(value, "false"))
@@ -143,7 +144,7 @@ func readTraceRecords(env func(string) string) (on bool, warning string) {
 	return on, ""
 }
 
-// readTraceLimit reads the limit. What it cannot read is as if it were not set, and earns a warning.
+// readTraceLimit reads PEER_TRACE_LIMIT. For an invalid value it returns the default and a warning.
 func readTraceLimit(env func(string) string) (perSecond float64, warning string) {
 	value := env(traceLimitName)
 	if value == "" {

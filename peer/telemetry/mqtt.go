@@ -14,17 +14,19 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxDeliveries is how many deliveries may wait to become spans: two messages to all clients. Beyond it they are dropped and counted.
+// maxDeliveries is the capacity of the queue of deliveries that wait to become spans. It holds two messages for every client of
+// a full MQTT server. If it is full, further deliveries are dropped and counted.
 const maxDeliveries = 4096
 
-// deliveries is the way of many goroutines into a ring for one. Its slots are made when the first comes.
+// deliveries adds a lock to a single-producer ring buffer, so that many goroutines can write to it. The buffer is allocated on
+// the first delivery.
 type deliveries struct {
 	mu     sync.Mutex
-	ration ration // a traced message may have a thousand subscribers
+	ration ration // a rate limit, because one traced message may have a thousand subscribers
 	ring   ring[attempt.Delivery]
 }
 
-// Delivered takes a traced message that the MQTT server has sent to a client, or a node to a member of a consumer group. It never
+// Delivered records a span for a traced message that was sent to an MQTT client or to a member of a consumer group. It never
 // waits for the collector.
 func (t *Telemetry) Delivered(d *attempt.Delivery) {
 	if t == nil || !t.traces {
@@ -37,7 +39,7 @@ func (t *Telemetry) Delivered(d *attempt.Delivery) {
 		q.ring.dropped.Add(1)
 		return
 	}
-	if q.ring.slots == nil { // the taker looks at them only after it has seen the tail move
+	if q.ring.slots == nil { // no race: the consumer reads slots only after it has seen the tail advance
 		q.ring.slots = make([]attempt.Delivery, maxDeliveries)
 	}
 	q.ring.put(d, t.events)
@@ -74,7 +76,7 @@ var delivering = encoded(
 	semconv.MessagingOperationTypeReceive,
 )
 
-// mqttMetrics are those of the MQTT server. A peer without one has none of them.
+// mqttMetrics holds the instruments for the MQTT server. A peer without an MQTT server does not report them.
 type mqttMetrics struct {
 	connections                   metric.Int64ObservableUpDownCounter
 	accepted, received, delivered metric.Int64ObservableCounter

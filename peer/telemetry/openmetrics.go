@@ -10,29 +10,31 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// wholeBound matches the end of a bucket's labels, if OpenMetrics has added ".0" to its bound.
+// wholeBound matches a histogram bucket's final label if OpenMetrics has appended ".0" to the bound, as in le="1.0".
 var wholeBound = regexp.MustCompile(`(le="\d+)\.0"}`)
 
-// withOpenMetrics serves a registry in Prometheus's text format, and to a client that accepts it in OpenMetrics, which has exemplars.
+// withOpenMetrics returns a handler that serves registry in the Prometheus text format. If the client accepts OpenMetrics,
+// which supports exemplars, the handler uses that format instead.
 //
-// OpenMetrics writes the bound 1 as 1.0. Prometheus 2 would take that for a new series, and queries with le="1" would find nothing. So
-// the bounds are written as in the text format.
+// OpenMetrics writes the bucket bound 1 as 1.0. Prometheus 2 would treat that as a new series, and queries with le="1" would
+// find nothing. So the handler rewrites the bounds to match the text format.
 func withOpenMetrics(registry *prometheus.Registry) http.Handler {
 	text := promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 	open := promhttp.HandlerFor(registry, promhttp.HandlerOpts{EnableOpenMetrics: true, DisableCompression: true})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		accepted := r.Header.Get("Accept")
-		if !strings.Contains(accepted, "application/openmetrics-text") || strings.Contains(accepted, "protobuf") { // that has exemplars too
+		// The protobuf format also supports exemplars, and the standard handler serves it.
+		if !strings.Contains(accepted, "application/openmetrics-text") || strings.Contains(accepted, "protobuf") {
 			text.ServeHTTP(w, r)
 			return
 		}
 		page := &bufferedPage{ResponseWriter: w}
 		open.ServeHTTP(page, r)
-		_, _ = w.Write(wholeBound.ReplaceAll(page.body.Bytes(), []byte(`$1"}`))) // the client has gone
+		_, _ = w.Write(wholeBound.ReplaceAll(page.body.Bytes(), []byte(`$1"}`))) // an error means that the client has disconnected
 	})
 }
 
-// bufferedPage passes the header of an answer on, and keeps the body.
+// bufferedPage is a ResponseWriter that passes the headers through and buffers the body.
 type bufferedPage struct {
 	http.ResponseWriter
 	body bytes.Buffer

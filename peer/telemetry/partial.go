@@ -9,17 +9,17 @@ import (
 	"google.golang.org/grpc"
 )
 
-// answer is what the collector said to an export. The exporters turn a partial success into an error of a type that
-// they do not export, so the number of rejected items is read from the reply itself.
+// answer records the collector's response to an export. The SDK's exporters report a partial success as an error of an
+// unexported type, so we read the number of rejected items directly from the response.
 type answer struct {
 	came     bool
 	rejected int64
 }
 
-// answerKey is the key of a context's *answer.
+// answerKey is the context key for an *answer.
 type answerKey struct{}
 
-// noteAnswer is a gRPC interceptor that fills in the answer of its context.
+// noteAnswer is a gRPC interceptor that records the collector's response in the *answer that ctx carries.
 func noteAnswer(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	err := invoke(ctx, method, request, reply, conn, options...)
 	a, ok := ctx.Value(answerKey{}).(*answer)

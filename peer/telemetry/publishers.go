@@ -7,10 +7,12 @@ import (
 	"hearsay/peer/plumtree"
 )
 
-// maxPublications is how many messages of each kind may follow one before its span is made. Beyond it the span lacks the client.
+// maxPublications is the number of recent messages whose MQTT client is remembered, separately for transient and other
+// messages. If more messages are published before a message's span is built, that span has no client ID.
 const maxPublications = 4096
 
-// publishers are the MQTT clients of this peer's last messages. The zero value is empty.
+// publishers records which MQTT client published each of this peer's recent messages, for that message's span. The zero value
+// is ready to use.
 type publishers struct {
 	mu    sync.Mutex
 	slots []attempt.Publication
@@ -23,7 +25,8 @@ func slotOf(seq uint64, transient bool) uint64 {
 	return seq % maxPublications
 }
 
-// Accepted names the MQTT client of a message that is about to be published, for its span.
+// Accepted records which MQTT client sent a message that is about to be published. The client ID is added to the message's
+// span.
 func (t *Telemetry) Accepted(m attempt.Publication) {
 	if t == nil || !t.traces {
 		return
@@ -37,7 +40,7 @@ func (t *Telemetry) Accepted(m attempt.Publication) {
 	p.slots[slotOf(m.Seq, m.Transient)] = m
 }
 
-// clientOf returns that of a publication, or the empty string. The publishers may be nil.
+// clientOf returns the ID of the MQTT client that published the message of e, or "" if none is known. p may be nil.
 func (p *publishers) clientOf(e *plumtree.Event) string {
 	if p == nil {
 		return ""

@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// readerMetrics are those of the mesh's named readers, as this peer sees them.
+// readerMetrics holds the instruments for the lag of the mesh's named readers, as this peer sees it.
 type readerMetrics struct {
 	lag, atRisk, withLoss metric.Int64ObservableUpDownCounter
 	lagByName, unnamed    metric.Int64ObservableUpDownCounter

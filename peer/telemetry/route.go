@@ -7,24 +7,25 @@ import (
 	"strings"
 )
 
-// The ports of OTLP.
+// The default ports of OTLP.
 const (
 	grpcPort = "4317"
 	httpPort = "4318"
 )
 
-// A route is how one signal reaches the collector.
+// A route describes how one signal (traces, metrics or logs) is sent to the collector.
 type route struct {
-	url  string // for gRPC only if the exporter would not find it in the environment
-	http bool   // http/protobuf, and not gRPC
+	url  string // the endpoint; empty for gRPC if the exporter can read it from the environment
+	http bool   // true for http/protobuf, false for gRPC
 }
 
-// otherExporters are those of the specification that a peer does not have. The console exporter would write among the
-// messages on standard output.
+// otherExporters lists the exporters in the OpenTelemetry specification that a peer does not support. The console exporter
+// would mix its output with the messages on standard output.
 var otherExporters = []string{"console", "logging", "zipkin", "jaeger", "prometheus", "otlp/stdout"}
 
-// readRoute says whether a signal is on, and how it is sent. The warning says why it is off although somebody asked for it,
-// or what was ignored: the specification asks that of a value that is not known.
+// readRoute reads from the environment whether a signal is enabled, and how to send it. The warning explains why a requested
+// signal is disabled, or which unknown value was ignored. The OpenTelemetry specification requires a warning for unknown
+// values.
 func readRoute(env func(string) string, signal string) (r route, on bool, warning string) {
 	lower := strings.ToLower(signal)
 	off := func(format string, args ...any) (route, bool, string) {
@@ -65,7 +66,8 @@ func readRoute(env func(string) string, signal string) (r route, on bool, warnin
 	case !strings.Contains(endpoint, "://") && strings.EqualFold(insecure, "true"):
 		address = "http://" + endpoint
 	}
-	// The SDK takes "collector:4317" for a scheme and no host, and then fails in words nobody understands.
+	// The SDK parses "collector:4317" as a scheme without a host, and then fails with a confusing error. So validate the URL
+	// here.
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return off("%s=%s is no address; write it as http://host:4317, or https:// for TLS", endpointName, endpoint)

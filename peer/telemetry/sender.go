@@ -16,8 +16,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// sender takes spans from the backlogs to the collector. It tries for as long as the collector cannot be reached: the
-// spans of a network fault are the ones that people will look for.
+// sender exports the queued spans to the collector. It retries for as long as the collector is unreachable, because the spans
+// from a network fault are the ones that users most want to see.
 type sender struct {
 	settings batchSettings
 	client   otlptrace.Client
@@ -25,8 +25,8 @@ type sender struct {
 	envelope *tracepb.ResourceSpans
 
 	mesh, messages *backlog
-	ready          chan struct{} // of both backlogs
-	closing        chan struct{} // closed when no more spans come
+	ready          chan struct{} // signalled when either backlog gets spans
+	closing        chan struct{} // closed when no more spans will be added
 	done           chan struct{} // closed when run has ended
 }
 
@@ -40,10 +40,10 @@ func newSender(client otlptrace.Client, s batchSettings, g *guard, envelope *tra
 	}
 }
 
-// newEnvelope is what stands around the spans of one peer.
+// newEnvelope returns the OTLP message that wraps this peer's spans, with the resource and the instrumentation scope.
 func newEnvelope(res *resource.Resource, version string) *tracepb.ResourceSpans {
 	r := &resourcepb.Resource{}
-	const attributes = 1 // the field of Resource
+	const attributes = 1 // the protobuf field number of Resource.attributes
 	if err := proto.Unmarshal(appendAttributes(nil, attributes, res.Attributes()...), r); err != nil {
 		panic("our own encoding is wrong: " + err.Error())
 	}
@@ -51,13 +51,13 @@ func newEnvelope(res *resource.Resource, version string) *tracepb.ResourceSpans 
 	return &tracepb.ResourceSpans{Resource: r, ScopeSpans: []*tracepb.ScopeSpans{spans}, SchemaUrl: res.SchemaURL()}
 }
 
-// run sends until close, and then what is left.
+// run exports spans until close is called. It then exports the remaining spans and returns.
 func (s *sender) run() {
 	defer close(s.done)
 	var request encodedSpans
 	var gaveUp error
 	for {
-		closing := closed(s.closing) // before the backlogs are read, or the last spans could be missed
+		closing := closed(s.closing) // read this before the backlogs, or the last spans could be missed
 		request = encodedSpans{data: request.data[:0]}
 		s.mesh.fill(&request, s.settings.max)
 		s.messages.fill(&request, s.settings.max)
@@ -77,11 +77,11 @@ func (s *sender) run() {
 	}
 }
 
-// deliver sends one request until the collector takes or refuses it. Once the peer stops, there is one more try.
-// If the collector is out of reach then, deliver returns the error, and other requests need not be tried.
+// deliver retries one request until the collector accepts it or rejects it permanently. During shutdown it tries only once
+// more. If that last try cannot reach the collector, deliver returns the error, and the caller need not try further requests.
 func (s *sender) deliver(request encodedSpans) error {
-	// The spans are encoded already. As fields that the type does not know they are copied as they are,
-	// into the place where those stand that it knows.
+	// The spans are already encoded. Protobuf copies unknown fields to the output unchanged, so setting the spans as unknown
+	// fields produces a valid ScopeSpans message without encoding them again.
 	s.envelope.ScopeSpans[0].ProtoReflect().SetUnknown(request.data)
 	report := s.guard.report
 	for {
@@ -115,14 +115,14 @@ func (s *sender) upload(ctx context.Context) error {
 	return s.client.UploadTraces(ctx, []*tracepb.ResourceSpans{s.envelope})
 }
 
-// close sends what is left and ends the connection.
+// close exports the remaining spans and closes the connection.
 func (s *sender) close() {
 	if s == nil {
 		return
 	}
 	close(s.closing)
 	<-s.done
-	_ = s.client.Stop(context.Background()) // nothing is in flight, so an error costs nothing
+	_ = s.client.Stop(context.Background()) // no request is in flight, so an error loses no data
 }
 
 // temporary reports whether the same request may succeed later. The codes are those of the OTLP specification, section

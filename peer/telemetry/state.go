@@ -6,7 +6,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// observeState reports every state, so that a series which has been 1 goes to 0 and does not merely go stale.
+// observeState reports 1 for the log's current state and 0 for each other state. Without the zeros, the series of a previous
+// state would only go stale.
 func (m *metrics) observeState(o metric.Observer, present node.LogState) {
 	for _, state := range []node.LogState{node.LogLoading, node.LogComplete, node.LogAlone} {
 		var is int64

@@ -15,20 +15,20 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// maxThrottle bounds the pause that a collector can ask for, so that one wrong answer does not end all exports.
+// maxThrottle limits the pause that a collector can request, so that one bad response cannot stop exports permanently.
 const maxThrottle = time.Hour
 
-// throttle holds back one signal's exports for as long as the collector has asked (OTLP, section "Throttling"). The exporters
-// heed such a wish within one export, and forget it at the next.
+// throttle pauses the exports of one signal for as long as the collector has requested (OTLP, section "Throttling"). The SDK's
+// exporters honor such a request only within one export, and forget it at the next.
 type throttle struct {
 	now func() time.Time
 
 	mu     sync.Mutex
 	until  time.Time
-	reason string // of the answer that asked for the pause
+	reason string // the error message for exports that fail during the pause
 }
 
-// intercept is a gRPC interceptor. During a pause it fails at once, and says how much of the pause is left.
+// intercept is a gRPC interceptor. During a pause it fails immediately, with the remaining time as the retry delay.
 func (t *throttle) intercept(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	t.mu.Lock()
 	left := t.until.Sub(t.now())
@@ -47,7 +47,7 @@ func (t *throttle) intercept(ctx context.Context, method string, request, reply 
 	return err
 }
 
-// unavailable is the error of an export that may be tried again, after the delay if that is positive.
+// unavailable returns a retryable export error. If delay is positive, the error includes it as the retry delay.
 func unavailable(reason string, delay time.Duration) error {
 	s := status.New(codes.Unavailable, valid(reason))
 	if detailed, err := s.WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(delay)}); err == nil && delay > 0 {
@@ -56,7 +56,7 @@ func unavailable(reason string, delay time.Duration) error {
 	return s.Err()
 }
 
-// retryDelay is the pause that an error asks for, or zero.
+// retryDelay returns the retry delay that err requests, up to maxThrottle. It returns zero if err requests none.
 func retryDelay(err error) time.Duration {
 	for _, detail := range status.Convert(err).Details() {
 		if info, ok := detail.(*errdetails.RetryInfo); ok {
@@ -66,8 +66,8 @@ func retryDelay(err error) time.Duration {
 	return 0
 }
 
-// retryAfter reads the header Retry-After, which has seconds or a date. A date counts from the answer's own, since the
-// two clocks may differ.
+// retryAfter returns the delay in the Retry-After header, which holds seconds or a date. A date is compared with the response's
+// Date header if there is one, because the collector's clock may differ from ours.
 func retryAfter(header http.Header, now time.Time) time.Duration {
 	value := header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(value, 10, 64); err == nil {

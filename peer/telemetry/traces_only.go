@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// StartTraces is Start for a process that lives for one message, or is no peer. It sends no metrics, which would be new series at every
-// run, and no logs.
+// StartTraces is like Start, but exports only traces. It is for a process that is not a peer, or that exits after one message.
+// Metrics from such a process would create new time series on every run.
 func StartTraces(r Resource, log *slog.Logger) *Telemetry {
 	s, warnings := readSettings(os.Getenv)
 	s.metrics = false

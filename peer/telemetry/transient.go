@@ -6,7 +6,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// transientMetrics are those of transient messages, which count in no metric of events.
+// transientMetrics holds the instruments for transient messages. The metrics for ordinary messages do not include transient
+// ones.
 type transientMetrics struct {
 	published, delivered metric.Int64ObservableCounter
 	duplicates, relayed  metric.Int64ObservableCounter

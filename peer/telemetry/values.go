@@ -7,7 +7,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// valueMetrics are those of kept values. None has a topic as a label, since topics are without number.
+// valueMetrics holds the instruments for kept values. No metric has a topic label, because the number of topics is unbounded.
 type valueMetrics struct {
 	count, size, limit   metric.Int64ObservableUpDownCounter
 	copied, superseded   metric.Int64ObservableCounter
