@@ -9,7 +9,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// ask publishes a request, and returns its first answer, or nil if none comes within its Patience.
+// ask publishes r as a request message and returns the first reply. It returns nil if no reply arrives within r.Patience.
 func ask(n *node.Node, r *Request) (*api.Message, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), r.Patience)
 	defer cancel()
@@ -28,7 +28,7 @@ func ask(n *node.Node, r *Request) (*api.Message, error) {
 	return new(api.ToMessage(&first)), nil
 }
 
-// ask is the function of that name for a peer that is asked by its API.
+// ask publishes r as a request message through the peer's HTTP API, and returns the first reply. It returns nil on a timeout.
 func (o *Onlooker) ask(ctx context.Context, r *Request) (*api.Message, error) {
 	for first, err := range o.api.Ask(ctx, r.post(), api.AskOptions{Timeout: r.Patience}) {
 		if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Status == http.StatusGatewayTimeout {

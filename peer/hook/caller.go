@@ -2,17 +2,17 @@ package hook
 
 import "hearsay/peer/wire"
 
-// Admit learns from its HELLO who has dialled an accepted connection, and reports whether the rules let that node through.
-// The node calls it.
+// Admit records which peer dialled this incoming connection, as given in its HELLO. It reports whether the lab's fault rules
+// allow traffic from that peer. The node calls it during the handshake.
 func (k *link) Admit(h *wire.Hello) bool {
 	if h.Slots.Links == 0 && h.Slots.Serve == 0 {
-		return true // a sender or the doctor relays nothing, so it is on the side of the peer that it dials
+		return true // a publish-only peer or the doctor relays nothing, so it cannot bridge a partition
 	}
 	k.caller.Store(new(string(h.ID)))
 	return !k.cut(k.law.now.Load())
 }
 
-// cut reports whether nothing passes over the connection under these rules.
+// cut reports whether the fault rules s block all traffic on this connection.
 func (k *link) cut(s *state) bool {
 	if s.cuts(k.far) {
 		return true
@@ -21,5 +21,5 @@ func (k *link) cut(s *state) bool {
 	return caller != nil && len(s.admit) > 0 && !s.admit[*caller]
 }
 
-// easy reports whether what is written goes out at once under these rules.
+// easy reports whether the fault rules s let writes on this connection through without delay.
 func (k *link) easy(s *state) bool { return s.easy(k.far) && !k.cut(s) }

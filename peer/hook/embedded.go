@@ -8,8 +8,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// Embedded is a node in the lab's own process, with its Session. It stands in for the process of a peer that is started
-// with --lab.
+// Embedded is a node that runs inside the lab's process, together with its Session. The lab uses it in place of a separate peer
+// process started with --lab.
 type Embedded struct {
 	Node *node.Node
 
@@ -17,18 +17,19 @@ type Embedded struct {
 	pause   PauseFunc
 
 	mu     sync.Mutex
-	resume chan struct{} // nil unless it is paused
+	resume chan struct{} // closed to resume the node; nil unless the node is paused
 }
 
-// PauseFunc stops a node's loop until a channel is closed. Start in package node hands one to a Network that has the method
-// StartNode(node.Config, PauseFunc) (*node.Node, error), and leaves the start to that.
+// PauseFunc blocks a node's event loop until the channel is closed. If Config.Network has the method StartNode(node.Config,
+// PauseFunc) (*node.Node, error), node.Start calls that method with a PauseFunc instead of starting the node itself.
 type PauseFunc = func(n *node.Node, until <-chan struct{}) bool
 
-// lastWordsFor is how long the lab may take to read the last events of a node that has ended.
+// lastWordsFor is how long the lab has to read a stopped node's remaining events.
 const lastWordsFor = 2 * time.Second
 
-// Embed starts a node under the rules of the lab that writes in and reads out. It returns once the lab has let the node
-// begin. It closes out when the node has ended, or has not started. Api is where the caller will serve the node's API.
+// Embed starts a node that a lab controls. It reads the lab's commands from in, and writes replies and events to out. It
+// returns once the lab has allowed the node to start. It closes out when the node has stopped, or has failed to start. api is
+// the address at which the caller will serve the node's HTTP API.
 func Embed(cfg node.Config, pause PauseFunc, api string, in io.Reader, out io.WriteCloser) (*Embedded, error) {
 	if cfg.Keys != nil {
 		cfg.ID = cfg.Keys.ID()
@@ -40,7 +41,7 @@ func Embed(cfg node.Config, pause PauseFunc, api string, in io.Reader, out io.Wr
 	end := func() {
 		s.network.law.end()
 		s.Close(lastWordsFor)
-		_ = out.Close() // a pipe
+		_ = out.Close() // out is a pipe, so closing it cannot fail
 	}
 	cfg.Network = s.Network(node.SystemNetwork())
 	cfg.Watch = both(s.Tell, cfg.Watch)
@@ -52,13 +53,13 @@ func Embed(cfg node.Config, pause PauseFunc, api string, in io.Reader, out io.Wr
 	s.Serve(n)
 	go func() {
 		<-n.Done()
-		_ = n.Close() // waits for its goodbye; the caller's own Close reports what was not sent
+		_ = n.Close() // waits for the shutdown; the caller's own Close reports unsent messages
 		end()
 	}()
 	return &Embedded{Node: n, session: s, pause: pause}, nil
 }
 
-// both calls two functions with each event. The second may be nil.
+// both returns a function that passes each event to first and then to second. second may be nil.
 func both(first, second func(node.Event)) func(node.Event) {
 	if second == nil {
 		return first
@@ -80,7 +81,7 @@ func (e *Embedded) Pause() bool {
 	return e.pause(e.Node, e.resume)
 }
 
-// Resume lets a paused node go on.
+// Resume continues a paused node.
 func (e *Embedded) Resume() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -90,10 +91,11 @@ func (e *Embedded) Resume() {
 	}
 }
 
-// Kill resets the node's connections, so that it hands nothing on and says no goodbye, and closes it.
+// Kill simulates a crash. It resets the node's connections before closing the node, so the node neither hands over its messages
+// nor says goodbye to its neighbors.
 func (e *Embedded) Kill() {
 	law := &e.session.network.law
-	_ = law.set(Rules{CutAll: true}) // valid rules
+	_ = law.set(Rules{CutAll: true}) // these rules are valid, so set cannot fail
 	law.end()
-	_ = e.Node.Close() // what was not sent is lost, as it should be
+	_ = e.Node.Close() // unsent messages are lost, as in a real crash
 }

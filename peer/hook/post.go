@@ -11,13 +11,14 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Values is the answer to DoValues: some of a peer's kept values, sorted by topic.
+// Values is the reply to DoValues: one page of a peer's kept values, sorted by topic.
 type Values struct {
 	List []api.Message `json:"list,omitempty"`
-	More bool          `json:"more,omitempty"` // ask again, after the last topic
+	More bool          `json:"more,omitempty"` // more values follow; request those after the last topic in List
 }
 
-// RequestFor returns the request that publishes p. A plain message is asked for in the way that older peers know.
+// RequestFor returns the request that publishes p. It uses the oldest request type that can express p, so that older peers
+// understand it.
 func RequestFor(p node.Post) Request {
 	if p.Transient || p.TTL != 0 || p.Hidden {
 		return Request{Do: DoSend, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text, Transient: p.Transient, TTL: p.TTL, Hidden: p.Hidden}
@@ -32,7 +33,8 @@ func (r *Request) post() node.Post {
 	return node.Post{Topic: r.Topic, Headers: r.Headers, Keep: r.Keep, Text: r.Text, Transient: r.Transient, TTL: r.TTL, Hidden: r.Hidden}
 }
 
-// publish sends the request's message. A peer with a data folder answers after the sync.
+// publish publishes the message in r. On a peer with a data folder, it waits until the message is synced to disk, unless the
+// message is transient.
 func publish(n *node.Node, r *Request, reply *Reply) error {
 	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
 	defer cancel()
@@ -51,7 +53,8 @@ func publish(n *node.Node, r *Request, reply *Reply) error {
 	return nil
 }
 
-// valuesAfter returns the values whose topics sort after a topic, as many as fit in a line.
+// valuesAfter returns one page of the kept values whose topics sort after topic. The page fits into one line of the lab
+// protocol.
 func valuesAfter(n *node.Node, topic string) (*Values, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
 	defer cancel()
@@ -72,16 +75,16 @@ func valuesAfter(n *node.Node, topic string) (*Values, error) {
 	return page, nil
 }
 
-// weight is what a message counts against maxReadBytes.
+// weight returns the size that a message counts toward maxReadBytes.
 func weight(m *node.Message) int {
 	size := len(m.Text) + len(m.Topic) + readOverhead
 	for _, h := range m.Headers {
-		size += 2 * (len(h.Key) + len(h.Value) + len("key value")) // they may be there as an object and as a list
+		size += 2 * (len(h.Key) + len(h.Value) + len("key value")) // the JSON may have each header twice: in an object and in a list
 	}
 	return size
 }
 
-// valuesAfter is the function of that name for a peer that is asked by its API.
+// valuesAfter returns one page of the kept values whose topics sort after topic. It reads them through the peer's HTTP API.
 func (o *Onlooker) valuesAfter(ctx context.Context, topic string) (*Values, error) {
 	all, err := o.api.Values(ctx)
 	if err != nil {

@@ -9,37 +9,40 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxReadBytes is how much text one answer to DoRead holds, so that it fits in a line with every byte escaped. Each message
-// counts readOverhead more. The rest waits for the next request.
+// maxReadBytes limits the message bytes in one reply to DoRead, so that the reply fits into one line of the lab protocol even
+// if every byte is escaped. Each message counts an extra readOverhead bytes. Remaining messages wait for the next request.
 const (
 	maxReadBytes = 256 << 10
 	readOverhead = 64
 )
 
-// Cursor says where the lab's reader reads. A peer has one subscription for it.
+// Cursor holds the parameters of a DoRead request. The peer keeps one subscription open for the lab between requests.
 type Cursor struct {
-	// Subscription is a number from 1. With another one than the last time, the peer ends the subscription and begins a new one.
+	// Subscription numbers the lab's subscriptions, starting at 1. If the number is higher than in the previous request, the
+	// peer closes the current subscription and opens a new one.
 	Subscription int `json:"subscription"`
-	// Position is where a new subscription resumes. Empty is from now on.
+	// Position is where a new subscription resumes. If it is empty, the subscription gets only new messages.
 	Position string `json:"position,omitempty"`
 
-	// Group makes it a member of that consumer group, which gets all topics. A peer has one beside its subscription.
+	// Group, if set, makes the request read as a member of that consumer group, which receives all topics. The peer keeps one
+	// such member in addition to the subscription.
 	Group string `json:"group,omitempty"`
 	Share bool   `json:"share,omitempty"`
-	// Handled is how many of the member's messages are handled, in all. The answer has those that follow, so a request can be repeated.
+	// Handled is the total number of messages that the group member has acknowledged. The reply has the messages after those,
+	// so a request is safe to retry.
 	Handled int `json:"handled,omitempty"`
 }
 
-// Batch is the answer to DoRead: what has come since the last one, of other peers and of this one.
+// Batch is the reply to DoRead. It has the messages that arrived since the previous reply, including this peer's own.
 type Batch struct {
 	Messages []api.Message `json:"messages,omitempty"`
-	Position string        `json:"position"`         // behind them
-	Missed   uint64        `json:"missed,omitempty"` // as the subscription has counted since it began
-	Gaps     uint64        `json:"gaps,omitempty"`   // likewise
+	Position string        `json:"position"`         // the position after the last of Messages
+	Missed   uint64        `json:"missed,omitempty"` // the subscription's total count of missed messages
+	Gaps     uint64        `json:"gaps,omitempty"`   // the subscription's total count of gaps
 
-	// Of a member, which has no position.
-	Admitted bool   `json:"admitted,omitempty"` // its group gets all that is published from now on
-	Ended    string `json:"ended,omitempty"`    // why it has ended, if it has
+	// These fields are set only for a member of a consumer group. Such a member has no Position.
+	Admitted bool   `json:"admitted,omitempty"` // the member has joined, so its group gets all messages published from now on
+	Ended    string `json:"ended,omitempty"`    // why the member has stopped; empty while it runs
 }
 
 // labReader is the subscription that a lab reads.
@@ -50,7 +53,7 @@ type labReader struct {
 	worker labWorker
 }
 
-// read returns what is there, without waiting.
+// read returns the messages that are available now. It does not wait for more.
 func (r *labReader) read(n *node.Node, c *Cursor) (*Batch, error) {
 	if c == nil || c.Subscription < 1 {
 		return nil, errors.New("the request names no subscription")

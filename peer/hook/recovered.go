@@ -9,16 +9,19 @@ import (
 )
 
 const (
-	// kindRecovered is the Event.Kind of a message from before the peer's start, which it has from its disk or from a neighbor.
+	// kindRecovered is the Event.Kind of a message that was published before the peer started. The peer restored the message
+	// from its disk, or backfilled it from a neighbor.
 	kindRecovered = "recovered"
-	// startMargin is how long after its start a peer may still take a message for older than itself.
+	// startMargin allows for inexact timestamps. A message dated up to this long after the peer's start may still be treated as
+	// history.
 	startMargin = time.Second
-	// crowdedFor is how long old messages wait while the lab is behind, so that they do not push new events out.
+	// crowdedFor is how long tellRecovered pauses while the event queue to the lab is half full. The pause keeps old messages
+	// from pushing new events out of the queue.
 	crowdedFor = 10 * time.Millisecond
 )
 
-// tellRecovered tells the lab which messages from before its start the peer can give to a reader, until the peer ends.
-// Config.Watch sees none of them.
+// tellRecovered reports to the lab each readable message that was published before the peer started. Config.Watch is not called
+// for such messages. tellRecovered runs until the peer stops.
 func (s *Session) tellRecovered(n *node.Node) {
 	until := time.Now().Add(startMargin)
 	sub := n.SubscribeWith(node.SubscribeOptions{History: true})
@@ -38,7 +41,7 @@ func (s *Session) tellRecovered(n *node.Node) {
 	}
 }
 
-// crowded reports whether half of the queue is taken.
+// crowded reports whether the queue is more than half full.
 func (w *writer) crowded() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -9,23 +9,24 @@ import (
 	"hearsay/peer/node"
 )
 
-// labWorker is the member through which a lab works.
+// labWorker holds the consumer group member that the lab uses to receive and acknowledge messages.
 type labWorker struct {
 	mu      sync.Mutex
 	present *membership
 }
 
-// membership is one member. The lock of its labWorker guards it.
+// membership is the state of one consumer group member. labWorker.mu guards it.
 type membership struct {
 	number  int
 	leave   context.CancelFunc
-	worker  *node.Worker   // nil until it is admitted
-	waiting []node.Message // not handled; the group's window bounds them
+	worker  *node.Worker   // nil until the member has joined its group
+	waiting []node.Message // received but unacknowledged messages; the group's window limits their number
 	handled int
-	err     error // why it has ended
+	err     error // why the member has stopped; nil while it runs
 }
 
-// work confirms what is handled, and returns what is there, without waiting.
+// work acknowledges messages up to c.Handled, and returns the unacknowledged messages that are available now. It does not wait
+// for more.
 func (w *labWorker) work(n *node.Node, c *Cursor) (*Batch, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -60,7 +61,8 @@ func (w *labWorker) work(n *node.Node, c *Cursor) (*Batch, error) {
 	return jobs, nil
 }
 
-// join replaces the member. Its goroutine ends with the next one, or with the node.
+// join replaces the current group member with a new one. The new member's goroutine runs until the next join, or until the node
+// stops.
 func (w *labWorker) join(n *node.Node, c *Cursor) {
 	if w.present != nil {
 		w.present.leave()
@@ -77,7 +79,7 @@ func (w *labWorker) join(n *node.Node, c *Cursor) {
 	}()
 }
 
-// collect joins, and takes the member's messages until it ends.
+// collect joins the consumer group, and appends the messages that it receives to m.waiting until the member stops.
 func (w *labWorker) collect(ctx context.Context, n *node.Node, m *membership, options node.GroupOptions) error {
 	worker, err := n.Join(ctx, options)
 	if err != nil {
