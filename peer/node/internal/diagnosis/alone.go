@@ -12,18 +12,19 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// ExplainAloneAfter is how long a peer is alone before it says so. Others on one LAN are found within a second.
+// ExplainAloneAfter is how long a peer must be without links before it reports that. On a LAN, discovery takes less than a
+// second.
 const ExplainAloneAfter = 5 * time.Second
 
-// isolation is whether this peer has links, for those that wait for one and those that watch over it.
+// isolation tracks whether this peer has links, for WaitForLink and for the warnings about an isolated peer.
 type isolation struct {
-	links  int            // how many links it has
-	since  time.Time      // when it lost its last link, or started; zero while it has one
-	ended  chan struct{}  // closed with the next link
-	logged []doctor.Cause // the causes of this isolation that have been logged
+	links  int            // the current number of links
+	since  time.Time      // when the peer started or lost its last link; zero while it has a link
+	ended  chan struct{}  // closed when an isolated peer gets a link
+	logged []doctor.Cause // the causes that have been logged since the peer became isolated
 }
 
-// linked notes that a link came up, and reports whether it is the first.
+// linked records that a link came up, and reports whether it is the peer's only link.
 func (m *Monitor) linked() (first bool) {
 	i := &m.isolation
 	i.links++
@@ -38,7 +39,7 @@ func (m *Monitor) linked() (first bool) {
 	return true
 }
 
-// unlinked notes that a link went down, and reports whether it was the last.
+// unlinked records that a link went down, and reports whether it was the peer's last link.
 func (m *Monitor) unlinked() (last bool) {
 	m.isolation.links--
 	if m.Alone() {
@@ -50,17 +51,17 @@ func (m *Monitor) unlinked() (last bool) {
 // Alone reports whether the peer has no link.
 func (m *Monitor) Alone() bool { return m.isolation.links == 0 }
 
-// AloneSince is when the peer lost its last link, or started. It is zero while the peer has one.
+// AloneSince returns when the peer started or lost its last link. It returns the zero time while the peer has a link.
 func (m *Monitor) AloneSince() time.Time { return m.isolation.since }
 
-// alone notes that this peer has no links, and has the log say why if that lasts.
+// alone records that this peer has no links, and schedules a log message with the cause in case the isolation continues.
 func (m *Monitor) alone(now time.Time) {
 	m.isolation.since = now
 	m.explainSoon(now)
 }
 
-// explainSoon looks at the evidence after ExplainAloneAfter, and again for as long as the peer has been alone since that time. The
-// log gets each cause once.
+// explainSoon logs why the peer has no link. It checks every ExplainAloneAfter, until the isolation that began at since ends.
+// It logs each cause only once.
 func (m *Monitor) explainSoon(since time.Time) {
 	m.shell.After(ExplainAloneAfter, func(time.Time) {
 		i := &m.isolation
@@ -81,7 +82,8 @@ func (m *Monitor) explainSoon(since time.Time) {
 	})
 }
 
-// justLogged reports whether the log has told of this cause in other words, when the stranger was heard.
+// justLogged reports whether this cause was recently logged with another message, when a peer with a different key or protocol
+// version was first seen.
 func (m *Monitor) justLogged(cause doctor.Cause) bool {
 	var at time.Time
 	switch cause {
@@ -93,7 +95,7 @@ func (m *Monitor) justLogged(cause doctor.Cause) bool {
 	return time.Since(at) <= shell.WarnEvery
 }
 
-// WaitForLink returns once there is a link. A deadline comes with the obstacle.
+// WaitForLink blocks until the peer has a link. If the deadline of ctx passes first, the error explains why there is no link.
 func (m *Monitor) WaitForLink(ctx context.Context) error {
 	for {
 		var links int
@@ -114,7 +116,7 @@ func (m *Monitor) WaitForLink(ctx context.Context) error {
 	}
 }
 
-// sightings says what this peer has seen of others with which it has no link.
+// sightings returns findings about the other peers that this peer has seen or dialled, but has no link to.
 func (m *Monitor) sightings() []doctor.Finding {
 	if heard := m.otherKey.Swap(nil); heard != nil {
 		m.solitude.Heard(heard.at, heard.Stranger)
@@ -122,7 +124,7 @@ func (m *Monitor) sightings() []doctor.Finding {
 	return m.solitude.Explain(time.Now(), m.links.Setting())
 }
 
-// whyAlone says what this peer has seen that keeps it from a link.
+// whyAlone returns the findings that explain why this peer has no link.
 func (m *Monitor) whyAlone() []doctor.Finding {
 	found := m.sightings()
 	for i := range found {

@@ -9,8 +9,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxEndedLinks is how many ended links the status lists: more than a peer with the default slots can lose at once.
-// Beyond it the oldest goes. The core counts them all.
+// maxEndedLinks is the maximum number of closed links that the status lists. It exceeds the number of links that a peer has
+// with the default slots. At the limit, the oldest entry is dropped. The protocol core's counters still include every link.
 const maxEndedLinks = 16
 
 // EndedLink is a link that the peer no longer has.
@@ -22,11 +22,11 @@ type EndedLink struct {
 	At     time.Time   // when it ended
 }
 
-// lastChanges are the last changes of a peer's place in the mesh. With them, a client that polls the status learns when
-// and why something changed between two polls.
+// lastChanges records recently closed links and the last root change. From these, a client that polls the status can learn when
+// and why the topology changed between two polls.
 type lastChanges struct {
-	ended    []EndedLink // the last links that have ended, the oldest first
-	rootedAt time.Time   // when the peer began to follow another root; zero until it has
+	ended    []EndedLink // the most recently closed links, oldest first
+	rootedAt time.Time   // when the root last changed; zero if it never has
 }
 
 func (c *lastChanges) linkEnded(now time.Time, e *overlay.Effect) {

@@ -1,30 +1,31 @@
-// Package diagnosis watches a node, and says what is wrong between it and its mesh: in the log, in the status, and in the errors of
-// calls that time out. It collects the evidence, and decides when to speak. The pure package doctor turns evidence into sentences.
+// Package diagnosis detects problems between a node and its mesh. It reports them in the log, in the status, and in the errors
+// of calls that time out. This package collects the evidence and decides when to report. The pure package doctor turns the
+// evidence into messages.
 //
 // # Terms
 //
-//	finding    a cause, a text and a remedy, from package doctor
-//	warning    a finding that lasts, and is a problem. To be the only peer is none
+//	finding    a cause code, a description and a remedy, from package doctor
+//	warning    a finding about a lasting problem. Being the only peer is not a problem
 //	obstacle   the one finding that best explains why the peer has no link
-//	stranger   a peer on this network that has none of this one's keys, or another protocol version
-//	guest      a peer that has links, and that its neighbors cannot dial
+//	stranger   a peer on this network that shares no key with this peer, or uses another protocol version
+//	guest      a peer that has links, but that its neighbors cannot dial
 //
 // # Parts
 //
-// A [Monitor] has a file for each trouble.
+// The methods of [Monitor] are grouped in one file for each kind of problem.
 //
-//	alone.go       the peer has no link, and why. obstacle.go says it in one sentence
-//	strangers.go   peers with another key or version. locked_out.go has those that were machines of this mesh
-//	guest.go       the neighbors cannot dial it, or its port has moved
-//	links.go       links come, go, flap and evict each other. changes.go keeps the last changes for the status
-//	retention.go   the log's size ends messages before their age does
-//	values.go      the table of kept values is full or overruled, or a neighbor is of an earlier release
+//	alone.go       the peer has no link. obstacle.go summarizes the cause in one sentence
+//	strangers.go   peers with another key or version. locked_out.go covers former machines of this mesh
+//	guest.go       the neighbors cannot dial the peer, or it is not on the default port
+//	links.go       links go up or down, flap, or are evicted. changes.go records recent changes for the status
+//	retention.go   the size limit evicts messages before their retention time ends
+//	values.go      the value table is full, a wrong clock overwrote a value, or a neighbor runs an earlier release
 //
-// Evidence comes from the transport, whose Observer the Monitor is, and from the core's events and effects. Methods run on the loop,
-// unless they say otherwise or take a context.
+// The Monitor gets its evidence as the transport's Observer, and from the protocol core's events and effects. Its methods must be
+// called on the event loop, unless they take a context or their comment says otherwise.
 //
 // # Invariants
 //
-//   - It only watches: it changes nothing in the core or in the transport.
-//   - Each trouble is logged once, or at a limited rate, however often a stranger causes it.
+//   - The Monitor only observes. It changes nothing in the protocol core or in the transport.
+//   - Each problem is logged once or at a limited rate, however often a remote peer causes it.
 package diagnosis

@@ -7,15 +7,16 @@ import (
 	"hearsay/peer/overlay"
 )
 
-// reachability is what a node knows of whether others can dial it.
+// reachability tracks whether other peers can dial this node.
 type reachability struct {
-	callers     doctor.Callers // the peers that have dialled it
-	check       *time.Timer    // nil unless a look at the callers is due
-	loggedGuest bool           // the log has said that this peer is a guest
-	loggedMoved bool           // the log has said that its port has moved
+	callers     doctor.Callers // the peers that have dialled this node
+	check       *time.Timer    // the timer for the next check of callers; nil if none is scheduled
+	loggedGuest bool           // the warning that neighbors cannot dial this node has been logged
+	loggedMoved bool           // the notice that this node does not listen on the default port has been logged
 }
 
-// noteCalls notes who has dialled this peer. The doctor dials where it likes, and proves nothing of the advertised address.
+// noteCalls records which peers have dialled this peer. It ignores `hearsay doctor`, which can dial any address and so does not
+// prove that the advertised address works.
 func (m *Monitor) noteCalls(events []overlay.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == overlay.Accepted && e.Peer != "" && e.Name != doctor.Caller {
@@ -24,13 +25,15 @@ func (m *Monitor) noteCalls(events []overlay.Event) {
 	}
 }
 
-// explainReach is called for each new link. The log says once that the port has moved, and once that this peer is a guest.
+// explainReach is called for each new link. It logs once if this peer is not on the default port, and once if its neighbors
+// cannot dial it.
 func (m *Monitor) explainReach() {
 	r := &m.reachability
 	if port := m.links.MovedTo(); port != 0 && !r.loggedMoved {
 		r.loggedMoved = true
 		f := doctor.Moved(port)
-		m.shell.Log.Info(f.Text, "cause", string(f.Cause), "remedy", f.Remedy) // no warning: each further peer of a machine moves
+		// This is not a warning, because every additional peer on a host has to use another port.
+		m.shell.Log.Info(f.Text, "cause", string(f.Cause), "remedy", f.Remedy)
 	}
 	if r.loggedGuest || r.check != nil || m.cfg.SendOnly {
 		return
@@ -41,19 +44,19 @@ func (m *Monitor) explainReach() {
 			r.loggedGuest = true
 			m.logFinding(f)
 		} else if _, later := m.whyGuest(now.Add(doctor.GuestAfter)); later {
-			m.explainReach() // its links are too young to tell
+			m.explainReach() // the links are too new to decide, so check again later
 		}
 	})
 }
 
-// whyGuest reports whether the neighbors cannot dial this peer.
+// whyGuest reports whether the neighbors are unable to dial this peer. If so, it also returns the finding.
 func (m *Monitor) whyGuest(now time.Time) (f doctor.Finding, guest bool) {
 	if m.cfg.SendOnly {
 		return f, false
 	}
 	var neighbors []doctor.Neighbor
 	for _, l := range m.shell.Mesh.Status(now).Links {
-		own := m.links.LocalAddr(l.Conn) // without one, it is another machine
+		own := m.links.LocalAddr(l.Conn) // if the address is unknown, assume that the neighbor is on another host
 		local := l.Addr.Addr().IsLoopback() || own.IsValid() && own == l.Addr.Addr()
 		neighbors = append(neighbors, doctor.Neighbor{ID: l.ID, Name: l.Name, Local: local, Age: now.Sub(l.Since)})
 	}

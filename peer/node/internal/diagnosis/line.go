@@ -6,16 +6,17 @@ import (
 	"hearsay/peer/internal/gauge"
 )
 
-// lineLogEvery is the least time between two lines of the log about the line. Beside a narrow neighbor the verdict may go back and forth.
+// lineLogEvery is the minimum interval between log messages about this peer's bandwidth. If a neighbor has a slow connection,
+// the measurement can alternate between narrow and wide.
 const lineLogEvery = time.Minute
 
-// lineLog is what the log has said of the line.
+// lineLog records the last log message about this peer's bandwidth.
 type lineLog struct {
 	narrow bool
 	at     time.Time
 }
 
-// watchLine logs that the line has been measured as narrow, or as wide again.
+// watchLine logs when the measured bandwidth changes to low (a narrow line), or back to normal (a wide line).
 func (m *Monitor) watchLine(now time.Time) {
 	line := m.shell.Mesh.Line()
 	narrow := line.Verdict == gauge.Narrow

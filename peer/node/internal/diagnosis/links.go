@@ -10,10 +10,11 @@ import (
 	"hearsay/peer/wire"
 )
 
-// LinkLines is how many links are logged in shell.WarnEvery: a peer that starts among others, or loses many, changes some dozens.
+// LinkLines is the maximum number of link changes that are logged in each shell.WarnEvery. It allows for the few dozen changes
+// that occur when many peers start together or fail together.
 const LinkLines = 128
 
-// LinkUp notes a new link, and reports whether it is the only one.
+// LinkUp records a new link, and reports whether it is the peer's only link.
 func (m *Monitor) LinkUp(e *overlay.Effect) (first bool) {
 	m.explainReach()
 	first = m.linked()
@@ -21,7 +22,7 @@ func (m *Monitor) LinkUp(e *overlay.Effect) (first bool) {
 	return first
 }
 
-// LinkDown notes the end of a link, and reports whether it was the only one.
+// LinkDown records a closed link, and reports whether it was the peer's last link.
 func (m *Monitor) LinkDown(e *overlay.Effect) (last bool) {
 	last = m.unlinked()
 	m.changes.linkEnded(time.Now(), e)
@@ -34,7 +35,8 @@ func (m *Monitor) LinkDown(e *overlay.Effect) (last bool) {
 	return last
 }
 
-// logLink tells of a link that came up or went down. A stranger can link and leave as often as it likes.
+// logLink logs that a link came up or went down. It is rate-limited, because a remote peer can connect and disconnect at any
+// rate.
 func (m *Monitor) logLink(e *overlay.Effect) {
 	ok, left := m.linkLines.Take(time.Now(), LinkLines)
 	if !ok {
@@ -51,7 +53,7 @@ func (m *Monitor) logLink(e *overlay.Effect) {
 	m.shell.Log.InfoContext(shell.InTrace(context.Background(), e.Link.Context), what, args...)
 }
 
-// noteLoss notes the end of a link, and warns if links come and go.
+// noteLoss records a link that failed, and logs a warning if links are flapping.
 func (m *Monitor) noteLoss(e *overlay.Effect) {
 	if !doctor.Broke(e.Reason) {
 		return
@@ -71,7 +73,7 @@ func (m *Monitor) noteLoss(e *overlay.Effect) {
 	}
 }
 
-// noteEviction notes the end of a link, and warns if peers keep evicting each other.
+// noteEviction records a link that was closed to free its slot, and logs a warning if peers keep evicting each other.
 func (m *Monitor) noteEviction(e *overlay.Effect) {
 	if e.Reason != wire.ReasonRoom {
 		return

@@ -11,11 +11,12 @@ import (
 	"hearsay/peer/internal/roll"
 )
 
-// WatchRoster gives the monitor the list of the mesh's machines. It is called before the loop's first turn.
+// WatchRoster gives the monitor the list of the mesh's machines. It must be called before the event loop starts.
 func (m *Monitor) WatchRoster(roster *roll.Roster) { m.roster = roster }
 
-// noteStrangerAt tells the roster of a stranger that has given no name, as happens without multicast. The last neighbors at its
-// address stand for it. A loopback address identifies no machine.
+// noteStrangerAt reports to the roster that a peer at addr has a different key. The peer's name is unknown, as happens without
+// multicast, so the names of recent neighbors at that address are tried instead. Loopback addresses are ignored, because they
+// do not identify a machine.
 func (m *Monitor) noteStrangerAt(addr netip.Addr) {
 	if addr.IsLoopback() {
 		return
@@ -27,8 +28,8 @@ func (m *Monitor) noteStrangerAt(addr netip.Addr) {
 	}
 }
 
-// lockedOutWarning names a machine that has left the mesh, and runs with another key. A peer without links gives no such warning:
-// it may be the one with the wrong key, and whyAlone explains that.
+// lockedOutWarning returns a warning about a machine that has left the mesh and now runs with a different key. A peer without
+// links does not give this warning, because its own key may be the wrong one. whyAlone covers that case.
 func (m *Monitor) lockedOutWarning(now time.Time) (w Warning, found bool) {
 	list := m.roster.LockedOut(now)
 	if len(list) == 0 || m.Alone() {

@@ -13,7 +13,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Config is the monitor's share of a node's config, which explains the fields.
+// Config holds the fields of node.Config that the monitor needs. They are documented there.
 type Config struct {
 	Keys        *keys.Ring
 	Advertise   string
@@ -23,7 +23,7 @@ type Config struct {
 	ShortLived  bool
 }
 
-// Links is what the monitor asks of the transport. Package transport explains the methods.
+// Links is the part of the transport that the monitor uses. Package transport documents the methods.
 type Links interface {
 	Addr() netip.AddrPort
 	MovedTo() uint16
@@ -32,51 +32,55 @@ type Links interface {
 	LocalAddr(wire.Conn) netip.Addr
 }
 
-// Warning is a node.Warning.
+// Warning has the same fields as node.Warning.
 type Warning struct{ Cause, Text, Remedy string }
 
-// Monitor is what a node knows of its troubles.
+// Monitor collects evidence about a node's problems, and reports them in the log and the status.
 type Monitor struct {
 	shell *shell.Shell
 	cfg   Config
 	links Links // nil before Start
 
-	roster *roll.Roster // knows which strangers are machines of this mesh
-	line   lineLog      // what the log has said of the line
+	roster *roll.Roster // identifies peers with another key that used to be machines of this mesh
+	line   lineLog      // the last log message about this peer's bandwidth
 
-	isolation    isolation            // whether the peer has links, and since when it has none
-	solitude     doctor.Solitude      // dials, look-ups and strangers, which explain why it has no link
-	failures     map[wire.Conn]string // why connections have failed in this turn
+	isolation    isolation            // whether the peer has links, and when it lost the last one
+	solitude     doctor.Solitude      // dials, DNS lookups and incompatible peers, which explain a lack of links
+	failures     map[wire.Conn]string // the errors of connections that failed in this turn of the event loop
 	reachability reachability         // whether others can dial this peer
 	changes      lastChanges          // the last links that ended, and the last change of the root
 
-	flaps         doctor.Flaps     // links that broke
-	evictions     doctor.Evictions // links that made room for other peers
-	linkLines     shell.RateLimit  // limits the log's lines of links that come up and go down
-	flapLines     shell.RateLimit  // limits the log's warnings of flaps
-	evictionLines shell.RateLimit  // limits the log's warnings of evictions
+	flaps         doctor.Flaps     // links that failed
+	evictions     doctor.Evictions // links that were closed to free a slot for another peer
+	linkLines     shell.RateLimit  // rate limit for the "link up" and "link down" log messages
+	flapLines     shell.RateLimit  // rate limit for warnings about flapping links
+	evictionLines shell.RateLimit  // rate limit for warnings about evictions
 
-	retention retentionWatch // paces the looks at how far back the log reaches
-	values    valueWatch     // what the log has said of the kept values, and of earlier releases
+	retention retentionWatch // schedules the checks of the effective retention time
+	values    valueWatch     // state for warnings about kept values and neighbors of earlier releases
 
-	// Any goroutine may use these.
-	otherKey         atomic.Pointer[heardStranger] // the last announcement with another key, until solitude has it
-	strangerLoggedAt atomic.Int64                  // when the log last told of another key, in Unix nanoseconds; zero if not since the keys changed
+	// These fields are safe for concurrent use.
+	// otherKey is the latest announcement from a peer with a different key. sightings moves it to solitude.
+	otherKey atomic.Pointer[heardStranger]
+	// strangerLoggedAt is when a peer with a different key was last logged, in Unix nanoseconds. It is reset to zero when our
+	// keys change.
+	strangerLoggedAt atomic.Int64
 }
 
-// New returns the monitor of a node that has yet to start.
+// New returns the monitor for a node that has not started yet.
 func New(sh *shell.Shell, cfg Config) *Monitor {
 	return &Monitor{shell: sh, cfg: cfg, isolation: isolation{ended: make(chan struct{})}}
 }
 
-// Start begins to watch a node that has no link yet. It is called before the loop's first turn.
+// Start begins monitoring. It must be called before the event loop starts, while the node has no links.
 func (m *Monitor) Start(now time.Time, links Links) {
 	m.links = links
 	m.values = valueWatch{shell: m.shell, links: links}
 	m.alone(now)
 }
 
-// Tend runs at the end of each turn, and logs what has gone wrong with the values, the log and the line.
+// Tend logs new problems with kept values, transient messages, retention and bandwidth. The event loop calls it at the end of
+// each turn.
 func (m *Monitor) Tend(now time.Time) {
 	m.values.watchValues()
 	m.values.watchLane()
@@ -84,15 +88,15 @@ func (m *Monitor) Tend(now time.Time) {
 	m.watchLine(now)
 }
 
-// Report is the monitor's share of a status.
+// Report holds the monitor's contribution to the node's status.
 type Report struct {
-	// Warnings are those about links, keys and clocks.
+	// Warnings lists the current problems with links, keys and clocks.
 	Warnings []Warning
-	// Ended are the last links that have ended, the oldest first. They are good until the end of the turn.
+	// Ended lists the most recently closed links, oldest first. The slice is valid only until the end of the event loop's turn.
 	Ended []EndedLink
-	// RootedAt is when the root last changed. It is zero until it has.
+	// RootedAt is when the root last changed. It is zero if the root has never changed.
 	RootedAt time.Time
-	// EvictedAgain is how many links have made room soon after another to the same neighbor.
+	// EvictedAgain counts the links that were evicted soon after another link to the same neighbor was evicted.
 	EvictedAgain uint64
 }
 
@@ -101,10 +105,10 @@ func (m *Monitor) Report(now time.Time) Report {
 	return Report{Warnings: m.warnings(now), Ended: m.changes.ended, RootedAt: m.changes.rootedAt, EvictedAgain: m.evictions.Repeated}
 }
 
-// Resolved notes a look-up of the join list.
+// Resolved records the result of a DNS lookup of the join list.
 func (m *Monitor) Resolved(err error) { m.solitude.Resolved(err) }
 
-// warnings are those of the status. To be the only peer is none.
+// warnings returns the warnings for the status. Being the only peer on the network does not cause a warning.
 func (m *Monitor) warnings(now time.Time) (all []Warning) {
 	var found []doctor.Finding
 	if f, flapping := m.flaps.Explain(now); flapping {
@@ -137,7 +141,8 @@ func (m *Monitor) logFinding(f doctor.Finding) {
 	m.shell.Log.Warn(f.Text, "cause", string(f.Cause), "remedy", f.Remedy)
 }
 
-// NoteEvents learns from the handshakes of a turn, and from changes of the root. It comes before their effects.
+// NoteEvents records the handshake results and root changes in a batch of overlay events. The event loop calls it before
+// performing that batch's effects.
 func (m *Monitor) NoteEvents(events []overlay.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == overlay.Dialled && e.Outcome != "cancelled" && e.Purpose != wire.PurposeVerify {
@@ -152,7 +157,7 @@ func (m *Monitor) NoteEvents(events []overlay.Event) {
 	m.changes.observe(events)
 }
 
-// ConnFailed keeps why a connection has failed, for the event that follows.
+// ConnFailed records the error of a failed connection. NoteEvents adds it to that connection's overlay event.
 func (m *Monitor) ConnFailed(id wire.Conn, err error) {
 	if m.failures == nil {
 		m.failures = map[wire.Conn]string{}

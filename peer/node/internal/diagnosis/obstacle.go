@@ -8,18 +8,18 @@ import (
 	"hearsay/peer/internal/loop"
 )
 
-// explainWithin is how long a call whose deadline has passed waits for the loop to say why.
+// explainWithin is how much longer a call that has timed out waits for the event loop to supply the cause.
 const explainWithin = 100 * time.Millisecond
 
-// Obstacle says what keeps this peer from having a link, with the remedy. It is empty if the peer has one, or has seen nothing
-// wrong.
+// Obstacle returns the most likely reason why this peer has no link, followed by the remedy. It returns "" if the peer has a
+// link, or has seen no problem.
 func (m *Monitor) Obstacle() string {
 	if m.isolation.links > 0 {
 		return ""
 	}
 	var first string
 	for _, f := range m.whyAlone() {
-		// A peer that was reached says more than an address at which none runs.
+		// Prefer a key mismatch: a peer that answered is better evidence than an address where no peer listens.
 		if f.Level == doctor.Problem && (first == "" || f.Cause == doctor.OtherKey) {
 			first = f.Text + "; " + f.Remedy
 		}
@@ -27,7 +27,8 @@ func (m *Monitor) Obstacle() string {
 	return first
 }
 
-// obstacleToResponders is Obstacle for a request. A peer with links still misses a responder whose own peer lacks the key.
+// obstacleToResponders is like Obstacle, but explains why a request got no reply. Even if this peer has links, the responder
+// may be unreachable because its peer has a different key.
 func (m *Monitor) obstacleToResponders() string {
 	if m.isolation.links == 0 {
 		return m.Obstacle()
@@ -40,16 +41,16 @@ func (m *Monitor) obstacleToResponders() string {
 	return ""
 }
 
-// WhyNoLink is Obstacle for callers off the loop.
+// WhyNoLink is like Obstacle, but for callers outside the event loop.
 func (m *Monitor) WhyNoLink() string { return m.askLoop(m.Obstacle) }
 
-// WhyNoResponder is obstacleToResponders for callers off the loop.
+// WhyNoResponder returns a likely reason why a request got no reply, or "". It is for callers outside the event loop.
 func (m *Monitor) WhyNoResponder() string { return m.askLoop(m.obstacleToResponders) }
 
-// askLoop returns what why says on the loop, or "" if the loop is too busy.
+// askLoop runs why on the event loop and returns its result. It returns "" if the loop does not respond within explainWithin.
 func (m *Monitor) askLoop(why func() string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), explainWithin)
 	defer cancel()
-	text, _ := loop.Ask(ctx, m.shell.Loop, func(time.Time) string { return why() }) // without an answer there is nothing to add
+	text, _ := loop.Ask(ctx, m.shell.Loop, func(time.Time) string { return why() }) // on an error, the explanation stays empty
 	return text
 }

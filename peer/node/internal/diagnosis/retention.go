@@ -8,21 +8,23 @@ import (
 )
 
 const (
-	// RetentionShort is the cause of the warning that RetainBytes ends messages before Retain does.
+	// RetentionShort is the cause code of the warning that the size limit RetainBytes evicts messages before they reach the age
+	// Retain.
 	RetentionShort = "retention-short"
-	// retentionLooks is how often the reach is worked out while the log takes RetainBytes.
+	// retentionLooks is how many times the effective retention time is checked for every RetainBytes of new messages.
 	retentionLooks = 64
-	// retentionWarnEvery is how often the log repeats the warning, while messages come.
+	// retentionWarnEvery is how often the warning is logged again while messages keep arriving.
 	retentionWarnEvery = time.Hour
 )
 
-// retentionWatch paces the looks at how far back the log reaches.
+// retentionWatch schedules the checks of the message log's effective retention time.
 type retentionWatch struct {
-	nextLook uint64    // the next look is due when the log has taken so many bytes
+	nextLook uint64    // the total of bytes added to the message log at which the next check is due
 	warnedAt time.Time // when the warning was last logged
 }
 
-// watchRetention runs in each turn, and warns before the log evicts messages that have not expired.
+// watchRetention warns if the size limit is going to evict messages before their retention time ends. It runs in each turn of
+// the event loop.
 func (m *Monitor) watchRetention(now time.Time) {
 	w := &m.retention
 	log := m.shell.Mesh.Log()
@@ -40,9 +42,9 @@ func (m *Monitor) watchRetention(now time.Time) {
 	}
 }
 
-// RetentionWarning is for a log that keeps a message for the expected time, if that is less than Retain.
+// RetentionWarning returns a warning and true if expected, the effective retention time, is shorter than the configured Retain.
 func (m *Monitor) RetentionWarning(expected time.Duration) (w Warning, short bool) {
-	if expected >= m.cfg.Retain || m.cfg.SendOnly || m.cfg.ShortLived { // a sender keeps nothing for others
+	if expected >= m.cfg.Retain || m.cfg.SendOnly || m.cfg.ShortLived { // these peers retain nothing for others
 		return w, false
 	}
 	return Warning{
@@ -53,5 +55,6 @@ func (m *Monitor) RetentionWarning(expected time.Duration) (w Warning, short boo
 	}, true
 }
 
-// LogChanged has this turn look at the retention, since the log's files or their limit have changed.
+// LogChanged forces a retention check in this turn of the event loop. Call it when the message log's files or their size limit
+// change.
 func (m *Monitor) LogChanged() { m.retention.nextLook = 0 }

@@ -12,15 +12,15 @@ import (
 
 const otherVersionText = "a peer here speaks another version of the protocol; messages do not pass between it and this one"
 
-// heardStranger is an announcement with another key.
+// heardStranger records an announcement from a peer with a different key.
 type heardStranger struct {
 	doctor.Stranger
-	at time.Time // when it was heard
+	at time.Time // when the announcement arrived
 }
 
-// HeardOtherKey notes the announcement of a peer that has none of our keys. It runs off the loop.
+// HeardOtherKey records an announcement from a peer that has none of our keys. It runs outside the event loop.
 func (m *Monitor) HeardOtherKey(from netip.AddrPort, a *wire.Announcement) {
-	if a.Slots != (wire.Slots{}) { // a sender or a doctor could give no link
+	if a.Slots != (wire.Slots{}) { // skip publish-only peers and the doctor, which never accept links
 		stranger := doctor.Stranger{Name: a.Name, Addr: netip.AddrPortFrom(from.Addr(), a.Port), Reason: wire.ReasonKey}
 		m.otherKey.Store(&heardStranger{stranger, time.Now()})
 		m.shell.Tell(func(now time.Time) { m.roster.NoteStranger(now, stranger.Name, from.Addr().Unmap()) })
@@ -34,8 +34,8 @@ func (m *Monitor) HeardOtherVersion(from netip.AddrPort, err *wire.Error) {
 	m.shell.Warn(otherVersionText, "cause", string(doctor.OtherVersion), "addr", from.Addr().String(), "err", err)
 }
 
-// nameStranger logs that a peer has none of our keys. It names the first one, and then only one that was a neighbor until the
-// keys changed, since other meshes may be here for good.
+// nameStranger logs that a peer has none of our keys. It logs only the first such peer, because other meshes may share the
+// network permanently. After that, it logs only former neighbors that a key change has disconnected, at a limited rate.
 func (m *Monitor) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
 	now, last := time.Now().UnixNano(), m.strangerLoggedAt.Load()
 	if last != 0 && (!wasNeighbor || now-last < int64(shell.WarnEvery)) || !m.strangerLoggedAt.CompareAndSwap(last, now) {
@@ -50,7 +50,7 @@ func (m *Monitor) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
 		"cause", string(doctor.OtherKey), "addr", addr.String(), "file", m.cfg.Keys.Path(), "keys", m.cfg.Keys.Fingerprints())
 }
 
-// noteKeyed logs that a peer which this open one dialled has a key.
+// noteKeyed logs a warning if this peer has no key, and a peer that it dialled requires one.
 func (m *Monitor) noteKeyed(events []overlay.Event) {
 	for i := range events {
 		if e := &events[i]; m.cfg.Keys == nil && e.Kind == overlay.Dialled && e.Reason == wire.ReasonKey {
@@ -59,11 +59,11 @@ func (m *Monitor) noteKeyed(events []overlay.Event) {
 	}
 }
 
-// MetOtherKey logs a connection of a peer that has none of our keys.
+// MetOtherKey records and logs a connection with a peer that has none of our keys.
 func (m *Monitor) MetOtherKey(addr netip.AddrPort) {
 	m.noteStrangerAt(addr.Addr().Unmap())
 	m.nameStranger(addr, false)
 }
 
-// KeysChanged has the log name the next stranger. Any goroutine may call it.
+// KeysChanged resets the log's limit, so that the next peer with a different key is logged. It is safe for concurrent use.
 func (m *Monitor) KeysChanged() { m.strangerLoggedAt.Store(0) }

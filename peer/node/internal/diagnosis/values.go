@@ -12,26 +12,27 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// olderWarnEvery is how often the log repeats each cost of a neighbor of an earlier release.
+// olderWarnEvery is how often each warning about a neighbor of an earlier release is logged again.
 const olderWarnEvery = time.Hour
 
 const (
-	// overruledWarnFor is how long the status warns of an overruled value that is not set again. That lasts over a night.
+	// overruledWarnFor is how long the status warns that a value set here lost to an older one, unless the value is set again.
+	// It is long enough to last overnight.
 	overruledWarnFor = 24 * time.Hour
-	// namedOverruled is how many topics that warning names. It counts the others.
+	// namedOverruled is the maximum number of topics that the warning about overruled values lists. The rest are only counted.
 	namedOverruled = 3
 )
 
-// valueWatch is what the log has said of the kept values, and of neighbors of earlier releases.
+// valueWatch holds the state for warnings about kept values, and about neighbors that run earlier releases.
 type valueWatch struct {
 	shell *shell.Shell
 	links Links
 
-	lastStats    table.Stats   // the counts of the table, at the last look
-	overruledAt  time.Time     // when a value of this peer was last overruled
-	copiesWarned time.Time     // when the log last warned that all values are published again
-	laneEnd      journal.Place // the end of the transient messages, at the last look
-	laneWarned   time.Time     // when the log last warned that a neighbor gets no transient messages
+	lastStats    table.Stats   // the value table's counters at the last check
+	overruledAt  time.Time     // when a value set by this peer last lost to an older one
+	copiesWarned time.Time     // when we last warned that all values are being republished
+	laneEnd      journal.Place // the end of the log of transient messages at the last check
+	laneWarned   time.Time     // when we last warned that a neighbor gets no transient messages
 }
 
 func (v *valueWatch) watchValues() {
@@ -41,7 +42,8 @@ func (v *valueWatch) watchValues() {
 	}
 }
 
-// warnOfValues logs what has gone wrong between two counts of the table.
+// warnOfValues compares two snapshots of the value table's counters, and logs a warning for each problem whose counter has
+// grown.
 func (v *valueWatch) warnOfValues(before, now *table.Stats) {
 	if now.Dropped > before.Dropped {
 		v.shell.Warn("the table of kept values is full, so this peer lacks some that others have, and reading them fails: give all peers the same --value-bytes")
@@ -60,7 +62,8 @@ func (v *valueWatch) warnOfValues(before, now *table.Stats) {
 	}
 }
 
-// overruledWarning names the topics that have an older value than the one that was set here.
+// overruledWarning returns a warning that lists the topics where a wrong clock let an older value overwrite one that was set
+// here.
 func (v *valueWatch) overruledWarning(now time.Time) (w Warning, found bool) {
 	if v.overruledAt.IsZero() || now.Sub(v.overruledAt) >= overruledWarnFor {
 		return Warning{}, false
@@ -83,7 +86,8 @@ func (v *valueWatch) overruledWarning(now time.Time) (w Warning, found bool) {
 	}, true
 }
 
-// warnOfCopies says what a neighbor of an earlier release costs, once in olderWarnEvery.
+// warnOfCopies warns that kept values are being republished for a neighbor of an earlier release. It logs at most once in
+// olderWarnEvery.
 func (v *valueWatch) warnOfCopies(neighbor string, window mesh.Window) {
 	if now := v.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= olderWarnEvery {
 		v.copiesWarned = now
@@ -92,7 +96,7 @@ func (v *valueWatch) warnOfCopies(neighbor string, window mesh.Window) {
 	}
 }
 
-// watchLane says that a neighbor has no part in the transient messages that flow.
+// watchLane warns if transient messages are flowing while a neighbor runs an earlier release that does not support them.
 func (v *valueWatch) watchLane() {
 	log := v.shell.Mesh.Log()
 	if log.Lane() == nil || log.Lane().End() == v.laneEnd {
