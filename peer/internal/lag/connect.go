@@ -6,10 +6,11 @@ import (
 	"hearsay/internal/presence"
 )
 
-// A name has one record, which two connected readers of that name would overwrite in turn. So each of them also has its record as
-// the data of its token, which ends with its connection.
+// Each reader name has one stored record. Two connected readers with the same name would overwrite each other's record. So each
+// reader also attaches its record to its presence token, which ends when the reader disconnects.
 
-// TokenData is the record for a token. If that has no room for it, the reader is listed without a count.
+// TokenData returns the record as the data for a presence token. If the record is too large, TokenData omits the position, and
+// the reader is listed without a count.
 func (r *Record) TokenData() []byte {
 	if text := r.Text(); len(text) <= presence.MaxData {
 		return text
@@ -18,7 +19,8 @@ func (r *Record) TokenData() []byte {
 	return short.Text()
 }
 
-// Connect says which readers are connected. A name that several hold gets a record for each.
+// Connect uses the presence tokens to set Connected in each record. If several connected readers share a name, the result has
+// one record for each of them.
 func Connect(records []Record, tokens []presence.Token) (list []Record) {
 	byName := map[string][]presence.Token{}
 	for _, t := range tokens {
@@ -39,14 +41,14 @@ func Connect(records []Record, tokens []presence.Token) (list []Record) {
 	return list
 }
 
-// ofHolder is the record of the reader that holds a token of r's name.
+// ofHolder returns the record of the reader that holds t, a presence token for r's name.
 func (r *Record) ofHolder(t presence.Token) Record {
 	own := Record{Name: r.Name, Topics: r.Topics, Connected: true, Shared: r.Shared, Peer: t.PeerName}
 	switch {
 	case json.Unmarshal(t.Data, &own) == nil:
 	case !r.Shared || r.Peer == t.PeerName:
 		return *r
-	default: // its peer is of release 0.5.0, and the stored position is the other reader's
+	default: // the reader's peer runs release 0.5.0, and the stored position belongs to the other reader
 		own.Filters = r.Filters
 	}
 	return own

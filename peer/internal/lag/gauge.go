@@ -10,31 +10,32 @@ import (
 )
 
 const (
-	// MaxCount is where a gauge stops counting. That of a shard also stops once it has seen so many of all shards.
+	// MaxCount is the count at which a gauge stops. The gauge of a shard also stops once it has seen this many messages of all
+	// shards together.
 	MaxCount = 10_000
-	// step is how many messages it counts in one turn of the loop.
+	// step is how many messages a gauge counts in one turn of the event loop.
 	step = 1000
-	// riskShare of the log's reach is left when a reader is at risk.
+	// riskShare defines when a reader is at risk: less than 1/riskShare of the log's retention remains for its oldest message.
 	riskShare = 4
 )
 
-// Gauge counts what waits for one reader. It goes on where it was, so a reader that rests costs only a look at new messages.
+// Gauge counts one reader's backlog. It continues from where it stopped, so for an idle reader it only examines new messages.
 type Gauge struct {
 	Record
 	Count  uint64
-	Lag    time.Duration // the age of the oldest of them, at the last step
-	Missed uint64        // messages of any topic that have left the log
-	Exact  bool          // the count has come to the end of the log
+	Lag    time.Duration // the age of the oldest message in the backlog, at the last step
+	Missed uint64        // unread messages of any topic that have left the log
+	Exact  bool          // the count has reached the end of the log
 
-	seen     uint64            // Count, and the messages of other shards
-	oldest   time.Time         // by the clock of the log
-	expires  time.Time         // when the first counted message does, by that clock; zero if none will
+	seen     uint64            // Count plus the messages that belong to other shards
+	oldest   time.Time         // when the oldest counted message was published, on the log's clock
+	expires  time.Time         // when the first counted message expires, on the log's clock; zero if none will
 	position *journal.Position // nil if the record has none, or the count has ended
 	cursor   *journal.Reader
 }
 
-// Renew returns the gauges of some records. Those whose records have not changed go on, if the log, which reaches back to a
-// time, still has what they have counted, and none of that has expired.
+// Renew returns a gauge for each record. It reuses an existing gauge if the record has not changed, and all counted messages
+// are still in the log and have not expired. reach is the time back to which the log has messages.
 func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 	known := make(map[gaugeKey]*Gauge, len(gauges))
 	for _, g := range gauges {
@@ -43,7 +44,7 @@ func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 	renewed := make([]*Gauge, len(records))
 	for i, r := range records {
 		g := known[r.key()]
-		delete(known, r.key()) // a namesake needs its own
+		delete(known, r.key()) // another reader with the same name needs its own gauge
 		if g == nil || !slices.Equal(g.counted(), r.counted()) || !g.holds(reach, now) {
 			g = &Gauge{}
 			if p, err := journal.ParsePosition(r.Position); err == nil {
@@ -56,7 +57,7 @@ func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 	return renewed
 }
 
-// gaugeKey is what a count depends on, beside the filters.
+// gaugeKey holds the fields that a count depends on, apart from the filters.
 type gaugeKey struct {
 	name, position string
 	mqtt           bool
@@ -65,13 +66,14 @@ type gaugeKey struct {
 
 func (r *Record) key() gaugeKey { return gaugeKey{r.Name, r.Position, r.MQTT, r.Shard, r.shards()} }
 
-// holds reports whether all that the gauge has counted still waits.
+// holds reports whether all messages that the gauge has counted are still available.
 func (g *Gauge) holds(reach, now time.Time) bool {
 	expired := !g.expires.IsZero() && !now.Before(g.expires)
 	return g.Count == 0 || !g.oldest.Before(reach) && !expired
 }
 
-// Step counts on, and reports whether there is no more to count for now. Otherwise it may wait for a page.
+// Step counts more messages, and reports whether the count is finished for now. If not, the gauge may be waiting for a page
+// from disk.
 func (g *Gauge) Step(log *journal.Log) (done bool) {
 	defer func() {
 		if g.Count > 0 {
@@ -101,14 +103,14 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 	}
 	g.Exact = g.cursor.AtEnd()
 	g.Missed = g.cursor.Missed
-	if g.seen >= MaxCount && g.Count > 0 { // without one, it would not know the lag
+	if g.seen >= MaxCount && g.Count > 0 { // the gauge needs at least one counted message to know the lag
 		*g = Gauge{Record: g.Record, Count: min(g.Count, MaxCount), Missed: g.Missed, oldest: g.oldest, expires: g.expires}
 		return true
 	}
 	return g.Exact
 }
 
-// earlier takes the zero time for none.
+// earlier returns the earlier of two times. It ignores known if that is zero.
 func earlier(known, t time.Time) time.Time {
 	if known.IsZero() || t.Before(known) {
 		return t
@@ -129,5 +131,6 @@ func (g *Gauge) open(log *journal.Log) {
 	}
 }
 
-// AtRisk reports whether a message of some age leaves a log soon, or has left it, that holds messages for so long.
+// AtRisk reports whether a message of the given age will soon leave the log, or has left it. reach is how long the log keeps
+// messages.
 func AtRisk(age, reach time.Duration) bool { return age > reach-reach/riskShare }

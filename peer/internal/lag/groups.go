@@ -6,10 +6,11 @@ import (
 	"hearsay/peer/journal"
 )
 
-// BridgePrefix begins the name of a bridge's consumer group.
+// BridgePrefix is the name prefix of a bridge's consumer group.
 const BridgePrefix = "bridge/"
 
-// NoTopic is a filter of every bridge's group. So all others may change, and one that only receives has a group that decides who dials.
+// NoTopic is a placeholder filter in every bridge's consumer group. It lets all other filters of the group change. It also
+// gives a receive-only bridge a group, which decides which member dials.
 const NoTopic = "$hearsay/none"
 
 // Groups returns a record for each shard of each consumer group, in the order of the shards.
@@ -26,7 +27,8 @@ func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
 	return list
 }
 
-// failureOf is the holder's error, which ends when it makes progress. Without one, it is the last message that was given up.
+// failureOf returns the error of the member that holds the shard. That error ends when the member makes progress. If there is
+// no such error, failureOf describes the last message that was discarded.
 func failureOf(shard *group.Progress) Failure {
 	if shard.Error != "" && shard.Error != shard.GivenUp.Text {
 		return NewFailure(shard.Error, shard.Saved)
@@ -39,7 +41,7 @@ func failureOf(shard *group.Progress) Failure {
 	return f
 }
 
-// shards is among how many records the messages of r's filters are divided.
+// shards returns the number of shards among which the messages that match r's filters are divided.
 func (r *Record) shards() int {
 	if r.Group == nil {
 		return 1

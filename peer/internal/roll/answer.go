@@ -11,52 +11,55 @@ import (
 	"hearsay/peer/wire"
 )
 
-// An answer can overtake the messages of its peer, as when that has just returned with a backlog. So the answer to a call for a read
-// has the peer's newest high-water marks, and the read waits until the log has reached them.
+// An answer can overtake the messages of the answering peer, for example when that peer has just returned with a backlog. So
+// the answer to a roll call for a read contains the peer's newest high-water marks. The read waits until the local log has
+// reached them.
 
 const (
-	// maxMarks is how many high-water marks an answer has of the peer's own runs, and how many of other publishers. The oldest are
-	// left out. The rumors of a link that is behind still tell of those (package plumtree).
+	// maxMarks limits the high-water marks in an answer: at most maxMarks for the peer's own runs, and as many for other
+	// publishers. The oldest marks are omitted. A link that is behind still reports those publishers in its rumors (package
+	// plumtree).
 	maxMarks = 16
-	// markTimeout is how long a read waits while no message arrives that brings the log nearer to an answer's marks. The broadcast
-	// waits as long for a message that no neighbor offers.
+	// markTimeout is how long a read waits while the log makes no progress toward an answer's high-water marks. The broadcast
+	// layer waits equally long for a message that no neighbor offers.
 	markTimeout = 30 * time.Second
 
-	// plainAnswer answers a call that is not for a read. A read would take an empty text for the answer of release 0.6.0, which has no marks.
+	// plainAnswer is the payload of the answer to a roll call that is not for a read. It is not empty, because a read would
+	// mistake an empty payload for the answer of release 0.6.0, which has no high-water marks.
 	plainAnswer = "{}"
 )
 
-// question is the text of a call for a read. Release 0.6.0 ignores it, and answers without a text.
+// question is the payload of a roll call for a read. Release 0.6.0 ignores the payload, and sends an empty answer.
 type question struct {
 	Caller wire.ID       `json:"caller"`
-	At     time.Duration `json:"at"` // since the caller's start
+	At     time.Duration `json:"at"` // the time of the call, since the caller's start
 }
 
-// answer is the text of the answer to a question.
+// answer is the payload of the answer to a question.
 type answer struct {
 	question
 	Marks []mark `json:"marks,omitempty"`
 }
 
-// mark is the last message that a peer has of a publisher.
+// mark is a high-water mark: the last message that a peer has from one publisher.
 type mark struct {
 	Publisher uint64 `json:"p"`
 	Seq       uint64 `json:"seq"`
 	AgeMS     int64  `json:"age_ms"`
 }
 
-// answered is a peer's last answer to this one.
+// answered is the last answer that another peer has sent to this peer.
 type answered struct {
-	calledAt  time.Time // when the call was made; zero without an answer
-	writtenAt time.Time // when the answer was published
+	calledAt  time.Time // when the answered call was made; zero if there is no answer
+	writtenAt time.Time // when this peer received the answer
 	marks     []mark
 
-	lacked     uint64    // how many messages the log lacked up to those marks, when that was last looked at
-	progressAt time.Time // when that last changed
+	lacked     uint64    // how many messages up to the answer's marks the log lacked at the last check
+	progressAt time.Time // when the field lacked last changed
 }
 
 func (q question) text() []byte {
-	text, _ := json.Marshal(q) // strings and numbers cannot fail
+	text, _ := json.Marshal(q) // marshaling strings and numbers cannot fail
 	return text
 }
 
@@ -66,7 +69,7 @@ func (r *Roster) answerForRead(now time.Time, call []byte) {
 		return
 	}
 	a.Marks = r.newestMarks(now)
-	text, _ := json.Marshal(a) // strings and numbers cannot fail
+	text, _ := json.Marshal(a) // marshaling strings and numbers cannot fail
 	r.post(AnswerTopic, text)
 }
 
@@ -99,7 +102,7 @@ func newest(marks []mark) []mark {
 	return marks[:min(len(marks), maxMarks)]
 }
 
-// keeps reports whether a message that was published at a time is within the limits of this peer's log.
+// keeps reports whether a message with the given publication time is within the retention limits of this peer's log.
 func (r *Roster) keeps(now time.Time, published time.Duration) bool {
 	log := r.peer.Log
 	return log.Instant(now)-published < r.peer.Retain && published > log.Horizon()
@@ -111,7 +114,7 @@ func (r *Roster) takeAnswer(now time.Time, m *journal.Message) {
 		return
 	}
 	var a answer
-	calledAt := r.check.calledAt // An answer without a text does not say which call it is for.
+	calledAt := r.check.calledAt // An empty answer does not say which call it answers.
 	if len(m.Text) > 0 {
 		if json.Unmarshal(m.Text, &a) != nil || a.Caller != r.peer.ID || len(a.Marks) > 2*maxMarks {
 			return
@@ -127,7 +130,7 @@ func (r *Roster) takeAnswer(now time.Time, m *journal.Message) {
 	r.check.wakeAt = now
 }
 
-// judgeMarks says whether the log has the messages of a time up to the marks of an answer.
+// judgeMarks checks whether the log has reached an answer's high-water marks, for the messages in the query's time range.
 func (r *Roster) judgeMarks(now time.Time, a *answered, q lack.Query) lack.Verdict {
 	log := r.peer.Log
 	var lacked uint64

@@ -7,7 +7,7 @@ import (
 	"hearsay/peer/internal/values"
 )
 
-// The transient messages of a roll call. answer.go has their texts.
+// These are the topics of a roll call's transient messages. Their payloads are defined in answer.go.
 const (
 	CallTopic   = "$hearsay/roll/call"
 	AnswerTopic = "$hearsay/roll/answer"
@@ -15,34 +15,37 @@ const (
 )
 
 const (
-	// callAfter gives the links time to heal, so that only those are missed that stay away.
+	// callAfter delays a roll call so that links can heal first. Then only machines that stay unreachable count as missing.
 	callAfter = 2 * time.Second
-	// callSpread keeps apart the peers that have a doubt at the same moment: the first one calls, and the others need not.
+	// callSpread is the maximum random delay that is added to a roll call. If several peers plan a call at the same moment, the
+	// first peer makes it and the others cancel theirs.
 	callSpread = 3 * time.Second
-	// callEvery bounds the calls of a mesh whose links come and go. Each makes every peer send to every other.
+	// callEvery is the minimum interval between roll calls in a mesh with unstable links. Each call makes every peer send a
+	// message to every other peer.
 	callEvery = 10 * time.Second
-	// AnswerWithin is how long a call waits. A machine that is slower is marked, and writes its record again.
+	// AnswerWithin is how long a roll call waits for answers. A slower machine is marked as missing, and then rewrites its
+	// record.
 	AnswerWithin = 2 * time.Second
 )
 
-// Call decides when this peer calls the roll, and collects the answers. The zero value has nothing to do.
+// Call decides when this peer makes a roll call, and collects the answers. The zero value is idle.
 type Call struct {
-	doubtedAt time.Time // when the doubt arose that the next call is to settle; zero without one
-	prompt    bool      // that doubt arose when a link ended or the peer started
-	dueAt     time.Time // of that call
-	lastAt    time.Time // when any peer last called
-	open      *Result   // the call that waits for its answers, or nil
+	doubtedAt time.Time // when this peer first suspected that a machine is missing; zero if no call is planned
+	prompt    bool      // the call is planned because a link ended or the peer started
+	dueAt     time.Time // when the planned call is due
+	lastAt    time.Time // when any peer last made a roll call
+	open      *Result   // the call that is waiting for answers, or nil
 }
 
-// Result is a call and its answers.
+// Result describes a roll call and its answers.
 type Result struct {
-	DoubtedAt time.Time // since when those who have not answered count as missing
-	Prompt    bool      // an absence may have begun only then. Otherwise it was noticed by chance
+	DoubtedAt time.Time // machines that have not answered count as missing since this time
+	Prompt    bool      // DoubtedAt is when the absence may have started; if false, it was noticed by chance
 	CalledAt  time.Time
-	Answered  map[string]bool // by name
+	Answered  map[string]bool // the names of the machines that have answered
 }
 
-// Doubt says that a machine may be missing from now on.
+// Doubt plans a roll call, because a machine may have just gone missing.
 func (c *Call) Doubt(now time.Time, rng *rand.Rand) {
 	if !c.doubtedAt.IsZero() && c.prompt {
 		return
@@ -53,8 +56,8 @@ func (c *Call) Doubt(now time.Time, rng *rand.Rand) {
 	c.dueAt = now.Add(wait + time.Duration(rng.Int64N(int64(callSpread))))
 }
 
-// Suspect says that a machine has been missing for an unknown time. The call is later than any that a Doubt causes, since a peer
-// that has lost a link to the machine can date the absence.
+// Suspect plans a roll call, because a machine has been missing for an unknown time. This call is later than any call that
+// Doubt plans, because a peer that has lost its link to the machine knows better when the absence started.
 func (c *Call) Suspect(now time.Time) {
 	if c.doubtedAt.IsZero() {
 		c.doubtedAt = now
@@ -63,7 +66,8 @@ func (c *Call) Suspect(now time.Time) {
 	}
 }
 
-// Called says that another peer calls the roll. That settles a doubt, unless the call may be older.
+// Called records that another peer has made a roll call. That cancels this peer's planned call, unless the other call may have
+// been sent before this peer's suspicion arose.
 func (c *Call) Called(now time.Time) {
 	c.lastAt = now
 	if now.Sub(c.doubtedAt) >= callAfter/2 {
@@ -71,14 +75,14 @@ func (c *Call) Called(now time.Time) {
 	}
 }
 
-// Answered says that a machine is there.
+// Answered records that a machine has answered the current roll call.
 func (c *Call) Answered(name string) {
 	if c.open != nil && len(c.open.Answered) < values.MaxRoster {
 		c.open.Answered[name] = true
 	}
 }
 
-// Deadline is when Advance is due, or zero.
+// Deadline returns when Advance must be called next. The zero time means never.
 func (c *Call) Deadline() time.Time {
 	switch {
 	case c.open != nil:
@@ -89,8 +93,8 @@ func (c *Call) Deadline() time.Time {
 	return time.Time{}
 }
 
-// Advance does what is due. Send publishes a call, and reports false if there is no need for one. The result is that of a call that
-// has ended, or nil.
+// Advance starts or ends a roll call if that is due. It returns the result of a call that has just ended, or nil. The function
+// send must publish the call, or return false if no call is needed.
 func (c *Call) Advance(now time.Time, send func() bool) *Result {
 	if due := c.Deadline(); due.IsZero() || now.Before(due) {
 		return nil
@@ -108,6 +112,7 @@ func (c *Call) Advance(now time.Time, send func() bool) *Result {
 	return nil
 }
 
-// MarkVersion is the version of a mark on a record. It loses to whatever the machine itself writes later, since that is ahead by the
-// record's age in milliseconds. Of two marks, that of the larger part of a split mesh wins.
+// MarkVersion returns the version with which to mark a record as missing. The argument is the record's current version. The
+// marked record loses to any later write by the machine itself, whose version is higher by the record's age in milliseconds. If
+// two parts of a partitioned mesh both mark a record, the larger part wins.
 func (r *Result) MarkVersion(record uint64) uint64 { return record + 1 + uint64(len(r.Answered)) }

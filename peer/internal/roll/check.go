@@ -9,45 +9,48 @@ import (
 	"hearsay/peer/planted"
 )
 
-// A read by time is whole only if each machine of the site is accounted for:
+// A read of a time range is complete only if every machine of the site is accounted for in one of these ways:
 //
-//   - A neighbor tells what it has over its link (package plumtree).
-//   - A machine whose mark dates its absence after the end of the read had handed its messages on by then.
-//   - Any other machine must answer a call that was made for the read. So a machine is missed before any link has timed out.
+//   - A neighbor reports over its link which messages it has (package plumtree).
+//   - A machine that went missing after the end of the range had already passed its messages on. Its marked record gives the
+//     time.
+//   - Any other machine must answer a roll call that was made for the read. So a read detects a missing machine even before any
+//     link has timed out.
 
 const (
-	// unnoticedFor is how long before the date of its mark a machine's messages may have stopped arriving. A link times out in three
-	// seconds. The rest is a guess at what a connection's buffers hold.
+	// unnoticedFor is how long before the recorded start of a machine's absence its messages may have stopped arriving. A link
+	// times out in three seconds. The rest is a guess at how much a connection's buffers hold.
 	unnoticedFor = 10 * time.Second
-	// checkEvery bounds the calls for reads. One call serves all reads that wait.
+	// checkEvery is the minimum interval between roll calls for reads. One call serves all waiting reads.
 	checkEvery = 200 * time.Millisecond
-	// checkAgainAfter is when an unanswered call is repeated.
+	// checkAgainAfter is the delay after which an unanswered call is repeated.
 	checkAgainAfter = time.Second
 	// missingTimeout is how long a read waits for the answer of a machine that is known to be missing.
 	missingTimeout = time.Second
-	// silentTimeout is how long it waits for any other machine. Links heal in that time, or a roll call marks the machine.
+	// silentTimeout is how long a read waits for the answer of a machine that is not known to be missing. Within that time,
+	// either the links heal or a roll call marks the machine as missing.
 	silentTimeout = 10 * time.Second
-	// namedMissing is how many peers a sentence names.
+	// namedMissing is the maximum number of missing peers that a message lists by name.
 	namedMissing = 5
 )
 
-// check is the state of the calls that this peer makes for its reads.
+// check is the state of the roll calls that this peer makes for its reads.
 type check struct {
 	callAt   time.Time // when the next call is due; zero if no read waits for one
 	calledAt time.Time // when the last call was made
-	seriesAt time.Time // when the calls began that have followed each other without a pause since
-	wakeAt   time.Time // an answer has arrived, so the reads need a turn; zero otherwise
+	seriesAt time.Time // when the current uninterrupted series of calls started
+	wakeAt   time.Time // when to wake the waiting reads because an answer has arrived; otherwise zero
 
-	answers map[string]*answered // by name; only for the peers that the last read needed
+	answers map[string]*answered // by peer name; only for the peers that the last read needed
 }
 
-// distantPeer is a peer that belongs to the site, and is no neighbor.
+// distantPeer is a peer that belongs to the site but is not a neighbor.
 type distantPeer struct {
 	name    string
-	listed  bool      // it has a record
-	missing bool      // its record is marked, or its link has broken
-	known   time.Time // when its record was written
-	// present is the time up to which its messages are known to have arrived. It is zero if there is no such time.
+	listed  bool      // the peer has a record in the roster
+	missing bool      // the peer's record is marked as missing, or its link has broken
+	known   time.Time // when the peer's record was written
+	// present is the time up to which the peer's messages are known to have arrived. It is zero if that is unknown.
 	present time.Time
 }
 
@@ -68,8 +71,8 @@ func (r *Roster) distant(now time.Time) (list []distantPeer) {
 	return list
 }
 
-// Judge says whether the peers beyond the neighbors may have messages of a time that this peer lacks. It has them called, so the
-// caller asks again.
+// Judge decides whether peers other than the neighbors may have messages in the query's time range that this peer lacks. If
+// necessary it plans a roll call, and the caller must then call Judge again later.
 func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 	if q.Since > q.Until || planted.On(planted.IgnoreRoster) {
 		return lack.Verdict{}
@@ -102,7 +105,7 @@ func (r *Roster) Judge(now time.Time, q lack.Query) (v lack.Verdict) {
 	return v.And(lack.Verdict{Cause: lack.Unreached, Absent: lack.Absent{Machines: joinNames(machines), Unlisted: joinNames(unlisted)}})
 }
 
-// keepAnswersOf makes room for the answers of some peers, and drops all others.
+// keepAnswersOf makes sure that c.answers has an entry for each of the given peers, and drops all other entries.
 func (c *check) keepAnswersOf(peers []distantPeer) {
 	kept := make(map[string]*answered, len(peers))
 	for _, p := range peers {
@@ -114,7 +117,7 @@ func (c *check) keepAnswersOf(peers []distantPeer) {
 	c.answers = kept
 }
 
-// awaits reports whether a read is to wait for a peer's answer, and then plans a call.
+// awaits reports whether a read should keep waiting for a peer's answer. If so, it plans a roll call.
 func (c *check) awaits(now, asOf time.Time, p *distantPeer) bool {
 	if c.callAt.IsZero() && now.Sub(c.calledAt) > 2*checkAgainAfter {
 		c.seriesAt = now
@@ -156,7 +159,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// joinNames lists names for a sentence.
+// joinNames formats a list of names for a message to the user.
 func joinNames(names []string) string {
 	if more := len(names) - namedMissing; more > 0 {
 		return fmt.Sprintf("%s, and %d more", strings.Join(names[:namedMissing], ", "), more)

@@ -15,62 +15,66 @@ import (
 )
 
 const (
-	// enlistEvery is how often a peer writes its own record, at most, and enlistAgainAfter when it tries again at a full roster.
+	// enlistEvery is the minimum interval at which a peer writes its own record. enlistAgainAfter is the retry delay when the
+	// roster is full.
 	enlistEvery      = time.Second
 	enlistAgainAfter = time.Minute
 )
 
-// Config is what a roster needs of the shell that runs its peer.
+// Config is what a Roster needs from the code that runs its peer.
 type Config struct {
-	// Listed makes the peer one of the machines. Without it, the peer writes no record.
+	// Listed adds the peer to the roster. If it is false, the peer writes no record.
 	Listed bool
 	// Release and Addr go into the peer's record.
 	Release string
 	Addr    func() string
 	Rand    *rand.Rand
 
-	// Set publishes a transient value, whose version date chooses unless it is nil. Post publishes a transient message.
+	// Set publishes a transient kept value. If date is not nil, it chooses the value's version. Post publishes a transient
+	// message.
 	Set  func(post outbox.Post, date outbox.Dater) error
 	Post func(post outbox.Post) error
 	// Warn reports that the peer's own record cannot be written.
 	Warn func(text string, err error)
 }
 
-// Peer is what a roster needs of the core of its peer.
+// Peer is what a Roster needs from its peer's protocol state.
 type Peer struct {
 	ID      wire.ID
 	Name    string
-	Visitor bool // the peer ends soon, so no peer waits for its answers
+	Visitor bool // the peer is short-lived, so no other peer waits for its answers
 	Retain  time.Duration
 	Log     *journal.Log
-	// KnowsValues reports whether the peer has the mesh's values, and so may write.
+	// KnowsValues reports whether the peer has loaded the mesh's kept values. It may write records only after that.
 	KnowsValues func() bool
 }
 
-// Roster is one peer's part in the list of machines. The shell calls Tend in each turn, and at the Deadline.
+// Roster is one peer's state for maintaining the list of machines. The caller must call Tend in each turn of the event loop,
+// and at the time that Deadline returns.
 type Roster struct {
 	cfg     Config
 	peer    Peer
 	started time.Time
-	topic   string // of this peer's record
+	topic   string // the topic of this peer's record
 	own     Record
 
 	begun    bool      // the peer may write records
 	left     bool      // the peer is stopping
-	enlisted bool      // the table has had this run's record
-	enlistAt time.Time // when that record is written; zero if no write is planned
-	revision uint64    // of that record, when it was last looked at
+	enlisted bool      // the table of values has contained this run's record at some time
+	enlistAt time.Time // when to write this peer's record; zero if no write is planned
+	revision uint64    // the revision of this peer's record at the last check
 
-	reader    *journal.Reader // reads calls and answers; nil until the transient lane opens
+	reader    *journal.Reader // reads roll calls and answers; nil until the log of transient messages exists
 	call      Call
 	neighbors neighbors
 	check     check
 
-	// seen has the machines that this peer has had contact with since it last started or woke. It can date only their absence.
+	// seen holds the machines that this peer has had contact with since it last started or woke from suspension. Only for these
+	// machines can it tell when an absence started.
 	seen     map[string]bool
 	tendedAt time.Time
 
-	lockedOut map[string]LockedOut // by name; only machines that the table has an entry for
+	lockedOut map[string]LockedOut // by machine name; only machines that have an entry in the table of values
 	limits    map[string]uint64    // how often each limit was reached
 }
 
@@ -87,12 +91,13 @@ func New(cfg Config, peer Peer, now time.Time) *Roster {
 	}
 }
 
-// RecordPost sets a machine's record, or without a text deletes it. It is in no log, and each disk saves it soon.
+// RecordPost returns the message that sets a machine's record, or deletes the record if text is empty. The message is
+// transient, so no saved log contains it. Its header makes each peer save the value to disk soon.
 func RecordPost(name string, text []byte) outbox.Post {
 	return outbox.Post{Topic: Topic(name), Text: text, Keep: true, Transient: true, Headers: []wire.Header{{Key: values.UrgentHeader, Value: "1"}}}
 }
 
-// Tend takes the calls and answers that have arrived, and publishes what is due.
+// Tend processes the roll calls and answers that have arrived, and publishes the messages that are due.
 func (r *Roster) Tend(now time.Time) {
 	if r.left {
 		return
@@ -115,7 +120,7 @@ func (r *Roster) Tend(now time.Time) {
 	}
 }
 
-// Deadline is when Tend is due next. The zero time means never.
+// Deadline returns when Tend must be called next. The zero time means never.
 func (r *Roster) Deadline() (due time.Time) {
 	if r.left {
 		return time.Time{}
@@ -128,7 +133,7 @@ func (r *Roster) Deadline() (due time.Time) {
 	return due
 }
 
-// Leave deletes the record of a peer that stops.
+// Leave deletes this peer's record. It is called when the peer shuts down.
 func (r *Roster) Leave() {
 	wasListed := r.begun
 	r.begun = false
@@ -141,7 +146,7 @@ func (r *Roster) Leave() {
 	}
 }
 
-// Suspect is called when a machine without a mark has not answered a question. It plans a roll call.
+// Suspect plans a roll call. It is called when a machine that is not marked as missing has failed to answer a request.
 func (r *Roster) Suspect(now time.Time) {
 	if r.begun {
 		r.call.Suspect(now)
@@ -151,14 +156,15 @@ func (r *Roster) Suspect(now time.Time) {
 // Limits is how often each limit was reached, by its name in the status. The caller must not change the map.
 func (r *Roster) Limits() map[string]uint64 { return r.limits }
 
-// Machines returns the machines that have a record, in the order of their names.
+// Machines returns the machines that have a record, sorted by name.
 func (r *Roster) Machines() []Machine {
 	list := Machines(r.peer.Log.Values(Filters()))
 	slices.SortFunc(list, func(a, b Machine) int { return strings.Compare(a.Name, b.Name) })
 	return list
 }
 
-// begin is called once the peer knows the mesh's values. Machines may have gone while it was off.
+// begin is called once the peer has loaded the mesh's values. It plans a roll call, because machines may have disappeared while
+// this peer was off.
 func (r *Roster) begin(now time.Time) {
 	r.begun = true
 	r.own.Addr = r.cfg.Addr()
@@ -166,7 +172,7 @@ func (r *Roster) begin(now time.Time) {
 	r.doubt(now)
 }
 
-// noteRunning notices that the peer was suspended. Pings give a peer with a link a turn each second.
+// noteRunning detects that the peer was suspended. A peer with a link normally runs at least once a second, because of pings.
 func (r *Roster) noteRunning(now time.Time) {
 	if len(r.neighbors.linked) > 0 && now.Sub(r.tendedAt) > unnoticedFor/2 {
 		clear(r.seen)
@@ -192,7 +198,7 @@ func (r *Roster) tendOwnRecord(now time.Time) {
 	}
 }
 
-// revisionOf is 0 for a topic that has neither a value nor a deletion.
+// revisionOf returns the revision of a topic's value or deletion, or 0 if the topic has neither.
 func (r *Roster) revisionOf(topic string) uint64 {
 	if v := r.peer.Log.ValueTable().Get(topic); v != nil {
 		return v.Revision
@@ -208,8 +214,8 @@ func (r *Roster) recordOf(topic string) (record Record, ok bool) {
 	return Parse(v.Text)
 }
 
-// isEnlisted reports whether the table has a true record of this peer. Once it has had one, that of a peer with the same name will do:
-// the two would otherwise take turns for ever.
+// isEnlisted reports whether the table has a correct record of this peer. Once the table has had this run's record, a record
+// from another peer with the same name is accepted too. Otherwise the two peers would overwrite each other forever.
 func (r *Roster) isEnlisted() bool {
 	record, ok := r.recordOf(r.topic)
 	return ok && !record.Marked() && (r.enlisted || record == r.own)
@@ -239,8 +245,8 @@ func (r *Roster) doubt(now time.Time) {
 	}
 }
 
-// post publishes a call or an answer, and reports whether it could. If not, the next question that a machine leaves unanswered
-// causes another call.
+// post publishes a roll call or an answer, and reports whether that succeeded. A failed call is not retried: the next request
+// that a machine fails to answer causes another call.
 func (r *Roster) post(topic string, text []byte) bool {
 	return r.cfg.Post(outbox.Post{Topic: topic, Text: text, TTL: AnswerWithin}) == nil
 }
@@ -252,7 +258,7 @@ func (r *Roster) readLane(now time.Time) {
 	}
 	if r.reader == nil {
 		r.reader = new(lane.Delivered(false))
-		filter, _ := wire.ParseFilter(callTopics) // it is one
+		filter, _ := wire.ParseFilter(callTopics) // the constant filter is valid
 		lane.Select(r.reader, []wire.Filter{filter}, false)
 	}
 	for _, m := range lane.Read(r.reader, nil, math.MaxInt) {
@@ -260,7 +266,7 @@ func (r *Roster) readLane(now time.Time) {
 	}
 }
 
-// receive takes another peer's call or answer.
+// receive processes another peer's roll call or answer.
 func (r *Roster) receive(now time.Time, m *journal.Message) {
 	r.noteSeen(m.Name)
 	switch {
@@ -268,7 +274,7 @@ func (r *Roster) receive(now time.Time, m *journal.Message) {
 		r.call.Answered(m.Name)
 		r.takeAnswer(now, m)
 	case m.Topic != CallTopic || r.peer.Visitor:
-	case len(m.Text) > 0: // The call is for a read. Its caller marks no record, so it settles no doubt.
+	case len(m.Text) > 0: // A call for a read marks no records, so it does not replace this peer's planned call.
 		r.answerForRead(now, m.Text)
 	case r.cfg.Listed:
 		r.call.Called(now)
@@ -276,7 +282,8 @@ func (r *Roster) receive(now time.Time, m *journal.Message) {
 	}
 }
 
-// unmarked returns the machines without a mark that have not answered a call, and are no neighbors.
+// unmarked returns the machines that have not answered a call, except neighbors and machines that are already marked as
+// missing.
 func (r *Roster) unmarked(called time.Time, answered map[string]bool) []Machine {
 	absent := Absent(r.Machines(), called, answered)
 	return slices.DeleteFunc(absent, func(m Machine) bool { return m.Marked() || r.isNear(m.Name) })
@@ -290,7 +297,7 @@ func (r *Roster) mark(now time.Time, result *Result) {
 		post := RecordPost(m.Name, marked.Text())
 		post.TTL = ttl
 		old := table.Get(post.Topic)
-		if old == nil { // its topic is none that a peer writes
+		if old == nil { // the record is under a topic that no peer would write
 			continue
 		}
 		version := result.MarkVersion(old.Version)

@@ -10,14 +10,16 @@ import (
 	"hearsay/peer/internal/values"
 )
 
-// A machine that stops cleanly deletes its own record. The table remembers who wrote a deletion, and when, so that deletion shows
-// that the machine has not returned. A deletion by any other peer forgets the machine.
+// A machine that stops cleanly deletes its own record. The table remembers which peer wrote a deletion, and when. So a
+// machine's own deletion shows that it was stopped and has not returned. A deletion by any other peer removes the machine from
+// the roster.
 
 const (
-	// maxStopped is how many stopped machines are listed, since containers may have a new name at each start. The oldest are left out.
+	// maxStopped is how many stopped machines are listed. The oldest are omitted. A limit is needed because containers may get
+	// a new name at each start.
 	maxStopped = 100
-	// strangerFor is how long a machine counts as locked out after it was last seen with another key. Peers that have links announce
-	// themselves about once a minute, and take turns.
+	// strangerFor is how long a machine counts as locked out after it was last seen with a different key. It is long because
+	// peers that have links announce themselves only about once a minute, and take turns.
 	strangerFor = 5 * time.Minute
 )
 
@@ -27,7 +29,7 @@ type StoppedMachine struct {
 	Away time.Duration
 }
 
-// Stopped returns the machines that were stopped within this peer's retention, in the order of their names.
+// Stopped returns the machines that were stopped within this peer's retention time, sorted by name.
 func (r *Roster) Stopped(now time.Time) (list []StoppedMachine) {
 	for _, v := range r.peer.Log.ValueTable().Since(0) {
 		if away, stopped := r.stoppedFor(now, v); stopped {
@@ -58,11 +60,11 @@ type LockedOut struct {
 	Addr netip.Addr
 
 	seenAt   time.Time
-	revision uint64 // of its record when it was seen. The record changes when the machine returns or is forgotten
+	revision uint64 // the revision of the machine's record at seenAt; it changes when the machine returns or is forgotten
 }
 
-// NoteStranger records a peer that has none of this peer's keys, if it has the name of an absent machine. It reports whether it has.
-// Other strangers belong to another mesh.
+// NoteStranger is called for a peer that shares no key with this peer. If the peer has the name of a missing or stopped
+// machine, NoteStranger records it as locked out and returns true. Any other such peer belongs to another mesh.
 func (r *Roster) NoteStranger(now time.Time, name string, addr netip.Addr) bool {
 	if !r.isAbsent(now, name) {
 		return false
@@ -71,7 +73,7 @@ func (r *Roster) NoteStranger(now time.Time, name string, addr netip.Addr) bool 
 	return true
 }
 
-// LockedOut returns the machines that are locked out, in the order of their names.
+// LockedOut returns the machines that are locked out, sorted by name.
 func (r *Roster) LockedOut(now time.Time) (list []LockedOut) {
 	for name, m := range r.lockedOut {
 		if now.Sub(m.seenAt) < strangerFor && m.revision == r.revisionOf(Topic(name)) && r.isAbsent(now, name) {

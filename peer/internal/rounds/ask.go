@@ -10,50 +10,52 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A peer that hears another digest than its own asks that neighbor for a round, one neighbor at a time. So does one that is not
-// complete and hears of a complete neighbor. Each of two neighbors asks for itself, so values flow one way in a round.
+// A peer requests a round from a neighbor whose digest differs from its own. A peer with an incomplete table also requests one
+// from a complete neighbor. A peer asks one neighbor at a time. Values flow only toward the requesting peer, so each of two
+// neighbors must request its own round.
 
 const (
-	// patience is how long a neighbor may send nothing before another is asked too. It is also how long a value waits for its
-	// message while none of that publisher comes.
+	// patience is how long a round may make no progress before the peer asks another neighbor too. It is also how long a value
+	// waits for its own message while no message of that publisher arrives.
 	patience = 10 * time.Second
-	// askAfter is how long a complete peer waits before it asks. Most differences are messages that are still under way.
+	// askAfter is how long a peer with a complete table waits before it requests a round. Most differences are only messages
+	// that are still in flight.
 	askAfter = 100 * time.Millisecond
-	// releaseEvery is how often the values that wait for their messages are looked at.
+	// releaseEvery is how often the peer checks the values that wait for their messages.
 	releaseEvery = 50 * time.Millisecond
-	// maxHeldBytes bounds those values. Further ones overtake their messages.
+	// maxHeldBytes limits the total size of the waiting values. Beyond it, values enter the table before their messages arrive.
 	maxHeldBytes = 32 << 20
 )
 
-// asker is the state of the rounds that this peer has asked for.
+// asker is the state of the rounds that this peer has requested.
 type asker struct {
 	held      []heldValue
 	heldBytes int
 	releaseAt time.Duration
 }
 
-// askLink is what the asker knows of one neighbor.
+// askLink is this peer's state for requesting rounds from one neighbor.
 type askLink struct {
-	wanted   bool          // its table differed from ours
-	wantedAt time.Duration // it is not asked before
-	synced   bool          // we have had its digest, or a whole round from it
-	demanded bool          // it is asked at once, whatever its digest was
+	wanted   bool          // the neighbor's table differed from this peer's, so a round is needed
+	wantedAt time.Duration // the earliest time at which to request the round
+	synced   bool          // the neighbor's digest has matched this peer's, or a round with the neighbor has finished
+	demanded bool          // request a round immediately, even if the digests are equal
 
-	open     bool          // a round is under way
-	askedAt  time.Duration // when that began
-	heardAt  time.Duration // when that last made progress
-	dropped  uint64        // how many values the table had dropped when it began
-	answered bool          // its last slice has come, and some values may still wait
-	complete bool          // that said that the neighbor's table was complete
+	open     bool          // a round is in progress
+	askedAt  time.Duration // when the round started
+	heardAt  time.Duration // when the round last made progress
+	dropped  uint64        // how many values the table had dropped when the round started
+	answered bool          // the round's last slice has arrived, but some values may still wait for their messages
+	complete bool          // the last slice said that the neighbor's table was complete
 }
 
-// heldValue is a value of a round whose own message is on its way.
+// heldValue is a value that arrived in a round, and that waits because its own message is still in flight.
 type heldValue struct {
 	values.Arrival
 	heldAt time.Duration
 }
 
-// compare is called when a neighbor has told its digest.
+// compare schedules a round if a neighbor's digest differs from this peer's. It is called when the neighbor reports its digest.
 func (r *Rounds) compare(l *link) {
 	a := &l.ask
 	if r.equal(l) || a.wanted {
@@ -70,7 +72,8 @@ func (r *Rounds) compare(l *link) {
 	}
 }
 
-// equal reports whether a neighbor has last told our digest. That is as good as a round in both directions.
+// equal reports whether the neighbor's last reported digest matches this peer's. If so, it updates the state as if a round had
+// finished in both directions.
 func (r *Rounds) equal(l *link) bool {
 	if l.heard.digest != r.table.Digest() {
 		return false
@@ -85,7 +88,7 @@ func (r *Rounds) equal(l *link) bool {
 	return true
 }
 
-// askNext asks a neighbor whose table differs, unless a round is making progress.
+// askNext requests a round from a neighbor whose table differs, unless another round is making progress.
 func (r *Rounds) askNext() {
 	busy := false
 	for _, l := range r.links {
@@ -115,11 +118,12 @@ func (r *Rounds) askNext() {
 	}
 }
 
-// mayAsk reports whether a round with a neighbor is worth its bytes. A peer that has a complete table in reach waits for that.
+// mayAsk reports whether a round with the neighbor is worth its traffic. If this peer's table is incomplete and a complete
+// table is reachable, the peer waits until a neighbor is complete.
 func (r *Rounds) mayAsk(l *link) bool {
 	c := &r.completion
 	if c.complete && l.heard.distance > 0 && len(l.serve.topics) > 0 {
-		return false // it is loading from us, and would send back all that it has got
+		return false // the neighbor is still loading from this peer, and would send back what it has received
 	}
 	return c.complete || c.distance == unreachable || l.heard.distance == 0
 }
@@ -141,7 +145,7 @@ func (r *Rounds) onValue(l *link, v *wire.Round) {
 	r.asker.heldBytes += heldSize(&a)
 }
 
-// heldSize is about what a value takes while it waits.
+// heldSize returns the approximate memory size of a waiting value.
 func heldSize(a *values.Arrival) int {
 	size, _ := a.Head.Check() // the decoder has checked it
 	return size + len(a.Text) + wire.KeptRoom
@@ -170,7 +174,8 @@ func (r *Rounds) onSynced(l *link, how wire.Synced) {
 	a.complete = how == wire.SyncedComplete && !l.visitor
 }
 
-// release offers the values whose messages have come or were given up. When none waits, the rounds that were answered end.
+// release passes waiting values to the table once their messages have arrived or are no longer expected. When no value waits
+// any more, it ends the rounds whose last slice has arrived.
 func (r *Rounds) release() {
 	k := &r.asker
 	if len(k.held) > 0 && r.now >= k.releaseAt {

@@ -5,89 +5,96 @@ import (
 	"time"
 )
 
-// A table is complete once its peer has finished a round with a complete neighbor, or has heard its own digest from one. It stays
-// so until it has no room for a value. Complete does not mean fresh: another part of a split mesh may know more.
+// A table is complete once its peer has finished a round with a complete neighbor, or such a neighbor has reported the same
+// digest. The table stays complete until it drops a value for lack of room. A complete table may still be out of date, because
+// another part of a partitioned mesh may have newer values.
 //
-// Some table must be the first. A peer that has not heard of a complete one lately declares its own complete, after a round with
-// each neighbor. One that has values does so sooner, so that after a blackout the disks come first.
+// Some table must be the first complete one. A peer that has not recently learned of a complete table declares its own table
+// complete, after a round with each neighbor. A peer that has values does so sooner, so that peers with disks come first after
+// a power cut.
 
 // State says whether a table may be read.
 type State string
 
-// The states.
+// The states of a table.
 const (
 	Complete   State = "complete"
-	Alone      State = "alone"      // it may be read, but the peer has no neighbor: others may know more
-	Loading    State = "loading"    // other peers have values that it lacks
-	Overflowed State = "overflowed" // likewise, and it has no room for them
+	Alone      State = "alone"      // the table may be read, but the peer has no neighbor, so other peers may have newer values
+	Loading    State = "loading"    // other peers have values that the table lacks
+	Overflowed State = "overflowed" // other peers have values that the table lacks, and it has no room for them
 )
 
 const (
-	// unreachable is the distance that stands for no complete table. It ends a count to infinity among peers that have lost theirs.
+	// unreachable is the distance that means "no complete table is reachable". It stops the count to infinity among peers that
+	// have lost their path to a complete table.
 	unreachable = 32
-	// waiting is the distance that a peer tells while it waits for a complete table that it has lost. No neighbor of it is the first.
+	// waiting is the distance that a peer advertises while it waits for a complete table that has become unreachable. It keeps
+	// the peer's neighbors from declaring their own tables complete.
 	waiting = unreachable - 1
-	// sourceMemory is how long a peer waits for a complete table that it has heard of and lost: the default retention, an honest guess.
+	// sourceMemory is how long a peer waits for a complete table that has become unreachable. The value is a guess: it equals
+	// the default retention time.
 	sourceMemory = 10 * time.Minute
-	// sourceLostAfter is how long such a table must have been out of reach to count as lost. The mesh mends a link within that time.
+	// sourceLostAfter is how long a complete table must be unreachable to count as lost. The mesh repairs a link within that
+	// time.
 	sourceLostAfter = 10 * time.Second
-	// searchFor is how long a new peer looks for neighbors: peers on one LAN find each other within a second. A visitor is
-	// never the first of its mesh, so it looks for visitorSearch.
+	// searchFor is how long a new peer looks for neighbors. Peers on one LAN find each other within a second. A visitor (a
+	// short-lived peer) is never the first peer of its mesh, so it looks for the longer time visitorSearch.
 	searchFor     = time.Second
 	visitorSearch = 10 * time.Second
-	// firstWithValues and firstWithout are how long after its first link a peer may declare its table complete.
+	// firstWithValues is how long after its first link a peer may declare its own table complete. firstWithout is the same
+	// delay for a peer whose table is empty.
 	firstWithValues = 500 * time.Millisecond
 	firstWithout    = 1500 * time.Millisecond
 )
 
-// Older is what the driver knows of neighbors of earlier releases. They take part in no rounds, and their logs carry their values.
-// The zero value says that there are none.
+// Older describes the neighbors that run older releases. They do not take part in rounds, and exchange values only through the
+// log. The zero value means that there are no such neighbors.
 type Older struct {
 	Linked  bool
-	Equal   bool // one of them knows the values of the mesh, and has ours
-	Differs bool // one of them knows the values of the mesh, and has others
-	Drained bool // we have all that their logs have
+	Equal   bool // an older neighbor has the mesh's values, and they equal this peer's
+	Differs bool // an older neighbor has the mesh's values, and they differ from this peer's
+	Drained bool // this peer has every message that is in the older neighbors' logs
 }
 
-// completion is what a peer knows of whether it has all values.
+// completion is the state by which a peer decides whether it has all values.
 type completion struct {
 	visitor    bool
 	state      State
 	complete   bool
 	overflowed bool
 	distance   int
-	dropped    uint64 // the table's count, when it was last looked at
+	dropped    uint64 // the table's count of dropped values at the last check
 
-	began    time.Duration // the search; after a restore, which may take long
-	linkedAt time.Duration // when the first neighbor came
-	nearAt   time.Duration // when a complete table was last in reach
-	lackedAt time.Duration // when a neighbor last had values that we may lack
+	began    time.Duration // when the search for neighbors started; that is after the restore from disk, which can be slow
+	linkedAt time.Duration // when the first neighbor connected
+	nearAt   time.Duration // when a complete table was last reachable
+	lackedAt time.Duration // when a neighbor last had values that this peer may lack
 }
 
 func newCompletion(visitor bool) completion {
 	return completion{visitor: visitor, state: Loading, distance: unreachable, began: never, linkedAt: never, nearAt: longAgo, lackedAt: longAgo}
 }
 
-// onSource notes that the table has all that a complete one has.
+// onSource records that this peer's table has everything that a complete table has, and so is complete too.
 func (c *completion) onSource() {
 	c.complete = true
 	c.overflowed = false
 }
 
-// State is as of the last call of Advance.
+// State returns the table's state as of the last call of Advance.
 func (r *Rounds) State() State { return r.completion.state }
 
-// Awaits reports whether values are known to exist that have yet to come.
+// Awaits reports whether the table is loading from a reachable complete table, so that more values will arrive.
 func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.distance < unreachable }
 
-// HasLostSource reports whether the table is loading only because the complete ones that it has heard of are out of reach. It is
-// as of the last call of Advance.
+// HasLostSource reports whether the table is still loading only because all known complete tables are unreachable. The result
+// is as of the last call of Advance.
 func (r *Rounds) HasLostSource() bool {
 	c := &r.completion
 	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < c.nearAt+sourceMemory
 }
 
-// judge brings the distance and the state up to date.
+// judge updates the table's state and the distance to the nearest complete table.
 func (r *Rounds) judge(older Older) {
 	c := &r.completion
 	c.began = min(c.began, r.now)
@@ -118,7 +125,8 @@ func (r *Rounds) judge(older Older) {
 	}
 }
 
-// approach sets the distance of a table that is not complete, and declares it complete if it is the first.
+// approach updates the distance from an incomplete table to the nearest complete one. It declares the table complete if it is
+// the first in its mesh, or equals the table of an older neighbor.
 func (r *Rounds) approach(older Older, linked bool) {
 	c := &r.completion
 	wasNear := c.distance < unreachable
@@ -141,7 +149,7 @@ func (r *Rounds) approach(older Older, linked bool) {
 	}
 }
 
-// hasNews reports whether a neighbor may have values that have yet to come.
+// hasNews reports whether the neighbor may have values that this peer has not received yet.
 func (l *link) hasNews() bool {
 	return !l.visitor && l.heard.digest != 0 && (l.ask.wanted || l.ask.open || l.ask.answered)
 }
@@ -167,7 +175,7 @@ func (r *Rounds) searched() bool {
 	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory))
 }
 
-// toldDistance is the distance as neighbors are told it.
+// toldDistance returns the distance that this peer advertises to its neighbors.
 func (r *Rounds) toldDistance() int {
 	c := &r.completion
 	if c.distance == unreachable && !r.reached(c.nearAt+sourceMemory) {

@@ -2,8 +2,8 @@ package rounds
 
 import "time"
 
-// Level reports whether the table has all values that each neighbor's had at a time. It has the others asked for a round, so the
-// caller asks again. An equal digest is no proof, since it may be old.
+// Level reports whether the table has every value that each neighbor had at the time asOf. If not, it requests a round from the
+// neighbors in question, and the caller should call again later. An equal digest is not enough, because it may be out of date.
 func (r *Rounds) Level(asOf time.Duration) bool {
 	level := true
 	for _, l := range r.links {

@@ -10,46 +10,51 @@ import (
 )
 
 const (
-	// tellAfter is how long after a change neighbors are told the new digest. The change itself has come as a message by then.
+	// tellAfter is the delay between a change and sending the new digest to the neighbors. By then the neighbors have received
+	// the change itself as a message.
 	tellAfter = 10 * time.Second
-	// relayAfter is that time for a change that a round has brought. No message spreads it, so each hop waits so long.
+	// relayAfter replaces tellAfter for a change that arrived in a round. No message spreads such a change, so each hop adds
+	// this delay.
 	relayAfter = 250 * time.Millisecond
-	// overflowedEvery is how often a table without room is compared. It differs from all others, and each round is long.
+	// overflowedEvery is how often a full table is compared with its neighbors. It differs from all other tables, and each
+	// round is long.
 	overflowedEvery = time.Minute
 
 	never   time.Duration = math.MaxInt64
 	longAgo               = -never / 2
 )
 
-// Broadcast is what rounds need of the messages that bring changes.
+// Broadcast is what this package needs from the broadcast layer, which delivers changes as messages.
 type Broadcast interface {
-	// Expects reports whether a message is on its way: a neighbor has it, and its publisher's messages have come since a time.
+	// Expects reports whether a message is in flight: a neighbor has it, and some message of its publisher has arrived since
+	// the given time.
 	Expects(origin wire.Origin, seq uint64, since time.Duration) bool
-	// Announce has a neighbor told which messages this peer has, before the frames of the next call of Sends.
+	// Announce sends a neighbor this peer's high-water marks. They must be written before the frames from the next call of
+	// Sends.
 	Announce(conn wire.Conn)
 }
 
-// Send asks for frames to be written to a link.
+// Send is a request to write frames to a link.
 type Send struct {
 	Conn   wire.Conn
 	Frames []byte
 }
 
-// Stats counts since the start.
+// Stats holds counters since the peer's start.
 type Stats struct {
-	Rounds   uint64 // that this peer has asked for
-	Received uint64 // values that came in rounds
+	Rounds   uint64 // rounds that this peer has requested
+	Received uint64 // values that this peer has received in rounds
 	Sent     uint64
 }
 
-// Rounds is one peer's part in the comparison of tables. Its driver says what happened, then calls Advance and performs
-// Sends, and does so again at Deadline.
+// Rounds is one peer's state machine for comparing tables. After each event that it reports, the caller must call Advance and
+// write the result of Sends. It must do the same at the time that Deadline returns.
 type Rounds struct {
 	table     *values.Table
 	broadcast Broadcast
 	now       time.Duration
 	deadline  time.Duration
-	links     []*link // in the order in which they came up
+	links     []*link // in the order in which the links were established
 	sends     []Send
 	stats     Stats
 
@@ -58,60 +63,62 @@ type Rounds struct {
 	completion completion
 }
 
-// link is one neighbor.
+// link is the state for one neighbor.
 type link struct {
 	conn    wire.Conn
-	capable bool // it takes part in rounds, and has said which messages it has
-	visitor bool // it ends soon
+	capable bool // the neighbor supports rounds, and has reported which messages it has
+	visitor bool // the neighbor is a short-lived peer
 
-	heard   standing      // what it has last told; nothing before its first note
-	told    standing      // what it was last told
-	tellAt  time.Duration // when it is told our digest, if that differs from told
-	covered bool          // it has had our digest, or a whole round from us
+	heard   standing      // what the neighbor last reported; empty before its first note
+	told    standing      // what this peer last reported to the neighbor
+	tellAt  time.Duration // when to send this peer's digest, if it differs from told.digest
+	covered bool          // the neighbor has reported this peer's digest, or was sent a whole round
 
-	levelAsOf time.Duration // we have all values that it had at this time
+	levelAsOf time.Duration // this peer has every value that the neighbor had at this time
 
 	ask   askLink
 	serve serveLink
 }
 
-// standing is what neighbors tell each other of their tables.
+// standing is the summary of a table that neighbors send each other.
 type standing struct {
 	digest   uint64
 	floor    uint64
 	distance int
 }
 
-// New returns the rounds of a peer that starts. A visitor is short-lived, and never the first of its mesh.
+// New returns the state machine for a peer that is starting. A visitor is a short-lived peer, which is never the first peer of
+// its mesh.
 func New(table *values.Table, broadcast Broadcast, visitor bool) *Rounds {
 	return &Rounds{table: table, broadcast: broadcast, deadline: never, sliceBytes: sliceBytes, completion: newCompletion(visitor)}
 }
 
-// ShrinkSlices has each slice end after so many bytes. It is for simulators, whose tables are small.
+// ShrinkSlices sets the size of a slice in bytes. It is for simulators, whose tables are small.
 func (r *Rounds) ShrinkSlices(bytes int) { r.sliceBytes = bytes }
 
-// LinkUp takes a new neighbor of any release, and returns the notes with which its link opens.
+// LinkUp adds a new neighbor of any release, and returns the first notes to send on its link.
 func (r *Rounds) LinkUp(conn wire.Conn) []wire.Note {
 	l := &link{conn: conn, heard: standing{distance: unreachable}, tellAt: never}
 	r.links = append(r.links, l)
 	return r.notes(l)
 }
 
-// Ready says that a neighbor takes part in rounds, and has said which messages it has.
+// Ready records that a neighbor supports rounds, and has reported which messages it has.
 func (r *Rounds) Ready(conn wire.Conn) {
 	if l := r.link(conn); l != nil {
 		l.capable = true
 	}
 }
 
-// Visits says that a neighbor ends soon. Its values are taken, but its table says nothing of whether ours is complete.
+// Visits records that a neighbor is a short-lived peer. This peer accepts its values, but ignores it when it decides whether
+// its own table is complete.
 func (r *Rounds) Visits(conn wire.Conn) {
 	if l := r.link(conn); l != nil {
 		l.visitor = true
 	}
 }
 
-// LinkDown ends all rounds with a neighbor. What it has sent stays.
+// LinkDown ends all rounds with a neighbor. The values that the neighbor has already sent are kept.
 func (r *Rounds) LinkDown(conn wire.Conn) {
 	r.links = slices.DeleteFunc(r.links, func(l *link) bool { return l.conn == conn })
 }
@@ -125,7 +132,7 @@ func (r *Rounds) link(conn wire.Conn) *link {
 	return nil
 }
 
-// TakeNote takes a note that concerns rounds, and reports whether it is one.
+// TakeNote processes a neighbor's note if the note concerns rounds, and reports whether it does.
 func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) bool {
 	l := r.link(conn)
 	switch {
@@ -137,7 +144,9 @@ func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) boo
 	default:
 		r.now = now
 		l.heard.digest = note.Subject
-		if !l.visitor { // whose table may be complete only because ours was all that it found
+		// Ignore a visitor's distance: its table may count as complete only because this peer's table was the only one that it
+		// found.
+		if !l.visitor {
 			l.heard.distance = int(min(note.Count, unreachable))
 		}
 		r.compare(l)
@@ -145,7 +154,7 @@ func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) boo
 	return true
 }
 
-// Receive takes a SUMS, VALUE or SYNCED. It reports false for one that is out of turn.
+// Receive processes a SUMS, VALUE or SYNCED frame. It returns false if the protocol does not allow the frame at this point.
 func (r *Rounds) Receive(now time.Duration, conn wire.Conn, f *wire.Frame) bool {
 	r.now = now
 	l := r.link(conn)
@@ -164,7 +173,7 @@ func (r *Rounds) Receive(now time.Duration, conn wire.Conn, f *wire.Frame) bool 
 	return true
 }
 
-// Advance does what is due.
+// Advance updates the table's state, and queues the requests, notes and slices that are due.
 func (r *Rounds) Advance(now time.Duration, older Older) {
 	r.now = now
 	r.deadline = never
@@ -179,10 +188,10 @@ func (r *Rounds) Advance(now time.Duration, older Older) {
 	}
 }
 
-// Deadline is when Advance must be called next. It reports false if only an event can change anything.
+// Deadline returns when Advance must be called next. It returns false if no timer is pending.
 func (r *Rounds) Deadline() (time.Duration, bool) { return r.deadline, r.deadline != never }
 
-// Sends returns what is to be sent since the last call. The list is good until the next call of any method.
+// Sends returns the frames that were queued since the last call. The list is valid until the next call of any method.
 func (r *Rounds) Sends() []Send {
 	sends := r.sends
 	r.sends = r.sends[:0]
@@ -192,7 +201,8 @@ func (r *Rounds) Sends() []Send {
 // Stats returns a copy of the counters.
 func (r *Rounds) Stats() Stats { return r.stats }
 
-// HandedOn reports whether this peer may stop as far as its table goes: a neighbor has it, or none could take it.
+// HandedOn reports whether this peer can stop without losing values: either a neighbor has the table's contents, or no neighbor
+// could take them.
 func (r *Rounds) HandedOn() bool {
 	takers := 0
 	for _, l := range r.links {
@@ -207,7 +217,7 @@ func (r *Rounds) HandedOn() bool {
 	return takers == 0 || r.table.Len() == 0 || r.completion.visitor
 }
 
-// reached reports whether a time has come. Otherwise Advance is due then.
+// reached reports whether the time at has passed. If not, it schedules a call of Advance for that time.
 func (r *Rounds) reached(at time.Duration) bool {
 	if r.now < at {
 		r.deadline = min(r.deadline, at)
@@ -215,8 +225,8 @@ func (r *Rounds) reached(at time.Duration) bool {
 	return r.now >= at
 }
 
-// tell tells a neighbor a new distance or floor at once, and a new digest when that is due. It never waits for the table to be
-// still, which it may never be.
+// tell sends a neighbor a new distance or floor immediately, and a new digest after a delay. Further changes do not extend the
+// delay, because the table may never stop changing.
 func (r *Rounds) tell(l *link) {
 	changed := l.told.digest != r.table.Digest()
 	if changed && r.completion.overflowed {
@@ -235,7 +245,7 @@ func (r *Rounds) tell(l *link) {
 	r.sends = append(r.sends, Send{l.conn, frames})
 }
 
-// relay has neighbors told soon of a change that no message brings them.
+// relay shortens the delay before the neighbors get the new digest. It is for changes that no message delivers to them.
 func (r *Rounds) relay() {
 	for _, l := range r.links {
 		if !r.completion.overflowed {
@@ -244,7 +254,8 @@ func (r *Rounds) relay() {
 	}
 }
 
-// notes returns what tells a neighbor our standing. The floor comes first, since it may change the neighbor's digest.
+// notes returns the notes that describe this peer's table to a neighbor. The floor comes first, because it may change the
+// neighbor's digest.
 func (r *Rounds) notes(l *link) (notes []wire.Note) {
 	own := standing{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.toldDistance()}
 	if own.floor != l.told.floor {

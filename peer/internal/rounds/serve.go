@@ -6,27 +6,27 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A neighbor that is asked lists the topics of the buckets that differ, and sends the latest value of each. It sends a slice
-// only when it is asked for one, so messages never wait behind more.
+// A peer that serves a round lists the topics of the buckets that differ, and sends the latest value of each. It sends each
+// slice only on request, so messages never queue behind more than one slice.
 
 const (
 	// sliceBytes is the size of a slice.
 	sliceBytes = 64 << 10
-	// roundPause lies between the beginnings of two rounds on one link, since each takes a pass through the table.
+	// roundPause is the minimum time between the starts of two rounds on one link, because each round scans the whole table.
 	roundPause = 50 * time.Millisecond
 )
 
-// serveLink is the round that one neighbor has asked for.
+// serveLink is the state of the round that one neighbor has requested.
 type serveLink struct {
-	sums     *wire.Sums    // of a round that has yet to begin
-	beginsAt time.Duration // it does not begin before
+	sums     *wire.Sums    // the neighbor's bucket digests, for a round that has not started yet
+	beginsAt time.Duration // the earliest time at which the next round may start
 
-	topics     []string // that have yet to be sent
-	complete   bool     // our table was, when they were listed
+	topics     []string // the topics that remain to be sent
+	complete   bool     // this peer's table was complete when the topics were listed
 	wantsSlice bool
 }
 
-// take takes a SUMS, and reports whether it is in turn.
+// take processes a SUMS frame, and reports whether the protocol allows it at this point.
 func (s *serveLink) take(sums *wire.Sums) bool {
 	if s.wantsSlice || sums == nil && len(s.topics) == 0 {
 		return false
@@ -36,7 +36,7 @@ func (s *serveLink) take(sums *wire.Sums) bool {
 	return true
 }
 
-// serve sends a neighbor the slice that it has asked for.
+// serve sends a neighbor the slice that it has requested.
 func (r *Rounds) serve(l *link) {
 	s := &l.serve
 	if !s.wantsSlice || s.sums != nil && !r.reached(s.beginsAt) {
@@ -60,7 +60,7 @@ func (r *Rounds) serve(l *link) {
 	r.sends = append(r.sends, Send{l.conn, wire.AppendSynced(frames, s.endSlice())})
 	l.covered = l.covered || len(s.topics) == 0
 	if len(s.topics) == 0 && l.ask.wanted {
-		r.reached(r.now + roundPause) // our own round may have waited for this one
+		r.reached(r.now + roundPause) // this peer's own request may have been waiting for this round to end
 	}
 }
 

@@ -6,31 +6,33 @@ import (
 )
 
 const (
-	// slack is how many seconds two peers may be wrong about an age.
+	// slack is how many seconds two peers may disagree about an age.
 	slack = 1
-	// maxRemoved bounds the removals that a session remembers. A stale record can bring back the filter of an older one.
+	// maxRemoved limits how many unsubscribes a session remembers. If an older one is forgotten, a stale record can restore its
+	// filter.
 	maxRemoved = 256
 )
 
-// Second is a time by a connection's clock. Whole seconds compress well. Zero is unknown.
+// Second is a time in seconds on a connection's clock. Whole seconds are used because they compress well. Zero means unknown.
 type Second int64
 
-// SecondOf rounds microseconds down.
+// SecondOf converts microseconds to a Second, rounding down.
 func SecondOf(micros uint64) Second { return Second(micros / 1e6) }
 
 // Excludes reports whether a message was sent before a subscription that began at s.
 func (s Second) Excludes(sent Second) bool { return s != 0 && sent < s-slack }
 
-// Grant is the history of a filter.
+// Grant records which connections subscribed to a filter, and when. A merge uses it to order subscribes and unsubscribes.
 type Grant struct {
-	// Tag rises with each connection that subscribes to it.
+	// Tag increases with each connection that subscribes to the filter.
 	Tag uint64 `json:"tag,omitempty"`
-	// First is the same in records whose positions have served the filter from the same beginning.
+	// First identifies the start of the subscription. If two records have the same First, their positions have tracked the
+	// filter from the same starting point.
 	First uint64 `json:"first,omitempty"`
 	Began Second `json:"began,omitempty"`
 }
 
-// Removal voids the grants of a filter up to a tag.
+// Removal records an unsubscribe. It cancels the filter's grants up to and including Tag.
 type Removal struct {
 	Text string `json:"filter"`
 	Tag  uint64 `json:"tag"`
@@ -50,13 +52,13 @@ func Remove(removed []Removal, r Removal) []Removal {
 	return removed[max(len(removed)-maxRemoved, 0):]
 }
 
-// NewGrant is that of a filter which the session does not have.
+// NewGrant returns the grant for a filter that the session does not have yet.
 func NewGrant(removed []Removal, text string, connection uint64, now Second) Grant {
 	tag := max(connection, removedUpTo(removed, text)+1)
 	return Grant{Tag: tag, First: tag, Began: now}
 }
 
-// Renew notes that a connection has subscribed to the filter again.
+// Renew records that a connection has subscribed to the filter again. queued is true if the old subscription had a QoS above 0.
 func (g *Grant) Renew(connection uint64, queued bool) {
 	g.Tag = max(g.Tag, connection)
 	if !queued {
@@ -64,8 +66,9 @@ func (g *Grant) Renew(connection uint64, queued bool) {
 	}
 }
 
-// Rebase moves the record's times to another clock, by which it was written at the given microsecond. An age that has passed
-// through a restart rests on wall clocks, and is not exact. Then the filters lose their beginnings, lest they lose messages.
+// Rebase converts the record's times to another clock. written is the time on that clock, in microseconds, at which the record
+// was written. exact is false if the record's age spans a restart and so depends on wall clocks. In that case the filters'
+// start times are cleared, because a wrong start time could lose messages.
 func (r *Record) Rebase(written int64, exact bool) {
 	shift := Second(math.Round(float64(written-int64(r.Written)) / 1e6))
 	move := func(s *Second) {

@@ -10,15 +10,16 @@ import (
 type Summary struct {
 	ClientID string
 	Filters  []string // sorted
-	Queued   []string // those of Filters at QoS 1. Nothing waits for the others
-	Position string   // behind what the latest connection has acknowledged
-	Latest   string   // the topic of that connection's record
-	Open     bool     // that record does not say that the connection has ended
-	Topics   []string // of its records. To delete them all ends the session of an offline client
+	Queued   []string // the Filters at QoS 1; no messages are queued for the other filters
+	Position string   // the position after the messages that the latest connection has acknowledged
+	Latest   string   // the topic of the latest connection's record
+	Open     bool     // the latest record does not say that its connection has ended
+	Topics   []string // the topics of the session's records; deleting them all ends an offline client's session
 }
 
-// List returns the sessions among kept values, which it takes as topic and text, by client ID. It passes over other values, and
-// records that cannot be read. A client is connected if presence has its [TokenName].
+// List returns the sessions that are stored in the given kept values, sorted by client ID. kept yields each value's topic and
+// payload. List skips other values and unreadable records. To find out whether a client is connected, look up its [TokenName]
+// in presence.
 func List(kept iter.Seq2[string, []byte]) (list []Summary) {
 	records := map[string][]*Record{}
 	topics := map[string][]string{}

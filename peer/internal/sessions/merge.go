@@ -7,23 +7,25 @@ import (
 )
 
 const (
-	// maxBacklogs bounds those of a session, since each is a feed. Beyond it a drained one goes, or else the oldest, which is a gap.
+	// maxBacklogs limits the backlogs of a session, because each needs its own reader. Beyond the limit, a drained backlog is
+	// dropped. If none is drained, the oldest is dropped, and the client gets a gap.
 	maxBacklogs = 16
-	// backlogLife is how many seconds a drained backlog waits for messages that a partition holds back.
+	// backlogLife is how many seconds a drained backlog is kept, in case a partition has delayed some of its messages.
 	backlogLife = 24 * 60 * 60
-	// overlap is how many seconds a backlog reaches beyond the beginning of the filter that takes over.
+	// overlap is how many seconds a backlog extends past the start of the subscription that replaces it.
 	overlap = 2 * slack
 )
 
-// Backlog is what only a merged record was due. It is read from that record's position, beside the session's own.
+// Backlog describes messages that were queued only in a record that has been merged into another. They are read from the merged
+// record's position, in parallel with the session's own position.
 type Backlog struct {
-	ID       string `json:"id"` // of its first position and its spans
+	ID       string `json:"id"` // a hash of the backlog's initial position and its spans
 	Position string `json:"position"`
 	Spans    []Span `json:"spans"` // sorted
 	Drained  bool   `json:"drained,omitempty"`
 }
 
-// Span is the messages of one filter in a backlog.
+// Span is the time range of one filter's messages in a backlog.
 type Span struct {
 	Text  string `json:"filter"`
 	Tag   uint64 `json:"tag"`
@@ -40,8 +42,8 @@ func (b *Backlog) Over(now Second) bool {
 	return !slices.ContainsFunc(b.Spans, awaits)
 }
 
-// Merge returns the session that a connection resumes, or nil if there is none. It changes the records, whose times are by the
-// connection's clock.
+// Merge merges a session's records, and returns the session that a connection resumes, or nil if there is none. The records'
+// times must already be on the connection's clock. Merge modifies the records.
 func Merge(records []*Record, connection uint64) *Record {
 	records = slices.DeleteFunc(slices.Clone(records), func(r *Record) bool { return r.Mirror })
 	if len(records) == 0 {
@@ -56,14 +58,14 @@ func Merge(records []*Record, connection uint64) *Record {
 	return records[0]
 }
 
-// Absorb merges another record into r, at a microsecond of the connection that has the session.
+// Absorb merges another record into r. now is the time, in microseconds, on the clock of the connection that has the session.
 func (r *Record) Absorb(other *Record, now uint64) {
 	if other.Mirror || other.Since < r.Floor {
 		return
 	}
 	r.Floor = max(r.Floor, min(other.Floor, r.Since))
 	r.Resend = r.Resend || other.Resend
-	r.Values = Intersect(r.Values, other.Values) // either peer may have replaced a value of the client's by an older one
+	r.Values = Intersect(r.Values, other.Values) // either peer may have sent the client an older value over a newer one
 	r.ShownElsewhere = append(r.ShownElsewhere, other.Shown)
 	for _, removal := range other.Removed {
 		r.Removed = Remove(r.Removed, removal)
@@ -91,7 +93,8 @@ func (r *Record) voids(filter string, tag uint64) bool {
 	return upTo > 0 && tag <= upTo
 }
 
-// adopt adds the filter of another record, or takes its options if they are newer. It returns r's own.
+// adopt adds another record's filter to r. If r already has the filter, adopt copies the options if they are newer. It returns
+// r's entry for the filter.
 func (r *Record) adopt(f Filter, now uint64) *Filter {
 	i, found := slices.BinarySearchFunc(r.Filters, f, byText)
 	if !found {
@@ -101,7 +104,7 @@ func (r *Record) adopt(f Filter, now uint64) *Filter {
 	if found && own.Tag >= f.Tag {
 		return own
 	}
-	if !own.Queues() { // r's position has passed over its messages
+	if !own.Queues() { // r did not queue messages for this filter, so its position has skipped them
 		own.Grant = Grant{First: now, Began: SecondOf(now)}
 	}
 	own.Tag = f.Tag
@@ -110,7 +113,7 @@ func (r *Record) adopt(f Filter, now uint64) *Filter {
 	return own
 }
 
-// addBacklog adds one, unless r has it already. Those from one position become one.
+// addBacklog adds b, unless r already has it. Backlogs with the same position are merged.
 func (r *Record) addBacklog(b Backlog) {
 	b.Spans = slices.DeleteFunc(b.Spans, func(s Span) bool { return r.voids(s.Text, s.Tag) })
 	if len(b.Spans) == 0 || slices.ContainsFunc(r.Backlogs, func(own Backlog) bool { return own.ID == b.ID }) {

@@ -1,9 +1,13 @@
-// Package sessions is the persistent sessions of MQTT clients, as kept values have them. It is pure.
+// Package sessions stores the persistent sessions of MQTT clients as kept values, and merges them. The package is pure.
 //
-// A peer writes only its own [Record] of a session, so a client that moves in a partition leaves several. The peer that has the
-// client merges them, and deletes the others. Filters are an observed-remove set. Positions cannot be merged: their maximum skips
-// messages, and their minimum repeats a session's whole life. So the latest connection gives the position, and what only another
-// record was due becomes a [Backlog]. Which kept values the client has is said by [Watermarks], and a merge takes their minimum.
+// Each peer writes only its own [Record] of a session. So a client that moves between peers during a partition leaves several
+// records. The peer to which the client is connected merges the records, and deletes the others. The parts merge as follows:
+//
+//   - The filters are an observed-remove set.
+//   - Positions cannot be merged: their maximum would skip messages, and their minimum would repeat all messages of the
+//     session. So the session uses the position of the latest connection. Messages that were queued only in another record
+//     become a [Backlog].
+//   - [Watermarks] record which kept values the client has received. A merge takes their minimum.
 package sessions
 
 import (
@@ -16,24 +20,24 @@ import (
 )
 
 const (
-	// Topics begins the topic of every record: HASH/PEER follows.
+	// Topics is the topic prefix of session records. HASH/PEER follows.
 	Topics = "$hearsay/client/"
-	// OldTopics begins that of a session's one record in release 0.4.0: HASH follows.
+	// OldTopics is the topic prefix in release 0.4.0, which has one record per session. HASH follows.
 	OldTopics = "$hearsay/session/"
-	// Tokens begins the presence name of every connected client.
+	// Tokens is the prefix of the presence name of every connected client.
 	Tokens = "mqtt/"
 )
 
-// Filters select all records.
+// Filters returns the topic filters that match all session records.
 func Filters() []string { return []string{Topics + "+/+", OldTopics + "+"} }
 
-// Hash stands for a client ID in one level of a topic. Stored topics have it, so it must never change.
+// Hash returns the topic level that represents a client ID. Stored topics contain it, so the function must never change.
 func Hash(clientID string) string {
 	sum := sha256.Sum256([]byte(clientID))
 	return hex.EncodeToString(sum[:16])
 }
 
-// HashIn returns that in the topic of a record, or the empty string for any other topic.
+// HashIn returns the client ID's hash from the topic of a session record, or the empty string for any other topic.
 func HashIn(topic string) string {
 	for _, prefix := range [2]string{Topics, OldTopics} {
 		if rest, ok := strings.CutPrefix(topic, prefix); ok {
@@ -44,8 +48,8 @@ func HashIn(topic string) string {
 	return ""
 }
 
-// TokenName is the presence name that is held while a client is connected, and while its will waits for its delay. It has the
-// ID, escaped as a segment of a URL's path, or its hash if that is too long.
+// TokenName returns a client's presence name. The peer holds the name while the client is connected, and during its will delay.
+// The name contains the client ID, escaped like a URL path segment. If that is too long, it contains the ID's hash.
 func TokenName(clientID string) string {
 	name := []byte(Tokens)
 	for _, c := range []byte(clientID) {

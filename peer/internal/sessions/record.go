@@ -16,54 +16,58 @@ import (
 
 const (
 	format = 1
-	// A record of more than plainBytes is compressed. It may then have maxBytes, which leaves a message room for its head.
+	// A record that is larger than plainBytes is compressed. maxBytes limits the compressed size, so that a message has room
+	// for the record and its head.
 	plainBytes = 4 << 10
 	maxBytes   = 60 << 10
-	// FilterRoom is what its filters may take of that. The rest is for the position, of 12 KiB at most, and the watermarks.
+	// FilterRoom is the part of maxBytes that the filters may use. The rest is for the position (at most 12 KiB) and the
+	// watermarks.
 	FilterRoom = 44 << 10
-	// maxUnpacked bounds a record that is read: more than 10,000 of the longest filters can take.
+	// maxUnpacked limits the size of a decompressed record. It is more than 10,000 filters of the maximum length need.
 	maxUnpacked = 16 << 20
 )
 
-// Record is a session as one connection has left it: JSON, or that in gzip. It is stored, so fields may only be added.
+// Record is the state of a session as one connection saved it. It is encoded as JSON, which may be compressed with gzip.
+// Records are stored, so fields may only be added.
 //
-// Its times are by the connection's clock, which begins at Since microseconds.
+// A record's times are on the connection's clock, which starts at Since microseconds.
 type Record struct {
 	Format   int                      `json:"format"`
 	ClientID string                   `json:"client"`
 	Since    uint64                   `json:"since"`  // the number of the connection
-	Expiry   uint32                   `json:"expiry"` // seconds. The record that closes a connection has that as its time to live
+	Expiry   uint32                   `json:"expiry"` // in seconds; also the time to live of a connection's final record
 	Position string                   `json:"position"`
 	Filters  []Filter                 `json:"filters,omitempty"` // sorted
 	Barriers []map[wire.Origin]uint64 `json:"barriers,omitempty"`
-	Resend   bool                     `json:"resend,omitempty"` // retained messages were still on their way
+	Resend   bool                     `json:"resend,omitempty"` // retained messages were still in flight
 
-	Written  uint64          `json:"written,omitempty"` // when, in microseconds; 0 in release 0.4.0
-	Floor    uint64          `json:"floor,omitempty"`   // the connection of the last clean start, before which records are void
+	Written uint64 `json:"written,omitempty"` // the time of writing, in microseconds; 0 in release 0.4.0
+	// Floor is the number of the last connection with a clean start. Records of earlier connections are ignored.
+	Floor    uint64          `json:"floor,omitempty"`
 	Removed  []Removal       `json:"removed,omitempty"`
 	Backlogs []Backlog       `json:"backlogs,omitempty"`
-	Shown    json.RawMessage `json:"shown,omitempty"`  // the wills that the client has been shown
-	Mirror   bool            `json:"mirror,omitempty"` // it is a copy for peers of release 0.4.0
-	Closed   bool            `json:"closed,omitempty"` // its connection has ended
+	Shown    json.RawMessage `json:"shown,omitempty"`  // the wills that the client has received
+	Mirror   bool            `json:"mirror,omitempty"` // the record is a copy for peers of release 0.4.0
+	Closed   bool            `json:"closed,omitempty"` // the record's connection has ended
 
-	// Values are those that the client has, of the topics of its filters. Releases up to 0.5.0 leave it nil.
+	// Values is the set of kept values that the client has received for its filters. Releases up to 0.5.0 leave it nil.
 	Values *Watermarks `json:"values,omitempty"`
 
-	// Site is that of a bridge, and SiteSince the connection from which on no other has had the session.
+	// Site is the site of the bridge that uses the session. No other site has used the session since the connection SiteSince.
 	Site      string `json:"site,omitempty"`
 	SiteSince uint64 `json:"site_since,omitempty"`
-	// SiteReader is the lineage of the bridge that has last acknowledged an event. Releases up to 0.6.0 leave it empty.
+	// SiteReader is the lineage of the bridge that last acknowledged an event. Releases up to 0.6.0 leave it empty.
 	SiteReader string `json:"site_reader,omitempty"`
 
-	// Only a closing record has these, since they go stale at once.
+	// Only a connection's final record has the following fields, because they go out of date immediately.
 	Received   []Received `json:"received,omitempty"`
-	Unreleased []uint16   `json:"unreleased,omitempty"` // Received, in release 0.4.0
+	Unreleased []uint16   `json:"unreleased,omitempty"` // the form of Received in release 0.4.0
 	InFlight   []Flight   `json:"in_flight,omitempty"`
-	LastID     uint16     `json:"last_id,omitempty"` // of a packet to the client
+	LastID     uint16     `json:"last_id,omitempty"` // the last packet ID sent to the client
 
-	// A merge sets these.
-	Gap            bool              `json:"-"` // it has dropped a backlog that was not drained
-	ShownElsewhere []json.RawMessage `json:"-"` // by the other records
+	// The following fields are set by a merge, and are not stored.
+	Gap            bool              `json:"-"` // the merge dropped a backlog that was not drained
+	ShownElsewhere []json.RawMessage `json:"-"` // the Shown fields of the other records
 }
 
 // Filter is a subscription.
@@ -71,42 +75,43 @@ type Filter struct {
 	Text    string `json:"filter"`
 	Options byte   `json:"options,omitempty"` // as in SUBSCRIBE
 	ID      uint32 `json:"id,omitempty"`
-	Barrier int    `json:"barrier,omitempty"` // counts those of the record from 1
-	Merged  bool   `json:"merged,omitempty"`  // it has had a backlog
+	Barrier int    `json:"barrier,omitempty"` // a 1-based index into Record.Barriers; 0 means none
+	Merged  bool   `json:"merged,omitempty"`  // a merge has created a backlog for the filter
 	Grant
 }
 
-// SharePrefix begins the filter of a shared subscription, whose position is its group's.
+// SharePrefix is the filter prefix of a shared subscription, which uses the position of its consumer group.
 const SharePrefix = "$share/"
 
-// Queues reports whether messages wait in the session for the filter while its client is away.
+// Queues reports whether the session queues messages for the filter while the client is offline.
 func (f *Filter) Queues() bool { return f.Options&3 > 0 && !strings.HasPrefix(f.Text, SharePrefix) }
 
-// Received is a message of QoS 2 that was published, and whose PUBREL has not come.
+// Received is a QoS 2 message from the client that was published, and whose PUBREL has not arrived.
 type Received struct {
 	ID  uint16 `json:"id"`
 	Sum uint32 `json:"sum"` // see Checksum; 0 in release 0.4.0
-	// Unsafe has the IDs of the message and its parts, until these have their copies.
+	// Unsafe holds the IDs of the message and its parts, until they are replicated to the required number of peers.
 	Unsafe []string `json:"unsafe,omitempty"`
 }
 
-// Checksum tells a repeated message from a new one with its packet ID. It is never 0.
+// Checksum distinguishes a retransmitted message from a new message with the same packet ID. It never returns 0.
 func Checksum(topic string, payload []byte) uint32 {
 	return max(crc32.Update(crc32.ChecksumIEEE([]byte(topic+"\x00")), crc32.IEEETable, payload), 1)
 }
 
-// Repeats reports whether a message with its packet ID, in a later connection, is the same one. The ID alone proves nothing: the
-// client may have ended the exchange at a peer that is out of sight.
+// Repeats reports whether a message with r's packet ID, in a later connection, is a retransmission of r. The packet ID alone
+// proves nothing: the client may have completed the exchange at an unreachable peer, and then reused the ID.
 func (r *Received) Repeats(dup bool, sum uint32) bool { return dup && (r.Sum == sum || r.Sum == 0) }
 
-// Flight is a message that the client was sent, and has not acknowledged.
+// Flight is a message that was sent to the client, and that the client has not acknowledged.
 type Flight struct {
 	ID      uint16 `json:"id"`
 	Message string `json:"message"`
 	Topic   string `json:"topic"`
 }
 
-// Encode leaves out what only prevents duplicates, if there is no room for it.
+// Encode returns the record as the payload of a kept value. If the record is too large, Encode omits the fields that only
+// prevent duplicates.
 func (r Record) Encode() []byte {
 	r.Format = format
 	if text := r.pack(); len(text) <= maxBytes {
@@ -129,13 +134,13 @@ func (r Record) Encode() []byte {
 }
 
 func (r *Record) pack() []byte {
-	text, _ := json.Marshal(r) // it has only strings and numbers
+	text, _ := json.Marshal(r) // marshaling strings and numbers cannot fail
 	if len(text) <= plainBytes {
 		return text
 	}
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(text) // a buffer takes all
+	_, _ = w.Write(text) // writing to a buffer cannot fail
 	_ = w.Close()
 	return packed.Bytes()
 }
@@ -163,7 +168,7 @@ func Decode(text []byte) (*Record, error) {
 			f.Grant = Grant{Tag: r.Since, First: r.Since}
 		}
 	}
-	if r.Written == 0 { // release 0.4.0 does not say what it has removed
+	if r.Written == 0 { // release 0.4.0 does not record unsubscribes, so older records must be ignored
 		r.Floor = r.Since
 	}
 	for _, id := range r.Unreleased {
@@ -175,7 +180,7 @@ func Decode(text []byte) (*Record, error) {
 
 func byText(a, b Filter) int { return strings.Compare(a.Text, b.Text) }
 
-// Mirrored is the record as peers of release 0.4.0 get it.
+// Mirrored returns a copy of the record for peers of release 0.4.0.
 func (r *Record) Mirrored() Record {
 	old := Record{
 		ClientID: r.ClientID, Since: r.Since, Expiry: r.Expiry, Position: r.Position, Filters: r.Filters, Barriers: r.Barriers,

@@ -13,25 +13,26 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxWatermarks bounds the publishers in Watermarks, to about 1 KiB of a record. Beyond it the one with the oldest values is dropped,
-// and all values of that age count as covered.
+// maxWatermarks limits the publishers in Watermarks, so that they use about 1 KiB of a record. Beyond the limit, the publisher
+// with the oldest values is dropped. All values of that age or older then count as part of the set.
 const maxWatermarks = 128
 
-// Watermarks are a set of kept values: of each publisher, those up to a sequence number. The zero value is empty.
+// Watermarks is a set of kept values. For each publisher, it contains the values up to some sequence number. The zero value is
+// empty.
 //
-// A position cannot say which values a client has. It has no number for a transient value, and a peer that lags serves values
-// which are older than the position.
+// A position cannot record which values a client has. It has no sequence numbers for transient values, and a lagging peer
+// serves values that are older than the position.
 type Watermarks struct {
-	floor       uint64 // a version, up to which the values of every publisher are covered
+	floor       uint64 // the set contains every publisher's values up to this version
 	byPublisher map[uint32]watermark
 }
 
 type watermark struct {
 	seq     uint64
-	version uint64 // the highest of the publisher's values. Only Add needs it, so it is not stored
+	version uint64 // the highest version of the publisher's values; not stored, because only Add needs it
 }
 
-// publisherOf is stored, so it must never change.
+// publisherOf returns a publisher's key. Keys are stored, so the function must never change.
 func publisherOf(origin wire.Origin) uint32 { return crc32.ChecksumIEEE([]byte(origin)) }
 
 // Covers reports whether a value is in the set.
@@ -39,7 +40,7 @@ func (w *Watermarks) Covers(s values.Stamp) bool {
 	return s.Version <= w.floor || s.Seq <= w.byPublisher[publisherOf(s.Origin)].seq
 }
 
-// Add adds a value, and the earlier ones of its publisher.
+// Add adds a value, and all earlier values of the same publisher.
 func (w *Watermarks) Add(s values.Stamp) {
 	if w.Covers(s) {
 		return
@@ -65,7 +66,7 @@ func (w *Watermarks) Clone() *Watermarks {
 	return &Watermarks{floor: w.floor, byPublisher: maps.Clone(w.byPublisher)}
 }
 
-// Intersect returns a set that covers only what both cover. A nil one is empty.
+// Intersect returns a set that contains only values that are in both a and b. A nil argument is an empty set.
 func Intersect(a, b *Watermarks) *Watermarks {
 	if a == nil || b == nil {
 		return new(Watermarks)
@@ -79,8 +80,8 @@ func Intersect(a, b *Watermarks) *Watermarks {
 	return both
 }
 
-// MarshalText returns base64 of varints: the floor, and then each publisher with its sequence number. It is stored, so it must
-// never change.
+// MarshalText encodes the set as varints in base64: the floor, and then each publisher with its sequence number. The text is
+// stored, so the format must never change.
 func (w *Watermarks) MarshalText() ([]byte, error) {
 	b := binary.AppendUvarint(nil, w.floor)
 	for _, publisher := range slices.Sorted(maps.Keys(w.byPublisher)) {

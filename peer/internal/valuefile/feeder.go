@@ -10,76 +10,76 @@ import (
 )
 
 const (
-	// saveAfter is how long a change waits that a message has brought. It spares flash, and is what a blackout may cost of
-	// transient values.
+	// saveAfter is the delay before a change that arrived as a message is saved. The delay reduces flash wear. A power cut may
+	// lose the transient values of this period.
 	saveAfter = time.Minute
-	// saveUnloggedAfter is how long one waits that is in no log.
+	// saveUnloggedAfter is the delay before a change that is in no log is saved.
 	saveUnloggedAfter = time.Second
-	// batchBytes is the size of a batch, which is cut in one turn of the loop. It doubles after growEvery batches, so that the
-	// cursor reaches the end of a table that changes quickly.
+	// batchBytes is the size of a batch. Each batch is built in one turn of the event loop. The size doubles after every
+	// growEvery batches, so that the cursor catches up with a table that changes quickly.
 	batchBytes = 1 << 20
 	growEvery  = 16
-	// slackBytes is how much the files may have beyond twice the table. It spares a small table its rewrites.
+	// slackBytes is how far the files may exceed twice the table's size. It keeps a small table from being rewritten often.
 	slackBytes = 2 << 20
 )
 
-// Demand is what the Files want of the Feeder.
+// Demand is what Files needs from the Feeder.
 type Demand struct {
-	Held    uint64 // the last segment of the log that waits until its values are saved; 0 if none does
-	Weight  int64  // of the files
-	Damaged bool   // the start found damage
+	Held    uint64 // the last log segment that cannot be deleted until its values are saved; 0 if there is none
+	Weight  int64  // the total size of the value files
+	Damaged bool   // damage was found at startup
 	Lost    bool   // a file was deleted while the peer ran
-	All     bool   // the peer stops
+	All     bool   // the peer is stopping, so all changes must be saved now
 
-	SyncEvery time.Duration // changes wait at least so long
+	SyncEvery time.Duration // the minimum delay before changes are saved
 }
 
-// Batch is a piece of one pass through the changes of the table.
+// Batch is a part of one pass over the table's changes.
 type Batch struct {
 	records  []byte
-	rewrites bool   // it is the first of a pass through the whole table
-	last     bool   // the files then have all that the table has
-	releases uint64 // and the segments of the log up to this one may go
+	rewrites bool   // the batch is the first of a pass that rewrites the whole table
+	last     bool   // the batch ends its pass, so the files are then up to date
+	releases uint64 // once the pass is synced, the log segments up to this one may be deleted
 }
 
 // Last reports whether the batch ends its pass.
 func (b *Batch) Last() bool { return b.last }
 
-// Feeder is the cursor of the files in a table.
+// Feeder is a cursor in a table's changes. It produces the batches that Files saves.
 type Feeder struct {
 	table   *values.Table
-	started time.Time // what the table's times count from
+	started time.Time // the peer's start; the table's times are relative to it
 
-	revision uint64    // the changes up to this one are in batches
-	floor    uint64    // and so is this
-	erased   uint64    // the table's, when that was last looked at
-	stale    bool      // the files may have a value whose deletion they will never get
-	released uint64    // of the last batch
-	due      time.Time // when the next pass begins; zero if nothing has changed
-	batches  int       // of the pass that is under way; 0 if none is
+	revision uint64    // the changes up to this revision are already in batches
+	floor    uint64    // the table's floor that was last put into a batch
+	erased   uint64    // the result of Table.Erased at the last check
+	stale    bool      // the files may have a value whose deletion the table has already forgotten
+	released uint64    // Batch.releases of the last batch
+	due      time.Time // when the next pass starts; zero if nothing has changed
+	batches  int       // the number of batches in the current pass; 0 if no pass is in progress
 
-	synced uint64 // the revision of the last pass that the files have ended
-	wanted uint64 // the changes up to this one do not wait
+	synced uint64 // the revision of the last pass that is synced to disk
+	wanted uint64 // the changes up to this revision must be saved without delay
 
 	encoder segment.Encoder
 }
 
-// NewFeeder returns a cursor behind the revision and the floor that the files have.
+// NewFeeder returns a cursor that starts after the revision and the floor that the files already have.
 func NewFeeder(table *values.Table, started time.Time, revision, floor uint64) *Feeder {
 	return &Feeder{table: table, started: started, revision: revision, synced: revision, floor: floor}
 }
 
-// Has reports whether the files have synced the changes up to a revision. Otherwise those are due at once.
+// Has reports whether the changes up to the given revision are synced to disk. If not, it makes them due immediately.
 func (f *Feeder) Has(revision uint64) bool {
 	f.wanted = max(f.wanted, revision)
 	return f.synced >= revision
 }
 
-// Deadline is when Next has a batch without a further change. The zero time means never.
+// Deadline returns when Next will have a batch, even if the table does not change again. The zero time means never.
 func (f *Feeder) Deadline() time.Time { return f.due }
 
-// Next returns the next batch, or nil if none is due. The caller asks again only when the Files have taken it. Complete says
-// that neighbors have mended what damage has cost.
+// Next returns the next batch, or nil if none is due. The caller must not call Next again until Files has accepted the batch.
+// complete is true once neighbors have restored the values that were lost to damage.
 func (f *Feeder) Next(now time.Time, d Demand, complete bool) *Batch {
 	if erased := f.table.Erased(); erased != f.erased {
 		f.erased = erased
@@ -135,12 +135,12 @@ func (f *Feeder) cut(now time.Time, d Demand, b Batch) *Batch {
 	}
 	f.revision = f.table.Revision()
 	f.batches = 0
-	// The floor comes last: the start takes no value from the log that is below it.
+	// Write the floor last, because at startup the table accepts no value from the log that is below the saved floor.
 	if f.floor != f.table.Floor() {
 		f.floor = f.table.Floor()
 		b.records = f.appendFloor(b.records, now)
 	}
-	if !f.stale { // otherwise only the log has that deletion
+	if !f.stale { // if the files are stale, only the log has the deletion, so its segments must stay
 		f.released = max(f.released, d.Held)
 	}
 	b.last = true
@@ -160,7 +160,7 @@ func appendBody(b []byte, v *values.Value) []byte {
 	return append(b, v.Text...)
 }
 
-// FloorOf reads the floor from the body of a note. It is 0 if that is malformed.
+// FloorOf decodes the floor from the body of a note record. It returns 0 if the body is malformed.
 func FloorOf(body []byte) uint64 {
 	floor, _ := binary.Uvarint(body)
 	return min(floor, wire.MaxVersion)

@@ -11,20 +11,21 @@ import (
 // Folder is the name of the files' folder within a data folder.
 const Folder = "values"
 
-// Files saves batches, and releases the segments of the log.
+// Files saves batches to the value files, and then allows the log's segments to be deleted.
 type Files struct {
 	saver   *segment.Saver
 	log     *segment.Saver
-	damaged bool // the start found damage, and the table has not been written again
-	lost    bool // a file has been deleted since the start, and likewise
+	damaged bool // damage was found at startup, and the table has not been rewritten since
+	lost    bool // a file was deleted while the peer ran, and the table has not been rewritten since
 
-	rewriteIn uint64 // the first segment of the last pass through the whole table
-	rewriting bool   // that pass is not synced yet
-	ended     bool   // the last batch has ended a pass, which is not synced yet
-	releases  uint64 // of that batch
+	rewriteIn uint64 // the first segment of the last rewrite of the whole table
+	rewriting bool   // the last rewrite is not synced yet
+	ended     bool   // the last batch ended a pass, and that pass is not synced yet
+	releases  uint64 // Batch.releases of the last batch
 }
 
-// Open hands restore the saved records, and the note last. It has the saver of the log hold its values back.
+// Open opens the value files, and calls restore for each saved record. The note record with the floor comes last. Open also
+// makes the log's saver keep each segment until the segment's values are saved.
 func Open(disk segment.Disk, log *segment.Saver, now time.Time, rng *rand.Rand, restore func(*segment.Record)) (*Files, error) {
 	saver, err := segment.OpenSeries(disk, now, rng, restore)
 	if err != nil {
@@ -36,21 +37,21 @@ func Open(disk segment.Disk, log *segment.Saver, now time.Time, rng *rand.Rand, 
 	return &Files{saver: saver, log: log, damaged: bytes > 0 || missing > 0}, nil
 }
 
-// Found tells what Open met.
+// Found describes the files that Open found.
 func (f *Files) Found() segment.Found { return f.saver.Found() }
 
 // Status returns a copy of the saver's counters.
 func (f *Files) Status() segment.SaverStatus { return f.saver.Status() }
 
-// Demand is what the Feeder must know.
+// Demand returns what the Feeder needs to know to build the next batch.
 func (f *Files) Demand() Demand {
 	return Demand{Held: segment.Held(f.log), Weight: segment.Weight(f.saver), Damaged: f.damaged, Lost: f.lost}
 }
 
-// Takes reports whether Add may be called: the last pass is synced, or is still under way.
+// Takes reports whether Add may be called. It is false while a finished pass is not synced yet, and while the saver is full.
 func (f *Files) Takes() bool { return !f.ended && !f.saver.Full() }
 
-// Add takes a batch. Step follows.
+// Add queues a batch for writing. The caller must then call Step.
 func (f *Files) Add(b *Batch) {
 	if b.rewrites {
 		f.rewriteIn = segment.BeginNext(f.saver)
@@ -65,8 +66,8 @@ func (f *Files) Add(b *Batch) {
 	f.releases = b.releases
 }
 
-// Step writes, and syncs at the end of a pass. Wall is what the machine's clock shows. The error says why not all can be saved; the
-// files try again at their Deadline.
+// Step writes the queued records, and syncs them at the end of a pass. wall is the machine's wall clock time. Step returns an
+// error if it cannot save everything. The caller must then call it again at the time that Deadline returns.
 func (f *Files) Step(now, wall time.Time) error {
 	f.saver.FollowClock(now, wall)
 	err := f.saver.Step(now, f.ended)
@@ -87,16 +88,17 @@ func (f *Files) Step(now, wall time.Time) error {
 	return f.saver.Step(now, false)
 }
 
-// Audit reports an error if a file that has present values was deleted or truncated.
+// Audit returns an error if a file that contains current values was deleted or truncated.
 func (f *Files) Audit() error { return segment.Audit(f.saver, f.rewriteIn) }
 
 // Deadline is when Step must be called next. The zero time means never.
 func (f *Files) Deadline() time.Time { return f.saver.Deadline() }
 
-// Stop notes how long the newest file is, so that the next run can tell if it was cut short.
+// Stop records the length of the newest file, so that the next run can detect whether the file was truncated.
 func (f *Files) Stop() { f.saver.Stop() }
 
-// Recover hands restore the values in those segments of the log that its start has not read, if the files may lack them.
+// Recover calls restore for the values in the log segments that were not read at startup. It does so only if the value files
+// are damaged or missing.
 func (f *Files) Recover(restore func(*segment.Record)) {
 	if f.damaged || len(f.Found().Segments) == 0 {
 		segment.RestoreValues(f.log, restore)

@@ -6,19 +6,21 @@ import (
 	"hearsay/peer/planted"
 )
 
-// A deletion is remembered so that a peer that was away cannot bring the value back. No age makes that safe, since a machine may
-// be off for a winter. So only their number is bounded. At the limit the table raises its floor, and forgets the deletions up to
-// that version. Neighbors tell each other their floors, and so forget the same ones.
+// The table remembers deletions so that a peer that was offline cannot bring a deleted value back. No age limit would be safe,
+// because a machine may be off for months. So only the number and size of the deletions are limited. At the limit, the table
+// raises its floor and forgets the deletions up to that version. Neighbors exchange their floors, so they forget the same
+// deletions.
 
 const (
-	// MaxDeletions is how many deletions are remembered, and maxDeletedBytes how much they may take. They leave values all their room.
+	// MaxDeletions is how many deletions the table remembers. maxDeletedBytes limits their total size. Deletions do not count
+	// toward the limits for values.
 	MaxDeletions    = 100_000
 	maxDeletedBytes = 64 << 20
-	// forgetShare of the deletions go at the limit, so that the floor rises seldom.
+	// forgetShare makes the table forget 1/forgetShare of its deletions at the limit, so that the floor rises rarely.
 	forgetShare = 8
 )
 
-// Floor is the version up to which deletions are forgotten; 0 if none is.
+// Floor returns the version up to which deletions are forgotten, or 0 if no deletion was forgotten.
 func (t *Table) Floor() uint64 { return t.floor }
 
 // RaiseFloor forgets the deletions up to a version.
@@ -36,7 +38,7 @@ func (t *Table) RaiseFloor(version uint64) {
 	}
 }
 
-// LimitDeletions takes the place of MaxDeletions, for tests.
+// LimitDeletions overrides MaxDeletions. It is for tests.
 func (t *Table) LimitDeletions(most int) { t.maxDeletions = most }
 
 // remembers reports whether the table keeps an entry for v.
@@ -44,16 +46,17 @@ func (t *Table) remembers(v *Value) bool {
 	return !v.Deleted() || v.Version > t.floor && !planted.On(planted.ForgetDeletions)
 }
 
-// Erased is the revision of the last deletion that has left no entry. A copy of the table that is older may still have the value,
-// and [Table.Since] does not say so.
+// Erased returns the revision of the last deletion that left no entry in the table. A copy of the table from before that
+// revision may still have the deleted value, and [Table.Since] does not list the deletion.
 func (t *Table) Erased() uint64 { return t.erased }
 
-// erase removes a topic's value, if it has one, for a deletion that is not remembered.
+// erase applies a deletion that the table does not remember: it removes the topic's old value, if there is one.
 func (t *Table) erase(old, deletion *Value) {
 	if old == nil {
 		return
 	}
-	if old.SameMessage(deletion.Stamp) { // it has expired, as it does in each copy that has it
+	// The value has expired. Every copy of the table that has the value expires it too, so no new revision is needed.
+	if old.SameMessage(deletion.Stamp) {
 		t.erased = max(t.erased, old.Revision)
 	} else {
 		t.revision++
@@ -62,8 +65,9 @@ func (t *Table) erase(old, deletion *Value) {
 	t.remove(old)
 }
 
-// mayRevive reports whether a message for a topic without an entry is so old that its deletion may be forgotten. Logs keep such
-// messages, and history comes the newest first. If the value still counts, some table has it, and a round or a copy brings it.
+// mayRevive reports whether a message for a topic without an entry is so old that the table may have forgotten its deletion.
+// Logs still contain such messages, and backfill delivers the newest messages first. It is safe to ignore the message: if the
+// value is still current, some table has it, and a round or a republished copy will deliver it.
 func (t *Table) mayRevive(a *Arrival) bool {
 	return a.Head.Version <= t.floor && !a.isCopy() && !a.Saved && !a.Own
 }

@@ -6,31 +6,34 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A writer that moves between peers knows the order of its writes better than their versions do. That order cannot be a rule of
-// the table, since with a second writer it is not transitive. So the table only sets aside a write that has lost to an earlier
-// one of its writer, and a gateway sets it again.
+// A writer that moves between peers knows the order of its own writes better than their versions do. The table cannot sort by
+// that order, because with a second writer the order is not transitive. So when a write loses to an earlier write of the same
+// writer, the table only stores the loser as "displaced". A gateway, such as the MQTT server, then publishes it again.
 
 const (
-	// WriterHeader has WRITER:PLACE, a space, and anything. The places of one writer compare as texts.
+	// WriterHeader identifies a writer and the order of its writes. Its value is WRITER:PLACE, then a space and any text. The
+	// PLACE strings of one writer sort in the order of its writes.
 	WriterHeader = "mqtt-writer"
-	// maxDisplacedBytes bounds what is set aside: twice a large payload. A further write stays lost, and counts as superseded.
+	// maxDisplacedBytes limits the total size of the displaced writes to twice a large payload. A write that does not fit is
+	// lost, and counts as superseded.
 	maxDisplacedBytes = 9 << 20
 )
 
-// displaced is the writes that are set aside.
+// displaced holds the writes that lost to an earlier write of the same writer.
 type displaced struct {
 	byTopic map[string]*Value
 	bytes   int
 }
 
-// writtenAfter reports whether two writes are of one writer, and the first is the later.
+// writtenAfter reports whether the writes with the headers a and b have the same writer, and a was written after b.
 func writtenAfter(a, b []wire.Header) bool {
 	later, _, _ := strings.Cut(Header(a, WriterHeader), " ")
 	earlier, _, _ := strings.Cut(Header(b, WriterHeader), " ")
 	return later > earlier && earlier != "" && strings.HasPrefix(earlier, later[:strings.IndexByte(later, ':')+1])
 }
 
-// Displaced has, by topic, the last write that has lost to an earlier one of its writer, which is still the value. It is read only.
+// Displaced returns, by topic, the latest write that lost to an earlier write of the same writer. That earlier write is still
+// the topic's value. The caller must not change the map.
 func (t *Table) Displaced() map[string]*Value { return t.displaced.byTopic }
 
 // Dismiss forgets a topic's displaced write.
@@ -41,7 +44,7 @@ func (t *Table) Dismiss(topic string) {
 	}
 }
 
-// noteWinner is called before a value replaces another, which may be nil.
+// noteWinner updates the displaced writes. It is called before winner replaces old, which may be nil.
 func (t *Table) noteWinner(winner, old *Value) {
 	if v := t.displaced.byTopic[winner.Topic]; v != nil && !writtenAfter(v.Headers, winner.Headers) {
 		t.Dismiss(winner.Topic)

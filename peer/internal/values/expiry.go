@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// A value whose time to live is over becomes a deletion, at each peer by itself. That has the value's stamp with Expired set, so
-// it beats the value wherever that is still held, and loses to any later one.
+// When a value's time to live ends, each peer independently turns the value into a deletion. The deletion has the value's
+// stamp, with Expired set. So it beats the value at peers that still hold it, and loses to any later value.
 
-// expiry is a value that has a time to live.
+// expiry is the time at which a value with a time to live expires.
 type expiry struct {
 	at    time.Duration
-	value *Value // it may have been replaced since
+	value *Value // may have been replaced in the meantime
 }
 
 // expiries is a heap with the next expiry on top.
@@ -46,7 +46,7 @@ func (h *expiries) pop() {
 	}
 }
 
-// watchExpiry notes when a value that has just won expires.
+// watchExpiry schedules the expiry of a value that has just entered the table.
 func (t *Table) watchExpiry(v *Value) {
 	if v.TTL == 0 || v.Deleted() {
 		return
@@ -64,7 +64,7 @@ func (t *Table) watchExpiry(v *Value) {
 	t.expiries.push(expiry{v.Published + v.TTL, v})
 }
 
-// NextExpiry is when Expire may have something to do. It reports false if it never has.
+// NextExpiry returns when Expire must be called next. It returns false if no value will expire.
 func (t *Table) NextExpiry() (time.Duration, bool) {
 	if len(t.expiries) == 0 {
 		return 0, false
@@ -72,7 +72,7 @@ func (t *Table) NextExpiry() (time.Duration, bool) {
 	return t.expiries[0].at, true
 }
 
-// Expire turns the values whose time is over into deletions.
+// Expire turns the values whose time to live has ended into deletions.
 func (t *Table) Expire(now time.Duration) {
 	for len(t.expiries) > 0 && (t.expiries[0].at <= now || t.expiries[0].value.Replaced) {
 		v := t.expiries[0].value

@@ -10,23 +10,24 @@ import (
 )
 
 const (
-	// MaxValues is how many topics may have a value, and logShare of the log's limit is how many bytes these may take. At either
-	// limit a peer refuses to set more.
+	// MaxValues is how many topics may have a value. By default, the values may use 1/logShare of the log's size limit. At
+	// either limit, a peer refuses to set more values.
 	MaxValues = 100_000
 	logShare  = 4
-	// Other peers may have accepted more, in a partition or with a larger log. So the table takes up to twice the limits from
-	// them, and at least minBytes. Beyond that it drops what grows, which Stats.Dropped counts.
+	// minBytes is the least that the table accepts from other peers. They may have accepted more values than this peer would,
+	// during a partition or with a larger log. So the table accepts up to twice its own limits from them. Beyond that, it drops
+	// values that would make it grow, and counts them in Stats.Dropped.
 	minBytes = 32 << 20
 )
 
-// ErrFull is what the errors of NextVersion wrap.
+// ErrFull is wrapped by the errors that NextVersion returns.
 var ErrFull = errors.New("the table of kept values is full")
 
-// Limit is how many bytes the values may have before this peer refuses to set more.
+// Limit returns the total size of values, in bytes, beyond which this peer refuses to set more.
 func (t *Table) Limit() int { return t.limit }
 
-// Restore runs a function that offers what a disk has saved. The table takes all of that, whatever its limits are now, and keeps
-// room for changes.
+// Restore calls offer, which must offer the values that were saved on disk. The table accepts all of them, regardless of its
+// current limits, and then leaves room for further changes.
 func (t *Table) Restore(offer func()) {
 	t.restoring = true
 	offer()
@@ -34,7 +35,7 @@ func (t *Table) Restore(offer func()) {
 	t.ceiling = max(t.ceiling, t.stats.Bytes+t.limit)
 }
 
-// admits reports whether the table takes a value that beats its own.
+// admits reports whether the table has room for v, which beats the topic's current value.
 func (t *Table) admits(v *Value) bool {
 	if v.Deleted() || t.restoring {
 		return true
@@ -48,7 +49,7 @@ func (t *Table) admits(v *Value) bool {
 	return false
 }
 
-// sizeWith is how many values there are, and how large, if a topic gets one of the given weight.
+// sizeWith returns the number and total size that the values would have if the topic got a value of the given weight.
 func (t *Table) sizeWith(topic string, weight int) (count, size int) {
 	if old := t.byTopic[topic]; old != nil && !old.Deleted() {
 		return t.stats.Count, t.stats.Bytes - old.weight + weight
@@ -56,12 +57,12 @@ func (t *Table) sizeWith(topic string, weight int) (count, size int) {
 	return t.stats.Count + 1, t.stats.Bytes + weight
 }
 
-// NextVersion returns the version of a text of the given size that is set now. The error says that the table has no room. A value
-// that does not grow, or a deletion, always has.
+// NextVersion returns the version for a value that is set now. text is the payload's size. NextVersion returns an error if the
+// table is full. There is always room for a deletion, and for a value that is no larger than the one it replaces.
 //
-// The version is the wall clock in milliseconds, and at least the known value's version plus its age. So it beats that value
-// whatever the clocks say, and of two peers that replace the same value the later one wins. In doubt the age is too low, or
-// versions would run ahead of clocks that are right.
+// The version is the wall clock in milliseconds, but at least the current value's version plus that value's age. So the new
+// value beats the current one even if clocks are wrong. If two peers replace the same value, the later write wins. An uncertain
+// age is underestimated, because versions would otherwise run ahead of correct clocks.
 func (t *Table) NextVersion(now time.Duration, wall time.Time, h *wire.Head, text int) (uint64, error) {
 	if err := t.checkRoom(h, text); err != nil {
 		t.stats.Refused++

@@ -5,17 +5,18 @@ import (
 	"strings"
 )
 
-// recordTopics begins the topics of the peers' own records, which no user can set again.
+// recordTopics is the topic prefix of the peers' internal records. Users cannot set these values again.
 const recordTopics = "$hearsay/"
 
-// Overruled is a value of this peer that lost to one that was set earlier.
+// Overruled describes a value that this peer set, and that lost to a value that was set earlier.
 type Overruled struct {
 	Topic string
 	By    string // the name of the peer that set the winner
 }
 
-// noteOverruled counts it if v, which replaces old, was set before it. Only a wrong clock causes that. The roster is left out: its
-// marks have versions of their own, and a peer repairs its record automatically.
+// noteOverruled counts the case that v replaces this peer's value old, although v was set earlier. Only a wrong clock causes
+// that. Roster records are exempt: records that mark a machine as missing have special versions, and a peer repairs its own
+// record automatically.
 func (t *Table) noteOverruled(v, old *Value) {
 	if old == nil || !old.Own || old.follows || v.Own || v.Published >= old.Published-ageError || v.isRoster() {
 		return
@@ -31,10 +32,10 @@ func (t *Table) noteOverruled(v, old *Value) {
 	t.outdated[v] = struct{}{}
 }
 
-// LastOverruled is the last of Stats.Overruled.
+// LastOverruled returns the most recent value that was counted in Stats.Overruled.
 func (t *Table) LastOverruled() Overruled { return t.overruled }
 
-// StillOverruled returns the users' overruled values whose topics have not changed since, in the order of the topics.
+// StillOverruled returns the users' overruled values whose topics have not changed since then, sorted by topic.
 func (t *Table) StillOverruled() (list []Overruled) {
 	for v := range t.outdated {
 		list = append(list, Overruled{v.Topic, v.Name})

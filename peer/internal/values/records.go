@@ -7,12 +7,13 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file has what a gateway needs for its own records, such as sessions.
+// This file supports the internal records of gateways, such as the MQTT server's sessions.
 
 const (
-	// UrgentHeader marks a hidden value that each disk saves within about a second, although it is in no saved log.
+	// UrgentHeader marks a hidden value that each peer saves to disk within about a second, although no saved log contains it.
 	UrgentHeader = "save-soon"
-	// reserveShare of the limits, and at least minReserve bytes, may be taken beyond them by what keeps clients online.
+	// Records that keep clients online may exceed the table's limits by a reserve. The reserve is 1/reserveShare of each limit,
+	// and at least minReserve bytes.
 	reserveShare = 4
 	minReserve   = 1 << 20
 )
@@ -27,10 +28,10 @@ func Header(headers []wire.Header, key string) string {
 	return ""
 }
 
-// Urgent is the revision of the last change that the disk should save soon.
+// Urgent returns the revision of the last change that should be saved to disk soon.
 func (t *Table) Urgent() uint64 { return max(t.urgent, t.unlogged) }
 
-// CheckReserve says why even the reserve has no room for a text of the given size.
+// CheckReserve returns an error if a value does not fit into the table even with the reserve. text is the payload's size.
 func (t *Table) CheckReserve(h *wire.Head, text int) error {
 	count, size := t.sizeWith(h.Topic, weigh(h, text))
 	tooMany := count > t.stats.Count && count > MaxValues+MaxValues/reserveShare
@@ -42,5 +43,6 @@ func (t *Table) CheckReserve(h *wire.Head, text int) error {
 	return fmt.Errorf("%w, and so is its reserve: delete values", ErrFull)
 }
 
-// Backdate says that the next value of this peer with a version is meant to lose to later ones, so that no clock is blamed.
+// Backdate declares that this peer's next value with the given version is meant to lose to other writes. Its loss is then not
+// reported as a sign of a wrong clock.
 func (t *Table) Backdate(version uint64) { t.backdated = version }

@@ -6,25 +6,26 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A peer of an earlier release has no rounds: it gets values only from the log. So beside such a neighbor a peer publishes a copy
-// of each value before the log loses it, with the stamp of the first message. Package mesh decides when; this file knows which
-// values are due.
+// Peers of older releases do not compare tables, so they get values only from the log. A peer with such a neighbor therefore
+// republishes each value before the log evicts it. The republished message is called a copy, and has the stamp of the original.
+// Package mesh decides when to republish. This file tracks which values are due.
 
-// DeletionLife is how long release 0.3.0 remembers a deletion. Older ones are not copied.
+// DeletionLife is how long release 0.3.0 remembers a deletion. Older deletions are not republished.
 const DeletionLife = 100 * 24 * time.Hour
 
-// copies is what the table knows of the log that carries its values.
+// copies is the table's state for republishing values to neighbors of older releases.
 type copies struct {
-	traffic uint64        // bytes that the log has taken, without copies
-	oldest  time.Duration // no value was carried before
-	orphans bool          // the log may no longer serve the carriers of some values
+	traffic uint64        // the total bytes added to the log, not counting republished values
+	oldest  time.Duration // a lower bound for the time at which any value last appeared in the log
+	orphans bool          // the log may no longer serve the messages that carry some values
 
-	transient bool // some value has come as a transient message, which those peers do not get
+	transient bool // some value arrived as a transient message, which older peers do not receive
 
 	values, deletions uint64 // the digests that release 0.3.0 compares
 }
 
-// count adds a value to the digests, or takes it out. To release 0.3.0 an expired value is still a value.
+// count adds v to the digests, or removes it if it was added before. Release 0.3.0 counts an expired value as a value, not as a
+// deletion.
 func (c *copies) count(v *Value) {
 	s := v.Stamp
 	s.Expired = false
@@ -35,31 +36,35 @@ func (c *copies) count(v *Value) {
 	}
 }
 
-// Digests are those of release 0.3.0: of the values, and of the deletions.
+// Digests returns the two digests that release 0.3.0 compares: one of the values, and one of the deletions.
 func (t *Table) Digests() (values, deletions uint64) { return t.copies.values, t.copies.deletions }
 
-// HadTransient reports whether some value has come as a transient message.
+// HadTransient reports whether any value has arrived as a transient message.
 func (t *Table) HadTransient() bool { return t.copies.transient }
 
-// Carrier is the log's name for the origin of a message. The zero value is one that the log does not serve.
+// Carrier is the log's identifier for the origin of a message that carries a value. The log never serves the zero Carrier.
 type Carrier struct{ Slot, Serial uint32 }
 
-// carriage is the newest message of the log that has a value.
+// carriage describes the newest message in the log that carries a value.
 type carriage struct {
 	by      Carrier
-	at      time.Duration // when it was published
-	traffic uint64        // copies.traffic when it came
+	at      time.Duration // when the message was published
+	traffic uint64        // the value of copies.traffic when the message arrived
 }
 
-// Horizon says which values are due for a copy.
+// Horizon defines which values must be republished. A value is due if it meets any of the conditions.
 type Horizon struct {
-	ByAge   time.Duration      // those that were last carried then, or before
-	ByBytes time.Duration      // likewise, if a quarter of Bytes of other traffic has come since
-	Bytes   int                // how much of the log follows ByBytes
-	Serves  func(Carrier) bool // and those whose carrier the log no longer gives to other peers
+	// ByAge selects the values that last appeared in the log at or before this time.
+	ByAge time.Duration
+	// ByBytes is like ByAge, but selects a value only if Bytes/4 of other messages have arrived since it appeared in the log.
+	ByBytes time.Duration
+	// Bytes is the size of the part of the log that is newer than ByBytes.
+	Bytes int
+	// Serves reports whether the log still serves a carrier's messages to other peers. If not, the carrier's values are due.
+	Serves func(Carrier) bool
 }
 
-// Due is a list of values that were due for a copy when it was made.
+// Due is a snapshot of the values that must be republished.
 type Due struct {
 	values []dueValue
 }
@@ -69,14 +74,14 @@ type dueValue struct {
 	wasCarriedAt time.Duration
 }
 
-// Len is how many values are left, at most.
+// Len returns an upper bound for the number of values that remain to be republished.
 func (d *Due) Len() int { return len(d.values) }
 
-// AddTraffic counts bytes that the log has taken, other than copies. Traffic is their sum.
+// AddTraffic counts bytes that were added to the log, other than republished values. Traffic returns the total.
 func (t *Table) AddTraffic(bytes int) { t.copies.traffic += uint64(bytes) }
 func (t *Table) Traffic() uint64      { return t.copies.traffic }
 
-// Carried notes that a message of the log has v. It reports whether that is the newest one.
+// Carried records that a message in the log carries v. It reports whether that message is the newest one that carries v.
 func (t *Table) Carried(v *Value, by Carrier, published time.Duration) bool {
 	if published < v.carried.at {
 		return false
@@ -86,10 +91,10 @@ func (t *Table) Carried(v *Value, by Carrier, published time.Duration) bool {
 	return true
 }
 
-// Orphaned notes that the log no longer serves a carrier.
+// Orphaned records that the log has stopped serving some carrier's messages.
 func (t *Table) Orphaned() { t.copies.orphans = true }
 
-// OldestCarried is a time since which every value was carried. It reports false if there are no values.
+// OldestCarried returns a time since which every value has appeared in the log. It returns false if the table is empty.
 func (t *Table) OldestCarried() (time.Duration, bool) {
 	if t.copies.orphans {
 		return longAgo, t.Len() > 0
@@ -97,7 +102,7 @@ func (t *Table) OldestCarried() (time.Duration, bool) {
 	return t.copies.oldest, t.Len() > 0
 }
 
-// Due lists the values that are due.
+// Due lists the values that must be republished now.
 func (t *Table) Due(now time.Duration, h Horizon) Due {
 	c := &t.copies
 	var due Due
@@ -111,7 +116,7 @@ func (t *Table) Due(now time.Duration, h Horizon) Due {
 		if v.Replaced || v.isRoster() || v.Deleted() && now-v.Published > DeletionLife {
 			continue
 		}
-		// Only other traffic counts. Otherwise the copies of a large table would push each other out, for ever.
+		// Republished values do not count as traffic. Otherwise the copies of a large table would evict each other forever.
 		pushedOut := v.carried.at <= h.ByBytes && c.traffic-v.carried.traffic >= uint64(h.Bytes/4)
 		if v.carried.at <= h.ByAge || pushedOut || !h.Serves(v.carried.by) {
 			due.values = append(due.values, dueValue{v, v.carried.at})
@@ -119,14 +124,14 @@ func (t *Table) Due(now time.Duration, h Horizon) Due {
 			c.oldest = min(c.oldest, v.carried.at)
 		}
 	}
-	if len(due.values) > 0 { // they stay due until a copy has come
+	if len(due.values) > 0 { // the values remain due until their copies are in the log
 		c.oldest = min(c.oldest, horizon)
 	}
 	return due
 }
 
-// AppendDue appends the body of the next copy, which is yet to be sealed. It passes over values that have changed, or that
-// another peer has copied meanwhile. It reports false when none is left.
+// AppendDue appends the unsealed message body for the next value to republish. It skips values that have changed, or that
+// another peer has republished in the meantime. It returns false when no value is left.
 func (t *Table) AppendDue(b []byte, now time.Duration, due *Due) ([]byte, bool) {
 	for len(due.values) > 0 {
 		v := due.values[0]
@@ -135,7 +140,7 @@ func (t *Table) AppendDue(b []byte, now time.Duration, due *Due) ([]byte, bool) 
 			continue
 		}
 		body := v.AppendCopy(b, now)
-		if len(body)-len(b) > wire.MaxBody { // its publisher has left no wire.KeptRoom
+		if len(body)-len(b) > wire.MaxBody { // the value's publisher did not leave wire.KeptRoom free
 			continue
 		}
 		t.stats.Copied++

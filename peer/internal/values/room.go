@@ -5,30 +5,32 @@ import (
 	"fmt"
 )
 
-// SetLimits says how many bytes of values this peer sets, and how many it holds at least. It is called before the table is used.
+// SetLimits sets the table's size limits in bytes. This peer refuses to set values beyond sets. The table accepts at least
+// holds bytes from other peers. Call SetLimits before the table is used.
 func (t *Table) SetLimits(sets, holds int) {
 	t.own = sets
 	t.limit = sets
 	t.ceiling = max(2*sets, holds, minBytes)
 }
 
-// Holds is how many bytes of values the table takes from other peers.
+// Holds returns how many bytes of values the table accepts from other peers.
 func (t *Table) Holds() int { return t.ceiling }
 
-// HeldBeside is Holds at a peer before release 0.5.0, whose log has so many bytes.
+// HeldBeside returns the value of Holds for a peer of a release before 0.5.0 whose log is limited to logBytes.
 func HeldBeside(logBytes int) int { return NewTable(logBytes).ceiling }
 
-// sharedReserve of the smallest table is left to the records of gateways, and to writes that cross.
+// sharedReserve is the part of the mesh's smallest table that is reserved for gateways' records and for concurrent writes.
 const sharedReserve = 2 << 20
 
-// Fit has the table refuse what the smallest table in the mesh, which holds so many bytes, could not take.
+// Fit lowers the table's limit, so that this peer sets no values that the mesh's smallest table could not hold. smallest is the
+// capacity of that table in bytes.
 func (t *Table) Fit(smallest int) {
 	t.own = cmp.Or(t.own, t.limit)
 	t.limit = min(t.own, smallest-sharedReserve)
 	t.smallest = smallest
 }
 
-// errNoBytes is the refusal at the limit of bytes.
+// errNoBytes returns the error for a value that exceeds the table's size limit.
 func (t *Table) errNoBytes() error {
 	if t.limit < t.own {
 		return fmt.Errorf("%w: the limit is %d bytes, since another peer can hold no more: upgrade that peer or raise its --value-bytes, or delete values", ErrFull, t.limit)

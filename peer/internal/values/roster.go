@@ -5,19 +5,20 @@ import (
 	"strings"
 )
 
-// The records of the roster (package roll) are values that no user has set. So they take none of the users' room, are in none of
-// the counts, and are not copied for neighbors of earlier releases, whose readers would get them.
+// The roster's records (package roll) are values that peers set for themselves. They do not count toward the users' limits or
+// the statistics. They are not republished for neighbors of older releases, because readers at those peers would receive them.
 
 const (
-	// RosterTopics and its name are the topic of a machine's record.
+	// RosterTopics is the topic prefix of the machines' records. The machine's name follows.
 	RosterTopics = "$hearsay/member/"
-	// MaxRoster is how many machines may have a record: ten times the largest site that was tried. A further one gets none.
+	// MaxRoster is how many machines may have a record: ten times the largest site that was tested. Further machines get no
+	// record.
 	MaxRoster = 1024
-	// maxRosterText is the longest record. A longer value under RosterTopics counts as any other.
+	// maxRosterText is the maximum size of a record. A larger value under RosterTopics counts as an ordinary value.
 	maxRosterText = 512
 )
 
-// tally counts a share of a table's values.
+// tally counts a subset of a table's values.
 type tally struct{ count, deletions, bytes int }
 
 func (c *tally) add(v *Value, sign int) {

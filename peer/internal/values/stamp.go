@@ -15,10 +15,10 @@ type Stamp struct {
 	Version uint64
 	Origin  wire.Origin
 	Seq     uint64
-	Expired bool // the value's time to live is over. That beats the value itself
+	Expired bool // the value's time to live has ended; an expired stamp beats the same stamp without Expired
 }
 
-// StampOf is the stamp of a kept message, or of the one that it copies.
+// StampOf returns the stamp of a kept message. For a republished copy, it returns the stamp of the original.
 func StampOf(h *wire.Head, origin wire.Origin, seq uint64) Stamp {
 	if h.Of.Seq > 0 {
 		return Stamp{Version: h.Version, Origin: h.Of.Origin, Seq: h.Of.Seq}
@@ -37,12 +37,13 @@ func (s Stamp) Beats(other Stamp) bool {
 	return cmp.Or(cmp.Compare(s.Version, other.Version), cmp.Compare(s.Origin, other.Origin), cmp.Compare(s.Seq, other.Seq)) > 0
 }
 
-// SameMessage reports whether two stamps are of one message.
+// SameMessage reports whether two stamps belong to the same message.
 func (s Stamp) SameMessage(other Stamp) bool {
 	return s.Seq == other.Seq && s.Version == other.Version && s.Origin == other.Origin
 }
 
-// String is a text whose bytes compare as the stamps do. Programs store it, so it must never change.
+// String returns a text that sorts bytewise in the same order as the stamps. Programs store it, so the format must never
+// change.
 func (s Stamp) String() string {
 	text := fmt.Sprintf("%016x-%s-%016x", s.Version, s.Origin, s.Seq)
 	if s.Expired {
@@ -51,10 +52,10 @@ func (s Stamp) String() string {
 	return text
 }
 
-// hash is a value's part in a digest. Neighbors compare digests, so it must never change.
+// hash returns the value's contribution to a digest. Neighbors compare digests, so the function must never change.
 func (s Stamp) hash() uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write(binary.BigEndian.AppendUint64([]byte(s.Origin), s.Seq)) // a hash takes all
+	_, _ = h.Write(binary.BigEndian.AppendUint64([]byte(s.Origin), s.Seq)) // writing to a hash never fails
 	sum := h.Sum64() * 0x9e3779b97f4a7c15
 	if s.Expired {
 		sum *= 0xbf58476d1ce4e5b9

@@ -9,36 +9,36 @@ import (
 	"hearsay/peer/wire"
 )
 
-// ageError is more than two peers can be wrong about which of two values was set first.
+// ageError is an upper bound for how much two peers can disagree about when a value was set.
 const ageError = time.Second
 
-// Table is the kept values of one peer. Make one with NewTable.
+// Table holds the kept values of one peer. Create one with NewTable.
 type Table struct {
-	limit        int  // of bytes, beyond which this peer refuses to set more
-	own          int  // the limit, unless another peer holds less
-	smallest     int  // what that peer holds; 0 if none is known
-	ceiling      int  // of bytes, beyond which it drops the values of others
-	restoring    bool // there is no ceiling
+	limit        int  // the size in bytes beyond which this peer refuses to set more values
+	own          int  // the configured limit; the field limit is lower if another peer's table is smaller
+	smallest     int  // the capacity of the mesh's smallest table in bytes; 0 if unknown
+	ceiling      int  // the size in bytes beyond which the table drops values from other peers
+	restoring    bool // Restore is running, so the ceiling does not apply
 	maxDeletions int
 
 	byTopic  map[string]*Value
-	changes  []*Value // by revision; replaced ones are removed when they are half of all
-	revision uint64   // counts the values that have won
-	unlogged uint64   // the revision of the last that came by no message
+	changes  []*Value // sorted by revision; replaced values are removed when they make up half of the list
+	revision uint64   // increases with each value that enters the table
+	unlogged uint64   // the revision of the last change that did not come from a message in a log
 
 	digest uint64
 	sums   *wire.Sums // nil while the table has never had a value
 
-	floor        uint64 // see deletions.go
+	floor        uint64 // the version up to which deletions are forgotten; see deletions.go
 	erased       uint64
 	deletedBytes int
 	expiries     expiries
 
-	hidden    int   // of stats.Count
-	roster    tally // of stats
+	hidden    int   // how many of the values in stats.Count are hidden
+	roster    tally // the part of stats that belongs to the roster's records
 	stats     Stats
 	overruled Overruled
-	outdated  map[*Value]struct{} // the values in byTopic that have overruled one of this peer
+	outdated  map[*Value]struct{} // the values in byTopic that have overruled a value of this peer
 	copies    copies
 
 	displaced displaced
@@ -46,27 +46,28 @@ type Table struct {
 	backdated uint64 // see Backdate
 }
 
-// Stats counts a table.
+// Stats holds a table's counters.
 type Stats struct {
 	Count      int    // topics that have a value
 	Deletions  int    // topics whose deletion is remembered
-	Bytes      int    // of the values
-	Copied     uint64 // copies that this peer has published
-	Superseded uint64 // kept messages that came after a newer value of their topic
+	Bytes      int    // the total size of the values
+	Copied     uint64 // values that this peer has republished for neighbors of older releases
+	Superseded uint64 // kept messages that arrived after a newer value of their topic
 	Refused    uint64 // values that this peer refused to set, at a limit
 	Dropped    uint64 // values of other peers for which the table had no room
 	Forgotten  uint64 // deletions that are no longer remembered
-	Overruled  uint64 // values of this peer that lost to one that was set earlier
+	Overruled  uint64 // values of this peer that lost to a value that was set earlier
 	Expired    uint64 // values whose time to live ended here
 }
 
-// NewTable returns an empty table for a peer whose log may take so many bytes.
+// NewTable returns an empty table for a peer whose log is limited to logBytes.
 func NewTable(logBytes int) *Table {
 	limit := logBytes / logShare
 	return &Table{limit: limit, ceiling: max(2*limit, minBytes), maxDeletions: MaxDeletions}
 }
 
-// Offer gives the table a kept message. It returns the topic's value if that is the message's, and otherwise nil.
+// Offer passes a kept message to the table, which stores it if it beats the topic's current value. Offer returns the topic's
+// value if that value now comes from this message, and nil otherwise.
 func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	s := a.stamp(now)
 	old := t.byTopic[a.Head.Topic]
@@ -92,7 +93,7 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	v.follows = v.Own && (v.Version == t.backdated || old != nil && follows(v, old))
 	t.noteOverruled(v, old)
 	if old != nil && a.Transient {
-		v.carried = old.carried // or each reading of a sensor would be copied into the log
+		v.carried = old.carried // otherwise every sensor reading would be republished into the log
 	}
 	t.copies.transient = t.copies.transient || a.Transient && !v.isRoster()
 	t.noteWinner(v, old)
@@ -106,8 +107,8 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	return t.byTopic[a.Head.Topic]
 }
 
-// follows reports whether v was written to replace only old, as with node.Post.Replaces. The version of any other write is ahead
-// by old's age in milliseconds: see NextVersion.
+// follows reports whether v was written to replace only old, as with node.Post.Replaces. Such a write has old's version plus 1.
+// The version of any other write is higher by old's age in milliseconds: see NextVersion.
 func follows(v, old *Value) bool {
 	return v.Version == old.Version+1 && (old.follows || v.Published-old.Published >= 2*time.Millisecond)
 }
@@ -146,10 +147,10 @@ func (t *Table) remove(v *Value) {
 	t.count(v, -1)
 	delete(t.byTopic, v.Topic)
 	delete(t.outdated, v)
-	*v = Value{Revision: v.Revision, Replaced: true} // its text is not held until the list is compacted
+	*v = Value{Revision: v.Revision, Replaced: true} // free the payload now, although v stays in t.changes for a while
 }
 
-// count adds a value to the counts and digests, or with a sign of -1 takes it out.
+// count adds v to the counters and digests if sign is 1, and removes it if sign is -1.
 func (t *Table) count(v *Value, sign int) {
 	hash := v.hash()
 	t.digest ^= hash
@@ -174,26 +175,27 @@ func (t *Table) count(v *Value, sign int) {
 // Get returns the value or deletion of a topic, or nil.
 func (t *Table) Get(topic string) *Value { return t.byTopic[topic] }
 
-// Len is how many topics have a value or a deletion, and Weight how many bytes these count.
+// Len returns how many topics have a value or a deletion. Weight returns the total size of those entries in bytes.
 func (t *Table) Len() int    { return len(t.byTopic) }
 func (t *Table) Weight() int { return t.stats.Bytes + t.deletedBytes }
 
-// Visible is how many values are not hidden.
+// Visible returns the number of values that are not hidden.
 func (t *Table) Visible() int { return t.stats.Count - t.hidden }
 
-// Revision grows with each value that wins.
+// Revision returns a number that increases with each value that enters the table.
 func (t *Table) Revision() uint64 { return t.revision }
 
-// Unlogged is the revision of the last change that no message of a log shows.
+// Unlogged returns the revision of the last change that did not come from a message in a log.
 func (t *Table) Unlogged() uint64 { return t.unlogged }
 
-// Since lists the changes after a revision in their order, with replaced values among them. It is good until the table changes.
+// Since lists the changes after the given revision, oldest first. The list may include replaced values. It is valid until the
+// table changes.
 func (t *Table) Since(revision uint64) []*Value {
 	i, _ := slices.BinarySearchFunc(t.changes, revision+1, func(v *Value, r uint64) int { return cmp.Compare(v.Revision, r) })
 	return t.changes[i:]
 }
 
-// Digest is the same at peers that have the same values and deletions.
+// Digest returns a hash of the table. Peers with the same values and deletions have the same digest.
 func (t *Table) Digest() uint64 { return t.digest }
 
 // Sums returns the digest of each bucket.
