@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -115,7 +116,8 @@ func (m *move) atMosquitto(filter string) map[string]string {
 	return texts
 }
 
-// settle waits until a mark has crossed behind all other messages, there and back and there again.
+// settle waits until a mark has crossed in each direction, twice. A mark can overtake the broker's stored messages, so a test that
+// needs those waits for them first.
 func (m *move) settle(peer int) {
 	m.t.Helper()
 	for range 2 {
@@ -202,10 +204,8 @@ func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
 				m.set(0, "v/mesh/"+topic, "first")
 			}
 			m.line.lead(m.addrs[0])
+			m.await("all retained messages are copied", func() bool { return len(m.inMesh(0, "stored/#")) == stored && len(m.inMesh(0, "v/#")) == 10 })
 			m.settle(0)
-			if got := len(m.inMesh(0, "stored/#")); got != stored {
-				t.Fatalf("%d retained messages are copied", got)
-			}
 			m.line.lead("")
 			m.await("the bridge has left, and the other peer has its records", func() bool {
 				status, err := m.nodes[0].Status(t.Context())
@@ -239,11 +239,17 @@ func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
 				}
 			}
 			m.line.lead(m.addrs[1])
+			m.await("the broker's changes arrive", func() bool {
+				m.old.retain("noise", "x") // A live message tends to overtake the stored ones.
+				here := m.inMesh(1, "v/#")
+				return here["v/old/by-old"] == "old" && here["v/mesh/by-old"] == "old"
+			})
 			check()
 			for topic := range want {
 				m.old.retain(topic, "live")
 				want[topic] = "live"
 			}
+			m.await("the live messages arrive", func() bool { return maps.Equal(m.inMesh(1, "v/#"), want) })
 			check()
 		})
 	}

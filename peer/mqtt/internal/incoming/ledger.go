@@ -30,6 +30,7 @@ type entry struct {
 	stored    bool  // the broker is known to have a retained message, which it has yet to send
 	settled   bool  // the broker's further fresh messages are live
 	overruled bool  // the mesh's value has gone out again, which answers the whole queue
+	overtaken bool  // a live message has arrived, so a queued or stored one is outdated
 }
 
 // flight is a retained message that the broker has yet to acknowledge.
@@ -60,7 +61,7 @@ const (
 // Doubts reports whether the retained message that was last received needs a call of Judge. Otherwise its verdict is Take.
 func (l *Ledger) Doubts(topic string) bool {
 	e := l.entryOf(topic)
-	return e != nil && (!e.settled || l.opening.queued)
+	return e != nil && (!e.settled || l.opening.queued || e.overtaken && !l.opening.live)
 }
 
 // Judge follows the call of Received for a retained message. The value is nil if the mesh has no trace of one.
@@ -69,6 +70,10 @@ func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 		return Take
 	}
 	e := l.entryOf(topic)
+	if e.overtaken && !l.opening.live {
+		return Drop
+	}
+	e.overtaken = l.opening.live
 	verdict := Take
 	if v != nil {
 		verdict = l.verdict(e, sum, v)
@@ -84,9 +89,9 @@ func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 
 func (l *Ledger) verdict(e *entry, sum Sum, v *Value) Verdict {
 	queued := l.opening.queued
-	unaware := !l.opening.over && (queued || e.stored || last(e.sums) != v.Sum) // the broker wrote it before it had the value
+	unaware := !l.opening.live && (queued || e.stored || last(e.sums) != v.Sum) // the broker wrote it before it had the value
 	meshChanged := l.known && v.Outgoing && !v.Own && v.Sum != last(e.before)
-	repeats := !l.opening.over && (queued || e.stored || v.Own) && sum == v.Sum && !v.Expires
+	repeats := !l.opening.live && (queued || e.stored || v.Own) && sum == v.Sum && !v.Expires
 	superseded := !v.Own && sum != 0 && sum != v.Sum && slices.Contains(e.before, sum)
 	loses := superseded || meshChanged && unaware
 	switch {

@@ -49,6 +49,24 @@ func TestVerdictsOnATopicWhosePayloadOneHasCrossed(t *testing.T) {
 		{"and after an unretained message", func(l *Ledger) { l.Received(11, false); l.Received(12, true) }, 3, changed, Echo},
 		{"but not if that was queued", func(l *Ledger) { l.Received(9, false); l.Received(11, true) }, 3, changed, Overrule},
 		{"or has overtaken the others", func(l *Ledger) { l.Received(0, false); l.Received(11, true) }, 3, changed, Overrule},
+		{"a message beyond a gap in the IDs is live", func(l *Ledger) { l.Received(11, true); l.Received(90, true) }, 3, changed, Echo},
+		{"but a stored message that it has overtaken is not", func(l *Ledger) {
+			l.Received(11, true)
+			l.Received(90, false)
+			l.Received(12, true)
+		}, 3, changed, Overrule},
+		{"and is outdated if both have one topic", func(l *Ledger) {
+			l.Received(11, true)
+			l.Received(90, true)
+			l.Took("t", 4, l.Judge("t", 4, changed))
+			l.Received(12, true)
+		}, 3, &Value{Sum: 4, Own: true}, Drop},
+		{"live IDs that wrap around into the gap stay live", func(l *Ledger) {
+			l.Received(11, true)
+			for id := uint16(90); id != 14; id = next(id) {
+				l.Received(id, true)
+			}
+		}, 3, changed, Echo},
 		{"a late stored message still reverts nothing", func(l *Ledger) { l.Pinged(); l.Received(11, true) }, 1, changed, Overrule},
 	} {
 		l := new(Ledger)
