@@ -8,30 +8,34 @@ import (
 	"hearsay/peer/internal/loss"
 )
 
-// The broadcast keeps the account of what a peer lacks (package lack). This file has what it needs of the log besides the holes.
+// Package plumtree works out which messages a peer lacks, in the terms of package lack. This file has the Log methods that
+// plumtree needs for that, apart from the methods about holes.
 
-// Consult has the log ask a function whether the peer has the messages of a time. Without one, the log has them all.
+// Consult sets the function that the log calls to learn whether the peer has all messages of a time range. Without such a
+// function, the log assumes that the peer has them all.
 func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.judge = judge }
 
-// Overdue says whether a neighbor offers messages that are not merely under way. Until they come, no position is complete.
+// Overdue records whether a neighbor has announced messages that should have arrived by now. While messages are overdue, no
+// reader's position counts as caught up.
 func (g *Log) Overdue(overdue bool) { g.evidence.Overdue(overdue) }
 
-// Expected yields the last messages of publishers that are known to exist, and may still come.
+// Expected yields, for each publisher, the last message that is known to exist and may still arrive.
 func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.store.view()) }
 
-// IsGone reports whether readers have been told that the messages of o up to seq do not come.
+// IsGone reports whether readers have been notified that the messages of o up to seq will not arrive.
 func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
 
-// Company remembers no neighbor.
+// Company returns an empty Company, which lists no neighbor.
 //
 // Deprecated: Use node.Node.Members, which lists the machines that are missing.
 func (g *Log) Company() *loss.Company { return new(loss.Company) }
 
-// LateAt is when a message last came here that had been on its way for over a second, as after a partition. History that a new peer
-// copies does not count.
+// LateAt returns the last time at which a message arrived more than a second after its publication, as happens after a
+// partition. The backfill of a new peer does not count.
 func (g *Log) LateAt() time.Time { return g.clock.started.Add(g.evidence.LateAt()) }
 
-// Horizon is the time up to which messages have found no room in the log. It is long ago unless the log has been full.
+// Horizon returns the publication time up to which the log has evicted messages for lack of space. If the log has never been
+// full, the result is far in the past.
 func (g *Log) Horizon() time.Duration {
 	if s := g.store.files; s != nil {
 		return s.instant(s.catalog.Horizon)
@@ -39,7 +43,8 @@ func (g *Log) Horizon() time.Duration {
 	return g.store.memory.crowdedOut
 }
 
-// Brink is the time up to which messages lie in the last eighth of the log's room, and are about to go. It is long ago if none does.
+// Brink returns the publication time up to which messages are about to be evicted, because newer messages already fill seven
+// eighths of the size limit. If there are no such messages, the result is far in the past.
 func (g *Log) Brink() time.Duration {
 	if s := g.store.files; s != nil {
 		return s.instant(s.catalog.Brink)
@@ -47,7 +52,7 @@ func (g *Log) Brink() time.Duration {
 	return g.store.memory.followedBy(g.Limit - g.Limit/8)
 }
 
-// Saving is how far the log is on the disk.
+// Saving returns the counters that show how much of the log has been written to disk.
 func (g *Log) Saving() *lack.Saving {
 	g.saving.Entered = g.store.memory.appended.all - g.store.memory.restored + uint64(g.store.memory.prepended)
 	return &g.saving

@@ -2,12 +2,12 @@ package journal
 
 import "hearsay/peer/internal/values"
 
-// This file is for a gateway that amends what the readers of its peer get.
+// This file has the methods with which a gateway, such as the MQTT server, changes what its local readers receive.
 
-// Selects reports whether r wants the messages of a topic that is not hidden.
+// Selects reports whether the filters of r match a topic. The topic must not be a hidden one.
 func (r *Reader) Selects(topic string) bool { return r.selection.selects(topic, false) }
 
-// followValues has r get each value or deletion that wins from now on.
+// followValues implements [Log.FollowValues].
 func (pr *presenter) followValues(r *Reader) {
 	if r.selection.revision == pr.values.table.Revision() {
 		r.selection.current = true
@@ -15,7 +15,8 @@ func (pr *presenter) followValues(r *Reader) {
 	}
 }
 
-// appendValues appends the values and deletions that r selects, and that neither it nor its owner has.
+// appendValues appends the table's values and deletions that match the filters of r. It skips those that r has already received,
+// and those for which has returns true.
 func (pr *presenter) appendValues(r *Reader, list []Message, has func(values.Stamp) bool) []Message {
 	s := &r.selection
 	for _, v := range pr.values.table.Since(0) {
@@ -33,7 +34,8 @@ func (pr *presenter) appendValues(r *Reader, list []Message, has func(values.Sta
 	return list
 }
 
-// Substitute puts another message in the place of m, which is a current value. Positions and losses stay as they are.
+// Substitute replaces m, which must be a current value from the table, with another message. It keeps the loss report and the
+// position data of m.
 func (m *Message) Substitute(other Message) {
 	other.Missed = m.Missed
 	other.Gap = m.Gap

@@ -6,52 +6,57 @@ import (
 	"hearsay/internal/lack"
 )
 
-// timeBounds is where a reader ends, and whether it has had all of its time. The zero value has no end.
+// timeBounds holds the time range that a reader has asked for, and records whether the reader received all messages in that
+// range. The zero value is a range without limits.
 type timeBounds struct {
-	hasEnd      bool          // the reader has an end
-	end         time.Duration // the end, in the log's time: it stops each origin before its first message that was published later
-	asOf        time.Duration // it gets what the neighbors have at this time: the later of its end and when that was set
-	someStopped bool          // it has stopped some origin at the end: see readUpTo.stopped
+	hasEnd bool // the reader has an end time
+	// end is the end time, in log time. For each origin, the reader stops before the first message published after end.
+	end time.Duration
+	// asOf is the later of end and the time at which end was set. The reader gets the messages that the neighbors have at asOf.
+	asOf        time.Duration
+	someStopped bool // the reader has reached the end time in at least one origin; see readUpTo.stopped
 
-	hasStart bool          // the reader has asked for the messages since a time
-	start    time.Duration // that time
-	askedAt  time.Duration // when it asked
+	hasStart bool          // the reader has a start time
+	start    time.Duration // the start time, in log time
+	askedAt  time.Duration // when the reader was created with its start time
 
-	hasVerdict bool        // it has asked reading.judge whether more messages of its time may come
-	drained    bool        // the last Read has left nothing that the reader could read, but it may wait for more
-	incomplete lack.Cause  // why the reader may not have had all; empty if it has
-	absent     lack.Absent // the peers that cause lack.Unreached
+	hasVerdict bool        // reading.judge has been asked at least once whether more messages may arrive
+	drained    bool        // the last Read returned all available messages; the reader may still wait for more
+	incomplete lack.Cause  // why the reader may have missed messages of its range; empty if it missed none
+	absent     lack.Absent // the unreachable peers, if incomplete is lack.Unreached
 }
 
-// setEnd gives the reader an end.
+// setEnd sets the reader's end time.
 func (b *timeBounds) setEnd(end, now time.Duration) {
 	b.hasEnd = true
 	b.end = end
 	b.asOf = max(end, now)
 }
 
-// beginsAfter reports whether a held message is from before the start of a read by time, by the best guess. One that may have been
-// published since the read began is not left out for a guess.
+// beginsAfter reports whether the reader's start time is later than the estimated publication time of e. It is for messages
+// whose date was moved forward (Entry.Held). It returns false if e may have been published after the read began, because an
+// estimate is no reason to skip such a message.
 func (b *timeBounds) beginsAfter(e *Entry) bool {
 	return b.hasStart && e.guess() < b.start && e.Published < b.askedAt
 }
 
-// endsBefore reports whether a time is beyond the end.
+// endsBefore reports whether the reader has an end time that is earlier than published.
 func (b *timeBounds) endsBefore(published time.Duration) bool {
 	return b.hasEnd && published > b.end
 }
 
-// needsVerdict reports whether it is time to ask if more may come. The first verdict is not put off until the reader is drained, since
-// a neighbor may be gone when a long read ends.
+// needsVerdict reports whether the caller should now ask reading.judge if more messages may arrive. The first query does not
+// wait until the reader is drained, because a neighbor may have left by the time that a long read finishes.
 func (b *timeBounds) needsVerdict(now time.Duration) bool {
 	return b.hasEnd && now >= b.end && (!b.hasVerdict || b.drained)
 }
 
-// takeVerdict reports whether the reader has ended, and then notes why it may not have had all. atEnd says that it waits for no
-// history, and lost that it was told of a loss.
+// takeVerdict applies an answer of reading.judge, and reports whether the read has ended. If so, it records why the result may
+// be incomplete. atEnd means that the reader is not waiting for backfill. lost means that the reader was notified of a loss.
 func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended bool) {
 	b.hasVerdict = true
-	// Where nothing can come, the reader ends before the messages that wait behind a hole. Its position then loses none of them.
+	// If the missing messages cannot arrive, the reader ends without the messages that are blocked behind the hole. Its position
+	// stays before the blocked messages, so a later read still gets them.
 	if !b.drained || verdict.Wait || verdict.Cause == "" && !atEnd {
 		return false
 	}

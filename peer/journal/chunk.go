@@ -5,55 +5,58 @@ import (
 	"time"
 )
 
-// Chunk is a part of the log, with frames side by side.
+// Chunk is a block of the in-memory log. It stores the wire frames of its messages contiguously.
 type Chunk struct {
-	number      uint32        // its rank among the chunks; below middle, it is filled backward with history
-	buf         []byte        // the frames; it never outgrows its capacity
-	entries     []Entry       // the messages, in the order in which they came
-	opened      time.Duration // when it was begun
-	newest      time.Duration // when the newest of its messages was published
-	protectedAt time.Duration // if readers wait for its history, it counts as published at this time
-	before      tally         // the messages that were added at its end of the log before it was begun
-	bytesBefore int           // the bytes that were added at its end of the log before it was begun
-	own         int           // how many of its messages were published here
-	timely      bool          // one of its messages was not delayed (evict.go)
+	number  uint32        // orders the chunks; chunks numbered below middle hold backfill, in reverse order
+	buf     []byte        // the frames; buf never grows beyond its initial capacity
+	entries []Entry       // one entry for each message, in order of arrival
+	opened  time.Duration // when the chunk was created
+	newest  time.Duration // the publication time of the newest message in the chunk
+	// protectedAt is set if readers are waiting for backfill in this chunk. Eviction then treats the chunk as published no
+	// earlier than protectedAt.
+	protectedAt time.Duration
+	before      tally // how many messages were added at the same end of the log before this chunk
+	bytesBefore int   // how many bytes were added at the same end of the log before this chunk
+	own         int   // how many messages in the chunk were published by this peer
+	timely      bool  // at least one message in the chunk arrived without delay; see evict.go
 }
 
 // Entry is one message in the log.
 type Entry struct {
 	Seq       uint64
 	Published time.Duration
-	Before    time.Duration // when its origin's previous message was published, at the latest
-	Held      time.Duration // by how much Published is later than the best guess of its publication
-	Prev      Place         // of the message of its origin that came before it
-	off, size uint32        // its frame in buf
-	body      uint32        // length
-	serial    uint32        // its origin's,
-	Slot      uint16        // like this
-	Hops      uint16        // links travelled to here
-	head      uint16        // length of the body's wire.Head; 0 if it has none
+	Before    time.Duration // the latest possible publication time of the origin's previous message
+	Held      time.Duration // how much later Published is than the estimated publication time; see custody.go
+	Prev      Place         // the place of the origin's previous message
+	off, size uint32        // the offset and length of the message's frame in Chunk.buf
+	body      uint32        // the length of the message's body
+	serial    uint32        // the serial number of the message's origin
+	Slot      uint16        // the slot of the message's origin
+	Hops      uint16        // the number of links that the message crossed to reach this peer
+	head      uint16        // the length of the wire.Head at the start of the body; 0 if there is none
 	Flags     Flags
 }
 
-// Flags say what kind of message it is.
+// Flags is a set of properties of a message in the log.
 type Flags uint8
 
 const (
-	Own    Flags = 1 << iota // it was published here
-	Late                     // it came when it had expired, and is not for local readers
-	Traced                   // it carries its publisher's context
-	Old                      // it came as history
-	Detour                   // it was new, but did not come over the tree all the way
-	parsed                   // its head is more than a simple topic
-	paged                    // it lies in a page, and points to no other
+	Own    Flags = 1 << iota // this peer published the message
+	Late                     // the message had expired when it arrived, so local readers do not get it
+	Traced                   // the message carries its publisher's trace context
+	Old                      // the message arrived by backfill
+	Detour                   // the message arrived live, but part of its path was outside the broadcast tree
+	parsed                   // the message's head has more than a simple topic, so it needs wire.ParseHead
+	paged                    // the entry belongs to a page read from disk, so its Prev is not set
 
-	HeldBack // it was held back while its publisher was off or alone
+	HeldBack // the message was delayed while its publisher was down or isolated
 )
 
-// weight is how many bytes the messages count.
+// weight returns the number of bytes that the chunk counts toward the log's size limit.
 func (c *Chunk) weight() int { return len(c.buf) + len(c.entries)*EntryBytes }
 
-// bounds are the place of its first message, and that behind its last. Indexes of history count down from middle.
+// bounds returns the place of the chunk's first message and the place just after its last message. In a backfill chunk, indexes
+// count down from middle.
 func (c *Chunk) bounds() (first, end Place) {
 	if n := uint32(len(c.entries)); c.number < middle {
 		return Place{c.number, middle - n}, Place{c.number, middle}
@@ -61,7 +64,7 @@ func (c *Chunk) bounds() (first, end Place) {
 	return Place{c.number, 0}, Place{c.number, uint32(len(c.entries))}
 }
 
-// entry is the message at a place within its bounds.
+// entry returns the message at p, which must be within the chunk's bounds.
 func (c *Chunk) entry(p Place) *Entry {
 	if c.number < middle {
 		return &c.entries[middle-1-p.Index]
@@ -69,16 +72,17 @@ func (c *Chunk) entry(p Place) *Entry {
 	return &c.entries[p.Index]
 }
 
-// Text is what was published.
+// Text returns the body of the message e.
 func (c *Chunk) Text(e *Entry) []byte {
 	end := e.off + e.size - 1
 	return c.buf[end-e.body : end : end]
 }
 
-// Frame is the message as other peers get it.
+// Frame returns the wire frame of the message e, as it is sent to other peers.
 func (c *Chunk) Frame(e *Entry) []byte { return c.buf[e.off : e.off+e.size] }
 
-// countFrom is how many of the chunk's messages lie at p or after it. Those that were published here count only with own.
+// countFrom returns the number of the chunk's messages at or after p. Messages that this peer published count only if own is
+// true.
 func (c *Chunk) countFrom(p Place, own bool) int {
 	first, end := c.bounds()
 	if !p.Before(end) {
@@ -115,29 +119,29 @@ func (p Place) compare(q Place) int {
 }
 
 const (
-	// middle divides the numbers of chunks: those of history count down from it, and the others up.
+	// middle splits the range of chunk numbers. Backfill chunks count down from middle, and chunks of new messages count up.
 	middle = 1 << 31
 
 	chunkMax = 256 << 10
 	chunkMin = 4 << 10
-	// headMax is the longest header of a MSG, and the newline after its body.
+	// headMax is the maximum size of a MSG frame without its body: the header line and the final newline.
 	headMax = 160
-	// EntryBytes is what keeping a message takes beside its frame.
+	// EntryBytes is the memory overhead of one message in the log, in addition to its frame.
 	EntryBytes = 64
-	// chunkShare of the retention window is how long a chunk takes messages, and chunkShare of the log's limit is how large
-	// it may be.
+	// chunkShare limits the size and the time span of a chunk. A chunk accepts messages for 1/chunkShare of the retention time,
+	// and may take 1/chunkShare of the log's size limit.
 	chunkShare = 16
-	// burstChunk is the time within which a burst fills the largest chunk.
+	// burstChunk defines a burst: traffic is a burst if it fills a chunk of the maximum size within this time.
 	burstChunk = 100 * time.Millisecond
 )
 
-// Frames are frames that lie side by side in the log.
+// Frames collects frames that are contiguous in a chunk, so that they can be sent as one slice.
 type Frames struct {
 	chunk    *Chunk
 	from, to uint32
 }
 
-// Add adds the frame of a message. It reports false if that does not follow the others.
+// Add adds the frame of a message to f. It adds nothing and returns false if the frame does not directly follow those in f.
 func (f *Frames) Add(c *Chunk, e *Entry) bool {
 	switch {
 	case f.chunk == nil:
@@ -149,7 +153,7 @@ func (f *Frames) Add(c *Chunk, e *Entry) bool {
 	return true
 }
 
-// Take returns them as one piece, and leaves none.
+// Take returns the collected frames as one slice, and empties f.
 func (f *Frames) Take() (b []byte) {
 	if f.chunk != nil {
 		b = f.chunk.buf[f.from:f.to:f.to]

@@ -6,40 +6,41 @@ import (
 	"hearsay/peer/internal/loss"
 )
 
-// logClock converts between the times of a log, which count from the start of its peer, and those of the machine. It does not run:
-// the present is what the log was last told.
+// logClock converts between log time, which is the duration since the peer started, and wall-clock time. It never reads a real
+// clock. Its current time is the last time that was passed to Log.Advance.
 type logClock struct {
-	started   time.Time      // what the log's times count from
-	retain    time.Duration  // for how long messages are kept
-	wallAhead time.Duration  // how far the machine's clock is ahead of the log's, since it was set
-	evidence  *loss.Evidence // has the present
+	started   time.Time      // when the peer started, which is log time zero
+	retain    time.Duration  // the retention time of messages
+	wallAhead time.Duration  // how far the wall clock has been set forward since the peer started
+	evidence  *loss.Evidence // stores the current time
 }
 
-// now is the time that the log was last told.
+// now returns the current log time, as set by the last call of Log.Advance.
 func (c *logClock) now() time.Duration { return c.evidence.Now() }
 
-// instant converts a time of the wall clock to one of the log.
+// instant converts a time.Time to log time.
 func (c *logClock) instant(t time.Time) time.Duration { return loss.Bounded(t.Sub(c.started)) }
 
-// byWall converts a time that a user has named, by the machine's clock as it is set now.
+// byWall converts a wall-clock time that a user has given to log time. It allows for changes of the wall clock since the peer
+// started.
 func (c *logClock) byWall(t time.Time) time.Duration { return c.instant(t.Round(0)) - c.wallAhead }
 
-// oldestExpected is when the oldest message was published that a reader of history can count on. Older ones may expire while
-// they are copied.
+// oldestExpected returns the publication time of the oldest message that a reader of past messages can rely on getting. Older
+// messages may expire during the backfill.
 func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + c.retain/8 }
 
-// dateEntry says when a message of the log was published, by the best guess, and whether it is late.
+// dateEntry sets m.Published to the estimated publication time of e, and sets m.Late.
 func (c *logClock) dateEntry(m *Message, e *Entry) {
 	c.dateMessage(m, e.guess())
 	m.ahead -= e.Held
 	m.Late = e.Flags&HeldBack != 0
 }
 
-// dateMessage says when a message was published, by the machine's clock.
+// dateMessage sets m.Published to the wall-clock time that corresponds to the log time published.
 func (c *logClock) dateMessage(m *Message, published time.Duration) {
 	m.Published = c.started.Add(published)
 	if c.wallAhead != 0 {
-		m.Published = m.Published.Round(0).Add(c.wallAhead) // the monotonic clock was not set
+		m.Published = m.Published.Round(0).Add(c.wallAhead) // setting the wall clock did not move the monotonic one
 		m.ahead = c.wallAhead
 	}
 }

@@ -8,36 +8,41 @@ import (
 	"hearsay/peer/wire"
 )
 
-// The date of a message decides which readers get it and when it expires. It is later than the best guess of the publication, by
-// Entry.Held, wherever that guess might cost a reader the message:
+// Each message in the log has a date, Entry.Published. The date decides which readers get the message and when it expires.
+// Usually the date is the estimated publication time. Where a wrong estimate could make a reader skip the message, the date is
+// later than the estimate, by Entry.Held. There are two such cases:
 //
-//   - A folder that returns holds the local messages that no neighbor had confirmed (package segment).
-//   - A peer takes a message at its latest possible date if a neighbor's date rests on a guess (package loss).
+//   - A peer restarts from its data folder. It moves the dates of the local messages that no neighbor had acknowledged forward
+//     by the downtime. This is called a hold (package segment).
+//   - A neighbor's date for a message is only an estimate. The peer then uses the latest possible date (package loss).
 //
-// Readers are shown the best guess. Their order, reads by time, times to live and the table of values go by it too.
+// Readers see the estimated publication time, not the date. The order of delivery, reads by time, TTLs and the table of values
+// also use the estimate.
 
-// catchUpAfter is how far the neighbors' confirmations must have lagged before their catching up is worth a record of its own.
-// On a sound link they lag by the time between two pings, which is a second.
+// catchUpAfter decides when Log.Shared has a note written to disk: when the acknowledged time advances by more than this in one
+// step. On a healthy link it advances by the ping interval, which is one second.
 const catchUpAfter = 5 * time.Second
 
-// custody is how far neighbors have confirmed the local messages: those of this peer, and those that senders have handed to it.
+// custody tracks how far neighbors have acknowledged the local messages. A message is local if this peer published it, or if a
+// sender handed it over to this peer.
 type custody struct {
-	unshared time.Duration // no neighbor has confirmed the local messages that are dated at this time or later
-	behind   time.Duration // by how much the wall clock was behind the folder's times at the start
-	holds    bool          // the folder has messages that have not aged by an outage
+	unshared time.Duration // no neighbor has acknowledged the local messages dated at or after this time
+	behind   time.Duration // how far the wall clock was behind the data folder's timestamps at startup
+	holds    bool          // the data folder has messages whose dates were moved forward by a downtime
 }
 
-// guess is the best guess of when the message was published.
+// guess returns the estimated publication time of the message.
 func (e *Entry) guess() time.Duration { return e.Published - e.Held }
 
-// guess is that of its last message.
+// guess returns the estimated publication time of the origin's last message.
 func (o *Origin) guess() time.Duration { return o.Published - o.lastHeld }
 
-// Unshared is the date from which no neighbor has confirmed the local messages.
+// Unshared returns the date from which on no neighbor has acknowledged the local messages.
 func (g *Log) Unshared() time.Time { return g.clock.started.Add(g.store.custody.unshared) }
 
-// Shared says that a neighbor has all messages that were dated before a time. Each local message saves that with itself. It takes a
-// record of its own only if the next start would otherwise hold many messages for nothing, or if the peer is leaving.
+// Shared records that a neighbor has all messages dated before until. Normally that time reaches the disk in the record of the
+// next local message. Shared has a separate note written if the peer is leaving, or if the next startup would otherwise treat
+// many acknowledged messages as unacknowledged.
 func (g *Log) Shared(until time.Duration, leaving bool) {
 	c := &g.store.custody
 	if until <= c.unshared {
@@ -49,18 +54,20 @@ func (g *Log) Shared(until time.Duration, leaving bool) {
 	c.unshared = until
 }
 
-// isUnshared reports whether the next start may hold the last message of an origin.
+// isUnshared reports whether the last message of o is local and unacknowledged. The next startup may move the date of such a
+// message forward.
 func (c *custody) isUnshared(o *Origin) bool { return o.Local && o.Published >= c.unshared }
 
-// HasNeighbors says whether the peer has a neighbor now.
+// HasNeighbors records whether the peer currently has a neighbor.
 func (g *Log) HasNeighbors(linked bool) { g.evidence.HasNeighbors(linked) }
 
-// LearnDoubt adds a neighbor's note of the kind loss.NoteDoubt to what that neighbor has said of its dates.
+// LearnDoubt adds a neighbor's note of the kind loss.NoteDoubt to theirs, which records the dates that this neighbor has only
+// estimated.
 func (g *Log) LearnDoubt(theirs *loss.Doubts, note wire.Note, arrived time.Time) {
 	g.evidence.LearnDoubt(theirs, note, arrived)
 }
 
-// Date returns the date at which the log takes a message that a neighbor has dated.
+// Date returns the date that this log gives to a message, when a neighbor reports the date published for it.
 func (g *Log) Date(theirs *loss.Doubts, o *Origin, seq uint64, published time.Duration) time.Duration {
 	if o.Own || published > 0 && !theirs.Concern(published) {
 		return published
@@ -68,24 +75,26 @@ func (g *Log) Date(theirs *loss.Doubts, o *Origin, seq uint64, published time.Du
 	return g.evidence.Date(theirs, o.progress(), seq, published)
 }
 
-// DateNote is Date for a neighbor's note that names a message.
+// DateNote applies [Log.Date] to the message that a neighbor's note refers to, and returns the corrected note.
 func (g *Log) DateNote(theirs *loss.Doubts, note wire.Note, arrived time.Time) wire.Note {
 	return g.evidence.DateNote(g.store.view(), theirs, note, arrived)
 }
 
-// DateClock corrects a neighbor's first reading of a clock, whose note may have been on its way for so long.
+// DateClock corrects the first note about a mesh clock for the note's transit time, which was at most onItsWay.
 func (g *Log) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 	return g.evidence.DateClock(note, onItsWay)
 }
 
-// Dated says that the log takes or learns of a message that is new to it, at a date which Date has moved forward by so much.
+// Dated records the date of a new message that the log has received or learned of. moved is how far [Log.Date] has moved that
+// date forward.
 func (g *Log) Dated(o *Origin, seq uint64, date, moved time.Duration) {
 	if moved > 0 || date < 0 {
 		g.evidence.Dated(&o.claim, seq, date, moved)
 	}
 }
 
-// followStep tells the evidence of a wall clock that was set forward, as far as the saver follows it.
+// followStep notifies loss.Evidence that the wall clock was set forward. Like the saver, it ignores small steps, and the part of
+// a step that only makes up for a clock that was behind at startup.
 func (g *Log) followStep(ahead time.Duration) {
 	if step := ahead - g.store.custody.behind; step >= segment.ClockStepMin {
 		g.evidence.OutageWasLonger(step.Round(time.Second))

@@ -6,7 +6,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// earlier appends the messages in memory that the publisher of m sent before it, and that match a filter, the newest first.
+// earlier appends the in-memory messages that match filter and that the publisher of m sent before m, newest first. It stops
+// when list has most messages.
 func (pr *presenter) earlier(list []Message, m *Message, filter wire.Filter, most int) []Message {
 	for o := range pr.store.origins.all {
 		if o.ID == m.Origin {
@@ -39,7 +40,7 @@ func (pr *presenter) appendMatch(list []Message, o *Origin, c *Chunk, e *Entry, 
 	return list
 }
 
-// earlierStored returns the matches that a fetch has brought, and the fetch for the messages before those, or nil.
+// earlierStored implements [Log.EarlierStored].
 func (pr *presenter) earlierStored(m *Message, filter wire.Filter, ran *Fetch) (list []Message, next *Fetch) {
 	o := pr.store.origins.byPublisher[Publisher(m.Origin)]
 	if o == nil || ran != nil && ran.outcome.Bad != nil {
@@ -57,7 +58,8 @@ func (pr *presenter) earlierStored(m *Message, filter wire.Filter, ran *Fetch) (
 	if begun == 0 {
 		return list, nil
 	}
-	run := runs[begun-1] // it may end below upto: at a hole, or at history that is not saved yet
+	// The run may end below upto, at a hole or at backfilled messages that are not saved yet.
+	run := runs[begun-1]
 	next = pr.store.files.newFetch()
 	next.query.Backward = true
 	next.query.Filters = []wire.Filter{filter}

@@ -6,57 +6,61 @@ import (
 	"time"
 )
 
-// A full log evicts the chunk whose newest message is the oldest, so that old messages which come late do not push out new ones.
-// By that rule alone they would leave before any reader got them. So a chunk that a reader is waiting for counts as published
-// when it came:
+// A full log evicts the chunk whose newest message is the oldest. Old messages that arrive late therefore do not push out new
+// ones. With only that rule, they would be evicted before any reader got them. So eviction uses the arrival time in place of the
+// publication time for two kinds of chunks:
 //
-//   - one at the end of the log, until the cursors have passed it;
-//   - one of history, if a reader waited for its publisher, and the history came into a log that was in use. Readers get history
-//     only when all of it is there, so it takes up to three quarters of the log. What is older than that has no room.
+//   - A chunk at the end of the log, until all cursors have passed it.
+//   - A backfill chunk, if a reader is waiting for its publisher and the log was already in use when the backfill began. Readers
+//     get backfilled messages only when the backfill is complete, so these chunks may take up to three quarters of the log.
+//     Older backfill is not protected.
 //
-// A catch-up brings old messages between the new ones. In one chunk they would count as new, and outlast all in between. So the
-// two kinds take turns in chunks of their own.
+// While a peer catches up, delayed messages arrive mixed with new ones. In a shared chunk, the delayed messages would count as
+// new, and would outlive messages that were published after them. So the two kinds go into separate chunks.
 
 const (
-	// backfillPause is how long no history must come before the next begins a new backfill.
+	// backfillPause separates backfills. A backfilled message that arrives after a longer pause begins a new backfill.
 	backfillPause = 2 * time.Second
-	// longestTurn is longer than a turn of the peer.
+	// longestTurn is an upper bound on the duration of one iteration of the peer's event loop.
 	longestTurn = time.Second
-	// spareShare of the log is never given to the history that readers wait for. A log with less than that is not in use yet.
+	// Protected backfill leaves 1/spareShare of the log's size limit to other messages. A log that holds less than that share
+	// counts as not yet in use.
 	spareShare = 4
-	// delayedAfter is the age from which a message that comes belongs to a catch-up.
+	// delayedAfter is the age on arrival above which a message counts as delayed, which means that the peer is catching up.
 	delayedAfter = time.Second
-	// limitNoRoom is the name under which Limits counts history that was evicted as it came.
+	// limitNoRoom is the key under which Log.Limits counts messages that were evicted during their own backfill.
 	limitNoRoom = "no-room"
 )
 
-// demand is what the log knows of the messages that its readers have yet to get, and chooses by that which chunk leaves. Cursors
-// report to it. It holds none of them, so a reader that is dropped needs no call.
+// demand tracks which messages the readers still need, and uses that to choose the chunk to evict. Cursors report their places
+// to demand. It keeps no reference to a cursor, so a reader does not have to be closed.
 type demand struct {
-	slowest    Place         // the place of the slowest cursor that has looked since the log last grew
-	looked     bool          // some cursor has looked since the log last grew
-	unreadFrom Place         // the place of the slowest cursor before the log last grew; behind all messages if there was none
-	unreadAt   time.Duration // when a cursor last set unreadFrom
+	slowest    Place         // the lowest place that a cursor has reported since the last message was added
+	looked     bool          // some cursor has reported its place since the last message was added
+	unreadFrom Place         // the value of slowest when the log last grew; endOfAll if no cursor is active
+	unreadAt   time.Duration // when unreadFrom was last set from a cursor's report
 
-	backfillBegan time.Duration // when the first message of the latest backfill came
-	backfillLast  time.Duration // when the last message of the latest backfill came
-	backfillRoom  int           // how many more bytes of the latest backfill may be protected for readers
-	noRoom        uint64        // how many messages of history were evicted as they came
+	backfillBegan time.Duration // when the first message of the latest backfill arrived
+	backfillLast  time.Duration // when the last message of the latest backfill arrived
+	backfillRoom  int           // how many more bytes of the latest backfill may be protected from eviction
+	noRoom        uint64        // how many messages were evicted during their own backfill
 
-	settles int // how often history has settled (Log.Settle), by which readers know when to look again
-	slack   int // how many more settles a reader's wait outlasts: 1 with files, where history is asked for before the next read
+	settles int // counts the calls of Log.Settle; when it changes, readers check for backfilled messages
+	// slack is the number of extra calls of Log.Settle for which a reader's wait stays valid. It is 1 for a log with a data
+	// folder, because the peer then requests backfill before the readers read again. Otherwise it is 0.
+	slack int
 }
 
-// awaited is what readers wait for of one origin's history. The zero value is nothing.
+// awaited describes the backfill of one origin that readers are waiting for. The zero value means that no reader is waiting.
 type awaited struct {
-	above uint64        // readers expect no message up to this one
-	since time.Duration // readers expect no message that was published before this
-	round int           // one more than demand.settles, when a reader last waited
+	above uint64        // readers need only messages with a higher sequence number
+	since time.Duration // readers need only messages published at or after this time
+	round int           // demand.settles + 1, as of the last time that a reader waited
 }
 
 var endOfAll = Place{math.MaxUint32, 0}
 
-// look notes that a cursor has yet to pass a place.
+// look records that a cursor has not yet read the messages from the place at onward.
 func (d *demand) look(at Place) {
 	if !d.looked || at.Before(d.slowest) {
 		d.slowest = at
@@ -64,7 +68,8 @@ func (d *demand) look(at Place) {
 	d.looked = true
 }
 
-// grow notes that a message comes. Cursors look after each turn of the peer, so one that has not is gone.
+// grow is called when a message is added to the log. Every cursor reports its place after each iteration of the event loop. If
+// none has reported within longestTurn, grow assumes that no cursor is left.
 func (d *demand) grow(now time.Duration) {
 	switch {
 	case d.looked:
@@ -76,7 +81,7 @@ func (d *demand) grow(now time.Duration) {
 	d.looked = false
 }
 
-// noteBackfill notes that a message of history is about to be added to a log with a limit.
+// noteBackfill is called before a backfilled message is added. limit is the log's size limit in bytes.
 func (d *demand) noteBackfill(mem *memory, limit int, now time.Duration) {
 	if mem.prepended == 0 || now-d.backfillLast > backfillPause {
 		d.backfillBegan = now
@@ -88,7 +93,8 @@ func (d *demand) noteBackfill(mem *memory, limit int, now time.Duration) {
 	d.backfillLast = now
 }
 
-// await notes that a reader waits for the history of an origin above a number, as far as it was published since a time.
+// await records that a reader is waiting for backfill of o. The reader needs the messages that have a sequence number greater
+// than above and were published at or after since.
 func (d *demand) await(o *Origin, above uint64, since time.Duration) {
 	wants := awaited{above: above, since: since, round: d.settles + 1}
 	if o.awaited.round == wants.round {
@@ -98,21 +104,23 @@ func (d *demand) await(o *Origin, above uint64, since time.Duration) {
 	o.awaited = wants
 }
 
-// protect has a chunk of history count as new, if readers wait for the message that is about to be added to it.
+// protect makes eviction treat the backfill chunk c as new, if readers are waiting for the message e that is about to be added
+// to c.
 func (d *demand) protect(c *Chunk, o *Origin, e *Entry, size int) {
 	if d.isAwaited(o, e.Seq, e.Published) && d.backfillRoom >= size {
 		d.backfillRoom -= size
-		c.protectedAt = d.backfillBegan // the same for all its chunks, so that the oldest leaves first
+		// All chunks of one backfill get the same time, so that the oldest of them is evicted first.
+		c.protectedAt = d.backfillBegan
 	}
 }
 
-// isAwaited reports whether a reader waits for a message of history. Readers say so again after each Settle.
+// isAwaited reports whether a reader is waiting for the backfill of a message. Readers renew their waits after each Log.Settle.
 func (d *demand) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
 	a := o.awaited
 	return a.round > 0 && a.round >= d.settles-d.slack && seq > a.above && published >= a.since
 }
 
-// age is the time by which a chunk is evicted.
+// age returns the time that ranks c for eviction. The chunk with the earliest time is evicted first.
 func (d *demand) age(c *Chunk) time.Duration {
 	if _, end := c.bounds(); c.number >= middle && d.unreadFrom.Before(end) {
 		return max(c.newest, c.opened)
@@ -120,7 +128,7 @@ func (d *demand) age(c *Chunk) time.Duration {
 	return max(c.newest, c.protectedAt)
 }
 
-// oldest is the index of the chunk to evict. It is never the last: its messages are on their way.
+// oldest returns the index of the chunk to evict. It never picks the last chunk, whose messages are still being sent.
 func (d *demand) oldest(chunks []*Chunk) (pick int) {
 	oldest := d.age(chunks[0])
 	for i, c := range chunks[:len(chunks)-1] {
@@ -132,21 +140,23 @@ func (d *demand) oldest(chunks []*Chunk) (pick int) {
 	return pick
 }
 
-// countNoRoom counts the messages of a chunk that is about to be evicted, if they are history that is still coming.
+// countNoRoom is called before c is evicted. It adds the messages of c to d.noRoom if they belong to a backfill that is still
+// running.
 func (d *demand) countNoRoom(mem *memory, c *Chunk, now time.Duration) {
 	if c.number < middle && now-d.backfillLast <= backfillPause && (c.number == mem.front || c.opened >= d.backfillBegan) {
 		d.noRoom += uint64(len(c.entries))
 	}
 }
 
-// endsAtChange ends c if the next message is of the other kind, and reports whether it did. A chunk with less than its share of
-// a full one goes on, so that their number stays bounded.
+// endsAtChange keeps delayed and timely messages in separate chunks. It closes c if the next message is of the other kind, and
+// reports whether it did. A chunk smaller than 1/chunkShare of a full chunk stays open, which bounds the number of chunks.
 func (c *Chunk) endsAtChange(delayed bool, limit int) bool {
 	full := min(chunkMax, limit/chunkShare)
 	if c.timely != delayed || len(c.buf) < full/chunkShare {
 		return false
 	}
-	c.buf = slices.Clone(c.buf) // the rest of its memory would stay unused, and count toward no limit
+	// Free the unused capacity, which would not count toward the log's size limit.
+	c.buf = slices.Clone(c.buf)
 	c.entries = slices.Clone(c.entries)
 	return true
 }

@@ -2,32 +2,33 @@ package journal
 
 import "time"
 
-// fileCursor is where a reader is in the files. While it is active, the reader goes by plans: each is a page, or a backlog of the
-// messages in memory that come before the next page. The zero value is not active.
+// fileCursor is a reader's state for reading from the data folder. While the cursor is active, walker.plan chooses each next
+// batch. A batch is either a page from disk, or a list of in-memory messages that precede the next page. The zero value is
+// inactive.
 type fileCursor struct {
-	pages  Pages // the page that the reader is in, or waits for
-	active bool  // the reader goes by plans, and not by its place in memory
-	used   bool  // a plan has ever turned to the files, so the reader may have passed over values
+	pages  Pages // the page that the reader is reading or waiting for
+	active bool  // the reader follows walker.plan, and not its place in memory
+	used   bool  // the reader has read from disk at some time, so it may have skipped values
 
-	early          bool          // the message at hand is ahead of older ones
-	oldestInMemory time.Duration // when the oldest message in memory was published, as of the last request for a page
+	early          bool          // the current message is delivered ahead of older messages
+	oldestInMemory time.Duration // the publication time of the oldest message in memory, at the last page request
 
-	cut   bool  // the last page was cut short, since origins in memory come before the rest
-	cutAt int64 // when the first message after the last page was published, as the files tell time
+	cut   bool  // the last page ended early, because in-memory messages of other origins come next
+	cutAt int64 // the publication time of the first message after the last page, in Unix nanoseconds
 }
 
-// request has a page read. The reader leaves the files if the fetch wants nothing.
+// request queues the disk read f. If f asks for no messages, the cursor becomes inactive.
 func (c *fileCursor) request(fs *fileStore, f *Fetch, oldestInMemory time.Duration) {
 	c.active = c.pages.ask(fs, f)
 	c.oldestInMemory = oldestInMemory
 }
 
-// noteMessage notes whether the page's message at hand is ahead of older ones.
+// noteMessage records whether the page's message e is delivered ahead of older messages.
 func (c *fileCursor) noteMessage(e *Entry, s span) {
 	c.early = s.kind == spanEarly || e.Published > c.oldestInMemory
 }
 
-// endPage notes that a page has no more for now. Its fetch is nil if there was none.
+// endPage is called when the current page has no further message. f is the page's fetch, or nil if there was no page.
 func (c *fileCursor) endPage(f *Fetch) {
 	if f != nil && f.done {
 		c.cut = f.outcome.Next > f.query.Horizon
@@ -36,7 +37,8 @@ func (c *fileCursor) endPage(f *Fetch) {
 	c.early = false
 }
 
-// takeCut reports once that the last page was cut short, and up to which time origins in memory come before the next.
+// takeCut returns c.cutAt and c.cut, and clears c.cut. If cut is true, the reader must read the in-memory origins that end by
+// the time at before it reads the next page.
 func (c *fileCursor) takeCut() (at int64, cut bool) {
 	cut = c.cut
 	c.cut = false

@@ -10,44 +10,46 @@ import (
 	"hearsay/peer/wire"
 )
 
-// With a folder, memory holds only the tail of the log. A chunk leaves it once the files have all of its messages, and cursors
-// that come later read those in pages (page.go). The log keeps a message if memory or the files do.
+// If the peer has a data folder, memory holds only the tail of the log. A chunk can be dropped from memory once all its messages
+// are on disk. Cursors that are further behind read those messages in pages (page.go). A message counts as retained if it is in
+// memory or on disk.
 
-// fileStore is what a log knows of the messages in its data folder. It follows the saver's catalog, says which chunks may leave
-// memory, turns messages that are nowhere into holes, and lists the reads for the shell. It opens no file.
+// fileStore tracks which messages of the log are in the data folder. It follows the saver's catalog, and decides which chunks
+// may be dropped from memory. It opens holes for messages that are neither in memory nor on disk. It does no I/O, but queues
+// disk reads for the caller of Log.Fetches.
 //
-// Invariant: the stock of each origin is what the catalog has of it, less the runs that have expired.
+// Invariant: each origin's stock equals the catalog's runs of that origin, without the expired runs.
 type fileStore struct {
-	memory   *memory        // the chunks, which leave once the files have them
-	origins  *originTable   // each origin has its own stock of the files
-	evidence *loss.Evidence // is told of messages that the files lose
-	demand   *demand        // history that readers wait for gets more room
+	memory   *memory        // the in-memory chunks
+	origins  *originTable   // the origins; each has its own index of messages on disk (originInFiles)
+	evidence *loss.Evidence // is notified when messages are lost from disk
+	demand   *demand        // tells which backfill readers are waiting for; that backfill gets more space
 
-	catalog       *segment.Catalog // what the files have, as the saver last said
-	tail          int              // how many bytes stay in memory although the files have them
-	expiredBefore int64            // a run has expired if it ended before this, as the files tell time
-	zero          int64            // when the log started, as the files tell time
-	frameOffset   time.Duration    // what the TIME of a frame adds to the log's
-	unsaved       *Unsaved         // the cursor that feeds the files; nil until it is first used
-	moves         int              // grows whenever a cursor's next message may have moved to the files
-	holed         []*Origin        // the origins that have got a hole for unsaved messages since Log.Holed was called
+	catalog       *segment.Catalog // the saver's latest list of what is on disk
+	tail          int              // how many bytes stay in memory even though they are on disk
+	expiredBefore int64            // a run of messages that ended before this Unix time (ns) has expired
+	zero          int64            // log time zero, in Unix nanoseconds
+	frameOffset   time.Duration    // added to a log time to get the TIME field of a frame
+	unsaved       *Unsaved         // the cursor that yields the messages to save; nil until its first use
+	moves         int              // increases whenever a cursor's next message may have moved from memory to disk
+	holed         []*Origin        // the origins with a new hole for unsaved messages, since the last Log.Holed
 
-	fetches        []*Fetch      // the reads that the shell has yet to take
-	verifying      *Fetch        // the read of the segment that is being verified; nil if there is none
-	lastVerified   string        // the name of the last segment that was given such a read
-	verifyingSince time.Duration // when all segments were last due to be verified; 0 in the round of the start
+	fetches        []*Fetch      // the queued disk reads that Log.Fetches has not yet returned
+	verifying      *Fetch        // the read that is verifying a segment; nil if there is none
+	lastVerified   string        // the name of the last segment for which verification was queued
+	verifyingSince time.Duration // when the current verification pass began; 0 for the pass after startup
 }
 
 // originInFiles is what a fileStore knows of one origin.
 type originInFiles struct {
-	stock     segment.Stock // its runs in the files
-	left      uint64        // its highest message that has left memory
-	leftAt    time.Duration // no message that has left memory was published later
-	lateUpto  uint64        // its highest message that is Late
-	hadNoRoom bool          // its history is not to be counted under limitNoRoom again
+	stock     segment.Stock // the origin's runs of consecutive messages on disk
+	left      uint64        // the highest sequence number that has been dropped from memory
+	leftAt    time.Duration // the latest publication time among the messages dropped from memory
+	lateUpto  uint64        // the highest sequence number of a message with the flag Late
+	hadNoRoom bool          // do not count this origin's backfill under limitNoRoom again
 }
 
-// instant converts a time of the files to one of the log.
+// instant converts a timestamp on disk (Unix nanoseconds) to log time.
 func (fs *fileStore) instant(at int64) time.Duration {
 	if at == math.MinInt64 {
 		return loss.LongAgo
@@ -55,7 +57,7 @@ func (fs *fileStore) instant(at int64) time.Duration {
 	return loss.Bounded(time.Duration(at - fs.zero))
 }
 
-// date converts a time of the log to one of the files.
+// date converts a log time to a timestamp on disk (Unix nanoseconds).
 func (fs *fileStore) date(at time.Duration) int64 {
 	switch {
 	case at <= loss.LongAgo:
@@ -66,7 +68,7 @@ func (fs *fileStore) date(at time.Duration) int64 {
 	return fs.zero + int64(at)
 }
 
-// takeCatalog goes on with a new catalog, and returns the origins whose holes have changed.
+// takeCatalog switches to a new catalog, and returns the origins whose holes have changed.
 func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	gone := map[*segment.Extent]bool{}
 	for _, x := range fs.catalog.Extents {
@@ -98,7 +100,7 @@ func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	return damaged
 }
 
-// replaceParts brings an origin up to date with the catalog, and reports whether its holes have changed.
+// replaceParts updates the stock of o for a new catalog, and reports whether the holes of o have changed.
 func (fs *fileStore) replaceParts(o *Origin, former, added []*segment.Part, gone map[*segment.Extent]bool, reread map[string]bool) bool {
 	before := o.Changes
 	if grown, ok := o.stock.Grow(former, added, fs.expiredBefore); ok {
@@ -123,7 +125,8 @@ func (fs *fileStore) restock(o *Origin, added []*segment.Part, gone map[*segment
 	}
 }
 
-// expire drops the runs that hold nothing published since then. Their files may stay longer.
+// expire drops the runs whose messages were all published before then. The saver may delete their files later. expire also
+// starts a verification pass when one is due.
 func (fs *fileStore) expire(then time.Duration) {
 	fs.expiredBefore = fs.date(then)
 	if fs.verifying == nil && fs.evidence.Now()-fs.verifyingSince >= verifyEvery {
@@ -138,7 +141,8 @@ func (fs *fileStore) expire(then time.Duration) {
 	}
 }
 
-// openHoles awaits the messages that a segment had, and that are nowhere now.
+// openHoles opens holes for the messages that a segment used to have, and that are now neither on disk nor in memory. Backfill
+// then fetches them from neighbors.
 func (fs *fileStore) openHoles(o *Origin, had *segment.Part) {
 	for _, run := range had.Runs {
 		if run.Newest < fs.expiredBefore {
@@ -161,7 +165,7 @@ func (fs *fileStore) openHoles(o *Origin, had *segment.Part) {
 	}
 }
 
-// isStored reports whether the files have all messages of a chunk.
+// isStored reports whether all messages of c are on disk.
 func (fs *fileStore) isStored(c *Chunk) bool {
 	u := fs.unsaved
 	end := c.before.all + uint64(len(c.entries))
@@ -177,7 +181,7 @@ func (fs *fileStore) isStored(c *Chunk) bool {
 	return true
 }
 
-// noteLeaving is called for a chunk that leaves memory, and reports whether the files lack some of it.
+// noteLeaving is called when c is dropped from memory. It reports whether c has an origin's last message that is not on disk.
 func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 	fs.moves++
 	for i := range c.entries {
@@ -198,8 +202,8 @@ func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 	return lost
 }
 
-// hasRoom reports whether the files would keep the messages of a hole. Those that readers wait for get three quarters of the
-// limit more, as in memory.
+// hasRoom reports whether the data folder's size limit leaves room for the messages of a hole. If readers are waiting for them,
+// the folder may exceed its limit by three quarters, the same share that such backfill gets in memory.
 func (fs *fileStore) hasRoom(o *Origin, h *Hole) bool {
 	c := fs.catalog
 	if fs.date(h.At) >= c.Horizon {
@@ -215,7 +219,8 @@ func (fs *fileStore) hasRoom(o *Origin, h *Hole) bool {
 	return false
 }
 
-// mayFill reports whether the files take a message of a hole. Memory may have the one after the hole.
+// mayFill reports whether a log with a data folder accepts a message that fills the hole h. nextInMemory says whether the first
+// message after the hole is in memory.
 func (fs *fileStore) mayFill(o *Origin, h *Hole, nextInMemory bool) bool {
 	keepsNext := nextInMemory || o.stock.Has(h.High+1)
 	return (keepsNext || !fs.evidence.HasExpired(h.At)) && fs.hasRoom(o, h)

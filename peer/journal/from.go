@@ -2,7 +2,8 @@ package journal
 
 import "hearsay/peer/internal/crossing"
 
-// From describes a message that came across a bridge as it was at its first site. For any other it is zero.
+// From describes a message that crossed a bridge, as it was published at its original site. For any other message, From returns
+// the zero value.
 func (m *Message) From() crossing.From {
 	trail, _ := crossing.In(m.Headers)
 	return trail.From

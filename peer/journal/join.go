@@ -7,10 +7,11 @@ import (
 	"hearsay/peer/internal/position"
 )
 
-// Join moves the position behind all that another has read. Both must descend from one position, and their readers must have the same
-// filters. Otherwise the other's marks also lie behind messages that it never expected.
+// Join merges other into p, so that p is past every message that either position has read. Both must descend from the same
+// position, and their readers must have the same filters. Otherwise p would skip messages that the other reader only filtered
+// out.
 func (p *Position) Join(other *Position) {
-	published := p.Made // the other's times are those of another peer
+	published := p.Made // the times in other are by another peer's clock, so they cannot be used
 	if p.newest.After(published) {
 		published = p.newest
 	}
@@ -25,7 +26,7 @@ func (p *Position) Join(other *Position) {
 	}
 }
 
-// Covers reports whether a mark of the position lies behind a message.
+// Covers reports whether the position's sequence number for the publisher of m is at or past m.
 func (p *Position) Covers(m *Message) bool {
 	logged := m.logged()
 	if logged.seq == 0 {
@@ -39,8 +40,9 @@ func (p *Position) Covers(m *Message) bool {
 	return i >= 0 && logged.seq <= p.marks[i].Seq
 }
 
-// Placement says how the times of the position from which r has resumed lie in this peer's: they are later here by shift. Until placed
-// is true, r waits for what its peer's neighbors know. Without known, no clock of the mesh leads back to the position.
+// Placement reports how the times of the position from which r resumed map to this peer's clock. Add shift to a time of the
+// position to get the time at this peer. placed is false while r is still waiting for information from the peer's neighbors.
+// known is false if no clock of the mesh relates the position's times to this peer's.
 func (r *Reader) Placement() (shift time.Duration, known, placed bool) {
 	move := r.loss.Move()
 	return move.Shift, !move.Reset, !r.loss.Waits()

@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// Transient messages have a log of their own, the lane, so that they evict no others. It has no disk, notes or positions, and
-// feeds the same table of values. A reader that wants them is a cursor in each of the two logs, and reads them in turn.
+// Transient messages are stored in a second Log, called the lane, so that they do not evict other messages. The lane has no
+// disk, notes or positions. It shares the table of values with the main log. A reader that wants transient messages has a cursor
+// in each log, and reads the two alternately.
 
-// Attach makes another log, which is still empty, the lane of g.
+// Attach makes lane the log for the transient messages of g. The lane must be empty.
 func (g *Log) Attach(lane *Log) {
 	g.lane = lane
 	g.reading.lane = &lane.reading
@@ -19,13 +20,13 @@ func (g *Log) Attach(lane *Log) {
 	lane.store.memory.onBurst = g.store.memory.onBurst
 }
 
-// Lane is the log of transient messages. It is nil until the mesh has had one.
+// Lane returns the log of transient messages. It returns nil until the mesh has had a transient message.
 func (g *Log) Lane() *Log { return g.lane }
 
-// Transient has r get transient messages too, from its next Read on.
+// Transient makes r receive transient messages too, starting with its next Read.
 func (r *Reader) Transient() { r.selection.lanes = true }
 
-// TransientMissed is how many transient messages r expected and did not get.
+// TransientMissed returns the number of transient messages that r should have received and did not.
 func (r *Reader) TransientMissed() uint64 {
 	if r.lane == nil {
 		return 0
@@ -33,12 +34,13 @@ func (r *Reader) TransientMissed() uint64 {
 	return r.lane.Missed
 }
 
-// TimeLeft is how long a message with a time to live has until it expires. Now is by the clock of its log.
+// TimeLeft returns the time until a message with a TTL expires. now must be by the clock of the message's log.
 func (m *Message) TimeLeft(now time.Time) time.Duration {
 	return m.TTL - now.Sub(m.Published.Add(-m.ahead))
 }
 
-// joinLane gives r its cursor in the lane, once there is one. If r was there first, it gets all of it.
+// joinLane gives r a cursor in the log of transient messages, if that log exists. If r was already reading before that log was
+// created, the cursor starts at its beginning.
 func (g *Log) joinLane(r *Reader) {
 	switch {
 	case g.lane == nil:
@@ -50,7 +52,7 @@ func (g *Log) joinLane(r *Reader) {
 	}
 }
 
-// setLane makes a new reader of the lane the cursor of r there, with the same filters and end.
+// setLane installs cursor as the reader of transient messages for r, and copies the filters and the end time of r to it.
 func (r *Reader) setLane(cursor Reader) {
 	s := &r.selection
 	cursor.selection.filters = s.filters
@@ -62,7 +64,7 @@ func (r *Reader) setLane(cursor Reader) {
 	r.routing.router.addToLane(r.lane)
 }
 
-// readLane appends up to so many transient messages, and reports whether r has read all.
+// readLane appends up to room transient messages to list, and reports whether r has read all transient messages.
 func (d *reading) readLane(r *Reader, list []Message, room int) (_ []Message, atEnd bool) {
 	if r.selection.revision < r.selection.opening {
 		return list, false
@@ -76,13 +78,13 @@ func (d *reading) readLane(r *Reader, list []Message, room int) (_ []Message, at
 	return list, atEnd
 }
 
-// showTransient marks a message of the lane. Its losses have a count of their own.
+// showTransient marks m as transient, and attaches the number of missed transient messages, which is counted separately.
 func (r *Reader) showTransient(m *Message) {
 	m.Transient = true
 	m.TransientMissed, _ = r.loss.Show()
 }
 
-// addToLane has the router of the lane serve a cursor there. The router may be nil.
+// addToLane adds a cursor for transient messages to t.lane, which it creates if necessary. It does nothing if t is nil.
 func (t *Router) addToLane(cursor *Reader) {
 	if t == nil {
 		return

@@ -2,10 +2,10 @@ package journal
 
 import "hearsay/internal/segment"
 
-// This file has what a Log offers to the shell that writes and reads its files.
+// This file has the Log methods for the code that writes and reads the data folder.
 
-// Stored takes the present catalog of a log that was restored from one. It returns the origins that have lost messages to damage,
-// and have holes for them now.
+// Stored gives the log the saver's current catalog. It does nothing unless the log was restored from a catalog. It returns the
+// origins whose holes have changed, for example because messages on disk were damaged.
 func (g *Log) Stored(c *segment.Catalog) (damaged []*Origin) {
 	s := g.store.files
 	if s == nil || c == s.catalog {
@@ -16,7 +16,7 @@ func (g *Log) Stored(c *segment.Catalog) (damaged []*Origin) {
 	return damaged
 }
 
-// Fetches returns the reads that have become due.
+// Fetches returns the disk reads that were queued since the last call. The caller must run them.
 func (g *Log) Fetches() (due []*Fetch) {
 	if s := g.store.files; s != nil {
 		due, s.fetches = s.fetches, nil
@@ -24,15 +24,17 @@ func (g *Log) Fetches() (due []*Fetch) {
 	return due
 }
 
-// Fetched takes a fetch that has run. If it returns an extent, the shell passes that to segment.Recheck.
+// Fetched tells the log that f has finished. If f found damage, Fetched returns the damaged extent, which the caller must pass
+// to segment.Recheck.
 func (g *Log) Fetched(f *Fetch) *segment.Extent { return g.store.files.fetched(f) }
 
-// Unsaved returns a cursor behind what was restored.
+// Unsaved returns a cursor for [Log.NextUnsaved]. The cursor starts after the messages that were restored from disk.
 func (g *Log) Unsaved() Unsaved {
 	return Unsaved{at: g.store.memory.restoredEnd, appended: g.store.memory.restored, front: Place{middle - 1, 0}}
 }
 
-// NextUnsaved fills r with the next record to save, and reports whether there is one. The body lies in the log: read only.
+// NextUnsaved fills r with the next record to save, and reports whether there is one. r.Body points into the log's memory, and
+// must not be modified.
 func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	g.demand.look(u.at)
 	if g.store.files != nil {
@@ -45,13 +47,14 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	return u.nextMessage(g.store, g.clock.started, r)
 }
 
-// UnsavedBytes is how many bytes of new messages the cursor has yet to pass.
+// UnsavedBytes returns the size of the new messages that u has not yet yielded. It does not include backfill.
 func (g *Log) UnsavedBytes(u *Unsaved) int { return u.newBytes(&g.store.memory) }
 
-// UnsavedHistory is UnsavedBytes for history, to the chunk.
+// UnsavedHistory returns the size of the backfilled messages that u has not yet yielded, rounded up to whole chunks.
 func (g *Log) UnsavedHistory(u *Unsaved) int { return u.historyBytes(&g.store.memory) }
 
-// DiskBehind reports whether so much waits for the disk that more history might push some of it out of memory.
+// DiskBehind reports whether the unsaved messages take more than half of the memory limit. More backfill could then evict
+// messages before they are saved.
 func (g *Log) DiskBehind() bool {
 	if g.store.files == nil || g.store.files.unsaved == nil {
 		return false
@@ -60,7 +63,7 @@ func (g *Log) DiskBehind() bool {
 	return g.UnsavedBytes(u)+g.UnsavedHistory(u) > g.Limit/2
 }
 
-// Holed returns the origins that have got a hole for unsaved messages since the last call.
+// Holed returns the origins that got a new hole since the last call, because messages were evicted before they were saved.
 func (g *Log) Holed() (holed []*Origin) {
 	if s := g.store.files; s != nil {
 		holed = s.holed

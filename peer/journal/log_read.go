@@ -10,13 +10,13 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file has what a Log offers to readers. The work is done in reading.go.
+// This file has the Log methods for readers. They are implemented in reading.go.
 
-// Tail returns a Reader of what is delivered from now on.
+// Tail returns a Reader of the messages that are delivered from now on. If own is true, they include this peer's own messages.
 func (g *Log) Tail(own bool) Reader { return g.reading.tail(own, g.Since) }
 
-// History returns a Reader of all that is kept, here or by other peers, and then of what is delivered. It is told of missing
-// messages unless they have expired.
+// History returns a Reader that starts with all messages that this peer or other peers retain, and continues with new messages.
+// The reader is notified of missing messages, unless they have expired.
 func (g *Log) History(own bool) Reader {
 	if planted.On(planted.HistoryFromNow) {
 		return g.Tail(own)
@@ -26,11 +26,11 @@ func (g *Log) History(own bool) Reader {
 	return r
 }
 
-// Delivered returns a Reader of all that has been delivered since the peer started, and is still kept.
+// Delivered returns a Reader that starts with the retained messages that were delivered since the peer started.
 func (g *Log) Delivered(own bool) Reader { return g.reading.newReader(own, 0, 0) }
 
-// Read appends what r reads next to list, as long as there are less than most messages in it. A batch of a [Router] comes whole.
-// As many transient messages may come besides.
+// Read appends the next messages of r to list, until list has most messages. The result can be longer in two cases. A batch of a
+// [Router] is never split. Transient messages have a separate allowance of the same size.
 func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	if r.selection.lanes && r.lane == nil {
 		g.joinLane(r)
@@ -38,39 +38,42 @@ func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	return g.reading.read(r, list, most)
 }
 
-// HistorySince is [Log.History] for what was published since a time, by the machine's clock.
+// HistorySince is like [Log.History], but starts with the messages published at the wall-clock time t.
 func (g *Log) HistorySince(own bool, t time.Time) Reader { return g.reading.historySince(own, t) }
 
-// Until has r read each origin only up to its first message that was published after a time, by the machine's clock. The zero time
-// is now. It returns how long it is until then.
+// Until sets the end time of r to the wall-clock time t, or to now if t is zero. For each origin, r stops before the first
+// message published after the end time. Until returns the time that remains until then.
 func (g *Log) Until(r *Reader, t time.Time) time.Duration { return g.reading.until(r, t) }
 
-// Ended reports whether the time of [Log.Until] has passed, r has read all up to it that this peer has, and no more is on its way.
+// Ended reports whether r is finished: the end time set by [Log.Until] has passed, r has read all messages up to that time that
+// this peer has, and no more of them are in flight.
 func (g *Log) Ended(r *Reader) bool { return g.reading.ended(r) }
 
-// Peek returns a Reader of what lies behind a position. Unlike [Log.Resume] it places the position by the wall clock, keeps none,
-// and leaves no trace in the mesh.
+// Peek returns a Reader of the messages after a position. Unlike [Log.Resume], it interprets the position's times by the wall
+// clock, does not update the position, and has no effect on the mesh.
 func (g *Log) Peek(p *Position) Reader { return g.reading.peek(p) }
 
-// Unread is how many messages wait for r. It counts them by chunks, so a long backlog costs little.
+// Unread returns the number of messages that r has yet to read. It counts whole chunks, so it is cheap even for a long backlog.
 func (g *Log) Unread(r *Reader) uint64 { return g.reading.walker.unread(r) }
 
-// Select has r get only messages whose topic matches a filter, or all if there is none. With current, it gets the values of
-// those topics first.
+// Select makes r receive only the messages whose topic matches one of the filters. Without filters, r receives all messages. If
+// current is true, r first receives the current values of the matching topics.
 func (g *Log) Select(r *Reader, filters []wire.Filter, current bool) {
 	g.reading.presenter.selectTopics(r, filters, current)
 }
 
-// FollowValues has r get each value or deletion that wins from now on, even one that was set before r began. It does nothing
-// while r has yet to look at earlier ones.
+// FollowValues makes r receive every value or deletion that becomes current from now on, even if it was published before r
+// started. It does nothing if r has not yet processed all earlier changes of the table.
 func (g *Log) FollowValues(r *Reader) { g.reading.presenter.followValues(r) }
 
-// AppendValues appends the values and deletions that r selects, except for those that it has read, or that its owner has.
+// AppendValues appends the table's values and deletions that match the filters of r. It skips those that r has already received,
+// and those for which has returns true.
 func (g *Log) AppendValues(r *Reader, list []Message, has func(values.Stamp) bool) []Message {
 	return g.reading.presenter.appendValues(r, list, has)
 }
 
-// Earlier returns the last messages that the publisher of m sent before it, and that match a filter: so many at most, in order.
+// Earlier returns the latest in-memory messages that match filter and that the publisher of m sent before m. It returns up to
+// most messages, oldest first.
 func (g *Log) Earlier(m *Message, filter wire.Filter, most int) (list []Message) {
 	for log := g; log != nil; log = log.lane {
 		list = log.reading.presenter.earlier(list, m, filter, most)
@@ -79,24 +82,27 @@ func (g *Log) Earlier(m *Message, filter wire.Filter, most int) (list []Message)
 	return list
 }
 
-// EarlierStored is a step of [Log.Earlier] for the files. It returns what a fetch has brought, the newest first, and the next fetch
-// or nil. The first call has no fetch. The caller runs them.
+// EarlierStored continues the search of [Log.Earlier] on disk, one page for each call. Pass nil as ran in the first call. Then
+// run the returned fetch, and pass it to the next call. Each call returns the matches that ran has read, newest first. next is
+// nil when the search is finished.
 func (g *Log) EarlierStored(m *Message, filter wire.Filter, ran *Fetch) (list []Message, next *Fetch) {
 	return g.reading.presenter.earlierStored(m, filter, ran)
 }
 
-// Resume returns a Reader that goes on from a position. The caller keeps the position up to date with Advance and Apply.
+// Resume returns a Reader that continues from a position. The caller keeps the position up to date with Advance and Apply.
 func (g *Log) Resume(now time.Time, p *Position, own bool) Reader {
 	g.Advance(now)
 	return g.reading.tracker.resume(now, p, own)
 }
 
-// Position is how far r has read, which was not resumed from another position, less the messages that its owner has yet to
-// look at. That of a reader of others' messages only also passes over what is published here, when another peer has it.
-// The caller keeps it up to date with Advance and Apply.
+// Position returns the current position of r, which must not have been created by Resume. unread lists the messages that Read
+// has returned and the caller has not yet processed. The position lies before those messages. The caller keeps the position up
+// to date with Advance and Apply.
+//
+// If r does not read this peer's own messages, a reader that resumes from the position at another peer skips them too.
 func (g *Log) Position(r *Reader, unread ...Message) Position {
 	return g.reading.tracker.position(r, g.Since, unread)
 }
 
-// Knows reports whether an origin is known here that is in the position, or none is in it.
+// Knows reports whether the log knows at least one origin in the position. It also returns true if the position has no origins.
 func (g *Log) Knows(p *Position) bool { return g.reading.tracker.knows(p) }

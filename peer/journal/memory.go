@@ -13,32 +13,32 @@ import (
 	"hearsay/peer/wire"
 )
 
-// memory is the chunks of a log, in the order of their places. It adds messages at both ends, finds them by their places and
-// pointers, and counts them. It does not decide which chunk leaves.
+// memory holds the chunks of a log, sorted by place. It adds messages at both ends, looks them up by place or through
+// Entry.Prev, and counts them. It does not decide which chunk to evict.
 //
-// Invariants: no chunk is empty between two calls of the log, and no number of a chunk is used twice.
+// Invariants: no chunk is empty between two calls of Log methods, and no chunk number is reused.
 type memory struct {
 	chunks []*Chunk      // sorted by their numbers
-	front  uint32        // the number of the chunk that takes history
-	back   uint32        // the number of the chunk that takes new messages
-	span   time.Duration // for how long a chunk takes messages, so that they expire together
+	front  uint32        // the number of the chunk that receives backfill
+	back   uint32        // the number of the chunk that receives new messages
+	span   time.Duration // how long a chunk accepts messages; this makes them expire at about the same time
 
-	bytes    int // the weight of the chunks
-	messages int // how many entries the chunks have
+	bytes    int // the sum of Chunk.weight over all chunks
+	messages int // the number of entries in all chunks
 
-	appended       tally  // the messages that were ever added at the end
-	appendedBytes  int    // the bytes that were ever added at the end
-	prepended      int    // the messages that were ever added at the start
-	prependedBytes int    // the bytes that were ever added at the start
-	evictedBytes   uint64 // the bytes that have ever left
-	sweeps         int    // how often the log has looked for expired chunks
+	appended       tally  // the total number of messages ever added at the end
+	appendedBytes  int    // the total number of bytes ever added at the end
+	prepended      int    // the total number of messages ever added at the start, by backfill
+	prependedBytes int    // the total number of bytes ever added at the start, by backfill
+	evictedBytes   uint64 // the total number of bytes ever dropped from memory
+	sweeps         int    // how often Log.Expire has been called
 
-	crowdedOut  time.Duration // when the newest message was published that has left for lack of room
-	restored    uint64        // how many messages came from the disk
-	restoredEnd Place         // the place behind the messages that came from the disk
+	crowdedOut  time.Duration // the publication time of the newest message evicted for lack of space
+	restored    uint64        // how many messages were loaded from disk at startup
+	restoredEnd Place         // the place just after the messages that were loaded from disk
 
-	spare   [][]byte     // buffers for full chunks, during a restore
-	onBurst func([]byte) // the function of Log.OnBurst; nil if there is none
+	spare   [][]byte     // reusable buffers of chunkMax bytes; used only during Log.Restore
+	onBurst func([]byte) // the callback set by Log.OnBurst, or nil
 }
 
 // tally counts the messages that were added at one end of the log.
@@ -48,8 +48,8 @@ func newMemory(retain time.Duration) memory {
 	return memory{span: retain / chunkShare, front: middle - 1, back: middle, crowdedOut: loss.LongAgo, restoredEnd: Place{middle + 1, 0}}
 }
 
-// chunkAtEnd returns the chunk that takes a new message, and opens one if it must. The log may have limit bytes, of which tail are
-// sure to stay in memory.
+// chunkAtEnd returns the chunk for the new message m, and creates a chunk if necessary. limit is the log's size limit in bytes.
+// tail is the number of bytes that are guaranteed to stay in memory.
 func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limit, tail int) *Chunk {
 	c := mem.chunk(mem.back)
 	if !mem.takes(c, m, now) || c.endsAtChange(delayed, limit) {
@@ -62,7 +62,7 @@ func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limi
 	return c
 }
 
-// addAtEnd adds the entry of an origin's last message to the last chunk, and returns its place.
+// addAtEnd adds e to the last chunk c as the newest message of o, and returns the place of e.
 func (mem *memory) addAtEnd(c *Chunk, o *Origin, e *Entry) Place {
 	mem.appended.all++
 	if e.Flags&Own != 0 {
@@ -77,7 +77,7 @@ func (mem *memory) addAtEnd(c *Chunk, o *Origin, e *Entry) Place {
 	return o.Last
 }
 
-// chunkAtStart returns the chunk that takes a message of history, and opens one if it must.
+// chunkAtStart returns the chunk for the backfilled message m, and creates a chunk if necessary.
 func (mem *memory) chunkAtStart(m *wire.Msg, now time.Duration, tail int) *Chunk {
 	c := mem.chunk(mem.front)
 	if !mem.takes(c, m, now) {
@@ -98,7 +98,7 @@ func (mem *memory) addAtStart(c *Chunk, e *Entry) Place {
 	return first
 }
 
-// write gives the entry that was just added to c its frame, and counts it.
+// write appends the frame of m to c, completes the entry e that was just added to c, and updates the size counters.
 func (mem *memory) write(o *Origin, c *Chunk, e *Entry, m *wire.Msg) {
 	if m.Context.Valid() {
 		e.Flags |= Traced
@@ -124,7 +124,7 @@ func (mem *memory) write(o *Origin, c *Chunk, e *Entry, m *wire.Msg) {
 	}
 }
 
-// remove drops the chunk with an index.
+// remove drops the chunk at index i.
 func (mem *memory) remove(i int) {
 	c := mem.chunks[i]
 	mem.evictedBytes += uint64(c.weight())
@@ -138,10 +138,11 @@ func (mem *memory) takes(c *Chunk, m *wire.Msg, now time.Duration) bool {
 	return c != nil && cap(c.buf)-len(c.buf) >= headMax+len(m.Body) && now-c.opened <= mem.span
 }
 
-// open makes a chunk for twice as much as the one before it took. So those of a quiet mesh are small. The last message
-// needs room for the longest header, or chunks of one large message would never grow.
+// open creates a chunk with room for twice the bytes of the previous chunk, so chunks stay small when there is little traffic.
+// It adds headMax because takes reserves that much for each new message. Without it, chunks that hold one large message would
+// never grow.
 func (mem *memory) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration, tail int) *Chunk {
-	size, each := chunkMin, 256 // bytes of a message, to begin with
+	size, each := chunkMin, 256 // each is the estimated size of a message in bytes
 	if before != nil {
 		size, each = 2*len(before.buf)+headMax, len(before.buf)/len(before.entries)
 	}
@@ -167,7 +168,8 @@ func (mem *memory) memoryFor(size int) []byte {
 	return buf
 }
 
-// find returns the index of the first chunk that has a number or a higher one. Most cursors are near the end.
+// find returns the index of the first chunk whose number is at least number. It has a fast path for chunks near the end of the
+// log, where most cursors are.
 func (mem *memory) find(number uint32) int {
 	if i := len(mem.chunks) - 1 - int(mem.back-number); i >= 0 && i < len(mem.chunks) && mem.chunks[i].number == number {
 		return i
@@ -176,7 +178,7 @@ func (mem *memory) find(number uint32) int {
 	return i
 }
 
-// chunk is the one that has a number, or nil.
+// chunk returns the chunk with the given number, or nil.
 func (mem *memory) chunk(number uint32) *Chunk {
 	if i := mem.find(number); i < len(mem.chunks) && mem.chunks[i].number == number {
 		return mem.chunks[i]
@@ -184,7 +186,7 @@ func (mem *memory) chunk(number uint32) *Chunk {
 	return nil
 }
 
-// end is the place behind the last message.
+// end returns the place just after the last message.
 func (mem *memory) end() Place {
 	if c := mem.chunk(mem.back); c != nil {
 		return Place{mem.back, uint32(len(c.entries))}
@@ -192,7 +194,7 @@ func (mem *memory) end() Place {
 	return Place{mem.back + 1, 0}
 }
 
-// at is the message at a place, or nil if it has left.
+// at returns the message at p, or nil if that message is no longer in memory.
 func (mem *memory) at(p Place) (*Chunk, *Entry) {
 	if c := mem.chunk(p.chunk); c != nil {
 		if first, end := c.bounds(); p.Index >= first.Index && p.Index < end.Index {
@@ -202,7 +204,7 @@ func (mem *memory) at(p Place) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// next moves p to the first message at or after it, and returns that; nil at the end.
+// next moves p to the first message at or after p, and returns that message. It returns nil at the end of the log.
 func (mem *memory) next(p *Place) (*Chunk, *Entry) {
 	for _, c := range mem.chunks[mem.find(p.chunk):] {
 		first, end := c.bounds()
@@ -216,7 +218,7 @@ func (mem *memory) next(p *Place) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// previous moves p to the last message before it, and returns that; nil at the start.
+// previous moves p to the last message before p, and returns that message. It returns nil at the start of the log.
 func (mem *memory) previous(p *Place) (*Chunk, *Entry) {
 	for i := min(mem.find(p.chunk), len(mem.chunks)-1); i >= 0; i-- {
 		c := mem.chunks[i]
@@ -232,7 +234,8 @@ func (mem *memory) previous(p *Place) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// behind is how many bytes lie at a place and after it. For history it is all bytes.
+// behind returns the size in bytes of the messages at and after p. If p is in a backfill chunk, it returns the size of all
+// chunks.
 func (mem *memory) behind(p Place) int {
 	switch c, e := mem.at(p); {
 	case e == nil:
@@ -244,7 +247,7 @@ func (mem *memory) behind(p Place) int {
 	}
 }
 
-// messagesOf yields the messages of an origin, the last first.
+// messagesOf yields the in-memory messages of an origin, newest first.
 func (mem *memory) messagesOf(o *Origin) iter.Seq2[Place, *Entry] {
 	return func(yield func(Place, *Entry) bool) {
 		for p := o.newest; ; {
@@ -257,7 +260,7 @@ func (mem *memory) messagesOf(o *Origin) iter.Seq2[Place, *Entry] {
 	}
 }
 
-// differs reports whether message seq of an origin is here, and has another text.
+// differs reports whether message seq of o is in memory and has a body other than text.
 func (mem *memory) differs(o *Origin, seq uint64, text []byte) bool {
 	for p, e := range mem.messagesOf(o) {
 		if e.Seq == seq {
@@ -268,7 +271,7 @@ func (mem *memory) differs(o *Origin, seq uint64, text []byte) bool {
 	return false
 }
 
-// highestBelow returns the highest message of an origin below a number that memory has, or nil.
+// highestBelow returns the in-memory message of o with the highest sequence number less than below, or nil.
 func (mem *memory) highestBelow(o *Origin, below uint64) *Entry {
 	for _, e := range mem.messagesOf(o) {
 		if e.Seq < below {
@@ -286,8 +289,8 @@ func (mem *memory) oldest() time.Duration {
 	return oldest
 }
 
-// oldestHistory is when the oldest message of history in memory was published. Origins take turns, so it may lie anywhere in its
-// chunk. History leaves memory first, so mostly there is none to look at.
+// oldestHistory returns the publication time of the oldest backfilled message in memory. Backfill interleaves origins, so that
+// message may be anywhere in a chunk. The scan is usually short, because backfill chunks are dropped from memory first.
 func (mem *memory) oldestHistory() time.Duration {
 	oldest := loss.Century
 	for _, c := range mem.chunks[:mem.find(middle)] {
@@ -298,7 +301,8 @@ func (mem *memory) oldestHistory() time.Duration {
 	return oldest
 }
 
-// followedBy is a time after which the log has so many bytes. It is long ago if the log has fewer.
+// followedBy returns a time such that the chunks with newer messages hold at least size bytes. If memory holds too few bytes,
+// the result is far in the past.
 func (mem *memory) followedBy(size int) time.Duration {
 	if mem.bytes < size {
 		return loss.LongAgo - 1
@@ -313,7 +317,8 @@ func (mem *memory) followedBy(size int) time.Duration {
 	return loss.LongAgo - 1
 }
 
-// recount adds up the chunks. The error names one that should have expired longer ago than the grace.
+// recount computes the size and the message count from the chunks. It returns an error if a chunk should have expired more than
+// grace ago.
 func (mem *memory) recount(now, retain, grace time.Duration) (bytes, messages int, err error) {
 	for _, c := range mem.chunks {
 		bytes += c.weight()

@@ -1,24 +1,24 @@
 package journal
 
-// memoryCursor is where a reader is among the chunks. It only moves forward. History comes in behind it, so it also has a backlog,
-// and remembers what the log had when it last looked back.
+// memoryCursor is a reader's place in the in-memory log. It only moves forward, but backfill adds messages at the start of the
+// log, which the cursor has already passed. walker.lookBack finds those messages and puts them in the cursor's backlog.
 //
-// Invariant: each message behind its place that the reader has yet to read is in the backlog, or a later look back finds it.
+// Invariant: each unread message that the cursor has passed is in the backlog, or a later walker.lookBack will find it.
 type memoryCursor struct {
-	place   Place   // the place of the next message to look at; zero if it has not begun
-	backlog []Place // messages that it has passed, and reads first: history, and what waited for that
+	place   Place   // the place of the next message to examine; zero before the first read
+	backlog []Place // passed messages to read first: backfill, and messages that waited for backfill
 
-	heldBack      bool // it has passed messages without reading them, since history had yet to bring those before them
-	awaitsHistory bool // history is still to come that the reader is owed
-	uncounted     bool // an origin's last message is gone, and is counted as missed when the reader has the earlier ones
+	heldBack      bool // the cursor has passed messages that must wait for the backfill of earlier ones
+	awaitsHistory bool // backfill that the reader must receive has not yet arrived
+	uncounted     bool // an origin's last message is gone; it is counted as missed after the earlier ones are read
 
-	prependedSeen  int // how many messages of history had come when it last looked back
-	settlesSeen    int // how often history had settled when it last looked back
-	settlesChecked int // how often history had settled when it last checked whether more is to come
-	sweepsSeen     int // how often the log had swept out expired chunks when it last counted what it has missed
+	prependedSeen  int // memory.prepended at the last look back
+	settlesSeen    int // demand.settles at the last look back
+	settlesChecked int // demand.settles at the last check for outstanding backfill
+	sweepsSeen     int // memory.sweeps when the reader last counted its missed messages
 }
 
-// slowest is a place before which the reader needs nothing.
+// slowest returns a place such that the reader needs no message before it.
 func (c *memoryCursor) slowest() Place {
 	if len(c.backlog) > 0 {
 		return Place{}
@@ -33,11 +33,12 @@ func (c *memoryCursor) popBacklog() Place {
 	return p
 }
 
-// waitsForHistory reports whether the reader cannot have all before more history has come, or was given up.
+// waitsForHistory reports whether the reader cannot catch up until more backfill has arrived or has been abandoned.
 func (c *memoryCursor) waitsForHistory() bool { return c.awaitsHistory || c.heldBack }
 
-// beginLookBack empties the backlog, and reports whether a look back is due: history has settled since the last one, or some has
-// come that the reader waits for. It takes the log's counts of those two events.
+// beginLookBack empties the backlog, and reports whether the reader should search for backfilled messages. A search is due if
+// Log.Settle was called since the last search, or if backfill has arrived while the reader was blocked. The arguments are the
+// current values of demand.settles and memory.prepended.
 func (c *memoryCursor) beginLookBack(settles, prepended int) (due, hasSettled bool) {
 	c.backlog = nil
 	hasSettled = c.settlesSeen != settles
@@ -50,20 +51,21 @@ func (c *memoryCursor) beginLookBack(settles, prepended int) (due, hasSettled bo
 	return true, hasSettled
 }
 
-// jumpTo moves the cursor to the end of the log after a page, and makes a look back due, which finds what lies before that.
+// jumpTo moves the cursor to the end of the log after the reader has finished a page from disk. It forces the next
+// walker.lookBack to run, which finds the unread messages before the new place.
 func (c *memoryCursor) jumpTo(end Place, settles int) {
 	c.place = end
 	c.settlesSeen = settles - 1
 }
 
-// noteSweeps takes the log's count of sweeps, and reports whether there was one since the last call.
+// noteSweeps records the current value of memory.sweeps, and reports whether it has changed since the last call.
 func (c *memoryCursor) noteSweeps(sweeps int) bool {
 	swept := c.sweepsSeen != sweeps
 	c.sweepsSeen = sweeps
 	return swept
 }
 
-// noteSettles takes the log's count of how often history has settled, and reports whether it has since the last call.
+// noteSettles records the current value of demand.settles, and reports whether it has changed since the last call.
 func (c *memoryCursor) noteSettles(settles int) bool {
 	settled := c.settlesChecked != settles
 	c.settlesChecked = settles

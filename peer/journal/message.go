@@ -6,48 +6,51 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Message is a message that is delivered here: once, and in its origin's order.
+// Message is a message as a local reader receives it. A reader receives each message once, and the messages of one origin in
+// order.
 type Message struct {
 	Origin    wire.Origin
 	Seq       uint64
-	Name      string // the publisher's
-	Hops      int    // links travelled: 1 at the publisher's neighbors, 0 for our own
+	Name      string // the publisher's name
+	Hops      int    // the number of links crossed: 0 at the publisher, 1 at its neighbors
 	Published time.Time
-	Context   wire.Context // the publisher's; zero if the message is not traced
-	Text      []byte       // the payload, in the log's memory: read only
-	Missed    uint64       // how many messages the reader did not get before this one, since they are no longer kept
-	Gap       bool         // messages before this one may be missing, and their number is unknown
-	Late      bool         // it was held back while its publisher was off or alone, and Published may rest on a wall clock
+	Context   wire.Context // the publisher's trace context; zero if the message is not traced
+	Text      []byte       // the payload; it points into the log's memory and must not be modified
+	Missed    uint64       // how many messages the reader missed before this one, because they are no longer retained
+	Gap       bool         // an unknown number of messages before this one may be missing
+	// Late means that the message was delayed while its publisher was down or isolated. Published may then be an estimate that
+	// is based on a wall clock.
+	Late bool
 
-	TransientMissed uint64 // like Missed, for a transient message and those of its kind
+	TransientMissed uint64 // how many transient messages the reader missed before this transient message
 
-	Transient bool // it is kept for half a minute and on no disk, and moves no position
-	Kept      bool // it sets its topic's value, or deletes that if Text is empty
-	Current   bool // it is a value from the table, and not the next message of its publisher
-	Copy      bool // it repeats a value, to keep that in the log; only a raw reader gets such a message
-	early     bool // older messages are still to come for its reader
-	expired   bool // it is the deletion that a value became when its time to live ended
+	Transient bool // the message is retained for 30 seconds, is never saved to disk, and advances no position
+	Kept      bool // the message sets its topic's value, or deletes the value if Text is empty
+	Current   bool // the message is a value from the table, and not the next message of its publisher
+	Copy      bool // the message republishes a value to keep it in the log; only raw readers get copies
+	early     bool // the reader has yet to receive messages that are older than this one
+	expired   bool // the message is the deletion that replaced a value when its TTL ended
 
-	Topic   string        // empty for a plain message
-	Headers []wire.Header // read only
+	Topic   string        // empty for a message without a topic
+	Headers []wire.Header // must not be modified
 
-	TTL time.Duration // the age at which it expires; 0 if it does not
+	TTL time.Duration // the age at which the message expires; 0 if it has no TTL
 
 	key        string        // see Key
-	version    uint64        // of a kept message
-	ahead      time.Duration // by how much Published is ahead of the message's date in the log
-	checkpoint *Checkpoint   // for Position.Advance; usually nil
-	carrier    *carrier      // likewise
+	version    uint64        // the version of a kept message; 0 for other messages
+	ahead      time.Duration // how much later Published is than the message's date in the log
+	checkpoint *Checkpoint   // the reader's state for Position.Advance; usually nil
+	carrier    *carrier      // for Position.Advance; nil unless the value arrived in a republished copy
 }
 
-// ID names the message: no other has the same.
+// ID returns the unique ID of the message.
 func (m *Message) ID() string { return wire.MessageID(m.Origin, m.Seq) }
 
-// Key is the idempotency key that the sender gave a message with a topic, or empty. A message that was retried at another peer
-// comes twice, with two IDs and one key.
+// Key returns the idempotency key that the sender set, or "". Only a message with a topic has one. If the sender retried at
+// another peer, the message arrives twice, with different IDs and the same key.
 func (m *Message) Key() string { return m.key }
 
-// TraceID is the message's trace in hex, whether or not it is recorded.
+// TraceID returns the message's trace ID in hex, whether or not the trace is recorded.
 func (m *Message) TraceID() string {
 	if !m.Context.Valid() {
 		return wire.MessageContext(m.Origin, m.Seq, wire.Context{}).Trace.String()
@@ -55,14 +58,15 @@ func (m *Message) TraceID() string {
 	return m.Context.Trace.String()
 }
 
-// carrier is the message of the log that brought a value, where that is a copy.
+// carrier identifies a message in the log. For a republished value, it identifies the copy and not the original message.
 type carrier struct {
 	origin    wire.Origin
 	seq       uint64
 	published time.Time
 }
 
-// logged is the message by which a position moves behind m. Its seq is 0 if m is from the table.
+// logged returns the log message that a position must advance past when m is read. It returns the zero value if m is transient
+// or comes from the table of values.
 func (m *Message) logged() carrier {
 	switch {
 	case m.Current, m.Transient:

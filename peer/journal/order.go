@@ -7,8 +7,9 @@ import (
 	"hearsay/peer/internal/loss"
 )
 
-// readableByTime lists what r may read next of some origins, in the order of publication. The order of the log says little about
-// that at a peer with a disk: a machine's earlier run may have come after its later one.
+// readableByTime lists the in-memory messages of the given origins that r may read next, sorted by publication time. At a peer
+// with a disk, the log's order can differ widely from that order. For example, the messages of a machine's earlier run may
+// arrive after those of its later run.
 func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	var queues byNextTime
 	total := 0
@@ -34,15 +35,15 @@ func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	return places
 }
 
-// queue is the messages of one origin that have yet to be merged.
+// queue holds the messages of one origin that readableByTime has yet to merge.
 type queue struct {
-	places []Place       // in the order of their numbers
-	next   time.Duration // when the first of them was published
-	rank   int           // decides between queues with the same time
+	places []Place       // sorted by sequence number
+	next   time.Duration // the publication time of the message at places[0]
+	rank   int           // breaks ties between queues with the same time
 }
 
-// dateQueue sets the time of a queue, and reports false if it is empty. Times may go back a little, and an origin's messages must
-// stay in order.
+// dateQueue updates q.next, and returns false if q is empty. An origin's timestamps can go back slightly, but its messages must
+// stay in order, so q.next never decreases.
 func (w *walker) dateQueue(q *queue) bool {
 	if len(q.places) == 0 {
 		return false
@@ -52,7 +53,7 @@ func (w *walker) dateQueue(q *queue) bool {
 	return true
 }
 
-// byNextTime is a heap with the queue on top whose next message is the oldest.
+// byNextTime is a min-heap of queues, ordered by the publication time of their next message.
 type byNextTime []queue
 
 func (h byNextTime) Len() int      { return len(h) }
@@ -65,5 +66,5 @@ func (h *byNextTime) Push(q any) { *h = append(*h, q.(queue)) }
 
 func (h *byNextTime) Pop() any {
 	*h = (*h)[:len(*h)-1]
-	return nil // no caller wants it
+	return nil // no caller uses the result
 }

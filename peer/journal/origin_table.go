@@ -2,17 +2,19 @@ package journal
 
 import "hearsay/peer/internal/values"
 
-// originTable is the origins that a log knows. Each has a slot, by which entries and cursors refer to it.
+// originTable holds the origins that a log knows. Each origin has a slot, which is the index by which entries and cursors refer
+// to it.
 //
-// Invariant: a slot is used again, but a serial is not. So no message of a forgotten origin counts as one of its successor.
+// Invariant: slots are reused, but serial numbers are not. So a message of a forgotten origin is never attributed to the next
+// origin in the same slot.
 type originTable struct {
-	slots       []*Origin          // by Origin.Slot; nil where one was forgotten
-	free        []int              // the slots that forgotten origins have left
-	met         uint32             // how many origins there have been, which is the last serial
-	byPublisher map[uint64]*Origin // the origins that have a slot, by their Publisher
+	slots       []*Origin          // indexed by Origin.Slot; nil for a free slot
+	free        []int              // the indexes of the free slots
+	met         uint32             // the number of origins ever added, which is also the latest serial number
+	byPublisher map[uint64]*Origin // the origins in slots, keyed by their Publisher hash
 }
 
-// add gives an origin a serial and a slot.
+// add assigns a serial number and a slot to o.
 func (t *originTable) add(o *Origin) {
 	t.met++
 	o.serial = t.met
@@ -34,7 +36,7 @@ func (t *originTable) remove(o *Origin) {
 	t.free = append(t.free, o.Slot)
 }
 
-// of is the origin of a message, or nil if it was forgotten.
+// of returns the origin of a message, or nil if the log has forgotten that origin.
 func (t *originTable) of(e *Entry) *Origin {
 	if o := t.slots[e.Slot]; o != nil && o.serial == e.serial {
 		return o
@@ -51,7 +53,8 @@ func (t *originTable) all(yield func(*Origin) bool) {
 	}
 }
 
-// serves reports whether the messages of an origin are still given to other peers.
+// serves reports whether the origin that c identifies is still in the table. Only the messages of such origins are sent to other
+// peers.
 func (t *originTable) serves(c values.Carrier) bool {
 	if c.Serial == 0 {
 		return false
@@ -60,7 +63,7 @@ func (t *originTable) serves(c values.Carrier) bool {
 	return o != nil && o.serial == c.Serial
 }
 
-// allowSavedSplits raises the limit of all origins, since some peer has a disk.
+// allowSavedSplits raises every origin's limit on holes to maxSavedSplits. It is called once some peer of the mesh has a disk.
 func (t *originTable) allowSavedSplits() {
 	for o := range t.all {
 		o.roomy = true

@@ -10,37 +10,39 @@ import (
 	"hearsay/peer/wire"
 )
 
-// pageBytes of frames end a page, together with their block. A cursor has one page at a time.
+// pageBytes is the target size of a page. Once its frames reach this size, the page ends with the current block of the segment.
+// A cursor holds one page at a time.
 const pageBytes = 128 << 10
 
-// Fetch is one read of the files. The shell takes it from [Log.Fetches], has it run off the loop, and hands it to [Log.Fetched].
+// Fetch is one read from the data folder. The caller gets it from [Log.Fetches], calls Run outside the event loop, and then
+// passes it to [Log.Fetched].
 type Fetch struct {
 	query   segment.Query
-	verify  *segment.Extent // in place of a query
-	origins []pagedOrigin   // of each want
+	verify  *segment.Extent // if not nil, Run verifies this segment and ignores query
+	origins []pagedOrigin   // one for each element of query.Wants
 	zero    int64
-	clock   time.Duration // what the TIME of a frame adds to the log's
-	matcher *filterSet    // for many filters
+	clock   time.Duration // added to a log time to get the TIME field of a frame
+	matcher *filterSet    // an index of query.Filters; nil unless there are more than fewFilters
 
-	// The page.
+	// Run stores its result, the page, in these fields.
 	chunk   Chunk
-	spans   []span // of each entry
+	spans   []span // one for each entry of chunk
 	outcome segment.Outcome
 
-	done bool // of the loop alone
+	done bool // Log.Fetched was called; only the event loop accesses this field
 }
 
-// pagedOrigin is a copy of what a page needs of an origin.
+// pagedOrigin is a copy of the fields of an Origin that Fetch.Run needs outside the event loop.
 type pagedOrigin struct {
-	entry    Entry // what all its entries have
+	entry    Entry // the template for the origin's entries in the page
 	sealer   wire.Sealer
 	lateUpto uint64
-	passing  int // one more than the index of its last entry, if that passes messages over
+	passing  int // 1 + the index of the origin's last entry if that is a spanPassed; otherwise 0
 }
 
-// span says what an entry of a page stands for.
+// span describes which messages an entry of a page represents.
 type span struct {
-	first uint64 // its messages are those from this one up to Entry.Seq
+	first uint64 // the entry covers the sequence numbers from first to Entry.Seq
 	kind  spanKind
 }
 
@@ -48,12 +50,12 @@ type spanKind uint8
 
 const (
 	spanMessage spanKind = iota
-	spanEarly            // a message that older ones of other origins follow
-	spanPassed           // messages that the cursor does not want
-	spanStop             // none: the origin's next message is later than the cursor's end
+	spanEarly            // a message that precedes older messages of other origins
+	spanPassed           // a range of messages that the cursor skips
+	spanStop             // no message: the origin's next message is after the cursor's end time
 )
 
-// fetched takes a fetch that has run, and returns the extent in which it met damage, or nil.
+// fetched marks f as finished. It returns the extent in which f found damage, or nil.
 func (fs *fileStore) fetched(f *Fetch) *segment.Extent {
 	f.done = true
 	if f == fs.verifying {
@@ -62,10 +64,12 @@ func (fs *fileStore) fetched(f *Fetch) *segment.Extent {
 	return f.outcome.Bad
 }
 
-// verifyEvery is how often all segments are read, so that neighbors repair damage while they can.
+// verifyEvery is the interval at which all segments are read to detect damage, so that neighbors can repair it while they still
+// have the messages.
 const verifyEvery = 24 * time.Hour
 
-// verifyNext has the next segment read. The first round is for those that the start has not read.
+// verifyNext queues a read that verifies the next segment. The first pass covers only the segments that were not read at
+// startup.
 func (fs *fileStore) verifyNext() {
 	fs.verifying = nil
 	for _, x := range fs.catalog.Extents {
@@ -78,10 +82,10 @@ func (fs *fileStore) verifyNext() {
 	}
 }
 
-// Idle reports whether nothing waits for the fetch, so that it should leave the disk to others.
+// Idle reports whether f is a background read that no cursor is waiting for. Other disk I/O should take priority over it.
 func (f *Fetch) Idle() bool { return f.verify != nil }
 
-// Run reads the files. It touches nothing of the log.
+// Run performs the read. It does not access the Log, so it may run on any goroutine.
 func (f *Fetch) Run(p *segment.Pager) {
 	if f.verify != nil {
 		if !p.Verify(f.verify) {
@@ -98,14 +102,15 @@ func (f *Fetch) Run(p *segment.Pager) {
 	f.outcome = p.Page(&f.query, (*pageSink)(f))
 }
 
-// fewFilters are quicker to try one by one than to put into a tree.
+// fewFilters is the number of filters up to which trying each one is faster than building a topic tree.
 const fewFilters = 8
 
 func (fs *fileStore) newFetch() *Fetch {
 	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: fs.zero, clock: fs.frameOffset}
 }
 
-// want adds consecutive messages of an origin, for which no other waits.
+// want adds the messages of o with sequence numbers in [from, to] to the query. By default, the messages of other origins do
+// not wait for this origin to end (segment.Want.Ends).
 func (f *Fetch) want(o *Origin, from, to uint64) *segment.Want {
 	e := Entry{Slot: uint16(o.Slot), serial: o.serial, Hops: restoredHops, Flags: paged}
 	if o.Own {
@@ -117,7 +122,7 @@ func (f *Fetch) want(o *Origin, from, to uint64) *segment.Want {
 	return &f.query.Wants[len(f.query.Wants)-1]
 }
 
-// pageSink is a Fetch as the pager sees it.
+// pageSink adapts a Fetch to the interface through which segment.Pager delivers its results.
 type pageSink Fetch
 
 func (f *pageSink) instant(at int64) time.Duration { return loss.Bounded(time.Duration(at - f.zero)) }
@@ -132,7 +137,7 @@ func (f *pageSink) Expect(messages, bytes int) {
 	}
 }
 
-// usualHead is enough for the header of a MSG that is not traced.
+// usualHead is enough bytes for the header of a MSG frame without a trace context.
 const usualHead = 48
 
 func (f *pageSink) Message(want int, r *Record, early bool) {
@@ -170,7 +175,7 @@ func (f *pageSink) Message(want int, r *Record, early bool) {
 	o.passing = 0
 }
 
-// unseal notes the head of a message, and reports whether the filters match it.
+// unseal parses a message's head, records its length in e, and reports whether the query's filters match its topic.
 func (f *pageSink) unseal(e *Entry, head []byte) bool {
 	all := f.query.Filters == nil
 	if len(head) == 0 {

@@ -7,24 +7,25 @@ import (
 	"hearsay/peer/internal/loss"
 )
 
-// Pages is the part of a cursor that reads the files. The zero value has no page, and waits for none.
+// Pages is the part of a cursor that reads from disk, one page at a time. The zero value has no page and no pending read.
 type Pages struct {
 	fetch *Fetch
 	next  int // the index of the page's next entry
-	moves int // the log's, when the cursor last looked
+	moves int // fileStore.moves at the last call of moved
 }
 
-// Need says where a cursor is in an origin: it wants the messages after a number, from the first one that is no older than a time.
+// Need returns which messages of an origin a cursor still needs. They follow sequence number after, and begin with the first
+// message published at or after since.
 type Need func(*Origin) (after uint64, since time.Duration)
 
-// Open reports whether there is a page, or one is on its way.
+// Open reports whether the cursor has a page or has requested one.
 func (p *Pages) Open() bool { return p.fetch != nil }
 
-// Waits reports whether the cursor can do nothing for now: its page has not come, or has ended at damage that the saver has yet
-// to look at.
+// Waits reports whether the cursor is blocked. Either its page has not been read yet, or the page ended at damage that the saver
+// has not yet checked.
 func (p *Pages) Waits(g *Log) bool { return p.waits(g.store.files) }
 
-// waits is [Pages.Waits].
+// waits implements [Pages.Waits].
 func (p *Pages) waits(fs *fileStore) bool {
 	f := p.fetch
 	if f == nil || !f.done {
@@ -33,8 +34,8 @@ func (p *Pages) waits(fs *fileStore) bool {
 	return p.next == len(f.spans) && f.outcome.Bad != nil && slices.Contains(fs.catalog.Extents, f.outcome.Bad)
 }
 
-// Next returns the next message of the page, or without a chunk the last of some that were passed over. At its end it returns nil,
-// and the page is closed unless the cursor waits.
+// Next returns the next message of the page. For a range of skipped messages, it returns a nil Chunk and the entry of the last
+// message in the range. At the end of the page it returns a nil Entry, and closes the page unless [Pages.Waits] is true.
 func (p *Pages) Next(g *Log) (*Chunk, *Entry) {
 	c, e, s := p.take(g.store.files)
 	if s.kind >= spanPassed {
@@ -56,7 +57,7 @@ func (p *Pages) take(fs *fileStore) (*Chunk, *Entry, span) {
 	return &f.chunk, &f.chunk.entries[p.next-1], f.spans[p.next-1]
 }
 
-// ask has a page read, and reports whether the fetch wants anything.
+// ask queues the disk read f for the next page. It does nothing and returns false if f asks for no messages.
 func (p *Pages) ask(fs *fileStore, f *Fetch) bool {
 	if f == nil || len(f.origins) == 0 {
 		return false
@@ -67,10 +68,10 @@ func (p *Pages) ask(fs *fileStore, f *Fetch) bool {
 	return true
 }
 
-// Moved reports whether messages have moved to the files since the last call.
+// Moved reports whether messages may have moved from memory to disk since the last call.
 func (p *Pages) Moved(g *Log) bool { return p.moved(g.store.files) }
 
-// moved is [Pages.Moved].
+// moved implements [Pages.Moved].
 func (p *Pages) moved(fs *fileStore) bool {
 	if fs == nil || p.moves == fs.moves {
 		return false
@@ -79,8 +80,9 @@ func (p *Pages) moved(fs *fileStore) bool {
 	return true
 }
 
-// AskForward asks for what comes next of the origins that the cursor has to read in the files. It reports whether there are any.
-// A cursor that begins at a time does not wait for a message in memory that came as history, since it passes that over.
+// AskForward requests a page with the next messages of all origins that the cursor must read from disk. It reports whether there
+// are such origins. If need returns a start time, an earlier backfilled message in memory does not delay the request, because
+// such a cursor skips backfill.
 func (p *Pages) AskForward(g *Log, need Need) bool { return p.askForward(g.store, need) }
 
 func (p *Pages) askForward(s *store, need Need) bool {
@@ -103,8 +105,8 @@ func (p *Pages) askForward(s *store, need Need) bool {
 	return p.ask(s.files, f)
 }
 
-// AskBackward asks for the messages up to a number of each origin, the newest first. It reports whether the files have any of
-// those numbers.
+// AskBackward requests a page that starts at sequence number upto(o) of each origin o and goes backward. It reports whether any
+// of those starting messages is on disk.
 func (p *Pages) AskBackward(g *Log, upto func(*Origin) uint64) bool {
 	return p.askBackward(g.store, upto)
 }

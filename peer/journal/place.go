@@ -2,12 +2,14 @@ package journal
 
 import "maps"
 
-// SamePlace reports whether the texts of two positions lie behind the same messages. They may have been made at different times.
+// SamePlace reports whether two encoded positions have the same sequence number for every publisher. It ignores their
+// timestamps.
 func SamePlace(a, b string) bool {
 	return maps.Equal(highestRead(a), highestRead(b))
 }
 
-// highestRead returns the sequence number that a position has for each publisher. A damaged one has none.
+// highestRead returns the sequence number that an encoded position has for each publisher. It returns nil if the position is
+// damaged.
 func highestRead(text string) map[uint64]uint64 {
 	p, err := ParsePosition(text)
 	if err != nil {

@@ -7,19 +7,20 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file decides what a reader is shown of the messages that it reads. Its cursor moves over the others, and so does its
-// position. Of a topic's values a reader gets only rising ones, and in the end the table's.
+// This file decides which of the messages that a reader's cursor passes are delivered to the reader. The cursor and the position
+// also advance past the messages that are not delivered. For each topic, a reader gets values only in increasing order of
+// version, and eventually gets the table's current value.
 
-// presenter turns the entries that a reader takes into messages, if the reader selects them, and adds the values of the table that
-// the log has not shown it. It moves no cursor.
+// presenter converts log entries to Messages, and drops those that a reader has not selected. It also adds the table's values
+// that the reader has not received from the log. It does not move the reader's cursor.
 type presenter struct {
-	store    *store         // the messages
-	evidence *loss.Evidence // says up to when a reader has read
-	clock    *logClock      // dates the messages
-	values   *keptValues    // the table
+	store    *store         // the retained messages
+	evidence *loss.Evidence // tells up to which time a reader has read
+	clock    *logClock      // converts publication times to wall-clock time
+	values   *keptValues    // the table of values
 
-	transient bool          // it belongs to a lane
-	topics    *[1024]string // recent topics by their hash; nil until there is one
+	transient bool          // this presenter belongs to the log of transient messages
+	topics    *[1024]string // a cache of recent topic strings, indexed by hash; allocated on first use
 }
 
 // selectTopics sets the filters of r, and whether it gets the current values first.
@@ -33,17 +34,18 @@ func (pr *presenter) selectTopics(r *Reader, filters []wire.Filter, current bool
 	}
 }
 
-// headOf returns the head of a message. It is zero for a plain one.
+// headOf returns the head of a message, which has its topic and headers. The result is zero for a message without a head.
 func (pr *presenter) headOf(c *Chunk, e *Entry) wire.Head {
 	head := c.Text(e)[:e.head]
 	if e.Flags&parsed == 0 {
 		return wire.Head{Topic: pr.simpleTopic(head)}
 	}
-	h, _ := wire.ParseHead(head) // it was parsed when it came
+	h, _ := wire.ParseHead(head) // the head was validated on arrival
 	return h
 }
 
-// simpleTopic returns the topic of a head that has nothing else. Topics repeat, so it keeps some, which spares an allocation.
+// simpleTopic returns the topic of a head that contains only a topic. Topics repeat, so it caches the strings to avoid an
+// allocation for each message.
 func (pr *presenter) simpleTopic(head []byte) string {
 	if len(head) == 0 {
 		return ""
@@ -63,7 +65,7 @@ func (pr *presenter) simpleTopic(head []byte) string {
 	return *known
 }
 
-// present appends a message that r reads to list, if r is shown it.
+// present appends the message e to list if r selects it. Otherwise it records that r has skipped e.
 func (pr *presenter) present(r *Reader, list []Message, o *Origin, c *Chunk, e *Entry) []Message {
 	if e.head == 0 && r.selection.filters != nil || e.Held > 0 && r.bounds.beginsAfter(e) {
 		r.skip(o, e)
@@ -88,7 +90,7 @@ func (pr *presenter) present(r *Reader, list []Message, o *Origin, c *Chunk, e *
 	return list
 }
 
-// selects completes a message that has a head, and reports whether r is shown it.
+// selects fills in the fields of m that come from the message's head, and reports whether m should be delivered to r.
 func (pr *presenter) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 	h := pr.headOf(c, e)
 	m.Text = m.Text[e.head:]
@@ -108,7 +110,8 @@ func (pr *presenter) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 	return r.selection.selects(h.Topic, h.Hidden) && (!m.Kept || pr.selectsValue(r, m, &h, e))
 }
 
-// selectsValue reports whether a kept message is news to r. A copy then appears as the message that it copies.
+// selectsValue reports whether the kept message m has a value that is new to r. If m is a republished copy, selectsValue
+// replaces it with the original message.
 func (pr *presenter) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry) bool {
 	s := values.StampOf(h, m.Origin, m.Seq)
 	last, seen := r.selection.seen.Last(h.Topic)
@@ -125,7 +128,7 @@ func (pr *presenter) selectsValue(r *Reader, m *Message, h *wire.Head, e *Entry)
 		*m = pr.values.messageOf(v)
 		m.carrier = &copied
 	} else if lost := v != nil && !wins; lost && !seen && (v.Revision <= r.selection.revision || r.hasRead(v)) {
-		return false // the winner lies behind r
+		return false // r is already past the value that superseded this one
 	}
 	r.selection.seen.Note(pr.values.table, h.Topic, s)
 	return true
@@ -136,16 +139,16 @@ func (pr *presenter) isAt(e *Entry, p Place) bool {
 	return there == e
 }
 
-// hasRead reports whether the message that set a value lies before the position from which r goes on.
+// hasRead reports whether the position from which r resumed is past the message that set v.
 func (r *Reader) hasRead(v *values.Value) bool {
 	return r.loss.HasMarks() && r.loss.Mark(Publisher(v.Origin)) >= v.Seq
 }
 
-// beganAfter reports whether r reads only what is new, and a value was set before its peer started.
+// beganAfter reports whether r reads only new messages, and v was published before the start time of r.
 func (r *Reader) beganAfter(v *values.Value) bool { return !r.loss.FromPast && v.Published < r.Since }
 
-// restate appends the values up to a revision that r needs and that the log has not shown it: they came before r began, or as
-// history, or r was too slow.
+// restate appends the table's values, up to the given revision, that r needs and has not received from the log. This happens if
+// a value arrived before r started, if it arrived by backfill, or if r was too slow.
 func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint64) []Message {
 	s := &r.selection
 	if s.revision >= revision || s.raw {
@@ -156,7 +159,8 @@ func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint6
 		return list
 	}
 	if revision > s.opening && r.loss.FromPast && pr.values.table.Unlogged() > s.revision && r.expectsHistory(&pr.store.origins) {
-		return list // a round is quicker than history, which has the changes that led to these values
+		// Wait for the backfill, which has the changes that led to these values. The sync of the table is faster than backfill.
+		return list
 	}
 	for _, v := range pr.values.table.Since(s.revision) {
 		if v.Revision > revision {
@@ -177,12 +181,12 @@ func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint6
 	return list
 }
 
-// mayHaveMissed reports whether the table may have a value whose message r expects, and that the log has not shown it.
+// mayHaveMissed reports whether the table may have a value that r should receive and has not received from the log.
 func (pr *presenter) mayHaveMissed(r *Reader) bool {
 	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.files.used
 }
 
-// needs reports whether r is shown a value of the table, and notes that it has it.
+// needs reports whether the table's value v should be delivered to r. If r needs v, it records v as seen.
 func (pr *presenter) needs(r *Reader, v *values.Value) bool {
 	s := &r.selection
 	last, seen := s.seen.Last(v.Topic)
@@ -193,7 +197,7 @@ func (pr *presenter) needs(r *Reader, v *values.Value) bool {
 	return s.current || r.Own || !v.Own
 }
 
-// wants reports whether r is shown a value of a topic of which it has had none.
+// wants reports whether v should be delivered to r, given that r has not yet received a value for the topic of v.
 func (pr *presenter) wants(r *Reader, v *values.Value) bool {
 	s := &r.selection
 	switch {
@@ -204,14 +208,16 @@ func (pr *presenter) wants(r *Reader, v *values.Value) bool {
 	case v.Deleted() && s.deletions, !v.Deleted() && (s.current || s.recalls):
 		return true
 	case v.Revision <= s.opening:
-		return false // the log may yet show it
+		return false // r may still receive v from the log
 	}
 	return pr.expects(r, v)
 }
 
-// expects reports whether r should have read the message that set a value, or the end of its time to live.
+// expects reports whether r should have received the message that set v. If v has expired, expects reports whether r should have
+// been notified of the expiry.
 func (pr *presenter) expects(r *Reader, v *values.Value) bool {
-	since := max(r.Since, r.loss.ReadUntil(pr.evidence)) // no position has a number for a transient message
+	// The time must decide for transient messages, because positions have no sequence numbers for them.
+	since := max(r.Since, r.loss.ReadUntil(pr.evidence))
 	if v.Expired {
 		return r.loss.HasMarks() && v.Published+v.TTL >= since
 	}

@@ -2,13 +2,13 @@ package journal
 
 import "time"
 
-// Reach says how far back the log goes, and how far it will.
+// Reach describes how far back the log goes now, and how far back it is expected to go.
 type Reach struct {
-	Oldest   time.Duration // the age of its oldest message; 0 if it has none
-	Expected time.Duration // for how long it holds a message: the retention, or less if the traffic fills it sooner
+	Oldest   time.Duration // the age of the oldest message; 0 if the log is empty
+	Expected time.Duration // how long a new message will stay: the retention time, or less if traffic fills the log sooner
 }
 
-// reach is [Log.Reach].
+// reach implements [Log.Reach].
 func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
 	oldest := min(present, s.memory.oldest())
 	for o := range s.origins.all {
@@ -21,7 +21,8 @@ func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
 	if bytes < limit-limit/4 {
 		return r
 	}
-	// A few old messages must not hide that the traffic has grown, so the newer half counts by itself too.
+	// A few old messages must not hide an increase in traffic. So estimate from the whole log and from its newer half, and use
+	// the shorter result.
 	byAll := float64(r.Oldest) * float64(limit) / float64(bytes)
 	halfway := s.memory.followedBy(memoryLimit / 2)
 	if s.files != nil {

@@ -7,7 +7,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// filterSet is the filters of a reader that changes them, and may have thousands. Both of its cursors share it.
+// filterSet holds the filters of a reader that uses Refilter. There may be thousands. The reader's cursors in the main log and
+// in the transient log share one filterSet.
 type filterSet struct{ topic.Set[wire.Filter] }
 
 func newFilterSet() *filterSet { return new(filterSet) }
@@ -17,7 +18,7 @@ func (s *filterSet) match(topic string) (found bool) {
 	return found
 }
 
-// selects reports whether the reader wants a topic.
+// selects reports whether the reader's filters match a topic.
 func (s *selection) selects(topic string, hidden bool) bool {
 	if s.changing != nil {
 		return s.changing.match(topic)
@@ -38,12 +39,13 @@ func (s *selection) eachFilter(yield func(wire.Filter) bool) {
 	}
 }
 
-// Refilter changes the filters of a reader that was given none by Select. From the first call on, it gets only what they match.
+// Refilter adds and removes filters of r. The reader must not have been given filters by Select. After the first call, r
+// receives only the messages that match one of its filters.
 func (r *Reader) Refilter(add, remove []wire.Filter) {
 	s := &r.selection
 	if s.changing == nil {
 		s.changing = newFilterSet()
-		s.filters = []wire.Filter{} // nil would select plain messages
+		s.filters = []wire.Filter{} // nil would select messages without a topic
 	}
 	for _, f := range remove {
 		s.changing.Remove(f.String())
@@ -56,7 +58,7 @@ func (r *Reader) Refilter(add, remove []wire.Filter) {
 	}
 }
 
-// inRouters calls do for each cursor of r that a router serves.
+// inRouters calls do for the main cursor and the transient cursor of r, if they belong to a Router.
 func (r *Reader) inRouters(do func(*Router, *Reader)) {
 	for _, cursor := range [2]*Reader{r, r.lane} {
 		if cursor != nil && cursor.routing.router != nil {
@@ -65,8 +67,8 @@ func (r *Reader) inRouters(do func(*Router, *Reader)) {
 	}
 }
 
-// AtEnd reports whether the last Read has left nothing for r.
+// AtEnd reports whether the last Read returned all remaining messages for r.
 func (r *Reader) AtEnd() bool { return r.selection.atEnd }
 
-// Expired reports whether m is the deletion that a value became when its time to live ended.
+// Expired reports whether m is the deletion that replaced a value when the value's TTL ended.
 func (m *Message) Expired() bool { return m.expired }

@@ -1,13 +1,14 @@
 package journal
 
-// Chunks are evicted by age, and ages are estimates. So a chunk may leave while earlier messages of its origins stay. Readers
-// and links find an origin's messages by their pointers, which must then lead around that chunk.
+// Chunks are evicted by age, and ages are estimates. So a chunk may be evicted while earlier messages of the same origins stay.
+// Readers and links find an origin's messages by following Entry.Prev, so those pointers must be updated to bypass the evicted
+// chunk.
 
-// relink is called before the chunk with an index is evicted.
+// relink redirects the pointers that lead into the chunk at index, so that they bypass it. Call it before evicting that chunk.
 func (mem *memory) relink(index int, origins *originTable) {
 	c := mem.chunks[index]
 	if index == 0 && c.number >= middle {
-		return // the usual case: its messages point only to chunks that are gone
+		return // the usual case: the oldest chunk points only to chunks that are already gone
 	}
 	open := mem.pointersOut(c)
 	if open == 0 {
@@ -27,7 +28,8 @@ func (mem *memory) relink(index int, origins *originTable) {
 	for o := range origins.all {
 		bypass(&o.newest)
 	}
-	// The next message of an origin is mostly in the next chunk. One that has filled a hole is at the start of the log.
+	// Start with the following chunk, which usually has an origin's next message. Wrap around, because a message that filled a
+	// hole is at the start of the log.
 	for step := 1; open > 0 && step < len(mem.chunks); step++ {
 		entries := mem.chunks[(index+step)%len(mem.chunks)].entries
 		for i := range entries {
@@ -46,7 +48,8 @@ func (mem *memory) pointersOut(c *Chunk) (n int) {
 	return n
 }
 
-// linkIn puts a message at p among those of its origin in memory, where the one after its hole is in the files.
+// linkIn inserts the backfilled entry e, which is at p, into the linked list of the in-memory messages of o. It searches the
+// list, because the message that follows the hole is on disk and cannot serve as the insertion point.
 func (mem *memory) linkIn(o *Origin, e *Entry, p Place) {
 	link := &o.newest
 	for _, later := range mem.messagesOf(o) {

@@ -11,31 +11,31 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Restored tells what became of the records of a disk. Duplicates do not count.
+// Restored counts what [Log.Restore] did with the records on disk. Duplicate records are not counted.
 type Restored struct {
-	Messages   int // that are in the log
-	Publishers int // whose messages entered it
-	Holes      int // between two messages of a publisher
-	Expired    int // messages older than the retention
+	Messages   int // messages that are now in the log
+	Publishers int // publishers whose messages were added to the log
+	Holes      int // holes between two messages of the same publisher
+	Expired    int // messages older than the retention time
 	Evicted    int // messages for which the log had no room
 	Forgotten  int // messages of the oldest publishers, for which the table of origins had no room
 }
 
-// Table is the caller's table of origins, as Restore needs it.
+// Table gives [Log.Restore] access to the caller's table of origins.
 type Table struct {
-	Room  int                                         // for how many more origins
-	Meet  func(id wire.Origin, name string) *Origin   // makes an entry, and passes it to Log.Meet
-	Clock func(published time.Duration) time.Duration // the TIME of a frame
+	Room  int                                         // how many more origins the table can hold
+	Meet  func(id wire.Origin, name string) *Origin   // creates an origin, and passes it to Log.Meet
+	Clock func(published time.Duration) time.Duration // converts a log time to the TIME field of a frame
 }
 
-// restoredHops is the hops of a restored message, which records do not keep.
+// restoredHops is the hop count given to a restored message, because records do not store the real count.
 const restoredHops = 1
 
-// Restore fills a new log from a disk, before it has readers or neighbors, and uses s up. From now on the log belongs to a
-// peer that saves.
+// Restore fills a new log with the records in s, and resets s. Call it before the log has readers or neighbors. Afterward,
+// [Log.Saves] returns true.
 //
-// The messages are appended in the order in which they were published, so chunks expire as they would have. Numbers that are
-// missing become holes.
+// The messages are appended in order of publication, so chunks expire as they would have without the restart. Missing sequence
+// numbers become holes.
 func (g *Log) Restore(s *Saved, table Table) (did Restored) {
 	restore := g.restoreAll
 	if s.catalog != nil {
@@ -87,20 +87,20 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	return did
 }
 
-// leaveOut takes the saved messages of an origin that do not enter the log.
+// leaveOut handles saved messages of one origin that are not added to the log. It still offers their values to the table.
 func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 	for _, m := range messages {
 		a := values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}
 		g.values.offerUnkept(&a, s.body(&m))
 	}
-	// No later message may show a reader that these are gone. The origin gets no mark for them: if this peer's clock is ahead,
-	// neighbors still have them.
+	// If the origin has no message left, no later message may reveal the loss to a reader, so record the loss here. Do not set
+	// the origin's high-water mark: if this peer's clock is ahead, the neighbors still have the messages.
 	if len(messages) == len(run.messages) {
 		g.evidence.Gone(g.store.view(), Publisher(run.id), run.last().seq, run.last().published)
 	}
 }
 
-// dropExpired returns the runs that have messages left.
+// dropExpired removes the expired messages, and returns the runs that still have messages.
 func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	return slices.DeleteFunc(s.runs, func(run *savedRun) bool {
 		n := sort.Search(len(run.messages), func(i int) bool { return !g.evidence.HasExpired(run.messages[i].published) })
@@ -111,7 +111,7 @@ func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	})
 }
 
-// dropCrowd returns as many runs as there is room for: those that published last. The others are forgotten origins.
+// dropCrowd returns the runs that published most recently, up to room of them. It records the others as forgotten origins.
 func (g *Log) dropCrowd(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
 	slices.SortFunc(runs, func(a, b *savedRun) int {
 		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
@@ -129,7 +129,7 @@ func (g *Log) dropCrowd(s *Saved, runs []*savedRun, room int, did *Restored) []*
 	return runs[extra:]
 }
 
-// restore appends a saved message. Until arrangeHoles, the holes of its origin lie the lowest first.
+// restore appends a saved message to the log. It leaves o.holes in ascending order, which arrangeHoles later reverses.
 func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 	msg := wire.Msg{Time: at, Hops: restoredHops + 1, Number: o.Slot, Seq: m.seq, Context: s.context(m), Body: s.body(m)}
 	low := o.Upto
@@ -140,8 +140,9 @@ func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 	}
 }
 
-// arrangeHoles drops the holes of a restored origin that have expired or have no room, as they would be gone from a log that
-// had never stopped. It returns how many holes are left between messages. These do not count as splits: records bound them.
+// arrangeHoles drops the holes of a restored origin that have expired or whose next message was evicted. A log that had kept
+// running would have dropped them too. It returns the number of remaining holes between messages. These holes do not count
+// toward the limit on splits, because the number of records bounds them.
 func (g *Log) arrangeHoles(o *Origin) int {
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool {
 		_, next := g.store.memory.at(h.next)

@@ -7,52 +7,56 @@ import (
 	"hearsay/peer/internal/topic"
 )
 
-// Router spares readers with filters a look at every message. It looks at each new message once, and finds its readers in a
-// tree of their filters. A reader that is in step with the log then takes only its own messages, and jumps over the others.
-// Any other reader walks the log as usual, so a Router changes only the cost. The zero value is ready.
+// Router saves readers with filters from examining every message. It examines each new message once, and finds the matching
+// readers in a tree of their filters. A reader that is caught up then takes only its matches, and skips the rest. Any other
+// reader scans the log as usual, so a Router affects only performance. The zero value is ready to use.
 //
-// A batch may go on for many turns. Readers for which it has nothing need not read until it ends, so idle ones cost almost nothing.
+// The routed messages form a batch, which may span many iterations of the event loop. A reader without matches need not read
+// until the batch ends, so idle readers cost almost nothing.
 type Router struct {
 	filters topic.Tree[*Reader]
 	readers []*Reader
-	lane    *Router // for their cursors among the transient messages
-	sawLane bool    // the log had a lane when it was last routed
+	lane    *Router // routes the transient messages for the same readers
+	sawLane bool    // the log of transient messages existed at the last call of route
 
-	// Invariant: awake has each reader that was added and is not Idle, once. So it has all those without filters.
+	// Invariant: awake contains every added reader that is not Idle, exactly once. This includes all readers without filters.
 	awake []*Reader
 
-	from, to Place       // the batch: the messages that have come since the call of Route before the last
-	runs     []originRun // its origins
-	runOf    []int       // by Origin.Slot: the index in runs, if the origin there is the same
-	usable   bool        // every message of the batch is still kept, is for readers, and follows the one before it
-	done     bool        // the log may have changed since that was checked
+	from, to Place       // the bounds of the current batch; Route starts a batch, and Extend moves its end
+	runs     []originRun // one for each origin in the batch
+	runOf    []int       // maps Origin.Slot to an index in runs; valid only if that run has the same origin
+	usable   bool        // all messages of the batch are in memory, are not Late, and are consecutive for each origin
+	done     bool        // Done was called, so the log may have changed since usable was computed
 }
 
 const (
-	// maxBatch is the most messages that one turn adds to a batch, which a reader takes at once. Readers walk through more.
+	// maxBatch is the maximum number of messages that one call of Route or Extend adds to a batch. A reader takes a batch in one
+	// Read. If more messages have arrived, the readers scan the log instead.
 	maxBatch = 8192
-	// batchShare of the log is how long a batch may get, so that no reader is near the messages that are evicted.
+	// A batch may grow to 1/batchShare of the in-memory log, so that idle readers stay far from the messages that are being
+	// evicted.
 	batchShare = 8
 )
 
-// originRun is the messages of one origin in a batch.
+// originRun describes the messages of one origin in a batch.
 type originRun struct {
 	origin *Origin
 	first  uint64
-	begun  time.Duration // when that one was published
+	begun  time.Duration // the publication time of the origin's first message in the batch
 	last   Entry
 }
 
-// routing is what a Router keeps in each of its readers.
+// routing is the state that a Router stores in each of its readers.
 type routing struct {
 	router     *Router // the router that serves the reader; nil if there is none
 	routed     []Place // the messages of the router's batch that match the reader's filters
-	routedFrom Place   // where the router began to look for such messages
-	awake      bool    // the reader is in the router's list of those that may not be idle
-	owner      *Reader // the reader whose cursor in the lane this is; nil for any other
+	routedFrom Place   // the place from which the router has been matching messages for the reader
+	awake      bool    // the reader is in Router.awake
+	owner      *Reader // for a cursor in the transient log, the reader that owns it; otherwise nil
 }
 
-// Add has the router serve a reader. One without filters walks the log, and is never Idle. The reader must not move in memory.
+// Add registers r with the router. A reader without filters scans the log, and is never Idle. The router keeps the pointer r, so
+// the caller must not copy the Reader elsewhere.
 func (t *Router) Add(r *Reader) {
 	t.wake(r)
 	if r.selection.filters == nil {
@@ -84,7 +88,8 @@ func (t *Router) Remove(r *Reader) {
 	}
 }
 
-// give adds the message at p to those of the batch that match. The tree may name a reader twice, or wrongly: it checks itself.
+// give adds the message at p to the matches of r. The filter tree may return a reader twice, so give ignores duplicates. The
+// tree may also return false matches, which the reader removes when it checks its own filters.
 func (t *Router) give(r *Reader, p Place) {
 	s := &r.routing
 	if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
@@ -93,7 +98,7 @@ func (t *Router) give(r *Reader, p Place) {
 	t.wake(r)
 }
 
-// wake notes that r may no longer be Idle. A cursor in the lane wakes its reader. The router may be nil.
+// wake records that r may no longer be Idle. If r is a cursor in the transient log, wake wakes its owner. t may be nil.
 func (t *Router) wake(r *Reader) {
 	if owner := r.routing.owner; owner != nil {
 		t = owner.routing.router
@@ -105,13 +110,14 @@ func (t *Router) wake(r *Reader) {
 	}
 }
 
-// Route begins a batch with the messages that have come since the last call. All readers read next, before the log changes.
+// Route starts a new batch with the messages that have arrived since the last call. All readers must then read before the log
+// changes.
 func (t *Router) Route(g *Log) {
 	if t.lane != nil {
 		t.lane.Route(g.lane)
 	}
 	t.from = t.to
-	t.usable = len(t.readers) > 1 // one reader is as quick by itself
+	t.usable = len(t.readers) > 1 // routing saves nothing for a single reader
 	clear(t.runs)
 	t.runs = t.runs[:0]
 	for _, r := range t.readers {
@@ -120,7 +126,7 @@ func (t *Router) Route(g *Log) {
 	t.route(&g.reading)
 }
 
-// Extend is Route, but the batch goes on.
+// Extend is like Route, but adds the new messages to the current batch.
 func (t *Router) Extend(g *Log) {
 	if t.lane != nil {
 		t.lane.Extend(g.lane)
@@ -128,15 +134,15 @@ func (t *Router) Extend(g *Log) {
 	t.route(&g.reading)
 }
 
-// Spares reports whether the batch may go on. Then only the readers that are not Idle need to read.
+// Spares reports whether the current batch may be extended. If so, only the readers that are not Idle need to read.
 func (t *Router) Spares(g *Log) bool {
 	at := t.from
 	g.store.memory.next(&at)
 	return t.usable && g.store.memory.behind(at) <= g.tailBytes()/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
 }
 
-// Idle reports whether r has read all that there was, and the batch has nothing for it. Its position, its losses and values that
-// come by no message wait until it reads again.
+// Idle reports whether r was caught up after its last Read and has no match in the batch. An idle reader's position and loss
+// counters are not updated until it reads again. Values that reach the table without a message also wait until then.
 func (t *Router) Idle(g *Log, r *Reader) bool {
 	s := &r.selection
 	if r.routing.router != t || !s.atEnd || len(r.routing.routed) > 0 {
@@ -145,8 +151,8 @@ func (t *Router) Idle(g *Log, r *Reader) bool {
 	return !s.lanes || g.lane == nil || r.lane != nil && t.lane.Idle(g.lane, r.lane)
 }
 
-// Busy returns the readers that are not Idle, and does not look at those that have been since the last call. The list is read only,
-// and good until a reader is removed or Busy is called again.
+// Busy returns the readers that are not Idle. It spends no time on readers that have stayed idle since the last call. The slice
+// must not be modified. It is valid until the next call of Remove or Busy.
 func (t *Router) Busy(g *Log) []*Reader {
 	t.awake = slices.DeleteFunc(t.awake, func(r *Reader) bool {
 		r.routing.awake = !t.Idle(g, r)
@@ -157,7 +163,7 @@ func (t *Router) Busy(g *Log) []*Reader {
 
 // route adds the new messages to the batch, and finds their readers.
 func (t *Router) route(d *reading) {
-	if d.lane != nil && !t.sawLane { // readers have yet to join it
+	if d.lane != nil && !t.sawLane { // wake all readers, so that they open cursors in the new transient log
 		t.sawLane = true
 		for _, r := range t.readers {
 			t.wake(r)
@@ -180,7 +186,7 @@ func (t *Router) route(d *reading) {
 	}
 }
 
-// isWhole reports whether the log still has all of the batch, and knows its origins.
+// isWhole reports whether all messages of the batch are still in memory, and all their origins are still known.
 func (t *Router) isWhole(s *store) bool {
 	if t.from == t.to {
 		return true
@@ -192,7 +198,7 @@ func (t *Router) isWhole(s *store) bool {
 	return !slices.ContainsFunc(t.runs, func(run originRun) bool { return s.origins.slots[run.origin.Slot] != run.origin })
 }
 
-// extend adds a message to its origin's run, and reports whether readers may jump over it.
+// extend adds e to the run of its origin, and reports whether the batch is still usable.
 func (t *Router) extend(o *Origin, e *Entry) bool {
 	if o == nil || e.Flags&Late != 0 {
 		return false
@@ -211,7 +217,8 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 	return follows
 }
 
-// inStep reports whether r is within the batch, and is owed all the rest of it.
+// inStep reports whether r can take the batch instead of scanning the log. The cursor of r must be inside the batch, and r must
+// be entitled to all remaining messages of the batch.
 func (t *Router) inStep(r *Reader) bool {
 	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.active || r.bounds.hasEnd {
 		return false
@@ -225,7 +232,8 @@ func (t *Router) inStep(r *Reader) bool {
 			continue
 		}
 		m := r.upTo(run.origin)
-		if !m.marked && run.first == 1 && m.seq == 0 && r.owed(m, run.begun) { // a new publisher, as reads takes it
+		// This is a new publisher. Handle its first message as walker.reads does.
+		if !m.marked && run.first == 1 && m.seq == 0 && r.owed(m, run.begun) {
 			r.loss.PassOver(run.begun)
 			m.marked = true
 		}
@@ -236,10 +244,10 @@ func (t *Router) inStep(r *Reader) bool {
 	return true
 }
 
-// readBatch appends what r is shown of the batch, and moves r behind it.
+// readBatch appends the batch's messages that r selects to list, and moves r to the end of the batch.
 func (d *reading) readBatch(r *Reader, list []Message) []Message {
 	t := r.routing.router
-	list = slices.Grow(list, len(r.routing.routed)) // append would leave many smaller lists behind
+	list = slices.Grow(list, len(r.routing.routed)) // one allocation instead of repeated growth by append
 	for _, p := range r.routing.routed {
 		c, e := d.store.memory.at(p)
 		if o := d.store.origins.of(e); (r.Own || !o.Own) && e.Seq > r.upTo(o).seq {
@@ -258,7 +266,7 @@ func (d *reading) readBatch(r *Reader, list []Message) []Message {
 	return list
 }
 
-// Done says that the log may change from now on.
+// Done tells the router that the log may change from now on. Readers do not use the batch until the next Route or Extend.
 func (t *Router) Done() {
 	t.done = true
 	if t.lane != nil {

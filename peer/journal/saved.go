@@ -11,58 +11,58 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Saved gathers the records of a disk for [Log.Restore]. They may come in any order, twice, and with holes. The zero value is
-// an empty disk.
+// Saved collects the records of a data folder for [Log.Restore]. Records may be added in any order, may be duplicates, and may
+// have missing sequence numbers. The zero value represents an empty folder.
 type Saved struct {
-	// Damaged says that records are unreadable which were good at the last start, other than a torn tail.
+	// Damaged means that some records are unreadable that were intact at the last startup. A torn final write does not count.
 	Damaged bool
 
 	runs     []*savedRun
 	byOrigin map[wire.Origin]*savedRun
-	blocks   []savedBlock // bodies are copied to the end of the last
-	note     Record       // the newest
+	blocks   []savedBlock // storage for message bodies; new bodies go into the last block
+	note     Record       // the newest note record
 	values   savedValues
-	latest   *savedRun // that was last looked up
+	latest   *savedRun // caches the result of the last lookup in byOrigin
 
-	limit   int // the log's, in bytes; 0 if nothing is shed (saved_shed.go)
-	weight  int // of the messages that are held
-	shedAt  int // the weight at which the oldest are shed
-	dropped int // how many were shed
+	limit   int // the log's size limit in bytes, set by Fit; 0 disables shedding (saved_shed.go)
+	weight  int // the total weight of the collected messages, in bytes
+	shedAt  int // the weight above which the oldest messages are dropped
+	dropped int // how many messages shed has dropped
 
-	// See InFiles.
+	// InFiles sets catalog and tail if the messages stay on disk.
 	catalog func() *segment.Catalog
 	tail    int
-	logged  savedValues // those among the messages
+	logged  savedValues // the values found in message records, as opposed to the files of values
 }
 
-// savedRun is what a disk has of one origin.
+// savedRun holds the saved messages of one origin.
 type savedRun struct {
 	id       wire.Origin
 	name     string
 	messages []runMessage
-	origin   *Origin // once the log has met it
+	origin   *Origin // nil until Restore has added the origin to the log
 }
 
-// runMessage is a record without its origin. Its times count from 1970 until the run is put in order, and then as the log's.
-// It has no pointers, so the garbage collector does not look at a million of them.
+// runMessage is a saved message of a savedRun. Its times count from the Unix epoch until savedRun.order converts them to log
+// time. It contains no pointers, so the garbage collector need not scan millions of these.
 type runMessage struct {
 	seq               uint64
 	published, before time.Duration
-	block, at, size   uint32 // of its body
-	traced            bool   // its context follows the body
+	block, at, size   uint32 // the body's index in Saved.blocks, its offset in that block, and its length
+	traced            bool   // a trace context follows the body in the block
 }
 
-// savedBlock holds bodies. Most have the size of a full chunk of the log, which takes their memory when it has their messages:
-// memory that is new to the process costs more than all else in a restore.
+// savedBlock stores message bodies. Most blocks have the size of a full chunk, so the log can reuse a block's memory after
+// copying its messages. Reuse matters because getting new memory from the OS is the most expensive part of a restore.
 type savedBlock struct {
 	bytes []byte
-	left  int // how many of its messages have yet to enter the log
+	left  int // how many messages in the block have not yet been copied to the log
 }
 
-// unixEpoch is what the times of records count from, as long as there is no log.
+// unixEpoch is the base of the times in a runMessage until they are converted to log time.
 var unixEpoch = time.Unix(0, 0)
 
-// Add takes a record, and keeps none of its memory. It ignores one that no frame could carry.
+// Add copies what it needs from r, so the caller may reuse r. It ignores a record that is not valid as a wire frame.
 func (s *Saved) Add(r *Record) {
 	if r.Note {
 		s.note = Record{Note: true, Published: r.Published, Body: bytes.Clone(r.Body)}
@@ -81,7 +81,8 @@ func (s *Saved) Add(r *Record) {
 	}
 	m := runMessage{seq: r.Seq, published: r.Published.Sub(unixEpoch), before: r.Before.Sub(unixEpoch)}
 	s.keep(&m, r)
-	if len(run.messages) == cap(run.messages) { // append grows a long list by a quarter, and so copies it five times over
+	// Double the capacity. append grows a long slice by only a quarter, which would copy each element five times.
+	if len(run.messages) == cap(run.messages) {
 		run.messages = slices.Grow(run.messages, len(run.messages))
 	}
 	run.messages = append(run.messages, m)
@@ -91,7 +92,7 @@ func (s *Saved) Add(r *Record) {
 	}
 }
 
-// run is that of a record's origin, or nil if that is malformed.
+// run returns the savedRun for the origin of r, and creates it if necessary. It returns nil if the origin is malformed.
 func (s *Saved) run(r *Record) *savedRun {
 	if s.latest != nil && s.latest.id == r.Origin {
 		return s.latest
@@ -115,7 +116,7 @@ func (s *Saved) run(r *Record) *savedRun {
 	return run
 }
 
-// keep copies the body and the context of a record, and tells m where they are.
+// keep copies the body and the trace context of r into a block, and stores their location in m.
 func (s *Saved) keep(m *runMessage, r *Record) {
 	var last []byte
 	if len(s.blocks) > 0 {
@@ -136,10 +137,10 @@ func (s *Saved) keep(m *runMessage, r *Record) {
 	s.blocks[m.block].bytes = last
 }
 
-// body is that of a message, until it is released.
+// body returns the body of m. It must not be called after m is released.
 func (s *Saved) body(m *runMessage) []byte { return s.blocks[m.block].bytes[m.at : m.at+m.size] }
 
-// context is that of a message; zero if it has none.
+// context returns the trace context of m, or the zero value if m has none.
 func (s *Saved) context(m *runMessage) wire.Context {
 	if !m.traced {
 		return wire.Context{}
@@ -147,14 +148,14 @@ func (s *Saved) context(m *runMessage) wire.Context {
 	return segment.ReadContext(s.blocks[m.block].bytes[m.at+m.size:])
 }
 
-// hold keeps the bodies of messages until each is released.
+// hold increments the reference count of each message's block. release decrements it.
 func (s *Saved) hold(messages []runMessage) {
 	for i := range messages {
 		s.blocks[messages[i].block].left++
 	}
 }
 
-// release returns the memory of a message's block, if that was the last one held in it.
+// release decrements the reference count of the block of m. If the count reaches zero, it returns the block's memory for reuse.
 func (s *Saved) release(m *runMessage) (free []byte) {
 	b := &s.blocks[m.block]
 	b.left--
@@ -165,8 +166,9 @@ func (s *Saved) release(m *runMessage) (free []byte) {
 	return free
 }
 
-// order sorts the messages by number, drops duplicates, and turns their times into the log's. When in doubt a message is
-// younger: of two copies the later counts, and none is older than the one before it. All were published before the start.
+// order sorts the messages by sequence number, drops duplicates, and converts their times to log time. When in doubt it picks
+// the later time: of two duplicates it keeps the later one, and no message is older than its predecessor. It caps all times at
+// just before the peer's start.
 func (run *savedRun) order(started time.Time) {
 	run.sort()
 	instant := func(d time.Duration) time.Duration {
@@ -181,7 +183,7 @@ func (run *savedRun) order(started time.Time) {
 	}
 }
 
-// sort sorts the messages by number, and keeps the later of two copies.
+// sort sorts the messages by sequence number. Of two duplicates, it keeps the one with the later time.
 func (run *savedRun) sort() {
 	slices.SortFunc(run.messages, func(a, b runMessage) int {
 		return cmp.Or(cmp.Compare(a.seq, b.seq), cmp.Compare(b.published, a.published))
@@ -189,10 +191,10 @@ func (run *savedRun) sort() {
 	run.messages = slices.CompactFunc(run.messages, func(a, b runMessage) bool { return a.seq == b.seq })
 }
 
-// last is the newest message, once the run is in order.
+// last returns the newest message. The run must be sorted.
 func (run *savedRun) last() *runMessage { return &run.messages[len(run.messages)-1] }
 
-// byNextMessage is a heap of runs that have messages left. On top is the one whose next message is the oldest.
+// byNextMessage is a min-heap of non-empty runs, ordered by the publication time of their next message.
 type byNextMessage []*savedRun
 
 func newByNextMessage(runs []*savedRun) byNextMessage {
@@ -203,7 +205,7 @@ func newByNextMessage(runs []*savedRun) byNextMessage {
 	return h
 }
 
-// take removes the oldest message of all.
+// take removes and returns the oldest message of all runs.
 func (h *byNextMessage) take() (*savedRun, *runMessage) {
 	run := (*h)[0]
 	m := &run.messages[0]

@@ -7,25 +7,28 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A folder may hold much more than the log, as after its limit was lowered. So Saved sheds the oldest messages while it is being
-// filled. Of those it keeps two kinds, which enter the log and leave it again as they would have:
+// A data folder may hold much more than fits in the log, for example after the size limit was lowered. So Saved drops (sheds)
+// the oldest messages while records are being added. It spares two kinds of old messages, which Restore adds to the log and then
+// evicts in the normal way:
 //
-//   - the winner among the kept messages of each topic, since it may be the last copy of a value;
-//   - the last of each publisher, which gives the publisher its mark, and leaves no hole before the messages that stay.
+//   - The winning kept message of each topic, because it may be the last copy of a value.
+//   - The last of each publisher's old messages. It sets the publisher's high-water mark, and prevents a hole before the
+//     messages that stay.
 
-// shedShare of the log's limit, or of what is held if that is more, is gathered between two sheddings.
+// shedShare sets how often Saved sheds. It sheds again after growing by 1/shedShare of the log's limit, or of its own size if
+// that is larger.
 const shedShare = 4
 
-// Fit makes s hold little more than a log of so many bytes has room for. Call it before Add.
+// Fit limits s to slightly more messages than fit in a log of logBytes bytes. Call it before Add.
 func (s *Saved) Fit(logBytes int) {
 	s.limit = logBytes
 	s.shedAt = logBytes + logBytes/shedShare
 }
 
-// weight is less than what the message counts in the log, so none is shed that would fit.
+// weight returns a lower bound on the size of m in the log, so that shed never drops a message that would fit.
 func (m *runMessage) weight() int { return int(m.size) + EntryBytes }
 
-// shed drops the oldest messages, as long as newer ones fill the log.
+// shed drops the oldest messages for as long as the remaining ones still fill the log.
 func (s *Saved) shed() {
 	all := make([][]runMessage, len(s.runs))
 	weight := 0
@@ -71,7 +74,7 @@ func weightOf(messages []runMessage) (sum int) {
 	return sum
 }
 
-// repack frees the blocks that are less than half used, and moves their bodies to the last.
+// repack frees the blocks that are at most half used, after moving their bodies to the last block.
 func (s *Saved) repack() {
 	used := make([]int, len(s.blocks)-1)
 	for _, run := range s.runs {
@@ -96,7 +99,7 @@ func (s *Saved) repack() {
 	}
 }
 
-// topicWinners has for each topic the kept message that wins, and of its copies the newest.
+// topicWinners maps each topic to its winning kept message. If that message was republished, the map has the newest copy.
 type topicWinners map[string]topicWinner
 
 type topicWinner struct {

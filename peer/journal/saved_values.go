@@ -13,7 +13,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// savedValues is what the files of values have.
+// savedValues collects the winning value of each topic from records on disk.
 type savedValues struct {
 	winners map[string]savedValue // by topic
 	floor   uint64
@@ -25,7 +25,8 @@ type savedValue struct {
 	stamp values.Stamp
 }
 
-// AddValue takes a record from the files of values, and keeps none of its memory. It ignores one that sets no value.
+// AddValue adds a record from the files of values. It copies what it needs, so the caller may reuse r. It ignores a message that
+// sets no value.
 func (s *Saved) AddValue(r *Record) {
 	if r.Note {
 		s.values.floor = max(s.values.floor, valuefile.FloorOf(r.Body))
@@ -37,7 +38,7 @@ func (s *Saved) AddValue(r *Record) {
 func (s *savedValues) add(r *Record) {
 	head, size := keptHead(r.Origin, r.Seq, r.Body)
 	if size == 0 || r.Seq == 0 || r.Seq > wire.MaxSeq || len(r.Body)-size+headSize(&head) > wire.MaxBody {
-		return // a neighbor would refuse it
+		return // not a kept message, or one that a neighbor would reject
 	}
 	stamp := values.StampOf(&head, r.Origin, r.Seq)
 	stamp.Expired = head.TTL > 0 && size == len(r.Body)
@@ -56,20 +57,21 @@ func (s *savedValues) add(r *Record) {
 	s.winners[head.Topic] = v
 }
 
-// headSize is how much of a message a parsed head takes at least.
+// headSize returns the minimum number of bytes that the parsed head h takes in a message.
 func headSize(h *wire.Head) int {
-	size, _ := h.Check() // the parser has checked it
+	size, _ := h.Check() // the parser has already validated h
 	return size
 }
 
-// restore offers the table what the files of values have, and starts their cursor behind that.
+// restore loads the values from the files of values into the table. It then creates the feeder, which saves only later changes.
 func (k *keptValues) restore(saved *savedValues) {
 	k.table.RaiseFloor(saved.floor)
 	k.offerSaved(saved, true)
 	k.feeder = valuefile.NewFeeder(k.table, k.clock.started, k.table.Revision(), saved.floor)
 }
 
-// offerSaved offers the table values from their own files, or from the log's.
+// offerSaved offers saved values to the table. ownFiles is true if they come from the files of values, and false if they come
+// from the log's segments.
 func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 	for _, topic := range slices.Sorted(maps.Keys(saved.winners)) {
 		v := saved.winners[topic]
@@ -80,7 +82,7 @@ func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 	}
 }
 
-// keptHead returns the head of a kept message and its size, which is 0 for any other message.
+// keptHead returns the head of a kept message and the head's size. For any other message the size is 0.
 func keptHead(origin wire.Origin, seq uint64, body []byte) (wire.Head, int) {
 	if !segment.MayKeep(body) {
 		return wire.Head{}, 0
@@ -93,7 +95,7 @@ func keptHead(origin wire.Origin, seq uint64, body []byte) (wire.Head, int) {
 	return head, size
 }
 
-// offerUnkept offers the table a saved message that the log does not keep.
+// offerUnkept offers the value in a saved message to the table, without adding the message to the in-memory log.
 func (k *keptValues) offerUnkept(a *values.Arrival, body []byte) {
 	head, size := keptHead(a.Origin, a.Seq, body)
 	if size == 0 {

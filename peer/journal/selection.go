@@ -9,27 +9,27 @@ import (
 	"hearsay/peer/wire"
 )
 
-// selection is what a reader wants, and what it has had of values.
+// selection holds a reader's filters and options, and tracks which kept values the reader has received.
 type selection struct {
-	filters    []wire.Filter // the topics that it wants; nil selects all
-	changing   *filterSet    // its filters, once Refilter was called; nil until then
-	raw        bool          // it gets every message of the log as it is, and nothing from the table
-	current    bool          // it gets the values that the table has, too
-	deletions  bool          // it gets the table's deletions among the current values
-	recalls    bool          // it began with all that is kept, which includes values that are older than the log
-	lanes      bool          // it gets transient messages too
-	beforeLane bool          // it has read while there was no lane
+	filters    []wire.Filter // the reader's topic filters; nil selects all messages
+	changing   *filterSet    // replaces filters after the first call of Refilter; nil until then
+	raw        bool          // the reader gets every log message unchanged, and nothing from the table of values
+	current    bool          // the reader also gets the table's current values
+	deletions  bool          // the current values include the table's deletions
+	recalls    bool          // the reader came from Log.History, so it also gets values that are older than the log
+	lanes      bool          // the reader also gets transient messages
+	beforeLane bool          // the reader has read before the log of transient messages existed
 
-	seen     values.Seen // the last value that it got of each topic
-	revision uint64      // it has looked at the table's changes up to this revision
-	opening  uint64      // it looks at the changes up to this revision before it reads the log
-	closing  uint64      // it began with the changes up to this revision, and looks at them at the end of the log
+	seen     values.Seen // the last value that the reader received for each topic
+	revision uint64      // the reader has processed the table's changes up to this revision
+	opening  uint64      // the reader processes the table's changes up to this revision before it reads the log
+	closing  uint64      // replaces opening after Reader.CatchUp: the initial values come after the log's messages
 
-	skips   bool      // it has passed over a message
-	skipped []skipped // origins in which its position has yet to pass over messages
-	newest  time.Time // when the newest message was published that it has passed over
+	skips   bool      // the reader has skipped at least one message
+	skipped []skipped // for each origin, the last skipped message that is not yet in a checkpoint
+	newest  time.Time // the publication time of the newest skipped message
 
-	atEnd bool // its last Read has left nothing
+	atEnd bool // the last Read returned all remaining messages
 }
 
 type skipped struct {
@@ -38,29 +38,31 @@ type skipped struct {
 	published time.Duration
 }
 
-// Raw has r get copies of values and values that have lost, too: every message that the peer has taken, and no other.
+// Raw makes r receive exactly the messages that the peer has accepted. They include republished copies of values, and superseded
+// values. r receives nothing from the table of values.
 func (r *Reader) Raw() { r.selection.raw = true }
 
-// CatchUp has r get the current values after the messages that wait for it, so that they replace none of those.
+// CatchUp makes r receive the current values after its backlog of messages, not before. Otherwise the current values would hide
+// older values in the backlog.
 func (r *Reader) CatchUp() {
 	r.selection.closing = r.selection.opening
 	r.selection.opening = 0
 }
 
-// SelectDeletions has r get the deletions that the table remembers among the current values.
+// SelectDeletions makes r receive the table's deletions together with the current values.
 func (r *Reader) SelectDeletions() { r.selection.deletions = true }
 
-// Opening reports whether r has yet to read current values with which it began.
+// Opening reports whether r has yet to read some of its initial current values.
 func (r *Reader) Opening() bool {
 	return r.selection.revision < max(r.selection.opening, r.selection.closing)
 }
 
-// matches reports whether filters select a topic. Without any they select all that are not hidden.
+// matches reports whether one of the filters matches topic. An empty list matches every topic that is not hidden.
 func matches(filters []wire.Filter, topic string, hidden bool) bool {
 	return len(filters) == 0 && !hidden || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
 }
 
-// skip notes that r has passed over a message. The next checkpoint moves its position.
+// skip records that r has skipped the message e. The next checkpoint advances the position of r past e.
 func (r *Reader) skip(o *Origin, e *Entry) {
 	r.selection.skips = true
 	if r.tracking.active {
@@ -79,7 +81,7 @@ func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
 	r.tracking.checkpointDue = true
 }
 
-// passSkipped hands what r has passed over to its next checkpoint.
+// passSkipped adds the messages that r has skipped to its next checkpoint.
 func (r *Reader) passSkipped() {
 	s := &r.selection
 	for _, k := range s.skipped {

@@ -9,17 +9,17 @@ import (
 	"hearsay/peer/internal/loss"
 )
 
-// store is the messages that a log keeps, and their origins. It keeps a message if memory or the files do, and answers the
-// questions that concern both. It knows no reader.
+// store holds the messages that a log retains, and their origins. A message is retained if it is in memory or on disk, and store
+// answers the queries that involve both. It has no knowledge of readers.
 type store struct {
-	memory  memory      // the chunks
+	memory  memory      // the in-memory chunks
 	origins originTable // the publishers of the messages
-	files   *fileStore  // the messages in the data folder; nil unless older ones are read from there
-	custody custody     // which of the messages no other peer may have
+	files   *fileStore  // the messages in the data folder; nil if the log does not read from disk
+	custody custody     // tracks which local messages no neighbor has acknowledged
 }
 
-// nextStored returns the first run in the files that a cursor may have to read there: one that follows a number, and has a
-// message since a time.
+// nextStored returns the first run of messages of o that a cursor may have to read from disk. The run follows sequence number
+// after, and has a message published at or after since.
 func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
 	if after >= o.left || o.leftAt < since {
 		return segment.Run{}, false
@@ -33,25 +33,26 @@ func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segmen
 	return segment.Run{}, false
 }
 
-// nextInFiles returns the run of the files that comes next for a cursor, unless a message in memory comes before it. The cursor
-// passes over those that have one of the flags in skips.
+// nextInFiles is like nextStored, but returns false if the cursor must first read an earlier message from memory. An in-memory
+// message with one of the flags in skips does not count, because the cursor skips it.
 func (s *store) nextInFiles(o *Origin, after uint64, since time.Duration, skips Flags) (segment.Run, bool) {
 	run, ok := s.nextStored(o, after, since)
 	if ok && run.First > after+1 {
 		before := s.memory.highestBelow(o, run.First)
 		ok = before == nil || before.Seq <= after || before.Published < since || before.Flags&skips != 0
 	}
-	run.Last = min(run.Last, o.Upto) // a message with an id is saved before it is published
+	// The disk can be ahead of the log, because a message with an idempotency key is saved before it is published.
+	run.Last = min(run.Last, o.Upto)
 	return run, ok
 }
 
-// inFiles reports whether a cursor has to read some of an origin in the files.
+// inFiles implements [Log.InFiles].
 func (s *store) inFiles(o *Origin, after uint64, since time.Duration) bool {
 	_, ok := s.nextStored(o, after, since)
 	return ok
 }
 
-// keepsBefore reports whether a message between a number and e is kept. Of the files, only runs since a time count.
+// keepsBefore implements [Log.KeepsBefore].
 func (s *store) keepsBefore(o *Origin, e *Entry, after uint64, since time.Duration) bool {
 	if run, ok := s.nextStored(o, after, since); ok && run.First < e.Seq {
 		return true
@@ -64,13 +65,13 @@ func (s *store) keepsBefore(o *Origin, e *Entry, after uint64, since time.Durati
 	return before != nil && before.Seq > after
 }
 
-// keepsLast reports whether the log keeps the last message of an origin.
+// keepsLast reports whether the last message of o is in memory or on disk.
 func (s *store) keepsLast(o *Origin) bool {
 	_, last := s.memory.at(o.Last)
 	return last != nil || o.stock.Has(o.Upto)
 }
 
-// runs lists the first and the last message of each run that is kept of an origin, without Late ones.
+// runs implements [Log.Runs].
 func (s *store) runs(o *Origin) (runs [][2]uint64) {
 	for _, e := range s.memory.messagesOf(o) {
 		switch last := len(runs) - 1; {
@@ -98,7 +99,7 @@ func (s *store) runs(o *Origin) (runs [][2]uint64) {
 	return joined
 }
 
-// keptFrom returns the first message from a number on that is kept, and when the one before it was published.
+// keptFrom implements [Log.KeptFrom].
 func (s *store) keptFrom(o *Origin, seq uint64) (first uint64, before time.Duration) {
 	first, before = o.Upto+1, o.Published
 	if run, ok := s.nextStored(o, max(seq, 1)-1, loss.LongAgo); ok {
@@ -115,7 +116,7 @@ func (s *store) keptFrom(o *Origin, seq uint64) (first uint64, before time.Durat
 	return first, before
 }
 
-// count is how many messages are kept. One that both memory and the files have counts once.
+// count returns the number of retained messages. A message that is both in memory and on disk counts once.
 func (s *store) count() uint64 {
 	count := uint64(s.memory.messages)
 	if s.files == nil {
@@ -135,7 +136,7 @@ func (s *store) count() uint64 {
 	return count
 }
 
-// size is how many bytes are kept and may be. The limit of the files takes the place of memory's.
+// size returns the log's size and its size limit in bytes. If there is a data folder, the folder's limit replaces memoryLimit.
 func (s *store) size(memoryLimit int) (bytes, limit int64) {
 	if s.files != nil {
 		return max(s.files.catalog.Weight, int64(s.memory.bytes)), s.files.catalog.Limit
@@ -143,7 +144,7 @@ func (s *store) size(memoryLimit int) (bytes, limit int64) {
 	return int64(s.memory.bytes), int64(memoryLimit)
 }
 
-// storeView is a store as package loss sees it.
+// storeView adapts a store to the interface loss.Log.
 type storeView store
 
 func (s *store) view() *storeView { return (*storeView)(s) }

@@ -1,6 +1,6 @@
 package journal
 
-// unread is how many messages wait for r.
+// unread implements [Log.Unread].
 func (w *walker) unread(r *Reader) uint64 {
 	if r.loss.Waits() {
 		return 0
@@ -23,22 +23,23 @@ func (w *walker) unread(r *Reader) uint64 {
 	return n
 }
 
-// heldBack is a count of the messages of one origin that a cursor has passed, and that wait for history before them. To count
-// them takes a walk. Readers that wait for the same history are all at the end of the log, so they share one.
+// heldBack caches the number of an origin's messages that a cursor has passed without reading, because they must wait for
+// backfill. Counting them takes a walk through the origin's messages. Readers that wait for the same backfill are all at the end
+// of the log, so they can share one cached count.
 type heldBack struct {
 	question heldBackQuestion
 	count    uint64
 }
 
-// heldBackQuestion is all that such a count depends on.
+// heldBackQuestion is the cache key of a heldBack count. It has all inputs that the count depends on.
 type heldBackQuestion struct {
-	limit   uint64 // the last message that the reader may read
+	limit   uint64 // the highest sequence number that the reader may read
 	cursor  Place  // the reader's place
-	added   uint64 // how many messages the log has taken
-	evicted uint64 // how many bytes have left the log
+	added   uint64 // the total number of messages added to the log
+	evicted uint64 // the total number of bytes dropped from memory
 }
 
-// countHeldBack is how many messages of o lie before a cursor, and have a number above limit.
+// countHeldBack returns the number of messages of o that lie before cursor and have a sequence number above limit.
 func (mem *memory) countHeldBack(o *Origin, limit uint64, cursor Place) uint64 {
 	question := heldBackQuestion{limit, cursor, mem.appended.all + uint64(mem.prepended), mem.evictedBytes}
 	if o.heldBack != nil && o.heldBack.question == question {
@@ -57,7 +58,7 @@ func (mem *memory) countHeldBack(o *Origin, limit uint64, cursor Place) uint64 {
 	return count
 }
 
-// unreadInFiles is unread for a reader of pages.
+// unreadInFiles implements unread for a reader that is reading from disk.
 func (w *walker) unreadInFiles(r *Reader) (count uint64) {
 	for o := range w.store.origins.all {
 		after, since := r.need(o)
@@ -70,7 +71,8 @@ func (w *walker) unreadInFiles(r *Reader) (count uint64) {
 	return count + w.unreadHistory(r)
 }
 
-// unreadHistory counts the history in memory that r has yet to read, and that neither the files nor the numbers above them cover.
+// unreadHistory counts the backfilled messages in memory that r has yet to read, and that unreadInFiles has not counted. Those
+// are the messages that are not on disk and have a sequence number up to Origin.left.
 func (w *walker) unreadHistory(r *Reader) (count uint64) {
 	for _, c := range w.store.memory.chunks[:w.store.memory.find(middle)] {
 		for i := range c.entries {

@@ -7,23 +7,23 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Unsaved is the cursor that feeds a disk. It yields every message that enters the log after the restore, at either end and in
-// the order in which they came. Unlike a [Reader] it waits at no hole.
+// Unsaved is the cursor that yields the messages to write to disk. It yields every message that is added after the restore,
+// whether new or backfilled. Each kind is yielded in order of arrival. Unlike a [Reader], it does not wait at holes.
 type Unsaved struct {
-	Evicted    uint64 // messages that left the log before the cursor came to them
-	Own        uint64 // messages of this peer that the cursor is past
-	OwnEvicted uint64 // of these, how many it did not yield
+	Evicted    uint64 // how many messages were evicted before the cursor reached them
+	Own        uint64 // how many of this peer's own messages the cursor has passed
+	OwnEvicted uint64 // how many of the messages counted in Own were evicted instead of yielded
 
-	at       Place  // of the next new message
-	appended uint64 // how many new messages lie before that
+	at       Place  // the place of the next new message
+	appended uint64 // how many new messages the cursor has passed
 
-	front     Place  // the chunk of the next message of history, and its index in the order in which they came
-	prepended uint64 // how many messages of history came before that
+	front     Place  // the chunk of the next backfilled message, and that message's index in order of arrival
+	prepended uint64 // how many backfilled messages the cursor has passed
 
 	notes loss.Recorder
 }
 
-// nextMessage fills r with the next message to save, and reports whether there is one. The log's times count from started.
+// nextMessage fills r with the next message to save, and reports whether there is one. started is log time zero.
 func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 	for {
 		c, e := u.nextAppended(&s.memory)
@@ -56,7 +56,7 @@ func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 	}
 }
 
-// nextAppended moves u behind the next new message, and returns that; nil if there is none.
+// nextAppended returns the next new message and advances u past it. It returns nil if there is none.
 func (u *Unsaved) nextAppended(mem *memory) (*Chunk, *Entry) {
 	if u.appended == mem.appended.all {
 		return nil, nil
@@ -77,7 +77,7 @@ func (u *Unsaved) nextAppended(mem *memory) (*Chunk, *Entry) {
 	return c, e
 }
 
-// skipTo counts the new messages before a point as evicted, if u has not passed them.
+// skipTo advances the counters of u to t, and counts the new messages in between as evicted.
 func (u *Unsaved) skipTo(t tally) {
 	u.Evicted += t.all - u.appended
 	u.OwnEvicted += t.own - u.Own
@@ -85,7 +85,7 @@ func (u *Unsaved) skipTo(t tally) {
 	u.Own = t.own
 }
 
-// nextPrepended is nextAppended for history.
+// nextPrepended returns the next backfilled message and advances u past it. It returns nil if there is none.
 func (u *Unsaved) nextPrepended(mem *memory) (*Chunk, *Entry) {
 	if u.prepended == uint64(mem.prepended) {
 		return nil, nil
@@ -108,14 +108,14 @@ func (u *Unsaved) nextPrepended(mem *memory) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// newBytes is how many bytes of new messages u has yet to pass.
+// newBytes implements [Log.UnsavedBytes].
 func (u *Unsaved) newBytes(mem *memory) int {
 	at := u.at
 	mem.next(&at)
 	return mem.behind(at)
 }
 
-// historyBytes is how many bytes of history u has yet to pass, to the chunk.
+// historyBytes implements [Log.UnsavedHistory].
 func (u *Unsaved) historyBytes(mem *memory) int {
 	i := mem.find(u.front.chunk+1) - 1
 	if i < 0 || u.prepended == uint64(mem.prepended) {

@@ -6,10 +6,12 @@ import (
 	"hearsay/internal/segment"
 )
 
-// When a disk fails or hangs, memory fills with messages that no file has, and the oldest leave it. A restart would find those
-// missing, and fetch them. So they become holes at once, as damaged records do.
+// When a disk fails or hangs, memory fills with unsaved messages, and the oldest are evicted. After a restart, the peer would
+// find them missing and fetch them from neighbors. To get the same result without a restart, the log opens holes for them
+// immediately, as it does for damaged records.
 
-// leaveUnsaved is called for a message that leaves memory, and that the files lack. It is awaited again if they would keep it.
+// leaveUnsaved is called when a message that is not on disk is dropped from memory. It opens a hole for the message, unless the
+// data folder would not retain the message anyway.
 func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
 	if e.Flags&Late != 0 || fs.evidence.HasExpired(e.Published) || fs.date(e.Published) < fs.catalog.Horizon {
 		return
@@ -23,7 +25,8 @@ func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
 	}
 }
 
-// widenHole adds a message to the holes of damage next to it, and reports whether there are any.
+// widenHole extends an adjacent hole to include e, and reports whether it did. It extends only holes that are caused by damage
+// and are still awaited.
 func (o *Origin) widenHole(e *Entry) bool {
 	below := o.below(e.Seq)
 	above := o.below(e.Seq + 1)
@@ -49,8 +52,8 @@ func (o *Origin) widenHole(e *Entry) bool {
 
 func (h *Hole) awaitsDamage() bool { return h.Damage && h.Awaited }
 
-// closeHoles takes what the files have out of the holes of damage. A message may have been on its way to the disk when it left
-// memory, and a disk may give again what it has refused.
+// closeHoles removes the messages that are now on disk from the holes caused by damage. A message may have been in the write
+// queue when it was dropped from memory. A failed read may also succeed later.
 func (o *Origin) closeHoles() {
 	mended := func(h Hole) bool { return h.Damage && o.stock.Count(h.Low+1, h.High) > 0 }
 	if !slices.ContainsFunc(o.holes, mended) {

@@ -6,24 +6,24 @@ import (
 	"hearsay/peer/internal/values"
 )
 
-// This file tells the table what the log still carries, so that it finds the values that are due for a copy. Only
-// neighbors of earlier releases need those.
+// This file finds the values that must be republished as copies, because their last message will soon be evicted from the log.
+// Only neighbors that run earlier releases need those copies.
 
-// Horizon says which values are due for a copy.
+// Horizon defines when a value must be republished as a copy. Either condition is enough.
 type Horizon struct {
-	Age   time.Duration // those that were last carried so long ago, or longer
-	Bytes int           // those that were followed by so many bytes of the log
+	Age   time.Duration // the value's last message is at least this old
+	Bytes int           // this many bytes were added to the log after the value's last message
 }
 
-// Due is a list of values that were due for a copy when it was made.
+// Due lists the values that needed republishing when the list was made.
 type Due struct {
 	due values.Due
 }
 
-// Len is how many values are left, at most.
+// Len returns an upper bound on the number of values left in the list.
 func (d *Due) Len() int { return d.due.Len() }
 
-// oldestCarried is a time since which every value was carried. It reports false if there are no values.
+// oldestCarried implements [Log.OldestCarried].
 func (k *keptValues) oldestCarried() (time.Time, bool) {
 	oldest, some := k.table.OldestCarried()
 	if !some {
@@ -32,7 +32,7 @@ func (k *keptValues) oldestCarried() (time.Time, bool) {
 	return k.clock.started.Add(min(oldest, k.clock.now())), true
 }
 
-// due lists the values that are due for a copy, by what a store still has.
+// due implements [Log.DueValues].
 func (k *keptValues) due(h Horizon, s *store) Due {
 	byBytes := s.memory.followedBy(h.Bytes)
 	if s.files != nil {

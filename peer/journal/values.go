@@ -9,28 +9,29 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file feeds the table of kept values, which package values has. Every body that enters the log is offered to it.
+// This file feeds the table of kept values (retained messages), which package values implements. Every kept message that is
+// added to the log is offered to the table.
 
 const (
-	// MaxValues is how many topics may have a value.
+	// MaxValues is the maximum number of topics that have a value.
 	MaxValues = values.MaxValues
-	// DeletionLife is how long a deletion is remembered at least, while there are no more than 100,000.
+	// DeletionLife is the minimum time for which the table remembers a deletion, as long as it has at most 100,000 deletions.
 	DeletionLife = values.DeletionLife
 )
 
-// ErrTooManyValues is what the errors of NextVersion wrap.
+// ErrTooManyValues is wrapped by the errors that [Log.NextVersion] returns.
 var ErrTooManyValues = values.ErrFull
 
-// ValueState says whether a peer's values may be read.
+// ValueState says whether a peer's table of values is complete enough to be read.
 type ValueState string
 
 // The states of a table.
 const (
-	// ValuesComplete means that the peer has all that a neighbor with a complete table had, or was the first of its mesh.
+	// ValuesComplete means that the peer has synced with a neighbor whose table was complete, or was the first peer of its mesh.
 	ValuesComplete = ValueState(rounds.Complete)
-	// ValuesAlone means that the peer has no neighbor. It answers with what it has, and others may know more.
+	// ValuesAlone means that the peer has no neighbor. It answers from its own table, but other peers may have newer values.
 	ValuesAlone = ValueState(rounds.Alone)
-	// ValuesLoading means that other peers have values which have yet to come.
+	// ValuesLoading means that other peers have values that this peer has not yet received.
 	ValuesLoading = ValueState(rounds.Loading)
 	// ValuesOverflowed means that other peers have values for which the table has no room.
 	ValuesOverflowed = ValueState(rounds.Overflowed)
@@ -57,17 +58,18 @@ type ValueStats struct {
 	Sent     uint64     `json:"sent"`            // Values that it sent when asked
 }
 
-// keptValues feeds the table of values from the messages that enter the log and from the disk, and turns values into messages
-// again. It knows no reader.
+// keptValues updates the table of values from new log messages and from disk, and converts values back to Messages. It has no
+// knowledge of readers.
 type keptValues struct {
-	table     *values.Table     // a lane shares that of its log
-	clock     *logClock         // dates the values
-	feeder    *valuefile.Feeder // feeds the files of values; nil unless the log was restored
-	transient bool              // it belongs to a lane, whose messages carry no value for other peers
+	table  *values.Table     // shared by the main log and the log of transient messages
+	clock  *logClock         // converts publication times to wall-clock time
+	feeder *valuefile.Feeder // yields the changes to save to disk; nil unless the log was restored
+	// transient is true in the log of transient messages. Its messages do not count as carrying a value to other peers.
+	transient bool
 }
 
-// Version orders the values and deletions of one topic: of two, the one whose text is greater wins, at every peer. It is opaque
-// otherwise, and empty for a message that is not kept.
+// Version returns a string that orders the values and deletions of one topic. At every peer, the message with the greater string
+// wins. The string is otherwise opaque. It is empty for a message that is not kept.
 func (m *Message) Version() string {
 	if m.version == 0 {
 		return ""
@@ -75,10 +77,10 @@ func (m *Message) Version() string {
 	return values.Stamp{Version: m.version, Origin: m.Origin, Seq: m.Seq, Expired: m.expired}.String()
 }
 
-// shownAt is the place of the first message that shows v to readers.
+// shownAt returns the place of the first log message that delivers v to readers.
 func shownAt(v *values.Value) Place { return Place{uint32(v.ShownAt >> 32), uint32(v.ShownAt)} }
 
-// messageOf is the message that set a value.
+// messageOf returns the message that set v.
 func (k *keptValues) messageOf(v *values.Value) Message {
 	m := Message{
 		Origin: v.Origin, Seq: v.Seq, Name: v.Name, Hops: v.Hops, Context: v.Context,
@@ -91,7 +93,8 @@ func (k *keptValues) messageOf(v *values.Value) Message {
 	return m
 }
 
-// admit finds the head of a message that enters the log, and offers a kept value to the table.
+// admit parses the head of a message that is being added to the log. If the message is a kept one, admit offers its value to the
+// table.
 func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	size := o.sealer.HeadLen(m.Body, m.Seq)
 	if size == 0 || wire.SimpleTopic(m.Body[:size]) != nil {
@@ -128,7 +131,8 @@ func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	}
 }
 
-// addTraffic counts a message that pushes those with values toward the end of the log.
+// addTraffic adds the size of m to the table's traffic counter. The counter shows how close the messages with values are to
+// eviction.
 func (k *keptValues) addTraffic(m *wire.Msg) {
 	if !k.transient {
 		k.table.AddTraffic(len(m.Body) + EntryBytes)
@@ -144,7 +148,7 @@ func (k *keptValues) matching(filters []wire.Filter) []Message {
 			list[len(list)-1].Current = true
 		}
 	}
-	if len(filters) == 1 && wire.CheckTopic(filters[0].String()) == nil { // it has no wildcard
+	if len(filters) == 1 && wire.CheckTopic(filters[0].String()) == nil { // the filter has no wildcard
 		add(k.table.Get(filters[0].String()))
 		return list
 	}
@@ -156,7 +160,7 @@ func (k *keptValues) matching(filters []wire.Filter) []Message {
 	return list
 }
 
-// matchingMany returns the values of the topics that match one of any number of filters.
+// matchingMany implements [Log.ValuesOfMany].
 func (k *keptValues) matchingMany(filters []wire.Filter) (list []Message) {
 	add := func(v *values.Value) {
 		if v != nil && !v.Deleted() {
@@ -183,7 +187,7 @@ func (k *keptValues) matchingMany(filters []wire.Filter) (list []Message) {
 	return list
 }
 
-// stats counts the table.
+// stats returns the counters of the table.
 func (k *keptValues) stats() ValueStats {
 	s := k.table.Stats()
 	return ValueStats{
@@ -193,7 +197,7 @@ func (k *keptValues) stats() ValueStats {
 	}
 }
 
-// forgotten is a version above that of each deletion that the table has forgotten, or empty.
+// forgotten implements [Log.Forgotten].
 func (k *keptValues) forgotten() string {
 	if k.table.Floor() == 0 {
 		return ""
@@ -201,7 +205,7 @@ func (k *keptValues) forgotten() string {
 	return values.Stamp{Version: k.table.Floor() + 1}.String()
 }
 
-// replacedBy is the ID of the value or deletion that wins against a kept message, or empty.
+// replacedBy implements [Log.ReplacedBy].
 func (k *keptValues) replacedBy(h *wire.Head, origin wire.Origin, seq uint64) string {
 	v := k.table.Get(h.Topic)
 	if v == nil || !v.Beats(values.StampOf(h, origin, seq)) {

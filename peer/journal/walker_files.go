@@ -7,17 +7,18 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A reader whose next message of some origin has left memory reads pages, until no origin is left there. Then it reads what
-// memory has, by time. An origin that ended before a message was published comes before that, wherever the two lie.
+// If a reader's next message of some origin is no longer in memory, the reader reads pages from disk until it needs nothing more
+// from there. Then it reads the messages in memory, in order of publication. If an origin ended before a message was published,
+// the reader gets that whole origin before the message, whether they are in memory or on disk.
 
-// hasInFiles reports whether the files have a message of o that r may read, now or after some in memory.
+// hasInFiles reports whether the disk has a message of o that r may read, either now or after some in-memory messages.
 func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
 	after, since := r.need(o)
 	run, ok := w.store.nextStored(o, after, since)
 	return ok && run.First <= r.readableUpTo(o)
 }
 
-// followMoves has r turn to the files if its messages have moved there.
+// followMoves switches r to reading from disk if its next messages have moved from memory to disk.
 func (w *walker) followMoves(r *Reader) {
 	if !r.files.pages.moved(w.store.files) || r.files.pages.Open() {
 		return
@@ -31,7 +32,8 @@ func (w *walker) followMoves(r *Reader) {
 	}
 }
 
-// plan decides what r reads next of some origins: it asks for a page, or returns messages in memory.
+// plan decides what r reads next from the origins in ready. It either requests a page from disk and returns nil, or returns the
+// places of in-memory messages.
 func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	cutAt, cut := r.files.takeCut()
 	r.files.active = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
@@ -44,15 +46,16 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.guess()) > cutAt })
 	}
 	if places := w.readableByTime(r, inMemory); len(places) > 0 {
-		r.files.early = true // the files may have older ones
+		r.files.early = true // the disk may have older messages
 		return w.beforeFiles(r, inMemory, places)
 	}
 	r.files.request(w.store.files, f, min(w.store.memory.oldest(), w.store.memory.oldestHistory()))
 	return nil
 }
 
-// beforeFiles cuts a list of places in memory, which is ordered by time, where one of its origins ends that goes on in the files.
-// It leaves one place at least, since times may go back a little.
+// beforeFiles truncates places, which is sorted by time, so that r returns to the disk in time. It cuts at the earliest end time
+// among the origins that still have unread messages on disk. It keeps at least one place, because timestamps can go back
+// slightly.
 func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Place {
 	horizon := loss.Century
 	for _, o := range origins {
@@ -68,7 +71,8 @@ func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Pla
 	return places
 }
 
-// fetchFor returns the fetch for the origins whose next message is in the files, and those whose next one is in memory.
+// fetchFor returns a fetch for the origins whose next message is on disk, and a list of the origins whose next message is in
+// memory.
 func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Origin) {
 	s := w.store.files
 	f = s.newFetch()
@@ -94,7 +98,7 @@ func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Ori
 	return f, inMemory
 }
 
-// nextPaged returns the next message of the reader's page; nil at its end.
+// nextPaged returns the next message of the reader's page, or nil at the end of the page.
 func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
 	for f := r.files.pages.fetch; ; {
 		c, e, s := r.files.pages.take(w.store.files)
@@ -119,8 +123,8 @@ func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
 	}
 }
 
-// skipOlderInMemory moves r behind the messages below a number that memory has, if those lie before its time. Otherwise they would
-// count as missed together with a hole that follows them.
+// skipOlderInMemory advances r past the in-memory messages of o with sequence numbers less than below, if they were published
+// before the reader's start time. Otherwise they would be counted as missed, together with a hole that follows them.
 func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	m := r.upTo(o)
 	if m.marked || below <= m.seq+1 {
@@ -131,7 +135,8 @@ func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	}
 }
 
-// passOver moves r over messages in the files that it does not want, from a number up to e, as if they were one.
+// passOver advances r past the messages on disk from sequence number first to e.Seq, which r does not want. It treats the range
+// as one message.
 func (w *walker) passOver(r *Reader, o *Origin, e Entry, first uint64) {
 	last := e.Seq
 	e.Seq = first
