@@ -2,8 +2,8 @@ package segment
 
 import "fmt"
 
-// Audit reports an error unless the disk still has each segment from a number on, with all its synced bytes. A saver does not notice
-// otherwise that closed files were deleted under it.
+// Audit checks that every segment numbered from or higher still exists and has all its synced bytes. Without this check, a saver
+// does not notice that another process has deleted or truncated its closed files.
 func Audit(s *Saver, from uint64) error {
 	files, err := s.disk.List()
 	if err != nil {

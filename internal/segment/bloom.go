@@ -8,17 +8,20 @@ import (
 	"hearsay/peer/wire"
 )
 
-// bloom is a Bloom filter of the topics in a block, and of their prefixes by levels. Its length is a power of two.
+// bloom is a Bloom filter of the topics in a block. It also contains each prefix of a topic that ends at a level boundary. Its
+// length is a power of two.
 type bloom []byte
 
 const (
-	// bloomShare of a block is the size of its filter, before that is folded: 20 bits for each message of 100 B.
+	// A filter starts with 1/bloomShare of the block's size, before take shrinks it. That is about 20 bits for each message with
+	// a 100-byte payload.
 	bloomShare = 64
-	// bloomProbes bits stand for a prefix. With a quarter of all bits set, one block in 256 is read in vain.
+	// bloomProbes is the number of bits set for each prefix. If a quarter of all bits are set, the false positive rate is 1 in
+	// 256.
 	bloomProbes = 4
 	minBloom    = 8
 
-	// These are FNV-1a's. The hash is in the index files, so it must be the same in every run.
+	// These are the constants of the FNV-1a hash. Index files depend on the hash, so it must be the same in every run.
 	hashStart = 14695981039346656037
 	hashPrime = 1099511628211
 )
@@ -27,7 +30,8 @@ func newBloom(blockBytes int) bloom {
 	return make(bloom, max(minBloom, 1<<bits.Len(uint(blockBytes-1))/bloomShare))
 }
 
-// addTopicOf adds what may be the topic of a body. It does not look at the seal: a filter may say too much.
+// addTopicOf adds the topic of a message body to the filter. It does not verify the seal of the body's head, so it may add text
+// that only looks like a topic. A false positive is harmless.
 func (b bloom) addTopicOf(body []byte) {
 	if len(body) == 0 || body[0] != '@' {
 		return
@@ -48,7 +52,7 @@ func (b bloom) addTopicOf(body []byte) {
 	b.add(hash)
 }
 
-// prefixHash is that of the levels of a filter before its first wildcard. It reports false if the filter begins with one.
+// prefixHash returns the hash of the levels of f before its first wildcard. It returns false if f starts with a wildcard.
 func prefixHash(f wire.Filter) (uint64, bool) {
 	prefix := f.String()
 	if at := strings.IndexAny(prefix, "+#"); at == 0 {
@@ -63,7 +67,7 @@ func prefixHash(f wire.Filter) (uint64, bool) {
 	return hash, true
 }
 
-// spread makes each quarter of a hash depend on all of it.
+// spread mixes a hash, so that each of its four 16-bit parts depends on all input bits.
 func spread(hash uint64) uint64 {
 	high, low := bits.Mul64(hash, 0x9e3779b97f4a7c15)
 	return high ^ low
@@ -88,14 +92,14 @@ func (b bloom) mayHave(hash uint64) bool {
 	return true
 }
 
-// take returns a copy that is as small as its content allows, and empties b.
+// take returns a copy of b, shrunk as far as its content allows, and clears b.
 func (b bloom) take() bloom {
 	set := 0
 	for _, c := range b {
 		set += bits.OnesCount8(c)
 	}
 	size := len(b)
-	for size > minBloom && set <= size { // at most a quarter of the bits of one half
+	for size > minBloom && set <= size { // after halving, at most a quarter of the bits are set
 		size /= 2
 	}
 	folded := make(bloom, size)

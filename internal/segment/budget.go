@@ -10,30 +10,33 @@ import (
 	"time"
 )
 
-// The folder keeps the newest messages that fit the budget, by the time of their publication. It gets them in any order: history
-// comes newest first, between live messages. Yet only the first segment can be deleted, or the gap would look like damage.
+// The folder keeps the most recently published messages that fit the budget, which is its size limit. Messages are saved in any
+// order, because backfill arrives newest first and is mixed with live messages. But only the first segment may be deleted,
+// because a gap in the segment numbers would look like damage.
 //
-//   - The first segment is outdated when messages that are newer than all of its own fill the budget.
-//   - Until then older messages pile up behind it. When the folder is crowded, the saver copies those messages of the first segment
-//     that are not outdated to the open one. Once they are synced, the first segment may go.
-//   - Notes, damage and the rest of a small file's block outdate no message. They only crowd the folder, and copying leaves them out.
+//   - The first segment is outdated when the budget is filled by messages that are newer than all of its own.
+//   - Until then, older messages accumulate in later segments. When the folder is crowded (see crowdedAt), the saver copies the
+//     messages of the first segment that are not outdated to the open segment. Once the copies are synced, it may delete the
+//     first segment.
+//   - Notes, damaged bytes and the unused part of a small file's disk block do not make a message outdated. They only count
+//     toward crowding, and are not copied.
 
 const (
-	// crowdedAt is how many budgets make a folder crowded. A new peer's history and the messages that outdate it just fit, so it
-	// copies next to nothing. Copying through a whole folder frees about half of it.
+	// A folder is crowded when it holds crowdedAt times its budget. A new peer's backfill and the messages that replace it just
+	// fit in that space, so such a peer copies almost nothing. Compacting every segment once frees about half of the folder.
 	crowdedAt = 2
-	// quantiles is into how many parts of equal weight the messages of a segment are divided by their age. So at most one part
-	// of each segment is taken for older than it is.
+	// quantiles is the number of equally heavy groups into which a segment's messages are divided by age. Each group gets the
+	// time of its oldest message. So at most one group of each segment is wrongly treated as older than a given time.
 	quantiles = 16
 )
 
-// dated is the weight of messages that were published at a time, or later.
+// dated is the total weight of a group of messages that were published at or after a time.
 type dated struct {
-	at     int64 // in the core's time, as nanoseconds since 1970
+	at     int64 // core time, in Unix nanoseconds
 	weight int64
 }
 
-// ages is how old the messages of a closed segment are, the newest first. Unused parts have no weight.
+// ages is a histogram of the publication times in a closed segment, newest first. Unused elements have zero weight.
 type ages [quantiles]dated
 
 func (a *ages) oldest() (at int64) {
@@ -45,10 +48,10 @@ func (a *ages) oldest() (at int64) {
 	return at
 }
 
-// ageTally gathers the ages of one segment.
+// ageTally collects the publication times of one segment's messages, to compute Segment.ages.
 type ageTally struct {
 	messages []dated
-	synced   int // how many of those are on the disk
+	synced   int // how many elements of messages are synced to disk
 }
 
 func (t *ageTally) add(at, weight int64) {
@@ -61,7 +64,7 @@ func (t *ageTally) add(at, weight int64) {
 
 func (t *ageTally) markSynced() { t.synced = len(t.messages) }
 
-// finish sets the ages of a segment from its synced messages, and begins anew.
+// finish sets segment.ages from the synced messages, and resets t.
 func (t *ageTally) finish(segment *Segment) {
 	messages := t.messages[:t.synced]
 	var total int64
@@ -83,7 +86,7 @@ func (t *ageTally) finish(segment *Segment) {
 
 func newestFirst(a, b dated) int { return cmp.Compare(b.at, a.at) }
 
-// budget is how much the folder keeps now.
+// budget returns how many bytes the folder may keep now. Until the saver has settled, that is at least what it found at startup.
 func (s *Saver) budget() int64 {
 	if s.settled() || s.stuck() {
 		return s.limit
@@ -91,10 +94,12 @@ func (s *Saver) budget() int64 {
 	return max(s.limit, s.retention.weightFound)
 }
 
-// stuck reports whether the disk has not let the peer settle. If it is full, a lower budget is the remedy.
+// stuck reports whether settleTime is over, but a disk error keeps the saver from settling. The disk may be full, so the saver
+// must then apply the lower budget to free space.
 func (s *Saver) stuck() bool { return s.retention.settling && !s.settled() && s.status.Err != nil }
 
-// firstIsOutdated reports whether the other segments fill the budget with messages that are no older than the first one's.
+// firstIsOutdated reports whether the other segments fill the budget with messages that are at least as new as the newest
+// message of the first segment.
 func (s *Saver) firstIsOutdated() bool {
 	newest := int64(math.MinInt64)
 	if at := s.segments[0].newest; !at.IsZero() {
@@ -111,7 +116,7 @@ func (s *Saver) firstIsOutdated() bool {
 	return newer >= s.budget()
 }
 
-// byAge lists the weights of the segments from an index on, the newest first.
+// byAge returns the age groups of s.segments[from:], newest first.
 func (s *Saver) byAge(from int) (parts []dated) {
 	for i := from; i < len(s.segments); i++ {
 		parts = append(parts, s.segments[i].ages[:]...)
@@ -120,7 +125,8 @@ func (s *Saver) byAge(from int) (parts []dated) {
 	return parts
 }
 
-// filledAt is the time since which so many bytes were published.
+// filledAt returns the time since which room bytes were published, given age groups sorted newest first. It returns
+// math.MinInt64 if the groups weigh less than room.
 func filledAt(parts []dated, room int64) int64 {
 	for _, part := range parts {
 		room -= part.weight
@@ -131,7 +137,7 @@ func filledAt(parts []dated, room int64) int64 {
 	return math.MinInt64
 }
 
-// crowded reports whether the closed segments behind the first one take crowdedAt budgets.
+// crowded reports whether the closed segments after the first one weigh at least crowdedAt times the budget.
 func (s *Saver) crowded() bool {
 	closed := len(s.segments)
 	if s.writing {
@@ -144,14 +150,14 @@ func (s *Saver) crowded() bool {
 	return sum >= crowdedAt*s.budget()
 }
 
-// firstIsCopied reports whether the first segment may go since what it must keep has been copied. A disk that is stuck needs the
-// room before it can take the copies.
+// firstIsCopied reports whether the first segment may be deleted because the messages that are still needed have been copied.
+// The copies must be synced first, unless the saver is stuck: a full disk needs the space before it can store the copies.
 func (s *Saver) firstIsCopied() bool {
 	return s.segments[0].copied && (!s.retention.copiesPending || s.stuck())
 }
 
-// copyFirst adds the messages of the first segment that are not outdated to pending, if the folder is crowded. It reports whether
-// it has done so. The copies do not count as added.
+// copyFirst compacts the first segment if the folder is crowded, and reports whether it did. It appends the segment's messages
+// that are not outdated to s.pending. The copies are not counted in s.added.
 func (s *Saver) copyFirst(now time.Time) bool {
 	t := &s.retention
 	if t.endless || !s.crowded() || s.segments[0].copied || now.Before(t.notBefore) {
@@ -169,7 +175,8 @@ func (s *Saver) copyFirst(now time.Time) bool {
 	return true
 }
 
-// readSince returns the messages of a segment that were published after a time, sealed as records of this run.
+// readSince returns the messages of a segment that were published later than after. They are encoded and sealed as records of
+// the current run.
 func (s *Saver) readSince(segment Segment, after int64) (records []byte, err error) {
 	segment.Err = nil
 	scanner := scanner{disk: s.disk}
@@ -178,12 +185,14 @@ func (s *Saver) readSince(segment Segment, after int64) (records []byte, err err
 	var r Record
 	scanner.begin(&segment, segment.Size)
 	for e := scanner.record(); e != nil; e = scanner.record() {
-		// The restore has dated a message from the future back, and no later than newest.
+		// If a message was dated in the future, the restore has moved its date back to segment.newest or earlier. Do the same
+		// here.
 		at := min(e.nanos()+int64(segment.step-s.skew), segment.newest.UnixNano())
 		if e.kind() != kindMessage || segment.newest.IsZero() || at <= after || !decoder.message(e, time.Unix(0, at), &r) {
 			continue
 		}
-		if segment.extent != nil { // the holds of earlier runs do not reach the copy
+		// Apply the holds now, because they will not apply to a record of the current run.
+		if segment.extent != nil {
 			segment.extent.dating.holdRecord(&r)
 		}
 		r.Unshared = time.Time{}

@@ -11,24 +11,27 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Catalog is what a folder has for readers. It never changes: the saver makes a new one when a block is synced, and when a
-// segment ends, leaves or is found damaged. Extents that have not changed stay the same.
+// Catalog lists the saved messages that readers can read. A Catalog is immutable. The saver makes a new one when a block is
+// synced, and when a segment is closed, retired or found damaged. Unchanged extents keep their pointers from one Catalog to the
+// next.
 type Catalog struct {
 	Extents []*Extent
-	Weight  int64 // what all segments count toward Limit
+	Weight  int64 // the total weight of all segments, which counts toward Limit
 	Limit   int64
-	Horizon int64 // newer messages than these fill the limit
-	Brink   int64 // newer ones than these seven eighths of it
-	Halfway int64 // and newer ones than these half of it
+	Horizon int64 // the messages published since this time (Unix ns) fill Limit
+	Brink   int64 // the messages published since this time (Unix ns) fill seven eighths of Limit
+	Halfway int64 // the messages published since this time (Unix ns) fill half of Limit
 
-	// Expired counts what the start has left out for its age, and Gone has the last of that for each origin. Only the first catalog has them.
+	// Expired is the number of messages that had expired at startup. Gone has the last expired run of each origin. Both are set
+	// only in the first catalog.
 	Expired int
 	Gone    map[wire.Origin]Run
 
-	Return Return // what the start has found out about the outage before it
+	Return Return // describes the downtime before this run
 }
 
-// FilledSince is a time after which the last segments have so many bytes, or a segment less.
+// FilledSince estimates the time, in Unix nanoseconds, after which the given number of bytes was saved. The real amount may be
+// less by one segment. It returns math.MinInt64 if the folder holds fewer bytes.
 func (c *Catalog) FilledSince(bytes int64) int64 {
 	for _, x := range slices.Backward(c.Extents) {
 		if bytes -= x.Weight; bytes <= 0 && len(x.Parts) > 0 {
@@ -40,36 +43,37 @@ func (c *Catalog) FilledSince(bytes int64) int64 {
 }
 
 const (
-	// readTries is how often a segment fails to be read before that counts as damage.
+	// readTries is the number of failed reads of a segment after which the failure counts as damage.
 	readTries = 3
-	// valuesPrefix and a segment's name are an empty file among the indexes. The values up to that segment have been released.
+	// valuesPrefix starts the name of an empty file in the index folder. The rest of the name identifies a segment. The kept
+	// values in that segment and all earlier ones have been saved elsewhere; see [Release].
 	valuesPrefix = "values-upto-"
 )
 
-// catalog is a Saver's state of its Catalog, and of the index files.
+// catalog is the state with which a Saver maintains its Catalog and the index files.
 type catalog struct {
 	LogConfig
 	current *Catalog
 	changed bool
-	rolled  bool // closed segments have changed
+	rolled  bool // the set of closed segments has changed since the last publish
 
-	open    *indexer // of the open segment; nil until that has been synced
+	open    *indexer // indexes the open segment; nil until that segment's first sync
 	decoder decoder
 
-	since   int64 // older messages had expired at the start
+	since   int64 // messages older than this time (Unix ns) had expired at startup
 	expired int
 	gone    map[wire.Origin]Run
 
 	returned Return
 
-	suspects  []string // the segments that readers have failed on
+	suspects  []string // the names of the segments in which readers have found damage
 	recheckAt time.Time
 
-	valuesSafe segmentID // as the file says
-	valuesDue  segmentID // what it should say
+	valuesSafe segmentID // the segment that the valuesPrefix file names
+	valuesDue  segmentID // the segment that the valuesPrefix file should name next
 }
 
-// CatalogOf returns the present catalog; nil if the saver has none.
+// CatalogOf returns the saver's current catalog, or nil if the saver was not opened with [OpenLog].
 func CatalogOf(s *Saver) *Catalog {
 	if s.catalog == nil {
 		return nil
@@ -77,15 +81,15 @@ func CatalogOf(s *Saver) *Catalog {
 	return s.catalog.current
 }
 
-// Recheck has a coming step read a segment again, since a reader has not found in it what an extent says. That extent then leaves
-// the catalog.
+// Recheck schedules a rescan of the segment of x, because a reader did not find the messages that x lists. A later Step does the
+// rescan, and replaces x in the catalog.
 func Recheck(s *Saver, x *Extent) {
 	if c := s.catalog; slices.Contains(c.current.Extents, x) && !slices.Contains(c.suspects, x.Name) {
 		c.suspects = append(c.suspects, x.Name)
 	}
 }
 
-// SetLimit changes how many bytes the folder keeps.
+// SetLimit changes the folder's size limit.
 func SetLimit(s *Saver, bytes int64) {
 	if bytes != s.limit {
 		s.limit = bytes
@@ -110,9 +114,9 @@ func (c *catalog) noteExpired(x *Extent) {
 	}
 }
 
-// tidy deletes the index files of segments that are gone, and returns the sizes of the others.
+// tidy deletes the index files of segments that no longer exist. It returns the sizes of the files that it found, by name.
 func (c *catalog) tidy(segments []Segment) map[string]int64 {
-	files, _ := c.Indexes.List() // what cannot be listed is made again
+	files, _ := c.Indexes.List() // after an error, the indexes are rebuilt
 	sizes := make(map[string]int64, len(files))
 	for _, file := range files {
 		sizes[file.Name] = file.Size
@@ -127,7 +131,7 @@ func (c *catalog) tidy(segments []Segment) map[string]int64 {
 	used[valuesName(c.valuesSafe)] = true
 	for _, file := range files {
 		if !used[file.Name] && strings.Contains(file.Name, ".idx") {
-			_ = c.Indexes.Remove(file.Name) // it only takes room
+			_ = c.Indexes.Remove(file.Name) // a leftover file only wastes space
 		}
 	}
 	return sizes
@@ -135,10 +139,11 @@ func (c *catalog) tidy(segments []Segment) map[string]int64 {
 
 func valuesName(id segmentID) string { return valuesPrefix + indexName(id.name()) }
 
-// markValues notes up to which segment the start need not look for values.
+// markValues records on disk that the next startup need not search the segments up to id for kept values.
 func (c *catalog) markValues(id segmentID) {
 	if id != c.valuesSafe {
-		_ = c.Indexes.Mark(valuesName(c.valuesSafe), valuesName(id)) // otherwise the next start reads more
+		// If this fails, the next startup only reads more segments.
+		_ = c.Indexes.Mark(valuesName(c.valuesSafe), valuesName(id))
 		c.valuesSafe = id
 	}
 }
@@ -164,13 +169,14 @@ func (s *Saver) indexPending() {
 			grown = c.open.add(&r, block{from, from + int64(len(e))}) || grown
 		}
 	}
-	if grown || s.retention.copiesPending { // their originals leave the catalog now
+	// Publish copies immediately, because their originals are about to leave the catalog.
+	if grown || s.retention.copiesPending {
 		segment.extent = c.open.extent(segment, segment.Size, d)
 		c.changed = true
 	}
 }
 
-// indexClosed completes the extent of the segment that was open.
+// indexClosed completes the extent of the segment that is being closed, and writes its index file.
 func (s *Saver) indexClosed() {
 	c := s.catalog
 	if c == nil || c.open == nil {
@@ -180,26 +186,27 @@ func (s *Saver) indexClosed() {
 	segment.extent = c.open.extent(segment, segment.synced, shifted(-s.skew))
 	c.open = nil
 	c.rolled = true
-	for i := range s.segments { // the disk may have refused earlier ones
+	for i := range s.segments { // also retry earlier indexes that could not be written
 		s.writeIndex(&s.segments[i])
 	}
 }
 
-// writeIndex moves the table of a closed segment from memory to its file. A damaged segment gets none, so each start reads it.
+// writeIndex writes the table of a closed segment to its index file, and frees the table's memory. A damaged segment gets no
+// index file, so every startup scans it.
 func (s *Saver) writeIndex(segment *Segment) {
 	x := segment.extent
 	if x == nil || x.table == nil {
 		return
 	}
 	disk, name := s.catalog.Indexes, indexName(segment.Name)
-	_ = disk.Remove(name) // Create fails if that matters
+	_ = disk.Remove(name) // if the old file remains, Create reports the error
 	if segment.partial || segment.Damaged > 0 || segment.Err != nil || segment.checks > 1 {
 		return
 	}
 	file, at := encodeIndex(segment, x)
 	if disk.Create(name) != nil || disk.Append(name, file) != nil {
 		s.status.IndexErrors++
-		_ = disk.Remove(name) // a part is harmless
+		_ = disk.Remove(name) // a partial index file is harmless
 		return
 	}
 	filed := *x
@@ -209,15 +216,15 @@ func (s *Saver) writeIndex(segment *Segment) {
 	segment.extent = filed.adopt()
 }
 
-// dropIndex takes a segment that is retired from the readers.
+// dropIndex deletes the index file of a retired segment, and has the next catalog omit the segment.
 func (s *Saver) dropIndex(segment *Segment) {
 	if c := s.catalog; c != nil {
 		c.rolled = true
-		_ = c.Indexes.Remove(indexName(segment.Name)) // otherwise the next start does
+		_ = c.Indexes.Remove(indexName(segment.Name)) // if this fails, the next startup deletes the file
 	}
 }
 
-// tendCatalog ends a step.
+// tendCatalog runs at the end of each Step. It rescans one suspect segment, and publishes a new catalog if anything has changed.
 func (s *Saver) tendCatalog(now time.Time) {
 	c := s.catalog
 	if c == nil {
@@ -248,13 +255,13 @@ func (s *Saver) catalogDeadline() time.Time {
 	return later(s.catalog.recheckAt, s.retention.started)
 }
 
-// recheck reads a segment again. It reports false if that is to be tried once more.
+// recheck rescans a segment. It returns false if the read failed and should be retried.
 func (s *Saver) recheck(now time.Time, name string) bool {
 	i := slices.IndexFunc(s.segments, func(segment Segment) bool { return segment.Name == name })
 	if i < 0 {
 		return true
 	}
-	if s.writing && i == len(s.segments)-1 { // what is pending goes to the next
+	if s.writing && i == len(s.segments)-1 { // close the segment; pending records go to the next one
 		s.close()
 		s.written = 0
 	}
@@ -284,13 +291,13 @@ func (s *Saver) recheck(now time.Time, name string) bool {
 	return true
 }
 
-// isTemporary reports whether an error says nothing about the disk, as a lack of descriptors does.
+// isTemporary reports whether err is a passing condition that does not indicate damage, such as running out of file descriptors.
 func isTemporary(err error) bool {
 	var known interface{ Temporary() bool }
 	return errors.As(err, &known) && known.Temporary()
 }
 
-// publish makes the next catalog.
+// publish builds a new Catalog, and makes it the current one.
 func (s *Saver) publish() {
 	c := s.catalog
 	next := &Catalog{Weight: s.weight(), Limit: s.limit, Expired: c.expired, Gone: c.gone, Return: c.returned}
@@ -304,7 +311,8 @@ func (s *Saver) publish() {
 		next.Brink = filledAt(parts, s.limit-s.limit/8)
 		next.Halfway = filledAt(parts, s.limit/2)
 	}
-	due := c.valuesDue.number > 0 // that goal stays, or a busy log would never reach one
+	// Keep the current target until it is reached. In a busy log, a moving target would never be reached.
+	due := c.valuesDue.number > 0
 	for i := range s.segments {
 		segment := &s.segments[i]
 		if segment.extent != nil {

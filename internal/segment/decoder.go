@@ -8,23 +8,23 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxInterned is how many publishers a decoder remembers, so that their records cost no memory. Then it begins anew.
+// maxInterned is the number of publishers that a decoder caches, to avoid allocations for each record. A full cache is cleared.
 const maxInterned = 1 << 14
 
 // decoder turns encoded messages into Records.
 type decoder struct {
-	publishers map[string]*savedPublisher // by their bytes
+	publishers map[string]*savedPublisher // keyed by savedPublisher.bytes
 	last       *savedPublisher
 }
 
 type savedPublisher struct {
-	bytes  string // origin and name, as they are saved
+	bytes  string // the encoded origin and name
 	origin wire.Origin
 	name   string
 }
 
-// message fills in a record, whose time is given. It reports false for what no peer would write. Fields that a later release
-// has added are ignored.
+// message decodes e into r, using published as the record's time. It returns false if the record is invalid. It ignores fields
+// that a later release has added.
 func (d *decoder) message(e encoded, published time.Time, r *Record) bool {
 	f := e.fields()
 	if len(f) <= originSize {
@@ -55,7 +55,7 @@ func (d *decoder) message(e encoded, published time.Time, r *Record) bool {
 	return true
 }
 
-// note returns the record of a note, whose time is given.
+// note decodes e as a note, using at as the record's time.
 func (e encoded) note(at time.Time) Record {
 	r := Record{Note: true, Published: at, Body: e.body()}
 	readCustody(e.fields(), &r)
@@ -68,7 +68,7 @@ func ReadContext(b []byte) wire.Context {
 	return parseContext(field)
 }
 
-// parseContext reads the bytes of a context's field.
+// parseContext decodes a trace context field. It returns the zero value if the field has the wrong length.
 func parseContext(field []byte) wire.Context {
 	if len(field) != contextSize {
 		return wire.Context{}
@@ -76,7 +76,7 @@ func parseContext(field []byte) wire.Context {
 	return wire.Context{Trace: wire.TraceID(field), Span: wire.SpanID(field[16:]), Sampled: field[24] == 1}
 }
 
-// cutField takes what appendField wrote from the start of b.
+// cutField splits a length-prefixed field, as written by appendField, from the start of b.
 func cutField(b []byte) (field, rest []byte, ok bool) {
 	if len(b) == 0 || len(b) <= int(b[0]) {
 		return nil, nil, false
@@ -85,7 +85,7 @@ func cutField(b []byte) (field, rest []byte, ok bool) {
 	return b[1:end], b[end:], true
 }
 
-// publisher reads an origin and a name; nil if the name is not valid.
+// publisher decodes an origin and a name. It returns nil if the name is not valid.
 func (d *decoder) publisher(b []byte) *savedPublisher {
 	if d.last != nil && d.last.bytes == string(b) {
 		return d.last

@@ -1,6 +1,6 @@
 package segment
 
-// Disk is a folder of files. The node has a real one, and the simulator one that loses what was not synced.
+// Disk is a folder of files. A real peer uses the file system. The simulator uses a fake that loses unsynced data in a crash.
 type Disk interface {
 	// List returns the regular files, in any order.
 	List() ([]File, error)
@@ -8,12 +8,12 @@ type Disk interface {
 	ReadAt(name string, p []byte, offset int64) (int, error)
 	// Create makes a new, empty file.
 	Create(name string) error
-	// Append writes to the file that was created last. After an error any part of p may be there.
+	// Append writes to the most recently created file. After an error, any part of p may have been written.
 	Append(name string, p []byte) error
-	// Sync returns once the file's bytes would survive a power cut. So would all names in the folder, unless the file is the one
-	// that was created last, and has been synced before.
+	// Sync returns once the file's contents would survive a power cut. It also syncs the folder's list of names, unless the file
+	// is the most recently created one and has been synced before.
 	Sync(name string) error
-	// Mark renames an empty file in one step. It makes the file if former is "", or is not there.
+	// Mark atomically renames the empty file former to name. If former is "" or does not exist, Mark creates the file.
 	Mark(former, name string) error
 	// Remove deletes a file.
 	Remove(name string) error

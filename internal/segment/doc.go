@@ -1,61 +1,67 @@
-// Package segment stores records in the files of a data folder, and reads them back after any crash. README.md has the format.
+// Package segment stores records in the files of a data folder, and reads them back after any crash. README.md describes the
+// file format.
 //
-// It is pure: it has no clock, goroutines or locks, and reaches files only through a [Disk]. It knows records, and not the log.
-// Which records are saved is decided in package journal, and which messages are acknowledged in package outbox.
+// The package is pure: it has no clock, goroutines or locks, and it accesses files only through a [Disk]. It knows nothing of
+// the in-memory log. Package journal decides which records are saved. Package outbox decides which messages are acknowledged.
 //
 // # Terms
 //
-//	record    a message, a note or a header, with a checksum. Each record stands alone
-//	note      what the peer remembers besides messages. The newest one counts, and each segment begins with a copy
-//	segment   an append-only file of records. Its name has its number, its salt and the version of the format
-//	salt      eight random bytes with which each record of a segment begins. After damage the scanner searches for them
-//	marker    an empty file whose name says which segments must exist
-//	run       a peer from its start to its end. A [Run] is consecutive messages of one
-//	local     a message that was published at this peer, or that a sender handed to it
-//	hold      a start moves the dates of unconfirmed local messages forward by the outage
-//	torn      the unfinished write at the end of a segment. It was never synced, so it is no damage
-//	retired   a segment that has left the marker, and waits for its deletion
+//	record     A message, a note or a header, with a checksum. Each record can be decoded without the others.
+//	note       A record of the peer's state other than messages. Only the newest note is valid. Each segment starts with a copy.
+//	segment    An append-only file of records. Its name contains its number, its salt and the format version.
+//	salt       Eight random bytes that start every record of a segment. After damage, the scanner searches for the next salt.
+//	marker     An empty file whose name says which segments must exist.
+//	run        One execution of a peer, from startup to exit. The type [Run] is different: a range of consecutive messages.
+//	origin     One run of a publisher. Its messages are numbered from 1.
+//	local      A message is local if this peer published it, or if a sender handed it over to this peer.
+//	hold       At startup, the dates of unacknowledged local messages move forward by the downtime. That shift is a hold.
+//	torn       An unfinished write at the end of a segment is torn. It was never synced, so it does not count as damage.
+//	retired    A retired segment is no longer named by the marker, and is waiting to be deleted.
+//	weight     The number of bytes that a record or a segment counts toward the size limit.
+//	core time  The time by the running peer's own clock, which ignores changes of the wall clock after startup.
 //
 // # Files
 //
-//	record.go, format.go   a [Record], and its bytes
-//	scanner.go             finds the intact records of a segment, and tells a torn write from damage
-//	decoder.go             turns an intact record into a Record
-//	folder.go              lists the segments, and finds those that are missing or cut short: [ReadFolder]
-//	marker.go              the marker, and the order in which it may change
-//	saver.go               the [Saver]: when to write, sync and begin a segment; retries; wrong clocks
-//	retention.go           which segments are deleted, and when
-//	budget.go              the limit of bytes: which messages are outdated, and the copying of the others
-//	open.go                the start: which segments are read, and which are known by their indexes
-//	hold.go                keeps an outage from aging the messages that no other peer has
-//	extent.go, stock.go    which messages a segment has, and which a folder has of one origin
-//	indexer.go, bloom.go   where in a segment they lie, and which topics a block may have
-//	indexfile.go           that as a file
-//	catalog.go             what the saver tells readers; it reads a segment again when they find damage
-//	pager.go               reads the next messages for a reader, on any goroutine
-//	survey.go              reads a folder without a saver
-//	audit.go               the check that no file was deleted under a running saver
-//	series.go              what the files of values need: segments without retention, and segments of the log that wait for them
+//	record.go, format.go   Define [Record] and its encoding.
+//	scanner.go             Finds the intact records of a segment, and distinguishes a torn write from damage.
+//	decoder.go             Decodes an intact record into a Record.
+//	folder.go              Lists the segments, and detects missing and truncated ones. See [ReadFolder].
+//	marker.go              Reads and updates the marker.
+//	saver.go               Has the [Saver], which writes, syncs and starts segments, retries, and corrects for wrong clocks.
+//	retention.go           Decides which segments are deleted, and when.
+//	budget.go              Enforces the size limit, and compacts the oldest segment if necessary.
+//	open.go                Opens the folder at startup. It reads some segments, and only the indexes of the others.
+//	hold.go                Keeps downtime from counting toward the age of messages that no other peer has.
+//	extent.go, stock.go    Describe the messages in one segment, and the messages of one origin in the whole folder.
+//	indexer.go, bloom.go   Build a segment's index: the offsets of its messages, and a Bloom filter of each block's topics.
+//	indexfile.go           Writes and reads index files.
+//	catalog.go             Publishes the list of saved messages to readers, and rescans a segment in which they find damage.
+//	pager.go               Reads the next messages for a reader, on any goroutine.
+//	survey.go              Reads a folder without a saver.
+//	audit.go               Checks that no segment was deleted while the saver was running.
+//	series.go              Supports the files of kept values, which have no retention and delay the deletion of log segments.
 //
 // # Rules
 //
-// [OpenSaver] reads the folder. Then the caller adds records, and calls [Saver.Step] after that and at each deadline. A step
-// writes. It also syncs if a caller waits, if the segment is full, or if the last sync is a second ago (see [SyncEvery]).
+// [OpenSaver] reads the folder. The caller then adds records. It calls [Saver.Step] after adding records, and at each deadline.
+// Step writes the new records. It also syncs them if a caller is waiting, if the segment is full, or if the last sync was at
+// least a second ago (see [SyncEvery]).
 //
-// After a failed write or sync the file's state is unknown. The saver gives up that segment, keeps all records that were not
-// synced, and writes them to a new segment after [RetryInterval]. So it never drops a record, and a record may be stored twice.
+// After a failed write or sync, the state of the file is unknown. The saver abandons that segment, and keeps all unsynced records
+// in memory. After [RetryInterval] it writes them to a new segment. So it never drops a record, but it may store a record twice.
 //
-// The first segment is retired when it has expired, or when newer messages than all of its own fill the limit of bytes. If old
-// messages fill that limit a second time before, its newest are copied, and it is retired then. In the first minute of a run,
-// and until all of that minute is synced, the saver keeps as much as it found.
+// The oldest segment is retired when it has expired, or when the size limit is filled by messages that are newer than all of its
+// own. If the folder reaches twice the limit before then, the saver copies the messages that are still needed from the oldest
+// segment to the newest, and then retires the oldest. During the first minute of a run, the saver keeps at least as much data as
+// it found at startup. This lasts until all records of that minute are synced.
 //
 // # Invariants
 //
 //   - The first [Saver.Saved] records would survive a power cut.
 //   - A run never writes to a segment of an earlier run. Nothing is truncated or overwritten.
-//   - The folder has the newest messages that fit the limit of bytes, in whatever order they were added.
-//   - Damage costs only the records that it touches.
-//   - An index is a cache. Only a reading of the segment itself decides that a message is lost.
-//   - The marker may claim too little, and never too much. So no power cut looks like a deleted segment.
+//   - The folder has the newest messages that fit the size limit, in whatever order they were added.
+//   - Damage destroys only the records that it touches.
+//   - An index is only a cache. A message counts as lost only after the segment itself has been read.
+//   - The marker may claim less than is on disk, but never more. So a power cut never looks like a deleted segment.
 //   - The segment with the only synced copy of the newest note is not deleted.
 package segment

@@ -13,47 +13,48 @@ import (
 	"time"
 )
 
-// Segment is what reading a file of records has shown.
+// Segment describes one segment file, as found by reading it.
 type Segment struct {
 	File
 	Messages int
 	Damaged  int64 // bytes that belong to no intact record
 	Torn     int64 // bytes of an unfinished write at the end, which was never acknowledged
-	Missing  int   // how many segments before this one were deleted, and not by a peer
-	Err      error // why some of it cannot be read
+	Missing  int   // how many segments directly before this one were deleted by something other than a peer
+	Err      error // the error that kept part of the file from being read
 
 	id     segmentID
-	header header        // zero if it is damaged
-	step   time.Duration // how far the wall clock was set forward during the segment's run
-	opened time.Time     // when the segment was begun, in the core's time
-	newest time.Time     // when its newest message was published, in the core's time; zero if it has none
-	weight int64         // what it counts toward the limit of bytes
-	synced int64         // how many of its bytes are known to have been on the disk
-	values bool          // it may have a kept value
-	ages   ages          // zero while it is open
-	copied bool          // its messages that are not outdated have been added to a later segment
+	header header        // zero if the header record is damaged
+	step   time.Duration // how far the wall clock was set forward during the run that wrote the segment
+	opened time.Time     // when the segment was created, in core time
+	newest time.Time     // the publication time of the newest message, in core time; zero if there is none
+	weight int64         // how many bytes the segment counts toward the size limit
+	synced int64         // how many bytes of the segment are known to have been synced
+	values bool          // the segment may contain a kept value
+	ages   ages          // the histogram of publication times; zero while the segment is open
+	copied bool          // the messages that are still needed have been copied to a later segment
 
-	heldUntil time.Time // the date of its newest message after all holds, where that has been worked out
+	heldUntil time.Time // the date of the newest message after all holds; zero if it was not computed
 
 	extent   *Extent // nil unless the saver has a catalog
-	partial  bool    // that lacks messages or has other times than the file, so it makes no index
-	checks   int     // how often a reader has had the segment read again
-	failures int     // how often that has failed, in a row
+	partial  bool    // extent omits messages or has corrected times, so no index file is written
+	checks   int     // how often the segment was rescanned because a reader found damage
+	failures int     // how many rescans in a row have failed
 }
 
 // ErrLaterFormat is returned for a folder to which a later release has written.
 var ErrLaterFormat = errors.New("a later release wrote this folder")
 
-// clockJump is so long that a wrong clock is the likelier cause than an outage: twice the longest retention.
+// clockJump is the time difference above which a wrong clock is a more likely cause than downtime. It is twice the longest
+// retention time.
 const clockJump = 180 * 24 * time.Hour
 
-// Contents is what reading a folder has shown.
+// Contents describes the segments of a data folder, as found by reading it.
 type Contents struct {
 	Segments     []Segment // in the order in which they were written
-	MissingAtEnd int       // how many segments behind the last of them were deleted, and not by a peer
+	MissingAtEnd int       // how many segments after the last one were deleted by something other than a peer
 }
 
-// Damage is how many bytes cannot be read, and how many segments are missing. A torn tail is no damage.
+// Damage returns the number of unreadable bytes and the number of missing segments. A torn final write does not count.
 func (c *Contents) Damage() (bytes int64, missing int) {
 	missing = c.MissingAtEnd
 	for i := range c.Segments {
@@ -69,11 +70,11 @@ type folder struct {
 	marking marking
 	scanner scanner
 	decoder decoder
-	ages    ageTally // of the segment that is being read
+	ages    ageTally // for the segment that is being read
 }
 
-// ReadFolder shows visit every intact record, in the order of the files and with the times that were saved. The record is lent.
-// It writes nothing, so a peer may run meanwhile.
+// ReadFolder calls visit for every intact record, in file order and with the saved timestamps. The record is valid only during
+// the call. ReadFolder writes nothing, so a peer may be using the folder at the same time.
 func ReadFolder(disk Disk, visit func(segment string, r *Record)) (Contents, error) {
 	f, err := openFolder(disk)
 	if err != nil {
@@ -128,7 +129,7 @@ func openFolder(disk Disk) (*folder, error) {
 	return f, nil
 }
 
-// findMissing compares the segments with their numbers, and with the marker.
+// findMissing detects deleted segments, from gaps in the segment numbers and from the marker.
 func (f *folder) findMissing() {
 	m := f.marking.marker
 	var previous uint64
@@ -143,7 +144,8 @@ func (f *folder) findMissing() {
 	f.MissingAtEnd = m.missing(previous, m.newest+1)
 }
 
-// nextNumber is that of the next segment. It is none of a missing one, so that one stays missing.
+// nextNumber returns the number for the next segment. It never reuses the number of a missing segment, so that the loss stays
+// detectable.
 func (f *folder) nextNumber() uint64 {
 	next := max(f.marking.newest+1, f.marking.oldest)
 	if n := len(f.Segments); n > 0 {
@@ -152,10 +154,11 @@ func (f *folder) nextNumber() uint64 {
 	return next
 }
 
-// readHeader fails only for a file that this user may not read. To start without its messages would hide a mistake.
+// readHeader reads the header record of s. It returns an error only if the user lacks permission to read the file. Starting
+// without that file's messages would hide a configuration mistake.
 func (f *folder) readHeader(s *Segment) error {
 	const headerMost = 512
-	trial := *s // damage is counted when all is read
+	trial := *s // scan a copy, because damage is counted later by the full read
 	f.scanner.begin(&trial, headerMost)
 	if e := f.scanner.record(); e != nil {
 		s.header, _ = e.header()
@@ -166,7 +169,7 @@ func (f *folder) readHeader(s *Segment) error {
 	return nil
 }
 
-// read visits the messages and notes of a segment. It applies no holds.
+// read calls visit for each message and note of a segment. It does not apply holds.
 func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 	var r Record
 	f.scanner.begin(s, s.Size)
@@ -192,14 +195,15 @@ func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 		}
 	}
 	s.weight += s.Damaged + s.Torn
-	if cut := s.synced - (s.Size - s.Torn); cut > 0 { // it looks like an unfinished write, but the next segment or the marker knows better
+	// The end looks like a torn write, but the next segment's header or the marker shows that those bytes were synced.
+	if cut := s.synced - (s.Size - s.Torn); cut > 0 {
 		s.Damaged += cut
 		s.Torn = max(s.Size-s.synced, 0)
 	}
 }
 
-// damage returns the fingerprints of the damaged and the missing segments, as many as a header holds, once all are read. It reports whether
-// the last run did not know of one.
+// damage returns fingerprints of the damaged and the missing segments, as many as fit in a header. isNew is true if the previous
+// run did not know of some of the damage. Call it after all segments have been read.
 func (f *folder) damage() (fingerprints string, isNew bool) {
 	known := ""
 	for i := range f.Segments {
@@ -224,22 +228,23 @@ func (f *folder) damage() (fingerprints string, isNew bool) {
 		note(s.Name, s.Damaged)
 		note(fmt.Sprint(s.id.number), int64(s.Missing))
 	}
-	note(fmt.Sprint(f.nextNumber()), int64(f.MissingAtEnd)) // as the next run will find them
+	// Use the fingerprint that the next run will compute for these missing segments.
+	note(fmt.Sprint(f.nextNumber()), int64(f.MissingAtEnd))
 	return string(all), isNew
 }
 
-// ending is how the last run of a folder ended, by the saved times. The zero value is that of a new folder.
+// ending describes the end of the previous run, in saved timestamps. The zero value describes a new folder.
 type ending struct {
 	last     time.Time // when the last record was written
-	unshared time.Time // the latest Record.Unshared; zero if no record says
+	unshared time.Time // the latest Record.Unshared; zero if no record has one
 }
 
 func (a ending) latest(b ending) ending {
 	return ending{later(a.last, b.last), later(a.unshared, b.unshared)}
 }
 
-// ending reads the newest segments. Those that are far in the future of now count only if all are: then it is the present clock that
-// is wrong, and otherwise it was an earlier one.
+// ending reads the newest segments to find out how the previous run ended. It ignores segments dated far in the future, because
+// an earlier clock was wrong. If all segments are far in the future, the current clock is wrong instead, and ending uses them.
 func (f *folder) ending(now time.Time) ending {
 	var plausible, all ending
 	for _, s := range slices.Backward(f.Segments) {
@@ -262,7 +267,7 @@ func (f *folder) ending(now time.Time) ending {
 	return plausible
 }
 
-// endingOf reads one segment.
+// endingOf returns the latest timestamps in one segment.
 func (f *folder) endingOf(s *Segment) (end ending) {
 	var r Record
 	f.scanner.begin(s, s.Size)
@@ -280,7 +285,7 @@ func (f *folder) endingOf(s *Segment) (end ending) {
 	return end
 }
 
-// readBlock visits the messages in a piece of a segment, and reports whether that is intact.
+// readBlock calls visit for each message in a byte range of a segment, and reports whether that range is intact.
 func (f *folder) readBlock(x *Extent, b block, visit func(*Record)) bool {
 	s := Segment{File: x.File, id: x.id}
 	var r Record
@@ -294,7 +299,7 @@ func (f *folder) readBlock(x *Extent, b block, visit func(*Record)) bool {
 	return s.Damaged+s.Torn == 0 && s.Err == nil
 }
 
-// forgetRecords prepares a segment for being read again.
+// forgetRecords clears the results of the last scan, so that the segment can be scanned again.
 func (s *Segment) forgetRecords() {
 	*s = Segment{
 		File: s.File, Missing: s.Missing, id: s.id, header: s.header, step: s.step,

@@ -9,13 +9,13 @@ import (
 	"hearsay/peer/wire"
 )
 
-// indexer makes the extent of a segment from its messages, in the order of the file.
+// indexer builds the Extent of a segment. The segment's messages must be added in file order.
 type indexer struct {
 	blockBytes int64
-	topics     bloom // of the open block
-	open       block // zero while it has no message
+	topics     bloom // the topics in the open block
+	open       block // the block that is being filled; zero while it has no message
 
-	table   table // without its runs
+	table   table // table.runs is not set here; the runs are kept in origins
 	origins map[wire.Origin]*indexedOrigin
 	latest  *indexedOrigin
 }
@@ -24,7 +24,7 @@ type indexedOrigin struct {
 	origin wire.Origin
 	name   string
 	runs   []blockRun
-	local  bool          // one of its records is local
+	local  bool          // at least one of the origin's records is local
 	held   time.Duration // the largest Record.Held
 }
 
@@ -32,9 +32,10 @@ func newIndexer(blockBytes int) *indexer {
 	return &indexer{blockBytes: int64(blockBytes), topics: newBloom(blockBytes), origins: map[wire.Origin]*indexedOrigin{}}
 }
 
-// add takes the message that lies at a place. It reports whether that has ended a block.
+// add indexes the message r, whose record is in the byte range at. It reports whether the message completed a block.
 func (x *indexer) add(r *Record, at block) bool {
-	if x.open.to > 0 && at.from-x.open.to > x.blockBytes { // no reader should have to read a long stretch of damage
+	// Start a new block after a long stretch of damage, so that readers do not have to read that stretch.
+	if x.open.to > 0 && at.from-x.open.to > x.blockBytes {
 		x.endBlock()
 	}
 	if x.open.to == 0 {
@@ -67,7 +68,7 @@ func keyKind(key string) int {
 	return 0
 }
 
-// runOf is the run of one message.
+// runOf returns a Run that contains only the message r.
 func runOf(r *Record) Run {
 	at := r.Published.UnixNano()
 	return Run{First: r.Seq, Last: r.Seq, Before: min(r.Before.UnixNano(), at), Oldest: at, Newest: at}
@@ -92,7 +93,7 @@ func (x *indexer) endBlock() {
 	}
 }
 
-// extent ends the open block, and returns all that was added. More may follow.
+// extent closes the open block, and returns an Extent of all messages added so far. More messages may be added afterward.
 func (x *indexer) extent(s *Segment, size int64, d dating) *Extent {
 	x.endBlock()
 	made := &Extent{File: File{s.Name, size}, Weight: s.weight, id: s.id, dating: d, since: math.MinInt64, table: new(x.table)}

@@ -15,30 +15,32 @@ import (
 	"hearsay/peer/wire"
 )
 
-// An index file is a cache of one closed segment. It is never synced, and whatever is wrong with it, the segment is read again.
+// An index file caches the index of one closed segment. It is never synced. If it is damaged in any way, the segment is scanned
+// again.
 //
 //	index   = head blocks topics keys
 //	section = length(4) crc32c(4) varints
 //
-// The start reads the head alone. Each checksum begins with the segment's salt, and times are as they were saved.
+// Startup reads only the head section. Each checksum also covers the segment's salt. Times are stored as in the segment,
+// without corrections.
 
 const (
-	// IndexFolder is the name of the indexes' folder within a data folder.
+	// IndexFolder is the name of the subfolder of a data folder that holds the index files.
 	IndexFolder = "index"
-	// indexSuffix has the version of the form. An index of another one is deleted.
+	// indexSuffix includes the version of the index format. Index files of other versions are deleted.
 	indexSuffix = ".idx1"
 
 	sectionHead = 8
 )
 
-// sections are the offsets of those behind the head, and the size of the file.
+// sections holds the offsets of the sections after the head in an index file, and the size of that file.
 type sections struct{ blocks, topics, keys, end int64 }
 
 var errBadIndex = errors.New("the index is damaged")
 
 func indexName(segment string) string { return strings.TrimSuffix(segment, ".seg") + indexSuffix }
 
-// numbers is a section that is being written.
+// numbers is the buffer for encoding one section of an index file.
 type numbers []byte
 
 func (n *numbers) put(values ...int64) {
@@ -73,7 +75,7 @@ func sectionSum(id segmentID, b []byte) uint32 {
 	return crc32.Update(crc32.Checksum(id.salt[:], castagnoli), castagnoli, b)
 }
 
-// encodeIndex returns the index of a segment whose extent has its table, and where its sections lie.
+// encodeIndex returns the contents of a segment's index file, and the offsets of its sections. x.table must not be nil.
 func encodeIndex(s *Segment, x *Extent) ([]byte, sections) {
 	var head, blocks, topics, keys numbers
 	shift := x.dating.shift
@@ -108,7 +110,7 @@ func encodeIndex(s *Segment, x *Extent) ([]byte, sections) {
 			head.putRun(r, shift)
 		}
 	}
-	for _, p := range x.Parts { // earlier releases stop reading before these
+	for _, p := range x.Parts { // these fields come last, because earlier releases do not read them
 		head.putFlag(p.Local)
 		head.put(int64(p.savedHeld))
 	}
@@ -120,13 +122,13 @@ func layout(head, blocks, topics, size int64) sections {
 	return sections{sectionHead + head, 2*sectionHead + head + blocks, 3*sectionHead + head + blocks + topics, size}
 }
 
-// section is one that is being read. After an error it returns zeros.
+// section decodes one section of an index file. After an error, its methods return zeros.
 type section struct {
 	rest []byte
 	err  error
 }
 
-// readSection reads the section at an offset of a segment's index, which has a size.
+// readSection reads the section at offset at of a segment's index file. size is the size of that file.
 func readSection(disk Disk, id segmentID, at, size int64) section {
 	name := indexName(id.name())
 	var head [sectionHead]byte
@@ -141,14 +143,14 @@ func readSection(disk Disk, id segmentID, at, size int64) section {
 		return section{err: errBadIndex}
 	}
 	b := make([]byte, length)
-	_, _ = disk.ReadAt(name, b, at+sectionHead) // the checksum tells
+	_, _ = disk.ReadAt(name, b, at+sectionHead) // the checksum detects a failed read
 	if sectionSum(id, b) != binary.LittleEndian.Uint32(head[4:]) {
 		return section{err: errBadIndex}
 	}
 	return section{rest: b}
 }
 
-// need notes an error unless a condition holds.
+// need marks the section as damaged unless ok is true.
 func (s *section) need(ok bool) {
 	if !ok {
 		s.err = cmp.Or(s.err, errBadIndex)
@@ -163,7 +165,7 @@ func (s *section) number() int64 {
 	return v
 }
 
-// below reads a number from 0 up to, and without, a limit.
+// below reads a number that must be in the range [0, limit).
 func (s *section) below(limit int64) int64 {
 	if v := s.number(); 0 <= v && v < limit {
 		return v
@@ -198,7 +200,8 @@ func (s *section) block(size int64) block {
 	return b
 }
 
-// readHead returns a segment as if it had been read, by an index of some size. It reports false if that is not the segment's.
+// readHead fills in s from the head of its index file, as if the segment had been scanned. size is the size of the index file.
+// readHead returns false if the index is damaged or does not match the segment.
 func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 	head := readSection(disk, s.id, 0, size)
 	length := int64(len(head.rest))
@@ -217,7 +220,7 @@ func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 	x.Parts = make([]Part, head.count())
 	for i := range x.Parts {
 		p := &x.Parts[i]
-		p.Origin = unique.Make(wire.Origin(head.bytes())).Value() // all segments name the same few
+		p.Origin = unique.Make(wire.Origin(head.bytes())).Value() // intern these strings; all segments have the same few
 		p.Name = unique.Make(string(head.bytes())).Value()
 		p.saved = make([]Run, head.count())
 		head.need(len(p.saved) > 0)
@@ -228,7 +231,8 @@ func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 			head.need(p.saved[j].Newest < d.limit)
 		}
 	}
-	// An earlier release writes an index without these fields. If the segment is not one of its own, it must be read again.
+	// Earlier releases write indexes without the following fields. If such an index describes a segment with a hold, which only
+	// a later release writes, the segment must be scanned again.
 	head.need(len(head.rest) > 0 || len(x.Parts) == 0 || s.header.hold.from == 0)
 	for i := 0; i < len(x.Parts) && len(head.rest) > 0; i++ {
 		x.Parts[i].Local = head.number() == 1
@@ -241,7 +245,7 @@ func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 	return s, head.err == nil
 }
 
-// readTable returns the blocks and their runs, and with topics their filters too.
+// readTable returns the segment's table, from memory or from the index file. It reads the Bloom filters only if topics is true.
 func (x *Extent) readTable(disk Disk, topics bool) (*table, error) {
 	if x.table != nil {
 		return x.table, nil
@@ -269,7 +273,7 @@ func (x *Extent) readTable(disk Disk, topics bool) (*table, error) {
 	return t, s.err
 }
 
-// readKeyed returns where the messages with ids lie.
+// readKeyed returns the byte ranges of the messages that have idempotency keys.
 func (x *Extent) readKeyed(disk Disk) (keyed []keyedRecord, err error) {
 	s := readSection(disk, x.id, x.at.keys, x.at.end)
 	for len(s.rest) > 0 {

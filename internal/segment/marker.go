@@ -5,23 +5,25 @@ import (
 	"math"
 )
 
-// marker says which segments the folder must have. A gap in the numbers shows only that one in the middle is missing.
+// marker says which segments the folder must contain. Gaps in the segment numbers reveal only a missing segment in the middle.
+// The marker also reveals a missing first or last segment.
 //
-// It is the name of an empty file. So no power cut can tear it, and whoever lists the folder gets it together with the segments
-// that it speaks of. It sorts behind them, so a copy in that order has no marker that was outdated meanwhile.
+// The marker is stored as the name of an empty file. So a power cut cannot leave it half written, and one listing of the folder
+// returns both the marker and the segments. The name sorts after the segments' names, so a backup that copies files in that
+// order does not get an outdated marker.
 //
-// It may claim too little, and never too much: a segment enters it after its first sync, and is deleted only when a marker
-// without it is synced. The zero value claims nothing.
+// The marker may claim less than is on disk, but never more. A segment is added to the marker after its first sync. It is
+// deleted only after a marker without it has been synced. The zero value claims nothing.
 type marker struct {
-	oldest, newest uint64 // numbers of segments. If newest is the lower, there need be none
-	synced         int64  // bytes of the newest, at least
+	oldest, newest uint64 // the range of segment numbers; if newest < oldest, no segment is required
+	synced         int64  // the minimum size of the newest segment
 }
 
 func (m marker) name() string {
 	return fmt.Sprintf("segments-%08d-%08d-%d", m.oldest, m.newest, m.synced)
 }
 
-// parseMarkerName reports false for a file that is no marker.
+// parseMarkerName parses a marker's file name. It returns false for any other name.
 func parseMarkerName(name string) (marker, bool) {
 	var m marker
 	if _, err := fmt.Sscanf(name, "segments-%17d-%17d-%17d", &m.oldest, &m.newest, &m.synced); err != nil {
@@ -30,7 +32,7 @@ func parseMarkerName(name string) (marker, bool) {
 	return m, m.oldest > 0 && m.synced >= 0 && m.name() == name
 }
 
-// merge returns what the later of two markers says. A folder has several if it was copied over an earlier copy.
+// merge combines two markers, taking the higher numbers. A folder has several markers if it was copied over an earlier copy.
 func (m marker) merge(other marker) marker {
 	if other.newest > m.newest || other.newest == m.newest && other.synced > m.synced {
 		m.newest = other.newest
@@ -40,7 +42,8 @@ func (m marker) merge(other marker) marker {
 	return m
 }
 
-// missing is how many segments must lie between two numbers. After is 0 at the start of the folder.
+// missing returns how many segments should exist with numbers strictly between after and before. after is 0 for the start of the
+// folder.
 func (m marker) missing(after, before uint64) int {
 	if after == 0 && m.oldest == 0 {
 		return 0
@@ -49,26 +52,27 @@ func (m marker) missing(after, before uint64) int {
 	return int(min(before-min(first, before), math.MaxInt32))
 }
 
-// marking is a Saver's state of the marker.
+// marking is the state with which a Saver maintains the marker.
 type marking struct {
-	marker          // what is true now
-	files  []string // the markers in the folder, the latest last
+	marker          // the current state, which may not be written yet
+	files  []string // the names of the marker files in the folder, latest last
 
-	oldestWritten uint64 // of the marker that this run wrote last
-	oldestSynced  uint64 // no power cut can bring back a marker that names a segment before this one
+	oldestWritten uint64 // marker.oldest in the last marker that this run wrote
+	oldestSynced  uint64 // marker.oldest in the last synced marker; earlier segments are safe to delete
 }
 
-// folderSynced notes that the names in the folder would survive a power cut.
+// folderSynced records that the folder's file names, including the marker, would survive a power cut.
 func (m *marking) folderSynced() { m.oldestSynced = max(m.oldestSynced, m.oldestWritten) }
 
-// Stop notes how long the newest segment is, so that the next run can tell if it was cut short. The caller has synced what it could.
+// Stop writes the size of the newest segment to the marker, so that the next run can detect truncation. Call it after the final
+// sync.
 func (s *Saver) Stop() {
 	if s.status.Syncs > 0 {
 		s.writeMarker()
 	}
 }
 
-// writeMarker brings the folder's marker up to date, without a sync. If that fails, saving goes on all the same.
+// writeMarker updates the marker file, without a sync. A failure is recorded in the status, and does not stop saving.
 func (s *Saver) writeMarker() {
 	s.status.MarkErr = s.replaceMarkers(s.marking.name())
 	if s.status.MarkErr != nil {
@@ -78,7 +82,7 @@ func (s *Saver) writeMarker() {
 	s.marking.oldestWritten = s.marking.oldest
 }
 
-// replaceMarkers leaves one marker of that name.
+// replaceMarkers replaces all marker files with one that has the given name.
 func (s *Saver) replaceMarkers(name string) error {
 	m := &s.marking
 	if err := s.removeMarkers(1); err != nil {
@@ -98,7 +102,7 @@ func (s *Saver) replaceMarkers(name string) error {
 	return nil
 }
 
-// removeMarkers deletes all markers but so many.
+// removeMarkers deletes the oldest marker files until at most keep remain.
 func (s *Saver) removeMarkers(keep int) error {
 	m := &s.marking
 	for len(m.files) > keep {
@@ -110,8 +114,8 @@ func (s *Saver) removeMarkers(keep int) error {
 	return nil
 }
 
-// syncMarker sees to it that no marker names a retired segment after a power cut. A full or failing disk may take no marker, and
-// must get room all the same. Then the folder goes without one.
+// syncMarker ensures that after a power cut no marker names a retired segment. A full or failing disk may reject the new marker,
+// but the saver must still be able to free space. In that case syncMarker deletes all markers.
 func (s *Saver) syncMarker() error {
 	s.writeMarker()
 	if s.status.MarkErr == nil {

@@ -9,17 +9,18 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A page is the next messages of some origins. The pager takes the block with the oldest message that is wanted, and gives all of
-// that block that comes next, by time. So each block is read about once, however the origins are mixed in the files.
+// A page is the next batch of messages from a set of origins. The pager reads the block that has the oldest wanted message. From
+// that block it delivers the next messages of all origins, in order of time. So each block is read about once, however the
+// origins are interleaved in the files.
 
-// Want is consecutive messages of one origin, all of which its stock has.
+// Want requests a range of consecutive messages of one origin. Stock must contain all of them.
 type Want struct {
 	Stock    Stock
-	From, To uint64 // in the direction of the query
-	Since    int64  // messages are passed over until one is no older than this
+	From, To uint64 // the first and last sequence number to deliver; From >= To in a backward query
+	Since    int64  // messages are skipped until one was published at or after this time (Unix ns)
 
-	// Ends is when the last message of the origin was published. Later ones of other origins wait for that, which keeps the runs of
-	// a machine in order. Continues says that it lies beyond To.
+	// Ends is the publication time of the origin's last message. Later messages of other origins wait until that message is
+	// delivered, which keeps the successive runs of one machine in order. Continues means that the origin has messages after To.
 	Ends      int64
 	Continues bool
 }
@@ -27,48 +28,53 @@ type Want struct {
 // Query asks for a page.
 type Query struct {
 	Wants    []Want
-	Backward bool          // the newest first. No time counts then
-	Filters  []wire.Filter // blocks without a match are passed over, unless this is nil
-	Horizon  int64         // later messages wait
-	Until    int64         // an origin ends before its first message that is later by the best guess
+	Backward bool          // deliver the newest messages first; the time limits do not apply
+	Filters  []wire.Filter // if not nil, blocks that cannot have a matching topic are skipped
+	Horizon  int64         // messages published after this time are left for a later page
+	Until    int64         // each origin stops before its first message with a later estimated publication time
 }
 
-// Sink takes a page. Of each want it is told of the numbers in their order, and without a gap.
+// Sink receives the contents of a page. The argument want is an index in Query.Wants. For each want, the calls cover the
+// sequence numbers in order and without gaps.
 type Sink interface {
-	// Expect says how many messages may follow, and the bytes of their bodies.
+	// Expect announces the maximum number of messages that follow, and the total size of their bodies.
 	Expect(messages, bytes int)
-	// Message takes a record, which is lent. It is early if older ones of other origins are still to come.
+	// Message receives a record, which is valid only during the call. early means that older messages of other origins will
+	// follow.
 	Message(want int, r *Record, early bool)
-	// Pass takes messages that are all older than Since, or of which none is older and none matches.
+	// Pass receives a range of skipped messages. Either all of them are older than Want.Since, or none is older and none matches
+	// the filters.
 	Pass(want int, r Run)
-	// Stop says that the next message is later than Until. Before is as in a Run, if that message begins one.
+	// Stop reports that the next message, seq, was published after Query.Until. If that message starts a Run, before is the
+	// run's Before.
 	Stop(want int, seq uint64, before int64)
 	// Full reports whether the page should end.
 	Full() bool
 }
 
-// Outcome is how a page has ended.
+// Outcome describes how a page ended.
 type Outcome struct {
-	Next int64   // no message that is left is older
-	Bad  *Extent // it, or its index, does not have what it says: see Recheck
+	Next int64   // a lower bound on the publication times of the remaining messages
+	Bad  *Extent // an extent whose segment or index file is damaged, or nil; pass it to Recheck
 }
 
 const (
-	// pageReads bounds the blocks and tables that are read for one page, so that a search for a rare topic lets other readers in.
+	// pageReads limits the number of blocks and tables read for one page, so that a search for a rare topic does not starve
+	// other readers.
 	pageReads = 32
-	// cachedTables is how many tables a pager keeps: those of a few readers.
+	// cachedTables is the number of segment tables that a pager caches. It is enough for a few readers.
 	cachedTables = 4
 )
 
-// Pager reads pages. It belongs to one goroutine, and shares nothing with the saver.
+// Pager reads pages from a data folder. It must be used by only one goroutine. It shares no mutable state with the Saver.
 type Pager struct {
 	folder  folder
 	indexes Disk
-	tables  []cachedTable // the oldest first
-	records []Record      // of the block at hand
+	tables  []cachedTable // a cache, with the oldest entry first
+	records []Record      // the wanted records of the current block
 	ready   []readyRecord
 
-	// Of the page at hand.
+	// These fields describe the page that is being read.
 	query     *Query
 	sink      Sink
 	cursors   []cursor
@@ -76,7 +82,7 @@ type Pager struct {
 	prefixes  []uint64
 	selective bool
 	reads     int
-	gave      bool // something that is no older than its Since
+	gave      bool // the page has made progress: it has a stop, or a message not older than Want.Since
 }
 
 type cachedTable struct {
@@ -84,30 +90,31 @@ type cachedTable struct {
 	*table
 }
 
-// cursor is what is left of a want. Backward, its times are negated.
+// cursor tracks the remaining part of a Want. In a backward query its times are negated, so that the same comparisons work.
 type cursor struct {
 	Want
 	index int
 	done  bool
-	at    int64 // its next message is no older
-	part  *Part // that has it,
-	run   Run   // in this run
-	found []int // its records in the block at hand
+	at    int64 // a lower bound on the publication time of the next message
+	part  *Part // the part that contains the next message
+	run   Run   // the run in part that contains the next message
+	found []int // the indexes of this cursor's records in Pager.records
 }
 
-// readyRecord is one that comes next, once its time has come.
+// readyRecord is a record of the current block that continues its origin's sequence. Ready records are delivered in order of at.
 type readyRecord struct {
 	at             int64
 	cursor, record int32
 	rank           int32
 }
 
-// NewPager returns a pager for a folder and its indexes. It only reads them.
+// NewPager returns a Pager for a data folder and its index folder. The Pager never writes to them.
 func NewPager(disk, indexes Disk) *Pager {
 	return &Pager{folder: folder{scanner: scanner{disk: disk}}, indexes: indexes, byOrigin: map[wire.Origin]*cursor{}}
 }
 
-// Page gives a sink what comes next. That is nothing only if all is later than the horizon, or an extent is bad.
+// Page delivers the next messages of q to sink. The page is empty only if all remaining messages are after the horizon, or if an
+// extent is damaged.
 func (p *Pager) Page(q *Query, sink Sink) Outcome {
 	p.begin(q, sink)
 	defer p.end()
@@ -149,7 +156,7 @@ func (p *Pager) begin(q *Query, sink Sink) {
 	}
 }
 
-// end lets go of all that is the caller's.
+// end drops all references to the caller's query and sink.
 func (p *Pager) end() {
 	p.query = nil
 	p.sink = nil
@@ -159,7 +166,8 @@ func (p *Pager) end() {
 	}
 }
 
-// oldest returns the cursor whose turn it is, and the time beyond which all wait for messages that are not in the files.
+// oldest returns the unfinished cursor with the oldest next message, or nil. It also returns the horizon: messages after that
+// time must wait for messages that are not on disk.
 func (p *Pager) oldest() (oldest *cursor, horizon int64) {
 	horizon = p.query.Horizon
 	for i := range p.cursors {
@@ -173,7 +181,7 @@ func (p *Pager) oldest() (oldest *cursor, horizon int64) {
 	return oldest, horizon
 }
 
-// locate finds the segment with the next message.
+// locate finds the part and the run that contain the next message of c.
 func (p *Pager) locate(c *cursor) {
 	if !c.run.Has(c.From) {
 		c.part, c.run = c.Stock.find(c.From)
@@ -181,8 +189,9 @@ func (p *Pager) locate(c *cursor) {
 	}
 }
 
-// timeOf is when a run begins for a cursor that has come to a time. Saved times may go back a little. Forward, it is the best guess,
-// for a run that was held by so much at most.
+// timeOf returns the time by which c is ordered when it reaches the run r. The result does not go back before reached, although
+// saved timestamps can go back slightly. In a forward query it is the estimated publication time, given that the run's dates
+// were moved forward by at most held.
 func (p *Pager) timeOf(c *cursor, reached int64, r Run, held time.Duration) int64 {
 	if p.query.Backward {
 		return max(reached, -r.Newest)
@@ -190,7 +199,7 @@ func (p *Pager) timeOf(c *cursor, reached int64, r Run, held time.Duration) int6
 	return min(max(reached, r.Oldest-int64(held)), c.Ends)
 }
 
-// after is the number that follows another.
+// after returns the sequence number that follows seq in the direction of the query.
 func (p *Pager) after(seq uint64) uint64 {
 	if p.query.Backward {
 		return seq - 1
@@ -198,7 +207,7 @@ func (p *Pager) after(seq uint64) uint64 {
 	return seq + 1
 }
 
-// moveBehind moves a cursor behind a message.
+// moveBehind advances c past the message seq.
 func (p *Pager) moveBehind(c *cursor, seq uint64, published int64) {
 	if published >= c.Since {
 		c.Since = math.MinInt64
@@ -211,7 +220,7 @@ func (p *Pager) moveBehind(c *cursor, seq uint64, published int64) {
 	}
 }
 
-// pass passes over the rest of a run.
+// pass skips the remaining wanted messages of r, and reports them to the sink.
 func (p *Pager) pass(c *cursor, r Run) {
 	r.First = max(r.First, min(c.From, c.To))
 	r.Last = min(r.Last, max(c.From, c.To))
@@ -230,7 +239,8 @@ func (p *Pager) stop(c *cursor) {
 	c.Continues = false
 }
 
-// step moves a cursor within its segment, or finds that its next message is later than it seemed. It reports false for damage.
+// step advances c within its segment. If the next message turns out to be later than c.at, step only updates c.at. It returns
+// false if it finds damage.
 func (p *Pager) step(c *cursor) bool {
 	if c.run.Oldest-int64(c.part.Held) > p.query.Until {
 		p.stop(c)
@@ -262,7 +272,7 @@ func (p *Pager) mayMatch(t *table, block int) bool {
 	return !p.selective || slices.ContainsFunc(p.prefixes, t.topics[block].mayHave)
 }
 
-// table is that of a segment; nil if its index is damaged.
+// table returns the table of a segment, or nil if the segment's index file is damaged.
 func (p *Pager) table(x *Extent) *table {
 	for _, t := range p.tables {
 		if t.of == x && (t.topics != nil || !p.selective) {
@@ -281,13 +291,14 @@ func (p *Pager) table(x *Extent) *table {
 	return t
 }
 
-// read gives all that comes next in a block. It reports false if the next message of c is not in it.
+// read reads the block b, and delivers the next messages of all cursors from it. It returns false if the block lacks the next
+// message of c.
 func (p *Pager) read(c *cursor, b block) bool {
 	p.reads++
 	p.gather(c.part.In, b)
 	p.ready = p.ready[:0]
 	horizon := p.query.Horizon
-	elsewhere := int64(math.MaxInt64) // the oldest that comes next in another block
+	elsewhere := int64(math.MaxInt64) // the time of the oldest next message that is in another block
 	intact := true
 	for i := range p.cursors {
 		other := &p.cursors[i]
@@ -316,7 +327,7 @@ func (p *Pager) read(c *cursor, b block) bool {
 	return intact
 }
 
-// gather reads the records of a block that some cursor wants.
+// gather reads a block, and collects the records that some cursor wants in p.records.
 func (p *Pager) gather(x *Extent, b block) {
 	p.records = p.records[:0]
 	var c *cursor
@@ -332,7 +343,7 @@ func (p *Pager) gather(x *Extent, b block) {
 	})
 }
 
-// line adds the records that come next for a cursor to those that are ready, and reports whether its last is among them.
+// line appends the consecutive next records of c from the current block to p.ready. It reports whether they include c.To.
 func (p *Pager) line(c *cursor) bool {
 	slices.SortFunc(c.found, func(a, b int) int {
 		if p.query.Backward {
@@ -368,7 +379,7 @@ func (p *Pager) give(next readyRecord, horizon, elsewhere int64) {
 	}
 }
 
-// Verify reads a whole segment, and reports whether it has all that its extent says.
+// Verify reads a whole segment, and reports whether its index and all indexed blocks are intact.
 func (p *Pager) Verify(x *Extent) bool {
 	t, err := x.readTable(p.indexes, true)
 	if err != nil || x.unreadable {

@@ -6,29 +6,31 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Record is a message as it is saved: it stands alone, and holds nothing that belongs to one process.
+// Record is a message in the form in which it is saved. It is self-contained, and holds no state of the process that saved it.
 type Record struct {
 	Origin    wire.Origin
-	Name      string // the publisher's
+	Name      string // the publisher's name
 	Seq       uint64
 	Published time.Time
-	Before    time.Time    // when the origin's previous message was published, at the latest
-	Context   wire.Context // the publisher's, if the message carries it
-	Key       string       // under which it was published once. Only its publisher saves that
+	Before    time.Time    // the latest possible publication time of the origin's previous message
+	Context   wire.Context // the publisher's trace context, if the message has one
+	Key       string       // the idempotency key, if any; only the publishing peer saves it
 	Body      []byte
 
-	// Late says that the message was held back while its publisher was off or alone. Held is by how much Published is later than the
-	// best guess of the publication, since an outage has not counted toward the message's age.
+	// Late means that the message was delayed while its publisher was down or isolated. Held is how much later Published is than
+	// the estimated publication time. The two differ because downtime does not count toward the age of such a message.
 	Late bool
 	Held time.Duration
 
-	// Local says that the message was published at this peer, or handed to it by a sender, and did not come from a neighbor.
+	// Local means that the message did not come from a neighbor. This peer published it, or a sender handed it over to this
+	// peer.
 	Local bool
-	// Unshared is the date from which no neighbor had confirmed the local messages when this record was made. Local messages and
-	// notes have it. It is zero in a record that does not say.
+	// Unshared is the date from which on no neighbor had acknowledged the local messages, when this record was created. Only
+	// local messages and notes have it. It is zero in other records.
 	Unshared time.Time
 
-	// Note marks a record that is no message, but what the core remembers besides. Only Published, Unshared and Body count. A note
-	// replaces all earlier ones. Published follows corrections of the clock, so Body should hold times as ages.
+	// Note marks a record that holds the peer's other state instead of a message. A note uses only Published, Unshared and Body.
+	// Each note replaces all earlier ones. Corrections of the clock apply to Published but not to Body, so Body should store
+	// times as ages.
 	Note bool
 }

@@ -9,31 +9,32 @@ import (
 )
 
 const (
-	// settleTime is how long a peer runs before it keeps less than it found. That leaves time to correct a clock or a flag.
+	// settleTime is how long a peer must run before it keeps less data than it found at startup. This gives the operator time to
+	// correct a wrong clock or flag.
 	settleTime = time.Minute
-	// deleteRetry is how soon a deletion that failed is tried again.
+	// deleteRetry is the delay before a failed deletion is retried.
 	deleteRetry = time.Minute
 )
 
-// retention is what a Saver knows to decide on deletions. It deletes only the first segments, and in two steps: it retires
-// them, which takes them out of the marker, and deletes them when that is synced.
+// retention is the state with which a Saver decides on deletions. The saver deletes only the oldest segments, in two steps.
+// First it retires a segment, which removes it from the marker. It deletes the file once that marker is synced.
 type retention struct {
-	started     time.Time // the time of the first step, since a restore may take long
-	stepped     bool      // there has been a step
-	weightFound int64     // what the segments counted toward the budget at the start
-	settling    bool      // settleTime is over
-	settledAt   uint64    // how many records had been added when settleTime was over
+	started     time.Time // the time of the first Step, not of opening, because a restore may take long
+	stepped     bool      // Step has been called
+	weightFound int64     // the total weight of the segments at startup
+	settling    bool      // settleTime has passed since started
+	settledAt   uint64    // Saver.added at the moment when settleTime had passed
 
-	retired   []Segment // segments that wait for their deletion, the oldest first
-	busyAt    time.Time // when a segment was last retired, or a caller waited for a sync
-	notBefore time.Time // when a deletion that failed is tried again
+	retired   []Segment // the segments that are waiting to be deleted, oldest first
+	busyAt    time.Time // when a segment was last retired, or a caller last waited for a sync
+	notBefore time.Time // the earliest time at which to retry a failed deletion
 
-	copiesPending bool // copies of the first segment's messages are not synced yet
+	copiesPending bool // copies of the first segment's messages are waiting to be synced
 
-	endless         bool   // segments stay until they are superseded
-	supersededBelow uint64 // the number of the first that is not
-	holding         bool   // a retired segment with a value stays until it is released
-	released        uint64 // the number of the last that is
+	endless         bool   // there is no retention limit; segments stay until Supersede is called
+	supersededBelow uint64 // the segments with lower numbers are superseded
+	holding         bool   // a retired segment with a kept value stays until Release covers it
+	released        uint64 // the highest segment number passed to Release
 }
 
 func (t *retention) observe(now time.Time, added uint64) {
@@ -47,10 +48,10 @@ func (t *retention) observe(now time.Time, added uint64) {
 	}
 }
 
-// settled reports whether the peer has run for settleTime, and has synced all that it took in that time.
+// settled reports whether the peer has run for settleTime, and has synced all records that were added in that time.
 func (s *Saver) settled() bool { return s.retention.settling && s.saved >= s.retention.settledAt }
 
-// retireOld retires the segments that the log would not keep.
+// retireOld retires the oldest segments for as long as they are due for deletion.
 func (s *Saver) retireOld(now time.Time) {
 	before := len(s.retention.retired)
 	for s.firstIsDue(now) {
@@ -82,8 +83,9 @@ func (s *Saver) firstIsDue(now time.Time) bool {
 	return s.settled() && !now.Before(s.expiry()) || s.firstIsOutdated() || s.firstIsCopied()
 }
 
-// deleteRetired deletes what no marker names any more. The first sync of the next segment sees to that. Only a saver that has
-// been quiet for a while syncs the marker itself, so that no acknowledgement pays for it.
+// deleteRetired deletes the retired segments that no synced marker names. Usually the first sync of the next segment also syncs
+// the marker. The saver syncs the marker separately only after it has been idle for a while, so that the extra sync delays no
+// acknowledgement.
 func (s *Saver) deleteRetired(now time.Time) {
 	t := &s.retention
 	if !t.hasDeletable() || now.Before(t.notBefore) {
@@ -126,7 +128,8 @@ func (t *retention) hasDeletable() bool {
 	return false
 }
 
-// deleteDeadline is when the retired segments wait no longer for the next segment.
+// deleteDeadline returns when the saver stops waiting for the next segment's first sync, and syncs the marker itself to delete
+// the retired segments. It returns zero if there is nothing to delete.
 func (s *Saver) deleteDeadline() time.Time {
 	if !s.retention.hasDeletable() {
 		return time.Time{}
@@ -141,11 +144,11 @@ func (s *Saver) remove(name string) error {
 	return nil
 }
 
-// holdsNote reports whether the first segment has the only safe copy of the newest note.
+// holdsNote reports whether the first segment has the only synced copy of the newest note.
 func (s *Saver) holdsNote() bool { return s.note != nil && s.segments[0].id.number == s.noteIn }
 
-// inUse reports whether the first segment stays however old it is: it is being written, its successor is, or it has nothing
-// but the note.
+// inUse reports whether the first segment must stay regardless of its age. That is the case if it is still being written. It is
+// also the case if it has the only synced copy of the note, and either has no messages or the next segment is being written.
 func (s *Saver) inUse() bool {
 	if len(s.segments) == 1 && s.writing && (len(s.pending) > 0 || !s.syncedOnce) {
 		return true
@@ -154,8 +157,9 @@ func (s *Saver) inUse() bool {
 	return s.holdsNote() && (busy || s.segments[0].newest.IsZero())
 }
 
-// expiry is when the first segment may be deleted for its age. If it seemed ancient at the start, the clock may be wrong. Then
-// it stays until that clock has been in use for the whole retention, which leaves time to set it.
+// expiry returns when the first segment may be deleted because of its age. If the segment seemed older than clockJump at
+// startup, the clock may be wrong. The segment then stays until that clock has been in use for the whole retention time, which
+// leaves time to correct the clock.
 func (s *Saver) expiry() time.Time {
 	for i := range s.segments {
 		last := later(later(s.segments[i].opened, s.segments[i].newest), s.segments[i].heldUntil)
@@ -166,7 +170,7 @@ func (s *Saver) expiry() time.Time {
 	return s.retention.started.Add(s.cfg.Retain)
 }
 
-// weight is what all segments count toward the budget.
+// weight returns how many bytes all segments count toward the size limit.
 func (s *Saver) weight() (sum int64) {
 	for i := range s.segments {
 		sum += max(s.segments[i].weight, s.leastWeight())
@@ -174,7 +178,7 @@ func (s *Saver) weight() (sum int64) {
 	return sum
 }
 
-// retireDeadline is when retireOld has something to do that no sync sets off.
+// retireDeadline returns when retireOld must next run even if no sync happens. The zero time means never.
 func (s *Saver) retireDeadline() time.Time {
 	switch {
 	case len(s.segments) == 0 || s.retention.endless:

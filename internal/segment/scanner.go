@@ -12,26 +12,28 @@ import (
 const (
 	// readSize is how much of a segment is in memory at a time.
 	readSize = 2 * maxRecord
-	// blockSize is what a disk loses when it cannot read, and the least that a file takes.
+	// blockSize is the size of a disk block. It is the amount of data lost to one read error, and the minimum space that a file
+	// takes.
 	blockSize = 4 << 10
 )
 
 // scanner finds the intact records of a segment.
 type scanner struct {
 	disk    Disk
-	segment *Segment // is told of the damage
+	segment *Segment // the segment being scanned; the scanner adds to its damage counters
 	buf     []byte   // reused for all segments
-	rest    []byte   // of buf: read, and not yet scanned
-	next    int64    // the offset of what follows rest
+	rest    []byte   // the part of buf that has been read and not yet scanned
+	next    int64    // the file offset of the first byte after rest
 	end     int64
 }
 
-// begin turns to the first bytes of a segment.
+// begin starts a scan of a segment from its beginning, up to the given number of bytes.
 func (s *scanner) begin(segment *Segment, bytes int64) {
 	s.seek(segment, block{0, min(bytes, segment.Size)})
 }
 
-// seek turns to a piece of a segment. The records of a piece up to readSize are good until the next call.
+// seek starts a scan of a byte range of a segment. If the range is at most readSize long, its records stay valid until the next
+// call of seek.
 func (s *scanner) seek(segment *Segment, b block) {
 	s.segment = segment
 	s.rest = nil
@@ -42,10 +44,10 @@ func (s *scanner) seek(segment *Segment, b block) {
 	}
 }
 
-// record returns the next intact record, which is good until the next call; nil at the end.
+// record returns the next intact record, or nil at the end. The record is valid until the next call.
 func (s *scanner) record() encoded {
 	var skipped int64
-	cutShort := false // what is skipped begins as an unfinished write does
+	cutShort := false // the skipped bytes start like a torn write
 	for s.fill(); len(s.rest) > 0; s.fill() {
 		e, short := s.here()
 		if e != nil {
@@ -66,8 +68,8 @@ func (s *scanner) record() encoded {
 	return nil
 }
 
-// here returns the record with which rest begins, if it is intact. Otherwise it reports whether the file ends before the record
-// does, or has only zeros from within the record on. That is what a power cut leaves of a write.
+// here returns the record at the start of s.rest, if it is intact. Otherwise short reports whether the record looks like a write
+// that a power cut interrupted: the file ends inside the record, or has only zeros from a point inside the record on.
 func (s *scanner) here() (e encoded, short bool) {
 	if len(s.rest) < fieldsAt {
 		return nil, true
@@ -86,7 +88,7 @@ func (s *scanner) here() (e encoded, short bool) {
 	return e, false
 }
 
-// onlyLengthIsWrong reports whether b is one whole record, but for its length.
+// onlyLengthIsWrong reports whether b is one complete record in which only the length field is damaged.
 func onlyLengthIsWrong(b []byte) bool {
 	length := binary.LittleEndian.AppendUint32(nil, uint32(len(b)-kindAt))
 	return crc32.Update(crc32.Checksum(length, castagnoli), castagnoli, b[kindAt:]) == binary.LittleEndian.Uint32(b[crcAt:])
@@ -94,7 +96,7 @@ func onlyLengthIsWrong(b []byte) bool {
 
 func allZero(b []byte) bool { return len(bytes.TrimLeft(b, "\x00")) == 0 }
 
-// skip goes on to where the next salt may begin, and returns how far that is.
+// skip advances to the next offset at which a salt may begin, and returns the number of bytes skipped.
 func (s *scanner) skip() int {
 	n := 1 + bytes.Index(s.rest[1:], s.segment.id.salt[:])
 	if n == 0 {
@@ -104,7 +106,7 @@ func (s *scanner) skip() int {
 	return n
 }
 
-// fill sees to it that rest holds the longest record, or the end of the file.
+// fill reads until s.rest has at least maxRecord bytes, or reaches the end of the scanned range.
 func (s *scanner) fill() {
 	if len(s.rest) >= maxRecord || s.next == s.end {
 		return
@@ -115,7 +117,7 @@ func (s *scanner) fill() {
 	s.read(s.rest[kept:])
 }
 
-// read fills p. A block that cannot be read becomes zeros, so a bad sector costs no more than its records.
+// read fills p from the file. It replaces an unreadable disk block with zeros, so a bad sector destroys only its own records.
 func (s *scanner) read(p []byte) {
 	for len(p) > 0 {
 		n, err := s.disk.ReadAt(s.segment.Name, p, s.next)
@@ -135,7 +137,7 @@ func (s *scanner) read(p []byte) {
 	}
 }
 
-// placeOf is where the last record lies, which is e.
+// placeOf returns the byte range of e, which must be the record that was returned last.
 func (s *scanner) placeOf(e encoded) block {
 	end := s.next - int64(len(s.rest))
 	return block{end - int64(len(e)), end}

@@ -7,14 +7,16 @@ import (
 	"time"
 )
 
-// Two savers work together for kept values. That of the log holds back each segment with a value until it is released. That of
-// the values has no retention: its caller says when segments are superseded. These are functions and no methods, since package
-// journal exports the type Saver.
+// Two savers cooperate to store kept values. The log's saver does not delete a segment with a value until [Release] covers it.
+// The saver for the files of values has no retention limit, and its caller tells it when segments are superseded.
+//
+// This file has functions instead of methods, because package journal exports the type Saver, and methods would become public
+// API.
 
-// seriesSegment is the size of a segment without retention.
+// seriesSegment is the size of a segment of a saver without a retention limit.
 const seriesSegment = 1 << 20
 
-// OpenSeries is OpenSaver for records that stay until [Supersede].
+// OpenSeries is like OpenSaver, but the saver keeps all records until [Supersede] is called.
 func OpenSeries(disk Disk, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
 	s, err := OpenSaver(disk, SaverConfig{Retain: century, RetainBytes: segmentShare * seriesSegment}, now, rng, restore)
 	if err == nil {
@@ -23,7 +25,8 @@ func OpenSeries(disk Disk, now time.Time, rng *rand.Rand, restore func(*Record))
 	return s, err
 }
 
-// BeginNext has the next record begin a segment, and returns its number. All records must be synced.
+// BeginNext closes the open segment, and returns the number of the segment that the next record will start. All records must be
+// synced.
 func BeginNext(s *Saver) uint64 {
 	if len(s.pending) > 0 {
 		panic("segment: a segment ends while records are not synced")
@@ -32,11 +35,11 @@ func BeginNext(s *Saver) uint64 {
 	return s.number
 }
 
-// Lost reports whether a segment from a number on has been deleted, and not by the saver.
+// Lost reports whether something other than the saver has deleted a segment numbered from or higher.
 func Lost(s *Saver, from uint64) bool {
 	files, err := s.disk.List()
 	if err != nil {
-		return false // the next write says what is wrong
+		return false // the next write will report the problem
 	}
 	there := make(map[string]bool, len(files))
 	for _, file := range files {
@@ -45,16 +48,16 @@ func Lost(s *Saver, from uint64) bool {
 	return slices.ContainsFunc(s.segments, func(segment Segment) bool { return segment.id.number >= from && !there[segment.Name] })
 }
 
-// Supersede has the segments of a series deleted that are below a number.
+// Supersede lets a saver from [OpenSeries] delete the segments whose numbers are less than number.
 func Supersede(s *Saver, number uint64) { s.retention.supersededBelow = number }
 
-// Weight is about how many bytes the segments have that are not being deleted.
+// Weight returns the approximate size in bytes of the segments that are not retired.
 func Weight(s *Saver) int64 { return s.weight() }
 
-// HoldValues has a saver keep each segment with a kept value until it is released. It is called before the first step.
+// HoldValues makes the saver keep each segment with a kept value until [Release] covers it. Call it before the first Step.
 func HoldValues(s *Saver) { s.retention.holding = true }
 
-// Held returns the number of the last segment that waits for its release, or 0.
+// Held returns the number of the last segment that is waiting for [Release], or 0 if there is none.
 func Held(s *Saver) (number uint64) {
 	for i := range s.retention.retired {
 		if segment := &s.retention.retired[i]; s.retention.holds(segment) {
@@ -67,13 +70,14 @@ func Held(s *Saver) (number uint64) {
 	return number
 }
 
-// Release says that the values of the segments up to a number are safe elsewhere.
+// Release tells the saver that the kept values in the segments up to number have been saved elsewhere.
 func Release(s *Saver, number uint64) { s.retention.released = max(s.retention.released, number) }
 
-// holds reports whether a retired segment must stay.
+// holds reports whether the retired segment s must stay because its kept values have not been released.
 func (t *retention) holds(s *Segment) bool { return t.holding && s.values && s.id.number > t.released }
 
-// MayKeep reports whether a body may be that of a kept message. It does not look at the seal.
+// MayKeep reports whether body may belong to a kept message. It does not verify the seal of the body's head, so false positives
+// are possible.
 func MayKeep(body []byte) bool {
 	if len(body) == 0 || body[0] != '@' {
 		return false

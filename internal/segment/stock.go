@@ -6,14 +6,15 @@ import (
 	"sort"
 )
 
-// Stock is what a folder has of one origin. It is a value: no method changes what a copy refers to. The zero Stock has nothing.
+// Stock lists the messages of one origin in a data folder. It is immutable, so copies are independent. The zero value is empty.
 type Stock struct {
-	Runs  []Run   // sorted, with gaps between them
-	parts []*Part // but for the last
+	Runs  []Run   // sorted; no two runs overlap or are adjacent
+	parts []*Part // all parts except the last one
 	last  *Part
 }
 
-// Update returns the stock with more parts, without those that are gone, and without the runs that ended before a time.
+// Update returns a new Stock that includes the added parts. It omits the parts of the extents in gone, and the runs that ended
+// before since.
 func (s Stock) Update(added []*Part, gone map[*Extent]bool, since int64) Stock {
 	parts := slices.DeleteFunc(slices.Concat(s.parts, []*Part{s.last}, added), func(p *Part) bool { return p == nil || gone[p.In] })
 	var runs []Run
@@ -30,8 +31,8 @@ func (s Stock) Update(added []*Part, gone map[*Extent]bool, since int64) Stock {
 	return Stock{slices.Clone(joinRuns(runs)), parts[:len(parts)-1], parts[len(parts)-1]}
 }
 
-// Grow is Update for the usual case, in which the open segment has got more, without a look at the others. It reports false for any
-// other case.
+// Grow is a fast path for Update, for the usual case in which only the open segment has grown. It does not examine the other
+// segments. It returns false in any other case.
 func (s Stock) Grow(former, added []*Part, since int64) (Stock, bool) {
 	if len(former) != 1 || len(added) != 1 || former[0] != s.last {
 		return s, false
@@ -44,20 +45,20 @@ func (s Stock) Grow(former, added []*Part, since int64) (Stock, bool) {
 	return Stock{joinRuns(runs), s.parts, added[0]}, true
 }
 
-// From returns the runs that have a message from a number on.
+// From returns the runs that contain a sequence number of seq or higher.
 func (s Stock) From(seq uint64) []Run { return runsFrom(s.Runs, seq) }
 
 func runsFrom(runs []Run, seq uint64) []Run {
 	return runs[sort.Search(len(runs), func(i int) bool { return runs[i].Last >= seq }):]
 }
 
-// Has reports whether the folder has a message.
+// Has reports whether the stock contains message seq.
 func (s Stock) Has(seq uint64) bool {
 	runs := s.From(seq)
 	return len(runs) > 0 && runs[0].First <= seq
 }
 
-// Count is how many messages it has from one number up to another.
+// Count returns how many messages the stock has with sequence numbers in [first, last].
 func (s Stock) Count(first, last uint64) (count uint64) {
 	for _, r := range s.From(first) {
 		if max(r.First, first) > last {
@@ -68,7 +69,7 @@ func (s Stock) Count(first, last uint64) (count uint64) {
 	return count
 }
 
-// Lacks yields the first and the last number of each piece of a run that the folder does not have.
+// Lacks yields the first and last sequence number of each range within of that the stock does not contain.
 func (s Stock) Lacks(of Run) iter.Seq2[uint64, uint64] {
 	return func(yield func(first, last uint64) bool) {
 		next := of.First
@@ -84,13 +85,14 @@ func (s Stock) Lacks(of Run) iter.Seq2[uint64, uint64] {
 	}
 }
 
-// Around is the run of one segment that has a message. It is zero if none has.
+// Around returns the run that contains message seq, limited to one segment. It returns the zero Run if no segment has the
+// message.
 func (s Stock) Around(seq uint64) Run {
 	_, run := s.find(seq)
 	return run
 }
 
-// find takes the copy that was saved last.
+// find returns the part and the run that contain message seq. If there are duplicates, it picks the one that was saved last.
 func (s Stock) find(seq uint64) (*Part, Run) {
 	for i := len(s.parts); i >= 0 && s.last != nil; i-- {
 		p := s.last

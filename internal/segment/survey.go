@@ -11,17 +11,20 @@ import (
 	"hearsay/peer/wire"
 )
 
-// surveyBlock is the block of a segment without an index. A survey holds the tables of those in memory.
+// surveyBlock is the block size that a survey uses for a segment without an index file. The survey keeps the tables of such
+// segments in memory.
 const surveyBlock = 512 << 10
 
-// Survey is a folder that is only read, with the times that were saved. A peer may run meanwhile.
+// Survey is a read-only view of a data folder, with the timestamps as they were saved. A peer may be using the folder at the
+// same time.
 type Survey struct {
 	*Contents
 	folder *folder
 	pager  *Pager
 }
 
-// OpenSurvey finds out which messages a folder has. If it is given indexes, it reads only the newest segments and those without one.
+// OpenSurvey determines which messages a data folder has. If indexes is not nil, it scans only the newest segments and those
+// without an index file.
 func OpenSurvey(disk, indexes Disk) (*Survey, error) {
 	f, err := openFolder(disk)
 	if err != nil {
@@ -30,7 +33,7 @@ func OpenSurvey(disk, indexes Disk) (*Survey, error) {
 	v := &Survey{Contents: &f.Contents, folder: f, pager: NewPager(disk, indexes)}
 	sizes := map[string]int64{}
 	if indexes != nil {
-		files, _ := indexes.List() // then the segments are read
+		files, _ := indexes.List() // after an error, all segments are scanned
 		for _, file := range files {
 			sizes[file.Name] = file.Size
 		}
@@ -62,7 +65,7 @@ func (v *Survey) scan(s *Segment) {
 	s.extent.table.keyed = nil
 }
 
-// Stocks are what the folder has of each origin.
+// Stocks returns the folder's messages by origin.
 func (v *Survey) Stocks() map[wire.Origin]Stock {
 	parts := map[wire.Origin][]*Part{}
 	for i := range v.Segments {
@@ -75,8 +78,8 @@ func (v *Survey) Stocks() map[wire.Origin]Stock {
 	return stocks
 }
 
-// Messages yields each message between two times once, the oldest first, and those of an origin in order. Their dates are the best
-// guesses. Damage that it meets is added to the contents.
+// Messages yields each message published between since and until (Unix nanoseconds) once, oldest first. The messages of one
+// origin stay in order. Record.Published is set to the estimated publication time. Any damage found is added to v.Contents.
 func (v *Survey) Messages(since, until int64) iter.Seq[*Record] {
 	return func(yield func(*Record) bool) {
 		stocks := v.Stocks()
@@ -99,7 +102,7 @@ func (v *Survey) Messages(since, until int64) iter.Seq[*Record] {
 	}
 }
 
-// merger is a Sink that puts the messages of several pages in the order of time.
+// merger is a Sink that sorts the messages of several pages by time.
 type merger struct {
 	all, asked []*mergedOrigin
 	waiting    []mergedRecord
@@ -109,7 +112,7 @@ type mergedOrigin struct {
 	origin  wire.Origin
 	next    uint64
 	since   int64
-	reached int64 // the latest time so far
+	reached int64 // the latest publication time seen so far for this origin
 }
 
 type mergedRecord struct {
@@ -128,7 +131,8 @@ func (m *merger) wants(stocks map[wire.Origin]Stock) (wants []Want) {
 	return wants
 }
 
-// unasked is the time of the oldest message that follows a gap, where the page has come up to that.
+// unasked returns the time of the oldest message that q did not request because it follows a gap. It considers only the origins
+// that have been read up to their gap.
 func (m *merger) unasked(q *Query) int64 {
 	oldest := int64(math.MaxInt64)
 	for i, w := range q.Wants {

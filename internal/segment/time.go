@@ -2,7 +2,7 @@ package segment
 
 import "time"
 
-// century bounds the durations that are read from a file, so that no sum of them overflows.
+// century limits the durations that are read from a file, so that their sums cannot overflow.
 const century = 100 * 365 * 24 * time.Hour
 
 func bounded(d time.Duration) time.Duration { return min(max(d, -century), century) }
@@ -14,7 +14,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// sooner is the earlier of two deadlines. The zero time means never.
+// sooner returns the earlier of two deadlines. The zero time means never.
 func sooner(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
