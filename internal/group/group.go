@@ -13,8 +13,11 @@ type group struct {
 	name, key string
 	members   []*Member // at this peer
 
-	roster roster // all members in reach, this peer's too
-	active roster // those that are dealt shards
+	roster   roster // all members in reach, this peer's too
+	admitted roster // those that are active or paused
+	active   roster // those that are dealt shards
+
+	transientUntil time.Time // transientMemory after a shard has last read a transient message
 
 	revision uint64 // of the table, when the board was last read
 	board    board
@@ -44,10 +47,14 @@ func (g *group) readBoard() {
 // see takes the present members, and deals the shards.
 func (g *group) see(r roster) {
 	g.roster = r
+	g.admitted = r.admitted()
 	g.active = r.active()
 	for _, m := range g.members {
-		if m.token.Active && len(g.active) > 0 && !m.token.agrees(&g.active[0]) { // they have joined on two sides of a partition
-			m.end(mismatch(m, &g.active[0]))
+		if !m.token.Active || len(g.active) == 0 {
+			continue
+		}
+		if first := &g.active[0]; !m.token.agrees(first) && !m.token.ranksAgainst(first) { // they have joined on two sides of a partition
+			m.end(mismatch(m, first))
 		}
 	}
 	if len(g.active) > 0 {
@@ -66,8 +73,11 @@ func mismatch(m *Member, other *token) error {
 	if m.token.Shards != other.Shards {
 		return sharingDiffers(m)
 	}
-	return fmt.Errorf("%w: a member of %q at %s reads other topics than %s: give those that `hearsay readers` shows, or stop all members before you change them",
-		ErrMismatch, m.options.Name, other.peer, inWords(m.options.Topics))
+	remedy := "give those that `hearsay readers` shows, add or remove filters in separate deploys, or stop all members first"
+	if other.Width == 0 {
+		remedy = "give those that `hearsay readers` shows, or upgrade that peer from release 0.6.0 before you change them"
+	}
+	return fmt.Errorf("%w: a member of %q at %s reads other topics than %s: %s", ErrMismatch, m.options.Name, other.peer, inWords(m.options.Topics), remedy)
 }
 
 func sharingDiffers(m *Member) error {
@@ -90,7 +100,7 @@ func (g *group) tend(now time.Time) {
 	g.readBoard()
 	g.tendStarts(now)
 	for _, m := range g.members {
-		if m.token.Active && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards { // its own start has lost
+		if m.token.admitted() && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards { // its own start has lost
 			m.end(sharingDiffers(m))
 		}
 	}
@@ -109,7 +119,7 @@ func (g *group) tend(now time.Time) {
 // tendShard claims a shard, works in it, or yields it.
 func (g *group) tendShard(now time.Time, i int) {
 	dealt := g.dealt[i]
-	if dealt != nil && dealt.err != nil {
+	if dealt != nil && !dealt.token.Active {
 		dealt = nil
 	}
 	s := g.shards[i]
@@ -148,7 +158,7 @@ func (g *group) stop(now time.Time, why error) {
 // close follows the last member at this peer. A temporary group ends when the last of all leaves, but not when it falls silent: it
 // may only be cut off.
 func (g *group) close(now time.Time) {
-	if len(g.active) == 0 && g.starts.temporary() {
+	if len(g.admitted) == 0 && g.starts.temporary() {
 		for _, e := range g.board {
 			g.peer.remove(now, e)
 		}

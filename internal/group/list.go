@@ -25,7 +25,8 @@ type Present struct {
 	ID     string
 	Peer   string // the name of its peer
 	Label  string
-	Shards []int // those that it holds; none if it stands by
+	Shards []int  // those that it holds; none if it stands by
+	Job    string // the ID of the message that it has worked on for slowAfter or longer
 }
 
 // Progress is how far a group is in one shard. ShardOf says which of the messages behind the position wait in it.
@@ -80,7 +81,7 @@ func summarize(b board, members roster) Summary {
 		})
 	}
 	for _, t := range members {
-		member := Present{ID: t.ID, Peer: t.peer, Label: t.Label}
+		member := Present{ID: t.ID, Peer: t.peer, Label: t.Label, Job: t.Job}
 		for i := range min(t.Shards, SharedShards) {
 			if t.holds(i) {
 				member.Shards = append(member.Shards, i)

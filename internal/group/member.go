@@ -18,10 +18,11 @@ type Member struct {
 	filters []wire.Filter
 	changed func()
 
-	joinedAt   time.Time
-	position   string // as of then; it becomes the start of a new group
-	informed   bool   // its peer has had the tokens and values of the mesh since the last turn
-	wroteStart bool
+	joinedAt    time.Time
+	position    string // as of then; it becomes the start of a new group
+	informed    bool   // its peer has had the tokens and values of the mesh since the last turn
+	wroteStart  bool
+	savedShards uint16 // a bit for each shard in which it has saved where its added filters begin
 
 	token     token  // as it should be
 	announced token  // as it is
@@ -33,6 +34,7 @@ type Member struct {
 	signAt      time.Time // its last sign, or when it became busy
 	lastError   string
 	givenUp     GivenUp
+	pausing     pausing
 
 	lost   readers.Losses // in this turn
 	cause  journal.GapCause
@@ -97,6 +99,7 @@ func (m *Member) Confirm(now time.Time, count int) {
 	clear(m.unconfirmed[:count])
 	m.unconfirmed = m.unconfirmed[count:]
 	m.lastError = ""
+	m.pausing.jobSince = time.Time{}
 	m.Alive(now)
 }
 
@@ -132,6 +135,7 @@ func (m *Member) end(why error) {
 	if m.err == nil {
 		m.err = why
 		m.token.Active = false
+		m.token.Paused = false
 		m.unconfirmed = nil
 	}
 }
@@ -154,13 +158,17 @@ func (m *Member) noteLoss(lost readers.Losses, cause journal.GapCause) {
 
 func (m *Member) tend(now time.Time) {
 	before := m.state
-	if m.err == nil && !m.token.Active {
+	if m.err == nil && !m.token.admitted() {
 		if err := m.group.admit(now, m); err != nil {
 			m.end(err)
 		}
 	}
-	m.state.Admitted = m.state.Admitted || m.token.Active
+	m.state.Admitted = m.state.Admitted || m.token.admitted()
 	m.look(now)
+	m.noteLoad(now)
+	if m.token.admitted() {
+		m.pauseOrResume(now)
+	}
 	m.reportLoss()
 	m.announce()
 	if m.state != before {
@@ -175,12 +183,15 @@ func (m *Member) look(now time.Time) {
 	for i := 0; m.token.Holds>>i != 0; i++ {
 		if s := m.group.shards[i]; m.reads(s) {
 			m.state.Working = true
-			waiting = s.ready(now) || waiting
+			ready := s.ready(now)
+			s.noteWaiting(now, ready)
+			waiting = waiting || ready
 		}
 	}
 	m.state.Ready = waiting && len(m.unconfirmed) < m.options.Window
 	if !m.busy {
 		m.signAt = now
+		m.pausing.busySince = now
 	}
 	m.busy = waiting || len(m.unconfirmed) > 0
 	peer := m.group.peer
@@ -204,7 +215,7 @@ func (m *Member) reportLoss() {
 
 // announce brings the member's token up to date. One that has ended keeps it until it has released its shards.
 func (m *Member) announce() {
-	m.gone = m.err != nil && m.token.Holds == 0 && !m.announced.Active
+	m.gone = m.err != nil && m.token.Holds == 0 && !m.announced.admitted()
 	if m.token == m.announced && !m.gone {
 		return
 	}

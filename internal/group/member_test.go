@@ -152,7 +152,8 @@ func TestAMemberThatWantsAnotherGroupIsRefused(t *testing.T) {
 	}
 	both := []string{"jobs", "orders"}
 	first := a.join(Options{Topics: both})
-	refused(Options{Topics: both[:1]}, "a member of \"g\" at p0 reads other topics")
+	refused(Options{Topics: []string{"jobs", "refunds"}}, "a member of \"g\" at p0 reads other topics")
+	refused(Options{Topics: []string{"refunds"}}, "a member of \"g\" at p0 reads other topics")
 	refused(Options{Topics: both, Share: true}, "one member work at a time")
 	first.leave()
 	refused(Options{Topics: both, Share: true}, "one member work at a time")

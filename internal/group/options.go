@@ -50,6 +50,7 @@ type Options struct {
 	SaveEvery time.Duration
 	Temporary bool
 	Label     string
+	StandBy   time.Duration
 }
 
 // CheckName says why a group cannot have a name.
@@ -66,8 +67,8 @@ func (o *Options) complete() ([]wire.Filter, error) {
 	switch {
 	case o.Window < 0 || o.Window > MaxWindow:
 		return nil, fmt.Errorf("the window is %d messages, and its limits are 1 and %d", o.Window, MaxWindow)
-	case o.Patience < 0 || o.SaveEvery < 0:
-		return nil, errors.New("a member's Patience and SaveEvery cannot be negative: leave them out for the defaults")
+	case o.Patience < 0 || o.SaveEvery < 0 || o.StandBy < 0:
+		return nil, errors.New("a member's Patience, SaveEvery and StandBy cannot be negative: leave them out for the defaults")
 	}
 	o.Window = cmp.Or(o.Window, DefaultWindow)
 	o.Patience = cmp.Or(o.Patience, DefaultPatience)

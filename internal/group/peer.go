@@ -72,6 +72,7 @@ func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, er
 	m := &Member{options: options, filters: filters, changed: changed, joinedAt: now}
 	m.token = token{
 		ID: fmt.Sprintf("%s-%06d", p.cfg.Self, p.joined), Label: options.Label, Shards: options.shards(), Filters: digest(options.Topics),
+		Width: max(1, len(options.Topics)),
 	}
 	if m.serial, err = p.cfg.Presence.Hold(Key(options.Name), m.token.data()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotAdmitted, err)

@@ -19,6 +19,7 @@ import (
 //	PREFIX HASH                   the token of a member
 //	PREFIX HASH/start/START       a start
 //	PREFIX HASH/SHARD/PEER        how far a peer has come in a shard
+//	PREFIX HASH/SHARD/PEER/DIGEST the same, with other filters than the start has
 const Prefix = "$hearsay/group/"
 
 // startShard stands for the shard in a record that is a start.
@@ -128,16 +129,12 @@ func (b board) newest() *entry {
 	return slices.MinFunc(b, func(x, y *entry) int { return cmp.Compare(age(&x.value, then), age(&y.value, then)) })
 }
 
-// resume returns the record from which a member with these filters goes on in a shard, and that record's position, joined with
-// those of its kind. Progress under other filters counts only if there is none under these, from any start: the filters were then
-// changed, and new topics begin at the position.
+// resume returns the record from which a member with these filters continues in a shard, and that record's position, joined with
+// those of its kind. A record counts if it has each of these filters that the group has read before. The others are new, and
+// begin at that position.
 func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
-	same := func(e *entry) bool { return e.Shard == shard && slices.Equal(e.Filters, filters) }
-	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) })
-	if len(progress) > 0 && !slices.ContainsFunc(b, same) {
-		filters = progress.newest().Filters
-	}
-	progress = progress.where(same)
+	known := b.known(start, shard, filters)
+	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) && includes(e.Filters, known) })
 	if len(progress) == 0 {
 		return start, start.position()
 	}

@@ -119,13 +119,14 @@ func TestAShardResumesBehindTheRecordsOfItsStartAndFilters(t *testing.T) {
 		records []record
 		want    string
 	}{
-		"no progress":                 {nil, "1 1"},
-		"two sides":                   {[]record{progress("x", "s", 0, orders, 9, 2), progress("y", "s", 0, orders, 3, 7)}, "9 7"},
-		"another start":               {[]record{progress("x", "s", 0, orders, 2, 2), progress("y", "t", 0, orders, 9, 9)}, "2 2"},
-		"another shard":               {[]record{progress("x", "s", 1, orders, 9, 9)}, "1 1"},
-		"other filters beside":        {[]record{progress("x", "s", 0, orders, 2, 2), progress("y", "s", 0, all, 9, 9)}, "2 2"},
-		"these from another start":    {[]record{progress("x", "t", 0, orders, 5, 5), progress("y", "s", 0, all, 9, 9)}, "1 1"},
-		"only the last other filters": {[]record{progress("y", "s", 0, nil, 9, 9), progress("x", "s", 0, all, 4, 4)}, "4 4"},
+		"no progress":              {nil, "1 1"},
+		"two sides":                {[]record{progress("x", "s", 0, orders, 9, 2), progress("y", "s", 0, orders, 3, 7)}, "9 7"},
+		"another start":            {[]record{progress("x", "s", 0, orders, 2, 2), progress("y", "t", 0, orders, 9, 9)}, "2 2"},
+		"another shard":            {[]record{progress("x", "s", 1, orders, 9, 9)}, "1 1"},
+		"other filters beside":     {[]record{progress("x", "s", 0, orders, 2, 2), progress("y", "s", 0, all, 9, 9)}, "2 2"},
+		"these from another start": {[]record{progress("x", "t", 0, orders, 5, 5), progress("y", "s", 0, all, 9, 9)}, "1 1"},
+		"only other filters":       {[]record{progress("y", "s", 0, nil, 9, 9), progress("x", "s", 0, all, 4, 4)}, "1 1"},
+		"more filters":             {[]record{progress("x", "s", 0, orders, 2, 7), progress("y", "s", 0, []string{"jobs", "orders"}, 4, 4)}, "4 7"},
 	} {
 		_, position := boardOf(written(c.records...)).resume(&start, 0, orders)
 		if got := marks(t, position.String()); got != c.want {

@@ -46,10 +46,6 @@ type saving struct {
 	final     bool      // text is from after that
 }
 
-func (s *shard) topic() string {
-	return progressTopic(s.group.key, s.index, string(s.group.peer.cfg.Self.ID()))
-}
-
 func (s *shard) saveIfDue(now time.Time) {
 	peer, v := s.group.peer, &s.saving
 	limit := peer.cfg.Retain / retainShare
@@ -95,7 +91,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	for i := range s.pending {
 		r.add(s.pending[i].shown)
 	}
-	post := outbox.Post{Topic: s.topic(), Text: r.text(), Transient: true}
+	post := outbox.Post{Topic: s.topic, Text: r.text(), Transient: true}
 	if urgent && !g.starts.temporary() {
 		post.Headers = []wire.Header{{Key: urgentHeader, Value: "1"}}
 		v.urgentAt = now
@@ -118,16 +114,15 @@ func (s *shard) save(now time.Time, urgent bool) error {
 }
 
 // removeCovered removes the old records of other peers in this shard, right after its own was saved. That covers them, or they are
-// of another start, or of other filters.
+// of another start.
 func (s *shard) removeCovered(now time.Time) {
 	g := s.group
 	if len(g.starts.all) != 1 || g.roster.heldByOther(s.index, s.holder.token.ID) {
 		return
 	}
-	own := s.topic()
 	for _, e := range slices.Clone(g.board) {
 		ours := e.Shard == s.index || e.Shard >= s.holder.token.Shards
-		if ours && e.value.Topic != own && age(&e.value, now) > removeAfter {
+		if ours && e.value.Topic != s.topic && age(&e.value, now) > removeAfter && s.replaces(now, e) {
 			g.peer.remove(now, e)
 		}
 	}
@@ -151,7 +146,7 @@ func (s *shard) yield(now time.Time) (released bool) {
 	if !v.final && !planted.On(planted.ReleaseUnsaved) {
 		v.final = !errors.Is(s.save(now, true), outbox.ErrBusy)
 	}
-	saved := v.final && s.group.board.has(s.topic(), v.text)
+	saved := v.final && s.group.board.has(s.topic, v.text)
 	if !saved && !peer.passed(now, v.drainedAt.Add(releaseWithin)) {
 		return false
 	}

@@ -54,6 +54,8 @@ type shard struct {
 	yielding  bool
 
 	start    string            // the ID of the start from which it reads
+	topic    string            // the topic of its record
+	partials partials          // what members with other filters have handled
 	cursor   *readers.Reader   // nil until it is open
 	position *journal.Position // the cursor's
 	pending  []pending         // begins with a message that the holder has taken, or is empty
@@ -65,6 +67,8 @@ type shard struct {
 	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
 	lateAt    time.Time              // when the last late event came
 	restUntil time.Time              // zero unless the cursor's queue may have a late event
+
+	waitingSince time.Time // since when a message is ready while the holder has none from this shard; otherwise zero
 
 	saving saving
 }
@@ -93,7 +97,14 @@ func (s *shard) open(now time.Time) {
 	start := g.starts.current
 	base, position := g.board.resume(start, s.index, s.holder.options.Topics)
 	s.start = start.Start
+	s.topic = g.recordTopic(start, s.index, s.holder.options.Topics)
 	s.position = position
+	s.partials = partials{}
+	for _, e := range g.board {
+		if e.Shard == s.index && e.follows(s.start) && !includes(e.Filters, s.holder.options.Topics) {
+			s.partials.add(e)
+		}
+	}
 	s.untold = base.Loss
 	s.adoptGivenUp(now)
 	if !planted.On(planted.ForgetAttempts) {
@@ -109,7 +120,7 @@ func (s *shard) open(now time.Time) {
 	if until := g.peer.cfg.Log.LateAt().Add(restFor); until.After(now) && !planted.On(planted.NeverRest) {
 		s.restUntil = until
 	}
-	s.cursor.Amend(s.noteLate)
+	s.cursor.Amend(s.inspect)
 	s.fill()
 	s.saveIfDue(now)
 }
@@ -119,7 +130,7 @@ func (s *shard) open(now time.Time) {
 func (s *shard) withOwnAttempts(others []attempt) []attempt {
 	all := slices.Clone(others)
 	for _, e := range s.group.board {
-		if e.value.Topic != s.topic() || !e.follows(s.start) {
+		if e.value.Topic != s.topic || !e.follows(s.start) {
 			continue
 		}
 		for _, own := range e.Attempts {
@@ -135,7 +146,11 @@ func (s *shard) withOwnAttempts(others []attempt) []attempt {
 
 // join moves the position behind what another holder has handled.
 func (s *shard) join(e *entry) {
-	if s.cursor != nil && e.follows(s.start) && slices.Equal(e.Filters, s.holder.options.Topics) && e.value.Topic != s.topic() {
+	switch {
+	case s.cursor == nil || !e.follows(s.start) || e.value.Topic == s.topic:
+	case !includes(e.Filters, s.holder.options.Topics):
+		s.partials.add(e)
+	default:
 		s.position.Join(e.position())
 		s.adoptGivenUp(s.group.peer.cfg.Log.Now())
 		s.saving.progressed = true
@@ -148,22 +163,32 @@ func (s *shard) fill() {
 	s.atEnd = s.cursor.AtEnd()
 }
 
-// noteLate is the cursor's readers.Amender, and changes nothing. A shard that is behind anyway does not rest: it cannot repeat much
-// before the record comes.
-func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
+// inspect is the cursor's readers.Amender. It looks at the new messages, and changes none.
+func (s *shard) inspect(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
+	for i := first; i < len(queue); i++ {
+		if queue[i].Transient {
+			s.group.transientUntil = now.Add(transientMemory)
+		}
+	}
+	s.noteLate(now, queue[first:])
+	return queue
+}
+
+// noteLate has the shard rest after a late event. A shard that is behind anyway does not rest: it cannot repeat much before the
+// record comes.
+func (s *shard) noteLate(now time.Time, added []journal.Message) {
 	late := func(m journal.Message) bool {
 		return !m.Current && m.Seq > s.backlog[m.Origin] && age(&m, now) > saveEvery
 	}
-	if !slices.ContainsFunc(queue[first:], late) {
-		return queue
+	if !slices.ContainsFunc(added, late) {
+		return
 	}
 	inBacklog := !s.atEnd && now.Sub(s.lateAt) < restFor // a cursor that waits for something is not at the end either
 	s.lateAt = now
 	if !inBacklog && s.restUntil.IsZero() && !planted.On(planted.NeverRest) {
 		s.restUntil = now.Add(restFor)
 	}
-	return queue
 }
 
 // ready passes over what is not for the holder, and reports whether a message for it comes next.
@@ -185,7 +210,7 @@ func (s *shard) ready(now time.Time) bool {
 		}
 		m := &s.cursor.Rest()[0]
 		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
-		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired {
+		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.partials.covers(m) {
 			return true
 		}
 		s.cursor.Give(1)
@@ -199,6 +224,15 @@ func (s *shard) ready(now time.Time) bool {
 	return false
 }
 
+// noteWaiting tracks how long a message has waited for a holder that works in other shards.
+func (s *shard) noteWaiting(now time.Time, ready bool) {
+	if !ready || len(s.pending) > 0 {
+		s.waitingSince = time.Time{}
+	} else if s.waitingSince.IsZero() {
+		s.waitingSince = now
+	}
+}
+
 // lossOf is what a message tells this shard. One of several cannot know how many of the missed messages were its own.
 func (s *shard) lossOf(m *journal.Message) Loss {
 	if s.holder.token.Shards > 1 {
@@ -209,6 +243,7 @@ func (s *shard) lossOf(m *journal.Message) Loss {
 
 // take returns the message that ready has found.
 func (s *shard) take() journal.Message {
+	s.waitingSince = time.Time{}
 	read := &s.cursor.Rest()[0]
 	s.cursor.Give(1)
 	if planted.On(planted.ConfirmOnTake) {
@@ -248,7 +283,7 @@ func (s *shard) attempt() int {
 	}
 	for _, e := range s.group.board { // the other side of a partition has counted too
 		for _, counted := range e.Attempts {
-			if counted.ID == a.ID && e.value.Topic != s.topic() && !planted.On(planted.ForgetAttempts) {
+			if counted.ID == a.ID && e.value.Topic != s.topic && !planted.On(planted.ForgetAttempts) {
 				a.Count = max(a.Count, counted.Count+1)
 			}
 		}

@@ -139,11 +139,13 @@ func (s *site) wait(d time.Duration) {
 }
 
 // records lists the group as a machine's table has it.
-func (m *machine) records() []Summary {
+func (m *machine) records() []Summary { return List(m.values(), m.presence.Tokens()) }
+
+func (m *machine) values() []journal.Message {
 	r := m.log.Tail(true)
 	filter, _ := wire.ParseFilter(Prefix + "#") // it is one
 	m.log.Select(&r, []wire.Filter{filter}, true)
-	return List(m.log.Read(&r, nil, 1000), m.presence.Tokens())
+	return m.log.Read(&r, nil, 1000)
 }
 
 // worker is the program of a member.

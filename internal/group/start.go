@@ -138,7 +138,7 @@ func (g *group) setLasting(now time.Time, start *entry) error {
 	return g.setStart(now, &lasting)
 }
 
-// admit makes a member that has joined an active one, once the group has a start. The error refuses it.
+// admit makes a member that has joined an active or a paused one, once the group has a start. The error refuses it.
 func (g *group) admit(now time.Time, m *Member) error {
 	cfg := &g.peer.cfg
 	g.peer.wakeAt(now.Add(pollEvery))
@@ -156,7 +156,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 		g.peer.wakeAt(now)
 		return nil
 	}
-	if len(g.active) > 0 && !m.token.agrees(&g.active[0]) {
+	if len(g.active) > 0 && !m.token.agrees(&g.active[0]) && !m.token.ranksAgainst(&g.active[0]) {
 		return mismatch(m, &g.active[0])
 	}
 	if len(g.starts.all) == 0 {
@@ -170,41 +170,24 @@ func (g *group) admit(now time.Time, m *Member) error {
 			return m.writeOnce(func() error { return g.setLasting(now, start) })
 		}
 	}
-	if len(g.active) == 0 {
-		if err := g.changeFilters(m); err != nil {
-			return err
-		}
+	if decided, err := g.checkFilters(m); !decided || err != nil {
+		return err
 	}
-	m.token.Active = true
-	return nil
-}
-
-// changeFilters decides on the filters of a group's only member. The position passes over the messages of a filter that is dropped, so
-// a member that keeps none is refused: it is more likely mistyped than meant.
-func (g *group) changeFilters(m *Member) error {
-	before, wanted := g.board.newest().Filters, m.options.Topics
-	dropped := slices.DeleteFunc(slices.Clone(before), func(filter string) bool { return slices.Contains(wanted, filter) })
-	switch {
-	case slices.Equal(before, wanted):
-	case len(dropped) == len(before):
-		return fmt.Errorf("%w: %q reads %s, and this member %s: keep one of the group's filters, choose another name, or remove the group and what waits for it",
-			ErrMismatch, g.name, inWords(before), inWords(wanted))
-	case len(dropped) > 0:
-		g.peer.cfg.Report(Report{Group: g.name, Err: fmt.Errorf("it no longer reads %s, and passes over what waits there", inWords(dropped))})
+	if saved, err := g.saveAddedFilters(now, m); !saved {
+		return err
+	}
+	// A member that stands by has just left its work to another, whose token may still say that it is paused.
+	if m.mayWork(now) && (m.options.StandBy == 0 || len(g.admitted) == 0) {
+		m.activate()
+	} else {
+		m.pause(now)
 	}
 	return nil
-}
-
-func inWords(filters []string) string {
-	if len(filters) == 0 {
-		return "all messages"
-	}
-	return fmt.Sprintf("%.80q", filters)
 }
 
 // found has the first of the members that join together write the start.
 func (g *group) found(now time.Time, m *Member) error {
-	if len(g.active) > 0 || len(g.roster) == 0 || g.roster[0].ID != m.token.ID || !g.peer.passed(now, m.joinedAt.Add(claimFor)) {
+	if len(g.admitted) > 0 || len(g.roster) == 0 || g.roster[0].ID != m.token.ID || !g.peer.passed(now, m.joinedAt.Add(claimFor)) {
 		return nil
 	}
 	return m.writeOnce(func() error {

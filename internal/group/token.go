@@ -19,6 +19,12 @@ type token struct {
 	Active  bool   `json:"active,omitempty"` // it was admitted, and does not leave: it is dealt shards
 	Holds   uint16 `json:"holds,omitempty"`  // a bit for each shard that it has claimed, and not released
 
+	// Release 0.6.0 has none of these fields.
+	Width  int    `json:"width,omitempty"`  // how many filters it has, and 1 if it reads all messages
+	Paused bool   `json:"paused,omitempty"` // it was admitted, and is not active for now
+	Busy   bool   `json:"busy,omitempty"`   // it shares, and has had work for slowAfter without a break
+	Job    string `json:"job,omitempty"`    // the ID of its oldest unacknowledged message, once that has taken slowAfter
+
 	peer string // the name of its peer
 }
 
@@ -32,6 +38,16 @@ func (t *token) holds(shard int) bool { return t.Holds&(1<<shard) != 0 }
 // agrees reports whether two members want the same of their group.
 func (t *token) agrees(other *token) bool {
 	return t.Shards == other.Shards && t.Filters == other.Filters
+}
+
+// idle reports whether a member has time for more work. One of release 0.6.0 does not say.
+func (t *token) idle() bool { return t.Width > 0 && !t.Busy }
+
+func (t *token) admitted() bool { return t.Active || t.Paused }
+
+// ranksAgainst reports whether two members can be in one group although their filters differ. The one with fewer then pauses.
+func (t *token) ranksAgainst(other *token) bool {
+	return t.Shards == other.Shards && t.Width > 0 && other.Width > 0 && t.Width != other.Width
 }
 
 func digest(filters []string) string {
@@ -59,6 +75,15 @@ func rosters(tokens []presence.Token) map[string]roster {
 
 func (r roster) active() roster {
 	return slices.DeleteFunc(slices.Clone(r), func(t token) bool { return !t.Active })
+}
+
+func (r roster) admitted() roster {
+	return slices.DeleteFunc(slices.Clone(r), func(t token) bool { return !t.admitted() })
+}
+
+// hasWider reports whether an admitted member has more filters than this one.
+func (r roster) hasWider(than *token) bool {
+	return slices.ContainsFunc(r, func(t token) bool { return t.Width > than.Width && t.admitted() && t.ranksAgainst(than) })
 }
 
 // deal returns the member that is to hold a shard, among active ones. A sole shard stays with its holder, so that a standby which

@@ -13,7 +13,8 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// GroupOptions say which consumer group a member joins, and how it works. All members of a group need the same Topics and Share.
+// GroupOptions say which consumer group a member joins, and how it works. All members of a group need the same Share.
+// While members run, a new one may add or remove Topics, but not both. The members with the most Topics then work.
 type GroupOptions struct {
 	// Name is the group's, in the whole mesh.
 	Name string
@@ -36,11 +37,14 @@ type GroupOptions struct {
 	Temporary bool
 	// Label tells the member from others at its peer, in [Node.Readers].
 	Label string
+	// StandBy has the member take no work for this long after it joins, unless no other member can work. A worker whose job has
+	// failed can close and join again with it, so that another machine gets that job.
+	StandBy time.Duration
 }
 
 // The errors of a consumer group. Use errors.Is: each comes with the cause and the remedy.
 var (
-	// ErrGroupMismatch is for a member whose Topics or Share differ from its group's.
+	// ErrGroupMismatch is for a member whose Topics or Share do not fit its group.
 	ErrGroupMismatch = group.ErrMismatch
 	// ErrGroupUnavailable is for a node that cannot learn the state of a group, or has no room for it.
 	ErrGroupUnavailable = group.ErrNotAdmitted

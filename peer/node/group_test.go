@@ -332,7 +332,7 @@ func TestAMemberThatWantsSomethingElseIsRefused(t *testing.T) {
 				t.Fatalf("%+v is told: %v", options, err)
 			}
 		}
-		refused(wider)
+		refused(GroupOptions{Name: "billing", Topics: []string{"more"}})
 		refused(shared)
 		s.publish(5, s.nodes[0])
 		leave()

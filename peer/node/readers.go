@@ -57,6 +57,8 @@ type GroupMember struct {
 	Label string `json:"label,omitempty"` // GroupOptions.Label
 	// Shards are those in which it works, counted from 0. Without any it stands by.
 	Shards []int `json:"shards,omitempty"`
+	// Job is the ID of its oldest unacknowledged message, once it has worked on that for a second.
+	Job string `json:"job,omitempty"`
 }
 
 // Kind is reader, mqtt, group or bridge.
@@ -207,7 +209,7 @@ func readerOf(record *lag.Record) Reader {
 	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(filter string) bool { return filter == lag.NoTopic })
 	r.Shards = len(record.Group.Shards)
 	for _, m := range record.Group.Members {
-		r.Members = append(r.Members, GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards})
+		r.Members = append(r.Members, GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards, Job: m.Job})
 	}
 	slices.SortStableFunc(r.Members, func(a, b GroupMember) int { return strings.Compare(a.Peer, b.Peer) })
 	if i := slices.IndexFunc(r.Members, func(m GroupMember) bool { return slices.Contains(m.Shards, 0) }); i >= 0 {

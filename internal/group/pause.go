@@ -1,0 +1,125 @@
+package group
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// slowAfter is how long a member has work without a break before it counts as busy, and how long a job takes before its
+	// token names it. So quick jobs change no token.
+	slowAfter = time.Second
+	// blockedAfter is how long a message waits before its member pauses. It exceeds slowAfter, so that members which get work
+	// at the same moment see each other as busy, and do not all pause.
+	blockedAfter = slowAfter + 2*claimFor
+	// minPause is the shortest pause. It lets the member that is to take over show in the roster.
+	minPause = 2 * claimFor
+	// minBlockedPause is the shortest pause of a blocked member while all others are idle. It lets them take its shards and get busy.
+	minBlockedPause = 3 * slowAfter
+	// transientMemory is how long a group avoids pauses after it has seen a transient message. A shard that moves loses the
+	// transient messages that wait in it.
+	transientMemory = time.Minute
+)
+
+// pausing is what a member knows to decide on a pause. A paused member stays in its group, and is assigned no shards.
+type pausing struct {
+	busySince time.Time // when it last went from having no work to having work
+	jobSince  time.Time // when its oldest unacknowledged message became that; zero without one
+	pausedAt  time.Time
+	blocked   bool // it has paused because messages waited behind its job
+}
+
+// noteLoad has the token say whether the member is busy, and which slow job it works on.
+func (m *Member) noteLoad(now time.Time) {
+	peer, p := m.group.peer, &m.pausing
+	m.token.Busy = m.busy && m.options.Share && peer.passed(now, p.busySince.Add(slowAfter))
+	m.token.Job = ""
+	switch {
+	case len(m.unconfirmed) == 0:
+		p.jobSince = time.Time{}
+		return
+	case p.jobSince.IsZero():
+		p.jobSince = now
+	}
+	if peer.passed(now, p.jobSince.Add(slowAfter)) {
+		m.token.Job = m.unconfirmed[0].pending[0].message.ID()
+	}
+}
+
+// pauseOrResume decides whether an admitted member is assigned shards.
+func (m *Member) pauseOrResume(now time.Time) {
+	g, p := m.group, &m.pausing
+	if m.token.Active {
+		p.blocked = m.isBlocked(now)
+		if p.blocked || g.roster.hasWider(&m.token) {
+			m.pause(now)
+		}
+		return
+	}
+	if g.peer.passed(now, p.pausedAt.Add(minPause)) && m.mayWork(now) {
+		m.activate()
+	}
+}
+
+func (m *Member) pause(now time.Time) {
+	m.token.Active = false
+	m.token.Paused = true
+	m.pausing.pausedAt = now
+}
+
+func (m *Member) activate() {
+	m.reportDroppedFilters()
+	m.token.Active = true
+	m.token.Paused = false
+}
+
+// isBlocked reports whether a message has waited in one shard while the member works in another, and an idle member could take it.
+func (m *Member) isBlocked(now time.Time) bool {
+	g := m.group
+	if !m.token.Busy || len(m.unconfirmed) == 0 || now.Before(g.transientUntil) || !m.anyOtherActive((*token).idle) {
+		return false
+	}
+	return slices.ContainsFunc(g.shards[:], func(s *shard) bool {
+		return m.reads(s) && !s.waitingSince.IsZero() && g.peer.passed(now, s.waitingSince.Add(blockedAfter))
+	})
+}
+
+// mayWork reports whether a member that is not active may become so.
+func (m *Member) mayWork(now time.Time) bool {
+	g, p := m.group, &m.pausing
+	switch {
+	case g.roster.hasWider(&m.token) || m.anyOtherActive(func(t *token) bool { return !t.agrees(&m.token) }):
+		return false // release 0.6.0 ends an active member that disagrees with the first one
+	case !m.anyOtherActive(func(*token) bool { return true }):
+		return true
+	case !g.peer.passed(now, m.joinedAt.Add(m.options.StandBy)):
+		return false
+	case !p.blocked:
+		return true
+	case m.token.Holds != 0:
+		return false
+	case !m.anyOtherActive((*token).idle):
+		return true
+	}
+	// While some are busy and some idle, another worker is not needed, and it would get back the shards that have the backlog.
+	return !m.anyOtherActive(func(t *token) bool { return t.Busy }) && g.peer.passed(now, p.pausedAt.Add(minBlockedPause))
+}
+
+func (m *Member) anyOtherActive(matches func(*token) bool) bool {
+	for i := range m.group.active {
+		if t := &m.group.active[i]; t.ID != m.token.ID && matches(t) {
+			return true
+		}
+	}
+	return false
+}
+
+// Others is how many other members in reach could take over this member's work.
+func (m *Member) Others() (count int) {
+	for _, t := range m.group.admitted {
+		if t.ID != m.token.ID && t.agrees(&m.token) {
+			count++
+		}
+	}
+	return count
+}
