@@ -7,10 +7,10 @@ import (
 	"hearsay/internal/segment"
 )
 
-// disk is a segment.Disk in memory. It loses nothing that it has taken.
+// disk is an in-memory segment.Disk. It never loses data that it has accepted, even without a sync.
 type disk struct {
 	files map[string][]byte
-	err   error // what writes and syncs return
+	err   error // if not nil, all writes and syncs fail with this error
 }
 
 func newDisk() *disk { return &disk{files: map[string][]byte{}} }

@@ -1,5 +1,5 @@
-// Package journaltest runs a log with its saver and its pager for tests, on a disk in memory and without goroutines. The test
-// decides when time passes, when records are saved, and when a page comes.
+// Package journaltest runs a journal.Log with its saver and its pager in tests. It uses an in-memory disk and no goroutines. The
+// test decides when time passes, when records are saved, and when a page is read from disk.
 package journaltest
 
 import (
@@ -15,25 +15,26 @@ import (
 )
 
 const (
-	// Retain is how long a peer keeps messages.
+	// Retain is the retention time of every test peer.
 	Retain = 24 * time.Hour
-	// self is the ID of every peer, so that two with the same history have the same clocks.
+	// self is the ID of every test peer, so that two peers that go through the same steps have the same clocks.
 	self = "ffffffffffffffffffffffffffffffff"
-	// ample bytes are more than any test fills.
+	// ample is a size in bytes that no test reaches.
 	ample = 1 << 30
-	// longAgo is when the message before an origin's first was published.
+	// longAgo stands for the publication time of the message before an origin's first one.
 	longAgo = -100 * 365 * 24 * time.Hour
-	// maxPages bounds the pages of one ReadAll, so that a reader that makes no progress fails its test.
+	// maxPages limits the pages read by one ReadAll, so that a reader that makes no progress fails its test.
 	maxPages = 10_000
 )
 
-// Config says where a peer keeps its log. With the zero Config all of it stays in memory, and only a restart reads the files.
+// Config says where a peer keeps its log. With the zero Config, the whole log stays in memory, and only a restart reads the
+// files.
 type Config struct {
-	Block  int // bytes of a block of the files; if it is not 0, saved messages leave memory
-	Tail   int // bytes of them that stay there
-	Memory int // the limit of bytes in memory; 0 is ample
-	Bytes  int // that of the files, with a Block; 0 is ample
-	Room   int // for how many publishers a restart has room; 0 is ample
+	Block  int // the block size of the files in bytes; if it is not 0, saved messages are dropped from memory
+	Tail   int // how many bytes of saved messages stay in memory
+	Memory int // the size limit of memory in bytes; 0 means practically unlimited
+	Bytes  int // the size limit of the files if Block is set; 0 means practically unlimited
+	Room   int // how many publishers a restart can restore; 0 means practically unlimited
 }
 
 // Peer is a log with a data folder.
@@ -60,7 +61,7 @@ func Start(cfg Config, now time.Time) *Peer {
 	return p
 }
 
-// Restart begins a new run with what was saved.
+// Restart simulates a restart of the peer. It creates a new log from the saved records.
 func (p *Peer) Restart(now time.Time) journal.Restored {
 	p.runs++
 	p.started = now
@@ -88,7 +89,7 @@ func (p *Peer) openSaver(saved *journal.Saved) (err error) {
 	return err
 }
 
-// frameTime is the TIME of a frame, which is never negative.
+// frameTime converts a log time to the TIME field of a frame, which must not be negative.
 func frameTime(published time.Duration) time.Duration { return published + 10*Retain }
 
 func (p *Peer) meet(id wire.Origin, name string) *journal.Origin {
@@ -97,7 +98,7 @@ func (p *Peer) meet(id wire.Origin, name string) *journal.Origin {
 	return o
 }
 
-// Origin is what the log knows of a publisher, which it meets if it has not.
+// Origin returns the log's Origin for a publisher. It adds the origin to the log if necessary.
 func (p *Peer) Origin(from *Publisher) *journal.Origin {
 	o := p.OriginOf(journal.Publisher(from.ID))
 	if o == nil {
@@ -107,13 +108,14 @@ func (p *Peer) Origin(from *Publisher) *journal.Origin {
 	return o
 }
 
-// Wait lets time pass.
+// Wait advances the peer's clock by d, and runs the log's checks that are due.
 func (p *Peer) Wait(d time.Duration) {
 	p.Advance(p.Now().Add(d))
 	p.News()
 }
 
-// Receive takes a new message. If it does not follow the last one, those in between become a hole that is awaited.
+// Receive adds message seq of a publisher to the log as a new message. If it skips sequence numbers, the skipped messages become
+// a hole that awaits backfill.
 func (p *Peer) Receive(from *Publisher, seq uint64) {
 	o := p.Origin(from)
 	if o.Upto > 0 && seq > o.Upto+1 {
@@ -123,7 +125,8 @@ func (p *Peer) Receive(from *Publisher, seq uint64) {
 	}
 }
 
-// Backfill takes a message of history: the first that comes of its publisher, or one in a hole.
+// Backfill adds message seq of a publisher to the log as a backfilled message. It must be the first message that the log gets
+// from that publisher, or fill a hole.
 func (p *Peer) Backfill(from *Publisher, seq uint64) { p.take(p.Prepend, from, seq) }
 
 func (p *Peer) take(add func(*journal.Origin, journal.Entry, *wire.Msg, time.Duration), from *Publisher, seq uint64) {
@@ -144,7 +147,7 @@ func (p *Peer) take(add func(*journal.Origin, journal.Entry, *wire.Msg, time.Dur
 	add(o, e, &frame, p.Now().Sub(p.started))
 }
 
-// FailDisk has all writes fail, or work again.
+// FailDisk makes all writes to the segments fail if fails is true, and succeed again if it is false.
 func (p *Peer) FailDisk(fails bool) {
 	p.files.err = nil
 	if fails {
@@ -152,7 +155,7 @@ func (p *Peer) FailDisk(fails bool) {
 	}
 }
 
-// Write has the saver take and sync what it can, and does not tell the log. It reports whether all is saved.
+// Write saves and syncs the unsaved messages, but does not give the new catalog to the log. It reports whether all were saved.
 func (p *Peer) Write() bool {
 	for {
 		var record journal.Record
@@ -169,17 +172,17 @@ func (p *Peer) Write() bool {
 	}
 }
 
-// Save is Write, after which the log learns what the files have.
+// Save calls Write, and then gives the new catalog to the log.
 func (p *Peer) Save() bool {
 	saved := p.Write()
 	p.Stored(p.Catalog())
 	return saved
 }
 
-// Catalog is what the saver says that the files have.
+// Catalog returns the saver's current list of the messages on disk.
 func (p *Peer) Catalog() *segment.Catalog { return segment.CatalogOf(p.saver) }
 
-// Damage flips a bit in the record of a text.
+// Damage flips one bit in the saved record that contains text.
 func (p *Peer) Damage(text string) {
 	for _, data := range p.files.files {
 		if at := bytes.Index(data, []byte(text)); at >= 0 {
@@ -188,7 +191,7 @@ func (p *Peer) Damage(text string) {
 	}
 }
 
-// Run reads the files for a fetch, and hands it back to the log.
+// Run performs the disk read f, and passes the result to the log.
 func (p *Peer) Run(f *journal.Fetch) {
 	f.Run(p.pager)
 	if bad := p.Fetched(f); bad != nil {
@@ -196,7 +199,7 @@ func (p *Peer) Run(f *journal.Fetch) {
 	}
 }
 
-// Fetch runs the reads that are due, and reports whether there were any.
+// Fetch runs all queued disk reads, and reports whether there were any.
 func (p *Peer) Fetch() bool {
 	due := p.Fetches()
 	for _, f := range due {
@@ -205,7 +208,7 @@ func (p *Peer) Fetch() bool {
 	return len(due) > 0
 }
 
-// ReadAll returns all that a reader can get now, with as many pages as that takes.
+// ReadAll returns all messages that r can get now. It reads as many pages from disk as necessary.
 func (p *Peer) ReadAll(r *journal.Reader) (list []journal.Message) {
 	for range maxPages {
 		list = p.Read(r, list, ample)

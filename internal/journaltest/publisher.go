@@ -7,42 +7,42 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Publisher is an origin with all that it has published, whether or not a log has it.
+// Publisher is a simulated origin. It holds all messages that it has published, whether or not a log has received them.
 type Publisher struct {
 	ID       wire.Origin
 	Name     string
-	Own      bool      // it is the peer of the log
-	Messages []Message // message 1 is the first
+	Own      bool      // the publisher is the peer that owns the log
+	Messages []Message // Messages[0] has sequence number 1
 }
 
 // Message is a message as it was published.
 type Message struct {
 	Published time.Time
-	Head      wire.Head // zero for a plain message
-	Text      string    // names the message
+	Head      wire.Head // zero for a message without a topic
+	Text      string    // the payload; Publish makes it unique
 	Context   wire.Context
-	Late      bool // a log takes it as one that had expired when it came
+	Late      bool // the log treats the message as having expired before it arrived
 }
 
-// NewPublisher returns the publisher with a number.
+// NewPublisher returns a publisher whose ID and name are derived from number.
 func NewPublisher(number int) *Publisher {
 	return &Publisher{ID: wire.NewOrigin(wire.ID(fmt.Sprintf("%032x", number+1)), 1), Name: fmt.Sprint("p", number)}
 }
 
-// Publish adds a message, gives it a text, and returns its number.
+// Publish appends m, and returns its sequence number. It prefixes m.Text with the publisher's name and that number.
 func (p *Publisher) Publish(m Message) uint64 {
 	m.Text = fmt.Sprint(p.Name, "#", p.Last()+1, m.Text)
 	p.Messages = append(p.Messages, m)
 	return p.Last()
 }
 
-// Last is the number of the last message.
+// Last returns the sequence number of the last message.
 func (p *Publisher) Last() uint64 { return uint64(len(p.Messages)) }
 
-// Message returns the one with a number.
+// Message returns the message with sequence number seq.
 func (p *Publisher) Message(seq uint64) *Message { return &p.Messages[seq-1] }
 
-// body is a message as a frame carries it.
+// body returns the body of message seq, as encoded in a frame.
 func (p *Publisher) body(seq uint64) []byte {
 	m := p.Message(seq)
 	if m.Head.Topic == "" {
