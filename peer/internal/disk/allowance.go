@@ -1,48 +1,50 @@
 package disk
 
 const (
-	// MostByDefault is the default limit of a folder, on a file system of ten times that or more.
+	// MostByDefault is the default size limit of a data folder, if its file system is at least ten times as large.
 	MostByDefault = 1 << 30
-	// LeastByDefault is what it has on any: as much as a peer without a folder keeps.
+	// LeastByDefault is the lowest default size limit, on any file system. It equals the limit of a peer without a data folder.
 	LeastByDefault = 64 << 20
 
 	defaultShare = 10
-	// reservedShare of the file system is left to others.
+	// The folder leaves 1/reservedShare of the file system free for other programs.
 	reservedShare = 5
-	// peakBytes is how many times its limit a folder may take for a while: see docs/delivery.md.
+	// peakBytes is the factor by which a folder may temporarily exceed its limit. See docs/delivery.md.
 	peakBytes = 2.5
-	// overshoot is by how much a full folder usually exceeds its limit: two segments.
+	// overshoot is the amount by which a full folder usually exceeds its limit: the size of two segments.
 	overshoot = 32 << 20
 )
 
-// Space is that of a file system, in bytes. It is zero if the system does not tell.
+// Space is the size and the free space of a file system, in bytes. It is zero if the operating system does not report them.
 type Space struct {
 	Total, Free int64
-	Miscounted  int64 // what release 0.5.0 took for the total; greater on some file systems
+	Miscounted  int64 // the total as release 0.5.0 computed it, which is too high on some file systems
 }
 
-// Allowance is the default limit of a folder. It stops growing in time to leave the last fifth of the disk free. When others fill
-// the disk, the folder keeps its size: a large download must not cost readers their messages.
+// Allowance computes the default size limit of a data folder. The folder stops growing early enough to leave a fifth of the disk
+// free. If other programs fill the disk, the folder keeps its size, because a large download must not make readers lose
+// messages.
 type Allowance struct {
 	space func() Space
-	limit int64 // the last one; 0 before the first
+	limit int64 // the last result of Limit; 0 before the first call
 }
 
-// NewAllowance returns that of a folder that exists.
+// NewAllowance returns the Allowance for the folder at path, which must exist.
 func NewAllowance(path string) *Allowance {
 	return &Allowance{space: func() Space { return spaceOf(path) }}
 }
 
-// Most is the limit while there is room.
+// Most returns the size limit that applies while the disk has enough free space.
 func (a *Allowance) Most() int64 { return mostOn(a.space()) }
 
 func mostOn(s Space) int64 { return min(max(s.Total/defaultShare, LeastByDefault), MostByDefault) }
 
-// Limit is the present one, for a folder whose segments have a size and count a weight.
+// Limit returns the current size limit. size is the number of bytes that the folder's segments take on disk. weight is the
+// number of bytes that they count toward the limit.
 func (a *Allowance) Limit(size, weight int64) int64 {
 	s := a.space()
 	room := float64(s.Free+size-s.Total/reservedShare) / peakBytes
-	if size > weight { // names and ids take bytes that do not count
+	if size > weight { // publisher names and idempotency keys take space, but do not count toward the limit
 		room *= float64(weight) / float64(size)
 	}
 	allowed := min(int64(room)>>20<<20, mostOn(s))
@@ -50,7 +52,8 @@ func (a *Allowance) Limit(size, weight int64) int64 {
 	if a.limit == 0 {
 		held = min(weight-overshoot, mostOn(s))
 	}
-	if a.limit == 0 && s.Miscounted > s.Total && weight-overshoot > max(allowed, LeastByDefault) { // an upgrade must not cut the log
+	// Release 0.5.0 may have allowed more. An upgrade must not delete messages for that reason.
+	if a.limit == 0 && s.Miscounted > s.Total && weight-overshoot > max(allowed, LeastByDefault) {
 		held = min(weight, mostOn(Space{Total: s.Miscounted}))
 	}
 	a.limit = max(allowed, held, LeastByDefault)

@@ -10,13 +10,15 @@ import (
 // AuditRemedy says what to do about a folder that has lost files.
 const AuditRemedy = "restart the peer, so that it fetches the lost data from its neighbors"
 
-// auditSlot is where the loop asks the writer to check that the folder still has its files. Writer.mu guards it.
+// auditSlot holds the event loop's request to check that the data folder still has its files, and the writer's result. Writer.mu
+// guards it.
 type auditSlot struct {
 	lack.Audit
-	retryAt time.Time // when a failed audit is repeated; zero if the last one has passed
+	retryAt time.Time // when to repeat a failed audit; zero if the last audit passed
 }
 
-// Audit passes the loop's wish for an audit to the writer, and the writer's last result to the loop. The loop is woken for a new result.
+// Audit passes a request for an audit from a to the writer, and copies the writer's last result to a. The writer wakes the event
+// loop when it has a new result.
 func (w *Writer) Audit(a *lack.Audit) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -27,7 +29,7 @@ func (w *Writer) Audit(a *lack.Audit) {
 	*a = w.audit.Audit
 }
 
-// runAudit checks the files if that is due, and returns when it is due again. The zero time means never.
+// runAudit checks the files if an audit is due. It returns when to run again, or the zero time if no retry is needed.
 func (w *Writer) runAudit(now time.Time) (next time.Time) {
 	w.mu.Lock()
 	before := w.audit

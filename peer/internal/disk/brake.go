@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// stuckAfter is how long links wait for a disk that takes nothing.
+// stuckAfter is how long links wait for a disk that makes no progress.
 const stuckAfter = time.Second
 
-// Brake lets a slow disk make a slow peer: links wait with large reads while the disk is far behind. Otherwise a catch-up would
-// outrun an SD card, and never be saved. A disk that fails or hangs holds nothing up. The zero value is released.
+// Brake applies backpressure from the disk to the links. While the disk is far behind, links wait before large reads. Otherwise
+// a peer that catches up could receive messages faster than an SD card can save them, and would never save them. A disk that
+// fails or hangs does not block the links. The zero value is a released brake.
 type Brake struct{ applied atomic.Pointer[braking] }
 
 type braking struct {
@@ -18,7 +19,8 @@ type braking struct {
 	syncs    uint64
 }
 
-// Set applies or releases the brake, for a disk that has had so many syncs. One goroutine at a time calls it.
+// Set applies the brake if behind is true, and releases it otherwise. syncs is the number of syncs so far, which shows whether
+// the disk makes progress. Set must not be called concurrently.
 func (b *Brake) Set(behind bool, syncs uint64) {
 	before := b.applied.Load()
 	switch {
@@ -34,7 +36,8 @@ func (b *Brake) Set(behind bool, syncs uint64) {
 	}
 }
 
-// Wait returns when a link may read on: at the latest after the disk's next sync, so that the link stays alive.
+// Wait blocks until a link may continue to read. It returns after the disk's next sync at the latest, so that the link does not
+// time out.
 func (b *Brake) Wait() {
 	if now := b.applied.Load(); now != nil && time.Now().Before(now.until) {
 		select {

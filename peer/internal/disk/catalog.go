@@ -6,10 +6,10 @@ import (
 	"hearsay/internal/segment"
 )
 
-// Catalog is what the files have now.
+// Catalog returns the current list of the messages on disk.
 func (w *Writer) Catalog() *segment.Catalog { return w.catalog.Load() }
 
-// Recheck has the saver read a segment again.
+// Recheck asks the saver to rescan the segment of x, in which a reader has found damage.
 func (w *Writer) Recheck(x *segment.Extent) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -19,7 +19,7 @@ func (w *Writer) Recheck(x *segment.Extent) {
 	w.signal()
 }
 
-// Allow has the saver's limit follow the room on the disk. It is called before Run.
+// Allow makes the saver's size limit follow the free space on the disk. Call it before Run.
 func (w *Writer) Allow(a *Allowance) {
 	w.allowance = a
 	w.followRoom()
@@ -31,7 +31,7 @@ func (w *Writer) followRoom() {
 	}
 }
 
-// passCatalog makes the saver's catalog the loop's, and reports whether it is new.
+// passCatalog publishes the saver's catalog to the event loop, and reports whether the catalog has changed.
 func (w *Writer) passCatalog() bool {
 	c := segment.CatalogOf(w.saver)
 	if w.catalog.Swap(c) == c {

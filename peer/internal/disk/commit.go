@@ -6,10 +6,10 @@ import (
 	"hearsay/internal/segment"
 )
 
-// remindEvery is how often the log repeats that the disk fails.
+// remindEvery is how often the error about a failing disk is logged again.
 const remindEvery = 10 * time.Minute
 
-// commit gives the batch to the saver, lets it write, and tells those who wait what has come of it.
+// commit passes the queued records to the saver, runs one step of the saver, and reports the result to the waiting callers.
 func (w *Writer) commit(now time.Time, urgent bool) round {
 	batch, wasFull, waited, wallAhead := w.take()
 	if wasFull {
@@ -27,7 +27,8 @@ func (w *Writer) commit(now time.Time, urgent bool) round {
 	return done
 }
 
-// take takes the batch, unless the saver has no room. It reports whether somebody waits for what the saver then has.
+// take removes the batch of queued records, unless the saver is full. waited reports whether a caller is waiting for records
+// that the saver has once it gets this batch.
 func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -41,8 +42,8 @@ func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Dura
 	return batch, wasFull, w.acks.Awaited(), w.wallAhead
 }
 
-// settle notes the outcome of a step. It returns what that was to the waiters, whether the loop should be woken, and the
-// error of the step before.
+// settle records the result of a step of the saver, and answers the waiting callers. It returns the step's statistics, whether
+// the event loop should be woken, and the error of the previous step.
 func (w *Writer) settle(sync Sync, err error) (done round, wakeLoop bool, before error) {
 	status := w.saver.Status()
 	w.mu.Lock()
@@ -60,13 +61,14 @@ func (w *Writer) settle(sync Sync, err error) (done round, wakeLoop bool, before
 		wakeLoop = true
 	}
 	if before != nil && err == nil {
-		w.signal() // the batch may have waited for room
+		w.signal() // a batch may be waiting because the saver was full
 	}
 	traced := w.endTraces(sync)
 	return done, w.acks.TakeNews() || wakeLoop || traced || (before == nil) != (err == nil), before
 }
 
-// report logs when the disk begins to fail, and when it works again.
+// report logs when the disk starts to fail, and when it works again. It also logs failures to delete a segment or write the
+// marker.
 func (w *Writer) report(now time.Time, before, err error) {
 	switch {
 	case err != nil && (before == nil || now.Sub(w.logged) >= remindEvery):
@@ -75,7 +77,7 @@ func (w *Writer) report(now time.Time, before, err error) {
 	case err == nil && before != nil:
 		w.log.Info("messages are being saved again")
 	}
-	deleteErr := w.status.DeleteErr // only this goroutine writes it
+	deleteErr := w.status.DeleteErr // no lock is needed, because only this goroutine writes w.status
 	if deleteErr != nil && !w.stalled {
 		w.log.Warn("an old segment cannot be deleted, so the data folder grows; let this user delete files there", "err", deleteErr)
 	}
@@ -87,7 +89,7 @@ func (w *Writer) report(now time.Time, before, err error) {
 	w.unmarked = markErr != nil
 }
 
-// Remedy says what to do about an error of the disk.
+// Remedy returns advice for the operator about a disk error.
 func Remedy(err error) string {
 	if IsFull(err) {
 		return "make room on the disk, or lower --retain-bytes"

@@ -10,20 +10,22 @@ import (
 )
 
 const (
-	// fetchers is how many pages are read at once, so that one slow read does not stop all readers.
+	// fetchers is the number of pages that are read concurrently, so that one slow read does not block all readers.
 	fetchers = 2
-	// A fetch that nothing waits for follows a pause of idlePause, and of idleShare times what the last such fetch took.
+	// A background read (journal.Fetch.Idle) starts after a pause. The pause is idleShare times the duration of the previous
+	// background read, and at least idlePause.
 	idlePause = time.Second
 	idleShare = 20
 )
 
-// Fetcher runs the log's reads of a folder, in the order in which they came. It has goroutines and buffers only while it has work.
+// Fetcher runs the log's disk reads in the order in which they were queued. It has goroutines and buffers only while it has
+// work.
 type Fetcher struct {
 	pagers sync.Pool
 	done   func(*journal.Fetch)
 
 	mu      sync.Mutex
-	queue   []*journal.Fetch // each cursor has one at most
+	queue   []*journal.Fetch // bounded, because each cursor has at most one fetch
 	running int
 	idle    *time.Timer
 	pause   time.Duration
@@ -31,12 +33,12 @@ type Fetcher struct {
 	closed  bool
 }
 
-// NewFetcher returns a fetcher that calls done for each fetch that has run.
+// NewFetcher returns a Fetcher that calls done after each fetch has finished.
 func NewFetcher(files, indexes segment.Disk, done func(*journal.Fetch)) *Fetcher {
 	return &Fetcher{done: done, pause: idlePause, pagers: sync.Pool{New: func() any { return segment.NewPager(files, indexes) }}}
 }
 
-// Add has a fetch run.
+// Add queues f. A background read is queued only after a pause.
 func (r *Fetcher) Add(f *journal.Fetch) {
 	if !f.Idle() {
 		r.enqueue(f)
@@ -89,7 +91,7 @@ func (r *Fetcher) Run(f *journal.Fetch) {
 	f.Run(pager)
 }
 
-// Close waits for the fetches of cursors. It may be called again.
+// Close cancels a background read that is still in its pause, and waits for the queued fetches. It may be called more than once.
 func (r *Fetcher) Close() {
 	r.mu.Lock()
 	r.closed = true

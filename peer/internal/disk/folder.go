@@ -1,4 +1,5 @@
-// Package disk is the shell around segment.Saver: a real folder, and the goroutine that writes to it.
+// Package disk connects segment.Saver to the operating system. It provides a real data folder, the goroutine that writes to it,
+// and the goroutines that read from it.
 package disk
 
 import (
@@ -17,32 +18,33 @@ import (
 )
 
 const (
-	// LockName is the file that a running peer has locked. It is never removed, and holds nothing.
+	// LockName is the name of the file that a running peer locks. The file is empty, and is never removed.
 	LockName = "lock"
 	// lockWait is how long a peer waits for the lock. A killed peer holds it until the kernel has ended the process.
 	lockWait = 2 * time.Second
 )
 
-// Folder is a segment.Disk of real files, for one goroutine at a time. Any may call ReadAt.
+// Folder is a segment.Disk backed by real files. ReadAt is safe for concurrent use. The other methods are not.
 type Folder struct {
 	path     string
-	parent   *Folder     // nil unless it lies within a data folder
-	lock     io.Closer   // nil if the folder is only read, or has no locks
-	lockFile fs.FileInfo // what lock is on
+	parent   *Folder     // the data folder, if this is one of its subfolders; otherwise nil
+	lock     io.Closer   // nil if the folder is read-only, or if its file system has no locks
+	lockFile fs.FileInfo // identifies the file that is locked
 
-	subs []*Folder // that Sub has returned
+	subs []*Folder // the subfolders that Sub has returned
 
 	open     *os.File // the file that was created last
 	openName string
 	openFile fs.FileInfo
-	listed   bool // its name is synced
+	listed   bool // the open file's directory entry has been synced
 	ahead    writeback
 }
 
-// Read returns a folder that is only read. It takes no lock.
+// Read returns a Folder for read-only use. It takes no lock.
 func Read(path string) *Folder { return &Folder{path: path} }
 
-// Open makes the folder if need be, and locks it until Close. A full disk is no error here: a peer relays all the same.
+// Open creates the folder if necessary, and locks it until Close. Open tolerates a disk that is too full for a test write,
+// because the peer can still relay messages.
 func Open(path string) (*Folder, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -64,7 +66,7 @@ func Open(path string) (*Folder, error) {
 		return nil, fmt.Errorf("another running peer uses %s; stop that peer, or give each its own folder", path)
 	}
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		err = failed.Err // the name of a probe would only confuse
+		err = failed.Err // omit the path, because the name of the test file would confuse the user
 	}
 	remedy := "let this user write there"
 	if IsFull(err) {
@@ -73,14 +75,14 @@ func Open(path string) (*Folder, error) {
 	return nil, fmt.Errorf("messages cannot be saved in %s: %w; %s, or name another folder", path, err, remedy)
 }
 
-// Sub returns a folder within f, which the lock of f guards. It is made with its first file.
+// Sub returns a subfolder of f, which the lock of f also protects. The subfolder is created when its first file is.
 func (f *Folder) Sub(name string) *Folder {
 	sub := &Folder{path: filepath.Join(f.path, name), parent: f}
 	f.subs = append(f.subs, sub)
 	return sub
 }
 
-// makeFolder makes a folder and those above it, so that they survive a power cut.
+// makeFolder creates a folder and its missing parents, and syncs them so that they survive a power cut.
 func makeFolder(path string) error {
 	parent := filepath.Dir(path)
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) || parent == path {
@@ -95,7 +97,8 @@ func makeFolder(path string) error {
 	return SyncFolder(parent)
 }
 
-// SyncFolder makes the names in a folder survive a power cut, where the system has a way to ask for that.
+// SyncFolder syncs a folder's directory entries, so that they survive a power cut. It does nothing on systems that do not
+// support this.
 func SyncFolder(path string) error {
 	if runtime.GOOS == "windows" {
 		return nil
@@ -115,7 +118,8 @@ func syncPath(path string, flag int) error {
 	return errors.Join(file.Sync(), file.Close())
 }
 
-// takeLock locks the folder, unless it has the lock. It loses that when the folder is removed and made again.
+// takeLock locks the folder, unless f already holds the lock. The lock is lost if the folder is removed and created again, so
+// takeLock checks that the lock file is still the same.
 func (f *Folder) takeLock(wait time.Duration) error {
 	if f.parent != nil {
 		if err := f.parent.takeLock(wait); err != nil {
@@ -140,7 +144,7 @@ func (f *Folder) takeLock(wait time.Duration) error {
 	return err
 }
 
-// Locked reports whether the folder is locked. It is not if its file system has no locks.
+// Locked reports whether the folder is locked. It returns false if the file system does not support locks.
 func (f *Folder) Locked() bool { return f.lock != nil }
 
 func (f *Folder) unlock() {
@@ -161,7 +165,7 @@ func (f *Folder) checkWritable() error {
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// Close gives the lock back. It syncs nothing.
+// Close closes the open files, and releases the lock. It does not sync.
 func (f *Folder) Close() {
 	for _, sub := range f.subs {
 		sub.closeFile()
@@ -172,7 +176,7 @@ func (f *Folder) Close() {
 
 func (f *Folder) closeFile() {
 	if f.open != nil {
-		_ = f.open.Close() // only what Sync has confirmed counts as saved
+		_ = f.open.Close() // the error does not matter, because only synced data counts as saved
 		f.open = nil
 		f.openName = ""
 	}
@@ -196,7 +200,7 @@ func (f *Folder) List() ([]segment.File, error) {
 	return files, nil
 }
 
-// ReadAt reads from a file. Its callers read large pieces, so it keeps none open.
+// ReadAt reads from a file. It opens the file for each call, which is cheap enough because callers read large ranges.
 func (f *Folder) ReadAt(name string, p []byte, offset int64) (int, error) {
 	file, err := os.Open(filepath.Join(f.path, name))
 	if err != nil {
@@ -235,7 +239,7 @@ func (f *Folder) Append(_ string, p []byte) error {
 	return nil
 }
 
-// Sync syncs a file, and the folder too, unless the file is the open one and its name is synced.
+// Sync syncs a file and the folder. It skips the folder if the file is the open one and its directory entry is already synced.
 func (f *Folder) Sync(name string) error {
 	path := filepath.Join(f.path, name)
 	if name != f.openName {
@@ -244,7 +248,7 @@ func (f *Folder) Sync(name string) error {
 	if err := f.open.Sync(); err != nil {
 		return err
 	}
-	// A deleted file still takes writes and syncs, and is gone with the process.
+	// Writes and syncs to a deleted file still succeed, but the data is lost when the process exits.
 	if info, err := os.Stat(path); err != nil || !os.SameFile(info, f.openFile) {
 		return fmt.Errorf("%s was deleted or replaced while it was being written", path)
 	}
@@ -255,7 +259,7 @@ func (f *Folder) Sync(name string) error {
 	return SyncFolder(f.path)
 }
 
-// Mark renames an empty file, or makes it.
+// Mark renames the empty file former to name. If former is "" or does not exist, Mark creates the file.
 func (f *Folder) Mark(former, name string) error {
 	path := filepath.Join(f.path, name)
 	if former != "" {

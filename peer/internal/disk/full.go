@@ -11,7 +11,7 @@ import (
 // package syscall has there for ENOSPC and EDQUOT.
 var fullOnWindows = []syscall.Errno{39, 112, 1295}
 
-// IsFull reports whether an error says that the disk has no room.
+// IsFull reports whether err means that the disk is full or a quota is exceeded.
 func IsFull(err error) bool { return isFullOn(runtime.GOOS, err) }
 
 func isFullOn(system string, err error) bool {

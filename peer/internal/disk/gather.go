@@ -5,23 +5,25 @@ import (
 	"time"
 )
 
-// Callers that were just answered often send again at once. If the next sync begins without them, the callers fall into two groups
-// that take turns, and each sync serves half of them. So the writer waits for their return, as long as that is quicker than a sync.
+// This file implements group commit. Callers that have just been acknowledged often publish again immediately. If the next sync
+// starts without them, the callers split into two alternating groups, and each sync serves only half of them. So the writer
+// waits for those callers to return, as long as waiting is faster than a sync.
 
 const (
-	// maxGather bounds that wait on a slow disk. Callers on this machine or its network return sooner.
+	// maxGather limits the wait for callers when the disk is slow. Callers on the same machine or LAN return sooner.
 	maxGather = 5 * time.Millisecond
-	// maxGatherPause is the most syncs between two waits, when the callers do not return in time.
+	// maxGatherPause is the maximum number of syncs between two waits, if callers keep missing the wait.
 	maxGatherPause = 1024
 )
 
-// gathering decides before which syncs the writer waits. The zero value is before the next one.
+// gathering decides before which syncs the writer waits for callers. It backs off when waits time out. With the zero value, the
+// writer waits before the next sync.
 type gathering struct {
-	pause int // how many syncs follow a wait in vain; it grows with each such wait, and shrinks with each other one
-	left  int // how many of those are still to come
+	pause int // how many syncs go without a wait after a timeout; doubles on timeout, halves on success
+	left  int // how many more syncs go without a wait
 }
 
-// due reports whether the writer waits before this sync.
+// due reports whether the writer should wait for callers before this sync.
 func (g *gathering) due() bool {
 	if g.left > 0 {
 		g.left--
@@ -30,7 +32,7 @@ func (g *gathering) due() bool {
 	return true
 }
 
-// note takes the outcome of a wait.
+// note records the result of a wait. inTime means that the callers returned before the timeout.
 func (g *gathering) note(inTime bool) {
 	if inTime {
 		g.pause /= 2
@@ -40,24 +42,26 @@ func (g *gathering) note(inTime bool) {
 	g.left = g.pause
 }
 
-// round is a step of the saver, as its callers saw it.
+// round holds the statistics of one step of the saver.
 type round struct {
 	answered int
-	callers  int // those and the ones that still wait
+	callers  int // the callers that were answered, plus those that are still waiting
 	took     time.Duration
 }
 
-// gather waits until as many callers are ready for the next sync as the last one had. It may reset the timer.
+// gather waits until as many callers are ready for the next sync as the last sync had, or until a timeout. It may reset timer.
 func (w *Writer) gather(last round, timer *time.Timer) {
 	if last.answered == 0 || last.callers == 1 {
 		return
 	}
-	limit := min(last.took*3/4, maxGather) // a steady stream of new callers needs a whole sync to bring as many
+	// Wait for less than a sync takes. A steady stream of new callers needs a whole sync to reach the same number, so it times
+	// out.
+	limit := min(last.took*3/4, maxGather)
 	if limit <= 0 || !w.gathering.due() {
-		runtime.Gosched() // those that run first still share the next sync
+		runtime.Gosched() // callers that run now can still share the next sync
 		return
 	}
-	defer w.signal() // for what has woken it meanwhile
+	defer w.signal() // the loop below may consume a wake-up that was meant for Run
 	began := w.now()
 	timer.Reset(limit)
 	for !w.gathered(last.callers) {
@@ -68,7 +72,7 @@ func (w *Writer) gather(last round, timer *time.Timer) {
 			return
 		}
 	}
-	w.gathering.note(w.now().Sub(began) <= limit) // a timer may be a millisecond late
+	w.gathering.note(w.now().Sub(began) <= limit) // check the time, because a timer may fire a millisecond late
 }
 
 func (w *Writer) gathered(callers int) bool {

@@ -12,7 +12,7 @@ import (
 	"hearsay/peer/internal/doctor"
 )
 
-// mediumOf says what holds an existing path.
+// mediumOf returns the kind of storage on which an existing path is.
 func mediumOf(path string) doctor.Medium {
 	var mount unix.Statfs_t
 	var file unix.Stat_t
@@ -25,7 +25,7 @@ func mediumOf(path string) doctor.Medium {
 	case unix.OVERLAYFS_SUPER_MAGIC:
 		return doctor.OnOverlay
 	}
-	// Boards that spare their SD card put ordinary file systems on a device in memory.
+	// To reduce wear on their SD card, some single-board computers put ordinary file systems on a RAM disk.
 	device, _ := os.Readlink(fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(uint64(file.Dev)), unix.Minor(uint64(file.Dev))))
 	if name := filepath.Base(device); strings.HasPrefix(name, "zram") || strings.HasPrefix(name, "ram") {
 		return doctor.InMemory
@@ -33,9 +33,10 @@ func mediumOf(path string) doctor.Medium {
 	return doctor.OnDisk
 }
 
-// unmountedAbove returns a mount point of /etc/fstab, at or above a path, on which nothing is mounted.
+// unmountedAbove returns a mount point at or above path that /etc/fstab lists, but on which nothing is mounted. It returns "" if
+// there is none.
 func unmountedAbove(path string) string {
-	planned, _ := os.ReadFile("/etc/fstab") // a machine need not have one
+	planned, _ := os.ReadFile("/etc/fstab") // the file may not exist
 	mounted, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
 		return ""
@@ -52,7 +53,7 @@ func unmounted(path string, planned, mounted []string) string {
 	return ""
 }
 
-// mountPoints reads a table in the format of fstab.
+// mountPoints returns the mount points in a table that has the format of /etc/fstab.
 func mountPoints(table string) (points []string) {
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`)
 	for line := range strings.Lines(table) {

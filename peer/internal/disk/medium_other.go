@@ -4,7 +4,7 @@ package disk
 
 import "hearsay/peer/internal/doctor"
 
-// Mounts are looked at on Linux only.
+// Mounts are inspected only on Linux.
 
 func mediumOf(string) doctor.Medium { return doctor.OnDisk }
 

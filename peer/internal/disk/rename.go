@@ -10,20 +10,21 @@ import (
 )
 
 const (
-	// inUseFor is how long a rename waits for another program to close a file. Then it fails. A virus scanner or a backup reads
-	// a small file in far less.
+	// inUseFor is how long a rename waits for another program to close a file, before it fails. A virus scanner or a backup tool
+	// needs far less time to read a small file.
 	inUseFor = 5 * time.Second
 	// inUseRetry is the time between two attempts.
 	inUseRetry = 10 * time.Millisecond
 )
 
-// What Windows answers if the file to be replaced is open, and if the file to be renamed is.
+// Windows returns the first of these errors if the target of a rename is open, and the second if the source is open.
 const (
 	windowsAccessDenied     = syscall.Errno(5)
 	windowsSharingViolation = syscall.Errno(32)
 )
 
-// Rename is os.Rename. Windows refuses that while another program has either file open, so there it is retried for a while.
+// Rename is like os.Rename. On Windows, a rename fails while another program has either file open, so Rename retries for a
+// while.
 func Rename(from, to string) error {
 	return retryInUse(runtime.GOOS, func() error { return os.Rename(from, to) })
 }

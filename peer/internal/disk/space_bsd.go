@@ -4,5 +4,5 @@ package disk
 
 import "golang.org/x/sys/unix"
 
-// blockSize is the unit of the counts.
+// blockSize returns the unit of the block counts in fs, in bytes.
 func blockSize(fs *unix.Statfs_t) int64 { return int64(fs.Bsize) }

@@ -17,7 +17,8 @@ func spaceIn(fs *unix.Statfs_t) Space {
 	return Space{Total: bytesOf(fs.Blocks, size), Free: bytesOf(fs.Bavail, size), Miscounted: bytesOf(fs.Blocks, fs.Bsize)}
 }
 
-// bytesOf multiplies two fields whose types depend on the system.
+// bytesOf multiplies a block count by a block size. It is generic because the types of these fields depend on the operating
+// system.
 func bytesOf[Count, Size int32 | uint32 | int64 | uint64](blocks Count, size Size) int64 {
 	return int64(blocks) * int64(size)
 }

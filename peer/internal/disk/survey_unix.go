@@ -13,8 +13,8 @@ import (
 	"hearsay/peer/internal/doctor"
 )
 
-// surveyOwners finds the folder's owner, and the files that a peer cannot use since they are another user's. Root can use all,
-// so it looks on behalf of the folder's owner.
+// surveyOwners records the folder's owner, and counts the files that the peer cannot use because another user owns them. Root
+// can use all files, so for root it checks the access of the folder's owner instead.
 func surveyOwners(f *doctor.Folder, path string) {
 	folder, err := os.Stat(path)
 	if err != nil || !folder.IsDir() {

@@ -2,5 +2,5 @@ package disk
 
 import "hearsay/peer/internal/doctor"
 
-// surveyOwners does not look: on Windows, only an attempt would tell who may use a file.
+// surveyOwners does nothing on Windows, where only an attempt to open a file shows whether the user has access.
 func surveyOwners(*doctor.Folder, string) {}

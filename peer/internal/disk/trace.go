@@ -8,32 +8,33 @@ import (
 )
 
 const (
-	// tracesMost is how many traced messages may wait for their sync. Further ones get no span for it.
+	// tracesMost is the maximum number of traced messages that wait for their sync. Further messages get no sync span.
 	tracesMost = 4096
-	// promptSync is how soon after a message a sync must begin to be part of its trace, if nobody waited for it. A later one
-	// would only make the trace look slow.
+	// A sync that no caller waited for is added to a message's trace only if it starts within promptSync after the publication.
+	// A later sync would only make the trace look slow.
 	promptSync = 100 * time.Millisecond
 )
 
-// Sync is the time that one write and its sync took.
+// Sync holds the start and end time of one write and its sync.
 type Sync struct {
 	Start, End time.Time
 	waited     bool
 }
 
-// Trace is a traced message of this peer on its way to the disk.
+// Trace is a traced message that this peer has published, and for which Writer.Synced has not yet reported a sync.
 type Trace struct {
 	published plumtree.Event
 	own       uint64
-	sync      Sync // zero until it is saved
+	sync      Sync // zero until the message is synced
 }
 
-// Trace takes the event of the peer's own message with that count, before its record is added.
+// Trace registers a traced message of this peer, so that Synced can report its sync. own is the message's number among all
+// messages that this peer has published. Call Trace before the message's record is added.
 func (w *Writer) Trace(published *plumtree.Event, own uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := Trace{published: *published, own: own}
-	if own <= w.acks.Synced() { // it was written ahead
+	if own <= w.acks.Synced() { // the message was synced before it was published (write-ahead)
 		t.sync = w.heldSync
 	}
 	if len(w.traces) < tracesMost {
@@ -41,7 +42,7 @@ func (w *Writer) Trace(published *plumtree.Event, own uint64) {
 	}
 }
 
-// endTraces gives a sync to the messages that it has saved, and reports whether there were any.
+// endTraces assigns sync to the traced messages that it has made durable, and reports whether there were any.
 func (w *Writer) endTraces(sync Sync) (some bool) {
 	for i := range w.traces {
 		if t := &w.traces[i]; t.own <= w.acks.Synced() && t.sync.Start.IsZero() {
@@ -67,7 +68,7 @@ func (w *Writer) Synced() (events []plumtree.Event) {
 		e.Start = t.sync.Start
 		e.End = t.sync.End
 		e.Parent = e.Context
-		e.Context.Span[0] ^= 0xff // as unique as its parent's
+		e.Context.Span[0] ^= 0xff // derive a span ID that is as unique as the parent's
 		events = append(events, e)
 	}
 	w.traces = slices.Delete(w.traces, 0, done)

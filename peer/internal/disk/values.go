@@ -7,28 +7,28 @@ import (
 	"hearsay/peer/internal/valuefile"
 )
 
-// valueSlot is where the loop and the writer hand each other what concerns the files of values. Writer.mu guards it.
+// valueSlot holds the state that the event loop and the writer share for the files of kept values. Writer.mu guards it.
 type valueSlot struct {
-	batch  *valuefile.Batch // that the writer has yet to take
-	open   bool             // the loop may add the next
+	batch  *valuefile.Batch // the batch that the writer has not taken yet, or nil
+	open   bool             // the event loop may add the next batch
 	demand valuefile.Demand
 	status segment.SaverStatus
 }
 
-// SaveValues has the writer drive the files of values too. It is called before Run.
+// SaveValues makes the writer also write the files of kept values. Call it before Run.
 func (w *Writer) SaveValues(files *valuefile.Files) {
 	w.files = files
 	w.values = valueSlot{open: true, demand: files.Demand(), status: files.Status()}
 }
 
-// ValueDemand returns what the files of values want, and whether they take a batch now.
+// ValueDemand returns which values the files of kept values need next, and whether the writer accepts a batch now.
 func (w *Writer) ValueDemand() (valuefile.Demand, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.values.demand, w.values.open
 }
 
-// AddValues hands over a batch. The loop is woken when it may add the next.
+// AddValues queues a batch of values for saving. The writer wakes the event loop when it accepts the next batch.
 func (w *Writer) AddValues(batch *valuefile.Batch) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -44,7 +44,7 @@ func (w *Writer) ValueStatus() segment.SaverStatus {
 	return w.values.status
 }
 
-// commitValues writes the batch, if there is one, and tells the loop what the files want next.
+// commitValues writes the queued batch of values, if there is one. It then updates the result of ValueDemand.
 func (w *Writer) commitValues(now time.Time) error {
 	if w.files == nil {
 		return nil
@@ -78,14 +78,15 @@ func (w *Writer) commitValues(now time.Time) error {
 	return err
 }
 
-// finishValues saves all values of a peer whose loop has ended. Feed adds the next batch, and reports whether there was one.
+// finishValues saves all remaining values after the event loop has ended. feed must add the next batch, and report whether there
+// was one.
 func (w *Writer) finishValues(feed func() bool) {
 	if w.files == nil {
 		return
 	}
 	now := w.now()
 	if w.files.Status().Err != nil {
-		now = now.Add(segment.RetryInterval) // the last try does not wait for its time
+		now = now.Add(segment.RetryInterval) // make the final attempt without waiting for the retry interval
 	}
 	for more := true; more; {
 		more = w.commitValues(now) == nil && feed()
@@ -93,7 +94,7 @@ func (w *Writer) finishValues(feed func() bool) {
 	w.files.Stop()
 }
 
-// deadline is when a saver must step next. The zero time means never.
+// deadline returns when the log's saver or the values' saver must next run. The zero time means never.
 func (w *Writer) deadline() time.Time {
 	at := w.saver.Deadline()
 	if w.files == nil {
@@ -102,7 +103,7 @@ func (w *Writer) deadline() time.Time {
 	return sooner(at, w.files.Deadline())
 }
 
-// sooner is the earlier of two deadlines. The zero time means never.
+// sooner returns the earlier of two deadlines. The zero time means never.
 func sooner(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// startWriteback has the system begin to write a range of a file to the disk, and does not wait for that. It makes nothing durable.
+// startWriteback asks the kernel to start writing a range of a file to disk, and does not wait. It does not make the data
+// durable.
 func startWriteback(file *os.File, offset, size int64) error {
 	conn, err := file.SyscallConn()
 	if err != nil {
@@ -17,5 +18,5 @@ func startWriteback(file *os.File, offset, size int64) error {
 	if errors.Is(err, unix.EIO) || IsFull(err) {
 		return &os.PathError{Op: "write", Path: file.Name(), Err: err}
 	}
-	return controlErr // any other error says that the call is not supported, and the sync does all the work
+	return controlErr // other errors mean that the call is not supported; the sync then does all the work
 }

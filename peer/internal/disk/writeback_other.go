@@ -4,5 +4,5 @@ package disk
 
 import "os"
 
-// startWriteback leaves all the work to the sync.
+// startWriteback does nothing on this system. The next sync writes all data.
 func startWriteback(*os.File, int64, int64) error { return nil }

@@ -12,30 +12,31 @@ import (
 	"hearsay/peer/internal/valuefile"
 )
 
-// Writer is the goroutine that drives a Saver, and the lock around the outbox's Acks. The event loop adds records while the
-// writer syncs those before, so all who wait meanwhile share the next sync, and the loop never waits for the disk.
+// Writer runs a segment.Saver on its own goroutine, and holds the lock that guards the outbox's Acks. The event loop adds new
+// records while the writer syncs earlier ones. So the event loop never waits for the disk, and all callers that arrive during
+// one sync share the next sync.
 type Writer struct {
 	saver    *segment.Saver
-	files    *valuefile.Files // nil unless it saves values
+	files    *valuefile.Files // nil unless SaveValues was called
 	now      func() time.Time
 	wakeLoop func()
 	log      *slog.Logger
 	wake     chan struct{}
 
-	// Of the writer's goroutine alone.
+	// Only the writer goroutine accesses these fields.
 	logged   time.Time
-	stalled  bool // the log says that old segments cannot be deleted
-	unmarked bool // and that the marker cannot be written
+	stalled  bool // a warning has been logged that old segments cannot be deleted
+	unmarked bool // a warning has been logged that the marker cannot be written
 
-	gathering gathering  // likewise
-	allowance *Allowance // nil if the limit is fixed
+	gathering gathering  // only the writer goroutine accesses this field
+	allowance *Allowance // nil if the size limit is fixed
 
 	catalog atomic.Pointer[segment.Catalog]
 
 	mu        sync.Mutex
 	acks      outbox.Acks
-	wallAhead time.Duration // of the core's clock
-	heldSync  Sync          // the last one that saved messages which the loop held back
+	wallAhead time.Duration // how far the wall clock is ahead of the protocol's clock
+	heldSync  Sync          // the last sync that saved write-ahead messages, which wait for it before publication
 	traces    []Trace
 	status    Status
 	values    valueSlot
@@ -43,19 +44,20 @@ type Writer struct {
 	suspects  []*segment.Extent
 }
 
-// answer is a goroutine that waits for an acknowledgement. It has room for that.
+// answer is the channel on which a waiting goroutine receives its acknowledgement. It has a buffer of one, so Answer never
+// blocks.
 type answer chan error
 
 func (a answer) Answer(err error) { a <- err }
 
-// Status is a Writer's account of itself.
+// Status holds the counters and the current errors of a Writer.
 type Status struct {
 	segment.SaverStatus
-	Unsynced uint64        // records that the writer has been given
-	SyncTime time.Duration // spent on all writes that ended in a sync
+	Unsynced uint64        // the number of records that were added and are not yet synced
+	SyncTime time.Duration // the total duration of all writes that ended in a sync
 }
 
-// NewWriter returns a writer that tells the time by now, and calls wakeLoop when the loop has something to do.
+// NewWriter returns a Writer that uses now as its clock. It calls wakeLoop when it has results for the event loop.
 func NewWriter(saver *segment.Saver, retainBytes int, now func() time.Time, wakeLoop func(), log *slog.Logger) *Writer {
 	w := &Writer{saver: saver, now: now, wakeLoop: wakeLoop, log: log, wake: make(chan struct{}, 1)}
 	w.acks = outbox.NewAcks(retainBytes)
@@ -71,13 +73,14 @@ func (w *Writer) signal() {
 	}
 }
 
-// Borrow lends the Acks. The caller must call Return soon, and no other method of the Writer before that.
+// Borrow locks the Writer, and returns its Acks. The caller must call Return soon, and must call no other method of the Writer
+// before then.
 func (w *Writer) Borrow() *outbox.Acks {
 	w.mu.Lock()
 	return &w.acks
 }
 
-// Return has the writer take what was added.
+// Return releases the lock that Borrow took. It wakes the writer goroutine if there is work for it.
 func (w *Writer) Return() {
 	pending := w.acks.Pending()
 	w.mu.Unlock()
@@ -86,7 +89,7 @@ func (w *Writer) Return() {
 	}
 }
 
-// FollowClock says how far the wall clock is ahead of the core's.
+// FollowClock tells the writer how far the wall clock is ahead of the protocol's clock.
 func (w *Writer) FollowClock(ahead time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -94,17 +97,17 @@ func (w *Writer) FollowClock(ahead time.Duration) {
 	w.signal()
 }
 
-// Wait returns once some own messages are synced, and all records that have been added.
+// Wait blocks until the given messages of this peer are synced, together with all records that were added before the call.
 func (w *Writer) Wait(ctx context.Context, messages []outbox.Span) error {
 	done := make(answer, 1)
 	w.mu.Lock()
 	step := w.acks.Wait(messages, done)
 	answered := len(done) > 0
 	w.mu.Unlock()
-	if answered { // even if ctx has ended
+	if answered { // return an available answer even if ctx has ended
 		return <-done
 	}
-	if step { // otherwise Return signals
+	if step { // otherwise Return wakes the writer once the messages are added
 		w.signal()
 	}
 	select {
@@ -118,7 +121,7 @@ func (w *Writer) Wait(ctx context.Context, messages []outbox.Span) error {
 	}
 }
 
-// Err says why nothing is being saved; nil while the disk works.
+// Err returns the error that currently prevents saving, or nil if the disk works.
 func (w *Writer) Err() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -134,14 +137,14 @@ func (w *Writer) Status() Status {
 	return status
 }
 
-// Run writes until stop is closed. Then it has drain and drainValues add the rest, as long as they report more, and syncs. Whoever waits
-// after that, for what was never added, gets the error closed.
+// Run writes records until stop is closed. It then calls drain and drainValues to add the remaining records, until they return
+// false, and syncs. Callers that wait for records that were never added get the error closed.
 func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool), closed error) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
 		last := w.commit(w.now(), false)
-		_ = w.commitValues(w.now()) // it has logged the error, and tries again at the deadline
+		_ = w.commitValues(w.now()) // commitValues logs the error, and retries at the deadline
 		auditAt := w.runAudit(w.now())
 		w.gather(last, timer)
 		timer.Stop()
@@ -162,7 +165,7 @@ func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool)
 func (w *Writer) finish(drain func() bool, closed error) {
 	now := w.now()
 	if w.Err() != nil {
-		now = now.Add(segment.RetryInterval) // the last try does not wait for its time
+		now = now.Add(segment.RetryInterval) // make the final attempt without waiting for the retry interval
 		w.commit(now, true)
 	}
 	for more := w.Err() == nil; more; {
