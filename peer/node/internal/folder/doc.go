@@ -1,27 +1,32 @@
-// Package folder is the loop's side of a node's data folder. It restores the core, hands the writer what is new, and reads pages back.
-// Package disk has the goroutines that touch the files, segment their format, and outbox what is saved when.
+// Package folder connects a node's event loop to its data folder. It restores the protocol state (the core) at startup, passes
+// new records to the writer, and reads saved messages back in pages.
+//
+// Package disk has the goroutines that access the files. Package segment defines the file format. Package outbox decides what is
+// saved, and when.
 //
 // # Terms
 //
-//	writer    the goroutine that appends to the files and syncs them
-//	fetcher   the goroutines that read pages of the files, for readers and neighbors that are behind
-//	catalog   which segments the files have. The log learns from it what it may drop from memory
-//	brake     makes links wait with large reads while the writer is far behind
+//	turn      One iteration of the event loop.
+//	writer    The goroutine that appends to the files and syncs them.
+//	fetcher   The goroutines that read pages of messages from the files, for readers and neighbors that are behind.
+//	catalog   The list of the saved messages. The log uses it to decide what it may drop from memory.
+//	brake     Backpressure on the links. They wait before large reads while the writer is far behind.
 //
 // # Parts
 //
-// A [Folder] goes through these stages, each in a file. A nil Folder is that of a node without one: its methods do nothing.
+// Each stage in the life of a [Folder] has its own file. A node without a data folder has a nil *Folder, whose methods do
+// nothing. The exceptions are Sync and AddEarlier, which need a folder.
 //
-//	restore.go   Open locks and reads the folder before there is a core. Restore puts its contents into the core
-//	save.go      Start runs the writer. Save feeds it in each turn, and Sync waits for it
-//	pages.go     TakeStored gives the core what has come from the files, and Fetch asks for more
-//	values.go    the same for the files of kept values, which follow the table lazily
+//	restore.go   Open locks and reads the folder before the core exists. Restore loads the folder's contents into the core.
+//	save.go      Start runs the writer. Save passes new records to the writer in each turn. Sync waits for the writer.
+//	pages.go     Fetch starts the disk reads that the core has requested. TakeStored passes the results to the core.
+//	values.go    Restores and saves the files of kept values. Changes of the table of values are saved with a delay.
 //
-// Methods run on the loop, unless they say otherwise or take a context.
+// Methods must be called on the event loop, unless their comment says otherwise or they take a context.
 //
 // # Invariants
 //
-//   - The loop never waits for the disk.
-//   - After the loop's end, the writer saves and syncs what is left. Only then is the folder unlocked.
-//   - Pages can still be read after that, so that a reader gets its whole backlog.
+//   - The event loop never waits for the disk.
+//   - After the event loop has ended, the writer saves and syncs the remaining records. Only then is the folder unlocked.
+//   - Pages can still be read after the folder is unlocked, so that a reader gets its whole backlog.
 package folder

@@ -13,62 +13,64 @@ import (
 	"hearsay/peer/plumtree"
 )
 
-// Config is the folder's share of a node's config.
+// Config is the part of a node's configuration that concerns the data folder.
 type Config struct {
-	// Path names the folder. Empty means that there is none.
+	// Path is the path of the data folder. Empty means that the node has none.
 	Path string
-	// Retain is the log's limit of age.
+	// Retain is the retention time of messages.
 	Retain time.Duration
-	// MemoryBytes is the most of the log that memory may hold.
+	// MemoryBytes is the size limit of the in-memory part of the log.
 	MemoryBytes int
-	// DiskBytes is the most that the files may hold. With 0, that follows the size of the file system.
+	// DiskBytes is the size limit of the log on disk. Zero derives the limit from the size of the file system.
 	DiskBytes int64
-	// SyncEvery is how often the files are synced while no sender waits for that.
+	// SyncEvery is the interval between syncs while no sender is waiting for one.
 	SyncEvery time.Duration
-	// Restoring is told how much Open has read, unless it is nil.
+	// Restoring, if not nil, is called with the progress of Open.
 	Restoring func(percent int)
-	// Synced gets the events of traced messages that were synced, in each turn, unless it is nil.
+	// Synced, if not nil, is called in each turn with the events of the traced messages that were synced.
 	Synced func(...plumtree.Event)
-	// WrapDisk lets a test make the disk fail, unless it is nil.
+	// WrapDisk, if not nil, wraps the disk. Tests use it to inject disk failures.
 	WrapDisk func(segment.Disk) segment.Disk
 }
 
-// Folder is the loop's part in saving. Nil is no folder.
+// Folder is the event loop's handle on the data folder. A nil *Folder means that the node has no data folder.
 type Folder struct {
 	shell   *shell.Shell
 	cfg     Config
-	dir     *disk.Folder // holds the lock of the files
+	dir     *disk.Folder // holds the lock on the data folder
 	writer  *disk.Writer
 	fetcher *disk.Fetcher
 	brake   disk.Brake
-	unsaved sending.Unsaved // feeds the writer; nil before Start
+	unsaved sending.Unsaved // passes new records to the writer; nil before Start
 
 	contents *contents // what Open has read; nil after Restore
 	found    findings  // what Restore has found
-	limit    int64     // bytes that the folder keeps while its disk has room
+	limit    int64     // the size limit in bytes while the disk has enough free space
 
 	mu      sync.Mutex       // guards fetched
-	fetched []*journal.Fetch // reads that have run, and that the log has yet to get
-	catalog *segment.Catalog // the last one that the log was given
+	fetched []*journal.Fetch // finished disk reads that have not yet been passed to the log
+	catalog *segment.Catalog // the last catalog that was passed to the log
 	pages   uint64           // how many pages have been read
 
-	warnedDamage  int64  // damaged bytes plus missing segments, at the last warning of them
-	warnedSkipped uint64 // messages that left the log unsaved, at the last warning of them
-	warnedNoRoom  uint64 // Shell.NoRoom, at the last warning of unsaved messages
+	warnedDamage  int64  // damaged bytes plus missing segments, as of the last warning about damage
+	warnedSkipped uint64 // the number of messages evicted before being saved, as of the last warning about them
+	warnedNoRoom  uint64 // Shell.NoRoom, as of the last warning about unsaved messages
 
-	wallAhead     time.Duration // how far the wall clock was set forward, as the writer was last told
-	valuesDue     time.Time     // when the files of values get the next changes; zero if that is not planned
-	valuesWritten time.Time     // when the restored values were last written; zero if there were none, or after the warning of their age
+	wallAhead time.Duration // the last value passed to Writer.FollowClock
+	valuesDue time.Time     // when to save the next changes of kept values; zero if no save is scheduled
+	// valuesWritten is when the restored values were last saved. It is zero if no values were restored, or once WarnOfOldValues
+	// has warned.
+	valuesWritten time.Time
 }
 
-// findings are what the start of a node has found in its folder.
+// findings counts what the node found in its data folder at startup.
 type findings struct {
-	Restored        uint64 // messages that were put into the log
-	DamagedBytes    int64  // damaged bytes in the files of the log and of the values
-	MissingSegments int    // segments that are missing of the log and of the values
+	Restored        uint64 // messages that were restored to the log
+	DamagedBytes    int64  // damaged bytes, in the files of both the log and the kept values
+	MissingSegments int    // missing segments, of both the log and the kept values
 }
 
-// Limit is how many bytes the folder keeps while its disk has room.
+// Limit returns the folder's size limit in bytes, which applies while the disk has enough free space.
 func (f *Folder) Limit() int64 {
 	if f == nil {
 		return 0
@@ -76,7 +78,7 @@ func (f *Folder) Limit() int64 {
 	return f.limit
 }
 
-// Disk is the writer as the outbox needs it.
+// Disk returns the writer as an outbox.Disk, or nil if there is no data folder.
 func (f *Folder) Disk() outbox.Disk {
 	if f == nil {
 		return nil
@@ -84,7 +86,7 @@ func (f *Folder) Disk() outbox.Disk {
 	return f.writer
 }
 
-// Brake is what links wait for before a large read. Without a folder it is never applied.
+// Brake returns the brake on which links wait before a large read. Without a data folder, the brake is never applied.
 func (f *Folder) Brake() *disk.Brake {
 	if f == nil {
 		return new(disk.Brake)
@@ -92,25 +94,25 @@ func (f *Folder) Brake() *disk.Brake {
 	return &f.brake
 }
 
-// Status tells of a folder. Its counts are since the start.
+// Status holds the counters of a data folder. They count from the start of the node.
 type Status struct {
-	// Log and Values are those of the two kinds of files.
+	// Log is the status of the log's files. Values is the status of the files of kept values.
 	Log    disk.Status
 	Values segment.SaverStatus
-	// Restored is how many messages the start has restored.
+	// Restored is the number of messages restored at startup.
 	Restored uint64
-	// DamagedBytes and MissingSegments are what the start and the writer have found.
+	// DamagedBytes and MissingSegments count the damage found at startup and since then.
 	DamagedBytes    int64
 	MissingSegments int
-	// Pages is how many reads of the files there were.
+	// Pages is the number of pages that were read from disk.
 	Pages uint64
-	// BacklogBytes is how much waits in the log for the writer.
+	// BacklogBytes is the size of the messages in the log that the writer has not yet taken.
 	BacklogBytes int
-	// Skipped is how many messages have left the log before the writer took them.
+	// Skipped is the number of messages that were evicted from the log before the writer took them.
 	Skipped uint64
 }
 
-// Status is nil without a folder.
+// Status returns the folder's counters, or nil if there is no data folder.
 func (f *Folder) Status() *Status {
 	if f == nil {
 		return nil
@@ -123,7 +125,7 @@ func (f *Folder) Status() *Status {
 	}
 }
 
-// Failure is why nothing is being saved. It is nil while the disk works.
+// Failure returns the error that currently prevents saving, or nil if the disk works.
 func (f *Folder) Failure() error {
 	if f == nil {
 		return nil

@@ -7,14 +7,15 @@ import (
 	"hearsay/peer/overlay"
 )
 
-// WindowToldWithin is how long after a link has come up its far side has surely said how much it keeps.
+// WindowToldWithin is the time after a link comes up by which the neighbor has certainly reported its retention limits.
 const WindowToldWithin = time.Second
 
-// KeepsLessText is the warning of CompareWindow.
+// KeepsLessText is the warning that CompareWindow logs.
 const KeepsLessText = "a neighbor keeps much less than this peer, so it cannot pass on older messages, and readers may miss them after a long absence; " +
 	"give all peers --data and the same --retain and --retain-bytes"
 
-// CompareWindow has a peer with a data folder warn of a new neighbor that keeps much less.
+// CompareWindow logs a warning if a new neighbor's retention limits are much lower than this peer's. It does nothing without a
+// data folder.
 func (f *Folder) CompareWindow(e *overlay.Effect) {
 	if f == nil {
 		return

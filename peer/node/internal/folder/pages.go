@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Fetch ends a turn: it has the pages read that cursors have asked for.
+// Fetch starts the disk reads that cursors have requested. The event loop calls it at the end of each turn.
 func (f *Folder) Fetch() {
 	if f == nil {
 		return
@@ -20,7 +20,7 @@ func (f *Folder) Fetch() {
 	}
 }
 
-// onFetched runs on a goroutine of the fetcher.
+// onFetched queues a finished read for the event loop, and wakes the loop. It usually runs on a goroutine of the fetcher.
 func (f *Folder) onFetched(fetch *journal.Fetch) {
 	f.mu.Lock()
 	f.fetched = append(f.fetched, fetch)
@@ -28,7 +28,8 @@ func (f *Folder) onFetched(fetch *journal.Fetch) {
 	f.shell.Wake()
 }
 
-// TakeStored begins a turn: it gives the core what has come from the files. It reports whether the catalog has changed.
+// TakeStored passes the finished disk reads and the writer's latest catalog to the core. It reports whether the catalog has
+// changed. The event loop calls it at the start of each turn.
 func (f *Folder) TakeStored(now time.Time) (changed bool) {
 	if f == nil {
 		return false
@@ -48,7 +49,7 @@ func (f *Folder) TakeStored(now time.Time) (changed bool) {
 	return true
 }
 
-// takeFetched reports whether there were any pages.
+// takeFetched passes the finished disk reads to the log, and reports whether there were any.
 func (f *Folder) takeFetched() bool {
 	f.mu.Lock()
 	fetched := f.fetched
@@ -65,7 +66,8 @@ func (f *Folder) takeFetched() bool {
 	return len(fetched) > 0
 }
 
-// FetchAfterEnd reads the pages that are due when there is no loop any more, and reports whether there were any.
+// FetchAfterEnd replaces Fetch and TakeStored after the event loop has ended. It reads the requested pages on the caller's
+// goroutine, and reports whether there were any.
 func (f *Folder) FetchAfterEnd() bool {
 	if f == nil {
 		return false
@@ -80,14 +82,15 @@ func (f *Folder) FetchAfterEnd() bool {
 	return f.takeFetched()
 }
 
-// AddEarlier completes from the files what Log.Earlier has found in memory. It needs a folder.
+// AddEarlier extends list, the result of Log.Earlier, with matching messages from disk. It returns the newest matches, up to
+// most of them, in order. f must not be nil.
 func (f *Folder) AddEarlier(ctx context.Context, list []journal.Message, m *journal.Message, filter wire.Filter, most int) ([]journal.Message, error) {
 	var fetch *journal.Fetch
 	for found := 0; found < most; f.fetcher.Run(fetch) {
 		var more []journal.Message
 		step := func(time.Time) {
 			if fetch != nil {
-				f.onFetched(fetch) // so that damage is looked into
+				f.onFetched(fetch) // so that any damage that the read found is rechecked
 			}
 			more, fetch = f.shell.Mesh.Log().EarlierStored(m, filter, fetch)
 		}
@@ -105,7 +108,7 @@ func (f *Folder) AddEarlier(ctx context.Context, list []journal.Message, m *jour
 	return list[max(len(list)-most, 0):], nil
 }
 
-// Pages is how many pages have been read.
+// Pages returns the number of pages that were read from disk.
 func (f *Folder) Pages() uint64 {
 	if f == nil {
 		return 0

@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/plumtree"
 )
 
-// Start runs the writer, which takes its records from the outbox. It is called before the loop's first turn.
+// Start starts the writer goroutine, which gets its records from unsaved. Call it before the first turn of the event loop.
 func (f *Folder) Start(unsaved sending.Unsaved) {
 	if f == nil {
 		return
@@ -19,7 +19,7 @@ func (f *Folder) Start(unsaved sending.Unsaved) {
 	f.shell.Go(f.runWriter)
 }
 
-// runWriter saves until the loop has ended, and then what is left.
+// runWriter saves records until the event loop has ended. It then saves the remaining records, and unlocks the folder.
 func (f *Folder) runWriter() {
 	defer f.dir.Close()
 	defer f.fetcher.Close()
@@ -34,7 +34,7 @@ func (f *Folder) runWriter() {
 	f.writer.Run(f.shell.Done(), drain, drainValues, loop.ErrClosed)
 }
 
-// LastSyncError says why the last sync failed. Call it once the loop has stopped.
+// LastSyncError returns the error of the final sync, or nil. Call it after the event loop has stopped.
 func (f *Folder) LastSyncError() error {
 	if f == nil || f.writer.Err() == nil {
 		return nil
@@ -42,7 +42,8 @@ func (f *Folder) LastSyncError() error {
 	return sending.NotSaved(f.writer.Err())
 }
 
-// Save runs in each turn: after the links have got what is new, and before the readers do.
+// Save passes new records and values to the writer. The event loop calls it in each turn, after sending new messages to the
+// links and before delivering them to local readers.
 func (f *Folder) Save() {
 	if f == nil {
 		return
@@ -66,7 +67,7 @@ func (f *Folder) Save() {
 	}
 }
 
-// whyUnsaved is what the log says of messages that were evicted before they were saved.
+// whyUnsaved returns the warning to log about messages that were evicted before they were saved.
 func (f *Folder) whyUnsaved() string {
 	before := f.warnedNoRoom
 	f.warnedNoRoom = f.shell.NoRoom()
@@ -76,7 +77,7 @@ func (f *Folder) whyUnsaved() string {
 	return "messages left the log before the disk took them, so this peer has not saved them: the disk fails, or is too slow for this traffic"
 }
 
-// TraceSyncs has the writer follow the messages whose publication is traced.
+// TraceSyncs registers this peer's traced messages in events with the writer, which later reports when each was synced.
 func (f *Folder) TraceSyncs(events []plumtree.Event) {
 	if f == nil {
 		return
@@ -89,7 +90,7 @@ func (f *Folder) TraceSyncs(events []plumtree.Event) {
 	}
 }
 
-// brakeShare of what memory may hold is how far the disk may be behind before links wait for it.
+// Links wait for the disk when the unsaved messages exceed 1/brakeShare of Config.MemoryBytes.
 const brakeShare = 16
 
 func (f *Folder) setBrake() {
@@ -101,7 +102,7 @@ func (f *Folder) setBrake() {
 	f.brake.Set(status.Err == nil, status.Syncs)
 }
 
-// Sync returns once the messages are synced, and all records that the writer had before. It needs a folder.
+// Sync blocks until the given messages are synced, together with all records that the writer already had. f must not be nil.
 func (f *Folder) Sync(ctx context.Context, messages []outbox.Span) error {
 	err := f.writer.Wait(ctx, messages)
 	if err == nil || errors.Is(err, loop.ErrClosed) || err == context.Cause(ctx) {

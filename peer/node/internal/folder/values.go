@@ -12,7 +12,7 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// readValues reads the files of values of a data folder, whose log has the given saver.
+// readValues opens the files of kept values in dir, and adds their records to r. log is the saver of the same folder's log.
 func (f *Folder) readValues(dir *disk.Folder, log *segment.Saver, r *contents) (*valuefile.Files, error) {
 	files, err := valuefile.Open(dir.Sub(valuefile.Folder), log, f.shell.Now(), shell.NewRand(0), func(record *segment.Record) {
 		r.saved.AddValue(record)
@@ -25,14 +25,14 @@ func (f *Folder) readValues(dir *disk.Folder, log *segment.Saver, r *contents) (
 	return files, nil
 }
 
-// note notes the time of a record.
+// note updates r.written with the timestamp of a record.
 func (r *contents) note(record *segment.Record) {
 	if record.Published.After(r.written) {
 		r.written = record.Published
 	}
 }
 
-// logValues says what the start has found wrong with the saved values.
+// logValues logs the problems that startup has found with the saved values.
 func (f *Folder) logValues(now time.Time, r *contents) {
 	bytes, missing := r.foundValues.Damage()
 	f.found.DamagedBytes += bytes
@@ -57,7 +57,8 @@ func (f *Folder) logValues(now time.Time, r *contents) {
 const mayReviveText = "this data folder is old, and other peers may have forgotten deletions since it was written, so it may bring deleted values back; " +
 	"if the mesh has run meanwhile, check the values, and start such a peer with an empty folder"
 
-// saveValues gives the writer the values that are due, or all that it lacks. It reports whether there were any.
+// saveValues passes the writer the next batch of values that are due for saving. If all is true, every unsaved value is due. It
+// reports whether there was a batch.
 func (f *Folder) saveValues(all bool) bool {
 	f.valuesDue = time.Time{}
 	demand, takes := f.writer.ValueDemand()
@@ -76,7 +77,7 @@ func (f *Folder) saveValues(all bool) bool {
 	return true
 }
 
-// Deadline is when Save is due for the values, or zero.
+// Deadline returns when Save must next be called to save values. The zero time means never.
 func (f *Folder) Deadline() time.Time {
 	if f == nil {
 		return time.Time{}
@@ -84,7 +85,8 @@ func (f *Folder) Deadline() time.Time {
 	return f.valuesDue
 }
 
-// WarnOfOldValues warns once if the mesh has forgotten deletions that are newer than the restored values.
+// WarnOfOldValues warns once if the mesh has forgotten deletions that are newer than the restored values. The restored values
+// could then bring deleted values back.
 func (f *Folder) WarnOfOldValues() {
 	if f == nil {
 		return
