@@ -19,16 +19,16 @@ const (
 	lockFor = 2 * time.Second
 )
 
-// Claim makes sure that this peer can write the resume file, and that no other peer does until release is called or
-// the process ends.
+// Claim checks that this process can write the resume file, and locks it against other processes until release is called or the
+// process ends.
 //
-// The lock is on a file beside it, since each write replaces the resume file. That file is never removed: a peer that had
-// just opened it would lock a file that the next one cannot see.
+// The lock is on a separate file, FILE.lock, because each write replaces the resume file. The lock file is never removed.
+// Otherwise a process that had just opened it would lock a deleted file, which the next process cannot see.
 func Claim(path string, warn func(string), sidecars ...Sidecar) (release func(), err error) {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real
 	}
-	// No lock file is left beside what is no resume file.
+	// Check the content first, so that no lock file is created next to a file that is not a resume file.
 	if _, err := ReadFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, &PathError{err}
 	}
@@ -54,11 +54,11 @@ func Claim(path string, warn func(string), sidecars ...Sidecar) (release func(),
 	return nil, &PathError{fmt.Errorf("the position cannot be kept in the folder %s; create the folder, let this user write to it, or name another: %w", filepath.Dir(path), err)}
 }
 
-// checkWritable makes a file in a folder, and removes it.
+// checkWritable checks that a folder is writable, by creating and removing a test file.
 func checkWritable(folder string) error {
 	probe, err := os.CreateTemp(folder, ".hearsay-")
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		return failed.Err // the probe's name would only confuse
+		return failed.Err // omit the path, because the name of the test file would confuse the user
 	}
 	if err != nil {
 		return err

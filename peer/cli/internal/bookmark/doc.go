@@ -1,31 +1,36 @@
-// Package bookmark prints a reader's output, and stores the position behind it, so that the next run resumes there.
+// Package bookmark prints a reader's output and stores the reader's position, so that the next run resumes after the last
+// printed message.
 //
-// A position is the reader's offset in the streams of all publishers, as text. Output and position are two writes, and a
-// crash can come between them. Each [Store] closes that window in its own way. No store loses a line. If the output is a
-// regular file, the next run looks at it and repeats nothing. A pipe or a terminal may get the last write again.
+// A position is the reader's offset in the streams of all publishers, encoded as text. The output and the position are written
+// separately, so a crash can happen between the two writes. Each [Store] handles that case in its own way. No store loses a
+// line. If the output is a regular file, the next run inspects that file and repeats nothing. A pipe or a terminal may get the
+// last write again.
 //
 // # The stores
 //
-// [File] is the file of --resume. It logs ahead:
+// [File] stores the position in the file named by --resume. It uses a write-ahead log:
 //
-//  1. It writes FILE.new: the new position, and the length of the output before and after the lines.
+//  1. It writes FILE.new, with the new position and the length of the output before and after the lines.
 //  2. It writes the lines.
 //  3. It renames FILE.new to FILE.
 //
-// A run that finds FILE.new compares the lengths with the output. It completes the rename, or truncates a partial write.
-// When the position cannot be stored, Print fails, since each further line would be repeated. The exception is a file
-// that is gone, as with its folder: then the next run has no position from which to repeat.
+// A run that finds FILE.new compares those lengths with the length of the output. It then completes the rename, or truncates a
+// partial write. If the position cannot be stored, Print fails, because the next run would repeat every further line. The
+// exception is a resume file that no longer exists, for example because its folder was removed. The next run then has no
+// position from which to repeat lines, so printing continues.
 //
-// A position that has only passed over messages goes to FILE.idle, which costs the disk far less: see [Store.Pass].
+// If the position has advanced only past skipped messages, it is written to FILE.idle, which causes far fewer disk writes. See
+// [Store.Pass].
 //
-// [Slots] is the file "stdout" of a data folder. It logs behind: first the lines, then a checkpoint in one of three
-// preallocated slots, so it also works on a full disk. The live slot follows each write and survives a kill. The two synced
-// slots alternate, once a second at most, so one survives a power cut. The next run hashes the lines of the output that
-// follow the checkpoint, and [Store.PrintedBefore] reports them. When the position cannot be stored, printing goes on.
+// [Slots] stores the position in the file "stdout" of a data folder. It writes the lines first, and then a checkpoint in one of
+// three slots. The slots are preallocated, so this also works on a full disk. The live slot is updated after each write, and
+// survives a kill of the process. The other two slots are synced alternately, at most once a second, so one of them survives a
+// power cut. The next run hashes the output lines that follow the checkpoint, and [Store.PrintedBefore] recognizes them. If the
+// position cannot be stored, printing continues.
 //
-// [None] only prints.
+// [None] only prints, and stores no position.
 //
-// # What a run begins with
+// # How a run starts
 //
 //	stored                          Start returns    the caller
 //	nothing                         ""               begins as a first run
@@ -34,8 +39,8 @@
 //
 // # One writer
 //
-// [Claim] locks FILE.lock for the life of the process, and keeps a copy of any content that another program has left in
-// the files that a run overwrites. The lock of the data folder covers [Slots].
+// [Claim] locks FILE.lock for the life of the process. If a file that the run will overwrite has content from another program,
+// Claim makes a backup copy of it. [Slots] needs no lock of its own, because the data folder is locked.
 //
-// The package does not subscribe or format messages, and does not know what a position means.
+// The package does not subscribe to messages or format them, and it does not interpret positions.
 package bookmark

@@ -16,49 +16,50 @@ import (
 	"hearsay/peer/internal/disk"
 )
 
-// maxFileBytes is the longest resume file: more than the longest position.
+// maxFileBytes is the maximum size of a resume file. It is more than the longest position.
 const maxFileBytes = 64 << 10
 
-// nextSuffix makes the name of the second file from that of the resume file.
+// nextSuffix is appended to the resume file's name to get the name of the write-ahead file.
 const nextSuffix = ".new"
 
-// File is the [Store] of --resume.
+// File is the [Store] for the flag --resume.
 //
-// The position is written to a second file before the lines are, and that file takes the place of the first one after
-// them. So a run that was killed in between has left the second file. Then the length of the output shows whether
-// the lines are there, if it is a regular file.
+// Print writes the new position to a write-ahead file, FILE.new. It then writes the lines, and renames FILE.new to the resume
+// file. A run that is killed in between leaves FILE.new behind. If the output is a regular file, its length tells the next run
+// whether the lines were written.
 type File struct {
-	// Log is told when the file is gone and cannot be written. Set it before the first Print.
+	// Log receives an error if the resume file no longer exists and cannot be written. Set it before the first Print.
 	Log *slog.Logger
 
-	path    string      // with links resolved
-	out     io.Writer   // gets the lines
+	path    string      // the resume file, with symbolic links resolved
+	out     io.Writer   // receives the lines
 	regular regularFile // out, if it is a regular file; else nil
-	found   string      // the position at which the last run ended, perhaps damaged; empty if there was none
-	blank   bool        // the file is empty or has zeros, as after a power cut
-	failed  bool        // the last write of a position failed, and the log says so
+	found   string      // the position at which the last run ended, possibly damaged; empty if there was none
+	blank   bool        // the resume file is empty or contains zero bytes, as after a power cut
+	failed  bool        // the last write of a position failed, and that error has been logged
 
-	stored    string    // the position in the file; empty if there is none
-	idle      idleFile  // has a later one, perhaps
+	stored    string    // the position in the resume file; empty if there is none
+	idle      idleFile  // may hold a later position than stored
 	refreshed time.Time // when Pass last wrote the resume file
 
-	write func(name string, data []byte, mode fs.FileMode) error // writes the second file
+	write func(name string, data []byte, mode fs.FileMode) error // writes FILE.new
 }
 
-// regularFile is what a [File] needs of its output to repair it.
+// regularFile has the methods that a [File] needs to repair its output after a crash.
 type regularFile interface {
 	io.Seeker
 	Stat() (fs.FileInfo, error)
 	Truncate(size int64) error
 }
 
-// fileForm is how the file looks: a position, damaged or not, and perhaps two numbers: see next.
+// fileForm matches the content of a resume file: a position, which may be damaged, and optionally two lengths. See File.next.
 var fileForm = regexp.MustCompile(`^([\w-]*)( \d+ \d+)?\s*$`)
 
-// OpenFile reads the file, if there is one, and repairs what a killed run has left of it and of out.
+// OpenFile reads the resume file, if it exists. If the last run was killed during a Print, OpenFile first repairs the resume
+// file and out.
 func OpenFile(path string, out io.Writer) (*File, error) {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real // the file is replaced, and not the link
+		path = real // so that a rename replaces the target, and not the link
 	}
 	f := &File{path: path, out: out, write: os.WriteFile, idle: idleFile{path: path + idleSuffix}}
 	if file, ok := out.(regularFile); ok {
@@ -80,7 +81,8 @@ func OpenFile(path string, out io.Writer) (*File, error) {
 	return f, nil
 }
 
-// ReadFile returns the position in a file. It is empty if the file is, or has blocks that were never written.
+// ReadFile returns the position in a resume file. It returns "" if the file is empty, or contains zero bytes from blocks that
+// were never written.
 func ReadFile(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -107,7 +109,8 @@ func ReadFile(path string) (string, error) {
 	return string(found[1]), nil
 }
 
-// SyncEachWrite has Print wait for the disk. So a power cut leaves an earlier position, and not an empty file.
+// SyncEachWrite makes Print sync the position to disk. After a power cut, the resume file then has an earlier position instead
+// of being empty.
 func (f *File) SyncEachWrite() { f.write = WriteSynced }
 
 // Start implements [Store].
@@ -121,11 +124,12 @@ func (f *File) Start() (string, error) {
 // Path implements [Store].
 func (f *File) Path() string { return f.path }
 
-// next is the second file: a position and, if standard output is a regular file, its length before and after the lines.
+// next returns the path of the write-ahead file. That file contains a position. If the output is a regular file, it also
+// contains the output's length before and after the lines.
 func (f *File) next() string { return f.path + nextSuffix }
 
-// recover finds out whether a run that was killed had written its last lines. If it had written a part of them, that is
-// removed, since they come again.
+// recover finishes or undoes an interrupted Print. If all lines were written, it commits the new position. If only some were, it
+// removes them from the output, because they will be printed again.
 func (f *File) recover() error {
 	data, _ := os.ReadFile(f.next())
 	var position string
@@ -143,9 +147,9 @@ func (f *File) recover() error {
 	return nil
 }
 
-// length is that of standard output.
+// length returns the length of the output file.
 func (f *File) length() int64 {
-	n, _ := f.regular.Seek(0, io.SeekEnd) // where it writes anyway
+	n, _ := f.regular.Seek(0, io.SeekEnd) // seeking is harmless, because output is written at the end
 	return n
 }
 
@@ -153,7 +157,8 @@ func (f *File) length() int64 {
 func (f *File) Print(lines []byte, behind Cursor) error {
 	position := behind.Position()
 	next := []byte(position)
-	// After a failure the output may be anywhere between two positions, and Close must leave that to the next run.
+	// If Print fails, the output may end anywhere between the old and the new position. Clear both stored positions, so that
+	// Close leaves the repair to the next run.
 	f.stored = ""
 	f.idle.position = ""
 	if f.regular != nil {
@@ -172,7 +177,7 @@ func (f *File) Print(lines []byte, behind Cursor) error {
 	}
 	f.failed = false
 	if err := writeLines(f.out, lines); err != nil {
-		return errors.Join(err, f.recover()) // it leaves no half line
+		return errors.Join(err, f.recover()) // recover removes a partly written line
 	}
 	if err := disk.Rename(f.next(), f.path); err != nil {
 		return SaveError(err)
@@ -184,11 +189,11 @@ func (f *File) Print(lines []byte, behind Cursor) error {
 // Show implements [Store].
 func (f *File) Show(lines []byte) error { return writeLines(f.out, lines) }
 
-// PrintedBefore is never so: recover has settled what the last run printed.
+// PrintedBefore always returns false, because OpenFile has already made the position and the output consistent.
 func (*File) PrintedBefore([]byte, time.Time) bool { return false }
 
-// isUnusable reports whether the file is not there and cannot be written, as when its folder was removed. Then there is no
-// position from which the next run would repeat lines.
+// isUnusable reports whether the resume file does not exist and cannot be written, for example because its folder was removed.
+// The next run then has no position from which it would repeat lines.
 func (f *File) isUnusable(writeErr error) bool {
 	_, err := os.Stat(f.path)
 	return err != nil && !disk.IsFull(writeErr)

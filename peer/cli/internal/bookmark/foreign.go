@@ -7,14 +7,14 @@ import (
 	"os"
 )
 
-// A Sidecar is a file that a run writes beside the resume file.
+// A Sidecar is an additional file that a run writes next to the resume file.
 type Sidecar struct {
-	Suffix string                 // makes its name from that of the resume file
-	IsOurs func(data []byte) bool // reports whether a run has written this content
+	Suffix string                 // appended to the resume file's name to get the sidecar's name
+	IsOurs func(data []byte) bool // reports whether data is content that a run has written
 }
 
-// keepForeign copies the resume file and the files beside it, if they hold what no run has written. A damaged position looks
-// like any other word, so a mistyped path would otherwise destroy a short file.
+// keepForeign makes a backup copy of the resume file and of each sidecar, if its content was not written by a run. A damaged
+// position looks like any other word, so a mistyped path would otherwise destroy a short unrelated file.
 func keepForeign(resume string, warn func(string), sidecars []Sidecar) error {
 	own := []Sidecar{{"", hasPosition}, {nextSuffix, hasPosition}, {idleSuffix, hasIdleHeading}}
 	for _, file := range append(own, sidecars...) {
@@ -29,7 +29,7 @@ func keepForeign(resume string, warn func(string), sidecars []Sidecar) error {
 		if file.IsOurs(data) || len(bytes.Trim(data, "\x00")) == 0 {
 			continue
 		}
-		// The content names the copy, so it replaces no other, and a run that fails again and again makes only one.
+		// Name the copy after a hash of its content. It then overwrites no other copy, and repeated failing runs make only one.
 		sum := sha256.Sum256(data)
 		kept := fmt.Sprintf("%s.damaged-%x", path, sum[:4])
 		if err := WriteSynced(kept, data, 0o600); err != nil {

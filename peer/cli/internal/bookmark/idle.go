@@ -9,36 +9,39 @@ import (
 )
 
 const (
-	// idleSuffix makes the name of the file for positions without output from that of the resume file.
+	// idleSuffix is appended to the resume file's name to get the name of the idleFile.
 	idleSuffix = ".idle"
-	// idleHeading is that file's first line.
+	// idleHeading is the first line of the idleFile.
 	idleHeading = "# a later position than that of the resume file\n"
-	// refreshEvery is how often such a position also goes into the resume file, for whoever copies only that.
+	// refreshEvery is how often the idleFile's position is also written to the resume file, for users who copy only the resume
+	// file.
 	refreshEvery = time.Hour
 )
 
 func hasIdleHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(idleHeading)) }
 
-// idleFile holds a position that has only passed over messages, as that of a rare topic does several times a second.
+// idleFile stores a position that has advanced only past skipped messages. For a reader of a rarely used topic, that can happen
+// several times a second.
 //
-// To replace the resume file each time wears flash more than the log does. This file is overwritten in place and never synced,
-// so the kernel writes it about twice a minute. It is right after a kill. After a power cut it may be old or torn, and then the
-// reader passes over the same messages again.
+// Replacing the resume file each time would wear out flash storage faster than the message log does. The idle file is
+// overwritten in place and never synced, so the kernel writes it to disk about twice a minute. It is correct after a kill of the
+// process. After a power cut it may be old or torn, and the reader then skips the same messages again.
 //
-// Its checksum also covers the position in the resume file, so it no longer counts once that has changed.
+// The idle file's checksum also covers the position in the resume file. So any change of the resume file invalidates the idle
+// file.
 type idleFile struct {
 	path     string
 	file     *os.File // nil until the first write
-	position string   // later than that of the resume file; empty if there is none
+	position string   // a position after the one in the resume file; empty if there is none
 }
 
 func encodeIdle(base, position string) []byte {
 	return fmt.Appendf(nil, "%s%s %d\n", idleHeading, position, crc32.ChecksumIEEE([]byte(base+" "+position)))
 }
 
-// load reads the position that follows base.
+// load reads the position from the idle file, if that file was written while the resume file contained base.
 func (f *idleFile) load(base string) {
-	data, _ := os.ReadFile(f.path) // without it the resume file counts
+	data, _ := os.ReadFile(f.path) // if this fails, the resume file's position is used
 	position, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(idleHeading)), []byte(" "))
 	if base != "" && bytes.HasPrefix(data, encodeIdle(base, string(position))) {
 		f.position = string(position)
@@ -58,14 +61,15 @@ func (f *idleFile) write(base, position string) (err error) {
 	return nil
 }
 
-// close removes the file if it is obsolete, which it is when the resume file has the last position.
+// close closes the idle file. It also removes the file if obsolete is true, which means that the resume file has the latest
+// position.
 func (f *idleFile) close(obsolete bool) {
 	if f.file != nil {
-		_ = f.file.Close() // each write was checked
+		_ = f.file.Close() // the error of each write was already checked
 		f.file = nil
 	}
 	if obsolete {
-		_ = os.Remove(f.path) // one that stays does not count
+		_ = os.Remove(f.path) // a leftover file is harmless
 	}
 }
 
@@ -81,15 +85,16 @@ func (f *File) Pass(behind Cursor) error {
 	return f.Print(nil, behind)
 }
 
-// Close leaves the last position in the resume file.
+// Close writes the latest position to the resume file, and removes the idle file.
 func (f *File) Close() {
 	if f.idle.position != "" {
-		_ = f.Print(nil, storedPosition(f.idle.position)) // otherwise the next run finds it where it is
+		// If this fails, the next run finds the position in the idle file.
+		_ = f.Print(nil, storedPosition(f.idle.position))
 	}
 	f.idle.close(f.stored != "")
 }
 
-// storedPosition is a cursor that stands still.
+// storedPosition is a Cursor with a fixed position.
 type storedPosition string
 
 func (p storedPosition) Position() string { return string(p) }

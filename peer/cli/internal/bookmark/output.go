@@ -12,28 +12,30 @@ import (
 )
 
 const (
-	// endBytes is how many of its last bytes tell one file of lines from another.
+	// endBytes is the number of bytes at the end of the output that are checksummed to recognize the same file again.
 	endBytes = 64
-	// beyondMost is how much of standard output is searched for lines that are there already: more than a second brings.
+	// beyondMost is the maximum amount of output that is searched for already printed lines. It is more than one second's
+	// output.
 	beyondMost = 64 << 20
 )
 
-// outputFile is standard output where that is a regular file, which can tell what a crash has left of it. Nil is any other.
+// outputFile is standard output, if that is a regular file. A regular file can be inspected after a crash to see what was
+// printed. For any other kind of output, the *outputFile is nil.
 type outputFile struct {
 	out    *os.File
-	reader *os.File // the same file; nil where it cannot be opened again
+	reader *os.File // the same file, opened for reading; nil if that is not possible
 	asJSON bool
 
-	// The lines beyond the saved position, counted by their hashes. They are not printed again.
+	// beyond counts the lines that follow the saved position, by hash. These lines are not printed again.
 	beyond map[uint64]int
 	seed   maphash.Seed
 	opened time.Time
 }
 
-// outputEnd is how a file ended at some time.
+// outputEnd identifies the end of the output file at some point in time.
 type outputEnd struct {
 	length   int64
-	checksum uint32 // of its last bytes; 0 if they cannot be read
+	checksum uint32 // the checksum of the last endBytes bytes; 0 if they cannot be read
 }
 
 func openOutputFile(out io.Writer, asJSON bool) *outputFile {
@@ -46,12 +48,12 @@ func openOutputFile(out io.Writer, asJSON bool) *outputFile {
 	}
 	f := &outputFile{out: file, asJSON: asJSON, seed: maphash.MakeSeed(), opened: time.Now()}
 	if runtime.GOOS == "linux" {
-		f.reader, _ = os.Open(fmt.Sprintf("/proc/self/fd/%d", file.Fd())) // without it, lines may be repeated
+		f.reader, _ = os.Open(fmt.Sprintf("/proc/self/fd/%d", file.Fd())) // if this fails, lines may be repeated
 	}
 	return f
 }
 
-// end is how the file ends now.
+// end returns the current end of the file.
 func (f *outputFile) end() outputEnd {
 	if f == nil {
 		return outputEnd{}
@@ -60,7 +62,7 @@ func (f *outputFile) end() outputEnd {
 }
 
 func (f *outputFile) length() int64 {
-	length, _ := f.out.Seek(0, io.SeekEnd) // where it writes anyway
+	length, _ := f.out.Seek(0, io.SeekEnd) // seeking is harmless, because output is written at the end
 	return length
 }
 
@@ -69,16 +71,17 @@ func (f *outputFile) endAt(length int64) outputEnd {
 		return outputEnd{length: length}
 	}
 	last := make([]byte, min(length, endBytes))
-	n, _ := f.reader.ReadAt(last, length-int64(len(last))) // a short read shows in the checksum
+	n, _ := f.reader.ReadAt(last, length-int64(len(last))) // a short read changes the checksum
 	return outputEnd{length, crc32.ChecksumIEEE(last[:n])}
 }
 
-// reaches reports whether the file still has all that it had when it ended so.
+// reaches reports whether the file still contains the data up to end, judging by its length and the checksum.
 func (f *outputFile) reaches(end outputEnd) bool {
 	return f != nil && end.length >= 0 && f.length() >= end.length && f.endAt(end.length) == end
 }
 
-// readBeyond notes the lines that follow an earlier end. Half a line after them is removed, since it comes again.
+// readBeyond records the hashes of the lines that follow end. It removes an incomplete last line, because that line will be
+// printed again.
 func (f *outputFile) readBeyond(end outputEnd) {
 	if !f.reaches(end) || f.reader == nil || f.length()-end.length > beyondMost {
 		return
@@ -92,13 +95,14 @@ func (f *outputFile) readBeyond(end outputEnd) {
 	for line := range bytes.Lines(whole) {
 		f.beyond[f.hash(line)]++
 	}
-	if end.length > 0 && len(whole) < len(rest) { // with length 0 nothing shows that it is the same file
-		_ = f.out.Truncate(end.length + int64(len(whole))) // otherwise the half stays
+	if end.length > 0 && len(whole) < len(rest) { // with length 0, nothing proves that this is the same file
+		_ = f.out.Truncate(end.length + int64(len(whole))) // if this fails, the incomplete line stays
 		f.length()
 	}
 }
 
-// hash is the same for a message's line in each run. Of JSON that is only the first field, the ID.
+// hash returns a hash that identifies a message's line, whichever run printed it. For JSON it covers only the first field, the
+// message ID.
 func (f *outputFile) hash(line []byte) uint64 {
 	if f.asJSON {
 		line, _, _ = bytes.Cut(line, []byte(","))
@@ -106,7 +110,7 @@ func (f *outputFile) hash(line []byte) uint64 {
 	return maphash.Bytes(f.seed, line)
 }
 
-// takeLine reports whether the file has a message's line already. Each line of the file stands for one message.
+// takeLine reports whether the file already contains a message's line. Each line of the file matches only one message.
 func (f *outputFile) takeLine(line []byte, published time.Time) bool {
 	if f == nil || len(f.beyond) == 0 || published.After(f.opened) {
 		return false
@@ -130,6 +134,6 @@ func (f *outputFile) sync() error {
 
 func (f *outputFile) close() {
 	if f != nil && f.reader != nil {
-		_ = f.reader.Close() // it was only read
+		_ = f.reader.Close() // the file was only read
 	}
 }

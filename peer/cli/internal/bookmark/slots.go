@@ -17,9 +17,10 @@ import (
 	"hearsay/peer/internal/disk"
 )
 
-// The position of standard output is in one file of the data folder. It has three slots, which are overwritten in place, so
-// a full disk does no harm. The live slot follows each write of lines and is never synced: it is right after a kill. The
-// two others take turns, once a second at most, after the lines are synced: one of them is whole after a power cut.
+// Slots stores the position of standard output in one file of the data folder. The file has three slots. They are overwritten in
+// place, so they work on a full disk. The live slot is written after each batch of lines and is not synced. It is correct after
+// a kill of the process. The other two slots are written alternately, at most once a second, after the lines are synced. At
+// least one of them is intact after a power cut.
 const (
 	slotsName = "stdout"
 	slotSize  = 16 << 10 // more than the longest position
@@ -31,9 +32,9 @@ const (
 
 // checkpoint is the content of a slot.
 type checkpoint struct {
-	serial   uint64    // the highest is the newest; 0 for none
-	position string    // of the reader
-	end      outputEnd // of the output, when it had all lines before the position
+	serial   uint64    // increases with each checkpoint; 0 means that the slot is empty or damaged
+	position string    // the reader's position
+	end      outputEnd // the end of the output after all lines before position were written
 }
 
 func (c checkpoint) encode() []byte {
@@ -52,38 +53,39 @@ func decodeCheckpoint(slot []byte) checkpoint {
 	return c
 }
 
-// Slots is the [Store] of a data folder, whose lock covers it.
+// Slots is the [Store] for a peer with a data folder. The lock on the data folder protects its file.
 type Slots struct {
-	// SyncEvery makes syncs rarer than once a second. It is set before the first Print.
+	// SyncEvery is the interval between syncs, if it is longer than a second. Set it before the first Print.
 	SyncEvery time.Duration
 
 	path    string
-	out     io.Writer   // gets the lines
+	out     io.Writer   // receives the lines
 	output  *outputFile // out, if it is a regular file; else nil
 	log     *slog.Logger
-	found   checkpoint // where the last run ended
-	damaged bool       // the file has content, but no whole slot
+	found   checkpoint // the checkpoint at which the last run ended
+	damaged bool       // the file is unreadable, or has content but no intact slot
 
-	syncing      sync.Mutex // held for a whole sync; guards the next three
-	synced       uint64     // the serial in the newer synced slot
+	syncing      sync.Mutex // held for the duration of a sync; guards the next three fields
+	synced       uint64     // the serial number in the newer synced slot
 	nextSlot     int64      // the older synced slot, which the next sync overwrites
-	folderSynced bool       // the file's entry in its folder is synced
+	folderSynced bool       // the file's directory entry has been synced
 
-	mu     sync.Mutex  // guards the rest
-	file   *os.File    // nil until it could be opened
-	live   checkpoint  // behind the last Print
-	timer  *time.Timer // nil unless a sync is planned
-	failed bool        // a write or sync has failed, and the log says so
+	mu     sync.Mutex  // guards the remaining fields
+	file   *os.File    // nil until the first successful open
+	live   checkpoint  // the latest checkpoint
+	timer  *time.Timer // nil unless a sync is scheduled
+	failed bool        // a write or sync has failed, and that error has been logged
 }
 
-// OpenSlots reads where the last run ended. With asJSON, the lines of out are JSON that begins with the ID.
+// OpenSlots reads the checkpoint at which the last run ended. asJSON means that each line of out is a JSON object whose first
+// field is the message ID.
 func OpenSlots(folder string, out io.Writer, asJSON bool, log *slog.Logger) *Slots {
 	s := &Slots{path: filepath.Join(folder, slotsName), out: out, output: openOutputFile(out, asJSON), log: log}
 	data := make([]byte, slotCount*slotSize)
 	file, err := os.Open(s.path)
 	if err == nil {
 		_, err = file.ReadAt(data, 0)
-		_ = file.Close() // it was only read
+		_ = file.Close() // the file was only read
 	}
 	unreadable := err != nil && err != io.EOF && !errors.Is(err, fs.ErrNotExist)
 	safe := decodeCheckpoint(data[:slotSize])
@@ -99,7 +101,7 @@ func OpenSlots(folder string, out io.Writer, asJSON bool, log *slog.Logger) *Slo
 	s.live.serial = s.found.serial
 	s.damaged = s.found.serial == 0 && (unreadable || len(bytes.Trim(data, "\x00")) > 0)
 	if !s.output.reaches(s.found.end) && safe.serial > 0 && s.output.reaches(safe.end) {
-		s.found = safe // a power cut took the last lines
+		s.found = safe // the last lines were lost in a power cut
 	}
 	if s.found.serial > 0 {
 		s.output.readBeyond(s.found.end)
@@ -123,7 +125,8 @@ func (s *Slots) PrintedBefore(line []byte, published time.Time) bool {
 	return s.output.takeLine(line, published)
 }
 
-// Print writes lines, and then notes the position behind them. Without lines, as at the start and the end, it syncs.
+// Print writes lines, and then stores the position that follows them. If lines is nil, as at startup and shutdown, Print also
+// syncs.
 func (s *Slots) Print(lines []byte, behind Cursor) error {
 	if err := writeLines(s.out, lines); err != nil {
 		s.sync()
@@ -136,7 +139,8 @@ func (s *Slots) Print(lines []byte, behind Cursor) error {
 	return nil
 }
 
-// Show implements [Store]. If the output is a file, it notes the new end: the next run would take these lines for those of events.
+// Show implements [Store]. If the output is a regular file, Show also records the file's new end. Otherwise the next run would
+// mistake these lines for already printed lines of regular messages.
 func (s *Slots) Show(lines []byte) error {
 	if err := writeLines(s.out, lines); err != nil || s.output == nil {
 		return err
@@ -170,7 +174,7 @@ func (s *Slots) noteLive(position string, end outputEnd) {
 	}
 }
 
-// write fills a slot. The file gets all its blocks when it is opened.
+// write stores c in a slot. On first use it opens the file, and preallocates all slots.
 func (s *Slots) write(slot int64, c checkpoint) error {
 	if s.file == nil {
 		file, err := os.OpenFile(s.path, os.O_RDWR|os.O_CREATE, 0o600)
@@ -197,7 +201,7 @@ func (s *Slots) logFailure(err error) {
 	s.failed = true
 }
 
-// sync makes the live position safe. Printing does not wait for it.
+// sync makes the latest checkpoint durable. Printing can continue while the disk syncs.
 func (s *Slots) sync() {
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
@@ -248,6 +252,6 @@ func (s *Slots) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.file != nil {
-		_ = s.file.Close() // it is synced
+		_ = s.file.Close() // the data is already synced
 	}
 }

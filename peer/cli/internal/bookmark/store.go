@@ -11,29 +11,33 @@ import (
 	"hearsay/peer/journal"
 )
 
-// BatchBytes is how many bytes a caller should print at once, or more by one line. A pipe takes 4 KiB as a whole or not at
-// all, so if a process is killed while it waits for a slow reader, the next run knows what that has.
+// BatchBytes is how many bytes a caller should pass to one Print. A batch may exceed it by one line. A write of up to 4 KiB to a
+// pipe is atomic. So if the process is killed while it waits for a slow consumer, that consumer has either the whole batch or
+// none of it.
 const BatchBytes = 2 << 10
 
-// A Store prints lines, and keeps the position behind them for the next run.
+// A Store prints lines, and saves the position that follows them for the next run.
 type Store interface {
-	// Start returns the position at which the last run ended, or "" if there was none. An error says that it is damaged.
+	// Start returns the position at which the last run ended, or "" if there was none. An error means that the saved position is
+	// damaged.
 	Start() (position string, err error)
-	// Print writes whole lines to the output, and stores the cursor's position. After an error nothing more may be printed.
+	// Print writes complete lines to the output, and saves the cursor's position. After an error, the caller must print nothing
+	// more.
 	Print(lines []byte, behind Cursor) error
-	// Show writes lines that move no position, as those of transient messages. It syncs nothing.
+	// Show writes lines that do not advance the position, such as those of transient messages. It does not sync.
 	Show(lines []byte) error
-	// Pass stores a position that has only passed over messages. It is cheaper than Print, and a power cut may undo it.
+	// Pass saves a position that has advanced only past skipped messages. It is cheaper than Print, but a power cut may undo it.
 	Pass(behind Cursor) error
-	// PrintedBefore reports whether the last run printed a line, although its position does not say so.
+	// PrintedBefore reports whether the last run already printed line, although the saved position is before that line's
+	// message.
 	PrintedBefore(line []byte, published time.Time) bool
-	// Path names the file with the position. It is empty if there is none.
+	// Path returns the path of the file that stores the position, or "" if there is none.
 	Path() string
-	// Close is for after the last Print.
+	// Close saves the final position and releases the store's files. Call it after the last Print.
 	Close()
 }
 
-// A Cursor knows a reader's position. Encoding that has a cost, so only a store that keeps it asks.
+// A Cursor provides a reader's position. Encoding a position is expensive, so only a store that saves positions calls Position.
 type Cursor interface{ Position() string }
 
 // None returns a store that prints to out, and keeps no position.
@@ -49,18 +53,18 @@ func (none) PrintedBefore([]byte, time.Time) bool { return false }
 func (none) Path() string                         { return "" }
 func (none) Close()                               {}
 
-// A PathError says that a path cannot serve as a resume file. The remedy is another path.
+// A PathError means that a path cannot be used as a resume file. The user must choose another path.
 type PathError struct{ Err error }
 
 func (e *PathError) Error() string { return e.Err.Error() }
 func (e *PathError) Unwrap() error { return e.Err }
 
-// SaveError explains a failed write to the resume file, or to a [Sidecar].
+// SaveError wraps the error of a failed write to the resume file or a [Sidecar], and adds advice for the user.
 func SaveError(err error) error {
 	return fmt.Errorf("the resume file cannot be written, so nothing more is printed; mend that and start again, and the peer goes on where it stopped: %w", err)
 }
 
-// WriteSynced is os.WriteFile that waits for the disk.
+// WriteSynced is like os.WriteFile, but also syncs the file.
 func WriteSynced(name string, data []byte, mode fs.FileMode) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
@@ -70,7 +74,7 @@ func WriteSynced(name string, data []byte, mode fs.FileMode) error {
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// checked returns a stored position, unless it is damaged.
+// checked returns position if it can be parsed, and an error if it is damaged.
 func checked(position string) (string, error) {
 	if _, err := journal.ParsePosition(position); err != nil {
 		return "", err
