@@ -10,6 +10,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/internal/replay"
+	"hearsay/lab/internal/wrap"
 	"hearsay/lab/quantity"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -52,7 +53,7 @@ func (c *replayCmd) Run(ctx context.Context, s streams) error {
 	defer server.Close()
 	web.Routes(server.Mux(), web.Config{Fleet: run, Watch: rec.Watch, Name: rec.Title})
 	server.Serve()
-	_, err = fmt.Fprintf(s.out, "%s\nPage: %s   Ctrl+C ends it.\n", quantity.Plain(rec.Steps[0].Text), server.URL())
+	_, err = fmt.Fprintf(wrap.ToTerminal(s.out), "%s\nPage: %s   Ctrl+C ends it.\n", quantity.Plain(rec.Steps[0].Text), server.URL())
 	if err == nil {
 		<-ctx.Done()
 	}

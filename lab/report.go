@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 
+	"hearsay/lab/internal/wrap"
 	"hearsay/lab/report"
 )
 
@@ -24,7 +25,7 @@ func (c *reportCmd) Run(s streams) error {
 	if c.JSON {
 		return json.NewEncoder(s.out).Encode(&d.Verdict)
 	}
-	fmt.Fprint(s.out, d.Summary())
+	fmt.Fprint(wrap.ToTerminal(s.out), d.Summary())
 	fmt.Fprintf(s.out, "Page: %s\n", filepath.Join(c.Folder, "report.html"))
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/docker"
+	"hearsay/lab/internal/wrap"
 	"hearsay/lab/quantity"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -172,8 +173,9 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 	folder.Begin(f.Engine(), how.Began)
 	defer f.Watch(folder.Event)()
 	if !j.quiet {
-		fmt.Fprintf(s.out, "%s: engine %s, seed %d\n", j.scenario.Name, f.Engine(), j.seed)
-		how.Progress = func(at time.Duration, text string) { fmt.Fprintf(s.out, "%7.2f s  %s\n", at.Seconds(), text) }
+		out := wrap.ToTerminal(s.out)
+		fmt.Fprintf(out, "%s: engine %s, seed %d\n", j.scenario.Name, f.Engine(), j.seed)
+		how.Progress = func(at time.Duration, text string) { fmt.Fprintf(out, "%7.2f s  %s\n", at.Seconds(), text) }
 	}
 	messages := record(f, folder.Dir)
 	res, err := scenario.Run(ctx, j.scenario, e, how)
@@ -230,7 +232,7 @@ func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
 		fmt.Fprintf(s.out, "FAIL  %s, seed %d: %s\n", v.Scenario, v.Seed, strings.Join(c.command(j), " "))
 	}
 	if !j.quiet || !v.OK {
-		report.Summarize(s.out, v)
+		report.Summarize(wrap.ToTerminal(s.out), v)
 	}
 	if v.Nodes != nil && v.Failed() {
 		fmt.Fprintf(s.out, "Step through it: %s\n", replayCommand(dir))

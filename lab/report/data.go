@@ -245,16 +245,12 @@ func (d *Data) Summary() string {
 }
 
 func Summarize(w io.Writer, v *scenario.Verdict) {
-	nameWidth := 12
-	wantWidth := 28
-	if v.Nodes != nil && v.Nodes.Stable != nil {
+	if v.Nodes != nil {
+		fmt.Fprint(w, nodeOutcomes(v))
+	} else {
 		for _, e := range v.Expectations {
-			nameWidth = max(nameWidth, len(e.Name))
-			wantWidth = max(wantWidth, len(e.Want))
+			fmt.Fprintf(w, "%-4s  %-12s %-28s %s\n", word(e.OK), e.Name, e.Want, e.Got)
 		}
-	}
-	for _, e := range v.Expectations {
-		fmt.Fprintf(w, "%-4s  %-*s %-*s %s\n", word(e.OK), nameWidth, e.Name, wantWidth, e.Want, e.Got)
 	}
 	for _, e := range examples(v) {
 		fmt.Fprintln(w, strings.Join(e.lines(), "\n"))

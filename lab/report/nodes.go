@@ -3,10 +3,12 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"text/tabwriter"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
@@ -146,6 +148,39 @@ func byType(nodes *fleet.NodeReport) string {
 	return " (in all " + quantity.Join(types, ", ", count) + ")"
 }
 
+// nodeOutcomes is the table of a verdict's expectations. A large stall comes before it, since it can explain what follows.
+func nodeOutcomes(v *scenario.Verdict) string {
+	var b strings.Builder
+	if warning := stallWarning(v); warning != "" {
+		b.WriteString("Warning: " + warning + "\n")
+	}
+	table := tabwriter.NewWriter(&b, len("FAIL  "), 0, 2, ' ', 0)
+	_, _ = io.WriteString(table, "\texpectation\twanted\tgot\n") // A strings.Builder cannot fail.
+	for _, e := range v.Expectations {
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", word(e.OK), e.Name, e.Want, quantity.Plain(e.Got))
+	}
+	_ = table.Flush()
+	return b.String()
+}
+
+// stallWarning is empty unless the machine held the lab up for a large part of a run of nodes.
+func stallWarning(v *scenario.Verdict) string {
+	nodes := v.Nodes
+	if nodes == nil || !nodes.SlowMachine && !maelstrom.LargeStall(nodes) {
+		return ""
+	}
+	text := fmt.Sprintf("The machine was too slow for this run: the lab stalled for %s of %s. ", quantity.Millis(nodes.StalledMS), quantity.Millis(nodes.ElapsedMS))
+	switch {
+	case !v.Failed():
+		text += "Times and message counts may be too high. "
+	case nodes.SlowMachine:
+		text += "That can explain all that failed, so the node may be correct. "
+	default:
+		text += "Stalls delay messages and add retries, so a correct node can fail. "
+	}
+	return text + "Close other programs, and run it again. If this warning stays, the nodes' own messages may be the load."
+}
+
 // nodeSummary has the figures that each verdict on nodes tells, whatever its file expects, and its notes.
 func nodeSummary(v *scenario.Verdict) []string {
 	nodes := v.Nodes
@@ -200,11 +235,6 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 		list = append(list, fmt.Sprintf("Note: the clients made only %s of about %s operations, so this run is not the one that was planned. "+
 			"Each waits for its node's answer, and the machine held the lab up for %s of %s.",
 			quantity.Number(nodes.Operations), quantity.Number(nodes.Planned), quantity.Millis(nodes.StalledMS), quantity.Millis(nodes.ElapsedMS)))
-	}
-	if v.Nodes.SlowMachine {
-		list = append(list, fmt.Sprintf("Note: the machine was too slow for this run: it held the lab up for %s of %s. "+
-			"That lengthens times and adds retries, so a correct node can fail. Close other programs, and run it again. "+
-			"If this note stays, the nodes' own messages may be the load.", quantity.Millis(v.Nodes.StalledMS), quantity.Millis(v.Nodes.ElapsedMS)))
 	}
 	return list
 }

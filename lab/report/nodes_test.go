@@ -28,6 +28,18 @@ func TestNodeVerdictSaysThatMostOperationsWereNotMade(t *testing.T) {
 	}
 }
 
+func TestALargeStallComesFirstWhateverHasFailed(t *testing.T) {
+	for _, ok := range []bool{true, false} {
+		d := nodeRun("a", scenario.Outcome{Name: "lost", Want: "0", Got: "3", OK: ok})
+		d.Verdict.Nodes.StalledMS = 57_000
+		d.Verdict.Nodes.ElapsedMS = 71_000
+		lines := strings.Split(d.Summary(), "\n")
+		if !strings.Contains(lines[0], "stalled for 57") || lines[1] != "      expectation  wanted  got" || lines[2][4:] != "  lost         0       3" {
+			t.Error(d.Summary())
+		}
+	}
+}
+
 func TestNodeVerdictNamesASlowMachine(t *testing.T) {
 	for _, slow := range []bool{true, false} {
 		d := nodeRun("a", scenario.Outcome{Name: "latency"})

@@ -44,6 +44,9 @@ func (d *Data) uncounted() string {
 
 // Warnings are the sentences that stand beneath the verdict if not every delivery was made.
 func (d *Data) Warnings() (list []string) {
+	if warning := stallWarning(&d.Verdict); warning != "" {
+		list = append(list, warning)
+	}
 	if undelivered := d.Verdict.Undelivered(); undelivered != "" {
 		list = append(list, "Only "+undelivered+".")
 	}

@@ -9,17 +9,11 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A machine is slow if it has held the lab up for so long, and for such a share of the run.
-const (
-	slowFromMS = 500
-	slowShare  = 0.1
-)
-
 // slowMachine reports whether the machine can explain all that nodes have failed in. They do not pass for that: a wasteful node
 // overloads the machine too.
 func (res *Result) slowMachine(failed []Expectation) bool {
 	nodes := res.Verdict.Nodes
-	if nodes.StalledMS < max(slowFromMS, slowShare*nodes.ElapsedMS) {
+	if !maelstrom.LargeStall(nodes) {
 		return false
 	}
 	violations := slices.DeleteFunc(slices.Clone(nodes.Problems), func(p fleet.NodeProblem) bool { return !p.Fails })

@@ -54,6 +54,17 @@ func (c *Cluster) Stalled(d time.Duration) {
 	}
 }
 
+// A stall is large if it has held the lab up for this many milliseconds, and for this share of the run.
+const (
+	largeStallMS    = 500
+	largeStallShare = 0.1
+)
+
+// LargeStall reports whether the machine has held the lab up for long enough to change a run's result.
+func LargeStall(r *fleet.NodeReport) bool {
+	return r.StalledMS >= max(largeStallMS, largeStallShare*r.ElapsedMS)
+}
+
 // awake is the time by which requests become overdue.
 func (c *Cluster) awake() time.Time { return c.clock.now.Add(-c.clock.stalled) }
 

@@ -100,6 +100,9 @@ func (c *Cluster) whyMiscounted(n *node) string {
 	differs := func(other *node) bool { return other.Alive && other.reading.value > value }
 	stale := n.staleKey()
 	const share = "share the adds, by messages or through seq-kv"
+	const totalsByNode = "keep one total for each node, merge each by taking the higher, and read their sum"
+	disagrees := func(other *node) bool { return other.Alive && other.reading.value != value }
+	agreeByGossip := len(c.nodes) > 1 && len(n.glimpses) == 0 && !slices.ContainsFunc(c.nodes, disagrees)
 	alone := c.report.Messages == 0 && len(c.nodes) > 1
 	onlyOwn := value == n.reading.own && value > 0
 	switch {
@@ -108,7 +111,7 @@ func (c *Cluster) whyMiscounted(n *node) string {
 	case alone:
 		return "no node has sent any message, to another or to a service; " + share
 	case value > c.counter.sum:
-		return "an add was counted twice; a message or a cas that is repeated must not add again, so share totals and keep the highest"
+		return "an add was counted twice; a message or a cas that is repeated must not add again, so " + totalsByNode
 	case c.counter.overwrite != "":
 		return c.counter.overwrite + "; use cas, and try again if that fails"
 	case stale != "":
@@ -119,6 +122,8 @@ func (c *Cluster) whyMiscounted(n *node) string {
 		return "that is only what was added at " + n.Name + "; " + share
 	case n.Run > 1:
 		return "it has started again with no memory, and has not regained all adds"
+	case agreeByGossip:
+		return "all nodes agree on too little; if they share one total and keep the highest, concurrent adds at two nodes hide each other, so " + totalsByNode
 	case n.cutOff && len(n.glimpses) == 0: // no cut keeps a node from what it reads at a service
 		return "a cut has dropped messages to it, and they do not come later; send them again"
 	case slices.ContainsFunc(c.nodes, differs):

@@ -2,6 +2,7 @@ package maelstrom
 
 import (
 	"slices"
+	"time"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
@@ -15,7 +16,7 @@ const maxExample = 40
 func (c *Cluster) anomaly(e fleet.NodeExample) {
 	e = c.keepExample(e)
 	culprit := Culprit(e)
-	_ = c.wrong(c.nodes[culprit.Node-1], culprit.Began, "shows the anomaly "+e.Anomaly+": "+e.Text) // No person waits for the error.
+	_ = c.wrong(c.nodes[culprit.Node-1], momentOf(culprit), "shows the anomaly "+e.Anomaly+": "+e.Text) // No person waits for the error.
 }
 
 // keepExample completes an example, and adds it to the report unless that has one of the same anomaly.
@@ -61,4 +62,12 @@ func Culprit(e fleet.NodeExample) fleet.NodeOperation {
 		return e.Operations[i]
 	}
 	return fleet.NodeOperation{}
+}
+
+// momentOf is where a replay opens for an operation: at its answer, or at its request if the result is unknown.
+func momentOf(op fleet.NodeOperation) time.Time {
+	if op.Outcome == fleet.OutcomeUnknown {
+		return op.Began
+	}
+	return op.Ended
 }

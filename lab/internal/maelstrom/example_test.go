@@ -18,7 +18,7 @@ func TestAnAnomalyIsWrongAtItsCulpritAndKeepsItsFirstExample(t *testing.T) {
 	r.anomaly(fleet.NodeExample{Anomaly: "G0", Text: "second", Operations: []fleet.NodeOperation{operationAt(2, 1, 2)}})
 	r.wantText(KindWrong, "n1 shows the anomaly G0: first")
 	report := r.Report()
-	if report.Wrong != 2 || len(report.Examples) != 1 || report.Problems[0].At.Unix() != 3 {
+	if report.Wrong != 2 || len(report.Examples) != 1 || report.Problems[0].At.Unix() != 9 {
 		t.Fatalf("%+v", report)
 	}
 	if ops := report.Examples[0].Operations; ops[0].Name != "n1" || !ops[0].Culprit || ops[1].Culprit {

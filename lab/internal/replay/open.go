@@ -28,6 +28,8 @@ const maxRead = 512 << 20
 type Recording struct {
 	lesson.Lesson
 	Failure Failure `json:"failure"`
+	// Examples are the verdict's. That of the first failure comes first.
+	Examples []Example `json:"examples"`
 	// Omitted counts the messages that were not kept. They were sent before KeptFrom, or after KeptUntil.
 	Omitted   int     `json:"omitted"`
 	KeptFrom  float64 `json:"kept_from"`
@@ -80,6 +82,7 @@ func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	if first := r.report.FirstFailure; first != nil {
 		rec.Failure.Node = first.Node
 	}
+	rec.Examples = examplesOf(r.report.Examples, text)
 	rec.Title = res.Verdict.Scenario
 	rec.Seed = res.Verdict.Seed
 	rec.Began = framelog.Millis(res.Began)

@@ -2,6 +2,7 @@
 //
 //	record.go   the messages, while the run goes on and when it has failed
 //	open.go     reading the folder
+//	example.go  the verdict's examples, for the page's timeline
 //	play.go     the run's events and spans, given to a watch again
 package replay
 
