@@ -19,43 +19,43 @@ import (
 )
 
 const (
-	// ReplyTo is the header in which a request names the topic for its answers.
+	// ReplyTo is the header of a request that names the topic for its answers.
 	ReplyTo = "reply-to"
-	// DefaultAskFor is how long a request lives if neither its Post nor its context says.
+	// DefaultAskFor is the timeout of a request if its Post has no TTL and its context has no deadline.
 	DefaultAskFor = 2 * time.Second
-	// MaxAskFor is the longest time to live of a request: as long as transient messages are kept.
+	// MaxAskFor is the maximum time to live of a request. It equals the retention time of transient messages.
 	MaxAskFor = 30 * time.Second
-	// MaxAsks is the most requests of one node that wait for answers. Each is a subscription.
+	// MaxAsks is the maximum number of open requests at one node. Each open request uses a subscription.
 	MaxAsks = 1024
 
 	replyPrefix = unanswered.ReplyPrefix
 )
 
-// The errors of Ask and Reply, besides those of Send. Use errors.Is: each comes with the cause.
+// Errors that Ask and Reply return, in addition to those of Send. They may be wrapped with details, so use errors.Is.
 var (
-	// ErrTooManyAsks is for a request beyond MaxAsks.
+	// ErrTooManyAsks means that the node already has MaxAsks open requests.
 	ErrTooManyAsks = errors.New("too many open requests")
-	// ErrNoRequest is for an answer to a message that names no topic for one.
+	// ErrNoRequest means that the message passed to Reply has no valid ReplyTo header.
 	ErrNoRequest = errors.New("the message is no request: it has no header " + ReplyTo + " with a topic")
 )
 
 var errReceivesNothing = errors.New("a node with SendOnly receives nothing, so it cannot ask, announce or see who is there: leave SendOnly out")
 
-// Answers are those to one request. One goroutine at a time may read them.
+// Answers receives the answers to one request. Only one goroutine at a time may read from it.
 type Answers struct {
-	// Request names the request, and its trace.
+	// Request is the receipt of the published request, with its message ID and trace ID.
 	Request Receipt
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	sub    *Subscription
 
-	notices  string // the topic on which responders say that they have failed
+	notices  string // the topic on which responders report failures
 	failures unanswered.Failures
 	answered bool
 }
 
-// CheckRequest says why Ask would refuse p, whatever the state of the node.
+// CheckRequest returns an error if p is not a valid request for Ask. The check does not depend on the state of any node.
 func (p *Post) CheckRequest() error {
 	switch {
 	case p.Topic == "":
@@ -79,11 +79,14 @@ func (p *Post) asRequest(replyTo string, ttl time.Duration) Post {
 	return request
 }
 
-// Ask publishes p as a request, and returns its answers. Every responder may answer, one at this node too.
+// Ask publishes p as a request, and returns an Answers from which to read the answers. Any number of responders may answer,
+// including one at this node.
 //
-// The request's deadline is the context's, or p.TTL from now if that is sooner, and MaxAskFor from now at the latest. With neither
-// it is DefaultAskFor from now. No reader gets the request after its deadline. Answers come until the context ends, or if that
-// has no deadline, until the request's. Silence does not prove that nothing was done.
+// The request expires at the earliest of these times: the context's deadline, p.TTL from now, and MaxAskFor from now. If the
+// context has no deadline and p.TTL is zero, it expires after DefaultAskFor. An expired request is not delivered to any reader.
+//
+// Answers are received until the context ends. If the context has no deadline, they are received until the request expires. A
+// missing answer does not prove that no responder has processed the request.
 func (n *Node) Ask(ctx context.Context, p Post) (*Answers, error) {
 	return n.services.ask(ctx, p)
 }
@@ -120,10 +123,11 @@ func (v *services) ask(ctx context.Context, p Post) (*Answers, error) {
 	return a, nil
 }
 
-// publishRequest subscribes to the answers and publishes the request, usually in one turn. Each try gives it the time that is left.
+// publishRequest subscribes to a new reply topic and publishes the request, usually in one turn of the event loop. If it has to
+// retry, each attempt uses the remaining time as the request's TTL.
 func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error {
 	topic := replyPrefix + cryptorand.Text()
-	filter, _ := wire.ParseFilter(topic) // it has letters and digits alone
+	filter, _ := wire.ParseFilter(topic) // cannot fail: the topic has no wildcards or invalid characters
 	a.notices = unanswered.NoticeTopic(topic)
 	notices, _ := wire.ParseFilter(a.notices)
 	state := tracing.StateOf(a.ctx)
@@ -134,7 +138,7 @@ func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error
 		if !late && !v.shell.Leaving() {
 			request := p.asRequest(topic, left.Truncate(time.Millisecond))
 			v.traceState.add(&request, state)
-			accepted, _ := v.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // a busy lane is tried again
+			accepted, _ := v.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // on an error, the loop below retries
 			a.Request = receiptOf(accepted)
 		}
 	}
@@ -151,8 +155,9 @@ func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error
 	return nil
 }
 
-// Next waits for the next answer. The error is the context's, also at the request's deadline, or ErrClosed. Use
-// errors.Is: if no answer has come by the deadline, it also says what the node knows, such as that a responder has failed.
+// Next waits for the next answer. It returns the context's error when the context ends or the request times out, and ErrClosed
+// when the node is closed. Use errors.Is: if no answer arrived in time, the error is wrapped with any known cause, such as a
+// responder's failure.
 func (a *Answers) Next() (Message, error) {
 	for m := range a.All() {
 		return m, nil
@@ -160,7 +165,8 @@ func (a *Answers) Next() (Message, error) {
 	return Message{}, cmp.Or(unanswered.Explain(a.ctx, a.whyNone), ErrClosed)
 }
 
-// whyNone says why no answer has come, if that is so and the node knows.
+// whyNone returns the likely reason why no answer has arrived. It returns "" if an answer has arrived, or if no reason is
+// known.
 func (a *Answers) whyNone() string {
 	if a.answered {
 		return ""
@@ -171,7 +177,7 @@ func (a *Answers) whyNone() string {
 	return a.sub.reading.monitor.WhyNoResponder()
 }
 
-// All iterates over the answers until their time is up. It can be left and called again.
+// All iterates over the answers until the request times out. You can break out of the loop and call All again to continue.
 func (a *Answers) All() iter.Seq[Message] {
 	return func(yield func(Message) bool) {
 		for m := range a.sub.All(a.ctx) {
@@ -187,10 +193,10 @@ func (a *Answers) All() iter.Seq[Message] {
 	}
 }
 
-// Close ends the wait for answers early. It does not take the request back.
+// Close stops waiting for answers. It does not cancel the request, so responders may still process it.
 func (a *Answers) Close() { a.cancel() }
 
-// ReplyTopic returns the topic for the answers to a message with these headers, or "" if it is no request.
+// ReplyTopic returns the reply topic in a request's headers. It returns "" if the headers have no valid ReplyTo header.
 func ReplyTopic(headers []Header) string {
 	i := slices.IndexFunc(headers, func(h Header) bool { return h.Key == ReplyTo })
 	if i < 0 || wire.CheckTopic(headers[i].Value) != nil {
@@ -199,11 +205,11 @@ func ReplyTopic(headers []Header) string {
 	return headers[i].Value
 }
 
-// Reply answers a request with the text and the headers of p. The answer is transient, and in the request's trace. A responder that
-// lets a request wait asks TimeLeft before it starts the work.
+// Reply answers a request with the text and the headers of p. The answer is a transient message, and belongs to the request's
+// trace. If a responder queues requests, it should check [Node.TimeLeft] before it starts to work on one.
 //
-// A responder that fails can tell an asker that uses Ask why: it sends the reason as a transient message to the [ReplyTopic]
-// followed by "/failed". That is no answer, and shows in the error of [Answers.Next].
+// To report a failure to a caller of Ask, a responder sends the reason as a transient message. Its topic is the [ReplyTopic]
+// followed by "/failed". This message does not count as an answer, but appears in the error of [Answers.Next].
 func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, error) {
 	if p.Topic != "" || p.Keep || p.Key != "" {
 		return Receipt{}, fmt.Errorf("%w: an answer has the topic that its request names, is not kept and has no id", ErrBadPost)
@@ -220,7 +226,8 @@ func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, er
 	return n.Send(ctx, p)
 }
 
-// publisherSpan is the span that published a message. Answers descend from it, so if a request is not traced, neither are they.
+// publisherSpan returns the context of the span that published m. Answers are children of this span, so they are traced only if
+// the request is.
 func publisherSpan(m *Message) wire.Context {
 	if m.Context.Valid() {
 		return m.Context

@@ -13,25 +13,27 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// Unsynced is the value of Post.Copies and Config.Copies for a message that is acknowledged as soon as the node has it, and
-// synced within Config.SyncEvery. The commands and HTTP write it as 0.
+// Unsynced is a value for Post.Copies and Config.Copies. The message is acknowledged as soon as the node has it in memory, and
+// is synced to disk within Config.SyncEvery. On the command line and in the HTTP API, this setting is written as 0.
 const Unsynced = outbox.Unsynced
 
-// shortfallShownFor is how long the status warns after a sender has got too few copies, unless a later one gets enough.
+// shortfallShownFor is how long the status warns after a message got too few copies. The warning ends early if a later message
+// gets enough copies.
 const shortfallShownFor = time.Minute
 
 var errOneLink = fmt.Errorf("%w: a node with SendOnly has one link, and so gets one copy at most: use ShortLived", ErrBadPost)
 
-// CopiesError says that messages are published, and have fewer copies than their sender asked for. Nothing is withdrawn.
+// CopiesError reports that messages were published, but have fewer copies (replicas) than the sender requested. The messages
+// remain published.
 type CopiesError struct {
 	Have, Want int
-	// Gone says that the messages have left this node's log, so that to wait again is in vain.
+	// Gone means that the messages are no longer in this node's log, so waiting again cannot succeed.
 	Gone bool
 
-	disks    bool   // only those count
-	slow     bool   // the copies were still on their way
-	cause    error  // of the node's own disk, or of the context
-	obstacle string // what keeps the node from a link
+	disks    bool   // only copies on disk count
+	slow     bool   // the copies were still in flight when the wait ended
+	cause    error  // the error of the node's own disk, or of the context
+	obstacle string // why the node has no link, if known
 }
 
 func (e *CopiesError) Error() string {
@@ -58,20 +60,21 @@ func (e *CopiesError) remedy() string {
 	return "check that enough neighbors are linked (`peer status`), with release 0.5 or later"
 }
 
-// Copies is what Await waits for if a message does not choose: [Unsynced], or 1 to 3.
+// Copies returns the number of copies that Await waits for if a message does not set Post.Copies: [Unsynced], or 1 to 3.
 func (n *Node) Copies() int { return n.sender.Copies() }
 
 // sendWaits reports whether Send calls Await.
 func (n *Node) sendWaits(p *Post) bool { return !p.Async && cmp.Or(p.Copies, n.cfg.Copies) > 0 }
 
-// Await returns once the messages of the receipts are acknowledged: they have as many copies as any of them asks for with
-// Post.Copies. Transient messages need none. It may be called again for the same receipts.
+// Await waits until the messages of the receipts are acknowledged. Each message needs the highest number of copies that any of
+// them requested with Post.Copies. Transient messages need no copies. Await may be called again with the same receipts.
 //
-// This node and its neighbors count. With Config.Data only synced disks do, and while this node's own fails, a neighbor's takes
-// its place, except for a message with a key. Without a folder, a node that is SendOnly or ShortLived does not count itself.
+// Copies at this node and at its direct neighbors count. With Config.Data, a copy counts only once it is synced to disk. While
+// this node's disk is failing, a neighbor's disk can replace it, except for a message with an idempotency key. A SendOnly or
+// ShortLived node without a data folder does not count its own copy.
 //
-// It waits for neighbors for five seconds, and for up to a minute while they are working off a backlog, as behind a slow line.
-// The error is a *CopiesError, or one of those of [Node.SyncMessages].
+// Await waits up to five seconds for the neighbors. It waits up to a minute while they are working through a backlog, for
+// example on a slow network. The error is a *CopiesError, or one of the errors of [Node.SyncMessages].
 func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 	request, err := n.sender.Request(inOutbox(receipts))
 	if request == nil {
@@ -86,20 +89,21 @@ func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 	return n.sender.Await(ctx, request, func(err error) error { return n.shortfalls.explain(ctx, want, err) })
 }
 
-// shortfalls is the part of a node that explains and counts why senders have got too few copies. The loop owns its state.
+// shortfalls counts and explains the calls of Await that ended with too few copies. The event loop owns its state.
 type shortfalls struct {
 	shell   *shell.Shell
 	monitor *diagnosis.Monitor
 	saves   bool // the node has a data folder, so only disks count
 	visitor bool // the node is SendOnly or ShortLived
 
-	count  uint64      // how many senders have got too few copies
-	slow   uint64      // how many of them have waited until the limit
-	last   CopiesError // what the last of them was told
-	lastAt time.Time   // when the last of them was told; zero if a later sender has got as many copies as that one wanted
+	count  uint64      // the number of calls that ended with too few copies
+	slow   uint64      // how many of those calls waited for the maximum time
+	last   CopiesError // the error of the most recent such call
+	lastAt time.Time   // when that call ended; reset to zero when a later call gets last.Want copies
 }
 
-// explain turns the outbox's answer to a call of Await into that call's error, and counts it. It runs on the loop.
+// explain converts the outbox's result for a call of Await into that call's error, and counts a shortfall. It runs on the event
+// loop.
 func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	short, isShort := errors.AsType[*outbox.Shortfall](err)
 	if !isShort {
@@ -115,7 +119,7 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
 	}
-	if !errors.Is(ctx.Err(), context.Canceled) && !s.visitor { // a visitor has only its caller to tell
+	if !errors.Is(ctx.Err(), context.Canceled) && !s.visitor { // short-lived nodes only return the error
 		s.add(e, s.shell.Now())
 		s.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
 	}
@@ -139,9 +143,11 @@ func (s *shortfalls) addTo(status *Status, now time.Time) {
 	}
 }
 
-// Flush returns once a long-running peer has every message that this node has accepted so far. That is another peer that has
-// run for a second and is not about to stop. The error is the context's, or ErrClosed; the messages may arrive all the same.
-// Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
+// Flush waits until a long-running peer has received every message that this node has accepted so far. A long-running peer is
+// another peer that has run for at least a second and is not stopping.
+//
+// The error is the context's error or ErrClosed. The messages may still be delivered after an error. Use errors.Is: a timeout
+// is wrapped with the reason why the node has no link, such as a missing key.
 func (n *Node) Flush(ctx context.Context) error {
 	return n.sender.Flush(ctx, n.monitor.WhyNoLink)
 }

@@ -2,15 +2,15 @@ package node
 
 import "hearsay/peer/internal/crossing"
 
-// From is a message that came across a bridge, as it was at its first site. Its fields:
+// From describes a message that crossed a bridge, as it was published at its original site. Its fields:
 //
-//	ID   string    // its ID there. Two messages that a bridge has repeated have the same
-//	Name string    // of the peer that published it
+//	ID   string    // the ID at that site; it is the same if a bridge delivers the message twice
+//	Name string    // the name of the peer that published it
 //	Time time.Time // when it was published, by that site's clock
 //	Key  string    // the idempotency key that its sender gave it
 type From = crossing.From
 
-// BridgeStatus is that of a node's bridge. Counts are since its start.
+// BridgeStatus is the status of a node's bridge to another site. The counters are totals since the bridge started.
 type BridgeStatus struct {
 	Name       string `json:"name"`                 // That of its consumer group
 	State      string `json:"state"`                // connected, down, or standby while another peer holds the bridge

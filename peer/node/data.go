@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	// ErrNotSaved is for a message that is not known to be on the disk. It comes with the cause. From Sync and SyncMessages it
-	// means that the message may be delivered all the same; from Send and PublishOnce that it was not accepted.
+	// ErrNotSaved means that a message is not known to be on disk. It is wrapped with the cause. If Sync or SyncMessages
+	// returns it, the message may still be delivered. If Send or PublishOnce returns it, the message was not accepted.
 	ErrNotSaved = sending.ErrNotSaved
 
 	errNoData = errors.New("this node saves nothing: give it a folder in Config.Data")
@@ -22,15 +22,16 @@ var (
 // Saves reports whether the node has a data folder.
 func (n *Node) Saves() bool { return n.folder != nil }
 
-// Sync returns once every message that this node has accepted is on its disk, and would survive a power cut. So are those
-// that it has received, unless the disk is far behind. Calls that wait at the same time share one sync.
+// Sync waits until every message that this node has accepted is on its disk, and would survive a power failure. Messages
+// received from other peers are synced too, unless the disk is far behind. Concurrent calls share one disk sync.
 //
-// The error is ErrNotSaved with its cause, ErrClosed or the context's. It leaves open whether the messages are saved and
-// delivered: to repeat one safely, send it with a key. Without Config.Data, Sync always fails.
+// The error is ErrNotSaved wrapped with its cause, ErrClosed, or the context's error. After an error, the messages may or may
+// not be saved and delivered. To retry a message safely, send it with an idempotency key. Without Config.Data, Sync always
+// fails.
 //
-// If the disk fails for so long that accepted messages leave the log unsaved, they are never saved. Sync cannot know which
-// messages its caller means, so from then on it still syncs, and always returns ErrNotSaved. [Node.SyncMessages] fails only for
-// those messages. A message with a key is never among them.
+// During a long disk failure, accepted messages may be evicted from the log before they are saved. They are then never saved.
+// Sync covers all messages since the start, so from then on it always returns ErrNotSaved, although it still syncs.
+// [Node.SyncMessages] fails only for the evicted messages. This never happens to a message with an idempotency key.
 func (n *Node) Sync(ctx context.Context) error {
 	if n.folder == nil {
 		return errNoData
@@ -42,8 +43,9 @@ func (n *Node) Sync(ctx context.Context) error {
 	return err
 }
 
-// SyncMessages is [Node.Sync] for the messages of the receipts, which this node has returned. It does not wait for later
-// messages, and does not fail because others are lost. Transient messages are not saved, so it does not wait for them.
+// SyncMessages is like [Node.Sync], but only for the messages of the given receipts, which must come from this node. It does
+// not wait for later messages, and does not fail because other messages were lost. It ignores transient messages, which are
+// never saved.
 func (n *Node) SyncMessages(ctx context.Context, receipts ...Receipt) error {
 	if n.folder == nil {
 		return errNoData
@@ -55,7 +57,7 @@ func (n *Node) SyncMessages(ctx context.Context, receipts ...Receipt) error {
 	return n.folder.Sync(ctx, messages)
 }
 
-// DiskStatus tells of the data folder.
+// DiskStatus is the status of the data folder.
 type DiskStatus struct {
 	Failing    bool  `json:"failing"`     // Nothing is being saved. A warning has the error
 	Bytes      int64 `json:"bytes"`       // Size of the log's files, the segments
@@ -78,7 +80,7 @@ type DiskStatus struct {
 	MissingSegments int    `json:"missing_segments"` // Segments that this run has found missing
 }
 
-// addDisk adds a data folder to a status, unless that is nil.
+// addDisk adds the data folder's counters and warnings to status. It does nothing if f is nil.
 func addDisk(status *Status, f *folder.Status) {
 	if f == nil {
 		return

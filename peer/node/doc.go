@@ -12,56 +12,58 @@
 //		if err != nil { … }
 //	}
 //
-// All methods of Node may be called from several goroutines at once. A [Subscription] has one reader at a time.
+// All methods of Node are safe for concurrent use. Only one goroutine at a time may read from a [Subscription].
 //
 // # Publishing
 //
-// Use [Node.Send]. A [Post] has all options. Without Post.Copies, Send returns before any disk or other peer has the message.
-// The other ways are special cases:
+// Use [Node.Send], which takes all options in a [Post]. Unless you set Post.Copies or Config.Copies, Send returns before the
+// message is on a disk or at another peer. The other methods cover special cases:
 //
-//   - [Node.SendAll] sends several posts, and waits for their copies at once.
+//   - [Node.SendAll] sends several posts, and waits for their copies together.
 //   - [Node.Publish] and [Node.PublishAll] send texts without a topic, a little faster.
-//   - [Node.PublishOnce] sends such a text with Post.Key.
+//   - [Node.PublishOnce] sends a text without a topic, with an idempotency key.
 //
 // # Reading
 //
-// Use [Node.Listen]. [ListenOptions] say what a reader gets, and where it begins. Without ListenOptions.Own, it skips the messages
-// of its own node. The other ways are special cases:
+// Use [Node.Listen]. [ListenOptions] select the messages and the starting point. A subscription skips its own node's messages
+// unless ListenOptions.Own is set. The other methods cover special cases:
 //
 //   - [Node.Subscribe], [Node.SubscribeAll] and [Node.SubscribeWith] read all topics.
-//   - [Node.Resume] and [Node.ResumeAll] do so from ListenOptions.Position.
-//   - [Node.Join] makes a member of a consumer group, whose position the mesh keeps.
-//   - [Node.Feed] is for a server that passes messages on to its own clients, and whose filters change.
+//   - [Node.Resume] and [Node.ResumeAll] read all topics from a saved position.
+//   - [Node.Join] joins a consumer group, whose position is stored in the mesh.
+//   - [Node.Feed] is for a server that forwards messages to its own clients, and needs to change its filters.
 package node
 
-// Inside, a node is a thin shell around the pure protocol of package mesh. The fields of Node list its parts, and turn.go gives them
-// the steps of hearsay/internal/turn. Some parts are packages. Read peer/internal/loop first, whose terms all others use.
+// Internally, a node is a thin I/O shell around the pure protocol core in package mesh. The fields of Node list its components.
+// turn.go runs them in the order that hearsay/internal/turn defines. Read peer/internal/loop first, because it defines the
+// terms that all components use. These components are separate packages:
 //
-//	shell     internal/shell            the loop, the core and the operator's log
+//	shell     internal/shell            the event loop, the protocol core and the logger
 //	links     internal/transport        the TCP listener, connections and announcements. network.go opens the sockets
 //	folder    internal/folder           the data folder
-//	monitor   internal/diagnosis        what is wrong between the node and its mesh
-//	sender    ../internal/sending       the one way in for messages
+//	monitor   internal/diagnosis        detects and reports problems between the node and its mesh
+//	sender    ../internal/sending       the single entry point for publishing
 //
-// listen.go is about reading messages, not about sockets. There are two logs: Mesh.Log has the messages (package journal), and
-// Config.Log is the operator's log.
+// listen.go is about subscribing to messages, not about sockets. "Log" has two meanings: Mesh.Log stores the messages (package
+// journal), and Config.Log is the logger for the operator.
 //
-// The other parts stay in this package, because they work on exported types, and go doc shows no fields or methods through an alias:
+// The other components are in this package because they use its exported types. Moving those types would need aliases, and go
+// doc shows no fields or methods for an alias.
 //
-//	reading      reading.go   gives each Subscription what comes next in the log, at the end of a turn
-//	services     services.go  requests (ask.go), members (members.go), presence (presence.go) and groups (group.go), all made of transient messages
-//	roster       roster.go    starts package roll, which keeps the records of machines, and forgets a machine
-//	shortfalls   await.go     says why a sender has got too few copies
-//	lags         readers.go   measures the named readers, whose records listing.go writes
-//	waits        wait.go      polls the core until the node has caught up, or has handed over
-//	stateWatch   state.go     tells when the node falls behind, and when it has caught up
-//	watch        watch.go     tells a lab what happens
-//	heap         heap.go      keeps the log's memory small
+//	reading      reading.go   passes new messages to each Subscription at the end of a turn
+//	services     services.go  features built on transient messages: ask.go, members.go, presence.go and group.go
+//	roster       roster.go    starts package roll, which tracks the mesh's machines; implements ForgetMember
+//	shortfalls   await.go     explains why a message got too few copies
+//	lags         readers.go   measures the lag of named readers; listing.go writes their records
+//	waits        wait.go      polls the core until the node has caught up, or has handed over its data
+//	stateWatch   state.go     reports when the node falls behind, and when it has caught up
+//	watch        watch.go     reports events to a lab
+//	heap         heap.go      limits the log's memory use
 //	traceState   trace_state.go  turns a sender's tracestate and baggage into headers
 //
 // Invariants:
 //
-//   - No part holds the Node. A part gets the shell, the parts that it calls, and its share of the Config.
-//   - In a turn, links get a message first, then the disk's writer, then the readers.
-//   - A reader is a cursor in the log, so a slow one holds nothing up. It is told of what it has missed.
-//   - After Close, a subscription still gives all that the log had for it.
+//   - No component refers to the Node. It gets the shell, the components that it calls, and the Config fields that it needs.
+//   - Within a turn, a message goes first to the links, then to the disk writer, and then to the readers.
+//   - A reader is a cursor in the log, so a slow reader blocks nothing. It is notified of the messages that it misses.
+//   - After Close, a subscription still delivers its remaining messages from the log.

@@ -9,27 +9,28 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Feed is a subscription for a program that passes messages on to a client of its own. Its filters can change, and its position
-// moves only when a message is confirmed. It includes what this node publishes, and without filters it gets nothing.
+// Feed is a subscription for a server that forwards messages to one of its own clients. Its filters can be changed while it
+// runs, and its position advances only when a message is acknowledged with Confirm. It includes this node's own messages. A
+// feed without filters receives nothing.
 //
-// One goroutine at a time may call Next. Any may call the other methods.
+// Only one goroutine at a time may call Next. The other methods are safe for concurrent use.
 type Feed struct {
 	sub *Subscription
 }
 
-// FeedOptions say where a Feed begins. The zero value is now, without filters.
+// FeedOptions configure a Feed. The zero value starts with the next new message, and has no filters.
 type FeedOptions struct {
-	// Topics are its first filters. Each costs memory, and their number has no limit.
+	// Topics are the initial topic filters. Their number is not limited, but each uses memory.
 	Topics []string
-	// Resumable has it keep a position. Its reader must then confirm each message.
+	// Resumable makes the feed track its position. The caller must then call Confirm for each message.
 	Resumable bool
-	// Position is where an earlier feed ended, at any node of the mesh. It implies Resumable.
+	// Position resumes from the position of an earlier feed, which may have run at any node of the mesh. It implies Resumable.
 	Position string
-	// Gap is for a reader that has lost its position. It is told of a gap.
+	// Gap makes the feed start by reporting a gap. Set it if the client's saved position was lost.
 	Gap bool
 }
 
-// Feed begins a feed. The error says what is wrong with the options. Close the feed when done with it.
+// Feed opens a feed. It returns an error if the options are invalid. Close the feed when you no longer need it.
 func (n *Node) Feed(options FeedOptions) (*Feed, error) {
 	filters, err := parseManyFilters(options.Topics)
 	if err != nil {
@@ -54,14 +55,16 @@ func parseManyFilters(texts []string) (filters []wire.Filter, err error) {
 	return filters, nil
 }
 
-// Next is [Subscription.Next], but also returns messages that have expired meanwhile: see [Node.TimeLeft].
+// Next is like [Subscription.Next], but also returns messages that expired while they were queued. Use [Node.TimeLeft] to
+// detect those.
 func (f *Feed) Next(ctx context.Context) ([]Message, error) {
 	batch, err := f.sub.take(ctx)
 	f.sub.give(len(batch))
 	return batch, err
 }
 
-// Confirm moves the position behind a message of Next. Confirm them in their order. Transient ones may be left out.
+// Confirm acknowledges a message that Next returned, and advances the position past it. Confirm messages in the order in which
+// Next returned them. Transient messages need not be confirmed.
 func (f *Feed) Confirm(m *Message) {
 	if !f.sub.reader.Located() {
 		return
@@ -71,17 +74,18 @@ func (f *Feed) Confirm(m *Message) {
 	f.sub.reader.Confirm(m)
 }
 
-// Position is behind the last confirmed message, and empty unless the feed is resumable. With atEnd, no message that the node has
-// lies beyond it.
+// Position returns the position after the last confirmed message. It is empty unless the feed is resumable. atEnd reports
+// whether the node has no message after that position.
 func (f *Feed) Position() (position string, atEnd bool) {
 	shell := f.sub.reading.shell
-	_ = shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, it stays where it is
+	_ = shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, the position no longer changes
 	f.sub.mu.Lock()
 	defer f.sub.mu.Unlock()
 	return f.sub.reader.Position(shell.Now()), atEnd
 }
 
-// catchUp reports whether the reader is done with all that the node has, and then moves the position over what did not match.
+// catchUp reports whether the feed's reader has finished with all messages in the log. If so, it also advances the position
+// past the messages that did not match the filters.
 func (f *Feed) catchUp() bool {
 	s := f.sub
 	s.reading.fill(s)
@@ -90,11 +94,12 @@ func (f *Feed) catchUp() bool {
 	return s.reader.Settle() && s.reader.AtEnd()
 }
 
-// Add adds filters, and returns the kept values that match any of them, in no stated order. Nothing is missed between those and
-// the messages that follow. It waits as [Node.Snapshot] does.
+// Add adds topic filters, and returns the kept values that match any of them, in no particular order. No change is lost between
+// those values and the messages that follow. Like [Node.Snapshot], it first waits until the node has loaded the values.
 //
-// A feed that lags may also get earlier messages for the new filters, now or when it is resumed. Then ends has the number of each
-// publisher's last earlier message. Otherwise it is nil.
+// If the feed is lagging, it may also deliver messages for the new filters that were published before the call, now or after it
+// is resumed. In that case, ends holds the sequence number of each publisher's last message before the call. Otherwise ends is
+// nil.
 func (f *Feed) Add(ctx context.Context, filters ...string) (values []Message, ends map[wire.Origin]uint64, err error) {
 	parsed, err := parseManyFilters(filters)
 	if err != nil {
@@ -112,7 +117,7 @@ func (f *Feed) Add(ctx context.Context, filters ...string) (values []Message, en
 	return values, ends, err
 }
 
-// Remove removes filters. Messages that the feed has taken from the log for them still come.
+// Remove removes topic filters. Matching messages that the feed has already buffered are still delivered.
 func (f *Feed) Remove(ctx context.Context, filters ...string) error {
 	parsed, err := parseManyFilters(filters)
 	if err != nil {
@@ -127,8 +132,9 @@ func (f *Feed) Lost() (missed, gaps uint64) { return f.sub.Missed(), f.sub.Gaps(
 // Close ends the feed.
 func (f *Feed) Close() { f.sub.Close() }
 
-// Earlier returns the last messages that the publisher of m sent before it, and whose topics match the filter: so many at most, in
-// order, and only those that this node still keeps. It is for a payload that was sent in parts.
+// Earlier returns the latest messages that the publisher of m sent before m, and whose topics match filter. It returns up to
+// `most` messages in publication order, and only those that this node still retains. Use it to reassemble a payload that was
+// sent in several parts.
 func (n *Node) Earlier(ctx context.Context, m *Message, filter string, most int) (list []Message, err error) {
 	parsed, err := wire.ParseFilter(filter)
 	if err != nil {

@@ -9,34 +9,37 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// Messages that leave the log are garbage, since readers and writers may still hold them. Go collects garbage when there is as
-// much of it as of live memory, so a full log would take twice its size. But a log has few pointers, and to collect takes a few
-// milliseconds. So with Config.HugePages the node asks for that sooner, unless the program around it has much memory of its own.
+// Messages evicted from the log are left to the garbage collector, because readers and writers may still refer to them. By
+// default, Go collects when the garbage is as large as the live heap, so a full log would use twice its size. However, the log
+// has few pointers, so a collection takes only a few milliseconds. With Config.HugePages, the node therefore triggers
+// collections earlier, unless the rest of the program has a large heap.
 
 const (
-	// garbageShare of the log's limit may be evicted between two collections, and garbageMin at least. With half
-	// as much, collecting took a quarter of the CPU time of a burst.
+	// A collection is triggered after 1/garbageShare of the log's size limit has been evicted, but at least garbageMin bytes.
+	// With half this amount, collections took a quarter of the CPU time during a burst.
 	garbageShare = 10
 	garbageMin   = 16 << 20
-	// pageGarbage is about what a page of the files leaves behind.
+	// pageGarbage estimates the bytes of garbage created by reading one page of messages from disk.
 	pageGarbage = 384 << 10
-	// scanShare of the log's limit is the most memory with pointers that a program may have, for a collection to be cheap.
+	// A collection counts as cheap if the program's scannable heap is at most 1/scanShare of the log's size limit.
 	scanShare = 8
 )
 
-// heap is the part of a node that keeps the log's memory small and fast. The loop owns its state.
+// heap manages the memory of the message log: it triggers garbage collections and requests huge pages. The event loop owns its
+// state.
 type heap struct {
 	shell       *shell.Shell
-	folder      *folder.Folder // leaves garbage with each page that it reads
-	retainBytes int            // the most of the log that memory may hold
+	folder      *folder.Folder // each page that it reads from disk creates garbage
+	retainBytes int            // the size limit of the log in memory
 
-	evictedAtRequest uint64        // how much had left the log at the last request
-	requests         chan struct{} // holds a token if a collection is due; nil without Config.HugePages
+	evictedAtRequest uint64        // the total of evicted bytes when a collection was last requested
+	requests         chan struct{} // signals that a collection is due; nil without Config.HugePages
 	grower           pages.Grower  // asks for huge pages
-	warnings         []Warning     // that a full log would not fit into memory
+	warnings         []Warning     // set if a full log would not fit into memory
 }
 
-// newHeap warns if the log would not fit into memory. It comes before the log is restored.
+// newHeap creates the heap component, and logs a warning if a full log would not fit into memory. It must be called before the
+// log is restored from disk.
 func newHeap(sh *shell.Shell, f *folder.Folder, cfg *Config) *heap {
 	h := &heap{shell: sh, folder: f, retainBytes: cfg.RetainBytes}
 	h.warnings = cfg.memoryWarning(memoryLimit)
@@ -50,7 +53,7 @@ func newHeap(sh *shell.Shell, f *folder.Folder, cfg *Config) *heap {
 	return h
 }
 
-// noteEvicted asks for a collection if enough has left the log since the last.
+// noteEvicted requests a garbage collection if enough bytes have been evicted from the log since the last request.
 func (h *heap) noteEvicted() {
 	if h.requests == nil {
 		return
@@ -66,7 +69,7 @@ func (h *heap) noteEvicted() {
 	}
 }
 
-// start runs the goroutine that collects garbage, if the node may.
+// start starts the goroutine that triggers garbage collections, if Config.HugePages is set.
 func (h *heap) start() {
 	if h.requests != nil {
 		h.shell.Go(h.collect)
@@ -84,14 +87,14 @@ func (h *heap) collect() {
 		}
 		metrics.Read(samples)
 		cheap := samples[0].Value.Uint64() <= uint64(max(h.retainBytes/scanShare, garbageMin))
-		tuned := samples[1].Value.Uint64() != 100 // whoever sets GOGC decides
+		tuned := samples[1].Value.Uint64() != 100 // respect an explicit GOGC setting
 		if cheap && !tuned {
 			runtime.GC()
 		}
 	}
 }
 
-// useHugePages spares a burst the page faults of a log that grows.
+// useHugePages requests huge pages when the log grows quickly, to avoid page faults during a burst.
 func (h *heap) useHugePages() {
 	h.shell.Mesh.Log().OnBurst(func(buf []byte) { h.grower.Prepare(h.shell.Now(), buf) })
 }

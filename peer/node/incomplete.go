@@ -10,17 +10,18 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// findNeighbor is the remedy for a peer that has no neighbor, and has seen no reason.
+// findNeighbor is the advice for a peer that has no neighbor for an unknown reason.
 const findNeighbor = "if there should be one, start it, or run `peer doctor`"
 
-// Incomplete says why a read by time may lack messages, and is nil if it is whole. That is final once Next has returned io.EOF.
-// Until then, and without an end, only expired is known. Any goroutine may call it. The causes are:
+// Incomplete returns the reason why a read of a time range may be missing messages, or nil if the read is complete. The result
+// is final once Next has returned io.EOF. Before that, and for a subscription without an end time, only the cause "expired" is
+// reported. Incomplete is safe for concurrent use. The causes are:
 //
-//	expired    ListenOptions.Since is older than the retention
-//	lost       the reader was told of missed messages, or of a gap
-//	alone      the node has no neighbor, and knows of no other peer, as at a site with one
-//	unreached  a peer that may have some of the messages is out of reach, such as a machine that Members lists as missing
-//	disk       the neighbors have more, and the node's disk takes nothing
+//	expired    ListenOptions.Since is older than the retention time
+//	lost       the subscription has reported missed messages or a gap
+//	alone      the node has no neighbor and knows of no other peer, as at a site with a single peer
+//	unreached  a peer that may have some of the messages is unreachable, such as a machine that Members lists as missing
+//	disk       the neighbors have more messages, but the node cannot write them to its disk
 func (s *Subscription) Incomplete() *Warning {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -30,7 +31,7 @@ func (s *Subscription) Incomplete() *Warning {
 	return new(s.incomplete)
 }
 
-// noteIncomplete keeps what the reader knows, for Incomplete. The loop calls it.
+// noteIncomplete stores the warning that Incomplete returns. It runs on the event loop.
 func (s *Subscription) noteIncomplete(cause lack.Cause) {
 	warning := s.reading.explainIncomplete(cause, s.reader.Absent())
 	s.mu.Lock()

@@ -2,16 +2,17 @@ package node
 
 import "time"
 
-// This file has what package hook needs of a node beyond Config. A Network offers it by further methods.
+// This file lets package hook control a node in ways that Config does not offer. It does so through optional methods of a
+// Network.
 
-// starter is a Network that starts the node itself, so that a lab holds a node which a user's code starts. StartNode calls
-// Start with another Network.
+// starter is a Network that takes over starting the node. It lets a lab control a node that the user's code starts. StartNode
+// must call Start again with a different Network.
 type starter interface {
 	StartNode(cfg Config, pause func(n *Node, until <-chan struct{}) bool) (*Node, error)
 }
 
-// pause stops the node's loop until the channel or the node is closed. It returns once the loop has stopped, and reports false
-// if the node has ended.
+// pause blocks the node's event loop until the channel is closed or the node is closed. It returns as soon as the loop is
+// blocked. It reports false if the node has already stopped.
 func pause(n *Node, until <-chan struct{}) bool {
 	stopped := make(chan struct{})
 	n.shell.Tell(func(time.Time) {

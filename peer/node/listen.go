@@ -14,46 +14,52 @@ import (
 	"hearsay/peer/journal"
 )
 
-// ListenOptions say what a subscription gets, and where it begins. The zero value is what other peers publish from now on.
+// ListenOptions select a subscription's messages and its starting point. The zero value selects all messages that other peers
+// publish from now on.
 type ListenOptions struct {
-	// Topics are filters, with MQTT's + and #. The subscription gets messages that match one of them, and so no plain ones.
-	// Without filters it gets everything.
+	// Topics are topic filters, with the MQTT wildcards + and #. The subscription receives the messages that match any filter.
+	// A message without a topic matches no filter. If Topics is empty, messages are not filtered by topic.
 	Topics []string
-	// Own includes what this node publishes.
+	// Own includes the messages that this node publishes.
 	Own bool
-	// History begins with all that the mesh still keeps.
+	// History starts with all messages that the mesh still retains.
 	History bool
-	// Current begins with the kept values that match, which have Message.Current set. Nothing is missed between them and the
-	// changes that follow.
+	// Current starts with the matching kept values, like retained messages in MQTT. They have Message.Current set. No change is
+	// lost between those values and the messages that follow.
 	Current bool
-	// Deletions adds to those the deletions that the peer remembers, for a reader that keeps a copy of the values.
+	// Deletions makes Current also deliver the deletions that the peer remembers. Use it to keep a local copy of the values in
+	// sync.
 	Deletions bool
-	// NoTransient leaves transient messages out.
+	// NoTransient excludes transient messages.
 	NoTransient bool
-	// CatchUp puts the current values behind the messages that wait at Position, and leaves out those that the messages have
-	// set. Without it the values come first, and the changes that led to them do not come.
+	// CatchUp changes how Current works with Position. With CatchUp, the messages after Position come first, followed by the
+	// current values that those messages did not set. Without it, the current values come first, and the changes that led to
+	// them are skipped.
 	CatchUp bool
-	// Gap is for a reader that has lost its position. It is told of a gap, as if Resume had found one.
+	// Gap makes the subscription start by reporting a gap, as if Resume had found one. Set it if the reader's saved position
+	// was lost.
 	Gap bool
-	// Position is where an earlier subscription ended: see Resume. It takes the place of History.
+	// Position resumes where an earlier subscription ended: see [Node.Resume]. It overrides History.
 	Position string
 
-	// Since begins with what was published since then. It takes the place of History, and Position takes its place.
+	// Since starts with the messages that were published since that time. It overrides History, and Position overrides Since.
 	Since time.Time
-	// Until ends the subscription behind what was published until then, and ToEnd behind what the node has now. Next then
-	// returns io.EOF, and the position lies before all later messages. It first waits for those that the neighbors have and the
-	// node lacks. [Subscription.Incomplete] then says whether some may be missing all the same.
+	// Until ends the subscription after the messages that were published up to that time. ToEnd ends it after the messages that
+	// the node has now. At the end, Next returns io.EOF, and the position is before all later messages.
+	//
+	// Before it ends, the subscription waits for messages that the neighbors have and this node lacks.
+	// [Subscription.Incomplete] then reports whether messages may still be missing.
 	Until time.Time
 	ToEnd bool
 
-	// Name lists the reader in [Node.Readers] of every peer, until it is removed. It is written like a topic. The reader must
-	// still keep its own position.
+	// Name registers the reader, so that [Node.Readers] lists it at every peer until it is removed. It has the syntax of a
+	// topic. A named reader must still store its own position.
 	Name string
-	// Confirms says that a message counts as handled only when [Subscription.Handled] says so.
+	// Confirms enables explicit acknowledgement: a message counts as handled only after a call of [Subscription.Handled].
 	Confirms bool
 }
 
-// check says what is wrong with the times and the name.
+// check validates the time range and the name.
 func (o *ListenOptions) check() error {
 	switch {
 	case o.ToEnd && !o.Until.IsZero():
@@ -66,11 +72,13 @@ func (o *ListenOptions) check() error {
 	return nil
 }
 
-// Listen begins a subscription. The error says what is wrong with the options. Message.Missed and Message.Gap may be about
-// any topic, since nobody knows the topic of a message that is gone.
+// Listen opens a subscription. It returns an error if the options are invalid. Message.Missed and Message.Gap ignore the topic
+// filters, because the topic of a lost message is unknown.
 //
-// Of one topic's kept values, a subscription gets none after a newer one, and it ends on the one that all peers agree on. From one
-// subscription to the next, compare Message.Version. With Current, Listen waits as [Node.Snapshot] does, and may fail with ErrIncomplete.
+// A subscription never receives an older kept value of a topic after a newer one. The last value that it receives is the one on
+// which all peers agree. To order values across subscriptions, compare Message.Version.
+//
+// With ListenOptions.Current, Listen waits for the values as [Node.Snapshot] does, and may fail with ErrIncomplete.
 func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 	filters, err := parseFilters(options.Topics)
 	if err := cmp.Or(err, options.check()); err != nil {
@@ -117,20 +125,23 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 // Alone reports whether the node had no neighbor when Listen returned the subscription. Other peers may then have newer values.
 func (s *Subscription) Alone() bool { return s.alone }
 
-// Forgotten is greater than the Message.Version of each deletion that the node had forgotten when Listen returned the subscription.
-// It is empty if there was none. A reader that has a lower value, and gets nothing of its topic among the current values and
-// deletions, must take it for deleted.
+// Forgotten returns a version that is greater than the Message.Version of every deletion that the node had already discarded
+// when Listen returned. It returns "" if the node had discarded none.
+//
+// Suppose that a reader has stored a value with a lower version. If the value's topic is not among the subscription's initial
+// values and deletions, the reader must treat the value as deleted.
 func (s *Subscription) Forgotten() string { return s.forgotten }
 
-// rawReader is a reader for Config.Watch, which sees every message that the node takes.
+// rawReader returns the log reader for Config.Watch, which sees every message that the node accepts.
 func rawReader(log *journal.Log) journal.Reader {
 	r := log.Tail(true)
 	r.Raw()
 	return r
 }
 
-// Opening reports whether a subscription with ListenOptions.Current may have more of its first values to give. Once it has
-// been false, the reader has had every value that this node had when the subscription began. It belongs to the reader, as Next does.
+// Opening reports whether a subscription with ListenOptions.Current may still have initial values to deliver. Once it returns
+// false, the reader has received every value that this node had when the subscription began. Only the goroutine that calls Next
+// may call Opening.
 func (s *Subscription) Opening() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -18,16 +18,18 @@ import (
 )
 
 const (
-	// listEvery is how often the record of a named reader is written, at most.
+	// listEvery is the minimum interval between writes of a named reader's progress record.
 	listEvery = time.Second
-	// passEvery is how often it is written for a reader that only passes over other topics. A record that stood still would
-	// leave the log, and show a loss.
+	// passEvery is the write interval for a reader that only skips messages of other topics. Without these writes, the recorded
+	// position would fall out of the log, and the reader would appear to have lost messages.
 	passEvery = 10 * time.Second
-	// listPatience is how long one write may wait: for the values of the mesh, or for room in the lane.
+	// listPatience is the timeout of one write. A write may wait for the mesh's values to load, or for room in the transient
+	// log.
 	listPatience = 15 * time.Second
 )
 
-// listing keeps the record and the token of a named reader up to date. Nil does nothing.
+// listing publishes a named reader's progress record, which is a kept value, and holds its presence token. The methods that a
+// subscription calls do nothing on a nil listing.
 type listing struct {
 	services   *services
 	name       string
@@ -35,26 +37,26 @@ type listing struct {
 	passTicker *time.Ticker
 	sharesName atomic.Bool // see Subscription.SharesName
 
-	writing   sync.Mutex // keeps the writes in order, and guards these
-	written   lag.Record // what the mesh was last told
-	token     uint64     // the serial of the token which says that the reader is connected
-	tokenData bool       // that token has the record
+	writing   sync.Mutex // serializes writes, and guards the next three fields
+	written   lag.Record // the record that was last published
+	token     uint64     // the serial number of the presence token that shows the reader as connected
+	tokenData bool       // the token carries the record as its data
 
-	mu        sync.Mutex  // guards these
-	record    lag.Record  // what the next write has. Once it is not Open, writes are not delayed
-	timer     *time.Timer // nil unless a write is planned
-	namesakes bool        // there are other tokens of its name
-	rewrite   bool        // that has changed since the last write, so the stored record may be another reader's
+	mu        sync.Mutex  // guards the fields below
+	record    lag.Record  // the record for the next write; once Open is false, writes are immediate
+	timer     *time.Timer // nil unless a write is scheduled
+	namesakes bool        // another reader holds a token with the same name
+	rewrite   bool        // namesakes changed since the last write, so the stored record may be another reader's
 }
 
-// enlist lists a new subscription under its name.
+// enlist registers a new subscription as a named reader.
 func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) error {
 	l := &listing{services: v, name: options.Name}
 	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: peer, Position: s.Position(), Open: true}
 	if err := l.announce(nil); err != nil {
 		return fmt.Errorf("the reader %q cannot be listed: %w", options.Name, err)
 	}
-	l.update() // a full table stops no reader
+	l.update() // only logs an error: a full value table must not stop a reader
 	ctx, stop := context.WithCancel(v.shell.Context())
 	l.stop = stop
 	l.passTicker = time.NewTicker(passEvery)
@@ -63,7 +65,8 @@ func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) 
 	return nil
 }
 
-// announce replaces the reader's token in one turn, so that no peer sees it twice, or not at all.
+// announce replaces the reader's presence token with one that carries data. Both steps happen in one turn of the event loop, so
+// other peers always see exactly one token.
 func (l *listing) announce(data []byte) error {
 	v := l.services
 	refusal := ErrClosed
@@ -78,7 +81,7 @@ func (l *listing) announce(data []byte) error {
 	return cmp.Or(err, refusal)
 }
 
-// change changes the record, and has it written.
+// change applies edit to the record and schedules a write. If the reader is closed, it writes immediately.
 func (l *listing) change(edit func(*lag.Record)) {
 	if l == nil {
 		return
@@ -95,10 +98,10 @@ func (l *listing) change(edit func(*lag.Record)) {
 	}
 }
 
-// plan has the record written as it is.
+// plan schedules a write of the unchanged record.
 func (l *listing) plan() { l.change(func(*lag.Record) {}) }
 
-// move notes a position, unless it is empty, and whether a message was handled.
+// move records a new position, unless position is empty. If handled is true, it also clears the reader's failing state.
 func (l *listing) move(position string, handled bool) {
 	l.change(func(r *lag.Record) {
 		r.Position = cmp.Or(position, r.Position)
@@ -110,14 +113,14 @@ func (l *listing) fail(text string) {
 	l.change(func(r *lag.Record) { r.Failure = lag.NewFailure(text, time.Now()) })
 }
 
-// pass notes a position for the next write, and plans none.
+// pass stores a position for the next write, without scheduling one.
 func (l *listing) pass(position string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.record.Position = position
 }
 
-// passDue receives a value each passEvery.
+// passDue returns a channel that receives a tick every passEvery.
 func (l *listing) passDue() <-chan time.Time {
 	if l == nil {
 		return nil
@@ -184,7 +187,7 @@ func (l *listing) write() error {
 	ctx, cancel := context.WithTimeout(context.Background(), listPatience)
 	defer cancel()
 	post := outbox.Post{Topic: lag.Topic(l.name), Text: record.Text(), Keep: true, Transient: true}
-	if !last.Open || !record.Open { // a power cut must not take a reader off the list
+	if !last.Open || !record.Open { // save the first and last record promptly, so that they survive a power failure
 		post.Headers = []Header{{Key: table.UrgentHeader, Value: "1"}}
 	}
 	_, err := l.services.sender.Post(ctx, &post, sending.Options{})

@@ -14,19 +14,21 @@ import (
 )
 
 const (
-	// DefaultMembersFor is how long Members waits for answers if its context does not say.
+	// DefaultMembersFor is how long Members waits for answers if its context has no deadline.
 	DefaultMembersFor = time.Second
 
 	whoTopic = "$hearsay/who"
-	// maxWhoAnswers is how many calls of Members a peer answers in a second. Each makes every peer send to every other.
+	// maxWhoAnswers is the maximum number of Members requests that a peer answers per second. Requests are expensive, because
+	// every peer broadcasts its answer to all peers.
 	maxWhoAnswers = 20
-	// maxMembers bounds the list. It is far beyond the largest mesh that was tried.
+	// maxMembers limits the length of the member list. It is far larger than the largest mesh that was tested.
 	maxMembers = 16384
-	// maxMemberWarnings keeps an answer within one message. The peer's own status has all.
+	// maxMemberWarnings limits the warnings in an answer, so that it fits into one message. The peer's own status lists all
+	// warnings.
 	maxMemberWarnings = 12
 )
 
-// Member is what a peer says of itself when it is asked.
+// Member is a peer's description of itself, in its answer to [Node.Members].
 type Member struct {
 	ID       string   `json:"id"`
 	Name     string   `json:"name"`
@@ -36,14 +38,15 @@ type Member struct {
 	UptimeMS int64    `json:"uptime_ms"`
 	// Disk is nil for a peer without a data folder.
 	Disk *MemberDisk `json:"disk,omitempty"`
-	// Behind is how many messages the peer knows of and does not have yet.
+	// Behind is the number of messages that the peer knows about but has not received yet.
 	Behind uint64 `json:"behind"`
-	// State says whether it has caught up. It is empty for a peer of a release before 0.6.0.
+	// State says whether the peer has caught up. It is empty if the peer runs a release before 0.6.0.
 	State LogState `json:"state,omitempty"`
-	// Root is the ID of the root that it follows, and Warnings are those of its Status. A peer before release 0.6.0 gives neither.
+	// Root is the ID of the root of the peer's broadcast tree. Warnings are the warnings from the peer's Status. Both are empty
+	// if the peer runs a release before 0.6.0.
 	Root     string    `json:"root,omitempty"`
 	Warnings []Warning `json:"warnings,omitempty"`
-	// Neighbors are the peers to which it has links.
+	// Neighbors lists the peer's links.
 	Neighbors []MemberLink `json:"neighbors,omitempty"`
 }
 
@@ -52,31 +55,34 @@ type MemberLink struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Addr string `json:"addr"`
-	// Lazy says that the link is a spare one, over which the member sends no messages. A peer before release 0.6.0 does not say.
+	// Lazy means that the link is a standby link, on which the member does not push messages. It is always false if the member
+	// runs a release before 0.6.0.
 	Lazy bool `json:"lazy,omitempty"`
 }
 
-// MemberDisk tells of a member's data folder.
+// MemberDisk is the status of a member's data folder.
 type MemberDisk struct {
 	Bytes   int64 `json:"bytes"`
 	Failing bool  `json:"failing"`
 }
 
-// MemberList is the peers that answered within the time.
+// MemberList is the result of [Node.Members]: the peers that answered in time, and the known peers that did not.
 type MemberList struct {
 	// Members are sorted by name. This node is one of them.
 	Members []Member `json:"members"`
-	// Silent are neighbors of the members that did not answer: peers of a release before 0.4.0, or slow ones.
+	// Silent lists the members' neighbors that did not answer. They are slow, or run a release before 0.4.0.
 	Silent []KnownStatus `json:"silent,omitempty"`
-	// Missing are sorted by name. A machine is listed until it returns, is forgotten, or has been away for the retention.
+	// Missing lists the machines that disappeared without a clean shutdown, sorted by name. A machine is listed until it
+	// returns, is removed with ForgetMember, or has been away for the retention time.
 	Missing []MissingMember `json:"missing,omitempty"`
-	// Stopped are sorted by name, and are listed in the same way. They are the last 100 within this node's retention.
+	// Stopped lists the machines that shut down cleanly, sorted by name. Entries are removed as in Missing. The list has the
+	// last 100 machines that stopped within this node's retention time.
 	Stopped  []StoppedMember `json:"stopped,omitempty"`
 	Warnings []Warning       `json:"warnings,omitempty"`
 }
 
-// Members asks which peers are in reach. It collects answers until the context's deadline, or without one for DefaultMembersFor.
-// Peers of a release before 0.4.0 do not answer.
+// Members asks all reachable peers to describe themselves. It collects answers until the context's deadline, or for
+// DefaultMembersFor if the context has none. Peers that run a release before 0.4.0 do not answer.
 func (n *Node) Members(ctx context.Context) (MemberList, error) {
 	var own Member
 	var asked, askedByWall time.Time
@@ -141,7 +147,8 @@ func listMembers(heard map[string]Member) MemberList {
 	return list
 }
 
-// warn takes the roster, whose machines are of a release that answers.
+// warn adds warnings about duplicate names and about peers that did not answer. A machine in roster runs a release that
+// supports Members, so its silence does not cause the advice to upgrade.
 func (l *MemberList) warn(roster []roll.Machine) {
 	addrs := map[string][]string{}
 	for _, m := range l.Members {
@@ -174,7 +181,7 @@ func (l *MemberList) warn(roster []roll.Machine) {
 	}
 }
 
-// describe returns this peer's answer to whoTopic.
+// describe returns this peer's answer to a Members request.
 func (n *Node) describe(now time.Time) Member {
 	s := n.ownStatus(now)
 	n.extend(&s)
@@ -192,7 +199,7 @@ func (n *Node) describe(now time.Time) Member {
 	return answer
 }
 
-// answerWho answers a call of Members. It runs on the loop.
+// answerWho answers another peer's Members request. It runs on the event loop.
 func (v *services) answerWho(now time.Time, request *Message) {
 	topic := ReplyTopic(request.Headers)
 	if topic == "" {
@@ -209,7 +216,7 @@ func (v *services) answerWho(now time.Time, request *Message) {
 		return
 	}
 	answer := whoAnswer{Member: v.describe(now), ClockMS: new(v.shell.Clock.WallNow().UnixMilli())}
-	text, _ := json.Marshal(answer) // strings and numbers cannot fail
+	text, _ := json.Marshal(answer) // cannot fail: the answer has only strings and numbers
 	parent := publisherSpan(request)
 	if _, err := v.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++

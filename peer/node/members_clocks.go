@@ -10,10 +10,10 @@ import (
 	"hearsay/peer/internal/doctor"
 )
 
-// namedClocks is how many wrong clocks a warning names. It counts the others.
+// namedClocks is the maximum number of peers that the warning about wrong clocks lists. The rest are only counted.
 const namedClocks = 4
 
-// whoAnswer is the text of an answer to whoTopic.
+// whoAnswer is the JSON payload of an answer to a Members request.
 type whoAnswer struct {
 	Member
 	// ClockMS is the time of the peer's wall clock, in Unix milliseconds. It is nil for a peer of a release before 0.7.0.
@@ -26,14 +26,16 @@ type memberClock struct {
 	ahead time.Duration
 }
 
-// clock compares the answer's clock with this peer's, which showed asked when the question was sent. The answer was written at some
-// time before it arrived, so a delay alone gives no offset.
+// clock returns the smallest offset between the member's wall clock and ours that explains the answer. asked is our wall
+// clock's time when we sent the request. The member read its clock at an unknown time within the next arrivedAfter, so network
+// delay alone gives an offset of zero.
 func (a *whoAnswer) clock(asked time.Time, arrivedAfter time.Duration) memberClock {
 	ahead := time.UnixMilli(*a.ClockMS).Sub(asked)
 	return memberClock{name: a.Name, ahead: ahead - min(max(ahead, 0), arrivedAfter)}
 }
 
-// warnOfClocks names the clocks that are far from the median. The first of the list is this peer's, which wins a tie of two.
+// warnOfClocks adds a warning that lists the clocks that are far from the median. clocks[0] must be this peer's clock, which is
+// the reference if there are only two clocks.
 func (l *MemberList) warnOfClocks(clocks []memberClock) {
 	own := clocks[0]
 	slices.SortFunc(clocks, func(a, b memberClock) int {

@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// memoryLimit is the least of the machine's memory, the limits of the process's control groups, and GOMEMLIMIT. It knows the first two
-// on Linux only.
+// memoryLimit returns the smallest of the machine's memory, the process's cgroup limits, and GOMEMLIMIT. The first two are
+// available only on Linux.
 func memoryLimit() int64 { return min(memoryLimitIn(os.DirFS("/")), debug.SetMemoryLimit(-1)) }
 
 func memoryLimitIn(root fs.FS) int64 {
 	least := int64(math.MaxInt64)
 	read := func(name, format string, unit int64) {
-		text, _ := fs.ReadFile(root, name) // most are absent
+		text, _ := fs.ReadFile(root, name) // most of these files do not exist
 		var count int64
 		if _, err := fmt.Sscanf(string(text), format, &count); err == nil && count > 0 {
 			least = min(least, count*unit)

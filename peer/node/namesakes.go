@@ -8,14 +8,16 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A namesake is another connected reader of the same name. A second token does not prove that there is one: that of a reader whose
-// machine has crashed stays for a while, and the reader may have moved. So the warning waits until the other one has reacted, by
-// giving its token data. One at a peer of release 0.5.0 does not react, and must outlast such a token.
+// A namesake is another connected reader with the same name. A second presence token does not prove that one exists. The token
+// of a crashed machine remains for a while, and its reader may have restarted on another machine.
+//
+// So the warning waits until the other reader shows that it is alive, by adding data to its token. Readers at peers of release
+// 0.5.0 never do that. For those, the warning waits until the token has lasted longer than a stale one could.
 
-// namesakePatience is longer than a token outlives its peer, in a mesh of any size.
+// namesakePatience is longer than a presence token can remain after its peer has crashed, in a mesh of any size.
 const namesakePatience = 30 * time.Second
 
-// watchNamesakes follows the tokens of the reader's name, until ctx ends.
+// watchNamesakes watches the presence tokens that have this reader's name, until ctx ends.
 func (l *listing) watchNamesakes(ctx context.Context) {
 	for ctx.Err() == nil {
 		if w, err := l.services.watchTokens(ctx, lag.Topic(l.name)); err == nil {
@@ -29,7 +31,7 @@ func (l *listing) watchNamesakes(ctx context.Context) {
 	}
 }
 
-// followTokens returns when the watch has ended.
+// followTokens detects other readers with this reader's name from the changes in w. It returns when w ends.
 func (l *listing) followTokens(ctx context.Context, w *PresenceWatch) {
 	var held namesakes
 	for _, t := range w.Present {
@@ -50,7 +52,8 @@ func (l *listing) followTokens(ctx context.Context, w *PresenceWatch) {
 		}
 		for _, c := range changes {
 			held.take(c)
-			// One that came and went within this batch has written the record too. A replaced token is released first.
+			// A reader that connected and left within this batch has also overwritten our record. Replacing our own token does
+			// not trigger this, because the old token is released first.
 			if len(held.hasData) > 1 && !several {
 				l.noteNamesakes(true, false)
 			}
@@ -72,10 +75,10 @@ func (l *listing) noteNamesakes(several, proven bool) {
 	}
 }
 
-// namesakes are the tokens of one name.
+// namesakes tracks the presence tokens that have one reader's name.
 type namesakes struct {
 	hasData map[tokenID]bool
-	since   time.Time // from when there are several; zero while there are not
+	since   time.Time // since when there has been more than one token; zero otherwise
 }
 
 type tokenID struct {
@@ -94,7 +97,7 @@ func (n *namesakes) take(c PresenceChange) {
 	}
 }
 
-// judge reports whether there are several tokens, and whether several readers are alive.
+// judge reports whether more than one token exists (several), and whether more than one reader is known to be alive (proven).
 func (n *namesakes) judge(now time.Time) (several, proven bool) {
 	if len(n.hasData) < 2 {
 		n.since = time.Time{}

@@ -13,23 +13,24 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Token is a name that a running program holds. Origin and Serial together tell it from every other token. Its fields and method:
+// Token is a name that a running program has announced to the mesh. Origin and Serial together identify it uniquely. Its fields
+// and method:
 //
-//	Name     string      // written like a topic
+//	Name     string      // has the syntax of a topic
 //	Data     []byte      // read only
-//	PeerName string      // of the peer at which it is held
-//	Origin   wire.Origin // one run of that peer
-//	Serial   uint64      // counts the tokens of that run from 1
+//	PeerName string      // the name of the peer that holds the token
+//	Origin   wire.Origin // identifies one run of that peer
+//	Serial   uint64      // numbers the tokens of that run from 1
 //
-//	Peer() wire.ID // of that peer
+//	Peer() wire.ID // returns the ID of that peer
 type Token = presence.Token
 
-// PresenceChange is an arrival or a departure. Its fields and method:
+// PresenceChange reports that a token has appeared or disappeared. Its fields and method:
 //
 //	Kind PresenceKind
 //	Token // embedded, with Name, Data and the rest
 //
-//	Peer() wire.ID // of the peer at which the token is held
+//	Peer() wire.ID // returns the ID of the peer that holds the token
 type PresenceChange = presence.Change
 
 // PresenceKind is a string that says what has happened to a token: [TokenArrived], [TokenReleased] or [TokenSilent].
@@ -37,50 +38,53 @@ type PresenceKind = presence.Kind
 
 // The kinds of a PresenceChange.
 const (
-	// TokenArrived is for a token that was announced, or whose peer is in reach again.
+	// TokenArrived means that the token was announced, or that its peer is reachable again.
 	TokenArrived = presence.Arrived
-	// TokenReleased is for one that its program has given up, or whose peer was closed.
+	// TokenReleased means that the program released the token, or that its peer was closed.
 	TokenReleased = presence.Released
-	// TokenSilent is for one whose peer has crashed, hangs, or is cut off.
+	// TokenSilent means that the token's peer has stopped sending heartbeats: it has crashed, hangs, or is partitioned.
 	TokenSilent = presence.Silent
 )
 
 const (
-	// MaxTokens is the most tokens of one node.
+	// MaxTokens is the maximum number of tokens that one node can hold.
 	MaxTokens = presence.MaxTokens
-	// MaxTokenData is the most bytes of a token's data.
+	// MaxTokenData is the maximum size of a token's data, in bytes.
 	MaxTokenData = presence.MaxData
 
-	// presencePatience is how long Presence waits for lists: until a holder that has died is silent.
+	// presencePatience is how long Presence waits for other peers' token lists. It is long enough for a crashed peer to time
+	// out.
 	presencePatience = 15 * time.Second
-	// presencePoll is how often it looks whether they have come.
+	// presencePoll is how often Presence checks whether the token lists have arrived.
 	presencePoll = 20 * time.Millisecond
 )
 
-// The errors of Announce and Presence, besides ErrBadTopic for a name or a filter. Use errors.Is: each comes with the cause.
+// Errors that Announce and Presence return, in addition to ErrBadTopic for an invalid name or filter. They are wrapped with
+// details, so use errors.Is.
 var (
-	// ErrTooManyTokens is for a token beyond MaxTokens.
+	// ErrTooManyTokens means that the node already holds MaxTokens tokens.
 	ErrTooManyTokens = presence.ErrTooManyTokens
-	// ErrTooMuchData is for data beyond MaxTokenData.
+	// ErrTooMuchData means that a token's data is larger than MaxTokenData.
 	ErrTooMuchData = presence.ErrTooMuchData
-	// ErrPresenceIncomplete is for a node that hears a holder, and does not get its tokens.
+	// ErrPresenceIncomplete means that the node receives a peer's heartbeats, but has not received that peer's list of tokens.
 	ErrPresenceIncomplete = errors.New("this peer does not know all announced names")
 )
 
-// presenceState is the loop's part in presence. It costs nothing until it is used.
+// presenceState is the event loop's state for presence. It causes no work or traffic until presence is used.
 type presenceState struct {
-	state      *presence.State  // this peer's tokens, and its view of the others'
-	timer      *time.Timer      // fires at that state's deadline; nil until it has had one
+	state      *presence.State  // this peer's tokens, and its view of other peers' tokens
+	timer      *time.Timer      // fires at state.Deadline; nil until the first deadline
 	watches    []*PresenceWatch // the watches that are open
-	overruns   uint64           // how many watches were ended for being slow
-	warnedFull uint64           // how many lists had found no room, at the last warning of that
+	overruns   uint64           // the number of watches that were closed with ErrSlowWatch
+	warnedFull uint64           // the "presence-bytes" limit counter when its warning was last logged
 }
 
-// CheckToken says why Announce would refuse a name with this data, whatever the state of the node.
+// CheckToken returns an error if name or data is not valid for Announce. The check does not depend on the state of any node.
 func CheckToken(name string, data []byte) error { return presence.Check(name, data) }
 
-// Announce holds a name until the context ends or the node is closed, and returns at once. A name is written like a topic.
-// Several programs may hold one, also at one node. Announce copies data.
+// Announce publishes a presence token with the given name, and returns immediately. The token is held until the context ends or
+// the node is closed. A name has the syntax of a topic. Several programs may hold the same name, even at the same node.
+// Announce makes a copy of data.
 func (n *Node) Announce(ctx context.Context, name string, data []byte) error {
 	return n.services.announce(ctx, name, data)
 }
@@ -115,7 +119,8 @@ func (v *services) announce(ctx context.Context, name string, data []byte) error
 	return nil
 }
 
-// Tokens returns the present tokens whose names match the filter, sorted by name. It is Presence without the changes.
+// Tokens returns the current tokens whose names match the filter, sorted by name. Use [Node.Presence] to also receive later
+// changes.
 func (n *Node) Tokens(ctx context.Context, filter string) ([]Token, error) {
 	return n.services.tokens(ctx, filter)
 }
@@ -129,9 +134,11 @@ func (v *services) tokens(ctx context.Context, filter string) ([]Token, error) {
 	return w.Present, nil
 }
 
-// Presence returns the present tokens whose names match the filter, and then their changes until the context ends. The empty
-// filter matches all. It first fetches the lists that the node lacks, which takes about a second at a node that has just started.
-// If one does not come within 15 seconds, the error is ErrPresenceIncomplete.
+// Presence returns a watch that has the current tokens whose names match the filter, and reports their changes until the
+// context ends. The empty filter matches all names.
+//
+// Presence first fetches any token lists that the node lacks from other peers. That takes about a second on a node that has
+// just started. If a list does not arrive within 15 seconds, the error is ErrPresenceIncomplete.
 func (n *Node) Presence(ctx context.Context, filter string) (*PresenceWatch, error) {
 	return n.services.watchTokens(ctx, filter)
 }
@@ -171,7 +178,8 @@ func (v *services) watchTokens(ctx context.Context, filter string) (*PresenceWat
 	return w, nil
 }
 
-// beginWatch waits until the view is complete. It takes the tokens in the turn in which changes begin to count.
+// beginWatch waits until the node has all peers' token lists. It then sets w.Present and starts queueing changes in the same
+// turn of the event loop, so that no change is lost.
 func (v *services) beginWatch(w *PresenceWatch) error {
 	var lacking []string
 	for waited := time.Duration(0); waited < presencePatience; waited += presencePoll {
@@ -200,13 +208,15 @@ func (v *services) beginWatch(w *PresenceWatch) error {
 
 func (v *services) wantsPresence() bool { return len(v.presence.watches) > 0 || v.groups.Active() }
 
-// tendPresence runs on the loop after each change to the state, and at its deadline.
+// tendPresence sends due heartbeats, passes presence changes to watches and groups, and resets the timer. It runs on the event
+// loop after each change to the presence state, and at that state's deadline.
 func (v *services) tendPresence(now time.Time) {
 	p := &v.presence
 	p.state.Want(now, v.wantsPresence())
 	p.state.Advance(now, func(m presence.Message) bool {
-		_, err := v.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false) // beats would outnumber all other traces
-		return err == nil || errors.Is(err, ErrClosed)                                                                  // a node that leaves has said its last word
+		// Heartbeats are not traced, because they would outnumber all other traces.
+		_, err := v.sender.PostOwn(outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text}, wire.Context{}, false)
+		return err == nil || errors.Is(err, ErrClosed) // a stopping node sends no more heartbeats, so do not retry
 	})
 	if changes := p.state.Changes(); len(changes) > 0 {
 		v.groups.See(changes)
@@ -230,8 +240,8 @@ func (v *services) tendPresence(now time.Time) {
 	}
 }
 
-// presenceLinked says that the node has got its first link, or lost its last. The core's effects are being performed, so what
-// follows from it waits for a later turn.
+// presenceLinked is called when the node gets its first link or loses its last. The caller is in the middle of performing the
+// core's effects, so any resulting work is deferred to a later turn of the event loop.
 func (v *services) presenceLinked(linked bool) {
 	v.presence.state.Linked(v.shell.Now(), linked)
 	if linked && v.wantsPresence() {
@@ -239,7 +249,7 @@ func (v *services) presenceLinked(linked bool) {
 	}
 }
 
-// releaseTokens tells the mesh that the tokens of a node that stops are released.
+// releaseTokens releases all of this node's tokens and notifies the mesh. It is called when the node stops.
 func (v *services) releaseTokens() {
 	v.presence.state.ReleaseAll()
 	v.tendPresence(v.shell.Now())

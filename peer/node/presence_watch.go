@@ -10,25 +10,26 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxUnreadChanges is how many changes a watch holds for its reader: more than a partition makes of 75 peers with 1,000 tokens
-// each, and its healing. At the limit the watch ends.
+// maxUnreadChanges is the maximum number of unread changes that a watch buffers. Beyond it, the watch ends with ErrSlowWatch.
+// The limit is enough for 75 peers with 1,000 tokens each to disappear in a partition and return.
 const maxUnreadChanges = 200_000
 
 // ErrSlowWatch ends a PresenceWatch whose reader has fallen too far behind.
 var ErrSlowWatch = errors.New("the reader is too slow for the changes of presence")
 
-// PresenceWatch is the tokens at one moment, and every change since. One goroutine at a time may read it.
+// PresenceWatch provides a snapshot of the presence tokens, followed by every later change. Only one goroutine at a time may
+// read from it.
 type PresenceWatch struct {
-	// Present are the tokens at the start, sorted by name.
+	// Present holds the tokens that existed when the watch started, sorted by name.
 	Present []Token
-	// Alone says that the node had no neighbor then.
+	// Alone means that the node had no neighbor when the watch started.
 	Alone bool
 
 	stopped <-chan struct{} // closed once the node has stopped
 	filter  *wire.Filter    // nil matches all
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
-	begun   bool // Present is set; the loop writes it
+	begun   bool // Present has been set; only the event loop writes this field
 
 	mu     sync.Mutex
 	unread []PresenceChange
@@ -37,7 +38,7 @@ type PresenceWatch struct {
 
 func (w *PresenceWatch) matches(name string) bool { return w.filter == nil || w.filter.Match(name) }
 
-// add queues the changes that match. It returns false if they end the watch.
+// add queues the changes that match the filter. It returns false if the queue overflows, which ends the watch.
 func (w *PresenceWatch) add(changes []PresenceChange) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -61,8 +62,8 @@ func (w *PresenceWatch) add(changes []PresenceChange) bool {
 	return true
 }
 
-// Next returns the changes that are there, at least one, in order; it waits for one if need be. The error is that of this
-// context or the watch's, ErrClosed, or ErrSlowWatch. After this context's, Next may be called again.
+// Next returns all unread changes in order. If there are none, it waits for one. The error is that of ctx or of the watch's
+// context, ErrClosed, or ErrSlowWatch. If only ctx has ended, Next may be called again.
 func (w *PresenceWatch) Next(ctx context.Context) ([]PresenceChange, error) {
 	var err error
 	for {
@@ -88,7 +89,8 @@ func (w *PresenceWatch) Next(ctx context.Context) ([]PresenceChange, error) {
 	}
 }
 
-// Changes iterates over the changes, and ends with the error that ends the watch. Leaving it closes the watch.
+// Changes iterates over the changes. Its last item is the error that ended the watch. Breaking out of the loop closes the
+// watch.
 func (w *PresenceWatch) Changes() iter.Seq2[PresenceChange, error] {
 	return func(yield func(PresenceChange, error) bool) {
 		defer w.Close()

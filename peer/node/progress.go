@@ -6,16 +6,17 @@ import (
 	"hearsay/peer/journal"
 )
 
-// atHandStep is after how many messages of a long batch the loop is told. To tell it of each would slow a quick reader down.
+// atHandStep is how often progress.atHand is updated during a long batch, in messages. Updating it for every message would slow
+// down a fast reader.
 const atHandStep = 16
 
-// progress is how far the program is with what it has taken from a subscription.
+// progress tracks how many of a subscription's messages the application has received and handled.
 type progress struct {
 	confirms       bool
-	atHand         atomic.Int64  // of the batch, not yet given
-	given, handled atomic.Uint64 // with confirms
-	listing        *listing      // nil without a name
-	moved          bool          // a message was given since the listing was last told; of the program alone
+	atHand         atomic.Int64  // messages of the current batch that the application has not received yet
+	given, handled atomic.Uint64 // totals of received and acknowledged messages; used only with confirms
+	listing        *listing      // nil unless the reader has a name
+	moved          bool          // listing has an outdated position; only the reading goroutine uses this field
 }
 
 func (p *progress) waiting() uint64 {
@@ -23,7 +24,7 @@ func (p *progress) waiting() uint64 {
 	return uint64(p.atHand.Load()) + given - min(given, p.handled.Load())
 }
 
-// give hands the program so many more messages of the batch.
+// give records that the application has received count more messages of the current batch.
 func (s *Subscription) give(count int) {
 	p := &s.progress
 	if p.listing != nil && count > 0 {
@@ -38,7 +39,8 @@ func (s *Subscription) give(count int) {
 	}
 }
 
-// noteDone is called when the program comes back for more, so that it has handled what it was given.
+// noteDone is called when the application asks for more messages. Without explicit acknowledgement, that marks all earlier
+// messages as handled.
 func (s *Subscription) noteDone() {
 	if p := &s.progress; p.moved && !p.confirms {
 		p.moved = false
@@ -46,16 +48,17 @@ func (s *Subscription) noteDone() {
 	}
 }
 
-// notePassed is called while there is no message for the program. Its position still passes over other topics, and over losses.
+// notePassed updates the named reader's position while no message is waiting for it. The position still advances past messages
+// of other topics, and past lost messages.
 func (s *Subscription) notePassed() {
 	if p := &s.progress; p.listing != nil && p.waiting() == 0 {
 		p.listing.pass(s.Position())
 	}
 }
 
-// Handled says that the program is done with so many messages since the subscription began, and gives the position behind the last
-// of them. That may be empty for a reader without a name. The error says that it is no position. Any goroutine may call
-// Handled, also after Close.
+// Handled acknowledges messages. The argument messages is the total number that the program has handled since the subscription
+// began, and position is the position after the last of them. A reader without a name may pass an empty position. Handled
+// returns an error if position is invalid. It is safe for concurrent use, and may be called after Close.
 func (s *Subscription) Handled(messages uint64, position string) error {
 	p := &s.progress
 	if position != "" {
@@ -68,8 +71,9 @@ func (s *Subscription) Handled(messages uint64, position string) error {
 	return nil
 }
 
-// NoteError has [Node.Readers] show why a reader with a name could not handle a message. It is failing until it handles one, or notes
-// an empty text. Any goroutine may call NoteError, also after Close.
+// NoteError records why a named reader could not handle a message, for display by [Node.Readers]. The reader is listed as
+// failing until it handles a message, or calls NoteError with an empty text. NoteError is safe for concurrent use, and may be
+// called after Close.
 func (s *Subscription) NoteError(text string) {
 	if text == "" {
 		s.progress.listing.move("", true)
@@ -78,8 +82,8 @@ func (s *Subscription) NoteError(text string) {
 	s.progress.listing.fail(text)
 }
 
-// SharesName reports whether another connected reader has the same ListenOptions.Name. Each of them gets every message. Any
-// goroutine may call it.
+// SharesName reports whether another connected reader has the same ListenOptions.Name. Such readers do not share the work: each
+// receives every message. SharesName is safe for concurrent use.
 func (s *Subscription) SharesName() bool {
 	l := s.progress.listing
 	return l != nil && l.sharesName.Load()

@@ -14,9 +14,9 @@ import (
 // [Subscription.Missed] counts the messages that left the log before it read them.
 var ErrSlow = errors.New("the reader is too slow: its queue of undelivered messages is full")
 
-// PublishAll publishes several texts in order, each as [Node.Publish] does. Messages of other goroutines may come between
-// them. If a text is too long, none is published. After any other error the receipts are those of the texts that were
-// accepted, which are the first ones.
+// PublishAll publishes several texts in order, each as [Node.Publish] does. Messages from other goroutines may be interleaved
+// with them. If any text is too long, nothing is published. After any other error, PublishAll returns the receipts of the texts
+// that were accepted before the error.
 func (n *Node) PublishAll(ctx context.Context, texts [][]byte) ([]Receipt, error) {
 	for _, text := range texts {
 		if len(text) > wire.MaxBody {

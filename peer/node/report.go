@@ -2,7 +2,7 @@ package node
 
 import "time"
 
-// MQTTStatus is that of the MQTT server of a node. Counts are since its start.
+// MQTTStatus is the status of a node's MQTT server. The counters are totals since the server started.
 type MQTTStatus struct {
 	Listeners   []string          `json:"listeners"`         // Its addresses, such as tcp://127.0.0.1:1883
 	Connections int               `json:"connections"`       // Connected clients
@@ -31,8 +31,8 @@ type MQTTClient struct {
 	Delivered  uint64 `json:"delivered"`      // Messages to it
 }
 
-// ExtendStatus has a server that is built on the node add to every later [Node.Status]. The function runs on the node's loop, so
-// it must neither block nor call the node.
+// ExtendStatus registers a function that can add to the result of every later [Node.Status] call. It is for servers that are
+// built on the node. The function runs on the node's event loop, so it must not block or call the node's methods.
 func (n *Node) ExtendStatus(add func(*Status)) {
 	n.shell.Tell(func(time.Time) { n.extensions = append(n.extensions, add) })
 }

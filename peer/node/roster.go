@@ -15,16 +15,17 @@ import (
 	"hearsay/peer/wire"
 )
 
-// MissingMember is a machine that was in the mesh, has not said goodbye, and does not answer. Only peers with Config.Roster are missed.
+// MissingMember is a machine that was in the mesh, did not shut down cleanly, and does not answer. Only peers with
+// Config.Roster are tracked in this way.
 type MissingMember struct {
 	Name    string `json:"name"`
-	Addr    string `json:"addr"`    // its last one
-	Release string `json:"release"` // likewise
-	// AwayMS is the time since a peer first missed it. It is 0 for the first few seconds.
+	Addr    string `json:"addr"`    // the machine's last known address
+	Release string `json:"release"` // the machine's last known release
+	// AwayMS is the time since a peer first noticed that the machine was missing. It is 0 for the first few seconds.
 	AwayMS int64 `json:"away_ms"`
 }
 
-// StoppedMember is a machine that was stopped cleanly, and has not returned. No read or wait expects it.
+// StoppedMember is a machine that was shut down cleanly and has not returned. Reads and waits do not wait for it.
 type StoppedMember struct {
 	Name   string `json:"name"`
 	AwayMS int64  `json:"away_ms"` // the time since it stopped
@@ -33,7 +34,7 @@ type StoppedMember struct {
 // ErrNotMissing is the error of ForgetMember for a name that is neither in MemberList.Missing nor in MemberList.Stopped.
 var ErrNotMissing = errors.New("no machine of that name is missing")
 
-// startRoster gives the node's core the list of the mesh's machines, whose rules package roll has.
+// startRoster starts the core's roster, the list of the mesh's machines. Package roll implements it.
 func (n *Node) startRoster() *roll.Roster {
 	cfg := &n.cfg
 	return n.shell.Mesh.StartRoster(roll.Config{
@@ -50,7 +51,8 @@ func (n *Node) startRoster() *roll.Roster {
 	})
 }
 
-// ForgetMember takes a missing or stopped machine off the list of Members, at all peers. It is listed again if it returns.
+// ForgetMember removes a missing or stopped machine from the result of Members, at all peers. The machine is listed again if it
+// returns.
 func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	asking, cancel := context.WithTimeout(ctx, DefaultMembersFor)
 	defer cancel()
@@ -66,7 +68,7 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	return err
 }
 
-// checkMissing says why a name is not that of a missing machine.
+// checkMissing returns an error unless name is a missing or stopped machine.
 func (l *MemberList) checkMissing(name string) error {
 	alike := slices.IndexFunc(l.Missing, func(m MissingMember) bool { return strings.EqualFold(m.Name, name) })
 	switch {
@@ -84,7 +86,7 @@ func (l *MemberList) checkMissing(name string) error {
 	return fmt.Errorf("%w: check the spelling; `peer members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
 }
 
-// present has the names of the peers that answer or are linked.
+// present returns the names of the peers that answered, or that have a link to a peer that answered.
 func (l *MemberList) present() map[string]bool {
 	names := map[string]bool{}
 	for _, m := range l.Members {
@@ -96,17 +98,18 @@ func (l *MemberList) present() map[string]bool {
 	return names
 }
 
-// addMissing adds the machines of the roster that the list lacks.
+// addMissing adds the roster's machines that are not present to l.Missing.
 func (l *MemberList) addMissing(roster *roll.Roster, asked, now time.Time) {
 	for _, m := range roll.Absent(roster.Machines(), asked, l.present()) {
 		l.Missing = append(l.Missing, MissingMember{Name: m.Name, Addr: m.Addr, Release: m.Release, AwayMS: m.Away(now).Milliseconds()})
-		if !m.Marked() { // none of its neighbors keeps the roster, or their call is yet to come
+		if !m.Marked() { // no neighbor of the machine keeps the roster, or their roll call has not happened yet
 			roster.Suspect(now)
 		}
 	}
 }
 
-// addStopped adds the stopped machines. One that answers has returned, and its record is in flight.
+// addStopped adds the stopped machines to l.Stopped. It skips a machine that is present: that machine has returned, and its
+// updated record is still in flight.
 func (l *MemberList) addStopped(roster *roll.Roster, now time.Time) {
 	present := l.present()
 	for _, m := range roster.Stopped(now) {

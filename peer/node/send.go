@@ -18,74 +18,83 @@ import (
 //	Value string
 type Header = wire.Header
 
-// The errors of Send, besides those of Publish and PublishOnce. Use errors.Is: each comes with the cause and the limit.
+// Errors that Send returns, in addition to those of Publish and PublishOnce. They are wrapped with the cause and any limit, so
+// use errors.Is.
 var (
-	// ErrBadTopic is for a topic, a filter or a header that cannot be used.
+	// ErrBadTopic means that a topic, a filter or a header is invalid.
 	ErrBadTopic = wire.ErrBadTopic
-	// ErrTooManyValues is for a value for which the table of kept values has no room.
+	// ErrTooManyValues means that the table of kept values is full.
 	ErrTooManyValues = journal.ErrTooManyValues
-	// ErrBadPost is for a time to live that cannot be, and for options that contradict each other.
+	// ErrBadPost means that a Post has an invalid time to live, or options that conflict.
 	ErrBadPost = outbox.ErrBadPost
-	// ErrReplaced is for a Post with Replaces whose topic has another value by now, or none.
+	// ErrReplaced means that the value named by Post.Replaces has since been changed or deleted.
 	ErrReplaced = outbox.ErrReplaced
 )
 
 // Post is a message to be sent.
 type Post struct {
-	// Topic is what readers filter by, such as prices/eu: see wire.CheckTopic. Without one the message is a plain one.
+	// Topic is the subject that readers filter by, such as prices/eu. See [wire.CheckTopic] for the syntax. A message without a
+	// topic is called a plain message.
 	Topic string
 	// Headers need a Topic.
 	Headers []Header
-	// Keep makes Text the topic's current value, on all peers. An empty Text deletes that.
+	// Keep makes Text the topic's current value on all peers, like a retained message in MQTT. An empty Text deletes the value.
 	Keep bool
-	// Key, if it is not empty, makes a repetition harmless, as that of PublishOnce does. With a Topic readers get it as
-	// Message.Key, so they can tell a repetition at another node too.
+	// Key is an optional idempotency key, which makes it safe to send the message again: see [Node.PublishOnce]. If the message
+	// has a Topic, readers get the key as Message.Key. So they can also detect a duplicate that was sent through another node.
 	Key string
 	// Text is the payload.
 	Text []byte
 
-	// Transient makes it a transient message: it keeps its publisher's order, comes at most once and survives a cut of a few
-	// seconds, but touches no disk and evicts no event. A reader that is away misses it, and so do peers of earlier releases. With
-	// Keep it sets the value, and leaves no history. It cannot have a Key.
+	// Transient makes the message transient: it is not saved in the log on disk, and never evicts ordinary messages from the log. It
+	// is delivered at most once and in its publisher's order, and survives a network outage of a few seconds. Disconnected
+	// readers and peers of earlier releases do not receive it. With Keep, it sets the value without leaving a message in the
+	// history. A transient message cannot have a Key.
 	Transient bool
-	// TTL is the age at which the message expires, from a millisecond to wire.MaxTTL: no reader gets it later, and a value is then
-	// deleted. Zero is never. It needs a Topic.
+	// TTL is the message's time to live, from one millisecond to wire.MaxTTL. After that time, no reader receives the message,
+	// and a value that it set is deleted. Zero means no expiry. TTL requires a Topic.
 	TTL time.Duration
-	// Hidden keeps the message from readers without filters, and from Values without any. It needs a Topic. A transient message
-	// under $hearsay/ is always hidden.
+	// Hidden hides the message from readers that have no filters, and from calls of Values without filters. It requires a
+	// Topic. Transient messages under $hearsay/ are always hidden.
 	Hidden bool
 
-	// Replaces is the ID of the message that set the topic's value. With it, Send fails with ErrReplaced if this node has another
-	// value by now, and the new value loses to any that another peer has set later. It needs Keep.
+	// Replaces makes the write conditional. It is the ID of the message that is expected to have set the topic's current value.
+	// Send fails with ErrReplaced if this node has a different value. The new value also loses to any value that another peer
+	// has set after the expected one. Replaces requires Keep.
 	Replaces string
 
-	// Copies says when the message is acknowledged: with [Unsynced] at once, with 1 when this node's disk has it, and with 2 or 3
-	// when so many peers have it. See [Node.Await], which Send then calls. Zero is Config.Copies. If that is zero too, Send does
-	// not wait, and Await waits for one copy.
+	// Copies sets when the message is acknowledged. With [Unsynced], that is immediately. With 1, the message must be on this
+	// node's disk. With 2 or 3, that many peers must have it. Send waits for the acknowledgement by calling [Node.Await].
+	//
+	// Zero selects Config.Copies. If that is also zero, Send does not wait, and Await waits for one copy.
 	Copies int
-	// Async has Send return without waiting for copies. The caller passes the receipt to Await, perhaps with many others.
+	// Async makes Send return without waiting for copies. The caller can later pass one or many receipts to Await.
 	Async bool
-	// Bulk is for the lines of an import. Their keys are remembered apart from the last 4096 others, up to 131,072 of them.
+	// Bulk marks a message as part of a bulk import. The node remembers up to 131,072 idempotency keys of such messages,
+	// separately from the last 4096 keys of other messages.
 	Bulk bool
-	// Single is for a message that a person sends by hand. When the trace limit is met, it is traced from a small reserve that other
-	// messages do not use. Receipt.NotSampled says if it is not traced. It needs the Telemetry of package telemetry.
+	// Single marks a message that a person sends by hand. If the trace limit is reached, the message can still be traced from a
+	// small reserve that other messages do not use. If it is not traced, Receipt.NotSampled gives the reason. Single requires
+	// a Config.Telemetry from package telemetry.
 	Single bool
 }
 
-// Check says why Send would refuse p, whatever the state of the node.
+// Check returns an error if p is not valid for Send. The check does not depend on the state of any node.
 func (p *Post) Check() error { return (*outbox.Post)(p).Check() }
 
-// CheckKey says why readers would not see the Key of a post with a Topic: its payload or its headers leave no room for that. Send
-// publishes it all the same, and logs a warning.
+// CheckKey returns an error if p has a Topic and a Key, but its payload or headers leave no room for the key in the message.
+// Send still publishes such a message and logs a warning, but readers do not see the key.
 func (p *Post) CheckKey() error { return (*outbox.Post)(p).CheckKey() }
 
-// Send is Publish for a message with a topic and headers. A publisher's messages keep their order across topics. There is
-// no order between its transient messages and its others. A message with a topic gets the tracestate and the baggage of ctx as headers.
+// Send publishes a message, like Publish, but with the topic, headers and options in p. A publisher's messages stay in order
+// across all topics, but its transient messages are not ordered relative to its other messages. If the message has a topic, the
+// tracestate and baggage of ctx are added as headers.
 //
-// A value that is kept replaces the one that this node knows, whatever the clocks say. So a node that has just started first
-// waits for the values of the mesh, for ten seconds at most.
+// A kept value always replaces the value that this node knows, regardless of clock differences. So a node that has just started
+// waits up to ten seconds for the mesh's values before it sets one.
 //
-// An error that comes with a receipt is that of [Node.Await]: the message is published, and lacks copies.
+// If Send returns both a receipt and an error, the error is from [Node.Await]: the message was published, but has too few
+// copies.
 func (n *Node) Send(ctx context.Context, p Post) (Receipt, error) {
 	receipt, err := n.post(ctx, &p)
 	if err == nil && n.sendWaits(&p) {
@@ -107,7 +116,8 @@ func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
 	return receiptOf(accepted), err
 }
 
-// warnOfUnseenKey logs the first such message, the second, the fourth and so on, so that a sender cannot fill the log.
+// warnOfUnseenKey logs a warning if the message has no room for its idempotency key. It logs only the 1st, 2nd, 4th, 8th and so
+// on of these messages, so that a sender cannot flood the log.
 func (n *Node) warnOfUnseenKey(p *Post) {
 	why := p.CheckKey()
 	if why == nil {

@@ -9,13 +9,15 @@ import (
 	"hearsay/peer/journal"
 )
 
-// valueBytesPerTurn bounds the values that SendAll sets in one turn of the loop, since no link gets any of them before its end.
-// It is a small part of the smallest log.
+// valueBytesPerTurn limits the bytes of values that SendAll sets in one turn of the event loop. Links send nothing until the
+// turn ends, so the limit is a small fraction of the smallest log.
 const valueBytesPerTurn = MinRetainBytes / 16
 
-// SendAll sends several messages in order, each as [Node.Send] does. It sets many values much faster. Messages of other
-// goroutines may come between them. After an error the receipts are those of the posts that were accepted, which are the first
-// ones, and the error is that of the next. Then it has not waited for copies; otherwise it waits for all at once.
+// SendAll sends several messages in order, each as [Node.Send] does. It is much faster than Send for setting many kept values.
+// Messages from other goroutines may be interleaved with them.
+//
+// If a post fails, SendAll returns that error and the receipts of the posts before it, without waiting for copies. Otherwise it
+// waits for the copies of all posts together.
 func (n *Node) SendAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	receipts, err := n.postAll(ctx, posts)
 	if err != nil {
@@ -33,7 +35,7 @@ func (n *Node) SendAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	receipts := make([]Receipt, 0, len(posts))
 	for len(receipts) < len(posts) {
-		// The first waits for the table and for room, so the values behind it need not.
+		// The first post waits until the values have loaded and there is room, so the values after it need not wait.
 		first := posts[len(receipts)]
 		receipt, err := n.post(ctx, &first)
 		if err != nil {
@@ -50,7 +52,8 @@ func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	return receipts, nil
 }
 
-// valuesForOneTurn returns the first posts, as long as they are values without a key.
+// valuesForOneTurn returns the longest prefix of posts that has only kept values without a key, and fits into
+// valueBytesPerTurn.
 func valuesForOneTurn(posts []Post) []Post {
 	room := valueBytesPerTurn
 	for i := range posts {
@@ -66,7 +69,8 @@ func valuesForOneTurn(posts []Post) []Post {
 	return posts
 }
 
-// keepAtOnce sets values in one turn, until one would have to wait. It appends their receipts.
+// keepAtOnce sets several values in one turn of the event loop, and appends their receipts. It stops at the first value that
+// would have to wait.
 func (n *Node) keepAtOnce(ctx context.Context, values []Post, receipts []Receipt) ([]Receipt, error) {
 	if len(values) == 0 {
 		return receipts, nil

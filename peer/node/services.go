@@ -12,17 +12,17 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// services is the part of a node that is built on transient messages: requests, the list of members, presence, and consumer
-// groups. The loop owns its state, except for the counts of requests.
+// services holds the node's features that are built on transient messages: requests, the member list, presence and consumer
+// groups. The event loop owns its state, except for the atomic request counters.
 type services struct {
 	shell      *shell.Shell
 	sender     *sending.Sender
-	reading    *reading // gets the answers to requests
+	reading    *reading // for subscribing to the answers to requests
 	monitor    *diagnosis.Monitor
-	roster     *roll.Roster               // counts a limit
+	roster     *roll.Roster               // for its limit counters
 	sendOnly   bool                       // Config.SendOnly
-	traceState *traceState                // gives requests their tracestate and baggage
-	describe   func(now time.Time) Member // returns this peer's answer to a call of Members
+	traceState *traceState                // adds tracestate and baggage headers to requests
+	describe   func(now time.Time) Member // returns this peer's answer to a Members request
 
 	asks     asks
 	presence presenceState
@@ -30,18 +30,19 @@ type services struct {
 	groups   *group.Peer
 }
 
-// asks counts requests: those of this node's callers, and the calls of Members that it answers.
+// asks counts this node's own requests, and the Members requests that it receives.
 type asks struct {
-	open    atomic.Int64  // calls of Ask whose answers are awaited
+	open    atomic.Int64  // calls of Ask that are waiting for answers
 	refused atomic.Uint64 // calls of Ask that were refused at MaxAsks
 
-	// The loop owns these.
-	whoSince    time.Time // when the present second of calls of Members began
-	whoCount    int       // calls of Members in that second
-	whoDeclined uint64    // calls of Members that this peer has not answered
+	// Only the event loop accesses these fields.
+	whoSince    time.Time // the start of the current one-second rate limit window
+	whoCount    int       // Members requests received in that window
+	whoDeclined uint64    // the total of Members requests that this peer did not answer
 }
 
-// onTransient is called on the loop with each transient message under $hearsay/, this peer's own too.
+// onTransient handles a transient message under $hearsay/. The event loop also calls it for this peer's own messages, which it
+// ignores.
 func (v *services) onTransient(m *Message) {
 	if m.Origin.ID() == v.shell.ID {
 		return
@@ -56,7 +57,7 @@ func (v *services) onTransient(m *Message) {
 	}
 }
 
-// addLimits adds how often requests and presence have met their limits.
+// addLimits adds the counters of how often requests, the roster, presence and groups have reached their limits.
 func (v *services) addLimits(limits map[string]uint64) {
 	addCounts(limits, map[string]uint64{"asks": v.asks.refused.Load(), "members": v.asks.whoDeclined, "presence-watch": v.presence.overruns})
 	addCounts(limits, v.roster.Limits())

@@ -7,14 +7,15 @@ import (
 )
 
 const (
-	// valueShare of a log's limit is the default of the values' limit.
+	// By default, kept values may use 1/valueShare of the log's size limit.
 	valueShare    = 4
 	minValueBytes = MinRetainBytes / valueShare
-	// memoryFactor times its limit is what a log in memory takes, with its garbage.
+	// A log in memory uses up to memoryFactor times its size limit, including garbage.
 	memoryFactor = 2
 )
 
-// settleBytes leaves in RetainBytes64 what was asked for, or 0, and in RetainBytes what memory may hold.
+// settleBytes normalizes the size limits. Afterwards, RetainBytes64 is the limit that the user requested, or 0 if none.
+// RetainBytes is the limit for the part of the log that is in memory.
 func (c *Config) settleBytes() {
 	c.RetainBytes64 = cmp.Or(c.RetainBytes64, int64(c.RetainBytes))
 	c.RetainBytes = int(min(cmp.Or(c.RetainBytes64, DefaultRetainBytes), math.MaxInt))
@@ -23,8 +24,8 @@ func (c *Config) settleBytes() {
 	}
 }
 
-// valueLimits are how many bytes of values the node sets, and how many it holds at least. By default it can hold what a peer
-// with a folder sets by default.
+// valueLimits returns two size limits for kept values. The node refuses to set values beyond sets bytes. It accepts at least
+// holds bytes of values from other peers. By default, holds covers what a peer with a data folder can set by default.
 func (c *Config) valueLimits() (sets, holds int) {
 	if c.ValueBytes != 0 {
 		return c.ValueBytes, 0
@@ -36,7 +37,7 @@ func (c *Config) valueLimits() (sets, holds int) {
 	return sets, 2 * DefaultValueBytesWithData
 }
 
-// memoryWarning is for a log in memory that would not fit there.
+// memoryWarning returns a warning if the node has no data folder, and a full log would not fit into the available memory.
 func (c *Config) memoryWarning(available func() int64) []Warning {
 	if c.Data != "" || c.SendOnly || c.ShortLived {
 		return nil

@@ -14,17 +14,19 @@ type LogState string
 
 // The states of a log.
 const (
-	LogLoading  LogState = "loading"  // it lacks messages or values that may still come, or has yet to hear from a neighbor
-	LogComplete LogState = "complete" // it has what its neighbors have
-	LogAlone    LogState = "alone"    // it has no neighbor, so it cannot know what it lacks
+	LogLoading  LogState = "loading"  // the peer still expects messages or values, or a neighbor's first report
+	LogComplete LogState = "complete" // the peer has everything that its neighbors have
+	LogAlone    LogState = "alone"    // the peer has no neighbor, so it cannot know what it lacks
 )
 
-// stateEvery is how often the state is worked out while it is watched. That takes a look at every publisher.
+// stateEvery is how often the state is recomputed while it is watched. Each computation examines every publisher.
 const stateEvery = 250 * time.Millisecond
 
-// WatchState returns a channel that receives LogAlone while the node has no neighbor, LogLoading while it knows of messages that it
-// lacks, and then LogComplete when it has caught up again. In between, readers lack what other peers publish. A value that was not
-// received is replaced by the next. The channel is closed when the context or the node ends.
+// WatchState returns a channel that reports changes of the node's LogState. It receives LogAlone when the node has no neighbor,
+// LogLoading when the node knows that it lacks messages, and LogComplete when the node has caught up again. Until LogComplete,
+// readers may lack messages from other peers.
+//
+// The channel holds only the latest state. It is closed when the context ends or the node stops.
 func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 	w := &stateWatcher{states: make(chan LogState, 1), told: LogComplete}
 	if err := n.shell.Call(ctx, func(time.Time) { n.states.add(w) }); err != nil {
@@ -36,22 +38,22 @@ func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 		case <-ctx.Done():
 		case <-n.shell.Done():
 		}
-		_ = n.shell.Call(context.Background(), func(time.Time) { n.states.remove(w) }) // a node that has stopped sends no more
+		_ = n.shell.Call(context.Background(), func(time.Time) { n.states.remove(w) }) // a stopped node sends no more states
 		close(w.states)
 	}()
 	return w.states
 }
 
-// stateWatch is the part of a node that serves the calls of WatchState. The loop owns its state.
+// stateWatch implements WatchState. The event loop owns its state.
 type stateWatch struct {
 	shell    *shell.Shell
-	watchers []*stateWatcher // one for each call
-	planned  bool            // a timer runs for the next look at the state
+	watchers []*stateWatcher // one for each call of WatchState
+	planned  bool            // the next check of the state is scheduled
 }
 
 type stateWatcher struct {
 	states chan LogState // holds the latest state that was not received yet
-	told   LogState      // the last state that was put there
+	told   LogState      // the last state that was sent on states
 }
 
 func (s *stateWatch) add(w *stateWatcher) {
@@ -63,13 +65,14 @@ func (s *stateWatch) remove(w *stateWatcher) {
 	s.watchers = slices.DeleteFunc(s.watchers, func(other *stateWatcher) bool { return other == w })
 }
 
-// lookAtState tells the watchers of a change, and plans the next look.
+// lookAtState notifies the watchers if the state has changed, and schedules the next check.
 func (s *stateWatch) lookAtState() {
 	if len(s.watchers) == 0 || s.shell.Leaving() {
 		return
 	}
 	account := s.shell.Mesh.Account()
-	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1 // that is no news after a start
+	// Loading without any known missing message is normal right after a start, so it is not reported.
+	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1
 	if !searching {
 		for _, w := range s.watchers {
 			w.tell(LogState(account.State))

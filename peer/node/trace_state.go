@@ -12,20 +12,20 @@ import (
 	"hearsay/peer/internal/tracing"
 )
 
-// InTraceOf returns a context that continues the trace of a message. It has the span that published the message, and the sender's
-// tracestate and baggage. Use it for the spans of the work on the message, and for what that work sends.
+// InTraceOf returns a context that continues the trace of m. The context carries the span that published m, and the sender's
+// tracestate and baggage. Use it as the parent of spans that process m, and to send the messages that result from m.
 func InTraceOf(ctx context.Context, m *Message) context.Context {
 	return tracing.Continue(ctx, publisherSpan(m), tracing.StateIn(m.Headers))
 }
 
-// traceState is the part of a node that turns a sender's tracestate and baggage into headers. Any goroutine may use it.
+// traceState adds a sender's tracestate and baggage to messages as headers. It is safe for concurrent use.
 type traceState struct {
 	sender  *sending.Sender
 	log     *slog.Logger
-	omitted atomic.Uint64 // how many such headers had no room in their messages
+	omitted atomic.Uint64 // the number of headers that did not fit into their messages
 }
 
-// add gives a post the headers for a state. A header that the sender has set remains.
+// add adds the tracestate and baggage in s to p as headers. It does not replace a header that the sender has set.
 func (t *traceState) add(p *Post, s tracing.State) {
 	if s.Tracestate != "" {
 		t.addHeader(p, Header{Key: tracing.StateHeader, Value: s.Tracestate})
@@ -35,7 +35,7 @@ func (t *traceState) add(p *Post, s tracing.State) {
 	}
 }
 
-// addHeader omits a header for which the message has no room: tracing must not cost a message, nor its key.
+// addHeader adds header to p if it fits. Tracing must never cause a message to be rejected or to lose its idempotency key.
 func (t *traceState) addHeader(p *Post, header Header) {
 	if slices.ContainsFunc(p.Headers, func(h Header) bool { return h.Key == header.Key }) {
 		return
@@ -46,7 +46,7 @@ func (t *traceState) addHeader(p *Post, header Header) {
 		p.Headers = larger.Headers
 		return
 	}
-	// The first is logged, the second, the fourth and so on, so that a sender cannot fill the log.
+	// Log only the 1st, 2nd, 4th, 8th and so on, so that a sender cannot flood the log.
 	if count := t.omitted.Add(1); bits.OnesCount64(count) == 1 {
 		t.log.Warn("a message is sent without a part of its trace context, since it has no topic or no room for the header: give it a topic, or shorten it",
 			"header", header.Key, "topic", p.Topic, "such_headers", count)

@@ -8,13 +8,13 @@ import (
 	"hearsay/peer/wire"
 )
 
-// singleLimiter is what package telemetry has beyond TraceLimiter.
+// singleLimiter has the optional methods that package telemetry implements in addition to TraceLimiter.
 type singleLimiter interface {
 	AdmitSingle(now time.Time, parent wire.Context, trace wire.TraceID) (notSampled string)
 	TracesRecords() bool
 }
 
-// tracerOf returns what decides for the outbox which messages are traced. The Telemetry may be nil.
+// tracerOf returns the functions with which the outbox decides which messages are traced. t may be nil.
 func tracerOf(t Telemetry) (tracer outbox.Tracer) {
 	if t == nil {
 		tracer.AdmitSingle = func(time.Time, wire.Context, wire.TraceID) string { return tracing.Off }

@@ -11,10 +11,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// ownTopics is how the topics of the peers' own transient messages begin.
+// ownTopics is the topic prefix of the internal transient messages that peers send to each other.
 const ownTopics = outbox.OwnTopics
 
-// TransientStatus counts transient messages since the start. They count nowhere in MessageStatus.
+// TransientStatus counts transient messages since the node started. MessageStatus does not include them.
 type TransientStatus struct {
 	Published     uint64 `json:"published"`      // Messages of this peer
 	Delivered     uint64 `json:"delivered"`      // Messages of others
@@ -33,14 +33,15 @@ func transientStatus(t *plumtree.Stats) TransientStatus {
 	}
 }
 
-// ownMessages reads the peers' own messages from the lane of transient ones.
+// ownMessages reads the internal messages under $hearsay/ from the log of transient messages.
 type ownMessages struct {
-	reader *journal.Reader // nil until the lane opens
-	read   []Message       // the buffer for what it reads
+	reader *journal.Reader // nil until the first transient message creates that log
+	read   []Message       // a reusable read buffer
 }
 
-// TimeLeft is how long a message that this node has delivered has until its time to live ends: 0 or less if that is over. It
-// counts by age, and no wall clock matters. For a message without a time to live it is the longest Duration.
+// TimeLeft returns the remaining time to live of a message that this node has delivered. The result is zero or negative if the
+// message has expired, and the maximum Duration if the message has no time to live. It is based on the message's age, so wall
+// clock differences do not affect it.
 func (n *Node) TimeLeft(m *Message) time.Duration { return timeLeft(m, n.shell.Clock) }
 
 func timeLeft(m *Message, clock *loop.Clock) time.Duration {
@@ -50,7 +51,7 @@ func timeLeft(m *Message, clock *loop.Clock) time.Duration {
 	return m.TimeLeft(clock.Now())
 }
 
-// tendTransient runs after each turn. It hands the peers' own messages to onTransient.
+// tendTransient passes new internal messages under $hearsay/ to onTransient. It runs in each turn of the event loop.
 func (v *services) tendTransient() {
 	t := &v.own
 	lane := v.shell.Mesh.Log().Lane()
@@ -59,7 +60,7 @@ func (v *services) tendTransient() {
 	}
 	if t.reader == nil {
 		reader := lane.Delivered(true)
-		own, _ := wire.ParseFilter(ownTopics + "#") // it is one
+		own, _ := wire.ParseFilter(ownTopics + "#") // cannot fail: the filter is a valid constant
 		lane.Select(&reader, []wire.Filter{own}, false)
 		t.reader = &reader
 	}

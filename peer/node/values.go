@@ -13,36 +13,40 @@ import (
 	"hearsay/peer/wire"
 )
 
-// MaxFilters is the most filters of one reader or one call of Values. Each costs a look at every message.
+// MaxFilters is the maximum number of filters for one reader or one call of Values. Every message is matched against each
+// filter.
 const MaxFilters = 64
 
 // ValueStatus counts kept values. [journal.ValueStats] has its fields.
 type ValueStatus = journal.ValueStats
 
-// ErrIncomplete is for a node that knows of values which it does not have. It comes with the cause.
+// ErrIncomplete means that the node knows that it lacks some kept values. It is wrapped with the cause.
 var ErrIncomplete = errors.New("this peer does not have all kept values")
 
-// loadPatience is how long a reader waits for values while none comes.
+// loadPatience is how long a reader waits for the values to load while no new value arrives.
 const loadPatience = 10 * time.Second
 
-// Snapshot is the kept values at one moment.
+// Snapshot holds the kept values at one point in time.
 type Snapshot struct {
-	// Values are sorted by topic. Each is the message that set it.
+	// Values has the message that set each value, sorted by topic.
 	Values []Message
-	// Alone says that the node had no neighbor, so that other peers may have newer values.
+	// Alone means that the node had no neighbor, so other peers may have newer values.
 	Alone bool
 }
 
-// Values returns the kept values whose topics match one of the filters, or all without a filter, sorted by topic. Each is the
-// message that set it. It is [Node.Snapshot] for a caller to which it does not matter whether the node is alone.
+// Values returns the kept values whose topics match any of the filters, sorted by topic. Without filters, it returns all
+// values. Each result is the message that set the value. Use [Node.Snapshot] if you also need to know whether the node had a
+// neighbor.
 func (n *Node) Values(ctx context.Context, filters ...string) ([]Message, error) {
 	snapshot, err := n.Snapshot(ctx, filters...)
 	return snapshot.Values, err
 }
 
-// Snapshot returns all kept values whose topics match one of the filters, or an error. A node that has just started first waits
-// until it has the values of its neighbors: a moment in a running mesh, and a second if it finds none. If none comes for ten
-// seconds, or the table has no room for them, the error is ErrIncomplete.
+// Snapshot returns all kept values whose topics match any of the filters. It never returns a partial result.
+//
+// A node that has just started first waits until it has loaded its neighbors' values. That is quick in a running mesh, and
+// takes a second if the node finds no neighbor. The error is ErrIncomplete if loading makes no progress for ten seconds, or if
+// the value table has no room for all values.
 func (n *Node) Snapshot(ctx context.Context, filters ...string) (Snapshot, error) {
 	return n.reading.snapshot(ctx, filters)
 }
@@ -54,7 +58,7 @@ func (r *reading) snapshot(ctx context.Context, filters []string) (Snapshot, err
 	}
 	var s Snapshot
 	err = r.withAllValues(ctx, func(time.Time) {
-		r.sender.Publish() // so that the caller finds what it has just set
+		r.sender.Publish() // include the values that the caller has just set
 		s = Snapshot{Values: r.shell.Mesh.Log().Values(parsed), Alone: r.shell.Mesh.ValueState() == journal.ValuesAlone}
 		if o := r.overlay; o != nil {
 			s.Values = o.Values(parsed, s.Values)
@@ -67,7 +71,7 @@ func (r *reading) snapshot(ctx context.Context, filters []string) (Snapshot, err
 	return s, nil
 }
 
-// withAllValues runs read on the loop, as soon as the table may be read.
+// withAllValues waits until the kept values have loaded, and then runs read on the event loop.
 func (r *reading) withAllValues(ctx context.Context, read func(now time.Time)) error {
 	if r.sendOnly {
 		return sending.ErrNoValues
@@ -116,7 +120,7 @@ func (r *reading) whenLoaded() chan struct{} {
 	return r.loaded
 }
 
-// tendValues runs in each turn, and wakes the callers that wait for the table.
+// tendValues wakes the callers of withAllValues once the values have loaded. It runs in each turn of the event loop.
 func (r *reading) tendValues() {
 	if r.loaded != nil && r.shell.Mesh.ValueState() != journal.ValuesLoading {
 		close(r.loaded)

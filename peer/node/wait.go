@@ -14,7 +14,8 @@ import (
 	"hearsay/peer/node/internal/transport"
 )
 
-// The pause between two looks of a wait doubles from the first to the longest. Most waits are over after one round trip.
+// The polling interval of a wait starts at waitPauseFirst, and doubles up to waitPauseLongest. Most waits end after one round
+// trip.
 const (
 	waitPauseFirst   = 5 * time.Millisecond
 	waitPauseLongest = stateEvery
@@ -22,49 +23,55 @@ const (
 
 var errNoLog = errors.New("a node with SendOnly keeps no log of other peers' messages: use Flush, or start it without SendOnly")
 
-// WaitForPeer returns once this node has a link to another peer, so that what it publishes is heard. The error is the
-// context's, or ErrClosed. Use errors.Is: a deadline comes with what keeps the node from a link, such as a missing key.
+// WaitForPeer waits until this node has a link to another peer, so that its messages reach the mesh. The error is the context's
+// error or ErrClosed. Use errors.Is: a timeout is wrapped with the reason why the node has no link, such as a missing key.
 func (n *Node) WaitForPeer(ctx context.Context) error { return n.monitor.WaitForLink(ctx) }
 
-// WaitOptions are those of [Node.WaitCaughtUp] and [Node.WaitHandedOver].
+// WaitOptions configure [Node.WaitCaughtUp] and [Node.WaitHandedOver].
 type WaitOptions struct {
-	// AllowAlone also ends WaitCaughtUp once the node has looked for other peers, and knows of none. It is for a site with one peer.
+	// AllowAlone lets WaitCaughtUp also succeed if the node has searched for other peers and knows of none. Use it at a site
+	// that has only one peer.
 	AllowAlone bool
-	// Progress is called at once, then a few times a second, and with Done at the end. It runs on the caller's goroutine, and may be nil.
+	// Progress, if not nil, is called when the wait begins, then a few times a second, and finally with Done set. It runs on
+	// the caller's goroutine.
 	Progress func(WaitProgress)
 }
 
-// WaitProgress says how far a wait has come.
+// WaitProgress describes the progress of [Node.WaitCaughtUp] or [Node.WaitHandedOver].
 type WaitProgress struct {
 	Done bool `json:"done"`
-	// Left is how many messages are known to be still to copy.
+	// Left is the number of messages that are known to still need copying.
 	Left uint64 `json:"left"`
-	// Holder is the name of the neighbor that takes over, in a wait for a handover. It is empty if there is none.
+	// Holder is the name of the neighbor that takes over the data in WaitHandedOver. It is empty if there is no such neighbor.
 	Holder string `json:"holder,omitempty"`
-	// Cause is why the wait goes on: copying, alone or files-lost; for a catch-up also disk-failing or values-overflowed; for a
-	// handover also no-disk, keeps-less, disk-behind or older-release. It is empty with Done.
+	// Cause is the reason why the wait continues, and is empty if Done is set. Both waits use copying, alone and files-lost.
+	// WaitCaughtUp also uses disk-failing and values-overflowed. WaitHandedOver also uses no-disk, keeps-less, disk-behind and
+	// older-release.
 	Cause string `json:"cause,omitempty"`
-	// Text says all that in words, and Remedy what to do if it lasts.
+	// Text describes the progress for a person. Remedy says what to do if the wait does not end.
 	Text   string `json:"text"`
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// WaitCaughtUp returns once this node has all messages and values that its neighbors had at the call, with Config.Data on its disk.
-// It cannot know of peers that are out of reach. If the node's limits keep only a part of a neighbor's log, the last progress says so.
-// The error is the context's, or ErrClosed. Use errors.Is: a deadline comes with the cause and the remedy.
+// WaitCaughtUp waits until this node has all messages and values that its neighbors had at the time of the call. With
+// Config.Data, they must also be on the node's disk. The wait cannot account for unreachable peers. If the node's retention
+// limits keep only part of a neighbor's log, the final WaitProgress says so.
+//
+// The error is the context's error or ErrClosed. Use errors.Is: a timeout is wrapped with the cause and the remedy.
 func (n *Node) WaitCaughtUp(ctx context.Context, options WaitOptions) error {
 	return n.waits.wait(ctx, options.Progress, func(now, since time.Time) WaitProgress {
 		return n.waits.catchUpProgress(now, since, options.AllowAlone)
 	})
 }
 
-// WaitHandedOver returns once one neighbor holds all messages and values that this node had at the call, on a disk if this node has
-// Config.Data. The node's machine can then be retired, if its senders had stopped before. The errors are those of [Node.WaitCaughtUp].
+// WaitHandedOver waits until one neighbor has all messages and values that this node had at the time of the call. If this node
+// has Config.Data, the neighbor must have them on disk. The node's machine can then be retired, provided that its publishers
+// stopped before the call. The errors are the same as for [Node.WaitCaughtUp].
 func (n *Node) WaitHandedOver(ctx context.Context, options WaitOptions) error {
 	return n.waits.wait(ctx, options.Progress, n.waits.handoverProgress)
 }
 
-// waits is the part of a node that waits until it has caught up or handed over, and says why that takes time. It keeps no state.
+// waits implements WaitCaughtUp and WaitHandedOver. It has no state of its own.
 type waits struct {
 	shell    *shell.Shell
 	sender   *sending.Sender
@@ -75,7 +82,7 @@ type waits struct {
 	sendOnly bool // Config.SendOnly
 }
 
-// wait calls look on the loop until that is done.
+// wait polls look on the event loop until it reports Done. It passes each result to report, which may be nil.
 func (w *waits) wait(ctx context.Context, report func(WaitProgress), look func(now, since time.Time) WaitProgress) error {
 	if w.sendOnly {
 		return errNoLog
@@ -84,7 +91,7 @@ func (w *waits) wait(ctx context.Context, report func(WaitProgress), look func(n
 	var last WaitProgress
 	poll := func(now time.Time) {
 		if since.IsZero() {
-			w.sender.Publish() // what the caller has just published counts
+			w.sender.Publish() // include the messages that the caller has just published
 			now = w.shell.Now()
 			since = now
 		}
@@ -110,7 +117,7 @@ func (w *waits) wait(ctx context.Context, report func(WaitProgress), look func(n
 	}
 }
 
-// waitError adds the last progress to a deadline.
+// waitError adds the text and the remedy of the last progress report to a timeout error.
 func waitError(ctx context.Context, err error, last *WaitProgress) error {
 	if errors.Is(err, ErrClosed) || last.Cause == "" {
 		return err

@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// causeCopying is the cause of a wait that needs only time.
+	// causeCopying is the WaitProgress.Cause when nothing is wrong, and the wait only needs more time.
 	causeCopying = "copying"
 	allowTime    = "allow more time; if it does not get on, check the links (`peer status`)"
 )
 
-// catchUpProgress is one look of WaitCaughtUp.
+// catchUpProgress returns the current progress of a WaitCaughtUp call that began at since.
 func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgress {
 	overflowed := w.shell.Mesh.ValueState() == journal.ValuesOverflowed
 	done := w.shell.Mesh.CaughtUp(now, since) && !overflowed
@@ -68,7 +68,7 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 	case account.Unoffered >= p.Left && p.Left > 0:
 		p.Text = fmt.Sprintf("no neighbor has %d older messages, and the peer waits for another that may", account.Unoffered)
 		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or without --data up to ten minutes"
-	case p.Left > 1: // 1 also stands for a number that is not known yet
+	case p.Left > 1: // 1 can also mean that the number is not known yet
 		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
 	case w.shell.Mesh.ValueState() == journal.ValuesLoading:
 		p.Text = "the peer is loading the kept values"
@@ -97,7 +97,7 @@ func explainShortfall(s *lack.Shortfall) string {
 	return text + ": to keep them, raise " + strings.Join(flags, " and ")
 }
 
-// handoverProgress is one look of WaitHandedOver.
+// handoverProgress returns the current progress of a WaitHandedOver call that began at since.
 func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
 	handover := w.shell.Mesh.HandOver(now, since)
 	p := WaitProgress{Done: handover.Done, Left: handover.Lacks}
@@ -143,7 +143,7 @@ func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
 	return p
 }
 
-// neighborNames lists the neighbors for a sentence.
+// neighborNames returns the neighbors' names, sorted and separated by commas.
 func (w *waits) neighborNames(now time.Time) string {
 	var names []string
 	for _, link := range w.shell.Mesh.Status(now).Links {
