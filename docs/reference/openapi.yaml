@@ -242,6 +242,7 @@ paths:
                               peer: {type: string}
                               label: {type: string}
                               shards: {type: array, items: {type: integer}, description: "Those in which it works. Without any it stands by"}
+                              job: {type: string, description: "The ID of the message that it has worked on for a second or longer"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}

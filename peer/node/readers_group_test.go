@@ -15,13 +15,17 @@ func (l *readerLAN) enter(n *testNode, options GroupOptions) *Worker {
 }
 
 // take returns once a member has so many messages.
-func (l *readerLAN) take(w *Worker, count int) {
+func (l *readerLAN) take(w *Worker, count int) (ids []string) {
 	l.t.Helper()
 	for count > 0 {
 		batch, err := w.Next(l.t.Context())
 		must(l.t, err)
 		count -= len(batch)
+		for i := range batch {
+			ids = append(ids, batch[i].ID())
+		}
 	}
+	return ids
 }
 
 func TestAGroupIsListedWithItsMembersUntilItIsRemoved(t *testing.T) {
@@ -33,12 +37,12 @@ func TestAGroupIsListedWithItsMembersUntilItIsRemoved(t *testing.T) {
 		for _, topic := range []string{"orders", "other", "orders", "orders"} {
 			l.post(there, Post{Topic: topic, Text: []byte("x")})
 		}
-		l.take(worker, 3)
+		ids := l.take(worker, 3)
 		must(l.t, worker.Confirm(1))
 		worker.NoteError("the printer is off")
 		l.wantReaders(there, Reader{
 			Name: "billing", Group: true, Shards: 1, Peer: second.Name(), Connected: true, Waiting: 2, LastError: "the printer is off", Failing: true,
-			Members: []GroupMember{{Peer: first.Name()}, {Peer: second.Name(), Label: "old", Shards: []int{0}}},
+			Members: []GroupMember{{Peer: first.Name()}, {Peer: second.Name(), Label: "old", Shards: []int{0}, Job: ids[1]}},
 		})
 		if lags := freshStatus(there).ReaderLags; len(lags) != 1 || lags[0].Kind != "group" || lags[0].LagMS == 0 {
 			l.t.Errorf("the status has %+v", lags)
