@@ -1,6 +1,6 @@
 package doctor
 
-// The causes of a bridge, in findings and in a peer's warnings.
+// These causes concern bridges. They appear in findings and in a running peer's warnings.
 const (
 	BridgeSettings Cause = "bridge-settings"
 	BridgeDown     Cause = "bridge-down"
@@ -10,15 +10,15 @@ const (
 	BridgeMissed   Cause = "bridge-missed"
 )
 
-// Bridge is what the doctor has seen of bridges. It is zero for a peer that has none, and is the far end of none.
+// Bridge is what the doctor has observed about bridges. It is zero if the peer has no bridge and is not the remote end of one.
 type Bridge struct {
-	Wanted bool   // the flags ask for one
+	Wanted bool   // the flags configure a bridge
 	Err    string // why a peer would not start with these flags and files
 
-	// Of a running peer.
+	// The following fields are set only if the peer is running.
 	State    string
 	Addr     string
-	Troubles []Finding // its warnings, without a level
+	Troubles []Finding // the running bridge's warnings; their Level is not set
 }
 
 func (v *view) bridge() (found []Finding) {

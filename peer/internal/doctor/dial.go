@@ -9,24 +9,25 @@ import (
 	"hearsay/peer/wire"
 )
 
-// How an address became known. The words are those of overlay.Event.By.
+// These constants say how an address became known. The values are the same as in overlay.Event.By.
 const (
 	ByAnnouncement = "announcement"
 	ByJoin         = "join"
 	ByReferral     = "referral"
-	ByLocal        = "local" // the doctor's own word: it runs on this machine
+	ByLocal        = "local" // used only by the doctor: the peer runs on this machine
 )
 
-// Dial is an attempt to shake hands with a peer.
+// Dial is an attempt to connect to a peer and complete the handshake.
 type Dial struct {
 	Name   string // empty if only the address is known
 	Addr   netip.AddrPort
 	By     string
-	Reason wire.Reason // why it failed; empty if it did not
-	Detail string      // the system's words, if it knew at once that there is no way
+	Reason wire.Reason // why the dial failed; empty if it succeeded
+	Detail string      // the operating system's error, if it reported immediately that the address is unreachable
 }
 
-// Refine tells another program from a peer with another key. Package keys refuses both with one reason.
+// Refine distinguishes a program that is not a peer from a peer with a different key. Package keys reports both with the same
+// reason.
 func Refine(reason wire.Reason, detail string) wire.Reason {
 	if reason == wire.ReasonKey && strings.Contains(detail, "it is not a peer") {
 		return wire.ReasonVerb
@@ -34,7 +35,7 @@ func Refine(reason wire.Reason, detail string) wire.Reason {
 	return reason
 }
 
-// subject begins a sentence with who was dialled, and why.
+// subject returns the start of a sentence that says which peer was dialled, and how its address became known.
 func (d *Dial) subject() string {
 	switch {
 	case d.By == ByJoin && d.Name != "":
@@ -47,7 +48,7 @@ func (d *Dial) subject() string {
 	return fmt.Sprintf("knows of %s at %s", cmp.Or(d.Name, "a peer"), d.Addr)
 }
 
-// explain says why a dial failed. Keyed tells whether the dialler has a key.
+// explain returns the finding for a failed dial. keyed is true if the dialling side has a key.
 func (d *Dial) explain(keyed bool) Finding {
 	who := d.subject()
 	switch d.Reason {
@@ -113,12 +114,12 @@ func keyRemedy(keyed bool) string {
 	return "if both belong to one mesh, name its key file with --key-file"
 }
 
-// Stranger is a peer that was heard, and with which no link is possible.
+// Stranger is a peer whose announcement was received, but whose key or protocol version makes a link impossible.
 type Stranger struct {
-	Name   string // empty for another version
+	Name   string // empty if the peer has another protocol version
 	Addr   netip.AddrPort
-	Reason wire.Reason // key or version
-	Detail string      // of a version: both numbers
+	Reason wire.Reason // wire.ReasonKey or wire.ReasonVersion
+	Detail string      // for a version mismatch, both version numbers
 }
 
 func (s *Stranger) explain(keyed bool) Finding {
@@ -134,7 +135,7 @@ func unresolved(err string) Finding {
 		"check its spelling and this machine's name servers, or put an address into --join")
 }
 
-// Moved is for a peer that wanted the first port, and has another.
+// Moved returns the finding for a peer that listens on another port because the default port was taken.
 func Moved(port uint16) Finding {
 	return warning(PortMoved, "TCP port %d is taken, so this peer's port is %d", wire.MinPort, port).withRemedy(
 		"name this machine as HOST:%d in the others' --join and open that port, or free port %d", port, wire.MinPort)

@@ -8,20 +8,21 @@ import (
 )
 
 const (
-	// evictionsWarned is how many evictions must repeat within evictionsWithin, spread over at least evictionsLast. Peers that
-	// start together displace each other too, but come to rest within seconds.
+	// A peer warns when there are evictionsWarned repeated evictions within evictionsWithin, spread over at least
+	// evictionsLast. Peers that start together also evict each other, but they settle within seconds.
 	evictionsWarned = 4
 	evictionsWithin = 2 * time.Minute
 	evictionsLast   = 10 * time.Second
-	// maxEvictions is how many are remembered. One more takes the place of the oldest.
+	// maxEvictions is how many evictions are remembered. At the limit, the oldest is dropped.
 	maxEvictions = 256
 )
 
-// Evictions notices peers that take each other's slot in turn. The zero value has seen none.
+// Evictions detects peers that keep evicting each other from a link slot. The zero value is ready to use.
 //
-// An eviction is the end of a link that made room for another peer. It repeats if a link to the same process ended so before.
+// An eviction is the closing of a link to make room for another peer. It counts as repeated if a link to the same process was
+// recently evicted too.
 type Evictions struct {
-	// Repeated counts the evictions that repeat.
+	// Repeated counts the repeated evictions.
 	Repeated uint64
 
 	recent []eviction // the oldest first
@@ -35,7 +36,7 @@ type eviction struct {
 	repeated bool
 }
 
-// Evicted notes a link that ended for the reason room. With out, this peer had dialled it.
+// Evicted records a link that was closed with the reason "room". out is true if this peer had dialled the link.
 func (e *Evictions) Evicted(now time.Time, peer wire.ID, name string, out bool) {
 	repeated := slices.ContainsFunc(e.recent, func(old eviction) bool { return old.peer == peer && now.Sub(old.at) < evictionsWithin })
 	if repeated {
@@ -47,7 +48,7 @@ func (e *Evictions) Evicted(now time.Time, peer wire.ID, name string, out bool) 
 	e.recent = append(e.recent, eviction{peer, name, out, now, repeated})
 }
 
-// Explain returns the finding, while evictions repeat.
+// Explain returns a finding and true if evictions are currently repeating.
 func (e *Evictions) Explain(now time.Time) (Finding, bool) {
 	var repeats []eviction
 	for _, old := range e.recent {

@@ -1,7 +1,7 @@
-// Package doctor says what is wrong between a peer and its mesh: observations go in, and findings with a remedy come out.
+// Package doctor diagnoses problems between a peer and its mesh. It turns observations into findings with remedies.
 //
-// It is pure. A running peer keeps a [Solitude] and a [Flaps] for its warnings. For `peer doctor`, package probe collects
-// [Observations], and [Judge] reads them. Both explain a failed dial in the same words.
+// The package is pure. A running peer uses a [Solitude] and a [Flaps] to produce its warnings. For `peer doctor`, package probe
+// collects [Observations], and [Judge] evaluates them. Both paths use the same text to explain a failed dial.
 package doctor
 
 import (
@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// Level says how bad a finding is.
+// Level is the severity of a finding.
 type Level string
 
 // The levels.
 const (
 	OK      Level = "ok"
-	Warning Level = "warning" // a peer works, or the check could not decide
+	Warning Level = "warning" // a peer works despite the finding, or the check was inconclusive
 	Problem Level = "problem"
 )
 
-// Cause is the stable word for a kind of trouble. docs/reference/troubleshooting.md lists them.
+// Cause is the stable code for a kind of problem. docs/reference/troubleshooting.md lists the codes.
 type Cause string
 
 // The causes.
@@ -92,7 +92,7 @@ func (f Finding) withRemedy(format string, args ...any) Finding {
 	return f
 }
 
-// maxListed is how many names a sentence lists. It counts the others.
+// maxListed is how many names a sentence lists. For the rest, it gives only their number.
 const maxListed = 5
 
 func list(names []string) string {

@@ -9,47 +9,49 @@ import (
 )
 
 const (
-	// flapLosses is how many links must break, one after the other. Two can be bad luck.
+	// flapLosses is how many links must break in a row before the peer warns. Two can be bad luck.
 	flapLosses = 3
-	// flapWithin is the longest time between two losses of a series. After so long without a loss, the warning ends.
+	// flapWithin is the longest time between two link losses of one series. The warning ends after this time without a loss.
 	flapWithin = time.Minute
-	// maxLosses is how many losses are remembered. One more takes the place of the oldest.
+	// maxLosses is how many link losses are remembered. At the limit, the oldest is dropped.
 	maxLosses = 64
 )
 
-// Loss is the end of a link.
+// Loss describes a link that has ended.
 type Loss struct {
 	Peer     wire.ID
 	Name     string
 	Addr     netip.AddrPort
 	Reason   wire.Reason
 	Up, Down time.Time
-	Missing  uint64 // messages that this peer knew of and lacked at that time
-	Received uint64 // messages that it had received since its start
+	Missing  uint64 // how many messages this peer knew of but lacked when the link ended
+	Received uint64 // how many messages this peer had received in total when the link ended
 }
 
-// Flaps notices links that come and go. The zero value has seen none.
+// Flaps detects flapping links, which repeatedly connect and break. The zero value is ready to use.
 //
-// A series is made of links of which each came up after the one before had broken, so neighbors that fail together are none.
-// Its links lead to one process, or else this peer has waited for messages all along and got none.
+// Lost links form a series only if each connected after the previous one had broken. So neighbors that fail at the same time
+// are not a series. In addition, either all links of the series lead to the same process, or this peer was waiting for messages
+// the whole time and received none.
 type Flaps struct {
 	losses []Loss // the oldest first
-	last   Loss   // of the newest series that was long enough
-	stuck  bool   // that series brought no message
+	last   Loss   // the last loss of the newest series that reached flapLosses
+	stuck  bool   // no message arrived during the series that ended with last
 }
 
-// Broke reports whether a link that ended for this reason counts: neither side chose to end it.
+// Broke reports whether the reason means that a link failed, rather than that one side closed it on purpose.
 func Broke(reason wire.Reason) bool {
 	return reason == wire.ReasonTimeout || reason == wire.ReasonSlow || reason == wire.ReasonReset || reason == wire.ReasonEOF
 }
 
-// Lost notes the end of a link.
+// Lost records that a link has ended.
 func (f *Flaps) Lost(l Loss) {
 	if !Broke(l.Reason) {
 		return
 	}
 	samePeer := f.series(l, func(earlier *Loss) bool { return earlier.Peer == l.Peer })
-	// Neighbors that are restarted one after the other end with eof or reset, and say nothing about our own path.
+	// Count only timeouts. A rolling restart of the neighbors ends links with eof or reset, and says nothing about this peer's
+	// network path.
 	silent := func(l *Loss) bool { return l.Reason == wire.ReasonTimeout && l.Missing > 0 }
 	stuck := silent(&l) && f.series(l, func(earlier *Loss) bool { return silent(earlier) && earlier.Received == l.Received })
 	if samePeer || stuck {
@@ -62,7 +64,7 @@ func (f *Flaps) Lost(l Loss) {
 	f.losses = append(f.losses, l)
 }
 
-// series reports whether next ends a long enough series of losses that match.
+// series reports whether next completes a series of at least flapLosses losses for which matches is true.
 func (f *Flaps) series(next Loss, matches func(*Loss) bool) bool {
 	length := 1
 	for _, earlier := range slices.Backward(f.losses) {
@@ -74,7 +76,7 @@ func (f *Flaps) series(next Loss, matches func(*Loss) bool) bool {
 	return length >= flapLosses
 }
 
-// Explain returns the finding, while links come and go.
+// Explain returns a finding and true if links are currently flapping.
 func (f *Flaps) Explain(now time.Time) (Finding, bool) {
 	l := &f.last
 	if l.Down.IsZero() || now.Sub(l.Down) >= flapWithin {

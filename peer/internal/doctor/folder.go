@@ -1,13 +1,13 @@
 package doctor
 
-// Medium is what holds a folder.
+// Medium is the kind of storage that holds a folder.
 type Medium int
 
 // The media.
 const (
-	OnDisk    Medium = iota // or it is not known
+	OnDisk    Medium = iota // also used if the medium is unknown
 	InMemory                // tmpfs, ramfs, or a block device in memory
-	OnOverlay               // as in a container without a volume, or on a system that is kept read-only
+	OnOverlay               // an overlay file system, as in a container without a volume or on a read-only system
 )
 
 // Folder is what is known of a data folder before a peer opens it.
@@ -15,16 +15,16 @@ type Folder struct {
 	Path   string
 	Medium Medium
 
-	MissingParent string   // the highest folder above it that does not exist
-	Unmounted     string   // a mount point at or above it, on which nothing is mounted
-	Siblings      []string // it has no messages, and these unused folders of other names have some
+	MissingParent string   // the highest parent folder that does not exist
+	Unmounted     string   // a mount point at or above the folder on which nothing is mounted
+	Siblings      []string // if the folder has no messages: unused folders of other peer names that have some
 
-	User, Owner  int // of this process, and of the folder
-	ForeignFiles int // how many files are closed to the user, or for root to the owner
-	ForeignUser  int // whose they are
+	User, Owner  int // the user ID of this process, and the user ID of the folder's owner
+	ForeignFiles int // how many files User cannot access; if User is root, how many Owner cannot access
+	ForeignUser  int // the owner of the ForeignFiles
 }
 
-// AtStart says why a peer that starts now may not keep the folder's promise.
+// AtStart returns the reasons why a peer that starts now might not store its messages durably in the folder.
 func (f *Folder) AtStart() []Finding {
 	found := f.findings()
 	if f.User == 0 && f.Owner != 0 {
@@ -61,7 +61,7 @@ func (f *Folder) findings() (found []Finding) {
 	return found
 }
 
-// Foreign is the finding for files of another user.
+// Foreign returns the finding for a data folder that contains another user's files.
 func (f *Folder) Foreign() Finding {
 	user := f.User
 	if user == 0 {
@@ -71,7 +71,8 @@ func (f *Folder) Foreign() Finding {
 		"give them back: sudo chown -R %d %s", user, shellWord(f.Path))
 }
 
-// folder judges the data folder. Root's own peer works among the files of any user, and the service is not root's.
+// folder checks the data folder. Another user's files are only a warning for a peer that runs as root, which can access them.
+// The system service does not run as root.
 func (v *view) folder() []Finding {
 	found := v.Folder.findings()
 	for i, f := range found {

@@ -8,27 +8,27 @@ import (
 )
 
 const (
-	// GuestAfter is how long a peer waits for a new neighbor to dial it back. The neighbor gives up after four seconds.
+	// GuestAfter is how long a peer waits for a new neighbor to dial it back. The neighbor's dial times out after four seconds.
 	GuestAfter = 5 * time.Second
-	// maxCallers is how many callers are remembered. A peer that so many have dialled is no guest.
+	// maxCallers is how many dialling peers are remembered. A peer that so many others have dialled is certainly reachable.
 	maxCallers = 256
 )
 
-// Callers are the peers that have dialled this one. The zero value has none.
+// Callers is the set of peers that have dialled this peer. The zero value is empty.
 //
-// Nobody tells a peer that it is a guest. But whoever accepts its link dials it back, unless it has dialled it before. So a
-// neighbor that has never called cannot do so.
+// A guest is a peer that others cannot dial. No message tells a peer that it is a guest. But a peer that accepts a link dials
+// back, unless it has dialled that peer before. So if a neighbor has never dialled this peer, it is unable to.
 type Callers struct{ ids map[wire.ID]bool }
 
-// Neighbor is the far side of a link.
+// Neighbor is the remote peer of a link.
 type Neighbor struct {
 	ID    wire.ID
 	Name  string
-	Local bool // it runs on this machine
+	Local bool // the neighbor runs on this machine
 	Age   time.Duration
 }
 
-// Called notes the HELLO of a peer that has dialled this one.
+// Called records the HELLO of a peer that has dialled this peer.
 func (c *Callers) Called(id wire.ID) {
 	if c.ids == nil {
 		c.ids = map[wire.ID]bool{}
@@ -38,8 +38,8 @@ func (c *Callers) Called(id wire.ID) {
 	}
 }
 
-// Explain reports whether the peer is a guest: none of its neighbors has dialled it. Those on this machine count only if
-// there are no others. The peer listens at port, and advertise is its setting.
+// Explain reports whether this peer is a guest, which means that none of its neighbors has dialled it. Neighbors on this
+// machine count only if there are no others. port is the peer's listening port, and advertise is the value of --advertise.
 func (c *Callers) Explain(neighbors []Neighbor, port uint16, advertise string) (f Finding, guest bool) {
 	remote := false
 	for _, n := range neighbors {

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Judge returns the findings, check by check.
+// Judge runs all checks on the observations, and returns the findings in the order of the checks.
 func Judge(o *Observations) (all []Finding) {
 	v := newView(o)
 	for _, check := range []struct {
@@ -39,11 +39,11 @@ func Judge(o *Observations) (all []Finding) {
 	return all
 }
 
-// view is the observations, with each peer once.
+// view is the observations, with the peers divided into reachable and unreachable ones.
 type view struct {
 	*Observations
-	reached []Peer // those that answered a dial
-	failed  []Peer // those that did so at none of their addresses
+	reached []Peer // the peers that answered a dial, each listed once
+	failed  []Peer // the peers that answered at none of their addresses
 }
 
 func newView(o *Observations) *view {
@@ -68,7 +68,8 @@ func newView(o *Observations) *view {
 
 func (v *view) keyed() bool { return len(v.Keys) > 0 }
 
-// isExamined reports whether p is the running peer that the doctor looks at. To reach that one says nothing of the mesh.
+// isExamined reports whether p is the running peer that the doctor is examining. Reaching that peer says nothing about the
+// mesh.
 func (v *view) isExamined(p Peer) bool {
 	return p.Local && v.Ports.Holder != "" && p.Addr.Port() == v.Ports.Held
 }
@@ -83,7 +84,7 @@ func (v *view) joinWorks() bool {
 	return slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.reached() && p.By == ByJoin && !p.Local })
 }
 
-// where returns the peers of which a condition holds.
+// where returns the peers for which holds returns true.
 func where(peers []Peer, holds func(Peer) bool) []Peer {
 	return slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return !holds(p) })
 }
@@ -96,7 +97,7 @@ func names(peers []Peer) string {
 	return list(all)
 }
 
-// mildIf makes a problem a warning where a peer works all the same.
+// mildIf lowers the finding to a warning if works is true, which means that a peer works despite the finding.
 func (f Finding) mildIf(works bool) Finding {
 	if works {
 		f.Level = Warning
@@ -104,7 +105,8 @@ func (f Finding) mildIf(works bool) Finding {
 	return f
 }
 
-// first keeps the first maxListed findings of each cause, and counts the others in the last that is kept.
+// first keeps the first maxListed findings of each cause. It appends the number of omitted findings to the last one that it
+// keeps.
 func first(findings []Finding) (kept []Finding) {
 	total, seen := map[Cause]int{}, map[Cause]int{}
 	for _, f := range findings {

@@ -22,20 +22,20 @@ func (v *view) dialBacks() []Finding {
 		return v.dialledBack(direct)
 	}
 	if a.Addr.Addr().IsLoopback() && v.Network.LocalOnly || a.Own && !a.Addr.Addr().IsLoopback() && a.Reached != No && len(remote) == 0 {
-		return nil // there is nobody to dial it
+		return nil // there is no remote peer that could dial the address
 	}
 	f := a.judge()
 	if f.Level != OK {
 		f.Text += instead(remote)
 	}
 	found := []Finding{f}
-	if a.Own { // then no forwarded port can make up for a closed one
+	if a.Own { // the address is this machine's, so no port forwarding can bypass a closed port
 		found = append(found, slices.DeleteFunc(v.dialledBack(remote), func(f Finding) bool { return f.Level != Problem })...)
 	}
 	return found
 }
 
-// judge is for an address that no other peer has dialled.
+// judge checks an advertised address that no other peer has dialled.
 func (a *Advertised) judge() Finding {
 	const correct = "correct --advertise, or leave its host out: then peers dial the address that this machine's connections come from"
 	const elsewhere = "while the peer runs here, run `peer doctor --join %s` on another machine"
@@ -63,7 +63,7 @@ func (a *Advertised) judge() Finding {
 	return warning(BadAdvertise, "TCP from here to the advertised address %s %s: it is wrong, or the router forwards it only from outside", a.Addr, how).withRemedy(elsewhere, a.Addr)
 }
 
-// instead ends a sentence with the address that peers have dialled in place of the advertised one.
+// instead returns the end of a sentence, which names the address that peers dialled instead of the advertised one.
 func instead(remote []Peer) string {
 	for _, outcome := range []struct {
 		result Result
@@ -77,7 +77,8 @@ func instead(remote []Peer) string {
 	return ""
 }
 
-// dialledBack judges the dial-backs of peers on other machines. It never names a port that the doctor has only borrowed.
+// dialledBack checks whether peers on other machines could dial back. Its findings never name a temporary port that only the
+// doctor used.
 func (v *view) dialledBack(remote []Peer) (found []Finding) {
 	if can := where(remote, func(p Peer) bool { return p.DialBack == Yes && !p.Doubtful }); len(can) > 0 {
 		f := good("%s can dial this machine on TCP port %d", names(can), can[0].BackPort)

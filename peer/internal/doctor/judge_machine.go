@@ -10,9 +10,11 @@ import (
 )
 
 const (
-	// fewInterfaces is how many interfaces Linux lets one socket join. Peers of the first release use no more.
+	// fewInterfaces is the number of interfaces on which Linux lets one socket join a multicast group. Peers of the first
+	// release use no more than that.
 	fewInterfaces = 20
-	// slowLookup is far more than a name server on the way takes, and less than the wait for a dead one.
+	// slowLookup is the time from which a DNS lookup counts as slow. A working name server is much faster, and the timeout for
+	// a dead one is longer.
 	slowLookup = 2 * time.Second
 )
 
@@ -40,7 +42,7 @@ func (v *view) interfaces() []Finding {
 		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
 			"check --interface and the cable; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").mildIf(v.joinWorks())}
 	}
-	// A bridge without ports has a carrier too. Only peers show which interface matters.
+	// A network bridge without ports also has a carrier. Only the peers that were found show which interfaces matter.
 	leading := slices.DeleteFunc(slices.Clone(live), func(i Interface) bool { return !v.hasPeers(i) })
 	others := slices.DeleteFunc(live, v.hasPeers)
 	var described []string
@@ -54,7 +56,7 @@ func (v *view) interfaces() []Finding {
 	return found
 }
 
-// hasPeers reports whether another machine on the network of an interface has a peer.
+// hasPeers reports whether a peer runs on another machine in the interface's subnet.
 func (v *view) hasPeers(i Interface) bool {
 	return slices.ContainsFunc(v.Peers, func(p Peer) bool { return !p.Local && i.Addr.Contains(p.Addr.Addr()) })
 }
@@ -92,7 +94,7 @@ func (v *view) ports() (found []Finding) {
 	default:
 		found = append(found, v.withHolder(Moved(p.Got)))
 	}
-	// A peer of another mesh on this machine is certain to be found only if it is heard.
+	// The doctor is sure to find a local peer of another mesh only if it receives that peer's announcements.
 	certain := v.Multicast.Echo && !v.Partial && p.Unsure == ""
 	peerHere := p.Holder != "" || slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.Local && p.reached() })
 	for _, s := range p.Services {
@@ -160,7 +162,7 @@ func (v *view) collector() (found []Finding) {
 	for _, w := range v.Collector.Warnings {
 		found = append(found, problem(CollectorSettings, "%s", w).withRemedy("correct that variable"))
 	}
-	// Signals that fared alike share a line.
+	// Signals with the same endpoint and the same outcome share one finding.
 	var groups []Export
 	for _, e := range v.Collector.Exports {
 		i := slices.IndexFunc(groups, func(g Export) bool { return g.Endpoint == e.Endpoint && (g.Err == "") == (e.Err == "") })

@@ -11,7 +11,7 @@ func (v *view) multicast() []Finding {
 	case m.OpenErr != "":
 		return []Finding{problem(PortTaken, "%s", m.OpenErr).withRemedy("stop the program that has UDP port %d, or give all peers another --group", port)}
 	case v.KeyErr != "" || v.Network.Err != "" || len(v.Network.Used) == 0:
-		return nil // another check has the cause
+		return nil // another check reports the cause
 	case m.SendErr != "":
 		return []Finding{problem(MulticastOut, "announcements cannot be sent: %s", m.SendErr).withRemedy(
 			"let UDP to %s out of this machine's firewall, or name peers with --join", m.Group).mildIf(v.joinWorks())}
@@ -33,7 +33,7 @@ func (v *view) multicast() []Finding {
 	return []Finding{good("%s works on this machine, and no other machine was heard", m.Group)}
 }
 
-// multicastOut judges the way out, where announcements come in.
+// multicastOut checks outgoing multicast. It is called if incoming announcements are known to arrive.
 func (v *view) multicastOut(announced, hearing []Peer) []Finding {
 	group := v.Multicast.Group
 	switch {
@@ -50,7 +50,8 @@ func (v *view) multicastOut(announced, hearing []Peer) []Finding {
 		"a peer works without answers, and finds others more slowly; otherwise "+remedy, group.Port())}
 }
 
-// multicastIn judges the way in, where announcements go out and none has come. At rest only the root announces itself.
+// multicastIn checks incoming multicast. It is called if outgoing announcements arrive but none was received. In an idle mesh
+// only the root sends announcements, so silence is a problem only if the root is among the given peers.
 func (v *view) multicastIn(hearing []Peer) []Finding {
 	group := v.Multicast.Group
 	root := slices.IndexFunc(hearing, func(p Peer) bool { return p.Root == p.ID })

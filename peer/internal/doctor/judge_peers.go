@@ -10,18 +10,19 @@ import (
 )
 
 const (
-	// clockWarning is an offset that shows in traces, and that a machine with NTP does not have.
+	// clockWarning is the clock offset from which the doctor warns. Such an offset is visible in traces, and does not occur
+	// with NTP.
 	clockWarning = time.Second
-	// ClockProblem is the age at which a keyed peer takes an announcement for a replay.
+	// ClockProblem is the clock offset from which a peer with a key treats announcements as replays.
 	ClockProblem = 30 * time.Second
 )
 
 func (v *view) dials() (found []Finding) {
 	for _, p := range v.failed {
 		if p.Reason == wire.ReasonKey || p.Reason == wire.ReasonVersion || p.Large == No {
-			continue // those have checks of their own
+			continue // other checks report these failures
 		}
-		// What others only name may be a guest of theirs, or have stopped just now.
+		// A peer that is known only by referral may be a guest that cannot be dialled, or may have just stopped.
 		found = append(found, p.explain(v.keyed()).mildIf(p.By == ByReferral))
 	}
 	found = first(found)
@@ -42,7 +43,8 @@ func (v *view) dials() (found []Finding) {
 	}
 	text := "no peer was found"
 	others := len(v.Peers) + len(v.Strangers)
-	if len(v.Peers) == 1 && v.Peers[0].Local && v.Peers[0].reached() { // probably the one that the doctor is asked about
+	// The only peer is probably the one that the doctor is examining.
+	if len(v.Peers) == 1 && v.Peers[0].Local && v.Peers[0].reached() {
 		text = "no other peer was found than the one on this machine"
 		others--
 	}
@@ -68,7 +70,8 @@ func (v *view) largeFrames() (found []Finding) {
 	return found
 }
 
-// mismatches explains the peers that cannot link for a reason, whether they were heard or dialled. Each address counts once.
+// mismatches returns findings for the peers that cannot link for the given reason, whether the doctor received their
+// announcements or dialled them. Each address is reported once.
 func (v *view) mismatches(reason wire.Reason, mild bool) (found []Finding) {
 	strangers := slices.DeleteFunc(slices.Clone(v.Strangers), func(s Stranger) bool { return s.Reason != reason })
 	for _, p := range where(v.failed, func(p Peer) bool { return p.Reason == reason }) {
@@ -89,7 +92,7 @@ func (v *view) keys() []Finding {
 	if v.KeyErr != "" {
 		return []Finding{problem(KeyFile, "%s", v.KeyErr).withRemedy("correct that, and run the doctor again: it has contacted no peer")}
 	}
-	// Two meshes may share a network for good.
+	// Two meshes with different keys may share a network on purpose.
 	found := v.mismatches(wire.ReasonKey, v.reachesOthers())
 	switch {
 	case len(found) > 0:

@@ -6,24 +6,24 @@ import (
 	"slices"
 )
 
-// MQTT is what the doctor has seen of the MQTT server. It is zero for a peer without one.
+// MQTT is what the doctor has observed about the MQTT server. It is zero for a peer without an MQTT server.
 type MQTT struct {
 	Err string // why a peer would not start with these flags and files
 
-	Doubts []Doubt // about files with which it would start
+	Doubts []Doubt // probable mistakes in files that do not prevent the start
 
-	// Of a running peer.
+	// The following fields are set only if the peer is running.
 	Listeners   []string
 	Connections int
 	Refused     map[string]uint64
 	Missed      uint64
 
-	// Of the flag's addresses, if none runs.
+	// If no peer is running, the following fields say which addresses of --mqtt are usable.
 	Free     []string
 	Unusable []Service
 }
 
-// Doubt is something that is probably not meant.
+// Doubt describes a setting that is probably a mistake.
 type Doubt struct{ Text, Remedy string }
 
 func (v *view) mqtt() (found []Finding) {

@@ -7,19 +7,19 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Observations are what one run of the doctor has seen. Errors are their texts, and empty if there was none.
+// Observations are the results of one run of the doctor. Errors are stored as text, which is empty if there was no error.
 type Observations struct {
-	System    string   // as runtime.GOOS
-	Keys      []string // fingerprints; none in an open mesh
-	KeyErr    string   // the key file cannot be used, so the mesh was not contacted
-	KeyClosed bool     // that is the service's key file, and only this user may not read it
+	System    string   // the value of runtime.GOOS
+	Keys      []string // the keys' fingerprints; empty in a mesh without keys
+	KeyErr    string   // why the key file cannot be used; if set, the mesh was not contacted
+	KeyClosed bool     // the only problem with the key file is that it is the service's, and this user may not read it
 	Network   Network
 	Multicast Multicast
 	Ports     Ports
 	Lookups   []Lookup
-	Servers   []string // this machine's name servers, in their order
+	Servers   []string // this machine's name servers, in the configured order
 	Peers     []Peer
-	Partial   bool // there are more peers than were visited
+	Partial   bool // the doctor knows of more peers than it has contacted
 	Strangers []Stranger
 	Collector Collector
 	MQTT      MQTT
@@ -27,21 +27,21 @@ type Observations struct {
 
 	Advertised Advertised
 	Paths      []Path
-	Folder     Folder // of --data
+	Folder     Folder // the folder given by --data
 	Settings   Settings
-	Mistyped   []string // a sentence for each variable
+	Mistyped   []string // one sentence for each environment variable whose name seems mistyped
 }
 
-// Network is this machine's interfaces.
+// Network describes this machine's network interfaces.
 type Network struct {
-	Online    bool        // one besides loopback has a carrier and an address
-	LocalOnly bool        // the flags keep the peer to this machine
-	Used      []Interface // for multicast, the most promising first
-	Left      int         // how many more there are than a peer joins
+	Online    bool        // some interface other than loopback has a carrier and an address
+	LocalOnly bool        // the flags restrict the peer to this machine
+	Used      []Interface // the interfaces used for multicast, the most promising first
+	Left      int         // how many further interfaces there are, on which a peer does not join the group
 	Err       string
 }
 
-// Interface is one on which a peer would announce itself.
+// Interface is a network interface on which a peer would announce itself.
 type Interface struct {
 	Name     string
 	Addr     netip.Prefix
@@ -50,52 +50,55 @@ type Interface struct {
 	Loopback bool
 }
 
-// Multicast is how the group fared.
+// Multicast is the result of the multicast test.
 type Multicast struct {
 	Group   netip.AddrPort // zero if multicast is off
 	OpenErr string
-	Asked   bool // the doctor announced itself. It does not among strangers alone, which would warn of it
+	// Asked is true if the doctor sent its own announcement. It sends none if it hears only incompatible peers, because they
+	// would log a warning about it.
+	Asked   bool
 	SendErr string
-	Echo    bool // its own announcement came back
-	Foreign bool // an announcement came from another machine
+	Echo    bool // the doctor received its own announcement
+	Foreign bool // the doctor received an announcement from another machine
 }
 
 // Ports are the TCP ports that a peer would listen on.
 type Ports struct {
-	Wanted   uint16 // for links
-	Fixed    bool   // by --listen; otherwise a peer takes the next free one
-	Got      uint16 // the doctor's own
-	Holder   string // the peer that runs on this machine, if one was found
-	Held     uint16 // its port
-	Unsure   string // why a peer that was not found may run here all the same
-	Err      string // --listen fails for another reason than a taken port
+	Wanted   uint16 // the port that a peer would try first for its links
+	Fixed    bool   // --listen fixes the port; otherwise a peer takes the next free one
+	Got      uint16 // the port on which the doctor itself listens
+	Holder   string // the name of the peer that runs on this machine, if one was found
+	Held     uint16 // the port of Holder
+	Unsure   string // why a peer may be running on this machine although none was found
+	Err      string // why --listen fails, if the reason is not that the port is taken
 	Services []Service
 }
 
-// Advertised is the address of --advertise, if that names a host, and what became of the doctor's own dial to it.
+// Advertised is the address from --advertise, if that flag names a host, and the result of the doctor's own dial to that
+// address.
 type Advertised struct {
 	Addr    netip.AddrPort
-	Own     bool        // it is an address of this machine
-	Near    bool        // it is on a network of this machine, so no router is in between
-	Reached Result      // it leads to the running peer, or to the doctor
+	Own     bool        // the address belongs to this machine
+	Near    bool        // the address is in one of this machine's subnets, so there is no router in between
+	Reached Result      // whether the address leads to the running peer or to the doctor
 	Reason  wire.Reason // why TCP did not connect
-	Detail  string      // the system's words, if it knew that there is no way
+	Detail  string      // the operating system's error, if it reported that the address is unreachable
 }
 
 // Path is a file or folder that a peer would write.
 type Path struct {
 	Flag, Path, Err string
-	Full            bool // its disk has no room left
+	Full            bool // the path's disk is full
 }
 
-// Service is a listener besides that for links, which cannot be opened.
+// Service is a listener of the peer, other than the one for links, that cannot be opened.
 type Service struct {
 	Flag  string
 	Taken bool
 	Err   string
 }
 
-// Lookup is the look-up of one name of the join list.
+// Lookup is the DNS lookup of one name in the join list.
 type Lookup struct {
 	Name  string
 	Took  time.Duration
@@ -116,36 +119,36 @@ const (
 // Peer is an address at which there should be a peer of this mesh.
 type Peer struct {
 	Dial
-	ID    wire.ID // empty until it is heard or answers
+	ID    wire.ID // empty until the peer's announcement or answer is received
 	Root  wire.ID
-	Local bool // it runs on this machine
-	Moved bool // it was found behind the port that the join list stands for
+	Local bool // the peer runs on this machine
+	Moved bool // the peer was found at a higher port than the one that the join list implies
 
-	Announced bool   // its multicast came
-	HearsUs   Result // our multicast reached it
+	Announced bool   // the doctor received the peer's multicast announcement
+	HearsUs   Result // whether the peer received the doctor's multicast announcement
 
-	Connect  time.Duration // how long TCP took
+	Connect  time.Duration // how long the TCP connection took to establish
 	DialBack Result
-	BackPort uint16         // the port that it was asked to dial
-	BackTo   netip.Addr     // our address as it sees it, if it says
-	NAT      bool           // that is no address of this machine
-	BackErr  wire.Reason    // why the dial-back failed, if it says
-	Doubtful bool           // the dial-back went to a port that the doctor has only borrowed
-	Large    Result         // large frames pass
-	Clock    *time.Duration // how far its clock is ahead of ours, if it says
+	BackPort uint16         // the port that the peer was asked to dial back
+	BackTo   netip.Addr     // this machine's address as the peer sees it, if the peer reports it
+	NAT      bool           // BackTo is not an address of this machine
+	BackErr  wire.Reason    // why the dial-back failed, if the peer reports it
+	Doubtful bool           // the dial-back went to a temporary port that only the doctor used
+	Large    Result         // whether large frames get through
+	Clock    *time.Duration // how far the peer's clock is ahead of this machine's; nil if the peer does not report its time
 
-	NamesAdvertised bool // it has dialled the running peer at the advertised address
+	NamesAdvertised bool // the peer has dialled the running local peer at the advertised address
 }
 
 func (p *Peer) reached() bool { return p.Reason == "" }
 
-// Collector is what became of an export of each signal that is on.
+// Collector holds the results of a test export of each enabled telemetry signal.
 type Collector struct {
-	Warnings []string // about the variables
+	Warnings []string // warnings about the telemetry environment variables
 	Exports  []Export
 }
 
-// Export is one signal's way to the collector.
+// Export is the result of exporting one signal to the collector.
 type Export struct {
 	Signal   string
 	Endpoint string

@@ -13,11 +13,12 @@ import (
 	"hearsay/peer/wire"
 )
 
-// The doctor asks a peer by a HELLO that makes no link, under the name Caller. Every peer answers with HELLO and CLOSE. One that
-// knows the name goes on after that, where a peer that happens to have this name no longer reads:
+// The doctor queries a peer with a HELLO that does not create a link, and uses the name Caller in it. Every peer answers with
+// HELLO and CLOSE. A peer that recognizes the name then sends more. That is safe, because a real peer that happens to have this
+// name stops reading after CLOSE. What follows depends on the HELLO's purpose:
 //
-//	purpose verify   it dials the HELLO's port back, and sends a Reply
-//	purpose probe    it sends Padding
+//	purpose verify   the peer dials back to the port in the HELLO, and sends a Reply
+//	purpose probe    the peer sends Padding
 
 // Caller is the doctor's name in its announcements and HELLO.
 const Caller = "(doctor)"
@@ -25,32 +26,32 @@ const Caller = "(doctor)"
 const (
 	// DialBackFor is how long a peer tries to dial the doctor back. A lost SYN is sent again after one second.
 	DialBackFor = 2 * time.Second
-	// PaddingBytes fill two jumbo frames.
+	// PaddingBytes is enough to fill two jumbo frames.
 	PaddingBytes = 20 << 10
-	// maxReply keeps a Reply within one small segment, so that it passes where large frames do not.
+	// maxReply keeps a Reply within one small TCP segment, so that it arrives even on a path that drops large frames.
 	maxReply = 1000
 )
 
-// Padding is PaddingBytes of valid frames that mean nothing.
+// Padding returns PaddingBytes of valid frames that have no effect.
 func Padding() []byte {
 	const frame = "PONG 1000000000\n"
 	return bytes.Repeat([]byte(frame), PaddingBytes/len(frame))
 }
 
-// Reply is what a peer tells the doctor:
+// Reply is a peer's report to the doctor. Its wire format is:
 //
 //	REPORT TIME ADDRESS REASON ID HEARD
 //	SHUFFLEREPLY CANDIDATE, once for each neighbor that fits
 type Reply struct {
-	Time      time.Time      // by the peer's clock; milliseconds since 1970 on the wire
-	Dialled   netip.AddrPort // where it dialled back: the doctor's address as the peer sees it
-	Reason    wire.Reason    // why TCP did not connect, or busy if it did not try; empty if it connected
-	Answered  wire.ID        // who said HELLO there, if anybody did
-	Heard     bool           // the doctor's announcement has reached it
+	Time      time.Time      // the peer's wall clock; sent as Unix milliseconds
+	Dialled   netip.AddrPort // the address that the peer dialled back, which is the doctor's address as the peer sees it
+	Reason    wire.Reason    // why TCP did not connect, or "busy" if the peer did not try; empty on success
+	Answered  wire.ID        // the ID in the HELLO that answered the dial-back, if there was one
+	Heard     bool           // the peer has received the doctor's announcement
 	Neighbors []wire.Candidate
 }
 
-// Append appends the reply as it is sent.
+// Append appends the reply in its wire format.
 func (r *Reply) Append(b []byte) []byte {
 	end := len(b) + maxReply
 	b = fmt.Appendf(b, "REPORT %d %s %s %s %t\n", r.Time.UnixMilli(), r.Dialled, cmp.Or(r.Reason, "-"), cmp.Or(r.Answered, "-"), r.Heard)

@@ -14,20 +14,20 @@ type Report struct {
 	Peers    []PeerReport `json:"peers"`
 }
 
-// PeerReport is what was found out about one peer. What is not known is left out.
+// PeerReport is what the doctor found out about one peer. Unknown fields are omitted.
 type PeerReport struct {
 	Name          string `json:"name,omitempty"`
 	ID            string `json:"id,omitempty"`
 	Addr          string `json:"addr"`
 	FoundBy       string `json:"found_by"`
-	Dial          string `json:"dial"` // ok, or the reason why it failed
+	Dial          string `json:"dial"` // "ok", or the reason why the dial failed
 	ConnectUS     int64  `json:"connect_us,omitempty"`
 	DialBack      Result `json:"dial_back,omitempty"`
 	LargeFrames   Result `json:"large_frames,omitempty"`
 	ClockOffsetMS *int64 `json:"clock_offset_ms,omitempty"`
 }
 
-// NewReport judges the observations.
+// NewReport evaluates the observations, and returns the report.
 func NewReport(o *Observations) Report {
 	r := Report{Findings: Judge(o), Peers: []PeerReport{}}
 	r.OK = r.Count(Problem) == 0
@@ -45,7 +45,7 @@ func NewReport(o *Observations) Report {
 	return r
 }
 
-// Count is how many findings have this level.
+// Count returns the number of findings with the given level.
 func (r *Report) Count(level Level) (n int) {
 	for _, f := range r.Findings {
 		if f.Level == level {
@@ -69,12 +69,13 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// Summary counts what is wrong.
+// Summary returns the numbers of problems and warnings as text.
 func (r *Report) Summary() string {
 	return count(r.Count(Problem), "problem", "problems") + ", " + count(r.Count(Warning), "warning", "warnings")
 }
 
-// printable keeps the words of a collector or a name server from steering the terminal.
+// printable replaces unprintable characters with spaces, so that text from a collector or a name server cannot control the
+// terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {

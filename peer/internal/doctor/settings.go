@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// Settings is the file from which the doctor has its variables.
+// Settings describes the file from which the doctor read its environment variables.
 type Settings struct {
 	File    string // empty if there is none
-	Service bool   // it is that of the system service, which runs as a user of its own
+	Service bool   // File belongs to the system service, which runs as its own user
 
-	// Why the service's file was not read.
-	OwnFlag string // this flag describes another peer
+	// The following fields say why the service's file was not read.
+	OwnFlag string // a flag that was given, and that shows that the user means a different peer
 	Err     string
 
-	Closed []string // what the service uses, and this user may not look at
-	Doubts []string // a sentence for each setting that is probably not used as it was meant
+	Closed []string // what the service uses but this user may not access
+	Doubts []string // one sentence for each setting that is probably a mistake
 }
 
 func (v *view) settings() (found []Finding) {
@@ -43,7 +43,7 @@ func (v *view) settings() (found []Finding) {
 
 var plainWord = regexp.MustCompile(`^[\w./@%+=:,][\w./@%+=:,-]*$`)
 
-// shellWord quotes a path for a command that is to be pasted.
+// shellWord quotes a path for a shell command that the user can paste.
 func shellWord(path string) string {
 	if strings.HasPrefix(path, "-") {
 		path = "./" + path

@@ -11,32 +11,33 @@ import (
 )
 
 const (
-	// evidenceFor is how long an observation counts. A peer without links repeats its dials every three seconds, and its
-	// announcements and look-ups every ten.
+	// evidenceFor is how long an observation remains valid. A peer without links repeats its dials every three seconds, and its
+	// announcements and DNS lookups every ten seconds.
 	evidenceFor = 30 * time.Second
-	// maxDials is how many failed dials are remembered. One more takes the place of the oldest.
+	// maxDials is how many failed dials are remembered. At the limit, the oldest is dropped.
 	maxDials = 32
 )
 
-// NoLink begins a warning of a running peer that says why it has no link.
+// NoLink is the prefix of the warning in which a running peer explains why it has no link.
 const NoLink = "this peer has no link: "
 
-// Setting is how a running peer looks for others.
+// Setting describes how a running peer discovers other peers.
 type Setting struct {
 	Keyed      bool
 	Join       bool
 	GroupPort  uint16   // 0 without multicast
-	Interfaces []string // on which it has joined the group
-	Deaf       bool     // it does not hear its own announcements
-	Offline    bool     // no interface but loopback can carry the group, and that is not by choice
-	MovedTo    uint16   // its TCP port, if it wanted the first one and that was taken
+	Interfaces []string // the interfaces on which the peer has joined the multicast group
+	Deaf       bool     // the peer does not receive its own announcements
+	Offline    bool     // only loopback can carry the multicast group, and the user did not choose that
+	MovedTo    uint16   // the peer's TCP port, if it had to use another one because the default port was taken
 }
 
-// Solitude is what a peer has seen of others, to say why it has no link. The zero value has seen nothing.
+// Solitude collects a peer's failed contacts with other peers, in order to explain why it has no link. The zero value is ready
+// to use.
 type Solitude struct {
 	dials     []seen[Dial] // the oldest first
 	strangers map[wire.Reason]seen[Stranger]
-	lookup    string // the error of the last look-up
+	lookup    string // the error of the last DNS lookup of the join list
 }
 
 type seen[T any] struct {
@@ -46,12 +47,12 @@ type seen[T any] struct {
 
 func (s seen[T]) fresh(now time.Time) bool { return now.Sub(s.at) < evidenceFor }
 
-// Dialled notes how a dial ended.
+// Dialled records the result of a dial.
 func (s *Solitude) Dialled(now time.Time, d Dial) {
 	s.dials = slices.DeleteFunc(s.dials, func(old seen[Dial]) bool { return old.what.Addr == d.Addr })
 	switch d.Reason {
 	case "", wire.ReasonSelf, wire.ReasonProbed, wire.ReasonDuplicate, wire.ReasonGoodbye:
-		return // nothing is wrong with the way there
+		return // the network path to that peer works
 	}
 	if len(s.dials) == maxDials {
 		s.dials = slices.Delete(s.dials, 0, 1)
@@ -59,7 +60,7 @@ func (s *Solitude) Dialled(now time.Time, d Dial) {
 	s.dials = append(s.dials, seen[Dial]{d, now})
 }
 
-// Heard notes the announcement of a stranger.
+// Heard records the announcement of a peer with an incompatible key or protocol version.
 func (s *Solitude) Heard(now time.Time, stranger Stranger) {
 	if s.strangers == nil {
 		s.strangers = map[wire.Reason]seen[Stranger]{}
@@ -67,7 +68,7 @@ func (s *Solitude) Heard(now time.Time, stranger Stranger) {
 	s.strangers[stranger.Reason] = seen[Stranger]{stranger, now}
 }
 
-// Resolved notes the result of a look-up of the join list.
+// Resolved records the result of a DNS lookup of the join list.
 func (s *Solitude) Resolved(err error) {
 	s.lookup = ""
 	if err != nil {
@@ -75,7 +76,8 @@ func (s *Solitude) Resolved(err error) {
 	}
 }
 
-// Explain returns one finding for each cause that it has seen. If it has seen no other peer, the cause is NobodyHeard.
+// Explain returns one finding for each cause that was observed. If there was no sign of any other peer, the cause is
+// NobodyHeard.
 func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 	var found []Finding
 	add := func(f Finding) {
@@ -109,7 +111,8 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 	return found
 }
 
-// freshDials are sorted by address, so that the same one stands for its cause each time.
+// freshDials returns the recent failed dials. They are sorted by address, so that each cause is always explained with the same
+// dial.
 func (s *Solitude) freshDials(now time.Time) (dials []Dial) {
 	for _, d := range s.dials {
 		if d.fresh(now) && !s.guessed(d.what) {
@@ -120,14 +123,14 @@ func (s *Solitude) freshDials(now time.Time) (dials []Dial) {
 	return dials
 }
 
-// guessed reports whether a dial only looked for a peer behind the first port of a host, and found none.
+// guessed reports whether a dial only probed a port after a host's default port, and found no peer there.
 func (s *Solitude) guessed(d Dial) bool {
 	first := netip.AddrPortFrom(d.Addr.Addr(), wire.MinPort)
 	return d.By == ByJoin && d.Reason == wire.ReasonRefused && d.Addr != first &&
 		slices.ContainsFunc(s.dials, func(other seen[Dial]) bool { return other.what.Addr == first })
 }
 
-// nobody is for a peer that has no sign of any other.
+// nobody returns the finding for a peer that has seen no sign of any other peer.
 func (set *Setting) nobody() Finding {
 	where := cmp.Or(list(set.Interfaces), "this network")
 	switch {
