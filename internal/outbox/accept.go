@@ -9,15 +9,15 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Why a message is not accepted.
+// These errors say why a message is not accepted.
 var (
 	ErrClosed   = errors.New("the node is closed")
 	ErrKeyUsed  = errors.New("the same id was given to another text, topic or header before, and that one stands: take a new id")
 	ErrReplaced = errors.New("the value has changed")
 
-	// ErrBusy has the caller try again once the loop has taken the lane's messages.
+	// ErrBusy means that the caller must try again after the event loop has taken the lane's messages.
 	ErrBusy = plumtree.ErrBusy
-	// ErrValue has the caller pass the post to the loop, for [Outbox.AcceptValue].
+	// ErrValue means that the caller must pass the post to the event loop, which calls [Outbox.AcceptValue].
 	ErrValue = errors.New("a value needs the event loop")
 )
 
@@ -32,19 +32,20 @@ type Receipt struct {
 	ID
 	Lane     Lane
 	Parent   wire.Context // the publisher's span, if it has one
-	Copies   int          // as the sender chose
+	Copies   int          // the number of copies that the sender asked for
 	Keyed    bool
-	Repeated bool // it answers the retry of a bulk post
+	Repeated bool // the receipt is for a retry of a bulk post
 
-	NotSampled string // why a single send is not traced; empty for any other message, and for a retry
+	NotSampled string // why a post with Single is not traced; empty for any other message, and for a retry
 }
 
-// AcceptText is Accept for a plain event of at most wire.MaxBody bytes. It is shared.
+// AcceptText is like Accept, for a plain event of at most wire.MaxBody bytes. It is shared: call it under the node's lock.
 func (o *Outbox) AcceptText(text []byte, parent wire.Context) (ID, error) {
 	return o.addPlain(Events, text, parent, "")
 }
 
-// Accept numbers a copy of a prepared post. The time matters only if that has a time to live or a key, or is a single send. It is shared.
+// Accept copies a prepared post into the queue, and assigns its ID. now is used only if the post has a time to live, a key, or
+// Single set. Accept is shared: call it under the node's lock.
 func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	if p.Key != "" {
 		return o.AcceptOnce(now, p, parent)
@@ -52,12 +53,14 @@ func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 	return o.accept(now, p, parent)
 }
 
-// AcceptOnce is Accept for a post whose key counts even if it is empty. It is shared.
+// AcceptOnce is like Accept, but deduplicates by the post's key even if the key is empty. It is shared: call it under the
+// node's lock.
 func (o *Outbox) AcceptOnce(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	return o.once(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
 }
 
-// AcceptOwn accepts a transient message of the peer itself, which has a topic. No flush waits for it. It is shared.
+// AcceptOwn accepts a transient message that the peer sends for itself. The message must have a topic. Flush does not wait for
+// it. AcceptOwn is shared: call it under the node's lock.
 func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace bool) (Receipt, error) {
 	p.Transient = true
 	if err := o.Prepare(&p); err != nil {
@@ -73,7 +76,7 @@ func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace 
 	return Receipt{ID: id, Lane: Transient, Parent: parent, NotSampled: o.noteTracing(now, &p, id, parent)}, nil
 }
 
-// UntraceOwn keeps the transient message that was just accepted out of the traces. It is shared.
+// UntraceOwn turns tracing off for the transient message that was just accepted. It is shared: call it under the node's lock.
 func (o *Outbox) UntraceOwn() { o.lanes[Transient].Untrace() }
 
 func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
@@ -93,7 +96,7 @@ func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 	return o.added(now, p, o.addHeaded(now, p, p.head(), parent), parent), nil
 }
 
-// admit says why a lane takes no message now.
+// admit returns an error if the lane cannot accept a message now.
 func (o *Outbox) admit(lane Lane) error {
 	switch {
 	case o.closed:
@@ -112,7 +115,7 @@ func (o *Outbox) addPlain(lane Lane, text []byte, parent wire.Context, key strin
 	if !q.LooksSealed(text) {
 		return q.Add(nil, text, parent, key), nil
 	}
-	// The caller has worked the seal out. An empty head keeps the text plain.
+	// The text starts with a valid seal, so readers would mistake it for a head. An empty head in front prevents that.
 	head := &wire.Head{}
 	if room := wire.MaxBody - len(wire.AppendHead(nil, head)); len(text) > room {
 		return ID{}, fmt.Errorf("%w: %d bytes, the limit is %d for one that begins with its own seal", plumtree.ErrTooLong, len(text), room)
@@ -129,14 +132,14 @@ func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent wire.
 	return id
 }
 
-// added is sent for a post that is no retry.
+// added returns the receipt for a newly queued post, and records how it is traced. It is not called for a retry.
 func (o *Outbox) added(now time.Time, p *Post, id ID, parent wire.Context) Receipt {
 	r := o.sent(p, id, parent)
 	r.NotSampled = o.noteTracing(now, p, id, parent)
 	return r
 }
 
-// sent notes that the message which was added last is a caller's, and returns its receipt.
+// sent records that the most recently queued message comes from a caller, so that Flush waits for it. It returns the receipt.
 func (o *Outbox) sent(p *Post, id ID, parent wire.Context) Receipt {
 	if p.Transient {
 		o.sentTransient = o.lanes[Transient].Accepted()

@@ -9,64 +9,65 @@ import (
 )
 
 const (
-	// maxBuffer is how many bytes of records may wait for the saver. What follows stays in the log, behind its cursor.
+	// maxBuffer is how many bytes of records may wait for the saver. Further messages stay in the log until the buffer has
+	// room.
 	maxBuffer = 1 << 20
-	// bufferShare of the log is the most that waits, too.
+	// bufferShare also limits the buffer to 1/bufferShare of the log's size.
 	bufferShare = 16
-	// maxSpans is how many spans of evicted messages are remembered. At the limit the two oldest become one, so callers get an error
-	// for the saved messages between them too.
+	// maxSpans is how many ranges of evicted messages are remembered. At the limit, the two oldest ranges are merged. Callers
+	// then also get an error for the saved messages between them.
 	maxSpans = 1024
 )
 
-// ErrEvicted is the answer about a message that will never be saved.
+// ErrEvicted is the error for a message that was evicted from the log before it was saved.
 var ErrEvicted = errors.New("messages left the log before the disk took them: mend the disk, or raise the limit of retained bytes")
 
-// Acks decides what is acknowledged. It buffers records for the saver, follows them until they are synced, and answers the
-// callers that wait for that.
+// Acks decides which messages are acknowledged. It buffers records for the saver, tracks them until they are synced, and
+// answers the callers that wait for the sync.
 type Acks struct {
 	buffer   []byte // records that the saver has not taken
 	spare    []byte // the buffer that the saver took last
-	maxBytes int    // at so many the buffer is full
+	maxBytes int    // the size at which the buffer is full
 	encoder  segment.Encoder
 
 	// Invariant: fed covers taken, and taken covers synced.
-	fed    progress // what is in the buffer, or was
-	taken  progress // what the saver has been given
-	synced progress // what would survive a power cut
+	fed    progress // how far records have been added to the buffer
+	taken  progress // how far records have been passed to the saver
+	synced progress // how far records would survive a power cut
 
-	waiters []waiter // in the order in which they came
+	waiters []waiter // in the order in which they started to wait
 	held    uint64   // the loop publishes nothing until the message with this count is synced
-	urged   bool     // the loop has begun to wait since the saver last took records
+	urged   bool     // the event loop has started to wait for a sync since the saver last took records
 	news    bool     // see TakeNews
 	evicted []Span   // the messages that will never be saved, sorted
 	err     error    // why the saver's last step failed
 	closed  error    // why nothing more will be saved
 }
 
-// progress is a place in the stream of records.
+// progress is an offset in the stream of records.
 type progress struct {
-	own     uint64 // the count of the last own message before it
-	records uint64 // how many records of any kind lie before it
+	own     uint64 // the count of this peer's last message before the offset
+	records uint64 // the number of records of any kind before the offset
 }
 
 func (p progress) covers(q progress) bool { return p.own >= q.own && p.records >= q.records }
 
 // Caller waits for an acknowledgement.
 type Caller interface {
-	// Answer is called once, with nil for an acknowledgement. It must not block, nor call the outbox.
+	// Answer is called once. A nil error is an acknowledgement. Answer must not block or call the outbox.
 	Answer(error)
 }
 
 type waiter struct {
 	until    progress
-	messages []Span // those that the caller asks about
+	messages []Span // the messages that the caller waits for
 	caller   Caller
 }
 
-// NewAcks returns the Acks for a log of so many bytes.
+// NewAcks returns the Acks for a log whose size limit is retainBytes.
 func NewAcks(retainBytes int) Acks { return Acks{maxBytes: min(maxBuffer, retainBytes/bufferShare)} }
 
-// Add copies a record to the buffer, even if that is full.
+// Add copies a record to the buffer, even if the buffer is full.
 func (a *Acks) Add(r *segment.Record) {
 	a.buffer = a.encoder.Append(a.buffer, r)
 	a.fed.records++
@@ -74,10 +75,10 @@ func (a *Acks) Add(r *segment.Record) {
 
 func (a *Acks) full() bool { return len(a.buffer) >= a.maxBytes }
 
-// cover notes that the own messages up to a count have been added.
+// cover records that this peer's messages up to the given count have been added to the buffer.
 func (a *Acks) cover(count uint64) { a.fed.own = max(a.fed.own, count) }
 
-// lose notes that own messages will never be added. They follow those of earlier calls.
+// lose records that a range of this peer's messages will never be saved. The range must come after those of earlier calls.
 func (a *Acks) lose(s Span) {
 	a.evicted = Append(a.evicted, s)
 	if len(a.evicted) > maxSpans {
@@ -88,14 +89,14 @@ func (a *Acks) lose(s Span) {
 
 func (a *Acks) anyEvicted(s Span) bool { return overlaps(a.evicted, s) }
 
-// Pending reports whether the saver should step: there is something to take, or the loop has begun to wait.
+// Pending reports whether the saver should run: there are records to take, or the event loop has started to wait for a sync.
 func (a *Acks) Pending() bool { return a.fed != a.taken || a.urged }
 
-// urge passes on the step that Wait or Hold has asked the loop for.
+// urge makes Pending return true if step is true. The event loop passes it the step result of Wait or Hold.
 func (a *Acks) urge(step bool) { a.urged = a.urged || step }
 
-// Take empties the buffer for a saver that is not full. The records are good until the next call. If the buffer was full, the
-// feeder may have more.
+// Take empties the buffer and returns its records for the saver, which must not be full. The records are valid until the next
+// call. If wasFull is true, the Feeder may have more records.
 func (a *Acks) Take() (records []byte, wasFull bool) {
 	records = a.buffer
 	wasFull = a.full()
@@ -106,7 +107,8 @@ func (a *Acks) Take() (records []byte, wasFull bool) {
 	return records, wasFull
 }
 
-// Awaited reports whether the saver's next step must sync, since a caller or the loop waits for what the saver has.
+// Awaited reports whether the saver's next step must sync, because a caller or the event loop waits for records that the saver
+// has taken.
 func (a *Acks) Awaited() bool {
 	if a.Holding() && a.held <= a.taken.own {
 		return true
@@ -114,7 +116,8 @@ func (a *Acks) Awaited() bool {
 	return slices.ContainsFunc(a.waiters, func(w waiter) bool { return a.taken.covers(w.until) })
 }
 
-// Settle takes the outcome of a step of the saver, which has been given all that was taken. It returns how many callers it has answered.
+// Settle processes the result of a step of the saver, and returns how many callers it has answered. The saver must have been
+// given all records that Take returned.
 func (a *Acks) Settle(s *segment.Saver, err error) (answered int) {
 	a.err = err
 	if s.Saved() == s.Added() {
@@ -128,8 +131,9 @@ func (a *Acks) Settle(s *segment.Saver, err error) (answered int) {
 	return before - len(a.waiters)
 }
 
-// Wait has a caller answered once some own messages are synced, with all before them, and all records that have been added. The
-// answer may come at once. Wait reports whether the saver should step now.
+// Wait registers a caller that waits for some of this peer's messages. The caller is answered once these messages, all earlier
+// ones, and all records added so far are synced. That may happen before Wait returns. Wait reports whether the saver should run
+// now.
 func (a *Acks) Wait(messages []Span, caller Caller) (step bool) {
 	w := waiter{progress{records: a.fed.records}, messages, caller}
 	for _, s := range messages {
@@ -142,7 +146,7 @@ func (a *Acks) Wait(messages []Span, caller Caller) (step bool) {
 	return a.fed.covers(w.until)
 }
 
-// answer answers a waiter if there is an answer, and reports whether there was.
+// answer answers a waiter if its outcome is known, and reports whether it did.
 func (a *Acks) answer(w waiter) bool {
 	switch done := a.synced.covers(w.until); {
 	case done && slices.ContainsFunc(w.messages, a.anyEvicted):
@@ -159,10 +163,11 @@ func (a *Acks) answer(w waiter) bool {
 	return true
 }
 
-// Waiters is how many callers wait.
+// Waiters returns the number of waiting callers.
 func (a *Acks) Waiters() int { return len(a.waiters) }
 
-// Gathered reports whether the next sync would answer so many callers, or no more can join it before it begins.
+// Gathered reports whether the saver can stop waiting for more callers to share the next sync. That is the case if the sync
+// would answer the given number of callers, or if no more callers can join it.
 func (a *Acks) Gathered(callers int) bool {
 	if a.Holding() || a.full() || a.err != nil {
 		return true
@@ -175,13 +180,13 @@ func (a *Acks) Gathered(callers int) bool {
 	return callers <= 0
 }
 
-// Cancel forgets a caller that waits no longer.
+// Cancel removes a caller that has stopped waiting.
 func (a *Acks) Cancel(caller Caller) {
 	a.waiters = slices.DeleteFunc(a.waiters, func(w waiter) bool { return w.caller == caller })
 }
 
-// Hold is Wait for the loop, which must not block. It reports whether the own messages up to a count are still on their way to a
-// disk that works, and whether the saver should step now.
+// Hold is a variant of Wait for the event loop, which must not block. hold is true if this peer's messages up to the given
+// count are not synced yet and the disk works. step is true if the saver should run now.
 func (a *Acks) Hold(count uint64) (hold, step bool) {
 	if a.synced.own >= count || a.err != nil {
 		return false, false
@@ -194,7 +199,7 @@ func (a *Acks) Hold(count uint64) (hold, step bool) {
 // Holding reports whether messages that the loop has held back are not synced yet.
 func (a *Acks) Holding() bool { return a.synced.own < a.held }
 
-// Close says that the saver has taken its last step. Callers that wait for more get the error, now and later.
+// Close records that the saver has stopped. All callers that wait for unsynced records, now or later, get the given error.
 func (a *Acks) Close(closed error) {
 	a.closed = closed
 	for _, w := range a.waiters {
@@ -203,13 +208,13 @@ func (a *Acks) Close(closed error) {
 	a.waiters = nil
 }
 
-// Err says why nothing is being saved; nil while the disk works.
+// Err returns the error that prevents saving, or nil while the disk works.
 func (a *Acks) Err() error { return a.err }
 
-// Synced is the count up to which each own message is synced or evicted.
+// Synced returns the count up to which every message of this peer is either synced or evicted.
 func (a *Acks) Synced() uint64 { return a.synced.own }
 
-// Acknowledged reports whether the own message with a count is synced.
+// Acknowledged reports whether this peer's message with the given count is synced.
 func (a *Acks) Acknowledged(count uint64) bool {
 	return count <= a.synced.own && !a.anyEvicted(Span{count, count})
 }

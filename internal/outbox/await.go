@@ -15,60 +15,62 @@ import (
 )
 
 const (
-	// Unsynced is the number of copies of a message that is acknowledged as soon as it is accepted. Zero is the default.
+	// Unsynced is the value of Copies for a message that is acknowledged as soon as it is accepted. Zero selects the default
+	// instead.
 	Unsynced = -1
-	// MaxCopies is what neighbors alone can give, since a peer opens three links.
+	// MaxCopies is the most copies that a sender can wait for. A peer opens three links, so its neighbors alone can provide
+	// that many.
 	MaxCopies = 3
-	// CopiesWithin is how long a caller waits for neighbors that make no progress. It outlasts the replacement of one that has
-	// failed in silence.
+	// CopiesWithin is how long a caller waits for neighbors that make no progress. It is longer than it takes to replace a
+	// neighbor that has failed silently.
 	CopiesWithin = 5 * time.Second
-	// CopiesLimit is how long it waits for those that do ("slow-copies"). A line that is always overloaded never catches up, and
-	// its senders must learn that. A minute carries 15 MB at 2 Mbit/s.
+	// CopiesLimit is how long a caller waits for neighbors that do make progress (the limit "slow-copies"). A link that is
+	// always overloaded never catches up, and its senders must find that out. In one minute, a 2 Mbit/s link carries 15 MB.
 	CopiesLimit = time.Minute
-	// reviewEvery is how often a wait beyond CopiesWithin is looked at.
+	// reviewEvery is how often a wait is checked once it has lasted longer than CopiesWithin.
 	reviewEvery = time.Second
 )
 
 var errSlowDisk = errors.New("the disk has not synced in time")
 
-// Shortfall is the answer to a caller whose messages have too few copies.
+// Shortfall is the error for a caller whose messages have too few copies.
 type Shortfall struct {
 	Have, Want int
-	Disk       error // why the peer's own disk is not among them
-	Gone       bool  // the messages have left the peer's log, so that it can give them to no further neighbor
-	Slow       bool  // the missing copies were still on their way at CopiesLimit
+	Disk       error // why the peer's own disk does not count as a copy
+	Gone       bool  // the messages have left the peer's log, so it cannot send them to another neighbor
+	Slow       bool  // the missing copies were still in flight when CopiesLimit ran out
 }
 
 func (s *Shortfall) Error() string { return fmt.Sprintf("%d of %d copies", s.Have, s.Want) }
 
-// Request is what a caller waits for.
+// Request describes the messages and the number of copies that a caller waits for.
 //
-// If it is Local, the driver first passes Spans to [Acks.Wait], which needs no turn of the loop. Otherwise, or if that fails,
-// the loop passes it to [Outbox.Await].
+// If Local is true, the node first passes Spans to [Acks.Wait], which does not need the event loop. If Local is false or that
+// wait fails, the event loop passes the request to [Outbox.Await].
 type Request struct {
 	Spans  []Span
 	Local  bool
 	Copies int
 
 	runs  []run
-	keyed bool   // no neighbor stands in for the peer's own disk, which alone stores keys
-	last  uint64 // the highest count
+	keyed bool   // a message has a key; only the peer's own disk stores keys, so no neighbor can replace it
+	last  uint64 // the highest count among the messages
 
 	caller Caller
-	until  time.Time // when the wait ends, unless the missing copies are on their way
-	limit  time.Time // when it ends in any case; zero if the caller has given up
-	own    *ticket   // nil without a disk
+	until  time.Time // when the wait ends, unless the missing copies are in flight
+	limit  time.Time // when the wait ends in any case; zero if the caller has cancelled it
+	own    *ticket   // the wait for the peer's own disk; nil without a disk
 	polls  []*replica.Poll
 }
 
-// run is the messages of a request that have one origin, and all between them.
+// run is the range from the first to the last message of one origin in a request.
 type run struct {
 	replica.Range
 	origin   wire.Origin
-	repeated bool // they are lines that an earlier import has published
+	repeated bool // the messages are lines that an earlier import already published
 }
 
-// CheckCopies says why a peer cannot wait for so many.
+// CheckCopies returns an error if a sender cannot wait for the given number of copies.
 func CheckCopies(copies int) error {
 	if copies < Unsynced || copies > MaxCopies {
 		return fmt.Errorf("%d copies cannot be waited for: the most are %d", copies, MaxCopies)
@@ -76,17 +78,18 @@ func CheckCopies(copies int) error {
 	return nil
 }
 
-// Copies is how many copies a sender's choice stands for. Any goroutine may call it.
+// Copies returns the number of copies that a sender's choice means, after applying the default. Any goroutine may call it.
 func (o *Outbox) Copies(chosen int) int { return cmp.Or(chosen, o.cfg.Copies, 1) }
 
-// Waits reports whether an acknowledgement takes more than the acceptance. Any goroutine may call it.
+// Waits reports whether a message with the chosen number of copies must wait for its acknowledgement after it is accepted. Any
+// goroutine may call it.
 func (o *Outbox) Waits(chosen int) bool {
 	copies := o.Copies(chosen)
 	return copies > 1 || copies == 1 && (o.cfg.Disk != nil || o.cfg.Visitor)
 }
 
-// Request returns what acknowledges some messages: the most that any of them asks for. It is nil if they are acknowledged
-// already. It is shared.
+// Request returns the Request that acknowledges the messages with the given receipts. It asks for the highest number of copies
+// among them. The result is nil if there is nothing to wait for. Request is shared: call it under the node's lock.
 func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 	r := new(Request)
 	for receipt := range receipts {
@@ -121,7 +124,8 @@ func (r *Request) include(m *Receipt) {
 	r.runs = append(r.runs, run{replica.Range{Publisher: journal.Publisher(m.Origin), First: m.Seq, Last: m.Seq}, m.Origin, m.Repeated})
 }
 
-// Await has a caller answered within CopiesLimit: with nil, a *Shortfall or a *DiskError. Tend follows in the same turn.
+// Await registers a caller that waits for r. Within CopiesLimit, the caller is answered with nil, a *Shortfall or a *DiskError.
+// The event loop must call Tend in the same turn.
 func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 	r.caller = caller
 	r.until = now.Add(CopiesWithin)
@@ -135,7 +139,8 @@ func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 		neighbors++
 	}
 	for _, x := range r.runs {
-		if x.repeated { // lines whose retention is over need no copies, or the import could never get past them
+		// Lines that have expired from the log need no copies. Otherwise a repeated import could never get past them.
+		if x.repeated {
 			x.First = max(x.First, replica.Oldest(o.core.Log(), x.Publisher))
 		}
 		if x.First <= x.Last {
@@ -145,13 +150,14 @@ func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 	o.requests = append(o.requests, r)
 }
 
-// Expire has the next Tend answer with the copies that there are.
+// Expire ends the wait: the next call of Tend answers the caller based on the copies that exist then.
 func (r *Request) Expire() {
 	r.until = time.Time{}
 	r.limit = time.Time{}
 }
 
-// Tend answers callers and neighbors. The loop calls it in each turn, before it asks the core for its effects.
+// Tend answers waiting callers, and the neighbors' queries for copies. The event loop calls it in each turn, before it collects
+// the core's effects.
 func (o *Outbox) Tend(now time.Time) {
 	o.serve(now)
 	if len(o.requests) == 0 {
@@ -204,7 +210,8 @@ func (o *Outbox) settle(now time.Time) {
 	})
 }
 
-// coming reports whether a request lacks copies of neighbors, and enough of those have made progress lately.
+// coming reports whether a request still lacks copies at neighbors, and enough neighbors have recently made progress to provide
+// them.
 func (o *Outbox) coming(now time.Time, r *Request) (coming bool) {
 	needed := r.Copies
 	if r.own == nil && !o.cfg.Visitor || r.own != nil && r.own.err == nil {
@@ -221,7 +228,7 @@ func (o *Outbox) coming(now time.Time, r *Request) (coming bool) {
 	return coming
 }
 
-// decide returns the answer to a request, if there is one yet. When it is late, there is.
+// decide returns the answer to a request, if it is known yet. If late is true, there is always an answer.
 func (o *Outbox) decide(r *Request, late bool) (decided bool, answer error) {
 	have := MaxCopies
 	for _, p := range r.polls {
@@ -229,7 +236,7 @@ func (o *Outbox) decide(r *Request, late bool) (decided bool, answer error) {
 	}
 	var diskErr error
 	switch {
-	case r.own == nil && o.cfg.Visitor: // its own copy is about to end
+	case r.own == nil && o.cfg.Visitor: // a short-lived peer's own copy does not count
 	case r.own == nil, r.own.done && r.own.err == nil:
 		have++
 	case r.own.done:

@@ -10,20 +10,20 @@ import (
 // Kind says how a message is published.
 type Kind uint8
 
-// The kinds. A head is sealed when its message is published, since only then is its ID final.
+// The kinds of message. A head is sealed only when its message is published, because the message's ID is not final before then.
 const (
-	Plain    Kind = iota // without a head
-	Headed               // with a topic, or with an empty head
-	Copy                 // of a kept value
-	Untraced             // with a topic: a message of the peer itself that no caller has caused
+	Plain    Kind = iota // the message has no head
+	Headed               // the message has a topic, or an empty head
+	Copy                 // the message republishes a kept value
+	Untraced             // the message has a topic, and the peer sends it for itself without a trace
 )
 
 // Message is an accepted message in a Batch.
 type Message struct {
-	from, to int          // its body, within the bodies of its batch
+	from, to int          // the range of the message's body in Batch.bodies
 	Parent   wire.Context // the publisher's span, if it has one
 	Kind     Kind
-	Accepted time.Duration // by the peer's clock, if it has a time to live; otherwise 0
+	Accepted time.Duration // when the message was accepted, since the peer's start; 0 unless it has a time to live
 
 	sampling sampling
 	copies   int8 // Post.Copies
@@ -33,21 +33,21 @@ type Message struct {
 // Batch is a series of accepted messages. It reuses its memory, so a message costs no allocation.
 type Batch struct {
 	messages []Message
-	bodies   []byte      // of the messages, side by side
-	keys     []queuedKey // of the messages that have one, until they are written ahead
+	bodies   []byte      // the messages' bodies, concatenated
+	keys     []queuedKey // the idempotency keys of the messages that have one; removed when they are written ahead
 }
 
 // queuedKey is the key of a message in a batch.
 type queuedKey struct {
-	index int // of the message
+	index int // the message's index in the batch
 	key   string
 }
 
-// Len is how many messages there are.
+// Len returns the number of messages.
 func (b *Batch) Len() int { return len(b.messages) }
 
-// makeRoom makes room for a message with a body of a size. It doubles the memory: append takes five times the final size of a
-// large batch on the way there, all of it new to the process.
+// makeRoom makes room for one more message with a body of the given size. It doubles the capacity. With append's slower growth,
+// a large batch would allocate five times its final size in total, all of it memory that is new to the process.
 func (b *Batch) makeRoom(size int) {
 	if cap(b.bodies)-len(b.bodies) < size {
 		b.bodies = slices.Grow(b.bodies, len(b.bodies)+size)
@@ -57,7 +57,7 @@ func (b *Batch) makeRoom(size int) {
 	}
 }
 
-// At returns a message and its body, which are good until the batch changes.
+// At returns message i and its body. Both are valid until the batch changes.
 func (b *Batch) At(i int) (*Message, []byte) {
 	m := &b.messages[i]
 	return m, b.bodies[m.from:m.to]

@@ -6,24 +6,26 @@ import (
 	"strings"
 )
 
-// The messages that bridges bring have keys too. Each bridge has an order of its own, so that the window of one whose line is down
-// outlasts the traffic of the others.
+// Messages that arrive over bridges have idempotency keys too. Each bridge has its own list of keys. So while one bridge is
+// down, traffic on the other bridges cannot evict the keys of its unacknowledged messages.
 
 const (
-	// maxBridgeKeys is how many keys all bridges share in equal parts: a window each for 256 of them. One has maxKeysOfBridge at
-	// most, which is three seconds at full speed. At the limit its oldest is forgotten.
+	// maxBridgeKeys is the total number of keys, which all bridges share equally. It is enough for a full send window at each
+	// of 256 bridges. One bridge gets at most maxKeysOfBridge, which is three seconds of traffic at full speed. At its limit, a
+	// bridge's oldest key is forgotten.
 	maxBridgeKeys   = 1 << 18
 	maxKeysOfBridge = 1 << 14
-	// maxBridges bounds the orders. Further bridges share one.
+	// maxBridges is how many bridges get their own list of keys. Further bridges share one list.
 	maxBridges = 2048
 
-	// bridgeMark begins such a key, and bridgeLen more bytes stand for its bridge.
+	// bridgeMark is the prefix of a bridge's key. The next bridgeLen bytes identify the bridge.
 	bridgeMark = "\x00>"
 	bridgeLen  = 8
 )
 
-// BridgeKey is the key of a post with Bulk that a bridge has brought. Readers do not see it. A repeat has the same bridge, first ID,
-// topic and text. Its headers may differ, since each peer of the first site has its own idea of the message's time.
+// BridgeKey returns the idempotency key for a message that arrived over a bridge. The post must have Bulk set. Readers do not
+// see the key. A duplicate has the same bridge, original ID, topic and payload. Its headers may differ, because each peer at
+// the original site calculates the message's time itself.
 func BridgeKey(bridge, firstID, topic string, text []byte) string {
 	ofBridge := sha256.Sum256([]byte(bridge))
 	ofText := sha256.Sum256(text)
@@ -35,7 +37,8 @@ func isBridgeKey(key string) bool {
 	return len(key) > len(bridgeMark)+bridgeLen && strings.HasPrefix(key, bridgeMark)
 }
 
-// bridgeOrder returns the order that a bridge's key belongs in. A new bridge takes its part from the others.
+// bridgeOrder returns the list that a bridge's key belongs in, and the list's limit. A new bridge reduces the limits of the
+// others.
 func (k *Keys) bridgeOrder(key string) (order *[]string, limit int) {
 	bridge := key[len(bridgeMark):][:bridgeLen]
 	if k.bridges[bridge] == nil && len(k.bridges) >= maxBridges {

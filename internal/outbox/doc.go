@@ -1,58 +1,66 @@
-// Package outbox has all rules for the peer's own messages, from their acceptance to their acknowledgement. The node drives it with
-// goroutines and locks, and the simulator without.
+// Package outbox implements the rules for a peer's own messages, from their acceptance to their acknowledgement. The node
+// drives the package with goroutines and locks. The simulator drives it without them.
 //
-// It is pure: no clock, files, goroutines or locks. It reaches the protocol through [Core], and leaves the files to package segment.
+// The package is pure: it uses no clock, files, goroutines or locks. It calls the protocol through [Core], and package segment
+// handles the files.
 //
 // # Terms
 //
-//	accepted      a message has its ID, and its publisher has returned
-//	published     it is in the log, from where links and readers take it
-//	synced        its record would survive a power cut
-//	acknowledged  a caller is told that it has the copies which it asked for
-//	evicted       it left the log before the disk took it, so it will never be synced
-//	count         a message's place among all that this run has accepted, from 1. Unlike its number, it goes on in a new epoch
+//	accepted      the message has its ID, and the publishing call has returned
+//	published     the message is in the log, from which links and readers read it
+//	synced        the message's record would survive a power cut
+//	acknowledged  the caller was notified that the message has the requested number of copies
+//	evicted       the message left the log before it was saved, so it will never be synced
+//	count         a message's index among all that this run has accepted, from 1. It does not restart in a new epoch
 //	key           an idempotency key, which the manual calls the sender's id
 //	write-ahead   a message is synced before it is published
 //
 // # Parts
 //
-// An [Outbox] has these, with a Queue for each [Lane].
+// An [Outbox] consists of the following parts. It has one Queue for each [Lane].
 //
-//	Keys    says whether a message is a retry
+//	Keys    detects whether a message is a retry
 //	Queue   numbers messages, and holds them until the event loop publishes them
 //	Feeder  takes records from the log, or ahead of it from the queue, and adds them to the Acks
-//	Acks    buffers records for the saver, learns what is synced, and answers the callers that wait
+//	Acks    buffers records for the saver, tracks what is synced, and answers the waiting callers
 //
-// A peer without a disk has only the first two. A peer that traces also decides here which messages are traced (sampling.go), and
-// how long their spans last (publish_span.go).
+// A peer without a disk has only Keys and Queue. If tracing is on, the outbox also decides which messages are traced
+// (sampling.go), and how long their spans last (publish_span.go).
+//
+// At a peer with a disk, a message takes one of two paths:
 //
 //	without a key   Queue ──> log ──> Feeder ──> Acks ──> saver
 //	with a key      Queue ──> Feeder ──> Acks ──> saver, and after the sync Queue ──> log
 //
 // # Drivers
 //
-// Methods that say that they are shared touch what both callers and the event loop use, so the node calls them under one lock.
-// All others belong to the loop. A caller does Prepare, Accept and perhaps Request. A turn of the loop does Take, Publish and
-// Tend, then the core's effects, then Save and EndFlushes.
+// Some methods are documented as "shared". They access state that both the publishers' goroutines and the event loop use, so
+// the node calls them under one lock. Only the event loop may call the other methods.
 //
-// The saver's driver repeats three calls: [Acks.Take] unless the saver is full, the saver's step with [Acks.Awaited], and [Acks.Settle].
+// A publisher calls Prepare, Accept and optionally Request. Each turn of the event loop calls Take, Publish and Tend, then
+// performs the core's effects, and then calls Save and EndFlushes.
+//
+// The code that drives the saver (the disk writer) repeats three calls: [Acks.Take] unless the saver is full, the saver's Step
+// with the result of [Acks.Awaited], and [Acks.Settle].
 //
 // # Rules
 //
-// The peer's own disk is a copy when the messages are synced, and all records that were added before the caller came. All callers
-// that wait at the same time share one sync. Package replica counts the neighbors' copies, which also stand in for a disk that fails.
-// A caller waits for them for [CopiesWithin] after their last progress, and for [CopiesLimit] in all.
+// The peer's own disk counts as one copy once the caller's messages are synced, along with all records that were added before
+// the caller started to wait. All callers that wait at the same time share one sync. Package replica counts the copies at
+// neighbors, which can also replace the copy on a failing disk. A caller waits for neighbors until they have made no progress
+// for [CopiesWithin], and at most for [CopiesLimit].
 //
-// If one message of a batch has a key, the whole batch is written ahead, after all messages before it. A disk that fails holds
-// nothing up: then the batch is added out of its turn, and published without its sync.
+// If one message of a batch has a key, the whole batch is written ahead, after all earlier messages. A failing disk blocks
+// nothing: the batch is then added out of order, and published without waiting for the sync.
 //
-// A disk that falls behind by the whole log loses messages. Their counts are remembered, and each caller that asks about one
-// of them gets [ErrEvicted], however late it comes. Other callers are not affected. What was written ahead cannot be lost so.
+// If the disk falls behind by the size of the whole log, messages are evicted before they are saved. The outbox remembers their
+// counts. Every caller that asks about such a message gets [ErrEvicted], no matter how much later it asks. Other callers are
+// not affected. Messages that were written ahead cannot be lost in this way.
 //
 // # Invariants
 //
 //   - Messages are published in the order of their counts.
 //   - While the disk works, no other peer has a message whose key this peer could forget in a power cut.
-//   - No caller is acknowledged with fewer copies than it asked for. At a peer with a disk, only synced ones count.
-//   - Of the callers that wait for this disk alone, none is answered before an earlier one that waits for no later message.
+//   - No caller gets an acknowledgement with fewer copies than it asked for. At a peer with a disk, only synced copies count.
+//   - Callers that wait only for this peer's disk are answered in order, unless the earlier caller waits for a later message.
 package outbox

@@ -2,17 +2,18 @@ package outbox
 
 import "slices"
 
-// maxEpochs is how many epochs of a run are remembered. A new one begins only when another peer forges this one's messages, and once
-// a second at most. At the limit the oldest is forgotten, so its messages are no longer acknowledged one by one.
+// maxEpochs is how many epochs of a run are remembered. A new epoch starts only when another peer forges this peer's messages,
+// and at most once a second. At the limit, the oldest epoch is forgotten, and callers can no longer wait for its individual
+// messages.
 const maxEpochs = 1024
 
-// epoch is the messages that were accepted under one origin.
+// epoch is the series of messages that were accepted under one origin.
 type epoch struct {
-	first  ID     // of the first of them
-	before uint64 // the count of the last message before them
+	first  ID     // the ID of the epoch's first message
+	before uint64 // the count of the last message before the epoch
 }
 
-// beginEpoch notes that the next message is the first of its origin.
+// beginEpoch records that the next message is the first of a new origin.
 func (q *Queue) beginEpoch() {
 	if len(q.epochs) == maxEpochs {
 		q.epochs = slices.Delete(q.epochs, 0, 1)
@@ -20,7 +21,7 @@ func (q *Queue) beginEpoch() {
 	q.epochs = append(q.epochs, epoch{q.next, q.accepted})
 }
 
-// Adopt notes that a message of an earlier run has been added to the Acks again, so that this run can acknowledge it.
+// Adopt records that a message from an earlier run has been added to the Acks again, so that this run can acknowledge it.
 func (q *Queue) Adopt(id ID) {
 	if q.adopted == nil {
 		q.adopted = map[ID]bool{}
@@ -28,9 +29,9 @@ func (q *Queue) Adopt(id ID) {
 	q.adopted[id] = true
 }
 
-// Count returns the count of a message that this run has accepted. That of an adopted message is 0.
+// Count returns the count of a message that this run has accepted. For a message that was passed to Adopt, the count is 0.
 func (q *Queue) Count(id ID) (count uint64, known bool) {
-	last := q.accepted // of the epoch
+	last := q.accepted // the count of the last message in epoch e
 	for _, e := range slices.Backward(q.epochs) {
 		if e.first.Origin == id.Origin && id.Seq >= e.first.Seq && id.Seq-e.first.Seq < last-e.before {
 			return e.before + 1 + id.Seq - e.first.Seq, true

@@ -8,46 +8,46 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Log is a cursor in the peer's log, before the records that the disk has yet to get.
+// Log is a cursor in the peer's log. It yields the records that have not been passed to the disk yet.
 type Log interface {
-	// Next fills r with the next record, if there is one. On its way there it passes the messages that have left the log.
+	// Next fills r with the next record, if there is one. It skips messages that have been evicted from the log.
 	Next(r *segment.Record) (passed Passed, ok bool)
 }
 
-// Passed is how far a cursor has come among the peer's own messages.
+// Passed is a cursor's progress through the peer's own messages.
 type Passed struct {
-	Own     uint64 // the count of the last own message that the cursor is past
-	Evicted uint64 // how many own messages it has passed because they had left the log
+	Own     uint64 // the count of this peer's last message that the cursor has passed
+	Evicted uint64 // how many of this peer's messages the cursor has skipped because they were evicted
 }
 
-// Publisher is the peer as the author of messages.
+// Publisher is the peer's state as a publisher of messages.
 type Publisher struct {
 	Name      string
-	Next      ID     // of the next message that is published
+	Next      ID     // the ID of the next message to be published
 	Published uint64 // the count of the last message that was published
 
 	Unshared time.Time // see segment.Record
 }
 
-// Feeder decides which records go to the disk, and in which order. It belongs to the event loop.
+// Feeder decides which records go to the disk, and in which order. Only the event loop may use it.
 type Feeder struct {
 	log           Log
 	passed        Passed
-	record        segment.Record // reused
-	lastPublished time.Time      // of the last own message that the cursor has yielded
+	record        segment.Record // reused to avoid allocations
+	lastPublished time.Time      // the publication time of this peer's last message that the cursor yielded
 
-	aheadID    ID     // of the last message that was written ahead in its turn
-	aheadCount uint64 // the count of that message
+	aheadID    ID     // the ID of the last message that was written ahead in order
+	aheadCount uint64 // the count of the message aheadID
 
-	// spared are the messages whose eviction costs no caller anything, since they were written ahead or are copies. They are sorted,
-	// and the cursor has yet to pass them.
+	// spared lists the messages whose eviction is not an error for any caller, because they were written ahead or only
+	// republish values. The list is sorted, and contains only messages that the cursor has not passed yet.
 	spared []Span
 }
 
 // NewFeeder returns the feeder of a run that begins now.
 func NewFeeder(log Log, now time.Time) Feeder { return Feeder{log: log, lastPublished: now} }
 
-// Feed gives a the records that are new in the log. It reports whether a had no room for all.
+// Feed adds the log's new records to the Acks. It reports whether the buffer became full, so that records may remain.
 func (f *Feeder) Feed(a *Acks, self wire.Origin) (more bool) {
 	r := &f.record
 	for !a.full() {
@@ -72,7 +72,7 @@ func (f *Feeder) Feed(a *Acks, self wire.Origin) (more bool) {
 	return a.full()
 }
 
-// evict tells a of messages that have left the log, except for those that are spared.
+// evict reports to the Acks the messages that were evicted from the log unsaved, except those in f.spared.
 func (f *Feeder) evict(a *Acks, gone Span) {
 	for _, spared := range from(f.spared, gone.First) {
 		if spared.First > gone.Last {
@@ -88,19 +88,19 @@ func (f *Feeder) evict(a *Acks, gone Span) {
 	}
 }
 
-// Copied notes that the message with a count is the copy of a value. No caller has sent it, so none gets an error if it is evicted,
-// unless the disk is behind by more than maxSpans series of copies.
+// Copied records that the message with the given count republishes a value. No caller sent it, so its eviction causes no error.
+// The exception is a disk that is behind by more than maxSpans ranges of such messages.
 func (f *Feeder) Copied(count uint64) {
 	if len(f.spared) < maxSpans {
 		f.spared = Append(f.spared, Span{count, count})
 	}
 }
 
-// WriteAhead gives a the messages that the loop has taken from q, before they are published. It reports false if earlier
-// messages must go first.
+// WriteAhead adds the messages in q.Taken to the Acks before they are published. It returns false if earlier messages must be
+// added first.
 //
-// A message with a key is synced before any other peer gets it. Otherwise it could reach a neighbor and miss this disk, and
-// after a power cut its retry would be a second message.
+// A message with a key is synced before any other peer gets it. Otherwise it could reach a neighbor but not this peer's disk.
+// After a power cut, the peer would then not know the key, and would publish a retry as a second message.
 func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bool {
 	f.Feed(a, self.Next.Origin)
 	inTurn := f.passed.Own == self.Published
@@ -128,7 +128,7 @@ func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bo
 	}
 	batch := Span{self.Published + 1, self.Published + uint64(q.Taken.Len())}
 	f.spared = Append(f.spared, batch)
-	if inTurn { // otherwise the cursor yields them again, in their turn
+	if inTurn { // otherwise the cursor yields the messages again later, in order
 		f.aheadID = ID{r.Origin, r.Seq}
 		f.aheadCount = batch.Last
 		a.cover(f.aheadCount)
@@ -136,5 +136,6 @@ func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bo
 	return true
 }
 
-// Ahead is the count of the last message that was written ahead in its turn. Until it is published, the loop asks [Acks.Hold].
+// Ahead returns the count of the last message that was written ahead in order. Until that message is published, the event loop
+// must check [Acks.Hold].
 func (f *Feeder) Ahead() uint64 { return f.aheadCount }

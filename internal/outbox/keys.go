@@ -15,25 +15,25 @@ import (
 const (
 	// maxKeys is how many keys are remembered. At the limit the oldest is forgotten.
 	maxKeys = 4096
-	// MaxBulkKeys is how many keys of imports are remembered besides. So an import does not push out the keys of other senders,
-	// and a peer that gets no import needs no memory for one.
+	// MaxBulkKeys is how many keys from imports are remembered, in addition to maxKeys. With a separate limit, an import cannot
+	// evict other senders' keys, and a peer that gets no imports needs no memory for them.
 	MaxBulkKeys = 1 << 17
-	// bulkPrefix marks such a key where it is stored.
+	// bulkPrefix is the prefix with which a key from an import is stored.
 	bulkPrefix = "\x00bulk:"
 )
 
-// KeyLimits are how many keys of senders, and how many of imports, are remembered.
+// KeyLimits returns how many keys of ordinary senders, and how many keys from imports, are remembered.
 func KeyLimits() [2]int { return [2]int{maxKeys, MaxBulkKeys} }
 
-// Keys remembers which message was accepted under each idempotency key, so that a retry makes no second message.
+// Keys remembers which message was accepted under each idempotency key, so that a retry does not create a duplicate.
 type Keys struct {
 	messages map[string]*keyed
-	order    []string             // the keys, the oldest first
-	bulk     []string             // likewise, those of imports
-	bridges  map[string]*[]string // likewise, those of each bridge
+	order    []string             // the keys of ordinary senders, oldest first
+	bulk     []string             // the keys from imports, oldest first
+	bridges  map[string]*[]string // the keys of each bridge, oldest first
 	seed     maphash.Seed
 
-	forgotten uint64 // keys of imports, in this run
+	forgotten uint64 // how many keys from imports were evicted in this run
 }
 
 // Fingerprint is the same for two messages if they have the same topic, headers and text, and both or neither set a value.
@@ -44,10 +44,10 @@ type keyed struct {
 	id          ID
 	parent      wire.Context
 	fingerprint Fingerprint
-	restored    *restored // nil unless it is an earlier run's, and this run has not saved it
+	restored    *restored // nil unless the message is from an earlier run and this run has not saved it again
 }
 
-// restored is what a retry does not bring of a record.
+// restored holds the parts of a saved record that a retry does not supply.
 type restored struct {
 	name, key, head   string
 	published, before int64 // in Unix nanoseconds
@@ -55,15 +55,16 @@ type restored struct {
 	local             bool
 }
 
-// Retry is the answer to a key that is known.
+// Retry is the result of looking up a known key.
 type Retry struct {
-	ID     ID           // of the message that has the key
-	Parent wire.Context // that message's publisher's span
+	ID     ID           // the ID of the message that was first accepted under the key
+	Parent wire.Context // the publisher's span of the message ID
 
-	// Conflict says that the key was given to another message.
+	// Conflict is true if the key was used for a different message.
 	Conflict bool
-	// Resave, if it is not nil, must go to [Acks.Add], and then its ID to [Queue.Adopt]. That an earlier run's record could be read
-	// does not prove that it is on the disk: after a failed sync the page cache may be alone in having it.
+	// Resave is a record from an earlier run that must be saved again, or nil. The caller must pass it to [Acks.Add], and then
+	// its ID to [Queue.Adopt]. That the record was readable at startup does not prove that it is on disk: after a failed sync,
+	// it may exist only in the page cache.
 	Resave *segment.Record
 }
 
@@ -72,8 +73,8 @@ func NewKeys(seed maphash.Seed) Keys {
 	return Keys{messages: map[string]*keyed{}, bridges: map[string]*[]string{}, seed: seed}
 }
 
-// Fingerprint hashes a message. Of the head's version it matters only whether there is one, since a retry would get another.
-// A retry may also come from another trace, so the headers of the trace context do not matter.
+// Fingerprint hashes a message. It uses only whether the head has a version, because a retry would get a different version. It
+// ignores the trace context headers, because a retry may belong to another trace.
 func (k *Keys) Fingerprint(head *wire.Head, text []byte) Fingerprint {
 	same := wire.Head{Topic: head.Topic, Headers: head.Headers, Version: min(head.Version, 1)}
 	if slices.ContainsFunc(head.Headers, isTraceState) {
@@ -84,7 +85,7 @@ func (k *Keys) Fingerprint(head *wire.Head, text []byte) Fingerprint {
 
 func isTraceState(h wire.Header) bool { return h.Key == "tracestate" || h.Key == "baggage" }
 
-// Retry looks a key up, for a message with that fingerprint and text.
+// Retry looks up a key. fingerprint and text describe the message that is now being sent with that key.
 func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Retry, known bool) {
 	m, known := k.messages[key]
 	if !known {
@@ -102,7 +103,7 @@ func (k *Keys) Retry(key string, fingerprint Fingerprint, text []byte) (retry Re
 	return retry, true
 }
 
-// Remember notes that a message was accepted under a new key, which is given as it is stored.
+// Remember records that a message was accepted under a new key. stored is the key in its stored form, including any prefix.
 func (k *Keys) Remember(stored string, fingerprint Fingerprint, id ID, parent wire.Context) {
 	key, order, limit := k.place(stored)
 	k.messages[key] = &keyed{id: id, parent: parent, fingerprint: fingerprint}
@@ -113,7 +114,7 @@ func (k *Keys) Remember(stored string, fingerprint Fingerprint, id ID, parent wi
 	k.trim(order, limit)
 }
 
-// place returns the key that a stored one stands for, and the order that it belongs in.
+// place converts a stored key to the sender's key. It also returns the list that the key belongs in, and that list's limit.
 func (k *Keys) place(stored string) (key string, order *[]string, limit int) {
 	key, bulk := strings.CutPrefix(stored, bulkPrefix)
 	switch {
@@ -126,8 +127,8 @@ func (k *Keys) place(stored string) (key string, order *[]string, limit int) {
 	return key, order, limit
 }
 
-// Restore remembers the key of a record that an earlier run has saved. All such calls come before any other. Their order says
-// nothing about age, since a crowded folder copies old records behind newer ones.
+// Restore remembers the key of a record that an earlier run has saved. Call it before any other method. The records need not be
+// in order of age, because a nearly full data folder copies old records after newer ones.
 func (k *Keys) Restore(r *segment.Record) {
 	if planted.On(planted.ForgetKeys) {
 		return
@@ -146,7 +147,7 @@ func (k *Keys) Restore(r *segment.Record) {
 	if at > 0 && isNewer((*order)[at-1]) {
 		at = sort.Search(at, func(i int) bool { return isNewer((*order)[i]) })
 	}
-	if at == 0 && len(*order) == limit { // it would be forgotten at once
+	if at == 0 && len(*order) == limit { // the key would be evicted immediately
 		delete(k.messages, key)
 		return
 	}
@@ -158,7 +159,7 @@ func (k *Keys) Restore(r *segment.Record) {
 	k.trim(order, limit)
 }
 
-// trim forgets the oldest keys of an order that is beyond its limit.
+// trim forgets the oldest keys of a list that exceeds its limit.
 func (k *Keys) trim(order *[]string, limit int) {
 	for len(*order) > limit {
 		delete(k.messages, (*order)[0])

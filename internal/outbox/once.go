@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/segment"
 )
 
-// once calls accept unless the post is a retry, and remembers its key.
+// once calls accept and remembers the post's key, unless the post is a retry.
 func (o *Outbox) once(now time.Time, p *Post, accept func() (Receipt, error)) (Receipt, error) {
 	head := p.head()
 	if p.Keep {
@@ -33,7 +33,7 @@ func (o *Outbox) once(now time.Time, p *Post, accept func() (Receipt, error)) (R
 	return r, err
 }
 
-// keyToSave is the key that the queue gets: none without a disk.
+// keyToSave returns the key to save with the message, or the empty string if the peer has no disk.
 func (o *Outbox) keyToSave(p *Post) string {
 	if o.cfg.Disk == nil {
 		return ""
@@ -41,7 +41,7 @@ func (o *Outbox) keyToSave(p *Post) string {
 	return p.storedKey()
 }
 
-// storedKey is the key as it is saved.
+// storedKey returns the post's key in the form in which it is saved.
 func (p *Post) storedKey() string {
 	if p.Bulk && p.Key != "" {
 		return bulkPrefix + p.Key
@@ -49,8 +49,8 @@ func (p *Post) storedKey() string {
 	return p.Key
 }
 
-// saveAgain saves the record of an earlier run's message that is being retried, if there is one. One that has expired is not
-// saved: if the clock has jumped, it would hide the copy that a neighbor gives back.
+// saveAgain saves the record of a retried message from an earlier run again. r may be nil. An expired record is not saved: if
+// the clock has jumped, that record would hide the copy that a neighbor sends back.
 func (o *Outbox) saveAgain(now time.Time, r *segment.Record) {
 	if r == nil {
 		return
@@ -66,5 +66,5 @@ func needsDisk(cause error) error {
 	return fmt.Errorf("a message with an id needs this peer's own disk: %w", cause)
 }
 
-// ForgottenBulkKeys is how many keys of imports have made room for later ones. It is shared.
+// ForgottenBulkKeys returns how many keys from imports were evicted by newer ones. It is shared: call it under the node's lock.
 func (o *Outbox) ForgottenBulkKeys() uint64 { return o.keys.forgotten }

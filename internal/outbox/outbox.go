@@ -8,12 +8,12 @@ import (
 	"hearsay/peer/wire"
 )
 
-// RetryEvery is how soon the driver tries again while the outbox is busy: short beside the time that a full link takes to drain,
-// long beside a turn.
+// RetryEvery is the retry interval while the outbox is busy. It is short compared with the time that a full link takes to
+// drain, and long compared with one turn of the event loop.
 const RetryEvery = time.Millisecond
 
-// Lane names one of the two queues. Transient messages have their own, so they never wait for the disk, and a flood of them
-// holds back no event.
+// Lane identifies one of the two queues. Transient messages have their own queue, so they never wait for the disk, and a flood
+// of them does not delay events.
 type Lane uint8
 
 // The lanes, and their number.
@@ -23,7 +23,7 @@ const (
 	Lanes
 )
 
-// Core is what the outbox uses of a mesh.Mesh, which imports this package.
+// Core is the part of mesh.Mesh that the outbox uses. It is an interface because package mesh imports this package.
 type Core interface {
 	Log() *journal.Log
 	Replicas() *replica.State
@@ -49,40 +49,41 @@ type Core interface {
 	Unsent() uint64
 }
 
-// Disk is the driver of the saver, with which the outbox shares the Acks.
+// Disk is the code that drives the saver. It shares the Acks with the outbox.
 type Disk interface {
-	// Borrow lends the Acks until Return.
+	// Borrow gives the caller exclusive access to the Acks until it calls Return.
 	Borrow() *Acks
-	// Return has the saver step soon, if [Acks.Pending].
+	// Return releases the Acks. If [Acks.Pending] is true, it makes the saver run soon.
 	Return()
 }
 
 // Config is what the outbox must know of its peer.
 type Config struct {
 	Name            string
-	LogBytes        [Lanes]int    // the limit of each lane's log
-	Retain          time.Duration // of the log of events; 0 is for ever
+	LogBytes        [Lanes]int    // the size limit of each lane's log
+	Retain          time.Duration // the retention time of the log of events; 0 means forever
 	TransientTopics []wire.Filter
-	Keys            Keys // with those that the data folder had
+	Keys            Keys // includes the keys that were restored from the data folder
 	Disk            Disk // nil without a data folder
-	Copies          int  // for senders that do not choose
-	Visitor         bool // the peer ends soon, so its copies do not count
+	Copies          int  // the number of copies for senders that do not choose one
+	Visitor         bool // the peer is short-lived, so it does not count as a copy
 	Tracer          Tracer
 }
 
-// Outbox has all rules for a peer's own messages. The package's comment says which methods are shared.
+// Outbox manages a peer's own messages. Methods that are documented as "shared" must be called under the node's lock. See the
+// package documentation.
 type Outbox struct {
 	cfg     Config
 	core    Core
 	started time.Time
 
-	// Shared with the callers.
+	// Both the publishers' goroutines and the event loop access these fields.
 	lanes         [Lanes]Queue
 	keys          Keys
 	sentTransient uint64 // the count of the last transient message that a caller has sent
 	closed        bool
 
-	// Of the loop alone.
+	// Only the event loop accesses these fields.
 	cursor   *Cursor // nil without a disk
 	feeder   Feeder
 	flushes  []flush
@@ -97,7 +98,7 @@ type Outbox struct {
 	}
 }
 
-// New returns the outbox of a core that has just been made, and restored if it has a disk.
+// New returns the outbox for a newly created core. If the peer has a disk, the core must already be restored from it.
 func New(cfg Config, core Core, now time.Time) *Outbox {
 	o := &Outbox{cfg: cfg, core: core, started: now, keys: cfg.Keys}
 	for lane := range Lanes {
@@ -111,8 +112,8 @@ func New(cfg Config, core Core, now time.Time) *Outbox {
 	return o
 }
 
-// Renumber follows the core into a new epoch. What waits is published in that too, although its receipts name the former one,
-// in which no peer would take it. It is shared.
+// Renumber switches the queues to the core's new epoch. Queued messages are published in the new epoch too, because no peer
+// would accept them in the old one. Their receipts still name the old epoch. Renumber is shared: call it under the node's lock.
 func (o *Outbox) Renumber() {
 	o.lanes[Events].Renumber(ID{o.core.Self(), o.core.Next()})
 	o.lanes[Transient].Renumber(ID{o.core.TransientSelf(), o.core.NextTransient()})

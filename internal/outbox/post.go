@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// OwnTopics is how the topics of the peers' own transient messages begin.
+	// OwnTopics is the topic prefix of the transient messages that peers send for themselves.
 	OwnTopics = "$hearsay/"
 	// MaxKey is the longest idempotency key, in bytes.
 	MaxKey = wire.MaxKey
 )
 
-// ErrBadPost is for options that cannot be, or contradict each other.
+// ErrBadPost is the error for options that are invalid or contradict each other.
 var ErrBadPost = errors.New("the message cannot be sent so")
 
-// Post is node.Post, which explains the fields. A pointer to one converts to the other.
+// Post has the same fields as node.Post, which documents them. A pointer to one type converts to a pointer to the other.
 type Post struct {
 	Topic     string
 	Headers   []wire.Header
@@ -38,7 +38,7 @@ type Post struct {
 	Single    bool
 }
 
-// Lane is the lane that a prepared post takes.
+// Lane returns the lane for a post that has been through Prepare.
 func (p *Post) Lane() Lane {
 	if p.Transient {
 		return Transient
@@ -46,7 +46,8 @@ func (p *Post) Lane() Lane {
 	return Events
 }
 
-// Prepare decides the kind of a post, and checks it. It reads only the Config, so any goroutine may call it at any time.
+// Prepare decides whether a post is transient or hidden, and validates it. It reads only the Config, so any goroutine may call
+// it at any time.
 func (o *Outbox) Prepare(p *Post) error {
 	matches := func(f wire.Filter) bool { return f.Match(p.Topic) }
 	if p.Key == "" && p.Copies <= 0 && slices.ContainsFunc(o.cfg.TransientTopics, matches) {
@@ -61,7 +62,7 @@ func (o *Outbox) Prepare(p *Post) error {
 	return p.Check()
 }
 
-// Check says why p would be refused, whatever the state of the peer.
+// Check returns an error if p is invalid, regardless of the peer's state.
 func (p *Post) Check() error {
 	if err := p.checkKind(); err != nil {
 		return err
@@ -107,7 +108,7 @@ func (p *Post) checkKind() error {
 	return nil
 }
 
-// CheckKey says why readers would not see the key of a post with a topic. The post is sent all the same.
+// CheckKey returns an error if readers would not see the key of a post that has a topic. Such a post is still sent.
 func (p *Post) CheckKey() error {
 	if p.Key == "" || p.Topic == "" || p.keyFits() {
 		return nil

@@ -7,23 +7,24 @@ import (
 	"hearsay/peer/plumtree"
 )
 
-// Waiting is how many messages of a lane the loop has yet to take. It is shared.
+// Waiting returns how many messages of a lane the event loop has not taken yet. It is shared: call it under the node's lock.
 func (o *Outbox) Waiting(lane Lane) int { return o.lanes[lane].Waiting() }
 
-// Take gives the loop the waiting messages of a lane, unless it still holds earlier ones. It reports whether the lane has
-// gained room. It is shared.
+// Take hands a lane's waiting messages to the event loop, unless the loop still holds earlier ones. It reports whether that has
+// freed room in the lane. Take is shared: call it under the node's lock.
 func (o *Outbox) Take(lane Lane) bool { return o.lanes[lane].Take() }
 
 // Holds reports whether the loop has taken messages of a lane that are not published yet.
 func (o *Outbox) Holds(lane Lane) bool { return o.lanes[lane].Taken.Len() > 0 }
 
-// Busy reports whether that is so in either lane.
+// Busy reports whether Holds is true for either lane.
 func (o *Outbox) Busy() bool { return o.Holds(Events) || o.Holds(Transient) }
 
-// Publish publishes the taken messages of a lane, in order, until the disk or the core is busy. It reports whether none is left.
+// Publish publishes the taken messages of a lane in order, until the disk or the core is busy. It reports whether all are
+// published.
 //
-// The driver reads its clock after Take, since the process may be frozen in between. With an earlier time, a peer that has
-// started meanwhile would take the messages for history.
+// The caller must read now from its clock after Take, because the process may be suspended at any point. With an earlier time,
+// a peer that has started in the meantime would mistake the messages for backfill.
 func (o *Outbox) Publish(now time.Time, lane Lane) (all bool) {
 	if o.spans.takenAt[lane].IsZero() && o.Holds(lane) {
 		o.spans.takenAt[lane] = now

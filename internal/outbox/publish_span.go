@@ -8,40 +8,40 @@ import (
 	"hearsay/peer/plumtree"
 )
 
-// maxOpenSpans is how many publish spans may wait for the acknowledgement of their messages ("open-spans"). A further one ends with its
-// publication. It is nearly three seconds of the default trace limit.
+// maxOpenSpans is how many publish spans may wait for their messages' acknowledgements (the limit "open-spans"). Beyond it, a
+// span ends when its message is published. The value is almost three seconds of messages at the default trace limit.
 const maxOpenSpans = 4096
 
-// publishSpans makes the span of a traced message last from when the loop takes the message until it is acknowledged. The core reports
-// only the instant of the publication.
+// publishSpans extends the trace span of a published message. The span starts when the event loop takes the message, and ends
+// when the message is acknowledged. The core itself reports only the instant of publication.
 type publishSpans struct {
 	takenAt [Lanes]time.Time   // when the loop first tried to publish the lane's batch; zero without a batch
-	begun   [Lanes][]spanStart // of the messages whose events the core has yet to report, in order
-	open    []openSpan         // in the order of their counts
+	begun   [Lanes][]spanStart // the span starts of messages whose events the core has not reported yet, in order
+	open    []openSpan         // sorted by message count
 
-	synced   uint64    // Acks.Synced as of the last review
-	reviewAt time.Time // when the open spans are reviewed even without a sync; zero for the next turn
-	cutShort uint64    // how many spans found no room among the open ones
+	synced   uint64    // the result of Acks.Synced at the last review
+	reviewAt time.Time // when to review the open spans even without a sync; zero means in the next turn
+	cutShort uint64    // how many spans ended early because maxOpenSpans was reached
 
-	out []plumtree.Event // the memory of the result of EndSpans
+	out []plumtree.Event // the reused buffer for the result of EndSpans
 }
 
 // spanStart is what is known of a span when its message is published.
 type spanStart struct {
 	at     time.Time
-	count  uint64 // of the message
+	count  uint64 // the message's count
 	copies int    // how many copies the sender waits for; 0 if it does not wait
 }
 
 // openSpan waits for the acknowledgement of its message.
 type openSpan struct {
-	event    plumtree.Event // it ends with the publication so far
+	event    plumtree.Event // the publication event; until the span ends, its End is the time of publication
 	count    uint64
 	local    bool // a sync of the peer's own disk acknowledges the message
-	answered bool // a request for the message has been answered
+	answered bool // a Request that includes the message has been answered
 }
 
-// beginSpan notes the start of the span of the message that is being published.
+// beginSpan records the start of the span for the message that is being published.
 func (o *Outbox) beginSpan(m *Message, lane Lane) {
 	start := spanStart{at: o.spans.takenAt[lane]}
 	copies := int(m.copies)
@@ -59,8 +59,8 @@ func (o *Outbox) HasSpans() bool {
 	return len(s.begun[Events])+len(s.begun[Transient])+len(s.open) > 0
 }
 
-// EndSpans returns the core's events, with the times of publications corrected. It holds back a publication whose sender waits, and
-// adds it to a later result. The result is good until the next call.
+// EndSpans returns the core's events, with corrected start and end times for publications. If a message's sender waits for an
+// acknowledgement, EndSpans holds the event back and returns it from a later call. The result is valid until the next call.
 func (o *Outbox) EndSpans(now time.Time, events []plumtree.Event) []plumtree.Event {
 	s := &o.spans
 	s.out = s.out[:0]
@@ -108,7 +108,7 @@ func (o *Outbox) openSpan(now time.Time, e plumtree.Event, start spanStart, sync
 	}
 }
 
-// reviewSpans ends the open spans that wait no longer.
+// reviewSpans ends the open spans whose messages are no longer awaited.
 func (o *Outbox) reviewSpans(now time.Time, synced uint64) {
 	s := &o.spans
 	s.synced = synced
@@ -120,7 +120,7 @@ func (o *Outbox) reviewSpans(now time.Time, synced uint64) {
 			span.event.End = now
 		case span.local, waited < CopiesWithin, o.isAwaited(span.count):
 			return false
-		default: // its sender has not asked for the acknowledgement after all
+		default: // the sender never asked for the acknowledgement, so the span ends at the publication
 		}
 		s.out = append(s.out, span.event)
 		return true
@@ -135,7 +135,7 @@ func (r *Request) covers(count uint64) bool {
 	return slices.ContainsFunc(r.Spans, func(s Span) bool { return s.First <= count && count <= s.Last })
 }
 
-// onAnswer has the next review end the spans of a request that is answered.
+// onAnswer marks the spans of an answered request, so that the next review ends them.
 func (s *publishSpans) onAnswer(r *Request) {
 	for _, messages := range r.Spans {
 		first, _ := slices.BinarySearchFunc(s.open, messages.First, func(span openSpan, count uint64) int { return cmp.Compare(span.count, count) })

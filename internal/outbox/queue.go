@@ -8,11 +8,12 @@ import (
 )
 
 const (
-	// maxWaiting and maxWaitingBytes bound what waits for the event loop. At the limit the queue is full, so a program that
-	// publishes faster than other peers can take is held back.
+	// maxWaiting and maxWaitingBytes limit the messages that wait for the event loop. At the limit the queue is full. This
+	// applies backpressure to a program that publishes faster than other peers can receive.
 	maxWaiting      = 4096
 	maxWaitingBytes = 1 << 20
-	// waitingShare of the log is the most that waits, too. It is published in one turn, and no link gets any of it before.
+	// waitingShare also limits the queue to 1/waitingShare of the log's size. The whole queue is published in one turn, before
+	// any link can send a part of it.
 	waitingShare = 16
 )
 
@@ -22,42 +23,42 @@ type ID struct {
 	Seq    uint64
 }
 
-// Queue is where accepted messages wait for the event loop, which takes all at once. They are numbered as they come, so that
-// no publisher waits for the loop to learn a number.
+// Queue holds accepted messages until the event loop takes them, which it does in one batch. Messages get their IDs when they
+// are added, so a publisher need not wait for the event loop to learn an ID.
 type Queue struct {
 	// Taken has the messages that the loop has taken and not yet published. Only the loop changes it, so the loop may use it
 	// while other goroutines add messages.
 	Taken Batch
 
 	waiting  Batch
-	bytes    int // what the waiting messages will take in the log
-	maxBytes int // at so many the queue is full
+	bytes    int // the size that the waiting messages will have in the log
+	maxBytes int // the size at which the queue is full
 
-	next      ID          // of the next message
+	next      ID          // the ID of the next message to be added
 	sealer    wire.Sealer // for the origin of next
 	accepted  uint64      // the count of the last message
 	lastValue uint64      // the count of the last message that sets a value
 
 	epochs  []epoch     // the oldest first
-	adopted map[ID]bool // messages of earlier runs that were saved again; no more than keys were restored
+	adopted map[ID]bool // messages from earlier runs that were saved again; at most one per restored key
 }
 
-// NewQueue returns a queue for a log of so many bytes. Call Renumber before the first message.
+// NewQueue returns a queue for a log whose size limit is retainBytes. Call Renumber before adding the first message.
 func NewQueue(retainBytes int) Queue {
 	return Queue{maxBytes: min(maxWaitingBytes, retainBytes/waitingShare)}
 }
 
-// Renumber says which ID the next message that is published will get. Those in the queue come first.
+// Renumber sets the ID of the next message to be published. The messages that are already queued get the first new IDs.
 func (q *Queue) Renumber(next ID) {
 	q.next = ID{next.Origin, next.Seq + uint64(q.Len())}
 	q.sealer = wire.NewSealer(next.Origin)
 	q.beginEpoch()
 }
 
-// Accepted is the count of the last message.
+// Accepted returns the count of the last accepted message.
 func (q *Queue) Accepted() uint64 { return q.accepted }
 
-// LastValue is the count of the last message that sets or deletes a value. Copies of values do not count.
+// LastValue returns the count of the last message that sets or deletes a value. Republished values are ignored.
 func (q *Queue) LastValue() uint64 { return q.lastValue }
 
 // Len is how many messages are accepted and not yet published.
@@ -69,10 +70,11 @@ func (q *Queue) Waiting() int { return q.waiting.Len() }
 // Full reports whether publishers must wait until the loop has taken the messages.
 func (q *Queue) Full() bool { return q.waiting.Len() >= maxWaiting || q.bytes >= q.maxBytes }
 
-// LooksSealed reports whether readers would take the start of text for a head, if it were the next message.
+// LooksSealed reports whether readers would mistake the start of text for a head, if text were the next message's body.
 func (q *Queue) LooksSealed(text []byte) bool { return q.sealer.HeadLen(text, q.next.Seq) > 0 }
 
-// Add accepts a copy of a message. A plain one has no head. A message with a key will be written ahead.
+// Add copies a message into the queue, and returns its ID. head is nil for a plain message. A message with a key will be
+// written ahead.
 func (q *Queue) Add(head *wire.Head, text []byte, parent wire.Context, key string) ID {
 	id := q.next
 	b := &q.waiting
@@ -93,17 +95,17 @@ func (q *Queue) Add(head *wire.Head, text []byte, parent wire.Context, key strin
 	return id
 }
 
-// Date notes when the last message was accepted.
+// Date sets the acceptance time of the most recently added message.
 func (q *Queue) Date(accepted time.Duration) { q.last().Accepted = accepted }
 
-// Untrace has the last message, which has a topic, published without a trace.
+// Untrace turns tracing off for the most recently added message, which must have a topic.
 func (q *Queue) Untrace() { q.last().Kind = Untraced }
 
 // last is the message that was added last. The loop must not have taken it.
 func (q *Queue) last() *Message { return &q.waiting.messages[q.waiting.Len()-1] }
 
-// AddCopy accepts the copy of a value that appendCopy appends, and reports whether there was one, and room for it. Copies may
-// overfill the queue by half: a program that keeps it full must not starve them.
+// AddCopy queues a republished value, whose body appendCopy appends. It returns false if no value is due or there is no room.
+// Republished values may exceed the queue's limit by half, so that a program that keeps the queue full cannot starve them.
 func (q *Queue) AddCopy(appendCopy func([]byte) ([]byte, bool)) (added bool) {
 	if q.bytes >= q.maxBytes+q.maxBytes/2 {
 		return false
@@ -125,7 +127,7 @@ func (q *Queue) push(m Message) {
 	q.bytes += m.to - m.from + segment.Overhead
 }
 
-// Take moves the waiting messages to Taken, if that is empty. It reports whether it has moved any.
+// Take moves the waiting messages to Taken, if Taken is empty. It reports whether it has moved any.
 func (q *Queue) Take() bool {
 	if q.Taken.Len() > 0 || q.waiting.Len() == 0 {
 		return false

@@ -7,17 +7,21 @@ import (
 	"hearsay/peer/wire"
 )
 
-// replyTopics is how the topics of answers begin. They are under OwnTopics, but a user's program sends them.
+// replyTopics is the topic prefix of replies to requests. These topics are under OwnTopics, although users' programs send the
+// replies.
 const replyTopics = OwnTopics + "reply/"
 
-// Tracer decides which of the peer's messages are traced. The zero value admits all but the peer's own records.
+// Tracer decides which of the peer's messages are traced. The zero value allows all messages except the peer's internal
+// records.
 type Tracer struct {
-	// Admit decides on a message that is published now, and that the sampler has chosen. It runs on the loop. Nil admits all.
+	// Admit decides whether to trace a message that is being published and that the sampler has chosen. It runs on the event
+	// loop. If it is nil, all such messages are traced.
 	Admit func(now time.Time) bool
-	// AdmitSingle decides on a single send that is accepted now, on the caller's goroutine. It returns why the message is not traced,
-	// or the empty string. With nil, a single send is like any other message.
+	// AdmitSingle decides whether to trace a single send (a post with Single) when the post is accepted. It runs on the
+	// caller's goroutine. It returns why the message is not traced, or the empty string. If it is nil, single sends are treated
+	// like other messages.
 	AdmitSingle func(now time.Time, parent wire.Context, trace wire.TraceID) (notSampled string)
-	// Records has the peer's own records traced like other messages.
+	// Records enables tracing for the peer's internal records.
 	Records bool
 }
 
@@ -26,13 +30,13 @@ type sampling uint8
 
 const (
 	byLimit sampling = iota // Tracer.Admit decides when the message is published
-	record                  // the message is a record of the peer itself, and no sender has asked for its trace
+	record                  // the message is an internal record of the peer, and no sender has asked to trace it
 	chosen                  // the message is a single send that is traced
 	refused                 // the message is a single send that is not traced
 )
 
-// noteTracing stores what the trace of the message that was added last depends on. It decides on a single send at once, so that the
-// receipt has the answer, and returns why that is not traced.
+// noteTracing stores the tracing options of the most recently added message. For a single send it decides immediately, so that
+// the receipt can include the decision. It returns why the single send is not traced, or the empty string.
 func (o *Outbox) noteTracing(now time.Time, p *Post, id ID, parent wire.Context) (notSampled string) {
 	m := o.lanes[p.Lane()].last()
 	m.copies = int8(p.Copies)
@@ -50,8 +54,8 @@ func (o *Outbox) noteTracing(now time.Time, p *Post, id ID, parent wire.Context)
 	return notSampled
 }
 
-// isRecord reports whether a message is the peer's own, and outside any recorded trace. An answer without a parent is from an MQTT
-// client, since the peer gives its own answers the request as their parent.
+// isRecord reports whether a message is internal to the peer and is not part of a sampled trace. A reply without a parent span
+// is not internal: it comes from an MQTT client, because the peer's own replies have the request as their parent.
 func isRecord(topic string, parent wire.Context) bool {
 	if !strings.HasPrefix(topic, OwnTopics) || parent.Sampled {
 		return false
@@ -59,7 +63,8 @@ func isRecord(topic string, parent wire.Context) bool {
 	return parent.Valid() || !strings.HasPrefix(topic, replyTopics)
 }
 
-// Admit has the last word on the trace of the message that is being published. A peer that traces gives it to its core.
+// Admit makes the final decision whether to trace the message that is being published. A peer with tracing passes this method
+// to its core.
 func (o *Outbox) Admit(now time.Time) bool {
 	m := o.publishing.message
 	switch {

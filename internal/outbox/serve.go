@@ -9,19 +9,19 @@ import (
 )
 
 const (
-	// longRunning is how long a peer without a disk must have run before its copies count, as for a flush.
+	// longRunning is how long a peer without a disk must have run before it counts as a copy. Flush uses the same threshold.
 	longRunning = time.Second
-	// maxPromises bounds the batches of answers that wait for the disk. At the limit questions wait in their links.
+	// maxPromises limits the batches of answers that wait for a sync. At the limit, the neighbors' queries stay queued.
 	maxPromises = 64
 )
 
-// promise is answers to neighbors that wait for a sync.
+// promise is a batch of answers to neighbors, which is sent once a sync has finished.
 type promise struct {
 	synced  *ticket
 	answers []replica.Answer
 }
 
-// serve tells the neighbors that ask which of their messages are safe here.
+// serve answers the neighbors' queries about which of their messages this peer has stored.
 func (o *Outbox) serve(now time.Time) {
 	o.keepPromises()
 	replicas := o.core.Replicas()
@@ -34,11 +34,11 @@ func (o *Outbox) serve(now time.Time) {
 		replicas.Decline()
 	case o.cfg.Disk == nil, planted.On(planted.HoldUnsynced):
 		send(replicas.Serve(now, o.core.Log()))
-	case len(o.promises) < maxPromises && !o.Save(): // the disk has been given all that is in the log
+	case len(o.promises) < maxPromises && !o.Save(): // every message in the log has been passed to the disk
 		if answers := replicas.Serve(now, o.core.Log()); len(answers) > 0 {
 			o.promises = append(o.promises, promise{o.cfg.Disk.Borrow().ticket(nil), answers})
 			o.cfg.Disk.Return()
-			o.keepPromises() // all may be synced already
+			o.keepPromises() // everything may be synced already
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Span is the own messages with the counts from First to Last. It is empty if Last is the lower.
+// Span is the range of this peer's messages with the counts from First to Last. It is empty if Last is less than First.
 type Span struct{ First, Last uint64 }
 
 // Append adds s to a list, and joins it with the list's last span if the two leave no gap.
@@ -17,13 +17,13 @@ func Append(list []Span, s Span) []Span {
 	return append(list, s)
 }
 
-// from returns the spans of a sorted list that end at a count or later.
+// from returns the spans of a sorted list that end at or after count.
 func from(sorted []Span, count uint64) []Span {
 	i, _ := slices.BinarySearchFunc(sorted, count, func(s Span, count uint64) int { return cmp.Compare(s.Last, count) })
 	return sorted[i:]
 }
 
-// overlaps reports whether a message of s is in a sorted list.
+// overlaps reports whether s overlaps any span of a sorted list.
 func overlaps(sorted []Span, s Span) bool {
 	rest := from(sorted, s.First)
 	return s.First <= s.Last && len(rest) > 0 && rest[0].First <= s.Last

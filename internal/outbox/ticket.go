@@ -2,7 +2,8 @@ package outbox
 
 import "slices"
 
-// ticket is the loop as a caller that waits for a sync. The loop reads it while it has borrowed the Acks.
+// ticket is a Caller with which the event loop waits for a sync without blocking. The loop may read a ticket only while it has
+// borrowed the Acks.
 type ticket struct {
 	acks *Acks
 	done bool
@@ -15,17 +16,18 @@ func (t *ticket) Answer(err error) {
 	t.acks.news = true
 }
 
-// ticket is Wait for the loop. Messages that are synced stay so, even if the disk has failed since.
+// ticket is a variant of Wait for the event loop. Messages that are already synced succeed, even if the disk has failed since.
 func (a *Acks) ticket(messages []Span) *ticket {
 	t := &ticket{acks: a}
-	unsynced := func(s Span) bool { return s.First == 0 || s.Last > a.synced.own || a.anyEvicted(s) } // 0 is of an earlier run
+	// A count of 0 means a message from an earlier run.
+	unsynced := func(s Span) bool { return s.First == 0 || s.Last > a.synced.own || a.anyEvicted(s) }
 	if t.done = len(messages) > 0 && !slices.ContainsFunc(messages, unsynced); !t.done {
 		a.urge(a.Wait(messages, t))
 	}
 	return t
 }
 
-// TakeNews reports whether a step has ended a wait of the loop, which then needs a turn.
+// TakeNews reports whether a ticket was answered since the last call. If so, the event loop must be woken.
 func (a *Acks) TakeNews() bool {
 	news := a.news
 	a.news = false

@@ -7,8 +7,9 @@ import (
 	"hearsay/peer/wire"
 )
 
-// AcceptValue is Accept for a post that sets a value. Its version comes from the table, so the loop calls it, right after it
-// has published what it can. After ErrBusy the loop tries again in RetryEvery. It is shared.
+// AcceptValue is like Accept, for a post that sets a value. The value's version depends on the table of values, so the event
+// loop calls AcceptValue right after it has published all that it can. After ErrBusy, the loop tries again in RetryEvery.
+// AcceptValue is shared: call it under the node's lock.
 func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	accept := func() (Receipt, error) {
 		head := p.head()
@@ -41,7 +42,8 @@ func (o *Outbox) version(now time.Time, p *Post, head *wire.Head) (uint64, error
 // Dater chooses the version of a value, and checks that the table has room. It may change the values of the head's headers.
 type Dater func(now time.Time, head *wire.Head) (uint64, error)
 
-// AcceptDated is AcceptValue for a post without a key, whose writer chooses the version. It is shared.
+// AcceptDated is like AcceptValue, for a post without a key whose version is chosen by date. It is shared: call it under the
+// node's lock.
 func (o *Outbox) AcceptDated(now time.Time, p *Post, parent wire.Context, date Dater) (Receipt, error) {
 	switch {
 	case o.closed:
@@ -62,14 +64,15 @@ func (o *Outbox) valueMustWait(p *Post) bool {
 	return o.Holds(p.Lane()) && (p.Transient || !o.valueMayQueue())
 }
 
-// valueMayQueue reports whether a value may be queued behind messages that wait for the disk. With steady traffic some always
-// do. Its version is right as long as no other value is among them.
+// valueMayQueue reports whether a value may be queued behind messages that wait for the disk. Under steady traffic, there are
+// always such messages. The value's version is correct as long as none of those messages sets a value.
 func (o *Outbox) valueMayQueue() bool {
 	q := &o.lanes[Events]
 	return o.cfg.Disk != nil && !q.Full() && q.LastValue() <= o.core.Published()
 }
 
-// followingVersion is the version of a value that beats the one which p replaces, and loses to any that was set later elsewhere.
+// followingVersion returns the version for a post with Replaces. That version beats the replaced value, and loses to any value
+// that another peer has set later.
 func (o *Outbox) followingVersion(p *Post) (uint64, error) {
 	if o.Busy() { // the table may lack values that were accepted
 		return 0, ErrBusy
@@ -81,7 +84,7 @@ func (o *Outbox) followingVersion(p *Post) (uint64, error) {
 	return min(v.Version+1, wire.MaxVersion), nil
 }
 
-// AcceptCopies accepts the copies of values that are due, as far as the queue takes them. The loop calls it. It is shared.
+// AcceptCopies queues the values that are due for republishing, as many as fit. The event loop calls it, under the node's lock.
 func (o *Outbox) AcceptCopies() (some bool) {
 	for !o.closed && o.lanes[Events].AddCopy(o.core.AppendCopy) {
 		some = true

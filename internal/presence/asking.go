@@ -7,20 +7,23 @@ import (
 )
 
 const (
-	// gatherFor is how long a peer waits before it asks for a list. After a partition many beats come at once.
+	// gatherFor is how long a peer waits before it requests a list. After a partition, many heartbeats arrive together, and one
+	// "ask" message can then cover them all.
 	gatherFor = 20 * time.Millisecond
-	// askGap is the least time between two asks of a peer.
+	// askGap is the minimum time between two "ask" messages of one peer.
 	askGap = 200 * time.Millisecond
-	// askAgainAfter is how long it waits for a list, or for its next part: longer than a holder's repeatGap.
+	// askAgainAfter is how long a peer waits for a list, or for the list's next part, before it asks again. It is longer than a
+	// holder's repeatGap.
 	askAgainAfter = 1500 * time.Millisecond
-	// maxAsked is the most holders in one ask. The others are in the next.
+	// maxAsked is the maximum number of holders in one "ask" message. The rest go into the next one.
 	maxAsked = 512
-	// askToLive is the time to live of an ask and of a call.
+	// askToLive is the time to live of "ask" and "call" messages.
 	askToLive = 3 * time.Second
 
-	// callFor is how long a peer waits for beats after its call: callGap, and the way there and back.
+	// callFor is how long a peer waits for heartbeats after its "call" message: callGap plus a round trip.
 	callFor = 750 * time.Millisecond
-	// aloneFor is how long a peer that starts waits for a link, before it takes its own tokens for all. Values wait as long.
+	// aloneFor is how long a starting peer waits for a link before it assumes that its own tokens are the only ones. The table
+	// of kept values waits equally long.
 	aloneFor = time.Second
 )
 
@@ -49,7 +52,7 @@ func (v *view) setWanted(now time.Time, wanted bool) {
 	}
 }
 
-// heardAll reports whether the peer has had links for so long that each holder has beaten.
+// heardAll reports whether the peer has had links long enough to receive a heartbeat from every holder.
 func (v *view) heardAll(now time.Time) bool {
 	return now.Sub(v.linkedAt) > periodFor(len(v.holders)+1)+callFor
 }
@@ -57,7 +60,7 @@ func (v *view) heardAll(now time.Time) bool {
 func (v *view) complete(now time.Time) bool {
 	switch {
 	case v.linkedAt.IsZero():
-		return now.Sub(v.started) >= aloneFor // no list can come
+		return now.Sub(v.started) >= aloneFor // without a link, no list can arrive
 	case v.callDue || !v.calledAt.IsZero() && now.Sub(v.calledAt) < callFor:
 		return false
 	}
@@ -71,7 +74,7 @@ func (v *view) lacking() (names []string) {
 	return names
 }
 
-// next returns the call or the ask that is due, or nil.
+// next returns the "call" or "ask" message that is due, or nil.
 func (v *view) next(now time.Time) *Message {
 	if v.callDue {
 		v.callDue = false
@@ -91,7 +94,7 @@ func (v *view) next(now time.Time) *Message {
 	return &Message{Text: text, TTL: askToLive}
 }
 
-// deadline is when the next ask is due.
+// deadline returns when the next "ask" message is due.
 func (v *view) deadline() (due time.Time) {
 	if !v.wanted || v.linkedAt.IsZero() || planted.On(planted.NeverAskForNames) {
 		return due

@@ -1,19 +1,19 @@
-// Package presence is one peer's view of who is online. It is pure: the node and the simulator hand it the time and the
-// messages, and publish what it returns.
+// Package presence maintains one peer's view of who is online. The package is pure: the node or the simulator passes it the
+// time and the received messages, and publishes the messages that it returns.
 //
-// A token is a name with some data, which a running program holds at a peer. A peer with tokens is a holder. Its tokens are a
-// list, whose number rises with each change. All messages are transient, and have the topic [Topic]:
+// A token is a name with some data, which a running program holds at a peer. A peer that has tokens is a holder. A holder's
+// tokens form a list, whose version number increases with each change. All messages are transient, and have the topic [Topic]:
 //
-//	beat NUMBER              the holder is alive, and this is the number of its list
+//	beat NUMBER              a heartbeat: the holder is alive, and its list has the version NUMBER
 //	change NUMBER            entries that turn list NUMBER-1 into list NUMBER
 //	list NUMBER PART PARTS   the entries of a part of the list; parts count from 1
-//	ask                      a line with the origin of each holder that is to repeat its list
-//	call                     every holder is to beat now
+//	ask                      requests lists again; one line follows with the origin of each holder in question
+//	call                     requests an immediate heartbeat from every holder
 //
-// An entry is "hold SERIAL LENGTH NAME", a line end and the data; or "release SERIAL" and a line end.
+// An entry has one of two forms: "hold SERIAL LENGTH NAME", a newline and the data; or "release SERIAL" and a newline.
 //
-// A holder's message lives for three of its periods, and the holder is present while one of them lives. So a message that was
-// held up proves only what it did when it was sent, and no clocks need to agree.
+// A holder's message has a time to live of three heartbeat periods. The holder counts as online until all its messages have
+// expired. So a delayed message does not extend the holder's presence, and clocks need not agree.
 //
-// A peer without tokens sends nothing, unless a reader wants its view. It keeps the lists that it overhears.
+// A peer without tokens sends nothing, unless a reader wants its view. It still stores the lists that it happens to receive.
 package presence

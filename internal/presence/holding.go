@@ -10,20 +10,23 @@ import (
 )
 
 const (
-	// The period of beats is minPeriod, or periodPerHolder for each holder if that is longer. So a peer gets at most 20 beats a
-	// second, up to 180 holders. Three of maxPeriod stay within the 30 seconds for which transient messages are kept.
+	// The heartbeat period is periodPerHolder times the number of holders, but at least minPeriod and at most maxPeriod. So
+	// with up to 180 holders, a peer receives at most 20 heartbeats a second. Three times maxPeriod is within the 30 seconds
+	// for which transient messages are retained.
 	minPeriod       = 3 * time.Second
 	periodPerHolder = 50 * time.Millisecond
 	maxPeriod       = 9 * time.Second
-	// beatsToLive is for how many periods a message proves that its holder is alive. Two cover the repair of a dead link.
+	// beatsToLive is the number of heartbeat periods for which a message proves that its holder is alive. Two periods cover the
+	// repair of a dead link.
 	beatsToLive = 3
 
-	// callGap is the least time before a beat that a call asks for.
+	// callGap is the minimum time between a holder's last message and a heartbeat that a "call" message requests.
 	callGap = 200 * time.Millisecond
-	// repeatGap is the least time from the end of one list to the start of one that is asked for. Changes go out in between.
+	// repeatGap is the minimum time between the end of one list and the start of a requested repeat. Changes are sent in
+	// between.
 	repeatGap = time.Second
-	// partBytes is the size at which a message takes no further entry, and partGap the pause after such a one. So a long list
-	// takes 3 MB/s of the network.
+	// partBytes is the size at which no further entry is added to a message. partGap is the pause after such a full message. So
+	// a long list uses 3 MB/s of bandwidth.
 	partBytes = 32 << 10
 	partGap   = 10 * time.Millisecond
 )
@@ -32,28 +35,28 @@ func periodFor(holders int) time.Duration {
 	return min(max(minPeriod, time.Duration(holders)*periodPerHolder), maxPeriod)
 }
 
-// holding is this peer's tokens, and what the mesh has been told of them.
+// holding is this peer's own tokens, and the state of publishing them to the mesh.
 type holding struct {
 	origin wire.Origin
 	name   string
-	tokens []Token // by serial
-	serial uint64  // of the last token
+	tokens []Token // sorted by serial number
+	serial uint64  // the serial number of the newest token
 
-	number     uint64   // of the list as it was last sent
-	sentCount  int      // how many tokens that list has
-	sentSerial uint64   // tokens above it are not in that list
-	released   []uint64 // tokens of that list that are no longer held
+	number     uint64   // the version number of the list that was last sent
+	sentCount  int      // the number of tokens in the sent list
+	sentSerial uint64   // tokens with a higher serial number are not in the sent list
+	released   []uint64 // the tokens in the sent list that are no longer held
 
-	parts    [][]Token // of the list that is being sent; no change goes out meanwhile
+	parts    [][]Token // the parts of the list that is being sent; changes wait until all parts are sent
 	nextPart int
 
-	asked  bool // a peer lacks the list
-	called bool // a peer wants a beat
+	asked  bool // another peer has requested the list
+	called bool // another peer has requested a heartbeat
 
-	sentAt   time.Time // of the last message
-	beatAt   time.Time // when the next one is due at the latest
-	resumeAt time.Time // after a large message, no entries go out before
-	repeatAt time.Time // the list is not repeated before
+	sentAt   time.Time // when the last message was sent
+	beatAt   time.Time // when the next heartbeat is due
+	resumeAt time.Time // the end of the pause after a large message
+	repeatAt time.Time // the earliest time at which the list may be repeated
 }
 
 func bySerial(t Token, serial uint64) int { return cmp.Compare(t.Serial, serial) }
@@ -78,7 +81,7 @@ func (h *holding) release(serial uint64) (Token, bool) {
 	return token, true
 }
 
-// unsent returns the tokens that the mesh has not been told of.
+// unsent returns the tokens that have not been published yet.
 func (h *holding) unsent() []Token {
 	i, _ := slices.BinarySearchFunc(h.tokens, h.sentSerial+1, bySerial)
 	return h.tokens[i:]
@@ -106,13 +109,13 @@ func (h *holding) nextText(now time.Time) []byte {
 	case len(h.tokens) == 0 && h.sentCount == 0:
 		h.asked = false
 		return nil
-	case len(h.tokens) == 0: // the last message waits for nothing, since the peer may be stopping
+	case len(h.tokens) == 0: // send the final, empty list without delay, because the peer may be stopping
 		return h.beginList(now)
 	case now.Before(h.resumeAt):
 		return nil
 	case len(h.parts) > 0:
 		return h.part(now)
-	case h.sentCount == 0: // no peer remembers an empty list, so none could apply a change
+	case h.sentCount == 0: // peers do not store empty lists, so they could not apply a change
 		return h.beginList(now)
 	case h.asked && !now.Before(h.repeatAt):
 		return h.beginList(now)
@@ -148,7 +151,7 @@ func (h *holding) deadline() time.Time {
 	return due
 }
 
-// beginList returns the first part of the present list.
+// beginList starts to send the current list, and returns its first part.
 func (h *holding) beginList(now time.Time) []byte {
 	if h.changed() {
 		h.number++
@@ -167,7 +170,7 @@ func (h *holding) beginList(now time.Time) []byte {
 	return h.part(now)
 }
 
-// fitting is how many of the tokens go into a message that has used so many bytes.
+// fitting returns how many of the tokens fit into a message that already has the given number of bytes.
 func fitting(tokens []Token, used int) (count int) {
 	for count < len(tokens) && used < partBytes {
 		used += len(appendHoldLine(nil, &tokens[count])) + len(tokens[count].Data)
@@ -187,7 +190,8 @@ func (h *holding) part(now time.Time) []byte {
 	return text
 }
 
-// change returns all releases, which MaxTokens keeps within a message, and as many new tokens as fit.
+// change returns a "change" message with all releases and as many new tokens as fit. MaxTokens ensures that the releases always
+// fit.
 func (h *holding) change() []byte {
 	h.number++
 	text := appendHead(nil, verbChange, h.number)

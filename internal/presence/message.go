@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// The first words of messages and entries. The package's comment has the format.
+// These are the first words of messages and entries. The package documentation describes the format.
 const (
 	verbBeat     = "beat"
 	verbChange   = "change"
@@ -26,12 +26,13 @@ type message struct {
 	verb        string
 	number      uint64
 	part, parts uint64
-	held        []Token // by serial, and without their holder
+	held        []Token // sorted by serial number; Origin and PeerName are not set
 	released    []uint64
-	origins     []string // of an ask
+	origins     []string // the holders that an "ask" message names
 }
 
-// names reports whether an ask is for this peer. Any epoch counts, since a peer may begin a new one as it runs.
+// names reports whether an "ask" message names the peer with the given ID. It ignores the epoch, because a running peer may
+// start a new epoch.
 func (m *message) names(id wire.ID) bool {
 	return slices.ContainsFunc(m.origins, func(origin string) bool { return wire.Origin(origin).ID() == id })
 }
@@ -77,7 +78,7 @@ func decode(text []byte) (m message, ok bool) {
 	return m, ok && m.number > 0
 }
 
-// takeNumbers reads the first words, and returns the rest. A later release may add words to a message's first line.
+// takeNumbers parses the first words as numbers, and returns the rest. A later release may add words to a message's first line.
 func takeNumbers(words string, numbers ...*uint64) (rest string, ok bool) {
 	for _, into := range numbers {
 		var word string

@@ -10,17 +10,18 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Topic is that of all messages of this package.
+// Topic is the topic of all presence messages.
 const Topic = "$hearsay/here"
 
 const (
-	// MaxTokens is the most tokens of one peer: twice the clients of an MQTT server. A further one is refused.
+	// MaxTokens is the maximum number of tokens at one peer: twice the number of clients of an MQTT server. Further tokens are
+	// refused.
 	MaxTokens = 2000
-	// MaxData is the most bytes of a token's data. Every peer that watches keeps them in memory.
+	// MaxData is the maximum size of a token's data in bytes. Every peer that watches presence keeps the data in memory.
 	MaxData = 4096
 )
 
-// The errors of Hold, besides wire.ErrBadTopic for a name.
+// Hold returns these errors, or wire.ErrBadTopic for an invalid name.
 var (
 	ErrTooManyTokens = errors.New("too many announced names")
 	ErrTooMuchData   = errors.New("too much data with a name")
@@ -31,9 +32,9 @@ type Token struct {
 	Name string
 	Data []byte // read only
 
-	Origin   wire.Origin // the run of the peer at which it is held
+	Origin   wire.Origin // the run of the peer at which the token is held
 	PeerName string
-	Serial   uint64 // counts the tokens of that run from 1; a name that is announced twice is two tokens
+	Serial   uint64 // numbers the tokens of that run from 1; announcing a name twice creates two tokens
 }
 
 // Peer is the ID of the peer at which the token is held.
@@ -50,32 +51,32 @@ type Kind string
 // The kinds of a Change.
 const (
 	Arrived  Kind = "arrived"
-	Released Kind = "released" // by its program, or by its peer as that stopped
-	Silent   Kind = "silent"   // its peer has crashed, hangs, or is cut off
+	Released Kind = "released" // the program released the token, or its peer stopped cleanly
+	Silent   Kind = "silent"   // the token's peer has crashed, hangs, or is unreachable
 )
 
-// Change is an arrival or a departure.
+// Change reports that a token has appeared or disappeared.
 type Change struct {
 	Kind Kind
 	Token
 }
 
-// Message is for the shell to publish on Topic: transient, hidden, and with this time to live.
+// Message is a message that the caller must publish on Topic, as a transient and hidden message with the given time to live.
 type Message struct {
 	Text []byte
 	TTL  time.Duration
 }
 
-// State is one peer's tokens, and its view of the others'.
+// State is one peer's own tokens, and its view of the other peers' tokens.
 type State struct {
 	own     holding
 	view    view
-	retryAt time.Time // nothing is sent before, since the shell has refused a message
+	retryAt time.Time // after a message could not be published, nothing is sent before this time
 	refused *Message
 	limits  map[string]uint64
 }
 
-// retryAfter is how soon a message is offered again that the shell could not take.
+// retryAfter is the delay before a message that could not be published is tried again.
 const retryAfter = 10 * time.Millisecond
 
 // New returns the state of a peer that starts now.
@@ -85,7 +86,7 @@ func New(self wire.Origin, name string, now time.Time) *State {
 	return s
 }
 
-// Check says why no token can have this name and this data.
+// Check returns an error if the name or the data is not valid for a token.
 func Check(name string, data []byte) error {
 	if err := wire.CheckTopic(name); err != nil {
 		return fmt.Errorf("a name is written like a topic: %w", err)
@@ -117,7 +118,7 @@ func (s *State) Release(serial uint64) {
 	}
 }
 
-// ReleaseAll is for a peer that stops. The next Advance offers its last message.
+// ReleaseAll releases all of this peer's tokens when the peer shuts down. The next call of Advance publishes the final message.
 func (s *State) ReleaseAll() {
 	for len(s.own.tokens) > 0 {
 		s.Release(s.own.tokens[0].Serial)
@@ -125,7 +126,7 @@ func (s *State) ReleaseAll() {
 	s.retryAt = time.Time{}
 }
 
-// Receive takes a message on Topic, which has so much time left to live.
+// Receive processes a message on Topic. left is the message's remaining time to live.
 func (s *State) Receive(now time.Time, from wire.Origin, name string, text []byte, left time.Duration) {
 	if from.ID() == s.own.origin.ID() || left <= 0 {
 		return
@@ -145,8 +146,8 @@ func (s *State) Receive(now time.Time, from wire.Origin, name string, text []byt
 	}
 }
 
-// Advance lets time pass, and offers publish the messages that are due. It reports whether it took one; if not, it gets the
-// same again later. Call Advance after each call that changes the state, and at the Deadline.
+// Advance expires silent holders, and calls publish for each message that is due. If publish returns false, the same message is
+// tried again later. Call Advance after each call that changes the state, and at the time that Deadline returns.
 func (s *State) Advance(now time.Time, publish func(Message) bool) {
 	s.view.expire(now)
 	for !now.Before(s.retryAt) {
@@ -180,31 +181,31 @@ func (s *State) Deadline() time.Time {
 	return earliest(s.own.deadline(), earliest(s.view.deadline(), s.view.firstExpiry()))
 }
 
-// Linked says that the peer has got its first link (true), or lost its last (false).
+// Linked records that the peer has gained its first link (true), or lost its last link (false).
 func (s *State) Linked(now time.Time, linked bool) { s.view.setLinked(now, linked) }
 
-// Want says whether a reader wants the view. Only then does the peer ask for what it lacks, and report Changes.
+// Want sets whether a reader is using the view. Only then does the peer request missing lists and record Changes.
 func (s *State) Want(now time.Time, wanted bool) { s.view.setWanted(now, wanted) }
 
-// Complete reports whether the wanted view has the lists of all holders in reach, as far as the peer can tell.
+// Complete reports whether the view has the lists of all reachable holders, as far as the peer can tell. Call Want first.
 func (s *State) Complete(now time.Time) bool { return s.view.complete(now) }
 
 // Lacking returns the names of the holders whose lists are missing or out of date.
 func (s *State) Lacking() []string { return s.view.lacking() }
 
-// Tokens returns the present tokens, this peer's too, in no stated order.
+// Tokens returns all current tokens, including this peer's, in no particular order.
 func (s *State) Tokens() []Token {
 	return s.view.appendTokens(append([]Token(nil), s.own.tokens...))
 }
 
-// Changes returns what has happened to the wanted view since the last call.
+// Changes returns the changes to the view since the last call. Changes are recorded only while the view is wanted.
 func (s *State) Changes() []Change {
 	changes := s.view.changes
 	s.view.changes = nil
 	return changes
 }
 
-// Limits counts how often each named limit was reached. The map is the state's own.
+// Limits returns how often each limit was reached, by the limit's name. The caller must not change the map.
 func (s *State) Limits() map[string]uint64 { return s.limits }
 
 func earliest(a, b time.Time) time.Time {

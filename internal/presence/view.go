@@ -10,29 +10,30 @@ import (
 )
 
 const (
-	// maxHolders is the most other holders in a view. Further ones are ignored, and counted.
+	// maxHolders is the maximum number of other holders in a view. Further holders are ignored and counted.
 	maxHolders = 4096
-	// MaxViewBytes bounds the tokens of a wanted view: enough for 75 peers with 1,000 of the largest. A list that has no room
-	// is left out and counted, and asked for again after crowdedFor.
+	// MaxViewBytes limits the size of the tokens in a view that a reader uses. It is enough for 75 peers with 1,000 tokens of
+	// the maximum size each. A list that does not fit is omitted and counted, and is requested again after crowdedFor.
 	MaxViewBytes = 384 << 20
 	crowdedFor   = 30 * time.Second
-	// idleViewBytes bounds a view that no reader wants. The rest is asked for when one does.
+	// idleViewBytes limits the size of a view that no reader uses. The omitted lists are requested when a reader needs the
+	// view.
 	idleViewBytes = 2 << 20
 	// tokenBytes is the memory that a token takes beside its name and data.
 	tokenBytes = 128
 )
 
-// view is the tokens of the other peers.
+// view holds the tokens of the other peers.
 type view struct {
 	holders map[wire.Origin]*holder
-	bytes   int // of all their tokens, those of unfinished lists too
+	bytes   int // the total size of all holders' tokens, including partly received lists
 	wanted  bool
 	changes []Change
 	limits  map[string]uint64
 
 	started  time.Time
 	linkedAt time.Time // when the peer got its first link; zero while it has none
-	callDue  bool      // the peer may not have heard every holder yet, and is to call them
+	callDue  bool      // the peer may not know every holder yet, and must send a "call" message
 	calledAt time.Time
 	askedAt  time.Time
 }
@@ -40,13 +41,13 @@ type view struct {
 // holder is another peer that has tokens.
 type holder struct {
 	name    string
-	until   time.Time // when its last message expires
-	latest  uint64    // the number of its list
-	number  uint64    // the number of the list in tokens; 0 if there is none
-	tokens  []Token   // by serial
-	partial []Token   // the parts of list latest that have come
-	parts   uint64    // how many those are
-	askAt   time.Time // when to ask for the list, if it is lacking
+	until   time.Time // when the holder's last message expires
+	latest  uint64    // the version number of the holder's newest list
+	number  uint64    // the version number of the list in tokens; 0 if there is none
+	tokens  []Token   // sorted by serial number
+	partial []Token   // the tokens received so far of the list with the version latest
+	parts   uint64    // how many parts of that list have arrived
+	askAt   time.Time // when to request the list, if it is missing or out of date
 }
 
 func (h *holder) lacking() bool { return h.number != h.latest }
@@ -122,7 +123,8 @@ func (v *view) takePart(now time.Time, h *holder, m *message) {
 	}
 }
 
-// replace makes the finished list the holder's. The holder is alive, so what the list lacks was released.
+// replace makes the fully received list the holder's current list. The holder is alive, so tokens that are missing from the new
+// list were released.
 func (v *view) replace(h *holder) {
 	v.report(Released, without(h.tokens, h.partial)...)
 	v.report(Arrived, without(h.partial, h.tokens)...)
@@ -158,7 +160,7 @@ func (v *view) takeChange(now time.Time, h *holder, m *message) {
 	}
 }
 
-// admit reports whether more tokens may follow those of a list, and counts their memory if so.
+// admit reports whether the tokens in more may be appended to list. If so, it adds their size to v.bytes.
 func (v *view) admit(now time.Time, h *holder, list, more []Token) bool {
 	size := sizeOf(more...)
 	switch {
@@ -190,7 +192,7 @@ func (v *view) dropList(h *holder) {
 	h.number = 0
 }
 
-// origins returns, sorted, the holders for which is returns true.
+// origins returns the sorted origins of the holders for which the function is returns true.
 func (v *view) origins(is func(*holder) bool) (list []wire.Origin) {
 	for origin, h := range v.holders {
 		if is(h) {

@@ -1,31 +1,37 @@
-// Package replica finds out which neighbors have a copy of a peer's own messages, and answers that question for theirs.
+// Package replica finds out which neighbors have a copy of a peer's own messages. It also answers the neighbors' queries about
+// their messages.
 //
-// It is pure: no clock, sockets, goroutines or locks. Package mesh carries its notes, and package outbox decides what is enough,
-// and waits for the disk. It moves no message: the broadcast does that.
+// The package is pure: it uses no clock, sockets, goroutines or locks. Package mesh transports its notes (control frames).
+// Package outbox decides how many copies are enough, and waits for the disk. This package transfers no messages: the broadcast
+// layer does that.
 //
-// Marks would not do. They never go back to the peer that brought a message, they hide holes, and they say nothing of disks.
+// The broadcast layer's high-water marks cannot serve this purpose. They are never sent back to the peer that delivered a
+// message, they hide holes, and they do not say whether a message is on disk.
 //
 // # Notes
 //
 //	want   PUBLISHER LAST COUNT   tell me when you have these COUNT messages up to LAST
 //	holds  PUBLISHER LAST COUNT   I have each of them, synced if I have a data folder
-//	behind AGE                    I have taken messages in the last second, and the newest is this old
+//	behind AGE                    I have received messages in the last second, and the newest is this old
 //
-// COUNT travels in the place of a note's age. Releases before 0.5 ignore all three, so they relay and never count.
-// Release 0.5 never says behind, so a caller does not wait longer for it.
+// COUNT is sent in the note's Age field. Releases before 0.5 ignore all three notes, so they relay messages but never count as
+// a copy. Release 0.5 never sends "behind", so a caller does not extend its wait for such a neighbor.
 //
 // # Rules
 //
-// Each question costs a neighbor a sync. So a publisher asks only as many as it needs, those that have answered first before.
-// The new questions of one turn are merged. Each is repeated by itself every [askEvery], to all neighbors that would count, until
-// its caller has an answer. A peer opens three links, so three copies need no routing.
+// Each query ("want") costs the neighbor a sync. So a publisher queries only as many neighbors as it needs, and prefers those
+// that answered fastest before. The new queries of one turn are merged. An unanswered query is repeated separately every
+// [askEvery], to all neighbors that would count, until its caller has an answer. A peer opens three links, so its direct
+// neighbors are enough for three copies.
 //
-// So a neighbor may drop any question: one beyond its limits, one about messages in a hole, and all while its copies would not
-// last. That is so at a visitor, at a peer that stops, and in the first second of a peer without a disk.
+// Because queries are repeated, a neighbor may drop any query. It drops queries beyond its limits, and queries about messages
+// in a hole. It drops all queries while its copies would not last: if it is short-lived, if it is shutting down, or if it has
+// no disk and has run for less than a second.
 //
 // # Invariants
 //
-//   - A peer says holds only of messages that it has found in its log, one by one. Those that its start has read from the data
-//     folder count as synced, although after a failed sync and a kill the page cache may be alone in having them.
-//   - A copy counts only while the link to its holder is up, and once for each address. So a restarted neighbor is one copy.
+//   - A peer sends "holds" only after it has found each of the messages in its log. Messages that it read from the data folder
+//     at startup count as synced. After a failed sync and a kill, however, they may exist only in the page cache.
+//   - A copy counts only while the link to its holder is up, and only once per address. So a restarted neighbor counts as one
+//     copy.
 package replica

@@ -6,26 +6,28 @@ import (
 	"time"
 )
 
-// askEvery is how often an open question is repeated: longer than most syncs of an SD card, and short beside a caller's patience.
+// askEvery is how often an unanswered query is repeated. It is longer than most syncs of an SD card, and much shorter than a
+// caller's timeout.
 const askEvery = 250 * time.Millisecond
 
-// askAtLeastEvery is how often an old one is. The pause grows with its age, since questions take room on a slow line too.
+// askAtLeastEvery is the longest interval between repeats of a query. The interval grows with the query's age, because queries
+// also use bandwidth on a slow link.
 const askAtLeastEvery = time.Second
 
-// askAllEvery is after how many questions all neighbors are asked again, to see which are the quickest.
+// askAllEvery makes every Nth query go to all neighbors, to find out again which of them answer fastest.
 const askAllEvery = 64
 
-// Poll counts the neighbors that hold a range.
+// Poll counts the neighbors that hold a range of messages.
 type Poll struct {
 	Range
-	needed  int // how many neighbors
+	needed  int // how many neighbors must hold the range
 	holders []*link
-	began   time.Time // when it was first asked
-	askAt   time.Time // zero if it is new
+	began   time.Time // when the first query was sent
+	askAt   time.Time // when to repeat the query; zero if none was sent yet
 	ended   bool
 }
 
-// Begin begins a poll that needs so many neighbors. Ask follows in the same turn.
+// Begin starts a poll that needs the given number of neighbors. The caller must call Ask in the same turn.
 func (s *State) Begin(r Range, needed int) *Poll {
 	p := &Poll{Range: r, needed: needed}
 	s.polls = append(s.polls, p)
@@ -35,7 +37,7 @@ func (s *State) Begin(r Range, needed int) *Poll {
 // End ends a poll.
 func (p *Poll) End() { p.ended = true }
 
-// Copies is how many neighbors hold the range.
+// Copies returns how many neighbors hold the range. If onlyDisks is true, it counts only neighbors with a data folder.
 func (p *Poll) Copies(onlyDisks bool) (count int) {
 	for _, l := range p.holders {
 		if l.counts(onlyDisks) {
@@ -62,7 +64,7 @@ func (s *State) onHolds(l *link, r Range) {
 	}
 }
 
-// Ask asks the questions that are due, and returns when the next are. The zero time means never.
+// Ask queues the queries that are due, and returns when the next ones are due. The zero time means never.
 func (s *State) Ask(now time.Time, onlyDisks bool) (next time.Time) {
 	s.polls = slices.DeleteFunc(s.polls, func(p *Poll) bool { return p.ended })
 	var fresh []Range
@@ -109,7 +111,7 @@ func (s *State) askAll(r Range, except []*link, onlyDisks bool) {
 	}
 }
 
-// merge joins the ranges that touch each other, in place.
+// merge joins overlapping and adjacent ranges, in place.
 func merge(ranges []Range) []Range {
 	slices.SortFunc(ranges, func(a, b Range) int {
 		return cmp.Or(cmp.Compare(a.Publisher, b.Publisher), cmp.Compare(a.First, b.First))

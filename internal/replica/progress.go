@@ -8,23 +8,24 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A question waits in the same queue as its messages, so a neighbor behind a slow line does not know that a caller waits for it.
-// It reports its progress unasked.
+// A query travels in the same queue as the messages that it asks about. So a neighbor behind a slow link does not know that a
+// caller is waiting for it. The neighbor therefore reports its progress without being asked.
 
 const (
-	// reportEvery is how often a peer looks at the newest message that it has taken.
+	// reportEvery is how often a peer checks the age of the newest message that it has received.
 	reportEvery = time.Second
-	// behindBy is the age from which that message shows a backlog. One that came on time may be reportEvery old by then.
+	// behindBy is the age of the newest received message from which a peer counts as having a backlog. A message that arrived
+	// on time may already be reportEvery old at the check.
 	behindBy = 2 * reportEvery
 )
 
-// report is when a peer last looked at its log.
+// report is the state of the last check for a backlog.
 type report struct {
 	at  time.Time
-	end journal.Place // of the log at that time
+	end journal.Place // the end of the log at the check
 }
 
-// ReportProgress tells all links if the peer is working off a backlog. It is called in each turn.
+// ReportProgress notifies all links if this peer is catching up on a backlog. Call it in each turn of the event loop.
 func (s *State) ReportProgress(now time.Time, log *journal.Log) {
 	if now.Sub(s.report.at) < reportEvery {
 		return
@@ -50,14 +51,15 @@ func (s *State) ReportProgress(now time.Time, log *journal.Log) {
 	}
 }
 
-// Draining says that bytes have come on a link with a backlog. That is progress too, since the answer waits in the same queue.
+// Draining records that bytes have arrived on a link with a backlog. That counts as progress, because the neighbor's answer
+// waits in the same queue.
 func (s *State) Draining(now time.Time, conn wire.Conn) {
 	if l := s.link(conn); l != nil {
 		l.progressAt = now
 	}
 }
 
-// Coming is how many neighbors do not hold the range of a poll yet, and have reported progress since a time.
+// Coming returns how many neighbors do not hold the poll's range yet, but have made progress since the given time.
 func (s *State) Coming(p *Poll, since time.Time, onlyDisks bool) (count int) {
 	for _, l := range s.links {
 		if l.counts(onlyDisks) && l.progressAt.After(since) && !slices.Contains(p.holders, l) {

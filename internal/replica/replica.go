@@ -24,22 +24,22 @@ func (r Range) covers(other Range) bool {
 	return r.Publisher == other.Publisher && r.First <= other.First && other.Last <= r.Last
 }
 
-// link is a neighbor, or a peer that only sends.
+// link is the state for one neighbor, or for one send-only peer.
 type link struct {
 	conn    wire.Conn
 	addr    netip.AddrPort
-	asks    bool // it takes notes, so it may wait for copies
-	askable bool // it takes notes, and stays
+	asks    bool // the remote peer supports notes, so it may be waiting for copies
+	askable bool // the remote peer supports notes and is long-lived, so it can hold a copy
 	saves   bool
 	down    bool
-	quick   bool        // its answer has been needed since all were last asked
-	notes   []wire.Note // to be sent
+	quick   bool        // the remote peer was among the fastest to answer since all neighbors were last queried
+	notes   []wire.Note // the notes that are queued for sending
 
-	progressAt time.Time // when it last showed that it is working off a backlog
+	progressAt time.Time // when the remote peer last showed progress on a backlog
 
 	wants    []want
-	lookups  uint64    // messages that its wants have cost
-	lookedAt time.Time // since then
+	lookups  uint64    // how many log entries were checked for the link's queries since lookedAt
+	lookedAt time.Time // when lookups was last reset
 }
 
 func (l *link) send(kind wire.NoteKind, r Range) {
@@ -47,15 +47,15 @@ func (l *link) send(kind wire.NoteKind, r Range) {
 	l.notes = append(l.notes, wire.Note{Kind: kind, Subject: r.Publisher, Count: r.Last, Age: count})
 }
 
-// State is one peer's part. The zero value has no links.
+// State is one peer's state for counting copies and answering queries. The zero value has no links.
 type State struct {
-	// Dropped counts the questions of neighbors that were beyond a limit.
+	// Dropped counts the neighbors' queries that were dropped at a limit.
 	Dropped uint64
 
 	links   []*link
 	polls   []*Poll
-	asked   uint64 // new questions
-	changed bool   // a neighbor has become worth asking
+	asked   uint64 // how many new queries were sent
+	changed bool   // a neighbor's capabilities have changed, so open queries are repeated now
 	report  report
 }
 
@@ -68,12 +68,12 @@ func (s *State) link(conn wire.Conn) *link {
 	return nil
 }
 
-// LinkUp takes a link to a peer that listens at addr. A peer that only sends has none.
+// LinkUp adds a link to a peer that listens at addr. For a send-only peer, addr is the zero value.
 func (s *State) LinkUp(conn wire.Conn, addr netip.AddrPort) {
 	s.links = append(s.links, &link{conn: conn, addr: addr})
 }
 
-// LinkDown takes the end of a link.
+// LinkDown removes a link that has ended.
 func (s *State) LinkDown(conn wire.Conn) {
 	if l := s.link(conn); l != nil {
 		l.down = true
@@ -81,7 +81,7 @@ func (s *State) LinkDown(conn wire.Conn) {
 	}
 }
 
-// TakeNote looks at any note of a neighbor, and reports whether it concerns this package alone.
+// TakeNote must be called for every note from a neighbor. It reports whether the note is only for this package.
 func (s *State) TakeNote(now time.Time, conn wire.Conn, note wire.Note) (ours bool) {
 	count := uint64(note.Age / time.Millisecond)
 	r := Range{note.Subject, note.Count - count + 1, note.Count}
@@ -96,7 +96,7 @@ func (s *State) TakeNote(now time.Time, conn wire.Conn, note wire.Note) (ours bo
 		s.changed = true
 	case note.Kind == noteBehind:
 		l.progressAt = now
-	case count == 0 || count > note.Count: // no range
+	case count == 0 || count > note.Count: // the note has no valid range
 	case note.Kind == noteWant:
 		s.onWant(now, l, r)
 	case note.Kind == noteHolds:
@@ -105,7 +105,7 @@ func (s *State) TakeNote(now time.Time, conn wire.Conn, note wire.Note) (ours bo
 	return note.Kind == noteWant || note.Kind == noteHolds || note.Kind == noteBehind
 }
 
-// Sends hands over the notes that are due. They are good until send returns.
+// Sends calls send for each link that has queued notes. The slice of notes is valid until send returns.
 func (s *State) Sends(send func(wire.Conn, []wire.Note)) {
 	for _, l := range s.links {
 		if len(l.notes) > 0 {

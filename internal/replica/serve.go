@@ -10,28 +10,30 @@ import (
 )
 
 const (
-	// maxWants bounds the questions of one link that wait for their messages. Further ones are dropped, and asked again.
+	// maxWants limits the queries of one link that wait for their messages. Further queries are dropped, and the neighbor
+	// repeats them.
 	maxWants = 1024
-	// wantFor is how long one waits. By then it has been repeated, or its caller has gone.
+	// wantFor is how long a query waits for its messages. By then the neighbor has repeated the query, or no longer needs the
+	// answer.
 	wantFor = 2 * askEvery
-	// maxLookups bounds the messages that the questions of one link have the loop look at in a second: several times what a link
-	// can bring. Further questions are dropped likewise.
+	// maxLookups limits how many log entries the event loop checks per second for the queries of one link. It is several times
+	// the number of messages that a link can deliver. Further queries are dropped, and the neighbor repeats them.
 	maxLookups = 8 << 20
 )
 
-// want is a question of a neighbor.
+// want is a neighbor's query whether this peer holds a range of messages.
 type want struct {
 	Range
 	until time.Time
 }
 
-// Answer is a yes that has yet to be sent.
+// Answer is a positive answer to a query. It is not sent until Send is called.
 type Answer struct {
 	to   *link
 	held Range
 }
 
-// Send sends it, if the link is still up.
+// Send sends the answer, if the link is still up.
 func (a Answer) Send() { a.to.send(noteHolds, a.held) }
 
 func (s *State) onWant(now time.Time, l *link, r Range) {
@@ -42,19 +44,20 @@ func (s *State) onWant(now time.Time, l *link, r Range) {
 	l.wants = append(l.wants, want{r, now.Add(wantFor)})
 }
 
-// Wanted reports whether questions of neighbors wait.
+// Wanted reports whether any queries from neighbors are waiting.
 func (s *State) Wanted() bool {
 	return slices.ContainsFunc(s.links, func(l *link) bool { return len(l.wants) > 0 })
 }
 
-// Decline drops all questions of neighbors.
+// Decline drops all queries from neighbors.
 func (s *State) Decline() {
 	for _, l := range s.links {
 		l.wants = nil
 	}
 }
 
-// Serve ends the questions whose last message has come, and returns the answers to those that the log has all messages for.
+// Serve removes the queries whose last message has arrived. It returns an answer for each of them whose messages are all in the
+// log.
 func (s *State) Serve(now time.Time, log *journal.Log) (answers []Answer) {
 	for _, l := range s.links {
 		if now.Sub(l.lookedAt) >= time.Second {
@@ -80,7 +83,7 @@ func (s *State) Serve(now time.Time, log *journal.Log) (answers []Answer) {
 	return answers
 }
 
-// Keeps reports whether each message of a range is in the log, and did not come too late to be kept.
+// Keeps reports whether every message of a range is in the log, and none arrived too late to be retained.
 func Keeps(log *journal.Log, r Range) bool {
 	o := log.OriginOf(r.Publisher)
 	if o == nil {
@@ -104,7 +107,7 @@ func Keeps(log *journal.Log, r Range) bool {
 	return false
 }
 
-// Oldest is the number below which the log has no message of a publisher.
+// Oldest returns the sequence number below which the log has no message of the publisher.
 func Oldest(log *journal.Log, publisher uint64) uint64 {
 	o := log.OriginOf(publisher)
 	if o == nil {
