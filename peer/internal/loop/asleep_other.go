@@ -4,5 +4,5 @@ package loop
 
 import "time"
 
-// asleep is 0, since other systems do not say how long the machine has slept.
+// asleep returns 0, because other systems do not report how long the machine has been suspended.
 func asleep() time.Duration { return 0 }

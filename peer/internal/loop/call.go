@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Tell has f run on the loop soon. It reports whether the loop still runs.
+// Tell queues f to run on the event loop, and does not wait for it to run. It reports whether the loop is still running.
 func (l *Loop) Tell(f func(now time.Time)) bool {
 	select {
 	case l.calls <- f:
@@ -38,10 +38,11 @@ func (l *Loop) Call(ctx context.Context, f func(now time.Time)) error {
 	}
 }
 
-// Ask returns the result of f on the loop. Unlike Call, it ends with its context even if the loop has f, which may then run later.
+// Ask runs f on the event loop, and returns its result. Unlike Call, Ask returns when ctx ends even if f is already queued. In
+// that case f may still run later.
 func Ask[T any](ctx context.Context, l *Loop, f func(now time.Time) T) (T, error) {
 	var none T
-	answer := make(chan T, 1) // with room for one that comes too late
+	answer := make(chan T, 1) // buffered, so that a late result does not block the loop
 	call := func(now time.Time) { answer <- f(now) }
 	for calls := l.calls; ; calls = nil {
 		select {
@@ -56,7 +57,7 @@ func Ask[T any](ctx context.Context, l *Loop, f func(now time.Time) T) (T, error
 	}
 }
 
-// Try takes a turn for f on the caller's goroutine, if the loop is waiting. It reports whether it did.
+// Try runs f in a turn on the caller's goroutine, if the event loop is idle. It reports whether f ran.
 func (l *Loop) Try(f func(now time.Time)) bool {
 	if !l.turn.TryLock() {
 		return false
@@ -71,12 +72,12 @@ func (l *Loop) Try(f func(now time.Time)) bool {
 	return true
 }
 
-// After has f run on the loop after a while, unless the loop has ended by then.
+// After runs f on the event loop after the delay d, unless the loop has ended by then.
 func (l *Loop) After(d time.Duration, f func(now time.Time)) *time.Timer {
 	return time.AfterFunc(d, func() { l.Tell(f) })
 }
 
-// Wake has the loop take a turn soon. It never waits, so a turn may call it too.
+// Wake makes the event loop run a turn soon. It never blocks, so it may also be called during a turn.
 func (l *Loop) Wake() {
 	select {
 	case l.wake <- struct{}{}:
@@ -84,7 +85,7 @@ func (l *Loop) Wake() {
 	}
 }
 
-// AfterEnd lends f the loop's state. Call it only once Done is closed.
+// AfterEnd runs f with exclusive access to the loop's state. Call it only after Done is closed.
 func (l *Loop) AfterEnd(f func()) {
 	l.afterEnd.Lock()
 	defer l.afterEnd.Unlock()

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Clock tells the core what time it is. While the machine sleeps, messages grow old in other peers. So this clock goes on,
-// and that of the package time does not.
+// Clock is the protocol's monotonic clock. Unlike the monotonic clock of package time, it keeps running while the machine is
+// suspended, because messages keep aging at other peers.
 type Clock struct {
 	// Wall lets a test set the wall clock. Usually it is nil.
 	Wall func() time.Time
@@ -22,12 +22,12 @@ func newClock() *Clock {
 	return &Clock{began: time.Now(), asleepAtStart: asleep(), asleep: asleep}
 }
 
-// Now may be called on any goroutine.
+// Now returns the current time. It may be called on any goroutine.
 func (c *Clock) Now() time.Time {
 	return c.began.Add(time.Since(c.began) + time.Duration(c.slept.Load()))
 }
 
-// WallNow is what the machine's clock shows. Only the loop may call it.
+// WallNow returns the machine's wall clock time. Only the event loop may call it.
 func (c *Clock) WallNow() time.Time {
 	if c.Wall != nil {
 		return c.Wall()
@@ -35,9 +35,10 @@ func (c *Clock) WallNow() time.Time {
 	return time.Now()
 }
 
-// check finds out whether the machine has slept. The loop calls it before it takes what has come.
+// check detects whether the machine has been suspended. The event loop calls it before it processes input.
 func (c *Clock) check() {
-	// To ask the kernel takes long for a loop that turns ten thousand times a second. But the wall clock goes on, too.
+	// Asking the kernel is too slow for a loop that runs ten thousand turns a second. The wall clock also keeps running during
+	// a suspension, so ask only if the wall clock has jumped.
 	now := time.Now()
 	wall := now
 	if c.Wall != nil {
@@ -48,7 +49,7 @@ func (c *Clock) check() {
 		return
 	}
 	c.drift = drift
-	// What asleep returns is a little less than the truth when the process is interrupted there.
+	// The result of asleep is slightly too low if the process is interrupted during that call.
 	if slept := int64(c.asleep() - c.asleepAtStart); slept > c.slept.Load()+int64(time.Second) {
 		c.slept.Store(slept)
 	}

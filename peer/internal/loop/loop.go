@@ -10,38 +10,40 @@ import (
 )
 
 const (
-	// callsLen is how many calls of other goroutines may wait for the loop. A further caller waits for room.
+	// callsLen is how many calls from other goroutines may be queued for the loop. Further callers block.
 	callsLen = 64
-	// turnCalls is how many of them one turn takes.
+	// turnCalls is the maximum number of queued calls that run in one turn.
 	turnCalls = 16
 )
 
-// ErrClosed is for a call that comes after the loop's end.
+// ErrClosed is returned for a call after the loop has ended.
 var ErrClosed = outbox.ErrClosed
 
-// Steps are what the owner of a loop does in its turns.
+// Steps are the callbacks that a loop runs for its owner.
 type Steps struct {
-	// BeginTurn runs before a turn takes its input.
+	// BeginTurn runs before a turn processes its input.
 	BeginTurn func()
-	// EndTurn runs after that. It returns how long the loop may wait for input.
+	// EndTurn runs after a turn has processed its input. It returns how long the loop may wait for more input.
 	EndTurn func() time.Duration
-	// BeginLeaving is the input of the turn that follows Stop.
+	// BeginLeaving runs once, in a turn after Stop was called.
 	BeginLeaving func()
-	// MayEnd reports after each later turn whether the loop may end. After mesh.LeaveFor it ends in any case.
+	// MayEnd is called after each turn once the loop is leaving. It reports whether the loop may end. After mesh.LeaveFor, the
+	// loop ends in any case.
 	MayEnd func() bool
-	// End is the last turn.
+	// End runs as the last turn.
 	End func()
 }
 
-// Loop grants turns. Any goroutine may call its methods, unless they say otherwise.
+// Loop is an event loop. It runs one turn at a time. Any goroutine may call its methods, unless a method's documentation says
+// otherwise.
 type Loop struct {
 	Clock *Clock
 
 	steps Steps
 	calls chan func(now time.Time)
-	wake  chan struct{} // holds a token if a turn is due that has no input
+	wake  chan struct{} // has an element if a turn without input is due
 
-	turn    sync.Mutex  // held in a turn, before the first, and for good after the last
+	turn    sync.Mutex  // held during a turn, before the first turn, and permanently after the last
 	timer   *time.Timer // fires when the wait that EndTurn returned is over
 	leaving bool        // BeginLeaving has run
 
@@ -50,12 +52,12 @@ type Loop struct {
 	done     chan struct{} // closed when the loop has ended
 	afterEnd sync.Mutex    // guards the loop's state once the loop has ended
 
-	ctx        context.Context    // ends with the loop
-	cancel     context.CancelFunc // ends that context
+	ctx        context.Context    // is cancelled when the loop ends
+	cancel     context.CancelFunc // cancels ctx
 	goroutines sync.WaitGroup     // counts the goroutines that Stop waits for
 }
 
-// New returns a loop that grants no turn before Run. Until then its state belongs to the caller.
+// New returns a loop that runs no turn until Run is called. Until then, the caller owns the loop's state.
 func New(steps Steps) *Loop {
 	l := &Loop{
 		Clock: newClock(), steps: steps, timer: time.NewTimer(time.Hour),
@@ -67,7 +69,7 @@ func New(steps Steps) *Loop {
 	return l
 }
 
-// Run takes turns until the loop has ended. What comes from the inbox is the input of a turn, which take takes.
+// Run runs turns until the loop ends. For each item from inbox, it runs a turn that calls take.
 func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 	defer l.end()
 	stopping := l.stopping
@@ -114,7 +116,7 @@ func (l *Loop) beginTurn() {
 }
 
 func (l *Loop) endTurn() {
-	// Not 0: a timer that is due when it is set crashes the race detector in a synctest bubble (Go 1.26).
+	// Never use 0: a timer that is already due when it is set crashes the race detector in a synctest bubble (Go 1.26).
 	l.timer.Reset(max(time.Nanosecond, l.steps.EndTurn()))
 }
 
@@ -142,7 +144,7 @@ func (l *Loop) Now() time.Time { return l.Clock.Now() }
 // Go starts a goroutine that Stop waits for.
 func (l *Loop) Go(f func()) { l.goroutines.Go(f) }
 
-// Stop has the loop leave. It returns once the loop and the goroutines of Go have ended.
+// Stop starts the loop's shutdown. It returns once the loop and all goroutines started with Go have ended.
 func (l *Loop) Stop() {
 	l.stopOnce.Do(func() { close(l.stopping) })
 	<-l.done
@@ -152,11 +154,11 @@ func (l *Loop) Stop() {
 // Stopping is closed once Stop has been called.
 func (l *Loop) Stopping() <-chan struct{} { return l.stopping }
 
-// Leaving reports whether the loop has begun to leave. It runs on the loop.
+// Leaving reports whether the loop has started its shutdown. Call it only on the loop.
 func (l *Loop) Leaving() bool { return l.leaving }
 
 // Done is closed once the loop has ended.
 func (l *Loop) Done() <-chan struct{} { return l.done }
 
-// Context ends with the loop.
+// Context returns a context that is cancelled when the loop ends.
 func (l *Loop) Context() context.Context { return l.ctx }

@@ -10,12 +10,12 @@ import (
 	"hearsay/peer/internal/unanswered"
 )
 
-// answer is a goroutine that waits for the outbox. It has room for one error.
+// answer is the channel on which a goroutine waits for the outbox's result. It has a buffer of one.
 type answer chan error
 
 func (a answer) Answer(err error) { a <- err }
 
-// explainedAnswer is an answer whose error is first explained on the loop.
+// explainedAnswer is like answer, but first passes the result through explain, on the event loop.
 type explainedAnswer struct {
 	done    answer
 	explain func(error) error
@@ -26,14 +26,15 @@ func (a *explainedAnswer) Answer(err error) { a.done <- a.explain(err) }
 // Copies is how many copies a message needs if its sender does not choose.
 func (s *Sender) Copies() int { return s.outbox.Copies(0) }
 
-// Request returns what the messages of the receipts still need. It is nil if there is nothing to wait for.
+// Request returns what must still be awaited for the messages with the given receipts, or nil if there is nothing to wait for.
 func (s *Sender) Request(receipts iter.Seq[outbox.Receipt]) (*outbox.Request, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.outbox.Request(receipts)
 }
 
-// Await waits for the copies of a request. It returns loop.ErrClosed, or what explain makes of the outbox's answer on the loop.
+// Await waits until the request's messages have enough copies. It passes the outbox's result through explain, on the event
+// loop, and returns that. If the loop ends first, it returns loop.ErrClosed.
 func (s *Sender) Await(ctx context.Context, request *outbox.Request, explain func(error) error) error {
 	caller := &explainedAnswer{done: make(answer, 1), explain: explain}
 	s.loop.Tell(func(now time.Time) { s.outbox.Await(now, request, caller) })
@@ -51,7 +52,8 @@ func (s *Sender) Await(ctx context.Context, request *outbox.Request, explain fun
 	}
 }
 
-// Flush returns once a long-running peer has all that was accepted. At the context's deadline, the error has what why returns.
+// Flush returns once a long-running peer has every accepted message. If the context's deadline passes first, the error includes
+// the text that why returns.
 func (s *Sender) Flush(ctx context.Context, why func() string) error {
 	done := make(answer, 1)
 	err := s.loop.Call(ctx, func(now time.Time) {

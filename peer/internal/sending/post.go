@@ -13,21 +13,23 @@ import (
 type Options struct {
 	// Parent is the publisher's span, if it has one.
 	Parent wire.Context
-	// Once makes the post's key count even if it is empty.
+	// Once deduplicates by the post's key even if the key is empty.
 	Once bool
-	// TryTurn publishes the post in a quick turn if the loop is idle. It is for a post behind which no other waits.
+	// TryTurn publishes the post on the caller's goroutine if the event loop is idle. Use it if no further post follows
+	// immediately.
 	TryTurn bool
-	// Date chooses the version of a value without a key. With nil, the value replaces the one that the node knows.
+	// Date chooses the version of a value without a key. If it is nil, the value replaces the one that the node currently has.
 	Date outbox.Dater
-	// Accepted gets the receipt before the message can be published, unless it is nil. It runs under the Sender's lock, so it must
-	// neither block nor send.
+	// Accepted, if not nil, is called with the receipt before the message can be published. It runs under the Sender's lock, so
+	// it must neither block nor send.
 	Accepted func(outbox.Receipt)
 }
 
-// Prepare checks a post, and decides its lane. Post does that too.
+// Prepare validates a post, and decides its lane. Post calls Prepare itself.
 func (s *Sender) Prepare(p *outbox.Post) error { return s.outbox.Prepare(p) }
 
-// Post returns once a copy of p is accepted. It waits for room, and with a value for those of the neighbors, but not for copies.
+// Post returns once a copy of p is accepted. It waits for room in the queue. For a kept value, it also waits until the node has
+// loaded its neighbors' values. It does not wait for replication.
 func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (outbox.Receipt, error) {
 	if err := s.outbox.Prepare(p); err != nil {
 		return outbox.Receipt{}, err
@@ -36,13 +38,13 @@ func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (outbox.Re
 		return s.postValue(ctx, *p, o)
 	}
 	receipt, err := s.postMessage(ctx, p, &o)
-	if errors.Is(err, outbox.ErrValue) { // its key is new, so it is no retry
+	if errors.Is(err, outbox.ErrValue) { // the key is new, so the post is not a retry
 		return s.postValue(ctx, *p, o)
 	}
 	return receipt, err
 }
 
-// postMessage is Post for what needs no turn of the loop.
+// postMessage implements Post for messages that can be accepted outside the event loop.
 func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
 	inTurn := func(now time.Time) {
 		s.mu.Lock()
@@ -70,7 +72,7 @@ func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (r
 	}
 }
 
-// accept runs under the lock.
+// accept passes a post to the outbox. The caller must hold s.mu.
 func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
 	if o.Once {
 		receipt, err = s.outbox.AcceptOnce(now, p, o.Parent)
@@ -83,7 +85,7 @@ func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options) (receipt outb
 	return receipt, err
 }
 
-// PostText is Post for a plain event of at most wire.MaxBody bytes, on a shorter path.
+// PostText is a faster variant of Post for a plain event of at most wire.MaxBody bytes.
 func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context) (outbox.ID, error) {
 	for {
 		s.mu.Lock()
@@ -99,7 +101,8 @@ func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context)
 	}
 }
 
-// PostOwn accepts a transient message of the peer itself. It runs on the loop, and so fails with outbox.ErrBusy instead of waiting.
+// PostOwn accepts a transient message that the peer sends for itself. It runs on the event loop, so it returns outbox.ErrBusy
+// instead of waiting.
 func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (outbox.Receipt, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +111,8 @@ func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (out
 	return receipt, err
 }
 
-// refused unlocks. If the lane was only full, it waits for room and returns nil.
+// refused handles an error from the outbox, and releases s.mu. If the lane was only full, refused waits for room and returns
+// nil.
 func (s *Sender) refused(ctx context.Context, lane outbox.Lane, why error) error {
 	if !errors.Is(why, outbox.ErrBusy) {
 		s.mu.Unlock()
@@ -127,7 +131,7 @@ func (s *Sender) refused(ctx context.Context, lane outbox.Lane, why error) error
 	}
 }
 
-// added tells the loop of a lane's first message.
+// added wakes the event loop if the message that was just accepted is the first one waiting in its lane.
 func (s *Sender) added(lane outbox.Lane) {
 	if s.outbox.Waiting(lane) == 1 {
 		s.loop.Wake()

@@ -10,15 +10,15 @@ import (
 	"hearsay/peer/mesh"
 )
 
-// Sender is a node's outbox, with what goroutines need to share it and to wait for it. Any goroutine may call its methods, unless they
-// say that they run on the loop.
+// Sender wraps a node's outbox, so that several goroutines can use it and wait for it. Any goroutine may call its methods,
+// except those that are documented to run on the event loop.
 type Sender struct {
 	loop     *loop.Loop
 	mesh     *mesh.Mesh
 	outbox   *outbox.Outbox
-	sendOnly bool // the node receives nothing, so it never has the values
+	sendOnly bool // the node receives nothing, so it never has the mesh's kept values
 
-	mu   sync.Mutex                  // guards the outbox's shared methods, and room
+	mu   sync.Mutex                  // guards the outbox's shared methods, and the field room
 	room [outbox.Lanes]chan struct{} // closed when the lane has room again; nil while no caller waits for that
 
 	valuesKnown chan struct{} // closed once the node may set values
@@ -30,7 +30,7 @@ func New(l *loop.Loop, m *mesh.Mesh, cfg outbox.Config, sendOnly bool, now time.
 	return &Sender{loop: l, mesh: m, outbox: outbox.New(cfg, m, now), sendOnly: sendOnly, valuesKnown: make(chan struct{})}
 }
 
-// Unsaved is the outbox as the data folder needs it. Its methods run on the loop.
+// Unsaved is the part of the outbox that the data folder uses. Its methods run on the event loop.
 type Unsaved interface {
 	Save() (more bool)
 	Backlog() int
@@ -38,10 +38,10 @@ type Unsaved interface {
 	Skipped() uint64
 }
 
-// Unsaved returns the records that the disk has yet to take.
+// Unsaved returns the interface through which the data folder gets the unsaved records.
 func (s *Sender) Unsaved() Unsaved { return s.outbox }
 
-// Publish publishes what was left over, and then what has come meanwhile. It runs on the loop.
+// Publish publishes the messages left over from earlier turns, and then the newly accepted ones. It runs on the event loop.
 func (s *Sender) Publish() {
 	for lane := range outbox.Lanes {
 		if s.outbox.Holds(lane) && !s.outbox.Publish(s.loop.Now(), lane) {
@@ -63,7 +63,7 @@ func (s *Sender) take(lane outbox.Lane) bool {
 	return taken
 }
 
-// Close refuses all further messages, also of callers that wait for room.
+// Close makes the Sender reject all further messages, including those of callers that are waiting for room.
 func (s *Sender) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,13 +80,14 @@ func (s *Sender) wakeCallers(lane outbox.Lane) {
 	}
 }
 
-// Tend answers the callers of Await whose copies have come, or whose time is up. It runs on the loop.
+// Tend answers the callers of Await whose messages have enough copies, or whose wait has timed out. It runs on the event loop.
 func (s *Sender) Tend(now time.Time) { s.outbox.Tend(now) }
 
 // EndFlushes answers the callers of Flush whose messages a neighbor has. It runs on the loop.
 func (s *Sender) EndFlushes() { s.outbox.EndFlushes() }
 
-// TendValues queues the copies of values that are due. It reports true once, when the node may begin to set values. It runs on the loop.
+// TendValues queues the values that are due for republishing. It returns true once: when the node may start to set values. It
+// runs on the event loop.
 func (s *Sender) TendValues() (begins bool) {
 	begins = !s.knowsValues && s.mesh.KnowsValues()
 	if begins {
@@ -110,16 +111,16 @@ func (s *Sender) acceptCopies() {
 // Busy reports whether messages wait to be published, so that a turn is due in outbox.RetryEvery. It runs on the loop.
 func (s *Sender) Busy() bool { return s.outbox.Busy() }
 
-// Deadline is when Tend is due next, or zero. It runs on the loop.
+// Deadline returns when Tend must be called next, or the zero time. It runs on the event loop.
 func (s *Sender) Deadline() time.Time { return s.outbox.Deadline() }
 
-// HandedOn reports whether a neighbor that stays has all messages. It runs on the loop.
+// HandedOn reports whether a long-lived neighbor has all of this node's messages. It runs on the event loop.
 func (s *Sender) HandedOn() bool { return s.outbox.HandedOn() }
 
 // Unsent is how many of the node's messages no other peer is known to have. It runs on the loop.
 func (s *Sender) Unsent() int { return s.outbox.Unsent() }
 
-// Renew begins a new epoch, and numbers the messages that wait anew. It runs on the loop.
+// Renew starts a new epoch, and renumbers the queued messages. It runs on the event loop.
 func (s *Sender) Renew(now time.Time) {
 	s.mesh.Renew(now, NewEpoch())
 	s.mu.Lock()
@@ -127,10 +128,11 @@ func (s *Sender) Renew(now time.Time) {
 	s.outbox.Renumber()
 }
 
-// NewEpoch returns one that nobody can guess: whoever could would speak in it first.
+// NewEpoch returns an unpredictable epoch. An attacker who could guess it could forge messages in that epoch before this peer
+// uses it.
 func NewEpoch() uint64 { return rand.Uint64() }
 
-// ForgottenBulkKeys is how many keys of imports have made room for newer ones.
+// ForgottenBulkKeys returns how many keys from imports were evicted by newer ones.
 func (s *Sender) ForgottenBulkKeys() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,10 +8,10 @@ import (
 
 // The methods in this file run on the loop.
 
-// Admit has the last word on the trace of the message that the core is publishing.
+// Admit makes the final decision whether to trace the message that the core is publishing.
 func (s *Sender) Admit(now time.Time) bool { return s.outbox.Admit(now) }
 
-// EndSpans returns the core's events for telemetry. A publication is among them once its message is acknowledged.
+// EndSpans returns the core's events for telemetry. The event for a publication is included once its message is acknowledged.
 func (s *Sender) EndSpans(events []plumtree.Event) []plumtree.Event {
 	if !s.outbox.HasSpans() {
 		return events

@@ -12,7 +12,7 @@ import (
 // ErrNotSaved is node.ErrNotSaved.
 var ErrNotSaved = errors.New("not saved to the disk")
 
-// NotSaved is ErrNotSaved with its cause, and the remedy if there is one.
+// NotSaved returns an error that wraps ErrNotSaved and the cause, and includes the remedy if there is one.
 func NotSaved(cause error) error {
 	if errors.Is(cause, outbox.ErrEvicted) {
 		return fmt.Errorf("%w: %w", ErrNotSaved, cause)
@@ -20,7 +20,7 @@ func NotSaved(cause error) error {
 	return fmt.Errorf("%w: %w; %s", ErrNotSaved, cause, disk.Remedy(cause))
 }
 
-// WithRemedy turns the outbox's word for a failing disk into ErrNotSaved.
+// WithRemedy converts an *outbox.DiskError to ErrNotSaved. It returns other errors unchanged.
 func WithRemedy(err error) error {
 	if failure, ok := errors.AsType[*outbox.DiskError](err); ok {
 		return NotSaved(failure.Err)
@@ -28,14 +28,14 @@ func WithRemedy(err error) error {
 	return err
 }
 
-// All returns the events that have been accepted since the start.
+// All returns the range of all events that have been accepted since the node started.
 func (s *Sender) All() []outbox.Span {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return []outbox.Span{{First: 1, Last: s.outbox.Accepted()}}
 }
 
-// Spans finds the messages of receipts among those events. The error is ErrNotSaved.
+// Spans converts receipts to ranges of accepted events. An error wraps ErrNotSaved.
 func (s *Sender) Spans(receipts iter.Seq[outbox.Receipt]) ([]outbox.Span, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,10 +11,10 @@ import (
 	"hearsay/peer/internal/loop"
 )
 
-// ErrNoValues is for a node that is asked to read or set values, and has none.
+// ErrNoValues is returned when a send-only node is asked to read or set kept values.
 var ErrNoValues = errors.New("a node with SendOnly receives nothing, so it does not know the kept values: leave SendOnly out")
 
-// postValue is Post for a prepared value.
+// postValue implements Post for a prepared post that sets a value.
 func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (receipt outbox.Receipt, refusal error) {
 	if err := s.awaitValues(ctx); err != nil {
 		return outbox.Receipt{}, err
@@ -37,8 +37,9 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (recei
 	}
 }
 
-// PostValues sets values in one turn, until one would have to wait. Their receipts go to o.Accepted. Call it only after Post has set a
-// value, since it does not wait for those of the neighbors.
+// PostValues sets values in one turn of the event loop, and stops at the first value that would have to wait. It passes the
+// receipts to o.Accepted. Call it only after Post has set a value, because PostValues does not wait for the neighbors' values
+// to load.
 func (s *Sender) PostValues(ctx context.Context, values iter.Seq[outbox.Post], o Options) error {
 	var refusal error
 	err := s.loop.Call(ctx, func(now time.Time) {
@@ -57,8 +58,8 @@ func (s *Sender) PostValues(ctx context.Context, values iter.Seq[outbox.Post], o
 	return cmp.Or(err, refusal)
 }
 
-// SetOwn sets a transient value of the peer itself, without a trace. Date may be nil. It runs on the loop, and so fails with
-// outbox.ErrBusy instead of waiting.
+// SetOwn sets a transient value for the peer itself, without a trace. date may be nil. SetOwn runs on the event loop, so it
+// returns outbox.ErrBusy instead of waiting.
 func (s *Sender) SetOwn(p outbox.Post, date outbox.Dater) error {
 	if err := s.outbox.Prepare(&p); err != nil {
 		return err
@@ -68,9 +69,10 @@ func (s *Sender) SetOwn(p outbox.Post, date outbox.Dater) error {
 	return err
 }
 
-// acceptValue runs on the loop, whose turn then publishes the value. It may fail with outbox.ErrBusy.
+// acceptValue passes a value to the outbox. It runs on the event loop, and the same turn then publishes the value. It may
+// return outbox.ErrBusy.
 func (s *Sender) acceptValue(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
-	s.Publish() // so that the table has all that was accepted
+	s.Publish() // so that the table has every value that was accepted
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if o.Date != nil {
@@ -99,8 +101,8 @@ func (s *Sender) awaitValues(ctx context.Context) error {
 	}
 }
 
-// SetRecord is SetOwn for a value that may also be an event, and that must beat what the neighbors have. So it is busy until those
-// values are known.
+// SetRecord is like SetOwn, but the value need not be transient, and it must beat the value that the neighbors have. So
+// SetRecord returns outbox.ErrBusy until the neighbors' values are loaded.
 func (s *Sender) SetRecord(now time.Time, p *outbox.Post) error {
 	select {
 	case <-s.valuesKnown:
