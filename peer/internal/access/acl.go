@@ -14,7 +14,7 @@ import (
 // Right is what a rule grants.
 type Right byte
 
-// The rights. A rule without any denies.
+// The rights. A rule without any right denies access.
 const (
 	Read Right = 1 << iota
 	Write
@@ -24,13 +24,14 @@ var rightWords = map[string]Right{"read": Read, "write": Write, "readwrite": Rea
 
 // ACL is the rules of an ACL file.
 type ACL struct {
-	users    map[string][]rule // the empty name has those of anonymous clients
-	patterns []rule            // for all clients, with %u and %c
+	users    map[string][]rule // by user name; the empty name has the rules for anonymous clients
+	patterns []rule            // rules for all clients, which may contain %u and %c
 	Doubts   []Doubt
 }
 
-// Rules are those of one client. As in Mosquitto, the user's own come first, and the patterns count only where those say nothing.
-// Within each, deny wins. What is not listed is denied.
+// Rules are the ACL rules that apply to one client. As in Mosquitto, the user's own rules are checked first. The patterns apply
+// only if those rules neither grant nor deny the access. Within each of the two lists, a deny rule wins. Anything that is not
+// listed is denied.
 type Rules struct{ own, patterns []rule }
 
 type rule struct {
@@ -60,7 +61,7 @@ func ParseACL(text string) (*ACL, error) {
 		r, err := parseRule(rest)
 		if d, found := doubtOf(number, "filter", filterIn(rest)); found {
 			a.Doubts = append(a.Doubts, d)
-			if err != nil { // which tells of a wildcard, or of an access
+			if err != nil { // replace the misleading error about a wildcard or an access type
 				err = errors.New(d.Text + ": " + d.Remedy)
 			}
 		}
@@ -84,7 +85,7 @@ func cutWord(text string) (word, rest string) {
 	return text, ""
 }
 
-// filterIn is a rule without its access, if it has one.
+// filterIn returns a rule's filter: the text without the leading access type, if there is one.
 func filterIn(text string) string {
 	word, filter := cutWord(text)
 	if _, known := rightWords[word]; known {
@@ -107,15 +108,15 @@ func parseRule(text string) (rule, error) {
 	return rule{parsed, rights}, err
 }
 
-// Users are those who have rules of their own, in order.
+// Users returns the sorted names of the users that have their own rules.
 func (a *ACL) Users() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.users)), func(user string) bool { return user == "" })
 }
 
-// For returns the rules of a client. An anonymous one has the empty user.
+// For returns the rules for a client. For an anonymous client, user is empty.
 func (a *ACL) For(user, clientID string) Rules {
 	rules := Rules{own: a.users[user]}
-	if strings.ContainsAny(user+clientID, "+#") { // such a name would widen a pattern
+	if strings.ContainsAny(user+clientID, "+#") { // a wildcard in a name would widen a pattern
 		return rules
 	}
 	names := strings.NewReplacer("%u", user, "%c", clientID)
@@ -128,7 +129,8 @@ func (a *ACL) For(user, clientID string) Rules {
 		switch {
 		case err == nil:
 			rules.patterns = append(rules.patterns, rule{filter, p.rights})
-		case p.rights == 0: // it has become too long, and may still have matched a topic
+		// A deny pattern has become too long after substitution, but might have matched a topic. To be safe, apply no patterns.
+		case p.rights == 0:
 			return Rules{own: rules.own}
 		}
 	}

@@ -22,7 +22,7 @@ func (rules Rules) AllowAll(right Right, filter wire.Filter) bool {
 	return false
 }
 
-// reach is how many of a filter's topics a rule matches.
+// reach says whether a rule matches none, some or all of the topics that a filter matches.
 type reach int
 
 const (

@@ -1,4 +1,5 @@
-// Package access reads Mosquitto's password and ACL files, and decides by them. It opens no file itself.
+// Package access parses Mosquitto's password and ACL files, and checks logins and permissions against them. It opens no files
+// itself.
 package access
 
 import (
@@ -17,20 +18,21 @@ import (
 )
 
 const (
-	// iterations are those of a new hash: a few milliseconds, so that a thousand clients can return within seconds.
+	// iterations is the PBKDF2 iteration count for a new hash. A login then takes a few milliseconds, so a thousand clients can
+	// reconnect within seconds.
 	iterations = 10_000
 	// maxIterations keeps one login below a second of processor time. A line with more is refused.
 	maxIterations = 1_000_000
-	// saltBytes is the one length that Mosquitto 2.0 reads.
+	// saltBytes is the only salt length that Mosquitto 2.0 accepts.
 	saltBytes = 12
-	// blanks are the spaces of ASCII. To Mosquitto any other is part of a name.
+	// blanks are the ASCII whitespace characters. Mosquitto treats any other space character as part of a name.
 	blanks = " \t\r\v\f"
 )
 
 // Passwords are the users of a password file.
 type Passwords struct {
 	users  map[string]hash
-	decoy  hash // is computed for an unknown user, so that the time of a refusal does not tell who exists
+	decoy  hash // computed for an unknown user, so that timing does not reveal which users exist
 	Doubts []Doubt
 }
 
@@ -52,7 +54,7 @@ func lines(text string) iter.Seq2[int, string] {
 	}
 }
 
-// ParsePasswords reads lines of USER:HASH. An error names its line, and never quotes it.
+// ParsePasswords parses lines of the form USER:HASH. An error gives the line number, but never quotes the line.
 func ParsePasswords(text string) (*Passwords, error) {
 	if err := checkText(text); err != nil {
 		return nil, err
@@ -86,7 +88,7 @@ func parseHash(text string) (h hash, ok bool) {
 	switch {
 	case len(fields) == 4 && strings.HasPrefix(text, "$6$"):
 	case len(fields) == 5 && strings.HasPrefix(text, "$7$"):
-		h.iterations, _ = strconv.Atoi(fields[2]) // what is no number is out of range too
+		h.iterations, _ = strconv.Atoi(fields[2]) // an invalid number fails the range check below
 		if h.iterations < 1 || h.iterations > maxIterations {
 			return hash{}, false
 		}
@@ -107,7 +109,7 @@ func (h *hash) compute(password string) ([]byte, error) {
 	return sum[:], nil
 }
 
-// Check reports whether a user has this password. An empty one never logs in.
+// Check reports whether the user has this password. An empty password is always rejected.
 func (p *Passwords) Check(user, password string) bool {
 	h, known := p.users[user]
 	if !known {
@@ -117,10 +119,10 @@ func (p *Passwords) Check(user, password string) bool {
 	return err == nil && subtle.ConstantTimeCompare(sum, h.sum) == 1 && known && password != ""
 }
 
-// Hash is a user's entry, which changes with the password. It is empty for an unknown user.
+// Hash returns the user's password hash, which changes when the password does. It is empty for an unknown user.
 func (p *Passwords) Hash(user string) string { return p.users[user].text }
 
-// CheckUser says why a password file cannot have this name.
+// CheckUser returns an error if the user name is not valid in a password file.
 func CheckUser(user string) error {
 	bad := func(r rune) bool { return r == ':' || unicode.IsControl(r) }
 	if user == "" || user[0] == '#' || user != strings.TrimSpace(user) || strings.ContainsFunc(user, bad) || !utf8.ValidString(user) {

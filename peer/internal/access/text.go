@@ -9,15 +9,15 @@ import (
 	"unicode/utf8"
 )
 
-// byteOrderMark begins a file that Windows has saved, and a later line of files that were joined.
+// byteOrderMark appears at the start of files saved on Windows, and in later lines if such files were concatenated.
 const byteOrderMark = "\ufeff"
 
-// trimLine returns a line without what an editor may have put around it.
+// trimLine removes a byte order mark and surrounding whitespace from a line.
 func trimLine(line string) string {
 	return strings.Trim(strings.TrimPrefix(line, byteOrderMark), blanks+"\n")
 }
 
-// checkText refuses a file whose lines are not those that its author sees.
+// checkText rejects a file whose encoding or line endings would make it parse differently from how it looks in an editor.
 func checkText(text string) error {
 	for i, line := range strings.Split(text, "\n") {
 		switch line = trimLine(line); {
@@ -32,14 +32,14 @@ func checkText(text string) error {
 	return nil
 }
 
-// checkRule refuses a `topic` or `pattern` line that would give more access than it seems to, or than Mosquitto gives.
-// The rule is what follows that word.
+// checkRule rejects a `topic` or `pattern` line that would grant more access than it seems to, or more than Mosquitto grants.
+// rule is the line without its first word.
 func checkRule(line, rule string) error {
 	afterDeny, denies := strings.CutPrefix(strings.TrimLeftFunc(rule, isHidden), "deny")
 	if first, _ := utf8.DecodeRuneInString(afterDeny); denies && (afterDeny == "" || unicode.IsSpace(first) || isHidden(first)) {
 		return checkDenial(rule, strings.TrimLeft(afterDeny, blanks))
 	}
-	// Mosquitto refuses a file with a tab after the first word. A later one becomes part of the filter.
+	// Mosquitto rejects a file with a tab after the first word. It treats a later tab as part of the filter.
 	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' })
 	if len(words) == 2 && !strings.ContainsAny(words[0], blanks) && strings.ContainsAny(words[1], blanks) {
 		return errors.New("to Mosquitto its tab is part of the filter, so that it grants nothing: write a space")
@@ -69,13 +69,13 @@ func checkDenial(rule, filter string) error {
 	return nil
 }
 
-// A Doubt is a line that Mosquitto loads too, and that means something else than it seems to.
+// A Doubt describes a line that Mosquitto also accepts, but that does not mean what it seems to mean.
 type Doubt struct {
 	Line         int
 	Text, Remedy string
 }
 
-// doubtOf looks at a user's name or a filter, which what names.
+// doubtOf checks a user name or a filter for an accidental comment or quotes. The argument what is "name" or "filter".
 func doubtOf(number int, what, text string) (_ Doubt, found bool) {
 	first, _ := utf8.DecodeRuneInString(text)
 	last, _ := utf8.DecodeLastRuneInString(text)
@@ -89,7 +89,7 @@ func doubtOf(number int, what, text string) (_ Doubt, found bool) {
 	return Doubt{}, false
 }
 
-// isHidden reports whether a character looks like a space or like nothing, and is no blank.
+// isHidden reports whether r is a non-ASCII character that is invisible or looks like a space.
 func isHidden(r rune) bool {
 	return r >= utf8.RuneSelf && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r))
 }

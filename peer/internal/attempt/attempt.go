@@ -13,12 +13,12 @@ const (
 	Succeeded = "succeeded"
 	Failed    = "failed"
 	TimedOut  = "timeout"
-	Stopped   = "stopped" // with the reader, which is no error
+	Stopped   = "stopped" // the command was stopped along with the reader; this is not an error
 )
 
-// An Attempt has ended.
+// An Attempt is one finished run of the command for one message.
 type Attempt struct {
-	Context, Parent wire.Context // its own span, and that of the message
+	Context, Parent wire.Context // the attempt's own span, and the message's span
 	Start, End      time.Time
 
 	MessageID string
@@ -26,9 +26,9 @@ type Attempt struct {
 	Size      int    // bytes of the payload
 	Kept      bool
 
-	Number   int // from 1
+	Number   int // counts the attempts for this message, from 1
 	Outcome  string
-	ExitCode int    // negative if the command has none, as after a signal
-	Error    string // of Failed and TimedOut
+	ExitCode int    // negative if the command has no exit code, for example after a signal
+	Error    string // set if Outcome is Failed or TimedOut
 	GivenUp  bool   // no further attempt follows this failure
 }

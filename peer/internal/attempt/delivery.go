@@ -8,8 +8,10 @@ import (
 
 // A Delivery is a traced message that the MQTT server has sent to a client, or that a member of a consumer group has got.
 type Delivery struct {
-	Parent     wire.Context // the span of the message
-	Start, End time.Time    // from its turn until the client had room for it; in a group, from its publication until the member got it
+	Parent wire.Context // the span of the message
+	// For MQTT, Start is when the message was next in line, and End is when the client had room for it. For a consumer group,
+	// Start is the publication, and End is when the member received the message.
+	Start, End time.Time
 
 	MessageID string
 	Topic     string
@@ -19,7 +21,7 @@ type Delivery struct {
 	Group     string // the consumer group; empty for MQTT
 }
 
-// A Publication is a message of an MQTT client.
+// A Publication identifies a message that an MQTT client has published.
 type Publication struct {
 	Origin    wire.Origin
 	Seq       uint64

@@ -1,4 +1,5 @@
-// Package copies reads and writes the number of copies that a sender waits for, as the commands and HTTP have it.
+// Package copies parses and formats the number of copies that a sender waits for, in the notation of the commands and the HTTP
+// API.
 package copies
 
 import (
@@ -8,7 +9,7 @@ import (
 	"hearsay/internal/outbox"
 )
 
-// Parse returns the value for node.Post.Copies, where zero is the default.
+// Parse returns the value for node.Post.Copies. In that field zero selects the default, so "0" becomes outbox.Unsynced.
 func Parse(text string) (int, error) {
 	switch count, err := strconv.Atoi(text); {
 	case err != nil || count < 0 || count > outbox.MaxCopies:

@@ -1,4 +1,4 @@
-// Package correlation lets an MQTT 5 client match a native answer to its request.
+// Package correlation lets an MQTT 5 client match a reply from a non-MQTT program to its request.
 package correlation
 
 import (
@@ -7,10 +7,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Header has a message's Correlation Data, in base64.
+// Header is the header that holds a message's Correlation Data, in base64.
 const Header = "mqtt-correlation"
 
-// Answer returns the headers of an answer with the request's Correlation Data, unless they have their own.
+// Answer returns the reply's headers with the request's Correlation Data added, unless the reply already has its own.
 func Answer(request, answer []wire.Header) []wire.Header {
 	isData := func(h wire.Header) bool { return h.Key == Header }
 	i := slices.IndexFunc(request, isData)

@@ -1,4 +1,5 @@
-// Package crossing is the trail of a message that has crossed bridges: who first published it, and which sites it has left. It is pure.
+// Package crossing defines the trail of a message that has crossed bridges: which peer first published it, and which sites it
+// has passed through. The package is pure.
 //
 // A site is one mesh, and has a random name. A trail is stored with its message, so its format must never change:
 //
@@ -16,26 +17,26 @@ import (
 )
 
 const (
-	// Header is the key under which a message is stored with its trail. MQTT clients cannot set it.
+	// Header is the header that holds a message's trail. MQTT clients cannot set it.
 	Header = "mqtt-from"
-	// MaxSites is how many sites a message may leave. It ends a circle through sites that have lost their names. A further bridge
-	// refuses the message.
+	// MaxSites is how many sites a message may pass through. The next bridge then rejects the message. The limit breaks a
+	// forwarding loop among sites that have lost their names.
 	MaxSites = 16
 )
 
-// From is a message as it was at the site that first published it.
+// From describes a message as it was at the site that first published it.
 type From struct {
-	ID   string    `json:"id"`            // its ID there. Two messages that a bridge has repeated have the same
-	Name string    `json:"name"`          // of the peer that published it
-	Time time.Time `json:"time"`          // when it was published, by that site's clock, in whole milliseconds
-	Key  string    `json:"key,omitempty"` // the idempotency key that its sender gave it
+	ID   string    `json:"id"`            // the message's original ID; duplicates from a bridge have the same ID
+	Name string    `json:"name"`          // the name of the peer that published the message
+	Time time.Time `json:"time"`          // the publication time on the first site's clock, in whole milliseconds
+	Key  string    `json:"key,omitempty"` // the idempotency key that the sender gave the message
 }
 
 // Trail is what a message carries across bridges.
 type Trail struct {
 	From
-	Sites   []string // that it has left, in order
-	Version uint64   // at the first of them; 0 unless it is kept
+	Sites   []string // the sites that the message has left, in order
+	Version uint64   // the value's version at the first site; 0 unless the message is kept
 }
 
 func (t *Trail) String() string {
@@ -56,7 +57,7 @@ const lastTime = 253402300799999
 // Parse reads a trail, and reports whether the text is one.
 func Parse(text string) (t Trail, ok bool) {
 	fields := strings.SplitN(text, " ", 6)
-	if len(fields) < 5 || wire.KeyText(text) != text { // MQTT could not carry it
+	if len(fields) < 5 || wire.KeyText(text) != text { // MQTT could not carry such a text
 		return Trail{}, false
 	}
 	_, _, idErr := wire.ParseMessageID(fields[0])
@@ -80,13 +81,14 @@ func In(headers []wire.Header) (Trail, bool) {
 	return Trail{}, false
 }
 
-// HasLeft reports whether the message has left a site that has these names.
+// HasLeft reports whether the message has already left a site with one of the given names.
 func (t *Trail) HasLeft(names []string) bool {
 	return slices.ContainsFunc(t.Sites, func(site string) bool { return slices.Contains(names, site) })
 }
 
-// Replaces reports whether a value with this trail takes the place of one with some headers. Only the versions of one site compare.
-// So a value from the writing site mends a stray local one, and a site that has lost its values, and its name with them, begins anew.
+// Replaces reports whether a value with this trail replaces the value that has the given headers. Versions are compared only if
+// both values come from the same first site. Otherwise the new value always wins. So a value from the writing site overwrites a
+// stray local value, and a site that has lost its values and its name can start again.
 func (t *Trail) Replaces(headers []wire.Header) bool {
 	old, crossed := In(headers)
 	return !crossed || old.Sites[0] != t.Sites[0] || t.stamp().Beats(old.stamp())

@@ -24,15 +24,15 @@ const (
 	HeaderCut      = "dead-cut"  // one of the Cut constants; absent if the letter is complete
 )
 
-// What a letter had no room for.
+// These values of HeaderCut say which part of the message did not fit into the dead letter.
 const (
 	CutHeaders = "headers"
 	CutPayload = "payload"
 	CutBoth    = "both"
 )
 
-// These limits make sure that a letter's own headers always fit, although a byte may take three when it is escaped. A longer text is
-// shortened.
+// These limits make sure that a letter's own headers always fit, even if escaping turns each byte into three. Longer texts are
+// truncated.
 const (
 	maxErrorBytes = 256
 	maxTopicBytes = 384 // an invalid topic may be longer than wire.MaxTopic
@@ -52,8 +52,8 @@ func Is(headers []node.Header) bool {
 	return slices.ContainsFunc(headers, func(h node.Header) bool { return h.Key == HeaderID })
 }
 
-// Letter returns the dead letter for a valid topic, and the value of its HeaderCut. A letter is never kept, so it replaces no other
-// letter. It is transient if the message is, and it expires with the message.
+// Letter returns the dead letter to publish on topic, which must be valid, and the value of the letter's HeaderCut. A letter is
+// never a kept value, so it does not replace other letters. It is transient if the message is, and it expires with the message.
 func (f *Failure) Letter(topic string) (letter node.Post, cut string) {
 	cuts := []string{"", CutHeaders, CutPayload, CutBoth}
 	if f.Unread {

@@ -16,8 +16,8 @@ var (
 // retryEvery is how often Lock tries while it waits.
 const retryEvery = 20 * time.Millisecond
 
-// Lock locks a file, which it makes if need be, until the result is closed or the process ends. It waits so long for
-// another process to let go.
+// Lock locks a file, and creates it if necessary. The lock is held until the result is closed or the process ends. If another
+// process holds the lock, Lock waits for at most the duration wait.
 func Lock(path string, wait time.Duration) (io.Closer, error) {
 	deadline := time.Now().Add(wait)
 	for {

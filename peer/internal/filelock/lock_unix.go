@@ -9,7 +9,8 @@ import (
 	"syscall"
 )
 
-// try locks a file, which it makes if need be, until the result is closed or the process ends.
+// try locks a file without waiting, and creates it if necessary. The lock is held until the result is closed or the process
+// ends.
 func try(path string) (io.Closer, error) {
 	file, err := open(path)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 // errSharingViolation is ERROR_SHARING_VIOLATION, for which package syscall has no name.
 const errSharingViolation = syscall.Errno(32)
 
-// try locks a file, which it makes if need be, until the result is closed or the process ends.
+// try locks a file without waiting, and creates it if necessary. The lock is held until the result is closed or the process
+// ends.
 func try(path string) (io.Closer, error) {
 	name, err := syscall.UTF16PtrFromString(path)
 	if err != nil {
@@ -28,7 +29,7 @@ func try(path string) (io.Closer, error) {
 	return os.NewFile(uintptr(handle), path), nil
 }
 
-// Held reports whether a process has locked a file. It makes and changes nothing.
+// Held reports whether a process has locked a file. It does not create or change the file.
 func Held(path string) bool {
 	file, err := os.Open(path)
 	if err == nil {

@@ -11,12 +11,12 @@ import (
 	"syscall"
 )
 
-// Whoever can open a file can lock it, even without the right to write. So a lock file is open only to those who could replace
-// it anyway.
+// Any user who can open a file can lock it, even without write permission. So a lock file is accessible only to users who could
+// replace it anyway.
 
-// open opens a lock file, which it makes if need be.
+// open opens a lock file, and creates it if necessary.
 func open(path string) (*os.File, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600) // NFS locks only what is open for writing
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600) // NFS locks only files that are open for writing
 	if err == nil {
 		restrict(file, true)
 		return file, nil
@@ -30,28 +30,29 @@ func open(path string) (*os.File, error) {
 		return nil, fmt.Errorf("the lock %s belongs to user %d, and this is user %d: %w", path, system(info).Uid, os.Geteuid(), fs.ErrPermission)
 	}
 	if err == nil {
-		restrict(file, false) // earlier releases let all users read it
+		restrict(file, false) // earlier releases let all users read the file
 	}
 	return file, err
 }
 
-// openExisting does not wait for a named pipe that stands in the file's place.
+// openExisting opens an existing lock file. It does not block if the path is a named pipe.
 func openExisting(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrPermission) {
-		return os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // another user's run has made it
+		return os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // another user's process created the file
 	}
 	return file, err
 }
 
-// restrict gives a lock file the mode that its folder calls for. A new one of root's goes to the folder's owner, who could not
-// open it otherwise. Some file systems have neither modes nor owners, so errors do not count.
+// restrict sets a lock file's mode to match its folder's permissions. If root has just created the file, restrict gives it to
+// the folder's owner, who could not open it otherwise. Errors are ignored, because some file systems have neither modes nor
+// owners.
 func restrict(file *os.File, isNew bool) {
 	info, fileErr := file.Stat()
 	named, nameErr := os.Lstat(file.Name())
 	folder, folderErr := os.Stat(filepath.Dir(file.Name()))
 	if errors.Join(fileErr, nameErr, folderErr) != nil || !os.SameFile(info, named) || system(info).Nlink != 1 {
-		return // a link may lead to any file
+		return // a symbolic or hard link could point to any file
 	}
 	group := system(info).Gid
 	if isNew && os.Geteuid() == 0 && file.Chown(int(system(folder).Uid), int(system(folder).Gid)) == nil {
@@ -65,7 +66,7 @@ func restrict(file *os.File, isNew bool) {
 	case !sticky && folder.Mode()&0o020 != 0 && group == system(folder).Gid:
 		mode = 0o660
 	}
-	// If root closed its own older file in a user's folder, that user could no longer lock it.
+	// Leave root's existing file in a user's folder alone. With a stricter mode, that user could no longer lock it.
 	lendsIt := !isNew && system(info).Uid == 0 && system(folder).Uid != 0
 	if info.Mode().Perm() != mode && !lendsIt {
 		_ = file.Chmod(mode)
@@ -74,7 +75,7 @@ func restrict(file *os.File, isNew bool) {
 
 func system(info fs.FileInfo) *syscall.Stat_t { return info.Sys().(*syscall.Stat_t) }
 
-// Held reports whether a process has locked a file. It makes and changes nothing.
+// Held reports whether a process has locked a file. It does not create or change the file.
 func Held(path string) bool {
 	file, err := openExisting(path)
 	if err != nil {

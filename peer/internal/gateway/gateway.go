@@ -1,4 +1,4 @@
-// Package gateway is what the MQTT server needs of a node beyond its public methods. It has no rules of its own.
+// Package gateway gives the MQTT server access to the parts of a node that are not public. It contains no logic.
 package gateway
 
 import (
@@ -11,7 +11,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Node is a *node.Node, and Feed a *node.Feed. That package imports this one.
+// Node stands for *node.Node, and Feed for *node.Feed. They are interfaces because package node imports this package.
 type (
 	Node interface{ ID() wire.ID }
 	Feed interface{ Lost() (missed, gaps uint64) }
@@ -20,37 +20,39 @@ type (
 // Open returns the core of a node. Package node sets it.
 var Open func(Node) *Core
 
-// Loop is the node's event loop, as far as a server may use it. Package loop explains the methods.
+// Loop is the part of the node's event loop that a server may use. Package loop documents the methods.
 type Loop interface {
 	Now() time.Time
 	Call(context.Context, func(now time.Time)) error
 	Try(func(now time.Time)) bool
 }
 
-// Core is the inside of a running node.
+// Core gives access to the internals of a running node.
 type Core struct {
 	Loop
-	// Sender takes the server's messages, as it takes those of the node's own callers.
+	// Sender accepts the server's messages, in the same way as the messages of the node's own callers.
 	Sender *sending.Sender
-	// Folder is the node's data folder. It is empty without one.
+	// Folder is the path of the node's data folder, or empty if it has none.
 	Folder string
-	// SetBytes is --retain-bytes if that was given, and otherwise the default of a peer without a folder.
+	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data
+	// folder.
 	SetBytes int64
 
-	// The rest may be used only in a turn.
+	// The remaining fields may be used only on the event loop.
 	Log *journal.Log
-	// WithReader fills a feed, and lends its reader.
+	// WithReader fills a feed with new messages, and calls the function with the feed's reader.
 	WithReader func(Feed, func(*readers.Reader))
-	// FillAll has this turn fill idle readers too.
+	// FillAll makes the current turn of the event loop deliver to idle readers too.
 	FillAll func() bool
-	// SetOverlay sets the node's one Overlay, or with nil removes it.
+	// SetOverlay sets the node's only Overlay. A nil argument removes it.
 	SetOverlay func(Overlay)
 }
 
-// Overlay amends what the programs at one peer read. Feeds are left to their owners. The loop calls it.
+// Overlay modifies what the programs at one peer read. It does not apply to feeds, whose owners handle that themselves. The
+// event loop calls its methods.
 type Overlay interface {
-	// Values amends the kept values that match some filters, or all.
+	// Values modifies the list of kept values that match the filters, or of all kept values if there are no filters.
 	Values(filters []wire.Filter, list []journal.Message) []journal.Message
-	// Reader returns the Amender of a reader that begins now.
+	// Reader returns the Amender for a new reader.
 	Reader(*readers.Options) readers.Amender
 }

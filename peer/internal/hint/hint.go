@@ -1,5 +1,5 @@
-// Package hint recognizes input that is valid, but is written for another message bus and does not do here what it does there.
-// Each function returns a sentence for the user, or "".
+// Package hint recognizes valid input that was written for another message bus and has a different effect here. Each function
+// returns a sentence for the user, or "".
 package hint
 
 import (
@@ -11,18 +11,19 @@ import (
 
 var (
 	sharedFilter = pattern(`^\$(?:share/[^/]+|queue)/(.+)$`)
-	// Both begin with a letter, which leaves out paths, dates and numbers.
+	// Both topic patterns start with a letter, which excludes paths, dates and numbers.
 	slashedTopic = pattern(`^\pL[\pL\pN_.-]*(/[\pL\pN_.:-]+)+$`)
 	dottedTopic  = pattern(`^\pL[\pL\pN_-]*(\.[\pL\pN_-]+)+$`)
 	oneLevel     = pattern(`^\pL[\pL\pN_-]*$`)
 )
 
-// pattern compiles an expression at its first use. Those with classes of Unicode take 400 KB, and few commands need them.
+// pattern compiles a regular expression on first use. The expressions with Unicode classes need 400 KB, and few commands use
+// them.
 func pattern(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
 
-// SharedSubscription is for a filter in the form by which MQTT divides messages among readers. The sentence is ASCII.
+// SharedSubscription returns a hint if the filter has the form of an MQTT shared subscription. The hint is ASCII.
 func SharedSubscription(filter string) string {
 	match := sharedFilter().FindStringSubmatch(filter)
 	if match == nil {
@@ -31,7 +32,7 @@ func SharedSubscription(filter string) string {
 	return fmt.Sprintf("only MQTT has shared subscriptions, so here %+q matches only topics that begin so; to share %+q, join a consumer group", filter, match[1])
 }
 
-// TopicAsWord is for the words of a plain message, if the first looks like a topic, as `nats pub` takes it.
+// TopicAsWord returns a hint if the first word of a plain message looks like a topic, as in the arguments of `nats pub`.
 func TopicAsWord(words []string) string {
 	if len(words) < 2 {
 		return ""

@@ -1,12 +1,13 @@
-// Package iface says which network interface a name in --interface stands for.
+// Package iface matches the names in --interface to network interfaces.
 package iface
 
 import "net"
 
-// Loopback names the loopback interface on every system. macOS calls that lo0, and Windows has a long name in the user's language.
+// Loopback is a name for the loopback interface that works on every system. macOS calls that interface lo0, and Windows uses a
+// long name in the user's language.
 const Loopback = "lo"
 
-// Named reports whether one of the names stands for an interface.
+// Named reports whether one of the names refers to the interface i.
 func Named(i net.Interface, names ...string) bool {
 	for _, name := range names {
 		if name == i.Name || name == Loopback && i.Flags&net.FlagLoopback != 0 {

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// sniffBytes is how much of a line tells its format.
+	// sniffBytes is how many bytes of a line are examined to guess its format.
 	sniffBytes = 4 << 10
 
 	example     = `{"topic":"a/b","text":"1"}`
@@ -15,7 +15,7 @@ const (
 	unpack      = "unpack it first"
 )
 
-// A format is one that people take for that of an import.
+// A format is a file format that users may pass to an import by mistake.
 type format struct {
 	matches      func(line []byte) bool
 	name, remedy string
@@ -27,7 +27,7 @@ func magic(start string) func([]byte) bool {
 	return func(line []byte) bool { return len(line) >= len(start) && string(line[:len(start)]) == start }
 }
 
-// formats are tried in order, and only for a line that is refused.
+// formats are tried in order, and only for a line that was rejected.
 var formats = sync.OnceValue(func() []format {
 	return []format{
 		{magic("\xff\xfe"), "UTF-16", "save it as UTF-8"},
@@ -47,7 +47,8 @@ var formats = sync.OnceValue(func() []format {
 	}
 })
 
-// otherFormat names the format of a trimmed line that is no JSON object. It returns nil for one that tries to be.
+// otherFormat returns an error that names the probable format of a trimmed line that is not a JSON object. It returns nil if
+// the line looks like a malformed JSON object.
 func otherFormat(line []byte) error {
 	for _, f := range formats() {
 		if f.matches(line[:min(len(line), sniffBytes)]) {

@@ -1,7 +1,7 @@
-// Package importline reads the lines of an import: JSON objects, as `peer get --json` and `peer listen --json` print them.
+// Package importline parses the lines of an import: JSON objects, as `peer get --json` and `peer listen --json` print them.
 //
-// It has a scanner of its own for two reasons. encoding/json takes several times as long as publishing the message does. And
-// it turns text that is not UTF-8 into U+FFFD without an error, which would import a damaged value.
+// The package has its own JSON scanner, for two reasons. First, encoding/json takes several times as long as publishing the
+// message. Second, encoding/json silently replaces invalid UTF-8 with U+FFFD, which would import a corrupted value.
 package importline
 
 import (
@@ -22,19 +22,21 @@ import (
 	"hearsay/peer/wire"
 )
 
-// MaxBytes bounds a line. The longest message, with every byte escaped and also in base64, has two thirds of it.
+// MaxBytes is the maximum length of a line. The longest message needs two thirds of that, with every byte escaped and a base64
+// copy.
 const MaxBytes = 768 << 10
 
 // ErrTooLong is for a line of more than MaxBytes.
 var ErrTooLong = fmt.Errorf("it is longer than %d bytes; put one message on each line", MaxBytes)
 
-// Trim returns a line without white space around it, and without a byte order mark: files that were joined have one in the
-// middle. A line of which nothing is left is no message.
+// Trim removes a byte order mark and surrounding white space from a line. Concatenated files can have byte order marks in later
+// lines. If the result is empty, the line is not a message.
 func Trim(line []byte) []byte {
 	return bytes.TrimSpace(bytes.TrimPrefix(line, []byte("\ufeff")))
 }
 
-// Parse returns the message of a trimmed line, which has passed [node.Post.Check]. Its text may share memory with the line.
+// Parse returns the message in a trimmed line. The message has passed [node.Post.Check]. Its text may share memory with the
+// line.
 func Parse(line []byte) (node.Post, error) { return new(fields).parse(line) }
 
 func (f *fields) parse(line []byte) (node.Post, error) {
@@ -55,14 +57,14 @@ func (f *fields) parse(line []byte) (node.Post, error) {
 	return f.post()
 }
 
-// fields are those of a line that matter.
+// fields holds the relevant JSON fields of one line.
 type fields struct {
 	topic      string
 	headers    []node.Header
-	headerList []node.Header // has repeated keys too, and so replaces headers
+	headerList []node.Header // can have repeated keys, so it takes precedence over headers
 	text       []byte
 	hasText    bool
-	base64     []byte // the exact payload, which replaces text
+	base64     []byte // the exact payload; it takes precedence over text
 	keep       bool
 	transient  bool
 	ttl        time.Duration
@@ -72,7 +74,8 @@ type fields struct {
 	unknown    []byte // the name of a field that only a line with a message ID may have
 }
 
-// read reads the value of one field. A null is as good as no field, but a key must not vanish so.
+// read reads the value of one field. A null counts as an absent field, except for idempotency_key, which must not be dropped
+// silently.
 func (f *fields) read(s *scanner, name []byte) {
 	if string(name) != "idempotency_key" && s.word("null") {
 		return
@@ -102,13 +105,14 @@ func (f *fields) read(s *scanner, name []byte) {
 		f.key = readKey(s)
 	case "origin", "name", "seq", "hops", "trace_id", "traceparent", "time", "current", "alone", "version", "position", "missed", "gap", "transient_missed", "stream_ms":
 		s.skipValue()
-	default: // also the key that a peer prints: as an idempotency_key it would keep a message from being sent again
+	// This includes "key", which peers print. Using it as the idempotency key would prevent the message from being sent again.
+	default:
 		f.unknown = name
 		s.skipValue()
 	}
 }
 
-// readID returns nil for an ID that is no string, as other programs have them.
+// readID reads the field "id". It returns nil if the value is not a string, as in the output of some other programs.
 func readID(s *scanner) []byte {
 	if s.take('"') {
 		return s.restOfString()
@@ -125,7 +129,8 @@ func readKey(s *scanner) string {
 	return string(key)
 }
 
-// ignoresID reports whether the line has an ID that its author may take for an idempotency key.
+// ignoresID reports whether the line has an "id" that the import ignores, but that the user may have meant as an idempotency
+// key.
 func (f *fields) ignoresID() bool { return f.hasID && f.key == "" && !f.keep && !isMessageID(f.id) }
 
 func isMessageID(id []byte) bool {
@@ -176,11 +181,11 @@ func readHeaderList(s *scanner) (list []node.Header) {
 	return list
 }
 
-// post refuses what would publish something else than was meant. A later release may print more fields, so a line
-// with a message ID may have unknown ones.
+// post builds the message, and rejects a line that would publish something other than what was meant. A line with a message ID
+// may have unknown fields, because a later release may print more fields.
 func (f *fields) post() (node.Post, error) {
 	post := node.Post{Topic: f.topic, Headers: f.headers, Keep: f.keep, Text: f.text, Transient: f.transient, TTL: f.ttl, Key: f.key, Bulk: f.key != ""}
-	// A line does not say whether its message was hidden. The values of the MQTT server are.
+	// A line does not say whether its message was hidden. The MQTT server's internal values always are.
 	post.Hidden = strings.HasPrefix(f.topic, parts.Topics) || strings.HasPrefix(f.topic, "$hearsay/will/") || sessions.HashIn(f.topic) != ""
 	if f.headerList != nil {
 		post.Headers = f.headerList

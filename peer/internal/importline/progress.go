@@ -13,11 +13,11 @@ import (
 // postsAtOnce is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
 const postsAtOnce = 1024
 
-// MaxKeyed bounds the lines of one import that have a key. A peer remembers somewhat more, so that a repetition finds them all,
-// also after smaller imports in between.
+// MaxKeyed is how many lines of one import may have an idempotency key. A peer remembers somewhat more keys, so that it
+// recognizes all lines of a repeated import, even after smaller imports in between.
 const MaxKeyed = 100_000
 
-const _ = uint(outbox.MaxBulkKeys - MaxKeyed) // it would be negative if a peer remembered fewer
+const _ = uint(outbox.MaxBulkKeys - MaxKeyed) // fails to compile if a peer remembers fewer keys
 
 var errTooManyKeys = fmt.Errorf("an import may have %d lines with an idempotency_key, since the peer could not recognize more when they are repeated; "+
 	"import the rest by itself, and do not repeat these afterwards", MaxKeyed)
@@ -25,7 +25,7 @@ var errTooManyKeys = fmt.Errorf("an import may have %d lines with an idempotency
 // SendAll is [node.Node.SendAll], or a function that behaves like it.
 type SendAll func(context.Context, []node.Post) ([]node.Receipt, error)
 
-// An Error says why a line is no message.
+// An Error says why a line is not a valid message.
 type Error struct{ Err error }
 
 func (e *Error) Error() string { return e.Err.Error() }
@@ -34,7 +34,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // Defaults apply to each line.
 type Defaults struct {
 	Transient bool
-	TTL       time.Duration // of a line that has none and is no deletion
+	TTL       time.Duration // for lines that have no time to live and are not deletions
 	Copies    int
 }
 
@@ -51,23 +51,23 @@ func (d Defaults) apply(post *node.Post) error {
 	return post.Check()
 }
 
-// Progress is how far an import has come. The zero value is its start.
+// Progress is the state of an import. The zero value is the start.
 type Progress struct {
 	Defaults Defaults
 
-	Lines     int // that are done, blank ones too. After an error, the next one is to blame
+	Lines     int // finished lines, including blank ones; after an error, the next line caused it
 	Count     int // messages that were published
-	Set       int // how many of them set a value
-	Deleted   int // how many of them delete one
-	Transient int // how many of them are transient
+	Set       int // published messages that set a value
+	Deleted   int // published messages that delete a value
+	Transient int // published messages that are transient
 
 	Keyed      int // lines with a key
-	Repeated   int // how many of those were published before
+	Repeated   int // lines with a key that had already been published
 	IgnoredIDs int // see ignoresID
 }
 
-// Import sends the message of each line, in order. It stops at the first line that is bad or that send refuses. The caller
-// waits for the acknowledgements.
+// Import sends the message of each line, in order. It stops at the first line that is invalid or that send rejects. The caller
+// must wait for the acknowledgements.
 func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error {
 	var b batch
 	for len(lines) > 0 {
@@ -111,15 +111,15 @@ func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
 	}
 }
 
-// batch is the messages of some lines.
+// batch holds the messages of consecutive lines.
 type batch struct {
 	posts       []node.Post
 	linesBefore []int // for each post, how many lines of the batch come before its own
-	lines       int   // all lines of the batch
+	lines       int   // the number of lines in the batch
 	ignoredIDs  int
 }
 
-// parse fills the batch anew from the first lines, up to a bad one.
+// parse clears the batch and fills it from the start of lines. It stops at an invalid line.
 func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byte, err error) {
 	*b = batch{posts: b.posts[:0], linesBefore: b.linesBefore[:0]}
 	for ; len(lines) > 0 && len(b.posts) < postsAtOnce; b.lines++ {

@@ -16,7 +16,7 @@ var errNotUTF8 = errors.New("it is not UTF-8; save the file as UTF-8, or put a b
 // scanner reads the JSON of one line (RFC 8259). After an error it reads nothing more, so callers check once, at the end.
 type scanner struct {
 	data   []byte
-	at     int  // the next byte
+	at     int  // the index of the next byte
 	opened bool // the last token began an object or a list
 	err    error
 }
@@ -42,7 +42,7 @@ func (s *scanner) skipSpace() byte {
 	return 0
 }
 
-// take reads c, if that is next.
+// take consumes c if it is the next byte after white space, and reports whether it was.
 func (s *scanner) take(c byte) bool {
 	if s.skipSpace() != c {
 		return false
@@ -51,7 +51,7 @@ func (s *scanner) take(c byte) bool {
 	return true
 }
 
-// word reads a literal, if that is next.
+// word consumes the given literal if it comes next, and reports whether it did.
 func (s *scanner) word(word string) bool {
 	if s.skipSpace() != word[0] || !bytes.HasPrefix(s.data[s.at:], []byte(word)) {
 		return false
@@ -110,7 +110,7 @@ func (s *scanner) text(what string) []byte {
 	return s.restOfString()
 }
 
-// literal has the bytes that stand for themselves in a string, and need no check for UTF-8.
+// literal is true for the bytes that need neither unescaping nor UTF-8 validation in a string.
 var literal = func() (table [256]bool) {
 	for c := ' '; c < utf8.RuneSelf; c++ {
 		table[c] = c != '"' && c != '\\'
@@ -118,7 +118,7 @@ var literal = func() (table [256]bool) {
 	return table
 }()
 
-// restOfString reads a string after its opening quote. Only one with escapes is copied.
+// restOfString reads a string after its opening quote. It copies the string only if it contains escapes.
 func (s *scanner) restOfString() []byte {
 	var unescaped []byte
 	for from := s.at; ; {
@@ -166,7 +166,7 @@ func (s *scanner) skipRune() {
 	}
 }
 
-// escape reads a backslash and what it stands for.
+// escape reads an escape sequence, and returns the character that it stands for.
 func (s *scanner) escape() rune {
 	if s.at+1 < len(s.data) {
 		if i := strings.IndexByte(`"\/bfnrt`, s.data[s.at+1]); i >= 0 {
@@ -196,7 +196,8 @@ func (s *scanner) codeUnit() rune {
 	return 0
 }
 
-// skipValue checks a value and passes over it. What peers do not print is left to encoding/json.
+// skipValue validates and skips a value. It has fast paths for the values that peers print, and uses encoding/json for the
+// rest.
 func (s *scanner) skipValue() {
 	if s.take('"') {
 		s.restOfString()
@@ -213,7 +214,7 @@ func (s *scanner) skipValue() {
 	s.at += int(dec.InputOffset())
 }
 
-// skipCount passes over a whole number that a comma follows, if that is next.
+// skipCount skips a non-negative integer that is followed by a comma, and reports whether there was one.
 func (s *scanner) skipCount() bool {
 	end := s.at
 	for end < len(s.data) && '0' <= s.data[end] && s.data[end] <= '9' {

@@ -12,7 +12,7 @@ import (
 var (
 	yearFirst = regexp.MustCompile(`(?i) (\d{4})[-/.](\d\d?)[-/.](\d\d?)t?`)
 	yearLast  = regexp.MustCompile(` (\d\d?)([-/.])(\d\d?)[-/.](\d{4})`)
-	// timeOfDay has minutes, or am or pm, or both.
+	// timeOfDay matches an hour that is followed by minutes, by am or pm, or by both.
 	timeOfDay = regexp.MustCompile(`(?i) t?(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?([ap])\.?m\.?)?| ?([ap])\.?m\.?)`)
 
 	dayNumber    = regexp.MustCompile(`^(\d\d?)(?:\.|st|nd|rd|th)?$`)
@@ -25,27 +25,27 @@ var (
 	errDayOrMonth = errors.New("may have its day or its month first; write it as 2026-03-01")
 )
 
-// maxOffset is the greatest that any zone has, in seconds.
+// maxOffset is the largest UTC offset of any time zone, in seconds.
 const maxOffset = 14 * 3600
 
-// dated is the parts of a text with a day, a time of day, or both.
+// dated holds the parsed parts of a text that has a date, a time of day, or both.
 type dated struct {
-	year     int        // 0 if it is not given
-	month    time.Month // likewise
-	day      int        // likewise
+	year     int        // 0 if not given
+	month    time.Month // 0 if not given
+	day      int        // 0 if not given
 	fromNow  *int       // days after today, for a word such as yesterday
 	weekday  *time.Weekday
 	hasClock bool
-	clock    time.Duration // as a clock on the wall shows it
+	clock    time.Duration // the time of day, as a wall clock shows it
 
 	offset *int   // seconds east of UTC
-	zone   string // a name or an abbreviation; the offset wins
+	zone   string // a zone name or an abbreviation; offset takes precedence
 }
 
 func (d *dated) hasDay() bool  { return d.month != 0 || d.fromNow != nil }
 func (d *dated) hasZone() bool { return d.offset != nil || d.zone != "" }
 
-// parseDated takes a normal text apart. The parts may stand in any order.
+// parseDated splits a normalized text into its parts, which may appear in any order.
 func parseDated(text string) (d dated, err error) {
 	rest := " " + text
 	take := func(pattern *regexp.Regexp) []string {
@@ -84,7 +84,7 @@ func parseDated(text string) (d dated, err error) {
 	return d, nil
 }
 
-// number reads digits that a pattern has matched. None are 0.
+// number parses digits that a pattern has matched. It returns 0 for the empty string.
 func number(digits string) int {
 	n, _ := strconv.Atoi(digits)
 	return n
@@ -100,7 +100,8 @@ func (d *dated) setDate(year, month, day string) error {
 	return nil
 }
 
-// setDateWithYearLast follows all countries that write dots, and otherwise only a number that can be no month.
+// setDateWithYearLast sets a date that ends with the year. With dots, the day comes first, as in all countries that write dots.
+// With other separators, the date is accepted only if it is unambiguous.
 func (d *dated) setDateWithYearLast(first, separator, second, year string) error {
 	switch {
 	case separator == "." || number(first) > 12 || number(first) == number(second):
@@ -111,7 +112,7 @@ func (d *dated) setDateWithYearLast(first, separator, second, year string) error
 	return errDayOrMonth
 }
 
-// setClock takes the time of day. Half is a or p, or empty for a clock of 24 hours.
+// setClock sets the time of day. half is "a" or "p", or empty for the 24-hour clock.
 func (d *dated) setClock(hours, minutes, seconds, fraction, half string) error {
 	hour := number(hours)
 	if hour > 23 || number(minutes) > 59 || number(seconds) > 59 || half != "" && (hour < 1 || hour > 12) {
@@ -129,7 +130,7 @@ func (d *dated) setClock(hours, minutes, seconds, fraction, half string) error {
 	return nil
 }
 
-// takeWord reports whether a word is a part that d lacks.
+// takeWord parses a word as one part of d. It returns false if the word is not recognized, or if that part is already set.
 func (d *dated) takeWord(word string, namesMonth bool) bool {
 	lower := strings.ToLower(word)
 	if days, found := dayWords[lower]; found {
@@ -157,13 +158,14 @@ func (d *dated) takeWord(word string, namesMonth bool) bool {
 		if match[1] == "-" {
 			offset = -offset
 		}
-		afterUnknownWord := !universal.MatchString(d.zone) // which is no zone, but perhaps a month in another language
+		// An unknown word before an offset is not a zone. It may be a month in another language.
+		afterUnknownWord := !universal.MatchString(d.zone)
 		return max(offset, -offset) <= maxOffset && !afterUnknownWord && setOnce(&d.offset, &offset)
 	}
 	return (abbreviation.MatchString(word) || zoneName.MatchString(word)) && setOnce(&d.zone, word)
 }
 
-// setOnce reports false for a part that is given twice.
+// setOnce sets *part to value. It returns false if the part was already set.
 func setOnce[T comparable](part *T, value T) bool {
 	var zero T
 	first := *part == zero
@@ -185,7 +187,7 @@ func named[T interface {
 	return 0, false
 }
 
-// midnight is the beginning of the day of d, as a calendar has it. Its zone is UTC, and means nothing.
+// midnight returns the start of d's calendar day. The result's zone is UTC, but has no meaning.
 func (d *dated) midnight(now time.Time) (time.Time, error) {
 	day := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
 	if d.fromNow != nil {
@@ -203,5 +205,5 @@ func (d *dated) midnight(now time.Time) (time.Time, error) {
 	return day, nil
 }
 
-// nearestYear is for a date without one, as system logs have it.
+// nearestYear returns the year that puts the month closest to now. It is for dates without a year, as in system logs.
 func nearestYear(month time.Month, now time.Time) int { return now.Year() + int(now.Month()-month)/7 }

@@ -1,4 +1,4 @@
-// Package moment reads times as people write them. It refuses what can be read in two ways, since a wrong guess replays the wrong
+// Package moment parses times as people write them. It rejects ambiguous input, because a wrong guess would replay the wrong
 // messages.
 package moment
 
@@ -18,18 +18,19 @@ var errNoTime = errors.New("is no time; write a duration above 0 such as 90m or 
 // Time is one end of a Span. The zero value is no limit.
 type Time struct {
 	time.Time
-	// Relative says that it counts from now, as an age does.
+	// Relative is true if the time was given relative to now, for example as an age.
 	Relative bool
 }
 
-// Span is what since and until say.
+// Span is the time range that the options since and until define.
 type Span struct {
 	Since, Until Time
-	// ToEnd says that until is now, which is the present end of a log. Until is then zero.
+	// ToEnd is true if until is "now", which means the current end of the log. Until is then zero.
 	ToEnd bool
 }
 
-// Corrected returns s by a clock that is ahead of the one by which it was read.
+// Corrected returns s with its relative times moved to another clock. That clock is ahead of the clock that parsed s by the
+// given duration.
 func (s Span) Corrected(ahead time.Duration) Span {
 	for _, t := range []*Time{&s.Since, &s.Until} {
 		if t.Relative {
@@ -39,7 +40,7 @@ func (s Span) Corrected(ahead time.Duration) Span {
 	return s
 }
 
-// String says how the times were read. It is empty if there is none.
+// String shows how the times were interpreted. It is empty if the span has no limits.
 func (s Span) String() string {
 	var parts []string
 	if !s.Since.IsZero() {
@@ -51,7 +52,7 @@ func (s Span) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// ParseSpan reads since and until, of which each may be nil. An error begins with the name of one.
+// ParseSpan parses the options since and until. Either may be nil. An error starts with the name of the invalid option.
 func (c Clock) ParseSpan(since, until *string) (s Span, err error) {
 	var begin *dated
 	if since != nil {
@@ -69,7 +70,7 @@ func (c Clock) ParseSpan(since, until *string) (s Span, err error) {
 	return s, nil
 }
 
-// parseUntil reads the end of a span. Begin is what since was written with, or nil.
+// parseUntil parses the end of a span. begin holds the parsed parts of since, or is nil.
 func (c Clock) parseUntil(text string, since Time, begin *dated) (Time, error) {
 	if length, plus := durationBetween("+", normal(text), ""); plus && !since.IsZero() && !since.Equal(c.Now) {
 		return Time{}, fmt.Errorf("may count from since or from now; write %q or %q", Format(since.Add(length)), "in "+normal(text)[1:])
@@ -79,7 +80,7 @@ func (c Clock) parseUntil(text string, since Time, begin *dated) (Time, error) {
 		until, _, err := c.parse(text)
 		return until, err
 	}
-	// A time of day alone has the day and the zone of since.
+	// A time of day without a date uses the date and the zone of since.
 	if !end.hasZone() {
 		end.offset = begin.offset
 		end.zone = begin.zone
@@ -101,7 +102,7 @@ func (c Clock) parseUntil(text string, since Time, begin *dated) (Time, error) {
 	return Time{}, fmt.Errorf("may be on the day of since or on a later one; add its day, as in %q", "today "+normal(text))
 }
 
-// parse reads one time. It also returns the parts of one that has a day or a time of day.
+// parse parses one time. If the text has a date or a time of day, parse also returns its parts.
 func (c Clock) parse(text string) (Time, *dated, error) {
 	if isNow(text) {
 		return Time{c.Now, true}, nil, nil
@@ -125,7 +126,8 @@ func (c Clock) parse(text string) (Time, *dated, error) {
 	return Time{Time: t}, &d, err
 }
 
-// parseRelative returns how far from now a duration lies: 1h, -1h and 1h ago before it, +1h and in 1h after it.
+// parseRelative parses a time relative to now, and returns its offset. "1h", "-1h" and "1h ago" are in the past. "+1h" and "in
+// 1h" are in the future.
 func parseRelative(text string) (time.Duration, bool) {
 	for _, form := range []struct {
 		prefix, suffix string
@@ -138,7 +140,7 @@ func parseRelative(text string) (time.Duration, bool) {
 	return 0, false
 }
 
-// durationBetween reads a duration above 0 that has no sign of its own.
+// durationBetween parses a positive duration without a sign, between the given prefix and suffix.
 func durationBetween(prefix, text, suffix string) (time.Duration, bool) {
 	text, hasPrefix := strings.CutPrefix(text, prefix)
 	text, hasSuffix := strings.CutSuffix(text, suffix)
@@ -146,12 +148,12 @@ func durationBetween(prefix, text, suffix string) (time.Duration, bool) {
 	return length, hasPrefix && hasSuffix && err == nil && length > 0 && !strings.Contains(text, "+")
 }
 
-// normal has single spaces of ASCII. Several systems write a no-break space before PM.
+// normal replaces each run of white space with one ASCII space. Several systems write a no-break space before PM.
 func normal(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 func isNow(text string) bool { return strings.EqualFold(normal(text), "now") }
 
-// Format writes a time with its zone, in a form that is read back.
+// Format formats a time with its zone, in a form that this package can parse again.
 func Format(t time.Time) string {
 	text := t.Format("2006-01-02 15:04:05 -07:00")
 	if name, _ := t.Zone(); abbreviation.MatchString(name) {

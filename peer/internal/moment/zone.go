@@ -12,10 +12,11 @@ import (
 
 var (
 	zoneName = regexp.MustCompile(`^[A-Za-z]+(/[A-Za-z][-+\w]*)+$`)
-	// universal is what people put into TZ for UTC, besides the names of the zone data.
+	// universal matches the ways in which people write UTC in TZ, other than the names in the time zone database.
 	universal = regexp.MustCompile(`(?i)^(|z|(utc|gmt)([-+]?0+(:00)*)?)$`)
 
-	// homes has a zone for each abbreviation that means one offset all over the world. CST, IST and PST do not.
+	// homes maps each unambiguous zone abbreviation to a time zone that uses it. CST, IST and PST are ambiguous, so they are
+	// omitted.
 	homes = map[string]string{
 		"WET": "Europe/Lisbon", "WEST": "Europe/Lisbon", "BST": "Europe/London", "CET": "Europe/Berlin", "CEST": "Europe/Berlin",
 		"EET": "Europe/Athens", "EEST": "Europe/Athens", "MSK": "Europe/Moscow", "SAST": "Africa/Johannesburg",
@@ -27,14 +28,14 @@ var (
 	errSkipped = errors.New("does not exist, since the clocks are put forward then; write an earlier or a later time")
 )
 
-// Clock is the present, by which times are read.
+// Clock holds the current time, relative to which times are parsed.
 type Clock struct {
 	Now time.Time // in the local zone
 
-	noZone error // why that is unknown. Only a time that needs it is refused
+	noZone error // why the local zone is unknown; only times that need the local zone are rejected
 }
 
-// Now returns the machine's clock. Package time takes a TZ that it cannot read for UTC, without an error.
+// Now returns the machine's clock. It checks TZ itself, because package time silently treats an invalid TZ as UTC.
 func Now() Clock {
 	if tz, set := os.LookupEnv("TZ"); set {
 		return clockIn(tz, time.Now())
@@ -83,7 +84,8 @@ func (c Clock) resolve(d dated) (time.Time, error) {
 	return c.resolveIn(zone, d, "")
 }
 
-// resolveAbbreviated takes an abbreviation only for a time at which it is in use: CET in July may well mean CEST.
+// resolveAbbreviated resolves a time with a zone abbreviation. It accepts the abbreviation only if it is in use at that time,
+// because a user who writes CET in July may well mean CEST.
 func (c Clock) resolveAbbreviated(d dated) (time.Time, error) {
 	name := strings.ToUpper(d.zone)
 	t, err := c.resolveIn(c.Now.Location(), d, name)
@@ -98,7 +100,8 @@ func (c Clock) resolveAbbreviated(d dated) (time.Time, error) {
 	return t, err
 }
 
-// resolveIn returns when the clocks of a zone show d. Unless it is empty, they must then have an abbreviation.
+// resolveIn returns the instant at which the clocks in the zone show d. If abbreviated is not empty, the zone must have that
+// abbreviation at that instant.
 func (c Clock) resolveIn(zone *time.Location, d dated, abbreviated string) (time.Time, error) {
 	midnight, err := d.midnight(c.Now.In(zone))
 	if err != nil {
@@ -111,7 +114,7 @@ func (c Clock) resolveIn(zone *time.Location, d dated, abbreviated string) (time
 		return t.Unix()+int64(offset) != wall.Unix() || abbreviated != "" && !strings.EqualFold(name, abbreviated)
 	})
 	switch {
-	case len(found) == 0 && !d.hasClock && abbreviated == "": // the day begins when the clocks are put forward
+	case len(found) == 0 && !d.hasClock && abbreviated == "": // daylight saving time skips midnight on this day
 		return before, nil
 	case len(found) == 0:
 		return time.Time{}, errSkipped
@@ -121,7 +124,8 @@ func (c Clock) resolveIn(zone *time.Location, d dated, abbreviated string) (time
 	return found[0], nil
 }
 
-// instantAt reads a time on the wall with the offset that the zone has at some distance from it.
+// instantAt converts a wall clock time to an instant. It uses the UTC offset that the zone has at the given distance from that
+// time.
 func instantAt(wall time.Time, zone *time.Location, distance time.Duration) time.Time {
 	_, offset := wall.Add(distance).In(zone).Zone()
 	return wall.Add(-time.Duration(offset) * time.Second).In(zone)

@@ -1,10 +1,10 @@
-// Package pages makes memory cheap to fill that a process touches for the first time.
+// Package pages uses huge pages to speed up the first write to newly allocated memory.
 //
-// The kernel gives such memory one page of 4 KiB at a time, each by a fault. In a virtual machine that takes longer than all else
-// that a peer does with a burst of messages. A huge page takes one call for 2 MiB.
+// The kernel normally provides new memory in pages of 4 KiB, with one page fault each. In a virtual machine, these faults take
+// longer than everything else that a peer does with a burst of messages. A huge page needs one system call for 2 MiB.
 //
-// Go's heap grows upward, so what is allocated next lies in the same huge page. Nothing here owns or moves memory, and the
-// collector frees it as usual.
+// Go's heap grows upward, so the next allocations lie in the same huge page. This package neither owns nor moves memory, and
+// the garbage collector frees it as usual.
 package pages
 
 import (
@@ -13,19 +13,21 @@ import (
 )
 
 const (
-	// hugeSize is that of a huge page where pages have 4 KiB.
+	// hugeSize is the size of a huge page on systems with 4 KiB pages.
 	hugeSize = 2 << 20
 	// forgetAfter is the pause after which Go may have given memory back to the kernel.
 	forgetAfter = time.Second
 )
 
-// Grower backs the memory of a fast-growing log with huge pages. The zero value is ready. It is for one goroutine at a time.
+// Grower backs the memory of a fast-growing log with huge pages. The zero value is ready to use. It is not safe for concurrent
+// use.
 type Grower struct {
-	huge   map[uintptr]bool // by address; at most one for each 2 MiB of the heap
+	huge   map[uintptr]bool // the addresses of the requested huge pages; at most one per 2 MiB of heap
 	lastAt time.Time
 }
 
-// Prepare is called with an empty buffer that is about to be filled. Where the kernel has no huge page to give, nothing changes.
+// Prepare requests huge pages for an empty buffer that is about to be filled. If the kernel has no huge page available, nothing
+// changes.
 func (g *Grower) Prepare(now time.Time, buf []byte) {
 	if g.huge == nil || now.Sub(g.lastAt) > forgetAfter {
 		g.huge = map[uintptr]bool{}
@@ -36,7 +38,7 @@ func (g *Grower) Prepare(now time.Time, buf []byte) {
 	g.prepareAround(&buf[len(buf)-1])
 }
 
-// Asked is how many huge pages it has asked for since the last pause.
+// Asked returns how many huge pages g has requested since the last pause.
 func (g *Grower) Asked() int { return len(g.huge) }
 
 func (g *Grower) prepareAround(b *byte) {
@@ -45,6 +47,6 @@ func (g *Grower) prepareAround(b *byte) {
 		return
 	}
 	g.huge[start] = true
-	*b = 0 // the kernel passes over a range that has no page at all
+	*b = 0 // the kernel skips a range that has no page at all
 	collapse(start)
 }

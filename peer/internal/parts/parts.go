@@ -1,5 +1,6 @@
-// Package parts is the format of an MQTT payload that does not fit one message. Its parts go to hidden topics. A head on the real
-// topic follows them, and says how to find them. The format is stored with messages, so it must never change.
+// Package parts defines how an MQTT payload that is too large for one message is split. The parts are published on hidden
+// topics. Then a head message on the real topic says how to find them. The format is stored with messages, so it must never
+// change.
 package parts
 
 import (
@@ -15,17 +16,17 @@ import (
 )
 
 const (
-	// Topics begins the topic of every part.
+	// Topics is the topic prefix of all parts.
 	Topics = "$hearsay/part/"
-	// Header is the key under which a head has its Manifest.
+	// Header is the header that holds a head message's Manifest.
 	Header = "mqtt-parts"
-	// Size is that of each part but the last.
+	// Size is the size in bytes of every part except the last.
 	Size = 60 << 10
-	// MaxCount is above what the largest payload needs. A head that claims more is an ordinary message.
+	// MaxCount is more parts than the largest payload needs. A head that claims more is treated as an ordinary message.
 	MaxCount = 1100
 )
 
-// Manifest is the header of a head: COUNT CRC32 ID.
+// Manifest describes the parts of a payload. Its text form, in the head message's header, is COUNT CRC32 ID.
 type Manifest struct {
 	Count    int
 	Checksum uint32
@@ -34,7 +35,7 @@ type Manifest struct {
 
 func (f Manifest) String() string { return fmt.Sprintf("%d %08x %s", f.Count, f.Checksum, f.Last) }
 
-// ManifestIn returns that in the headers of a head. For any other message its count is 0.
+// ManifestIn returns the manifest in a head message's headers. For any other message, the result's Count is 0.
 func ManifestIn(headers []wire.Header) (f Manifest) {
 	for _, h := range headers {
 		if h.Key != Header {
@@ -48,7 +49,8 @@ func ManifestIn(headers []wire.Header) (f Manifest) {
 	return Manifest{}
 }
 
-// Of begins the topics of the parts of a topic's payload. Each ends with its index.
+// Of returns the topic prefix for the parts of a payload on the given topic. Each part's topic is that prefix plus the part's
+// index.
 func Of(topic string) string {
 	sum := sha256.Sum256([]byte(topic))
 	return Topics + hex.EncodeToString(sum[:16]) + "/"
@@ -63,7 +65,7 @@ func Index(topic string) int {
 	return i
 }
 
-// Join puts a payload together from the texts of its parts by index, and reports whether it is the manifest's.
+// Join reassembles a payload from its parts, which are keyed by index. It reports whether the result matches the manifest.
 func (f Manifest) Join(byIndex map[int][]byte) ([]byte, bool) {
 	if len(byIndex) < f.Count {
 		return nil, false

@@ -34,7 +34,7 @@ func ReaderOf(c net.Conn) io.Reader {
 	return r
 }
 
-// readOnce reports false if the socket has nothing yet.
+// readOnce reads from the socket. It returns false if no data is available yet.
 func (r *socketReader) readOnce(fd uintptr) bool {
 	for {
 		r.n, r.err = readSocket(fd, r.buf)

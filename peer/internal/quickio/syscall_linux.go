@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// A socket of package net never blocks, so Go's scheduler need not know of a call on it. Telling it wakes the runtime's monitor
-// thread, which costs a quiet peer more than the message does.
+// These functions use raw system calls. A socket of package net never blocks, so Go's scheduler need not know of the call.
+// Notifying the scheduler would wake the runtime's monitor thread, which costs a mostly idle peer more than the message itself.
 
 func readSocket(fd uintptr, b []byte) (int, error)  { return onSocket(syscall.SYS_READ, fd, b) }
 func writeSocket(fd uintptr, b []byte) (int, error) { return onSocket(syscall.SYS_WRITE, fd, b) }

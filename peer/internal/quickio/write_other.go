@@ -4,7 +4,7 @@ package quickio
 
 import "net"
 
-// Writer writes nothing on this system: all goes through the connection's writer.
+// Writer writes nothing on this system, so the caller must write all data in the ordinary way.
 type Writer struct{}
 
 // Attach does nothing.

@@ -15,7 +15,7 @@ type Writer struct {
 	written int
 }
 
-// Attach has w write to c, if that is a plain TCP connection.
+// Attach makes w write to c, if c is a plain TCP connection.
 func (w *Writer) Attach(c net.Conn) {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
@@ -27,20 +27,20 @@ func (w *Writer) Attach(c net.Conn) {
 	}
 	w.socket = socket
 	w.attempt = func(fd uintptr) bool {
-		n, _ := writeSocket(fd, w.data) // after an error the writer tries again, and reports it
+		n, _ := writeSocket(fd, w.data) // after an error, the caller's ordinary write fails too and reports it
 		w.written = max(n, 0)
 		return true
 	}
 }
 
-// Write writes as much of b as the kernel takes at once, and returns how much that was.
+// Write writes as much of b as the kernel accepts without blocking, and returns the number of bytes written.
 func (w *Writer) Write(b []byte) int {
 	if w.socket == nil {
 		return 0
 	}
 	w.data = b
 	w.written = 0
-	_ = w.socket.Write(w.attempt) // likewise
+	_ = w.socket.Write(w.attempt) // after an error, the caller's ordinary write fails too and reports it
 	w.data = nil
 	return w.written
 }

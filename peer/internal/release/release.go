@@ -1,5 +1,6 @@
-// Package release has the number of this release, for a node in a program that is not the command peer.
+// Package release provides the version number of this release, for nodes that are embedded in programs other than the peer
+// command.
 package release
 
-// Number is the same as in peer/cli/version.go, which a test there checks.
+// Number must equal the version in peer/cli/version.go. A test in that package checks this.
 const Number = "0.7.0"

@@ -11,7 +11,7 @@ import (
 // errRefused is WSAECONNREFUSED, for which package syscall has no name.
 const errRefused = syscall.Errno(10061)
 
-// bind leaves the socket with the access rules of its folder, since Windows has no modes.
+// bind listens on a socket that inherits its folder's access rules, because Windows has no file modes.
 func bind(path string, access Access) (net.Listener, error) {
 	if access.Group != nil || access.Mode&0o077 != 0 {
 		return nil, errors.New("this system has no group and mode for a socket; set the access rules of its folder")
@@ -31,5 +31,5 @@ func shorten(path string) (short string, release func(), err error) {
 
 func lockFolder(string) (unlock func()) { return func() {} }
 
-// Squatter finds none, since files have no owners that are numbers here.
+// Squatter always returns false, because files have no numeric owners on this system.
 func Squatter(string) (user int, found bool) { return 0, false }

@@ -15,15 +15,16 @@ import (
 
 const (
 	errRefused = syscall.ECONNREFUSED
-	// lockFor bounds the wait for the lock of a folder. In one that all users share, any of them could hold it for ever.
+	// lockFor limits the wait for a folder's lock. In a folder that all users share, any user could hold the lock forever.
 	lockFor = 2 * time.Second
-	// backlog is cut to the system's limit.
+	// backlog is the listen backlog. The system reduces it to its own limit.
 	backlog = 4096
 )
 
-// bind sets the group and the mode before it listens, so that no other user gets in meanwhile, whatever the umask is.
+// bind sets the socket's group and mode before it listens, so that no other user can connect in between, whatever the umask is.
 func bind(path string, access Access) (net.Listener, error) {
-	// Through a root, a symbolic link that is put in the socket's place cannot lead chmod out of the folder.
+	// With os.Root, an attacker who replaces the socket with a symbolic link cannot redirect chmod to a file outside the
+	// folder.
 	folder, err := os.OpenRoot(filepath.Dir(path))
 	if err != nil {
 		return nil, err
@@ -38,7 +39,7 @@ func bind(path string, access Access) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // the listener has a copy
+	defer func() { _ = file.Close() }() // the listener has its own copy of the descriptor
 	fd := int(file.Fd())
 	if err := syscall.Bind(fd, &syscall.SockaddrUnix{Name: short}); err != nil {
 		return nil, err
@@ -74,7 +75,7 @@ func restrict(folder *os.Root, name string, access Access) error {
 	return folder.Chmod(name, access.Mode)
 }
 
-// shorten returns a path to the same file that fits the address of a socket, and is good until release is called.
+// shorten returns a path to the same file that is short enough for a socket address. The path is valid until release is called.
 func shorten(path string) (short string, release func(), err error) {
 	if len(path) <= maxPath {
 		return path, func() {}, nil
@@ -95,7 +96,8 @@ func shorten(path string) (short string, release func(), err error) {
 	return short, release, nil
 }
 
-// lockFolder locks a folder if it can. That leaves no lock file behind.
+// lockFolder tries to lock a folder, and continues without the lock if that fails. Locking the folder itself leaves no lock
+// file behind.
 func lockFolder(path string) (unlock func()) {
 	folder, err := os.Open(path)
 	if err != nil {

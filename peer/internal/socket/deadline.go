@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// SetDeadline ends a call of Accept without closing the socket, as that of a TCP listener does.
+// SetDeadline sets a deadline for Accept, as on a TCP listener. The socket stays open when the deadline passes.
 func (l *listener) SetDeadline(t time.Time) error {
 	return l.Listener.(*net.UnixListener).SetDeadline(t)
 }

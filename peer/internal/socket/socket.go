@@ -1,5 +1,5 @@
-// Package socket listens on and connects to Unix sockets in the file system. It guards a socket by group and mode from its
-// first instant, replaces one that a killed process has left, and copes with long paths.
+// Package socket listens on and connects to Unix sockets in the file system. It sets a socket's group and mode before anyone
+// can connect. It also replaces a stale socket that a killed process has left, and supports long paths.
 package socket
 
 import (
@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// maxPath is the longest path that the address of a socket holds on every system.
+	// maxPath is the longest path that fits into a socket address on every system.
 	maxPath = 103
-	// dyingFor is how long a connection must stay open to count as a sign of life. The socket of a killed process
-	// accepts connections until the kernel has ended it.
+	// dyingFor is how long a connection must stay open to prove that the listener is alive. The socket of a killed process
+	// accepts connections until the kernel has finished ending the process.
 	dyingFor = 100 * time.Millisecond
 )
 
@@ -34,7 +34,8 @@ type Access struct {
 
 // Listen listens on a path. Close removes the socket.
 func Listen(path string, access Access) (net.Listener, error) {
-	path, err := filepath.Abs(path) // and so a leading @ is no abstract socket, which has no permissions
+	// an absolute path also keeps a leading @ from meaning an abstract socket, which has no permissions
+	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +74,7 @@ func Dead(err error) bool {
 // RemoveDead removes a socket on which nothing listens.
 func RemoveDead(path string) {
 	defer lockFolder(filepath.Dir(path))()
-	_ = removeStale(path) // it is in use, or not ours to remove
+	_ = removeStale(path) // on error, the socket is in use, or this user may not remove it
 }
 
 func removeStale(path string) error {
@@ -97,7 +98,8 @@ func removeStale(path string) error {
 	}
 }
 
-// probe connects twice. The first connection waits for the end of a process that is dying.
+// probe checks whether a process listens on the path. It connects twice: the first connection only waits for a dying process to
+// end.
 func probe(path string) error {
 	first, err := Dial(context.Background(), path)
 	if err != nil {
@@ -124,14 +126,14 @@ type listener struct {
 	remove sync.Once
 }
 
-// Addr has the whole path, also where the socket was bound by a shorter one.
+// Addr returns the full path, even if the socket was bound through a shorter one.
 func (l *listener) Addr() net.Addr { return &net.UnixAddr{Net: "unix", Name: l.path} }
 
 // Close removes the socket, unless another one has taken its place.
 func (l *listener) Close() error {
 	l.remove.Do(func() {
 		if now, err := os.Lstat(l.path); err == nil && os.SameFile(now, l.made) {
-			_ = os.Remove(l.path) // the next process would replace it
+			_ = os.Remove(l.path) // if this fails, the next process replaces the socket
 		}
 	})
 	return l.Listener.Close()

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Squatter returns the unprivileged user, other than this one, who has put a file at a path in a folder that all users share,
-// such as /tmp. Any user can do that whenever the socket is not there.
+// Squatter checks whether another unprivileged user owns the file at path, in a world-writable folder such as /tmp. If so, it
+// returns that user. Any user can create such a file while the socket does not exist.
 func Squatter(path string) (user int, found bool) {
 	info, err := os.Lstat(path)
 	folder, folderErr := os.Stat(filepath.Dir(path))

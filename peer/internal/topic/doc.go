@@ -1,10 +1,12 @@
-// Package topic finds the filters that match a topic among many. Its memory depends on their number, and not on their depth.
+// Package topic finds the filters that match a topic, in a large set of filters. Its memory use depends on the number of
+// filters, not on their depth.
 //
-// Topics and filters are those of MQTT, which package wire checks: levels that / divides, + for one level, and # for all that
-// remain. A [Set] is the filters of one subscriber, and a [Tree] those of all.
+// Topics and filters follow MQTT's syntax, which package wire validates: / separates levels, + matches one level, and # matches
+// all remaining levels. A [Set] holds the filters of one subscriber. A [Tree] holds the filters of all subscribers.
 //
-// Both may name more than match: they do not know that wildcards pass over topics that begin with $, and a Tree names a
-// subscriber once for each of its filters. So they narrow the search, and wire.Filter has the last word.
+// Both may return too much. They ignore the rule that wildcards do not match topics that start with $, and a Tree returns a
+// subscriber once for each of its filters. So they only narrow the search, and the caller must confirm each match with
+// wire.Filter.
 //
-// The package is pure. It knows nothing of messages, and is generic in the subscriber.
+// The package is pure. It knows nothing about messages, and the subscriber's type is generic.
 package topic

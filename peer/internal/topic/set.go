@@ -7,14 +7,15 @@ import (
 	"strings"
 )
 
-// Set holds entries by their valid filters, which String returns. The zero value is empty.
+// Set holds entries, keyed by filter. An entry's String method returns its filter, which must be valid. The zero value is
+// empty.
 //
-// It is a sorted list. Filters that begin alike lie together, so a binary search does the work of a trie's nodes.
+// A Set is a sorted list. Filters with a common prefix are adjacent, so binary search replaces the nodes of a trie.
 type Set[E fmt.Stringer] struct {
 	sorted []E
 }
 
-// All lists the entries in the order of their filters. The list is read only, and good until the set changes.
+// All lists the entries, sorted by filter. The caller must not change the list, which is valid until the set changes.
 func (s *Set[E]) All() []E { return s.sorted }
 
 // Len is the number of entries.
@@ -28,7 +29,7 @@ func (s *Set[E]) Get(filter string) (entry E) {
 	return entry
 }
 
-// Add adds an entry unless its filter has one, and reports whether it did.
+// Add adds an entry, unless the set already has one with the same filter. It reports whether it added the entry.
 func (s *Set[E]) Add(entry E) bool {
 	i, found := seek(s.sorted, 0, entry.String())
 	if !found {
@@ -50,10 +51,11 @@ func (s *Set[E]) Remove(filter string) {
 // Match calls visit for the entries whose filters may match a topic.
 func (s *Set[E]) Match(topic string, visit func(E)) { match(s.sorted, 0, topic, visit) }
 
-// fewFilters is up to how many are compared one by one, which is then quicker than a search.
+// fewFilters is the number of filters up to which a linear scan is faster than a binary search.
 const fewFilters = 4
 
-// match is Match for filters whose first skip bytes are the same, and have matched the levels before topic.
+// match implements Match for filters that share their first skip bytes. Those bytes have matched the topic's earlier levels,
+// and topic holds the remaining levels.
 func match[E fmt.Stringer](list []E, skip int, topic string, visit func(E)) {
 	if len(list) <= fewFilters {
 		for _, entry := range list {
@@ -100,7 +102,7 @@ func visitEqual[E fmt.Stringer](list []E, skip int, rest string, visit func(E)) 
 	}
 }
 
-// seek finds the first filter that is not below rest, without its first skip bytes.
+// seek returns the index of the first filter that is not less than rest, ignoring each filter's first skip bytes.
 func seek[E fmt.Stringer](list []E, skip int, rest string) (index int, equal bool) {
 	i := sort.Search(len(list), func(i int) bool { return list[i].String()[skip:] >= rest })
 	return i, i < len(list) && list[i].String()[skip:] == rest

@@ -18,7 +18,7 @@ type group[S comparable] struct {
 
 func (g *group[S]) String() string { return g.filter }
 
-// stemOf is the levels of a filter before its first wildcard.
+// stemOf returns the levels of a filter before its first wildcard.
 func stemOf(filter string) string {
 	if i := strings.IndexAny(filter, "+#"); i >= 0 {
 		return filter[:max(i-1, 0)]
@@ -40,7 +40,7 @@ func (t *Tree[S]) Add(filter string, s S) {
 	t.byStem[stemOf(filter)] = groups
 }
 
-// Remove undoes every Add of s to the filter, and frees what only it needed.
+// Remove undoes every Add of s to the filter. If the filter then has no subscribers, Remove frees its memory.
 func (t *Tree[S]) Remove(filter string, s S) {
 	stem := stemOf(filter)
 	groups := t.byStem[stem]

@@ -11,13 +11,13 @@ import (
 	"hearsay/peer/wire"
 )
 
-// The headers of a message that have its W3C context. They are ordinary headers, so peers of every release store and relay them.
+// These message headers hold the W3C trace context. They are ordinary headers, so peers of every release store and relay them.
 const (
 	StateHeader   = "tracestate"
 	BaggageHeader = "baggage"
 )
 
-// State is the W3C context that goes with a traceparent, as text. The zero value is none.
+// State is the W3C tracestate and baggage that accompany a traceparent, as text. The zero value is empty.
 type State struct {
 	Tracestate string
 	Baggage    string
@@ -31,7 +31,7 @@ func StateOf(ctx context.Context) State {
 	}
 	if bag := baggage.FromContext(ctx); bag.Len() > 0 {
 		members := strings.Split(bag.String(), ",")
-		slices.Sort(members) // they come in the order of a map
+		slices.Sort(members) // the members come in random map order
 		s.Baggage = strings.Join(members, ",")
 	}
 	return s
@@ -51,17 +51,17 @@ func StateIn(headers []wire.Header) State {
 	return State{Tracestate: strings.Join(states, ","), Baggage: strings.Join(bags, ",")}
 }
 
-// Continue returns a context with a remote parent span and its state. What is empty or malformed is ignored, as the recommendations ask.
-// A tracestate needs a valid parent, and baggage does not.
+// Continue returns a context with a remote parent span and its state. Empty or malformed parts are ignored, as the W3C
+// recommendations require. A tracestate needs a valid parent, but baggage does not.
 func Continue(ctx context.Context, parent wire.Context, s State) context.Context {
 	if parent.Valid() {
-		state, _ := trace.ParseTraceState(s.Tracestate) // it is empty after an error
+		state, _ := trace.ParseTraceState(s.Tracestate) // state is empty after an error
 		ctx = trace.ContextWithRemoteSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
 			TraceID: trace.TraceID(parent.Trace), SpanID: trace.SpanID(parent.Span), TraceFlags: trace.TraceFlags(0).WithSampled(parent.Sampled),
 			TraceState: state, Remote: true,
 		}))
 	}
-	if bag, _ := baggage.Parse(s.Baggage); bag.Len() > 0 { // it has the well-formed members after an error
+	if bag, _ := baggage.Parse(s.Baggage); bag.Len() > 0 { // after an error, bag still has the well-formed members
 		ctx = baggage.ContextWithBaggage(ctx, bag)
 	}
 	return ctx
@@ -69,6 +69,6 @@ func Continue(ctx context.Context, parent wire.Context, s State) context.Context
 
 // ContinueText is Continue for a traceparent as text.
 func ContinueText(ctx context.Context, traceparent string, s State) context.Context {
-	parent, _ := wire.ParseContext(traceparent) // it is zero after an error
+	parent, _ := wire.ParseContext(traceparent) // parent is zero after an error
 	return Continue(ctx, parent, s)
 }

@@ -1,4 +1,4 @@
-// Package ttl is a time to live as flags, queries and JSON have it.
+// Package ttl validates and formats a time to live for flags, query parameters and JSON.
 package ttl
 
 import (
@@ -8,7 +8,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Check refuses a time to live that a user has given, and that no message can have. Unlike in a Post, zero is one.
+// Check returns an error if a time to live that a user has given is out of range. Zero is an error here, although a Post allows
+// it.
 func Check(d time.Duration) error {
 	if d < time.Millisecond || d > wire.MaxTTL {
 		return fmt.Errorf("the time to live is %v, and its limits are 1ms and %dd; leave it out for a message that does not expire", d, wire.MaxTTL/(24*time.Hour))
@@ -16,5 +17,5 @@ func Check(d time.Duration) error {
 	return nil
 }
 
-// Millis is what is left of a time to live, as JSON has it. It is at least 1, since 0 would read as none.
+// Millis converts a remaining time to live to milliseconds, for JSON. The result is at least 1, because 0 would mean no expiry.
 func Millis(left time.Duration) int64 { return max(left.Milliseconds(), 1) }

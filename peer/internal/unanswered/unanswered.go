@@ -1,8 +1,8 @@
-// Package unanswered is how an asker learns why its request has no answer.
+// Package unanswered tells a requester why its request has no reply.
 //
-// A responder that fails publishes a notice: a transient message with the reason as its text, on the request's reply topic
-// followed by /failed. So an asker that knows no notices never takes one for an answer. A notice does not end the wait, since a
-// retry or another responder may yet succeed.
+// A responder that fails publishes a notice: a transient message with the reason as its payload. The notice's topic is the
+// request's reply topic followed by /failed, so a requester that does not know notices never mistakes one for a reply. A notice
+// does not end the wait, because a retry or another responder may still succeed.
 package unanswered
 
 import (
@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	// ReplyPrefix begins the reply topics that peers make up.
+	// ReplyPrefix is the prefix of the reply topics that peers generate.
 	ReplyPrefix = "$hearsay/reply/"
 
-	// maxNamed is how many responders an error names, and maxReason how many characters it has of each reason.
+	// maxNamed is how many responders an error names. maxReason is how many characters of each reason it includes.
 	maxNamed  = 3
 	maxReason = 200
 )
 
-// NoticeTopic returns the topic for the notices of a request. It is empty if the asker has chosen its own reply topic, as MQTT
-// clients do: those may take all beneath it for answers.
+// NoticeTopic returns the topic for a request's failure notices. It returns "" if the requester has chosen its own reply topic,
+// as MQTT clients do. Such a requester may treat every message under that topic as a reply.
 func NoticeTopic(replyTo string) string {
 	if !strings.HasPrefix(replyTo, ReplyPrefix) {
 		return ""
@@ -30,7 +30,7 @@ func NoticeTopic(replyTo string) string {
 	return replyTo + "/failed"
 }
 
-// Failures collects the notices of one request. The zero value has none.
+// Failures collects the failure notices for one request. The zero value is empty.
 type Failures struct {
 	named []failure
 	more  bool
@@ -38,7 +38,7 @@ type Failures struct {
 
 type failure struct{ peer, quotedReason string }
 
-// Add takes a notice. Of several from one peer, the last counts.
+// Add records a notice. If a peer sends several notices, only the last one is kept.
 func (f *Failures) Add(peer string, reason []byte) {
 	latest := failure{peer, fmt.Sprintf("%.*q", maxReason, reason)}
 	switch i := slices.IndexFunc(f.named, func(old failure) bool { return old.peer == peer }); {
@@ -66,19 +66,20 @@ func (f *Failures) Why() string {
 	return strings.Join(clauses, "; ") + "; see the responder's log"
 }
 
-// Error is a deadline that has passed, with what the peer knows of the reason.
+// Error reports that a deadline has passed, and what the peer knows about the reason.
 type Error struct {
 	Deadline error  // the context's cause
-	Why      string // with the remedy
+	Why      string // the reason and the remedy
 }
 
 func (e *Error) Error() string { return e.Deadline.Error() + ": " + e.Why }
 func (e *Error) Unwrap() error { return e.Deadline }
 
-// Timeout is for os.IsTimeout, which does not unwrap.
+// Timeout returns true. It exists for os.IsTimeout, which does not unwrap errors.
 func (e *Error) Timeout() bool { return true }
 
-// Explain returns the cause of a context that has ended. If that was by its deadline, it adds what why returns, if anything.
+// Explain returns the cause of a context that has ended. If the context's deadline has passed and why returns a text, the error
+// includes that text.
 func Explain(ctx context.Context, why func() string) error {
 	if ctx.Err() == context.DeadlineExceeded {
 		if text := why(); text != "" {
