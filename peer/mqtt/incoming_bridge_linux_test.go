@@ -240,7 +240,10 @@ func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
 			}
 			m.line.lead(m.addrs[1])
 			m.await("the broker's changes arrive", func() bool {
-				m.old.retain("noise", "x") // A live message tends to overtake the stored ones.
+				for range 200 { // A live message overtakes the stored ones if it is published in a connection's first moments.
+					m.old.retain("noise", "x")
+					time.Sleep(time.Millisecond)
+				}
 				here := m.inMesh(1, "v/#")
 				return here["v/old/by-old"] == "old" && here["v/mesh/by-old"] == "old"
 			})
