@@ -12,12 +12,14 @@ import (
 	"hearsay/peer/wire"
 )
 
-// findHostFor outlasts the three seconds after which a machine or its router says that a host does not exist.
+// findHostFor is the timeout for dialling the advertised address. It is longer than the three seconds after which a machine or
+// its router reports that a host is unreachable.
 const findHostFor = 4 * time.Second
 
-// advertised is the address that the peer would name. It is invalid unless --advertise has a host.
+// advertised returns the address that the peer would advertise. It is invalid unless --advertise includes a host.
 func (r *run) advertised() netip.AddrPort {
-	host, _ := netip.ParseAddr(strings.Trim(r.cfg.Advertise, "[]")) // Check has read it: this is one of its forms
+	// Config.Check has validated the text; this tries the form without a port
+	host, _ := netip.ParseAddr(strings.Trim(r.cfg.Advertise, "[]"))
 	if at, err := netip.ParseAddrPort(r.cfg.Advertise); err == nil {
 		host = at.Addr()
 	}
@@ -28,7 +30,8 @@ func (r *run) advertised() netip.AddrPort {
 	return netip.AddrPortFrom(host.Unmap(), port)
 }
 
-// dialAdvertised dials the advertised address from here. Peers dial the doctor back only where its question came from.
+// dialAdvertised dials the advertised address from this machine. Other peers cannot test that address for the doctor, because
+// they dial back only to the address that the doctor's request came from.
 func (r *run) dialAdvertised(ctx context.Context) (a doctor.Advertised) {
 	at := r.advertised()
 	if !at.IsValid() {
@@ -59,7 +62,8 @@ func (r *run) dialAdvertised(ctx context.Context) (a doctor.Advertised) {
 	return a
 }
 
-// namesAdvertised reports whether a peer passes on the advertised address of the running peer. It does when it has dialled it.
+// namesAdvertised reports whether a remote peer lists the locally running peer under its advertised address. A remote peer
+// does so when it has dialled that address.
 func (r *run) namesAdvertised(reply *doctor.Reply) bool {
 	at := r.advertised()
 	return r.running != nil && at.Addr() != reply.Dialled.Addr() &&

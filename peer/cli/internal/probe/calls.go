@@ -10,18 +10,18 @@ import (
 	"hearsay/peer/wire"
 )
 
-// calls notes who dials the doctor. It answers with CLOSE alone: after a HELLO, a peer would take the doctor for one that serves,
-// and make room for it.
+// calls records which peers dial the doctor. It answers only with a CLOSE frame. If it sent HELLO, the caller would treat the
+// doctor as a peer that accepts links, and would free a link slot for it.
 type calls struct {
-	listener net.Listener // nil if there is none
+	listener net.Listener // nil if the doctor could not open a port
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 
 	mu      sync.Mutex
-	callers map[wire.ID]bool // up to maxCallers
+	callers map[wire.ID]bool // the peers that have dialled; at most maxCallers
 }
 
-// maxCallers bounds the callers that are noted, and those that are served at one time.
+// maxCallers limits both the number of recorded callers and the number of connections that are served concurrently.
 const maxCallers = 16 * maxPeers
 
 func answerCalls(listener net.Listener, ring *keys.Ring) *calls {
@@ -68,7 +68,7 @@ func (c *calls) has(id wire.ID) bool {
 	return c.callers[id]
 }
 
-// wait reports whether a peer has dialled the doctor, or does so in time.
+// wait reports whether the peer with this ID has dialled the doctor. It waits for the call until the timeout ends.
 func (c *calls) wait(ctx context.Context, id wire.ID, within time.Duration) bool {
 	for end := time.Now().Add(within); !c.has(id) && time.Now().Before(end) && ctx.Err() == nil; {
 		time.Sleep(10 * time.Millisecond)
@@ -78,7 +78,7 @@ func (c *calls) wait(ctx context.Context, id wire.ID, within time.Duration) bool
 
 func (c *calls) close() {
 	if c.listener != nil {
-		_ = c.listener.Close() // nothing depends on it
+		_ = c.listener.Close() // an error here does not affect the result
 	}
 	c.stop()
 	c.running.Wait()

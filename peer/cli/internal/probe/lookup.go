@@ -13,23 +13,23 @@ import (
 	"hearsay/peer/internal/doctor"
 )
 
-// lookUpFor outlasts the wait for two dead name servers, at five seconds each.
+// lookUpFor is the timeout of a DNS lookup. It allows for two dead name servers, which take five seconds each.
 const lookUpFor = 12 * time.Second
 
-// seed is an address that the join list stands for.
+// seed is one resolved address of the join list.
 type seed struct {
 	addr netip.AddrPort
-	bare bool // the list names no port, so a peer tries the next ones too
+	bare bool // the entry in the join list has no port, so a peer also tries the following ports
 }
 
-// lookUp resolves each item of the join list by itself, to time it.
+// lookUp resolves each item of the join list separately, to measure how long each lookup takes.
 func (r *run) lookUp(ctx context.Context) (seeds []seed) {
 	items := strings.Split(strings.Join(r.cfg.Join, ","), ",")
 	found := make([][]netip.AddrPort, len(items))
 	lookups := make([]doctor.Lookup, len(items))
 	var running sync.WaitGroup
 	for i, item := range items {
-		targets, _ := discovery.ParseJoin([]string{item}) // Check has read them
+		targets, _ := discovery.ParseJoin([]string{item}) // Config.Check has validated the items
 		if len(targets) == 0 {
 			continue
 		}
@@ -57,7 +57,7 @@ func (r *run) lookUp(ctx context.Context) (seeds []seed) {
 	return seeds
 }
 
-// nameServers returns those of a Unix machine. Elsewhere a finding does without them.
+// nameServers returns the DNS servers in /etc/resolv.conf. On a system without that file, the doctor's findings omit them.
 func nameServers() (servers []string) {
 	conf, _ := os.ReadFile("/etc/resolv.conf")
 	for line := range strings.Lines(string(conf)) {

@@ -30,7 +30,7 @@ func (r *run) isLocal(addr netip.Addr) bool {
 	return addr.IsLoopback() || slices.ContainsFunc(r.own, func(p netip.Prefix) bool { return p.Addr() == addr.WithZone("") })
 }
 
-// networkOf returns an address of this machine with the length of its prefix.
+// networkOf returns addr, an address of this machine, together with the prefix length of its network.
 func (r *run) networkOf(addr netip.Addr) netip.Prefix {
 	addr = addr.WithZone("")
 	if i := slices.IndexFunc(r.own, func(p netip.Prefix) bool { return p.Addr() == addr }); i >= 0 {
@@ -59,7 +59,7 @@ func (r *run) lookAtInterfaces() {
 	for _, c := range chosen {
 		i := slices.IndexFunc(all, func(i net.Interface) bool { return i.Index == c.Index })
 		if i < 0 {
-			continue // it has come just now
+			continue // the interface appeared after it was listed above
 		}
 		flags := all[i].Flags
 		n.Used = append(n.Used, doctor.Interface{
@@ -76,11 +76,12 @@ func leadsOut(i net.Interface) bool {
 	if i.Flags&net.FlagLoopback != 0 || i.Flags&net.FlagRunning == 0 {
 		return false
 	}
-	addrs, _ := i.Addrs() // one whose addresses cannot be read is of no use
+	addrs, _ := i.Addrs() // an interface with unreadable addresses counts as unusable
 	return len(addrs) > 0
 }
 
-// lookAtPorts returns the listener for dial-backs: at the peer's own address if that is free. It is nil if there can be none.
+// lookAtPorts checks whether the peer's ports are free, and returns the listener for dial-backs. The listener uses the peer's
+// own address if that is free. The result is nil if no port can be opened.
 func (r *run) lookAtPorts() net.Listener {
 	p := &r.seen.Ports
 	for _, flag := range slices.Sorted(maps.Keys(r.cfg.Services)) {
@@ -90,7 +91,7 @@ func (r *run) lookAtPorts() net.Listener {
 			p.Services = append(p.Services, doctor.Service{Flag: flag, Taken: taken, Err: err.Error()})
 			continue
 		}
-		_ = l.Close() // it has taken no connection
+		_ = l.Close() // the listener has accepted no connection, so the error does not matter
 	}
 
 	network := node.SystemNetwork()
@@ -109,7 +110,7 @@ func (r *run) lookAtPorts() net.Listener {
 	return l
 }
 
-// portOf is 0 for an address without a port.
+// portOf returns the port of addr, or 0 if addr has no port.
 func portOf(addr string) uint16 {
 	_, port, _ := net.SplitHostPort(addr)
 	number, err := strconv.ParseUint(port, 10, 16)

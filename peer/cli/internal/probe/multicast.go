@@ -17,15 +17,18 @@ import (
 )
 
 const (
-	// listenFor is long enough to hear each root, which announces itself every two seconds.
+	// listenFor is how long the doctor listens to the multicast group first. Each root peer announces itself every two
+	// seconds, so this is long enough to receive an announcement from each.
 	listenFor = 2300 * time.Millisecond
-	// questions are sent, with answerFor after each. The second is for a datagram that was lost.
+	// questions is how many announcements the doctor sends to ask peers for an answer. It waits answerFor after each. The
+	// second announcement is a retry in case a datagram was lost.
 	questions = 2
 	answerFor = 350 * time.Millisecond
 )
 
-// listenAndAsk listens to the group, and then asks peers to answer. To listen first keeps the doctor from doing harm: among
-// strangers it stays quiet, and in a keyed mesh it does not put the mesh time forward with a clock that is ahead.
+// listenAndAsk listens to the multicast group, and then asks peers to answer. Listening first prevents two kinds of harm. If
+// the doctor finds only peers with another key or protocol version, it sends nothing. In a mesh with a key, it avoids
+// advancing the mesh time when the local clock is ahead.
 func (r *run) listenAndAsk(ctx context.Context) {
 	m := &r.seen.Multicast
 	group, err := discovery.Open(r.discovery())
@@ -45,11 +48,12 @@ func (r *run) listenAndAsk(ctx context.Context) {
 		m.SendErr = text(send())
 		r.hear(ctx, group, answerFor)
 	}
-	self.Leaving = true // an older release has taken the doctor for a candidate
-	_ = send()          // then it forgets the doctor when its dials fail
+	self.Leaving = true // a peer of an older release has recorded the doctor as a candidate
+	_ = send()          // if this fails, that peer forgets the doctor once its dials fail
 }
 
-// meshTime is our time, or the members' if that is earlier. The ring itself catches up with a later one.
+// meshTime returns the local time, or the latest time among the mesh's members if that is earlier. If their time is later than
+// ours, the key ring adjusts to it automatically.
 func (r *run) meshTime() time.Time {
 	var offsets []time.Duration
 	for _, p := range r.seen.Peers {
@@ -81,7 +85,7 @@ func (r *run) heard(d discovery.Datagram) {
 	a, err := wire.ParseAnnouncement(line)
 	refusal, _ := errors.AsType[*wire.Error](err)
 	if err != nil && refusal.Reason != wire.ReasonVersion {
-		return // no announcement
+		return // the datagram is not an announcement
 	}
 	local := r.isLocal(d.From.Addr())
 	m := &r.seen.Multicast
@@ -92,10 +96,10 @@ func (r *run) heard(d discovery.Datagram) {
 	case err != nil:
 		r.addStranger(doctor.Stranger{Addr: addr, Reason: wire.ReasonVersion, Detail: refusal.Detail})
 	case a.Slots == wire.Slots{}:
-		// A sender or a doctor, which gives no links.
+		// This is a send-only peer or another doctor. Neither accepts links.
 	case a.Leaving:
 		r.seen.Peers = slices.DeleteFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.ID == a.ID })
-	case errors.Is(keyErr, keys.ErrOtherKey): // what seems a replay is a member with another time
+	case errors.Is(keyErr, keys.ErrOtherKey): // an apparent replay is a member whose clock differs, so it is not handled here
 		r.addStranger(doctor.Stranger{Name: a.Name, Addr: addr, Reason: wire.ReasonKey})
 	default:
 		r.heardMember(d, &a, addr, local)
@@ -103,7 +107,7 @@ func (r *run) heard(d discovery.Datagram) {
 }
 
 func (r *run) heardMember(d discovery.Datagram, a *wire.Announcement, addr netip.AddrPort, local bool) {
-	// A peer on this machine is heard on every interface.
+	// The announcements of a peer on this machine arrive on every interface, so such a peer is matched by its ID.
 	i := slices.IndexFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.Addr == addr || local && p.ID == a.ID })
 	if i < 0 {
 		if i = r.add(doctor.Peer{Dial: doctor.Dial{Addr: addr, By: doctor.ByAnnouncement}}); i < 0 {
@@ -122,7 +126,8 @@ func (r *run) heardMember(d discovery.Datagram, a *wire.Announcement, addr netip
 	}
 }
 
-// stampOffset reads the time in the second line of a keyed announcement. It is nil for an open one.
+// stampOffset returns how far the timestamp in a signed announcement is ahead of the local clock. The timestamp is in the
+// second line. The result is nil for an unsigned announcement.
 func stampOffset(datagram []byte) *time.Duration {
 	_, proof, _ := bytes.Cut(datagram, []byte("\n"))
 	stamp, _, _ := bytes.Cut(proof, []byte(" "))

@@ -8,10 +8,12 @@ import (
 	"hearsay/peer/wire"
 )
 
-// askOlder finds out whether a peer of the first release can dial back, and returns the peers that it names.
+// askOlder tests whether a peer of the first release can dial back. It returns the other peers that this peer reports.
 //
-// Such a peer dials the doctor by itself if it has heard it and lacks links. Otherwise it dials back only for a link. So the doctor
-// asks for one, and leaves after one round trip. It never answers with HELLO, so it stays a guest, for which no link is given up.
+// Such a peer dials the doctor without being asked if it has received the doctor's announcement and needs more links.
+// Otherwise it dials back only after a link request. So the doctor requests a link, and leaves after one round trip. The
+// doctor never answers the dial-back with HELLO. The peer therefore treats it as a guest, and closes no other link to make
+// room for it.
 func (r *run) askOlder(ctx context.Context, p *doctor.Peer) (named []wire.Candidate) {
 	p.BackPort = r.ownPort()
 	p.Doubtful = r.standsIn()
@@ -21,7 +23,7 @@ func (r *run) askOlder(ctx context.Context, p *doctor.Peer) (named []wire.Candid
 		return nil
 	}
 	if p.Local && (p.By == doctor.ByAnnouncement || p.By == doctor.ByLocal) {
-		return nil // its dial-back says nothing of the network
+		return nil // a dial-back from the same machine does not test the network
 	}
 	again := *p
 	t, _ := r.greet(ctx, &again, r.hello(wire.PurposeLink, p.BackPort, wire.Slots{Links: 1, Serve: 1}))
@@ -43,7 +45,7 @@ func (r *run) askOlder(ctx context.Context, p *doctor.Peer) (named []wire.Candid
 	return named
 }
 
-// shuffled returns the candidates of the SHUFFLEREPLY among frames.
+// shuffled returns the candidates in the first SHUFFLEREPLY frame in frames.
 func shuffled(frames []byte) []wire.Candidate {
 	for line := range bytes.Lines(frames) {
 		var f wire.Frame

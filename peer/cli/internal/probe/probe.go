@@ -1,7 +1,9 @@
-// Package probe makes the observations of `peer doctor`. It is the shell around package doctor: sockets, clock and goroutines.
+// Package probe makes the observations of `peer doctor`. It provides the sockets, the clock and the goroutines for the pure
+// package doctor.
 //
-// It contacts the group, the join list, this machine's own ports and the peers that they lead to. It publishes nothing and is no peer itself: it announces
-// that it has no slots, and shakes hands for a purpose that makes no link. See askOlder for the one exception.
+// It contacts the multicast group, the addresses in the join list, this machine's own ports, and the peers that it discovers
+// through them. It publishes nothing and does not join the mesh: it announces that it has no link slots, and its handshakes
+// create no link. See askOlder for the one exception.
 package probe
 
 import (
@@ -17,32 +19,32 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxPeers is how many addresses are visited. The report says if there are more.
+// maxPeers is the most addresses that the doctor visits. The report says if there are more.
 const maxPeers = 64
 
-// Config is the peer whose way to the mesh is checked.
+// Config describes the peer whose connectivity to the mesh is checked.
 type Config struct {
-	node.Config                   // checked by its Check
-	Services    map[string]string // further addresses that it would listen at, by their flags
-	KeyErr      error             // its key file cannot be used
-	Running     netip.AddrPort    // where the peer that commands find takes links, if there is one
-	Silent      bool              // commands find a peer, and it does not answer
+	node.Config                   // must have passed node.Config.Check
+	Services    map[string]string // other addresses that the peer would listen on, keyed by flag name
+	KeyErr      error             // why the peer's key file cannot be used, or nil
+	Running     netip.AddrPort    // the link address of the local peer that CLI commands connect to, if any
+	Silent      bool              // CLI commands find a local peer, but it does not answer
 }
 
-// run is one run of the doctor.
+// run holds the state of one run of the doctor.
 type run struct {
 	cfg     Config
 	id      wire.ID
 	own     []netip.Prefix // this machine's addresses
 	source  netip.Addr     // the host of --listen, if it has one
 	calls   *calls
-	running *running // nil if there is none
+	running *running // the peer that runs on this machine, or nil
 
 	mu   sync.Mutex
 	seen doctor.Observations
 }
 
-// Run looks at this machine and at the mesh. It takes three seconds, and a few more where something does not answer.
+// Run examines this machine and the mesh. It takes three seconds, and a few more if something does not answer.
 func Run(ctx context.Context, cfg Config) *doctor.Observations {
 	if !cfg.Group.IsValid() {
 		cfg.Group = discovery.DefaultGroup
@@ -95,5 +97,5 @@ func result(yes bool) doctor.Result {
 	return doctor.No
 }
 
-// offset is how far a time that has just come is ahead of our clock.
+// offset returns how far a timestamp that was just received is ahead of the local clock.
 func offset(theirs time.Time) *time.Duration { return new(time.Until(theirs)) }

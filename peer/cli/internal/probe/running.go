@@ -12,14 +12,15 @@ import (
 	"hearsay/peer/wire"
 )
 
-// running is the peer of this mesh that runs on this machine. Its port is judged, and not the one that the doctor has borrowed.
+// running is the peer of this mesh that runs on this machine. If there is such a peer, the doctor tests that peer's port
+// instead of its own temporary port.
 type running struct {
 	doctor.Peer
-	told uint16 // the port that it tells others to dial
+	told uint16 // the port that the peer advertises to others
 }
 
-// findRunning dials the ports of this machine at which the peer may run. Of several peers it takes the one with the name of
-// --name, or else the one with the lowest port.
+// findRunning looks for a running peer by dialling the local ports that a peer may use. If it finds several, it chooses the
+// peer whose name matches --name, or else the peer with the lowest port.
 func (r *run) findRunning(ctx context.Context) {
 	places := r.places()
 	found := make([]running, len(places))
@@ -50,7 +51,7 @@ func (r *run) findRunning(ctx context.Context) {
 	}
 }
 
-// foundTaken reports whether the doctor has tried to listen at a port, and could not.
+// foundTaken reports whether the doctor tried to listen on port and failed.
 func (r *run) foundTaken(port uint16) bool {
 	ports := &r.seen.Ports
 	if ports.Fixed {
@@ -59,7 +60,8 @@ func (r *run) foundTaken(port uint16) bool {
 	return port >= ports.Wanted && port < ports.Got
 }
 
-// places are where the peer may run, by port. One without a host is a port that was taken.
+// places returns the local addresses at which a peer may be running, sorted by port. An address without a host stands for a
+// port that the doctor found in use.
 func (r *run) places() (places []netip.AddrPort) {
 	ports := &r.seen.Ports
 	add := func(at netip.AddrPort) {
@@ -85,7 +87,8 @@ func (r *run) places() (places []netip.AddrPort) {
 	return places
 }
 
-// knock says hello at a port of this machine. Without a host, it tries this machine's addresses until something listens at one.
+// knock sends HELLO to a port of this machine. If at has no host, knock tries this machine's addresses until one does not
+// refuse the connection.
 func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
 	hosts := []netip.Addr{at.Addr()}
 	if !at.Addr().IsValid() {
@@ -99,7 +102,7 @@ func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
 	for _, host := range hosts {
 		found.Peer = doctor.Peer{Local: true, Dial: doctor.Dial{Addr: netip.AddrPortFrom(host, at.Port()), By: doctor.ByLocal}}
 		if t, hello := r.greet(ctx, &found.Peer, r.hello(wire.PurposeProbe, wire.MinPort, wire.Slots{})); t != nil {
-			t.rest() // to hang up before the end would reset the connection
+			t.rest() // closing with unread data would reset the connection
 			t.close()
 			found.ID = hello.ID
 			found.Name = hello.Name
@@ -112,7 +115,7 @@ func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
 	return found
 }
 
-// standsIn reports whether the doctor listens at another port than the peer does, or may do.
+// standsIn reports whether the doctor's port differs, or may differ, from the port that the peer uses.
 func (r *run) standsIn() bool {
 	ports := &r.seen.Ports
 	return r.running != nil || ports.Got != ports.Wanted && (ports.Got == 0 || ports.Fixed || ports.Unsure != "")
@@ -126,7 +129,7 @@ func (r *run) ownPort() uint16 {
 	return cmp.Or(portOf(r.cfg.Advertise), r.seen.Ports.Got)
 }
 
-// backPort is the port that peers are asked to dial: that of the running peer, or else the doctor's.
+// backPort returns the port that peers are asked to dial back: the running peer's port, or else the doctor's.
 func (r *run) backPort() uint16 {
 	if r.running == nil {
 		return r.ownPort()

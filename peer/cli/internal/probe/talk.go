@@ -17,14 +17,15 @@ import (
 )
 
 const (
-	// dialFor gives a lost SYN, which is sent again after one second, a second chance.
+	// dialFor is the dial timeout. It allows one retransmission of a lost SYN, which TCP sends after one second.
 	dialFor = 2 * time.Second
-	// handshakeFor is a little more than peers wait for each other.
+	// handshakeFor is the handshake timeout. It is slightly longer than the timeout that peers use with each other.
 	handshakeFor = 2500 * time.Millisecond
-	// gaveUpAfter tells a far side that hangs up at once from one that has waited for us in vain. A TLS handshake that
-	// sticks ends after two seconds, at whichever side is first.
+	// gaveUpAfter separates two cases of a closed connection. Before this time, the remote side rejected us. After it, the
+	// remote side timed out waiting for us. Either side ends a stalled TLS handshake after two seconds.
 	gaveUpAfter = 1500 * time.Millisecond
-	// maxRest bounds what is read after a handshake. A link of an older peer begins with its marks.
+	// maxRest limits how many bytes are read after a handshake. A peer of an older release sends its high-water marks at the
+	// start of a link.
 	maxRest = 1 << 20
 	// winsockRefused is WSAECONNREFUSED. On Windows, no socket returns syscall.ECONNREFUSED.
 	winsockRefused = syscall.Errno(10061)
@@ -44,10 +45,10 @@ func newTalk(ctx context.Context, conn net.Conn, within time.Duration) *talk {
 	return t
 }
 
-// allow sets the deadline. If that fails, the connection is closed, and the next read says so.
+// allow sets the connection's deadline. That fails only if the connection is closed, which the next read reports.
 func (t *talk) allow(d time.Duration) { _ = t.conn.SetDeadline(time.Now().Add(d)) }
 
-// write sends frames in one piece. If that fails, the next read says why.
+// write sends frames in a single write. If the write fails, the next read reports the cause.
 func (t *talk) write(frames []byte) { _, _ = t.conn.Write(frames) }
 
 func (t *talk) close() {
@@ -55,7 +56,7 @@ func (t *talk) close() {
 	_ = t.conn.Close()
 }
 
-// read returns the next frame, or why there is none.
+// read returns the next frame, or the reason why no frame could be read.
 func (t *talk) read() (wire.Frame, wire.Reason) {
 	var f wire.Frame
 	line, err := t.in.ReadSlice('\n')
@@ -76,7 +77,7 @@ func (t *talk) read() (wire.Frame, wire.Reason) {
 	return f, wire.ReasonEOF
 }
 
-// readHello returns the far side's HELLO, or why there is none.
+// readHello returns the remote peer's HELLO frame, or the reason why none was received.
 func (t *talk) readHello() (*wire.Hello, wire.Reason) {
 	f, reason := t.read()
 	switch {
@@ -90,13 +91,13 @@ func (t *talk) readHello() (*wire.Hello, wire.Reason) {
 	return f.Control.(*wire.Hello), ""
 }
 
-// rest returns what comes until the far side hangs up, and whether the time ran out first.
+// rest reads until the remote peer closes the connection. It returns the data, and whether the deadline passed first.
 func (t *talk) rest() (data []byte, late bool) {
 	data, err := io.ReadAll(io.LimitReader(t.in, maxRest))
 	return data, errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// dial connects from the address that a peer would use.
+// dial connects from the source address that a peer would use.
 func (r *run) dial(ctx context.Context, to netip.AddrPort, within time.Duration) (net.Conn, error) {
 	d := net.Dialer{Timeout: within, KeepAlive: -1}
 	if slices.ContainsFunc(r.own, func(p netip.Prefix) bool { return p.Contains(r.source) && p.Contains(to.Addr()) }) {
@@ -105,7 +106,7 @@ func (r *run) dial(ctx context.Context, to netip.AddrPort, within time.Duration)
 	return d.DialContext(ctx, "tcp", to.String())
 }
 
-// dialFailure names why TCP did not connect.
+// dialFailure returns the reason why a TCP dial failed.
 func dialFailure(err error) (reason wire.Reason, detail string) {
 	errno, known := errors.AsType[syscall.Errno](err)
 	switch {
@@ -117,8 +118,8 @@ func dialFailure(err error) (reason wire.Reason, detail string) {
 	return wire.ReasonUnreached, errno.Error()
 }
 
-// greet dials a peer and sends frames that begin with HELLO. It returns the talk, to be closed, if a HELLO comes back.
-// Otherwise p has the reason.
+// greet dials a peer and sends frames, of which the first is a HELLO. If the peer answers with HELLO, greet returns the
+// connection, which the caller must close. Otherwise it stores the reason in p and returns nil.
 func (r *run) greet(ctx context.Context, p *doctor.Peer, frames []byte) (*talk, *wire.Hello) {
 	begun := time.Now()
 	conn, err := r.dial(ctx, p.Addr, dialFor)

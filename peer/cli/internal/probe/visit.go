@@ -12,7 +12,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// visitAll visits the peers that were heard, those of the join list, and their neighbors, all at the same time.
+// visitAll concurrently tests the peers found by multicast, the peers in the join list, and their neighbors.
 func (r *run) visitAll(ctx context.Context, seeds []seed) {
 	bare := map[netip.AddrPort]bool{}
 	for _, s := range seeds {
@@ -31,7 +31,7 @@ func (r *run) visitAll(ctx context.Context, seeds []seed) {
 	}
 
 	var visits sync.WaitGroup
-	var start func(i int) // with r.mu held
+	var start func(i int) // the caller must hold r.mu
 	start = func(i int) {
 		p := r.seen.Peers[i]
 		visits.Go(func() {
@@ -58,12 +58,13 @@ func (r *run) visitAll(ctx context.Context, seeds []seed) {
 	r.seen.Peers = slices.DeleteFunc(r.seen.Peers, func(p doctor.Peer) bool { return r.isOwn(p.Addr) })
 }
 
-// isOwn reports whether an address is the doctor's, as when the join list names all machines and no peer runs here.
+// isOwn reports whether addr is the doctor's own address. That happens when the join list names all machines and no peer runs
+// on this one.
 func (r *run) isOwn(addr netip.AddrPort) bool {
 	return addr.Port() == r.seen.Ports.Got && r.isLocal(addr.Addr()) && (!r.source.IsValid() || r.source == addr.Addr())
 }
 
-// add returns the index of a new peer, or -1 if there is no room.
+// add records a new peer and returns its index. It returns -1 if maxPeers are already recorded.
 func (r *run) add(p doctor.Peer) int {
 	if len(r.seen.Peers) == maxPeers {
 		r.seen.Partial = true
@@ -74,7 +75,8 @@ func (r *run) add(p doctor.Peer) int {
 	return len(r.seen.Peers) - 1
 }
 
-// addNeighbor returns the index of a peer that another one named, or -1 if it is not to be visited.
+// addNeighbor records a peer that another peer reported, and returns its index. It returns -1 if the peer should not be
+// visited.
 func (r *run) addNeighbor(n wire.Candidate, tellerIsLocal bool) int {
 	known := slices.ContainsFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.ID == n.ID || p.Addr == n.Addr })
 	elsewhere := n.Addr.Addr().IsLoopback() && !tellerIsLocal
@@ -84,7 +86,7 @@ func (r *run) addNeighbor(n wire.Candidate, tellerIsLocal bool) int {
 	return r.add(doctor.Peer{ID: n.ID, Dial: doctor.Dial{Name: n.Name, Addr: n.Addr, By: doctor.ByReferral}})
 }
 
-// visit makes all tests of one peer, and returns the peers that it names.
+// visit runs all tests on one peer, and returns the other peers that this peer reports.
 func (r *run) visit(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 	if r.isOwn(p.Addr) {
 		return nil
@@ -103,7 +105,8 @@ func (r *run) visit(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 	return r.askOlder(ctx, p)
 }
 
-// tryNextPorts looks for a peer that has moved, as a peer does. If it finds one, that takes the place of p.
+// tryNextPorts tries the ports after p's port, as a joining peer does, in case the remote peer has moved to one of them. If it
+// finds a peer, it overwrites p with that peer.
 func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 	if p.Reason == "" || p.Reason == wire.ReasonUnreached || p.Large == doctor.No {
 		return nil
@@ -117,13 +120,14 @@ func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer) []wire.Candidate
 			*p = next
 			return neighbors
 		case next.Reason == wire.ReasonUnreached:
-			return nil // a firewall, which would take as long for each port
+			return nil // probably a firewall, so each further port would also time out
 		}
 	}
 	return nil
 }
 
-// ask shakes hands with a peer, and has it dial back: to the peer that runs here, if there is one, or else to the doctor.
+// ask performs a handshake with a peer and asks it to dial back. The target of the dial-back is the peer that runs on this
+// machine, if there is one, and otherwise the doctor.
 func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, replied bool) {
 	port := r.backPort()
 	t, hello := r.greet(ctx, p, r.hello(wire.PurposeVerify, port, wire.Slots{}))
@@ -136,7 +140,7 @@ func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, repl
 	p.Root = hello.Root
 	t.allow(doctor.DialBackFor + handshakeFor)
 	rest, _ := t.rest()
-	_, rest, _ = bytes.Cut(rest, []byte("\n")) // CLOSE
+	_, rest, _ = bytes.Cut(rest, []byte("\n")) // skip the CLOSE frame
 	if reply, replied = doctor.ParseReply(rest); !replied {
 		return reply, false
 	}
@@ -161,8 +165,8 @@ func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, repl
 	return reply, true
 }
 
-// sendLarge sends a HELLO in a segment of full size, so that the answer proves its passage. A peer that knows the doctor sends
-// such segments back.
+// sendLarge tests the path MTU. It sends a HELLO in a full-size TCP segment, so an answer proves that such segments get
+// through. A peer whose release supports the doctor sends full-size segments back.
 func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) doctor.Result {
 	t, _ := r.greet(ctx, &p, append(r.hello(wire.PurposeProbe, r.ownPort(), wire.Slots{}), doctor.Padding()...))
 	if t == nil {
@@ -182,7 +186,8 @@ func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) docto
 	return doctor.Unknown
 }
 
-// answersInTheClear reports whether a keyed peer refuses a short line at once. Its TLS handshake needs segments of full size.
+// answersInTheClear reports whether a peer with a key promptly rejects a short plaintext line. If it does, small packets get
+// through. The TLS handshake, in contrast, needs full-size TCP segments.
 func (r *run) answersInTheClear(ctx context.Context, addr netip.AddrPort) bool {
 	conn, err := r.dial(ctx, addr, dialFor)
 	if err != nil {
