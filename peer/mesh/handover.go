@@ -12,42 +12,46 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Before a machine is retired, a neighbor must hold all that it has. Only that neighbor can know, by its own account. So the peer
-// sends the note "takeover" again and again, with the size and the age of its log. The neighbor catches up as of the first of those
-// notes, and answers each with how far it has come.
+// Before a machine is retired, a neighbor must hold all of its messages and values. Only that neighbor can tell whether it
+// does. So the retiring peer repeatedly sends a "takeover" note with the size and the age of its log. The neighbor catches up
+// to the time of the first such note, and answers each note with its progress.
 
 const (
-	// noteTakeover asks that. Subject names the wait, Count is the bytes of the log, and Age the time of the oldest message to hold.
-	// That is by the link's CLOCK, since an age would seem shorter by the time that a link holds the note up.
+	// noteTakeover asks a neighbor to take over the sender's data. Subject identifies the handover. Count is the size of the
+	// log in bytes. Age is the time of the oldest message that the neighbor must hold. That time is given on the link's CLOCK,
+	// because a relative age would be wrong by however long the link delays the note.
 	noteTakeover wire.NoteKind = "takeover"
 
-	// The answers repeat the Subject. Their Count is how many messages the neighbor lacks.
+	// These are the answers to noteTakeover. Each repeats its Subject. Count is the number of messages that the neighbor is
+	// missing.
 	noteHasAll  wire.NoteKind = "hasall"
 	noteCopying wire.NoteKind = "copying"
-	noteSaving  wire.NoteKind = "saving"  // it waits for its disk
-	noteNoRoom  wire.NoteKind = "noroom"  // its limits are too small
-	noteNoFiles wire.NoteKind = "nofiles" // its folder has lost files. Release 0.6.0 ignores this answer, and keeps waiting
+	noteSaving  wire.NoteKind = "saving"  // the neighbor is waiting for its disk
+	noteNoRoom  wire.NoteKind = "noroom"  // the neighbor's limits are too small
+	noteNoFiles wire.NoteKind = "nofiles" // the neighbor has lost data files; release 0.6.0 ignores this and keeps waiting
 
-	// takeoverEvery is how often a neighbor is asked, and half of it how often one is answered. An answer looks at all origins.
+	// takeoverEvery is the interval between takeover notes to one neighbor. A peer answers at most twice per interval, because
+	// each answer examines all origins.
 	takeoverEvery = 200 * time.Millisecond
 )
 
-// handoverLink is the exchange with one neighbor.
+// handoverLink is the state of the handover exchange with one neighbor.
 type handoverLink struct {
 	askedAt time.Time
-	answer  wire.Note // its last one; the Subject is the time of our wait
+	answer  wire.Note // the neighbor's last answer; its Subject is the time that our handover refers to
 
-	takes      uint64        // the Subject of its own last question
-	takesAsOf  time.Duration // when that first came
+	takes      uint64        // the Subject of the neighbor's last takeover note
+	takesAsOf  time.Duration // when a note with that Subject first arrived
 	answeredAt time.Time
 }
 
-// HandOver says whether a neighbor holds all messages and values that this peer had at a time, on a disk if this peer has one. It has
-// the neighbors asked, so the caller asks again.
+// HandOver reports whether a neighbor holds all messages and values that this peer had at the time since. If this peer has a
+// disk, the neighbor must hold them on disk too. HandOver does not block. It sends requests to the neighbors, so the caller
+// should poll it.
 func (m *Mesh) HandOver(now, since time.Time) lack.Handover {
 	m.pump(now)
 	asOf := uint64(max(since.Sub(m.started).Milliseconds(), 0)) + 1
-	m.handoverAsOf = max(m.handoverAsOf, asOf) // the latest wait serves the earlier ones
+	m.handoverAsOf = max(m.handoverAsOf, asOf) // a handover as of a later time also covers the earlier ones
 	best := lack.Handover{Obstacle: lack.NobodyThere}
 	for _, l := range m.noteLinks {
 		if !l.stays() {
@@ -92,15 +96,16 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 	return h
 }
 
-// takeoverNote leaves out what the log has beyond its limit of bytes, and the age of its last eighth. That is about to go, and two full
-// logs of one size differ by a chunk or a segment.
+// takeoverNote builds the takeover request. The size omits bytes beyond the log's limit, and the age omits the eighth of the
+// log that is next to be evicted. Those messages are about to be dropped anyway, and two full logs with the same limit can
+// differ by a chunk or a segment.
 func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 	bytes, limit := m.Log().Size()
 	oldest := max(m.age()-m.Log().Reach(now).Oldest, m.Log().Brink())
 	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: m.tree.Shown(oldest)}
 }
 
-// compareHandovers puts the one first that is nearer to its end.
+// compareHandovers orders handovers so that the one closest to completion comes first.
 func compareHandovers(a, b lack.Handover) int {
 	order := []lack.Obstacle{"", lack.DiskBehind, lack.FilesLost, lack.KeepsLess, lack.OlderRelease, lack.NoDisk, lack.NobodyThere}
 	rank := func(h lack.Handover) int {
@@ -112,7 +117,7 @@ func compareHandovers(a, b lack.Handover) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Lacks, b.Lacks))
 }
 
-// takeHandover takes a note of this exchange, and reports whether it is one.
+// takeHandover handles a takeover note or an answer to one. It returns false for any other note.
 func (m *Mesh) takeHandover(l *noteLink, note wire.Note) bool {
 	switch note.Kind {
 	case noteTakeover:
@@ -156,12 +161,13 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	m.sendNotes(l.conn, []wire.Note{answer})
 }
 
-// hasRoomFor reports whether this peer keeps what the asker does, and for as long. It must have evicted nothing of that age,
-// not even for messages that came late, or that the asker has yet to get.
+// hasRoomFor reports whether this peer can keep as many bytes as the requesting neighbor has, and for as long. This peer must
+// not have evicted any message in the requested time range. That includes evictions for messages that arrived late, or that
+// the requesting neighbor has not received yet.
 func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
 	oldest := m.tree.Dated(l.conn, question.Age)
-	if limit < l.logBytes() { // otherwise the last eighth allows for errors in ages
+	if limit < l.logBytes() { // otherwise, the eighth that takeoverNote omits is enough margin for errors in ages
 		oldest -= loss.Slack
 	}
 	fits := question.Count <= uint64(limit) && m.cfg.Retain >= l.retain && m.Log().Horizon() < oldest

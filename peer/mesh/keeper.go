@@ -12,33 +12,35 @@ import (
 	"hearsay/peer/wire"
 )
 
-// keeper gives values to neighbors of earlier releases, which have no rounds. It publishes copies of them before the log loses
-// them, and only while there is such a neighbor. The broadcast has no rule for values.
+// keeper supplies values to neighbors of earlier releases, which lack the anti-entropy protocol of package rounds. It
+// republishes each value before the log evicts the message that carries it. It does so only while such a neighbor is linked.
+// The broadcast layer itself does not treat values specially.
 //
-// Copy. A value is due when the newest message that has it has used up a share of the window, by age or by bytes. The window
-// is the smallest among this peer and those neighbors, since a neighbor takes nothing that is older than its own. Each peer draws
-// its share between a half and three quarters, so usually one copies, and the others see that they need not.
+// Copying: a value is due for a copy when the newest message that carries it has passed a certain share of the retention
+// window, by age or by bytes. The window is the smallest among this peer and those neighbors, because a neighbor rejects
+// messages that are older than its own window. Each peer picks a random share between a half and three quarters. So usually
+// one peer copies first, and the other peers see that they need not.
 //
-// Compare. These neighbors are told a digest of our values once they have stopped changing. If two digests stay different,
-// a message has not come through, and both peers copy all values. They do so once for each difference.
+// Comparing: once our values have stopped changing, the keeper sends those neighbors a digest of the values. If two digests
+// stay different, a message was lost, and both peers copy all values. They do so once for each difference.
 type keeper struct {
-	rng   *rand.Rand // its own, so that values change no other draw
+	rng   *rand.Rand // a separate generator, so that values do not affect other random choices
 	share float64
 
 	due       journal.Due
-	reviewAt  time.Time // when due is next made; zero if that is not planned
+	reviewAt  time.Time // when the due field is next recomputed; zero if no review is scheduled
 	reviewed  time.Time
-	traffic   uint64 // the log's at that time
-	differing bool   // the next review finds all values due
+	traffic   uint64 // Log.Traffic at the last review
+	differing bool   // digests differ, so the next review treats all values as due
 
-	revision  uint64 // the table's,
+	revision  uint64 // the last seen revision of the table of values
 	changedAt time.Time
 
-	allCopiedAt time.Time // when a difference last made all values due
+	allCopiedAt time.Time // when differing digests last made all values due
 
 	older      rounds.Older
-	stillAt    time.Time // when the logs of those neighbors count as drained, unless more history comes
-	backfilled int       // the log's
+	stillAt    time.Time // when the older neighbors' logs count as fully copied, unless more backfill arrives
+	backfilled int       // the last seen value of Log.Backfilled
 
 	deadline time.Time
 	leaving  bool
@@ -46,37 +48,41 @@ type keeper struct {
 
 // keeperLink is what the keeper knows of one neighbor.
 type keeperLink struct {
-	retain      time.Duration // zero until it has said
+	retain      time.Duration // the neighbor's retention time; zero until it reports one
 	retainBytes int
-	toldBytes   uint64 // as it has said them, however few
+	toldBytes   uint64 // the size limit exactly as the neighbor reported it, even if below leastBytes
 
 	digest   uint64
-	deleted  uint64    // the digest of its deletions
-	digestAt time.Time // when it said these; zero if it has not
-	told     bool      // it was told a digest of ours,
-	toldOf   uint64    // this one
-	compared uint64    // the difference of the digests for which all values were last copied
+	deleted  uint64    // the digest of the neighbor's deletions
+	digestAt time.Time // when the neighbor sent digest and deleted; zero if it has not
+	told     bool      // we have sent the neighbor a digest
+	toldOf   uint64    // the last digest that we sent
+	compared uint64    // the XOR of the two digests when all values were last copied
 }
 
 const (
-	// assumedRetain and assumedBytes are the window of a neighbor that does not tell its own: the defaults of such a release.
+	// assumedRetain and assumedBytes are the retention limits assumed for a neighbor that does not report its own. They are
+	// the defaults of the releases that do not report them.
 	assumedRetain = 10 * time.Minute
 	assumedBytes  = 64 << 20
-	// leastRetain and leastBytes are the smallest window that a peer can have, whatever it says.
+	// leastRetain and leastBytes are the smallest retention limits that a peer can have. Smaller reported limits are raised to
+	// these.
 	leastRetain = time.Second
 	leastBytes  = 1 << 20
-	// reviewsPerWindow is how often values are looked at, at most. Copies are late by one such step at worst.
+	// reviewsPerWindow is the most reviews of the values in one retention window. A copy is late by at most one review
+	// interval.
 	reviewsPerWindow = 32
-	// reviewJitter spreads the reviews of peers for which values fall due at the same moment.
+	// reviewJitter is the largest random delay of a review. It spreads the reviews of peers whose values are due at the same
+	// moment.
 	reviewJitter = 200 * time.Millisecond
 
-	// tellAfter is how long the table must be still before its digest is told, and differAfter how long two digests must
-	// differ. In that time the broadcast repairs what it can.
+	// tellAfter is how long the table must be unchanged before its digest is sent. differAfter is how long two digests must
+	// differ before all values are copied. These delays give the broadcast layer time to repair lost messages.
 	tellAfter   = 2 * time.Second
 	differAfter = 5 * time.Second
 
-	// olderFor is how long a neighbor of an earlier release takes to copy what a new link lacks. History has stopped when none
-	// has come for historyStill.
+	// olderFor is how long a neighbor of an earlier release takes to copy the values that a newly linked peer is missing.
+	// Backfill counts as finished when no backfilled message has arrived for historyStill.
 	olderFor     = time.Second
 	historyStill = 250 * time.Millisecond
 )
@@ -89,8 +95,8 @@ func newKeeper(self wire.Origin) keeper {
 
 func (k *keeper) drawShare() { k.share = 0.5 + k.rng.Float64()/4 }
 
-// AppendCopy appends the body of a copy that is due, and reports whether there was one. The caller passes it to PublishCopy, in
-// its turn among its own messages, since it takes a number like them.
+// AppendCopy appends the body of the next value that is due for a copy, and reports whether there was one. The caller passes
+// the body to PublishCopy, in order with its own messages, because a copy uses a sequence number as they do.
 func (m *Mesh) AppendCopy(b []byte) ([]byte, bool) {
 	if m.keeper.leaving {
 		return b, false
@@ -107,7 +113,7 @@ func (m *Mesh) PublishCopy(now time.Time, body []byte) error {
 	return m.tree.PublishUntraced(now, body)
 }
 
-// valueNotes are what a new neighbor is told.
+// valueNotes returns the notes about values that are sent to a new neighbor.
 func (m *Mesh) valueNotes(l *noteLink) []wire.Note {
 	notes := []wire.Note{{Kind: wire.NoteKeeps, Count: uint64(max(int64(m.cfg.RetainBytes), m.cfg.DiskBytes)), Age: m.cfg.Retain}}
 	if m.values.known {
@@ -122,7 +128,7 @@ func (m *Mesh) digestNote(l *noteLink) wire.Note {
 	return wire.Note{Kind: wire.NoteValues, Subject: l.toldOf, Count: m.Log().DeletionsDigest()}
 }
 
-// takeValueNote takes a note that concerns values, and reports whether it is one.
+// takeValueNote handles a note about values or retention limits. It returns false for any other note.
 func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 	switch note.Kind {
 	case wire.NoteKeeps:
@@ -139,7 +145,7 @@ func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 	return true
 }
 
-// window is the smallest among this peer and its neighbors without rounds.
+// window returns the smallest retention limits among this peer and its neighbors that lack package rounds.
 func (m *Mesh) window() (retain time.Duration, bytes int) {
 	retain = m.cfg.Retain
 	bytes = m.cfg.RetainBytes
@@ -155,7 +161,7 @@ func (m *Mesh) window() (retain time.Duration, bytes int) {
 // isOlder reports whether a neighbor is known to get values only from the log.
 func (m *Mesh) isOlder(l *noteLink) bool { return l.ready && !m.shares(l, wire.CanRounds) }
 
-// copyValues does what is due, and sets the keeper's deadline.
+// copyValues runs the keeper's comparisons and reviews that are due, and sets the keeper's deadline.
 func (m *Mesh) copyValues(now time.Time) {
 	k := &m.keeper
 	if k.leaving || !m.values.known {
@@ -180,7 +186,7 @@ func (m *Mesh) copyValues(now time.Time) {
 	m.reviewValues(now)
 }
 
-// reached reports whether a time has come. Otherwise the keeper is called again then.
+// reached reports whether now is at or after at. If not, it makes sure that the keeper runs again by that time.
 func (k *keeper) reached(now, at time.Time) bool {
 	if now.Before(at) {
 		k.deadline = earliest(k.deadline, at)
@@ -189,7 +195,7 @@ func (k *keeper) reached(now, at time.Time) bool {
 	return true
 }
 
-// watchOlder notes what rounds must know of the neighbors that have none.
+// watchOlder updates k.older, which tells package rounds about the neighbors that do not support it.
 func (m *Mesh) watchOlder(now time.Time) {
 	k := &m.keeper
 	wasLinked := k.older.Linked
@@ -218,16 +224,17 @@ func (m *Mesh) watchOlder(now time.Time) {
 	k.older.Drained = k.reached(now, k.stillAt) && m.tree.Drained()
 }
 
-// compareValues tells a neighbor our digest, and has all values copied if its own stays different.
+// compareValues sends our digest to a neighbor. If the neighbor's digest stays different, it schedules a copy of all values.
 func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 	k := &m.keeper
 	if !l.told || l.toldOf != digest && k.reached(now, k.changedAt.Add(tellAfter)) {
 		m.sendNotes(l.conn, []wire.Note{m.digestNote(l)})
 	}
-	difference := digest ^ l.digest // a change that both peers take leaves it as it is
+	difference := digest ^ l.digest // a change that both peers apply does not alter this XOR
 	differs := !l.digestAt.IsZero() && difference != 0 && difference != l.compared
 	due := latest(k.changedAt, l.digestAt).Add(differAfter)
-	if m.Log().ValueTable().HadTransient() { // each of those makes a difference, which the next copy mends
+	// Each transient value causes a difference, which the next copy repairs.
+	if m.Log().ValueTable().HadTransient() {
 		retain, _ := m.window()
 		due = latest(due, k.allCopiedAt.Add(min(retain, assumedRetain)/2))
 	}
@@ -238,7 +245,7 @@ func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 	}
 }
 
-// reviewValues finds the values that are due. A peer without neighbors copies only for its disk.
+// reviewValues finds the values that are due for a copy. A peer without neighbors copies values only if it has a disk.
 func (m *Mesh) reviewValues(now time.Time) {
 	k := &m.keeper
 	oldest, some := m.Log().OldestCarried()

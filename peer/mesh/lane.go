@@ -13,20 +13,23 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Transient messages travel in a second lane: another plumtree.Tree, with a short log and an origin of its own, over the same links
-// and toward the same root. So order, repair, tracing and backpressure are those of events, and neither lane evicts or holds
-// back the other.
+// Transient messages travel in a second lane. The lane is another plumtree.Tree with a short log and its own origin. It uses
+// the same links and the same root as the tree for events (ordinary messages). So ordering, repair, tracing and backpressure
+// work as for events, and neither lane evicts or delays the messages of the other.
 //
-// The lane opens with the first transient message: at its publisher, and then at each peer that gets a frame of it. Until then
-// it costs nothing. Its frames stand between LANE 1 and LANE 0. Neighbors of earlier releases are not part of it, and never get
-// a transient message as an event instead: one forgotten program would evict the events of all.
+// The lane opens with the first transient message: first at the publisher, then at each peer that receives a frame of the
+// lane. Until then it costs nothing. Its frames are sent between a LANE 1 frame and a LANE 0 frame. Neighbors of earlier
+// releases are not part of the lane. They never receive a transient message as an event either, because then one forgotten
+// program of an earlier release would cause the events of all peers to be evicted.
 
 const (
-	// TransientRetain is how long transient messages are kept: it outlasts the repair of a broken tree, and a short cut.
+	// TransientRetain is how long transient messages are kept. It is longer than the repair of a broken tree, or a short
+	// partition.
 	TransientRetain = 30 * time.Second
-	// TransientShare of Config.RetainBytes is what they may take besides.
+	// TransientShare sets the size limit for transient messages: Config.RetainBytes divided by TransientShare. This space is
+	// in addition to Config.RetainBytes.
 	TransientShare = 4
-	// laneEpoch tells the origin of a peer's transient messages from that of its events.
+	// laneEpoch is the epoch bit that distinguishes the origin of a peer's transient messages from the origin of its events.
 	laneEpoch = 1 << 63
 )
 
@@ -37,23 +40,23 @@ var (
 	errNoLane = errors.New("a peer of an earlier release has no transient messages")
 )
 
-// lane is the state of the second lane.
+// lane is the state of the second broadcast tree, which carries transient messages.
 type lane struct {
-	tree   *plumtree.Tree // nil until it opens
+	tree   *plumtree.Tree // nil until the lane opens
 	self   wire.Origin
 	sealer wire.Sealer
-	links  []*laneLink // of any release
+	links  []*laneLink // all links, including links to peers of earlier releases
 	parent wire.Conn
 }
 
-// laneLink is what the lane must know of a link, also before it opens.
+// laneLink is the lane's state for one link. It is maintained even before the lane opens.
 type laneLink struct {
 	conn    wire.Conn
-	started time.Time // when the far side did
-	sender  bool      // that only publishes
-	capable bool      // it has noted that it takes the lane's frames
+	started time.Time // when the remote peer started
+	sender  bool      // the remote peer only publishes
+	capable bool      // the remote peer has reported that it accepts the lane's frames
 	full    bool
-	inside  bool // its frames belong to the lane now
+	inside  bool // the frames that currently arrive on the link belong to the lane
 }
 
 func (a *lane) renew(id wire.ID, epoch uint64) {
@@ -70,8 +73,9 @@ func (a *lane) link(conn wire.Conn) *laneLink {
 	return nil
 }
 
-// PublishTransient is Publish for a transient message, as number NextTransient of origin TransientSelf. If headed, body begins
-// with the result of wire.AppendHead, and the seal is written into it. Its age counts from when it was accepted.
+// PublishTransient is like Publish, but for a transient message. The message gets the origin TransientSelf and the sequence
+// number NextTransient. If headed is true, body begins with the result of wire.AppendHead, and the seal is written into body.
+// The message's age counts from the time accepted.
 func (m *Mesh) PublishTransient(now, accepted time.Time, body []byte, headed bool, parent wire.Context) error {
 	if m.cfg.Older {
 		return errNoLane
@@ -93,7 +97,8 @@ func (m *Mesh) PublishTransientUntraced(now time.Time, body []byte) error {
 	return m.lane.tree.PublishUntraced(now, body)
 }
 
-// TransientSelf is the origin of the transient messages that are published here, and NextTransient the number of the next.
+// TransientSelf returns the origin of the transient messages that this peer publishes. NextTransient returns the sequence
+// number of the next one.
 func (m *Mesh) TransientSelf() wire.Origin { return m.lane.self }
 func (m *Mesh) NextTransient() uint64 {
 	if m.lane.tree == nil {
@@ -118,7 +123,8 @@ func (m *Mesh) ConfirmedTransient() uint64 {
 	return m.lane.tree.Confirmed()
 }
 
-// openLane makes the second tree, unless it is there. It has a source of chance of its own, so that it changes no other draw.
+// openLane creates the second tree, unless it exists. The tree has its own random generator, so that it does not affect other
+// random choices.
 func (m *Mesh) openLane(now time.Time) {
 	a := &m.lane
 	if a.tree != nil {
@@ -141,7 +147,7 @@ func (m *Mesh) openLane(now time.Time) {
 	}
 }
 
-// join makes a link a part of the lane, if both are ready for that.
+// join adds a link to the lane, if the lane is open and the remote peer supports it.
 func (a *lane) join(now time.Time, l *laneLink) {
 	if a.tree == nil || !l.capable && !planted.On(planted.LaneToAll) {
 		return
@@ -158,7 +164,7 @@ func (a *lane) join(now time.Time, l *laneLink) {
 	}
 }
 
-// takeCan takes what the far side of a link can.
+// takeCan handles the capability bits of a remote peer. If both peers support the lane, it adds the link to the lane.
 func (m *Mesh) takeCan(conn wire.Conn, can uint64) {
 	l := m.lane.link(conn)
 	if l == nil || l.capable || can&m.can()&wire.CanLanes == 0 {
@@ -169,7 +175,7 @@ func (m *Mesh) takeCan(conn wire.Conn, can uint64) {
 	m.lane.join(m.Log().Now(), l)
 }
 
-// follow tells the lane what the overlay has said of a link.
+// follow applies an effect of the overlay, such as a link going up or down, to the lane.
 func (a *lane) follow(now time.Time, e *overlay.Effect) {
 	switch e.Action {
 	case overlay.Up:
@@ -202,7 +208,7 @@ func (a *lane) follow(now time.Time, e *overlay.Effect) {
 	}
 }
 
-// onLane takes a LANE.
+// onLane handles a LANE frame, which switches the link's incoming frames into or out of the lane.
 func (m *Mesh) onLane(now time.Time, l *laneLink, enters bool) wire.Reason {
 	if l == nil || !l.capable {
 		return wire.ReasonFrame
@@ -212,14 +218,14 @@ func (m *Mesh) onLane(now time.Time, l *laneLink, enters bool) wire.Reason {
 	return ""
 }
 
-// addEffects gives the lane its turn, and puts what it asks for behind what the events have.
+// addEffects advances the lane's tree, and appends its effects to the effects of the tree for events.
 func (a *lane) addEffects(now time.Time, to *plumtree.Effects) {
 	if a.tree == nil {
 		return
 	}
 	a.tree.Advance(now)
 	e := a.tree.Effects()
-	a.tree.Log().News() // its readers learn of losses, and its neighbors need not
+	a.tree.Log().News() // discard the notes: local readers learn of losses, and neighbors do not need to
 	for i, s := range e.Sends {
 		if i == 0 || e.Sends[i-1].Conn != s.Conn {
 			to.Sends = append(to.Sends, plumtree.Send{Conn: s.Conn, Frames: slices.Clip(enterLane)})
@@ -244,7 +250,8 @@ func (a *lane) deadline() time.Time {
 	return earliest(a.tree.Deadline(), a.tree.Log().Deadline())
 }
 
-// unsentTransient is how many transient messages do not count as sent. Only a peer that has started in order to send answers for them.
+// unsentTransient returns how many transient messages do not count as sent yet. It returns 0 unless the peer is send-only or
+// short-lived, because only a peer that was started in order to send is responsible for their delivery.
 func (m *Mesh) unsentTransient() uint64 {
 	if m.lane.tree == nil || !m.cfg.SendOnly && !m.cfg.ShortLived {
 		return 0
@@ -252,7 +259,7 @@ func (m *Mesh) unsentTransient() uint64 {
 	return m.lane.tree.Unsent()
 }
 
-// laneHandedOn reports whether a neighbor has this peer's own transient messages, or none could take them.
+// laneHandedOn reports whether a neighbor has this peer's own transient messages, or no neighbor is able to receive them.
 func (m *Mesh) laneHandedOn() bool {
 	a := &m.lane
 	if a.tree == nil {
@@ -262,7 +269,8 @@ func (m *Mesh) laneHandedOn() bool {
 	return m.unsentTransient() == 0 && (a.tree.Unheard() == 0 || !taker)
 }
 
-// maxLaneWithDisk is room for two of the largest MQTT payloads, which a large folder allows.
+// maxLaneWithDisk caps the lane's size when it is derived from the disk limit. It fits two of the largest MQTT payloads that a
+// large data folder allows.
 const maxLaneWithDisk = 128 << 20
 
 func (c *Config) laneBytes() int {

@@ -7,17 +7,20 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A peer measures what its links bring (package gauge), and tells its neighbors the verdict. The broadcast sends without a window
-// to a line that is wide, and the overlay blames a backlog only on a line that is narrow.
+// A peer measures the incoming traffic on its links (package gauge) to decide whether its network connection, or line, is wide
+// (fast) or narrow (slow). It reports this verdict to its neighbors. The broadcast layer sends to a wide line without a
+// flow-control window. The overlay blames a peer for a backlog only if that peer's line is narrow.
 
 const (
-	// canGauge is a part of the count of a wire.NoteCan: the sender measures its line, and understands the note "line".
+	// canGauge is a capability bit in the Count of a wire.NoteCan. It means that the sender measures its line and understands
+	// the "line" note.
 	canGauge = canHold << 1
 	// noteLine has a gauge.Verdict as its Count. On a new link the verdict is gauge.Unknown.
 	noteLine wire.NoteKind = "line"
 )
 
-// Measure takes a read of conn that began and ended within frames. It brought so many bytes, and waited so long for them.
+// Measure records a read from conn that began and ended in the middle of a frame. The read returned the given number of bytes,
+// after blocking for the time waited.
 func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Duration) {
 	if m.noteLink(conn) == nil {
 		return
@@ -35,17 +38,17 @@ func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Dur
 	}
 }
 
-// Line is what this peer has measured of its line.
+// Line returns this peer's measurement of the speed of its network connection.
 func (m *Mesh) Line() gauge.Reading { return m.gauge.Reading }
 
-// tellLine tells a neighbor our verdict, if there is one.
+// tellLine sends a neighbor our verdict on the speed of our line, if there is one.
 func (m *Mesh) tellLine(l *noteLink) {
 	if m.gauge.Verdict != gauge.Unknown && m.shares(l, canGauge) {
 		m.sendNotes(l.conn, []wire.Note{{Kind: noteLine, Count: uint64(m.gauge.Verdict)}})
 	}
 }
 
-// takeLine reports whether a note is a neighbor's verdict.
+// takeLine handles a neighbor's verdict on the speed of its line. It returns false for any other note.
 func (m *Mesh) takeLine(l *noteLink, note wire.Note) bool {
 	if note.Kind != noteLine {
 		return false

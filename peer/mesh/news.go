@@ -7,17 +7,17 @@ import (
 	"hearsay/peer/wire"
 )
 
-// maxAnswered is how many peers are remembered as answered. An answer to one that was forgotten is news again.
+// maxAnswered is how many addresses of answered peers are remembered. An answer to a forgotten address counts as new again.
 const maxAnswered = 16
 
-// news tells announcements that change something from those that repeat. Only the former are traced: a mesh at rest
-// announces itself every two seconds, and those spans would outnumber all others.
+// news distinguishes announcements that carry new information from announcements that repeat. Only the new ones are traced. An
+// idle mesh sends an announcement every two seconds, and spans for those would outnumber all other spans.
 type news struct {
-	last     standing         // in the last announcement to all
-	answered []netip.AddrPort // the oldest first
+	last     standing         // the state in the last multicast announcement
+	answered []netip.AddrPort // the peers that were sent a unicast answer, oldest first
 }
 
-// standing is the part of an announcement that makes others act. The zero value is that of no announcement.
+// standing is the part of an announcement that other peers react to. The zero value means that nothing has been announced.
 type standing struct {
 	root    wire.ID
 	full    bool
@@ -25,7 +25,8 @@ type standing struct {
 	leaving bool
 }
 
-// note takes an announcement to all, or an answer if to is valid. It reports whether it is news to its receivers.
+// note records an outgoing announcement: a unicast answer if to is valid, and otherwise a multicast. It reports whether the
+// announcement is new to its receivers.
 func (n *news) note(a wire.Announcement, to netip.AddrPort) bool {
 	if to.IsValid() {
 		return n.noteAnswer(to)

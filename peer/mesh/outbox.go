@@ -8,10 +8,11 @@ import (
 	"hearsay/peer/journal"
 )
 
-// Outbox saves a peer's log and acknowledges its messages, for a shell that has no goroutines. It decides
-// nothing itself: the rules are the same code that the node runs.
+// Outbox saves a peer's log and acknowledges its messages, for a shell that has no goroutines. It has no rules of its own: it
+// runs the same code as package node.
 //
-// The shell calls Feed after each turn. It calls Step soon after Feed has reported records, while Awaited, and at the saver's deadline.
+// The shell calls Feed after each turn. It calls Step soon after Feed has returned true, while Awaited returns true, and at
+// the saver's deadline.
 //
 // Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
 type Outbox struct {
@@ -21,9 +22,9 @@ type Outbox struct {
 	acks   outbox.Acks
 
 	acknowledged func(seq uint64)
-	reported     uint64    // the count of the last message that has been looked at for acknowledged
-	asked        uint64    // the count of the last message at the last call of Sync
-	answered     []*caller // whose functions have yet to be called
+	reported     uint64    // how many own messages Step has checked for a call of acknowledged
+	asked        uint64    // how many messages had been published at the last call of Sync
+	answered     []*caller // calls of Sync that have a result, but whose callbacks have not run yet
 }
 
 // caller is a call of Sync.
@@ -33,14 +34,15 @@ type caller struct {
 	err    error
 }
 
-// Answer puts the answer aside, since done may use the peer.
+// Answer stores the result instead of calling done immediately, because done may call back into the peer.
 func (c *caller) Answer(err error) {
 	c.err = err
 	c.outbox.answered = append(c.outbox.answered, c)
 }
 
-// NewOutbox returns the outbox of a peer that has just been restored from the saver's folder. It calls acknowledged with the number
-// of each own message, as soon as a caller would be told that it is saved. The peer must stay in one epoch.
+// NewOutbox returns the outbox of a peer that has just been restored from the saver's folder. The outbox calls acknowledged
+// with the sequence number of each message of this peer, as soon as the message can be acknowledged as saved. The peer must
+// stay in one epoch.
 //
 // Deprecated: See [Outbox].
 func (m *Mesh) NewOutbox(now time.Time, saver *journal.Saver, acknowledged func(seq uint64)) *Outbox {
@@ -48,7 +50,7 @@ func (m *Mesh) NewOutbox(now time.Time, saver *journal.Saver, acknowledged func(
 	return &Outbox{mesh: m, saver: saver, feeder: outbox.NewFeeder(log, now), acks: outbox.NewAcks(m.Log().Limit), acknowledged: acknowledged}
 }
 
-// Feed gives the saver what is new in the log, as far as it has room, and reports whether it got anything.
+// Feed passes new log records to the saver until the saver is full. It reports whether it passed any.
 func (o *Outbox) Feed() (fed bool) {
 	for {
 		o.feeder.Feed(&o.acks, o.mesh.Self())
@@ -61,8 +63,9 @@ func (o *Outbox) Feed() (fed bool) {
 	}
 }
 
-// Sync calls done once the messages since its last call are synced, and at least the last one; or with the reason why they are not.
-// Calls are answered in their order, and perhaps at once.
+// Sync calls done once all messages published since the previous call of Sync are synced to disk. That always includes the
+// last published message. If they cannot be synced, done receives the error. Callbacks run in the order of the calls, possibly
+// before Sync returns.
 func (o *Outbox) Sync(done func(error)) {
 	last := o.mesh.Published()
 	messages := outbox.Span{First: min(o.asked+1, last), Last: last}
@@ -74,7 +77,8 @@ func (o *Outbox) Sync(done func(error)) {
 // Awaited reports whether a caller waits for the saver to sync.
 func (o *Outbox) Awaited() bool { return o.acks.Awaited() }
 
-// Step has the saver write, and answers callers. Without sync, the saver syncs only if that is due anyway.
+// Step lets the saver write, and runs the callbacks of completed Sync calls. If sync is false, the saver syncs only when a
+// sync is due.
 func (o *Outbox) Step(now time.Time, sync bool) {
 	o.acks.Settle(o.saver, o.saver.Step(now, sync))
 	for o.reported < o.acks.Synced() {

@@ -11,7 +11,8 @@ import (
 // ValueFiles are the files of values in a data folder, for a shell that has an [Outbox].
 type ValueFiles struct{ files *valuefile.Files }
 
-// OpenValueFiles adds to saved what the files on a disk have. Log is the saver of the same data folder.
+// OpenValueFiles opens the value files on disk, and adds their contents to saved. The log argument is the saver of the same
+// data folder.
 func OpenValueFiles(disk journal.Disk, log *journal.Saver, now time.Time, rng *rand.Rand, saved *journal.Saved) (*ValueFiles, error) {
 	files, err := valuefile.Open(disk, log, now, rng, saved.AddValue)
 	if err == nil {
@@ -20,7 +21,8 @@ func OpenValueFiles(disk journal.Disk, log *journal.Saver, now time.Time, rng *r
 	return &ValueFiles{files}, err
 }
 
-// Feed gives the files what is due of a peer's values, or all if the peer stops. It reports whether Step has something to do.
+// Feed passes the values that are due for saving to the files. If stops is true, it passes all unsaved values. It reports
+// whether Step has work to do.
 func (v *ValueFiles) Feed(m *Mesh, now time.Time, stops bool) bool {
 	if !v.files.Takes() {
 		return false
@@ -34,7 +36,8 @@ func (v *ValueFiles) Feed(m *Mesh, now time.Time, stops bool) bool {
 	return batch != nil
 }
 
-// Step writes and syncs. Wall is what the machine's clock shows. The error says why not all can be saved.
+// Step writes and syncs the files. The wall argument is the machine's wall-clock time. An error says why some values cannot be
+// saved.
 func (v *ValueFiles) Step(now, wall time.Time) error { return v.files.Step(now, wall) }
 
 // Deadline is when Feed and Step must be called next. The zero time means never.

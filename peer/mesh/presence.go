@@ -9,10 +9,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Presence runs a peer's presence for a shell that has no goroutines. It decides nothing itself: the rules
-// are the same code that the node runs.
+// Presence runs a peer's presence protocol for a shell that has no goroutines. It has no rules of its own: it runs the same
+// code as package node.
 //
-// The shell calls Turn after each turn of the mesh, after each other call, and at the Deadline.
+// The shell calls Turn after each turn of the mesh, after calling any other method, and at the Deadline.
 //
 // Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
 type Presence struct {
@@ -22,7 +22,7 @@ type Presence struct {
 	linked bool
 }
 
-// Token and TokenChange are those of package node.
+// Token and TokenChange are the same types as in package node.
 type (
 	Token       = presence.Token
 	TokenChange = presence.Change
@@ -43,17 +43,18 @@ func (p *Presence) Hold(name string, data []byte) (serial uint64, err error) {
 // Release removes a token of this peer.
 func (p *Presence) Release(serial uint64) { p.state.Release(serial) }
 
-// Want says whether a reader wants the view.
+// Want sets whether a reader is watching the tokens of the mesh.
 func (p *Presence) Want(now time.Time, wanted bool) { p.state.Want(now, wanted) }
 
-// Tokens returns the present tokens, in no stated order.
+// Tokens returns the current tokens, in unspecified order.
 func (p *Presence) Tokens() []Token { return p.state.Tokens() }
 
 // Deadline is when Turn must be called next; the zero time means never.
 func (p *Presence) Deadline() time.Time { return p.state.Deadline() }
 
-// Turn takes the messages that have come, and publishes those that are due. It calls published with each of those, and returns
-// what has happened to the wanted view. Linked says whether the peer has a link.
+// Turn processes the presence messages that have arrived, and publishes the messages that are due. It calls published for each
+// message that it publishes. It returns the changes of tokens for a watching reader (see Want). The linked argument says
+// whether the peer has a link.
 func (p *Presence) Turn(now time.Time, linked bool, published func(text []byte, ttl time.Duration)) []TokenChange {
 	if linked != p.linked {
 		p.linked = linked
@@ -80,7 +81,7 @@ func (p *Presence) read() []journal.Message {
 	}
 	if p.reader == nil {
 		reader := lane.Delivered(false)
-		filter, _ := wire.ParseFilter(presence.Topic) // it is one
+		filter, _ := wire.ParseFilter(presence.Topic) // the constant topic is a valid filter
 		lane.Select(&reader, []wire.Filter{filter}, false)
 		p.reader = &reader
 	}

@@ -8,30 +8,32 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Each peer learns how much the smallest table of values in the mesh holds, and refuses to set more. It tells each neighbor the
-// least that it knows by itself and by its other links, with the distance. When that peer has gone, the word goes round until it
-// has come maxRoomHops links. A neighbor of an earlier release says nothing, and is judged by the size of its log.
+// Each peer learns the capacity of the smallest table of values in the mesh, and refuses to set more values than fit into it.
+// A peer sends each neighbor the smallest capacity that it knows from its own table and its other links, with the distance in
+// hops. After the peer with the smallest table has left, its stale capacity circulates until the distance exceeds maxRoomHops.
+// A neighbor of an earlier release sends no such note, so its capacity is derived from the size of its log.
 
 const (
-	// noteRoom says that a peer Subject links behind the sender holds Count bytes of values.
+	// noteRoom says that a peer that is Subject hops away from the sender can hold Count bytes of values.
 	noteRoom    = wire.NoteKind("room")
 	maxRoomHops = 32
 )
 
-// room is such a note. The zero value is none.
+// room is the content of a noteRoom. The zero value means no note.
 type room struct {
 	bytes int
 	hops  uint64
 }
 
-// roomLink is what the two ends of a link have told each other.
+// roomLink holds the last noteRoom that was received on a link, and the last one that was sent.
 type roomLink struct{ heard, told room }
 
 func (r room) note() wire.Note {
 	return wire.Note{Kind: noteRoom, Subject: r.hops, Count: uint64(r.bytes)}
 }
 
-// takeRoom takes a note, and reports whether it is of that kind. No peer holds less than one with the smallest log.
+// takeRoom handles a noteRoom, and returns false for any other note. A reported capacity is raised to at least the capacity of
+// a peer with the smallest possible log.
 func (m *Mesh) takeRoom(l *noteLink, note wire.Note) bool {
 	if note.Kind != noteRoom {
 		return false
@@ -41,7 +43,7 @@ func (m *Mesh) takeRoom(l *noteLink, note wire.Note) bool {
 	return true
 }
 
-// leastRoom is the smallest table that is known without a link, which may be nil.
+// leastRoom returns the smallest known table capacity. It ignores the link without, which may be nil.
 func (m *Mesh) leastRoom(without *noteLink) room {
 	least := room{bytes: m.Log().ValueTable().Holds()}
 	for _, l := range m.noteLinks {
@@ -54,7 +56,8 @@ func (m *Mesh) leastRoom(without *noteLink) room {
 	return least
 }
 
-// shareRoom is called when a link has come, has gone, or has told its room.
+// shareRoom recomputes the smallest table capacity and sends changes to the neighbors. It is called when a link comes up, goes
+// down, or delivers a noteRoom.
 func (m *Mesh) shareRoom() {
 	if m.cfg.Older {
 		return
@@ -68,7 +71,8 @@ func (m *Mesh) shareRoom() {
 	}
 }
 
-// firstRoom is the note for a new link. There is none if the size of the log tells the same.
+// firstRoom returns the noteRoom for a new link. It returns nil if the neighbor can derive the same capacity from the size of
+// our log.
 func (m *Mesh) firstRoom(l *noteLink) []wire.Note {
 	l.room.told = m.leastRoom(l)
 	if l.room.told == (room{bytes: values.HeldBeside(m.cfg.RetainBytes)}) && m.cfg.DiskBytes == 0 {

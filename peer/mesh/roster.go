@@ -10,13 +10,14 @@ import (
 	"hearsay/peer/overlay"
 )
 
-// The broadcast compares a peer with its neighbors. This file adds the other machines of the site, whose list package roll keeps.
+// The broadcast layer compares a peer only with its neighbors. This file extends the comparison to the other machines of the
+// site. Package roll keeps the list of those machines.
 
-// RosterConfig is what the list of machines needs of a shell.
+// RosterConfig is the configuration that a shell provides for the list of machines.
 type RosterConfig = roll.Config
 
-// StartRoster gives a peer that has no link yet the list of machines. The shell calls the result's Tend in each turn, and its Leave
-// before [Mesh.Leaving]. Without a roster, a read by time compares the peer only with its neighbors.
+// StartRoster creates the list of machines. It must be called before the peer has a link. The shell calls the roster's Tend in
+// each turn, and its Leave before [Mesh.Leaving]. Without a roster, a read by time compares the peer only with its neighbors.
 func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 	peer := roll.Peer{
 		ID: m.cfg.ID, Name: m.cfg.Name, Visitor: m.cfg.SendOnly || m.cfg.ShortLived, Retain: m.cfg.Retain,
@@ -27,10 +28,11 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 	return m.roster
 }
 
-// judgeRead says whether this peer has all messages of a time that the site has.
+// judgeRead decides whether this peer has all of the site's messages in the time range of q.
 func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))
-	// The records of the machines are values, so a peer that still loads those may not know all machines. A sender loads none.
+	// The records of the machines are values, so a peer that is still loading values may not know all machines. A send-only
+	// peer loads no values.
 	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.ValueState() == journal.ValuesLoading {
 		if m.rounds.HasLostSource() {
 			return lack.Verdict{Cause: lack.Unreached}
@@ -53,7 +55,8 @@ func (m *Mesh) rosterLinkDown(e *overlay.Effect) {
 	}
 }
 
-// hasYetToFindSite reports whether the peer has restarted among others, and has found none of them. It has then copied nothing yet.
+// hasYetToFindSite reports whether the peer had other machines in its site before it restarted, and has not linked to any yet.
+// Such a peer has not begun to catch up.
 func (m *Mesh) hasYetToFindSite() bool {
 	return m.roster != nil && !m.hasMet && m.roster.MissesRecently(m.Log().Now())
 }

@@ -7,25 +7,28 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A peer has caught up when it has all that its own limits let it keep. That can be a small part of what its neighbors hold. So each
-// answer to the note "tell" comes with the size of the log, and a wait reports the difference.
+// A peer has caught up when it has everything that its own limits let it keep. That can be a small part of what its neighbors
+// hold. So each answer to a "tell" note includes the size of the log, and a wait for catch-up reports the difference.
 
 const (
-	// noteTell is the broadcast's question for all marks.
+	// noteTell is the broadcast layer's request for all of a neighbor's high-water marks.
 	noteTell wire.NoteKind = "tell"
-	// noteLogSize describes the sender's log. Count is its messages, Subject its bytes, and Age that of its oldest message.
+	// noteLogSize describes the sender's log. Count is the number of messages, Subject is the size in bytes, and Age is the
+	// age of the oldest message.
 	noteLogSize wire.NoteKind = "logsize"
 )
 
-// holding is what a neighbor's log had when it last answered. The zero value means that it has not said, as before release 0.7.0.
+// holding describes a neighbor's log, as of its last noteLogSize. The zero value means that the neighbor has not sent one.
+// Releases before 0.7.0 never do.
 type holding struct {
 	told   bool
 	count  uint64
 	bytes  uint64
-	oldest time.Duration // when its oldest message was published
+	oldest time.Duration // when the neighbor's oldest message was published
 }
 
-// takeHolding answers the note "tell", which the broadcast takes too. It reports whether a note is a neighbor's answer.
+// takeHolding answers a noteTell, and records a noteLogSize. It returns true only for a noteLogSize, because the broadcast
+// layer must handle a noteTell too.
 func (m *Mesh) takeHolding(l *noteLink, note wire.Note) bool {
 	switch log := m.Log(); note.Kind {
 	case noteTell:
@@ -38,8 +41,9 @@ func (m *Mesh) takeHolding(l *noteLink, note wire.Note) bool {
 	return false
 }
 
-// Shortfall says what this peer does not keep of a neighbor's log, because its own limits are smaller. It is for a peer that has just
-// caught up. Of several such neighbors it describes the one that holds most.
+// Shortfall reports the part of a neighbor's log that this peer does not keep, because its own limits are smaller. Call it
+// when the peer has just caught up. If there are several such neighbors, it describes the neighbor that holds the most
+// messages.
 func (m *Mesh) Shortfall() (worst lack.Shortfall) {
 	for _, l := range m.noteLinks {
 		s := m.shortfallBeside(l)

@@ -9,26 +9,27 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file drives package rounds, which keeps the table of values equal to those of the neighbors. keeper.go does that for
-// neighbors of earlier releases.
+// This file drives package rounds, which keeps the table of values in sync with the neighbors' tables (anti-entropy).
+// keeper.go does the same for neighbors of earlier releases.
 
-// knowWithin is how long a new peer waits for the values of the mesh before it sets one all the same.
+// knowWithin is how long a new peer waits for the mesh's values. After that, it may set values without having loaded them.
 const knowWithin = 10 * time.Second
 
-// tableState is what a Mesh keeps of values beside the rounds.
+// tableState is the Mesh's state for values that is not part of package rounds.
 type tableState struct {
 	known    bool      // see KnowsValues
-	knownAt  time.Time // when it is, at the latest; counted from after a restore, which may take long
+	knownAt  time.Time // when known becomes true at the latest; the timeout starts after the restore, which may be slow
 	deadline time.Time
 }
 
-// KnowsValues reports whether this peer may set values: it has had those of the mesh, or has waited for ten seconds. It stays true.
+// KnowsValues reports whether this peer may set values: it has loaded the mesh's values, or has waited for ten seconds. Once
+// true, it stays true.
 func (m *Mesh) KnowsValues() bool { return m.values.known }
 
 // ValueState says whether the values may be read.
 func (m *Mesh) ValueState() journal.ValueState { return journal.ValueState(m.rounds.State()) }
 
-// ValueProgress grows while values come from neighbors.
+// ValueProgress returns a counter that increases while values arrive from neighbors.
 func (m *Mesh) ValueProgress() uint64 {
 	if m.keeper.older.Linked {
 		return m.rounds.Stats().Received + m.Received().Messages
@@ -36,7 +37,7 @@ func (m *Mesh) ValueProgress() uint64 {
 	return m.rounds.Stats().Received
 }
 
-// ValueStats counts the table, and the rounds.
+// ValueStats returns statistics of the table of values and of its anti-entropy rounds.
 func (m *Mesh) ValueStats() journal.ValueStats {
 	s := m.Log().ValueStats()
 	counts := m.rounds.Stats()
@@ -58,10 +59,10 @@ func (m *Mesh) PublishHeadedSince(now, accepted time.Time, body []byte, parent w
 	return m.tree.PublishSince(now, accepted, body, parent)
 }
 
-// age is how long this peer has run, as of its last call.
+// age returns this peer's uptime, as of the last call that passed the time to the Mesh.
 func (m *Mesh) age() time.Duration { return m.Log().Now().Sub(m.started) }
 
-// tendValues does what is due of values, before the broadcast has its turn.
+// tendValues expires, compares and copies values as far as that is due. It runs before the broadcast layer advances.
 func (m *Mesh) tendValues() {
 	if m.cfg.SendOnly {
 		return
@@ -90,14 +91,15 @@ func (m *Mesh) tendValues() {
 	m.copyValues(now)
 }
 
-// sendRounds puts the frames of rounds behind those of the broadcast, which has told its marks.
+// sendRounds appends the frames of package rounds after the broadcast layer's frames, so that the high-water marks are sent
+// first.
 func (m *Mesh) sendRounds(e *plumtree.Effects) {
 	for _, s := range m.rounds.Sends() {
 		e.Sends = append(e.Sends, plumtree.Send(s))
 	}
 }
 
-// trees is the broadcast as rounds see it.
+// trees adapts both broadcast trees to the interface that package rounds needs.
 type trees Mesh
 
 func (t *trees) Expects(origin wire.Origin, seq uint64, since time.Duration) bool {
