@@ -1,13 +1,13 @@
-// Package shell is what all parts of a node share: the loop, the pure core that it drives, and the operator's log. Whatever only some
-// parts need is not here, and is handed to those.
+// Package shell holds what all parts of a node share: the event loop, the pure protocol core that the loop drives, and the
+// operator's log. Anything that only some parts need is passed to those parts directly.
 //
 // # Terms
 //
-//	core   the protocol of package mesh. Parts tell it what has happened, and the node performs its effects
-//	part   a piece of a node with state of its own. Package node lists them
+//	core   the protocol state machine of package mesh. Parts report events to it, and the node performs its effects
+//	part   a component of a node that has its own state. Package node lists the parts
 //
 // # Invariants
 //
-//   - Mesh and Warn belong to the loop. Any goroutine may use ID and Log.
-//   - What a stranger can cause is logged at a limited rate, and counted in full.
+//   - Only the event loop may use Mesh and Warn. Any goroutine may use ID and Log.
+//   - Problems that a remote host can cause are logged at a limited rate, but every occurrence is counted.
 package shell

@@ -21,18 +21,18 @@ type Shell struct {
 	// ID and Mesh are set once the data folder has been read and the sockets are open.
 	ID   wire.ID
 	Mesh *mesh.Mesh
-	// Log is the operator's log. It limits no rate: a warning that can repeat goes through Warn. The log of messages is Mesh.Log.
+	// Log is the operator's log. It has no rate limit, so use Warn for a warning that can repeat. The message log is Mesh.Log.
 	Log *slog.Logger
 
-	warnings map[string]RateLimit // limits the rate of each warning, by its text
+	warnings map[string]RateLimit // the rate limit of each warning, keyed by its text
 }
 
-// New returns a shell that has no core yet.
+// New returns a Shell whose ID and Mesh are not set yet.
 func New(l *loop.Loop, log *slog.Logger) *Shell {
 	return &Shell{Loop: l, Log: log, warnings: map[string]RateLimit{}}
 }
 
-// Warn logs a warning, and the same text again after WarnEvery at the earliest. It runs on the loop.
+// Warn logs a warning. It logs the same text at most once per WarnEvery. It must run on the event loop.
 func (s *Shell) Warn(text string, args ...any) {
 	r := s.warnings[text]
 	ok, suppressed := r.Take(time.Now(), 1)
@@ -46,13 +46,13 @@ func (s *Shell) Warn(text string, args ...any) {
 	s.Log.Warn(text, args...)
 }
 
-// WarnedAt is when Warn last logged a text, or zero. It runs on the loop.
+// WarnedAt returns when Warn last logged text, or the zero time. It must run on the event loop.
 func (s *Shell) WarnedAt(text string) time.Time { return s.warnings[text].periodBegan }
 
-// NoRoom is how many old messages have come and found the log full of newer ones. It runs on the loop.
+// NoRoom returns how many old messages arrived when the log was already full of newer ones. It must run on the event loop.
 func (s *Shell) NoRoom() uint64 { return s.Mesh.Log().Limits()["no-room"] }
 
-// NewRand returns a source of randomness. A seed of zero is drawn.
+// NewRand returns a random generator. If seed is zero, it uses a random seed.
 func NewRand(seed uint64) *rand.Rand {
 	if seed != 0 {
 		return rand.New(rand.NewPCG(seed, ^seed))
@@ -62,7 +62,7 @@ func NewRand(seed uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(binary.LittleEndian.Uint64(buf[:8]), binary.LittleEndian.Uint64(buf[8:])))
 }
 
-// InTrace returns a context whose span is c: what is published or logged with it belongs to that trace.
+// InTrace returns a context whose span is c. Messages published and lines logged with that context belong to the trace of c.
 func InTrace(ctx context.Context, c wire.Context) context.Context {
 	if !c.Valid() {
 		return ctx

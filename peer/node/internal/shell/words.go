@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Days writes a long duration in days.
+// Days formats a duration. From 48 hours on, it uses whole days.
 func Days(d time.Duration) string {
 	if d < 48*time.Hour {
 		return d.Round(time.Second).String()
@@ -13,7 +13,7 @@ func Days(d time.Duration) string {
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
 
-// Direction is the word for a link that this peer has dialled, or the other.
+// Direction returns "out" for a link that this peer dialled, and "in" for a link that it accepted.
 func Direction(out bool) string {
 	if out {
 		return "out"

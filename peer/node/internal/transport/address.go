@@ -18,7 +18,7 @@ import (
 // Addr is the address of the listener. Any goroutine may call it.
 func (l *Links) Addr() netip.AddrPort { return l.sockets.Addr }
 
-// ParseAdvertise reads Config.Advertise. A part that is left out is zero in the result.
+// ParseAdvertise parses Config.Advertise. If the host or the port is omitted, that part of the result is zero.
 func ParseAdvertise(text string) (netip.AddrPort, error) {
 	host, portText, err := net.SplitHostPort(text)
 	hasPort := err == nil
@@ -45,7 +45,8 @@ func ParseAdvertise(text string) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(ip, uint16(port)), nil
 }
 
-// BoundHost returns the one address of a listener that was opened for listen. It is invalid if that listens at all of them.
+// BoundHost returns the IP address that a listener is bound to. The listen argument is the address that the listener was
+// opened with. The result is invalid if the listener listens on all addresses.
 func BoundHost(listen string, listener netip.AddrPort) netip.Addr {
 	host, _, _ := net.SplitHostPort(listen)
 	if ip := listener.Addr().Unmap(); host != "" && !ip.IsUnspecified() {
@@ -54,9 +55,9 @@ func BoundHost(listen string, listener netip.AddrPort) netip.Addr {
 	return netip.Addr{}
 }
 
-// Advertised is where others are told to dial the node. A part that is zero goes without saying.
+// Advertised returns the address that the node asks other peers to dial. A zero host or port means that the default applies.
 func (l *Links) Advertised() netip.AddrPort {
-	at, _ := ParseAdvertise(l.cfg.Advertise) // the node has checked it
+	at, _ := ParseAdvertise(l.cfg.Advertise) // the node has already validated this setting
 	bound := l.bound
 	if at.Addr().IsValid() || !bound.IsValid() || bound.IsLoopback() || bound.Zone() != "" {
 		return at
@@ -64,7 +65,7 @@ func (l *Links) Advertised() netip.AddrPort {
 	return netip.AddrPortFrom(bound, at.Port())
 }
 
-// JoinPorts is how many ports are tried at a host of the join list: several if the list leaves the port open.
+// JoinPorts returns how many ports are tried on a host of the join list. That is more than one if any entry has no port.
 func JoinPorts(join []string) int {
 	items := strings.Split(strings.Join(join, ","), ",")
 	withoutPort := func(item string) bool {
@@ -78,11 +79,13 @@ func JoinPorts(join []string) int {
 	return 1
 }
 
-// sourceKey carries the node's bound host to the system's Dial, through any Network that wraps it.
+// sourceKey is the context key for the node's bound IP address. The context carries the address to System.Dial through any
+// Network that wraps System.
 type sourceKey struct{}
 
-// withSource makes dials come from an address, where that is on the network of the far side. The far side dials back to the
-// address that it sees. On other networks the system chooses, since the far side may have no route to this one.
+// withSource returns a context that makes dials use source as their local address, if source is in the remote peer's subnet.
+// This matters because the remote peer dials back to the address that it sees. For other subnets the operating system chooses
+// the local address, because the remote peer may have no route to source.
 func withSource(ctx context.Context, source netip.Addr) context.Context {
 	if !source.IsValid() {
 		return ctx
@@ -96,7 +99,7 @@ func sourceFor(ctx context.Context, to netip.Addr) net.Addr {
 	if !ok {
 		return nil
 	}
-	own, _ := net.InterfaceAddrs() // without them, the system chooses
+	own, _ := net.InterfaceAddrs() // after an error the list is empty, and the operating system chooses
 	for _, addr := range own {
 		prefix, err := netip.ParsePrefix(addr.String())
 		if err == nil && prefix.Contains(source) && prefix.Contains(to) {
@@ -106,8 +109,8 @@ func sourceFor(ctx context.Context, to netip.Addr) net.Addr {
 	return nil
 }
 
-// OwnAddr is where others reach this peer, as far as it can tell: the listener's address, or if that
-// is a wildcard the address its links use.
+// OwnAddr returns this peer's best guess of the address at which other peers reach it. That is the listener's address. If the
+// listener uses a wildcard address, it is the local address of the peer's connections.
 func (l *Links) OwnAddr() netip.AddrPort {
 	if !l.sockets.Addr.Addr().IsUnspecified() {
 		return l.sockets.Addr
@@ -120,8 +123,8 @@ func (l *Links) OwnAddr() netip.AddrPort {
 	return netip.AddrPortFrom(hostAddr(l.cfg.Interfaces), l.sockets.Addr.Port())
 }
 
-// hostAddr is an address of this machine that others may reach: of the named interfaces, or else of
-// any that is up; loopback only if there is nothing else.
+// hostAddr returns an address of this machine that other machines may be able to reach. It considers the named interfaces, or
+// all interfaces that are up if names is empty. It returns a loopback address only if there is no other.
 func hostAddr(names []string) netip.Addr {
 	best := netip.IPv6Unspecified()
 	interfaces, err := net.Interfaces()
@@ -150,7 +153,7 @@ func hostAddr(names []string) netip.Addr {
 	return best
 }
 
-// Setting is how this peer looks for others, for the explanation of why it finds none.
+// Setting describes how this peer discovers other peers. It is used to explain why the peer finds none.
 func (l *Links) Setting() doctor.Setting {
 	set := doctor.Setting{Keyed: l.cfg.Keys != nil, Join: len(l.cfg.Join) > 0, Interfaces: l.cfg.Interfaces, Deaf: l.announcer.selfTest.failed}
 	if l.sockets.Group != nil {
@@ -162,7 +165,7 @@ func (l *Links) Setting() doctor.Setting {
 		for _, i := range joined {
 			set.Interfaces = append(set.Interfaces, i.Name)
 		}
-		// Unless it is told to, a peer joins on loopback only for want of a network.
+		// Unless it is configured to use loopback, a peer joins the group on loopback only when there is no network.
 		onLoopback := slices.ContainsFunc(joined, func(i discovery.Interface) bool { return i.Addr.IsLoopback() })
 		set.Offline = len(l.cfg.Interfaces) == 0 && !l.bound.IsLoopback() && (onLoopback || len(joined) == 0)
 	}
@@ -170,9 +173,9 @@ func (l *Links) Setting() doctor.Setting {
 	return set
 }
 
-// MovedTo is the TCP port of a peer that wanted the first one, which was taken. Otherwise it is 0.
+// MovedTo returns the listener's TCP port if the peer wanted wire.MinPort but found it in use. Otherwise it returns 0.
 func (l *Links) MovedTo() uint16 {
-	_, port, _ := net.SplitHostPort(l.cfg.Listen) // the node has checked it
+	_, port, _ := net.SplitHostPort(l.cfg.Listen) // the node has already validated this setting
 	if port == "0" && l.sockets.Addr.Port() != wire.MinPort && !l.cfg.Visitor {
 		return l.sockets.Addr.Port()
 	}

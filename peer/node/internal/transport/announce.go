@@ -14,7 +14,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// selfTestFor is how long a peer waits to hear its own first announcements.
+// selfTestFor is how long a peer waits to receive its own first announcements.
 const selfTestFor = 3 * time.Second
 
 // announcer sends and receives announcements.
@@ -25,20 +25,20 @@ type announcer struct {
 	group    Multicast // nil if there is none
 
 	selfTest      selfTest
-	doctors       []wire.ID // the last MaxCheckups doctors whose announcements came
-	reannouncedAt time.Time // when this peer last announced itself since it had heard a replay
+	doctors       []wire.ID // the IDs of the last MaxCheckups `peer doctor` runs that announced themselves
+	reannouncedAt time.Time // when this peer last announced itself in response to an apparent replay
 
-	otherKey atomic.Uint64 // announcements that proved none of this peer's keys
-	replayed atomic.Uint64 // announcements that were replays
+	otherKey atomic.Uint64 // counts announcements that were not signed with any of this peer's keys
+	replayed atomic.Uint64 // counts announcements that were rejected as replays
 }
 
-// selfTest checks that multicast works here at all: a peer hears itself.
+// selfTest checks that multicast works on this machine: the peer must receive its own announcements.
 type selfTest struct {
-	until  time.Time // when the test fails; zero once it is decided
-	failed bool      // the peer has not heard itself in time, nor since
+	until  time.Time // the deadline of the test; zero once the test has passed or failed
+	failed bool      // the deadline has passed, and the peer has still not received its own announcement
 	sent   uint64    // announcements that were sent
 	heard  uint64    // announcements that were received
-	bad    uint64    // datagrams that were no announcement
+	bad    uint64    // received datagrams that were not valid announcements
 }
 
 func (s *selfTest) begin(now time.Time, multicast bool) {
@@ -47,7 +47,7 @@ func (s *selfTest) begin(now time.Time, multicast bool) {
 	}
 }
 
-// send sends an announcement.
+// send signs an announcement and sends it to the address to, or to the multicast group if to is invalid.
 func (a *announcer) send(data []byte, to netip.AddrPort) {
 	if a.group == nil {
 		return
@@ -74,7 +74,7 @@ func (a *announcer) send(data []byte, to netip.AddrPort) {
 	}
 }
 
-// receive takes datagrams from the network to the core.
+// receive reads datagrams from the network and passes the announcements to the core. It runs on its own goroutine.
 func (a *announcer) receive() {
 	for {
 		var d discovery.Datagram
@@ -110,7 +110,7 @@ func (a *announcer) receive() {
 					s.until, s.failed = time.Time{}, false
 					a.shell.Log.Debug("multicast works: heard our own announcement")
 				}
-				// The core hears it too: it counts a stranger who claims our ID.
+				// The core gets this announcement too, so that it can count another peer that claims our ID.
 			}
 			a.selfTest.heard++
 			a.noteCaller(&heard)
@@ -122,7 +122,7 @@ func (a *announcer) receive() {
 	}
 }
 
-// heardStranger takes an announcement that proves none of our keys.
+// heardStranger handles an announcement that failed verification: it is a replay, or is not signed with any of our keys.
 func (a *announcer) heardStranger(from netip.AddrPort, announcement []byte, err error) {
 	if err == keys.ErrReplay {
 		a.replayed.Add(1)
@@ -135,8 +135,8 @@ func (a *announcer) heardStranger(from netip.AddrPort, announcement []byte, err 
 	}
 }
 
-// answerReplay has this peer announce itself, once a second at most. What seems to be a replay may come from a newcomer whose clock
-// is behind: it learns the mesh time from any announcement.
+// answerReplay makes this peer announce itself, at most once per second. An apparent replay may come from a joining peer whose
+// clock is behind. That peer learns the mesh time from any announcement.
 func (a *announcer) answerReplay(now time.Time) {
 	if now.Sub(a.reannouncedAt) >= time.Second {
 		a.reannouncedAt = now
@@ -144,7 +144,7 @@ func (a *announcer) answerReplay(now time.Time) {
 	}
 }
 
-// noteCaller notes the announcement of a doctor, which will ask whether it came.
+// noteCaller records an announcement from `peer doctor`. The doctor later asks whether its announcement arrived.
 func (a *announcer) noteCaller(heard *wire.Announcement) {
 	if heard.Name != doctor.Caller || slices.Contains(a.doctors, heard.ID) {
 		return
@@ -168,14 +168,15 @@ func (s *selfTest) word(multicast bool) string {
 	}
 }
 
-// rejoinEvery is how often a peer that is alone joins its group again. A switch that snoops IGMP forgets a membership after
-// some minutes, unless a querier asks for it. The system reports a membership unasked only when it is new.
+// rejoinEvery is how often a peer without neighbors joins its multicast group again. A switch with IGMP snooping forgets a
+// membership after some minutes, unless a querier refreshes it. Without a query, the operating system reports a membership
+// only when it is new.
 const rejoinEvery = 30 * time.Second
 
 // rejoiner is a Multicast whose memberships can be renewed.
 type rejoiner interface{ Rejoin() }
 
-// RejoinWhileAlone joins the group again at each rejoinEvery, for as long as aloneSince returns what it returns now.
+// RejoinWhileAlone joins the multicast group again every rejoinEvery. It stops when the result of aloneSince changes.
 func (l *Links) RejoinWhileAlone(aloneSince func() time.Time) {
 	group, ok := l.sockets.Group.(rejoiner)
 	if !ok {

@@ -12,14 +12,15 @@ import (
 	"hearsay/peer/wire"
 )
 
-// MaxCheckups is how many dial-backs for `peer doctor` run at one time: "checkups". One more is told that the peer is busy.
+// MaxCheckups is the most dial-backs for `peer doctor` that run concurrently. Further requests are answered with "busy", and
+// counted under the limit name "checkups".
 const MaxCheckups = 8
 
-// checkup is a question of `peer doctor`. Package doctor describes the exchange, in which the core has no part beyond its HELLO.
+// checkup is a request from `peer doctor`. Package doctor describes the exchange. The core takes part only in the HELLO.
 type checkup struct {
 	caller  wire.ID      // the doctor's ID
 	purpose wire.Purpose // PurposeVerify asks for a dial back
-	port    uint16       // where the doctor listens for that
+	port    uint16       // the port that the doctor wants to be dialled back on
 }
 
 // checkups counts the dial-backs for doctors.
@@ -28,7 +29,8 @@ type checkups struct {
 	declined uint64 // how many were declined at MaxCheckups
 }
 
-// NoteCheckups marks the connections of doctors. It comes before the effects of these events, which hang them up.
+// NoteCheckups marks the connections that come from `peer doctor`. The event loop must call it before performing the effects
+// of these events, because the effects close those connections.
 func (l *Links) NoteCheckups(events []overlay.Event) {
 	for i := range events {
 		e := &events[i]
@@ -41,14 +43,14 @@ func (l *Links) NoteCheckups(events []overlay.Event) {
 	}
 }
 
-// finish hangs up a connection that the core is done with, after the answer if it is the doctor's.
+// finish closes a connection that the core no longer needs. On a connection from `peer doctor`, it sends the answer first.
 func (l *Links) finish(id wire.Conn) {
 	c := l.conns[id]
 	switch {
 	case c == nil || c.checkup == nil:
 		l.hangup(id)
 	case c.checkup.purpose == wire.PurposeVerify:
-		// Only the address that the question came from is dialled, as in the core's own dial-back.
+		// Dial only the host that the request came from, as the core's own dial-back does.
 		l.reply(id, c.checkup.caller, netip.AddrPortFrom(remoteOf(c.net).Addr(), c.checkup.port))
 	default:
 		l.Send(id, doctor.Padding())
@@ -56,7 +58,7 @@ func (l *Links) finish(id wire.Conn) {
 	}
 }
 
-// reply dials the doctor back, tells it the result, and hangs up.
+// reply dials the doctor back, sends it the result, and closes the connection.
 func (l *Links) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
 	status := l.shell.Mesh.Status(l.shell.Now())
 	r := doctor.Reply{Dialled: back, Reason: wire.ReasonBusy, Heard: slices.Contains(l.announcer.doctors, caller)}
@@ -85,7 +87,7 @@ func (l *Links) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
 	})
 }
 
-// dialBack says hello at addr. It returns who answered, or why TCP did not connect.
+// dialBack sends HELLO to addr. It returns the ID of the peer that answered, or the reason why the TCP dial failed.
 func (l *Links) dialBack(addr netip.AddrPort, hello wire.Hello) (wire.ID, wire.Reason) {
 	ctx, cancel := context.WithTimeout(l.dials, doctor.DialBackFor)
 	defer cancel()
@@ -98,7 +100,7 @@ func (l *Links) dialBack(addr netip.AddrPort, hello wire.Hello) (wire.ID, wire.R
 	if _, err := c.Write(wire.AppendHello(nil, hello)); err != nil {
 		return "", ""
 	}
-	line, _ := bufio.NewReaderSize(c, wire.MaxLine).ReadSlice('\n') // a part of a line is no frame
+	line, _ := bufio.NewReaderSize(c, wire.MaxLine).ReadSlice('\n') // after an error, Decode finds no frame in the incomplete line
 	var f wire.Frame
 	if used, _ := wire.Decode(line, &f); used == 0 || f.Verb != wire.VerbHello {
 		return "", ""

@@ -18,31 +18,32 @@ import (
 )
 
 const (
-	// readSize is how much one read takes at most: a few hundred short messages. A connection on which little
-	// comes has a smaller buffer.
+	// readSize is the buffer size of a large read, which fits a few hundred short messages. A connection with little incoming
+	// traffic uses a buffer of smallRead bytes.
 	readSize  = 64 << 10
 	smallRead = 4 << 10
-	// quickBytes is the most that a turn writes itself. Larger pieces are worth a second processor.
+	// quickBytes is the most bytes that the event loop writes to a socket directly. Larger writes go to the writer goroutine,
+	// which can run on another processor.
 	quickBytes = 4 << 10
-	// headroom is room before what is read, for the beginning of a frame that the read before has left.
+	// headroom is the free space at the start of a read buffer. The incomplete frame from the previous read is copied there.
 	headroom = wire.MaxLine
-	// lingerFor is how long a connection that we gave up may take to drain, so that the far side reads
-	// our last words: closing while bytes of theirs are unread would reset the connection and destroy
-	// them (RFC 1122 section 4.2.2.13). lingerBytes is how much of theirs is read meanwhile.
+	// lingerFor is how long a connection that we are closing may take to drain, so that the remote peer can read our last
+	// frames. Closing a socket with unread incoming data resets the connection, which can destroy those frames (RFC 1122
+	// section 4.2.2.13). lingerBytes is the most incoming data that is read during that time.
 	lingerFor   = time.Second
 	lingerBytes = 256 << 10
 )
 
-// Input is what one read brought.
+// Input is the result of one read from a connection.
 type Input struct {
-	conn    *conn          // where it came from
+	conn    *conn          // the connection that was read
 	at      time.Time      // when the read returned
 	waited  time.Duration  // how long the read took
-	samples []gauge.Sample // the reads beneath TLS of which it consists
-	buf     []byte         // headroom, and then the bytes
-	n       int            // bytes in buf, from headroom on
-	end     wire.Reason    // why the connection ended behind them; empty if it goes on
-	err     *wire.Error    // set if the connection ended because the far side is not a member of a keyed mesh
+	samples []gauge.Sample // the underlying socket reads, if the connection uses TLS
+	buf     []byte         // headroom bytes of free space, followed by the data
+	n       int            // the length of the data, which starts at buf[headroom]
+	end     wire.Reason    // why the connection ended after this data; empty if it is still open
+	err     *wire.Error    // set if the connection ended because the remote peer failed the key check
 }
 
 var smallInputs, largeInputs = sync.Pool{New: func() any { return &Input{buf: make([]byte, headroom+smallRead)} }},
@@ -59,32 +60,33 @@ func (c *Input) release() {
 
 // conn is one TCP connection: a reader, a writer, and the queue between the loop and the writer.
 type conn struct {
-	id  wire.Conn // the core's name for it
+	id  wire.Conn // the core's ID for the connection
 	net net.Conn
 
-	// The loop owns these.
+	// Only the event loop accesses these fields.
 	partial    []byte         // the beginning of a frame whose end has not been read yet
-	unflushed  queue          // frames of this turn, which its end hands to the writer
-	dirty      bool           // it is in the list of those that Flush hands over
-	full       bool           // the core was told that its queue is full
-	hungUp     bool           // the core is done with it, so Flush has it closed
-	keyChecked bool           // checkKey has checked its first frame
-	abrupt     bool           // it closes without lingering; set before the writer is told to close
-	name       string         // the neighbor's name; empty until it is a link
-	checkup    *checkup       // nil unless `peer doctor` asks
-	gate       gate           // nil unless a lab waits for the first frame
-	quick      quickio.Writer // writes from the loop, without waiting
-	joined     []byte         // this turn's frames in one piece, for quick
+	unflushed  queue          // frames queued in this turn; Flush hands them to the writer
+	dirty      bool           // the connection is in Links.dirty, and awaits Flush
+	full       bool           // the core was told that the send queue is full
+	hungUp     bool           // the core no longer needs the connection, so Flush closes it
+	keyChecked bool           // checkKey has checked the first frame
+	abrupt     bool           // close without lingering; set before the writer is told to close
+	name       string         // the neighbor's name; empty until the connection is a link
+	checkup    *checkup       // nil unless the connection comes from `peer doctor`
+	gate       gate           // nil unless a lab needs to inspect the first frame
+	quick      quickio.Writer // writes from the event loop without blocking
+	joined     []byte         // this turn's frames, concatenated for the quick writer
 
-	// handedOver counts reads on their way to the loop. A later one must not overtake them by quickTurn.
+	// handedOver counts the inputs that are waiting for the event loop. While it is positive, quickTurn must not process a
+	// later input, which would overtake them.
 	handedOver atomic.Int32
 
 	mu      sync.Mutex // guards pending, writing and closing
-	pending queue      // frames that were handed over, and that the writer has not taken yet
+	pending queue      // flushed frames that the writer has not taken yet
 	writing int        // bytes that the writer has taken and not written yet
 	closing bool       // the writer closes the connection once pending is written
 
-	wake chan struct{} // holds a token if the writer has work
+	wake chan struct{} // signals the writer that it has work
 	done chan struct{} // closed when the reader has ended
 }
 
@@ -94,7 +96,7 @@ func newConn(id wire.Conn, c net.Conn) *conn {
 	return made
 }
 
-// frames returns what was read, behind the beginning of a frame that the read before has left.
+// frames returns the data of b, preceded by the incomplete frame that was left over from the previous read.
 func (c *conn) frames(b *Input) []byte {
 	switch n := len(c.partial); {
 	case n == 0:
@@ -108,13 +110,13 @@ func (c *conn) frames(b *Input) []byte {
 	return c.partial
 }
 
-// keep keeps the beginning of a frame for the next read. Its length was checked when it was decoded, so
-// there is less than one frame of it.
+// keep saves an incomplete frame for the next read. The decoder has checked its length, so it is shorter than the largest
+// frame.
 func (c *conn) keep(rest []byte) {
 	c.partial = append(c.partial[:0], rest...)
 }
 
-// flush hands the frames of this turn to the writer. It reports how much is queued now.
+// flush hands the frames of this turn to the writer goroutine. It returns the number of bytes that are now queued.
 func (c *conn) flush(hangup bool) (queued int) {
 	if !hangup && c.writeQuickly() {
 		return 0
@@ -134,8 +136,8 @@ func (c *conn) flush(hangup bool) (queued int) {
 	return queued
 }
 
-// writeQuickly writes a few frames at once, if the writer has nothing to do, and reports whether all of them went. To wake the
-// writer costs more than the write.
+// writeQuickly writes a small amount of data directly to the socket if the writer goroutine is idle. It reports whether all
+// unflushed frames were written. Waking the writer would cost more than such a write.
 func (c *conn) writeQuickly() bool {
 	if c.unflushed.bytes > quickBytes {
 		return false
@@ -154,8 +156,8 @@ func (c *conn) writeQuickly() bool {
 	return c.unflushed.bytes == 0
 }
 
-// write is the writer: it writes all that is queued at once, and again. It ends when it was told to
-// hang up, or when the connection fails; the reader notices either.
+// write is the writer goroutine. It repeatedly writes everything that is queued in one batch. It ends when it is told to close
+// the connection, or when a write fails. The reader goroutine notices both cases.
 func (c *conn) write(drained func(*conn)) {
 	var taken queue
 	var scratch net.Buffers
@@ -198,14 +200,15 @@ func (c *conn) write(drained func(*conn)) {
 	}
 }
 
-// isClosing reports whether the connection was given up.
+// isClosing reports whether the writer has been told to close the connection.
 func (c *conn) isClosing() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.closing
 }
 
-// closeWrite closes our half, and leaves the reader lingerFor to see the far side do the same.
+// closeWrite closes the sending half of the connection. The reader goroutine then has lingerFor to see the remote peer close
+// its half.
 func (c *conn) closeWrite() {
 	_ = c.net.SetReadDeadline(time.Now().Add(lingerFor))
 	if half, ok := c.net.(interface{ CloseWrite() error }); ok && !c.abrupt && half.CloseWrite() == nil {
@@ -214,9 +217,9 @@ func (c *conn) closeWrite() {
 	_ = c.net.Close()
 }
 
-// read is the reader: it hands over what comes, one chunk for each read, and ends with one that says why.
-// Handing over blocks while the loop is behind, which holds the far side back by TCP's own means. It stops
-// early when the node does.
+// read is the reader goroutine. It passes one Input per read to the event loop. The last Input says why the connection ended.
+// Passing an Input blocks while the loop is behind, so TCP flow control slows the remote peer down. read returns early when
+// the node stops.
 func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<- *Input, clock *loop.Clock, stop <-chan struct{}) {
 	defer close(c.done)
 	defer func() { _ = c.net.Close() }()
@@ -251,7 +254,7 @@ func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<-
 		select {
 		case inbox <- b:
 		case <-stop:
-			if err == nil { // closing while something is unread would destroy what we have just written
+			if err == nil { // closing with unread data would reset the connection and destroy what we just wrote
 				_, _ = io.Copy(io.Discard, c.net)
 			}
 			return
@@ -262,7 +265,7 @@ func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<-
 	}
 }
 
-// endOf names why reading ended.
+// endOf converts a read error into the reason why the connection ended.
 func endOf(err error) wire.Reason {
 	var timeout net.Error
 	switch {
@@ -277,20 +280,21 @@ func endOf(err error) wire.Reason {
 	}
 }
 
-// gate is an accepted connection that needs to know who dialled it. With a key, only the node can read that.
+// gate is implemented by an accepted connection that needs to know which peer dialled it, as in a lab. In a mesh with a key
+// the HELLO is encrypted, so only the node can read it.
 type gate interface {
 	// Admit reports whether the node may answer.
 	Admit(*wire.Hello) bool
 }
 
-// admits shows the first frame of a connection to its gate, if it has one.
+// admits passes the first frame of a connection to its gate, if it has one. It reports whether the connection may continue.
 func (c *conn) admits(frames []byte) bool {
 	if c.gate == nil {
 		return true
 	}
 	var f wire.Frame
 	if used, err := wire.Decode(frames, &f); used == 0 || err != nil {
-		return true // there is more to come, or the core finds the same error
+		return true // the frame is incomplete, or the core will find the same error
 	}
 	g := c.gate
 	c.gate = nil

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// dialFor is how long a dial may take. On a LAN an answer takes a millisecond; a lost SYN is sent
-	// again after one second (RFC 6298 section 2), so that twice that gives it a second chance.
+	// dialFor is the dial timeout. On a LAN an answer takes a millisecond. A lost SYN is retransmitted after one second (RFC
+	// 6298 section 2), so two seconds allow one retry.
 	dialFor = 2 * time.Second
-	// maxConns bounds connections of any kind, handshakes included: more than every slot that a peer
-	// can offer and every handshake that the overlay lets wait. At the limit a new one is closed at
-	// once, and counted as busy.
+	// maxConns limits the number of connections of any kind, including handshakes. It exceeds the most link slots that a peer
+	// can offer plus the most pending handshakes that the overlay allows. At the limit, a new connection is closed immediately
+	// and counted as busy.
 	maxConns = 1024
 )
 
-// dial opens a connection on a goroutine of its own; the overlay bounds how many.
+// dial opens a connection on a new goroutine. The overlay limits the number of concurrent dials.
 func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 	ctx, cancel := context.WithTimeout(l.dials, dialFor)
 	l.dialling[id] = cancel
@@ -33,7 +33,7 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 				if err == nil {
 					_ = c.Close()
 				}
-				return // the core has given it up
+				return // the core has cancelled this dial
 			}
 			delete(l.dialling, id)
 			if err != nil {
@@ -53,7 +53,7 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 	})
 }
 
-// dialReason tells a peer that is not there from one that cannot be reached.
+// dialReason distinguishes a refused connection (no peer listens) from an unreachable host.
 func dialReason(err error) wire.Reason {
 	if connectionRefused(err) {
 		return wire.ReasonRefused
@@ -70,8 +70,8 @@ func (l *Links) adopt(id wire.Conn, nc net.Conn) {
 	l.shell.Go(func() { c.write(l.drained) })
 }
 
-// accept takes the connections that come to the listener, until that is closed. It runs off the loop, on a goroutine of its own,
-// and hands each connection to the core in a turn.
+// accept accepts connections until the listener is closed. It runs on its own goroutine, and passes each connection to the
+// core through the event loop.
 func (l *Links) accept() {
 	pause := time.Millisecond
 	for {
@@ -80,7 +80,7 @@ func (l *Links) accept() {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			// Out of file descriptors, most likely: others may free some.
+			// The process is most likely out of file descriptors. Retry, because other connections may close.
 			l.shell.Tell(func(time.Time) { l.shell.Warn("no connection can be accepted; will go on trying", "err", err) })
 			select {
 			case <-time.After(pause):

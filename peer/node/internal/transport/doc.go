@@ -1,39 +1,44 @@
-// Package transport is a node's sockets. It carries bytes between the network and the core, and does what the core's effects ask of the
-// network. The core decides whom to dial and what to send.
+// Package transport manages a node's sockets. It carries bytes between the network and the protocol core (package mesh), and
+// performs the core's network effects. The core decides which peers to dial and what to send.
 //
 // # Terms
 //
-//	connection     a TCP connection in any state: dialling, in its handshake, a link, or closing
+//	connection     a TCP connection in any state: dialling, in its handshake, established as a link, or closing
 //	link           a connection to a neighbor
-//	input          what one read has brought
+//	input          the result of one read from a connection
+//	turn           one iteration of the event loop
+//	quick turn     a turn that a connection's reader goroutine runs itself while the event loop is idle
 //	announcement   a UDP datagram by which peers find each other
 //	join list      the addresses and DNS names of Config.Join
-//	checkup        a question of `peer doctor`, which may ask for a dial back
+//	checkup        a request from `peer doctor`, which may ask this peer to dial back
 //
 // # Parts
 //
-// [Links] has these, over the [Sockets] that the node has opened.
+// [Links] uses the [Sockets] that the node has opened. It consists of these parts.
 //
-//	conn        conn.go       one connection: a goroutine that reads, one that writes, and the queue for that one
+//	conn        conn.go       one connection: a reader goroutine, a writer goroutine, and the writer's queue
 //	announcer   announce.go   sends and receives announcements, and tests that multicast works
-//	resolver    resolve.go    looks up the join list
-//	checkups    checkup.go    the doctor's questions
+//	resolver    resolve.go    resolves the join list
+//	checkups    checkup.go    answers the requests of `peer doctor`
 //
-// Links itself is in links.go. It dials and accepts connections in dial.go, takes their input in receive.go, and sends in send.go.
+// Links itself is in links.go. It dials and accepts connections in dial.go, handles their input in receive.go, and sends in
+// send.go.
 //
-// Bytes take these ways.
+// Data flows as follows.
 //
 //	in    conn.read ──> a quick turn, or Inbox and Take ──> checkKey ──> the core
-//	out   the core ──> Perform or Send ──> Flush ──> the socket at once, or conn.write
+//	out   the core ──> Perform or Send ──> Flush ──> directly to the socket, or conn.write
 //
-// What may keep the peer from its mesh is told to an [Observer], which explains it. Other trouble is logged here, mostly by
-// [shell.Shell.Warn], which limits the rate. Methods of Links run on the loop, unless they say otherwise.
+// Problems that may prevent the peer from joining its mesh are reported to an [Observer], which explains them to the operator.
+// Other problems are logged here, mostly through the rate-limited [shell.Shell.Warn]. Methods of Links must run on the event
+// loop, unless their comments say otherwise.
 //
 // # Invariants
 //
-//   - The loop never waits for a socket. A link whose queue grows is reported full to the core, and at last closed.
-//   - The error of closing a socket, or of setting its deadline, is ignored: the connection's reader reports its end.
-//   - The inputs of one connection reach the core in their order.
+//   - The event loop never blocks on a socket. If a link's send queue grows, the link is reported to the core as full. If the
+//     queue keeps growing, the link is closed.
+//   - Errors from closing a socket or setting its deadline are ignored, because the connection's reader reports its end.
+//   - The inputs of one connection reach the core in order.
 //   - In a mesh with a key, no frame reaches the core from a peer that has not proved its ID.
-//   - Connections, queues, dial-backs and look-ups are bounded.
+//   - Connections, queues, dial-backs and DNS lookups are bounded.
 package transport

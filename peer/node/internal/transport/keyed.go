@@ -13,7 +13,8 @@ import (
 const (
 	// renewEvery is how often the key file is read again.
 	renewEvery = 500 * time.Millisecond
-	// expireWithin is how long a link may outlive its key, while the other end removes that key too.
+	// expireWithin is how long a link may remain after its key was removed. This gives the remote peer time to remove the key
+	// too.
 	expireWithin = 5 * time.Second
 )
 
@@ -22,11 +23,11 @@ func (l *Links) LogKeys(what string) {
 	l.shell.Log.Info(what, "file", l.cfg.Keys.Path(), "keys", l.cfg.Keys.Fingerprints())
 }
 
-// renewKeys follows the key file.
+// renewKeys reloads the key file periodically, until the node stops.
 func (l *Links) renewKeys() {
 	tick := time.NewTicker(renewEvery)
 	defer tick.Stop()
-	var trouble string // of the last reading
+	var trouble string // the error of the last reload
 	told := false
 	for {
 		select {
@@ -42,7 +43,7 @@ func (l *Links) renewKeys() {
 			}
 			trouble, told = "", false
 		case err.Error() != trouble:
-			trouble, told = err.Error(), false // perhaps it is being written just now
+			trouble, told = err.Error(), false // do not log it yet: the file may be in the middle of being written
 		case !told:
 			told = true
 			l.shell.Log.Error("the key file cannot be used; this peer keeps the keys that it has", "err", err)
@@ -57,9 +58,9 @@ func (l *Links) renewKeys() {
 	}
 }
 
-// replaceExpired replaces links whose far side was admitted by a key that has been removed since. If both ends have the new
-// key, the end that dialled makes a new link before the old one goes. What is left after expireWithin ends, one link at a
-// time.
+// replaceExpired replaces the links that were authenticated with a key that has since been removed. If both ends have the new
+// key, the end that dialled opens a new link before the old one closes. Links that remain after expireWithin are closed, one
+// per call.
 func (l *Links) replaceExpired(now time.Time) {
 	expired := l.Expired()
 	switch {
@@ -77,9 +78,9 @@ func (l *Links) replaceExpired(now time.Time) {
 	}
 }
 
-// checkKey reports what is wrong with who a far side says it is. In a keyed mesh it must have proved to be a member, and
-// the ID in its HELLO, which is its first frame, must be that of its certificate. An open peer is not a member of a mesh
-// that begins with TLS.
+// checkKey verifies the identity of a remote peer. In a mesh with a key, the peer must have proved that it is a member. The ID
+// in its HELLO, which is its first frame, must also match its certificate. If this peer has no key, checkKey rejects a remote
+// peer that starts a TLS handshake.
 func (l *Links) checkKey(c *conn, b *Input, frames []byte) error {
 	switch {
 	case b.err != nil:
@@ -95,7 +96,7 @@ func (l *Links) checkKey(c *conn, b *Input, frames []byte) error {
 	}
 	var f wire.Frame
 	if used, err := wire.Decode(frames, &f); used == 0 || err != nil {
-		return nil // there is more to come, or the core finds the same error
+		return nil // the frame is incomplete, or the core will find the same error
 	}
 	c.keyChecked = true
 	if hello, ok := f.Control.(*wire.Hello); ok && !keys.Proves(c.net, hello.ID) {
@@ -104,7 +105,7 @@ func (l *Links) checkKey(c *conn, b *Input, frames []byte) error {
 	return nil
 }
 
-// Expired returns the connections whose far side was admitted by a key that has been removed since.
+// Expired returns the connections that were authenticated with a key that has since been removed.
 func (l *Links) Expired() []wire.Conn {
 	return slices.DeleteFunc(l.connIDs(), func(id wire.Conn) bool { return !keys.Expired(l.conns[id].net) })
 }

@@ -30,7 +30,7 @@ type Multicast interface {
 	Close() error
 }
 
-// Sockets are what a node has opened.
+// Sockets holds the sockets that a node has opened.
 type Sockets struct {
 	Network  Network
 	Listener net.Listener
@@ -40,7 +40,7 @@ type Sockets struct {
 	Group Multicast
 }
 
-// Config is the transport's share of a node's config, which explains the first six fields.
+// Config is the part of a node's configuration that the transport needs. See node.Config for the first six fields.
 type Config struct {
 	Keys       *keys.Ring
 	Listen     string
@@ -48,53 +48,58 @@ type Config struct {
 	Group      netip.AddrPort
 	Interfaces []string
 	Join       []string
-	// Visitor says that no other peer links to this one, so that its port does not matter.
+	// Visitor is true if no other peer dials this one, so its port does not matter.
 	Visitor bool
-	// Brake holds large reads back while the disk is far behind.
+	// Brake delays large reads while writing to the disk is far behind.
 	Brake *disk.Brake
-	// Renew begins a new epoch. It is called on the loop, when another peer speaks in this one's name.
+	// Renew begins a new epoch. It is called on the event loop when another peer impersonates this one.
 	Renew func(now time.Time)
 }
 
-// Observer is told what may keep this peer from its mesh. Its methods run on the loop, unless they say otherwise.
+// Observer is notified of problems that may prevent this peer from joining its mesh. Its methods run on the event loop, unless
+// their comments say otherwise.
 type Observer interface {
-	// ConnFailed says why a dial or a handshake has failed. The core's event follows in the same turn.
+	// ConnFailed reports why a dial or a handshake failed. The core's event for the failure follows in the same turn.
 	ConnFailed(id wire.Conn, why error)
-	// Resolved follows each look-up of the join list.
+	// Resolved is called after each lookup of the join list.
 	Resolved(err error)
-	// HeardOtherVersion is for an announcement of another protocol version.
+	// HeardOtherVersion is called for an announcement of another protocol version.
 	HeardOtherVersion(from netip.AddrPort, err *wire.Error)
-	// HeardOtherKey is for an announcement that proves none of this peer's keys. It runs off the loop.
+	// HeardOtherKey is called for an announcement that is not signed with any of this peer's keys. It runs outside the event
+	// loop.
 	HeardOtherKey(from netip.AddrPort, announcement *wire.Announcement)
-	// MetOtherKey is for a connection that proves none.
+	// MetOtherKey is called for a connection whose remote peer shares no key with this peer.
 	MetOtherKey(addr netip.AddrPort)
-	// KeysChanged follows a change of the key file. It runs off the loop.
+	// KeysChanged is called after the key file has changed. It runs outside the event loop.
 	KeysChanged()
 }
 
-// Links is a node's connections, and its ways to find more.
+// Links manages a node's connections and its discovery of other peers.
 type Links struct {
 	shell    *shell.Shell
 	observer Observer
 	cfg      Config
 	sockets  Sockets
-	bound    netip.Addr      // the one address of the listener; invalid if it listens at all of them
-	dials    context.Context // ends the dials with the loop, and has them come from that address
+	bound    netip.Addr      // the IP address that the listener is bound to; invalid for a wildcard address
+	dials    context.Context // cancels dials when the event loop ends, and sets bound as their source address
 
-	inbox        chan *Input                      // has no buffer: a link waits with one read, so a busy one does not hold up the others
-	conns        map[wire.Conn]*conn              // the connections that the core uses
-	dialling     map[wire.Conn]context.CancelFunc // the dials that are running
-	openConns    int                              // connections whose reader has not ended, those included that were hung up
-	dirty        []*conn                          // connections for which this turn has frames, or a hang-up
-	closed       map[wire.Reason]uint64           // connections that were closed without the core's asking, by reason
-	expiredSince time.Time                        // since when there are links whose key was removed; zero if there are none
+	// inbox is unbuffered. Each link has at most one waiting input, so a busy link does not delay the others.
+	inbox    chan *Input
+	conns    map[wire.Conn]*conn              // the connections that the core uses
+	dialling map[wire.Conn]context.CancelFunc // the dials that are running
+	// openConns counts the connections whose reader is still running, including connections that are closing.
+	openConns int
+	dirty     []*conn                // connections with frames to send, or to be closed, in this turn
+	closed    map[wire.Reason]uint64 // connections that the transport closed on its own, by reason
+	// expiredSince is when links with a removed key were first found. It is zero if there are none.
+	expiredSince time.Time
 
 	announcer announcer
 	resolver  resolver
 	checkups  checkups
 }
 
-// New returns the transport over open sockets. It uses them from Start on.
+// New returns a transport for sockets that are already open. It does not use them until Start is called.
 func New(sh *shell.Shell, cfg Config, sockets Sockets, observer Observer) *Links {
 	l := &Links{
 		shell: sh, observer: observer, cfg: cfg, sockets: sockets, bound: BoundHost(cfg.Listen, sockets.Addr), inbox: make(chan *Input),
@@ -106,7 +111,8 @@ func New(sh *shell.Shell, cfg Config, sockets Sockets, observer Observer) *Links
 	return l
 }
 
-// Start begins to accept connections, to hear announcements and to follow the key file. It is called before the loop's first turn.
+// Start begins to accept connections, receive announcements and reload the key file. Call it before the event loop's first
+// turn.
 func (l *Links) Start(now time.Time) {
 	l.announcer.selfTest.begin(now, l.sockets.Group != nil)
 	l.shell.Go(l.accept)
@@ -118,7 +124,7 @@ func (l *Links) Start(now time.Time) {
 	}
 }
 
-// Close closes the sockets, in the loop's last turn. Nothing is left to be done about their errors.
+// Close closes the sockets. Call it in the event loop's last turn. It ignores errors, because nothing can be done about them.
 func (l *Links) Close() {
 	_ = l.sockets.Listener.Close()
 	for _, c := range l.conns {
@@ -139,13 +145,13 @@ func (l *Links) Name(id wire.Conn) (name string, open bool) {
 	return "", false
 }
 
-// LocalAddr returns this end's address of a connection. It is invalid if that is not known.
+// LocalAddr returns the local IP address of a connection. The result is invalid if the address is unknown.
 func (l *Links) LocalAddr(id wire.Conn) netip.Addr {
 	c := l.conns[id]
 	if c == nil {
 		return netip.Addr{}
 	}
-	own, _ := netip.ParseAddrPort(c.net.LocalAddr().String()) // after an error it is invalid
+	own, _ := netip.ParseAddrPort(c.net.LocalAddr().String()) // after an error, own is the invalid address
 	return own.Addr().Unmap()
 }
 
@@ -164,7 +170,8 @@ func (l *Links) Announcements() Announcements {
 	}
 }
 
-// AddFaults adds the connections that the transport has closed on its own, and the limits that it has reached.
+// AddFaults adds the transport's counters to two maps. The closed map counts the connections that the transport closed on its
+// own, by reason. The limits map counts how often each limit was reached.
 func (l *Links) AddFaults(closed map[wire.Reason]uint64, limits map[string]uint64) {
 	for reason, count := range l.closed {
 		closed[reason] += count

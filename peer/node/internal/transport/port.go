@@ -6,14 +6,15 @@ import (
 	"syscall"
 )
 
-// Winsock has numbers of its own. On Windows, syscall.EADDRINUSE and syscall.EACCES are invented ones that no socket returns.
+// Winsock has its own error numbers. On Windows, Go invents values for syscall.EADDRINUSE and syscall.EACCES, and no socket
+// returns them.
 const (
 	winsockAccess    = syscall.Errno(10013) // WSAEACCES, as for the ranges that Hyper-V reserves
 	winsockAddrInUse = syscall.Errno(10048) // WSAEADDRINUSE
 	winsockRefused   = syscall.Errno(10061) // WSAECONNREFUSED
 )
 
-// PortTaken reports whether listening failed for its port alone, so that another port may do.
+// PortTaken reports whether listening failed only because of the port, so that another port may work.
 func PortTaken(err error) bool {
 	errno, ok := errors.AsType[syscall.Errno](err)
 	return ok && slices.Contains([]syscall.Errno{syscall.EADDRINUSE, syscall.EACCES, winsockAddrInUse, winsockAccess}, errno)

@@ -7,15 +7,17 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Inbox has the inputs that are too large for a quick turn, or found the loop busy. The loop passes each to Take.
+// Inbox delivers the inputs that were too large for a quick turn, or that arrived while the event loop was busy. The loop
+// passes each one to Take.
 func (l *Links) Inbox() <-chan *Input { return l.inbox }
 
-// turnSize is how many bytes one turn takes before it performs what they ask for: enough that a busy loop writes
-// large pieces, few enough that a message is not held up by those behind it. A read counts as smallRead at least.
+// turnSize is how many bytes of input one turn processes before it performs their effects. It is large enough that a busy loop
+// writes in large batches. It is small enough that a message is not delayed by later messages. Each read counts as at least
+// smallRead bytes.
 const turnSize = readSize
 
-// quickTurn takes a turn for a small read on the reader's own goroutine, if the loop is waiting. It reports whether it did. To
-// wake the loop costs more than such a turn, and a message would pay for it at every hop.
+// quickTurn processes a small input on the reader goroutine if the event loop is idle, and reports whether it did. Waking the
+// loop costs more than such a turn, and would add latency to a message at every hop.
 func (l *Links) quickTurn(b *Input) bool {
 	if b.n >= smallRead/2 || b.end != "" || b.conn.handedOver.Load() > 0 {
 		return false
@@ -23,7 +25,7 @@ func (l *Links) quickTurn(b *Input) bool {
 	return l.shell.Try(func(now time.Time) { l.take(now, b) })
 }
 
-// Take takes b and what others have read.
+// Take processes b, and then further waiting inputs up to a total of turnSize bytes.
 func (l *Links) Take(b *Input) {
 	for size := 0; ; {
 		size += max(b.n, smallRead)
@@ -40,7 +42,7 @@ func (l *Links) Take(b *Input) {
 	}
 }
 
-// take hands what was read to the core.
+// take passes one input to the core.
 func (l *Links) take(now time.Time, b *Input) {
 	defer b.release()
 	c := b.conn
@@ -48,7 +50,7 @@ func (l *Links) take(now time.Time, b *Input) {
 		l.openConns--
 	}
 	if l.conns[c.id] != c {
-		return // hung up meanwhile; its reader is draining
+		return // the connection is closing, and its reader is draining it
 	}
 	frames := c.frames(b)
 	if !c.admits(frames) {
@@ -80,7 +82,7 @@ func (l *Links) take(now time.Time, b *Input) {
 	l.shell.Mesh.Closed(now, c.id, b.end)
 }
 
-// logBroken tells of a connection that was closed for what it sent.
+// logBroken reports a connection that was closed because it sent invalid data.
 func (l *Links) logBroken(c *conn, err error) {
 	l.observer.ConnFailed(c.id, err)
 	if err == keys.ErrOtherKey {
@@ -97,7 +99,7 @@ func (l *Links) turnAway(now time.Time, c *conn) {
 	l.shell.Mesh.Closed(now, c.id, wire.ReasonTimeout)
 }
 
-// renew begins a new epoch, since somebody speaks in this peer's name, as c has shown.
+// renew begins a new epoch, because frames on c have shown that another peer impersonates this one.
 func (l *Links) renew(now time.Time, c *conn) {
 	remedy := "a key keeps strangers out (`peer keygen`)"
 	if l.cfg.Keys != nil {

@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	// resolveFor is how long a look-up of the join list may take at first: a silent name must not hold up the others.
+	// resolveFor is the initial timeout for resolving the join list. It is short so that one unanswered name does not delay
+	// the others.
 	resolveFor = 2 * time.Second
-	// resolveSlowlyFor is the limit after a look-up that took so long. It outlasts the system's own failover, which waits
-	// five seconds for each of three name servers.
+	// resolveSlowlyFor is the timeout after a lookup has taken resolveFor or longer. It allows for the operating system's
+	// failover, which waits five seconds for each of three name servers.
 	resolveSlowlyFor = 20 * time.Second
 )
 
@@ -21,15 +22,15 @@ type resolver struct {
 	shell    *shell.Shell
 	observer Observer
 	network  Network
-	dials    context.Context // ends the look-ups with the loop
+	dials    context.Context // cancels lookups when the event loop ends
 	join     []string        // the addresses and names
 
 	resolving bool   // a look-up is running
 	slowDNS   bool   // the last look-up took resolveFor or longer
-	truncated uint64 // how often the join list stood for more addresses than are taken
+	truncated uint64 // how often the resolved addresses reached the limit discovery.MaxResolved
 }
 
-// resolve looks the join list up, on a goroutine of its own, one at a time.
+// resolve resolves the join list on a new goroutine. It does nothing if a lookup is already running.
 func (r *resolver) resolve() {
 	if r.resolving {
 		return

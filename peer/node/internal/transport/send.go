@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Perform does what an effect of the overlay asks of the network.
+// Perform carries out a network effect of the overlay.
 func (l *Links) Perform(e *overlay.Effect) {
 	switch e.Action {
 	case overlay.Dial:
@@ -26,14 +26,14 @@ func (l *Links) Perform(e *overlay.Effect) {
 	}
 }
 
-// SendDatagram sends an announcement to one address, or without a valid one to the group.
+// SendDatagram sends an announcement to the address to, or to the multicast group if to is invalid.
 func (l *Links) SendDatagram(data []byte, to netip.AddrPort) { l.announcer.send(data, to) }
 
 // Send queues frame for the end of the turn.
 func (l *Links) Send(id wire.Conn, frame []byte) {
 	c := l.conns[id]
 	if c == nil {
-		return // it ended in this very turn
+		return // the connection ended earlier in this turn
 	}
 	c.unflushed.push(frame)
 	if !c.dirty {
@@ -42,7 +42,7 @@ func (l *Links) Send(id wire.Conn, frame []byte) {
 	}
 }
 
-// hangup closes a connection after what was sent on it, or gives up a dial.
+// hangup closes a connection after its queued frames are written, or cancels a dial.
 func (l *Links) hangup(id wire.Conn) {
 	if cancel := l.dialling[id]; cancel != nil {
 		delete(l.dialling, id)
@@ -54,14 +54,15 @@ func (l *Links) hangup(id wire.Conn) {
 	}
 	delete(l.conns, id)
 	c.hungUp = true
-	c.abrupt = l.openConns > maxConns/2 // strangers must not use them all up by being slow to leave
+	c.abrupt = l.openConns > maxConns/2 // connections that are slow to close must not exhaust maxConns
 	if !c.dirty {
 		c.dirty = true
 		l.dirty = append(l.dirty, c)
 	}
 }
 
-// Flush hands every link what this turn has for it, once. It reports whether a link ended.
+// Flush passes the frames queued in this turn to each connection, in one batch per connection. It reports whether it closed a
+// link because the link's queue was too long.
 func (l *Links) Flush() (ended bool) {
 	for i, c := range l.dirty {
 		l.dirty[i] = nil

@@ -12,11 +12,11 @@ import (
 	"hearsay/peer/wire"
 )
 
-// System is TCP and DNS of this machine.
+// System implements Network with the operating system's TCP and DNS.
 type System struct{}
 
-// silentAfter is TCP_USER_TIMEOUT: what is sent and not acknowledged for so long ends the connection.
-// It stands behind the protocol's own pings, for a peer whose loop is stuck while its kernel is well.
+// silentAfter is TCP_USER_TIMEOUT: the connection ends if sent data stays unacknowledged for this long. It is a fallback
+// behind the protocol's own pings, for a peer whose event loop is stuck while its kernel still works.
 const silentAfter = 20 * time.Second
 
 // Listen opens a listener for links. Port 0 takes the first free one from wire.MinPort up.
@@ -49,13 +49,13 @@ func (System) Listen(addr string) (net.Listener, error) {
 	return nil, fmt.Errorf("%s: every port from %d to 65535 is taken", addr, wire.MinPort)
 }
 
-// Dial opens a connection within the context's time.
+// Dial opens a TCP connection. The context sets the timeout.
 func (System) Dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{KeepAlive: -1, Control: controlConn, LocalAddr: sourceFor(ctx, addr.Addr())}
 	return d.DialContext(ctx, "tcp", addr.String())
 }
 
-// Resolve returns the addresses that a join list stands for, as far as they can be had.
+// Resolve returns the addresses of a join list. If some names fail to resolve, it still returns the addresses of the others.
 func (System) Resolve(ctx context.Context, join []string) ([]netip.AddrPort, error) {
 	targets, err := discovery.ParseJoin(join)
 	if err != nil {
